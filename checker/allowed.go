@@ -12,26 +12,32 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A check stops looking once a level is violated, so one anomaly can hide another. To show
-// that a promise holds apart from Options.Allowed, the allowed anomalies are taken out and
-// the rest is checked. This file does so for objects; see isolation.Apart for transactions.
+// This file implements Options.Allowed, the kinds of anomalies that the user accepts, for models of
+// single objects. isolation.Apart does the same for transactions.
 //
-// An anomaly is taken out by forgetting the outcome of one of its operations, or by removing a lost
-// element from all operations on a set. Either only allows more orders. So a violation that is
-// left is one of the real history too. If allowed anomalies are left that may hide others, the
-// promise is not said to hold.
+// It is not enough to ignore the allowed anomalies in the result. A check stops looking once a
+// level is violated, so an allowed anomaly can hide a forbidden one. Therefore the allowed
+// anomalies are removed from the history, and the rest is checked.
+//
+// An anomaly is removed by treating the outcome of one of its operations as unknown, or by deleting
+// a lost element from all operations on a set. Both changes only allow more orders, so a violation
+// that remains is also a violation of the real history. If allowed anomalies remain that could hide
+// others, the promise (the level that the system must keep) is not reported to hold.
 
-// allows reports whether a kind of anomaly is left out.
+// allows reports whether the user accepts a kind of anomaly.
 func (c *check) allows(kind Kind) bool { return slices.Contains(c.options.Allowed, kind) }
 
-// allowsFlaw is like allows for a flaw in the order of writes. Earlier releases called every conflict among leaders
-// dual-leader, also epochs that fall. Policies that allow that name keep their meaning.
+// allowsFlaw reports whether the user accepts a flaw, which is a contradiction in the order of a
+// register's writes. Earlier releases reported every conflict among leaders as dual-leader,
+// including epochs that decrease. So that old policies keep their meaning, allowing dual-leader
+// still allows such conflicts.
 func (c *check) allowsFlaw(f *order.Flaw) bool {
 	kind := c.kindOf(f)
 	return c.allows(kind) || (kind == KindConflict && c.allows(KindDualLeader) && c.namesLeaders(f.Ops))
 }
 
-// allowedForTransactions returns the same question for transactions.
+// allowedForTransactions translates the promise and the allowed kinds for package isolation, which
+// checks transactions. A level of single objects becomes the matching isolation level.
 func (c *check) allowedForTransactions(promise Level) isolation.Apart {
 	a := isolation.Apart{Level: isolation.Level(promise), Initial: c.spec.InitialOfSteps}
 	if final := recorded.FinalReads(c.h); final != histories.Open && !c.allows(KindStuck) {
@@ -53,16 +59,18 @@ func (c *check) allowedForTransactions(promise Level) isolation.Apart {
 	return a
 }
 
-// mayHideOtherKinds reports whether the anomalies of a verdict may hide other kinds. Stale reads and
-// broken sessions hide nothing, and queues and locks have only one kind.
+// mayHideOtherKinds reports whether the anomalies found so far may hide anomalies of other kinds.
+// Stale reads and broken session guarantees hide nothing, and queues and locks have only one kind
+// of anomaly.
 func (j *judgement) mayHideOtherKinds() bool {
 	return j.answers[Linearizable] == Violated && j.answers[OrderedLag] != Holds && (j.hasReads() || j.model.invariant != nil)
 }
 
-// maxRemovalRounds limits how often anomalies are taken out to find those behind them.
+// maxRemovalRounds limits how often allowed anomalies are removed to uncover further anomalies.
 const maxRemovalRounds = 200
 
-// checkPathWithoutAllowedAnomalies is path for a history of objects without its allowed anomalies.
+// checkPathWithoutAllowedAnomalies removes the allowed anomalies from a copy of the history, and
+// returns the verdict on one read path of that copy.
 func (c *check) checkPathWithoutAllowedAnomalies(ctx context.Context, path int16, promise Level) (*Verdict, error) {
 	rest := *c
 	rest.h = without(c.h, nil)
@@ -86,8 +94,8 @@ func (c *check) checkPathWithoutAllowedAnomalies(ctx context.Context, path int16
 	return conclude(f), nil
 }
 
-// judgePromiseIgnoringAllowed returns whether the promise holds apart from the allowed anomalies that are left in the
-// evidence. The reason is "" unless those of the checks do not explain the answer.
+// judgePromiseIgnoringAllowed returns whether the promise holds if the allowed anomalies that could
+// not be removed are ignored. reason is "" if the verdict's ordinary reason explains the answer.
 func (j *judgement) judgePromiseIgnoringAllowed(evidence *Verdict) (_ Answer, reason string) {
 	promise := evidence.Promise
 	breaks := func(k Kind) bool { return evidence.AnomalyCounts[k] > 0 && k.Breaks(promise) && !j.allows(k) }
@@ -110,8 +118,9 @@ func (j *judgement) judgePromiseIgnoringAllowed(evidence *Verdict) (_ Answer, re
 	return Holds, ""
 }
 
-// forgetResultsOfAllowedFlaws drops the result of one operation of each allowed flaw, a read if it has one. It
-// reports whether there was any, and none that is not allowed.
+// forgetResultsOfAllowedFlaws makes the outcome of one operation of each flaw unknown, preferably a
+// read. It changes nothing if any flaw is forbidden or spans several keys. It reports whether it
+// changed the history, in which case another round may find more.
 func (c *check) forgetResultsOfAllowedFlaws(flaws []order.Flaw) (some bool) {
 	for _, f := range flaws {
 		if !c.allowsFlaw(&f) || f.Key == order.NoKey {
@@ -139,8 +148,8 @@ func (c *check) forgetResultsOfAllowedFlaws(flaws []order.Flaw) (some bool) {
 	return some
 }
 
-// forgetLostElements removes the lost elements from sets, as if they had never been added, if their
-// loss is allowed.
+// forgetLostElements removes the lost elements from all operations on sets, as if they had never
+// been added. It does nothing unless the user accepts lost elements.
 func (c *check) forgetLostElements(path int16) {
 	if !c.allows(KindLost) {
 		return

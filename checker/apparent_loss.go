@@ -11,17 +11,26 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// hasRegistersAsKeys reports whether each key of the model's operations is a register, unless it has appends.
+// A write appears to be lost if a node lacked it or went back to an older value, and no later read
+// returned it. That is no proof, since the node may only lag, or the write may have been
+// overwritten. Package incident searches for such writes. This file sets up that search and words
+// its result for loss_decision.go.
+
+// hasRegistersAsKeys reports whether the model treats each key of an operation as a separate
+// register. That includes the model key-value, whose keys are registers unless clients append to
+// them.
 func (d *descriptor) hasRegistersAsKeys() bool {
 	return d.subject == OfObjects && d.valueKind() == written.Registers && d.object != model.Registers
 }
 
-// findApparentLoss returns the writes that may be lost although nothing proves it.
+// findApparentLoss returns the acknowledged writes that appear to be lost. v is the verdict on h,
+// and d describes its model.
 func findApparentLoss(h *histories.History, d *descriptor, o *Options, state checkState, v *Verdict) incident.ApparentLoss {
 	if v.Levels[Linearizable] == Holds || (d.subject != OfObjects && d.subject != OfTransactions) || d.valueKind() == written.Opaque {
 		return incident.ApparentLoss{}
 	}
-	// Such a history cannot rule out a loss anyway, and names no fault or change of leader that could have caused one.
+	// Skip the search if a loss cannot be ruled out anyway, and the history records no fault or
+	// change of leader that could have caused one.
 	isLossUnknown := v.Levels[OrderedLag] == Violated && v.Lost == nil && v.WithLog == nil && !v.hasLinearizableReads()
 	if isLossUnknown && d.hasRegistersAsKeys() && len(h.FaultSpans()) == 0 && len(h.Terms()) <= 1 {
 		return incident.ApparentLoss{}
@@ -37,8 +46,9 @@ func findApparentLoss(h *histories.History, d *descriptor, o *Options, state che
 	return search.Run()
 }
 
-// keysCoveredByStore returns a function that reports whether the system's own log or the event "store-has" says which
-// writes to a key are lost. Reads add nothing to that.
+// keysCoveredByStore returns a function that reports whether the system itself has said which
+// writes to a key it kept, in its own log or in the event "store-has". For such a key, there is no
+// need to guess from reads.
 func keysCoveredByStore(h *histories.History, state checkState, v *Verdict) func(written.Key) bool {
 	if v.WithLog != nil && v.WithLog.Complete && !state.hasOnlyLastLists {
 		return func(written.Key) bool { return true }
@@ -73,6 +83,7 @@ func describeApparentLoss(h *histories.History, loss incident.ApparentLoss) stri
 		count, float64(first.Read.Return)/1e9, subject, h.Label(h.Data.Unpack(first.From.Result)), h.Label(h.Data.Unpack(first.Read.Result)))
 }
 
+// describeLackedWrite describes a write that may be lost, with the read that lacked it.
 func describeLackedWrite(h *histories.History, lacked *incident.LackedWrite) string {
 	reader := "a read" + words.Prefixed(" at ", h.Nodes[lacked.Read.Node])
 	readAt := words.Moment(lacked.Read.Call, lacked.Read.Invoked)

@@ -9,22 +9,30 @@ import (
 	"github.com/stalemate-io/stalemate/checker/isolation"
 )
 
-// Package causal decides the levels that ignore real time. This file asks it, if such a level is the
-// promise, or if it may break a stronger one that is still open.
+// This file connects the verdict to package causal, which decides the levels that ignore real time:
+// sequential, causal and read-atomic consistency. That package is called if the promise (the level
+// that the system must keep) is such a level, or if a violation of such a level could refute a
+// stronger level that is still undecided. It reports a violation as a causal.Flaw.
 
-// causalLevels are these levels, each at its number in package causal.
+// causalLevels maps each level of package causal to its Level, from weakest to strongest.
 var causalLevels = []Level{
 	causal.None: None, causal.ReadAtomic: StrongSessionReadAtomic, causal.Causal: Causal, causal.Convergent: CausalConvergent, causal.Sequential: Sequential,
 }
 
-// IsAboutSessions reports whether a level is Sequential, causal or StrongSessionReadAtomic. These follow each client across all keys.
+// IsAboutSessions reports whether l is Sequential, Causal, CausalConvergent or
+// StrongSessionReadAtomic. These levels keep the order of each client's operations across all keys,
+// and ignore real time.
 func (l Level) IsAboutSessions() bool { return l != None && slices.Contains(causalLevels, l) }
 
 // A causalCheck decides a level of package causal for one history.
 type causalCheck func(causal.Level, causal.Stop) causal.Result
 
-// addCausalLevels completes the evidence about a promise that is a causal level. decide is called unless the other
-// levels settle it, and imply applies the implications to v. The reason is "" if the usual one will do.
+// addCausalLevels decides v.Promise, which must be one of the causalLevels, and adds the answers to
+// v.Levels. imply must propagate answers between stronger and weaker levels in v. decide is called
+// only if that leaves the promise undecided.
+//
+// reason is "" if the verdict's ordinary reason fits. limited is set if the promise stays undecided
+// because the search reached a limit.
 func (c *check) addCausalLevels(ctx context.Context, v *Verdict, decide causalCheck, imply func()) (reason string, limited bool) {
 	promised := causal.Level(slices.Index(causalLevels, v.Promise))
 	for _, l := range causalLevels[min(causal.Causal, promised) : promised+1] {
@@ -48,7 +56,8 @@ func (c *check) addCausalLevels(ctx context.Context, v *Verdict, decide causalCh
 	return result.Undecided, !result.IsBug
 }
 
-// runCausalCheck runs a check within the limits of time and memory.
+// runCausalCheck calls decide within the limits of time and memory. A panic becomes an undecided
+// result.
 func (c *check) runCausalCheck(ctx context.Context, level causal.Level, decide causalCheck) (result causal.Result) {
 	stop := func(held int64) string { return c.searchOptions().Exceeded(ctx, held) }
 	if failed := safely(func() { result = decide(level, stop) }); failed != "" {
@@ -57,7 +66,8 @@ func (c *check) runCausalCheck(ctx context.Context, level causal.Level, decide c
 	return result
 }
 
-// addCausalFlaw adds the anomaly of a flaw and the level that it breaks. It returns the text of the anomaly.
+// addCausalFlaw adds a flaw to v as its first anomaly, and marks the level that the flaw breaks as
+// violated. It returns the text of the anomaly.
 func (c *check) addCausalFlaw(v *Verdict, flaw *causal.Flaw) string {
 	a := c.causalAnomaly(flaw)
 	v.Levels[causalLevels[flaw.Breaks]] = Violated
@@ -67,8 +77,9 @@ func (c *check) addCausalFlaw(v *Verdict, flaw *causal.Flaw) string {
 	return a.Text
 }
 
-// addFlawOfOtherLevel adds a flaw, which may be nil, in a level that is not the promise. The reason is "" unless
-// nothing else breaks the promise.
+// addFlawOfOtherLevel adds a flaw that was found by checking a level other than the promise. flaw
+// may be nil. If the flaw decides the promise, reason is its text. Otherwise reason is "", and the
+// flaw is listed last.
 func (c *check) addFlawOfOtherLevel(v *Verdict, flaw *causal.Flaw, imply func()) (reason string) {
 	if flaw == nil {
 		return ""
@@ -83,7 +94,8 @@ func (c *check) addFlawOfOtherLevel(v *Verdict, flaw *causal.Flaw, imply func())
 	return ""
 }
 
-// addCausalLevelsOfTransactions completes the levels of transactions. Its results are those of addCausalLevels.
+// addCausalLevelsOfTransactions adds the causal levels to a verdict on transactions. reason and
+// limited mean the same as for addCausalLevels.
 func (c *check) addCausalLevelsOfTransactions(ctx context.Context, v *Verdict) (reason string, limited bool) {
 	imply := func() { applyImplications(v.Levels) }
 	decide := func(level causal.Level, stop causal.Stop) causal.Result {
@@ -100,7 +112,9 @@ func (c *check) addCausalLevelsOfTransactions(ctx context.Context, v *Verdict) (
 		return c.addCausalLevels(ctx, v, decide, imply)
 	}
 	imply()
-	// All isolation levels that imply causal also imply this one. A flaw may be an allowed anomaly under another name.
+	// Every isolation level that implies causal consistency also implies the level below. If that
+	// is decided, a causal check adds nothing. The check is also skipped if some anomalies are
+	// allowed, since it could find one of them again under another name.
 	if v.Levels[Level(isolation.StrongSessionPrefixConsistent)] != Undecided || len(c.options.Allowed) > 0 {
 		return "", false
 	}
@@ -109,7 +123,7 @@ func (c *check) addCausalLevelsOfTransactions(ctx context.Context, v *Verdict) (
 	return c.addFlawOfOtherLevel(v, result.Flaw, imply), isStopped && v.Promise.Implies(Causal)
 }
 
-// decideCausal is the causalCheck for objects.
+// decideCausal is the causalCheck for models of single objects.
 func (j *judgement) decideCausal(level causal.Level, stop causal.Stop) causal.Result {
 	if !j.spec.Model.Register {
 		return causal.Result{Undecided: "transactions that write a value twice are checked only for linearizability; write each value once"}

@@ -9,7 +9,10 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// causalAnomaly tells what each client of a flaw did, and what follows from that.
+// This file turns a causal.Flaw, which proves a violation of sequential or causal consistency, into
+// an Anomaly that a person can read.
+
+// causalAnomaly describes what each client in the flaw did, and why that is a contradiction.
 func (c *check) causalAnomaly(f *causal.Flaw) Anomaly {
 	x := &explainer{h: c.h, faults: c.faults, gone: c.state.lostInvocations}
 	a := Anomaly{Kind: Kind(causalLevels[f.Breaks]), Witness: x.witness(slices.Clone(f.Ops)...)}
@@ -48,7 +51,8 @@ func (c *check) causalAnomaly(f *causal.Flaw) Anomaly {
 	return a
 }
 
-// causalLinks puts the chain of a flaw into words.
+// causalLinks describes each step of the flaw's cycle. The links refer to operations by their index
+// in witness.
 func (x *explainer) causalLinks(f *causal.Flaw, witness []Witness) (links []Link) {
 	for n, i := range f.Chain {
 		first, second := &x.h.Operations[i], &x.h.Operations[f.Chain[(n+1)%len(f.Chain)]]
@@ -103,7 +107,8 @@ func (c *check) describeOpsByClient(ops []int32) string {
 	return strings.Join(parts, "; ")
 }
 
-// pastVerbs say what the functions on registers did. The steps of a transaction have their own verbs.
+// pastVerbs has the verb for each function on registers. A transaction has none, since
+// describeTransaction gives each step its own verb.
 var pastVerbs = map[histories.Func]string{histories.Read: "read ", histories.Write: "wrote ", histories.CAS: "changed "}
 
 // describeAction says what an operation or a transaction did, as in "wrote x=1".
@@ -114,7 +119,7 @@ func (c *check) describeAction(op *histories.Operation) string {
 	return pastVerbs[op.F] + c.describeKeyAndValue(op)
 }
 
-// describeKeyAndValue is what follows the verb in describeAction.
+// describeKeyAndValue returns the part of describeAction after the verb, such as "x=1 (version 3)".
 func (c *check) describeKeyAndValue(op *histories.Operation) (text string) {
 	key := c.h.Keys[op.Key]
 	switch op.F {
@@ -138,6 +143,7 @@ func (c *check) describeKeyAndValue(op *histories.Operation) (text string) {
 	return text
 }
 
+// describeTransaction lists the first steps of a transaction, as in "read x=1 and wrote y=2".
 func (c *check) describeTransaction(op *histories.Operation) string {
 	const maxStepsInText = 6
 	steps, _ := (&explainer{h: c.h}).value(op).Elements()
@@ -161,6 +167,7 @@ func (c *check) describeTransaction(op *histories.Operation) string {
 	return strings.Join(parts, " and ")
 }
 
+// assignmentText returns "x=1", or only the value if the history has no keys.
 func assignmentText(h *histories.History, key, value histories.Value) string {
 	if key.IsNil() {
 		return h.Label(value)

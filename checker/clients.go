@@ -9,12 +9,16 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file says what a history cannot show if it does not tell who asked, or who answered.
+// Some histories do not record which client sent an operation, or which node answered it. Checks
+// that follow one client or node then pass trivially. This file withdraws such passes, and warns
+// about what could not be seen.
 
-// sessionGuarantees are the four levels for each client and key.
+// sessionGuarantees are the four classic guarantees. They are checked for each client and key.
 var sessionGuarantees = []Level{MonotonicReads, ReadYourWrites, MonotonicWrites, WritesFollowReads}
 
-// needsClients reports whether a level keeps the order of each client, but not real time, which includes that order.
+// needsClients reports whether a level can be checked only if the history names its clients. That
+// is true of the levels that keep each client's order but not real time. A level that keeps real
+// time needs no names, since real time includes each client's order.
 func (l Level) needsClients() bool {
 	return slices.Contains(sessionGuarantees, l) ||
 		(l.Implies(Level(isolation.StrongSessionReadUncommitted)) && !l.Implies(Level(isolation.StrongReadUncommitted)))
@@ -25,8 +29,9 @@ const (
 	recordClientsAdvice = "record the client of each operation"
 )
 
-// withholdClientLevels takes back the levels that hold only because no client has two operations. Those that
-// follow from another level stay.
+// withholdClientLevels is for a history in which no client has two operations. It makes the levels
+// undecided that hold only for that reason. A level that follows from a stronger one, such as
+// linearizability, still holds.
 func withholdClientLevels(answers map[Level]Answer) {
 	for l, answer := range answers {
 		if answer == Holds && l.needsClients() {
@@ -36,8 +41,9 @@ func withholdClientLevels(answers map[Level]Answer) {
 	applyImplications(answers)
 }
 
-// warnOfMissingClientsAndNodes names what a check could not see without clients or nodes. Neither matters to a
-// linearizable history.
+// warnOfMissingClientsAndNodes warns of the anomalies that the check could not have noticed because
+// clients or nodes are not named, or because a client's operations overlap in time. Names matter
+// only if some path lags, since a linearizable history has no such anomalies.
 func (c *check) warnOfMissingClientsAndNodes(v *Verdict) {
 	lags := false
 	for _, part := range append(slices.Collect(maps.Values(v.Paths)), v) {
@@ -52,7 +58,9 @@ func (c *check) warnOfMissingClientsAndNodes(v *Verdict) {
 	if lags && !c.clients.IsShown {
 		v.Warn(CodeNoClients, noClientsText+", so a client that goes back or misses its own write is not noticed; "+recordClientsAdvice)
 	}
-	// Objects have this warning for each path, and the isolation levels keep the order of clients exactly.
+	// Models of single objects add this warning for each path themselves. Isolation levels follow
+	// each client's order exactly, so for transactions only a result of ordered lag needs the
+	// warning.
 	if len(c.clients.Overlaps) > 0 && (c.model.subject == OfCoordination || (lags && c.model.subject == OfTransactions)) {
 		v.Warn(CodeClientsOverlap, clientsOverlapText)
 	}

@@ -12,19 +12,24 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// If clocks are coarse or may differ, two operations of a client can overlap, although their order is
-// certain. Positions cannot express that:
+// This file handles histories whose clocks are coarse or may differ. Two operations of one client
+// can then seem to overlap, although their order is certain. Two consecutive operations of a client
+// are called a turn. The linearizability engines know only the positions at which operations begin
+// and end, and positions cannot express every set of turns:
 //
 //	client 1: a, then b
 //	client 2: c, then d     all within the clock error
 //
-// Wherever a ends before b begins and c before d, a also ends before d begins, or c before b. The engines for
-// objects know only positions. So such a history is first checked with each operation ended before its client's
-// next. That asks too much, and only a pass counts. Otherwise it is checked as it is, which asks too little,
-// and the checks that follow clients add their violations.
+// However the four operations are placed, if a ends before b begins and c ends before d begins,
+// then a also ends before d begins, or c ends before b begins. Neither is known to be true.
+//
+// So such a history is checked twice. First, each operation is made to end before its client's next
+// one. That is stricter than the truth, so only a pass counts. If it does not pass, the history is
+// checked as recorded. That is more lenient than the truth, so the checks that follow each client
+// add the violations that it misses.
 
-// searchInClientOrder looks for a linearization that keeps the order of overlapping clients. If it finds one, it sets
-// the result of the search.
+// searchInClientOrder is the first, strict check. If it finds a linearization, it stores the result
+// in j and returns true.
 func (j *judgement) searchInClientOrder(ctx context.Context) (found bool) {
 	result := linear.Check(ctx, withClientOrderEnforced(j.h, recorded.ClientOrderOf(j.h).Overlaps), j.view.Keys, j.searched(), j.searchOptions())
 	if result.Err != nil || result.Answer != linear.Holds {
@@ -36,7 +41,8 @@ func (j *judgement) searchInClientOrder(ctx context.Context) (found bool) {
 	return true
 }
 
-// withClientOrderEnforced returns a history in which the earlier operation of each turn ends just before the later one begins.
+// withClientOrderEnforced returns a copy of h in which the earlier operation of each turn ends
+// before the later one begins. Positions are renumbered to make room for the moved completions.
 func withClientOrderEnforced(h *histories.History, turns []recorded.Turn) *histories.History {
 	ordered := *h
 	ordered.Operations = slices.Clone(h.Operations)
@@ -63,8 +69,9 @@ func withClientOrderEnforced(h *histories.History, turns []recorded.Turn) *histo
 	return &ordered
 }
 
-// undisturbedTurns returns the overlapping turns on one key that positions can express: no other client
-// begins an operation on that key during the overlap.
+// undisturbedTurns returns the overlapping turns that can be enforced without ordering anything
+// else: both operations are on one key, and no other client begins an operation on that key during
+// the overlap. A violation that is found with only these turns enforced is real.
 func (j *judgement) undisturbedTurns() (turns []recorded.Turn) {
 	ops := j.h.Operations
 	for _, onKey := range j.view.Keys {
@@ -89,7 +96,8 @@ func (j *judgement) undisturbedTurns() (turns []recorded.Turn) {
 	return turns
 }
 
-// addClientOrderViolations adds what the order of clients shows, if the search did not keep it.
+// addClientOrderViolations adds the violations that depend on each client's order, after the
+// second, lenient check.
 func (j *judgement) addClientOrderViolations(ctx context.Context) {
 	for _, f := range j.sessions.Flaws {
 		first := &j.h.Operations[f.First]
@@ -122,8 +130,9 @@ func (j *judgement) addClientOrderViolations(ctx context.Context) {
 	}
 }
 
-// addSequentialOrder looks for one order of all operations on registers that keeps each client's. Without one,
-// they are not linearizable. The reason is "" unless that breaks the promise.
+// addSequentialOrder searches for one order of all operations on registers that keeps each client's
+// order. If there is none, the history is not linearizable either. If there is one, it may decide
+// the session guarantees. reason is "" unless the search decides the promised level.
 func (j *judgement) addSequentialOrder(ctx context.Context, v *Verdict) (reason string) {
 	isOpen := func(l Level) bool { return v.Levels[l] == Undecided }
 	mayBreak := v.Levels[Linearizable] == Holds && (!j.valuesFitTurns || j.h.Revisions)
@@ -144,7 +153,9 @@ func (j *judgement) addSequentialOrder(ctx context.Context, v *Verdict) (reason 
 	return j.addFlawOfOtherLevel(v, result.Flaw, j.applyImplications)
 }
 
-// applyImplications is like the function, except that real time says nothing for clients whose order it lacks.
+// applyImplications propagates answers between stronger and weaker levels, like the function of the
+// same name. The exception is a search that ignored the order of overlapping operations: a pass of
+// a real-time level then proves nothing about the levels that follow each client.
 func (j *judgement) applyImplications() {
 	implication.Apply(j.answers, func(stronger, weaker Level) bool {
 		isUnfounded := j.lacksClientOrder && j.answers[weaker] != Violated && weaker.needsClients() && !stronger.needsClients()

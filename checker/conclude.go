@@ -11,19 +11,22 @@ import (
 )
 
 // This is the only file that sets the class, the answer, the reason and the doubts of a verdict.
-// All others collect evidence, so no new check can turn a failure into a pass by mistake.
-// A verdict is concluded in these steps, of which only the first is
-// always taken:
+// All other files collect evidence, so no new check can turn a failure into a pass by mistake.
 //
-//	conclude         the findings on one path
-//	concludePaths    several paths
+// The class (Verdict.Verdict) is linearizable, ordered lag, divergent or undecided. The answer
+// (Verdict.Kept) says whether the promise held, which is the level that the system must keep. A
+// doubt is a reason why the answer is undecided. A verdict is concluded in these steps, of which
+// only the first is always taken:
+//
+//	conclude         the findings on one read path
+//	concludePaths    several read paths
 //	concludeLoss     acknowledged writes that are lost
-//	concludeLog      the system's own log
+//	concludeLog      the system's own log of committed writes
 //	Doubt            reasons why the history shows less than it seems to
 //
-// No step after the first makes an answer better. Only Answer does, where the log settles what the
-// history leaves open. Withdrawn makes a new verdict that decides nothing. Package policy compares the
-// verdict with what is required, which gives the Final answer.
+// No step after the first improves an answer. Only Verdict.Answer does, if the log decides what the
+// history leaves undecided. Withdrawn makes a new verdict that decides nothing. Package policy then
+// compares the verdict with what the user requires, which gives the Final answer.
 
 // classRank orders classes from best to worst.
 var classRank = map[Class]int{ClassLinearizable: 0, ClassOrderedLag: 1, ClassUndecided: 2, ClassDivergent: 3}
@@ -31,7 +34,7 @@ var classRank = map[Class]int{ClassLinearizable: 0, ClassOrderedLag: 1, ClassUnd
 // answerRank orders answers from best to worst.
 var answerRank = map[Answer]int{Holds: 0, Undecided: 1, Violated: 2}
 
-// worseAnswer returns the worse of two answers. A missing second one does not count.
+// worseAnswer returns the worse of two answers. If b is "", it returns a.
 func worseAnswer(a, b Answer) Answer {
 	if answerRank[b] > answerRank[a] {
 		return b
@@ -61,7 +64,8 @@ func conclude(f findings) *Verdict {
 	return v
 }
 
-// concludeElection takes the place of conclude for an election.
+// concludeElection takes the place of conclude for an election. An election whose leader never
+// changed has tested nothing, and so is undecided.
 func (v *Verdict) concludeElection() {
 	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
 	v.Kept, v.Reason, _ = v.JudgeLeaders(AboutOneLeader, 0)
@@ -90,7 +94,8 @@ func (v *Verdict) concludeWithoutClients() {
 	}
 }
 
-// concludeLevels sets what follows from the levels alone.
+// concludeLevels sets the class, the answer, and the strongest held and weakest broken levels from
+// v.Levels.
 func (v *Verdict) concludeLevels() {
 	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
 	v.Verdict = classOf(v.Levels)
@@ -121,8 +126,8 @@ func classOf(answers map[Level]Answer) Class {
 	return ClassUndecided
 }
 
-// concludePaths sets the worst class of any path, the worst answer for each level, and a promise that
-// holds if that of every path does.
+// concludePaths combines the verdicts in v.Paths. v gets the worst class of any path, and the worst
+// answer for each level. Its promise holds only if every path keeps its own promise.
 func (v *Verdict) concludePaths() {
 	names := slices.Sorted(maps.Keys(v.Paths))
 	decisive := names[0]
@@ -150,7 +155,7 @@ func (v *Verdict) concludePaths() {
 	v.Reason = v.reasonOfPaths(names, decisive)
 }
 
-// impliesLevel reports whether a level holds, even if v has no answer for it.
+// impliesLevel reports whether l follows from a level that holds, even if l itself was not checked.
 func (v *Verdict) impliesLevel(l Level) bool {
 	return slices.ContainsFunc(v.StrongestHeld, func(held Level) bool { return held.Implies(l) })
 }
@@ -163,7 +168,8 @@ func (v *Verdict) isWorseThan(other *Verdict) bool {
 	return classRank[v.Verdict] > classRank[other.Verdict]
 }
 
-// concludeBesidesLost makes a verdict without the lost writes no better than seen, the one with them.
+// concludeBesidesLost lowers v, which was checked as if the lost writes had failed, so that it is
+// no better than seen, the verdict on the history as the clients saw it.
 func (v *Verdict) concludeBesidesLost(seen *Verdict) {
 	v.Levels = maps.Clone(v.Levels) // the only path shares them
 	for l, a := range seen.Levels {
@@ -178,7 +184,8 @@ func (v *Verdict) concludeBesidesLost(seen *Verdict) {
 	v.Kept = worseAnswer(v.Kept, seen.Kept)
 }
 
-// concludeWithoutRealTime concludes what remains of another verdict, whose order in real time was made up.
+// concludeWithoutRealTime concludes a verdict on a history that has no invocations. timed is the
+// verdict of the ordinary check, which had to assume a real-time order. See untimed.go.
 func (v *Verdict) concludeWithoutRealTime(timed *Verdict) {
 	v.concludeLevels()
 	if !v.Promise.needsRealTime() {
@@ -227,8 +234,9 @@ func (v *Verdict) concludeProvenLoss() {
 	v.setHolds()
 }
 
-// concludeLog sets the answer for the case that the system's own log is trusted. That is the answer
-// of its judgement if it has one, and a violation if the log contradicts what clients were told.
+// concludeLog fills in the result in v.WithLog, which trusts the system's own log. It copies the
+// verdict of the check with the log's outcomes, or v itself if the log revealed no outcome. If the
+// log contradicts what clients were told, the promise is violated.
 func (v *Verdict) concludeLog() {
 	w := v.WithLog
 	trusted := cmp.Or(w.Judgement, v)
@@ -240,8 +248,8 @@ func (v *Verdict) concludeLog() {
 	}
 }
 
-// CompletedByLog returns the verdict with the outcomes that the system's own log tells. That is v itself
-// if there is no log, or if it told none.
+// CompletedByLog returns the verdict on the history in which the system's own log has resolved
+// unknown outcomes. It returns v itself if there is no log, or if the log resolved nothing.
 func (v *Verdict) CompletedByLog() *Verdict {
 	if v.WithLog != nil && v.WithLog.Judgement != nil {
 		return v.WithLog.Judgement
@@ -249,9 +257,10 @@ func (v *Verdict) CompletedByLog() *Verdict {
 	return v
 }
 
-// Answer reports whether the promise held, considering everything known: it is violated
-// if it is with or without the system's log, since neither may hide what the other shows.
-// What is undecided without the log may be decided with it. A limit on outages counts too.
+// Answer reports whether the promise held, considering everything that is known. A violation counts
+// whether it was found with or without the system's own log. A promise that is undecided without
+// the log may be decided with it. If v has an OutageLimit, the worse of the two answers is
+// returned.
 func (v *Verdict) Answer() Answer {
 	if v.OutageLimit == nil {
 		return v.PromiseAnswer()
@@ -259,7 +268,7 @@ func (v *Verdict) Answer() Answer {
 	return worseAnswer(v.PromiseAnswer(), v.OutageLimit.Kept)
 }
 
-// PromiseAnswer is like Answer, apart from a limit on outages.
+// PromiseAnswer is like Answer, but ignores OutageLimit.
 func (v *Verdict) PromiseAnswer() Answer {
 	switch {
 	case v.WithLog == nil || v.Kept == Violated:
@@ -270,8 +279,9 @@ func (v *Verdict) PromiseAnswer() Answer {
 	return v.Kept
 }
 
-// LimitOutages compares the outages of a verdict with a limit on their length. It holds only if the
-// history shows that none was longer. It does not change the verdict.
+// LimitOutages compares the outages of v with a limit on their length. The result holds only if the
+// history shows that no outage was longer, and is undecided if one may have been. LimitOutages does
+// not change v.
 func (v *Verdict) LimitOutages(limit time.Duration) *OutageLimit {
 	l := &OutageLimit{Limit: limit, Kept: Undecided}
 	allowed := float64(limit) / 1e6
@@ -320,8 +330,9 @@ func (v *Verdict) Doubt(code Code, text string) {
 	v.setHolds()
 }
 
-// Withdrawn returns a verdict that is undecided in all, for a history whose violations the test itself
-// may have caused. It has the counts of v and what was tested, but none of its findings or warnings.
+// Withdrawn returns a new verdict in which everything is undecided, with text as its reason. It is
+// for a history whose violations the test itself may have caused. It keeps the counts of v and what
+// was tested, but none of its findings or warnings.
 func (v *Verdict) Withdrawn(code Code, text string) *Verdict {
 	w := &Verdict{
 		Format: v.Format, Model: v.Model, Engine: v.Engine, Promise: v.Promise, ReadPaths: v.ReadPaths,
@@ -347,6 +358,8 @@ func (v *Verdict) Withdrawn(code Code, text string) *Verdict {
 	return w
 }
 
+// markUndecided turns every answer that holds into undecided, in v, its paths and its verdict with
+// the log. why becomes the reason if the promise had held.
 func (v *Verdict) markUndecided(why Note) {
 	for level, answer := range v.Levels {
 		if answer == Holds {
@@ -387,14 +400,17 @@ func (v *Verdict) markUndecided(why Note) {
 	}
 }
 
-// setDoubtIfUndecided gives the code for the reason of a verdict, if its promise is undecided.
+// setDoubtIfUndecided makes v.Reason the only doubt of v, under the given code, if the promise is
+// undecided.
 func (v *Verdict) setDoubtIfUndecided(code Code) {
 	if v.Kept == Undecided {
 		v.Doubts = []Note{{Code: code, Text: v.Reason}}
 	}
 }
 
-// alignDoubts makes sure that a verdict and its parts have doubts exactly if they are undecided.
+// alignDoubts makes sure that a verdict, each of its paths and its verdict with the log have a
+// doubt exactly if their promise is undecided. A verdict without a doubt of its own takes the code
+// of a path if that is more specific than CodeNotDecided.
 func (v *Verdict) alignDoubts() {
 	if v.Kept != Undecided {
 		v.Doubts = nil
@@ -415,8 +431,8 @@ func (v *Verdict) alignDoubts() {
 	}
 }
 
-// concludeLegacyDoubts sets the doubts of a stored verdict from a release that had none. They were
-// among its warnings.
+// concludeLegacyDoubts sets the doubts of an undecided verdict that was stored by a release without
+// the field Doubts. The caller has found the doubts among its warnings.
 func (v *Verdict) concludeLegacyDoubts(doubts []Note) {
 	if v.Kept != Undecided || len(v.Doubts) > 0 {
 		return

@@ -10,10 +10,13 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Every model keeps one contract. What a history and the options say takes effect or is
-// refused, and a history in which nothing could have contradicted the model does not pass.
+// This file validates the input of a check. Every model keeps the same contract: whatever the
+// history and the options say either takes effect or is reported, and a history in which nothing
+// could have contradicted the model does not pass. Both rules prevent a pass that means less than
+// the user believes.
 
-// validateOptions returns an error for a promise that does not apply to the model, or a path that does not exist.
+// validateOptions returns an error if a promised level does not apply to the model, or if
+// Options.Paths names a read path that the history does not have.
 func (c *check) validateOptions() error {
 	err := c.validateLevel(c.promise(""))
 	for _, path := range slices.Sorted(maps.Keys(c.options.Promises)) {
@@ -40,8 +43,12 @@ func (c *check) validateLevel(l Level) error {
 	return err
 }
 
-// validateOperations returns an error if no operation that could be checked returned, or if the
-// model does not fit the history.
+// validateOperations returns an error if the model cannot have an initial value or an operation of
+// the history, or if no operation returned a usable result.
+//
+// It also rejects a history that has only reads, some of which returned a value other than the
+// initial one. The writes are then probably missing from the recording. isModelGiven turns that
+// rule off, since a user who names the model wants the check anyway.
 func validateOperations(h *histories.History, s *model.Spec, isModelGiven bool) error {
 	for _, key := range append(sortedKeys(s.Initial), 0) {
 		if _, err := model.NewProgram(h, nil, s, key); err != nil {
@@ -83,7 +90,9 @@ func validateOperations(h *histories.History, s *model.Spec, isModelGiven bool) 
 	return nil
 }
 
-// evidenceFrom returns what an operation that happened reveals.
+// evidenceFrom returns how much a successful operation reveals about the state of its key. A plain
+// write reveals nothing. A write that returned a version is half evidence, since it takes a second
+// version to contradict it, unless the system's own log can.
 func (c *check) evidenceFrom(op *histories.Operation, act model.Action) model.Evidence {
 	s := &c.spec
 	switch {
@@ -102,7 +111,9 @@ func (c *check) evidenceFrom(op *histories.Operation, act model.Action) model.Ev
 	return model.FullEvidence
 }
 
-// errIfNothingChecked returns ErrNothingChecked if a history of objects has no results to compare.
+// errIfNothingChecked rejects a history of objects that could not have failed. For example, "write
+// 1, write 2" without any read is linearizable whatever the store did, so a pass would mean
+// nothing. One key with enough evidence is sufficient.
 func (c *check) errIfNothingChecked() error {
 	s := &c.spec
 	acts := s.Actions(c.h)
@@ -118,8 +129,9 @@ func (c *check) errIfNothingChecked() error {
 	return fmt.Errorf("%w: %s", ErrNothingChecked, why)
 }
 
-// reportIgnoredInput returns an error for input that the model would ignore. If that is documented, it
-// adds a warning to the verdict instead.
+// reportIgnoredInput reports versions and initial values that the model did not use. Usually that
+// is a warning in v. It is an error if v could wrongly pass: the ignored versions look like a
+// violation, or the model was only detected and another plausible model would fail.
 func (c *check) reportIgnoredInput(v *Verdict) error {
 	s := &c.spec
 	isOfWholeTransactions := c.model.ordersByVersion && !c.h.Data.HasStepVersions()
@@ -148,8 +160,9 @@ func (c *check) reportIgnoredInput(v *Verdict) error {
 	return nil
 }
 
-// findSuspiciousVersion returns an operation whose version may show a violation, or noOp: one that is lower
-// than that of an earlier change of its key, or the same for another change.
+// findSuspiciousVersion returns the index of an operation whose version may show a violation, or
+// noOp. That is a version lower than an earlier change of the key received, or a version that two
+// changes share.
 func (c *check) findSuspiciousVersion(h *histories.History) int32 {
 	newest := make([]*histories.Operation, len(h.Keys))
 	roles := Model{c.model}.rolesIn(h)
@@ -169,8 +182,9 @@ func (c *check) findSuspiciousVersion(h *histories.History) int32 {
 	return noOp
 }
 
-// errIfTokensFall returns an error if it matters whether a lock is a mutex or a fenced lock:
-// its acquires return different integers, and these do not increase.
+// errIfTokensFall returns an error if it matters whether a lock is a mutex or a fenced lock. If
+// acquires return different integers, these may be fencing tokens, which must increase. If they do
+// not, the history could pass as a mutex and fail as a fenced lock, so the user has to choose.
 func errIfTokensFall(h *histories.History) error {
 	last := make([]*histories.Operation, len(h.Keys))
 	falls := noOp
@@ -196,8 +210,9 @@ func errIfTokensFall(h *histories.History) error {
 	return model.Malformed(h, falls, "returned a number that is not above the one before; set --model fenced-lock if these are tokens, or else --model mutex")
 }
 
-// errIfStepKeysAreShared returns an error if operations with different keys have steps on the same
-// key. These would be separate objects, but transactions and logs are checked as one.
+// errIfStepKeysAreShared returns an error if two operations differ in their field key, but have
+// steps on the same key. The field key says that they belong to separate objects. Transactions and
+// logs are checked as one object, however, which would mix up their steps.
 func errIfStepKeysAreShared(h *histories.History) error {
 	if len(h.Keys) < 2 {
 		return nil
@@ -217,7 +232,8 @@ func errIfStepKeysAreShared(h *histories.History) error {
 	return nil
 }
 
-// stepsOf returns the steps of an operation: those of its answer, if it has one.
+// stepsOf returns the range of an operation's steps in History.Data. It uses the response if there
+// is one, and otherwise the request.
 func stepsOf(h *histories.History, op *histories.Operation) (from, to uint32) {
 	from, to, answered := h.Data.Steps(op.Result)
 	if !answered {

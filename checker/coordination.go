@@ -16,10 +16,12 @@ import (
 	"github.com/stalemate-io/stalemate/internal/english"
 )
 
-// Package coordination checks nodes, sessions, watches and elections. This file turns its findings
-// into a verdict.
+// Package coordination checks a history of a service like ZooKeeper, with its tree of nodes,
+// sessions, watches and elections. This file turns the findings of that package into a verdict.
 
-// checkCoordination is checkWholeHistory for a coordination service.
+// checkCoordination returns the verdict on a history of the model Coordination. Both levels,
+// linearizable and ordered lag, start as holding. Open questions then make them undecided, and
+// anomalies make them violated.
 func (c *check) checkCoordination(_ context.Context, promise Level) (*Verdict, error) {
 	if paths := readPaths(c.h); len(paths) > 1 {
 		return nil, fmt.Errorf("model %s: expected one read path, found %d", c.model.name, len(paths))
@@ -98,7 +100,9 @@ func (c *check) checkCoordination(_ context.Context, promise Level) (*Verdict, e
 	return conclude(findings{evidence: v, describe: describe}), nil
 }
 
-// hasStaleNodeWithoutFinalRead reports whether the last read of some node is stale, and not a final one.
+// hasStaleNodeWithoutFinalRead reports whether some server's last read was stale and came before
+// the final reads, which clients make after the system has settled. Nothing then shows that the
+// server caught up.
 func (c *check) hasStaleNodeWithoutFinalRead(stale []order.StaleRead) bool {
 	last := map[int16]int32{}
 	for i := range c.h.Operations {
@@ -113,6 +117,8 @@ func (c *check) hasStaleNodeWithoutFinalRead(stale []order.StaleRead) bool {
 	})
 }
 
+// coordinationAnomaly describes a finding of package coordination. The last of its operations is
+// the one that shows the anomaly.
 func (x *explainer) coordinationAnomaly(found coordination.Anomaly) Anomaly {
 	last := found.Ops[len(found.Ops)-1]
 	var steps []string

@@ -9,8 +9,13 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// warnOfDeposedController names the controller that kept its role longest after it was replaced, if brokers answered all reads.
-// No read can then show that it was deposed.
+// warnOfDeposedController warns if a controller (the leader of the whole cluster, as in Kafka)
+// still claimed its role for unusually long after its successor had taken over. It names the
+// longest such overlap.
+//
+// The warning is needed because in the model Leadership brokers may answer all reads, so that no
+// read can expose a deposed controller. If some reads did reach an old controller, the failovers
+// already report on it, and there is no warning.
 func (v *Verdict) warnOfDeposedController(h *histories.History) {
 	if slices.ContainsFunc(v.Failovers, func(f Failover) bool { return f.Key == "" && f.Reads > 0 }) {
 		return
@@ -24,6 +29,8 @@ func (v *Verdict) warnOfDeposedController(h *histories.History) {
 		if old.Claimed == nil || old.Node == next.Node || next.Began.Latest == histories.UnknownTime {
 			continue
 		}
+		// Use the earliest possible end and the latest possible takeover, so that the overlap is
+		// certain.
 		until := old.Claimed.Earliest
 		if old.Resigned != nil {
 			until = max(until, old.Resigned.Earliest)

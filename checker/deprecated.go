@@ -8,6 +8,9 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// This file has the deprecated API, and the code that keeps deprecated fields and verdicts of
+// earlier releases working.
+
 // ErrEnginesDisagree has the text of the reason for which a verdict is undecided if two engines
 // contradict each other.
 //
@@ -32,7 +35,8 @@ func Resolve(h *histories.History, log *histories.Log) *Resolution {
 	return &Resolution{r.History, r.Happened, r.Never, r.Open}
 }
 
-// setHolds copies Kept to Holds in all parts of a verdict, which may be nil.
+// setHolds copies Kept to the deprecated field Holds, in v, its paths and its verdict with the log.
+// v may be nil.
 func (v *Verdict) setHolds() {
 	if v == nil {
 		return
@@ -94,10 +98,11 @@ func (v *Verdict) breaksLevel() bool {
 	return len(v.Paths) == 0 && v.Kept == Violated && v.Levels[v.Promise] == Violated
 }
 
-// notLinearizable begins a reason without a class in the verdicts of earlier releases.
+// notLinearizable is how earlier releases began the reason for a violation that was neither
+// classified as lag nor as divergence.
 const notLinearizable = "not linearizable"
 
-// ReasonParts returns the count of lost writes with which Reason begins, if any, and the rest.
+// ReasonParts splits Reason into the count of lost writes with which it may begin, and the rest.
 //
 // Deprecated: Use [Verdict.LostText] and [Verdict.ReasonBesidesLoss].
 func (v *Verdict) ReasonParts() (lost, found string) {
@@ -118,8 +123,8 @@ func (v *Verdict) ReasonParts() (lost, found string) {
 	return lost, found
 }
 
-// addReasonBesidesLoss completes all parts of a stored verdict, which may be nil, if it is from a release
-// that had only Reason.
+// addReasonBesidesLoss fills in ReasonBesidesLoss throughout a verdict that was stored by a release
+// without that field. v may be nil.
 func (v *Verdict) addReasonBesidesLoss() {
 	if v == nil {
 		return

@@ -16,21 +16,30 @@ import (
 	"github.com/stalemate-io/stalemate/internal/english"
 )
 
-// This file adds the stories of divergences to a verdict. That comes last, since a story must know which writes are lost.
+// This file adds to a verdict the stories of its divergences, such as "n2 skipped the change of x
+// to 2", and tables of what each node held. Package narrate derives both from the operations of a
+// proof (an Anomaly). This file chooses the proofs, and attaches each result to an Episode, which
+// is a period in which one node served wrong reads on one read path.
+//
+// Stories only explain a verdict and never change it. They are added last, since a story must know
+// which writes are lost.
 
-// maxStories is how many episodes get a story, besides the worst of each path. No report lists more. After a split
-// brain all get one, since any of them may be about a healthy node.
+// maxStories is how many episodes get a story, besides the worst episode of each path. No report
+// lists more. After a split brain every episode gets one, since any of them may blame a healthy
+// node until its story is known.
 const maxStories = 50
 
-// kindsWithStories are the anomalies that a story can stand for. Others, such as a cycle of transactions, have names of their
-// own. A story among their operations could be true, and yet not be why a level is broken.
+// kindsWithStories are the kinds of anomalies that a story may explain. Other kinds, such as a
+// cycle of transactions, have well-known names of their own. A story about their operations could
+// be true, and yet not be the reason why a level is broken.
 var kindsWithStories = []Kind{
 	KindConflict, KindDualLeader, KindPhantom, KindFork, KindRegress, KindStuck, KindUnconverged, KindLost, KindLostCommit, KindNotLinearizable,
 	Kind(isolation.Garbage), Kind(isolation.AbortedRead), Kind(isolation.IncompatibleOrder), Kind(isolation.LongFork),
 	Kind(logs.InconsistentOffsets), Kind(logs.Unsent), Kind(logs.LostWrite), Kind(logs.OffsetReused),
 }
 
-// placeholderStory returns the story of a contradictory read until more is known.
+// placeholderStory returns a story that only says that a read fits no order. It stays if no better
+// story is found.
 func placeholderStory(h *histories.History, read *histories.Operation) *divergence.Story {
 	node := h.Nodes[read.Node]
 	return &divergence.Story{
@@ -43,10 +52,14 @@ func placeholderStory(h *histories.History, read *histories.Operation) *divergen
 type storyWriter struct {
 	*narrate.Narrator
 	v *Verdict
-	// allowsAnomalies is set if the verdict leaves out some kinds, which a search beyond its proofs would find again.
+	// allowsAnomalies is set if the user accepts some kinds of anomalies. Stories are then taken
+	// only from the verdict's proofs, because a search among other operations would find the
+	// accepted anomalies again.
 	allowsAnomalies bool
 }
 
+// addAllStories adds stories to the episodes, then for the first lost write, and then for each
+// divergent path that still has none.
 func (s storyWriter) addAllStories() {
 	v := s.v
 	splits := splitEpisodes{}
@@ -71,7 +84,9 @@ func (s storyWriter) addAllStories() {
 	}
 }
 
-// addEpisodeStory adds the story of an episode. It reports whether the episode was merged into an earlier one.
+// addEpisodeStory adds the story of an episode that has contradictory reads. It reports whether the
+// episode was merged into an earlier episode of the same split brain, in which case the caller must
+// remove it.
 func (s storyWriter) addEpisodeStory(e *Episode, splits splitEpisodes) (isMerged bool) {
 	wrong := e.Divergence.Facts[0].Index
 	proof := e.Proof
@@ -109,7 +124,8 @@ func (s storyWriter) addEpisodeStory(e *Episode, splits splitEpisodes) (isMerged
 	return isMerged
 }
 
-// proofOfRead returns a divergent anomaly that has a read. If the verdict lists none, the read stands alone.
+// proofOfRead returns a divergent anomaly of a path that includes the read invoked at position
+// index. If the verdict lists none, it returns an anomaly that consists only of that read.
 func (s storyWriter) proofOfRead(path string, index int) *Anomaly {
 	for _, a := range cmp.Or(s.v.Paths[pathName(path)], s.v).Anomalies {
 		if a.Kind.Divergent() && slices.ContainsFunc(a.Witness, func(w Witness) bool { return w.Index == index }) {
@@ -119,6 +135,7 @@ func (s storyWriter) proofOfRead(path string, index int) *Anomaly {
 	return &Anomaly{Kind: KindNotLinearizable, Witness: []Witness{{Index: index}}}
 }
 
+// findStory returns the story that a proof shows, or nil if there is none.
 func (s storyWriter) findStory(path string, proof *Anomaly) *narrate.StoryBuilder {
 	if !slices.Contains(kindsWithStories, proof.Kind) {
 		return nil
@@ -126,6 +143,7 @@ func (s storyWriter) findStory(path string, proof *Anomaly) *narrate.StoryBuilde
 	return s.FindStory(s.proofForNarrator(path, proof))
 }
 
+// setStory sets the story of an episode, and rewrites the episode's text from it.
 func (e *Episode) setStory(story divergence.Story) {
 	e.Divergence = &story
 	if !story.IsTold() {
@@ -136,7 +154,8 @@ func (e *Episode) setStory(story divergence.Story) {
 	e.Text = strings.TrimSpace(strings.Join(parts, " "))
 }
 
-// addCopiesOfLag adds the copies to the episode of a broker that was only behind, so that it can be compared with a divergence.
+// addCopiesOfLag adds the table of copies to the episode of a broker that only lagged, so that a
+// reader can compare it with a divergence.
 func (s storyWriter) addCopiesOfLag(e *Episode) {
 	proof := s.proofForNarrator(e.Path, e.Proof)
 	if _, _, namesLeader := words.Leadership(e.Proof.Witness[0].Value); !namesLeader {
@@ -160,7 +179,8 @@ func (s storyWriter) causesOf(e *Episode) []histories.FaultSpan {
 	})
 }
 
-// addStoryOfFirstLoss tells of a lost write, if the worst episode of no path does.
+// addStoryOfFirstLoss adds a story about the first lost write, unless the worst episode of some
+// path is already about a loss.
 func (s storyWriter) addStoryOfFirstLoss() {
 	tellsLoss := func(e Episode) bool {
 		return e.Copies != nil && e.Divergence.IsTold() && e.Divergence.Kind == divergence.Lost
@@ -171,7 +191,8 @@ func (s storyWriter) addStoryOfFirstLoss() {
 	write := &s.History.Operations[s.Losses.Writes[0]]
 	proof := narrate.Proof{Parts: []narrate.Part{{Index: int(write.Invoked)}}, Path: -1}
 	if builder := s.FindStory(proof); builder != nil && builder.Story.Kind == divergence.Lost {
-		// A loss concerns all paths. With that of the worst episode, it is ranked beside that episode.
+		// A loss concerns all paths. Give it the path of the worst episode, so that reports show
+		// the two together.
 		path := s.History.Paths[builder.ViolatingOp().Path]
 		if ranked := s.v.RankedEpisodes(nil); len(ranked) > 0 {
 			path = ranked[0].Path
@@ -180,7 +201,9 @@ func (s storyWriter) addStoryOfFirstLoss() {
 	}
 }
 
-// addStoryOfPath tells the divergence of a path whose episodes do not. Sets, counters and messages have no such episodes.
+// addStoryOfPath adds a story for a path that is divergent or has lost writes, if none of its
+// episodes has one. That is the usual case for sets, counters and messages, whose episodes have no
+// stories. verdict is the verdict on that path, or the whole verdict.
 func (s storyWriter) addStoryOfPath(name string, verdict *Verdict) {
 	if verdict.Verdict != ClassDivergent && verdict.ProvenLosses() == 0 {
 		return
@@ -195,7 +218,8 @@ func (s storyWriter) addStoryOfPath(name string, verdict *Verdict) {
 	if slices.ContainsFunc(shown, func(e Episode) bool { return e.Divergence.IsTold() }) {
 		return
 	}
-	// If read committed is broken, a node that went back elsewhere is beside the point.
+	// If a promise that allows divergence is broken, such as read committed, a story about some
+	// node that went back would not explain the failure.
 	anyStoryMatters := verdict.Kept != Violated || verdict.Promise.Implies(OrderedLag)
 	if len(shown) > 0 && !anyStoryMatters {
 		return
@@ -219,7 +243,8 @@ func (s storyWriter) addStoryOfPath(name string, verdict *Verdict) {
 	}
 }
 
-// findStoryAmongAnomalies returns the first anomaly of a path that shows a story, or nil.
+// findStoryAmongAnomalies returns the first story that an anomaly of the path shows, and that
+// anomaly. Both are nil if there is none.
 func (s storyWriter) findStoryAmongAnomalies(path string, verdict *Verdict) (*narrate.StoryBuilder, *Anomaly) {
 	for _, a := range verdict.Anomalies {
 		if builder := s.findStory(path, &a); builder != nil {
@@ -247,7 +272,7 @@ func mainProof(verdict *Verdict) *Anomaly {
 	return new(verdict.Anomalies[max(0, n)])
 }
 
-// addTableWithoutStory adds the table of a proof that fits no story.
+// addTableWithoutStory adds the table of copies for a proof that fits no story.
 func (s storyWriter) addTableWithoutStory(path string, proof *Anomaly) {
 	var conflicting []int
 	if proof.Kind.Divergent() { // the reads of another proof may only lag
@@ -262,6 +287,8 @@ func (s storyWriter) addTableWithoutStory(path string, proof *Anomaly) {
 	}
 }
 
+// addOtherDivergence adds a story that belongs to no episode to Verdict.OtherDivergences. proof may
+// be nil.
 func (s storyWriter) addOtherDivergence(path string, builder *narrate.StoryBuilder, proof *Anomaly) {
 	op := builder.ViolatingOp()
 	e := Episode{Node: builder.Story.Blamed, Path: path, Kind: EpisodeContradiction, Proof: proof}
@@ -281,6 +308,7 @@ func (s storyWriter) addOtherDivergence(path string, builder *narrate.StoryBuild
 	s.v.OtherDivergences = append(s.v.OtherDivergences, e)
 }
 
+// proofForNarrator converts an anomaly to the form that package narrate takes.
 func (s storyWriter) proofForNarrator(path string, a *Anomaly) narrate.Proof {
 	p := narrate.Proof{
 		Path:      int16(slices.Index(s.History.Paths, path)),

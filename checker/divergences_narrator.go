@@ -11,7 +11,12 @@ import (
 	"github.com/stalemate-io/stalemate/internal/functions"
 )
 
-// addDivergenceStories adds the stories and the tables of copies, if package narrate understands the data of the model.
+// This file sets up package narrate for a model. That package explains a divergence as a story,
+// such as "n2 skipped the change of x to 2". divergences.go decides which stories a verdict gets.
+
+// addDivergenceStories adds the stories and the tables of what each node held to v, the verdict on
+// h. It does nothing if package narrate does not understand the data of the model d. For the model
+// Leadership, it also sets v.RecordsBehind.
 func (v *Verdict) addDivergenceStories(h *histories.History, d *descriptor, o *Options, state checkState) {
 	data, hasStories := d.narratedData(h)
 	if !hasStories {

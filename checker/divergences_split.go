@@ -11,17 +11,24 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Episodes are found by the nodes that gave wrong answers. After a split brain these are mostly the healthy nodes, whose
-// answers contradict only the writes of the node that was cut off. This file gives such episodes to that node, and
-// merges all episodes of one split.
+// An Episode is a period in which one node served wrong reads, so it first blames the node that
+// answered. After a split brain that is misleading:
+//
+//	n1 is cut off, and acknowledges a write
+//	n2 and n3 go on without that write, so their reads contradict it
+//
+// The reads of the healthy nodes n2 and n3 form the episodes, but n1 is at fault. This file
+// reassigns such episodes to the node that was cut off, and merges all episodes of one split brain.
 
 // splitEpisode is an episode that a split brain explains.
 type splitEpisode struct {
 	*Episode
-	// readers are the nodes that gave its answers.
+	// readers are the nodes that served the episode's reads.
 	readers []string
 }
 
+// splitKey identifies a split brain on one read path, by the blamed node and the position at which
+// the fault began.
 type splitKey struct {
 	blamed, path string
 	faultStart   int32
@@ -30,8 +37,9 @@ type splitKey struct {
 // splitEpisodes has the worst episode of each split brain on each path.
 type splitEpisodes map[splitKey]*splitEpisode
 
-// addOrMerge gives an episode to the node that its builder blames. It reports whether the episode was merged into an earlier one,
-// and so has to be removed.
+// addOrMerge reassigns an episode to the node that its story blames. If the same split brain
+// already has an episode, it merges e into that one and returns true. The caller must then remove
+// e.
 func (all splitEpisodes) addOrMerge(e *Episode, builder *narrate.StoryBuilder) (isMerged bool) {
 	key := splitKey{builder.Story.Blamed, e.Path, builder.Split.Fault.Start}
 	first, isMerged := all[key]
@@ -55,7 +63,8 @@ func (all splitEpisodes) addOrMerge(e *Episode, builder *narrate.StoryBuilder) (
 	return isMerged
 }
 
-// blameSplit makes an episode one of the node that took writes during a split, with that fault as its only cause.
+// blameSplit reassigns an episode to the node that accepted writes during a split brain, and makes
+// the fault behind the split its only cause.
 func (e *Episode) blameSplit(builder *narrate.StoryBuilder) {
 	e.Node = builder.Story.Blamed
 	e.Candidates = nil
@@ -65,7 +74,7 @@ func (e *Episode) blameSplit(builder *narrate.StoryBuilder) {
 	e.setStory(story)
 }
 
-// mergeReads adds the reads of another episode.
+// mergeReads adds the reads of another episode to e, and widens the time span of e to include them.
 func (e *Episode) mergeReads(other *Episode) {
 	e.StaleReads += other.StaleReads
 	e.ContradictoryReads += other.ContradictoryReads
@@ -84,8 +93,9 @@ func (e *Episode) mergeReads(other *Episode) {
 	}
 }
 
-// findUnrelatedStory returns the story of the last read of an episode, if that is wrong for another reason than a split
-// brain. For example, a node may first lack a write of a leader that was cut off, and then get stuck.
+// findUnrelatedStory returns the story of an episode's last read, if that read is wrong for a
+// reason other than a split brain, and otherwise nil. For example, a node may first lack a write of
+// a leader that was cut off, and then get stuck. That node deserves the blame for its episode.
 func (s storyWriter) findUnrelatedStory(e *Episode) *narrate.StoryBuilder {
 	last := operationCompletedAt(s.History, int32(e.LastEvent))
 	if e.ContradictoryReads < 2 || last == nil {

@@ -10,6 +10,11 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// This file checks the leader election of an application. Such a history has no client operations.
+// It only records when each instance claimed to lead and, optionally, when it did the leader's
+// work. Package leaders measures it, and this file builds the verdict: an overlap of two leaders
+// becomes an Episode, and a vacancy (a time without a leader) becomes an Outage.
+
 // These describe the election of an application: see histories.History.Instances. docs/reference/verdict-json.md lists their fields.
 type (
 	// Election says when the instances acted as leader.
@@ -17,19 +22,21 @@ type (
 	//
 	//	go doc github.com/stalemate-io/stalemate/checker/internal/leaders.Election
 	Election = leaders.Election
-	// Tenure is a time in which an instance took itself for the leader.
-	// For its fields, see [leaders.Tenure]:
+	// Tenure is a period in which an instance considered itself the leader. For its fields, see
+	// [leaders.Tenure]:
 	//
 	//	go doc github.com/stalemate-io/stalemate/checker/internal/leaders.Tenure
 	Tenure = leaders.Tenure
-	// Takeover compares the tenure of a new leader with that of an earlier one.
-	// For its fields, see [leaders.Takeover]:
+	// Takeover compares the tenure of a new leader with the tenure of an earlier leader. For its
+	// fields, see [leaders.Takeover]:
 	//
 	//	go doc github.com/stalemate-io/stalemate/checker/internal/leaders.Takeover
 	Takeover = leaders.Takeover
-	// Fencing says whether a resource could have refused an old leader's work.
+	// Fencing says whether a resource could have refused an old leader's work by comparing fencing
+	// tokens.
 	Fencing = leaders.Fencing
-	// Cut is what ended an overlap before the leaders did.
+	// Cut is an outside event that ended an overlap, so that it is unknown how long the overlap
+	// would have lasted.
 	Cut = leaders.Cut
 	// Crowd describes an overlap in which more than two instances took part.
 	// For its fields, see [leaders.Crowd]:
@@ -47,9 +54,11 @@ type (
 const (
 	// Fenced means that all the old leader's work in the overlap had a lower token than any of the new leader.
 	Fenced = leaders.Fenced
-	// Unfenced means that some of it had no token, or none that was lower.
+	// Unfenced means that some of the old leader's work in the overlap had no token, or a token
+	// that was not lower.
 	Unfenced = leaders.Unfenced
-	// MaybeFenced means that one of the two showed no token, or that it is open which of the two was the new one.
+	// MaybeFenced means that one of the two leaders showed no token, or that it is unknown which of
+	// them was the new one.
 	MaybeFenced = leaders.MaybeFenced
 )
 
@@ -93,11 +102,16 @@ func checkElection(h *histories.History, o Options) (*Verdict, error) {
 	return v, nil
 }
 
-// minPlausibleElection is the length below which a history probably counts its time in another unit than it seems to.
+// minPlausibleElection is the length below which an election's times are probably not in
+// nanoseconds, as they are assumed to be.
 const minPlausibleElection = int64(10 * time.Millisecond)
 
+// warnOfElection adds a doubt if the election ended without a leader, and a warning if its times
+// seem to have the wrong unit.
 func (v *Verdict) warnOfElection(h *histories.History, measured *leaders.MeasuredElection) {
-	// A history may well end during a failover, or just after its instances were shut down.
+	// A history may well end during a failover, or just after its instances were shut down. So a
+	// vacancy at the end counts only if it is the longest one, and too long for an ordinary
+	// election.
 	isLeftVacant := measured.FinalVacancy == measured.LongestVacancy && measured.FinalVacancy > leaders.LongestElection
 	if !settled(h) {
 		v.Doubt(CodeUnsettled, "no instance led at the end, although all faults were healed; look in their logs for why")
@@ -114,17 +128,20 @@ const (
 	uncheckedWorkText = "the events works were not checked, since a history with operations is no election; check it once more without its operations"
 )
 
-// warnOfUncheckedWork looks at a history with operations.
+// warnOfUncheckedWork warns if a history has both operations and "works" events. It is then not
+// checked as an election, so these events are ignored.
 func (v *Verdict) warnOfUncheckedWork(h *histories.History) {
 	if len(h.Operations) > 0 && len(h.Work()) > 0 {
 		v.Warn(CodeUncheckedWork, uncheckedWorkText)
 	}
 }
 
-// errNoInstances is for a history that has roles and no operations.
+// errNoInstances is returned for a history that reports roles, but has neither operations nor a
+// list of instances.
 var errNoInstances = fmt.Errorf("%w: it has no operations. To check it as an election, list the instances in an event such as "+
 	`{"time":0,"process":"cluster","type":"info","f":"members","value":["a1","a2"],"role":"instance"}`, ErrNothingChecked)
 
+// validateElection returns an error if the options or the events do not fit an election.
 func validateElection(h *histories.History, o Options) error {
 	if o.Model != (Model{}) || (o.Promise != "" && o.Promise != None) || o.MaxStaleness > 0 || len(o.Paths) > 0 {
 		return fmt.Errorf("%w: it is an election, which has no reads, so no model, level or staleness applies", ErrNothingChecked)
@@ -138,6 +155,8 @@ func validateElection(h *histories.History, o Options) error {
 	return nil
 }
 
+// episodeOfOverlap converts a period with two leaders to an Episode that blames the leader who
+// should have stopped.
 func episodeOfOverlap(o leaders.Overlap, assumes Assumptions) Episode {
 	e := Episode{
 		Node: o.Old, Kind: EpisodeTwoLeaders, DeposedLeader: true, Evidence: Evidence(leaders.Claimed),
@@ -161,8 +180,8 @@ func outageOfVacancy(vacancy leaders.Vacancy) Outage {
 	return o
 }
 
-// JudgeWork is like JudgeLeaders. In an election it counts only double work, and not a role that an instance keeps
-// without working.
+// JudgeWork is like JudgeLeaders, but in an election it counts only overlaps in which the old
+// leader still worked. An instance that keeps the role without working is not counted.
 func (v *Verdict) JudgeWork(about About, limit time.Duration) (_ Answer, why string, assumes Assumptions) {
 	if v.Election == nil {
 		return v.JudgeLeaders(about, limit)
@@ -171,6 +190,8 @@ func (v *Verdict) JudgeWork(about About, limit time.Duration) (_ Answer, why str
 	return Answer(answer.Result), answer.Why, answer.Assumes
 }
 
+// judgeElection answers one requirement about an election. limit is used only for AboutOverlap, and
+// byWork is set for JudgeWork.
 func (v *Verdict) judgeElection(about About, limit time.Duration, byWork bool) leaders.Answer {
 	found := leaders.ElectionFindings{Election: v.Election, Recorder: v.leaderBasis().Recorder, ByWork: byWork}
 	switch about {

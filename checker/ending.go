@@ -11,12 +11,19 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// endCheck tells whether the last reads of a history were stale, over all paths and in any model of objects or
-// transactions. Such a read is lag only if the lag ended, which the history then does not show. See
-// ending_unread.go for nodes that may be stuck, and ending_unseen.go for writes that may be lost.
+// endCheck examines the last reads of each key, on all read paths, for any model of objects or
+// transactions. A stale read in the middle of a history is only lag, because later reads show that
+// the node caught up. If the last read is stale, nothing shows that: the node may be stuck
+// (ending_unread.go), or the write may be lost (ending_unseen.go).
+//
+// This file groups the operations by key, and finds the change that a given read has missed. A
+// change is any operation or step that modifies a key.
 type endCheck struct {
 	*check
-	final  int32
+	// final is the position of the event "final-reads", which says that the system has settled. It
+	// is histories.Open if there is no such event.
+	final int32
+	// writes is nil if there is nothing to examine.
 	writes *written.Index
 	keys   []keyAccesses
 	work   int // see maxEndCheckWork
@@ -42,7 +49,8 @@ type keyState struct {
 	list  histories.Prefix
 }
 
-// newEndCheck returns an ending without keys if no read can have been stale.
+// newEndCheck prepares the check for the history h with the verdict v. The result has no keys if
+// the history is linearizable, or if the model is about neither objects nor transactions.
 func newEndCheck(h *histories.History, d *descriptor, o Options, state checkState, v *Verdict) *endCheck {
 	e := &endCheck{check: &check{h: h, model: d, options: &o, state: state}, final: recorded.FinalReads(h)}
 	if v.Verdict == ClassLinearizable || (d.subject != OfObjects && d.subject != OfTransactions) {
@@ -64,11 +72,14 @@ func newEndCheck(h *histories.History, d *descriptor, o Options, state checkStat
 	return e
 }
 
-// hasSteps reports whether the keys are those of the steps of transactions.
+// hasSteps reports whether the history consists of transactions. Its keys are then the keys in
+// their steps, and not History.Keys.
 func (e *endCheck) hasSteps() bool {
 	return e.model.subject == OfTransactions || e.spec.Model == model.Registers
 }
 
+// addOperations fills e.keys for a history of single objects. It counts first, to allocate each
+// slice once.
 func (e *endCheck) addOperations() {
 	reads := make([]int, len(e.h.Keys))
 	others := make([]int, len(e.h.Keys))
@@ -96,6 +107,7 @@ func (e *endCheck) addOperations() {
 	}
 }
 
+// addSteps fills e.keys for a history of transactions.
 func (e *endCheck) addSteps() {
 	for key, name := range e.h.Data.StepKeys() {
 		e.keys = append(e.keys, keyAccesses{index: int32(key), name: e.h.Data.Unpack(name)})
@@ -116,7 +128,7 @@ func (e *endCheck) addSteps() {
 	}
 }
 
-// keyOf returns how the index of writes names a key.
+// keyOf returns the key under which written.Index knows k. The keys of steps are negative there.
 func (e *endCheck) keyOf(k *keyAccesses) written.Key {
 	if e.hasSteps() {
 		return ^written.Key(k.index)
@@ -131,8 +143,12 @@ func (e *endCheck) wasAcknowledgedBefore(change, read keyAccess) bool {
 	return e.operation(change).Outcome == histories.Happened && e.operation(change).Precedes(e.operation(read))
 }
 
-// findMissedChange returns the first change that was due and that a read lacks, or noOp if the read may be fresh. If
-// the model does not tell which one it lacks, or a search gave up, it returns the last that was due.
+// findMissedChange returns the index of the first change that was acknowledged before a read began
+// and that the read lacks, or noOp if the read may be fresh.
+//
+// Some reads, such as the sum of a counter, do not show which change they lack. A search then
+// decides whether the read is stale, and missed is the last change acknowledged before the read. If
+// that search gives up, missed is the same change, and decided is false.
 func (e *endCheck) findMissedChange(ctx context.Context, k *keyAccesses, read keyAccess) (missed int32, decided bool) {
 	switch {
 	case e.model.collectsElements:
@@ -152,7 +168,8 @@ func (e *endCheck) findMissedChange(ctx context.Context, k *keyAccesses, read ke
 	return noOp, true
 }
 
-// readsIdentifyMissedWrite reports whether a stale read shows which write it lacks, as a sum does not.
+// readsIdentifyMissedWrite reports whether a stale read shows which write it lacks. That is true of
+// registers, sets and lists, but not of the sum of a counter.
 func (e *endCheck) readsIdentifyMissedWrite() bool {
 	return e.model.collectsElements || e.hasSteps() || e.spec.Model.Register
 }
@@ -186,10 +203,12 @@ func (e *endCheck) firstNewerWrite(k *keyAccesses, read keyAccess) int32 {
 	return recorded.IndexOf(e.h, missed)
 }
 
-// maxEndCheckWork limits the searches of checkReadAgainstChanges. Each counts as the changes of its key.
+// maxEndCheckWork limits the total cost of the searches in checkReadAgainstChanges. Each search
+// costs as many units as its key has changes.
 const maxEndCheckWork = 1 << 22
 
-// checkReadAgainstChanges answers whether a read is linearizable with the changes alone.
+// checkReadAgainstChanges returns whether one read is linearizable together with the changes of its
+// key. The other reads are left out, since they may be stale too.
 func (e *endCheck) checkReadAgainstChanges(ctx context.Context, k *keyAccesses, read keyAccess) Answer {
 	if e.work > maxEndCheckWork {
 		return Undecided

@@ -14,7 +14,11 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A node looks stuck if it missed a write for so long with no fault in force.
+// This file reports nodes whose last read was stale, and that were not read again after the system
+// had settled. Reads after that point are called final reads. endCheck is in ending.go.
+
+// looksStuckAfter is for how long a node must have missed a write, with no fault in force, to look
+// stuck rather than slow.
 const looksStuckAfter = int64(5 * time.Second)
 
 // maxNodesInWarning is how many nodes a warning names.
@@ -27,8 +31,10 @@ const maxNodesInWarning = 6
 //	the system settles
 //	read 1 at a
 //
-// Nothing shows that b caught up. That is a warning, and a doubt if b looks stuck on a path that promises to
-// catch up. A pass without any final reads gets only the warning. In any case, Verdict.LookStuck names b.
+// Nothing shows that b caught up, so v gets a warning. It gets a doubt instead, which turns a pass
+// into undecided, if b looks stuck, the history has final reads, and b's read path promises at
+// least ordered lag. Without any final reads, only a pass gets the warning. Verdict.LookStuck lists
+// b if it looks stuck.
 func (e *endCheck) reviewUnreadNodes(ctx context.Context, v *Verdict) {
 	hasFinalReads := e.final != histories.Open
 	needsNoWarning := !hasFinalReads && (v.Kept != Holds || v.Warns(CodeMaybeLost))
@@ -77,8 +83,9 @@ func (e *endCheck) reviewUnreadNodes(ctx context.Context, v *Verdict) {
 	}
 }
 
-// firstMissedChange returns the operation since which a read was stale. For a counter, findMissedChange names only the last
-// change that was due, so a stuck node would always seem to be only one change late.
+// firstMissedChange returns the change since which a read was stale, given the result of
+// findMissedChange. For a counter that result is only the last change before the read, by which a
+// stuck node would always seem to be just one change behind.
 func (e *endCheck) firstMissedChange(read *histories.Operation, missed int32) *histories.Operation {
 	if e.readsIdentifyMissedWrite() {
 		return &e.h.Operations[missed]
@@ -86,6 +93,7 @@ func (e *endCheck) firstMissedChange(read *histories.Operation, missed int32) *h
 	return written.FirstToComplete(&e.h.Operations[missed], e.writes.FirstMissed(read))
 }
 
+// listSomeNodes lists the first few names in sorted order, and counts the rest.
 func listSomeNodes(names []string) string {
 	slices.Sort(names)
 	names = slices.Compact(names)
@@ -95,8 +103,9 @@ func listSomeNodes(names []string) string {
 	return words.Nodes(names)
 }
 
-// lastReadsBeforeFinal returns the last read of a key on each node and path that has no final read of it. On a
-// path of leaders, only the last node counts.
+// lastReadsBeforeFinal returns the last read of a key for each node and path that has no final read
+// of that key. On a path that only leaders serve, all nodes count as one, since a former leader no
+// longer answers there.
 func (e *endCheck) lastReadsBeforeFinal(k *keyAccesses, isLeaderOnly []bool) (reads []keyAccess) {
 	seen := map[recorded.NodeAndPath]bool{}
 	var previous recorded.NodeAndPath
@@ -118,8 +127,8 @@ func (e *endCheck) lastReadsBeforeFinal(k *keyAccesses, isLeaderOnly []bool) (re
 	return reads
 }
 
-// faultFreeTimeBetween returns how long before a read both a write and all faults had ended. It is at most 0
-// without times.
+// faultFreeTimeBetween returns for how many nanoseconds before a read both the write and all faults
+// had ended. The result is at most 0 if the history has no times.
 func (e *endCheck) faultFreeTimeBetween(write, read *histories.Operation) int64 {
 	if write.Return == histories.UnknownTime || read.Call == histories.UnknownTime {
 		return 0
@@ -133,9 +142,13 @@ func (e *endCheck) faultFreeTimeBetween(write, read *histories.Operation) int64 
 	return read.Call - since
 }
 
-// leaderOnlyPaths reports for each path whether only leaders serve it, so that a former one owes no final
-// read. Either the history says so, or all nodes that answered on it have led, and no two of them served a
-// key together before the first fault or in the final reads. If onlyClusterLeaders is set, leaders of keys do not count.
+// leaderOnlyPaths reports for each of History.Paths whether only leaders serve it. On such a path,
+// a former leader is not expected to answer a final read.
+//
+// The history may declare that. Otherwise it is assumed if every node that answered on the path has
+// led at some time, no two nodes took turns serving a key before the first fault, and no two nodes
+// served a key in the final reads. If onlyClusterLeaders is set, leading a single key does not
+// count as having led.
 func leaderOnlyPaths(h *histories.History, onlyClusterLeaders bool) []bool {
 	hasLed := make([]bool, len(h.Nodes))
 	for _, t := range h.Terms() {

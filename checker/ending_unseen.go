@@ -13,32 +13,36 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A write that is lost before anybody builds on it looks like lag that has not ended yet:
+// This file looks for lost writes at the end of a history, with the endCheck of ending.go. A write
+// that is lost before anybody builds on it looks like lag that has not ended yet:
 //
 //	add 1 at a
 //	a is killed
 //	read 0 at a
 //	read 0 at b
 //
-// Without final reads, one order explains this. But the history must not count as one in which nothing was
-// lost. So there is a warning if the last reads of a key are stale, unless that is ordinary lag. It is if the
-// node that last had the write was not disturbed, and also
+// Without final reads (reads after the system has settled), lag explains this history. But the
+// verdict must not say that nothing was lost. So a loss is suspected if the last reads of a key are
+// stale, unless they look like ordinary lag. They do if the node that last had the write was
+// neither hit by a fault nor replaced as leader, and also
 //
 //   - that node has returned the write, or
 //   - only one read is stale, at another node, or
 //   - the reads were stale only for the last moment of the history.
 
-// The last moment is shorter than maxOrdinaryLag, and than this part of the history.
+// The last moment of a history is shorter than maxOrdinaryLag, and also shorter than the history's
+// length divided by ordinaryLagDivisor.
 const (
 	maxOrdinaryLag     = int64(time.Second)
 	ordinaryLagDivisor = 10
 )
 
-// maxStatesTried is how many different results at the end of a key are looked at.
+// maxStatesTried limits how many different results are examined at the end of one key, since each
+// may need a search.
 const maxStatesTried = 16
 
-// findUnseenWrite returns why a write may be lost, and what would decide that. Both are empty if the last reads of
-// every key are fresh, or show only ordinary lag.
+// findUnseenWrite returns why a write may be lost, and what the user can record to decide that.
+// Both are empty if the last reads of every key are fresh, or show only ordinary lag.
 func (e *endCheck) findUnseenWrite(ctx context.Context, v *Verdict) (reason, remedy string) {
 	terms := e.h.Terms()
 	isCovered := keysCoveredByStore(e.h, e.state, v)
@@ -64,15 +68,18 @@ func (e *endCheck) findUnseenWrite(ctx context.Context, v *Verdict) (reason, rem
 	return "", ""
 }
 
-// staleTail is the stale reads with which a key ends.
+// staleTail is the unbroken run of stale reads with which a key ends.
 type staleTail struct {
 	reads []keyAccess
-	// missed is a write that the last of them may lack, and fresh the read before them, or noOp.
+	// missed is a write that the last of the reads may lack. fresh is the read just before them.
+	// Both are indexes into History.Operations, or noOp.
 	missed, fresh int32
-	// isLonger is set if earlier reads may be stale too.
+	// isLonger is set if maxStatesTried was reached, so that earlier reads may be stale too.
 	isLonger bool
 }
 
+// findStaleTail goes backwards through the reads of a key until it finds a fresh one. decided is
+// false if a search gave up.
 func (e *endCheck) findStaleTail(ctx context.Context, k *keyAccesses) (tail staleTail, decided bool) {
 	tail = staleTail{missed: noOp, fresh: noOp}
 	missedBy := map[keyState]int32{}
@@ -103,6 +110,8 @@ func (e *endCheck) findStaleTail(ctx context.Context, k *keyAccesses) (tail stal
 	return tail, true
 }
 
+// isOrdinaryLag applies the rule at the top of this file to a tail that has at least one read.
+// terms says who led when.
 func (e *endCheck) isOrdinaryLag(k *keyAccesses, tail staleTail, terms []histories.Term) bool {
 	if tail.isLonger && !e.readsIdentifyMissedWrite() {
 		return false
@@ -110,6 +119,7 @@ func (e *endCheck) isOrdinaryLag(k *keyAccesses, tail staleTail, terms []histori
 	lastRead := tail.reads[len(tail.reads)-1]
 	last := e.operation(lastRead)
 	missed := e.firstMissedChange(last, tail.missed)
+	// holder is the last operation that shows that some node had the write.
 	holder := missed
 	wasReturned := tail.fresh != noOp && holder.Precedes(&e.h.Operations[tail.fresh])
 	if wasReturned {

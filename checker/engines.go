@@ -2,10 +2,11 @@ package checker
 
 import "github.com/stalemate-io/stalemate/checker/internal/linear"
 
-// Engine is a method of deciding linearizability.
+// Engine is a method of deciding linearizability. See [Options].
 type Engine string
 
-// The engines. The zero Engine is EngineAuto. A verdict also names EngineVersions.
+// The engines. The zero Engine means EngineAuto. EngineVersions cannot be requested, but a verdict
+// may name it.
 const (
 	EngineAuto      Engine = Engine(linear.EngineAuto)      // the fastest one that applies to each key
 	EngineFast      Engine = Engine(linear.EngineFast)      // exact rules

@@ -13,6 +13,10 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// A failing history may have thousands of wrong reads. Package incident groups them into a few
+// periods, each of one node, and finds the faults that may have caused them. This file turns those
+// periods into the Episodes of a verdict.
+
 // EpisodeKind says why the reads of an episode were wrong.
 type EpisodeKind string
 
@@ -29,7 +33,8 @@ const (
 	EpisodeFormerLeader = EpisodeKind(incident.FormerLeader)
 	// EpisodeLag is any other node that is behind.
 	EpisodeLag = EpisodeKind(incident.Lag)
-	// EpisodeTwoLeaders is an instance of an election that acts as leader beside a later one. It has no reads.
+	// EpisodeTwoLeaders is an instance of an election that still acts as leader while a later
+	// leader does too. It has no reads.
 	EpisodeTwoLeaders EpisodeKind = "two-leaders"
 )
 
@@ -43,9 +48,10 @@ type Episode struct {
 	Kind EpisodeKind `json:"kind"`
 	// DeposedLeader is true if Kind is EpisodeDeposedLeader or EpisodeTwoLeaders.
 	DeposedLeader bool `json:"deposed_leader"`
-	// Evidence is set for a deposed leader.
+	// Evidence is set for a deposed leader. It says what shows that the node still acted as leader.
 	Evidence Evidence `json:"evidence,omitempty"`
-	// Open is set if the node may have been a deposed leader. It is the last of the episode's reads.
+	// Open is set if the history leaves open whether the node was a deposed leader. It describes
+	// the last of the episode's reads.
 	Open *OpenRead `json:"open,omitempty"`
 	// Key is the key or partition that a deposed leader had led. It is empty if it had led the cluster.
 	Key string `json:"key,omitempty"`
@@ -63,7 +69,8 @@ type Episode struct {
 	// AnsweredAfterMS is set if a read waited for so long that its answer arrived much later than
 	// StalenessMS after the write that it missed, as at a paused node. It is the longest such time.
 	AnsweredAfterMS *float64 `json:"answered_after_ms,omitempty"`
-	// LowerBounds is as in Verdict.
+	// LowerBounds is set if the true staleness may be greater than these numbers. See
+	// Verdict.LowerBounds.
 	LowerBounds bool `json:"lower_bounds,omitempty"`
 	// FirstEvent and LastEvent are FromMS and ToMS as positions in the history.
 	FirstEvent int `json:"first_event"`
@@ -71,30 +78,33 @@ type Episode struct {
 	// Fault is the cause, if just one fault can be: it touched the node or its leader between the
 	// last right answer and the first wrong one. If several did, it is nil and Candidates lists them.
 	Fault *Fault `json:"fault"`
-	// Candidates is a pointer so that episodes can be compared. Faults is easier to use.
+	// Candidates lists the possible causes if there are several. It is a pointer so that episodes
+	// stay comparable. The method Faults is easier to use.
 	Candidates *[]Fault `json:"candidates,omitempty"`
 	// Successor is who had taken over from a deposed leader. If Takeover.NewWasCutOff is set, it is the rightful leader.
 	Successor *Term `json:"successor,omitempty"`
 	// Takeover is set for EpisodeTwoLeaders.
 	Takeover *Takeover `json:"takeover,omitempty"`
-	// Proof is an anomaly that is made of its reads. Only the worst episode of each path has one.
+	// Proof is an anomaly that consists of the episode's reads. Only the worst episode of each path
+	// has one.
 	Proof *Anomaly `json:"proof,omitempty"`
-	// Divergence says what its contradictory reads show. Verdicts of earlier releases have none.
+	// Divergence explains what the contradictory reads show. Verdicts of earlier releases have
+	// none.
 	Divergence *divergence.Story `json:"divergence,omitempty"`
-	// Copies has what each copy held meanwhile. Only the worst episode of a path has it, if that is a divergence, or is
-	// about who leads a partition.
+	// Copies is a table of what each node held meanwhile. Only the worst episode of a path has one,
+	// and only if that episode is a divergence or is about who leads a partition.
 	Copies *divergence.Copies `json:"copies,omitempty"`
-	// Text tells the episode in a few sentences.
+	// Text describes the episode in a few sentences.
 	Text string `json:"text"`
-	// Assumes is what it takes to say that the node was a deposed leader, or that it was none.
+	// Assumes lists the assumptions behind saying that the node was, or was not, a deposed leader.
 	Assumes Assumptions `json:"assumes,omitempty"`
 }
 
 // Diverges reports whether the episode shows more than lag.
 func (e *Episode) Diverges() bool { return e.ContradictoryReads > 0 || e.Divergence != nil }
 
-// IsOnlyStory reports whether the episode is one of Verdict.OtherDivergences. It then counts no reads, and its times are
-// those of one operation.
+// IsOnlyStory reports whether the episode has a story but no contradictory reads, as the entries of
+// Verdict.OtherDivergences do. Its times then refer to a single operation.
 func (e *Episode) IsOnlyStory() bool { return e.Divergence != nil && e.ContradictoryReads == 0 }
 
 // Faults returns the faults that may have caused the episode, in the order in which they began.
@@ -119,7 +129,8 @@ func (c *check) cluster() *incident.Cluster {
 	}
 }
 
-// setEpisodes sets the episodes of a verdict on one path. x has to have its wrong reads.
+// setEpisodes sets the episodes of a verdict on one read path. x.wrong must be set. A panic only
+// adds a warning, since a bug in an explanation must not cost the verdict.
 func (c *check) setEpisodes(v *Verdict, x *explainer) {
 	failed := safely(func() {
 		cluster := c.cluster()
@@ -167,6 +178,7 @@ func episodeOf(p *incident.Period, story incident.Description) Episode {
 	return e
 }
 
+// setCause sets Fault if there is one candidate, and Candidates if there are several.
 func (e *Episode) setCause(candidates []*recorded.Fault) {
 	var faults []Fault
 	for _, f := range candidates {
@@ -179,7 +191,8 @@ func (e *Episode) setCause(candidates []*recorded.Fault) {
 	}
 }
 
-// toIncidentEpisode returns an episode without its story and proof.
+// toIncidentEpisode converts e to the type that package incident sorts and describes. That type has
+// no story and no proof.
 func (e *Episode) toIncidentEpisode() *incident.Episode {
 	return &incident.Episode{
 		Node: e.Node, Path: e.Path, Kind: incident.Kind(e.Kind), Key: e.Key, StaleReads: e.StaleReads, ContradictoryReads: e.ContradictoryReads,
@@ -188,8 +201,8 @@ func (e *Episode) toIncidentEpisode() *incident.Episode {
 	}
 }
 
-// describeWorstStaleEpisode tells the worst episode of a verdict that has stale reads, and how many others there
-// are. It is empty if there is none.
+// describeWorstStaleEpisode returns a clause about the worst episode that has stale reads, which
+// also counts the stale reads of all other episodes. It returns "" if there is no such episode.
 func describeWorstStaleEpisode(v *Verdict) string {
 	i := slices.IndexFunc(v.Episodes, func(e Episode) bool { return e.StaleReads > 0 && e.Kind != EpisodeRolledBack })
 	if i < 0 {
@@ -223,8 +236,9 @@ func (j *judgement) contradictoryReads() (reads []int32) {
 	return reads
 }
 
-// gatherEpisodes moves the episodes of a verdict's paths to the verdict, and adds who led. All
-// paths together count only if they show something that no single path does.
+// gatherEpisodes moves the episodes of all paths up to v, sorts them with the worst first, and sets
+// v.Leaders. The check of all paths together mostly finds the same reads again, so its episodes are
+// kept only if they show something that no single path does.
 func gatherEpisodes(h *histories.History, v *Verdict) {
 	v.Leaders = clusterTerms(h)
 	if v.Episodes == nil {

@@ -13,9 +13,13 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// judgeEventual checks that the final reads of each key agree on a state that its changes
-// explain, and returns the reason for the answer. If the history does not say which reads are
-// final, the last ones can show convergence, but not its absence.
+// This file checks eventual consistency. Earlier reads may return anything. Only the final reads
+// count, which clients make after the event "final-reads" has said that the system has settled.
+// They must agree, and return a state that the changes (writes or additions) explain.
+
+// judgeEventual sets the answer for the level Eventual, and returns the reason for it. Without the
+// event "final-reads", the last read of each node or client stands in. Such reads can show that the
+// nodes converged, but not that they never would, so the answer is then never Violated.
 func (j *judgement) judgeEventual() string {
 	hasFinalReads := recorded.FinalReads(j.h) != histories.Open
 	doubt := ""
@@ -67,7 +71,8 @@ func (j *judgement) judgeEventual() string {
 	return doubt
 }
 
-// hasNoVisibleChange reports whether no change is known to have taken effect.
+// hasNoVisibleChange reports whether no change was acknowledged and every read returned the initial
+// state. The final reads then agree trivially, which must not count as a pass.
 func (j *judgement) hasNoVisibleChange() bool {
 	for _, op := range j.view.Operations {
 		if op.Outcome != histories.Happened || (model.SkipsRead(&j.spec, op, model.ActRead) && op.F == histories.Read) {
@@ -92,7 +97,8 @@ type replica struct {
 	node int16
 }
 
-// lastReadsOfNodes returns when each replica was last read with success, over any path.
+// lastReadsOfNodes returns the position at which the last successful read of each replica was
+// invoked, on any path.
 func (j *judgement) lastReadsOfNodes() map[replica]int32 {
 	at := map[replica]int32{}
 	for i := range j.h.Operations {
@@ -103,8 +109,9 @@ func (j *judgement) lastReadsOfNodes() map[replica]int32 {
 	return at
 }
 
-// finalReadsAndChanges returns the final reads of a key, and the changes that may have happened. If
-// some final read is missing, it also says which.
+// finalReadsAndChanges divides the operations of one key into its final reads and the changes that
+// may have happened. readAt is the result of lastReadsOfNodes. missing says why the final reads are
+// incomplete, and is "" if they are complete.
 func (j *judgement) finalReadsAndChanges(ops []int32, readAt map[replica]int32) (reads, changes []int32, missing string) {
 	h, from, lastAcknowledged := j.h, recorded.FinalReads(j.h), int32(-1)
 	last := map[order.Observer]int32{} // read, or noOp if one is due
@@ -159,8 +166,9 @@ func (j *judgement) finalReadsAndChanges(ops []int32, readAt map[replica]int32) 
 	return reads, changes, missing
 }
 
-// compareFinalReads compares the final reads of a key with its changes and with each other. They must
-// include the changes that were acknowledged before a position.
+// compareFinalReads compares the final reads of a key with its changes and with each other. The
+// reads must include every change that was acknowledged before position. why explains any answer
+// but Holds, and proof has the operations that show a violation.
 //
 //	write 1
 //	write 2
@@ -210,8 +218,9 @@ func (j *judgement) compareFinalReads(key int32, reads, changes []int32, positio
 	return Holds, "", nil
 }
 
-// missedChange returns the first change that was acknowledged before a position, and that a final read lacks. It
-// returns none if no single change shows that, as for a counter.
+// missedChange returns the first change that was acknowledged before position and that a final read
+// lacks, as a slice of one element. It returns nil if no single change can be named, as for a
+// counter.
 func (j *judgement) missedChange(read int32, changes []int32, position int32) []int32 {
 	op := &j.h.Operations[read]
 	isUnchanged := j.spec.Model.Register && op.Result == j.spec.Start(op.Key)
@@ -226,11 +235,15 @@ func (j *judgement) missedChange(read int32, changes []int32, position int32) []
 	return nil
 }
 
-// finalReadCheck returns the state that a final read shows, or what is wrong with it. It is made
-// from the initial value, the changes that were acknowledged in time, and the open ones.
+// finalReadCheck examines the result of one final read. It returns the state in a form that can be
+// compared with other reads, and a phrase that says what is wrong with it, or "".
+//
+// Each model builds one from the key's initial value, the changes that were acknowledged in time,
+// and the open changes, which may or may not have taken effect.
 type finalReadCheck func(read histories.Value) (state histories.Value, wrong string)
 
-// Any write may win, as under "last write wins" with clocks that differ.
+// checkFinalRegister accepts any written value, since any write may win under "last write wins"
+// with clocks that differ. It accepts the initial value only if no write was acknowledged.
 func checkFinalRegister(_ *histories.History, initial histories.Value, acknowledged, open []histories.Value) finalReadCheck {
 	return func(read histories.Value) (histories.Value, string) {
 		if slices.Contains(acknowledged, read) || slices.Contains(open, read) || (read == initial && len(acknowledged) == 0) {
@@ -240,6 +253,8 @@ func checkFinalRegister(_ *histories.History, initial histories.Value, acknowled
 	}
 }
 
+// checkFinalSet accepts a set that has every acknowledged element, and no element that was never
+// added.
 func checkFinalSet(h *histories.History, initial histories.Value, acknowledged, open []histories.Value) finalReadCheck {
 	initial.EachElement(func(v histories.Value) { acknowledged = append(acknowledged, v) })
 	added := map[histories.Value]bool{}
@@ -261,7 +276,8 @@ func checkFinalSet(h *histories.History, initial histories.Value, acknowledged, 
 	}
 }
 
-// checkFinalCounter returns nil if the open additions have too many sums.
+// checkFinalCounter accepts the sum of all acknowledged additions and any subset of the open ones.
+// It returns nil if there are too many such sums to list.
 func checkFinalCounter(_ *histories.History, initial histories.Value, acknowledged, open []histories.Value) finalReadCheck {
 	const maxSums, maxSteps = 1 << 20, 1 << 26
 	number := func(v histories.Value) int64 { n, _ := v.AsInt(); return n }

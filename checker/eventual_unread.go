@@ -8,12 +8,30 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// needsFinalReadOfEveryNode reports whether convergence stays open if some node has no final read.
+// needsFinalReadOfEveryNode reports whether eventual consistency must stay undecided if some node
+// has no final read, which is a read after the system has settled. judgeEventual calls it.
 //
-// It does not if the history keeps ordered lag, which is stronger, and the nodes without such a read serve none: only leaders
-// do, or they were asked at the end and refused. A node that nobody asked may hold a state of its own, and one that was
-// behind when it last answered may be stuck.
+// Usually it must, because the unread node may hold a different value. But in many systems only the
+// leader serves reads, and such a system could then never pass:
+//
+//	write 1 at a, the leader
+//	b takes over, and the system settles
+//	read at a  refused, since a is a follower now
+//	read 1 at b
+//
+// So the missing read is excused if all of the following are true:
+//
+//   - The history keeps ordered lag, which is stronger than eventual consistency.
+//   - No node's last read was possibly stale and came before the final reads. Such a node may be
+//     stuck.
+//   - Only leaders serve the reads, or else every node was sent a final read, even if it refused. A
+//     node that was not tried may hold a state of its own.
+//
+// The second rule does not apply to read paths that only leaders serve, or to a linearizable
+// history.
 func (j *judgement) needsFinalReadOfEveryNode() bool {
+	// History.Nodes always begins with the unnamed node, so fewer than two means that no node is
+	// named.
 	if j.answers[OrderedLag] != Holds || len(j.h.Nodes) < 2 {
 		return true
 	}

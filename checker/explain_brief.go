@@ -12,10 +12,12 @@ import (
 	"github.com/stalemate-io/stalemate/internal/shorten"
 )
 
-// Some proofs have more operations than anybody can follow. This file shows a few of them, and says
-// what the others establish.
+// Some proofs of a violation have more operations than anybody can follow. This file shows only a
+// few of them, and says in words what the others establish. Such a shortened proof is called a
+// brief (linear.Failure.Brief).
 
-// abridgeProofs finds briefs for the failures that a verdict shows.
+// abridgeProofs computes the briefs for the failures that the verdict will list. If that panics,
+// the failure just gets no brief.
 func (j *judgement) abridgeProofs(ctx context.Context) {
 	spec := j.searched()
 	for n := range min(len(j.linear.Failures), maxAnomalies) {
@@ -24,8 +26,8 @@ func (j *judgement) abridgeProofs(ctx context.Context) {
 	}
 }
 
-// shortenProof returns the operations of a proof that are shown, with one that always is. If it leaves
-// some out, a clause says so.
+// shortenProof returns the operations of a proof that should be shown. For a long proof, these are
+// the last few, which include the operation always, and clause says how many were left out.
 func shortenProof(proof []int32, always int32) (shown []int32, clause string) {
 	all := slices.Compact(slices.Sorted(slices.Values(proof)))
 	if len(all) <= model.MaxProofOpsShown {
@@ -38,7 +40,7 @@ func shortenProof(proof []int32, always int32) (shown []int32, clause string) {
 	return shown, fmt.Sprintf("; the proof needs %d earlier operations too", len(all)-len(shown))
 }
 
-// describeLongFlaw describes a long proof that a register has no order.
+// describeLongFlaw describes a long proof that no order of a register's writes explains the reads.
 func (x *explainer) describeLongFlaw(f *order.Flaw, kind Kind) Anomaly {
 	last := f.Ops[len(f.Ops)-1]
 	shown, _ := shortenProof(f.Ops, last)
@@ -55,13 +57,13 @@ func (x *explainer) describeLongFlaw(f *order.Flaw, kind Kind) Anomaly {
 	return Anomaly{Kind: kind, Key: key, Node: x.h.Nodes[x.h.Operations[last].Node], Text: text + x.causeClause(last, shown...), Witness: x.witness(slices.Clone(shown)...)}
 }
 
-// maxStatesInText is how many states a text lists.
+// maxStatesInText is how many states describeStates lists.
 const maxStatesInText = 4
 
 // maxStateWidth is how many characters of a state a text shows.
 const maxStateWidth = 61
 
-// describeAbridgedFailure describes a failure of the linearizability check by its brief.
+// describeAbridgedFailure describes a violation of linearizability by its brief, which must be set.
 func (x *explainer) describeAbridgedFailure(f *linear.Failure) Anomaly {
 	b := f.Brief
 	a := Anomaly{Kind: KindNotLinearizable, Key: x.key(f.Key), Witness: x.witness(slices.Clone(b.Shown)...)}
@@ -95,8 +97,9 @@ func (x *explainer) describeAbridgedFailure(f *linear.Failure) Anomaly {
 	return a
 }
 
-// describeStates lists a few states, which are sorted. Of more it gives the number, and the words with which
-// they all begin: in a queue, these are the elements that leave next.
+// describeStates lists the possible states of an object, which must be sorted. If there are too
+// many, it gives their number and the words with which they all begin. For a queue, those words are
+// the elements that leave next.
 func describeStates(states []string) string {
 	if len(states) <= maxStatesInText {
 		labels := shorten.Among(states, maxStateWidth)

@@ -2,13 +2,19 @@ package checker
 
 import "github.com/stalemate-io/stalemate/checker/internal/incident"
 
-// causeClause names the faults that may have caused an anomaly, as a separate clause. It showed in the
-// operation last, and proof has the others that it needs.
+// This file names the faults that may have caused an anomaly. A fault is a candidate only if it
+// touched the nodes concerned between the last good observation and the first bad one. Package
+// incident calls that window the onset. Operations are given as indexes into History.Operations.
+
+// causeClause returns a clause that names the possible causes of an anomaly, to be appended to its
+// text. The anomaly became visible in the operation last, and proof has the other operations that
+// show it. The clause is "" if the history has no faults.
 func (x *explainer) causeClause(last int32, proof ...int32) string {
 	if len(x.faults) == 0 {
 		return ""
 	}
 	op := &x.h.Operations[last]
+	// For a stale or contradictory read, prefer the causes that its episode is based on.
 	if x.wrong != nil {
 		if candidates, known := incident.CausesOfRead(x.wrong(), last); known {
 			return incident.CauseClause(candidates, op)
@@ -18,8 +24,9 @@ func (x *explainer) causeClause(last int32, proof ...int32) string {
 	return incident.CauseClause(o.Candidates(x.faults), op)
 }
 
-// causeClauseOfFlaw is like during for a flaw in the order of writes. If one of two conflicting values comes from a node that
-// was cut off, that partition is the cause, whatever happened to the node that returned the other value.
+// causeClauseOfFlaw is like causeClause for a contradiction in the order of writes. If one of two
+// conflicting values comes from a node that was cut off, that network partition is the cause,
+// whatever happened to the node that returned the other value.
 func (x *explainer) causeClauseOfFlaw(kind Kind, last int32, proof []int32) string {
 	if kind == KindConflict || kind == KindDualLeader {
 		if cuts := incident.CutsDuring(x.h, x.faults, proof); len(cuts) > 0 {
@@ -31,6 +38,7 @@ func (x *explainer) causeClauseOfFlaw(kind Kind, last int32, proof []int32) stri
 
 func (x *explainer) onsetOf(proof []int32) incident.Onset { return incident.OnsetOfProof(x.h, proof) }
 
+// onsetOfLoss returns the window in which an element of a set was lost.
 func (x *explainer) onsetOfLoss(e element) incident.Onset {
 	return incident.OnsetOfLoss(x.h, x.faults, incident.LostElement{Add: e.add, Known: e.known, LastPresent: e.lastPresent, LastAbsent: e.lastAbsent})
 }

@@ -8,7 +8,12 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// describeCycle puts the steps of a flaw of registers into words. The witness must have their operations.
+// A divergence of registers is proven by a cycle (order.Flaw): each operation must come before the
+// next, and the last must come before the first. This file puts each step of such a cycle into
+// words, as a Link of the anomaly.
+
+// describeCycle returns one link for each step of a flaw. witness must have all operations of the
+// steps, since links refer to them by index.
 func (x *explainer) describeCycle(f *order.Flaw, witness []Witness) (links []Link) {
 	for _, step := range f.Steps {
 		first := &x.h.Operations[step.First]
@@ -24,12 +29,12 @@ func (x *explainer) describeCycle(f *order.Flaw, witness []Witness) (links []Lin
 	return links
 }
 
-// indexInWitness returns the position of an operation in a witness.
+// indexInWitness returns the index of an operation in witness, or -1.
 func indexInWitness(witness []Witness, op *histories.Operation) int {
 	return slices.IndexFunc(witness, func(w Witness) bool { return w.Index == int(op.Invoked) })
 }
 
-// describeLink says why one operation on a register comes before another.
+// describeLink says why the operation first must come before the operation second.
 func (x *explainer) describeLink(first, second *histories.Operation, reason order.Reason) Link {
 	key := x.h.Keys[first.Key]
 	a, b := x.describeOp(first), x.describeOp(second)

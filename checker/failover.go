@@ -9,8 +9,12 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Failover is one change of leader as one read path shows it, or as writes do. Its times are milliseconds since the
-// start of the run.
+// Failover measures one change of leader, from the node Old to the node New. It shows whether Old
+// went on answering as leader after the first write under New was acknowledged. That time is called
+// the overlap, and reads in it can be stale.
+//
+// There is one Failover for each read path, and there may be another for writes. Its times are
+// milliseconds since the start of the run.
 type Failover struct {
 	Old string `json:"old"`
 	New string `json:"new"`
@@ -29,22 +33,25 @@ type Failover struct {
 	OverlapMS *float64 `json:"overlap_ms,omitempty"`
 	// UntilHealed is set if Old still answered when its fault was healed. A longer fault may give a longer overlap.
 	UntilHealed bool `json:"until_healed,omitempty"`
-	// CutBy is set if Old may have answered as leader after the first write, and was not seen to stop by itself. It
-	// says what ended the measurement. The overlap then has no upper bound.
+	// CutBy is set if Old may have answered as leader after the first write, and was not seen to
+	// stop by itself. It names the event that ended the measurement. The overlap then has no upper
+	// bound.
 	CutBy Cut `json:"cut_by,omitempty"`
-	// FaultAgeMS is set with CutBy if a longer fault could decide the matter. It is for how long that fault had
-	// lasted at the first write.
+	// FaultAgeMS is set along with CutBy if a longer fault could have completed the measurement. It
+	// is how long the fault had lasted at the first write.
 	FaultAgeMS *float64 `json:"fault_age_ms,omitempty"`
-	// Reads and Answered are as in LeaderChange, for this path.
+	// Reads counts the reads on this path that were sent to Old after the first write, and Answered
+	// counts how many of them returned a result. See [LeaderChange].
 	Reads    int `json:"reads"`
 	Answered int `json:"answered"`
-	// StaleReads are those of the episodes in which Old is the deposed leader. They may include reads
-	// that were sent before the first write, and missed an earlier one.
+	// StaleReads counts the stale reads of the episodes in which Old is the deposed leader. They
+	// may include reads that were sent before the first write, and missed an earlier write.
 	StaleReads int `json:"stale_reads"`
 	// Open is set if the overlap may have been longer than OverlapMS.
 	Open *OpenRead `json:"open,omitempty"`
-	// OfWrites is set if the answers are those to writes. There is such an entry only if Old may have acknowledged a
-	// write as leader after the first write. Writes counts those that it surely did.
+	// OfWrites is set if this entry measures the responses to writes, and not to reads. There is
+	// such an entry only if Old may have acknowledged a write as leader after the first write.
+	// Writes counts the writes for which that is certain.
 	OfWrites bool `json:"of_writes,omitempty"`
 	Writes   int  `json:"writes,omitempty"`
 	// FirstWriteUnder is the leader under which the first write was acknowledged, unless that is New.
@@ -61,7 +68,8 @@ func failoverOf(f leaders.Failover) Failover {
 	}
 }
 
-// forConditions returns the part of a failover that the conditions read.
+// forConditions returns the fields that package leaders needs to judge requirements such as
+// --max-overlap.
 func (f *Failover) forConditions() leaders.Failover {
 	return leaders.Failover{
 		Old: f.Old, New: f.New, Path: f.Path, FirstWriteUnder: f.FirstWriteUnder, LastAnswerMS: f.LastAnswerMS,
@@ -70,7 +78,8 @@ func (f *Failover) forConditions() leaders.Failover {
 	}
 }
 
-// setFailovers adds the failovers of a history with times, in order. v has its episodes.
+// setFailovers sets v.Failovers, and the fields that say what the measurement assumes or could not
+// see. v.Episodes must already be set. It does nothing if the history names no leaders.
 func (v *Verdict) setFailovers(h *histories.History, d *descriptor, timeline *leaders.Timeline) {
 	if !timeline.NamesLeaders() {
 		return
@@ -102,9 +111,9 @@ func (v *Verdict) setFailovers(h *histories.History, d *descriptor, timeline *le
 	}
 }
 
-// hasAllStaleReads reports whether the measurement of staleness cannot have overlooked a stale read. That measurement
-// follows one order of versions or elements. In a split brain there is no such order, and the old leader's branch lies
-// outside the one that was followed.
+// hasAllStaleReads reports whether the measurement of staleness cannot have overlooked a stale
+// read. That measurement follows one order of versions or elements. In a split brain there are two
+// such orders, and reads on the old leader's branch lie outside the order that was followed.
 func (v *Verdict) hasAllStaleReads(d *descriptor) bool {
 	switch {
 	case v.Levels[Linearizable] == Holds:
@@ -139,8 +148,9 @@ func (v *Verdict) NamesLeaders() bool {
 	return len(v.Leaders) > 0 || v.KeysHaveLeaders || (v.Tested != nil && v.Tested.LeaderChanges != nil)
 }
 
-// WhyUntested says why a history with leaders could not have shown a stale-leader read. It is empty if it
-// could.
+// WhyUntested says why a history could not have shown a stale read at a deposed leader, for example
+// because the leader never changed. A pass then says nothing about failovers. It returns "" if the
+// history could have shown such a read.
 func (v *Verdict) WhyUntested() string {
 	if e := v.Election; e != nil && e.Changes > 0 {
 		if e.Tests != nil && *e.Tests == 0 {

@@ -5,30 +5,35 @@ import (
 	"slices"
 )
 
-// findings are what the judge of a model found about the reads of one path. Only conclude turns
-// them into an answer.
+// findings is what the checks of a model found about the reads of one read path. Checks do not set
+// the result of a verdict themselves. They hand their findings to conclude, so that the rules for
+// passing and failing are in one place.
 type findings struct {
-	// evidence has the promise, the answer for each level, the anomalies, the numbers and the
-	// warnings. It has no class, answer, reason or doubts yet.
+	// evidence is the unfinished verdict. It has the promised level, the answer for each level, the
+	// anomalies, the counts and the warnings, but no class, overall answer, reason or doubts.
 	evidence *Verdict
-	// describe puts the evidence into one sentence, once its class and answer are set.
+	// describe returns the reason for the verdict. It is called once the class and the answer are
+	// set.
 	describe func(*Verdict) string
 	// hitSearchLimit is set if a search ran out of steps, time or memory.
 	hitSearchLimit bool
-	// hasNoClients is set if no client has two operations, so that no check of their order could fail.
+	// hasNoClients is set if no client has two operations, so that no check of a client's order
+	// could fail.
 	hasNoClients bool
 	// bound is whether reads stayed within Options.MaxStaleness. It is "" if there is no such limit.
 	bound Answer
-	// ignoringAllowed is set if Options.Allowed has anomalies that the levels of the evidence still count.
+	// ignoringAllowed is set if the user accepts some anomalies (Options.Allowed) that the levels
+	// in evidence still count. It then decides the overall answer.
 	ignoringAllowed *findingsIgnoringAllowed
 }
 
-// findingsIgnoringAllowed say whether a promise holds apart from the allowed anomalies.
+// findingsIgnoringAllowed says whether the promised level holds if the accepted anomalies are
+// ignored.
 type findingsIgnoringAllowed struct {
 	promise Answer
-	// bound is as in findings. It is also "" if reads may be too stale.
+	// bound is like findings.bound, but is also "" if the user accepts reads that are too stale.
 	bound Answer
-	// reason replaces that of the verdict, unless it is "".
+	// reason replaces the reason of the verdict, unless it is "".
 	reason string
 }
 

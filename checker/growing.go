@@ -11,6 +11,10 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// This file decides ordered lag for sets and counters that are not linearizable. Ordered lag means
+// that reads may be old, but one order of the updates explains them all, and no observer (a node,
+// or a client if nodes are not named) goes back in that order.
+//
 // A set, or a counter without negative additions, only grows. So the size of what a read returned
 // shows its place in any order, and ordered lag needs no search of its own. It holds iff no observer
 // read less than before, and the history would be linearizable had its reads begun earlier.
@@ -27,13 +31,14 @@ import (
 //
 // Suppose that ordered lag holds. Then no observer read less, since sizes only rise along the
 // order. Let each update take effect as early as the order allows, and each read just after the
-// updates that it saw. That is before the read ended. It is not before the position that earliest
-// gives, since until then too few additions had begun. So the earlier history is linearizable.
+// updates that it saw. That is before the read ended. It is not before the position that
+// earliestStarts gives, since until then too few additions had begun. So the earlier history is
+// linearizable.
 //
 // Final reads must not be old, and so are not moved. The exact rules of package model then decide
 // the earlier history. What they leave open goes to the search in objects_lag.go.
 
-// growth is what differs between objects that may only grow.
+// growth has the rules that differ between sets (growing_set.go) and counters (growing_counter.go).
 type growth interface {
 	// grows reports whether no operation of a key makes it smaller.
 	grows(j *judgement, key int32, ops []int32) bool
@@ -42,7 +47,8 @@ type growth interface {
 	// earliestStarts returns a function that gives the position from which the result of a read among ops
 	// was possible. It may be earlier than that, but not later.
 	earliestStarts(j *judgement, key int32, ops []int32) func(read *histories.Operation) int32
-	// callsNear returns a few calls that may already show why a search got stuck at a read, or nil.
+	// callsNear returns a small subset of calls that may already show why a search got stuck at a
+	// read, or nil.
 	callsNear(calls []model.Call, initial uint64, read model.Call) []model.Call
 	// showRegresses records pairs of reads of one observer, of which the later returned less.
 	showRegresses(j *judgement, key int32, pairs [][]int32)
@@ -99,7 +105,7 @@ func (c *check) integerOrZero(x histories.Datum) int64 {
 	return n
 }
 
-// isRead reports whether an operation of such an object returned a state.
+// isRead reports whether an operation is a read that returned a state.
 func (j *judgement) isRead(op *histories.Operation) bool {
 	return op.F == histories.Read && !model.SkipsRead(&j.spec, op, model.ActRead)
 }
@@ -184,7 +190,8 @@ func (e *earlyHistory) buildHistory(of *histories.History) (*histories.History, 
 	return &h, keys
 }
 
-// inOriginalHistory returns a failure of this history with the operations of the real one.
+// inOriginalHistory translates a failure of the early history to the operation indexes of the real
+// history.
 func (e *earlyHistory) inOriginalHistory(f linear.Failure) linear.Failure {
 	for _, ops := range [][]int32{f.Witness, f.Loose} {
 		for n, i := range ops {

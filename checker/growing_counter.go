@@ -11,7 +11,9 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// counterGrowth is the growth of a counter, whose size is its sum.
+// counterGrowth implements the interface growth for counters. growing.go explains how that decides
+// whether reads were only old, without a search. The size of a counter is its sum, and a counter
+// only grows if no addition is negative.
 type counterGrowth struct{}
 
 func (counterGrowth) grows(j *judgement, key int32, ops []int32) bool {
@@ -32,8 +34,9 @@ func (counterGrowth) sizes(j *judgement, _ []int32) func(read int32) int64 {
 	return func(read int32) int64 { return j.integerOrZero(j.h.Operations[read].Result) }
 }
 
-// If reads began before everything, the rule would have too many choices. So a read begins once
-// enough additions have begun.
+// earliestStarts lets a read begin as soon as enough additions have begun to make up its sum.
+// Moving every read to the start of the history would also be correct, but would leave the model's
+// rule too many choices.
 func (counterGrowth) earliestStarts(j *judgement, key int32, ops []int32) func(*histories.Operation) int32 {
 	totals := []int64{0}
 	begun := []int32{-1}
@@ -49,8 +52,9 @@ func (counterGrowth) earliestStarts(j *judgement, key int32, ops []int32) func(*
 	}
 }
 
-// callsNear returns the calls of a growing counter with only the reads whose results are close to
-// that of one. The additions that all of them must have seen become one, and later ones are left out.
+// callsNear reduces the calls of a counter to a neighbourhood of one read, which is small enough to
+// search. It keeps the reads whose sums are closest to the sum of that read. The additions that all
+// these reads must have seen are merged into one, and additions that began after them are left out.
 func (counterGrowth) callsNear(calls []model.Call, initial uint64, read model.Call) (near []model.Call) {
 	const maxReadsPerSide = 16
 	reads := slices.DeleteFunc(slices.Clone(calls), func(c model.Call) bool { return !c.IsRead() })
@@ -95,13 +99,16 @@ func (counterGrowth) showDivergence(j *judgement, f linear.Failure) {
 	j.reportNoOrder(f.Key, slices.DeleteFunc(f.Witness, func(i int32) bool { return j.h.Operations[i].F != histories.Read }))
 }
 
-// A sum does not show whose additions it has, so only violations are certain.
+// judgeSessions looks for violations of monotonic reads and read your writes. It never marks them
+// as holding, because a sum does not show whose additions it includes.
 func (counterGrowth) judgeSessions(j *judgement) {
 	for key, ops := range j.view.Keys {
 		j.checkCounterSessions(int32(key), ops)
 	}
 }
 
+// checkCounterSessions records each client that read less than before, or less than its own
+// additions make.
 func (j *judgement) checkCounterSessions(key int32, ops []int32) {
 	if !j.grows(key, ops) {
 		return
@@ -134,6 +141,8 @@ func (j *judgement) checkCounterSessions(key int32, ops []int32) {
 	}
 }
 
+// countMissing returns the least number of additions that explains the gap between the expected sum
+// and the highest final read. That is the gap divided by the largest addition, rounded up.
 func (counterGrowth) countMissing(start histories.Value, adds, finals []histories.Value) int {
 	sum, _ := start.AsInt()
 	highest := sum

@@ -8,7 +8,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// setGrowth is the growth of a set, whose size is the number of its different elements.
+// setGrowth implements the interface growth for sets. growing.go explains how that decides whether
+// reads were only old, without a search. The size of a set is the number of its distinct elements.
 type setGrowth struct{}
 
 func (setGrowth) grows(*judgement, int32, []int32) bool                   { return true }
@@ -23,24 +24,27 @@ func (setGrowth) sizes(j *judgement, ops []int32) func(read int32) int64 {
 	}
 }
 
-// A read of a set begins before everything.
+// earliestStarts moves every read of a set to the start of the history.
 func (setGrowth) earliestStarts(*judgement, int32, []int32) func(*histories.Operation) int32 {
 	return func(*histories.Operation) int32 { return -1 }
 }
 
-// For a set, regresses are not a kind of their own: they may be due to lost elements, which a policy
-// can allow.
+// showRegresses reports the first pair of reads as a violation of linearizability, and not as
+// KindRegress. A set may shrink because elements were lost, which a policy can allow.
 func (e setGrowth) showRegresses(j *judgement, key int32, pairs [][]int32) {
 	e.showDivergence(j, linear.Failure{Key: key, Kind: "element missing from a later read of the same node or client", Witness: pairs[0], Anchor: noOp})
 }
 
-// The proof is also one against linearizability, and says more than one of mere lag.
+// showDivergence replaces the key's proof against linearizability by f, and lists it first. f
+// refutes linearizability too, and says more than a proof that only shows lag.
 func (setGrowth) showDivergence(j *judgement, f linear.Failure) {
 	if n := slices.IndexFunc(j.linear.Failures, func(other linear.Failure) bool { return other.Key == f.Key }); n >= 0 {
 		j.linear.Failures = slices.Insert(slices.Delete(j.linear.Failures, n, n+1), 0, f)
 	}
 }
 
+// judgeSessions decides monotonic reads and read your writes. A read of a set shows exactly which
+// additions it includes, so both hold unless a violation is found.
 func (setGrowth) judgeSessions(j *judgement) {
 	j.answers[MonotonicReads] = Holds
 	j.answers[ReadYourWrites] = Holds
@@ -56,6 +60,7 @@ type lastReadOfElements struct {
 	lastRead []int32
 }
 
+// newLastReadOfElements returns an empty record for the operations of one key.
 func (j *judgement) newLastReadOfElements(ops []int32) *lastReadOfElements {
 	var added []histories.Datum
 	for _, i := range ops {
@@ -67,7 +72,9 @@ func (j *judgement) newLastReadOfElements(ops []int32) *lastReadOfElements {
 	return &lastReadOfElements{j.h, index, slices.Repeat([]int32{noOp}, len(added))}
 }
 
-// recordRead returns how many different elements a read has, and how many of these the read before it had.
+// recordRead notes the elements of a read. It returns how many distinct elements the read has, and
+// how many of them were last returned by the read before. Both arguments are indexes into
+// History.Operations.
 func (s *lastReadOfElements) recordRead(read, before int32) (size, shared int) {
 	s.h.Data.Unpack(s.h.Operations[read].Result).EachElement(func(v histories.Value) {
 		n := s.index.Number(v)
@@ -85,6 +92,7 @@ func (s *lastReadOfElements) recordRead(read, before int32) (size, shared int) {
 	return size, shared
 }
 
+// checkSetSessions records each client that missed an element which it had read or added earlier.
 func (j *judgement) checkSetSessions(ops []int32) {
 	seen := j.newLastReadOfElements(ops)
 	for _, session := range j.groupByClient(ops) {

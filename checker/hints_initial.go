@@ -50,8 +50,9 @@ func (f *initialValueHints) index() *written.Index {
 	return f.state.indexOf(f.h, Model{f.model}, &f.options)
 }
 
-// tryUnwrittenValues suggests the initial values that would improve the verdict: those that
-// were read or expected although no client wrote them.
+// tryUnwrittenValues guesses that values which were read, or expected by a compare-and-set,
+// although no client wrote them, were there from the start. It first tries one value for all keys,
+// and then a separate value for each key.
 func (f *initialValueHints) tryUnwrittenValues(ctx context.Context) string {
 	h := f.h
 	v := f.verdict
@@ -98,8 +99,8 @@ func (f *initialValueHints) tryUnwrittenValues(ctx context.Context) string {
 	return ""
 }
 
-// firstStateOfSteps returns a map of the keys that transactions read before any wrote them, and what
-// they read.
+// firstStateOfSteps guesses the initial state for the model Registers. It returns a map from each
+// key whose first use in a transaction is a read of a value other than nil, to that value.
 func firstStateOfSteps(h *histories.History) histories.Value {
 	var pairs []histories.Pair
 	met := make([]bool, len(h.Data.StepKeys()))
@@ -116,7 +117,10 @@ func firstStateOfSteps(h *histories.History) histories.Value {
 	return histories.Map(pairs...)
 }
 
-// tryIgnoringNilReads explains why Knossos passes a history that fails only because of reads that found nothing.
+// tryIgnoringNilReads explains why Jepsen's checker Knossos passes a history that fails here. In
+// "write 1, read nil", this package takes nil to mean that the key was empty, which is a violation.
+// Knossos takes it to mean that the result is unknown. An initial value other than nil, such as 0,
+// gives that meaning here too.
 func (f *initialValueHints) tryIgnoringNilReads(ctx context.Context) string {
 	h := f.h
 	v := f.verdict
@@ -133,6 +137,7 @@ func (f *initialValueHints) tryIgnoringNilReads(ctx context.Context) string {
 	if slices.Contains(h.Functions, functions.Append.Name()) {
 		return "" // nothing can be appended to 0, and a search would take long to find that out
 	}
+	// The guess can only help if some read returned nil after a write to its key was acknowledged.
 	written := slices.Repeat([]int32{histories.Open}, len(h.Keys))
 	if !slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
 		if op.F == histories.Write && op.Outcome == histories.Happened {
@@ -172,7 +177,8 @@ func hasStaleReadOfWrittenValue(h *histories.History, index *written.Index) bool
 	return false
 }
 
-// longHistoryOps is the number of operations from which a hint is not worth every second check.
+// longHistoryOps is the number of operations from which a second check is so expensive that
+// unlikely guesses are skipped.
 const longHistoryOps = 100_000
 
 // isWritten reports whether a value was or may have been written to some register.
@@ -183,7 +189,8 @@ func isWritten(h *histories.History, value histories.Value) bool {
 	})
 }
 
-// tryZero suggests the initial value of many of Jepsen's tests, which clients write too.
+// tryZero guesses that every key began as 0, as in many of Jepsen's tests. tryUnwrittenValues
+// misses that case if clients also write 0.
 func (f *initialValueHints) tryZero(ctx context.Context) string {
 	h := f.h
 	v := f.verdict
@@ -203,7 +210,8 @@ func (f *initialValueHints) tryZero(ctx context.Context) string {
 			known[op.Key] = min(known[op.Key], op.Completed)
 		}
 	}
-	// A read of nil shows that there was no 0 at first, and would only be ignored.
+	// A read of nil shows that its key did not begin as 0. With the guess, that read would merely
+	// be ignored, and the verdict would improve for the wrong reason.
 	if !seen || (slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
 		return op.F == histories.Read && op.Outcome == histories.Happened && op.Result == nilDatum
 	}) && !hasPhantomValue(v)) {
@@ -216,8 +224,9 @@ func (f *initialValueHints) tryZero(ctx context.Context) string {
 	return fmt.Sprintf("if every key held 0 at first, the verdict is %s; try --initial 0", again.Verdict)
 }
 
-// tryFirstObservedValue suggests the value that the first change expected, if that is a cas, or else the value of the first
-// read. FirstValues leaves out such a value if it is written later.
+// tryFirstObservedValue guesses that every key began with the value that the first successful
+// change expected, if that change is a compare-and-set. Otherwise it guesses a value that was read
+// before it was written. tryUnwrittenValues misses both if a client writes the same value later.
 func (f *initialValueHints) tryFirstObservedValue(ctx context.Context) string {
 	h := f.h
 	v := f.verdict
@@ -262,7 +271,8 @@ func firstReadBeforeItsWrite(h *histories.History, index *written.Index) histori
 	return histories.Nil
 }
 
-// hasPhantomValue reports whether a verdict rests on a value that no client wrote.
+// hasPhantomValue reports whether a verdict or one of its paths has a read of a value that no
+// client wrote.
 func hasPhantomValue(v *Verdict) bool {
 	if v.AnomalyCounts[KindPhantom] > 0 || v.AnomalyCounts[Kind(isolation.Garbage)] > 0 {
 		return true
@@ -275,10 +285,13 @@ func hasPhantomValue(v *Verdict) bool {
 	return false
 }
 
-// FirstValues returns, for each key, the first value that was read or expected before any
-// write was acknowledged, if no client wrote it: what the key may have held before the
-// history began. Other changes, such as an add, make new values out of old ones, so only
-// reads that ended before all of them count.
+// FirstValues guesses what each key held before the history began, in the form that Options.Initial
+// takes. For each key, it returns the first value that no client wrote, and that was read (or
+// expected by a successful compare-and-set) before any write to the key was acknowledged. Keys
+// without such a value are left out.
+//
+// Other changes, such as an add, make new values out of old ones, so only reads that ended before
+// all of them count.
 func FirstValues(h *histories.History) map[histories.Value]histories.Value {
 	if len(h.Data.StepKeys()) > 0 {
 		return firstValuesOfSteps(h)
@@ -330,7 +343,7 @@ func FirstValues(h *histories.History) map[histories.Value]histories.Value {
 	return first
 }
 
-// firstValuesOfSteps is FirstValues for transactions.
+// firstValuesOfSteps is FirstValues for transactions on registers.
 func firstValuesOfSteps(h *histories.History) map[histories.Value]histories.Value {
 	first := map[histories.Value]histories.Value{}
 	if m, err := chooseModel(h, Model{}); err != nil || (m != Registers && !m.d.hasRegistersInSteps()) {
@@ -357,6 +370,8 @@ func firstValuesOfSteps(h *histories.History) map[histories.Value]histories.Valu
 	return first
 }
 
+// upToTwoDistinctValues returns at most two distinct values of a map, which is enough to tell
+// whether all are equal.
 func upToTwoDistinctValues(found map[histories.Value]histories.Value) []histories.Value {
 	var values []histories.Value
 	for _, v := range found {

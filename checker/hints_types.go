@@ -53,8 +53,9 @@ type provingRead struct {
 	lookalikeIsInitial bool
 }
 
-// readsInProofs returns each value once, with the first operation that read it. That excludes nil: it is what a key
-// has before any write, so it does not show that the string "null" has lost its type.
+// readsInProofs returns the values that the operations in the anomalies of v read, each once and
+// with the first operation that read it. It leaves out nil, which every key has before any write,
+// so that a read of nil does not show that the string "null" has lost its type.
 func readsInProofs(h *histories.History, v *Verdict) (reads []*provingRead) {
 	positions := map[int32]bool{}
 	collectProofPositions(v, positions)
@@ -75,7 +76,8 @@ func readsInProofs(h *histories.History, v *Verdict) (reads []*provingRead) {
 	return reads
 }
 
-// collectProofPositions leaves out stale reads, since they return values that were written.
+// collectProofPositions adds the positions of the operations in all anomalies of v and its paths.
+// It leaves out stale reads, since they return values that were written.
 func collectProofPositions(v *Verdict, positions map[int32]bool) {
 	anomalies := v.Anomalies
 	if v.WithLog != nil {
@@ -102,6 +104,7 @@ func visitWithElements(use valueUse, visit func(valueUse)) {
 	})
 }
 
+// visitReads visits every value that an operation observed.
 func visitReads(h *histories.History, op *histories.Operation, visit func(valueUse)) {
 	key := h.Keys[op.Key]
 	switch {
@@ -126,6 +129,7 @@ func visitReads(h *histories.History, op *histories.Operation, visit func(valueU
 	}
 }
 
+// visitWrites visits every value that an operation wrote or tried to write.
 func visitWrites(h *histories.History, op *histories.Operation, visit func(valueUse)) {
 	key := h.Keys[op.Key]
 	switch {
@@ -186,6 +190,8 @@ func matchWrites(h *histories.History, o *Options, reads []*provingRead) {
 	}
 }
 
+// matchInitialValue sets wasWritten or lookalike by comparing the read with the initial value of
+// its key.
 func (read *provingRead) matchInitialValue(o *Options) {
 	initial, isListed := o.Initial[read.key]
 	if !isListed {
@@ -210,6 +216,7 @@ func (read *provingRead) matchInitialValue(o *Options) {
 	}
 }
 
+// describeChangedType returns the text of the hint. read.lookalike must be set.
 func describeChangedType(h *histories.History, read *provingRead) string {
 	written, returned := innermostDifference(*read.lookalike, read.value)
 	writtenType := typeName(written)

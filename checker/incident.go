@@ -9,22 +9,28 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 )
 
+// This file ranks the episodes of a verdict for reports, and finds the proof of each. An Episode is
+// a period in which one node served wrong reads on one read path.
+
 // Incident is the episode that all reports begin with, together with what a run knows about it. Like
 // every episode, it explains a verdict and never changes it.
 type Incident struct {
 	Episode
-	// Quotes are the lines that the servers logged about it. The checks add none.
+	// Quotes are the lines that the servers logged about the incident. A run adds them, and Check
+	// leaves them empty.
 	Quotes []Quote `json:"quotes,omitempty"`
-	// Why says why the system behaves so, and what a client can do. The checks add nothing.
+	// Why says why the system behaves this way, and what a client can do about it. Check leaves it
+	// empty too.
 	Why string `json:"why,omitempty"`
 }
 
-// RankedEpisodes returns the episodes and OtherDivergences in the order in which reports show them. Those on paths with
-// the worst answer come first, and the worst of each path and kind comes before any second one. If
-// answerOf is nil, the answer of a path is whether it kept its promise.
+// RankedEpisodes returns v.Episodes and v.OtherDivergences in the order in which reports show them.
+// Episodes on the paths with the worst answer come first, and the worst episode of each path and
+// kind comes before any second one. answerOf gives the answer of a path. If it is nil, the answer
+// is whether the path kept its promise.
 //
-// Of the paths that hold, those with a promise and a deposed leader come first. So a brief contradiction that
-// is allowed on another path does not push the stale leader aside.
+// Among the paths that hold, a path with a promise and a deposed leader comes first. So a brief
+// contradiction that is allowed on another path does not push the stale leader aside.
 func (v *Verdict) RankedEpisodes(answerOf func(path string) Answer) []Episode {
 	if answerOf == nil {
 		answerOf = func(path string) Answer { return cmp.Or(v.Paths[pathName(path)], v).Kept }
@@ -61,7 +67,8 @@ func (v *Verdict) RankedEpisodes(answerOf func(path string) Answer) []Episode {
 	return append(first, rest...)
 }
 
-// episodesAndDivergences puts OtherDivergences before the episodes, unless a deposed leader explains more of their path.
+// episodesAndDivergences returns OtherDivergences followed by Episodes. A divergence goes to the
+// end instead if its path has an episode of a deposed leader, which explains more.
 func (v *Verdict) episodesAndDivergences() []Episode {
 	var before, after []Episode
 	for _, other := range v.OtherDivergences {
@@ -74,8 +81,9 @@ func (v *Verdict) episodesAndDivergences() []Episode {
 	return slices.Concat(before, v.Episodes, after)
 }
 
-// IncidentBy returns the incident of the first of the RankedEpisodes, or nil if there is none. That is
-// v.Incident, unless answerOf puts another path first.
+// IncidentBy returns the incident for the first of RankedEpisodes(answerOf), or nil if there are no
+// episodes. If that is the episode of v.Incident, it returns v.Incident itself, which keeps its
+// Quotes and Why.
 func (v *Verdict) IncidentBy(answerOf func(path string) Answer) *Incident {
 	ranked := v.RankedEpisodes(answerOf)
 	if len(ranked) == 0 {
@@ -88,8 +96,9 @@ func (v *Verdict) IncidentBy(answerOf func(path string) Answer) *Incident {
 	return &Incident{Episode: e}
 }
 
-// withReadCounts completes one of the OtherDivergences, which counts no reads, from the worst episode of its path. If
-// the story blames a node, that must be an episode of the same node. Any other argument is returned as it is.
+// withReadCounts completes an entry of OtherDivergences, which counts no reads itself, with the
+// counts and times of the worst episode on its path. If the story blames a node, only episodes of
+// that node are used. An ordinary episode is returned unchanged.
 func (v *Verdict) withReadCounts(story Episode) Episode {
 	n := slices.IndexFunc(v.Episodes, func(e Episode) bool { return e.Path == story.Path && (story.Node == "" || e.Node == story.Node) })
 	if !story.IsOnlyStory() || n < 0 {
@@ -115,7 +124,8 @@ func (v *Verdict) withReadCounts(story Episode) Episode {
 	return story
 }
 
-// Summary says in a clause what the node did: the deposed leader b2 served stale reads of t-4.
+// Summary says in one clause what the node did, such as "the deposed leader b2 served stale reads
+// of t-4".
 func (e *Episode) Summary() string {
 	if e.Takeover != nil {
 		return e.Takeover.Summary()
@@ -145,8 +155,9 @@ func (e *Episode) Summary() string {
 	return node + " served stale reads"
 }
 
-// proofOf returns an anomaly that is made of the reads of a period: one that shows a contradiction if
-// it has any, and otherwise its stalest read. It is nil if there is neither.
+// proofOf returns an anomaly that consists of the reads of a period, from which an episode is made.
+// It prefers a contradiction, and otherwise uses the stalest read. It returns nil if there is
+// neither. A contradiction that v does not list yet is added to v.Anomalies.
 func (x *explainer) proofOf(p *incident.Period, v *Verdict) *Anomaly {
 	isOfPeriod := func(w Witness) bool {
 		return slices.ContainsFunc(p.Contradictory, func(read int32) bool { return int(x.h.Operations[read].Invoked) == w.Index })
@@ -158,7 +169,7 @@ func (x *explainer) proofOf(p *incident.Period, v *Verdict) *Anomaly {
 	}
 	if x.contradiction != nil && len(p.Contradictory) > 0 {
 		if a := x.contradiction(p.Contradictory[0]); a != nil {
-			// A run finds the causes of the anomalies that a verdict lists.
+			// List the anomaly, because a run looks for the causes only of listed anomalies.
 			v.Anomalies = append(v.Anomalies, *a)
 			slices.SortStableFunc(v.Anomalies, func(a, b Anomaly) int { return a.Kind.Graver(b.Kind) })
 			return a

@@ -5,7 +5,11 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 )
 
-// valueKind returns what the reads of a model return. The zero Model is taken for registers.
+// A written.Index tells for each read which writes it may have returned, and which it missed. This
+// file gives a check access to that index. checkState builds and caches it.
+
+// valueKind returns what the reads of a model return, such as the values of registers or whole
+// sets. The zero Model and transactions count as registers.
 func (d *descriptor) valueKind() written.Kind {
 	if d.object == nil || d.object.Register || d.subject == OfTransactions {
 		return written.Registers
@@ -13,6 +17,7 @@ func (d *descriptor) valueKind() written.Kind {
 	return d.values
 }
 
+// index returns the index of the history that c checks.
 func (c *check) index() *written.Index { return c.state.indexOf(c.h, Model{c.model}, c.options) }
 
 // onPath restricts an index to the reads of a path, which may be order.EveryPath.

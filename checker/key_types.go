@@ -7,9 +7,10 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// The keys 7, 7.0 and "7" are different values, and so are :x and "x". But mostly a recorder has
-// written one key in two ways. Each would be a separate object, so that a read of one could miss
-// every write to the other.
+// The keys 7, 7.0 and "7" are different values, and so are :x and "x". But if a history has both,
+// its recorder has most likely written one key in two ways. Each spelling would be checked as a
+// separate object, so a read of one could miss every write to the other without a violation. This
+// file refuses such histories. histories.LogKey maps all spellings of a key to one value.
 
 // stepKeys returns the keys in the steps of transactions.
 func stepKeys(h *histories.History) []histories.Value {
@@ -20,8 +21,9 @@ func stepKeys(h *histories.History) []histories.Value {
 	return keys
 }
 
-// errIfKeysDifferOnlyInType returns an error if two keys differ only in their type. The initial value of
-// transactions may name keys too.
+// errIfKeysDifferOnlyInType returns an error if two keys differ only in their type. The keys of
+// operations and the keys in the steps of transactions are compared separately. initial is
+// Options.Default, which for transactions may be a map that names further keys.
 func errIfKeysDifferOnlyInType(h *histories.History, initial histories.Value) error {
 	inSteps := stepKeys(h)
 	if len(inSteps) > 0 {
@@ -46,7 +48,8 @@ func errIfKeysDifferOnlyInType(h *histories.History, initial histories.Value) er
 	return nil
 }
 
-// describeFirstUse says where a key of operations, or one in steps, first stands.
+// describeFirstUse says where a key first appears, for an error message. key is an index into
+// History.Keys, or into the keys of steps if inSteps is set.
 func describeFirstUse(h *histories.History, key int32, inSteps bool) string {
 	for i := range h.Operations {
 		op := &h.Operations[i]
@@ -61,8 +64,9 @@ func describeFirstUse(h *histories.History, key int32, inSteps bool) string {
 	return "initial value"
 }
 
-// withKeyTypesOf returns a log whose keys have the types that they have in a history. A log is JSON,
-// which has no keywords.
+// withKeyTypesOf returns the system's own log with each key spelt as in the history. A log is
+// stored as JSON, which has no keywords, so the history's key :x comes back as "x". The given log
+// is not changed.
 func withKeyTypesOf(h *histories.History, log *histories.Log) *histories.Log {
 	spelt := map[histories.Value]histories.Value{}
 	for _, key := range slices.Concat(h.Keys, stepKeys(h)) {

@@ -12,7 +12,9 @@ import (
 // A key that is only read, written and deleted is a register in which a delete writes nil. This file prepares such
 // histories for the checks of registers.
 
-// variantFor returns the descriptor by which a history of the model is checked. d may be nil.
+// variantFor returns the descriptor with which a history of the model d is checked. For the model
+// key-value, that is its register variant if the history has no appends. Otherwise it is d itself,
+// which may be nil.
 func (d *descriptor) variantFor(h *histories.History) *descriptor {
 	if d == nil || d.withoutAppends == nil {
 		return d
@@ -35,9 +37,10 @@ func isDelete(h *histories.History, op *histories.Operation) bool {
 // withDeletesAsWrites returns a history in which each delete has the argument nil, and each version means what it means
 // for a register. It returns h itself if nothing needs to change, as for every other model.
 //
-// A read of a missing key loses its version, since stores return 0, the version of the delete or their current revision
-// for it. A key loses all its versions if they do not identify its writes. The second result has only these ignored
-// versions, and is nil if there are none.
+// A read of a missing key loses its version, since stores variously return 0, the version of the
+// delete or their current revision for it. A key loses all its versions if they do not identify its
+// writes. withIgnoredVersions is a copy of h with only the versions of such keys, so that the
+// caller can report them. It is nil if there are no such keys.
 func withDeletesAsWrites(h *histories.History, spec *model.Spec) (prepared, withIgnoredVersions *histories.History) {
 	if spec.Model != model.KeyValueRegister {
 		return h, nil
@@ -70,8 +73,9 @@ func withDeletesAsWrites(h *histories.History, spec *model.Spec) (prepared, with
 	return prepared, withIgnoredVersions
 }
 
-// keysWithUnusableVersions reports for each key whether its versions may mean something else than the order of its writes.
-// Some stores answer a read with their current revision, which no write of the key was told. Others, such as ZooKeeper,
+// keysWithUnusableVersions reports for each key whether its versions may mean something other than
+// the order of its writes. Checking them would then blame a correct store. Some stores answer a
+// read with their current revision, which no write of the key received. Others, such as ZooKeeper,
 // count from 0 again after a delete:
 //
 //	write "a" (version 0); write "b" (version 1); delete; write "c" (version 0)
@@ -80,6 +84,7 @@ func keysWithUnusableVersions(h *histories.History, spec *model.Spec) []bool {
 		keyedDatum
 		version int64
 	}
+	// Collect the versions that writes received.
 	isAcknowledged := map[versionedValue]bool{}
 	hasWriteWithoutVersion := map[keyedDatum]bool{}
 	isDeleted := make([]bool, len(h.Keys))
@@ -97,6 +102,7 @@ func keysWithUnusableVersions(h *histories.History, spec *model.Spec) []bool {
 		isDeleted[op.Key] = isDeleted[op.Key] || isDelete(h, op)
 	}
 
+	// Find the keys with a read whose version no write of that value can have had.
 	isUnusable := make([]bool, len(h.Keys))
 	readVersions := map[keyedDatum]int64{} // of the values whose writes returned none
 	for i := range h.Operations {
@@ -111,6 +117,7 @@ func keysWithUnusableVersions(h *histories.History, spec *model.Spec) []bool {
 		}
 	}
 
+	// Find the deleted keys whose versions repeat or decrease.
 	newest := make([]*histories.Operation, len(h.Keys)) // the write with the highest version so far
 	for i := range h.Operations {
 		op := &h.Operations[i]

@@ -8,6 +8,11 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 )
 
+// This file answers the requirements about leaders, such as --fail-on stale-leader and
+// --max-overlap. It uses only the fields of a verdict, so it also works on stored verdicts. Package
+// leaders has the rules. A history rarely shows exactly who led when, so each answer comes with the
+// assumptions that it needs.
+
 // These describe what an answer about leaders rests on. docs/reference/verdict.md lists the assumptions, and verdict-json.md the fields.
 type (
 	// Assumptions is a set of assumptions. The zero value is empty, and Verdict.Explain lists any other.
@@ -33,8 +38,12 @@ const (
 	RecorderOfBuiltInSystem  = leaders.BuiltInSystem
 )
 
-// JudgeLeaders answers AboutStaleLeader, AboutUntested, or AboutOverlap with a limit. Package policy does that for
-// the requirements of a pipeline, and also heeds the doubts of a run. For an election it answers AboutOneLeader too.
+// JudgeLeaders answers one requirement about leaders: AboutStaleLeader, AboutUntested or
+// AboutOverlap, and for an election also AboutOneLeader. limit is the longest allowed overlap, and
+// is used only for AboutOverlap. why explains the answer, and assumes is what it takes for granted.
+//
+// For the requirements of a pipeline, use package policy, which calls JudgeLeaders and also
+// considers the doubts of a run.
 func (v *Verdict) JudgeLeaders(about About, limit time.Duration) (_ Answer, why string, assumes Assumptions) {
 	var answer leaders.Answer
 	switch found := v.leaderFindings(); {
@@ -56,6 +65,7 @@ func (v *Verdict) JudgeLeaders(about About, limit time.Duration) (_ Answer, why 
 	return Answer(answer.Result), answer.Why, answer.Assumes
 }
 
+// leaderFindings collects the parts of v that package leaders needs to answer a requirement.
 func (v *Verdict) leaderFindings() *leaders.Findings {
 	f := &leaders.Findings{
 		Basis: v.leaderBasis(), LateAnswer: (*leaders.OpenRead)(v.LateAnswer), NamesLeaders: v.NamesLeaders(),
@@ -93,9 +103,11 @@ func (v *Verdict) leaderFindings() *leaders.Findings {
 	return f
 }
 
+// leaderBasis returns a copy of v.LeaderBasis, or the zero value if that is nil.
 func (v *Verdict) leaderBasis() LeaderBasis { return *cmp.Or(v.LeaderBasis, &LeaderBasis{}) }
 
-// addClearingAssumptions adds what it takes to say that some wrong reads were no deposed leader's.
+// addClearingAssumptions records assumptions that were needed to conclude that some wrong reads did
+// not come from a deposed leader.
 func (v *Verdict) addClearingAssumptions(assumes Assumptions) {
 	if basis := v.leaderBasis(); assumes&^basis.Cleared != 0 {
 		basis.Cleared |= assumes
@@ -103,11 +115,13 @@ func (v *Verdict) addClearingAssumptions(assumes Assumptions) {
 	}
 }
 
-// Explain lists some assumptions, with remedies that suit the recorder of the history.
+// Explain lists the assumptions in set, each with advice on how to make it unnecessary. The advice
+// depends on who recorded the history (see SetRecorder).
 func (v *Verdict) Explain(set Assumptions) []Assumption { return set.Explain(v.leaderBasis().Recorder) }
 
-// SetRecorder says that a run recorded the history. It replaces all advice on what to record by what the user of
-// such a run can do.
+// SetRecorder notes which kind of run recorded the history. By default, a verdict advises the user
+// to record further events. The user of a run does not record events directly, so SetRecorder
+// replaces that advice by what such a user can do.
 func (v *Verdict) SetRecorder(recorder Recorder) {
 	v.LeaderBasis = new(v.leaderBasis())
 	v.LeaderBasis.Recorder = recorder

@@ -5,8 +5,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Term is the time in which one node led. Its times are milliseconds since the start of the
-// run, and absent if the history has none.
+// Term is a period in which one node was the leader. Its times are milliseconds since the start of
+// the run, and absent if the history has none.
 type Term struct {
 	Node string `json:"node"`
 	// Epoch is the system's number for the term, if it has one.
@@ -30,7 +30,8 @@ func newTerm(t *histories.Term) Term {
 	return out
 }
 
-// clusterTerms returns who led the whole cluster.
+// clusterTerms returns the terms of the leaders of the whole cluster, without the leaders of single
+// keys.
 func clusterTerms(h *histories.History) (terms []Term) {
 	for _, t := range h.Terms() {
 		if t.Key.IsNil() {
@@ -40,8 +41,9 @@ func clusterTerms(h *histories.History) (terms []Term) {
 	return terms
 }
 
-// LeaderChange is one change of leader, and how hard the old leader was asked for stale reads.
-// Its times are milliseconds since the start of the run, and absent if the history has none.
+// LeaderChange is one change of leader, from the node Old to the node New. It counts the reads that
+// were sent to Old afterwards, since only such reads can expose a deposed leader that serves stale
+// data. Its times are milliseconds since the start of the run, and absent if the history has none.
 type LeaderChange struct {
 	Old string `json:"old"`
 	New string `json:"new"`
@@ -53,8 +55,8 @@ type LeaderChange struct {
 	// FirstWriteMS its time. They are absent if there was none.
 	FirstWriteEvent *int     `json:"first_write_event,omitempty"`
 	FirstWriteMS    *float64 `json:"first_write_ms,omitempty"`
-	// Reads counts the reads that were sent to Old after that write, while it may still have taken
-	// itself for the leader. Answered counts those of them that returned a result.
+	// Reads counts the reads that were sent to Old after that write, while Old may still have
+	// considered itself the leader. Answered counts how many of them returned a result.
 	Reads    int `json:"reads"`
 	Answered int `json:"answered"`
 }

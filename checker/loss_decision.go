@@ -57,18 +57,22 @@ const (
 	setOrLogAdvice   = "to prove a loss, add elements to a set (--workload set), or send messages to a log (--workload log)"
 )
 
-// lossEvidence is what a history shows about lost writes, besides the counts, warnings and levels of its verdict.
+// lossEvidence is what the reads of a history show about lost writes, beyond the counts, warnings
+// and levels in its verdict.
 type lossEvidence struct {
 	// doubt describes a write that may be lost. It is empty if there is none.
 	doubt string
 	// isSuspected is set if the doubt is strong enough for a warning.
 	isSuspected bool
-	remedy      string
+	// remedy says what the user can record to decide the doubt. It may be empty.
+	remedy string
 	// finalReadsHaveAll is set if writes only add to their keys, and the final reads include all of them.
 	finalReadsHaveAll bool
 }
 
-// reviewLoss sets LossDecision, and with it LossOpen and the warning CodeMaybeLost.
+// reviewLoss sets v.LossDecision and v.LossOpen, and adds the warning CodeMaybeLost if a loss is
+// suspected. end examines the last reads of each key, and apparent is the result of
+// findApparentLoss.
 func (v *Verdict) reviewLoss(ctx context.Context, end *endCheck, apparent incident.ApparentLoss) {
 	if end.writes != nil {
 		v.LossOpen = leavesLossOpen(end.h, end.writes, v.CompletedByLog())
@@ -86,7 +90,8 @@ func (v *Verdict) reviewLoss(ctx context.Context, end *endCheck, apparent incide
 	v.Warn(CodeMaybeLost, warning)
 }
 
-// collectLossEvidence returns the strongest doubt about the writes of a history in which no loss is proven.
+// collectLossEvidence returns the strongest sign that a write may be lost. It returns no evidence
+// if a loss is already proven.
 func (v *Verdict) collectLossEvidence(ctx context.Context, end *endCheck, apparent incident.ApparentLoss) lossEvidence {
 	if v.JudgeLoss().Status == LossProven {
 		return lossEvidence{}
@@ -111,6 +116,9 @@ func (v *Verdict) collectLossEvidence(ctx context.Context, end *endCheck, appare
 	return evidence
 }
 
+// decideLoss applies the rules in order of strength: a proof of a loss, the system's own record
+// that nothing is lost, signs of a loss, and then levels that rule a loss out. If none applies, the
+// status is LossUnknown.
 func (v *Verdict) decideLoss(evidence lossEvidence) LossDecision {
 	logged := v.CompletedByLog()
 	// The log or the event "store-has" gives a count of zero. A doubt is about a key that it does not cover.
@@ -150,10 +158,12 @@ func (v *Verdict) decideLoss(evidence lossEvidence) LossDecision {
 	return LossDecision{Status: LossUnknown, Reason: reason, Remedy: remedy}
 }
 
-// lossInDoubt replaces LossNone if the history shows less than it seems to.
+// lossInDoubt replaces LossNone if the verdict has a doubt, such as a run that did not finish (see
+// Verdict.Doubt).
 var lossInDoubt = LossDecision{Status: LossUnknown, Reason: "the run did not go as it should; see the warnings"}
 
-// decideNoLoss returns the decision that nothing was lost, unless the verdict has a doubt.
+// decideNoLoss returns the decision that nothing was lost, unless the verdict has a doubt. The
+// level None holds for every history, so it is undecided only after a doubt.
 func (v *Verdict) decideNoLoss(reason string) LossDecision {
 	if v.CompletedByLog().Levels[None] == Undecided {
 		return lossInDoubt
@@ -178,7 +188,8 @@ func (v *Verdict) hasLinearizableReads() bool {
 	return isLinearizable(v) || v.hasPath(isLinearizable)
 }
 
-// lossRemedy says what would decide a loss in a history like this one. It is empty if nothing is known to.
+// lossRemedy says what the user can record to decide whether writes were lost. It returns "" if
+// nothing is known to help.
 func (e *endCheck) lossRemedy() string {
 	switch {
 	case e.writes == nil:

@@ -8,8 +8,13 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// leavesLossOpen reports whether some path is linearizable, and yet does not show that the writes which other paths
-// lack still exist:
+// A system may have several read paths, such as a linearizable one and a cache. If the cache lacks
+// a write, the linearizable path can show that the write is not lost, but only if it was read late
+// enough. This file checks that for loss_decision.go.
+
+// leavesLossOpen reports whether some path is linearizable, and yet does not show that the writes
+// which other paths lack still exist. It returns false if the history keeps ordered lag, which
+// already rules out a loss.
 //
 //	write 1
 //	read 1 on the path sync    shows nothing about the write of 2
@@ -17,8 +22,9 @@ import (
 //	read 2 at a
 //	read 1 at a
 //
-// A linearizable read returns each earlier write or a later one. So it is enough that such a read of the key begins after
-// each node has last come to lack a write.
+// A linearizable read reflects every write that was acknowledged before it began. So a key is
+// confirmed if such a read begins after the last time that any node returned a new stale value for
+// it. A node that only repeats its stale value needs no further confirmation.
 func leavesLossOpen(h *histories.History, index *written.Index, v *Verdict) bool {
 	isLinearizable := linearizablePaths(h, v)
 	if v.Levels[OrderedLag] == Holds || !slices.Contains(isLinearizable, true) {

@@ -9,8 +9,13 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// addLostCommits adds the registers of which every node returned an old value after the
-// system had settled. The newer value is lost, which no isolation level allows.
+// This file finds committed transactions whose writes are gone. The evidence is the final reads,
+// which clients make after the system has settled. lastReads returns them for each key that every
+// node answered. Operations are given as indexes into History.Operations, and keys as indexes into
+// the keys of transaction steps.
+
+// addLostCommits adds an anomaly for each register of which every node returned an old value in the
+// final reads. The newer value is lost, which no isolation level allows.
 //
 //	write x 1
 //	write x 2
@@ -82,7 +87,8 @@ func (c *check) addLostAppends(x *explainer, v *Verdict) {
 	}
 }
 
-// elementsRead returns the elements of lists that some transactions read.
+// elementsRead returns the list elements that were read by the transactions for which isIncluded is
+// true, both as a set and in a fixed order.
 func elementsRead(h *histories.History, isIncluded func(*histories.Operation) bool) (read map[keyedDatum]bool, inOrder []keyedDatum) {
 	longest := map[uint32]histories.Step{}
 	for i := range h.Operations {
@@ -106,7 +112,9 @@ func elementsRead(h *histories.History, isIncluded func(*histories.Operation) bo
 	return read, inOrder
 }
 
-// proofOfCommit returns a transaction and, if its outcome is unknown, the first one that read any of its writes.
+// proofOfCommit returns the operations that show that the transaction writer committed. That is the
+// transaction itself and, if its outcome is unknown, the first transaction that read any of its
+// writes.
 func proofOfCommit(h *histories.History, writer int32) []int32 {
 	written := map[keyedDatum]bool{}
 	for n, to := stepsOf(h, &h.Operations[writer]); n < to; n++ {
@@ -136,7 +144,8 @@ func proofOfCommit(h *histories.History, writer int32) []int32 {
 	return []int32{writer}
 }
 
-// addLostCommit adds a write to a key that no final read returned.
+// addLostCommit records that the transaction write is lost on a key, as the final read read shows.
+// That violates every level.
 func (c *check) addLostCommit(x *explainer, v *Verdict, key, write, read int32) {
 	for l := range v.Levels {
 		if l != None {

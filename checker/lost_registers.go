@@ -11,16 +11,20 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file counts the lost writes to registers in a history that comes without the system's own log. The event
-// "store-has" decides for the keys that it names. For other keys, the reads have to show that a write was rolled back.
+// This file counts the lost writes to registers in a history that comes without the system's own
+// log. A history may have the event "store-has", which says that the store behind the nodes has all
+// writes to some keys, apart from listed exceptions. That event decides for the keys that it names.
+// For other keys, the reads have to prove that a write was rolled back (rolled_back.go).
 
 // storeRecord is what the events "store-has" say about the operations of a history.
 type storeRecord struct {
-	// covers says for each of History.Keys whether the store was asked about it. It is nil if there is no such event.
+	// covers says for each of History.Keys whether an event names it. It is nil if there is no such
+	// event.
 	covers []bool
 	// lost are the acknowledged writes that the store lacks, in order.
 	lost []int32
-	// acknowledged counts the acknowledged writes to all keys, and uncovered those to the keys that the store does not cover.
+	// acknowledged counts the acknowledged writes to all keys. uncovered counts the acknowledged
+	// writes to keys that no event names.
 	acknowledged, uncovered int
 }
 
@@ -86,9 +90,13 @@ func (c *check) countLostWrites(v *Verdict) {
 	v.concludeLoss(Lost{len(lost), acknowledged})
 }
 
-// keepProvenRollbacks removes the writes from r that only caches lack. The store may be known to have them. Or they are
-// changes of leader, and the read that lacks them is on a path that does not promise to show the store's state. Such a
-// change may or may not be lost, so it gets a warning, unless a controller acknowledged it after it had been replaced.
+// keepProvenRollbacks removes from r.lost the writes that may be missing only from caches. There
+// are two cases:
+//
+//   - The event "store-has" names the key, and so overrules the reads.
+//   - The write is a change of leader, and the read that lacks it is on a path that does not
+//     promise linearizability. The store may still have the change, so it only gets a warning. But
+//     it stays lost if a controller acknowledged it after that controller had been replaced.
 func (c *check) keepProvenRollbacks(v *Verdict, r *rollbackFinder, store storeRecord) {
 	var unproven *histories.Operation
 	terms := c.h.Terms()
@@ -109,7 +117,8 @@ func (c *check) keepProvenRollbacks(v *Verdict, r *rollbackFinder, store storeRe
 	}
 }
 
-// wentToReplacedController reports whether a write went to a node that had led the cluster, after another had taken over.
+// wentToReplacedController reports whether a write was sent to a former leader of the cluster,
+// after another node had taken over.
 func (c *check) wentToReplacedController(write *histories.Operation, terms []histories.Term) bool {
 	node := c.h.Nodes[write.Node]
 	hasLed := false

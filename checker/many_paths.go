@@ -7,15 +7,19 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Each path is judged with all updates, which costs paths times operations. If that is too much,
-// paths with one promise are judged only together. That asks nothing new of them, as they have to
-// keep it together anyway. Nor does it miss anything: a level that holds for all reads holds
-// without some of them.
+// A read path is a way to read, such as from the leader or from a cache. Normally each path is
+// checked separately, together with all updates, so the cost is the number of paths times the
+// number of operations.
+//
+// If that is too much and all paths promise the same level, they are checked only as one history.
+// That requires nothing new, since such paths have to keep their level together anyway. It misses
+// nothing either: a level that holds for all reads also holds for any subset of them.
 
 const (
-	// maxPathsAlwaysSeparate is how many paths are always judged one by one.
+	// maxPathsAlwaysSeparate is the number of paths up to which they are checked one by one,
+	// however long the history is.
 	maxPathsAlwaysSeparate = 64
-	// maxPathWork limits the product of paths and operations, if there are more.
+	// maxPathWork limits the product of paths and operations if there are more paths than that.
 	maxPathWork = 1 << 18
 )
 
@@ -24,7 +28,8 @@ func tooManyPaths(h *histories.History, paths []int16) bool {
 	return len(paths) > maxPathsAlwaysSeparate && int64(len(paths))*int64(len(h.Operations)) > maxPathWork
 }
 
-// checksPathsOnlyTogether reports whether some paths are judged as one history, and not one by one.
+// checksPathsOnlyTogether reports whether the given paths are checked only as one history, by the
+// rule above.
 func (c *check) checksPathsOnlyTogether(paths []int16) bool {
 	if !tooManyPaths(c.h, paths) {
 		return false
@@ -34,14 +39,14 @@ func (c *check) checksPathsOnlyTogether(paths []int16) bool {
 	return (!named || other == promise) && !slices.ContainsFunc(paths, func(p int16) bool { return c.promise(c.h.Paths[p]) != promise })
 }
 
-// warnOfManyPaths says that some paths have no verdicts of their own. The verdict may be nil.
+// warnOfManyPaths warns that the paths have no verdicts of their own. v may be nil.
 func (v *Verdict) warnOfManyPaths(paths []int16) {
 	if v != nil {
 		v.Warn(CodeManyPaths, fmt.Sprintf("%d read paths are too many to check one by one, so they were checked as one history", len(paths)))
 	}
 }
 
-// pathSet returns, for each path of a history, whether it is among some paths.
+// pathSet returns a slice, indexed like History.Paths, that is true for the given paths.
 func pathSet(h *histories.History, paths []int16) []bool {
 	set := make([]bool, max(1, len(h.Paths)))
 	for _, p := range paths {

@@ -11,8 +11,10 @@ import (
 	"github.com/stalemate-io/stalemate/internal/functions"
 )
 
-// This file is the list of models. Other code reads a model's descriptor, and never asks which model
-// it has. Only choose.go names models, to select one.
+// This file lists the models. A model says what the system stores, such as registers or queues, and
+// its descriptor has everything that the checks need to know about it. Other code reads the
+// descriptor instead of comparing models, so a new model is mostly a new entry here. choose.go
+// selects a model for a history.
 
 // The built-in models.
 var (
@@ -74,26 +76,30 @@ var models = []Model{
 // Models lists the built-in models.
 func Models() []Model { return slices.Clone(models) }
 
+// registerDefaults has the fields that the register models share.
 var registerDefaults = descriptor{mayBeZero: true, hasCausalLevels: true, newFinalReadCheck: checkFinalRegister}
 
 // descriptor says how the histories of a model are checked.
 type descriptor struct {
 	name    string
 	subject Subject
-	// object has the functions, the exact rule and what a pass needs. If the subject is not
-	// OfObjects, it has only the name.
+	// object is the sequential specification: its functions, its exact rule for linearizability,
+	// and the evidence that a pass needs. If the subject is not OfObjects, it has only the name.
 	object *model.Model
-	judge  func(*check, context.Context) (*Verdict, error)
+	// judge checks a whole history of the model.
+	judge func(*check, context.Context) (*Verdict, error)
 	// collectsElements is set if each change adds an element, and a read returns them all.
 	collectsElements bool
-	// values says what reads return, unless they are those of registers or transactions.
+	// values says what reads return. It is not used for registers and transactions.
 	values written.Kind
 
 	// The next fields are for objects, and all are optional.
 
-	// isUserDefined is set for a model from NewModel, which cannot say what its versions mean.
+	// isUserDefined is set for a model from NewModel. Such a model cannot say what its versions
+	// mean.
 	isUserDefined bool
-	// valuesAreLeaders is set if the values of a register are leaders.
+	// valuesAreLeaders is set if each key is a partition or similar, and its value says who leads
+	// it.
 	valuesAreLeaders bool
 	// hasStaleValues is set if the object is no register, but its values show how stale a read was.
 	hasStaleValues bool
@@ -101,34 +107,42 @@ type descriptor struct {
 	growth growth
 	// hasCausalLevels lets the model be checked against Sequential and the causal levels.
 	hasCausalLevels bool
-	// newFinalReadCheck lets the model be checked against Eventual.
+	// newFinalReadCheck lets the model be checked against Eventual. sure has the acknowledged
+	// changes of a key, and open the changes that may have happened.
 	newFinalReadCheck func(h *histories.History, initial histories.Value, sure, open []histories.Value) finalReadCheck
-	// invariant checks what is true of every state, however old.
+	// invariant checks what must be true of every state, however old, such as the total of a bank.
 	invariant func(*judgement, context.Context)
-	// removeAllowed removes the allowed anomalies of a path from the history, if it is not a register.
+	// removeAllowed removes the anomalies in Options.Allowed from the history of one read path.
+	// Registers do not need it.
 	removeAllowed func(c *check, path int16)
-	// errIfAmbiguous returns an error if the model was only detected, and another would not pass.
+	// errIfAmbiguous is called if the model was detected and not given. It returns an error if
+	// another plausible model would fail the history.
 	errIfAmbiguous func(*histories.History) error
 	// withSums takes the place of the model if some additions return the sum.
 	withSums *descriptor
 	// withoutAppends takes the place of the model if the history only reads, writes and deletes.
 	withoutAppends *descriptor
-	// For hints: whether tests often start every key at 0, what the whole object seems to have held at
-	// first, and the same model without its order.
+	// The next three fields are for hints. mayBeZero is set if tests often start every key at 0.
+	// firstState guesses the initial state of the whole object. unordered is the same model without
+	// its order.
 	mayBeZero  bool
 	firstState func(*histories.History) histories.Value
 	unordered  *descriptor
 
 	// The next fields are for the other subjects, whose histories are judged as a whole.
 
+	// functions names the functions that a history may have, and judgeWhole checks it against one
+	// level.
 	functions  []string
 	judgeWhole func(*check, context.Context, Level) (*Verdict, error)
-	// fallback is the model to try if this one was only detected, and refuses the history.
+	// fallback is the model to try if this model was detected and not given, and then refuses the
+	// history.
 	fallback *descriptor
-	// ordersByVersion is set if the version of a transaction is that of all its writes.
+	// ordersByVersion is set if the version of a transaction applies to all its writes.
 	ordersByVersion bool
 }
 
+// withElements marks a model in which each change adds an element.
 func withElements(d *descriptor) *descriptor {
 	d.collectsElements = true
 	return d
@@ -140,6 +154,7 @@ func withOffsets(d *descriptor) *descriptor {
 	return d
 }
 
+// withVersions marks a model whose transactions may be ordered by their versions.
 func withVersions(d *descriptor) *descriptor {
 	d.ordersByVersion = true
 	return d
@@ -154,7 +169,8 @@ func objectModel(object *model.Model, d descriptor) *descriptor {
 	return &d
 }
 
-// wholeHistoryModel returns the descriptor of a model whose histories are judged as a whole.
+// wholeHistoryModel returns the descriptor of a model whose keys cannot be checked separately. has
+// lists its functions, and fallback may be nil.
 func wholeHistoryModel(name string, of Subject, judge func(*check, context.Context, Level) (*Verdict, error), fallback *descriptor, has ...functions.Function) *descriptor {
 	return &descriptor{
 		name: name, subject: of, object: &model.Model{Name: name}, judge: (*check).judgeAsWhole,

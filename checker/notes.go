@@ -7,12 +7,15 @@ import (
 	"github.com/stalemate-io/stalemate/internal/stored/former"
 )
 
+// A verdict can have warnings, which only inform, and doubts, which turn a pass into undecided (see
+// Verdict.Doubt). This file has the codes of both, and the methods that add and query warnings.
+
 // A Code names the reason for a warning or a doubt. Programs should act on codes, which
 // stay the same from release to release. Texts may change.
 type Code = histories.Code
 
-// The codes of the checks. Package histories has those of reading, and docs/reference/verdict-json.md explains
-// them all.
+// The codes that the checks use. Package histories has the codes for problems in reading a history,
+// and docs/reference/verdict-json.md explains all codes.
 const (
 	CodeOther             Code = "other"
 	CodeInternalError     Code = "internal-error"
@@ -55,7 +58,8 @@ const (
 	CodeUncheckedWork   Code = "unchecked-work"
 )
 
-// The codes of what only a run knows. Those of the first group are doubts.
+// The codes for problems that only a run can notice. The first group are doubts, and the second
+// group are warnings.
 const (
 	CodeRunFailed        Code = "run-failed"
 	CodeUnfinished       Code = "unfinished"
@@ -100,7 +104,8 @@ type Note = histories.Note
 
 // Warn adds a warning to both Warnings and Notes.
 func (v *Verdict) Warn(code Code, text string) {
-	// The verdict of a path may share its lists with the whole.
+	// Clip before appending, because the verdict of a path may share these slices with the whole
+	// verdict.
 	v.Warnings, v.Notes = append(slices.Clip(v.Warnings), text), append(slices.Clip(v.Notes), Note{Code: code, Text: text})
 }
 
@@ -110,12 +115,12 @@ func (v *Verdict) Unwarn(code Code) {
 	v.Warnings = histories.Texts(v.Notes)
 }
 
-// Warns reports whether v has a warning with this code. Those of its paths do not count.
+// Warns reports whether v has a warning with this code. The warnings of v.Paths do not count.
 func (v *Verdict) Warns(code Code) bool {
 	return slices.ContainsFunc(v.Notes, func(n Note) bool { return n.Code == code })
 }
 
-// warnOfHistory adds what was odd about a history when it was read.
+// warnOfHistory adds the warnings that arose when the history was read.
 func (v *Verdict) warnOfHistory(h *histories.History) {
 	for _, n := range former.Notes(h.Warnings, h.Notes) { // a caller may have added warnings without a code
 		v.Warn(n.Code, n.Text)
@@ -123,8 +128,9 @@ func (v *Verdict) warnOfHistory(h *histories.History) {
 	v.warnOfUncheckedWork(h)
 }
 
-// addCodes completes a stored verdict, which may be nil, if it is from a release that had no codes.
-// Those kept the doubts of a run among the warnings of the whole verdict; outer has them for its parts.
+// addCodes fills in Notes and Doubts of a verdict that was stored by a release without codes. v may
+// be nil. Such releases kept the doubts of a run only among the warnings of the whole verdict, so
+// outer passes them down to its paths and to its verdict with the log.
 func (v *Verdict) addCodes(outer []Note) {
 	if v == nil {
 		return

@@ -12,10 +12,13 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Objects other than registers have no order of writes that reads could be compared with.
-// If they are not linearizable, this file finds out which weaker levels hold.
+// Objects other than registers, such as sets, counters and banks, have no order of written values
+// that reads could be compared with. If such a history is not linearizable, this file finds out
+// which weaker levels hold. The main one is ordered lag: reads may be old, but one order of the
+// changes explains them all. A judgement (check.go) collects the results for one read path.
 
-// judgeObject judges such objects. For sets it reports the fate of each element too.
+// judgeObject sets the answers for the levels below linearizability, after the linearizability
+// search has run. It also checks the model's invariant.
 func (j *judgement) judgeObject(ctx context.Context) {
 	j.reason = j.linear.Reason
 	for _, l := range objectLevels {
@@ -50,8 +53,9 @@ func (j *judgement) judgeObject(ctx context.Context) {
 	j.applyImplications()
 }
 
-// recordInventedReads records the reads that the rules of the model found to be more than old, and
-// reports whether there are any.
+// recordInventedReads reports whether the linearizability search found a read of a state that never
+// existed, which no lag can explain. It records such a read as an anomaly if the read alone is the
+// proof.
 func (j *judgement) recordInventedReads() (some bool) {
 	for _, f := range j.linear.Failures {
 		some = some || f.Invented
@@ -67,14 +71,16 @@ const noSuchState = "no order of the changes so far passes through this state"
 // hasReads reports whether the model has operations that change nothing.
 func (c *check) hasReads() bool { return slices.Contains(c.spec.Actions(c.h)[:], model.ActRead) }
 
-// objectFlaw is an anomaly of such an object. The last of its operations shows it.
+// objectFlaw is an anomaly that has been found but not yet put into words. ops are indexes into
+// History.Operations, and the last of them shows the anomaly.
 type objectFlaw struct {
 	kind Kind
 	why  string
 	ops  []int32
 }
 
-// addFlaw records an anomaly and the levels that it breaks.
+// addFlaw records an anomaly, and marks the levels that it breaks as violated, unless the user
+// accepts its kind.
 func (j *judgement) addFlaw(kind Kind, why string, ops ...int32) {
 	j.flaws = append(j.flaws, objectFlaw{kind, why, ops})
 	for _, l := range objectLevels {
@@ -84,7 +90,8 @@ func (j *judgement) addFlaw(kind Kind, why string, ops ...int32) {
 	}
 }
 
-// explainObjects adds the anomalies that flaw recorded.
+// explainObjects counts the recorded flaws in v, and describes the first few of each kind as
+// anomalies.
 func (j *judgement) explainObjects(v *Verdict) {
 	x := &explainer{h: j.h, faults: j.faults, gone: j.state.lostInvocations}
 	for _, f := range j.flaws {
@@ -99,7 +106,9 @@ func (j *judgement) explainObjects(v *Verdict) {
 	}
 }
 
-// followSetElements follows the elements of sets. No level holds while one of them is missing.
+// followSetElements is the invariant of sets. It finds duplicate elements, and acknowledged
+// elements that the last read lacks. If that read came after the system had settled, ordered lag is
+// violated. Otherwise the element may only be late, so the levels that held become undecided.
 func (j *judgement) followSetElements(context.Context) {
 	s := accountSet(j.view, &j.spec)
 	j.set = &s
@@ -121,7 +130,8 @@ func (j *judgement) followSetElements(context.Context) {
 	}
 }
 
-// findImpossibleBalances finds reads of balances that a bank never had, however old they are.
+// findImpossibleBalances is the invariant of banks. It finds reads with a negative balance or a
+// changed total, which no lag can explain.
 func (j *judgement) findImpossibleBalances(ctx context.Context) {
 	if j.linear.Answer == linear.Holds {
 		return

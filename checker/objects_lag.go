@@ -12,8 +12,16 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// lagOfObjects reports whether reads of objects other than registers were merely old.
-// It looks at each key alone first, which gives the better proof. Reads after final must not be old.
+// This file decides ordered lag for objects other than registers. Ordered lag means that reads may
+// be old, but one order of the changes explains them all, and no node or client goes back in that
+// order. growing.go decides most sets and counters by a rule. Everything else needs the searches of
+// package order.
+//
+// The parameter final is the position after which the system has settled, so that reads must be
+// fresh. If it is histories.Open, every read may be old.
+
+// lagOfObjects returns whether ordered lag holds, and records the proof of a violation. It checks
+// each key alone before all keys together, since a proof on one key is easier to understand.
 func (j *judgement) lagOfObjects(ctx context.Context, final int32) Answer {
 	answers := j.lagOfGrowing(ctx, final)
 	if slices.Contains(answers, Violated) {
@@ -33,7 +41,7 @@ func (j *judgement) lagOfObjects(ctx context.Context, final int32) Answer {
 	return Holds
 }
 
-// searchCommonOrder is lagOfObjects for all keys together.
+// searchCommonOrder searches for one order of the changes to all keys.
 func (j *judgement) searchCommonOrder(ctx context.Context, final int32) Answer {
 	limits := j.searchOptions()
 	found := order.FindCommonOrder(j.view, &j.spec, final, func(held int64) bool { return limits.Exceeded(ctx, held) != "" })
@@ -55,7 +63,7 @@ func (j *judgement) searchCommonOrder(ctx context.Context, final int32) Answer {
 	return Violated
 }
 
-// searchLag is lagOfObjects for one key of any model.
+// searchLag searches for an order of the changes to one key.
 func (j *judgement) searchLag(ctx context.Context, key, final int32) Answer {
 	if ctx.Err() != nil {
 		return Undecided
@@ -77,6 +85,8 @@ func (j *judgement) searchLag(ctx context.Context, key, final int32) Answer {
 	if answer == Holds || final != histories.Open || !some {
 		return answer
 	}
+	// A search of only the calls near the read at which the full search got stuck may find a
+	// violation, even if the full search gave up.
 	calls := p.Calls
 	if j.grows(key, j.view.Keys[key]) && stuck.IsRead() {
 		if near := j.model.growth.callsNear(calls, p.Machine.Start(), stuck); near != nil && search(near).Run(order.Steps) == linear.Violated {
@@ -97,7 +107,9 @@ func (j *judgement) searchLag(ctx context.Context, key, final int32) Answer {
 	return answer
 }
 
-// minimizeReads returns a few of the reads among calls that have no order, which still have none.
+// minimizeReads takes calls that have no valid order, and returns a small subset of their reads
+// that still has none. It tries to drop ever smaller runs of reads, until its budget of steps is
+// used up.
 func minimizeReads(ctx context.Context, calls []model.Call, search func([]model.Call) *order.Search) (reads []int32) {
 	for i := range calls {
 		if calls[i].IsRead() {
@@ -122,8 +134,9 @@ func minimizeReads(ctx context.Context, calls []model.Call, search func([]model.
 	return reads
 }
 
-// reportNoOrder records reads of a key that no order of the changes explains, however old they
-// are. The witness against linearizability may show mere lag.
+// reportNoOrder records as an anomaly some reads of a key that no order of the changes explains,
+// however old they are. That is needed because the proof against linearizability may show only lag.
+// Nothing is recorded if that proof is short and already has these reads.
 func (j *judgement) reportNoOrder(key int32, reads []int32) {
 	const maxShown = 20
 	shown := slices.ContainsFunc(j.linear.Failures, func(f linear.Failure) bool {

@@ -11,9 +11,12 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// measureStalenessByValue finds the stale reads in a key-value history with appends, on the keys that have none. A read does not
-// always show which write it saw. The ages are therefore lower bounds, and it takes a search to show that a limit on
-// them was kept.
+// This file checks Options.MaxStaleness if the staleness of reads cannot be measured exactly. A
+// read is stale by the time for which a newer value had been known when the read began.
+
+// measureStalenessByValue finds the stale reads in a key-value history with appends, on the keys
+// that have no appends. A read does not always show which write it saw. The measured ages are
+// therefore lower bounds, which can show that a limit was exceeded, but not that it was kept.
 func (j *judgement) measureStalenessByValue(ctx context.Context) {
 	if j.linear.Answer != linear.Violated {
 		j.stale = order.Staleness{Measured: j.linear.Answer == linear.Holds, Exact: true}
@@ -27,7 +30,9 @@ func (j *judgement) measureStalenessByValue(ctx context.Context) {
 	j.searchWithinBound(ctx)
 }
 
-// searchWithinBound looks for an order in which no read is staler than the limit, if the measured lags leave that open.
+// searchWithinBound tries to prove that no read was staler than the limit, if the measurement
+// leaves that undecided. It sets j.fitsBound, or else j.boundOpen. A failed search does not count
+// as a violation.
 func (j *judgement) searchWithinBound(ctx context.Context) {
 	if j.bound() != Undecided {
 		return
@@ -45,8 +50,9 @@ func (j *judgement) searchWithinBound(ctx context.Context) {
 	}
 }
 
-// withEarlierReads returns a history in which each read began earlier by some time. If that history is linearizable, no
-// read was stale for longer. Nothing moves past an event that has no time.
+// withEarlierReads returns a copy of h in which each read begins earlier by the duration by. If
+// that copy is linearizable, no read of h was stale for longer than by. No read moves past an event
+// whose time is unknown or goes backwards.
 func withEarlierReads(h *histories.History, by time.Duration) *histories.History {
 	type event struct {
 		position *int32

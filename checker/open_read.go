@@ -6,42 +6,53 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 )
 
+// A deposed leader is a node that still acts as leader after another node has taken over. A stale
+// read at a former leader does not prove that, since the node may have stepped down and answered as
+// a lagging follower. This file has the types with which a verdict says how it told the two apart,
+// or why it could not.
+
 // Evidence is what shows that a deposed leader still acted as leader when it served a read.
 type Evidence string
 
 // The kinds of evidence.
 const (
-	// EvidenceClaimed is a node that said so afterwards, or resigned only afterwards.
+	// EvidenceClaimed means that the node claimed to lead after the read, or resigned only after
+	// it.
 	EvidenceClaimed = Evidence(leaders.Claimed)
-	// EvidenceLeaderOnly is a node that served, then or afterwards, something that only leaders serve.
+	// EvidenceLeaderOnly means that the node served something that only leaders serve, then or
+	// afterwards.
 	EvidenceLeaderOnly = Evidence(leaders.LeaderOnly)
-	// EvidenceCutOff is a node that was cut off since it led and never stopped serving, on a path on which no follower
-	// is seen to answer.
+	// EvidenceCutOff means that the node had been cut off since it led and never stopped serving,
+	// on a path on which no follower is seen to answer.
 	EvidenceCutOff = Evidence(leaders.CutOff)
-	// EvidencePaused is a node that was paused since it led.
+	// EvidencePaused means that the node had been paused since it led.
 	EvidencePaused = Evidence(leaders.Paused)
 )
 
-// OpenRead is an operation that may have been a deposed leader's. The history neither shows that nor rules it out.
+// OpenRead is an operation that a deposed leader may have served. The history neither proves that
+// nor rules it out.
 type OpenRead struct {
 	Node string `json:"node,omitempty"`
 	Path string `json:"path,omitempty"`
-	// Event is the position at which it returned, and AtMS the time.
+	// Event is the position at which the operation returned, and AtMS is the time.
 	Event int      `json:"event"`
 	AtMS  *float64 `json:"at_ms,omitempty"`
-	// OverlapMS is the longest overlap that it would make. Both are absent without times.
+	// OverlapMS is the longest overlap of two leaders that the operation would imply. AtMS and
+	// OverlapMS are absent if the history has no times.
 	OverlapMS *float64 `json:"overlap_ms,omitempty"`
 	// Missing is what the history lacks: the node's "role", the time of the "takeover", an "epoch", a whole term of a
 	// "leader", a "write" under a later leader, or the read's "shard", "node" or "staleness".
 	Missing string `json:"missing"`
-	// Why says the same in a clause, and Remedy says what to do.
+	// Why says in a clause what is missing, and Remedy says what to do about it.
 	Why    string `json:"why"`
 	Remedy string `json:"remedy"`
-	// IsWrite is set if it is no read. A write counts only for overlaps.
+	// IsWrite is set if the operation is a write. A write matters only for overlaps, not for stale
+	// reads.
 	IsWrite bool `json:"is_write,omitempty"`
 }
 
-// addsBlame reports whether an episode says more about deposed leaders than some others do.
+// addsBlame reports whether e says more about deposed leaders than any of the other episodes. A
+// proven deposed leader says more than a possible one, and a possible one says more than none.
 func (e *Episode) addsBlame(others []Episode) bool {
 	saysAsMuch := func(other Episode) bool { return other.DeposedLeader || (other.Open != nil && !e.DeposedLeader) }
 	return (e.DeposedLeader || e.Open != nil) && !slices.ContainsFunc(others, saysAsMuch)

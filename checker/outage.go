@@ -12,6 +12,9 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// Package outage measures when a system did not serve its clients. This file has the public types
+// for its results, and puts them into words.
+
 // Outage is a period in which clients tried, and no write or no read succeeded on any node.
 //
 // It is what the clients saw. A write of unknown outcome does not end it, even if a later read or the
@@ -25,11 +28,13 @@ type Outage struct {
 	ToMS   *float64 `json:"to_ms"`
 	// LengthMS is the time between the two.
 	LengthMS float64 `json:"length_ms"`
-	// Faults are those that were in force for some of the time, at most 32 of them.
+	// Faults lists the faults that were in force for some of the time, at most 32 of them.
 	Faults []OutageFault `json:"faults,omitempty"`
-	// Majority is yes if one was connected all the time, and no if at some time none was.
+	// Majority is yes if a majority of the nodes was connected all the time, and no if at some time
+	// no majority was.
 	Majority Majority `json:"majority_connected"`
-	// LostWrites counts the writes of that last kind.
+	// LostWrites counts the writes that a cut-off node acknowledged during the outage, and that are
+	// or appear lost.
 	LostWrites int `json:"lost_writes,omitempty"`
 	// Text describes the outage in two sentences.
 	Text string `json:"text"`
@@ -42,17 +47,18 @@ type OutageFault struct {
 	Whole bool `json:"whole,omitempty"`
 	// OnlyTargetsAsked is true if clients then tried only the nodes that the fault hit.
 	OnlyTargetsAsked bool `json:"only_targets_asked,omitempty"`
-	// Majority is like that of the outage, for the part in which this fault was in force.
+	// Majority is like Outage.Majority, for the part of the outage in which this fault was in
+	// force.
 	Majority Majority `json:"majority_connected"`
 }
 
 // LongestOutage is the length of the longest outage of either service, even if that is too short to
 // be listed.
 type LongestOutage struct {
-	// MS is what the history shows.
+	// MS is the length that the history proves, in milliseconds.
 	MS float64 `json:"ms"`
-	// MostMS is more if the history leaves open whether the system served, as between two failures
-	// that are a minute apart.
+	// MostMS is the longest that an outage may have lasted. It exceeds MS if the history leaves
+	// open whether the system served, as between two failed requests that are a minute apart.
 	MostMS float64 `json:"most_ms"`
 	// IfWritesLost is set if MostMS assumes the loss of writes that a cut-off node acknowledged.
 	IfWritesLost bool `json:"if_writes_lost,omitempty"`
@@ -65,21 +71,24 @@ type Service string
 const (
 	Writes = Service(outage.Writes)
 	Reads  = Service(outage.Reads)
-	// Leading is the only service of an election. It is out while no instance acts as leader.
+	// Leading is the only service of an election. It is unavailable while no instance acts as
+	// leader.
 	Leading Service = "leader"
 )
 
 // Majority says whether more than half of the nodes were running, and reached each other.
 type Majority string
 
-// The answers. If nodes have roles, yes and no are true of each role.
+// The values of Majority. If nodes have roles, such as brokers and controllers, yes and no are true
+// of each role.
 const (
 	MajorityYes     = Majority(outage.MajorityYes)
 	MajorityNo      = Majority(outage.MajorityNo)
 	MajorityUnknown = Majority(outage.MajorityUnknown)
 )
 
-// afterDoubt returns the answer if more may have been broken than is known.
+// afterDoubt returns what remains of m if more may have been broken than the history records. Only
+// MajorityNo stays certain.
 func (m Majority) afterDoubt() Majority {
 	if m == MajorityNo {
 		return m
@@ -90,8 +99,9 @@ func (m Majority) afterDoubt() Majority {
 // maxFaultsInText is how many faults the text of an outage names.
 const maxFaultsInText = 3
 
-// measureOutages sets the outages of a verdict on a history, if all its operations have times. It adds a
-// doubt if the cluster was starved.
+// measureOutages sets v.Outages and v.LongestOutage, if all operations of h have times. cutOff has
+// the acknowledged writes that do not end an outage. If few requests succeeded even without faults,
+// v gets the doubt CodeStarved.
 func (v *Verdict) measureOutages(h *histories.History, m Model, cutOff cutOffWrites) {
 	d := m.described()
 	cluster := outage.Cluster{History: h, Roles: m.rolesIn(h), ValuesAreLeaders: d.valuesAreLeaders, HasBrokers: d.valuesAreLeaders || d.subject == OfMessages}
@@ -125,8 +135,9 @@ func outageOf(p *outage.Period) Outage {
 	return o
 }
 
-// Unexplained returns a fault for the whole of which no write succeeded, although a majority was
-// connected and was asked. It returns nil if the outage has none.
+// Unexplained returns a fault that the system should have survived: no write succeeded for its
+// whole duration, although a majority was connected and clients sent requests to it. It returns nil
+// if the outage has no such fault.
 func (o *Outage) Unexplained() *OutageFault {
 	for i := range o.Faults {
 		if f := &o.Faults[i]; o.Of == Writes && f.Whole && f.Majority == MajorityYes && !f.OnlyTargetsAsked {
@@ -136,7 +147,7 @@ func (o *Outage) Unexplained() *OutageFault {
 	return nil
 }
 
-// Summary says what did not succeed for how long: no write succeeded for 5.1 s.
+// Summary says what did not succeed and for how long, such as "no write succeeded for 5.1 s".
 func (o *Outage) Summary() string {
 	if o.Of == Leading {
 		return "no instance led for " + outageLength(o.LengthMS)
@@ -160,6 +171,7 @@ func outageLength(ms float64) string {
 	return fmt.Sprintf("%.1f s", ms/1000)
 }
 
+// describe returns the value for Outage.Text.
 func (o *Outage) describe() string {
 	var faults []string
 	for i := range o.Faults {
@@ -191,8 +203,8 @@ func (o *Outage) describe() string {
 	return what + " " + majority
 }
 
-// DoubtMajorities takes back that a majority was connected. It is for a run that knows that more was broken
-// than the faults of the history say.
+// DoubtMajorities changes every claim that a majority was connected during an outage to unknown. A
+// run calls it if it knows that more was broken than the faults in the history say.
 func (v *Verdict) DoubtMajorities() {
 	v.Outages = slices.Clone(v.Outages)
 	for i := range v.Outages {

@@ -10,7 +10,9 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A leader that is cut off may go on acknowledging writes that never leave it. These do not end an outage:
+// An outage is a period in which no write succeeds. A leader that is cut off by a network partition
+// may go on acknowledging writes that never leave it. This file finds such writes, because they
+// must not end an outage:
 //
 //	 1 s  n1 is cut off, and nobody takes over
 //	 2 s  write 2 at n1  ok
@@ -20,17 +22,21 @@ import (
 //
 // If the read had returned a later write, nothing would show the loss. The outage is then only possible.
 
-// cutOffWrites are writes that a node acknowledged while a partition cut it off. Both sets hold the positions
-// of invocations.
+// cutOffWrites are writes that a node acknowledged while a partition cut it off. Both sets hold the
+// positions at which the writes were invoked.
 type cutOffWrites struct {
-	// lost has those that are or appear lost. maybeLost also has those that are not known to have lasted.
+	// lost has the writes that are or appear lost. maybeLost has these too, and also the writes
+	// that are not known to have survived.
 	lost, maybeLost map[int32]bool
 }
 
-// findCutOffWrites takes the proven losses from a verdict, and adds the writes that appear to be lost. The log may be nil.
+// findCutOffWrites returns the lost and possibly lost writes of every partition in h. v is the
+// verdict on h, and apparent has the writes that appear lost without a proof. log is the system's
+// own log, or nil.
 func findCutOffWrites(h *histories.History, log *histories.Log, o Options, state checkState, v *Verdict, apparent map[*histories.Operation]bool) cutOffWrites {
 	found := cutOffWrites{lost: map[int32]bool{}, maybeLost: map[int32]bool{}}
 	var knownLost map[int32]bool
+	// complete says that all lost writes are known, so that every other write has survived.
 	complete := v.Lost != nil || v.Levels[AtLeastOnce] == Holds
 	showsLoss := v.JudgeLoss().Status == LossProven || len(apparent) > 0
 	faults := recorded.Faults(h)
@@ -85,8 +91,9 @@ func acknowledgedWrites(f *recorded.Fault, h *histories.History, roles *recorded
 	return writes
 }
 
-// targetsKeptTheirWrites reports whether the cluster went on from the writes of a partition's targets. That is so
-// if, after it healed, a target acknowledges the next write, or another node first returns the last of these.
+// targetsKeptTheirWrites reports whether the cluster kept the writes that the targets of a
+// partition acknowledged. That is assumed if a target acknowledges the first write after the
+// partition healed, or if before that write another node returns the last of the targets' writes.
 func targetsKeptTheirWrites(f *recorded.Fault, h *histories.History, roles *recorded.Roles, writes []*histories.Operation) bool {
 	ops := recorded.InvokedAfter(h, f.Stop)
 	for i := range ops {
@@ -105,7 +112,8 @@ func targetsKeptTheirWrites(f *recorded.Fault, h *histories.History, roles *reco
 	return false
 }
 
-// findKnownLosses returns where some lost writes were invoked, and whether these are all.
+// findKnownLosses returns the positions at which the provably lost writes were invoked. complete is
+// set if no other write can be lost, as with a complete log or the final reads of a set.
 func findKnownLosses(h *histories.History, log *histories.Log, o Options, state checkState, v *Verdict) (invoked map[int32]bool, complete bool) {
 	h = h.Fork()
 	invoked = map[int32]bool{}
@@ -135,7 +143,8 @@ func findKnownLosses(h *histories.History, log *histories.Log, o Options, state 
 	return invoked, complete
 }
 
-// addsInNoFinalRead returns the additions to sets that were read at the end, and lacked them.
+// addsInNoFinalRead returns the additions to sets whose element no final read has, whatever their
+// outcome. Sets without a final read are skipped.
 func addsInNoFinalRead(h *histories.History) (lost []int32) {
 	final := recorded.FinalReads(h)
 	elements := map[int32]map[histories.Value]bool{} // by key

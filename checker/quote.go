@@ -1,6 +1,6 @@
 package checker
 
-// QuoteKind says why a line of a server's log is quoted.
+// QuoteKind says why an [Incident] quotes a line of a server's log.
 type QuoteKind string
 
 // The kinds of quotes.
@@ -11,7 +11,8 @@ const (
 	QuoteTakeOver QuoteKind = "take-over"
 	// QuoteFatal is a panic or another fatal line.
 	QuoteFatal QuoteKind = "fatal"
-	// QuoteRare is a line of a kind that the run's logs seldom have. It may mean nothing.
+	// QuoteRare is a line of a kind that is rare in the run's logs. It may be unrelated to the
+	// incident.
 	QuoteRare QuoteKind = "rare"
 )
 

@@ -2,10 +2,13 @@ package checker
 
 import "slices"
 
-// This file puts reasons together from parts.
+// Verdict.Reason explains a verdict in one sentence. This file builds that sentence for a verdict
+// over several read paths, and has phrases that several reasons share.
 
-// reasonOfPaths returns the reason of a verdict over several paths, given their sorted names and the
-// path that determines its class.
+// reasonOfPaths returns the reason for a verdict over several paths. names has the sorted names of
+// all paths, and decisive names the worst path, which determines the class. The result is that
+// path's reason, plus the reason of another path if it alone would omit a violation or not explain
+// an undecided answer.
 func (v *Verdict) reasonOfPaths(names []string, decisive string) string {
 	differs := func(name string) bool { return v.Paths[name].Reason != v.Paths[decisive].Reason }
 	if v.Verdict == ClassLinearizable && !slices.ContainsFunc(names, differs) {
@@ -25,8 +28,9 @@ func (v *Verdict) reasonOfPaths(names []string, decisive string) string {
 	return reason
 }
 
-// noOrderInRealTime begins the reason for a violation that has no class, unless stale reads show it.
+// noOrderInRealTime begins the reason for a violation of linearizability that could not be
+// classified as lag or divergence, unless stale reads show the violation.
 const noOrderInRealTime = "no order of the operations agrees with real time"
 
-// undecidedClassSuffix ends the reason for a violation of linearizability that has no class, if the promise is not broken.
+// undecidedClassSuffix ends the reason for such a violation if the promised level is not broken.
 const undecidedClassSuffix = "; whether that is lag or divergence is not decided"

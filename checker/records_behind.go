@@ -8,16 +8,19 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// RecordsBehind says how far the answers of a node on one path were behind a metadata log.
+// RecordsBehind says how far one node lagged behind a metadata log, such as Kafka's, on one read
+// path. It is measured in records of that log, and so needs responses that include their offset in
+// it.
 type RecordsBehind struct {
 	Node string `json:"node"`
 	Path string `json:"path"`
-	// Max is the most records that one answer lacked. It counts only records that other answers or writes had shown, so
-	// it is a lower bound.
+	// Max is the largest number of records that one response lacked. It counts only records that
+	// other responses or writes had shown to exist, so it is a lower bound.
 	Max int64 `json:"max"`
 }
 
-// setRecordsBehind measures each node and path whose answers have offsets. lag is nil if none has.
+// setRecordsBehind sets v.RecordsBehind for each node and path whose responses have offsets. lag is
+// nil if no response has one.
 func (v *Verdict) setRecordsBehind(h *histories.History, lag *recorded.LogLag) {
 	if lag == nil {
 		return

@@ -2,23 +2,27 @@ package checker
 
 import "time"
 
-// Requirement is one thing that a flag, a policy or a promise asks of a history, and what became of it.
+// Requirement is one thing that a flag, a policy or a promised level demands of a history, together
+// with its result. Package policy fills it in, and [Final] lists all requirements.
 type Requirement struct {
 	// System and Path are set if it is about one system or read path.
 	System string `json:"system,omitempty"`
 	Path   string `json:"path,omitempty"`
-	// Asked is a level, or words such as "staleness at most 500ms".
+	// Asked is the demand in words: a level, or a phrase such as "staleness at most 500ms".
 	Asked string `json:"asked"`
 	About About  `json:"about"`
-	// Limit is set if it limits a time.
+	// Limit is set if the requirement limits a duration.
 	Limit time.Duration `json:"limit_ns,omitempty"`
-	// ByWork is set if only double work counts in an election.
+	// ByWork is set if an election's overlaps count only while the old leader still worked. See
+	// Verdict.JudgeWork.
 	ByWork bool `json:"by_work,omitempty"`
-	// From is the file and line of the policy, the flag, or "promise".
+	// From says where the requirement came from: the file and line of a policy, a flag, or
+	// "promise".
 	From   string `json:"from"`
 	Status Status `json:"status"`
-	// Answer is what it adds to the final answer. It is Holds for a broken requirement that the policy
-	// allows, and empty for one that does not apply to this history.
+	// Answer is what the requirement contributes to the final answer. It is Holds for a broken
+	// requirement that the policy allows, and empty for a requirement that does not apply to this
+	// history.
 	Answer Answer `json:"answer,omitempty"`
 	// Why explains the status.
 	Why string `json:"why"`
@@ -37,7 +41,7 @@ func (r *Requirement) Name() string {
 	return name
 }
 
-// Status is what became of a requirement.
+// Status says whether a requirement was met.
 type Status string
 
 // The statuses.
@@ -78,7 +82,8 @@ const (
 	AboutInvariant About = "invariant"
 	// AboutReads requires that reads succeeded on a path.
 	AboutReads About = "reads"
-	// AboutEntry is an entry of a policy that may be meant for a history, and does not match its names.
+	// AboutEntry reports an entry of a policy that seems to be meant for this history, but does not
+	// match its names.
 	AboutEntry About = "entry"
 )
 

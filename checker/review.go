@@ -10,8 +10,12 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// reviewWholeHistory adds what concerns a history as a whole, after all checks and the system's own log have
-// had their say. The verdict and the log may be nil.
+// reviewWholeHistory is the last step of a check. It runs once, after all read paths and the
+// system's own log have been checked, and adds what concerns the history as a whole: lost writes,
+// outages, failovers, stories of divergences, and doubts. A doubt is a reason why the history shows
+// less than it seems to, and turns a pass into undecided (see Verdict.Doubt).
+//
+// v is nil if the check returned an error, and log is nil if there is none.
 func (v *Verdict) reviewWholeHistory(ctx context.Context, h *histories.History, log *histories.Log, o Options, state checkState) {
 	if v == nil {
 		return
@@ -43,7 +47,8 @@ func (v *Verdict) reviewWholeHistory(ctx context.Context, h *histories.History, 
 	if !settled(h) {
 		v.Doubt(CodeUnsettled, "the system had not settled before the final reads")
 	}
-	// Clients of this model ask every node at the end.
+	// In the model Leadership, clients read from every node at the end. A node that does not answer
+	// then may hide a wrong state.
 	if final := recorded.FinalReads(h); final != histories.Open && d.valuesAreLeaders {
 		for _, why := range nodesWithoutFinalAnswer(h, final) {
 			v.Doubt(CodeNoFinalAnswer, why)
@@ -52,9 +57,12 @@ func (v *Verdict) reviewWholeHistory(ctx context.Context, h *histories.History, 
 	end.reviewUnreadNodes(ctx, v)
 }
 
-// nodesWithoutFinalAnswer names the nodes that answered before a position in the history but not after
-// it, over a path on which others did. Reads without an answer are not in a history. Only its leader
-// answers for a key with data or on a path of controllers, and that may be another node by then.
+// nodesWithoutFinalAnswer returns one message for each node and path that answered reads about
+// leaders before the position final, but not after it, although other nodes did on that path. It
+// has to compare the two periods because unanswered reads may not be recorded.
+//
+// Keys with data, and paths that only controllers serve, are left out. Only the leader answers
+// there, and by the end that may be another node.
 func nodesWithoutFinalAnswer(h *histories.History, final int32) (why []string) {
 	scopes := leaders.ScopesOf(h, true)
 	type pathAndNode struct{ path, node int16 }
@@ -85,8 +93,9 @@ func nodesWithoutFinalAnswer(h *histories.History, final int32) (why []string) {
 	return why
 }
 
-// warnOfUnknownNodes warns if faults and leaders seem to name nodes in another way than operations do,
-// such as by their addresses. No episode can then be related to them.
+// warnOfUnknownNodes warns if faults and leaders seem to name nodes differently than operations do,
+// for example by address and not by host name. The check can then relate no wrong read to a fault
+// or to a change of leader.
 func (v *Verdict) warnOfUnknownNodes(h *histories.History) {
 	if len(v.Episodes) == 0 || len(h.Nodes) < 2 {
 		return

@@ -5,8 +5,9 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// rolesIn returns the roles that the model declares for the functions of a history. The zero Model
-// has those of all built-in models.
+// rolesIn returns a classifier that tells which operations of h read and which write. A
+// user-defined model declares that for its own functions. Every other model, including the zero
+// Model, uses the functions of all built-in models.
 func (m Model) rolesIn(h *histories.History) *recorded.Roles {
 	var reads, updates []string
 	if d := m.described(); d.isUserDefined {

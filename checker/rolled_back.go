@@ -13,8 +13,14 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// countRolledBackWrites counts the acknowledged writes that were rolled back, if no log
-// tells. That changes no level: such a history is divergent anyway.
+// This file proves from the clients' history alone that acknowledged writes are lost, for use when
+// the system's own log is not available. It serves Verdict.Lost. Operations are given as indexes
+// into History.Operations. A position is the number of an event in the history, and so orders
+// events in real time. Final reads are the reads after the system has settled.
+
+// countRolledBackWrites sets v.Lost if acknowledged writes were rolled back. It does nothing if the
+// system's own log is available, which gives a better count. It changes no level, since such a
+// history is divergent anyway.
 func (c *check) countRolledBackWrites(v *Verdict) {
 	switch {
 	case c.state.hasLog:
@@ -30,7 +36,7 @@ func mayShowRollback(v *Verdict) bool {
 	return v.Verdict != ClassOrderedLag && (v.Kept == Violated || v.Verdict == ClassDivergent || v.Levels[Linearizable] == Violated)
 }
 
-// countLostAdds is countRolledBackWrites for objects that only grow.
+// countLostAdds is countRolledBackWrites for sets and counters.
 func (c *check) countLostAdds(v *Verdict) {
 	if !mayShowRollback(v) {
 		return
@@ -51,7 +57,8 @@ func (c *check) countLostAdds(v *Verdict) {
 // countsEachLoss reports whether final reads show every write that is missing, as those of a set do.
 func (c *check) countsEachLoss() bool { return c.spec.Model == model.Set }
 
-// describeFirstLoss describes the first lost write.
+// describeFirstLoss returns a warning about the first write in r.lost, which must not be empty.
+// namesLeaders reports whether the values of some operations are leaders.
 func (r *rollbackFinder) describeFirstLoss(namesLeaders func(ops []int32) bool) string {
 	first := histories.Open
 	for write := range r.lost {
@@ -73,9 +80,10 @@ func (r *rollbackFinder) describeFirstLoss(namesLeaders func(ops []int32) bool) 
 		h.Data.Unpack(model.Written(write)), write.Completed, read.Completed, h.Data.Unpack(read.Result))
 }
 
-// rollbackFinder finds writes to registers that were rolled back. An old value alone may be lag, a cache,
-// or a node that has yet to replay its log. That the newer value never comes back proves nothing
-// either, since it may have been overwritten. It is a rollback if it never comes back, and
+// rollbackFinder finds writes to registers that were rolled back. A read of an old value is no
+// proof: it may be due to lag, a cache, or a node that has yet to replay its log. Nor is it a proof
+// that the newer value is never read again, since it may have been overwritten. A write counts as
+// rolled back if its value never comes back, and
 //
 //   - every node returns an older value after the system has settled, or
 //   - every node does so after a fault, the node that acknowledged the write went back, and the
@@ -95,6 +103,8 @@ type rollbackFinder struct {
 	disruptions  [][]histories.Moment // by node
 }
 
+// findRolledBack applies all rules of rollbackFinder. The result's field lost has the writes that
+// were rolled back.
 func findRolledBack(h *histories.History, index *written.Index) *rollbackFinder {
 	r := &rollbackFinder{h: h, writes: make([][]int32, len(h.Keys)), lost: map[int32]int32{}, lastSwaps: map[*written.Write]int32{}}
 	if len(h.Faults) == 0 {
@@ -117,8 +127,9 @@ func findRolledBack(h *histories.History, index *written.Index) *rollbackFinder 
 	return r
 }
 
-// addKeysThatMayEndStale adds the writes and final reads of some keys. It leaves out each key whose last acknowledged
-// write is in a final read, and only counts its writes. Beside one stuck node, those are nearly all keys.
+// addKeysThatMayEndStale calls addOperation for the writes and final reads of the keys that may
+// have lost a write. To save time, it skips each key whose last acknowledged write is in a final
+// read, and only counts its writes. If just one node is stuck, that skips nearly all keys.
 func (r *rollbackFinder) addKeysThatMayEndStale(index *written.Index) {
 	ops := r.h.Operations
 	final := recorded.FinalReads(r.h)
@@ -174,7 +185,9 @@ func (r *rollbackFinder) addOperation(index *written.Index, i int32) {
 }
 
 // findDisruptions lists for each node the moments at which it may have lost its memory, or begun to
-// answer for another leader. Earliest is the earliest time of a moment and of all later ones.
+// answer for another leader: every takeover, and the start and end of each fault that may have hit
+// it. The list is sorted by position. Each entry's Earliest is lowered to the minimum over all
+// later entries, so that keptStateBetween needs to look at only one entry.
 func (r *rollbackFinder) findDisruptions() {
 	faults := recorded.Faults(r.h)
 	terms := r.h.Terms()
@@ -210,13 +223,14 @@ func (r *rollbackFinder) keptStateBetween(first int32, second *histories.Operati
 	return second.Node != 0 && (n == len(all) || (all[n].Position > second.Completed && all[n].Earliest >= second.Return))
 }
 
-// newestReads holds, for each node and path, the read that returned the latest write since its node was last
-// disrupted. A node applies writes in order, so it is past all writes that were acknowledged before
-// that write began.
+// newestReads holds, for each node and path, the read that returned the latest write since the node
+// was last disrupted. A node applies writes in order, so it has passed all writes that were
+// acknowledged before that write began.
 type newestReads map[recorded.NodeAndPath]int32
 
-// appliedBefore returns the position before which a node had applied all writes when it answered a
-// read, or 0 if nothing shows that. It then notes the read in p, if counts is set.
+// appliedBefore returns a position such that the node had passed all writes acknowledged before it
+// when it answered read. It returns 0 if the earlier reads in p do not show that. If counts is set,
+// it then records read in p as evidence for later calls.
 func (r *rollbackFinder) appliedBefore(p newestReads, read int32, counts bool) (position int32) {
 	op := &r.h.Operations[read]
 	at := recorded.NodeAndPath{Node: op.Node, Path: op.Path}
@@ -231,9 +245,10 @@ func (r *rollbackFinder) appliedBefore(p newestReads, read int32, counts bool) (
 	return position
 }
 
-// markLost records the writes that are certainly newer than what a read returned, and were
-// acknowledged before a position. It goes backwards, and stops at one that survived, which may
-// have overwritten the earlier ones.
+// markLost records as lost the writes that are certainly newer than the value that read returned,
+// and were acknowledged before the position before. It goes from the newest write backwards. It
+// stops at a write for which survived is true, since that write may have overwritten the earlier
+// ones.
 func (r *rollbackFinder) markLost(read, before int32, survived func(*written.Write) bool) {
 	all, known := r.writes[r.h.Operations[read].Key], r.values[read].Known
 	n := sort.Search(len(all), func(i int) bool { return r.h.Operations[all[i]].Invoked > before })
@@ -349,7 +364,8 @@ func (r *rollbackFinder) findLostAfterFault() {
 	}
 }
 
-// maybeNewerRead returns the one of two reads whose value may be the newer.
+// maybeNewerRead returns whichever of two reads returned the value that became known later, and so
+// may be the newer value.
 func (r *rollbackFinder) maybeNewerRead(a, b int32) int32 {
 	if cmp.Or(cmp.Compare(r.values[a].Known, r.values[b].Known), cmp.Compare(b, a)) > 0 {
 		return a

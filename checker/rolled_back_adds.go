@@ -10,8 +10,13 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// countMissingAdds counts the acknowledged adds to sets or counters that no final read of a settled
-// system includes. For counters it is the smallest number that explains what is missing.
+// This file counts and describes the lost additions to sets and counters, for rolled_back.go. These
+// objects only grow, so an acknowledged addition is lost if no final read includes it. Final reads
+// are the reads after the system has settled.
+
+// countMissingAdds counts the acknowledged additions that no final read includes. For counters,
+// that is the smallest number of additions that explains the missing amount. The result is zero if
+// the history has no final reads, or if the system did not settle.
 func countMissingAdds(h *histories.History, s *model.Spec, g growth) (lost Lost) {
 	final := recorded.FinalReads(h)
 	if final == histories.Open || !settled(h) {
@@ -45,8 +50,9 @@ func countMissingAdds(h *histories.History, s *model.Spec, g growth) (lost Lost)
 	return lost
 }
 
-// describeLostAddsByNode says which nodes acknowledged the elements that sets have lost, with the faults that
-// may have caused the first loss of each. It is empty if the history names no nodes.
+// describeLostAddsByNode returns one warning for each of the first few nodes that acknowledged lost
+// elements of sets. It names the faults that may have caused that node's first loss. The result is
+// empty if the history names no nodes.
 func describeLostAddsByNode(h *histories.History) (texts []string) {
 	var firsts []*histories.Operation
 	counts := map[int16]int{}
@@ -72,7 +78,8 @@ func describeLostAddsByNode(h *histories.History) (texts []string) {
 	return texts
 }
 
-// firstMiss returns where the node of an addition was first seen to lack its element, and otherwise end.
+// firstMiss returns the position at which the node that acknowledged an addition first returned a
+// set without the element. It returns end if the node never did.
 func firstMiss(h *histories.History, add *histories.Operation, end int32) int32 {
 	element := h.Data.Unpack(add.Argument)
 	later := recorded.InvokedAfter(h, add.Completed)
@@ -90,7 +97,8 @@ func firstMiss(h *histories.History, add *histories.Operation, end int32) int32 
 	return end
 }
 
-// lossCauseClause is incident.CauseClause for a write, which a later fault may undo.
+// lossCauseClause names the faults that may have caused the loss of a write. Unlike
+// incident.CauseClause, it allows for a fault that began only after the write, and then undid it.
 func lossCauseClause(candidates []*recorded.Fault, write *histories.Operation) string {
 	if len(candidates) == 1 && candidates[0].Start > write.Completed {
 		return "; before " + candidates[0].Phrase()

@@ -1,13 +1,17 @@
 package checker
 
+// This file helps rollbackFinder (rolled_back.go) to tell a lost write from a stale cache. A node
+// may serve several read paths, and only some of them may show its real state.
+
 // nodeAndKey is a register as one node shows it, on any path.
 type nodeAndKey struct {
 	node int16
 	key  int32
 }
 
-// findCachedPaths says for each path whether a node has returned an older value on it than on another path,
-// with no disruption in between. Such a path is a cache, so what it lacks need not be lost:
+// findCachedPaths reports for each of History.Paths whether it behaves like a cache. It does if a
+// node returned an older value on it than it had already returned on another path, with no fault or
+// change of leader in between. A write that such a path lacks need not be lost:
 //
 //	read x 2 at b, from its database
 //	read x 1 at b, from its cache

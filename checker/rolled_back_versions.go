@@ -9,6 +9,10 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// This file has one of the rules by which rollbackFinder (rolled_back.go) proves that an
+// acknowledged write is lost. Writes are given as indexes into History.Operations. A term is the
+// period in which one node leads.
+
 // findLostAtReusedVersions finds the writes whose version a later leader gave to another write, as Kafka does with
 // offsets after an unclean election:
 //
@@ -48,8 +52,10 @@ func (r *rollbackFinder) findLostAtReusedVersions() {
 	}
 }
 
-// markLoserOfVersion takes two writes with one version. It records the write of the earlier leader as lost, and returns
-// the other. It records nothing if both may be the same write, or have the same leader.
+// markLoserOfVersion takes two writes that received the same version, and the terms of their key's
+// leaders. It records the write of the earlier leader as lost, and returns the other write. It
+// records nothing unless the writes belong to consecutive terms and have different values, since
+// equal values may be one write that was retried.
 func (r *rollbackFinder) markLoserOfVersion(terms []histories.Term, first, second int32) (winner int32) {
 	loser := first
 	winner = second
@@ -69,7 +75,8 @@ func (r *rollbackFinder) markLoserOfVersion(terms []histories.Term, first, secon
 	return winner
 }
 
-// termOfWriter returns the index of the last term of a write's node that may have begun before the acknowledgement, or -1.
+// termOfWriter returns the index of the term in which a write was acknowledged, or -1. That is the
+// last term of the write's node that may have begun before the acknowledgement.
 func (r *rollbackFinder) termOfWriter(terms []histories.Term, write int32) int {
 	op := &r.h.Operations[write]
 	begun := sort.Search(len(terms), func(i int) bool { return terms[i].Began.Position > op.Completed })

@@ -8,18 +8,20 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// minFailedReadsOfBrokenPath is how many reads must fail for a path to count as broken. Fewer may all fall into one
-// election of a very short run, which is much like not having tried the path.
+// minFailedReadsOfBrokenPath is how many reads must fail for a path to count as broken. Fewer may
+// all fall into one election of a very short run, which is much like not having tried the path.
 const minFailedReadsOfBrokenPath = 10
 
-// reviewSilentPaths reports the read paths that were asked and never answered. The checks see only
-// reads that succeeded, so such a path has no verdict, and the others must not pass for it:
+// reviewSilentPaths reports the silent read paths, on which clients sent reads but none succeeded.
+// The checks see only successful reads, so such a path has no verdict, and the other paths must not
+// pass on its behalf:
 //
 //	write 1         ok
 //	read on get     ok, 1
 //	read on quorum  fail
 //
-// If the options ask a level or a limit on staleness of the path, and the path is broken, that is a doubt.
+// A silent path gets a warning. If it is broken, and the options require a level or a limit on
+// staleness of it, it gets a doubt instead, which turns a pass into undecided.
 func (v *Verdict) reviewSilentPaths(h *histories.History, o Options, m Model) {
 	for path, failed := range readsOfSilentPaths(h, m) {
 		name := h.Paths[path]
@@ -42,8 +44,8 @@ func (v *Verdict) reviewSilentPaths(h *histories.History, o Options, m Model) {
 	}
 }
 
-// readsOfSilentPaths counts the reads of each named path on which none succeeded. It is indexed like
-// History.Paths.
+// readsOfSilentPaths returns the number of attempted reads for each silent path, and 0 for every
+// other path. It is indexed like History.Paths.
 func readsOfSilentPaths(h *histories.History, m Model) []int {
 	roles := m.rolesIn(h)
 	failed := make([]int, len(h.Paths))

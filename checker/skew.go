@@ -9,7 +9,15 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// describeSkew says that a node was caught between the updates of two keys, and why that does not count.
+// describeSkew returns the text of a warning about skew: a node had applied an update of one key,
+// but not yet an earlier update of another key.
+//
+//	write x 1, and then write y 2
+//	read y 2 at b  skew.Ahead
+//	read x 0 at b  skew.Behind
+//
+// Normally that is a divergence. On a read path that orders updates only within each key it is
+// allowed, and the text says so.
 func (j *judgement) describeSkew(skew *order.Skew) string {
 	h := j.h
 	ahead := &h.Operations[skew.Ahead]

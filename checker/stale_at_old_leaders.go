@@ -6,8 +6,14 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 )
 
-// withStaleAtOldLeaders completes the stale reads of a view. It adds the reads whose values show that they were stale, if
-// they may be a deposed leader's. If staleness was measured on the view, only reads on other paths can show more.
+// withStaleAtOldLeaders returns the stale reads of one read path, extended by further stale reads
+// that a deposed leader may have served. The ordinary measurement of staleness can overlook these,
+// and the verdict must not then say that no deposed leader served a stale read.
+//
+// A read is added if its value shows that it missed a write that had completed before the read
+// began, and the timeline of leaders does not clear its node. path may be order.EveryPath.
+// isMeasured says that staleness was already measured on this path, in which case only reads on
+// other paths can prove more reads stale.
 func (c *check) withStaleAtOldLeaders(stale []order.StaleRead, path int16, isMeasured bool) []order.StaleRead {
 	timeline := c.timeline()
 	if !timeline.NamesLeaders() {

@@ -11,9 +11,13 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// findStuck finds the stale reads after all faults were healed and the system had
-// settled. Lag that never ends is not lag: there may be one order of writes, but an
-// observer that never reaches its end has diverged.
+// This file finds nodes that never catch up. The level ordered lag allows stale reads, but only
+// until the event "final-reads" says that all faults are healed and the system has settled. Reads
+// after that event are called final reads, and a stale final read is an anomaly of KindStuck.
+// stuck_transactions.go does the same for transactions.
+
+// findStuck collects the stale final reads of registers. Any such read violates ordered lag: there
+// may be one order of the writes, but a node that never reaches its end has diverged.
 func (j *judgement) findStuck(ctx context.Context) {
 	from := recorded.FinalReads(j.h)
 	for _, s := range j.stale.Stale {
@@ -30,8 +34,7 @@ func (j *judgement) findStuck(ctx context.Context) {
 	}
 }
 
-// checkFinalReads checks that the reads after the system had settled are not old, for
-// objects other than registers.
+// checkFinalReads checks that the final reads are fresh, for objects other than registers.
 func (j *judgement) checkFinalReads(ctx context.Context) {
 	final := recorded.FinalReads(j.h)
 	if final == histories.Open || j.answers[OrderedLag] == Violated || j.allows(KindStuck) {
@@ -50,8 +53,8 @@ func (j *judgement) checkFinalReads(ctx context.Context) {
 //	the system settles
 //	read 0  a violation
 //
-// Ordered lag requires the changes and the final reads to agree with real time. Leaving out the other
-// reads only allows more orders, so a violation among the rest is one of ordered lag.
+// Ordered lag requires the changes and the final reads to agree with real time. Leaving out the
+// other reads only allows more orders, so a violation among the rest also violates ordered lag.
 func (j *judgement) refuteFinalReads(ctx context.Context) {
 	final := recorded.FinalReads(j.h)
 	acts := j.spec.Actions(j.h)

@@ -8,8 +8,12 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// addStuck adds a read that was stale after all faults were healed and the system had
-// settled. As for single objects, its observer has diverged.
+// This file finds nodes that never catch up, in histories of transactions. Reads after all faults
+// are healed and the system has settled are called final reads, and must be fresh. stuck.go does
+// the same for single objects. Operations are given as indexes into History.Operations.
+
+// addStuck adds a stale final read to v as an anomaly. It violates ordered lag and every stronger
+// level, because lag that never ends is a divergence.
 func (c *check) addStuck(x *explainer, v *Verdict, s isolation.Stale) {
 	if c.allows(KindStuck) {
 		return
@@ -57,8 +61,9 @@ type valueSeen struct {
 	step   uint32
 }
 
-// writesLater reports whether a transaction writes a value in a step or after it. If it reads 1 too early and then
-// writes 1, it has not replaced that value.
+// writesLater reports whether the transaction of from writes value in the step from or in a later
+// step. For example, a transaction that reads 1 before anybody wrote it, writes 2 and then writes 1
+// has not replaced the value 1.
 func (c *check) writesLater(from valueSeen, value keyedDatum) bool {
 	_, to := stepsOf(c.h, &c.h.Operations[from.op])
 	for n := from.step; n < to; n++ {
@@ -69,15 +74,17 @@ func (c *check) writesLater(from valueSeen, value keyedDatum) bool {
 	return false
 }
 
-// oldFinalRead is a final read of a register that is old.
+// oldFinalRead is a stale final read of a register. Its field Behind is 0 if it is only known that
+// either this read or the read Missed is stale.
 type oldFinalRead struct {
 	isolation.Stale
 	writer int32 // of the value that it missed, or noOp
 }
 
-// findOldFinalReads finds the final reads that are old in every order of the writes, for use if that order
-// is not known. No value is written twice, so a read names the write that it saw. There are three
-// cases. In each, both writes complete before the system settles.
+// findOldFinalReads finds the final reads of registers that are stale in every possible order of
+// the writes. It is for histories in which that order is not known. No value is written twice, so a
+// read identifies the write that it saw. There are three cases. In each, both writes complete
+// before the system settles.
 //
 // A value was known before the write of another began. Real time puts that write later:
 //

@@ -7,10 +7,13 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Tested says what a history put to the test, and so what a pass is worth.
+// Tested summarizes what a history put to the test: its operations, faults and changes of leader.
+// That shows how much a pass is worth. [NewTested] fills in what the history shows, and a run adds
+// what only it knows, such as crashes.
 type Tested struct {
-	// Writes are the operations that only change something, and the transactions that write. Reads are
-	// those that get something, even if they remove it as a dequeue does.
+	// Writes counts the operations that only change something, and the transactions that write.
+	// Reads counts the operations that return something, even if they also remove it, as a dequeue
+	// does.
 	Writes Outcomes      `json:"writes"`
 	Reads  Outcomes      `json:"reads"`
 	Faults []TestedFault `json:"faults"`
@@ -18,9 +21,11 @@ type Tested struct {
 	LeaderChanges []LeaderChange `json:"leader_changes,omitzero"`
 	// LedKeys counts the keys that have leaders of their own, such as the partitions of Kafka.
 	LedKeys int `json:"led_keys,omitempty"`
-	// Topic is the one that the run created in somebody's Kafka. Its partitions are the keys.
+	// Topic is the topic that the run created in an existing Kafka cluster. Its partitions are the
+	// keys.
 	Topic string `json:"topic,omitempty"`
-	// SessionTimeoutMS is the silence after which the cluster gives up a node, if that is known.
+	// SessionTimeoutMS is how long a node may be silent before the cluster considers it dead, if
+	// that is known.
 	SessionTimeoutMS float64 `json:"session_timeout_ms,omitempty"`
 	// Stalled is set if the last writes all failed or have an unknown outcome.
 	Stalled *Stall `json:"stalled,omitempty"`
@@ -28,22 +33,25 @@ type Tested struct {
 	Activity     map[string]int `json:"activity,omitempty"`
 	NotRestarted []NotRestarted `json:"not_restarted,omitempty"`
 	Crashes      []Crash        `json:"crashes,omitempty"`
-	// BrokenInvariant says when and how nodes in virtual time broke one, which ended the run.
+	// BrokenInvariant says when and how the nodes of a test in virtual time broke an invariant,
+	// which ended the run.
 	BrokenInvariant string `json:"broken_invariant,omitempty"`
-	// Trouble is nil unless a run has played one that has a moment.
+	// Trouble is nil unless the run tried to provoke a trouble that depends on timing.
 	Trouble *TestedTrouble `json:"trouble,omitempty"`
 }
 
-// TestedTrouble says whether a run has brought about the trouble that it played, such as write-then-crash.
+// TestedTrouble says whether a run provoked the trouble that it aimed at. A trouble is a named
+// scenario of faults, such as write-then-crash, that shows a bug only if the faults hit at the
+// right moment.
 type TestedTrouble struct {
 	Name string `json:"name"`
-	// MomentCame is true if the history shows that the faults hit at the moment that makes the trouble.
+	// MomentCame is true if the history shows that the faults hit at that moment.
 	MomentCame bool `json:"moment_came"`
 	// Text is a clause that says what happened at that moment, or what is missing.
 	Text string `json:"text"`
 }
 
-// Crash is a server that ended by itself.
+// Crash is a server process that exited without being killed by the run.
 type Crash struct {
 	Node string `json:"node"`
 	// Fault is set if the server ended as it was restarted after that fault.
@@ -81,16 +89,17 @@ func (n NotRestarted) String() string {
 	return n.Node + " did not restart after " + n.Fault + ": " + n.Why
 }
 
-// Outcomes counts operations.
+// Outcomes counts operations by their outcome.
 type Outcomes struct {
 	OK      int `json:"ok"`
 	Failed  int `json:"failed"`
 	Unknown int `json:"unknown"`
-	// Accepted are requests for another leader that were granted, in addition to the above. The changes
-	// that they led to are among OK.
+	// Accepted counts the granted requests to move a leader, which the three counts above do not
+	// include. The changes of leader that they led to are part of OK.
 	Accepted int `json:"accepted,omitempty"`
-	// Declined and Conflicts are the harmless ones of Failed: such requests that the cluster turned
-	// down, and writes that lost a race with another client. Only a run knows these three numbers.
+	// Declined and Conflicts count the harmless part of Failed: requests to move a leader that the
+	// cluster turned down, and writes that lost a race with another client. Only a run sets
+	// Accepted, Declined and Conflicts.
 	Declined  int `json:"declined,omitempty"`
 	Conflicts int `json:"conflicts,omitempty"`
 }
@@ -98,14 +107,14 @@ type Outcomes struct {
 // TestedFault is a fault and what it did to the system.
 type TestedFault struct {
 	Fault
-	// HealingMS is the last part of its time, in which it was being undone, for example by a restart.
+	// HealingMS is how long it took to undo the fault at its end, for example by a restart.
 	HealingMS float64 `json:"healing_ms,omitempty"`
-	// Traits is what it does to its targets, as the history declares or its name suggests.
+	// Traits says what the fault does to its targets, as the history declares or its name suggests.
 	Traits histories.Traits `json:"traits,omitzero"`
 	// TookEffect is false if the fault is known to have changed nothing, and Why says why.
 	TookEffect bool   `json:"took_effect"`
 	Why        string `json:"why,omitempty"`
-	// Leaked is true if nodes that it was to separate still reached each other.
+	// Leaked is true if nodes that the fault was meant to separate still reached each other.
 	Leaked bool `json:"leaked,omitempty"`
 	// Disks says what a power loss dropped and spared on each target.
 	Disks []histories.DiskLoss `json:"disks,omitempty"`
@@ -132,8 +141,9 @@ type Stall struct {
 // NewTested returns what a history tested.
 func NewTested(h *histories.History) *Tested { return Model{}.Tested(h) }
 
-// Tested is like NewTested for a history of the model. In the model Leadership, a question to a broker
-// is no read at a leader, even if that broker is the controller.
+// Tested is like NewTested for a history of the model m. The model matters for user-defined
+// functions, and for Leadership, where a read at a broker does not count as a read at the leader,
+// even if that broker is the controller.
 func (m Model) Tested(h *histories.History) *Tested {
 	writes := availability{end: histories.Open}
 	reads := availability{end: recorded.FinalReads(h)}
@@ -180,6 +190,7 @@ type availability struct {
 	end         int32   // the position after which operations are only counted, since clients paused before it
 }
 
+// add counts an operation. Operations must be added in order of invocation.
 func (s *availability) add(op *histories.Operation) {
 	if s.Outcomes == (Outcomes{}) {
 		s.first = op.Call
@@ -203,7 +214,8 @@ func (s *availability) add(op *histories.Operation) {
 	}
 }
 
-// longestWithoutSuccess returns the longest time without a success that overlaps a fault.
+// longestWithoutSuccess returns the longest gap between successes that overlaps a fault, in
+// nanoseconds. s.successes must be sorted.
 func (s *availability) longestWithoutSuccess(f *recorded.Fault) (longest int64) {
 	i, _ := slices.BinarySearch(s.successes, f.From)
 	clientsHadStopped := i == len(s.successes) && f.From > s.last
@@ -224,7 +236,8 @@ func (s *availability) longestWithoutSuccess(f *recorded.Fault) (longest int64) 
 	return max(longest, s.last-since)
 }
 
-// timeAfterLastSuccess returns the time after the last success, if clients went on trying.
+// timeAfterLastSuccess returns the period after the last success in which clients went on trying,
+// or nil if they did not.
 func (s *availability) timeAfterLastSuccess(faults []recorded.Fault) *Stall {
 	since := s.first
 	if n := len(s.successes); n > 0 {

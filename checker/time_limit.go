@@ -8,9 +8,9 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 )
 
-// One time limit covers a whole check: all paths, searches, proofs and hints. When it is over, every
-// search gives up, and only passes that take about as long as reading the history still finish.
-// Giving up never undoes a violation. Its proof is then shown as far as it was reduced.
+// One time limit covers a whole check: all read paths, searches, proofs and hints. When it expires,
+// every search gives up. Only steps that take about as long as reading the history still finish.
+// Giving up never undoes a violation that was found. Its proof is then just not fully minimized.
 
 // withTimeLimit returns the context for a whole check. An earlier deadline of ctx stays in force.
 func (o *Options) withTimeLimit(ctx context.Context) (context.Context, context.CancelFunc) {
@@ -25,9 +25,9 @@ func withHalfOfTimeLeft(ctx context.Context, now time.Time) (context.Context, co
 	return context.WithCancel(ctx)
 }
 
-// judgeEachPath returns the verdict of each path, by name. A path may use half of the time that is left,
-// so that a hard one does not hide a plain violation on the next. If no time is left, the other
-// paths are undecided.
+// judgeEachPath calls judge for each read path with the level that the path promises, and returns
+// the verdicts by path name. A path may use half of the time that is left, so that a hard path does
+// not hide an obvious violation on the next. If no time is left, the remaining paths are undecided.
 func (c *check) judgeEachPath(ctx context.Context, paths []int16, judge func(context.Context, int16, Level) (*Verdict, error)) (map[string]*Verdict, error) {
 	all := make(map[string]*Verdict, len(paths))
 	var last *Verdict
@@ -50,7 +50,8 @@ func (c *check) judgeEachPath(ctx context.Context, paths []int16, judge func(con
 	return all, nil
 }
 
-// unexaminedVerdict returns the verdict on a path that was not examined, with the levels of another one.
+// unexaminedVerdict returns an undecided verdict for a path that was skipped for the reason why. It
+// takes the model and the list of levels from like, the verdict on another path.
 func unexaminedVerdict(like *Verdict, promise Level, why string) *Verdict {
 	v := newEvidence(like.Model, promise, "")
 	for l := range like.Levels {
@@ -58,6 +59,7 @@ func unexaminedVerdict(like *Verdict, promise Level, why string) *Verdict {
 	}
 	v.Levels[promise] = Undecided
 	v.Levels[None] = Holds
-	// It has no answer even if it promised nothing: its limit on staleness was not examined either.
+	// The path is undecided even if it promised nothing, since its limit on staleness was not
+	// examined either.
 	return conclude(findings{evidence: v, bound: Undecided, hitSearchLimit: true, describe: func(*Verdict) string { return why }})
 }

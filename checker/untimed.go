@@ -8,16 +8,23 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// If a history has no invokes, the order among its clients is made up. Any order that explains the operations
-// still proves the levels without real time, and their violations do not depend on it. All else is withdrawn.
+// Some histories record only the results of operations, and no invocations. They give each client's
+// order, but no real-time order among clients, so the ordinary check runs on an order that was made
+// up when the file was read.
+//
+// This file removes from the verdict whatever depends on that order. The levels that ignore real
+// time, such as sequential consistency, stay valid: any order that explains the operations proves
+// them, and their violations do not depend on real time. All other levels become undecided.
 
 func lacksRealTime(h *histories.History) bool {
 	return slices.ContainsFunc(h.Notes, func(n Note) bool { return n.Code == histories.CodeNoRealTime })
 }
 
+// needsRealTime reports whether a level depends on the real-time order. Sequential is the strongest
+// level that does not.
 func (l Level) needsRealTime() bool { return !Sequential.Implies(l) }
 
-// withoutRealTime returns what remains of a verdict on such a history.
+// withoutRealTime returns a new verdict with only the parts of v that do not depend on real time.
 func (v *Verdict) withoutRealTime(h *histories.History) *Verdict {
 	w := &Verdict{
 		Format: v.Format, Model: v.Model, Engine: v.Engine, Promise: v.Promise, ReadPaths: v.ReadPaths,
@@ -58,7 +65,9 @@ func (v *Verdict) withoutRealTime(h *histories.History) *Verdict {
 	return w
 }
 
-// warnOfUnwritten stands in for the hints about initial values, which compare classes.
+// warnOfUnwritten suggests initial values for a failing history without real time. The usual hints
+// (hints_initial.go) do not work here, because they compare classes such as linearizable, which
+// need real time.
 func (v *Verdict) warnOfUnwritten(h *histories.History, o Options) {
 	if v.Kept == Violated && o.Default.IsNil() && o.Initial == nil && len(FirstValues(h)) > 0 {
 		v.Warn(CodeTryInitial, "values were read that were never written; if the keys held them at first, try --initial first-read")

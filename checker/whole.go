@@ -13,10 +13,12 @@ import (
 	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
-// Transactions, messages and coordination have no separate objects. This file divides their
-// histories by read path, and gives each part to the judge of the model.
+// In histories of transactions, messages and coordination services, keys cannot be checked
+// separately. This file divides such a history by read path (a way to read, such as from a
+// replica), and passes each part to the model's judgeWhole function. Each path has a promise, which
+// is the level that it must keep.
 
-// judgeAsWhole judges a history whose keys cannot be checked separately.
+// judgeAsWhole validates the options and the operations for such a model, and returns the verdict.
 func (c *check) judgeAsWhole(ctx context.Context) (*Verdict, error) {
 	if (c.options.Default != histories.Nil || len(c.options.Initial) > 0) && !c.model.hasRegistersInSteps() {
 		return nil, fmt.Errorf("model %s: expected no initial value, as every key begins empty, found %v", c.model.name, c.options.Default)
@@ -41,15 +43,15 @@ func (c *check) judgeAsWhole(ctx context.Context) (*Verdict, error) {
 	return c.judgePathsAsWhole(ctx)
 }
 
-// checkWholeHistory judges all operations of the history as one.
+// checkWholeHistory checks all operations of c.h against one level, without regard to their paths.
 func (c *check) checkWholeHistory(ctx context.Context, promise Level) (*Verdict, error) {
 	return c.model.judgeWhole(c, ctx, promise)
 }
 
-// judgePathsAsWhole judges each path over which something was read, and all of them
-// together. As for single objects, a path includes every transaction that changes
-// something, but only its own read-only ones. What a changing transaction read counts on
-// its own path, or on all if it names none.
+// judgePathsAsWhole checks each path on which something was read, and then all paths together. As
+// for single objects, the history of a path has every transaction that changes something, but only
+// the path's own read-only transactions. The reads of a transaction that changes something count on
+// its own path, or on all paths if it names none.
 func (c *check) judgePathsAsWhole(ctx context.Context) (*Verdict, error) {
 	byPath := map[int16]bool{}
 	for i := range c.h.Operations {
@@ -95,7 +97,7 @@ func (c *check) judgePathsAsWhole(ctx context.Context) (*Verdict, error) {
 	return v, nil
 }
 
-// onlyReadsOver returns a check of the history without what was read over other paths.
+// onlyReadsOver returns a copy of c whose history lacks the reads on all other paths.
 func (c *check) onlyReadsOver(paths []int16) *check {
 	part := *c
 	h := *c.h
@@ -116,8 +118,8 @@ func (c *check) onlyReadsOver(paths []int16) *check {
 	return &part
 }
 
-// promiseOfAll returns the promise of a history in which no read took a path: the one common to
-// all paths.
+// promiseOfAll returns the level to check if the reads are not divided by path. That is
+// Options.Promise, or else the level that all of Options.Promises imply, or else the default.
 func (c *check) promiseOfAll() Level {
 	if c.options.Promise == "" && len(c.options.Promises) > 0 {
 		return c.commonPromise(slices.Collect(maps.Values(c.options.Promises)))
@@ -125,8 +127,8 @@ func (c *check) promiseOfAll() Level {
 	return c.promise("")
 }
 
-// commonPromise returns the promise if all given ones are equal, or else the strongest level of
-// the model that follows from each.
+// commonPromise returns the strongest level of the model that follows from each of the given
+// promises. If they are all equal, it returns that promise.
 func (c *check) commonPromise(promises []Level) Level {
 	if !slices.ContainsFunc(promises, func(p Level) bool { return p != promises[0] }) {
 		return promises[0]

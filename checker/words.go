@@ -5,7 +5,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/english"
 )
 
-// The texts of this package use these all the time.
+// Short names for the formatting functions that most messages of this package use.
 var (
 	ms           = words.MS
 	milliseconds = words.Milliseconds

@@ -1,18 +1,20 @@
 package divergence
 
-// Copies is a table of what was written, and of what some copies answered, at the few moments that matter. It has every
-// read and write of a story and of its proof, and nothing that was not observed.
+// Copies is a table that shows how copies of the same data came to disagree. A copy is what one
+// node returns on one read path. The rows ([Lane]) are the writes and some copies, and the columns
+// ([Moment]) are the few points in time that matter. The table has every read and write of a
+// [Story] and of its proof, and nothing that was not observed.
 type Copies struct {
 	Moments []Moment `json:"moments"`
-	// Lanes begins with those of the writes. The lanes of one copy follow each other.
+	// Lanes begins with the rows of the writes. All rows of one copy are adjacent.
 	Lanes []Lane `json:"lanes"`
 }
 
 // Moment is a column of the table. Moments are in the order of the history.
 type Moment struct {
-	// Label is its time, or its position if the history has no times.
+	// Label is the time of the moment, or its position if the history has no times.
 	Label string `json:"label"`
-	// Event is what happened then besides reads and writes: c3 was killed.
+	// Event is what happened then besides reads and writes, such as "c3 was killed".
 	Event string `json:"event,omitempty"`
 	// IsOptional is set if the contradiction can be seen without this moment.
 	IsOptional bool `json:"optional,omitempty"`
@@ -20,27 +22,29 @@ type Moment struct {
 
 // Lane is a row of the table: one key of one copy, or the writes to one key.
 type Lane struct {
-	// Name is that of the node or client. For writes it says where they were recorded.
+	// Name is the name of the node or client. For writes it says where they were recorded.
 	Name string `json:"name"`
-	// Part says which of the node's copies this is: broker's cache.
-	Part     string `json:"part,omitempty"`
-	OfWrites bool   `json:"of_writes,omitempty"`
+	// Part says which of the node's copies this is, such as "broker's cache".
+	Part string `json:"part,omitempty"`
+	// OfWrites is set if the row shows the writes to a key, and not the reads of a copy.
+	OfWrites bool `json:"of_writes,omitempty"`
 	// Key is the name of the key. It is empty if the history has only one.
 	Key string `json:"key,omitempty"`
-	// Cells has one for each moment.
+	// Cells has one cell for each of Copies.Moments.
 	Cells []Cell `json:"cells"`
 }
 
-// Cell is the last answer of a copy since the moment before, or the newest write so far.
+// Cell shows the last value that a copy returned since the previous moment. In a row of writes, it
+// shows the newest write so far.
 type Cell struct {
 	// Text is the value in words. It is empty if the copy gave no answer.
 	Text string `json:"text,omitempty"`
 	// Index is the position of the operation's invocation in the history.
 	Index *int `json:"index,omitempty"`
-	// Earlier is the time of an answer, if that is not the label of its moment.
+	// Earlier is the time of the response, if that differs from the label of its moment.
 	Earlier string `json:"earlier,omitempty"`
 	Mark    Mark   `json:"mark,omitempty"`
-	// Note says in a few words what the cell shows: went back.
+	// Note says in a few words what the cell shows, such as "went back".
 	Note string `json:"note,omitempty"`
 	// State is set if a fault was in force on the node.
 	State State `json:"state,omitempty"`
@@ -48,7 +52,7 @@ type Cell struct {
 	RecordsBehind *int64 `json:"records_behind,omitempty"`
 }
 
-// Mark says how a cell bears on the story. A cell without one is context.
+// Mark says what a cell means for the story. A cell without a mark only gives context.
 type Mark string
 
 // The marks.
@@ -71,12 +75,14 @@ const (
 	CutOff State = "cut off"
 )
 
-// Names says what a system calls the parts of a history. Each may be missing.
+// Names has the words that a system uses for the parts of a history, for use in stories and tables.
+// Every field is optional.
 type Names struct {
-	// Keys has shorter names for keys: partition 11 for stalemate-dnygnv0-11.
+	// Keys maps keys to shorter names, such as "stalemate-dnygnv0-11" to "partition 11".
 	Keys map[string]string
-	// Store is where the changes of leaders were committed, if the history has them from there: ZooKeeper.
+	// Store names the store in which changes of leader were committed, such as "ZooKeeper". It is
+	// set if the history took these changes from that store.
 	Store string
-	// Paths says which copy each read path asks: broker's cache.
+	// Paths maps each read path to the copy that it reads, such as "broker's cache".
 	Paths map[string]string
 }

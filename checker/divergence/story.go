@@ -46,19 +46,22 @@ const (
 	Unknown Outcome = "unknown"
 )
 
-// Story tells one divergence.
+// Story explains one divergence in plain sentences. A divergence is a set of responses that no
+// single order of the writes explains, however much the nodes lagged.
 type Story struct {
 	Kind Kind `json:"kind"`
-	// Summary is the story in a clause: n2 skipped the change of colour to blue.
+	// Summary is the story in one clause, such as "n2 skipped the change of colour to blue".
 	Summary string `json:"summary"`
-	// Sentences tell what happened, and then whether it healed. The kind Other has none.
+	// Sentences say what happened, and then whether it healed. A story of the kind Other has none.
 	Sentences []string `json:"sentences,omitempty"`
 	// WhyNotLag says why a copy that is merely behind cannot do this.
 	WhyNotLag string `json:"why_not_lag,omitempty"`
-	// Before and After are what the text of an episode has around the story: faults, leaders and counts of reads.
+	// Before and After are the sentences that precede and follow the story in the text of a
+	// checker.Episode. They name faults and leaders, and count reads.
 	Before string `json:"before,omitempty"`
 	After  string `json:"after,omitempty"`
-	// LostChange names the write of the kind Lost: the change of colour to blue. A counter may not show which it was.
+	// LostChange names the lost write in a story of the kind Lost, such as "the change of colour to
+	// blue". For a counter, the history may not show which addition it was.
 	LostChange string `json:"lost_change,omitempty"`
 	// Blamed is the node that was wrong. It is empty if the history does not show which one was.
 	Blamed  string  `json:"blamed,omitempty"`
@@ -67,7 +70,7 @@ type Story struct {
 	Facts []Fact `json:"facts"`
 }
 
-// IsTold reports whether there is a story, and it says more than that answers contradict each other.
+// IsTold reports whether s explains what went wrong. It is false if s is nil or of the kind Other.
 func (s *Story) IsTold() bool { return s != nil && s.Kind != Other }
 
 // Role says what an operation shows in a story.
@@ -93,7 +96,7 @@ const (
 	PeerRead Role = "peer-read"
 	// HealedRead shows that a copy was right again.
 	HealedRead Role = "healed-read"
-	// LastRead shows that a copy was still wrong when it was last asked.
+	// LastRead shows that a copy was still wrong when it was last read.
 	LastRead Role = "last-read"
 )
 
