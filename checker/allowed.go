@@ -102,7 +102,8 @@ func (j *judgement) judgePromiseIgnoringAllowed(evidence *Verdict) (_ Answer, re
 	switch {
 	case slices.ContainsFunc(Kinds(), breaks):
 		return Violated, ""
-	case evidence.Warns(CodeInternalError): // so some were not counted
+	case evidence.Warns(CodeInternalError):
+		// After an internal error, some anomalies may not have been counted.
 		return Undecided, ""
 	case promise.IsAboutSessions() && j.answers[promise] == Violated && !j.allows(Kind(promise)):
 		return Undecided, "the allowed anomaly may hide others"
@@ -112,7 +113,9 @@ func (j *judgement) judgePromiseIgnoringAllowed(evidence *Verdict) (_ Answer, re
 		}
 	case j.order == nil:
 		return j.answers[OrderedLag], ""
-	case j.order.Answer != linear.Holds && (j.order.Reason != "" || j.order.Flaws[0].Key != order.NoKey): // a fork across keys is looked for last
+	case j.order.Answer != linear.Holds && (j.order.Reason != "" || j.order.Flaws[0].Key != order.NoKey):
+		// The allowed flaws left no order of the writes, so other flaws may be hidden. A fork
+		// across keys hides nothing, since the order check looks for it last.
 		return Undecided, cmp.Or(j.order.Reason, "the allowed anomalies leave no order of the writes")
 	}
 	return Holds, ""

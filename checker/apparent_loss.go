@@ -39,6 +39,8 @@ func findApparentLoss(h *histories.History, d *descriptor, o *Options, state che
 		History: h.Fork(), Index: state.indexOf(h, Model{d}, o), Kind: d.valueKind(), HasLists: d.collectsElements && d.subject == OfTransactions,
 		ValuesAreLeaders: d.valuesAreLeaders, IsCovered: keysCoveredByStore(h, state, v), IsLinearizable: linearizablePaths(h, v),
 	}
+	// If some node went back to an older value, the search also needs to know which read paths
+	// broke their promised level.
 	wentBack := v.Levels[OrderedLag] != Holds || v.Levels[MonotonicReads] != Holds
 	if wentBack && d.hasRegistersAsKeys() && !d.valuesAreLeaders {
 		search.BrokePromise = func(path string) bool { return cmp.Or(v.Paths[pathName(path)], v).Kept == Violated }

@@ -90,7 +90,8 @@ func (c *check) addFlawOfOtherLevel(v *Verdict, flaw *causal.Flaw, imply func())
 	if v.Levels[v.Promise] != before {
 		return text
 	}
-	v.Anomalies = append(v.Anomalies[1:], v.Anomalies[0]) // the others say more about the promise
+	// Move the flaw to the end, since the other anomalies say more about the promise.
+	v.Anomalies = append(v.Anomalies[1:], v.Anomalies[0])
 	return ""
 }
 
@@ -100,7 +101,9 @@ func (c *check) addCausalLevelsOfTransactions(ctx context.Context, v *Verdict) (
 	imply := func() { applyImplications(v.Levels) }
 	decide := func(level causal.Level, stop causal.Stop) causal.Result {
 		result := causal.CheckTransactions(c.h, &c.spec, level, stop)
-		if level == causal.ReadAtomic && v.Levels[ReadAtomic] != Holds { // which that check takes for granted
+		// Package causal assumes that plain read-atomic holds, so its pass counts only if that is
+		// known.
+		if level == causal.ReadAtomic && v.Levels[ReadAtomic] != Holds {
 			result.Held = causal.None
 			result.Undecided = cmp.Or(result.Undecided, "the check of read-atomic reached its limit")
 		}

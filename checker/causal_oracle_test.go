@@ -16,7 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
-// A levelComparison compares the answers for promises with those of trying every order.
+// A levelComparison compares the checker's answer for each promise with the result of trying every order.
 type levelComparison struct {
 	*testing.T
 	counts map[string]int

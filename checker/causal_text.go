@@ -10,7 +10,8 @@ import (
 )
 
 // This file turns a causal.Flaw, which proves a violation of sequential or causal consistency, into
-// an Anomaly that a person can read.
+// an Anomaly that a person can read. The flaw's operations are indexes into History.Operations. An
+// explainer (explain.go) describes single operations, and lists them as the anomaly's witness.
 
 // causalAnomaly describes what each client in the flaw did, and why that is a contradiction.
 func (c *check) causalAnomaly(f *causal.Flaw) Anomaly {
@@ -40,8 +41,11 @@ func (c *check) causalAnomaly(f *causal.Flaw) Anomaly {
 	if f.Ops != nil {
 		a.Text = c.describeOpsByClient(f.Ops) + "; " + conclusion
 	}
-	if len(f.Chain) > 1 && !f.IsOneOfMany { // else the steps hold only for one choice of the writes
-		const fewOperations = 6 // which one sentence sums up well
+	// Show the cycle only if it is unique. If values repeat, its steps hold only for one choice of
+	// the writes that the reads saw.
+	if len(f.Chain) > 1 && !f.IsOneOfMany {
+		// Up to this many operations fit into the one sentence of the claim.
+		const fewOperations = 6
 		a.Claim = a.Text
 		if len(f.Ops) > fewOperations {
 			a.Claim = strings.TrimPrefix(conclusion, "so ")
@@ -149,7 +153,8 @@ func (c *check) describeTransaction(op *histories.Operation) string {
 	steps, _ := (&explainer{h: c.h}).value(op).Elements()
 	var parts []string
 	for _, value := range steps[:min(len(steps), maxStepsInText)] {
-		fields, _ := value.Elements() // a fourth is the version
+		// A step is a function, a key, a value, and optionally a version.
+		fields, _ := value.Elements()
 		function, _ := fields[0].Name()
 		step := histories.TxnStep{F: function, Key: fields[1], Value: fields[2]}
 		switch {

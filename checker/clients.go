@@ -50,7 +50,9 @@ func (c *check) warnOfMissingClientsAndNodes(v *Verdict) {
 		lags = lags || (part.Levels[OrderedLag] == Holds && part.Levels[Linearizable] != Holds)
 	}
 	if c.model.subject == OfMessages {
-		if lags && c.h.Data.StepCount() > 0 && !c.clients.IsShown { // only logs have steps, and consumers with a position
+		// Of the models of messages, only logs have steps, and only their consumers have a position
+		// that could skip or go back.
+		if lags && c.h.Data.StepCount() > 0 && !c.clients.IsShown {
 			v.Warn(CodeNoClients, noClientsText+", so a consumer that skips messages or goes back is not noticed; "+recordClientsAdvice)
 		}
 		return

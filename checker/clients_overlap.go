@@ -47,7 +47,8 @@ func withClientOrderEnforced(h *histories.History, turns []recorded.Turn) *histo
 	ordered := *h
 	ordered.Operations = slices.Clone(h.Operations)
 	ops := ordered.Operations
-	inserted := make([]int32, h.Events) // by position: how many completions move to before it
+	// inserted counts, for each position, the completions that move to before it.
+	inserted := make([]int32, h.Events)
 	for _, t := range turns {
 		inserted[ops[t.Later].Invoked]++
 	}
@@ -75,8 +76,11 @@ func withClientOrderEnforced(h *histories.History, turns []recorded.Turn) *histo
 func (j *judgement) undisturbedTurns() (turns []recorded.Turn) {
 	ops := j.h.Operations
 	for _, onKey := range j.view.Keys {
-		next := map[int32]int{}                // by client: the place of its next operation in onKey
-		disturbed := make([]int32, len(onKey)) // by place: when another client begins its next operation
+		// next has, for each client, the index in onKey of its next operation.
+		next := map[int32]int{}
+		// disturbed has, for each index in onKey, the position at which another client next begins
+		// an operation.
+		disturbed := make([]int32, len(onKey))
 		for at, i := range slices.Backward(onKey) {
 			op := &ops[i]
 			switch {
@@ -107,7 +111,9 @@ func (j *judgement) addClientOrderViolations(ctx context.Context) {
 		}
 	}
 	if j.spec.Model.Register && (j.answers[MonotonicWrites] == Undecided || j.answers[WritesFollowReads] == Undecided) {
-		for _, l := range sessionGuarantees { // the order of writes that was chosen contradicts a client
+		// The chosen order of writes contradicts some client, so no session guarantee can be said
+		// to hold by that order.
+		for _, l := range sessionGuarantees {
 			j.answers[l] = worseAnswer(j.answers[l], Undecided)
 		}
 	}
@@ -118,6 +124,7 @@ func (j *judgement) addClientOrderViolations(ctx context.Context) {
 	if j.answers[Linearizable] != Holds || j.valuesFitTurns {
 		return
 	}
+	// The lenient search passed. Search once more with the turns that can be enforced exactly.
 	if turns := j.undisturbedTurns(); len(turns) > 0 {
 		for _, f := range linear.Check(ctx, withClientOrderEnforced(j.h, turns), j.view.Keys, j.searched(), j.searchOptions()).Failures {
 			if len(f.Witness) > 0 {

@@ -146,7 +146,9 @@ func (v *Verdict) concludePaths() {
 			v.Levels[l] = worseAnswer(a, v.Levels[l])
 		}
 	}
-	maps.DeleteFunc(v.Levels, func(l Level, a Answer) bool { // which were checked only for some paths
+	// A level that follows sessions is checked only on the paths that promise it. Drop it unless
+	// every path shows that it holds.
+	maps.DeleteFunc(v.Levels, func(l Level, a Answer) bool {
 		isUnchecked := func(name string) bool { return !v.Paths[name].impliesLevel(l) }
 		return l.IsAboutSessions() && a == Holds && slices.ContainsFunc(names, isUnchecked)
 	})
@@ -171,7 +173,8 @@ func (v *Verdict) isWorseThan(other *Verdict) bool {
 // concludeBesidesLost lowers v, which was checked as if the lost writes had failed, so that it is
 // no better than seen, the verdict on the history as the clients saw it.
 func (v *Verdict) concludeBesidesLost(seen *Verdict) {
-	v.Levels = maps.Clone(v.Levels) // the only path shares them
+	// Clone the levels, because the verdict of a single path shares the map.
+	v.Levels = maps.Clone(v.Levels)
 	for l, a := range seen.Levels {
 		if answerRank[a] > answerRank[v.Levels[l]] {
 			v.Levels[l] = a
@@ -367,7 +370,8 @@ func (v *Verdict) markUndecided(why Note) {
 		}
 	}
 	v.StrongestHeld = []Level{}
-	if len(v.Doubts) == 0 { // the first doubt is always the one in Reason
+	// The first doubt must always be the one in Reason.
+	if len(v.Doubts) == 0 {
 		v.setDoubtIfUndecided(CodeNotDecided)
 	}
 	if v.Kept == Holds {
@@ -376,12 +380,14 @@ func (v *Verdict) markUndecided(why Note) {
 		if v.Lost != nil {
 			v.concludeLoss(*v.Lost)
 		}
-		if v.Verdict != ClassDivergent && v.Verdict != ClassTwoLeaders { // these stay proven
+		// A divergence, or two leaders at once, stays proven despite the doubt.
+		if v.Verdict != ClassDivergent && v.Verdict != ClassTwoLeaders {
 			v.Verdict = ClassUndecided
 		}
 	}
 	if v.Kept == Undecided && !slices.Contains(v.Doubts, why) {
-		v.Doubts = append(slices.Clip(v.Doubts), why) // a path may share them with the whole
+		// Clip first, because a path may share the slice with the whole verdict.
+		v.Doubts = append(slices.Clip(v.Doubts), why)
 	}
 	for _, path := range v.Paths {
 		path.markUndecided(why)

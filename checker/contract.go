@@ -63,7 +63,8 @@ func validateOperations(h *histories.History, s *model.Spec, isModelGiven bool) 
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		if op.Outcome == histories.Failed {
-			hasChange = hasChange || (acts[op.F] != model.ActRead && acts[op.F] != model.NoAction) // it must not be read
+			// A failed write counts too, since no read may return its value.
+			hasChange = hasChange || (acts[op.F] != model.ActRead && acts[op.F] != model.NoAction)
 			continue
 		}
 		act := acts[op.F]
@@ -144,7 +145,9 @@ func (c *check) reportIgnoredInput(v *Verdict) error {
 			if v.Kept != Violated {
 				return model.Malformed(unchecked, i, "expected no field version, which the model %s cannot check, found %d, which is not newer than an earlier one; remove it", s.Model, unchecked.Operations[i].Version)
 			}
-			v.MayHide = true // apart from what was found, the history would be refused
+			// The verdict fails anyway. But the versions may show a further violation, so allowing
+			// the known anomalies must not give a pass.
+			v.MayHide = true
 			for _, path := range v.Paths {
 				path.MayHide = true
 			}

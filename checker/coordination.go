@@ -41,6 +41,7 @@ func (c *check) checkCoordination(_ context.Context, promise Level) (*Verdict, e
 	}
 	x := &explainer{h: c.h, faults: c.faults}
 	x.describe = func(i int32) string { return found.Describe(i, x.key(c.h.Operations[i].Key)) }
+	// Find out what the search left open.
 	whyUndecided := ""
 	if len(found.Unread) > 0 {
 		whyUndecided = "the final " + x.text(found.Unread[0]) + ", was not repeated with success"
@@ -55,6 +56,7 @@ func (c *check) checkCoordination(_ context.Context, promise Level) (*Verdict, e
 		whyUndecided = "one order explains all answers, but a read may be stale: if none is, no outcomes were found for the unknown changes that explain the " + x.text(found.MaybeStale)
 		v.Levels[Linearizable] = Undecided
 	}
+	// Add the anomalies, and mark the levels that they break.
 	var contradictory []int32
 	for _, a := range found.Anomalies {
 		kind := Kind(a.Kind)
@@ -73,6 +75,7 @@ func (c *check) checkCoordination(_ context.Context, promise Level) (*Verdict, e
 			}
 		}
 	}
+	// Measure the stale reads, and group the wrong reads into episodes.
 	var stale []order.StaleRead
 	for _, s := range found.Stale {
 		stale = append(stale, order.StaleRead{Op: s.Read, Missed: s.Missed, Lag: order.Lag(c.h, s.Missed, s.Read), Behind: s.Behind})

@@ -63,7 +63,8 @@ func (v *Verdict) Decided() *Verdict {
 	switch {
 	case w == nil, v.Kept == Violated && v.breaksLevel():
 	case v.Kept == Violated && lost && v.Verdict == ClassDivergent:
-		if len(v.Paths) == 1 { // it is the promise of the whole that is broken
+		// The loss breaks the promise of the whole history, not of its only path.
+		if len(v.Paths) == 1 {
 			d.Paths = nil
 		}
 	case d.Kept == Violated && len(w.Anomalies) > 0:

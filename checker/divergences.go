@@ -88,6 +88,8 @@ func (s storyWriter) addAllStories() {
 // episode was merged into an earlier episode of the same split brain, in which case the caller must
 // remove it.
 func (s storyWriter) addEpisodeStory(e *Episode, splits splitEpisodes) (isMerged bool) {
+	// The placeholder story names the episode's first contradictory read. Look for a story in the
+	// proof, and then in the proof together with that read.
 	wrong := e.Divergence.Facts[0].Index
 	proof := e.Proof
 	if proof == nil || !proof.Kind.Divergent() {
@@ -275,7 +277,8 @@ func mainProof(verdict *Verdict) *Anomaly {
 // addTableWithoutStory adds the table of copies for a proof that fits no story.
 func (s storyWriter) addTableWithoutStory(path string, proof *Anomaly) {
 	var conflicting []int
-	if proof.Kind.Divergent() { // the reads of another proof may only lag
+	// Only a divergent proof has conflicting reads. The reads of any other proof may just lag.
+	if proof.Kind.Divergent() {
 		for _, w := range proof.Witness {
 			conflicting = append(conflicting, w.Index)
 		}

@@ -215,7 +215,9 @@ func (e *endCheck) checkReadAgainstChanges(ctx context.Context, k *keyAccesses, 
 	}
 	e.work += len(k.changes)
 	ops := []int32{read.op}
-	first := k.reads[0] // may be all that shows the initial state
+	// Also include the first read if no change was acknowledged before it, since it may be all that
+	// shows the initial state.
+	first := k.reads[0]
 	if first != read && !slices.ContainsFunc(k.changes, func(change keyAccess) bool { return e.wasAcknowledgedBefore(change, first) }) {
 		ops = append(ops, first.op)
 	}
@@ -227,7 +229,9 @@ func (e *endCheck) checkReadAgainstChanges(ctx context.Context, k *keyAccesses, 
 	switch {
 	case found.Answer == linear.Undecided:
 		return Undecided
-	case len(found.Failures) > 0 && slices.Contains(found.Failures[0].Witness, read.op): // changes may contradict each other
+	case len(found.Failures) > 0 && slices.Contains(found.Failures[0].Witness, read.op):
+		// The read is stale only if it is part of the proof. The changes may also contradict each
+		// other.
 		return Violated
 	}
 	return Holds

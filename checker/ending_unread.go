@@ -163,7 +163,8 @@ func leaderOnlyPaths(h *histories.History, onlyClusterLeaders bool) []bool {
 		path    int16
 		isFinal bool
 	}
-	servers := map[service][]int16{} // in the order in which they began
+	// servers lists the nodes that served each key and path, in the order in which they began to.
+	servers := map[service][]int16{}
 	roles := recorded.RolesIn(h, nil, nil)
 	isLeaderOnly := slices.Repeat([]bool{true}, len(h.Paths))
 	for i := range h.Operations {
@@ -172,6 +173,8 @@ func leaderOnlyPaths(h *histories.History, onlyClusterLeaders bool) []bool {
 			continue
 		}
 		isLeaderOnly[op.Path] = hasLed[op.Node]
+		// Only reads before the first fault and final reads count. In between, a deposed leader may
+		// still answer beside its successor.
 		s := service{op.Key, op.Path, op.Invoked > final}
 		if op.Invoked > firstFault && !s.isFinal {
 			continue

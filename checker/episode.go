@@ -26,8 +26,8 @@ const (
 	EpisodeDeposedLeader = EpisodeKind(incident.DeposedLeader)
 	// EpisodeContradiction is any other node whose answers no single order explains.
 	EpisodeContradiction = EpisodeKind(incident.Contradiction)
-	// EpisodeRolledBack is a leader that showed writes which its successor never got. The stale reads
-	// are those of the other nodes, which lack these writes.
+	// EpisodeRolledBack is a leader that showed writes which its successor never got. The stale
+	// reads are at the other nodes, which lack these writes.
 	EpisodeRolledBack = EpisodeKind(incident.RolledBack)
 	// EpisodeFormerLeader is a broker that names a partition's former leader.
 	EpisodeFormerLeader = EpisodeKind(incident.FormerLeader)
@@ -141,7 +141,8 @@ func (c *check) setEpisodes(v *Verdict, x *explainer) {
 				v.addClearingAssumptions(p.Assumes)
 			}
 		}
-		proven := map[string]bool{} // by path
+		// proven has the paths whose worst episode already has its proof.
+		proven := map[string]bool{}
 		for _, p := range periods[:len(periods)-v.MoreEpisodes] {
 			p.LowerBounds = (v.LowerBounds || !v.Measured) && p.StaleReads > 0
 			story := cluster.Describe(p)

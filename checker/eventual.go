@@ -22,6 +22,8 @@ import (
 // nodes converged, but not that they never would, so the answer is then never Violated.
 func (j *judgement) judgeEventual() string {
 	hasFinalReads := recorded.FinalReads(j.h) != histories.Open
+	// doubt is the first reason why a key is undecided, and broken the first reason why one is
+	// violated.
 	doubt := ""
 	broken := ""
 	readAt := j.lastReadsOfNodes()
@@ -114,7 +116,9 @@ func (j *judgement) lastReadsOfNodes() map[replica]int32 {
 // incomplete, and is "" if they are complete.
 func (j *judgement) finalReadsAndChanges(ops []int32, readAt map[replica]int32) (reads, changes []int32, missing string) {
 	h, from, lastAcknowledged := j.h, recorded.FinalReads(j.h), int32(-1)
-	last := map[order.Observer]int32{} // read, or noOp if one is due
+	// last has the last read of each node or client. It is noOp if a final read was tried but not
+	// answered.
+	last := map[order.Observer]int32{}
 	for _, i := range ops {
 		op := &h.Operations[i]
 		who := order.ObserverOf(h, op)
@@ -123,7 +127,9 @@ func (j *judgement) finalReadsAndChanges(ops []int32, readAt map[replica]int32) 
 			if op.Invoked > from {
 				reads = append(reads, i)
 			}
-			if op.Node > 0 || from == histories.Open || op.Invoked > from { // clients may leave
+			// A client, unlike a node, may have left before the final reads, so it is not expected
+			// to make one.
+			if op.Node > 0 || from == histories.Open || op.Invoked > from {
 				last[who] = i
 			}
 		case op.F == histories.Read:
@@ -137,9 +143,13 @@ func (j *judgement) finalReadsAndChanges(ops []int32, readAt map[replica]int32) 
 			changes = append(changes, i)
 		}
 		if op.Outcome == histories.Unknown && op.Node == 0 && from == histories.Open {
-			delete(last, who) // the client goes on under another number
+			// After an unknown outcome, a client continues under another number, so this one makes
+			// no more reads.
+			delete(last, who)
 		}
 	}
+	// Check that the last read of each node or client came late enough. Without the event
+	// "final-reads", these last reads become the final reads.
 	for _, i := range slices.Sorted(maps.Values(last)) {
 		switch {
 		case i == noOp:
@@ -153,7 +163,8 @@ func (j *judgement) finalReadsAndChanges(ops []int32, readAt map[replica]int32) 
 	if from == histories.Open {
 		from = lastAcknowledged
 	}
-	for _, i := range ops { // a node that took part may hold a state of its own
+	// Every node that took part must be read at the end, since it may hold a state of its own.
+	for _, i := range ops {
 		if op := &h.Operations[i]; op.Node > 0 && missing == "" {
 			if at, read := readAt[replica{op.Key, op.Node}]; !read || at < from {
 				missing = h.Nodes[op.Node] + " was not read at the end"
@@ -204,6 +215,8 @@ func (j *judgement) compareFinalReads(key int32, reads, changes []int32, positio
 		if wrong != "" {
 			return Violated, "a final read " + wrong, append(j.missedChange(i, changes, position), i)
 		}
+		// Two different values are a violation only if neither comes from a write that may still be
+		// under way.
 		if j.spec.Model.Register && !states[state] && !slices.Contains(open, state) {
 			if settled != noOp {
 				return Violated, "the final reads differ", []int32{settled, i}

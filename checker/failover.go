@@ -84,6 +84,7 @@ func (v *Verdict) setFailovers(h *histories.History, d *descriptor, timeline *le
 	if !timeline.NamesLeaders() {
 		return
 	}
+	// measured says for each path whether all its stale reads are known.
 	var measured []bool
 	for _, path := range h.Paths {
 		measured = append(measured, cmp.Or(v.Paths[pathName(path)], v).hasAllStaleReads(d))

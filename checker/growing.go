@@ -159,7 +159,9 @@ func (e *earlyHistory) addKey(j *judgement, key int32, ops []int32, final int32)
 		op := &j.h.Operations[i]
 		start := earlyEvent{position: op.Invoked, op: i}
 		if j.isRead(op) && op.Invoked < final {
-			start.position = min(op.Invoked, earliest(op)) // it stays behind what begins there, as the sort is stable
+			// The sort is stable, so the read stays after an addition that begins at the same
+			// position.
+			start.position = min(op.Invoked, earliest(op))
 		}
 		e.events = append(e.events, start)
 		if op.Completed != histories.Open {

@@ -61,6 +61,8 @@ func (counterGrowth) callsNear(calls []model.Call, initial uint64, read model.Ca
 	slices.SortStableFunc(reads, func(a, b model.Call) int { return cmp.Compare(int64(a.Res), int64(b.Res)) })
 	at := slices.Index(reads, read)
 	reads = reads[max(at-maxReadsPerSide, 0):min(at+maxReadsPerSide, len(reads))]
+	// from is when the addition began that brings the sum up to the smallest kept read. until is
+	// when the last kept read ended.
 	from := int32(-1)
 	until := int32(0)
 	sum := int64(initial)

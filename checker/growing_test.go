@@ -39,7 +39,7 @@ func shows(h *histories.History, a Anomaly, i int32) bool {
 	return slices.ContainsFunc(a.Witness, func(w Witness) bool { return w.Index == int(h.Operations[i].Invoked) })
 }
 
-// The class of a set or counter is that of the definition, and the reads of some witness prove it.
+// The class of a set or counter agrees with the definition, and the reads of some witness prove it.
 func TestLagOfSetsAndCountersAgreesWithEveryOrder(t *testing.T) {
 	for _, m := range []Model{Set, Counter} {
 		for _, values := range []int{0, 3} {

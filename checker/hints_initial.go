@@ -105,7 +105,8 @@ func firstStateOfSteps(h *histories.History) histories.Value {
 	var pairs []histories.Pair
 	met := make([]bool, len(h.Data.StepKeys()))
 	for i := range h.Operations {
-		from, to, _ := h.Data.Steps(h.Operations[i].Result) // only those that happened have one
+		// Only transactions that happened have a result.
+		from, to, _ := h.Data.Steps(h.Operations[i].Result)
 		for n := from; n < to; n++ {
 			step := h.Data.Step(n)
 			if !met[step.Key] && step.Kind == histories.StepRead && step.Value != nilDatum {
@@ -312,6 +313,8 @@ func FirstValues(h *histories.History) map[histories.Value]histories.Value {
 			changed[op.Key] = min(changed[op.Key], op.Invoked)
 		}
 	}
+	// Collect the values that were observed early enough, and then find out which of them a client
+	// wrote.
 	var early []keyedDatum
 	wrote := make(map[keyedDatum]bool)
 	for i := range h.Operations {
@@ -349,7 +352,8 @@ func firstValuesOfSteps(h *histories.History) map[histories.Value]histories.Valu
 	if m, err := chooseModel(h, Model{}); err != nil || (m != Registers && !m.d.hasRegistersInSteps()) {
 		return first
 	}
-	wasSent := map[keyedDatum]bool{} // also by a transaction that aborted
+	// wasSent has every value that a transaction wrote, even one that aborted.
+	wasSent := map[keyedDatum]bool{}
 	for i := range h.Operations {
 		for a := range written.Accesses(h, &h.Operations[i]) {
 			if a.Changes() {

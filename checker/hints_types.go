@@ -197,7 +197,8 @@ func (read *provingRead) matchInitialValue(o *Options) {
 	if !isListed {
 		initial = o.Default
 	}
-	if pairs, isMap := initial.Pairs(); isMap && !read.stepKey.IsNil() { // of transactions, with an entry for each key
+	// For transactions, the initial value may be a map with an entry for each key.
+	if pairs, isMap := initial.Pairs(); isMap && !read.stepKey.IsNil() {
 		initial = histories.Nil
 		if n := slices.IndexFunc(pairs, func(p histories.Pair) bool { return p.Key == read.stepKey }); n >= 0 {
 			initial = pairs[n].Value

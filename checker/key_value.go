@@ -104,7 +104,8 @@ func keysWithUnusableVersions(h *histories.History, spec *model.Spec) []bool {
 
 	// Find the keys with a read whose version no write of that value can have had.
 	isUnusable := make([]bool, len(h.Keys))
-	readVersions := map[keyedDatum]int64{} // of the values whose writes returned none
+	// readVersions has the version that reads returned for each value whose write returned none.
+	readVersions := map[keyedDatum]int64{}
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		value := keyedDatum{op.Key, op.Result}

@@ -97,7 +97,9 @@ func (v *Verdict) leaderFindings() *leaders.Findings {
 	switch {
 	case v.LeaderBasis == nil && (!v.Measured || v.Warns(CodeUnknownNodes) || slices.ContainsFunc(v.Episodes, namesNoNode)):
 		f.Incomplete = "the release that made this verdict could not relate every stale read to the leaders"
-	case v.MoreEpisodes > 0 && !slices.ContainsFunc(v.Episodes, isLag): // only contradictions are listed before deposed leaders
+	case v.MoreEpisodes > 0 && !slices.ContainsFunc(v.Episodes, isLag):
+		// Episodes of deposed leaders are listed right after contradictions. So some may have been
+		// cut off only if all listed episodes are contradictions.
 		f.Incomplete = "the verdict has no room for all episodes"
 	}
 	return f

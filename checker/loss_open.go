@@ -37,6 +37,8 @@ func leavesLossOpen(h *histories.History, index *written.Index, v *Verdict) bool
 	}
 	lastRead := map[copyOfKey]histories.Step{}
 	wasStale := map[copyOfKey]bool{}
+	// For each key, lackedAt is when a node last returned a new stale value, and confirmedAt is
+	// when the last linearizable read began.
 	lackedAt := map[written.Key]int32{}
 	confirmedAt := map[written.Key]int32{}
 	for i := range h.Operations {

@@ -122,7 +122,9 @@ func proofOfCommit(h *histories.History, writer int32) []int32 {
 			written[keyedDatum{s.Key, s.Value}] = true
 		}
 	}
-	shortest := map[uint32]uint32{} // by list: the length from which on it has such a write
+	// shortest has, for each list, the least length at which it contains a write of the
+	// transaction.
+	shortest := map[uint32]uint32{}
 	for element := range written {
 		for _, list := range h.Data.StepLists(element.key) {
 			h.Data.EachOfList(list, func(x histories.Datum, known bool, length uint32) {

@@ -72,7 +72,8 @@ func (c *check) countLostWrites(v *Verdict) {
 			v.Warn(CodeRolledBack, r.describeFirstLoss(c.namesLeaders))
 		}
 		lost = append(lost, sortedKeys(r.lost)...)
-		acknowledged = max(acknowledged, r.acknowledged) // one of them may not have counted
+		// One of the two counts may be 0, since each is made only if it is needed.
+		acknowledged = max(acknowledged, r.acknowledged)
 	}
 	if len(lost) == 0 {
 		// Ordered lag rules out a loss by itself. Otherwise only the store can.

@@ -18,17 +18,30 @@ import (
 
 // The built-in models.
 var (
-	Register          = Model{objectModel(model.Register, registerDefaults)}
-	CASRegister       = Model{objectModel(model.CASRegister, registerDefaults)}
+	// Register is a value that clients read and write.
+	Register = Model{objectModel(model.Register, registerDefaults)}
+	// CASRegister is a Register that also has compare-and-set.
+	CASRegister = Model{objectModel(model.CASRegister, registerDefaults)}
+	// VersionedRegister is a CASRegister in which each change increases the version by one, and a
+	// read returns the value of its version.
 	VersionedRegister = Model{objectModel(model.VersionedRegister, registerDefaults)}
-	Leadership        = Model{objectModel(model.Register, descriptor{name: "leadership", valuesAreLeaders: true, hasCausalLevels: true, newFinalReadCheck: checkFinalRegister})}
-	Mutex             = Model{objectModel(model.Mutex, descriptor{errIfAmbiguous: errIfTokensFall})}
-	Counter           = Model{objectModel(model.Counter, descriptor{values: written.Counters, growth: counterGrowth{}, newFinalReadCheck: checkFinalCounter, withSums: objectModel(model.CounterWithSums, descriptor{values: written.Counters, newFinalReadCheck: checkFinalCounter})})}
-	Set               = Model{objectModel(model.Set, descriptor{values: written.Sets, growth: setGrowth{}, collectsElements: true, newFinalReadCheck: checkFinalSet, invariant: (*judgement).followSetElements, removeAllowed: (*check).forgetLostElements})}
-	Queue             = Model{objectModel(model.Queue, descriptor{unordered: objectModel(model.UnorderedQueue, descriptor{})})}
-	UnorderedQueue    = Model{objectModel(model.UnorderedQueue, descriptor{})}
-	PriorityQueue     = Model{objectModel(model.PriorityQueue, descriptor{})}
-	Stack             = Model{objectModel(model.Stack, descriptor{})}
+	// Leadership is a Register for each partition or similar, whose value is its leader and whose
+	// version is the epoch.
+	Leadership = Model{objectModel(model.Register, descriptor{name: "leadership", valuesAreLeaders: true, hasCausalLevels: true, newFinalReadCheck: checkFinalRegister})}
+	// Mutex is a lock that clients acquire and release.
+	Mutex = Model{objectModel(model.Mutex, descriptor{errIfAmbiguous: errIfTokensFall})}
+	// Counter is a sum that clients add to and read. Amounts may be negative.
+	Counter = Model{objectModel(model.Counter, descriptor{values: written.Counters, growth: counterGrowth{}, newFinalReadCheck: checkFinalCounter, withSums: objectModel(model.CounterWithSums, descriptor{values: written.Counters, newFinalReadCheck: checkFinalCounter})})}
+	// Set is a set to which clients add elements. A read returns all of them.
+	Set = Model{objectModel(model.Set, descriptor{values: written.Sets, growth: setGrowth{}, collectsElements: true, newFinalReadCheck: checkFinalSet, invariant: (*judgement).followSetElements, removeAllowed: (*check).forgetLostElements})}
+	// Queue is a queue in which a dequeue returns the oldest element.
+	Queue = Model{objectModel(model.Queue, descriptor{unordered: objectModel(model.UnorderedQueue, descriptor{})})}
+	// UnorderedQueue is a queue in which a dequeue may return any element.
+	UnorderedQueue = Model{objectModel(model.UnorderedQueue, descriptor{})}
+	// PriorityQueue is a queue of integers in which a dequeue returns the smallest.
+	PriorityQueue = Model{objectModel(model.PriorityQueue, descriptor{})}
+	// Stack is a collection in which a pop or a dequeue returns the newest element.
+	Stack = Model{objectModel(model.Stack, descriptor{})}
 	// KeyValue is the value of a key that can be read, written, deleted and appended to:
 	// strings to strings, and elements to lists. A cas works as on a register. A history
 	// without appends gets all checks of a register, and a delete counts as a write of nil.
@@ -62,7 +75,8 @@ var (
 	// UniqueIDs hands out ids: each generate returns one that no other returned. The initial
 	// value lists the ids that are already taken.
 	UniqueIDs = Model{objectModel(model.UniqueIDs, descriptor{})}
-	// Coordination is folders of nodes, with sessions, watches and an election.
+	// Coordination is a service like ZooKeeper: folders of nodes, with sessions, watches and an
+	// election.
 	Coordination = Model{wholeHistoryModel("coordination", OfCoordination, (*check).checkCoordination, nil,
 		functions.Create, functions.Delete, functions.Elect, functions.Read, functions.Close)}
 )
@@ -81,7 +95,9 @@ var registerDefaults = descriptor{mayBeZero: true, hasCausalLevels: true, newFin
 
 // descriptor says how the histories of a model are checked.
 type descriptor struct {
-	name    string
+	name string
+	// subject says whether the history is about single objects, transactions, messages or
+	// coordination.
 	subject Subject
 	// object is the sequential specification: its functions, its exact rule for linearizability,
 	// and the evidence that a pass needs. If the subject is not OfObjects, it has only the name.

@@ -139,6 +139,7 @@ func minimizeReads(ctx context.Context, calls []model.Call, search func([]model.
 // Nothing is recorded if that proof is short and already has these reads.
 func (j *judgement) reportNoOrder(key int32, reads []int32) {
 	const maxShown = 20
+	// shown is set if a short proof against linearizability already has all these reads.
 	shown := slices.ContainsFunc(j.linear.Failures, func(f linear.Failure) bool {
 		return len(f.Witness) <= model.MaxProofOpsShown && !slices.ContainsFunc(reads, func(i int32) bool { return !slices.Contains(f.Witness, i) })
 	})

@@ -57,7 +57,7 @@ func withEarlierReads(h *histories.History, by time.Duration) *histories.History
 	type event struct {
 		position *int32
 		time     int64
-		isRead   bool // and its invocation
+		isRead   bool // set only for the invocation of a read
 		// rank orders the events. It is odd for those that stay, so that reads fit between them.
 		rank int
 	}
@@ -71,7 +71,9 @@ func withEarlierReads(h *histories.History, by time.Duration) *histories.History
 		}
 	}
 	slices.SortFunc(events, func(a, b event) int { return cmp.Compare(*a.position, *b.position) })
-	recent := 0 // the first event that is at most by older than the present one
+	// recent is the index of the first event that is no more than the duration by older than the
+	// current event.
+	recent := 0
 	for n := range events {
 		e := &events[n]
 		e.rank = 2*n + 1

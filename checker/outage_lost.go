@@ -47,16 +47,21 @@ func findCutOffWrites(h *histories.History, log *histories.Log, o Options, state
 		}
 	}
 	roles := Model{o.modelOf(h, v)}.rolesIn(h)
-	endless := map[string]bool{} // by title
+	// endless has the titles of the partitions that never healed.
+	endless := map[string]bool{}
 	for _, f := range faults {
 		if !f.Traits.Any(histories.Cuts) || (!showsLoss && (complete || !cutsOffMinority(&f, h))) {
 			continue
 		}
-		if endless[f.Title()] { // an earlier one without an end has all its writes
+		// An earlier partition with this title never healed, so its writes include all writes of
+		// this one.
+		if endless[f.Title()] {
 			continue
 		}
 		endless[f.Title()] = f.Stop == histories.Open
 		writes := acknowledgedWrites(&f, h, roles)
+		// Unless all losses are known, a write of a cut-off node may be lost if other writes are,
+		// or if nothing shows that the cluster kept it.
 		inDoubt := !complete && len(writes) > 0 && (showsLoss || !targetsKeptTheirWrites(&f, h, roles, writes))
 		losing := map[int16]bool{} // a node that lost a write cannot have passed on its later ones
 		for _, op := range writes {
@@ -76,7 +81,8 @@ func findCutOffWrites(h *histories.History, log *histories.Log, o Options, state
 
 // cutsOffMinority reports whether the targets of a partition are known to be its smaller side.
 func cutsOffMinority(f *recorded.Fault, h *histories.History) bool {
-	nodes := len(h.Nodes) - 1 // the first has no name
+	// History.Nodes always begins with the unnamed node.
+	nodes := len(h.Nodes) - 1
 	return f.Acted() && !f.Leaked && (len(f.Targets) == 1 || (len(f.Targets) > 0 && 2*len(f.Targets) < nodes))
 }
 
@@ -135,7 +141,8 @@ func findKnownLosses(h *histories.History, log *histories.Log, o Options, state 
 	}
 	for _, of := range append(slices.Collect(maps.Values(v.Paths)), v) {
 		for _, a := range of.Anomalies {
-			if (a.Kind == Kind(logs.LostWrite) || a.Kind == Kind(logs.OffsetReused)) && len(a.Witness) > 0 { // the lost message was sent first
+			// The first operation of such a proof is the send of the lost message.
+			if (a.Kind == Kind(logs.LostWrite) || a.Kind == Kind(logs.OffsetReused)) && len(a.Witness) > 0 {
 				invoked[int32(a.Witness[0].Index)] = true
 			}
 		}

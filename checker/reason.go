@@ -12,7 +12,8 @@ import "slices"
 func (v *Verdict) reasonOfPaths(names []string, decisive string) string {
 	differs := func(name string) bool { return v.Paths[name].Reason != v.Paths[decisive].Reason }
 	if v.Verdict == ClassLinearizable && !slices.ContainsFunc(names, differs) {
-		return v.Paths[decisive].Reason // it is true of all paths
+		// The reason is true of all paths, so it need not name one.
+		return v.Paths[decisive].Reason
 	}
 	reasonOf := func(name string) string { return "path " + name + ": " + v.Paths[name].Reason }
 	reason := reasonOf(decisive)
@@ -22,7 +23,8 @@ func (v *Verdict) reasonOfPaths(names []string, decisive string) string {
 		reason = reasonOf(names[i]) + "; " + reason
 	}
 	undecided := func(name string) bool { return v.Paths[name].Kept == Undecided }
-	if v.Kept == Undecided && !undecided(decisive) { // the worst path keeps its promise, and so does not say why
+	// The worst path is decided, so its reason does not say why the whole is undecided.
+	if v.Kept == Undecided && !undecided(decisive) {
 		reason += "; " + reasonOf(names[slices.IndexFunc(names, undecided)])
 	}
 	return reason

@@ -54,7 +54,8 @@ func (c *check) countLostAdds(v *Verdict) {
 	v.concludeLoss(lost)
 }
 
-// countsEachLoss reports whether final reads show every write that is missing, as those of a set do.
+// countsEachLoss reports whether the final reads show exactly which writes are missing. They do for
+// a set, but not for a counter.
 func (c *check) countsEachLoss() bool { return c.spec.Model == model.Set }
 
 // describeFirstLoss returns a warning about the first write in r.lost, which must not be empty.
@@ -93,14 +94,23 @@ func (r *rollbackFinder) describeFirstLoss(namesLeaders func(ops []int32) bool) 
 //     returned a later write of its own, or
 //   - a later leader gives the version of the write to another write.
 type rollbackFinder struct {
-	h            *histories.History
-	writes       [][]int32                // the acknowledged ones, by key
-	reads        []int32                  // of values whose write is known
-	values       []written.State          // of these reads and of the writes, by index into History.Operations
-	lastSwaps    map[*written.Write]int32 // when the last compare-and-set that succeeded on a value began
+	h *histories.History
+	// writes has the acknowledged writes of each key.
+	writes [][]int32
+	// reads has the reads whose value some write explains.
+	reads []int32
+	// values says what each of these reads and writes returned or wrote, indexed like
+	// History.Operations. Its field Begun is the position at which the value's write was sent, and
+	// Known is the position by which that write had certainly taken effect.
+	values []written.State
+	// lastSwaps has, for each write, when the last compare-and-set began that succeeded on its
+	// value.
+	lastSwaps    map[*written.Write]int32
 	acknowledged int
-	lost         map[int32]int32      // for each write, a read or write that shows its loss
-	disruptions  [][]histories.Moment // by node
+	// lost is the result. It maps each lost write to a read or write that proves the loss.
+	lost map[int32]int32
+	// disruptions has the result of findDisruptions for each node.
+	disruptions [][]histories.Moment
 }
 
 // findRolledBack applies all rules of rollbackFinder. The result's field lost has the writes that
@@ -111,7 +121,8 @@ func findRolledBack(h *histories.History, index *written.Index) *rollbackFinder 
 		return r
 	}
 	r.values = make([]written.State, len(h.Operations))
-	if len(h.FaultSpans()) == 0 && len(h.Terms()) <= 1 { // then only the final reads can show a loss
+	// Without faults or changes of leader, only the final reads can prove a loss.
+	if len(h.FaultSpans()) == 0 && len(h.Terms()) <= 1 {
 		r.addKeysThatMayEndStale(index)
 		r.findLostAtFinalReads()
 		return r
@@ -279,8 +290,10 @@ func (r *rollbackFinder) findLostAtNextLeader() {
 	terms := slices.DeleteFunc(r.h.Terms(), func(t histories.Term) bool { return !t.Key.IsNil() })
 	cached := r.findCachedPaths()
 	now := 0
-	proofs := newestReads{}         // reads of the leader's own latest write
-	shown := map[nodeAndKey]int32{} // when the newest write began that was returned, on any path
+	proofs := newestReads{} // reads of the leader's own latest write
+	// shown has, for each node and key, when the newest write began that the node has returned on
+	// any path.
+	shown := map[nodeAndKey]int32{}
 	for _, i := range r.reads {
 		op, f := &r.h.Operations[i], r.values[i]
 		at := nodeAndKey{op.Node, op.Key}
@@ -340,6 +353,8 @@ func (r *rollbackFinder) findLostAfterFault() {
 			reg.last = append(reg.last, lastRead{})
 		} else if last := reg.last[n].read; r.h.Operations[last].Precedes(op) {
 			had := r.values[last]
+			// Step 1: notice a node that goes back from a write that it acknowledged itself, with a
+			// fault in between.
 			undidOwnWrite := r.values[i].Known < had.Begun && !had.IsAmbiguous() && had.Node == op.Node
 			meanwhile := func(f recorded.Fault) bool { return f.Overlaps(had.Begun, op.Completed) }
 			if undidOwnWrite && slices.ContainsFunc(faults, meanwhile) {
@@ -350,6 +365,8 @@ func (r *rollbackFinder) findLostAfterFault() {
 		if reg.back == 0 {
 			continue
 		}
+		// Step 2: once every node and path has been read since then, the writes that are newer than
+		// all these reads are lost, if the system has gone on past them.
 		newest := i
 		all := true
 		passed := int32(0)

@@ -24,7 +24,9 @@ func countMissingAdds(h *histories.History, s *model.Spec, g growth) (lost Lost)
 	}
 	type object struct {
 		adds, finals []histories.Value
-		shrinks      bool // something else may explain what is missing
+		// shrinks is set if the key had a change that could explain a missing amount, such as a
+		// subtraction.
+		shrinks bool
 	}
 	objects := make([]object, len(h.Keys))
 	for i := range h.Operations {
@@ -34,7 +36,9 @@ func countMissingAdds(h *histories.History, s *model.Spec, g growth) (lost Lost)
 		case op.F != histories.Read:
 			added := h.Data.Unpack(op.Argument)
 			o.shrinks = o.shrinks || op.F != histories.Add || g.shrinks(added)
-			if op.Completed <= final { // an event that a reader adds shares the position before it
+			// Equality counts, because an event "final-reads" that was added when the file was read
+			// shares the position of the event before it.
+			if op.Completed <= final {
 				o.adds = append(o.adds, added)
 			}
 		case op.Outcome == histories.Happened && op.Invoked > final && !model.SkipsRead(s, op, model.ActRead):

@@ -20,7 +20,8 @@ func (r *rollbackFinder) findCachedPaths() []bool {
 	if len(readPaths(r.h)) < 2 {
 		return behind
 	}
-	newest := map[nodeAndKey]int32{} // the first read of the newest value
+	// newest has, for each node and key, the first read of the newest value.
+	newest := map[nodeAndKey]int32{}
 	for _, i := range r.reads {
 		op := &r.h.Operations[i]
 		at := nodeAndKey{op.Node, op.Key}

@@ -80,7 +80,8 @@ func (r *rollbackFinder) markLoserOfVersion(terms []histories.Term, first, secon
 func (r *rollbackFinder) termOfWriter(terms []histories.Term, write int32) int {
 	op := &r.h.Operations[write]
 	begun := sort.Search(len(terms), func(i int) bool { return terms[i].Began.Position > op.Completed })
-	if begun < len(terms) && terms[begun].Began.Earliest < op.Return { // it was noticed late
+	// The next takeover was recorded after the acknowledgement, but may have happened before it.
+	if begun < len(terms) && terms[begun].Began.Earliest < op.Return {
 		begun++
 	}
 	for i, term := range slices.Backward(terms[:begun]) {

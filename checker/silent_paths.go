@@ -50,7 +50,8 @@ func readsOfSilentPaths(h *histories.History, m Model) []int {
 	roles := m.rolesIn(h)
 	failed := make([]int, len(h.Paths))
 	answered := make([]bool, len(h.Paths))
-	silent := len(h.Paths) - 1 // the first has no name
+	// History.Paths always begins with the unnamed path.
+	silent := len(h.Paths) - 1
 	for i := 0; i < len(h.Operations) && silent > 0; i++ {
 		switch op := &h.Operations[i]; {
 		case op.Path == 0 || answered[op.Path]:

@@ -41,7 +41,9 @@ func (j *judgement) checkFinalReads(ctx context.Context) {
 		return
 	}
 	j.refuteFinalReads(ctx)
-	if j.answers[OrderedLag] == Holds { // an earlier read may have shown that an unknown write happened
+	// Search again with all reads, since an earlier read may prove that a write of unknown outcome
+	// happened.
+	if j.answers[OrderedLag] == Holds {
 		j.answers[OrderedLag] = j.lagOfObjects(ctx, final)
 	}
 }

@@ -53,7 +53,7 @@ func (c *check) registerValuesSeen(yield func(valueSeen) bool) {
 	}
 }
 
-// valueSeen is one value of a key that an operation read or wrote.
+// valueSeen is one step of a transaction, with the key and value that it read or wrote.
 type valueSeen struct {
 	op     int32
 	at     keyedDatum
@@ -78,7 +78,8 @@ func (c *check) writesLater(from valueSeen, value keyedDatum) bool {
 // either this read or the read Missed is stale.
 type oldFinalRead struct {
 	isolation.Stale
-	writer int32 // of the value that it missed, or noOp
+	// writer is the transaction that wrote the missed value, or noOp.
+	writer int32
 }
 
 // findOldFinalReads finds the final reads of registers that are stale in every possible order of
@@ -107,14 +108,19 @@ type oldFinalRead struct {
 //	read x 2               |--|  final
 func (c *check) findOldFinalReads() (stuck []oldFinalRead) {
 	type valueInfo struct {
-		writer, known int32 // noOp for an initial value, and for one that nobody knew in time
-		replacer      int32 // a transaction that read it, wrote the key and was acknowledged in time, or noOp
+		// writer wrote the value, and is noOp for an initial value. known is the first transaction
+		// to complete that read or wrote it, and is noOp if none did before the system settled.
+		writer, known int32
+		// replacer read the value, wrote the key and completed before the system settled. It is
+		// noOp if there is no such transaction.
+		replacer int32
 	}
 	h := c.h
 	infos := map[keyedDatum]*valueInfo{}
 	newest := map[int32]keyedDatum{}
 	finalRead := map[int32]valueSeen{}
 	final := recorded.FinalReads(h)
+	// previous has the last step on each key.
 	previous := map[int32]valueSeen{}
 	if final == histories.Open {
 		return nil
@@ -137,8 +143,10 @@ func (c *check) findOldFinalReads() (stuck []oldFinalRead) {
 		}
 	}
 	for s := range c.registerValuesSeen {
+		// For each key, find the value whose write was invoked last among the values known before
+		// the system settled.
 		if s.writes && infos[s.at].known != noOp {
-			newest[s.at.key] = s.at // by invocation
+			newest[s.at.key] = s.at
 		}
 	}
 	for s := range c.registerValuesSeen {
@@ -146,6 +154,7 @@ func (c *check) findOldFinalReads() (stuck []oldFinalRead) {
 		if s.writes || f.writer == s.op || h.Operations[s.op].Invoked < final {
 			continue
 		}
+		// s is a final read. Try the three cases above in order.
 		last, some := newest[s.at.key]
 		before, again := finalRead[s.at.key]
 		switch {

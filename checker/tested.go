@@ -80,7 +80,8 @@ type NotRestarted struct {
 	Node  string `json:"node"`
 	Fault string `json:"fault"`
 	Why   string `json:"why"`
-	Log   string `json:"log,omitempty"` // its last lines
+	// Log has the last lines of the node's log.
+	Log string `json:"log,omitempty"`
 	// Ended is set if its process ended by itself. Otherwise it may only have been slow.
 	Ended bool `json:"ended,omitempty"`
 }
@@ -184,10 +185,15 @@ func (m Model) Tested(h *histories.History) *Tested {
 // times, to measure for how long none succeeded.
 type availability struct {
 	Outcomes
-	successes   []int64 // when they returned
-	failures    []int64 // when they were invoked
-	first, last int64   // when clients began and ceased to ask
-	end         int32   // the position after which operations are only counted, since clients paused before it
+	// successes has the times at which successful operations returned.
+	successes []int64
+	// failures has the times at which all other operations were invoked.
+	failures []int64
+	// first and last are the times of the first and the last invocation.
+	first, last int64
+	// Operations after the position end are counted but not timed, because clients pause before the
+	// final reads, which would look like an outage.
+	end int32
 }
 
 // add counts an operation. Operations must be added in order of invocation.

@@ -38,7 +38,8 @@ func (v *Verdict) withoutRealTime(h *histories.History) *Verdict {
 	}
 	applyImplications(w.Levels)
 	hasNoClients := !recorded.ClientOrderOf(h).IsShown
-	if hasNoClients { // their levels no longer follow from real time
+	// The levels that follow each client may have held only because real time implied them.
+	if hasNoClients {
 		withholdClientLevels(w.Levels)
 	}
 	for _, a := range v.Anomalies {

@@ -62,7 +62,9 @@ func (c *check) judgePathsAsWhole(ctx context.Context) (*Verdict, error) {
 	paths := slices.Sorted(maps.Keys(byPath))
 	differs := func(p int16) bool { return c.promise(c.h.Paths[p]) != c.promise(c.h.Paths[paths[0]]) }
 	if c.model.subject == OfMessages && !slices.ContainsFunc(paths, differs) {
-		paths = paths[:min(1, len(paths))] // a message that came over another path is not lost
+		// Check messages as one history, since a message that was delivered on another path is not
+		// lost.
+		paths = paths[:min(1, len(paths))]
 	}
 	switch len(paths) {
 	case 0:
