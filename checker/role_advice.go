@@ -6,10 +6,13 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 )
 
-// AdviseOnRoles adapts the advice on how to record leaders to the user's file. Each argument may be empty.
+// AdviseOnRoles adapts the verdict's advice to the format of the user's file. If a history does not
+// show whether a node was still the leader when it served a read, the verdict has an [OpenRead],
+// whose Remedy says what to record. By default that is an event about the node's role.
 //
-// advice replaces the usual one, for a file whose author would rather add a field to each answer than write events.
-// resignation is an example of the event "resigns", for a file that has only the events "leads".
+// advice replaces that remedy, for a file whose author would rather add a field to each response
+// than write events. resignation is an example of the event "resigns" that is appended to the
+// remedy, for a file that has only the events "leads". Each argument may be empty.
 func (v *Verdict) AdviseOnRoles(advice, resignation string) {
 	v.roleAdvice = advice
 	aboutRoles := []leaders.Missing{leaders.MissingRole, leaders.MissingTakeover, leaders.MissingEpoch, leaders.MissingLeader}

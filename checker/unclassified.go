@@ -2,9 +2,11 @@ package checker
 
 import "slices"
 
-// Unclassify withdraws from a verdict of ordered lag all that a divergent verdict about the same operations
-// contradicts. That is for files which can be read in both ways. What is violated stays violated, so a failure
-// remains one. The class becomes undecided, and why says what it depends on.
+// Unclassify is for a file that has two plausible readings, of which one gives v, a verdict of
+// ordered lag, and the other gives the verdict divergent. It changes v to claim only what both
+// readings support. A level that holds only in v becomes undecided, and so does the class. What is
+// violated stays violated, so a failure remains a failure. why becomes part of the reason, and
+// should say what the class depends on.
 func (v *Verdict) Unclassify(divergent *Verdict, why string) {
 	for level, answer := range v.Levels {
 		if answer == Holds && divergent.Levels[level] != Holds {
@@ -12,7 +14,9 @@ func (v *Verdict) Unclassify(divergent *Verdict, why string) {
 		}
 	}
 	v.concludeUnclassified(why)
-	// An episode tells that a node was behind, and then caught up. Those of deposed leaders decide conditions.
+	// An episode of lag would claim that a node was only behind, so remove it. Keep the episodes of
+	// proven or possible deposed leaders, since requirements such as --fail-on stale-leader depend
+	// on them.
 	v.Episodes = slices.DeleteFunc(v.Episodes, func(e Episode) bool { return !e.DeposedLeader && e.Open == nil })
 	v.MoreEpisodes = 0
 	v.Incident = nil
