@@ -10,7 +10,7 @@ build: ## build the program into bin
 
 demo: build ## get what is needed, and show stale leaders and divergence
 	$(GET) java,zookeeper
-	$(BIN) demo --report html=store/troubles.html
+	$(BIN) demo
 
 test: servers $(GOTESTSUM) ## get what is needed, and run the quick tests; SLOW=1 adds the slow ones and the other stores
 	$(run-tests)

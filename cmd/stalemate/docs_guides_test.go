@@ -20,7 +20,7 @@ import (
 // The commands in a guide's sh blocks need what a reader has: files, servers or containers. Each has
 // a scene that provides these. Those with servers run in make test-examples.
 
-var guides = []string{"check-a-history", "ci", "faults", "hunt", "incidents", "kubernetes", "own-system", "production", "running-cluster", "test-a-cluster", "tutorial"}
+var guides = []string{"check-a-history", "ci", "faults", "hunt", "incidents", "kubernetes", "own-system", "production", "reference/containers-and-servers", "running-cluster", "start-a-cluster", "test-a-cluster", "tutorial"}
 
 // guideScene is what a command of a guide needs, and what it then has to say.
 type guideScene struct {

@@ -36,6 +36,9 @@ var notRun = map[string]map[string]string{
 		"stalemate run experiment.yaml": "takes half a minute; TestWhatInitWritesRunsAtOnce tries the file",
 	},
 	"docs/check-a-history.md": {},
+	"docs/record-a-history.md": {},
+	"docs/reading-a-result.md": {},
+	"docs/test-a-cluster.md": {},
 	"docs/troubles.md":        {},
 	"docs/ci.md":              {},
 	"docs/simulator-tutorial.md": {
