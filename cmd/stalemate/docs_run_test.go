@@ -35,12 +35,12 @@ var notRun = map[string]map[string]string{
 	"docs/own-system.md": {
 		"stalemate run experiment.yaml": "takes half a minute; TestWhatInitWritesRunsAtOnce tries the file",
 	},
-	"docs/check-a-history.md": {},
+	"docs/check-a-history.md":  {},
 	"docs/record-a-history.md": {},
 	"docs/reading-a-result.md": {},
-	"docs/test-a-cluster.md": {},
-	"docs/troubles.md":        {},
-	"docs/ci.md":              {},
+	"docs/test-a-cluster.md":   {},
+	"docs/troubles.md":         {},
+	"docs/ci.md":               {},
 	"docs/simulator-tutorial.md": {
 		"stalemate serve": "runs until it is stopped",
 	},
@@ -52,6 +52,7 @@ var kept = map[string]string{
 	"stalemate run kafka-kraft": pictured,
 	"stalemate run zookeeper --compose examples/zookeeper/docker-compose.yml --faults isolate-leader --read get,sync,check --rate 50 --keys 2 --time 3m --stop-on-violation": "testdata/tutorial/zookeeper/20261226T060101.015Z",
 	"stalemate run zookeeper --faults isolate-leader --read get,sync,check --rate 50 --keys 2":                                                                               "testdata/tutorial/zookeeper/20261229T124918.778Z",
+	"stalemate run zookeeper --compose examples/zookeeper/docker-compose.yml --faults isolate-leader --read check --rate 50 --keys 2 --time 1m":                              "testdata/tutorial/zookeeper/20270102T030224.164Z",
 	"stalemate run examples/raft/raft.yaml --read local --faults isolate-leader --time 15s --rate 100 --keys 2":                                                              "testdata/tutorial/raft/20261226T015317.319Z",
 }
 
