@@ -81,7 +81,7 @@ func (x Experiment) Canary(ctx context.Context, o CanaryOptions, say func(string
 	}
 	name := canaryKey + strconv.FormatInt(time.Now().UnixNano(), 36)
 	then := "removed at the end"
-	if x.file() != nil {
+	if x.systemFromFile() != nil {
 		then = "not removed, since clients of an experiment file cannot delete"
 	}
 	say(fmt.Sprintf("%g operations a second, a fifth of them writes\nonly keys with %s in their names are written; they are %s", p.Rate, name, then))
@@ -126,7 +126,7 @@ func (x Experiment) Canary(ctx context.Context, o CanaryOptions, say func(string
 
 // patience is how long a client may take to connect, if usual is enough for one that is built in.
 func (c *Canary) patience(usual time.Duration) time.Duration {
-	if file := c.given.file(); file != nil && file.RunsPrograms() {
+	if file := c.given.systemFromFile(); file != nil && file.RunsPrograms() {
 		return max(usual, 20*time.Second)
 	}
 	return usual
@@ -170,7 +170,7 @@ func (c *Canary) create(ctx context.Context, w *canaryWriter) error {
 			failed, said[o.Err.Error()] = errors.Join(failed, o.Err), true
 		}
 	}
-	if denied := (*systems.DeniedError)(nil); errors.As(failed, &denied) || c.given.file() != nil || ctx.Err() != nil {
+	if denied := (*systems.DeniedError)(nil); errors.As(failed, &denied) || c.given.systemFromFile() != nil || ctx.Err() != nil {
 		return fmt.Errorf("creating a key: %w", failed)
 	}
 	return nil

@@ -54,7 +54,7 @@ func (x Experiment) containersPlace() (_ containers.Place, contained bool, _ err
 		in, err := x.namedContainers()
 		return in, true, err
 	}
-	if file := x.file(); file != nil {
+	if file := x.systemFromFile(); file != nil {
 		choice, ok := file.Choice()
 		return containers.Place{Guest: guestOf(file, x.Place), Chosen: choice}, ok, nil
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems/own"
 )
 
-// file returns the system if an experiment file describes it, and otherwise nil.
-func (x *Experiment) file() *own.System {
+// systemFromFile returns the system if an experiment file describes it, and otherwise nil.
+func (x *Experiment) systemFromFile() *own.System {
 	s, _ := x.System.(*own.System)
 	return s
 }
@@ -29,7 +29,7 @@ func (x Experiment) Preflight() own.Preflight {
 }
 
 func (x *Experiment) preflightSettings() []systems.Setting {
-	if x.file() == nil || x.file().IsElection() {
+	if x.systemFromFile() == nil || x.systemFromFile().IsElection() {
 		return nil
 	}
 	return []systems.Setting{{
@@ -41,7 +41,7 @@ func (x *Experiment) preflightSettings() []systems.Setting {
 // preflightFor returns the check of keys whose client a file describes, or nil for another system. A mistake
 // in that description must not be held against the system.
 func (x Experiment) preflightFor(p *plan.Plan) func(context.Context, load.Data) error {
-	if x.file() == nil {
+	if x.systemFromFile() == nil {
 		return nil
 	}
 	checks := x.Preflight()

@@ -31,8 +31,8 @@ func (x Experiment) chosenPlace() (place.Place, error) {
 	return started.Place{System: x.System, Kind: x.Place}, nil
 }
 
-// locate looks up what the settings of the place only name, so that a plan is made for the real nodes.
-func (x *Experiment) locate(ctx context.Context) error {
+// resolveNodes looks up what the settings of the place only name, so that a plan is made for the real nodes.
+func (x *Experiment) resolveNodes(ctx context.Context) error {
 	_, err := x.FindPods(ctx)
 	return err
 }

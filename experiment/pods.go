@@ -15,7 +15,7 @@ import (
 
 // fileInPods returns the system if it is that of a file whose nodes are pods, and otherwise nil.
 func (x *Experiment) fileInPods() *own.System {
-	if file := x.file(); file != nil && file.Pods() != nil {
+	if file := x.systemFromFile(); file != nil && file.Pods() != nil {
 		return file
 	}
 	return nil

@@ -20,7 +20,7 @@ func (x Experiment) Rehearse(ctx context.Context, nodes []string, w io.Writer) e
 	if err != nil {
 		return err
 	}
-	cluster := planned{nodes: nodes, brokerLeads: p.Site.Shape.BrokerLeads, file: x.file()}
+	cluster := planned{nodes: nodes, brokerLeads: p.Site.Shape.BrokerLeads, file: x.systemFromFile()}
 	rng := workloads.Rand(uint64(p.Seed), "fault targets")
 	if p.Script != nil {
 		for _, step := range p.Script {

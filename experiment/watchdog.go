@@ -12,9 +12,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/journal"
 )
 
-// watchdogTime is how long the watchdog tries to remove a run's data. Nodes have to recover first,
+// watchdogTimeout is how long the watchdog tries to remove a run's data. Nodes have to recover first,
 // and to notice that the clients are gone.
-const watchdogTime = 2 * time.Minute
+const watchdogTimeout = 2 * time.Minute
 
 // The watchdog is here and not a command, so that it also works in tests and in users' programs.
 func init() {
@@ -32,9 +32,9 @@ func init() {
 // cleanAfterDeath cleans the folder of a run whose program has ended. Its journals stay locked a moment
 // longer, and for as long as a Compose that it started still works.
 func cleanAfterDeath(dir string) error {
-	for end := time.Now().Add(watchdogTime); ; {
+	for end := time.Now().Add(watchdogTimeout); ; {
 		time.Sleep(100 * time.Millisecond)
-		err := cleanFolder(context.Background(), dir, watchdogTime, os.Stdout)
+		err := cleanFolder(context.Background(), dir, watchdogTimeout, os.Stdout)
 		if !errors.Is(err, journal.ErrInUse) || time.Now().After(end) {
 			return err
 		}

@@ -51,11 +51,11 @@ func Check(ctx context.Context, m porcupine.Model, operations []porcupine.Operat
 		return nil, errors.New("expected a model with Init and Step")
 	}
 	a := &adapter{model: m, operations: map[histories.Value]porcupine.Operation{}, alike: map[any][]*state{}}
-	h, err := formats.FromIntervals(a.intervals(operations, o.ReadOnly))
+	h, err := formats.FromIntervals(a.toIntervals(operations, o.ReadOnly))
 	if err != nil {
 		return nil, err
 	}
-	first := a.intern(m.Init())
+	first := a.internState(m.Init())
 	steps := context.WithoutCancel(ctx) // a step that gives up would count as a violation
 	d := checker.Definition[*state]{
 		Name: "porcupine model", Updates: []string{"do"},
@@ -99,9 +99,9 @@ func (s *state) String() string {
 	return fmt.Sprint(s.value)
 }
 
-// intern returns the pointer for a state. If equal states print differently and the model has
+// internState returns the pointer for a state. If equal states print differently and the model has
 // no Hash, they get several, which costs only time.
-func (a *adapter) intern(value any) *state {
+func (a *adapter) internState(value any) *state {
 	s := &state{value, &a.model}
 	key := value
 	switch {
@@ -132,11 +132,11 @@ func (a *adapter) step(ctx context.Context, s *state, op porcupine.Operation) (_
 	if !ok {
 		return s, false
 	}
-	return a.intern(next), true
+	return a.internState(next), true
 }
 
-// describe returns a value that stands for one operation.
-func (a *adapter) describe(op porcupine.Operation) histories.Value {
+// describeOperation returns a value that stands for one operation.
+func (a *adapter) describeOperation(op porcupine.Operation) histories.Value {
 	text := fmt.Sprintf("%v -> %v", op.Input, op.Output)
 	if a.model.DescribeOperation != nil {
 		text = a.model.DescribeOperation(op.Input, op.Output)
@@ -151,8 +151,8 @@ func (a *adapter) describe(op porcupine.Operation) histories.Value {
 	}
 }
 
-// intervals returns the events of the operations, with times from 0.
-func (a *adapter) intervals(operations []porcupine.Operation, readOnly func(porcupine.Operation) bool) (all []formats.Interval) {
+// toIntervals returns the events of the operations, with times from 0.
+func (a *adapter) toIntervals(operations []porcupine.Operation, readOnly func(porcupine.Operation) bool) (all []formats.Interval) {
 	first, last := int64(math.MaxInt64), int64(math.MinInt64)
 	for _, op := range operations {
 		first, last = min(first, op.Call), max(last, op.Call)
@@ -167,7 +167,7 @@ func (a *adapter) intervals(operations []porcupine.Operation, readOnly func(porc
 	}
 	for key, part := range parts {
 		for _, op := range part {
-			call := histories.Event{Time: op.Call - first, Process: histories.Process{Client: max(op.ClientId, -1)}, Type: histories.Invoke, F: "do", Value: a.describe(op)}
+			call := histories.Event{Time: op.Call - first, Process: histories.Process{Client: max(op.ClientId, -1)}, Type: histories.Invoke, F: "do", Value: a.describeOperation(op)}
 			if len(parts) > 1 {
 				call.Key = histories.Int(int64(key))
 			}

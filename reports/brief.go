@@ -9,34 +9,34 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// brief writes what follows the opening on one screen: one table, one proof, what was
+// writeBrief writes what follows the opening on one screen: one table, one proof, what was
 // tested, and the warnings.
-func (p *printer) brief(j *Judged) {
+func (p *printer) writeBrief(j *Judged) {
 	v := j.Verdict
 	p.tables(j, p.pathTable(j))
 	p.briefProof(j)
 	p.WriteByte('\n')
 	if f := j.Ruling.Deciding(v); f != nil && f.Level == checker.Linearizable {
-		p.labelled("proof", Confirmed(v))
+		p.writeLabelled("proof", Confirmed(v))
 	}
 	if breaksStrongerLevel(v) && (j.PassesDivergent() || (v.Tested == nil && j.breaksItsOnlyLevel())) {
-		p.labelled("levels", "weakest broken: "+levelNames(v.WeakestBroken))
+		p.writeLabelled("levels", "weakest broken: "+levelNames(v.WeakestBroken))
 	}
 	if v.Tested != nil {
 		p.printTested(j)
 	} else {
-		p.labelled("tested", checkedText(v)+"; model "+v.Model)
+		p.writeLabelled("tested", checkedText(v)+"; model "+v.Model)
 	}
-	p.labelled("behind", RecordsBehind(v))
+	p.writeLabelled("behind", RecordsBehind(v))
 	p.briefOutages(v)
-	p.labelled("copies", Metadata(v).Compared)
+	p.writeLabelled("copies", Metadata(v).Compared)
 	if v.WithLog != nil && (v.Tested == nil || differs(v) || len(v.WithLog.Anomalies) > 0) {
-		p.labelled("log", withLogText(v))
+		p.writeLabelled("log", withLogText(v))
 	}
 	if v.Tested != nil && len(v.Tested.NotRestarted) > 0 {
 		first := v.Tested.NotRestarted[0] // the warnings name the others
 		lines := slices.Collect(strings.Lines(first.Log))
-		from := max(0, len(lines)-shownLog)
+		from := max(0, len(lines)-maxLogLines)
 		for from > 0 && strings.HasPrefix(lines[from], "  ") { // a stack of Go says most at its beginning
 			from--
 		}
@@ -51,15 +51,15 @@ func foldUnplayed(all []checker.Note) []string {
 	isUnplayed := func(n checker.Note) bool { return n.Code == checker.CodeScheduleUnplayed }
 	others := slices.DeleteFunc(slices.Clone(all), isUnplayed)
 	unplayed := len(all) - len(others)
-	if unplayed <= shownIdle {
+	if unplayed <= maxIdleFaults {
 		return histories.Texts(all)
 	}
 	first := all[slices.IndexFunc(all, isUnplayed)]
 	return append(histories.Texts(others), fmt.Sprintf("%s; and %d more of its lines, which the report lists", first.Text, unplayed-1))
 }
 
-// labelled writes a text after its label, unless it is empty.
-func (p *printer) labelled(label, text string) {
+// writeLabelled writes a text after its label, unless it is empty.
+func (p *printer) writeLabelled(label, text string) {
 	if text != "" {
 		p.wrap(fmt.Sprintf("%-*s", labelWidth, label), labelWidth, text)
 	}
@@ -76,28 +76,28 @@ func (j *Judged) warningsAfterOpening() []checker.Note {
 	return slices.DeleteFunc(warningNotes(v), inOpening)
 }
 
-// operations says how many writes and reads there were.
-func operations(t *checker.Tested) string {
+// describeOperationCounts says how many writes and reads there were.
+func describeOperationCounts(t *checker.Tested) string {
 	return outcomesText(t.Writes, "write") + prefixed(", ", acceptedMoves(t.Writes)) + " and " + outcomesText(t.Reads, "read")
 }
 
 // printTested writes a line each on operations, faults, leaders and overlaps.
 func (p *printer) printTested(j *Judged) {
 	t := j.Verdict.Tested
-	p.labelled("tested", operations(t)+prefixed(", in the topic ", t.Topic))
-	p.labelled("", harmlessFailuresText(t.Writes))
+	p.writeLabelled("tested", describeOperationCounts(t)+prefixed(", in the topic ", t.Topic))
+	p.writeLabelled("", harmlessFailuresText(t.Writes))
 	p.printFaults(t)
-	p.labelled("trouble", momentText(t))
+	p.writeLabelled("trouble", momentText(t))
 	if overlap := j.leadingOverlap(); overlap != "" {
-		p.labelled("leader", counted(len(t.LeaderChanges), "change")+"; "+overlap)
+		p.writeLabelled("leader", counted(len(t.LeaderChanges), "change")+"; "+overlap)
 	} else if len(t.LeaderChanges) > 0 {
-		p.labelled("leader", oldLeaders(t))
+		p.writeLabelled("leader", oldLeaders(t))
 	}
 }
 
 // printFaults names the faults, and says why some had no effect.
 func (p *printer) printFaults(t *checker.Tested) {
-	p.labelled("faults", effectiveFaults(t))
+	p.writeLabelled("faults", effectiveFaults(t))
 	var leaks, idle []string
 	for _, f := range t.Faults {
 		switch {
@@ -110,23 +110,23 @@ func (p *printer) printFaults(t *checker.Tested) {
 		}
 	}
 	idle = unique(append(leaks, idle...))
-	if n := len(idle) - shownIdle; n > 1 {
-		idle = append(idle[:shownIdle], fmt.Sprintf("and %d more like these", n))
+	if n := len(idle) - maxIdleFaults; n > 1 {
+		idle = append(idle[:maxIdleFaults], fmt.Sprintf("and %d more like these", n))
 	}
 	for _, text := range idle {
-		p.labelled("", text)
+		p.writeLabelled("", text)
 	}
 }
 
 const (
 	// labelWidth is the width of the labels at the end of the text on a run.
 	labelWidth = len("report  ")
-	// shownHits is how many faults are named with their nodes, and shownIdle how many without an
+	// maxFaultsWithNodes is how many faults are named with their nodes, and maxIdleFaults how many without an
 	// effect are explained.
-	shownHits = 5
-	shownIdle = 3
-	// shownLog is how many lines of a log are shown.
-	shownLog = 5
+	maxFaultsWithNodes = 5
+	maxIdleFaults      = 3
+	// maxLogLines is how many lines of a log are shown.
+	maxLogLines = 5
 )
 
 // outcomesText says how many operations there were, and how many did not succeed.
@@ -158,7 +158,7 @@ func effectiveFaults(t *checker.Tested) string {
 			hits = append(hits, f.Name+prefixed(" ", strings.Join(f.Targets, " ")))
 		}
 	}
-	if hits = namesWithCounts(hits); len(hits) > shownHits || momentText(t) != "" {
+	if hits = namesWithCounts(hits); len(hits) > maxFaultsWithNodes || momentText(t) != "" {
 		hits = namesWithCounts(kinds)
 	}
 	return fmt.Sprintf("%d of %d took effect%s", len(kinds), len(t.Faults), prefixed(": ", strings.Join(hits, ", ")))

@@ -27,9 +27,9 @@ func (m CompareMissing) name() string {
 	return fmt.Sprintf("%s, seed %d", name, *m.Seed)
 }
 
-// missing returns a sentence for each run that failed and each system that was skipped,
+// describeMissing returns a sentence for each run that failed and each system that was skipped,
 // and the notes.
-func (c *Comparison) missing() (lines []string) {
+func (c *Comparison) describeMissing() (lines []string) {
 	for _, m := range c.Failed {
 		lines = append(lines, "ERROR "+m.name()+": "+m.Error)
 	}
@@ -54,7 +54,7 @@ func (c *Comparison) missingCases() (cases []junit.Case) {
 // CompareErrors writes which runs of a comparison failed, which systems were skipped, and the notes.
 func CompareErrors(w io.Writer, c *Comparison, o TextOptions) error {
 	p := newPrinter(o)
-	for _, line := range c.missing() {
+	for _, line := range c.describeMissing() {
 		p.WriteByte('\n')
 		p.wrap("", 2, line)
 	}

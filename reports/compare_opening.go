@@ -19,15 +19,15 @@ type CompareOpening struct {
 
 // Opening words the result.
 func (c *Comparison) Opening() CompareOpening {
-	o := CompareOpening{Answer: c.answer(), Gaps: c.missing()}
+	o := CompareOpening{Answer: c.summarizeResult(), Gaps: c.describeMissing()}
 	switch {
 	case len(c.Failed) > 0 && len(c.Rows) == 0:
 		o.Answer = "ERROR, every run failed"
 	case len(c.Failed) > 0:
 		o.Answer = fmt.Sprintf("ERROR, %d of the runs failed; in the others, %s", len(c.Failed), o.Answer)
 	}
-	for _, a := range c.unmet() {
-		o.Reasons = append(o.Reasons, c.reason(a))
+	for _, a := range c.unmetRequirements() {
+		o.Reasons = append(o.Reasons, c.formatReason(a))
 	}
 	if c.Ruling != nil {
 		o.Gaps = append(o.Gaps, c.Ruling.Notes...)
@@ -35,7 +35,7 @@ func (c *Comparison) Opening() CompareOpening {
 	return o
 }
 
-func (c *Comparison) answer() string {
+func (c *Comparison) summarizeResult() string {
 	broken := 0
 	but := ""
 	for _, r := range c.Rows {
@@ -46,11 +46,11 @@ func (c *Comparison) answer() string {
 			but = ", but some runs diverged"
 		}
 	}
-	switch unmet := c.unmet(); {
+	switch unmet := c.unmetRequirements(); {
 	case c.Ruling != nil && c.Ruling.Policy != "":
 		return "policy " + c.Ruling.Policy + ": " + answerWord(c.Ruling.Answer)
 	case len(unmet) > 0:
-		return Result(c.Ruling.Answer) + ", " + unmet[0].clause()
+		return Result(c.Ruling.Answer) + ", " + unmet[0].describeUnmet()
 	case broken > 0:
 		return fmt.Sprintf("%d of %d rows broke a promise", broken, len(c.Rows))
 	case c.Ruling != nil:
@@ -61,7 +61,7 @@ func (c *Comparison) answer() string {
 	return "every promise held" + but
 }
 
-func (c *Comparison) unmet() (unmet []CompareAnswer) {
+func (c *Comparison) unmetRequirements() (unmet []CompareAnswer) {
 	if c.Ruling == nil {
 		return nil
 	}
@@ -75,8 +75,8 @@ func (c *Comparison) unmet() (unmet []CompareAnswer) {
 	return unmet
 }
 
-// clause says who did not meet a requirement.
-func (a *CompareAnswer) clause() string {
+// describeUnmet says who did not meet a requirement.
+func (a *CompareAnswer) describeUnmet() string {
 	verb := "is not shown to meet"
 	if a.Broken > 0 {
 		verb = "breaks"
@@ -84,7 +84,7 @@ func (a *CompareAnswer) clause() string {
 	return fmt.Sprintf("%s %s “%s” under %s", grid.Subject(a.System, a.GuardOff), verb, a.name(), a.Trouble)
 }
 
-// reason explains a requirement that was not met. For a divergence it tells the run that the reports show.
-func (c *Comparison) reason(a CompareAnswer) string {
-	return fmt.Sprintf("%s (required by %s; %s). With %s", a.clause(), from(a.From), a.tally(), sentenceEnd(c.explainUnmet(&a)))
+// formatReason explains a requirement that was not met. For a divergence it tells the run that the reports show.
+func (c *Comparison) formatReason(a CompareAnswer) string {
+	return fmt.Sprintf("%s (required by %s; %s). With %s", a.describeUnmet(), from(a.From), a.tally(), sentenceEnd(c.explainUnmet(&a)))
 }

@@ -72,18 +72,18 @@ func (m *markdown) troubleTable(g grid.Grid) {
 		b.WriteString("|\n")
 	}
 	m.part(b.String() + "\n")
-	m.paragraphs(g.Legend(), grid.Moral+prefixed(" ", g.Findings()))
+	m.writeParagraphs(g.Legend(), grid.Moral+prefixed(" ", g.Findings()))
 	m.reservations(g.Glossary())
 }
 
 func (m *markdown) troubleStories(r grid.Row) {
 	m.part("### " + inline(r.Trouble) + " (" + r.Where() + ")\n\n")
-	m.paragraphs(strings.Join(r.Sentences(), " "))
+	m.writeParagraphs(strings.Join(r.Sentences(), " "))
 	for _, s := range append(r.Stories(), r.FurtherStories()...) {
 		m.part("#### " + inline(s.Subject+": "+s.Word) + "\n\n")
-		m.paragraphs(s.Text, s.Cause, s.MomentText)
+		m.writeParagraphs(s.Text, s.Cause, s.MomentText)
 		if s.Copies != nil && s.Verdict == checker.ClassDivergent {
-			m.copies(s.Episode)
+			m.writeCopies(s.Episode)
 		}
 		m.part("To repeat it: " + code(s.Command) + "\n\n")
 		if s.Dir != "" {
@@ -92,7 +92,7 @@ func (m *markdown) troubleStories(r grid.Row) {
 	}
 }
 
-func (m *markdown) paragraphs(texts ...string) {
+func (m *markdown) writeParagraphs(texts ...string) {
 	for _, text := range withoutEmpty(texts...) {
 		m.part(inline(text) + "\n\n")
 	}

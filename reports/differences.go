@@ -30,8 +30,8 @@ func differencesTable(differences []kafkameta.Difference) (table *Table, notes [
 	return table, slices.Concat(notes, remedies)
 }
 
-// differences writes that table for a terminal, after an empty line. It writes nothing if there are no differences.
-func (p *printer) differences(differences []kafkameta.Difference) {
+// writeDifferences writes that table for a terminal, after an empty line. It writes nothing if there are no differences.
+func (p *printer) writeDifferences(differences []kafkameta.Difference) {
 	if len(differences) == 0 {
 		return
 	}
@@ -44,8 +44,8 @@ func (p *printer) differences(differences []kafkameta.Difference) {
 	}
 }
 
-// differences writes that table in Markdown.
-func (m *markdown) differences(differences []kafkameta.Difference) {
+// writeDifferences writes that table in Markdown.
+func (m *markdown) writeDifferences(differences []kafkameta.Difference) {
 	table, notes := differencesTable(differences)
 	m.table(table)
 	for _, note := range notes {

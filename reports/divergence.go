@@ -8,8 +8,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/inert"
 )
 
-// divergences returns a proof for each path that is divergent without breaking a promise.
-func (j *Judged) divergences() (all []told) {
+// divergenceProofs returns a proof for each path that is divergent without breaking a promise.
+func (j *Judged) divergenceProofs() (all []told) {
 	for _, path := range j.Paths() {
 		if p := path.Verdict; p.Verdict == checker.ClassDivergent && path.Answer != checker.Violated && len(p.Anomalies) > 0 {
 			all = append(all, told{path: path.PathVerdict, anomaly: &p.Anomalies[0]})
@@ -40,9 +40,9 @@ func Confirmed(v *checker.Verdict) string {
 	return "violations" + prefixed(where, strings.Join(names, ", ")) + " confirmed by porcupine"
 }
 
-// lead returns what a report for machines begins with: the opening, the proof of the incident, and
+// introLines returns what a report for machines begins with: the opening, the proof of the incident, and
 // those of divergences that no failure shows.
-func (j *Judged) lead() []string {
+func (j *Judged) introLines() []string {
 	v := j.Verdict
 	o := j.Opening()
 	parts := slices.Concat(o.lines(j.nameWithTrouble()), o.Reservations(), []string{o.More}, o.paragraphs())
@@ -50,7 +50,7 @@ func (j *Judged) lead() []string {
 		parts[i] = inert.Line(parts[i])
 	}
 	p := newPrinter(TextOptions{Width: 100, named: j.Verdict})
-	for _, t := range j.withIncidentFirst(j.divergences(), "") {
+	for _, t := range j.withIncidentFirst(j.divergenceProofs(), "") {
 		p.anomaly(t.path, t.anomaly)
 	}
 	parts = append(parts, metadataText(v), p.String(), clean(Confirmed(v)))

@@ -82,10 +82,10 @@ func testsStandby(f checker.TestedFault, e *checker.Election) bool {
 
 // needsExcuse reports whether an election can pass only by its tokens, or by a limit on overlaps.
 func (j *Judged) needsExcuse() bool {
-	return !meets(j.Verdict, checker.Requirement{About: checker.AboutStaleLeader, ByWork: j.isByWork()})
+	return !meetsRequirement(j.Verdict, checker.Requirement{About: checker.AboutStaleLeader, ByWork: j.isByWork()})
 }
 
-func meets(v *checker.Verdict, r checker.Requirement) bool {
+func meetsRequirement(v *checker.Verdict, r checker.Requirement) bool {
 	return policy.Measure(r, v) == checker.Holds
 }
 
@@ -104,9 +104,9 @@ func (j *Judged) overlapAdvice() string {
 		advice = append(advice, "No election can prevent a brief overlap after a pause: a leader that wakes needs time to notice that it was replaced.")
 	}
 	switch {
-	case meets(v, checker.Requirement{About: checker.AboutOneLeader, ByWork: true}):
+	case meetsRequirement(v, checker.Requirement{About: checker.AboutOneLeader, ByWork: true}):
 		return strings.Join(append(advice, "If an old leader may keep its role as long as it does no work, add --by-work."), " ")
-	case meets(v, checker.Requirement{About: checker.AboutOverlap, Limit: math.MaxInt64, ByWork: j.isByWork()}):
+	case meetsRequirement(v, checker.Requirement{About: checker.AboutOverlap, Limit: math.MaxInt64, ByWork: j.isByWork()}):
 		advice = append(advice, "If that is acceptable, allow it with --max-overlap.")
 	case slices.ContainsFunc(v.Election.Takeovers, func(t checker.Takeover) bool { return t.Overlapped && t.CutBy == checker.CutByHeal && !t.NewWasCutOff }):
 		advice = append(advice, "The old leader went on for as long as the fault did. It has to stop by itself when it cannot reach its store.")
@@ -120,35 +120,35 @@ func (j *Judged) overlapAdvice() string {
 }
 
 // electionStatement says why an election has its result.
-func (j *Judged) electionStatement() statement {
+func (j *Judged) electionStatement() resultStatement {
 	v := j.Verdict
 	f := j.Ruling.Deciding(v)
 	ofRun := slices.IndexFunc(v.Doubts, func(n checker.Note) bool { return n.Code != checker.CodeNotDecided })
 	switch {
 	case f == nil && j.isByWork() && !j.needsExcuse():
-		return statement{finding: j.Final().Reason, lead: "had no double work"}
+		return resultStatement{finding: j.Final().Reason, lead: "had no double work"}
 	case f == nil && len(v.Episodes) == 0 && j.needsExcuse():
-		return statement{finding: j.Final().Reason, lead: "may have had two leaders at once"}
+		return resultStatement{finding: j.Final().Reason, lead: "may have had two leaders at once"}
 	case f == nil && len(v.Episodes) == 0:
-		return statement{finding: j.Final().Reason, lead: "had one leader at a time"}
+		return resultStatement{finding: j.Final().Reason, lead: "had one leader at a time"}
 	case f == nil, f.About == checker.AboutOneLeader && f.Answer == checker.Violated:
 		atOnce := "two"
 		if crowd := j.Incident().Takeover.Crowd; crowd != nil && crowd.AtOnce > 2 {
 			atOnce = strconv.Itoa(crowd.AtOnce)
 		}
-		return statement{finding: j.Final().Reason, lead: "had " + atOnce + " leaders at once"}
+		return resultStatement{finding: j.Final().Reason, lead: "had " + atOnce + " leaders at once"}
 	case f.Answer == checker.Undecided && ofRun >= 0:
-		return statement{finding: v.Doubts[ofRun].Text, lead: "is undecided"}
+		return resultStatement{finding: v.Doubts[ofRun].Text, lead: "is undecided"}
 	case f.Answer == checker.Undecided && f.From == policy.Promise:
-		return statement{finding: f.Why, lead: "is undecided"}
+		return resultStatement{finding: f.Why, lead: "is undecided"}
 	}
 	return j.addedStatement(f)
 }
 
-// election writes what follows the opening.
-func (p *printer) election(j *Judged) {
+// writeElection writes what follows the opening.
+func (p *printer) writeElection(j *Judged) {
 	v := j.Verdict
-	p.failovers(v)
+	p.writeFailovers(v)
 	if !p.Brief {
 		told := j.Incident()
 		for _, e := range v.Episodes {
@@ -156,17 +156,17 @@ func (p *printer) election(j *Judged) {
 				p.printParagraphs([]string{e.Text})
 			}
 		}
-		p.quotes(j)
-		p.faults(v)
-		p.outages(v)
+		p.writeQuotes(j)
+		p.writeFaults(v)
+		p.writeOutages(v)
 	}
 	p.WriteByte('\n')
-	p.labelled("tested", ElectionTested(v.Election))
+	p.writeLabelled("tested", ElectionTested(v.Election))
 	if v.Tested != nil {
 		p.printFaults(v.Tested)
 	}
-	if all := longestFirst(v); len(all) > 0 {
-		p.labelled("outage", all[0].Text)
+	if all := outagesLongestFirst(v); len(all) > 0 {
+		p.writeLabelled("outage", all[0].Text)
 	}
 	p.warn(foldUnplayed(j.warningsAfterOpening()))
 }

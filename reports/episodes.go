@@ -31,8 +31,8 @@ func Oldest(e *checker.Episode) string {
 	return Number(*e.StalenessMS)
 }
 
-// shownEpisodes is how many episodes a table has, unless all are asked for.
-const shownEpisodes = 5
+// maxEpisodeRows is how many episodes a table has, unless all are asked for.
+const maxEpisodeRows = 5
 
 // episodeTable returns the worst episodes and a caption. The table is empty unless there are
 // several.
@@ -91,8 +91,8 @@ func faultNames(e *checker.Episode) string {
 	return strings.Join(names, " or ")
 }
 
-func (p *printer) episodes(j *Judged) {
-	limit := shownEpisodes
+func (p *printer) writeEpisodes(j *Judged) {
+	limit := maxEpisodeRows
 	if p.Verbose {
 		limit = len(j.Verdict.Episodes)
 	}

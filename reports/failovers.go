@@ -179,11 +179,11 @@ func spanText(ms float64) string {
 	return Seconds(&ms) + " s"
 }
 
-// shownFailovers is how many rows the table has, unless all are asked for.
-const shownFailovers = 15
+// maxFailoverRows is how many rows the table has, unless all are asked for.
+const maxFailoverRows = 15
 
-func (p *printer) failovers(v *checker.Verdict) {
-	limit := shownFailovers
+func (p *printer) writeFailovers(v *checker.Verdict) {
+	limit := maxFailoverRows
 	if p.Verbose {
 		limit = -1
 	}

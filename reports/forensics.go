@@ -20,8 +20,8 @@ func Forensics(w io.Writer, r *forensics.Report, o TextOptions) error {
 	final := finalOfLogs(r)
 	summary, reservations := logsHeadline(r, final)
 	p.firstLine(logsLabel(r, final.Answer), summary)
-	p.reservations(reservations)
-	p.differences(r.Differences)
+	p.writeReservations(reservations)
+	p.writeDifferences(r.Differences)
 	p.input(r.Input)
 	shown, left := map[forensics.Kind]int{}, 0
 	for i, f := range r.Findings {

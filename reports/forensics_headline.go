@@ -100,8 +100,8 @@ func (j *JudgedLogs) headline() (summary string, reservations []string) {
 	return logsHeadline(j.Report, checker.Final{Answer: j.Ruling.Answer, Requirements: j.Ruling.Requirements()})
 }
 
-// lead returns the lines with which a report for machines begins.
-func (j *JudgedLogs) lead() []string {
+// introLines returns the lines with which a report for machines begins.
+func (j *JudgedLogs) introLines() []string {
 	summary, reservations := j.headline()
 	return append([]string{logsLabel(j.Report, j.Ruling.Answer) + ": " + summary}, reservations...)
 }

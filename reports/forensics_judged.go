@@ -125,7 +125,7 @@ func (j *JudgedLogs) text(f *policy.Finding, k forensics.Kind) string {
 	if n := j.left(k); n > 0 {
 		fmt.Fprintf(p, "\n%s not shown.\n", counted(n, "more finding"))
 	}
-	p.differences(j.differencesOf(k))
+	p.writeDifferences(j.differencesOf(k))
 	p.again(j.Again)
 	return strings.TrimRight(p.String(), "\n")
 }

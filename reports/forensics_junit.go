@@ -16,13 +16,13 @@ import (
 // are an error. Skipped are: what is allowed, what is no fault, and checks that had
 // nothing to compare, so that these do not count as passed.
 func ForensicsJUnit(w io.Writer, j *JudgedLogs) error {
-	lines := slices.Concat(j.lead(), j.Report.Input, j.Ruling.Notes, j.Report.Warnings, j.blindSpots())
+	lines := slices.Concat(j.introLines(), j.Report.Input, j.Ruling.Notes, j.Report.Warnings, j.blindSpots())
 	for i := range lines {
 		lines[i] = clean(lines[i])
 	}
 	if len(j.Report.Differences) > 0 {
 		table := newPrinter(TextOptions{Width: 100})
-		table.differences(j.Report.Differences)
+		table.writeDifferences(j.Report.Differences)
 		lines = append(lines, strings.TrimRight(table.String(), "\n"))
 	}
 	s := junit.Suite{Name: logsTitle, Properties: j.properties(), Out: strings.Join(lines, "\n")}

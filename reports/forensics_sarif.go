@@ -16,7 +16,7 @@ import (
 // differ in no known order are open results; what is no fault is a note.
 func ForensicsSARIF(w io.Writer, j *JudgedLogs, version string) error {
 	s := newSARIF(forensicsRules(), version)
-	for _, text := range j.lead() {
+	for _, text := range j.introLines() {
 		s.notify("note", text)
 	}
 	for _, f := range j.Report.Findings {

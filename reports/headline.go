@@ -78,7 +78,7 @@ func (j *Judged) Opening() Opening {
 type headline struct {
 	*Judged
 	final checker.Final
-	said  statement
+	said  resultStatement
 	// nextSteps, reservations and more hold whole sentences.
 	nextSteps, reservations, more []string
 	// allowed and untested are as in Opening. laterAdvice is too long or too minor for nextSteps, and follows the story.
@@ -142,8 +142,8 @@ func withoutEmpty(texts ...string) []string {
 	return slices.DeleteFunc(texts, func(text string) bool { return text == "" })
 }
 
-// opening writes the result and all that explains it.
-func (p *printer) opening(j *Judged) {
+// writeOpening writes the result and all that explains it.
+func (p *printer) writeOpening(j *Judged) {
 	h := newHeadline(j, p.Brief)
 	o := h.opening()
 	if p.Brief && len(j.Verdict.Advice) > 0 { // which says more
@@ -159,8 +159,8 @@ func (p *printer) opening(j *Judged) {
 	if o.NextStep != "" {
 		p.wrap("", 0, o.NextStep)
 	}
-	p.judgement(j.nameWithTrouble(), h.said)
-	p.reservations(o.Reservations())
+	p.writeJudgement(j.nameWithTrouble(), h.said)
+	p.writeReservations(o.Reservations())
 	p.fatalLines(j.Verdict)
 	p.printParagraphs(withoutEmpty(o.More))
 	p.metadataDifferences(j.Verdict)
@@ -176,8 +176,8 @@ func (p *printer) firstLine(label, finding string) {
 	p.WriteString(text[len(label):])
 }
 
-// judgement writes the name of a history and how it was judged, with the class in its colour.
-func (p *printer) judgement(name string, said statement) {
+// writeJudgement writes the name of a history and how it was judged, with the class in its colour.
+func (p *printer) writeJudgement(name string, said resultStatement) {
 	said.lead = clean(name) + " " + said.lead
 	text := Wrap(sentenceEnd(said.judgement()), p.TextOptions)
 	from := len(Wrap(said.lead, p.TextOptions))
@@ -187,7 +187,7 @@ func (p *printer) judgement(name string, said statement) {
 	p.WriteString(text[to:])
 }
 
-func (p *printer) reservations(sentences []string) {
+func (p *printer) writeReservations(sentences []string) {
 	for _, text := range sentences {
 		p.wrap("  - ", 4, text)
 	}
@@ -205,9 +205,9 @@ func newHeadline(j *Judged, brief bool) *headline {
 	v := j.Verdict
 	switch {
 	case j.isUndecidedAfterCrash():
-		h.said = statement{finding: crashClause(v), lead: "had a crash"}
+		h.said = resultStatement{finding: crashClause(v), lead: "had a crash"}
 		h.addSentence("No broken promise was found")
-		h.reserve(outageClause(v), j.limits())
+		h.addReservations(outageClause(v), j.coverageCaveats())
 	case v.Election != nil:
 		h.forElection()
 	case j.decidingAdded() != nil:
@@ -267,9 +267,9 @@ func (h *headline) forAddedRequirement(f *policy.Finding) {
 	if f.Outage == nil {
 		h.addSentence(h.outageSentence())
 	}
-	h.reserve(misleadingConditions(v)...)
+	h.addReservations(misleadingConditions(v)...)
 	if v.Unfinished != nil {
-		h.reserve(v.Unfinished.String())
+		h.addReservations(v.Unfinished.String())
 	}
 	if f.About != checker.AboutUntested {
 		h.untested = Untested(v)
@@ -286,8 +286,8 @@ func (h *headline) addSentence(sentence string) {
 	}
 }
 
-// reserve adds a reservation for each clause that is not empty.
-func (h *headline) reserve(clauses ...string) {
+// addReservations adds a reservation for each clause that is not empty.
+func (h *headline) addReservations(clauses ...string) {
 	for _, clause := range withoutEmpty(clauses...) {
 		h.reservations = append(h.reservations, asSentence(clause))
 	}
@@ -320,12 +320,12 @@ func (h *headline) failOrDoubt() {
 		h.addSentence(h.outageSentence())
 	}
 	h.reserveCrashes()
-	h.reserve(brokenInvariant(v))
-	h.reserve(misleadingConditions(v)...)
+	h.addReservations(brokenInvariant(v))
+	h.addReservations(misleadingConditions(v)...)
 	if h.endedEarlyIsReason() {
 		h.addSentence(nothingUntilThen)
 	} else if v.Unfinished != nil {
-		h.reserve(v.Unfinished.String())
+		h.addReservations(v.Unfinished.String())
 	}
 	h.untested = Untested(v)
 }
@@ -350,7 +350,7 @@ func (h *headline) forBrokenPaths() {
 		found = h.proofClause(f.Level)
 	}
 	h.said = h.finalStatement(" and breaks a promise"+prefixed(": ", what), cmp.Or(found, how))
-	storySaysHow := h.brief && h.story() != nil && !breaksStrongerLevel(v)
+	storySaysHow := h.brief && h.worstDivergenceStory() != nil && !breaksStrongerLevel(v)
 	if found != "" && !storySaysHow {
 		h.addSentence(reasonSentence(how, v))
 	}
@@ -459,7 +459,7 @@ func pathList(names []string) string {
 }
 
 // statement says what a history is, what became of its promises, and why.
-func (j *Judged) statement() statement {
+func (j *Judged) statement() resultStatement {
 	final := j.Final()
 	only := j.Paths()[0]
 	switch {
@@ -484,7 +484,7 @@ func (j *Judged) statement() statement {
 }
 
 // brokenPromiseStatement is about a history with one path. why may be empty.
-func (j *Judged) brokenPromiseStatement(why string) statement {
+func (j *Judged) brokenPromiseStatement(why string) resultStatement {
 	required := j.Paths()[0].Required
 	if j.ClassWord() == notLinearizable && required == checker.Linearizable {
 		return j.finalStatement(", which breaks its promise", why)
@@ -506,6 +506,6 @@ func (j *Judged) keptClause() string {
 }
 
 // finalStatement returns the statement that begins with the final class.
-func (j *Judged) finalStatement(rest, finding string) statement {
+func (j *Judged) finalStatement(rest, finding string) resultStatement {
 	return statementOf(j.ClassWord(), j.Final().Class, rest, finding)
 }

@@ -65,14 +65,14 @@ func howToFailOn(condition checker.About) string {
 func (h *headline) forPass() {
 	v := h.Verdict
 	h.reserveCrashes()
-	h.reserve(reservationsOfPass(v)...)
+	h.addReservations(reservationsOfPass(v)...)
 	switch found := h.findingClause(); {
 	case v.Metadata.Differs():
-		h.reserve(v.LostText())
+		h.addReservations(v.LostText())
 		h.passWithFinding(", and passes because nothing required the metadata to agree", v.Metadata.Finding(), checker.AboutDivergence)
 	case found == "" || h.PassesBut() == butUntested:
 		h.said = h.statement()
-		h.reserve(cmp.Or(untestedClause(v), singleFailoverClause(v)))
+		h.addReservations(cmp.Or(untestedClause(v), singleFailoverClause(v)))
 	case h.PassesBut() == "": // mere lag is what most healthy systems show
 		h.said = h.finalStatement(h.whyAllowedClause(), found)
 		h.laterAdvice = "To fail on stale reads, add --require " + string(checker.Linearizable) + "."
@@ -132,7 +132,7 @@ func (h *headline) findingClause() string {
 		return h.lossClause()
 	case v.ProvenLosses() > 0:
 		clause := "the system lost at least " + counted(v.ProvenLosses(), "acknowledged write")
-		if story := h.story(); story != nil {
+		if story := h.worstDivergenceStory(); story != nil {
 			clause += prefixed(", such as ", story.LostChange)
 		}
 		return clause

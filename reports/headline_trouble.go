@@ -60,7 +60,7 @@ func (h *headline) explainMissedTrouble() {
 			h.addNextStep(howToFailOn(checker.AboutUntested))
 		}
 	default:
-		h.reserve(missedTroubleSentences(v))
+		h.addReservations(missedTroubleSentences(v))
 	}
 }
 

@@ -75,7 +75,7 @@ func junitOf(j *Judged) junit.Suite {
 		facts = append(facts, others...)
 	}
 	s.Properties = junit.NewProperties(append(facts, unappliedProperties(j.Ruling)...))
-	s.Out = inert.Lines(strings.Join(slices.Concat(j.lead(), v.Input, j.Ruling.Notes, v.Warnings), "\n"))
+	s.Out = inert.Lines(strings.Join(slices.Concat(j.introLines(), v.Input, j.Ruling.Notes, v.Warnings), "\n"))
 	return s
 }
 
@@ -109,7 +109,7 @@ func (j *Judged) request(f *policy.Finding) junit.Case {
 	}
 	if episode := j.episodeOf(f); episode != "" && f.Answer == checker.Violated {
 		r.Message = episode
-		if isTold := f.About == checker.AboutDivergence && j.story() != nil; j.Verdict.Election == nil && !isTold { // these episodes say it all
+		if isTold := f.About == checker.AboutDivergence && j.worstDivergenceStory() != nil; j.Verdict.Election == nil && !isTold { // these episodes say it all
 			r.Message += " " + asSentence(f.Why)
 		}
 	}

@@ -122,7 +122,7 @@ func subject(j *Judged) string {
 	switch faults = unique(faults); {
 	case len(faults) == 0:
 		return name + " without faults"
-	case len(faults) > shownHits:
+	case len(faults) > maxFaultsWithNodes:
 		return fmt.Sprintf("%s under %d kinds of faults", name, len(faults))
 	}
 	slices.Sort(faults)
@@ -160,7 +160,7 @@ func (m *markdown) judged(j *Judged) {
 	for i, e := range j.WithCopies() {
 		if isIncident := i == 0 && o.Incident.Copies != nil; !isIncident && e.Divergence != nil {
 			m.part("The copies" + inline(prefixed(" on path ", e.Path)+", when "+e.Divergence.Summary) + ":\n\n")
-			m.copies(&e)
+			m.writeCopies(&e)
 		}
 	}
 	m.input(j.Verdict.Input)
@@ -168,7 +168,7 @@ func (m *markdown) judged(j *Judged) {
 		m.paths(j)
 	}
 	m.requirements(j.Ruling)
-	m.quotes(j)
+	m.writeQuotes(j)
 	m.events(j)
 	if w := j.Verdict.WithLog; w != nil {
 		m.part("With the system's own log: " + inline(ClassWord(w.Verdict)+"; "+Settled(w)) + ".\n\n")
@@ -196,7 +196,7 @@ func (m *markdown) incident(e *checker.Incident) {
 		m.part("**" + inline(e.Text) + "**\n\n")
 	}
 	if e.Copies != nil {
-		m.copies(&e.Episode)
+		m.writeCopies(&e.Episode)
 	}
 }
 
@@ -224,14 +224,14 @@ func (m *markdown) events(j *Judged) {
 		}
 	}
 	if len(v.Episodes) > 1 && v.Election == nil { // the first sentence has the worst
-		caption, episodes := j.episodeTable(shownEpisodes)
+		caption, episodes := j.episodeTable(maxEpisodeRows)
 		line("The ", caption)
 		m.table(episodes)
 	}
 	if v.Tested == nil || len(v.Tested.LeaderChanges) == 0 {
 		line("Leaders: ", Leaders(v))
 	}
-	if failovers := FailoverTable(v, shownFailovers); failovers.Len() > 0 {
+	if failovers := FailoverTable(v, maxFailoverRows); failovers.Len() > 0 {
 		line("The ", FailoverCaption)
 		m.table(failovers)
 		for _, note := range FailoverNotes(v) {
@@ -243,12 +243,12 @@ func (m *markdown) events(j *Judged) {
 	line("Linearizability: ", Confirmed(v))
 	if len(v.Outages) > 0 {
 		line("The ", outageCaption(v))
-		m.table(OutageTable(v, shownOutages))
+		m.table(OutageTable(v, maxOutageRows))
 	}
 	if v.Election != nil {
 		line("Tested ", ElectionTested(v.Election))
 	} else if v.Tested != nil {
-		line("Tested ", operations(v.Tested))
+		line("Tested ", describeOperationCounts(v.Tested))
 	}
 	if v.Tested != nil {
 		m.table(FaultTable(v.Tested, maxFaults))
@@ -297,7 +297,7 @@ func (m *markdown) anomalies(j *Judged) {
 	for i := range j.Ruling.Findings {
 		all = append(all, proofsOf(&j.Ruling.Findings[i])...)
 	}
-	for _, d := range j.divergences() {
+	for _, d := range j.divergenceProofs() {
 		if !slices.ContainsFunc(all, func(t told) bool { return proofID(t.anomaly) == proofID(d.anomaly) }) {
 			all = append(all, d)
 		}

@@ -9,8 +9,8 @@ import (
 	"github.com/stalemate-io/stalemate/reports/internal/cells"
 )
 
-// copies writes what the picture of a divergence shows, since a job's summary cannot show SVG.
-func (m *markdown) copies(e *checker.Episode) {
+// writeCopies writes what the picture of a divergence shows, since a job's summary cannot show SVG.
+func (m *markdown) writeCopies(e *checker.Episode) {
 	c := cells.Proving(e)
 	var b strings.Builder
 	row := func(head string, cell func(moment int) string) {

@@ -71,14 +71,14 @@ func (j *Judged) isDecidedByMetadata() bool {
 func (h *headline) reserveMetadata() {
 	m := h.Verdict.Metadata
 	if m.Differs() && h.final.Answer != checker.Holds && !h.isDecidedByMetadata() {
-		h.reserve("the metadata has diverged too: " + m.Finding())
+		h.addReservations("the metadata has diverged too: " + m.Finding())
 	}
 	if !m.HasGaps() {
 		return
 	}
 	f := h.decidingAdded()
 	if f == nil || f.Answer != checker.Undecided || f.Why != strings.Join(m.Gaps, "; ") {
-		h.reserve(m.Gaps...)
+		h.addReservations(m.Gaps...)
 	}
 }
 
@@ -86,7 +86,7 @@ func (h *headline) reserveMetadata() {
 func (p *printer) metadataDifferences(v *checker.Verdict) {
 	if v.Metadata.Differs() {
 		p.printParagraphs([]string{Metadata(v).Caption})
-		p.differences(v.Metadata.Differences)
+		p.writeDifferences(v.Metadata.Differences)
 	}
 }
 
@@ -105,12 +105,12 @@ func metadataText(v *checker.Verdict) string {
 func (m *markdown) metadataDifferences(v *checker.Verdict) {
 	if v.Metadata.Differs() {
 		m.part(inline(Metadata(v).Caption) + "\n\n")
-		m.differences(v.Metadata.Differences)
+		m.writeDifferences(v.Metadata.Differences)
 	}
 }
 
-// metadata adds the comparison as a result if it found a difference, and otherwise as a notification.
-func (s *sarifMaker) metadata(j *Judged) {
+// addMetadataComparison adds the comparison as a result if it found a difference, and otherwise as a notification.
+func (s *sarifMaker) addMetadataComparison(j *Judged) {
 	m := j.Verdict.Metadata
 	if m == nil {
 		return

@@ -12,12 +12,12 @@ import (
 
 // How many outages a brief text and a table have, unless all are asked for.
 const (
-	briefOutages = 2
-	shownOutages = 10
+	briefOutages  = 2
+	maxOutageRows = 10
 )
 
-// longestFirst returns the outages of a verdict by their length.
-func longestFirst(v *checker.Verdict) []checker.Outage {
+// outagesLongestFirst returns the outages of a verdict by their length.
+func outagesLongestFirst(v *checker.Verdict) []checker.Outage {
 	return slices.SortedStableFunc(slices.Values(v.Outages), func(a, b checker.Outage) int { return cmp.Compare(b.LengthMS, a.LengthMS) })
 }
 
@@ -45,7 +45,7 @@ func gravityOfOutage(v *checker.Verdict, o *checker.Outage) outageGravity {
 
 // gravestFirst returns the outages of a verdict by their gravity, and then by their length.
 func gravestFirst(v *checker.Verdict) []checker.Outage {
-	all := longestFirst(v)
+	all := outagesLongestFirst(v)
 	slices.SortStableFunc(all, func(a, b checker.Outage) int { return cmp.Compare(gravityOfOutage(v, &b), gravityOfOutage(v, &a)) })
 	return all
 }
@@ -118,7 +118,7 @@ func unexcusedMS(o *checker.Outage) float64 {
 
 // wholeFaultClause returns the longest wholeFaultOutage as a part of a sentence, or "".
 func wholeFaultClause(v *checker.Verdict) string {
-	for _, o := range longestFirst(v) {
+	for _, o := range outagesLongestFirst(v) {
 		if f := o.Unexplained(); f != nil {
 			return fmt.Sprintf("%s, throughout the fault %s, although a majority was connected", o.Summary(), f.Label())
 		}
@@ -127,17 +127,17 @@ func wholeFaultClause(v *checker.Verdict) string {
 }
 
 // limitStatement says what became of a limit on outages that did not hold.
-func (j *Judged) limitStatement() statement {
+func (j *Judged) limitStatement() resultStatement {
 	v := j.Verdict
 	l := j.Ruling.OutageLimit()
 	reason := l.Reason + prefixed("; ", wholeFaultClause(v))
 	if l.Kept != checker.Violated {
-		return statement{finding: reason, lead: fmt.Sprintf("is not shown to keep the limit of %v on outages", l.Limit)}
+		return resultStatement{finding: reason, lead: fmt.Sprintf("is not shown to keep the limit of %v on outages", l.Limit)}
 	}
-	if all := longestFirst(v); len(all) > 0 && all[0].Unexplained() != nil {
+	if all := outagesLongestFirst(v); len(all) > 0 && all[0].Unexplained() != nil {
 		reason = wholeFaultClause(v)
 	}
-	return statement{finding: reason, lead: fmt.Sprintf("breaks the limit of %v on outages", l.Limit)}
+	return resultStatement{finding: reason, lead: fmt.Sprintf("breaks the limit of %v on outages", l.Limit)}
 }
 
 // outageSentence returns what a headline says about outages; "" if it says nothing.
@@ -159,7 +159,7 @@ func outageCaption(v *checker.Verdict) string {
 // OutageTable returns a table of the longest outages of a verdict, in the order of time.
 func OutageTable(v *checker.Verdict, limit int) *Table {
 	t := NewTable("outage of", "from s", "to s", "length s", "majority", "faults")
-	all := longestFirst(v)
+	all := outagesLongestFirst(v)
 	shown := all[:min(len(all), limit)]
 	slices.SortStableFunc(shown, func(a, b checker.Outage) int {
 		return cmp.Compare(*cmp.Or(a.FromMS, new(0.0)), *cmp.Or(b.FromMS, new(0.0)))
@@ -201,11 +201,11 @@ func faultsOf(o *checker.Outage) string {
 	return first
 }
 
-func (p *printer) outages(v *checker.Verdict) {
+func (p *printer) writeOutages(v *checker.Verdict) {
 	if len(v.Outages) == 0 {
 		return
 	}
-	limit := shownOutages
+	limit := maxOutageRows
 	if p.Verbose {
 		limit = len(v.Outages)
 	}
@@ -219,24 +219,24 @@ func (p *printer) briefOutages(v *checker.Verdict) {
 	all := gravestFirst(v)
 	elects := func(o checker.Outage) bool { return isElection(v, &o) }
 	if i := slices.IndexFunc(all, elects); i >= 0 {
-		p.labelled("", "clients waited up to "+spanText(all[i].LengthMS)+" for a new leader")
+		p.writeLabelled("", "clients waited up to "+spanText(all[i].LengthMS)+" for a new leader")
 	}
 	all = slices.DeleteFunc(all, elects)
 	label := "outage"
 	for i, o := range all {
 		if i == briefOutages {
-			p.labelled("", fmt.Sprintf("and %d more, which --verbose lists", len(all)-i))
+			p.writeLabelled("", fmt.Sprintf("and %d more, which --verbose lists", len(all)-i))
 			break
 		}
-		p.labelled(label, o.Text)
+		p.writeLabelled(label, o.Text)
 		label = ""
 	}
 }
 
 // outagesBeyond describes the longest outages that break a limit.
 func outagesBeyond(v *checker.Verdict, l *checker.OutageLimit) (texts []string) {
-	for _, o := range longestFirst(v) {
-		if o.LengthMS > float64(l.Limit)/1e6 && len(texts) < shownOutages {
+	for _, o := range outagesLongestFirst(v) {
+		if o.LengthMS > float64(l.Limit)/1e6 && len(texts) < maxOutageRows {
 			texts = append(texts, o.Text)
 		}
 	}

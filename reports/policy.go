@@ -112,8 +112,8 @@ func (p *printer) policyHead(name string, a checker.Answer) {
 }
 
 // addedStatement says what became of a requirement that adds to the promises and was not met.
-func (j *Judged) addedStatement(f *policy.Finding) statement {
-	said := statement{finding: f.Why, lead: "breaks " + requirementWords(f)}
+func (j *Judged) addedStatement(f *policy.Finding) resultStatement {
+	said := resultStatement{finding: f.Why, lead: "breaks " + requirementWords(f)}
 	switch {
 	case f.Outage != nil:
 		return j.limitStatement()

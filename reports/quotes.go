@@ -37,14 +37,14 @@ func (j *Judged) incidentQuotes() []checker.Quote {
 	return j.Verdict.Quotes
 }
 
-func (p *printer) quotes(j *Judged) {
+func (p *printer) writeQuotes(j *Judged) {
 	if quotes := j.incidentQuotes(); len(quotes) > 0 {
 		p.title(bold, quotesCaption)
 		p.WriteString(quoteLines(quotes))
 	}
 }
 
-func (m *markdown) quotes(j *Judged) {
+func (m *markdown) writeQuotes(j *Judged) {
 	if quotes := j.incidentQuotes(); len(quotes) > 0 {
 		m.fold(asSentence(quotesCaption), "", quoteLines(quotes))
 	}

@@ -178,7 +178,7 @@ func (s *sarifMaker) add(j *Judged) {
 	v := j.Verdict
 	s.notify("note", joinSentences(j.Opening().lines(j.nameWithTrouble())...))
 	s.incident(j)
-	s.metadata(j)
+	s.addMetadataComparison(j)
 	if text := crashText(v); text != "" {
 		s.notify("error", Crashed+": "+j.Name+": "+text)
 	}

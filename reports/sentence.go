@@ -17,9 +17,9 @@ func reasonSentence(reason string, v *checker.Verdict) string {
 	return sentenceEnd(capital.UnlessName(reason, v))
 }
 
-// statement is a result in words. The headline begins with the finding. The other parts follow the name of the history
+// resultStatement is a result in words. The headline begins with the finding. The other parts follow the name of the history
 // on a later line, and are kept apart so that the class can get its colour.
-type statement struct {
+type resultStatement struct {
 	// finding says what happened, such as "n1 served stale reads".
 	finding string
 	// lead comes before the class, and begins with the verb.
@@ -30,19 +30,19 @@ type statement struct {
 }
 
 // statementOf returns the statement that begins with a class, given in words too.
-func statementOf(word string, class checker.Class, rest, finding string) statement {
+func statementOf(word string, class checker.Class, rest, finding string) resultStatement {
 	verb := "is"
 	if class == checker.ClassOrderedLag {
 		verb = "has"
 	}
-	return statement{finding: finding, lead: verb, class: word, rest: rest}
+	return resultStatement{finding: finding, lead: verb, class: word, rest: rest}
 }
 
 // judgement returns the statement without its finding, such as "has ordered lag and keeps its promise".
-func (s statement) judgement() string { return s.lead + prefixed(" ", s.class) + s.rest }
+func (s resultStatement) judgement() string { return s.lead + prefixed(" ", s.class) + s.rest }
 
 // String returns the whole statement as one clause that begins with the verb.
-func (s statement) String() string { return s.judgement() + prefixed(": ", s.finding) }
+func (s resultStatement) String() string { return s.judgement() + prefixed(": ", s.finding) }
 
 // sentenceEnd ends a text with a full stop, unless it is empty.
 func sentenceEnd(s string) string {
@@ -66,8 +66,8 @@ func withoutCommonBeginning(text, earlier string) string {
 	}
 }
 
-// distinct leaves out each warning that is repeated by another, or within another.
-func distinct(all []checker.Note) (kept []checker.Note) {
+// withoutRepeatedNotes leaves out each warning that is repeated by another, or within another.
+func withoutRepeatedNotes(all []checker.Note) (kept []checker.Note) {
 	for i, n := range all {
 		repeats := func(other checker.Note) bool { return other.Text == n.Text }
 		includes := func(other checker.Note) bool { return !repeats(other) && strings.Contains(other.Text, n.Text) }

@@ -36,8 +36,8 @@ func tellsLoss(e checker.Episode) bool {
 	return e.Copies != nil && e.Divergence != nil && e.Divergence.Kind == divergence.Lost
 }
 
-// story returns that of the worst divergence, or nil if that has none.
-func (j *Judged) story() *divergence.Story {
+// worstDivergenceStory returns that of the worst divergence, or nil if that has none.
+func (j *Judged) worstDivergenceStory() *divergence.Story {
 	all := j.Episodes()
 	if i := worstDivergence(all); i >= 0 && all[i].Divergence.IsTold() {
 		return all[i].Divergence
@@ -49,7 +49,7 @@ func (j *Judged) story() *divergence.Story {
 // if there is neither a story nor a count.
 func (j *Judged) storyClause() string {
 	v := j.Verdict
-	story := j.story()
+	story := j.worstDivergenceStory()
 	switch lost := v.LostText(); {
 	case story == nil:
 		return lost
@@ -69,7 +69,7 @@ func (j *Judged) storyClause() string {
 // onlyCachesLack reports whether what counts as lost is a change of leader that the brokers never got. The store may
 // still have such a change, so reports tell the story instead of the count.
 func (j *Judged) onlyCachesLack() bool {
-	story := j.story()
+	story := j.worstDivergenceStory()
 	return story != nil && story.Kind != divergence.Lost && j.Verdict.Model == checker.Leadership.String()
 }
 

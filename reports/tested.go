@@ -120,11 +120,11 @@ func keptItsController(v *checker.Verdict) bool {
 // servers crashed, an outage that a headline names, that the run did not reach its end, unless that is
 // the reason, and what it did not test.
 func (j *Judged) Caveats() string {
-	return strings.Join(withoutEmpty(append(assumptionSentences(j.Verdict), assumedText(j.Final()), crashText(j.Verdict), j.outageSentence(), j.limits())...), " ")
+	return strings.Join(withoutEmpty(append(assumptionSentences(j.Verdict), assumedText(j.Final()), crashText(j.Verdict), j.outageSentence(), j.coverageCaveats())...), " ")
 }
 
-// limits is Caveats without the crashes and the outage.
-func (j *Judged) limits() string {
+// coverageCaveats is Caveats without the crashes and the outage.
+func (j *Judged) coverageCaveats() string {
 	v := j.Verdict
 	untested := strings.TrimSpace(j.conditionText() + " " + Untested(v))
 	if v.Unfinished == nil {
@@ -172,12 +172,12 @@ func LeaderTable(tested *checker.Tested, limit int) *Table {
 	return t
 }
 
-// shownHealingMS is from what length on a table tells the healing of faults from the faults.
-const shownHealingMS = 100
+// minShownHealingMS is from what length on a table tells the healing of faults from the faults.
+const minShownHealingMS = 100
 
 // FaultTable returns a table of what the first faults of a run did.
 func FaultTable(tested *checker.Tested, limit int) *Table {
-	heals := slices.ContainsFunc(tested.Faults, func(f checker.TestedFault) bool { return f.HealingMS >= shownHealingMS })
+	heals := slices.ContainsFunc(tested.Faults, func(f checker.TestedFault) bool { return f.HealingMS >= minShownHealingMS })
 	columns := func(healed string, cells ...string) []string {
 		if heals {
 			return slices.Insert(cells, 3, healed)
@@ -211,7 +211,7 @@ func FaultTable(tested *checker.Tested, limit int) *Table {
 	return t
 }
 
-func (p *printer) faults(v *checker.Verdict) {
+func (p *printer) writeFaults(v *checker.Verdict) {
 	if v.Tested == nil || len(v.Tested.Faults) == 0 {
 		return
 	}

@@ -19,12 +19,12 @@ import (
 func (j *Judged) Text(w io.Writer, o TextOptions) error {
 	o.named = j.Verdict
 	p := newPrinter(o)
-	p.opening(j)
+	p.writeOpening(j)
 	switch {
 	case j.Verdict.Election != nil:
-		p.election(j)
+		p.writeElection(j)
 	case o.Brief:
-		p.brief(j)
+		p.writeBrief(j)
 	default:
 		p.details(j)
 	}
@@ -49,11 +49,11 @@ func (p *printer) details(j *Judged) {
 	p.summary(j)
 	p.withLog(v)
 	p.numbers(j)
-	p.episodes(j)
-	p.quotes(j)
-	p.failovers(v)
-	p.faults(v)
-	p.outages(v)
+	p.writeEpisodes(j)
+	p.writeQuotes(j)
+	p.writeFailovers(v)
+	p.writeFaults(v)
+	p.writeOutages(v)
 	p.within(v)
 	p.printParagraphs(withoutEmpty(prefixed("behind ", RecordsBehind(v))))
 	p.convergence(v)
@@ -76,7 +76,7 @@ func (j *Judged) Line(w io.Writer, o TextOptions) error {
 	opening := j.Opening()
 	p.paint(labelColor(opening.Label), opening.Label)
 	p.WriteString(": " + clean(opening.Finding) + "  [" + clean(j.nameWithTrouble()) + "]\n")
-	p.reservations(j.listedRemarks(opening))
+	p.writeReservations(j.listedRemarks(opening))
 	for _, note := range j.Verdict.Input {
 		p.wrap("  - input: ", 4, note)
 	}
@@ -325,7 +325,7 @@ func warningNotes(v *checker.Verdict) []checker.Note {
 	all = slices.DeleteFunc(all, func(n checker.Note) bool {
 		return n.Code == checker.CodeAssumed || n.Code == checker.CodeDeposedController
 	})
-	return distinct(all)
+	return withoutRepeatedNotes(all)
 }
 
 func (p *printer) warn(all []string) {

@@ -77,7 +77,7 @@ func (p *printer) watchResult(r *WatchResult) {
 	for _, reason := range r.Reasons {
 		fmt.Fprintf(p, "%s: %s\n", Result(r.Answer), reason)
 	}
-	p.differences(r.Differences)
+	p.writeDifferences(r.Differences)
 	if len(r.Differences) == 0 && len(r.Hazards) > 0 {
 		p.WriteByte('\n')
 	}
@@ -99,7 +99,7 @@ func WatchMarkdown(w io.Writer, r *WatchResult) error {
 	for _, reason := range r.Reasons[1:] {
 		m.part("Also: " + inline(reason) + "\n\n")
 	}
-	m.differences(r.Differences)
+	m.writeDifferences(r.Differences)
 	for _, remedy := range r.hazardRemedies() {
 		m.part(inline(remedy) + "\n\n")
 	}

@@ -65,7 +65,7 @@ func cause(system string, a *checker.Anomaly, trace []sim.Entry, truth []protoco
 		if w.F != "read" || w.CallMS == nil || w.Version == nil {
 			continue
 		}
-		at := milliseconds(*w.CallMS)
+		at := durationFromMS(*w.CallMS)
 		if late := latePush(&w, trace); late != "" {
 			return late
 		}
@@ -273,7 +273,7 @@ func dataCause(a *checker.Anomaly, truth []protocol.Change) string {
 		if w.F != "read" || w.CallMS == nil {
 			continue
 		}
-		at := milliseconds(*w.CallMS)
+		at := durationFromMS(*w.CallMS)
 		for _, c := range slices.Backward(truth) {
 			if c.Partition.String() != w.Key || c.At > at {
 				continue

@@ -35,16 +35,16 @@ func killsIn(trace []sim.Entry, tested *checker.Tested) (kills []kill) {
 		}
 		restart := time.Duration(histories.OpenTime)
 		if f.ToMS != nil {
-			restart = milliseconds(*f.ToMS - f.HealingMS)
+			restart = durationFromMS(*f.ToMS - f.HealingMS)
 		}
 		for _, target := range f.Targets {
-			kills = append(kills, kill{node.ID(target), milliseconds(*f.FromMS), restart})
+			kills = append(kills, kill{node.ID(target), durationFromMS(*f.FromMS), restart})
 		}
 	}
 	return kills
 }
 
-func milliseconds(ms float64) time.Duration { return time.Duration(ms * float64(time.Millisecond)) }
+func durationFromMS(ms float64) time.Duration { return time.Duration(ms * float64(time.Millisecond)) }
 
 // killedSince reports whether the node that traced an entry was killed between then and until.
 func killedSince(e *sim.Entry, until time.Duration, kills []kill) bool {

@@ -22,7 +22,7 @@ func TestKillsOfRealNodesComeFromTheFaults(t *testing.T) {
 		{"queued while it was being killed", 21, 30, true},
 		{"queued after its restart", 45, 60, false},
 	} {
-		if got := killedSince(&sim.Entry{Node: "c1", At: milliseconds(tt.queued)}, milliseconds(tt.read), kills); got != tt.want {
+		if got := killedSince(&sim.Entry{Node: "c1", At: durationFromMS(tt.queued)}, durationFromMS(tt.read), kills); got != tt.want {
 			t.Errorf("%s: killed is %v", tt.name, got)
 		}
 	}

@@ -20,13 +20,13 @@ func subjectOf(words []string) string {
 }
 
 // NamesMachine reports whether a name suggests a server.
-func NamesMachine(name string) bool { return machineWords.in(Words(name)) }
+func NamesMachine(name string) bool { return machineWords.matchesAny(Words(name)) }
 
 // NamesCircumstance reports whether a name suggests where, when or on what an operation ran, and nothing
 // about what it did. A count may be that of the rows that it changed.
 func NamesCircumstance(name string) bool {
 	words := Words(name)
 	subject := subjectOf(words)
-	isAboutEffect := slices.ContainsFunc([]vocabulary{failureWords, codeWords, successWords, conditionWords, resultWords}, func(v vocabulary) bool { return v.in(words) })
+	isAboutEffect := slices.ContainsFunc([]vocabulary{failureWords, codeWords, successWords, conditionWords, resultWords}, func(v vocabulary) bool { return v.matchesAny(words) })
 	return !isAboutEffect && subject != "count" && (machineWords[subject] || settingWords[subject] || measureWords[subject] || keyWords[subject])
 }

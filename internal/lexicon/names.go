@@ -47,17 +47,17 @@ func HintOf(name string) Hint {
 	switch {
 	case measureWords[last] || (len(words) > 1 && Unit(name) != 0):
 		return Measure
-	case failureWords.in(words):
+	case failureWords.matchesAny(words):
 		return Failure
-	case codeWords.in(words):
+	case codeWords.matchesAny(words):
 		return Code
-	case successWords.in(words):
+	case successWords.matchesAny(words):
 		return Success
-	case conditionWords.in(words):
+	case conditionWords.matchesAny(words):
 		return Condition
 	case keyWords[last]:
 		return Key
-	case resultWords.in(words) && !slices.ContainsFunc(words, func(w string) bool { return !resultWords[w] && !resultParts[w] }):
+	case resultWords.matchesAny(words) && !slices.ContainsFunc(words, func(w string) bool { return !resultWords[w] && !resultParts[w] }):
 		return Result
 	}
 	return NoHint

@@ -50,9 +50,9 @@ func newVocabulary(words string) vocabulary {
 	return v
 }
 
-// in reports whether a word of the vocabulary is among some words. Two neighbours also count as
+// matchesAny reports whether a word of the vocabulary is among some words. Two neighbours also count as
 // one word, so "timed out" has timedout.
-func (v vocabulary) in(words []string) bool {
+func (v vocabulary) matchesAny(words []string) bool {
 	for i, w := range words {
 		if v[w] {
 			return true
@@ -94,34 +94,34 @@ var (
 )
 
 // MayHaveHappened reports whether an error says that its outcome is unknown, as a timeout does.
-func MayHaveHappened(text string) bool { return lateWords.in(Words(text)) }
+func MayHaveHappened(text string) bool { return lateWords.matchesAny(Words(text)) }
 
 // MayBeRefusal reports whether an error may say that a change certainly did not happen, as in
 // "version mismatch".
 func MayBeRefusal(text string) bool {
 	words := Words(text)
-	return (refusalWords.in(words) || comparisonWords.in(words)) && !lateWords.in(words)
+	return (refusalWords.matchesAny(words) || comparisonWords.matchesAny(words)) && !lateWords.matchesAny(words)
 }
 
 // MayBeAbsence reports whether an error may say that a key has no value, as in "no such key". It is
 // false for "no such host".
 func MayBeAbsence(text string) bool {
 	words := Words(text)
-	return absenceWords.in(words) && !serverWords.in(words)
+	return absenceWords.matchesAny(words) && !serverWords.matchesAny(words)
 }
 
 // MayBeFailure reports whether a text may say that an operation failed, or that its outcome is unknown.
 func MayBeFailure(text string) bool {
-	const longestMessage = 300
-	if len(text) > longestMessage {
+	const maxMessageLength = 300
+	if len(text) > maxMessageLength {
 		return false
 	}
 	words := Words(text)
-	return lateWords.in(words) || refusalWords.in(words) || troubleWords.in(words) || outageWords.in(words)
+	return lateWords.matchesAny(words) || refusalWords.matchesAny(words) || troubleWords.matchesAny(words) || outageWords.matchesAny(words)
 }
 
 // BlamesServer reports whether an error is about the server or the way to it, and not about a key.
 func BlamesServer(text string) bool {
 	words := Words(text)
-	return lateWords.in(words) || outageWords.in(words) || serverWords.in(words)
+	return lateWords.matchesAny(words) || outageWords.matchesAny(words) || serverWords.matchesAny(words)
 }

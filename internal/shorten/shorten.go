@@ -42,7 +42,7 @@ func Among(texts []string, width int) *Labels {
 }
 
 // Text cuts the end off a text that need not be told from another, such as a title, so that it has at most width characters.
-func Text(text string, width int) string { return label(text, nil, max(width, 1)) }
+func Text(text string, width int) string { return shortenAround(text, nil, max(width, 1)) }
 
 // Of returns the label of a text. If the text is not in the set, the label shows where it differs from the most similar
 // one that is.
@@ -55,14 +55,14 @@ func (l *Labels) Of(text string) string {
 	for _, neighbour := range l.texts[max(n-1, 0):min(n+1, len(l.texts))] {
 		difference = max(difference, firstDifference(text, neighbour))
 	}
-	return label(text, []int{difference}, l.width)
+	return shortenAround(text, []int{difference}, l.width)
 }
 
 // labelRange labels texts[from:to]. It splits them where they first differ, as a trie does. differences has the byte
 // offsets of the splits that have led to this range.
 func (l *Labels) labelRange(from, to int, differences []int) {
 	if to-from == 1 {
-		l.labels[from] = label(l.texts[from], differences, l.width)
+		l.labels[from] = shortenAround(l.texts[from], differences, l.width)
 		return
 	}
 	split := commonPrefix(l.texts[from], l.texts[to-1])
@@ -118,30 +118,30 @@ func (l *Labels) numberCollisions() {
 // maxDifferences limits the work for a text that differs from others in thousands of places, as a growing list does.
 const maxDifferences = 12
 
-// label shortens a text around some byte offsets, which are in ascending order.
-func label(text string, differences []int, width int) string {
+// shortenAround shortens a text around some byte offsets, which are in ascending order.
+func shortenAround(text string, differences []int, width int) string {
 	return strings.ToValidUTF8(excerpt(text, differences, width), "\uFFFD")
 }
 
 func excerpt(text string, differences []int, width int) string {
-	if advance(text, 0, width) == len(text) {
+	if offsetAfter(text, 0, width) == len(text) {
 		return text
 	}
-	end := advance(text, 0, width-1)
+	end := offsetAfter(text, 0, width-1)
 	if len(differences) == 0 || differences[len(differences)-1] < end {
 		return text[:end] + Ellipsis
 	}
 	// The last differences set a text apart from the most similar ones, so the earlier ones are given up first.
 	differences = differences[max(0, len(differences)-maxDifferences):]
 	const minContext = 3
-	for len(differences) > 1 && !fits(text, differences, minContext, width) {
+	for len(differences) > 1 && !fitsWidth(text, differences, minContext, width) {
 		differences = differences[1:]
 	}
-	context := sort.Search(2*width, func(n int) bool { return !fits(text, differences, n+1, width) })
-	if !fits(text, differences, context, width) {
+	context := sort.Search(2*width, func(n int) bool { return !fitsWidth(text, differences, n+1, width) })
+	if !fitsWidth(text, differences, context, width) {
 		return text[:end] + Ellipsis
 	}
-	return join(text, withWholeWords(text, spansAround(text, differences, context)))
+	return joinSpans(text, withWholeWords(text, spansAround(text, differences, context)))
 }
 
 // span is a part of a text that a label keeps, in bytes. It may shrink, but must contain needFrom to needTo.
@@ -150,14 +150,14 @@ type span struct{ from, needFrom, needTo, to int }
 // spansAround returns the beginning of a text and its differences. What precedes a difference says most about it, such
 // as the name of a field, so that gets the whole context. The beginning and what follows a difference get half of it.
 func spansAround(text string, differences []int, context int) []span {
-	spans := []span{{to: advance(text, 0, (context+1)/2)}}
+	spans := []span{{to: offsetAfter(text, 0, (context+1)/2)}}
 	for _, at := range differences {
-		next := span{from: retreat(text, at, context), needFrom: at, needTo: advance(text, at, 1), to: advance(text, at, 1+(context+1)/2)}
-		if advance(text, next.to, 1) == len(text) { // an ellipsis would save nothing
+		next := span{from: offsetBefore(text, at, context), needFrom: at, needTo: offsetAfter(text, at, 1), to: offsetAfter(text, at, 1+(context+1)/2)}
+		if offsetAfter(text, next.to, 1) == len(text) { // an ellipsis would save nothing
 			next.to = len(text)
 		}
 		last := &spans[len(spans)-1]
-		if next.from > advance(text, last.to, 1) {
+		if next.from > offsetAfter(text, last.to, 1) {
 			spans = append(spans, next)
 			continue
 		}
@@ -167,11 +167,11 @@ func spansAround(text string, differences []int, context int) []span {
 	return spans
 }
 
-func fits(text string, differences []int, context, width int) bool {
-	return utf8.RuneCountInString(join(text, spansAround(text, differences, context))) <= width
+func fitsWidth(text string, differences []int, context, width int) bool {
+	return utf8.RuneCountInString(joinSpans(text, spansAround(text, differences, context))) <= width
 }
 
-func join(text string, spans []span) string {
+func joinSpans(text string, spans []span) string {
 	var parts []string
 	for _, s := range spans {
 		parts = append(parts, text[s.from:s.to])
@@ -207,8 +207,8 @@ func isWithinWord(text string, at int) bool {
 	return isWordCharacter(before) && isWordCharacter(after)
 }
 
-// advance returns the offset that is some characters after another, or the end of the text.
-func advance(text string, at, characters int) int {
+// offsetAfter returns the offset that is some characters after another, or the end of the text.
+func offsetAfter(text string, at, characters int) int {
 	for ; characters > 0 && at < len(text); characters-- {
 		_, size := utf8.DecodeRuneInString(text[at:])
 		at += size
@@ -216,8 +216,8 @@ func advance(text string, at, characters int) int {
 	return at
 }
 
-// retreat returns the offset that is some characters before another, or 0.
-func retreat(text string, at, characters int) int {
+// offsetBefore returns the offset that is some characters before another, or 0.
+func offsetBefore(text string, at, characters int) int {
 	for ; characters > 0 && at > 0; characters-- {
 		_, size := utf8.DecodeLastRuneInString(text[:at])
 		at -= size

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// longestList is the length in bytes above which a list gives way to the command that prints it.
-const longestList = 120
+// maxListBytes is the length in bytes above which a list gives way to the command that prints it.
+const maxListBytes = 120
 
 // Or returns "did you mean NAME?" if a known name is near the word, and otherwise the given text.
 func Or[S ~string](word string, known []S, otherwise string) string {
@@ -24,7 +24,7 @@ func Among[S ~string](word string, known []S) string {
 // Listed is like Among for sets that may be long. In place of a long list it names the command that
 // prints the names.
 func Listed[S ~string](word string, known []S, command string) string {
-	if len(Either(known)) > longestList {
+	if len(Either(known)) > maxListBytes {
 		return Or(word, known, See(command))
 	}
 	return Among(word, known)

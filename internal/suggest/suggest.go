@@ -13,8 +13,8 @@ import (
 const (
 	// longName is the length from which a name is still recognized after two slips.
 	longName = 6
-	// shortestStart is the fewest letters that are taken for the beginning of a name.
-	shortestStart = 3
+	// minPrefixLength is the fewest letters that are taken for the beginning of a name.
+	minPrefixLength = 3
 )
 
 // Closest returns the known name that was probably meant by a word, or "" if none is near.
@@ -24,17 +24,17 @@ const (
 // with the word, and a long name that is two slips away. Case does not matter, and _ counts as -.
 // Of names that are equally near, the first is returned.
 func Closest[S ~string](word string, known []S) S {
-	word = fold(word)
+	word = normalizeWord(word)
 	var best S
-	least := far
+	bestNearness := far
 	for _, name := range known {
-		if n := nearnessOf(word, fold(string(name))); n < least {
+		if n := nearnessOf(word, normalizeWord(string(name))); n < bestNearness {
 			best = name
-			least = n
+			bestNearness = n
 		}
 	}
-	if least == begun {
-		return completion(word, known)
+	if bestNearness == begun {
+		return completeName(word, known)
 	}
 	return best
 }
@@ -72,7 +72,7 @@ func nearnessOf(word, name string) nearness {
 		return replaced
 	case sameParts(word, name, "-"):
 		return reordered
-	case typed >= shortestStart && strings.HasPrefix(name, word):
+	case typed >= minPrefixLength && strings.HasPrefix(name, word):
 		return begun
 	case slips == 2 && length >= longName:
 		return twoSlips
@@ -80,10 +80,10 @@ func nearnessOf(word, name string) nearness {
 	return far
 }
 
-// completion returns the name that begins with a word. If several do, it returns the one with which
+// completeName returns the name that begins with a word. If several do, it returns the one with which
 // all others begin, or "".
-func completion[S ~string](word string, known []S) S {
-	names := slices.DeleteFunc(slices.Clone(known), func(name S) bool { return !strings.HasPrefix(fold(string(name)), word) })
+func completeName[S ~string](word string, known []S) S {
+	names := slices.DeleteFunc(slices.Clone(known), func(name S) bool { return !strings.HasPrefix(normalizeWord(string(name)), word) })
 	first := slices.Min(names)
 	if slices.ContainsFunc(names, func(name S) bool { return !strings.HasPrefix(string(name), string(first)) }) {
 		return ""
@@ -99,4 +99,6 @@ func sameParts(a, b, separator string) bool {
 
 var dashes = strings.NewReplacer("_", "-", " ", "-")
 
-func fold(word string) string { return dashes.Replace(strings.ToLower(strings.TrimSpace(word))) }
+func normalizeWord(word string) string {
+	return dashes.Replace(strings.ToLower(strings.TrimSpace(word)))
+}

@@ -81,7 +81,7 @@ func drawCopies(table cells.Table, e *checker.Episode, v *checker.Verdict) strin
 	}
 	y = f.drawTable(y + 16)
 	y = f.drawLegend(y+22, table.Explanation())
-	return f.document(math.Round(f.right())+figureMargin, y+14, e.Text)
+	return f.document(math.Round(f.rightEdge())+figureMargin, y+14, e.Text)
 }
 
 func (f *copiesFigure) drawTable(top float64) float64 {
@@ -101,7 +101,7 @@ func isSameCopy(a, b divergence.Lane) bool {
 	return a.Name == b.Name && a.Part == b.Part && a.OfWrites == b.OfWrites
 }
 
-func (f *copiesFigure) right() float64 { return f.edges[len(f.edges)-1] }
+func (f *copiesFigure) rightEdge() float64 { return f.edges[len(f.edges)-1] }
 
 func (f *copiesFigure) middleOf(moment int) float64 { return (f.edges[moment] + f.edges[moment+1]) / 2 }
 
@@ -130,7 +130,7 @@ func (f *copiesFigure) layOutColumns(narrowest, right float64) {
 		spare -= width
 	}
 	for _, width := range widths {
-		f.edges = append(f.edges, f.right()+width+max(spare, 0)/float64(len(widths)))
+		f.edges = append(f.edges, f.rightEdge()+width+max(spare, 0)/float64(len(widths)))
 	}
 }
 
@@ -156,9 +156,9 @@ func chooseTints(c *divergence.Copies) map[keyedValue]string {
 
 // drawParagraph writes a text below y. Like the other methods that draw, it returns where that ends.
 func (f *copiesFigure) drawParagraph(y float64, style textStyle, text string) float64 {
-	for _, line := range style.wrap(text, f.right()) {
+	for _, line := range style.wrap(text, f.rightEdge()) {
 		y += style.size + 5
-		f.text(figureMargin, y, style, line)
+		f.drawText(figureMargin, y, style, line)
 	}
 	return y
 }
@@ -170,13 +170,13 @@ func (f *copiesFigure) drawMoments(top float64) float64 {
 		rows = max(rows, len(eventStyle.wrap(m.Event, f.roomOf(n))))
 	}
 	y := top + float64(rows+1)*lineHeight
-	f.text(figureMargin+cellGap, y, smallStyle, "time →")
+	f.drawText(figureMargin+cellGap, y, smallStyle, "time →")
 	for n, m := range f.Moments {
 		lines := eventStyle.wrap(m.Event, f.roomOf(n))
 		for i, line := range lines {
-			f.text(f.middleOf(n), y-float64(len(lines)-i)*lineHeight, eventStyle, line)
+			f.drawText(f.middleOf(n), y-float64(len(lines)-i)*lineHeight, eventStyle, line)
 		}
-		f.text(f.middleOf(n), y, textStyle{size: 12, color: inkColor, bold: true, anchor: "middle"}, m.Label)
+		f.drawText(f.middleOf(n), y, textStyle{size: 12, color: inkColor, bold: true, anchor: "middle"}, m.Label)
 	}
 	return y + 8
 }
@@ -192,19 +192,19 @@ func (f *copiesFigure) drawCopy(lanes []divergence.Lane, top float64) float64 {
 		height += lineHeight
 	}
 	if first.OfWrites {
-		f.rect(figureMargin, top, f.right()-figureMargin, height, writesColor)
+		f.drawRect(figureMargin, top, f.rightEdge()-figureMargin, height, writesColor)
 	}
-	f.text(figureMargin+cellGap, top+18, nameStyle, f.nameLabels.Of(first.Name))
-	f.text(figureMargin+cellGap, top+31, smallStyle, f.partLabels.Of(first.Part))
+	f.drawText(figureMargin+cellGap, top+18, nameStyle, f.nameLabels.Of(first.Name))
+	f.drawText(figureMargin+cellGap, top+31, smallStyle, f.partLabels.Of(first.Part))
 	f.drawStates(first.Cells, top, height)
 	y := top
 	for _, lane := range lanes {
 		middle := y + f.heightOf(lane)/2
-		f.text(f.keysLeft, middle+4, plainStyle, f.keyLabels.Of(lane.Key))
+		f.drawText(f.keysLeft, middle+4, plainStyle, f.keyLabels.Of(lane.Key))
 		f.drawLane(lane, middle)
 		y += f.heightOf(lane)
 	}
-	f.rect(figureMargin, top+height, f.right()-figureMargin, 1, hairColor)
+	f.drawRect(figureMargin, top+height, f.rightEdge()-figureMargin, 1, hairColor)
 	return top + height + 1
 }
 
@@ -219,11 +219,11 @@ func (f *copiesFigure) drawStates(all []divergence.Cell, top, height float64) {
 		left := f.edges[from]
 		width := f.edges[to] - left
 		if state == divergence.Dead {
-			f.rect(left+cellGap, top+cellGap, width-2*cellGap, height-2*cellGap, deadColor)
-			f.text(left+width/2, top+height/2+4, deadStyle, string(state))
+			f.drawRect(left+cellGap, top+cellGap, width-2*cellGap, height-2*cellGap, deadColor)
+			f.drawText(left+width/2, top+height/2+4, deadStyle, string(state))
 		} else if state != "" {
-			f.rect(left, top, width, height, faultColor)
-			f.text(left+cellGap, top+height-5, smallStyle, string(state))
+			f.drawRect(left, top, width, height, faultColor)
+			f.drawText(left+cellGap, top+height-5, smallStyle, string(state))
 		}
 		from = to
 	}
@@ -253,14 +253,14 @@ func (f *copiesFigure) drawLane(lane divergence.Lane, middle float64) {
 		width := f.edges[n+1] - f.edges[n]
 		tint := cmp.Or(f.tints[keyedValue{lane.Key, cell.Text}], paperColor)
 		if cell.State != divergence.Dead && !lane.OfWrites {
-			f.rect(f.edges[n], middle, width, 1, hairColor)
+			f.drawRect(f.edges[n], middle, width, 1, hairColor)
 		}
 		switch {
 		case cell.Text == "":
 		case cells.ContinuesWrite(lane, n):
-			f.rect(f.edges[n]-cellGap-1, middle-bandHeight/2, width+1, bandHeight, tint)
+			f.drawRect(f.edges[n]-cellGap-1, middle-bandHeight/2, width+1, bandHeight, tint)
 			if !cells.ContinuesWrite(lane, n+1) {
-				f.text(f.middleOf(n), middle+4, remarkStyle, "unchanged")
+				f.drawText(f.middleOf(n), middle+4, remarkStyle, "unchanged")
 			}
 		default:
 			f.drawCell(cell, tint, n, middle)
@@ -280,7 +280,7 @@ func remarkStyleOf(cell divergence.Cell) textStyle {
 func (f *copiesFigure) drawCell(cell divergence.Cell, tint string, moment int, middle float64) {
 	value, remarks := f.linesOf(cell, moment)
 	height := float64(len(value)+len(remarks))*lineHeight + 2*cellGap
-	f.box(f.edges[moment]+cellGap, middle-height/2, f.roomOf(moment), height, tint, markColors[cell.Mark], markWidths[cell.Mark])
+	f.drawBox(f.edges[moment]+cellGap, middle-height/2, f.roomOf(moment), height, tint, markColors[cell.Mark], markWidths[cell.Mark])
 	ofValue := valueStyle
 	if cell.Mark == "" {
 		ofValue.color = softColor
@@ -288,11 +288,11 @@ func (f *copiesFigure) drawCell(cell divergence.Cell, tint string, moment int, m
 	y := middle - height/2 + 2
 	for _, line := range value {
 		y += lineHeight
-		f.text(f.middleOf(moment), y, ofValue, line)
+		f.drawText(f.middleOf(moment), y, ofValue, line)
 	}
 	for _, line := range remarks {
 		y += lineHeight
-		f.text(f.middleOf(moment), y, remarkStyleOf(cell), line)
+		f.drawText(f.middleOf(moment), y, remarkStyleOf(cell), line)
 	}
 }
 
@@ -300,8 +300,8 @@ func (f *copiesFigure) drawLegend(y float64, explanation string) float64 {
 	x := float64(figureMargin)
 	for _, mark := range []divergence.Mark{divergence.Wrong, divergence.Behind, divergence.Evidence} {
 		if cells.HasMark(f.Copies, mark) {
-			f.box(x+1, y-10, 20, 12, paperColor, markColors[mark], markWidths[mark])
-			f.text(x+28, y, smallStyle, cells.Meanings[mark])
+			f.drawBox(x+1, y-10, 20, 12, paperColor, markColors[mark], markWidths[mark])
+			f.drawText(x+28, y, smallStyle, cells.Meanings[mark])
 			x += smallStyle.estimatedWidth(cells.Meanings[mark]) + 24
 		}
 	}

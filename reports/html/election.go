@@ -15,9 +15,9 @@ type electionFigure struct {
 }
 
 const (
-	instanceHeight    = 34
-	mostInstances     = 12
-	mostSharedTenures = 200
+	instanceHeight   = 34
+	maxInstances     = 12
+	maxSharedTenures = 200
 )
 
 // drawElection draws the time around an incident, or the whole run if that is nil.
@@ -38,12 +38,12 @@ func drawElection(e *checker.Election, incident *checker.Incident, line *checker
 		top = momentsY + 24 + leaderHeight
 	}
 	for _, node := range e.Instances {
-		if len(f.nodes) < mostInstances && !slices.Contains(f.nodes, node) {
+		if len(f.nodes) < maxInstances && !slices.Contains(f.nodes, node) {
 			f.nodes = append(f.nodes, node)
 		}
 	}
 	bottom := top + float64(len(f.nodes))*instanceHeight
-	f.svg.text(figureMargin, 28, titleStyle, titleStyle.cutToWidth(title, figureWidth))
+	f.svg.drawText(figureMargin, 28, titleStyle, titleStyle.cutToWidth(title, figureWidth))
 	f.drawAxis(top, bottom)
 	for i, node := range f.nodes {
 		f.drawInstance(node, top+float64(i)*instanceHeight)
@@ -56,34 +56,34 @@ func drawElection(e *checker.Election, incident *checker.Incident, line *checker
 	return f.document(figureWidth, bottom+60, story)
 }
 
-// band draws a box over the part of some time that is in view.
-func (f *electionFigure) band(from, to, y, height float64, color string) {
+// drawBand draws a box over the part of some time that is in view.
+func (f *electionFigure) drawBand(from, to, y, height float64, color string) {
 	if to >= f.ViewFrom && from <= f.ViewTo {
-		f.rect(f.x(from), y, max(f.x(to)-f.x(from), 2), height, color)
+		f.drawRect(f.x(from), y, max(f.x(to)-f.x(from), 2), height, color)
 	}
 }
 
 func (f *electionFigure) drawInstance(node string, y float64) {
 	const barHeight = 14
 	barY := y + 7
-	f.svg.text(figureMargin, y+19, nameStyle, f.nodeLabel(node))
+	f.svg.drawText(figureMargin, y+19, nameStyle, f.nodeLabel(node))
 	f.drawFaults(node, y, instanceHeight-4)
 	for _, t := range f.election.Tenures {
 		if t.Node == node {
-			f.band(t.FromMS*1000, t.ToMS*1000, barY, barHeight, leaderColor)
+			f.drawBand(t.FromMS*1000, t.ToMS*1000, barY, barHeight, leaderColor)
 		}
 	}
 	if f.isCrowded() {
 		f.drawSharedTenures(node, barY, barHeight)
 	} else if f.incident != nil && slices.Contains(f.nodes[:2], node) {
-		f.band(f.From, f.To, barY, barHeight, lagColor)
+		f.drawBand(f.From, f.To, barY, barHeight, lagColor)
 	}
 	drawn := 0.0
 	for _, w := range f.h.Work() {
 		at := f.noticedAt(w.At)
 		if w.Node == node && at >= f.ViewFrom && at <= f.ViewTo && f.x(at) > drawn+5 {
 			drawn = f.x(at)
-			f.mark(freshMark, drawn, barY+barHeight+4)
+			f.drawMark(freshMark, drawn, barY+barHeight+4)
 		}
 	}
 }
@@ -102,12 +102,12 @@ func (f *electionFigure) overlapName() string {
 // drawSharedTenures marks when a node had the role beside another. In an overlap of three, none need take part all along.
 func (f *electionFigure) drawSharedTenures(node string, y, height float64) {
 	tenures := slices.DeleteFunc(slices.Clone(f.election.Tenures), func(t checker.Tenure) bool { return t.ToMS*1000 < f.From || t.FromMS*1000 > f.To })
-	tenures = tenures[:min(len(tenures), mostSharedTenures)]
+	tenures = tenures[:min(len(tenures), maxSharedTenures)]
 	for _, own := range tenures {
 		for _, other := range tenures {
 			from, to := max(own.FromMS, other.FromMS), min(own.ToMS, other.ToMS)
 			if own.Node == node && other.Node != node && from < to {
-				f.band(from*1000, to*1000, y, height, lagColor)
+				f.drawBand(from*1000, to*1000, y, height, lagColor)
 			}
 		}
 	}
@@ -116,8 +116,8 @@ func (f *electionFigure) drawSharedTenures(node string, y, height float64) {
 func (f *electionFigure) drawKey(y float64) {
 	x := float64(figureLeft)
 	entry := func(color, name string) {
-		f.rect(x, y-10, 18, 12, color)
-		f.svg.text(x+24, y, smallStyle, name)
+		f.drawRect(x, y-10, 18, 12, color)
+		f.svg.drawText(x+24, y, smallStyle, name)
 		x += smallStyle.estimatedWidth(name) + 34
 	}
 	entry(leaderColor, "acts as leader")
@@ -128,8 +128,8 @@ func (f *electionFigure) drawKey(y float64) {
 		entry(faultColor, "fault on the instance")
 	}
 	if f.election.Work > 0 {
-		f.mark(freshMark, x+5, y-4)
-		f.svg.text(x+16, y, smallStyle, "work as leader")
+		f.drawMark(freshMark, x+5, y-4)
+		f.svg.drawText(x+16, y, smallStyle, "work as leader")
 	}
 }
 

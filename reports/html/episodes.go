@@ -134,7 +134,7 @@ func (p *picture) leaderChanges() []leaderChange {
 	return changes
 }
 
-func (c *clock) terms() []termBand {
+func (c *clock) termBands() []termBand {
 	at := c.noticedAt
 	bands := []termBand{}
 	keys := map[histories.Value]int{}

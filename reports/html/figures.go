@@ -18,7 +18,7 @@ func WriteSVG(w io.Writer, in Input) error {
 			text = "This divergence has no picture. The other reports have its proof."
 		}
 		var empty svg
-		empty.text(figureMargin, 28, titleStyle, text)
+		empty.drawText(figureMargin, 28, titleStyle, text)
 		_, err := io.WriteString(w, empty.document(figureWidth, 44, text))
 		return err
 	}

@@ -23,7 +23,7 @@ const (
 	laneHeight   = 44
 	// captionHeight is the room above the lane of the incident's node.
 	captionHeight = 36
-	mostLanes     = 5
+	maxLanes      = 5
 )
 
 var (
@@ -59,7 +59,7 @@ func drawIncident(incident *checker.Incident, line *checker.Timeline, c *clock) 
 	if incident.Path != "" {
 		title += " on path " + incident.Path
 	}
-	f.svg.text(figureMargin, 28, titleStyle, titleStyle.cutToWidth(title, figureWidth))
+	f.svg.drawText(figureMargin, 28, titleStyle, titleStyle.cutToWidth(title, figureWidth))
 
 	const momentsY = 58.0
 	top := momentsY + 24
@@ -124,7 +124,7 @@ func (f *incidentFigure) collectReads() {
 		}
 		node := f.h.Nodes[op.Node]
 		f.reads[node] = append(f.reads[node], int32(i))
-		if op.Outcome == histories.Happened && len(answered) < 2*mostLanes && !slices.Contains(answered, node) {
+		if op.Outcome == histories.Happened && len(answered) < 2*maxLanes && !slices.Contains(answered, node) {
 			answered = append(answered, node)
 		}
 	}
@@ -134,7 +134,7 @@ func (f *incidentFigure) collectReads() {
 		answered = slices.Insert(answered, 0, next.Node)
 	}
 	for _, node := range answered {
-		if len(f.nodes) < mostLanes && !slices.Contains(f.nodes, node) {
+		if len(f.nodes) < maxLanes && !slices.Contains(f.nodes, node) {
 			f.nodes = append(f.nodes, node)
 		}
 	}
@@ -158,18 +158,18 @@ func (f *incidentFigure) drawAxis(top, bottom float64) {
 	style := textStyle{size: 11, color: softColor, anchor: "middle"}
 	for n := math.Ceil(f.ViewFrom / unit / step); n*step*unit <= f.ViewTo; n++ {
 		x := f.x(n * step * unit)
-		f.rect(x, top, 1, bottom-top+4, hairColor)
+		f.drawRect(x, top, 1, bottom-top+4, hairColor)
 		label := number(n*step) + " s"
 		if !f.timed {
 			label = "event " + number(n*step)
 		}
-		f.svg.text(min(x, figureWidth-style.estimatedWidth(label)/2), bottom+17, style, label)
+		f.svg.drawText(min(x, figureWidth-style.estimatedWidth(label)/2), bottom+17, style, label)
 	}
 }
 
 // termsInView returns the terms of the key's leaders, or else those of the cluster's.
 func (f *incidentFigure) termsInView() []termBand {
-	all := f.terms()
+	all := f.termBands()
 	led := -1
 	if slices.ContainsFunc(all, func(t termBand) bool { return t.Key == f.Key }) {
 		led = f.Key
@@ -194,7 +194,7 @@ func (f *incidentFigure) drawTerms(terms []termBand, y float64) {
 	if terms[0].Key >= 0 {
 		label = f.withKeyName("leader of ", nameStyle)
 	}
-	f.svg.text(figureMargin, y+15, nameStyle, label)
+	f.svg.drawText(figureMargin, y+15, nameStyle, label)
 	for _, t := range terms {
 		left := f.x(t.From)
 		width := f.x(t.To) - left - 1
@@ -202,9 +202,9 @@ func (f *incidentFigure) drawTerms(terms []termBand, y float64) {
 		if t.node == f.incident.Node {
 			color = lagTintColor
 		}
-		f.rect(left, y, width, leaderHeight, color)
+		f.drawRect(left, y, width, leaderHeight, color)
 		if nameStyle.estimatedWidth(t.node)+10 < width {
-			f.svg.text(left+7, y+15, nameStyle, t.node)
+			f.svg.drawText(left+7, y+15, nameStyle, t.node)
 		}
 		f.drawDeaths(t.node, t.node+" is dead", t.From, t.To, y, leaderHeight)
 	}
@@ -222,9 +222,9 @@ func (f *incidentFigure) drawLane(node string, y float64) (next float64) {
 	if node == f.incident.Node {
 		f.drawWrongSpan(top, bottom)
 	}
-	f.svg.text(figureMargin, y+13, nameStyle, f.nodeLabel(cmp.Or(node, "all nodes")))
+	f.svg.drawText(figureMargin, y+13, nameStyle, f.nodeLabel(cmp.Or(node, "all nodes")))
 	if f.keyName() != "" && len(f.reads[node]) > 0 {
-		f.svg.text(figureMargin, y+31, smallStyle, f.withKeyName("its value of ", smallStyle))
+		f.svg.drawText(figureMargin, y+31, smallStyle, f.withKeyName("its value of ", smallStyle))
 	}
 	f.drawDeaths(node, "dead", f.ViewFrom, f.ViewTo, y+19, 16)
 	f.drawValues(f.reads[node], y+19)
@@ -236,7 +236,7 @@ func (f *incidentFigure) drawFaults(node string, top, height float64) {
 	for i := range f.line.Faults {
 		fault := &f.line.Faults[i]
 		if from, to := f.window(fault); slices.Contains(fault.Targets, node) && to >= f.ViewFrom && from <= f.ViewTo {
-			f.rect(f.x(from), top, max(f.x(to)-f.x(from), 1.5), height, faultColor)
+			f.drawRect(f.x(from), top, max(f.x(to)-f.x(from), 1.5), height, faultColor)
 		}
 	}
 }
@@ -251,10 +251,10 @@ func (f *incidentFigure) drawDeaths(node, label string, since, until, top, heigh
 		left := f.x(max(from, since))
 		width := f.x(min(to-float64(fault.Healing)/1000, until)) - left
 		if width > 0 {
-			f.rect(left, top, width, height, deadColor)
+			f.drawRect(left, top, width, height, deadColor)
 		}
 		if width > deadStyle.estimatedWidth(label) {
-			f.svg.text(left+width/2, top+height/2+4, deadStyle, label)
+			f.svg.drawText(left+width/2, top+height/2+4, deadStyle, label)
 		}
 	}
 }
@@ -264,8 +264,8 @@ func (f *incidentFigure) drawWrongSpan(top, bottom float64) {
 	e := f.incident
 	left := f.x(f.From) - 5
 	right := f.x(f.To) + 5
-	f.rect(left, top+captionHeight-3, right-left, bottom-top-captionHeight+3, lagTintColor)
-	f.rect(left, top+captionHeight-3, right-left, 2, lagColor)
+	f.drawRect(left, top+captionHeight-3, right-left, bottom-top-captionHeight+3, lagTintColor)
+	f.drawRect(left, top+captionHeight-3, right-left, 2, lagColor)
 	style := textStyle{size: 12.5, color: lagTextColor, bold: true}
 	caption := fmt.Sprint(e.StaleReads, " ", plural(e.StaleReads, "stale read"))
 	switch {
@@ -295,7 +295,7 @@ func (f *incidentFigure) labelAt(left, right, y float64, style textStyle, text s
 		style.anchor = "end"
 		x = max(right, figureLeft+style.estimatedWidth(text))
 	}
-	f.svg.text(x, y, style, text)
+	f.svg.drawText(x, y, style, text)
 }
 
 // briefTime formats a time as the text of an episode does.
@@ -327,7 +327,7 @@ func (f *incidentFigure) drawReads(reads []int32, y float64) {
 			x := f.x(f.endOf(&f.h.Operations[i]))
 			if column := int(x / apart); f.markOf(i) == mark && !taken[column] {
 				taken[column] = true
-				f.mark(mark, x, y)
+				f.drawMark(mark, x, y)
 			}
 		}
 	}
@@ -360,11 +360,11 @@ func (f *incidentFigure) drawValues(reads []int32, y float64) {
 		}
 		drawn = right
 		shade = 1 - shade
-		f.rect(left, y, right-left, height, calmColors[shade])
+		f.drawRect(left, y, right-left, height, calmColors[shade])
 		value := f.h.Label(f.h.Data.Unpack(ops[run[0]].Result))
 		if stale >= 0 {
 			since := min(f.x(f.endOf(&ops[run[stale]])), right-2)
-			f.rect(since, y, right-since, height, lagColor)
+			f.drawRect(since, y, right-since, height, lagColor)
 			f.labelBox(since, right, y, value)
 			right = since
 		}
@@ -375,7 +375,7 @@ func (f *incidentFigure) drawValues(reads []int32, y float64) {
 // labelBox writes a value into its box, if there is room.
 func (f *incidentFigure) labelBox(left, right, y float64, value string) {
 	if plainStyle.estimatedWidth(value)+4 <= right-left {
-		f.svg.text(left+3, y+12, plainStyle, value)
+		f.svg.drawText(left+3, y+12, plainStyle, value)
 	}
 }
 
@@ -415,13 +415,13 @@ func (f *incidentFigure) drawLegend(y float64) {
 	x := float64(figureLeft)
 	for mark, name := range [readMarks]string{"fresh read", "read without an answer", "stale read", "contradictory read"} {
 		if used[mark] {
-			f.mark(readMark(mark), x+5, y-4)
-			f.svg.text(x+16, y, smallStyle, name)
+			f.drawMark(readMark(mark), x+5, y-4)
+			f.svg.drawText(x+16, y, smallStyle, name)
 			x += smallStyle.estimatedWidth(name) + 26
 		}
 	}
 	if len(f.line.Faults) > 0 {
-		f.rect(x, y-10, 18, 12, faultColor)
-		f.svg.text(x+24, y, smallStyle, "fault on the node")
+		f.drawRect(x, y-10, 18, 12, faultColor)
+		f.svg.drawText(x+24, y, smallStyle, "fault on the node")
 	}
 }

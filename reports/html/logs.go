@@ -74,8 +74,8 @@ func newLogs(in Input, episodes []checker.Episode, moments []time.Duration) (log
 	return logs, note
 }
 
-// moments returns the times around which the logs matter, besides those of episodes.
-func (p *picture) moments(anomalies []*anomaly) (all []time.Duration) {
+// timesOfInterest returns the times around which the logs matter, besides those of episodes.
+func (p *picture) timesOfInterest(anomalies []*anomaly) (all []time.Duration) {
 	add := func(microseconds ...float64) {
 		for _, us := range microseconds {
 			all = append(all, time.Duration(us)*time.Microsecond)

@@ -38,7 +38,7 @@ const (
 	// stubLength is how far a message gets that is held or dropped.
 	stubLength       = 22
 	arrowColumnWidth = 24
-	mostArrows       = 1200
+	maxArrows        = 1200
 )
 
 // messageLook tells fates apart by line and end, and by colour too.
@@ -96,7 +96,7 @@ func (f *messagesFigure) draw(series []messageSeries, title string) string {
 		f.drawMoments(20, bottom)
 	}
 	for i, s := range series {
-		f.inSeries(i+1, func() { f.drawSeries(s, mostArrows/len(series)) })
+		f.inSeries(i+1, func() { f.drawSeries(s, maxArrows/len(series)) })
 	}
 	for _, delivered := range []bool{false, true} { // the others have short arrows, and need the nearest places
 		for i, s := range series {
@@ -122,19 +122,19 @@ func (f *messagesFigure) drawNodeLine(node string) {
 	for i := range f.line.Faults {
 		fault := &f.line.Faults[i]
 		if from, to := f.window(fault); slices.Contains(fault.Targets, node) && to >= f.ViewFrom && from <= f.ViewTo {
-			f.rect(f.x(from), y-16, max(f.x(to)-f.x(from), 1.5), 32, faultColor)
+			f.drawRect(f.x(from), y-16, max(f.x(to)-f.x(from), 1.5), 32, faultColor)
 		}
 	}
 	if f.incident != nil && node == f.incident.Node {
 		f.drawWrongSpan(y-captionHeight-14, y)
 		f.drawReads(slices.DeleteFunc(f.reads[node], func(i int32) bool { return f.markOf(i) < staleMark }), y-8)
 	}
-	f.rect(figureLeft, y-0.75, figureRight-figureLeft, 1.5, inkColor)
-	f.svg.text(figureMargin, y+4, nameStyle, f.nodeLabel(node))
+	f.drawRect(figureLeft, y-0.75, figureRight-figureLeft, 1.5, inkColor)
+	f.svg.drawText(figureMargin, y+4, nameStyle, f.nodeLabel(node))
 }
 
 // drawSeries draws the first message boldly, and faintly those of the others for which there is room.
-func (f *messagesFigure) drawSeries(s messageSeries, most int) {
+func (f *messagesFigure) drawSeries(s messageSeries, maxDrawn int) {
 	span := f.x(inMicroseconds(s.last().Sent)) - f.x(inMicroseconds(s[0].Sent))
 	free := 0.0
 	for i, m := range s {
@@ -143,7 +143,7 @@ func (f *messagesFigure) drawSeries(s messageSeries, most int) {
 		if i == 0 || (x >= free && !f.taken[place]) {
 			f.taken[place] = true
 			f.drawMessage(m, i == 0)
-			free = x + span/float64(most)
+			free = x + span/float64(maxDrawn)
 		}
 	}
 }
@@ -164,7 +164,7 @@ func (f *messagesFigure) drawMessage(m *messagelog.Message, isFirst bool) {
 	}
 	fmt.Fprintf(f, `<g class="%s" stroke="%s" fill="none" %s><title>%s</title>`, look.class, look.color, weight, inert.XML(describeMessage(m)))
 	defer f.WriteString("</g>\n")
-	ends := m.Fate != messagelog.Undelivered && f.shows(inMicroseconds(m.Ended))
+	ends := m.Fate != messagelog.Undelivered && f.isInView(inMicroseconds(m.Ended))
 	if look == deliveredLook && !ends { // it leaves the picture on its way
 		to.y = from.y + (to.y-from.y)*(f.ViewTo-inMicroseconds(m.Sent))/inMicroseconds(m.Ended-m.Sent)
 		f.drawPath(look, from, to)
@@ -245,7 +245,7 @@ func (f *messagesFigure) drawCaption(s messageSeries, number int) {
 				left += width
 			}
 			fmt.Fprintf(f, `<g class="caption" stroke="%s" stroke-width="5" stroke-linejoin="round" paint-order="stroke"><title>%s</title>`, paperColor, inert.XML(describeMessage(m)))
-			f.svg.text(left, y+4, style, text)
+			f.svg.drawText(left, y+4, style, text)
 			f.WriteString("</g>")
 			return
 		}
@@ -264,10 +264,10 @@ func (f *messagesFigure) drawLooks(y float64) {
 		f.drawPath(look, from, to)
 		f.drawEnd(look, from, to)
 		f.WriteString("</g>")
-		f.svg.text(x+38, y+4, smallStyle, look.name)
+		f.svg.drawText(x+38, y+4, smallStyle, look.name)
 		x += smallStyle.estimatedWidth(look.name) + 52
 	}
-	f.rect(x, y-6, 18, 12, faultColor)
-	f.svg.text(x+24, y+4, smallStyle, "fault on the node")
-	f.svg.text(x+130, y+4, smallStyle, "faint: some of the similar messages that followed")
+	f.drawRect(x, y-6, 18, 12, faultColor)
+	f.svg.drawText(x+24, y+4, smallStyle, "fault on the node")
+	f.svg.drawText(x+130, y+4, smallStyle, "faint: some of the similar messages that followed")
 }

@@ -28,14 +28,14 @@ var comparedWords = []int{12, 10, 8, 7, 6, 5, 4, 3, 2, 1}
 
 // foldMessages returns the finest series of which there are few enough to read. A series ends at a longer gap.
 func foldMessages(messages []*messagelog.Message, gap time.Duration) (all []messageSeries) {
-	const leastSeries, seriesPerLink = 24, 4
+	const minSeries, seriesPerLink = 24, 4
 	links := map[[2]string]bool{}
 	for _, m := range messages {
 		links[[2]string{m.From, m.To}] = true
 	}
 	patterns := patternsOf(messages)
 	fold := func(words int) []messageSeries { return seriesByWords(messages, patterns, words, gap) }
-	wanted := max(leastSeries, seriesPerLink*len(links), 2*len(fold(0)))
+	wanted := max(minSeries, seriesPerLink*len(links), 2*len(fold(0)))
 	for _, words := range comparedWords {
 		all = fold(words)
 		if len(all) <= wanted {
@@ -73,7 +73,7 @@ type wordPattern struct {
 	numbers map[string]bool
 }
 
-func (p *wordPattern) then(word string) *wordPattern {
+func (p *wordPattern) childFor(word string) *wordPattern {
 	if p.next == nil {
 		p.next = map[string]*wordPattern{}
 	}
@@ -83,8 +83,8 @@ func (p *wordPattern) then(word string) *wordPattern {
 	return p.next[word]
 }
 
-// mostSteadyValues is how many values a number may have, and still tell messages apart. A term has few, and an index many.
-const mostSteadyValues = 5
+// maxSteadyValues is how many values a number may have, and still tell messages apart. A term has few, and an index many.
+const maxSteadyValues = 5
 
 // patternsOf returns for each message its patterns of no word, of one word, and so on.
 func patternsOf(messages []*messagelog.Message) [][]*wordPattern {
@@ -96,18 +96,18 @@ func patternsOf(messages []*messagelog.Message) [][]*wordPattern {
 		p := withoutNumbers
 		for i, word := range words {
 			if !strings.ContainsFunc(word, unicode.IsDigit) {
-				p = p.then(word)
+				p = p.childFor(word)
 				continue
 			}
 			if p.numbers == nil {
 				p.numbers = map[string]bool{}
 			}
-			if len(p.numbers) > mostSteadyValues {
+			if len(p.numbers) > maxSteadyValues {
 				words[i] = anyNumber
 			} else {
 				p.numbers[word] = true
 			}
-			p = p.then(anyNumber)
+			p = p.childFor(anyNumber)
 		}
 		return words
 	}
@@ -119,7 +119,7 @@ func patternsOf(messages []*messagelog.Message) [][]*wordPattern {
 	for i, m := range messages {
 		patterns[i] = []*wordPattern{root}
 		for n, word := range steadyWords(m) {
-			patterns[i] = append(patterns[i], patterns[i][n].then(word))
+			patterns[i] = append(patterns[i], patterns[i][n].childFor(word))
 		}
 	}
 	return patterns

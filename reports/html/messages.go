@@ -39,8 +39,8 @@ type messageRow struct {
 }
 
 const (
-	mostMessageSeries  = 100
-	mostListedMessages = 1200
+	maxMessageSeries  = 100
+	maxListedMessages = 1200
 	// messagesBeforeEnd is for how many microseconds messages are shown if there is no incident.
 	messagesBeforeEnd = 3e6
 )
@@ -73,7 +73,7 @@ func newMessagesView(page *pageView, p *picture) *messagesView {
 	}
 	inView := f.messagesInView(all)
 	series := f.seriesOf(inView)
-	if more := len(series) - mostMessageSeries; more > 0 {
+	if more := len(series) - maxMessageSeries; more > 0 {
 		series = nearestSeries(series, f.From)
 		v.Notes = append(v.Notes, fmt.Sprintf("Left out: %d series, the farthest from %s.", more, p.text(f.From)))
 	}
@@ -82,7 +82,7 @@ func newMessagesView(page *pageView, p *picture) *messagesView {
 		v.Rows = append(v.Rows, messageRow{outlineRow: e})
 	}
 	for i, s := range series {
-		v.Rows = append(v.Rows, p.seriesRow(s, i+1, mostListedMessages/len(series)))
+		v.Rows = append(v.Rows, p.seriesRow(s, i+1, maxListedMessages/len(series)))
 	}
 	slices.SortStableFunc(v.Rows, func(a, b messageRow) int { return cmp.Compare(a.At, b.At) })
 	v.Notes = append(v.Notes, fmt.Sprintf(`This is the time from %s to %s, with %d of the run's %d messages. "stalemate logs --messages" prints all.`,
@@ -105,7 +105,7 @@ func firstWrongStep(page *pageView, info *runs.Info) outlineRow {
 
 // lastReceived goes by the time of delivery, so an old message that a heal has let through is among the last.
 func (c *clock) lastReceived(all []messagelog.Message, before outlineRow) (rows []messageRow) {
-	const most = 8
+	const maxReceived = 8
 	var received []*messagelog.Message
 	for i := range all {
 		if m := &all[i]; m.To == before.Node && m.Fate == messagelog.Delivered && inMicroseconds(m.Ended) <= before.At {
@@ -113,7 +113,7 @@ func (c *clock) lastReceived(all []messagelog.Message, before outlineRow) (rows 
 		}
 	}
 	slices.SortStableFunc(received, func(a, b *messagelog.Message) int { return cmp.Compare(a.Ended, b.Ended) })
-	for _, m := range received[max(0, len(received)-most):] {
+	for _, m := range received[max(0, len(received)-maxReceived):] {
 		row := c.seriesRow(messageSeries{m}, 0, 0)
 		row.Journey = "sent at " + row.Time + ", " + row.Journey
 		row.Time = c.text(inMicroseconds(m.Ended))
@@ -149,13 +149,13 @@ func (f *messagesFigure) chooseView(page *pageView, info *runs.Info, all []messa
 	return "The last messages of the run"
 }
 
-func (f *messagesFigure) shows(us float64) bool { return f.ViewFrom <= us && us <= f.ViewTo }
+func (f *messagesFigure) isInView(us float64) bool { return f.ViewFrom <= us && us <= f.ViewTo }
 
 // messagesInView returns those that were sent or delivered in the time shown.
 func (f *messagesFigure) messagesInView(all []messagelog.Message) (inView []*messagelog.Message) {
 	for i := range all {
 		m := &all[i]
-		if f.shows(inMicroseconds(m.Sent)) || (m.Fate == messagelog.Delivered && f.shows(inMicroseconds(m.Ended))) {
+		if f.isInView(inMicroseconds(m.Sent)) || (m.Fate == messagelog.Delivered && f.isInView(inMicroseconds(m.Ended))) {
 			inView = append(inView, m)
 		}
 	}
@@ -182,7 +182,7 @@ func nearestSeries(all []messageSeries, us float64) []messageSeries {
 		return max(0, inMicroseconds(s[0].Sent)-us, us-inMicroseconds(max(s.last().Sent, s.last().Ended)))
 	}
 	slices.SortStableFunc(all, func(a, b messageSeries) int { return cmp.Compare(distance(a), distance(b)) })
-	all = all[:mostMessageSeries]
+	all = all[:maxMessageSeries]
 	slices.SortStableFunc(all, func(a, b messageSeries) int { return cmp.Compare(a[0].Sent, b[0].Sent) })
 	return all
 }
@@ -197,7 +197,7 @@ func (f *messagesFigure) otherEvents(outline []outlineRow) (rows []outlineRow) {
 		}
 		name := fault.Name + " " + strings.Join(fault.Targets, ", ")
 		rows = append(rows, outlineRow{At: from, Time: f.clock.text(from), Text: "fault begins: " + name, Class: "fault"})
-		if fault.To != histories.OpenTime && to > from && f.shows(to) {
+		if fault.To != histories.OpenTime && to > from && f.isInView(to) {
 			rows = append(rows, outlineRow{At: to, Time: f.clock.text(to), Text: "fault ends: " + name, Class: "fault"})
 		}
 	}
@@ -210,7 +210,7 @@ func (f *messagesFigure) otherEvents(outline []outlineRow) (rows []outlineRow) {
 }
 
 // seriesRow returns the row of a series. If that has too many messages, it lists the first and the last ones.
-func (c *clock) seriesRow(s messageSeries, number, mostListed int) messageRow {
+func (c *clock) seriesRow(s messageSeries, number, maxMessages int) messageRow {
 	first := s[0]
 	at := inMicroseconds(first.Sent)
 	row := messageRow{Number: number, Journey: first.Journey(), outlineRow: outlineRow{
@@ -219,7 +219,7 @@ func (c *clock) seriesRow(s messageSeries, number, mostListed int) messageRow {
 	if len(s) > 1 {
 		row.Repeats = fmt.Sprintf("×%d until %s", len(s), c.text(inMicroseconds(s.last().Sent)))
 	}
-	half := mostListed / 2
+	half := maxMessages / 2
 	for i, m := range s {
 		if i < half || i >= len(s)-half {
 			row.Listed = append(row.Listed, describeMessage(m))

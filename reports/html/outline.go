@@ -26,9 +26,9 @@ var quoteLabels = map[checker.QuoteKind]string{
 	checker.QuoteStepDown: "gave up its role", checker.QuoteTakeOver: "took over", checker.QuoteFatal: "fatal", checker.QuoteRare: "rare line",
 }
 
-// outline returns the fault of an episode, the takeover, its first and last wrong read and the
+// outlineEpisode returns the fault of an episode, the takeover, its first and last wrong read and the
 // servers' lines about it, in the order of time.
-func (p *picture) outline(e checker.Episode, quotes []checker.Quote) []outlineRow {
+func (p *picture) outlineEpisode(e checker.Episode, quotes []checker.Quote) []outlineRow {
 	rows := []outlineRow{}
 	for _, f := range e.Faults() {
 		name := f.Label()

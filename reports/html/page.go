@@ -143,10 +143,10 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 		return nil, err
 	}
 	episodes := listedEpisodes(in)
-	logs, note := newLogs(in, episodes, picture.moments(p.Anomalies))
+	logs, note := newLogs(in, episodes, picture.timesOfInterest(p.Anomalies))
 	outlines := [][]outlineRow{}
 	for i, e := range episodes {
-		outlines = append(outlines, picture.outline(e, logs.Quotes[i]))
+		outlines = append(outlines, picture.outlineEpisode(e, logs.Quotes[i]))
 	}
 	p.Figures = drawFigures(in, line, c)
 	if n := slices.IndexFunc(p.Anomalies, func(a *anomaly) bool { return a.HasDrawing }); n >= 0 {

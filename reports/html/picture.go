@@ -72,7 +72,7 @@ func (p *picture) pack(anomalies []*anomaly) (string, error) {
 		"timed": p.timed, "end": p.end, "total": len(h.Operations), "count": len(p.chosen),
 		"functions": h.Functions, "nodes": h.Nodes, "paths": h.Paths, "keys": keys,
 		"nameLabels": canvasLabels(slices.Concat(h.Nodes, h.Paths, keys), nameWidths), "valueLabels": canvasLabels(values, valueWidths),
-		"values": values, "faults": p.faults(), "terms": p.terms(), "anomalies": p.anomalies(anomalies),
+		"values": values, "faults": p.faults(), "terms": p.termBands(), "anomalies": p.anomalies(anomalies),
 		"leaders": leaders(p.texts), "pathOrder": pathOrder(p.in), "broken": p.broken(),
 		"episodes": p.episodeMarks(), "leaderChanges": p.leaderChanges(), "began": p.began(),
 		"drawingHead": pages.head, "drawingTail": pages.tail, "drawings": pages.middles,

@@ -25,7 +25,7 @@ func drawStrips(c *divergence.Copies, perStrip int, title string) template.HTML 
 		f := newCopiesFigure(copiesAt(c, some), c)
 		f.layOutColumns(narrowestStripColumn, float64(figureLeft+perStrip*narrowestStripColumn))
 		bottom := f.drawTable(6)
-		out.WriteString(f.document(math.Round(f.right())+cellGap, bottom+cellGap, title))
+		out.WriteString(f.document(math.Round(f.rightEdge())+cellGap, bottom+cellGap, title))
 	}
 	return template.HTML(out.String()) // svg escapes all texts
 }

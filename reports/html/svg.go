@@ -50,22 +50,24 @@ func (s textStyle) estimatedWidth(text string) float64 {
 	return float64(utf8.RuneCountInString(text)) * s.size * perRune
 }
 
-// capacity returns how many characters fit into a width.
-func (s textStyle) capacity(width float64) int { return max(1, int(width/s.estimatedWidth("x"))) }
+// charactersPerWidth returns how many characters fit into a width.
+func (s textStyle) charactersPerWidth(width float64) int {
+	return max(1, int(width/s.estimatedWidth("x")))
+}
 
 // cutToWidth cuts a text that need not be told from another, such as a title.
 func (s textStyle) cutToWidth(text string, width float64) string {
-	return shorten.Text(text, s.capacity(width))
+	return shorten.Text(text, s.charactersPerWidth(width))
 }
 
 // labelsFor shortens names to a width, and keeps the places where they differ.
 func (s textStyle) labelsFor(names []string, width float64) *shorten.Labels {
-	return shorten.Among(names, s.capacity(width))
+	return shorten.Among(names, s.charactersPerWidth(width))
 }
 
 // wrap breaks a text into lines of a width. It breaks before a parenthesis if it can, and within a word if it must: at best after a hyphen.
 func (s textStyle) wrap(text string, width float64) (lines []string) {
-	perLine := s.capacity(width)
+	perLine := s.charactersPerWidth(width)
 	for utf8.RuneCountInString(text) > perLine {
 		runes := []rune(text)
 		text = string(runes)
@@ -89,8 +91,8 @@ func (s textStyle) wrap(text string, width float64) (lines []string) {
 	return lines
 }
 
-// text writes a text whose baseline is at y.
-func (p *svg) text(x, y float64, style textStyle, text string) {
+// drawText writes a text whose baseline is at y.
+func (p *svg) drawText(x, y float64, style textStyle, text string) {
 	fmt.Fprintf(p, `<text x="%.1f" y="%.1f" font-size="%g" fill="%s"`, x, y, style.size, style.color)
 	if style.bold {
 		p.WriteString(` font-weight="bold"`)
@@ -101,11 +103,11 @@ func (p *svg) text(x, y float64, style textStyle, text string) {
 	fmt.Fprintf(p, ">%s</text>\n", inert.XML(text))
 }
 
-func (p *svg) rect(x, y, width, height float64, color string) {
+func (p *svg) drawRect(x, y, width, height float64, color string) {
 	fmt.Fprintf(p, `<rect x="%.1f" y="%.1f" width="%.1f" height="%.1f" fill="%s"/>`+"\n", x, y, max(width, 0), height, color)
 }
 
-func (p *svg) box(x, y, width, height float64, fill, border string, borderWidth float64) {
+func (p *svg) drawBox(x, y, width, height float64, fill, border string, borderWidth float64) {
 	fmt.Fprintf(p, `<rect x="%.1f" y="%.1f" width="%.1f" height="%.1f" rx="4" fill="%s" stroke="%s" stroke-width="%g"/>`+"\n",
 		x, y, width, height, fill, border, borderWidth)
 }
@@ -125,7 +127,7 @@ const (
 	readMarks
 )
 
-func (p *svg) mark(m readMark, x, y float64) {
+func (p *svg) drawMark(m readMark, x, y float64) {
 	switch m {
 	case freshMark:
 		fmt.Fprintf(p, `<circle cx="%.1f" cy="%.1f" r="2" fill="%s"/>`+"\n", x, y, softColor)

@@ -21,15 +21,15 @@ func (c *Cluster) Claim(ctx context.Context, name string) (epoch int64, leads bo
 	if err != nil || a.Error == protocol.NotController {
 		return 0, false, err
 	}
-	epoch, err = c.elections.last(c.TraceFile(name))
+	epoch, err = c.elections.lastEpoch(c.TraceFile(name))
 	return epoch, true, err
 }
 
 // isElection reports whether a controller of either system traced that it became active.
 func isElection(e *tcp.Entry) bool { return e.What == push.TraceElected || e.What == "active" }
 
-// elections follows the traces of controllers, whose answers do not contain their epoch.
-type elections struct {
+// electionTracker follows the traces of controllers, whose answers do not contain their epoch.
+type electionTracker struct {
 	mu     sync.Mutex
 	traces map[string]*followedTrace // by file
 }
@@ -39,8 +39,8 @@ type followedTrace struct {
 	epoch int64
 }
 
-// last returns the epoch of the last election in a trace.
-func (e *elections) last(file string) (int64, error) {
+// lastEpoch returns the epoch of the last election in a trace.
+func (e *electionTracker) lastEpoch(file string) (int64, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.traces == nil {

@@ -53,7 +53,7 @@ type Cluster struct {
 	clocks  io.Closer           // records the wall clock, for times in ZooKeeper's logs; nil for kraft
 
 	intercept interceptors
-	elections elections
+	elections electionTracker
 }
 
 const (

@@ -78,7 +78,7 @@ func (s *Scenario) playAct(ctx context.Context, w io.Writer, index int, o Option
 	})
 	_, err = io.WriteString(w, p.out.String())
 	if run != nil {
-		err = errors.Join(err, p.keep(run, failure))
+		err = errors.Join(err, p.finishRun(run, failure))
 		if o.Ended != nil {
 			o.Ended(run)
 		}

@@ -14,15 +14,15 @@ import (
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
-// expect compares the verdict with the expected one. The first call checks the history.
-func (p *player) expect(ctx context.Context, s Step) error {
+// checkExpectation compares the verdict with the expected one. The first call checks the history.
+func (p *player) checkExpectation(ctx context.Context, s Step) error {
 	if p.verdict == nil {
-		if err := p.judge(ctx); err != nil {
+		if err := p.checkHistory(ctx); err != nil {
 			return err
 		}
 	}
 	if s.Verb == "cause" {
-		for _, v := range p.paths() {
+		for _, v := range p.verdictsByPath() {
 			for _, a := range v.Anomalies {
 				if strings.HasPrefix(a.Cause, s.Text) {
 					return nil
@@ -31,7 +31,7 @@ func (p *player) expect(ctx context.Context, s Step) error {
 		}
 		return fmt.Errorf("expected an anomaly with the cause %q, found none", s.Text)
 	}
-	v := p.paths()[s.Words[0]]
+	v := p.verdictsByPath()[s.Words[0]]
 	if v == nil {
 		return fmt.Errorf("no read used the path %s", s.Words[0])
 	}
@@ -41,7 +41,7 @@ func (p *player) expect(ctx context.Context, s Step) error {
 		fmt.Fprintf(p.out, " (%s)", strings.Join(found, ", "))
 	}
 	fmt.Fprintln(p.out)
-	if a := proof(v, found); a != nil {
+	if a := selectAnomaly(v, found); a != nil {
 		wrap(p.out, "    ", fmt.Sprintf("%s (%s): %s. Cause: %s.", a.Kind.Title(), a.Kind, a.Text, a.Cause))
 	}
 	if string(v.Verdict) != s.Words[1] {
@@ -55,8 +55,8 @@ func (p *player) expect(ctx context.Context, s Step) error {
 	return nil
 }
 
-// proof returns an anomaly of the first kind that is named, or else the gravest. It is nil if there is none.
-func proof(v *checker.Verdict, named []string) (gravest *checker.Anomaly) {
+// selectAnomaly returns an anomaly of the first kind that is named, or else the gravest. It is nil if there is none.
+func selectAnomaly(v *checker.Verdict, named []string) (gravest *checker.Anomaly) {
 	for i := range v.Anomalies {
 		switch a := &v.Anomalies[i]; {
 		case len(named) > 0 && a.Kind != checker.Kind(named[0]):
@@ -68,14 +68,14 @@ func proof(v *checker.Verdict, named []string) (gravest *checker.Anomaly) {
 	return gravest
 }
 
-func (p *player) paths() map[string]*checker.Verdict {
+func (p *player) verdictsByPath() map[string]*checker.Verdict {
 	if len(p.verdict.Paths) > 0 {
 		return p.verdict.Paths
 	}
 	return map[string]*checker.Verdict{p.path: p.verdict}
 }
 
-func (p *player) judge(ctx context.Context) error {
+func (p *player) checkHistory(ctx context.Context) error {
 	events, err := p.stage.end()
 	if err != nil {
 		return err

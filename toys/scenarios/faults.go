@@ -41,8 +41,8 @@ func parseScheduled(line string) (*nemesis.Step, error) {
 	return step, nil
 }
 
-// hardware returns what real nodes must be started with for the act's faults.
-func (a *Act) hardware() (needed systems.Hardware) {
+// requiredHardware returns what real nodes must be started with for the act's faults.
+func (a *Act) requiredHardware() (needed systems.Hardware) {
 	for _, s := range a.Steps {
 		if s.scheduled != nil {
 			needed |= s.scheduled.Fault().Hardware()

@@ -117,7 +117,7 @@ func (p *player) step(ctx context.Context, s Step) error {
 			}
 		}
 	case "expect", "cause":
-		return p.expect(ctx, s)
+		return p.checkExpectation(ctx, s)
 	}
 	return nil
 }

@@ -62,8 +62,8 @@ func (a *Act) checkOptions() checker.Options {
 	return o
 }
 
-// keep ends the run of an act. Only an act without a verdict is a run that failed.
-func (p *player) keep(run *runs.Run, failure error) error {
+// finishRun ends the run of an act. Only an act without a verdict is a run that failed.
+func (p *player) finishRun(run *runs.Run, failure error) error {
 	if p.verdict == nil {
 		return run.End(runs.Broken, cmp.Or(failure, errOnlySimulated))
 	}

@@ -51,7 +51,7 @@ func (l *Local) launch(ctx context.Context, dir string, a *Act) (*processes.Clus
 		done := l.Starting(a.title())
 		defer done()
 	}
-	return processes.Launch(places.WithHardware(ctx, a.hardware()), processes.Options{Settings: a.settings(), Dir: dir, Containers: l.Containers})
+	return processes.Launch(places.WithHardware(ctx, a.requiredHardware()), processes.Options{Settings: a.settings(), Dir: dir, Containers: l.Containers})
 }
 
 // start starts the cluster of an act in a folder.

@@ -20,26 +20,26 @@ type watchedCluster struct {
 }
 
 func (c *watchedCluster) Kill(ctx context.Context, name string) error {
-	defer c.note(sim.Crashed, name)
+	defer c.recordEntry(sim.Crashed, name)
 	return c.Cluster.Kill(ctx, name)
 }
 
 func (c *watchedCluster) Start(ctx context.Context, name string) error {
-	c.note(sim.Booted, name)
+	c.recordEntry(sim.Booted, name)
 	return c.Cluster.Start(ctx, name)
 }
 
 func (c *watchedCluster) Pause(ctx context.Context, name string) error {
-	defer c.note(sim.Paused, name)
+	defer c.recordEntry(sim.Paused, name)
 	return c.Cluster.Pause(ctx, name)
 }
 
 func (c *watchedCluster) Resume(ctx context.Context, name string) error {
-	c.note(sim.Resumed, name)
+	c.recordEntry(sim.Resumed, name)
 	return c.Cluster.Resume(ctx, name)
 }
 
-func (c *watchedCluster) note(kind sim.EntryKind, name string) {
+func (c *watchedCluster) recordEntry(kind sim.EntryKind, name string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.entries = append(c.entries, sim.Entry{At: c.now(), Kind: kind, Node: node.ID(name)})

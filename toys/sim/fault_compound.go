@@ -76,8 +76,8 @@ func settleDisks(hosts []*host, traits histories.Traits) {
 	}
 }
 
-// selects reports whether a message is one of the requests that a part is about.
-func (w *World) selects(part Fault, e *Envelope) bool {
+// matchesRequest reports whether a message is one of the requests that a part is about.
+func (w *World) matchesRequest(part Fault, e *Envelope) bool {
 	return !e.Answer && e.Kind() == part.Message && w.among(e.From, part.Nodes) && w.among(e.To, part.Peers)
 }
 
@@ -87,7 +87,7 @@ func (w *World) delayNext(part Fault, whole *active) (cancel func()) {
 	whole.fault.NoEffect = "no " + part.Message + " was sent meanwhile"
 	done := false
 	return w.Intercept(func(e *Envelope, fate *Fate) {
-		if done || !w.selects(part, e) {
+		if done || !w.matchesRequest(part, e) {
 			return
 		}
 		done = true

@@ -17,11 +17,11 @@ const (
 const (
 	resetAfter = 20 * time.Millisecond
 	keepWindow = time.Second // counts from the first request that is kept
-	mostKept   = 5
+	maxKept    = 5
 )
 
-// trap takes requests off links.
-type trap struct {
+// requestTrap takes requests off links.
+type requestTrap struct {
 	drops  bool
 	whole  *active
 	sprung time.Duration // when it kept the first request
@@ -31,9 +31,9 @@ type trap struct {
 // setTrap begins a part of one of these kinds. Until a request is caught, the whole fault has no effect.
 func (w *World) setTrap(part Fault, whole *active) (release func()) {
 	whole.fault.NoEffect = "no " + part.Message + " was sent meanwhile"
-	t := &trap{drops: part.Kind == DropRequests, whole: whole}
+	t := &requestTrap{drops: part.Kind == DropRequests, whole: whole}
 	remove := w.Intercept(func(e *Envelope, fate *Fate) {
-		if w.selects(part, e) && t.isDue(w.now) {
+		if w.matchesRequest(part, e) && t.isDue(w.now) {
 			fate.trap = t
 		}
 	})
@@ -45,15 +45,15 @@ func (w *World) setTrap(part Fault, whole *active) (release func()) {
 	}
 }
 
-func (t *trap) isDue(now time.Duration) bool {
+func (t *requestTrap) isDue(now time.Duration) bool {
 	if len(t.kept) == 0 {
 		return true
 	}
 	since := now - t.sprung
-	return since < keepWindow && since >= time.Duration(len(t.kept))*keepWindow/mostKept
+	return since < keepWindow && since >= time.Duration(len(t.kept))*keepWindow/maxKept
 }
 
-func (t *trap) catch(w *World, it *item) {
+func (t *requestTrap) catchRequest(w *World, it *item) {
 	t.whole.fault.NoEffect = ""
 	if it.call != nil {
 		w.respond(it.call, nil, node.ErrReset, w.now+resetAfter)

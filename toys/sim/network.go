@@ -98,7 +98,7 @@ func (w *World) transmit(l *link, it *item, last *time.Duration) {
 		w.drop(it, "the link is cut")
 		return
 	case fate.trap != nil:
-		fate.trap.catch(w, it)
+		fate.trap.catchRequest(w, it)
 		return
 	case l.chance(l.loss):
 		w.drop(it, "chance")
@@ -298,7 +298,7 @@ type Fate struct {
 	Delay  time.Duration // added to the delay of the message, which may then be overtaken
 	Copies int           // how many copies arrive in addition
 
-	trap *trap // that takes the message
+	trap *requestTrap // that takes the message
 }
 
 type interceptor struct {

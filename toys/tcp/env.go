@@ -12,13 +12,13 @@ import (
 type env struct {
 	n    *Node
 	rand *rand.Rand
-	skew skew
+	skew skewedClock
 }
 
 var _ node.Env = (*env)(nil)
 
 func (e *env) Self() node.ID      { return e.n.config.Self }
-func (e *env) Now() time.Duration { return e.skew.at(clock.Now()) }
+func (e *env) Now() time.Duration { return e.skew.readingAt(clock.Now()) }
 func (e *env) Rand() *rand.Rand   { return e.rand }
 func (e *env) Disk() node.Disk    { return e.n.disk }
 func (e *env) Trace(t node.Trace) { e.n.trace.write(t) }
@@ -40,7 +40,7 @@ func (e *env) Call(to node.ID, m node.Message, timeout time.Duration, done func(
 		e.n.loop.post(func() { done(nil, node.ErrUnreachable) })
 		return
 	}
-	p.call(m, e.skew.real(timeout), done)
+	p.call(m, e.skew.realDuration(timeout), done)
 }
 
 func (e *env) After(d time.Duration, f func()) node.Timer {

@@ -113,7 +113,7 @@ func (n *Node) boot() {
 	}
 	name := fnv.New64a()
 	_, _ = io.WriteString(name, string(n.config.Self))
-	n.machine = n.config.New(&env{n: n, skew: skew{file: n.config.Clock, rate: 1}, rand: rand.New(rand.NewPCG(seed, name.Sum64()))})
+	n.machine = n.config.New(&env{n: n, skew: skewedClock{file: n.config.Clock, rate: 1}, rand: rand.New(rand.NewPCG(seed, name.Sum64()))})
 	n.machine.Start()
 }
 

@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// skewEvery is how soon a node notices a change of its clock.
-const skewEvery = 20 * time.Millisecond
+// skewPollInterval is how soon a node notices a change of its clock.
+const skewPollInterval = 20 * time.Millisecond
 
-// skew is a monotonic clock that follows a file; see Config.Clock. It is used only on the loop.
-type skew struct {
+// skewedClock is a monotonic clock that follows a file; see Config.Clock. It is used only on the loop.
+type skewedClock struct {
 	file string
 	// When the file was last read, the real time was since, and this clock showed shown.
 	since, shown time.Duration
@@ -18,13 +18,13 @@ type skew struct {
 	rate         float64
 }
 
-// at returns what the clock shows at a real time.
-func (s *skew) at(now time.Duration) time.Duration {
+// readingAt returns what the clock shows at a real time.
+func (s *skewedClock) readingAt(now time.Duration) time.Duration {
 	if s.file == "" {
 		return now
 	}
 	shown := s.shown + time.Duration(float64(now-s.since)*s.rate)
-	if now-s.since < skewEvery {
+	if now-s.since < skewPollInterval {
 		return shown
 	}
 	s.since = now
@@ -40,12 +40,14 @@ func (s *skew) at(now time.Duration) time.Duration {
 	return s.shown
 }
 
-// real returns how long a duration of this clock takes at its present rate.
-func (s *skew) real(d time.Duration) time.Duration { return time.Duration(float64(d) / s.rate) }
+// realDuration returns how long a duration of this clock takes at its present rate.
+func (s *skewedClock) realDuration(d time.Duration) time.Duration {
+	return time.Duration(float64(d) / s.rate)
+}
 
 // ringAt rings a timer when the node's clock shows a time, however it changes until then.
 func (e *env) ringAt(t *timer, due time.Duration) {
-	t.clock = time.AfterFunc(min(e.skew.real(due-e.Now()), skewEvery), func() {
+	t.clock = time.AfterFunc(min(e.skew.realDuration(due-e.Now()), skewPollInterval), func() {
 		e.n.loop.post(func() {
 			if t.stopped || e.Now() >= due {
 				t.ring()

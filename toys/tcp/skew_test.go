@@ -8,7 +8,7 @@ import (
 )
 
 func TestASkewedClockFollowsItsFileAndNeverGoesBack(t *testing.T) {
-	s := skew{file: filepath.Join(t.TempDir(), "clock"), rate: 1}
+	s := skewedClock{file: filepath.Join(t.TempDir(), "clock"), rate: 1}
 	for i, step := range []struct {
 		file  string
 		shows float64
@@ -19,7 +19,7 @@ func TestASkewedClockFollowsItsFileAndNeverGoesBack(t *testing.T) {
 		if err := os.WriteFile(s.file, []byte(step.file), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		if got := s.at(time.Duration(i+1) * time.Second).Seconds(); got != step.shows {
+		if got := s.readingAt(time.Duration(i+1) * time.Second).Seconds(); got != step.shows {
 			t.Errorf("at %d s with %q it shows %v, want %v", i+1, step.file, got, step.shows)
 		}
 	}

@@ -9,65 +9,65 @@ import (
 
 // This file says what was taken and what was left.
 
-// A reason says why an entry was left.
-type reason string
+// A skipReason says why an entry was left.
+type skipReason string
 
 // What was left for these reasons is known not to be another history, or not to be asked for.
 const (
-	unknown        reason = "not recognized as a history or a log of Kafka"
-	empty          reason = "empty"
-	ignored        reason = "ignored as asked"
-	versionControl reason = "kept by version control"
-	aReport        reason = "a report"
-	special        reason = "not a regular file"
-	repeated       reason = "reached twice through links"
-	deadLink       reason = "a link to nothing"
-	sameHistory    reason = "the same events in another form"
-	incomplete     reason = "only some of the same events, or none"
-	lacksPolls     reason = "Maelstrom leaves the last polls out of it"
-	partOfRun      reason = "made from the history beside it"
-	otherRun       reason = "not the latest run; name it to check it"
-	copyOfRun      reason = "the same run in another folder"
-	notOperations  reason = "only operations are checked"
-	besideHistory  reason = "Kafka's logs; check them with --format kafka-logs"
-	notLogs        reason = "a history, not a log of Kafka"
-	clientLog      reason = "the log of a producer or consumer; name it to get the command that watches its topic"
-	zooKeeperLog   reason = "ZooKeeper's own log, which shows no leaders of partitions; bring state-change.log and controller.log of each Kafka broker"
+	unknown        skipReason = "not recognized as a history or a log of Kafka"
+	empty          skipReason = "empty"
+	ignored        skipReason = "ignored as asked"
+	versionControl skipReason = "kept by version control"
+	aReport        skipReason = "a report"
+	special        skipReason = "not a regular file"
+	repeated       skipReason = "reached twice through links"
+	deadLink       skipReason = "a link to nothing"
+	sameHistory    skipReason = "the same events in another form"
+	incomplete     skipReason = "only some of the same events, or none"
+	lacksPolls     skipReason = "Maelstrom leaves the last polls out of it"
+	partOfRun      skipReason = "made from the history beside it"
+	otherRun       skipReason = "not the latest run; name it to check it"
+	copyOfRun      skipReason = "the same run in another folder"
+	notOperations  skipReason = "only operations are checked"
+	besideHistory  skipReason = "Kafka's logs; check them with --format kafka-logs"
+	notLogs        skipReason = "a history, not a log of Kafka"
+	clientLog      skipReason = "the log of a producer or consumer; name it to get the command that watches its topic"
+	zooKeeperLog   skipReason = "ZooKeeper's own log, which shows no leaders of partitions; bring state-change.log and controller.log of each Kafka broker"
 )
 
 // harmless lists the reasons above. Any other keeps a folder from passing.
-var harmless = []reason{
+var harmless = []skipReason{
 	unknown, aReport, ignored, versionControl, empty, special, repeated, deadLink, sameHistory, incomplete, lacksPolls, partOfRun, otherRun, copyOfRun,
 	notOperations, besideHistory, notLogs, clientLog, zooKeeperLog,
 }
 
 // What was left for these reasons may hold a violation.
 const (
-	unreadable    reason = "could not be read"
-	pipe          reason = "a pipe; name it to read it"
-	packed        reason = "compressed, but not once with gzip or Zstandard; unpack it"
-	pointer       reason = "a pointer of Git LFS, git-annex or DVC; fetch its file"
-	archive       reason = "an archive; unpack it"
-	binaryData    reason = "data in a binary format; save it as JSON or CSV"
-	partlyRead    reason = "could not be read to its end"
-	notRead       reason = "seems to have operations, but could not be read as a history; name it to see why"
-	differs       reason = "its events differ from those of the history beside it; name it to check it"
-	notUnderstood reason = "mentions leadership in a form that is not understood"
+	unreadable    skipReason = "could not be read"
+	pipe          skipReason = "a pipe; name it to read it"
+	packed        skipReason = "compressed, but not once with gzip or Zstandard; unpack it"
+	pointer       skipReason = "a pointer of Git LFS, git-annex or DVC; fetch its file"
+	archive       skipReason = "an archive; unpack it"
+	binaryData    skipReason = "data in a binary format; save it as JSON or CSV"
+	partlyRead    skipReason = "could not be read to its end"
+	notRead       skipReason = "seems to have operations, but could not be read as a history; name it to see why"
+	differs       skipReason = "its events differ from those of the history beside it; name it to check it"
+	notUnderstood skipReason = "mentions leadership in a form that is not understood"
 )
 
-// entry is a file or folder that was left.
-type entry struct {
+// skippedEntry is a file or folder that was left.
+type skippedEntry struct {
 	path string
-	why  reason
+	why  skipReason
 }
 
-func (s *search) leave(path string, why reason) {
-	s.left = append(s.left, entry{path, why})
+func (s *search) skipPath(path string, why skipReason) {
+	s.left = append(s.left, skippedEntry{path, why})
 	s.settled[path] = true
 }
 
-// taken returns the files that were taken, and the folders of runs.
-func (f *Found) taken() []string {
+// takenPaths returns the files that were taken, and the folders of runs.
+func (f *Found) takenPaths() []string {
 	paths := slices.Clone(f.Logs)
 	for _, h := range f.Histories {
 		paths = append(paths, h.Files...)
@@ -91,11 +91,11 @@ func (f *Found) Empty() (paths []string) {
 // Account says what was taken and what was left, and why. Unless all is set, long lists are cut short.
 func (f *Found) Account(all bool) string {
 	text := "took nothing from " + f.Folder
-	if taken := f.taken(); len(taken) > 0 {
-		text = fmt.Sprintf("took %s from %s", f.names(taken, all), f.Folder)
+	if taken := f.takenPaths(); len(taken) > 0 {
+		text = fmt.Sprintf("took %s from %s", f.listPaths(taken, all), f.Folder)
 	}
 	if len(f.left) > 0 {
-		text += "; left " + f.grouped(f.left, all)
+		text += "; left " + f.listByReason(f.left, all)
 	}
 	return text
 }
@@ -103,31 +103,31 @@ func (f *Found) Account(all bool) string {
 // Doubt names what may be a history and was not read, and so keeps the folder from passing. It is ""
 // if there is nothing.
 func (f *Found) Doubt() string {
-	open := slices.DeleteFunc(slices.Clone(f.left), func(e entry) bool { return slices.Contains(harmless, e.why) })
+	open := slices.DeleteFunc(slices.Clone(f.left), func(e skippedEntry) bool { return slices.Contains(harmless, e.why) })
 	if len(open) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("not all of %s was checked: %s; to do without, name the other files", f.Folder, f.grouped(open, false))
+	return fmt.Sprintf("not all of %s was checked: %s; to do without, name the other files", f.Folder, f.listByReason(open, false))
 }
 
 // Unexplained names what strict input does not accept: all that was not read for want of a known format,
 // except in the folders of Jepsen's runs. It is "" if there is nothing.
 func (f *Found) Unexplained() string {
-	open := slices.DeleteFunc(slices.Clone(f.left), func(e entry) bool {
-		isOfJepsen := slices.ContainsFunc(f.jepsenRuns, func(run string) bool { return within(e.path, run) })
+	open := slices.DeleteFunc(slices.Clone(f.left), func(e skippedEntry) bool {
+		isOfJepsen := slices.ContainsFunc(f.jepsenRuns, func(run string) bool { return isWithin(e.path, run) })
 		return slices.Contains(harmless, e.why) && (e.why != unknown || isOfJepsen)
 	})
 	if len(open) == 0 {
 		return ""
 	}
 	return fmt.Sprintf("strict input needs a mapping for files in %s: %s; if they are no histories, list them in a file for --mapping, as in\n\nignore-files: [%q]",
-		f.Folder, f.grouped(open, false), f.names([]string{open[0].path}, true))
+		f.Folder, f.listByReason(open, false), f.listPaths([]string{open[0].path}, true))
 }
 
-// grouped lists entries by their reasons.
-func (f *Found) grouped(entries []entry, all bool) string {
-	var order []reason
-	paths := map[reason][]string{}
+// listByReason lists entries by their reasons.
+func (f *Found) listByReason(entries []skippedEntry, all bool) string {
+	var order []skipReason
+	paths := map[skipReason][]string{}
 	for _, e := range entries {
 		if paths[e.why] == nil {
 			order = append(order, e.why)
@@ -136,13 +136,13 @@ func (f *Found) grouped(entries []entry, all bool) string {
 	}
 	var groups []string
 	for _, why := range order {
-		groups = append(groups, fmt.Sprintf("%s (%s)", f.names(paths[why], all), why))
+		groups = append(groups, fmt.Sprintf("%s (%s)", f.listPaths(paths[why], all), why))
 	}
 	return strings.Join(groups, "; ")
 }
 
-// names lists paths as seen from the folder.
-func (f *Found) names(paths []string, all bool) string {
+// listPaths lists paths as seen from the folder.
+func (f *Found) listPaths(paths []string, all bool) string {
 	const few = 3
 	more := ""
 	if !all && len(paths) > few+1 {

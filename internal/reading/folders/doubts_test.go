@@ -33,7 +33,7 @@ func searched(t *testing.T, files tree) (found *Found, taken string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return found, strings.ReplaceAll(found.names(found.taken(), true), ",", "")
+	return found, strings.ReplaceAll(found.listPaths(found.takenPaths(), true), ",", "")
 }
 
 var preamble = strings.Repeat("INFO installing a package of the database\n", 2000)

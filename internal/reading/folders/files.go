@@ -20,8 +20,8 @@ import (
 // headBytes is how much of a file decides what it is.
 const headBytes = 1 << 16
 
-// begin returns how the text in a file begins, or why there is none.
-func begin(path string) (head []byte, why reason) {
+// readHead returns how the text in a file begins, or why there is none.
+func readHead(path string) (head []byte, why skipReason) {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		if info.Mode()&os.ModeNamedPipe != 0 { // opening it would wait
 			return nil, pipe
@@ -45,7 +45,7 @@ func begin(path string) (head []byte, why reason) {
 	if len(head) < headBytes && len(bytes.TrimSpace(head)) == 0 {
 		return nil, empty
 	}
-	if why := opaque(path, head); why != "" {
+	if why := whyNotSearchable(path, head); why != "" {
 		return nil, why
 	}
 	return head, ""
@@ -67,8 +67,8 @@ func (s *search) withText(path string, read func(*histories.Plaintext) error) er
 	return read(text)
 }
 
-// find reports whether a line of a file matches. If none does, the whole file must have been read.
-func (s *search) find(path string, matches func(line []byte) bool) (found bool, err error) {
+// hasMatchingLine reports whether a line of a file matches. If none does, the whole file must have been read.
+func (s *search) hasMatchingLine(path string, matches func(line []byte) bool) (found bool, err error) {
 	err = s.withText(path, func(text *histories.Plaintext) error {
 		found, err = findLine(text, matches)
 		if !found && text.Cut() {
@@ -79,8 +79,8 @@ func (s *search) find(path string, matches func(line []byte) bool) (found bool, 
 	return found, err
 }
 
-// take takes a file as a history of its own.
-func (s *search) take(path string, test Test) {
+// addHistory takes a file as a history of its own.
+func (s *search) addHistory(path string, test Test) {
 	h := History{Name: path, Files: []string{path}, Test: test}
 	if test.Promises() {
 		h.Folder = filepath.Dir(path)
@@ -105,15 +105,15 @@ func (s *search) isHistory(path string, head []byte) bool {
 	return head != nil && !isReport(path, head) && (formats.IsHistoryWith(s.Read, head) || invokes.Match(head))
 }
 
-// file takes or leaves a file, or keeps it for a second look.
-func (s *search) file(path string) {
-	switch head, why := begin(path); {
+// visitFile takes or leaves a file, or keeps it for a second look.
+func (s *search) visitFile(path string) {
+	switch head, why := readHead(path); {
 	case why != "":
-		s.leave(path, why)
+		s.skipPath(path, why)
 	case kafkalogs.Detect(head) && !s.isHistory(path, head[:min(len(head), headBytes/16)]): // there may be thousands
 		s.Logs = append(s.Logs, path)
 	case s.isHistory(path, head):
-		s.take(path, Test{})
+		s.addHistory(path, Test{})
 	default:
 		s.texts = append(s.texts, path)
 	}
@@ -144,18 +144,18 @@ var header = regexp.MustCompile(`^("?[A-Za-z][\w ]*"?[,;|\t] ?){3,}"?[A-Za-z][\w
 // adoptTexts takes the texts that begin with the fields of operations, or with most of the first words
 // of a history. They are probably damaged or need a flag, and their reader will say which.
 func (s *search) adoptTexts() {
-	const samples, firstWords, leastWords = 20, 12, 4
+	const samples, firstWords, minSharedWords = 20, 12, 4
 	var vocabularies [][][]byte
 	for _, h := range s.Histories[:min(samples, len(s.Histories))] {
 		if len(h.Files) == 1 && !isLog(h.Name) {
-			head, _ := begin(h.Files[0])
+			head, _ := readHead(h.Files[0])
 			words := word.FindAll(head, firstWords)
 			slices.SortFunc(words, bytes.Compare)
 			vocabularies = append(vocabularies, slices.CompactFunc(words, bytes.Equal))
 		}
 	}
 	for _, path := range s.texts {
-		head, _ := begin(path)
+		head, _ := readHead(path)
 		if isReport(path, head) {
 			continue
 		}
@@ -167,9 +167,9 @@ func (s *search) adoptTexts() {
 					shared++
 				}
 			}
-			return shared >= leastWords && 3*shared >= 2*len(words)
+			return shared >= minSharedWords && 3*shared >= 2*len(words)
 		}) {
-			s.take(path, Test{})
+			s.addHistory(path, Test{})
 		}
 	}
 }
@@ -177,40 +177,40 @@ func (s *search) adoptTexts() {
 // searchToEnd reads a text that does not begin like a history, since one may follow a preamble of any
 // length. It takes or leaves the file if it finds operations, or cannot tell.
 func (s *search) searchToEnd(path string) {
-	if head, _ := begin(path); isReport(path, head) {
-		s.leave(path, aReport)
+	if head, _ := readHead(path); isReport(path, head) {
+		s.skipPath(path, aReport)
 		return
 	}
-	found, err := s.find(path, new(operationFinder).see)
+	found, err := s.hasMatchingLine(path, new(operationFinder).scanLine)
 	if err != nil {
-		s.leave(path, partlyRead)
+		s.skipPath(path, partlyRead)
 	}
 	if !found {
 		return
 	}
 	events := 0
 	if err := s.readEvents(path, func(*histories.Event) { events++ }); err != nil || events == 0 {
-		s.leave(path, notRead)
+		s.skipPath(path, notRead)
 		return
 	}
-	s.take(path, Test{})
+	s.addHistory(path, Test{})
 }
 
 // scanTexts reads the texts to their ends, and takes those in which Kafka tells of leadership. A
 // rotated log may begin in a stack trace, and a console's output with other programs.
 func (s *search) scanTexts() {
 	for _, path := range s.texts {
-		if why := s.scan(path); why == "" {
+		if why := s.scanForKafkaLog(path); why == "" {
 			s.Logs = append(s.Logs, path)
 		} else {
-			s.leave(path, why)
+			s.skipPath(path, why)
 		}
 	}
 	slices.Sort(s.Logs)
 }
 
-// scan returns why a text is not one of Kafka's logs, or "".
-func (s *search) scan(path string) (why reason) {
+// scanForKafkaLog returns why a text is not one of Kafka's logs, or "".
+func (s *search) scanForKafkaLog(path string) (why skipReason) {
 	err := s.withText(path, func(text *histories.Plaintext) error {
 		why = scanLog(text, path)
 		return nil
@@ -221,7 +221,7 @@ func (s *search) scan(path string) (why reason) {
 	return why
 }
 
-func scanLog(text io.Reader, path string) reason {
+func scanLog(text io.Reader, path string) skipReason {
 	rest := bufio.NewReaderSize(text, headBytes)
 	head, _ := rest.Peek(headBytes)
 	for len(head) > 0 && head[0] == 0 { // a log that was truncated while open begins with zeros

@@ -37,7 +37,7 @@ type Found struct {
 	Folder     string
 	Histories  []History
 	Logs       []string // of Kafka
-	left       []entry
+	left       []skippedEntry
 	jepsenRuns []string
 }
 
@@ -49,8 +49,8 @@ type Options struct {
 	PreferLogs bool
 }
 
-// mostEntries limits the search of a folder that was named by mistake, such as a home.
-const mostEntries = 100_000
+// maxEntries limits the search of a folder that was named by mistake, such as a home.
+const maxEntries = 100_000
 
 type search struct {
 	Found
@@ -66,13 +66,13 @@ type search struct {
 // Search searches a folder and those below it, and follows links. Of a store, it takes the latest run.
 func Search(ctx context.Context, folder string, o Options) (*Found, error) {
 	folder = filepath.Clean(folder)
-	s := &search{Found: Found{Folder: folder}, Options: o, ctx: ctx, root: resolved(folder), seen: map[string]bool{}, settled: map[string]bool{}}
-	if err := s.visit(folder); err != nil {
+	s := &search{Found: Found{Folder: folder}, Options: o, ctx: ctx, root: resolvePath(folder), seen: map[string]bool{}, settled: map[string]bool{}}
+	if err := s.visitPath(folder); err != nil {
 		return nil, err
 	}
 	if o.PreferLogs {
 		for _, h := range s.Histories {
-			s.leave(h.Name, notLogs)
+			s.skipPath(h.Name, notLogs)
 		}
 		s.Histories = nil
 	}
@@ -84,10 +84,10 @@ func Search(ctx context.Context, folder string, o Options) (*Found, error) {
 		return &s.Found, ctx.Err()
 	}
 	for _, path := range s.texts {
-		s.leave(path, unknown)
+		s.skipPath(path, unknown)
 	}
 	for _, path := range s.Logs {
-		s.leave(path, besideHistory)
+		s.skipPath(path, besideHistory)
 	}
 	s.Logs = nil
 	return &s.Found, ctx.Err()
@@ -113,8 +113,8 @@ func (s *search) findHistories() {
 	s.Logs = slices.DeleteFunc(s.Logs, isSettled)
 }
 
-// resolved returns the absolute path without links, or "" if a link leads nowhere.
-func resolved(path string) string {
+// resolvePath returns the absolute path without links, or "" if a link leads nowhere.
+func resolvePath(path string) string {
 	path, err := filepath.Abs(path)
 	if err == nil {
 		path, err = filepath.EvalSymlinks(path)
@@ -125,13 +125,13 @@ func resolved(path string) string {
 	return path
 }
 
-// within reports whether a path is a folder or lies below it.
-func within(path, folder string) bool {
+// isWithin reports whether a path is a folder or lies below it.
+func isWithin(path, folder string) bool {
 	rel, err := filepath.Rel(folder, path)
 	return err == nil && filepath.IsLocal(rel)
 }
 
-func exists(folder string, names ...string) bool {
+func containsAny(folder string, names ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool {
 		_, err := os.Stat(filepath.Join(folder, name))
 		return err == nil
@@ -139,40 +139,40 @@ func exists(folder string, names ...string) bool {
 }
 
 // IsRun reports whether a folder is a run of stalemate.
-func IsRun(folder string) bool { return exists(folder, runs.InfoFile) }
+func IsRun(folder string) bool { return containsAny(folder, runs.InfoFile) }
 
-// visit takes or leaves one entry.
-func (s *search) visit(path string) error {
+// visitPath takes or leaves one entry.
+func (s *search) visitPath(path string) error {
 	s.entries++
-	if s.entries > mostEntries {
-		return fmt.Errorf("%s: expected at most %d files and folders in it, found more; name a folder further down", s.Folder, mostEntries)
+	if s.entries > maxEntries {
+		return fmt.Errorf("%s: expected at most %d files and folders in it, found more; name a folder further down", s.Folder, maxEntries)
 	}
-	real := resolved(path)
+	real := resolvePath(path)
 	info, err := os.Stat(path)
 	switch name := filepath.Base(path); {
 	case path != s.Folder && s.isIgnored(path):
-		s.leave(path, ignored)
+		s.skipPath(path, ignored)
 	case err != nil && slices.Contains(storeLinks, name):
-		s.leave(path, deadLink)
+		s.skipPath(path, deadLink)
 	case err != nil:
-		s.leave(path, unreadable)
-	case s.seen[real], real != s.root && within(s.root, real):
-		s.leave(path, repeated)
+		s.skipPath(path, unreadable)
+	case s.seen[real], real != s.root && isWithin(s.root, real):
+		s.skipPath(path, repeated)
 	case info.IsDir() && path != s.Folder && slices.Contains([]string{".git", ".hg", ".svn"}, name):
-		s.leave(path, versionControl)
+		s.skipPath(path, versionControl)
 	case info.IsDir():
 		s.seen[real] = true
-		return s.folder(path)
+		return s.visitFolder(path)
 	default:
 		s.seen[real] = true
-		s.file(path)
+		s.visitFile(path)
 	}
 	return s.ctx.Err()
 }
 
 // isIgnored reports whether the mapping has a pattern for the name of an entry, or for its path in the folder.
 func (s *search) isIgnored(file string) bool {
-	inFolder := filepath.ToSlash(s.names([]string{file}, true))
+	inFolder := filepath.ToSlash(s.listPaths([]string{file}, true))
 	return slices.ContainsFunc(s.Read.IgnoreFiles, func(pattern string) bool {
 		byName, _ := path.Match(pattern, filepath.Base(file)) // a bad pattern matches nothing
 		byPath, _ := path.Match(pattern, inFolder)
@@ -180,14 +180,14 @@ func (s *search) isIgnored(file string) bool {
 	})
 }
 
-// folder searches a folder that has not been seen before.
-func (s *search) folder(dir string) error {
-	paths, err := list(dir)
+// visitFolder searches a folder that has not been seen before.
+func (s *search) visitFolder(dir string) error {
+	paths, err := listFolder(dir)
 	switch {
 	case err != nil && dir == s.Folder:
 		return err
 	case err != nil:
-		s.leave(dir, unreadable)
+		s.skipPath(dir, unreadable)
 		return nil
 	case s.PreferLogs: // the nodes' logs may be in any run
 	case IsRun(dir):
@@ -198,10 +198,10 @@ func (s *search) folder(dir string) error {
 	case isEtcdReport(paths):
 		paths = s.etcdReport(dir, paths)
 	default:
-		if err := s.store(dir, paths); err != nil {
+		if err := s.visitStore(dir, paths); err != nil {
 			return err
 		}
-		if forms := existing(dir, historyFiles); len(forms) > 0 {
+		if forms := existingPaths(dir, historyFiles); len(forms) > 0 {
 			s.takeForm(forms, Test{})
 		}
 	}
@@ -214,15 +214,15 @@ func (s *search) visitAll(paths []string) error {
 		if s.settled[path] {
 			continue
 		}
-		if err := s.visit(path); err != nil {
+		if err := s.visitPath(path); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// list returns the paths in a folder. Links come last, so that a file is known by its own name.
-func list(dir string) ([]string, error) {
+// listFolder returns the paths in a folder. Links come last, so that a file is known by its own name.
+func listFolder(dir string) ([]string, error) {
 	entries, err := os.ReadDir(dir)
 	var paths, links []string
 	for _, e := range entries {
@@ -244,7 +244,7 @@ func isEtcdClient(path string) bool {
 }
 
 func isEtcdReport(paths []string) bool {
-	return slices.ContainsFunc(paths, func(path string) bool { return isEtcdClient(path) && exists(path, operationsFile) })
+	return slices.ContainsFunc(paths, func(path string) bool { return isEtcdClient(path) && containsAny(path, operationsFile) })
 }
 
 // etcdReport takes the operations of all clients of a report as one history, as they share one clock.
@@ -256,19 +256,19 @@ func (s *search) etcdReport(dir string, paths []string) (others []string) {
 			others = append(others, path)
 			continue
 		}
-		files, err := list(path)
+		files, err := listFolder(path)
 		if err != nil {
-			s.leave(path, unreadable)
+			s.skipPath(path, unreadable)
 		}
 		for _, file := range files {
-			_, why := begin(file)
+			_, why := readHead(file)
 			switch name := filepath.Base(file); {
 			case slices.Contains(compressedToo("watch.json"), name):
-				s.leave(file, notOperations)
+				s.skipPath(file, notOperations)
 			case !slices.Contains(compressedToo(operationsFile), name):
 				others = append(others, file)
 			case why == empty:
-				s.leave(file, empty)
+				s.skipPath(file, empty)
 			default:
 				h.Files = append(h.Files, file)
 			}

@@ -66,7 +66,7 @@ func TestWhatIsTaken(t *testing.T) {
 		name  string
 		files tree
 		taken string
-		left  reason // one of the reasons
+		left  skipReason // one of the reasons
 		doubt bool
 	}{
 		{"the newest run", tree{older + "history.edn": edn, newer + "history.edn": edn}, newer + "history.edn", otherRun, false},
@@ -101,8 +101,8 @@ func TestWhatIsTaken(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", c.name, err)
 		}
-		taken := strings.ReplaceAll(found.names(found.taken(), true), ",", "")
-		if taken != c.taken || (found.Doubt() != "") != c.doubt || (c.left != "" && !slices.ContainsFunc(found.left, func(e entry) bool { return e.why == c.left })) {
+		taken := strings.ReplaceAll(found.listPaths(found.takenPaths(), true), ",", "")
+		if taken != c.taken || (found.Doubt() != "") != c.doubt || (c.left != "" && !slices.ContainsFunc(found.left, func(e skippedEntry) bool { return e.why == c.left })) {
 			t.Errorf("%s: %s; doubt: %q", c.name, found.Account(true), found.Doubt())
 		}
 	}
@@ -125,12 +125,12 @@ func TestEveryFileIsAccountedFor(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		named := found.taken()
+		named := found.takenPaths()
 		for _, e := range found.left {
 			named = append(named, e.path)
 		}
 		for name := range files {
-			if !slices.ContainsFunc(named, func(path string) bool { return within(filepath.Join(dir, name), path) }) {
+			if !slices.ContainsFunc(named, func(path string) bool { return isWithin(filepath.Join(dir, name), path) }) {
 				t.Errorf("seed %d: %s is missing in: %s", seed, name, found.Account(true))
 			}
 		}

@@ -23,7 +23,7 @@ type form struct {
 	// logged is set if the file is a log, or the saved output of a test.
 	logged bool
 	// why is set if the file may have more events than could be read.
-	why reason
+	why skipReason
 }
 
 // takeForm takes the best of the forms of one history. paths are in the order of preference. A
@@ -50,17 +50,17 @@ func (s *search) takeForm(paths []string, test Test) {
 		case f.path == best.path:
 			s.takeRecorded(f.path, test)
 		case f.why != "":
-			s.leave(f.path, f.why)
+			s.skipPath(f.path, f.why)
 		case !best.includes(f) && isNamedByJepsen(f.path):
-			s.leave(f.path, differs)
+			s.skipPath(f.path, differs)
 		case !best.includes(f): // it is another history
-			s.take(f.path, test)
+			s.addHistory(f.path, test)
 		case len(f.events) < len(best.events):
-			s.leave(f.path, incomplete)
+			s.skipPath(f.path, incomplete)
 		case test.pollsInText && slices.Contains(compressedToo("history.edn"), filepath.Base(f.path)):
-			s.leave(f.path, lacksPolls)
+			s.skipPath(f.path, lacksPolls)
 		default:
-			s.leave(f.path, sameHistory)
+			s.skipPath(f.path, sameHistory)
 		}
 	}
 }
@@ -70,7 +70,7 @@ func (s *search) takeRecorded(path string, test Test) {
 	if isLog(path) {
 		test.Notes = append(slices.Clip(test.Notes), "the events are those in Jepsen's log, and have no times; if the test was aborted, its end was not checked")
 	}
-	s.take(path, test)
+	s.addHistory(path, test)
 }
 
 // includes reports whether f has all events of another form, and in the same order. Workers write to
@@ -98,7 +98,7 @@ func (f form) includes(other form) bool {
 // readForm reads the events of a form.
 func (s *search) readForm(path string, test Test) form {
 	f := form{path: path}
-	if _, why := begin(path); why != "" {
+	if _, why := readHead(path); why != "" {
 		if why != empty && why != unknown {
 			f.why = why
 		}
@@ -108,16 +108,16 @@ func (s *search) readForm(path string, test Test) form {
 	err := s.readEvents(path, func(e *histories.Event) {
 		// Maelstrom leaves the results of the last polls out of history.edn.
 		withValue := (e.Type == histories.Invoke || e.Type == histories.OK) && !(test.pollsInText && e.F == "poll")
-		f.events = append(f.events, digest(e, withValue))
+		f.events = append(f.events, hashEvent(e, withValue))
 	})
 	if err == nil {
 		return f
 	}
-	matches := new(operationFinder).see
+	matches := new(operationFinder).scanLine
 	if isLog(path) { // which also prints the options of the test
 		matches = isTextEvent
 	}
-	if found, err := s.find(path, matches); found || err != nil {
+	if found, err := s.hasMatchingLine(path, matches); found || err != nil {
 		f.why = notRead
 	}
 	return f
@@ -138,9 +138,9 @@ func (s *search) readEvents(path string, take func(*histories.Event)) error {
 
 var digestSeed = maphash.MakeSeed()
 
-// digest sums up an event in a way that all forms agree on. They differ in quotes, in the order
+// hashEvent sums up an event in a way that all forms agree on. They differ in quotes, in the order
 // within maps and sets, and in whether a key is part of the value, so only the words count.
-func digest(e *histories.Event, withValue bool) uint64 {
+func hashEvent(e *histories.Event, withValue bool) uint64 {
 	var h maphash.Hash
 	h.SetSeed(digestSeed)
 	h.WriteString(strconv.Itoa(e.Process.Client) + " " + strconv.Itoa(int(e.Type)) + " " + e.F)
@@ -162,8 +162,8 @@ func digest(e *histories.Event, withValue bool) uint64 {
 	return h.Sum64()
 }
 
-// existing returns the paths of those names that a folder has. A link to nothing counts.
-func existing(dir string, names []string) (paths []string) {
+// existingPaths returns the paths of those names that a folder has. A link to nothing counts.
+func existingPaths(dir string, names []string) (paths []string) {
 	for _, name := range names {
 		path := filepath.Join(dir, name)
 		if _, err := os.Lstat(path); err == nil {

@@ -22,10 +22,10 @@ var (
 )
 
 func isJepsenRun(dir string) bool {
-	if exists(dir, compressedToo(logFile)...) || exists(dir, binaryFiles...) {
+	if containsAny(dir, compressedToo(logFile)...) || containsAny(dir, binaryFiles...) {
 		return true
 	}
-	return exists(dir, historyFiles...) && (exists(dir, resultsFile) || isDated(resolved(dir)))
+	return containsAny(dir, historyFiles...) && (containsAny(dir, resultsFile) || isDated(resolvePath(dir)))
 }
 
 func isLog(path string) bool { return slices.Contains(compressedToo(logFile), filepath.Base(path)) }
@@ -43,20 +43,20 @@ func (s *search) jepsenRun(dir string, paths []string) error {
 		if slices.Contains(forms, path) {
 			s.settled[path] = true
 		} else if slices.Contains(derivedEntries, filepath.Base(path)) {
-			s.leave(path, partOfRun)
+			s.skipPath(path, partOfRun)
 		}
 	}
 	before := len(s.Histories)
-	if err := s.store(dir, paths); err != nil {
+	if err := s.visitStore(dir, paths); err != nil {
 		return err
 	}
 	if err := s.visitAll(paths); err != nil {
 		return err
 	}
 	// Jepsen also leaves a log without events where it is started, above its store.
-	if len(forms) == 1 && isLog(forms[0]) && len(s.Histories) > before && !isDated(resolved(dir)) {
+	if len(forms) == 1 && isLog(forms[0]) && len(s.Histories) > before && !isDated(resolvePath(dir)) {
 		if f := s.readForm(forms[0], test); len(f.events) == 0 && f.why == "" {
-			s.leave(forms[0], unknown)
+			s.skipPath(forms[0], unknown)
 			return nil
 		}
 	}
@@ -73,28 +73,28 @@ func (s *search) formsIn(dir string, paths []string, test Test) []string {
 	if test.pollsInText {
 		names = compressedToo("history.txt", "history.edn")
 	}
-	forms := existing(dir, names)
+	forms := existingPaths(dir, names)
 	for _, path := range paths {
 		if isLog(path) || slices.Contains(forms, path) || slices.Contains(derivedEntries, filepath.Base(path)) {
 			continue
 		}
-		if head, _ := begin(path); s.isHistory(path, head) || (head != nil && s.hasTextEvents(path)) {
+		if head, _ := readHead(path); s.isHistory(path, head) || (head != nil && s.hasTextEvents(path)) {
 			forms = append(forms, path)
 		}
 	}
-	forms = append(forms, existing(dir, compressedToo(logFile))...)
+	forms = append(forms, existingPaths(dir, compressedToo(logFile))...)
 	if len(forms) == 0 { // the reader explains that it cannot read these
-		binary := existing(dir, binaryFiles)
+		binary := existingPaths(dir, binaryFiles)
 		return binary[:min(1, len(binary))]
 	}
 	return forms
 }
 
 func (s *search) hasTextEvents(path string) bool {
-	head, _ := begin(path)
+	head, _ := readHead(path)
 	if isReport(path, head) {
 		return false
 	}
-	found, _ := s.find(path, isTextEvent) // an error shows when the file is visited
+	found, _ := s.hasMatchingLine(path, isTextEvent) // an error shows when the file is visited
 	return found
 }

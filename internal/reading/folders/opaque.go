@@ -16,7 +16,7 @@ import (
 
 // signatures has how such files begin, after one layer of gzip or Zstandard is removed.
 var signatures = []struct {
-	why    reason
+	why    skipReason
 	begins []string
 }{
 	{packed, []string{
@@ -37,8 +37,8 @@ var annexPointer = regexp.MustCompile(`^(/|(\.\./)*\.git/)annex/objects/\S+\s*$`
 // not text is encoded in a way that has no signature, as in history.jsonl.br or history.gob.
 var dataExtensions = []string{"jsonl", "ndjson", "json", "edn", "csv", "tsv", "br", "gob", "pb", "msgpack", "cbor", "bson", "pickle", "pkl"}
 
-// opaque returns why a file with this beginning cannot be searched as text, or "".
-func opaque(path string, head []byte) reason {
+// whyNotSearchable returns why a file with this beginning cannot be searched as text, or "".
+func whyNotSearchable(path string, head []byte) skipReason {
 	begins := func(signature string) bool { return bytes.HasPrefix(head, []byte(signature)) }
 	extension := filepath.Ext(path)
 	if (extension == ".jar" && begins("PK")) || begins("\x00\x05\x16\x07") { // a program; the attributes of a file from macOS

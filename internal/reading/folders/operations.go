@@ -91,8 +91,8 @@ func (f *operationFinder) seeRow(line []byte) bool {
 	return f.functions[found] == reading|writing
 }
 
-// see looks at the next line, and reports whether it completes an operation.
-func (f *operationFinder) see(line []byte) bool {
+// scanLine looks at the next line, and reports whether it completes an operation.
+func (f *operationFinder) scanLine(line []byte) bool {
 	if isTextEvent(line) || f.seeRow(line) {
 		return true
 	}
@@ -106,7 +106,7 @@ func (f *operationFinder) see(line []byte) bool {
 			to++
 		}
 		if isHeader || isField(line, from, to) {
-			if f.field(line[from:to], f.position+int64(to), isHeader || holdsNumber(line[to:])) {
+			if f.noteField(line[from:to], f.position+int64(to), isHeader || holdsNumber(line[to:])) {
 				return true
 			}
 		}
@@ -116,8 +116,8 @@ func (f *operationFinder) see(line []byte) bool {
 	return false
 }
 
-// field notes a name at a position, and reports whether it completes an operation.
-func (f *operationFinder) field(name []byte, position int64, number bool) bool {
+// noteField notes a name at a position, and reports whether it completes an operation.
+func (f *operationFinder) noteField(name []byte, position int64, number bool) bool {
 	var buffer [16]byte
 	r, known := fieldRoles[string(firstWord(buffer[:0], name))]
 	if !known {
@@ -179,7 +179,7 @@ func isTextEvent(line []byte) bool {
 
 // hasOperations reports whether a text has something like an operation.
 func hasOperations(text []byte) bool {
-	found, _ := findLine(bytes.NewReader(text), new(operationFinder).see) // reading from memory does not fail
+	found, _ := findLine(bytes.NewReader(text), new(operationFinder).scanLine) // reading from memory does not fail
 	return found
 }
 

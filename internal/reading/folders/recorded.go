@@ -63,10 +63,10 @@ func TestIn(dir string) Test {
 	has := func(keys ...string) bool {
 		return !slices.ContainsFunc(keys, func(key string) bool { return !bytes.Contains(results, []byte(":"+key+" ")) })
 	}
-	workload := log.workload()
+	workload := log.maelstromWorkload()
 	source := logFile
-	if log.silent() && (has("net", "servers", "msg-count") || IsFolder(filepath.Join(dir, "node-logs"))) {
-		workload = filepath.Base(filepath.Dir(resolved(dir)))
+	if log.isEmpty() && (has("net", "servers", "msg-count") || IsFolder(filepath.Join(dir, "node-logs"))) {
+		workload = filepath.Base(filepath.Dir(resolvePath(dir)))
 		source = "the name of the test's folder"
 		for key, name := range map[string]string{"stable-count": "g-set", "acceptable": "pn-counter", "worst-realtime-lag": "kafka"} {
 			if has(key, "servers") && maelstromWorkloads[workload].Model != maelstromWorkloads[name].Model {
@@ -76,12 +76,12 @@ func TestIn(dir string) Test {
 		}
 	}
 	t, maelstrom := maelstromWorkloads[workload]
-	models := log.option("consistency-models", "expected-consistency-model")
+	models := log.optionValues("consistency-models", "expected-consistency-model")
 	switch {
 	case maelstrom:
 		t.Workload = fmt.Sprintf("Maelstrom's workload %s, according to %s", workload, source)
 		if t.Level == checker.Eventual && results != nil { // only a test that ended has results
-			t.FinalReads = log.clients()
+			t.FinalReads = log.clientCount()
 		}
 		if t.Level != checker.StrictSerializable {
 			models = nil // the option has a default, but only transactions use it
@@ -132,10 +132,10 @@ func levelOf(models []string) (checker.Level, bool) {
 
 // readSome returns the beginning of a file of a run, or nothing.
 func readSome(dir, name string) []byte {
-	const most = 1 << 20
+	const maxBytes = 1 << 20
 	for _, name := range compressedToo(name) {
 		path := filepath.Join(dir, name)
-		if _, why := begin(path); why != "" {
+		if _, why := readHead(path); why != "" {
 			continue
 		}
 		file, err := os.Open(path)
@@ -145,7 +145,7 @@ func readSome(dir, name string) []byte {
 		defer file.Close()
 		if text, err := histories.Decompress(file); err == nil {
 			defer text.Close()
-			some, _ := io.ReadAll(io.LimitReader(text, most))
+			some, _ := io.ReadAll(io.LimitReader(text, maxBytes))
 			return some
 		}
 	}
@@ -184,11 +184,11 @@ var (
 	optionWord = regexp.MustCompile(`[\w.-]+`)
 )
 
-func (l testLog) silent() bool { return l.words == nil && l.testMap == "" }
+func (l testLog) isEmpty() bool { return l.words == nil && l.testMap == "" }
 
-// option returns the values of the first of some options that the test has. The map has
+// optionValues returns the values of the first of some options that the test has. The map has
 // the defaults too, so it counts before the command line.
-func (l testLog) option(names ...string) []string {
+func (l testLog) optionValues(names ...string) []string {
 	entries := topEntry.FindAllStringSubmatch(l.testMap, -1)
 	for _, name := range names {
 		if i := slices.IndexFunc(entries, func(e []string) bool { return e[1] == name }); i >= 0 {
@@ -196,15 +196,15 @@ func (l testLog) option(names ...string) []string {
 		}
 	}
 	for _, name := range names {
-		if value := l.flag("--" + name); value != "" {
+		if value := l.flagValue("--" + name); value != "" {
 			return optionWord.FindAllString(value, -1)
 		}
 	}
 	return nil
 }
 
-// flag returns the last value that the command line gives to a flag with one of these names.
-func (l testLog) flag(names ...string) (value string) {
+// flagValue returns the last value that the command line gives to a flag with one of these names.
+func (l testLog) flagValue(names ...string) (value string) {
 	for i, word := range l.words {
 		switch name, attached, ok := strings.Cut(strings.Trim(word, `"`), "="); {
 		case word == "--": // the rest is for the nodes
@@ -219,22 +219,22 @@ func (l testLog) flag(names ...string) (value string) {
 	return value
 }
 
-// clients returns how many clients worked at once, or 0. On the command line, 2n means two for
+// clientCount returns how many clients worked at once, or 0. On the command line, 2n means two for
 // each node, and the default is 1n.
-func (l testLog) clients() int {
-	count, perNode := strings.CutSuffix(cmp.Or(strings.Join(l.option("concurrency"), ""), "1n"), "n")
+func (l testLog) clientCount() int {
+	count, perNode := strings.CutSuffix(cmp.Or(strings.Join(l.optionValues("concurrency"), ""), "1n"), "n")
 	n, _ := strconv.Atoi(count)
 	if perNode {
-		nodes, _ := strconv.Atoi(l.flag("--node-count"))
+		nodes, _ := strconv.Atoi(l.flagValue("--node-count"))
 		n *= nodes
 	}
 	return n
 }
 
-// workload returns the workload if the test is Maelstrom's, or "".
-func (l testLog) workload() string {
-	named := l.flag("-w", "--workload")
-	if recorded := l.option("workload"); len(recorded) == 1 && strings.Contains(l.testMap, ":workload") {
+// maelstromWorkload returns the workload if the test is Maelstrom's, or "".
+func (l testLog) maelstromWorkload() string {
+	named := l.flagValue("-w", "--workload")
+	if recorded := l.optionValues("workload"); len(recorded) == 1 && strings.Contains(l.testMap, ":workload") {
 		named = recorded[0]
 	}
 	_, known := maelstromWorkloads[named]
@@ -243,9 +243,9 @@ func (l testLog) workload() string {
 		return named
 	case strings.Contains(l.testMap, "#object["): // of another program
 		return ""
-	case known && (l.flag("--bin") != "" || l.words == nil):
+	case known && (l.flagValue("--bin") != "" || l.words == nil):
 		return named
-	case named == "" && l.flag("--bin") != "" && l.flag("--node-count") != "":
+	case named == "" && l.flagValue("--bin") != "" && l.flagValue("--node-count") != "":
 		return "lin-kv" // the default
 	}
 	return ""

@@ -47,25 +47,25 @@ func parseRun(path string) (_ storedRun, ok bool) {
 		zone += "00"
 	}
 	began, err := time.Parse("20060102T150405Z0700", parts[1]+zone)
-	return storedRun{path, resolved(path), began, parts[2] != ""}, err == nil
+	return storedRun{path, resolvePath(path), began, parts[2] != ""}, err == nil
 }
 
 // widestZone is how far a local time can be from UTC.
 const widestZone = 14 * time.Hour
 
-// before reports whether a run certainly began before another. 12:00+0900 is before 05:00Z. If only
+// beganBefore reports whether a run certainly began before another. 12:00+0900 is before 05:00Z. If only
 // one of them has a zone, the other may be in any.
-func (r storedRun) before(other storedRun) bool {
+func (r storedRun) beganBefore(other storedRun) bool {
 	if r.zoned != other.zoned {
 		return r.began.Add(widestZone).Before(other.began)
 	}
 	return r.began.Before(other.began)
 }
 
-// store visits the latest run and leaves the others, if dir is a store or the folder of one test.
+// visitStore visits the latest run and leaves the others, if dir is a store or the folder of one test.
 // If it is not certain which run is the latest, it visits each that may be. That includes the one to
 // which the link points.
-func (s *search) store(dir string, paths []string) error {
+func (s *search) visitStore(dir string, paths []string) error {
 	all, links := s.storeEntries(paths)
 	if len(all) == 0 {
 		return nil
@@ -78,30 +78,30 @@ func (s *search) store(dir string, paths []string) error {
 		}
 		s.settled[link] = true
 		isLatest := link == filepath.Join(dir, storeLinks[0])
-		copied := resolved(link) != resolved(run)
+		copied := resolvePath(link) != resolvePath(run)
 		switch {
 		case isLatest && copied:
 			taken = append(taken, link)
-			s.leave(run, copyOfRun)
+			s.skipPath(run, copyOfRun)
 		case isLatest:
 			taken = append(taken, link)
 			s.settled[run] = true
 		case copied:
-			s.leave(link, copyOfRun)
+			s.skipPath(link, copyOfRun)
 		}
 	}
 	for _, run := range all {
 		switch {
 		case s.settled[run.path]:
-		case slices.ContainsFunc(all, run.before):
-			s.leave(run.path, otherRun)
+		case slices.ContainsFunc(all, run.beganBefore):
+			s.skipPath(run.path, otherRun)
 		default:
 			s.settled[run.path] = true
 			taken = append(taken, run.path)
 		}
 	}
 	for _, path := range taken {
-		if err := s.visit(path); err != nil {
+		if err := s.visitPath(path); err != nil {
 			return err
 		}
 	}
@@ -118,7 +118,7 @@ func (s *search) storeEntries(paths []string) (all []storedRun, links []string) 
 		}
 		entries := []string{path}
 		if !isDated(path) && !isLink(path) && IsFolder(path) {
-			entries, _ = list(path) // an error shows when the folder is visited
+			entries, _ = listFolder(path) // an error shows when the folder is visited
 		}
 		for _, entry := range entries {
 			run, dated := parseRun(entry)
@@ -136,7 +136,7 @@ func (s *search) storeEntries(paths []string) (all []storedRun, links []string) 
 
 // standsFor returns the run to which an entry is a link, or "". Archives turn a link into a copy.
 func standsFor(link string, all []storedRun) string {
-	target := resolved(link)
+	target := resolvePath(link)
 	for _, run := range all {
 		if run.real == target {
 			return run.path
@@ -162,7 +162,7 @@ func isCopy(dir, original string) bool {
 	if !slices.Equal(names(dir), names(original)) {
 		return false
 	}
-	for _, path := range existing(original, slices.Concat(historyFiles, compressedToo(logFile), []string{runs.InfoFile, runs.HistoryFile})) {
+	for _, path := range existingPaths(original, slices.Concat(historyFiles, compressedToo(logFile), []string{runs.InfoFile, runs.HistoryFile})) {
 		sum := checksum(path)
 		if sum == nil || !bytes.Equal(sum, checksum(filepath.Join(dir, filepath.Base(path)))) {
 			return false

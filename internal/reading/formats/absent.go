@@ -7,20 +7,20 @@ import (
 // Programs write "no value" in many ways: as null, "", 0, NotFound, or by leaving the field out. Some
 // also leave out a value that is 0 or "". This file tells these cases apart.
 
-// values is what the operations show about the types of their values.
-type values struct {
+// valueKinds is what the operations show about the types of their values.
+type valueKinds struct {
 	blanks         bool // the file may have results such as ""
 	appends, lists bool
 }
 
-func (v *values) see(it *item) {
+func (v *valueKinds) observeEvent(it *item) {
 	v.appends = v.appends || it.F == "append"
 	v.lists = v.lists || it.Value.Kind() == histories.ListKind
 }
 
-// present turns results such as "" and NotFound into nil, unless a client wrote them or they are the
+// normalizeAbsentValue turns results such as "" and NotFound into nil, unless a client wrote them or they are the
 // initial value. A table has no types, so where text is appended, numbers become text too.
-func (r *reading) present(it *item) {
+func (r *reading) normalizeAbsentValue(it *item) {
 	if !r.values.blanks || !it.Process.IsClient() {
 		return
 	}
@@ -47,7 +47,7 @@ func (r *reading) standsForNone(v histories.Value) bool {
 		if v == r.Initial || r.holds(fact{test: wasWritten, value: v}) {
 			return false
 		}
-		r.note("%s is read as no value", v.EDN())
+		r.addNote("%s is read as no value", v.EDN())
 		return true
 	})
 }
@@ -77,13 +77,13 @@ func (f *file) tellsZeroFromNone() bool {
 			return true
 		}
 	}
-	return f.cols.has(missingRole) || f.holds(fact{test: readsReturnNil})
+	return f.cols.hasRole(missingRole) || f.holds(fact{test: readsReturnNil})
 }
 
 // askAboutZero asks whether 0 is also what a key holds before its first write. The choice for that takes
 // 0 for no value wherever it stands.
 func (f *file) askAboutZero() {
-	if f.isAsked("zero") {
+	if f.hasQuestion("zero") {
 		return
 	}
 	literal := map[string]string{scopedWord("read", f.result.name, "0"): meaningNames[happened]}
@@ -96,8 +96,8 @@ func (f *file) askAboutZero() {
 			isNone[scopedWord(place.function, u.name, "0")] = meaningNames[absent]
 		}
 	}
-	f.ask(&question{
-		about: "zero", field: f.result.name, example: f.example(), text: "it is not clear whether a read returns 0 for a key without a value",
+	f.addQuestion(&question{
+		id: "zero", field: f.result.name, example: f.currentExample(), text: "it is not clear whether a read returns 0 for a key without a value",
 		choices: []choice{
 			{text: "0 is only ever a value that was written", Mapping: Mapping{Words: literal}},
 			{text: "0 also stands for no value", Mapping: Mapping{Words: isNone}, support: excuse},
@@ -113,8 +113,8 @@ func (f *file) meaningOfZero(function string, r role) meaning {
 	return 0
 }
 
-// written returns what a change wrote, given the value in its record.
-func (f *file) written(function string, v histories.Value) histories.Value {
+// writtenValue returns what a change wrote, given the value in its record.
+func (f *file) writtenValue(function string, v histories.Value) histories.Value {
 	switch {
 	case v.IsNil() && f.omitsZero():
 		return f.zeroValue()
@@ -124,11 +124,11 @@ func (f *file) written(function string, v histories.Value) histories.Value {
 	return v
 }
 
-// expected returns what a cas expected, given the value in its record.
-func (f *file) expected(v histories.Value) histories.Value {
+// expectedValue returns what a cas expected, given the value in its record.
+func (f *file) expectedValue(v histories.Value) histories.Value {
 	switch {
 	case f.layout.explicit:
-	case v.IsNil() && f.omitsZero() && !f.cols.lists(expectedRole) && f.holds(fact{test: wasWritten, value: f.zeroValue()}):
+	case v.IsNil() && f.omitsZero() && !f.cols.recordHasRole(expectedRole) && f.holds(fact{test: wasWritten, value: f.zeroValue()}):
 		return f.zeroValue()
 	case v.IsNil() && f.mayOmitExpectedZero():
 		switch f.layout.scopedMeaning("cas", f.cols.columnOf(expectedRole).name, zero) {
@@ -151,7 +151,7 @@ func (f *file) expected(v histories.Value) histories.Value {
 // never writes false.
 func (f *file) mayOmitExpectedZero() bool {
 	c := f.cols
-	isLeftOut := c.has(expectedRole) && (f.isTable || !c.lists(expectedRole))
+	isLeftOut := c.hasRole(expectedRole) && (f.isTable || !c.recordHasRole(expectedRole))
 	return isLeftOut && f.omitsZero() && f.zeroValue() == zero && !f.holds(fact{test: spellsFalse, field: c.columnOf(foundRole).name})
 }
 
@@ -159,15 +159,15 @@ func (f *file) mayOmitExpectedZero() bool {
 // another way to say that there is no value. With strict input it asks in any file.
 func (f *file) askAboutExpectedZero() {
 	c := f.cols
-	if (!f.tellsZeroFromNone() && !f.Strict) || !c.has(expectedRole) || f.isAsked("expected zero") {
+	if (!f.tellsZeroFromNone() && !f.Strict) || !c.hasRole(expectedRole) || f.hasQuestion("expected zero") {
 		return
 	}
 	field := c.columnOf(expectedRole).name
 	means := func(m meaning) Mapping {
 		return Mapping{Words: map[string]string{scopedWord("cas", field, "0"): meaningNames[m]}}
 	}
-	f.ask(&question{
-		about: "expected zero", field: field, example: f.example(), text: "it is not clear what a cas expects with 0, which nobody wrote",
+	f.addQuestion(&question{
+		id: "expected zero", field: field, example: f.currentExample(), text: "it is not clear what a cas expects with 0, which nobody wrote",
 		choices: []choice{{text: "it expects no value", Mapping: means(absent)}, {text: "it expects the number", Mapping: means(happened)}},
 	})
 }
@@ -176,8 +176,8 @@ func (f *file) askAboutExpectedZero() {
 // matters only if a flag tells such a value from none. Otherwise nil serves for both.
 func (f *file) omitsZero() bool {
 	c := f.cols
-	hasNull := !f.isTable && (c.lists(valueRole) || c.lists(newRole)) && c.get(valueRole).IsNil() && c.get(newRole).IsNil()
-	return !f.layout.explicit && c.has(foundRole) && !hasNull
+	hasNull := !f.isTable && (c.recordHasRole(valueRole) || c.recordHasRole(newRole)) && c.get(valueRole).IsNil() && c.get(newRole).IsNil()
+	return !f.layout.explicit && c.hasRole(foundRole) && !hasNull
 }
 
 // zeroValue returns 0, or "" if the clients write text.

@@ -25,19 +25,19 @@ func (r *reading) hasIdleFields() bool { return len(r.idle) > 0 }
 
 func (r *reading) noteIdleFields() {
 	if text := r.idleFieldsNote(); text != "" {
-		r.note("%s", text)
+		r.addNote("%s", text)
 	}
 }
 
 func (r *reading) idleFieldsNote() string {
-	const mostListed = 100
+	const maxListed = 100
 	names := r.idleNames()
 	if len(names) == 0 {
 		return ""
 	}
-	list := strings.Join(names[:min(len(names), mostListed)], ", ")
-	if len(names) > mostListed {
-		list += fmt.Sprintf(" and %d more", len(names)-mostListed)
+	list := strings.Join(names[:min(len(names), maxListed)], ", ")
+	if len(names) > maxListed {
+		list += fmt.Sprintf(" and %d more", len(names)-maxListed)
 	}
 	return "ignored fields: " + list + "; --field gives one a role"
 }
@@ -50,22 +50,22 @@ func (r *reading) noteIdleEntries() {
 	idle.DurationUnit = ""
 	idle.LeaderPer = ""
 	isInFiles := func(pattern string) bool {
-		return slices.ContainsFunc(r.names, func(name string) bool { return relate(pattern, name) != 0 })
+		return slices.ContainsFunc(r.names, func(name string) bool { return relationOf(pattern, name) != 0 })
 	}
 	maps.DeleteFunc(idle.Functions, func(name, _ string) bool { return r.usedFunctions[name] })
 	maps.DeleteFunc(idle.Words, func(key, _ string) bool { return r.usedWords[key] })
 	maps.DeleteFunc(idle.Returns, func(name, _ string) bool {
-		return r.usedFunctions[name] || r.usedFunctions[synonymOf(fold(name))] || (name == "add" && r.hasSteps())
+		return r.usedFunctions[name] || r.usedFunctions[synonymOf(foldName(name))] || (name == "add" && r.hasSteps())
 	})
 	idle.Ignore = slices.DeleteFunc(idle.Ignore, isInFiles)
 	idle.Skip = slices.DeleteFunc(idle.Skip, isInFiles)
 	if idle.IsSet() {
-		r.note("nothing in the input matches %s", idle.flags())
+		r.addNote("nothing in the input matches %s", idle.formatFlags())
 	}
 }
 
-// A reason is the value of a field for which an operation did not simply succeed.
-type reason struct {
+// An outcomeReason is the value of a field for which an operation did not simply succeed.
+type outcomeReason struct {
 	meaning meaning
 	field   string
 	value   histories.Value
@@ -76,12 +76,12 @@ type reason struct {
 type endings []reasonCount
 
 type reasonCount struct {
-	reason
+	outcomeReason
 	n int
 }
 
-func (all *endings) count(r reason) {
-	const mostValues = 3 // of one field, with one meaning
+func (all *endings) countReason(r outcomeReason) {
+	const maxValues = 3 // of one field, with one meaning
 	alike := 0
 	for i := range *all {
 		c := &(*all)[i]
@@ -89,7 +89,7 @@ func (all *endings) count(r reason) {
 			continue
 		}
 		alike++
-		if c.value == r.value || alike == mostValues {
+		if c.value == r.value || alike == maxValues {
 			c.n++
 			c.varies = c.varies || c.value != r.value
 			return
@@ -114,7 +114,7 @@ type omission struct {
 	n   int
 }
 
-func (all *omissions) count(why string) {
+func (all *omissions) countReason(why string) {
 	i := slices.IndexFunc(*all, func(o omission) bool { return o.why == why })
 	if i < 0 {
 		i = len(*all)
@@ -139,7 +139,7 @@ func (r *reading) noteEndings() {
 			}
 		}
 		if len(reasons) > 0 {
-			r.note("%s: %s", kind.text, strings.Join(reasons, ", "))
+			r.addNote("%s: %s", kind.text, strings.Join(reasons, ", "))
 		}
 	}
 	var reasons []string
@@ -147,6 +147,6 @@ func (r *reading) noteEndings() {
 		reasons = append(reasons, fmt.Sprintf("%d %s", o.n, o.why))
 	}
 	if len(reasons) > 0 {
-		r.note("operations that are left out: %s", strings.Join(reasons, ", "))
+		r.addNote("operations that are left out: %s", strings.Join(reasons, ", "))
 	}
 }

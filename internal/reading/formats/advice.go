@@ -26,9 +26,9 @@ func (f *file) adviseOnRoles(s *sample) string {
 		return ""
 	}
 	if l.tellsRoles() {
-		field := cmp.Or(l.first("role"), l.first("follower"), l.first("leader"))
+		field := cmp.Or(l.firstField("role"), l.firstField("follower"), l.firstField("leader"))
 		if len(l.of["epoch"]) > 0 {
-			return fmt.Sprintf("fill in %s and %s on every answer", field, l.first("epoch"))
+			return fmt.Sprintf("fill in %s and %s on every answer", field, l.firstField("epoch"))
 		}
 		return fmt.Sprintf("fill in %s on every answer, and %s", field, adviceOnTerms)
 	}
@@ -43,46 +43,46 @@ func (f *file) adviseOnRoles(s *sample) string {
 	advice := fmt.Sprintf("give each answer %s (leader or follower)", what)
 	if f.isTable {
 		header := slices.Concat(f.raw[0].fields, added)
-		if row := f.row(header, slices.Concat(answer, added)); len(row) <= maxAdvisedLine {
-			return fmt.Sprintf("%s, as in the header %s and the row %s", advice, f.cells(fieldNames([]record{{fields: header}})), row)
+		if row := f.formatRow(header, slices.Concat(answer, added)); len(row) <= maxAdvisedLine {
+			return fmt.Sprintf("%s, as in the header %s and the row %s", advice, f.formatCells(fieldNames([]record{{fields: header}})), row)
 		}
-		return fmt.Sprintf("%s, in the columns %s", advice, f.cells(fieldNames([]record{{fields: added}})))
+		return fmt.Sprintf("%s, in the columns %s", advice, f.formatCells(fieldNames([]record{{fields: added}})))
 	}
-	if line := f.object(slices.Concat(answer, added)); len(answer) > 0 && len(line) <= maxAdvisedLine {
+	if line := f.formatObject(slices.Concat(answer, added)); len(answer) > 0 && len(line) <= maxAdvisedLine {
 		return advice + ", as in " + line
 	}
-	return advice + ", as in " + f.object(added)
+	return advice + ", as in " + f.formatObject(added)
 }
 
 // exampleOfResignation returns a line in which the first leader of the sample resigns when the second takes over.
 // It returns "" if the sample has no two leaders.
 func (f *file) exampleOfResignation(s *sample) string {
 	l := f.layout
-	leads := slices.DeleteFunc(slices.Clone(s.raw), func(rec record) bool { return word(rec.get(l.first("f"))) != "leads" })
+	leads := slices.DeleteFunc(slices.Clone(s.raw), func(rec record) bool { return wordOf(rec.get(l.firstField("f"))) != "leads" })
 	if len(leads) < 2 {
 		return ""
 	}
 	var fields []histories.Field
 	for _, field := range leads[1].fields {
 		switch {
-		case field.Name == epochField || field.Name == l.first("index"):
+		case field.Name == epochField || field.Name == l.firstField("index"):
 			continue
-		case field.Name == l.first("f"):
+		case field.Name == l.firstField("f"):
 			field.Value = histories.String("resigns")
 		case slices.Contains(l.of["node"], field.Name):
 			field.Value = leads[0].get(field.Name)
 		}
 		fields = append(fields, field)
 	}
-	return f.line(fields)
+	return f.formatRecord(fields)
 }
 
-// line writes some fields as a record of the file.
-func (f *file) line(fields []histories.Field) string {
+// formatRecord writes some fields as a record of the file.
+func (f *file) formatRecord(fields []histories.Field) string {
 	if f.isTable {
-		return f.row(f.raw[0].fields, fields)
+		return f.formatRow(f.raw[0].fields, fields)
 	}
-	return f.object(fields)
+	return f.formatObject(fields)
 }
 
 // unusedName returns the first of two names, or the second if the sample already uses the first.
@@ -97,16 +97,16 @@ func unusedName(s *sample, name, other string) string {
 func (f *file) firstAnswer(s *sample) []histories.Field {
 	l := f.layout
 	for i, rec := range s.records {
-		isCall := !l.intervals && l.meaning(rec.get(l.first("type"))) == called
-		if !isCall && !isFaultProcess(rec.get(l.first("process"))) {
+		isCall := !l.intervals && l.meaningOf(rec.get(l.firstField("type"))) == called
+		if !isCall && !isFaultProcess(rec.get(l.firstField("process"))) {
 			return s.raw[i].fields
 		}
 	}
 	return nil
 }
 
-// object writes some fields as an object of JSON, or as a map if the file is EDN.
-func (f *file) object(fields []histories.Field) string {
+// formatObject writes some fields as an object of JSON, or as a map if the file is EDN.
+func (f *file) formatObject(fields []histories.Field) string {
 	var entries []string
 	for _, field := range fields {
 		if f.isEDN {
@@ -123,22 +123,22 @@ func (f *file) object(fields []histories.Field) string {
 	return "{" + strings.Join(entries, ",") + "}"
 }
 
-// row writes some fields as a row of the table with these columns.
-func (f *file) row(columns, fields []histories.Field) string {
+// formatRow writes some fields as a row of the table with these columns.
+func (f *file) formatRow(columns, fields []histories.Field) string {
 	var cells []string
 	for _, column := range columns {
 		v := record{fields: fields}.get(column.Name)
-		text := word(v)
+		text := wordOf(v)
 		if v.Kind() == histories.ListKind {
 			list, _ := v.MarshalJSON()
 			text = string(list)
 		}
 		cells = append(cells, text)
 	}
-	return f.cells(cells)
+	return f.formatCells(cells)
 }
 
-func (f *file) cells(cells []string) string {
+func (f *file) formatCells(cells []string) string {
 	var text strings.Builder
 	w := csv.NewWriter(&text)
 	w.Comma = f.comma
@@ -165,7 +165,7 @@ func (f *file) refuseForeignEvents() error {
 
 // refuseEventInTable returns the error for an event in JSON among the rows of a table.
 func (f *file) refuseEventInTable(event record) error {
-	return cmp.Or(f.refuseIfForeign(event, f.raw), f.at(event).fail("expected a row of the table, found an event in JSON; write its fields into the columns"))
+	return cmp.Or(f.refuseIfForeign(event, f.raw), f.newItemAt(event).errorf("expected a row of the table, found an event in JSON; write its fields into the columns"))
 }
 
 // refuseIfForeign returns an error that translates an event, unless it has the field names of the operations.
@@ -173,7 +173,7 @@ func (f *file) refuseIfForeign(event record, operations []record) error {
 	if len(operations) == 0 {
 		return nil
 	}
-	l, _, err := detect(f.found.With(f.Mapping), operations, nil)
+	l, _, err := detectLayout(f.found.With(f.Mapping), operations, nil)
 	if err != nil || l.untimed {
 		return nil
 	}
@@ -182,17 +182,17 @@ func (f *file) refuseIfForeign(event record, operations []record) error {
 		clock = cmp.Or(l.stampRole, callRole)
 	}
 	isMissing := func(role string) bool {
-		return len(l.of[role]) > 0 && !slices.ContainsFunc(event.fields, func(field histories.Field) bool { return relates(l.of[role], field.Name, same) })
+		return len(l.of[role]) > 0 && !slices.ContainsFunc(event.fields, func(field histories.Field) bool { return hasRelation(l.of[role], field.Name, same) })
 	}
 	if !isMissing("process") && !isMissing("f") && !(l.intervals && isMissing(roleNames[clock])) {
 		return nil
 	}
 	f.changed = true // package histories alone would complain about the first operation
 	if len(l.of["process"]) == 0 {
-		return f.at(event).fail("this event needs a file whose operations name their client; add a field such as client to each")
+		return f.newItemAt(event).errorf("this event needs a file whose operations name their client; add a field such as client to each")
 	}
-	line := f.line(translateEvent(l, event, clock))
-	return f.at(event).fail("this event has other field names than the operations; write it like them, with its time on their clock:\n  %s", line)
+	line := f.formatRecord(translateEvent(l, event, clock))
+	return f.newItemAt(event).errorf("this event has other field names than the operations; write it like them, with its time on their clock:\n  %s", line)
 }
 
 // translateEvent returns the fields of an event under the names of a layout. clock is the role of its time there.
@@ -208,7 +208,7 @@ func translateEvent(l *layout, event record, clock role) (fields []histories.Fie
 		if role == "type" && l.intervals {
 			continue
 		}
-		field.Name = cmp.Or(l.first(role), field.Name)
+		field.Name = cmp.Or(l.firstField(role), field.Name)
 		fields = append(fields, field)
 	}
 	return fields
@@ -237,7 +237,7 @@ func (r *rowReader) eventAhead() []histories.Field {
 	var rec record
 	pairs, _ := object.Pairs()
 	for _, p := range pairs {
-		rec.fields = append(rec.fields, histories.Field{Name: word(p.Key), Value: p.Value})
+		rec.fields = append(rec.fields, histories.Field{Name: wordOf(p.Key), Value: p.Value})
 	}
 	if !isOwnEvent(rec) {
 		return nil

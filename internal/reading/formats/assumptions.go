@@ -16,11 +16,11 @@ type assumption struct {
 	flags  string
 }
 
-// assume notes the first such choice of a question. flags select it.
-func (s *readingSearch) assume(q *question, c choice, other Answer, flags Mapping) {
+// addAssumption notes the first such choice of a question. flags select it.
+func (s *readingSearch) addAssumption(q *question, c choice, other Answer, flags Mapping) {
 	isAnswer := other == passes || other == fails || other == undecided || (other == notTried && s.answer == passes)
-	if isAnswer && c.support != excuse && !slices.ContainsFunc(s.assumed, func(a assumption) bool { return a.about == q.about }) {
-		s.assumed = append(s.assumed, assumption{q, c, other, flags.flags()})
+	if isAnswer && c.support != excuse && !slices.ContainsFunc(s.assumed, func(a assumption) bool { return a.id == q.id }) {
+		s.assumed = append(s.assumed, assumption{q, c, other, flags.formatFlags()})
 	}
 }
 
@@ -29,7 +29,7 @@ func describeAssumptions(all []assumption) (sentences []string) {
 	for len(all) > 0 {
 		first := all[0]
 		isAlike := func(a assumption) bool {
-			return a.about == first.about || (a.isAboutRole && first.isAboutRole && a.choice.text == first.choice.text && a.other == first.other)
+			return a.id == first.id || (a.isAboutRole && first.isAboutRole && a.choice.text == first.choice.text && a.other == first.other)
 		}
 		var fields, flags []string
 		for _, a := range all {

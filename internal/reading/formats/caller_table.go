@@ -10,7 +10,7 @@ type callerTable[V any] struct {
 	more    map[caller]V // those that did not fit into the list
 }
 
-const mostListedCallers = 32
+const maxListedCallers = 32
 
 func (t *callerTable[V]) len() int { return len(t.callers) + len(t.more) }
 
@@ -25,7 +25,7 @@ func (t *callerTable[V]) has(who caller) bool {
 // set adds an entry, or replaces it.
 func (t *callerTable[V]) set(who caller, v V) {
 	t.take(who)
-	if len(t.callers) < mostListedCallers {
+	if len(t.callers) < maxListedCallers {
 		t.callers = append(t.callers, who)
 		t.values = append(t.values, v)
 		return

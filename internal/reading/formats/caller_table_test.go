@@ -10,7 +10,7 @@ func TestACallerTableIsAMap(t *testing.T) {
 	var table callerTable[int]
 	want := map[caller]int{}
 	for i := range 5000 {
-		who := caller(random.IntN(3 * mostListedCallers))
+		who := caller(random.IntN(3 * maxListedCallers))
 		if random.IntN(2) == 0 {
 			table.set(who, i)
 			want[who] = i

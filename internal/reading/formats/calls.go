@@ -51,33 +51,33 @@ type call struct {
 	skipped bool
 }
 
-// half completes an event with what its other half says. It returns 0 if both are left out.
-func (f *file) half(it *item, m meaning, skip string) (n int, err error) {
+// pairCallAndReturn completes an event with what its other half says. It returns 0 if both are left out.
+func (f *file) pairCallAndReturn(it *item, m meaning, skip string) (n int, err error) {
 	c := &f.calls
 	if c.named == nil {
 		c.named = map[histories.Value]caller{}
 	}
 	who := c.byClient(it.Process)
 	id := f.cols.get(idRole)
-	byID := f.cols.has(idRole)
+	byID := f.cols.hasRole(idRole)
 	if byID {
 		who = c.byID(id)
 	}
 	if m == called {
 		if it.F == none {
-			skip = f.unwanted()
+			skip = f.unmappedFunctionReason()
 		}
 		c.last = who
 		if skip != "" {
-			f.omitted.count(skip)
+			f.omitted.countReason(skip)
 			c.open.set(who, call{skipped: true})
 			return 0, nil
 		}
-		if err := f.request(it); err != nil {
+		if err := f.setCallValue(it); err != nil {
 			return 0, err
 		}
 		if byID {
-			f.occupy(it)
+			f.assignFreeClient(it)
 		}
 		c.open.set(who, call{f: it.F, value: it.Value, process: it.Process})
 		return 1, nil
@@ -96,10 +96,10 @@ func (f *file) half(it *item, m meaning, skip string) (n int, err error) {
 		it.Process = asked.process
 		c.busy.take(c.byClient(asked.process))
 	} else if byID && it.Type != histories.Info {
-		return 0, fmt.Errorf("expected the id of an open call, found %.40q; if the field %s pairs nothing, set --field id=none", id, f.layout.first("id"))
+		return 0, fmt.Errorf("expected the id of an open call, found %.40q; if the field %s pairs nothing, set --field id=none", id, f.layout.firstField("id"))
 	}
 	holdsAnswer := f.layout.input == f.layout.output && f.layout.input != "" // in the field of the function
-	hadCondition := it.F == "write" && asked.f == "cas" && f.cols.has(conditionRole)
+	hadCondition := it.F == "write" && asked.f == "cas" && f.cols.hasRole(conditionRole)
 	if it.F == "" || holdsAnswer || hadCondition {
 		it.F = cmp.Or(asked.f, it.F)
 	}
@@ -108,20 +108,20 @@ func (f *file) half(it *item, m meaning, skip string) (n int, err error) {
 		return 1, nil
 	}
 	request := item{Event: histories.Event{F: it.F, Value: asked.value}}
-	err = f.answer(&request, it, m)
+	err = f.setResponse(&request, it, m)
 	if asked.held != nil && request.F != asked.f {
 		asked.held.F, asked.held.Value = request.F, request.Value
 	}
 	return 1, err
 }
 
-// occupy gives a call a client without an open operation. Ids allow several of one client at a time,
+// assignFreeClient gives a call a client without an open operation. Ids allow several of one client at a time,
 // and porcupine needs no clients at all.
-func (f *file) occupy(it *item) {
+func (f *file) assignFreeClient(it *item) {
 	c := &f.calls
 	if it.Process == nobody || c.busy.has(c.byClient(it.Process)) {
 		if f.trial == nil {
-			f.note("calls are paired with returns by their ids; those without a free client get a new number")
+			f.addNote("calls are paired with returns by their ids; those without a free client get a new number")
 		}
 		const firstSpare = 1_000_000
 		c.spare++
@@ -134,11 +134,11 @@ func (f *file) occupy(it *item) {
 	c.busy.set(c.byClient(it.Process), struct{}{})
 }
 
-// hold delays events while an operation is open whose result will change its call.
-func (f *file) hold(it *item) error {
+// holdOrEmit delays events while an operation is open whose result will change its call.
+func (f *file) holdOrEmit(it *item) error {
 	c := &f.calls
 	if !f.layout.rewrites || f.layout.intervals {
-		return f.emit(it)
+		return f.emitEvent(it)
 	}
 	kept := *it
 	kept.Extra = slices.Clone(it.Extra)
@@ -152,15 +152,15 @@ func (f *file) hold(it *item) error {
 	if c.open.len() > 0 {
 		return nil
 	}
-	return f.release()
+	return f.releaseHeldEvents()
 }
 
-// release passes on the events that were delayed.
-func (f *file) release() error {
+// releaseHeldEvents passes on the events that were delayed.
+func (f *file) releaseHeldEvents() error {
 	held := f.calls.held
 	f.calls.held = nil
 	for _, it := range held {
-		if err := f.emit(it); err != nil {
+		if err := f.emitEvent(it); err != nil {
 			return err
 		}
 	}

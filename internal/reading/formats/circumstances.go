@@ -23,7 +23,7 @@ func (r *reading) isCircumstance(field string) bool {
 			continue
 		}
 		u := g.fields[field]
-		if u == nil || u.happened < g.happened || u.has(isOutcome) || (isConditional(g.function) && u.only(isFlag)) {
+		if u == nil || u.happened < g.happened || u.hasValue(isOutcome) || (isConditional(g.function) && u.hasOnly(isFlag)) {
 			return false
 		}
 	}
@@ -32,8 +32,8 @@ func (r *reading) isCircumstance(field string) bool {
 
 // hasResultsBeside reports whether a field is not needed for the results of reads or increments.
 func (r *reading) hasResultsBeside(field string) bool {
-	return !r.hasSteps() && r.survey.anywhere(writes, field, func(v histories.Value) bool { return !v.IsNil() }) &&
-		(r.survey.returns("read").results > 0 || r.survey.usage("read", field).only(isFlag))
+	return !r.hasSteps() && r.survey.anyReturnHas(writesItsValue, field, func(v histories.Value) bool { return !v.IsNil() }) &&
+		(r.survey.countReturns("read").results > 0 || r.survey.fieldUsage("read", field).hasOnly(isFlag))
 }
 
 // unlikelyIf returns a suspect whose choices are all unsupported if a condition holds.

@@ -65,7 +65,7 @@ type columns struct {
 	*layout
 	byName  map[string]*column
 	joins   bool // an event cannot be understood without its other half
-	with    [roleCount][]use
+	with    [roleCount][]columnUse
 	sole    [roleCount]*column // if get need not choose
 	signals []*signal
 	shapes  *shapes
@@ -105,17 +105,17 @@ type column struct {
 	tried         int    // see checkExtras
 }
 
-// use is a column that has a role.
-type use struct {
+// columnUse is a column that has a role.
+type columnUse struct {
 	*column
 	rank int
 	tag  histories.Value // if set, the role is in the column's name, as in {"Put": …}
 }
 
-// mostNames limits the different names of fields in one file.
-const mostNames = 100_000
+// maxFieldNames limits the different names of fields in one file.
+const maxFieldNames = 100_000
 
-func compile(l *layout, names []string) *columns {
+func compileColumns(l *layout, names []string) *columns {
 	c := &columns{layout: l, byName: map[string]*column{}, shapes: newShapes(), hasDurations: l.hasDurations(), tellsRoles: l.tellsRoles()}
 	c.joins = !l.explicit || l.steps || len(l.Returns)+len(l.Skip) > 0 || slices.Contains(slices.Collect(maps.Values(l.Functions)), none) ||
 		slices.ContainsFunc(roleNames[idRole:stateRole], func(role string) bool { return len(l.of[role]) > 0 }) || l.hasScopedWords()
@@ -123,15 +123,15 @@ func compile(l *layout, names []string) *columns {
 		c.sole[r] = new(column) // in no row
 	}
 	for _, name := range names {
-		c.add(name)
+		c.addColumn(name)
 	}
 	return c
 }
 
-func (c *columns) add(name string) *column {
+func (c *columns) addColumn(name string) *column {
 	col := &column{
-		name: name, number: len(c.byName), hint: lexicon.HintOf(lastPart(name)), opened: c.opens(name), indexed: c.indexes(name),
-		whole: relates(c.wholes, name, same) || relates(c.of["each"], name, same), extra: c.isExtra(name), marks: relates(c.marks(), name, same),
+		name: name, number: len(c.byName), hint: lexicon.HintOf(lastPart(name)), opened: c.opensField(name), indexed: c.refersInside(name),
+		whole: hasRelation(c.wholes, name, same) || hasRelation(c.of["each"], name, same), extra: c.isExtra(name), marks: hasRelation(c.excludingFields(), name, same),
 	}
 	col.idle = c.isIdle(name) && !col.marks
 	col.watch = col.idle || (name != "" && name == c.placeOrKey("path"))
@@ -149,22 +149,22 @@ func (c *columns) add(name string) *column {
 // holdsArguments reports whether a column has what a change writes or expects. Words for it say what
 // these values mean, and nothing about the outcome.
 func (c *columns) holdsArguments(col *column) bool {
-	return slices.ContainsFunc(slices.Concat(c.with[valueRole], c.with[newRole], c.with[expectedRole]), func(u use) bool { return u.column == col })
+	return slices.ContainsFunc(slices.Concat(c.with[valueRole], c.with[newRole], c.with[expectedRole]), func(u columnUse) bool { return u.column == col })
 }
 
 // addUse gives a column a role, if the layout says so.
 func (c *columns) addUse(col *column, r role) {
 	role := roleNames[r]
-	rank := slices.IndexFunc(c.of[role], func(pattern string) bool { return c.matches(role, pattern, col.name) })
+	rank := slices.IndexFunc(c.of[role], func(pattern string) bool { return c.matchesField(role, pattern, col.name) })
 	if rank < 0 {
 		return
 	}
-	u := use{column: col, rank: rank}
+	u := columnUse{column: col, rank: rank}
 	if strings.HasSuffix(c.of[role][rank], "*") && (r == fRole || r == typeRole || r == outcomeRole) {
 		u.tag = histories.String(lastPart(col.name))
 	}
 	c.with[r] = append(c.with[r], u)
-	slices.SortStableFunc(c.with[r], func(a, b use) int { return cmp.Compare(a.rank, b.rank) })
+	slices.SortStableFunc(c.with[r], func(a, b columnUse) int { return cmp.Compare(a.rank, b.rank) })
 	c.sole[r] = nil
 	if len(c.with[r]) == 1 && u.tag.IsNil() {
 		c.sole[r] = col
@@ -192,22 +192,22 @@ func (c *columns) signalOf(r role, name string) *signal {
 	return nil
 }
 
-// forget discards what the signals remember.
-func (c *columns) forget() {
+// resetSignals discards what the signals remember.
+func (c *columns) resetSignals() {
 	for _, s := range c.signals {
-		s.statements = memo[utterance, *statement]{}
+		s.statements = memo[signalValue, *signalMeaning]{}
 	}
 }
 
-// load makes a record the present one.
-func (c *columns) load(rec record) error {
+// loadRecord makes a record the present one.
+func (c *columns) loadRecord(rec record) error {
 	c.row++
 	c.extra = c.extra[:0]
 	c.watched = c.watched[:0]
 	c.marked = c.marked[:0]
 	c.untried = false
 	c.unfamiliar = 0
-	return c.fill(rec.fields)
+	return c.fillColumns(rec.fields)
 }
 
 // loadElement puts another element of the list with the role each in the place of the first.
@@ -219,10 +219,10 @@ func (c *columns) loadElement(v histories.Value) error {
 		}
 	}
 	c.watched = c.watched[:0]
-	return c.fill([]histories.Field{{Name: first, Value: v}})
+	return c.fillColumns([]histories.Field{{Name: first, Value: v}})
 }
 
-func (c *columns) fill(fields []histories.Field) error {
+func (c *columns) fillColumns(fields []histories.Field) error {
 	for i := 0; i < len(fields); i++ {
 		f := &fields[i]
 		if i == len(c.inTurn) {
@@ -231,11 +231,11 @@ func (c *columns) fill(fields []histories.Field) error {
 		col := c.inTurn[i]
 		if col == nil || col.name != f.Name {
 			col = c.byName[f.Name]
-			if col == nil && len(c.byName) == mostNames {
-				return fmt.Errorf("expected at most %d different names of fields, found more", mostNames)
+			if col == nil && len(c.byName) == maxFieldNames {
+				return fmt.Errorf("expected at most %d different names of fields, found more", maxFieldNames)
 			}
 			if col == nil {
-				col = c.add(f.Name)
+				col = c.addColumn(f.Name)
 			}
 			c.inTurn[i] = col
 		}
@@ -278,7 +278,7 @@ func (c *columns) get(r role) histories.Value {
 		}
 		return col.value
 	}
-	switch u := c.choose(r); {
+	switch u := c.columnForRole(r); {
 	case u == nil:
 		return histories.Nil
 	case !u.tag.IsNil():
@@ -288,9 +288,9 @@ func (c *columns) get(r role) histories.Value {
 	}
 }
 
-// choose returns the column that has a role in the record: the first that is filled, or else the first
+// columnForRole returns the column that has a role in the record: the first that is filled, or else the first
 // with a value. It returns nil if none has one.
-func (c *columns) choose(r role) (chosen *use) {
+func (c *columns) columnForRole(r role) (chosen *columnUse) {
 	for i := range c.with[r] {
 		switch u := &c.with[r][i]; {
 		case u.row != c.row:
@@ -307,18 +307,18 @@ func (c *columns) choose(r role) (chosen *use) {
 // nil if no field has the role.
 func (c *columns) columnOf(r role) *column {
 	switch {
-	case !c.has(r):
+	case !c.hasRole(r):
 		return nil
 	case c.sole[r] != nil:
 		return c.sole[r]
 	}
-	return cmp.Or(c.choose(r), &c.with[r][0]).column
+	return cmp.Or(c.columnForRole(r), &c.with[r][0]).column
 }
 
-// has reports whether some field has a role.
-func (c *columns) has(r role) bool { return len(c.with[r]) > 0 }
+// hasRole reports whether some field has a role.
+func (c *columns) hasRole(r role) bool { return len(c.with[r]) > 0 }
 
-// lists reports whether the record has a field with a role, even if it is null.
-func (c *columns) lists(r role) bool {
-	return slices.ContainsFunc(c.with[r], func(u use) bool { return u.row == c.row })
+// recordHasRole reports whether the record has a field with a role, even if it is null.
+func (c *columns) recordHasRole(r role) bool {
+	return slices.ContainsFunc(c.with[r], func(u columnUse) bool { return u.row == c.row })
 }

@@ -17,9 +17,9 @@ import (
 
 // The limits of a table; see docs/reference/file-formats.md.
 const (
-	mostTitles  = 20
-	mostColumns = 1000
-	longestRow  = 1 << 20
+	maxTitleLines = 20
+	maxColumns    = 1000
+	maxRowBytes   = 1 << 20
 )
 
 // table says where the header of a CSV file is.
@@ -28,7 +28,7 @@ type table struct {
 	offset, line int // bytes and lines before it
 }
 
-func (t table) reader(in io.Reader) *csv.Reader {
+func (t table) newCSVReader(in io.Reader) *csv.Reader {
 	c := csv.NewReader(in)
 	c.Comma = t.comma
 	c.FieldsPerRecord = -1
@@ -47,13 +47,13 @@ func (r *reading) findTable(head []byte) (t table, ok bool) {
 			if !bytes.ContainsRune(line, t.comma) {
 				continue
 			}
-			names, _ := t.reader(bytes.NewReader(line)).Read()
-			has := func(role string) bool { return r.find(role, names) != "" }
+			names, _ := t.newCSVReader(bytes.NewReader(line)).Read()
+			has := func(role string) bool { return r.bestNameForRole(role, names) != "" }
 			if (has("call") && has("return")) || (has("duration") && has("f")) || (has("process") && (has("type") || has("f"))) {
 				return t, true
 			}
 		}
-		if t.offset, t.line = t.offset+len(line), t.line+1; t.line > 50*mostTitles { // far enough to name the limit
+		if t.offset, t.line = t.offset+len(line), t.line+1; t.line > 50*maxTitleLines { // far enough to name the limit
 			break
 		}
 	}
@@ -89,12 +89,12 @@ func (r *rowReader) next() (row []string, line int, err error) {
 		r.row = append(r.row, text[from:])
 		return r.row, r.line, err
 	}
-	r.limited.N = 2 * longestRow // the reader reads ahead
+	r.limited.N = 2 * maxRowBytes // the reader reads ahead
 	from := r.quoted.InputOffset()
 	row, err = r.quoted.Read()
 	bad, damaged := errors.AsType[*csv.ParseError](err)
-	if r.quoted.InputOffset()-from > longestRow {
-		return nil, r.line + 1, &histories.InputError{Message: fmt.Sprintf("expected a row of at most %d MB, found a longer one", longestRow>>20)}
+	if r.quoted.InputOffset()-from > maxRowBytes {
+		return nil, r.line + 1, &histories.InputError{Message: fmt.Sprintf("expected a row of at most %d MB, found a longer one", maxRowBytes>>20)}
 	} else if damaged {
 		return nil, r.line + bad.StartLine - r.counted, &histories.InputError{Message: fmt.Sprintf("expected CSV: %v", bad.Err)}
 	} else if err != nil {
@@ -109,9 +109,9 @@ func (r *rowReader) next() (row []string, line int, err error) {
 	return row, line, nil
 }
 
-// rows reads the rows below the header, except empty ones and repeated headers.
-func (r *reading) rows(s text, t table, f *file) error {
-	r.change("CSV with %q between the columns, and the header in line %d", t.comma, t.line+1)
+// readRows reads the rows below the header, except empty ones and repeated headers.
+func (r *reading) readRows(s text, t table, f *file) error {
+	r.noteChange("CSV with %q between the columns, and the header in line %d", t.comma, t.line+1)
 	r.partial = true
 	r.format = "csv"
 	r.comma = t.comma
@@ -120,7 +120,7 @@ func (r *reading) rows(s text, t table, f *file) error {
 	}
 	in := &rowReader{table: t, limited: io.LimitedReader{R: s.Plaintext}}
 	in.buffered = bufio.NewReaderSize(&in.limited, 1<<16)
-	in.quoted = t.reader(in.buffered)
+	in.quoted = t.newCSVReader(in.buffered)
 	var header, names []string
 	var rec record
 	at := item{file: s.name}
@@ -132,11 +132,11 @@ func (r *reading) rows(s text, t table, f *file) error {
 		_, damaged := err.(*histories.InputError)
 		switch at.line = line; {
 		case err == io.EOF && s.isCut():
-			return at.fail("expected the rest of the compressed file, which is cut off")
+			return at.errorf("expected the rest of the compressed file, which is cut off")
 		case err == io.EOF:
 			return nil
 		case damaged:
-			return at.placed(err)
+			return at.withLocation(err)
 		case err != nil:
 			return err
 		}
@@ -154,27 +154,27 @@ func (r *reading) rows(s text, t table, f *file) error {
 		case header == nil:
 			header = slices.Clone(row)
 			if err := distinctColumns(header); err != nil {
-				return at.placed(err)
+				return at.withLocation(err)
 			}
 			for i, name := range header {
 				names = append(names, cmp.Or(name, fmt.Sprintf("column %d", i+1)))
 			}
 		case len(row) == 0 || slices.Equal(row, header) || (cells == 1 && row[0][0] == '#'):
 		case cells == 1 && strings.HasPrefix(row[0], "```"):
-			return at.fail("expected a row, found a Markdown code fence; remove the lines with ```")
+			return at.errorf("expected a row, found a Markdown code fence; remove the lines with ```")
 		case cells < len(header) || len(row) > len(header):
-			return at.fail("expected %d columns as in the header, found %d", len(header), cells)
+			return at.errorf("expected %d columns as in the header, found %d", len(header), cells)
 		default:
 			first := rec.line == 0
 			rec = record{at.line, rec.fields[:0]}
 			for i, name := range names {
 				if i < len(row) && row[i] != "" {
-					rec.fields = append(rec.fields, histories.Field{Name: name, Value: cell(row[i])})
+					rec.fields = append(rec.fields, histories.Field{Name: name, Value: parseCell(row[i])})
 				} else if first { // the first record names all columns
 					rec.fields = append(rec.fields, histories.Field{Name: name})
 				}
 			}
-			if err := f.add(rec); err != nil {
+			if err := f.addRecord(rec); err != nil {
 				return err
 			}
 		}
@@ -182,8 +182,8 @@ func (r *reading) rows(s text, t table, f *file) error {
 }
 
 func distinctColumns(header []string) error {
-	if len(header) > mostColumns {
-		return fmt.Errorf("expected at most %d columns, found %d", mostColumns, len(header))
+	if len(header) > maxColumns {
+		return fmt.Errorf("expected at most %d columns, found %d", maxColumns, len(header))
 	}
 	seen := map[string]bool{}
 	for _, name := range header {
@@ -195,9 +195,9 @@ func distinctColumns(header []string) error {
 	return nil
 }
 
-// cell returns the value of a cell that is not empty. Numbers other than plain integers stay
+// parseCell returns the value of a cell that is not empty. Numbers other than plain integers stay
 // text, so that 007 is not 7, and times keep their digits.
-func cell(text string) (v histories.Value) {
+func parseCell(text string) (v histories.Value) {
 	n := int64(0)
 	i := 0
 	for ; i < len(text) && text[i]-'0' <= 9; i++ {

@@ -29,8 +29,8 @@ func (s *readingSearch) compareClasses(q *question, c choice, parent, other bran
 		return
 	}
 	first := Reading{s.first.History, s.first.initial, s.first.Notes}
-	ifFirst := fmt.Sprintf("if %s (%s)", q.choices[0].text, parent.departing.With(q.choices[0].Mapping).flags())
-	ifOther := fmt.Sprintf("if %s (%s)", c.text, other.departing.flags())
+	ifFirst := fmt.Sprintf("if %s (%s)", q.choices[0].text, parent.departing.With(q.choices[0].Mapping).formatFlags())
+	ifOther := fmt.Sprintf("if %s (%s)", c.text, other.departing.formatFlags())
 	const text = "%s. It only lags %s, and it diverges %s"
 	switch {
 	case s.class == checker.ClassOrderedLag && other.class == checker.ClassDivergent:

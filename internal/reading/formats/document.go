@@ -24,9 +24,9 @@ type member struct {
 // initialNames are the folded names of a member with the initial value of the keys.
 var initialNames = []string{"initial", "init", "initialvalue", "initialstate", "startvalue"}
 
-// unwrap makes a scan read the lists of records, if a text begins like {"operations": [{.
-func (r *reading) unwrap(t text, o *histories.ScanOptions) {
-	isList := func(name string) bool { return r.find("list", []string{name}) != "" }
+// unwrapDocument makes a scan read the lists of records, if a text begins like {"operations": [{.
+func (r *reading) unwrapDocument(t text, o *histories.ScanOptions) {
+	isList := func(name string) bool { return r.bestNameForRole("list", []string{name}) != "" }
 	d := json.NewDecoder(bytes.NewReader(t.Head()))
 	if first, _ := d.Token(); first != json.Delim('{') {
 		return
@@ -52,7 +52,7 @@ func (r *reading) unwrap(t text, o *histories.ScanOptions) {
 			elements, _ := f.Value.Elements()
 			f.Value = histories.List(elements[0])
 		}
-		if len(r.members) < mostColumns && !slices.ContainsFunc(r.members, func(m member) bool { return m.Name == f.Name }) {
+		if len(r.members) < maxColumns && !slices.ContainsFunc(r.members, func(m member) bool { return m.Name == f.Name }) {
 			r.members = append(r.members, member{f, t.name})
 		}
 	}
@@ -73,7 +73,7 @@ func (r *reading) noteMembers() {
 		r.names = append(r.names, m.Name)
 	}
 	if names := r.idleMembers(); len(names) > 0 {
-		r.note("ignored beside the list %s: %s", r.lists[0], some(names))
+		r.addNote("ignored beside the list %s: %s", r.lists[0], listFirstNames(names))
 	}
 }
 
@@ -82,20 +82,20 @@ func (r *reading) askAboutMembers() {
 	for _, m := range r.members {
 		c := choice{text: "it is the initial value of the keys", mayNotFit: true, Mapping: Mapping{initial: m.Value}}
 		switch elements, _ := m.Value.Elements(); {
-		case m.Value.IsNil() || relates(r.Ignore, m.Name, same):
+		case m.Value.IsNil() || hasRelation(r.Ignore, m.Name, same):
 			continue
 		case len(elements) > 0 && r.isRecord(elements[0]):
 			c = choice{text: "it has further operations", Mapping: Mapping{Fields: map[string]string{"list": strings.Join(append(slices.Clip(r.lists), m.Name), "|")}}}
 		case !r.Initial.IsNil():
 			continue
 		case isCalled(m.Name, initialNames...):
-		case isNumber(m.Value) && (r.hasSteps() || r.survey.returns("add").all > 0): // no read of a counter shows where it began
+		case isNumber(m.Value) && (r.hasSteps() || r.survey.countReturns("add").all > 0): // no read of a counter shows where it began
 			c.support = unsupported
 		default:
 			continue
 		}
-		r.ask(&question{
-			about: "member " + m.Name, field: m.Name, text: fmt.Sprintf("%s stands beside the list %s", m.Name, r.lists[0]), example: example{file: m.file},
+		r.addQuestion(&question{
+			id: "member " + m.Name, field: m.Name, text: fmt.Sprintf("%s stands beside the list %s", m.Name, r.lists[0]), example: example{file: m.file},
 			choices: []choice{{text: "it does not matter", Mapping: Mapping{Ignore: []string{m.Name}}}, c},
 		})
 	}
@@ -105,7 +105,7 @@ func (r *reading) askAboutMembers() {
 func (r *reading) isRecord(v histories.Value) bool {
 	telling := slices.Concat([]string{r.functionField}, r.valueFields, r.outputs)
 	pairs, _ := v.Pairs()
-	return slices.ContainsFunc(pairs, func(p histories.Pair) bool { return relates(telling, word(p.Key), same|around) })
+	return slices.ContainsFunc(pairs, func(p histories.Pair) bool { return hasRelation(telling, wordOf(p.Key), same|around) })
 }
 
 func isListOfObjects(v histories.Value) bool {

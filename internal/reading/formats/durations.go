@@ -17,20 +17,20 @@ import (
 // findStampRole returns the role of the one time that goes with a duration: callRole, returnRole, or timeRole if
 // its name does not say which of the two it is. ok is false if the records have no such pair.
 func (l *layout) findStampRole(s *sample) (stampRole role, ok bool) {
-	duration := l.find("duration", s.names)
-	hasBothTimes := l.find("call", s.names) != "" && l.find("return", s.names) != ""
-	if duration == "" || (hasBothTimes && !l.given("duration")) {
+	duration := l.bestNameForRole("duration", s.names)
+	hasBothTimes := l.bestNameForRole("call", s.names) != "" && l.bestNameForRole("return", s.names) != ""
+	if duration == "" || (hasBothTimes && !l.isRoleGiven("duration")) {
 		return 0, false
 	}
 	// If only half of the records have a duration, they may be responses, and the others their requests.
 	operations := s.operationRecords(l)
-	if !l.given("duration") && 2*len(valuesIn(operations, duration)) <= len(operations) {
+	if !l.isRoleGiven("duration") && 2*len(valuesIn(operations, duration)) <= len(operations) {
 		return 0, false
 	}
 	candidates := []role{callRole, returnRole, timeRole}
 	for _, mustBeGiven := range []bool{true, false} {
 		for _, r := range candidates {
-			if l.find(roleNames[r], s.names) != "" && (l.given(roleNames[r]) || !mustBeGiven) {
+			if l.bestNameForRole(roleNames[r], s.names) != "" && (l.isRoleGiven(roleNames[r]) || !mustBeGiven) {
 				return r, true
 			}
 		}
@@ -52,9 +52,9 @@ func (f *file) operationWithDuration() (n int, err error) {
 	}
 	took, err := parseDuration(f.cols.get(durationRole))
 	if err != nil {
-		return 0, fmt.Errorf("%s: %w", l.first("duration"), err)
+		return 0, fmt.Errorf("%s: %w", l.firstField("duration"), err)
 	}
-	if err := f.complete(took.known, durationRole); err != nil {
+	if err := f.completeOperation(took.known, durationRole); err != nil {
 		return 0, err
 	}
 	if err := f.setTime(call, at); err != nil {
@@ -94,7 +94,7 @@ func (f *file) moveEarlier(it *item, by int64) {
 	if it.Time == histories.UnknownTime {
 		it.Time--
 	}
-	f.clock.least = min(f.clock.least, it.Time)
+	f.clock.earliest = min(f.clock.earliest, it.Time)
 }
 
 // clockDuration matches what Python and pandas print for a duration: "0:00:00.012" and "0 days 00:00:00.012".
@@ -104,7 +104,7 @@ var clockDuration = regexp.MustCompile(`^(?:0 days )?(\d+):(\d\d):(\d\d(?:\.\d+)
 // for such a text. It is not known if the operation never returned.
 func parseDuration(v histories.Value) (stamp, error) {
 	if text, isText := v.Name(); isText {
-		if text == "" || slices.Contains([]string{"nan", "nat", "na", "none"}, fold(text)) || text == "-" {
+		if text == "" || slices.Contains([]string{"nan", "nat", "na", "none"}, foldName(text)) || text == "-" {
 			return stamp{}, nil
 		}
 		if strings.Contains(text, ":") {
@@ -120,7 +120,7 @@ func parseDuration(v histories.Value) (stamp, error) {
 	}
 	took, err := parseStamp(v, 0)
 	if err != nil || took.date || took.whole < 0 || took.part < 0 {
-		return stamp{}, fmt.Errorf("expected a duration such as 12 or 2.5ms, found %.40q", word(v))
+		return stamp{}, fmt.Errorf("expected a duration such as 12 or 2.5ms, found %.40q", wordOf(v))
 	}
 	return took, nil
 }
@@ -167,8 +167,8 @@ func (r *reading) askAboutRounding(h *histories.History, file string) {
 	if r.rounding >= time.Second && len(h.Operations) <= sampleSize {
 		rounded.support = unlikelyExcuse // few operations are so slow that they reach into the next second
 	}
-	r.ask(&question{
-		about: "rounding", example: example{file: file},
+	r.addQuestion(&question{
+		id: "rounding", example: example{file: file},
 		text:    fmt.Sprintf("some operations begin within %v after the computed end of another", r.rounding),
 		choices: []choice{{text: "times and durations are exact", Mapping: Mapping{clockError: time.Nanosecond}}, rounded},
 	})

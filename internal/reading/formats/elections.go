@@ -72,7 +72,7 @@ func traceElections(h *histories.History, writes *writeIndex, key histories.Valu
 
 func (t *electionTracer) sawFollower(n *tracedNode, s roleSighting) {
 	if n.hasRole {
-		t.insert(t.withoutClockError(histories.Resigns(n.name, n.lastLeading.Return)), s.Invoked, false)
+		t.insertEvent(t.withoutClockError(histories.Resigns(n.name, n.lastLeading.Return)), s.Invoked, false)
 		n.resignedBy = s.Operation
 	}
 	n.hasRole = false
@@ -83,12 +83,12 @@ func (t *electionTracer) sawLeader(n *tracedNode, s roleSighting) {
 	epoch, hasEpoch := s.epoch.Get()
 	switch {
 	case t.leader == nil:
-		t.elect(n, s, histories.UnknownTime, s.Invoked)
+		t.addElection(n, s, histories.UnknownTime, s.Invoked)
 	case hasEpoch && t.highestEpoch >= 0 && epoch > t.highestEpoch:
-		t.elect(n, s, n.earliestElection(), s.Completed)
+		t.addElection(n, s, n.earliestElection(), s.Completed)
 	case hasEpoch && epoch < t.highestEpoch:
 		t.addEarlierTerm(n, s)
-		t.claim(n, s)
+		t.addClaim(n, s)
 	case n == t.leader && n.hasRole:
 	default:
 		t.electOrClaim(n, s)
@@ -107,19 +107,19 @@ func (t *electionTracer) electOrClaim(n *tracedNode, s roleSighting) {
 	isNew := n.lastLeading == nil && n.lastFollowing == nil
 	switch finding := t.lookAhead(n); {
 	case wasSentDuringTerm:
-		t.claim(n, s)
+		t.addClaim(n, s)
 	case isNew && finding == missedWrite && !tookWrite:
-		t.claim(n, s) // it may have led before the log began
+		t.addClaim(n, s) // it may have led before the log began
 	case n.termBegan < 0 || n == t.leader:
-		t.elect(n, s, n.earliestElection(), s.Completed)
+		t.addElection(n, s, n.earliestElection(), s.Completed)
 	case finding == missedWrite && (n.hasRole || t.leader.leadsNext()):
-		t.claim(n, s)
+		t.addClaim(n, s)
 	case !n.hasRole || !t.leader.hasRole || t.showsReturn(n, finding, tookWrite):
-		t.elect(n, s, max(n.earliestElection(), t.electedBy.Return+1), s.Completed)
+		t.addElection(n, s, max(n.earliestElection(), t.electedBy.Return+1), s.Completed)
 	case tookWrite:
 		n.mayLeadAgain = true
 	case !n.mayLeadAgain:
-		t.claim(n, s)
+		t.addClaim(n, s)
 	}
 }
 
@@ -170,19 +170,19 @@ func (t *electionTracer) lookAhead(n *tracedNode) readFinding {
 			break
 		}
 		n.findingUntil = s.position()
-		n.nextFinding = t.writes.examine(s.Operation, n.termBegan)
+		n.nextFinding = t.writes.examineRead(s.Operation, n.termBegan)
 	}
 	return n.nextFinding
 }
 
-func (t *electionTracer) elect(n *tracedNode, s roleSighting, earliest int64, position int32) {
+func (t *electionTracer) addElection(n *tracedNode, s roleSighting, earliest int64, position int32) {
 	if s.Call == histories.UnknownTime {
 		earliest = histories.UnknownTime
 	}
 	if n.hasRole && n != t.leader { // it did not serve this operation in its old term
-		t.insert(t.withoutClockError(histories.Resigns(n.name, n.lastLeading.Return)), s.Invoked, false)
+		t.insertEvent(t.withoutClockError(histories.Resigns(n.name, n.lastLeading.Return)), s.Invoked, false)
 	}
-	t.insert(t.withoutClockError(histories.Leads(n.name, s.epoch, earliest)), position, false)
+	t.insertEvent(t.withoutClockError(histories.Leads(n.name, s.epoch, earliest)), position, false)
 	if epoch, hasEpoch := s.epoch.Get(); hasEpoch {
 		t.highestEpoch = epoch
 		if t.leader == nil {
@@ -206,13 +206,13 @@ func (t *electionTracer) addEarlierTerm(n *tracedNode, s roleSighting) {
 	}
 }
 
-// claim says that a node had the role throughout an operation.
-func (t *electionTracer) claim(n *tracedNode, s roleSighting) {
+// addClaim says that a node had the role throughout an operation.
+func (t *electionTracer) addClaim(n *tracedNode, s roleSighting) {
 	e := histories.Claims(n.name, histories.UnknownTime)
 	if !n.hasRole && (n.lastFollowing == nil || n.lastFollowing.Precedes(s.Operation)) {
-		t.insert(e, s.Invoked, false)
+		t.insertEvent(e, s.Invoked, false)
 	}
-	t.insert(e, s.Completed, true)
+	t.insertEvent(e, s.Completed, true)
 }
 
 // withoutClockError keeps the checks from allowing for the error of clocks in an event. They do so for the events of
@@ -224,7 +224,7 @@ func (t *electionTracer) withoutClockError(e histories.Event) histories.Event {
 	return e
 }
 
-func (t *electionTracer) insert(e histories.Event, position int32, isAfter bool) {
+func (t *electionTracer) insertEvent(e histories.Event, position int32, isAfter bool) {
 	e.Key = t.key
 	t.insertions = append(t.insertions, insertion{e, position, isAfter})
 }
@@ -265,9 +265,9 @@ func indexWrites(h *histories.History) *writeIndex {
 	return index
 }
 
-// examine compares a read with the writes that other nodes took after a position. This is an estimate that only places
+// examineRead compares a read with the writes that other nodes took after a position. This is an estimate that only places
 // events. Whether the read was stale is decided by the checks.
-func (index *writeIndex) examine(read *histories.Operation, since int32) readFinding {
+func (index *writeIndex) examineRead(read *histories.Operation, since int32) readFinding {
 	if read.F != histories.Read {
 		return noFinding
 	}
@@ -294,4 +294,6 @@ func lastBefore(sorted []*histories.Operation, limit int32, positionOf func(*his
 	return sorted[n-1]
 }
 
-func isWrite(h *histories.History, op *histories.Operation) bool { return replaces(h.Functions[op.F]) }
+func isWrite(h *histories.History, op *histories.Operation) bool {
+	return makesNewVersion(h.Functions[op.F])
+}

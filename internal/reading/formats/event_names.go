@@ -93,7 +93,7 @@ func likelyEvent(function string) string {
 func likelyName[V any](name string, known map[string]V) string {
 	names := slices.Sorted(maps.Keys(known))
 	for _, meant := range names {
-		if slices.Contains(otherNames[meant], fold(name)) {
+		if slices.Contains(otherNames[meant], foldName(name)) {
 			return meant
 		}
 	}

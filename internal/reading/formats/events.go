@@ -23,23 +23,23 @@ type namedFunction struct {
 
 // nameFunction returns what a word for a function means.
 func (f *file) nameFunction(v histories.Value) *namedFunction {
-	name := word(v)
-	meant := f.layout.function(v)
+	name := wordOf(v)
+	meant := f.layout.modelFunction(v)
 	f.usedFunctions[name] = true
 	f.usedFunctions[meant] = true
-	named := &namedFunction{name: meant, bit: f.cols.shapes.bit(meant)}
+	named := &namedFunction{name: meant, bit: f.cols.shapes.returnBit(meant)}
 	switch _, asked := f.layout.Functions[name]; {
 	case asked || meant == name || name == "get" || name == "put": // the builder knows these
-	case meant == fold(name) || fold(name) == "get" || fold(name) == "put":
+	case meant == foldName(name) || foldName(name) == "get" || foldName(name) == "put":
 		named.use = func() { f.changed = true }
 	default:
-		named.use = func() { f.change("%s is read as %s", fold(name), meant) }
+		named.use = func() { f.noteChange("%s is read as %s", foldName(name), meant) }
 	}
 	return named
 }
 
-// function returns the function of the present record, which is one of a client.
-func (f *file) function() string {
+// currentFunction returns the function of the present record, which is one of a client.
+func (f *file) currentFunction() string {
 	if f.called.use != nil {
 		f.called.use()
 		f.called.use = nil
@@ -47,22 +47,22 @@ func (f *file) function() string {
 	return f.called.name
 }
 
-func (f *file) meaning(v histories.Value) meaning {
+func (f *file) meaningOf(v histories.Value) meaning {
 	if _, isName := v.Name(); !isName && len(f.layout.Words) == 0 {
 		return 0
 	}
-	return f.meanings.get(v, f.layout.meaning)
+	return f.meanings.get(v, f.layout.meaningOf)
 }
 
-// place starts an event with what says where it happened. The usual values are converted here,
+// setEventOrigin starts an event with what says where it happened. The usual values are converted here,
 // and the others by package histories.
-func (f *file) place(e *histories.Event) error {
+func (f *file) setEventOrigin(e *histories.Event) error {
 	*e = histories.Event{Index: -1, Process: nobody, Key: f.cols.get(keyRole)}
-	if f.cols.has(scopeRole) && !e.Key.IsNil() {
+	if f.cols.hasRole(scopeRole) && !e.Key.IsNil() {
 		e.Key = histories.List(f.cols.get(scopeRole), e.Key)
 	}
 	for _, r := range [...]role{indexRole, processRole, nodeRole, pathRole, versionRole} {
-		if !f.cols.has(r) {
+		if !f.cols.hasRole(r) {
 			continue
 		}
 		v := f.cols.get(r)
@@ -116,41 +116,41 @@ func parseField(name string, v histories.Value) (histories.Event, error) {
 	return histories.ParseEvent(fields)
 }
 
-// event converts the record of one event, and returns 0 if it is left out. skip is a reason for that, or "".
-func (f *file) event(skip string) (n int, err error) {
+// convertEvent converts the record of one event, and returns 0 if it is left out. skip is a reason for that, or "".
+func (f *file) convertEvent(skip string) (n int, err error) {
 	it := &f.now[0]
 	c := f.cols
-	at, err := f.second.stamp(c.get(timeRole), f.layout.units[timeRole])
+	at, err := f.second.parse(c.get(timeRole), f.layout.units[timeRole])
 	if err != nil {
 		return 0, err
 	}
 	f.changed = f.changed || at.date || at.part != 0
 	at.known = at.known && at.whole != histories.UnknownTime
-	if err := cmp.Or(f.place(&it.Event), f.setTime(it, at)); err != nil {
+	if err := cmp.Or(f.setEventOrigin(&it.Event), f.setTime(it, at)); err != nil {
 		return 0, err
 	}
 	kind := c.get(typeRole)
 	m := f.kind
 	if m == 0 {
 		if kind.IsNil() {
-			return 0, fmt.Errorf("expected a type (invoke, ok, fail or info) in the field %s, found an event without one", f.layout.first("type"))
+			return 0, fmt.Errorf("expected a type (invoke, ok, fail or info) in the field %s, found an event without one", f.layout.firstField("type"))
 		}
 		likely := "return"
 		f.changed = true
-		if it.line == f.raw[0].line && kind == f.raw[0].get(f.layout.first("type")) {
+		if it.line == f.raw[0].line && kind == f.raw[0].get(f.layout.firstField("type")) {
 			likely = "call"
 		}
 		return 0, fmt.Errorf("expected the type to be invoke, ok, fail or info, found %.40q; say whether it means call, return, ok, fail or unknown, as in %s",
-			word(kind), Mapping{Words: map[string]string{word(kind): likely}}.flags())
+			wordOf(kind), Mapping{Words: map[string]string{wordOf(kind): likely}}.formatFlags())
 	}
 	it.Type, it.Value, it.Extra = eventTypes[m], c.get(valueRole), c.extra
-	f.changed = f.changed || word(kind) != it.Type.String()
+	f.changed = f.changed || wordOf(kind) != it.Type.String()
 	f.indexed = f.indexed || it.Index >= 0
 	if err := f.checkExtras(it); err != nil {
 		return 0, err
 	}
 	if failure := c.get(errorRole); !failure.IsNil() {
-		it.Error = word(failure)
+		it.Error = wordOf(failure)
 		if failure.Kind() != histories.StringKind {
 			it.Extra = append(it.Extra, histories.Field{Name: "error", Value: failure})
 		}
@@ -162,7 +162,7 @@ func (f *file) event(skip string) (n int, err error) {
 		it.Process = histories.Nemesis
 		return f.nameEvent(it), nil
 	}
-	it.F = f.function()
+	it.F = f.currentFunction()
 	if !it.Process.IsClient() && !f.byName {
 		it.Extra = slices.Clone(it.Extra)
 	}
@@ -179,7 +179,7 @@ func (f *file) event(skip string) (n int, err error) {
 		}
 		return 1, nil
 	}
-	return f.half(it, m, skip)
+	return f.pairCallAndReturn(it, m, skip)
 }
 
 // checkExtras applies the rules of package histories to additional fields, such as that none may
@@ -189,17 +189,17 @@ func (f *file) checkExtras(it *item) error {
 		return nil
 	}
 	fields := []histories.Field{{Name: "type", Value: histories.String("invoke")}}
-	if it.Process != nobody || f.cols.has(idRole) {
+	if it.Process != nobody || f.cols.hasRole(idRole) {
 		fields = append(fields, histories.Field{Name: "process", Value: histories.String(cmp.Or(it.Process.Name, "0"))})
 	}
 	for r, name := range eventRoles {
-		if f.cols.has(role(r)) && name != "type" && name != "process" {
+		if f.cols.hasRole(role(r)) && name != "type" && name != "process" {
 			fields = append(fields, histories.Field{Name: name})
 		}
 	}
 	_, err := histories.ParseEvent(append(fields, slices.DeleteFunc(slices.Clone(it.Extra), func(x histories.Field) bool { return slices.Contains(eventRoles, x.Name) })...))
 	if err != nil {
-		return f.advised(err)
+		return f.withFlagAdvice(err)
 	}
 	for _, x := range it.Extra {
 		if !x.Value.IsNil() {
@@ -219,20 +219,20 @@ func onlyNames(items []item) bool {
 func (f *file) numberClient(it *item) error {
 	f.anonymous = f.anonymous || it.Process == nobody
 	switch {
-	case it.Process == nobody && f.cols.has(processRole):
-		return it.fail("expected a client in the field %s, found none", f.layout.first("process"))
+	case it.Process == nobody && f.cols.hasRole(processRole):
+		return it.errorf("expected a client in the field %s, found none", f.layout.firstField("process"))
 	case it.Process == nobody && !f.layout.intervals:
 		it.Process = histories.Process{}
 	case !f.byName || it.Process == histories.Nemesis:
 	case it.Process.IsClient():
-		return it.fail("expected a client with a name as before, found the number %d", it.Process.Client)
+		return it.errorf("expected a client with a name as before, found the number %d", it.Process.Client)
 	default:
 		n, ok := f.numbers[it.Process.Name]
 		if !ok && it.Type != histories.Invoke {
 			it.Extra = slices.Clone(it.Extra)
 			return nil
 		} else if !ok {
-			f.change("clients have names, and are numbered from 0 in the order in which they appear")
+			f.noteChange("clients have names, and are numbered from 0 in the order in which they appear")
 			n = len(f.numbers)
 			f.numbers[it.Process.Name] = n
 			f.clients = append(f.clients, it.Process.Name)

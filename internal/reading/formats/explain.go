@@ -70,7 +70,7 @@ func Explain(o Options, sources ...Source) (*Explanation, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := in.keep(); err != nil {
+	if err := in.makeRereadable(); err != nil {
 		return nil, err
 	}
 	return in.explain(o)
@@ -80,7 +80,7 @@ func (in *input) explain(o Options) (*Explanation, error) {
 	in.head = nil // only records show their fields
 	in.isObserved = true
 	o.AllowsUntimed = true
-	got, r, err := in.history(o)
+	got, r, err := in.readHistory(o)
 	if len(r.observer.fields) == 0 {
 		return nil, err
 	}
@@ -105,7 +105,7 @@ func (r *reading) explanation() *Explanation {
 	for _, q := range openQuestions(r.questions) {
 		open := Question{Text: q.text, Line: q.example.line}
 		for _, c := range q.choices {
-			open.Choices = append(open.Choices, Choice{c.text, c.flags()})
+			open.Choices = append(open.Choices, Choice{c.text, c.formatFlags()})
 		}
 		e.Questions = append(e.Questions, open)
 	}
@@ -127,8 +127,8 @@ type observer struct {
 }
 
 const (
-	mostWords    = 60
-	mostExamples = 8
+	maxWords    = 60
+	maxExamples = 8
 )
 
 func newObserver() *observer {
@@ -136,21 +136,21 @@ func newObserver() *observer {
 }
 
 func (o *observer) addWord(w Word) {
-	if len(o.words) < mostWords && !slices.Contains(o.words, w) {
+	if len(o.words) < maxWords && !slices.Contains(o.words, w) {
 		o.words = append(o.words, w)
 	}
 }
 
 // sawStatement notes what the value of a signal means.
-func (o *observer) sawStatement(s *signal, u utterance, st *statement) {
-	if st.meaning == happened && (word(u.value) == "" || (s.role == outputRole && !looksLikeOutcome(u.value))) {
+func (o *observer) sawStatement(s *signal, u signalValue, st *signalMeaning) {
+	if st.meaning == happened && (wordOf(u.value) == "" || (s.role == outputRole && !looksLikeOutcome(u.value))) {
 		return
 	}
 	meaning := meaningNames[st.meaning]
 	if st.meaning == happened && !isSet(u.value) {
 		meaning = "nothing"
 	}
-	o.addWord(Word{Field: s.name, Value: word(u.value), Function: u.function, Meaning: meaning})
+	o.addWord(Word{Field: s.name, Value: wordOf(u.value), Function: u.function, Meaning: meaning})
 }
 
 // sawRecord notes the words of the present record, and keeps it if it is the first of its kind.
@@ -166,28 +166,28 @@ func (o *observer) sawRecord(f *file, events []item) {
 		return
 	}
 	c := f.cols
-	if name := word(c.get(fRole)); name != "" && o.functions[name] == "" && (f.layout.intervals || events[0].Type == histories.Invoke) {
-		o.functions[name] = f.function()
-		o.addWord(Word{Field: f.layout.first("f"), Value: name, Meaning: o.functions[name]})
+	if name := wordOf(c.get(fRole)); name != "" && o.functions[name] == "" && (f.layout.intervals || events[0].Type == histories.Invoke) {
+		o.functions[name] = f.currentFunction()
+		o.addWord(Word{Field: f.layout.firstField("f"), Value: name, Meaning: o.functions[name]})
 	}
-	if name := word(c.get(typeRole)); name != "" && o.kinds[name] == "" && !f.layout.intervals {
+	if name := wordOf(c.get(typeRole)); name != "" && o.kinds[name] == "" && !f.layout.intervals {
 		o.kinds[name] = meaningNames[f.layout.eventMeaning(c.get(typeRole))]
-		o.addWord(Word{Field: f.layout.first("type"), Value: name, Meaning: o.kinds[name]})
+		o.addWord(Word{Field: f.layout.firstField("type"), Value: name, Meaning: o.kinds[name]})
 	}
 	last := events[len(events)-1]
 	kind := last.F + " " + last.Type.String()
-	if o.shown[kind] || len(o.examples) == mostExamples {
+	if o.shown[kind] || len(o.examples) == maxExamples {
 		return
 	}
 	o.shown[kind] = true
-	o.examples = append(o.examples, Example{File: f.name, Line: last.line, Record: f.example().String(), Became: f.describeEvents(slices.Clone(events))})
+	o.examples = append(o.examples, Example{File: f.name, Line: last.line, Record: f.currentExample().String(), Became: f.describeEvents(slices.Clone(events))})
 }
 
 // describeEvents says what an event is, or the operation of two events.
 func (f *file) describeEvents(events []item) string {
 	for i := range events {
 		f.countStep(&events[i])
-		f.present(&events[i])
+		f.normalizeAbsentValue(&events[i])
 	}
 	first, last := &events[0], &events[len(events)-1]
 	parts := []string{first.F}
@@ -207,7 +207,7 @@ func (f *file) describeEvents(events []item) string {
 		parts = append(parts, "did not happen")
 	case last.Type == histories.Info:
 		parts = append(parts, "has an unknown outcome")
-	case answers(last.F) || (!last.Value.IsNil() && !replaces(last.F)):
+	case isCalledForResult(last.F) || (!last.Value.IsNil() && !makesNewVersion(last.F)):
 		parts = append(parts, "returned", last.Value.EDN())
 	default:
 		parts = append(parts, "succeeded")
@@ -223,7 +223,7 @@ func (o *observer) sawFile(f *file) {
 		field := FieldRole{Name: col.name, Role: strings.Join(c.rolesOf(col), ", ")}
 		isContainer := col.opened && !col.whole && (col.seen == nil || col.seen.present == 0)
 		switch {
-		case isContainer || col.name == "" || (field.Role == "" && relates(c.wholes, col.name, within)):
+		case isContainer || col.name == "" || (field.Role == "" && hasRelation(c.wholes, col.name, within)):
 			continue
 		case field.Role == "" && hasMeaningInEvents(col.name) && !c.intervals:
 			field.Role = "kept with its event"
@@ -256,7 +256,7 @@ func (o *observer) sawFile(f *file) {
 // rolesOf returns the roles of a column.
 func (c *columns) rolesOf(col *column) (names []string) {
 	for r, uses := range c.with {
-		if slices.ContainsFunc(uses, func(u use) bool { return u.column == col }) {
+		if slices.ContainsFunc(uses, func(u columnUse) bool { return u.column == col }) {
 			names = append(names, roleNames[r])
 		}
 	}
@@ -273,7 +273,7 @@ func (c *columns) rolesOf(col *column) (names []string) {
 func (f *file) describeTimes() string {
 	byName := cmp.Or(f.layout.units[callRole], f.layout.units[timeRole], f.layout.units[returnRole])
 	switch {
-	case !f.cols.has(timeRole) && !f.cols.has(callRole) && !f.cols.hasDurations:
+	case !f.cols.hasRole(timeRole) && !f.cols.hasRole(callRole) && !f.cols.hasDurations:
 		return "none"
 	case f.hasDates:
 		return "dates in ISO 8601"
@@ -290,7 +290,7 @@ func (f *file) describeTimes() string {
 // explainNames lets an explanation show the fields of a file for which no layout was found.
 func (f *file) explainNames(s *sample) {
 	if f.observer != nil {
-		f.cols = compile(f.layout, s.names)
+		f.cols = compileColumns(f.layout, s.names)
 		f.observer.sawFile(f)
 	}
 }

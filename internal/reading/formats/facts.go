@@ -66,54 +66,54 @@ const (
 const frequent = 4
 
 var factTests = [...]func(*survey, fact) bool{
-	setsField:      func(s *survey, f fact) bool { return s.usage(f.function, f.field).has(isSet) },
-	writesSetField: func(s *survey, f fact) bool { return s.anywhere(writes, f.field, isSet) },
-	anySetsField:   func(s *survey, f fact) bool { return s.anywhere(anyFunction, f.field, isSet) },
-	hasField:       func(s *survey, f fact) bool { return s.usage(f.function, f.field).all > 0 },
-	hasFlag:        func(s *survey, f fact) bool { return s.usage(f.function, f.field).has(isFlag) },
-	spellsFalse:    func(s *survey, f fact) bool { return s.anywhere(anyFunction, f.field, isFalse) },
+	setsField:      func(s *survey, f fact) bool { return s.fieldUsage(f.function, f.field).hasValue(isSet) },
+	writesSetField: func(s *survey, f fact) bool { return s.anyReturnHas(writesItsValue, f.field, isSet) },
+	anySetsField:   func(s *survey, f fact) bool { return s.anyReturnHas(anyFunction, f.field, isSet) },
+	hasField:       func(s *survey, f fact) bool { return s.fieldUsage(f.function, f.field).all > 0 },
+	hasFlag:        func(s *survey, f fact) bool { return s.fieldUsage(f.function, f.field).hasValue(isFlag) },
+	spellsFalse:    func(s *survey, f fact) bool { return s.anyReturnHas(anyFunction, f.field, isFalse) },
 	writesSpellFalse: func(s *survey, f fact) bool {
-		return s.anywhere(writes, f.field, isSet) && s.anywhere(writes, f.field, isFalse)
+		return s.anyReturnHas(writesItsValue, f.field, isSet) && s.anyReturnHas(writesItsValue, f.field, isFalse)
 	},
 	saysSuccess: func(s *survey, f fact) bool {
-		return s.usage(f.function, f.field).has(func(v histories.Value) bool {
-			return isTrue(v) || (usualWords[fold(word(v))] == happened && !isCalled(word(v), "found", "value", "some"))
+		return s.fieldUsage(f.function, f.field).hasValue(func(v histories.Value) bool {
+			return isTrue(v) || (usualWords[foldName(wordOf(v))] == happened && !isCalled(wordOf(v), "found", "value", "some"))
 		})
 	},
 	holdsOutcomes: func(s *survey, f fact) bool {
-		return s.usage(f.function, f.field).has(func(v histories.Value) bool {
-			m := usualWords[fold(word(v))]
+		return s.fieldUsage(f.function, f.field).hasValue(func(v histories.Value) bool {
+			m := usualWords[foldName(wordOf(v))]
 			return isBool(v) || ((m == happened || m >= refused) && !s.written[v])
 		})
 	},
-	holdsFlags: func(s *survey, f fact) bool { return s.usage(f.function, f.field).only(isFlagOrEmpty) },
+	holdsFlags: func(s *survey, f fact) bool { return s.fieldUsage(f.function, f.field).hasOnly(isFlagOrEmpty) },
 	holdsNoValues: func(s *survey, f fact) bool {
-		return s.usage(f.function, f.field).only(func(v histories.Value) bool { return isFlagOrEmpty(v) || (isMessage(v) && !s.written[v]) })
+		return s.fieldUsage(f.function, f.field).hasOnly(func(v histories.Value) bool { return isFlagOrEmpty(v) || (isMessage(v) && !s.written[v]) })
 	},
-	hasValue: func(s *survey, f fact) bool { return s.usage(f.function, f.field).of(f.value).all > 0 },
+	hasValue: func(s *survey, f fact) bool { return s.fieldUsage(f.function, f.field).tallyOf(f.value).all > 0 },
 	resultsVary: func(s *survey, f fact) bool {
-		u := s.usage(f.function, f.field)
+		u := s.fieldUsage(f.function, f.field)
 		succeeded := slices.DeleteFunc(slices.Clone(u.values), func(c *valueCount) bool { return c.happened == 0 })
-		return len(succeeded) > 1 || u.happened < s.returns(f.function).happened
+		return len(succeeded) > 1 || u.happened < s.countReturns(f.function).happened
 	},
 	returnsSums: func(s *survey, f fact) bool {
-		all := s.returns(f.function)
+		all := s.countReturns(f.function)
 		const many = 4 * frequent
-		isAcknowledged := all.happened >= many && !s.anywhere(func(function string) bool { return function == f.function }, f.field, func(v histories.Value) bool { return !isFlag(v) })
+		isAcknowledged := all.happened >= many && !s.anyReturnHas(func(function string) bool { return function == f.function }, f.field, func(v histories.Value) bool { return !isFlag(v) })
 		return all.sums > 0 && !isAcknowledged
 	},
-	isFrequent: func(s *survey, f fact) bool { return s.returns(f.function).all >= frequent },
-	isSingle:   func(s *survey, f fact) bool { return s.returns(f.function).all == 1 },
+	isFrequent: func(s *survey, f fact) bool { return s.countReturns(f.function).all >= frequent },
+	isSingle:   func(s *survey, f fact) bool { return s.countReturns(f.function).all == 1 },
 	readsHaveResults: func(s *survey, _ fact) bool {
 		return slices.ContainsFunc(s.groups, func(g *group) bool { return g.results > 0 })
 	},
-	readsReturnNil: func(s *survey, _ fact) bool { return s.returns("read").nothing > 0 },
+	readsReturnNil: func(s *survey, _ fact) bool { return s.countReturns("read").nothing > 0 },
 	readsSucceedEmpty: func(s *survey, f fact) bool {
-		return slices.ContainsFunc(s.usage(f.function, f.field).values, func(c *valueCount) bool { return isTrue(c.value) && c.nothing > 0 })
+		return slices.ContainsFunc(s.fieldUsage(f.function, f.field).values, func(c *valueCount) bool { return isTrue(c.value) && c.nothing > 0 })
 	},
-	accompaniesResults: func(s *survey, f fact) bool { return s.usage("read", f.field).of(f.value).results > 0 },
+	accompaniesResults: func(s *survey, f fact) bool { return s.fieldUsage("read", f.field).tallyOf(f.value).results > 0 },
 	changesHaveValue: func(s *survey, f fact) bool {
-		return s.anywhere(func(function string) bool { return !answers(function) }, f.field, func(v histories.Value) bool { return v == f.value })
+		return s.anyReturnHas(func(function string) bool { return !isCalledForResult(function) }, f.field, func(v histories.Value) bool { return v == f.value })
 	},
 	wasWritten: func(s *survey, f fact) bool { return s.written[f.value] },
 	isNewWord:  func(s *survey, f fact) bool { return !s.written[f.value] && !s.writesManyWords },

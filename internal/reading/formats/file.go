@@ -33,7 +33,7 @@ type file struct {
 	splits, completes, byName bool // see looksKeyed, onlyCompletions and onlyNames
 	numbers                   map[string]int
 	calls                     calls
-	second                    second
+	second                    dateCache
 	latest                    map[histories.Process]stamp // see checkClientOrder
 	lastIndex                 int
 	converted                 int // records
@@ -52,8 +52,8 @@ type file struct {
 	failed     error // about the content of a record
 }
 
-// opens tells the parser which objects it need not put together.
-func (f *file) opens(name string) bool {
+// opensField tells the parser which objects it need not put together.
+func (f *file) opensField(name string) bool {
 	if f.cols == nil {
 		return false
 	}
@@ -64,26 +64,26 @@ func (f *file) opens(name string) bool {
 // errEnough ends a pass that is to read only the first records.
 var errEnough = errors.New("enough records")
 
-// add takes the next record.
-func (f *file) add(rec record) error {
+// addRecord takes the next record.
+func (f *file) addRecord(rec record) error {
 	if f.layout != nil && f.input.records != wholeFiles && f.converted >= f.input.records {
 		return errEnough
 	}
 	if f.layout != nil {
-		return f.next(rec)
+		return f.convertOrDeferError(rec)
 	}
 	f.raw = append(f.raw, record{rec.line, slices.Clone(rec.fields)})
 	if len(f.raw) < sampleSize {
 		return nil
 	}
-	f.failed = f.start(false)
+	f.failed = f.startConverting(false)
 	return f.failed
 }
 
-// next converts a record. An error about its content may be due to a field that only later records
+// convertOrDeferError converts a record. An error about its content may be due to a field that only later records
 // explain, so it is kept until all are surveyed.
-func (f *file) next(rec record) error {
-	err := f.convert(rec)
+func (f *file) convertOrDeferError(rec record) error {
+	err := f.convertRecord(rec)
 	bad, isAboutContent := errors.AsType[*histories.InputError](err)
 	if !isAboutContent {
 		return err
@@ -96,13 +96,13 @@ func (f *file) next(rec record) error {
 	return nil
 }
 
-// end finishes a file.
-func (f *file) end() error {
+// finishFile finishes a file.
+func (f *file) finishFile() error {
 	if len(f.raw) == 0 {
 		return &histories.InputError{File: f.name, Message: "expected a history, found no event"}
 	}
 	if f.layout == nil {
-		if err := f.start(true); err != nil {
+		if err := f.startConverting(true); err != nil {
 			return err
 		}
 	}
@@ -113,7 +113,7 @@ func (f *file) end() error {
 	if f.onlySurveys() {
 		return nil
 	}
-	return f.release()
+	return f.releaseHeldEvents()
 }
 
 // onlySurveys reports whether the events of this pass will not be used.
@@ -122,78 +122,78 @@ func (r *reading) onlySurveys() bool { return r.outdated || r.failure != nil }
 // checkAsked returns an error if a field that the user named is not among some.
 func (r *reading) checkAsked(at *item, names []string) error {
 	for _, role := range slices.Sorted(maps.Keys(r.Fields)) {
-		if r.Fields[role] != none && r.find(role, slices.Concat(names, r.lists)) == "" {
-			return at.fail("%s: found no such field among %s", fieldFlag(role, r.Fields[role]), some(names))
+		if r.Fields[role] != none && r.bestNameForRole(role, slices.Concat(names, r.lists)) == "" {
+			return at.errorf("%s: found no such field among %s", fieldFlag(role, r.Fields[role]), listFirstNames(names))
 		}
 	}
 	return nil
 }
 
-func (f *file) at(rec record) *item { return &item{file: f.name, line: rec.line} }
+func (f *file) newItemAt(rec record) *item { return &item{file: f.name, line: rec.line} }
 
-// start detects how the file is spelt, and converts the records so far. They may be all.
-func (f *file) start(all bool) error {
+// startConverting detects how the file is spelt, and converts the records so far. They may be all.
+func (f *file) startConverting(all bool) error {
 	if len(f.raw) == 0 {
 		return nil
 	}
 	if err := f.refuseForeignEvents(); err != nil {
 		return err
 	}
-	l, s, err := f.detect()
+	l, s, err := f.detectFileLayout()
 	f.layout = l
 	f.changed = f.changed || l.changed
 	f.untimed = f.untimed || l.untimed
 	f.intervals = f.intervals || l.intervals
 	if (all && !f.merging) || err != nil {
-		if err := f.checkAsked(f.at(f.raw[0]), s.names); err != nil {
+		if err := f.checkAsked(f.newItemAt(f.raw[0]), s.names); err != nil {
 			return err
 		}
 	}
 	if err != nil {
 		f.explainNames(s)
-		return f.at(f.raw[0]).placed(err)
+		return f.newItemAt(f.raw[0]).withLocation(err)
 	}
 	hasTimes := l.intervals && !l.untimed
 	if hasTimes && f.Order == ByFile {
 		return errors.New("--order file needs events, and these records are whole operations, which only their times can order")
 	}
-	f.adopt(l, s)
-	if err := f.try(); err != nil {
+	f.adoptLayout(l, s)
+	if err := f.learnFromTrial(); err != nil {
 		return err
 	}
 	if f.untimed && (!f.AllowsUntimed || f.Timed || f.ClockError > 0) {
-		return f.at(f.raw[0]).fail(needsRealTime)
+		return f.newItemAt(f.raw[0]).errorf(needsRealTime)
 	}
 	if f.timeline == nil && (hasTimes || f.Order == ByTime) {
 		f.timeline = new(timeline)
 	}
 	if f.timeline != nil {
-		f.timeline.begin(f.name)
+		f.timeline.beginFile(f.name)
 	}
 	for _, rec := range f.raw {
-		if err := f.next(rec); err != nil {
+		if err := f.convertOrDeferError(rec); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// detect returns the layout that the first records and the late ones give.
-func (f *file) detect() (*layout, *sample, error) {
-	return detect(f.found.With(f.Mapping), f.raw, f.input.late[f.number])
+// detectFileLayout returns the layout that the first records and the late ones give.
+func (f *file) detectFileLayout() (*layout, *sample, error) {
+	return detectLayout(f.found.With(f.Mapping), f.raw, f.input.late[f.number])
 }
 
-// adopt makes a layout the file's.
-func (f *file) adopt(l *layout, s *sample) {
+// adoptLayout makes a layout the file's.
+func (f *file) adoptLayout(l *layout, s *sample) {
 	f.layout = l
 	l.consulted = f.usedWords
 	f.shareSignals(s)
 	f.explainFields(l, s)
-	f.cols = compile(l, s.names)
+	f.cols = compileColumns(l, s.names)
 	f.values.blanks = f.values.blanks || !l.explicit
 	f.explicit = l.explicit
-	f.functionField = l.first("f")
-	f.ownNames = l.explicit && l.first("type") == "type" && (l.first("process") == "process" || l.first("process") == "")
+	f.functionField = l.firstField("f")
+	f.ownNames = l.explicit && l.firstField("type") == "type" && (l.firstField("process") == "process" || l.firstField("process") == "")
 	f.hasKeys = f.hasKeys || len(l.of["key"]) > 0
 	f.ignored = append(slices.Clip(f.ignored), l.Ignore...)
 	f.outputs = l.of["output"]
@@ -213,20 +213,20 @@ func (f *file) adopt(l *layout, s *sample) {
 		f.resignation = f.exampleOfResignation(s)
 	}
 	for _, text := range l.notes {
-		f.note("%s", text)
+		f.addNote("%s", text)
 	}
 }
 
-// convert passes on the events of a record.
-func (f *file) convert(rec record) error {
+// convertRecord passes on the events of a record.
+func (f *file) convertRecord(rec record) error {
 	it := &f.now[0]
 	it.file = f.name
 	it.line = rec.line
 	f.converted++
-	err := f.cols.load(rec)
-	if err == nil && f.cols.isNovel(f.classify()) && f.converted > sampleSize {
-		err = f.revise(rec)
-		f.classify()
+	err := f.cols.loadRecord(rec)
+	if err == nil && f.cols.isNovel(f.classifyRecord()) && f.converted > sampleSize {
+		err = f.reviseLayout(rec)
+		f.classifyRecord()
 	}
 	skip := ""
 	if err == nil && len(f.cols.marked) > 0 {
@@ -236,14 +236,14 @@ func (f *file) convert(rec record) error {
 	switch {
 	case err != nil:
 	case !f.layout.intervals:
-		n, err = f.event(skip)
+		n, err = f.convertEvent(skip)
 	case skip != "":
-		f.omitted.count(skip)
+		f.omitted.countReason(skip)
 	default:
-		n, err = f.operation()
+		n, err = f.convertOperation()
 	}
 	if err != nil {
-		return it.placed(err)
+		return it.withLocation(err)
 	}
 	if n > 0 && f.cols.tellsRoles {
 		f.now[n-1].roleAnswer = f.numberRoleAnswer()
@@ -254,7 +254,7 @@ func (f *file) convert(rec record) error {
 	if f.observer != nil {
 		f.observer.sawRecord(f, f.now[:n])
 	}
-	if err := f.passAll(n); err != nil || n != 2 || !f.cols.has(eachRole) {
+	if err := f.passAll(n); err != nil || n != 2 || !f.cols.hasRole(eachRole) {
 		return err
 	}
 	return f.convertElements()
@@ -265,12 +265,12 @@ func (f *file) convertElements() error {
 	elements, _ := f.cols.get(eachRole).Elements()
 	for i := 1; i < len(elements); i++ {
 		if err := f.cols.loadElement(elements[i]); err != nil {
-			return f.now[0].placed(err)
+			return f.now[0].withLocation(err)
 		}
-		f.classify()
-		n, err := f.operation()
+		f.classifyRecord()
+		n, err := f.convertOperation()
 		if err != nil {
-			return f.now[0].placed(err)
+			return f.now[0].withLocation(err)
 		}
 		if err := f.passAll(n); err != nil {
 			return err
@@ -282,7 +282,7 @@ func (f *file) convertElements() error {
 // passAll passes on the first n events of the record.
 func (f *file) passAll(n int) error {
 	for i := range n {
-		if err := f.pass(&f.now[i]); err != nil {
+		if err := f.forwardEvent(&f.now[i]); err != nil {
 			return err
 		}
 	}
@@ -294,7 +294,7 @@ func (f *file) leftOut() (why string, err error) {
 	l := f.layout
 	c := f.cols
 	marked := func(patterns []string) (name string) {
-		if i := slices.IndexFunc(c.marked, func(c *column) bool { return relates(patterns, c.name, same) }); i >= 0 {
+		if i := slices.IndexFunc(c.marked, func(c *column) bool { return hasRelation(patterns, c.name, same) }); i >= 0 {
 			name = c.marked[i].name
 		}
 		return name
@@ -306,7 +306,7 @@ func (f *file) leftOut() (why string, err error) {
 	case marked(l.preset.Unfit) != "":
 		return "", fmt.Errorf("expected a change of one key, found one with %s, which no model describes", marked(l.preset.Unfit))
 	case unread == "" && len(l.of["each"]) > 0:
-		f.note("a read of several keys counts as a read of each key that it found; missing keys are not noticed")
+		f.addNote("a read of several keys counts as a read of each key that it found; missing keys are not noticed")
 		if c.get(outputRole).IsNil() {
 			return "that read several keys and found none", nil
 		}
@@ -318,8 +318,8 @@ func (f *file) leftOut() (why string, err error) {
 		unread, strings.Join(l.preset.Unread, ","), l.preset.Each)
 }
 
-// pass hands an event to the next stage.
-func (f *file) pass(it *item) error {
+// forwardEvent hands an event to the next stage.
+func (f *file) forwardEvent(it *item) error {
 	if f.trial != nil {
 		kept := *it
 		kept.Extra = slices.Clone(it.Extra)
@@ -333,30 +333,30 @@ func (f *file) pass(it *item) error {
 		return err
 	}
 	if it.Process.IsClient() {
-		f.values.see(it)
+		f.values.observeEvent(it)
 		f.countStep(it)
 		if f.completes {
 			call := f.invokeOf(it)
-			if err := f.hold(&call); err != nil {
+			if err := f.holdOrEmit(&call); err != nil {
 				return err
 			}
 		}
 	}
-	return f.hold(it)
+	return f.holdOrEmit(it)
 }
 
-// emit hands an event to the timeline, or to the history.
-func (f *file) emit(it *item) error {
+// emitEvent hands an event to the timeline, or to the history.
+func (f *file) emitEvent(it *item) error {
 	switch {
 	case f.timeline != nil && it.Time == histories.UnknownTime:
-		return it.fail("expected a time, by which the events are ordered, found none")
+		return it.errorf("expected a time, by which the events are ordered, found none")
 	case f.timeline != nil:
 		isRegister := it.F == "read" || it.F == "write"
-		return f.timeline.add(it, len(it.Extra) > 0 && (f.converts || !isRegister || slices.ContainsFunc(it.Extra, mattersForRegisters)))
+		return f.timeline.addEvent(it, len(it.Extra) > 0 && (f.converts || !isRegister || slices.ContainsFunc(it.Extra, mattersForRegisters)))
 	case it.Index >= 0 && it.Index <= f.lastIndex:
-		return it.fail("expected an index above %d, found %d; sort the file by them, or set --order time", f.lastIndex, it.Index)
+		return it.errorf("expected an index above %d, found %d; sort the file by them, or set --order time", f.lastIndex, it.Index)
 	}
 	f.lastIndex = max(f.lastIndex, it.Index)
-	f.present(it)
-	return f.deliver(it)
+	f.normalizeAbsentValue(it)
+	return f.deliverEvent(it)
 }

@@ -101,12 +101,12 @@ func (r Result) UnixTimes() (first, last int64, ok bool) {
 func Read(o Options, sources ...Source) (Result, error) {
 	in, err := newInput(o, sources)
 	if err == nil && in.mayBeReadAgain(o) {
-		err = in.keep()
+		err = in.makeRereadable()
 	}
 	if err != nil {
 		return Result{}, err
 	}
-	got, r, err := in.history(o)
+	got, r, err := in.readHistory(o)
 	if err == nil && o.Strict {
 		err = r.refuseUnexplained()
 	}
@@ -124,10 +124,10 @@ func Events(o Options, s Source, judge Judge, take func(*histories.Event) error)
 	if in.needsNoChange(o) { // all fields are passed on, so nothing is guessed
 		return in.directEvents(o, take)
 	}
-	if err := in.keep(); err != nil {
+	if err := in.makeRereadable(); err != nil {
 		return nil, nil, err
 	}
-	agreement, err := in.confirm(o, judge)
+	agreement, err := in.confirmReadings(o, judge)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -139,15 +139,15 @@ func Events(o Options, s Source, judge Judge, take func(*histories.Event) error)
 		n++
 		return take(&it.Event)
 	}
-	err = r.events(in.sources)
+	err = r.readEvents(in.sources)
 	if o.hasRevisions() {
-		r.note("revisions are written as versions; check the result with %s", fieldFlag("revision", "version"))
+		r.addNote("revisions are written as versions; check the result with %s", fieldFlag("revision", "version"))
 	}
 	return append(r.notes, agreement...), histories.Texts(r.warnings), err
 }
 
-// probe reads the beginning of a text. Errors are left for the real reading.
-func probe(o Options, head []byte) (r *reading, events int) {
+// probeHead reads the beginning of a text. Errors are left for the real reading.
+func probeHead(o Options, head []byte) (r *reading, events int) {
 	r = (&input{late: make([][]record, 1)}).newReading(o)
 	r.take = func(*item) error { return nil }
 	plain, err := histories.Decompress(bytes.NewReader(head))
@@ -155,9 +155,9 @@ func probe(o Options, head []byte) (r *reading, events int) {
 		return r, 0
 	}
 	f := &file{reading: r}
-	r.unread = r.records(text{Plaintext: plain, isCut: plain.Cut}, f)
+	r.unread = r.readRecords(text{Plaintext: plain, isCut: plain.Cut}, f)
 	if f.layout == nil {
-		_ = f.start(false)
+		_ = f.startConverting(false)
 	}
 	if f.failed != nil {
 		r.unread = nil
@@ -170,12 +170,12 @@ func IsHistory(head []byte) bool { return IsHistoryWith(Options{}, head) }
 
 // IsHistoryWith is like IsHistory, for a text that is going to be read with some options.
 func IsHistoryWith(o Options, head []byte) bool {
-	_, events := probe(o, head[comments(head):])
+	_, events := probeHead(o, head[leadingCommentsLength(head):])
 	return events > 0
 }
 
-// advised adds the flag that may help to an error.
-func (r *reading) advised(err error) error {
+// withFlagAdvice adds the flag that may help to an error.
+func (r *reading) withFlagAdvice(err error) error {
 	bad, ok := errors.AsType[*histories.InputError](err)
 	if !ok {
 		return err
@@ -206,14 +206,14 @@ type item struct {
 	roleAnswer int32
 }
 
-func (it *item) fail(format string, a ...any) error {
+func (it *item) errorf(format string, a ...any) error {
 	return &histories.InputError{File: it.file, Line: it.line, Message: fmt.Sprintf(format, a...)}
 }
 
-// placed adds the item's place to an error.
-func (it *item) placed(err error) error {
+// withLocation adds the item's place to an error.
+func (it *item) withLocation(err error) error {
 	if bad, ok := errors.AsType[*histories.InputError](err); ok {
-		return it.fail("%s", bad.Message)
+		return it.errorf("%s", bad.Message)
 	}
-	return it.fail("%v", err)
+	return it.errorf("%v", err)
 }

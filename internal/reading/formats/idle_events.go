@@ -49,14 +49,14 @@ func (p idlePart) question() *question {
 	return q
 }
 
-// mostIdleParts limits how many are listed. One more is kept, to show that there are others.
-const mostIdleParts = 100
+// maxIdleParts limits how many are listed. One more is kept, to show that there are others.
+const maxIdleParts = 100
 
 // findIdleParts collects what no check reads of an event that is no operation.
 func (r *reading) findIdleParts(it *item) {
 	for _, p := range idlePartsOf(&it.Event) {
 		isListed := slices.ContainsFunc(r.idleParts, func(known idlePart) bool { return known.event == it.F && known.field == p.field })
-		if isListed || len(r.idleParts) > mostIdleParts || (p.field != "" && relates(r.Ignore, p.field, same)) {
+		if isListed || len(r.idleParts) > maxIdleParts || (p.field != "" && hasRelation(r.Ignore, p.field, same)) {
 			continue
 		}
 		p.event = it.F
@@ -104,11 +104,11 @@ func (r *reading) noteIdleParts() {
 	for _, p := range r.idleParts {
 		texts = append(texts, p.String())
 	}
-	if len(texts) > mostIdleParts {
-		texts[mostIdleParts] = "and more"
+	if len(texts) > maxIdleParts {
+		texts[maxIdleParts] = "and more"
 	}
 	if len(texts) > 0 {
-		r.note("ignored: %s", strings.Join(texts, ", "))
+		r.addNote("ignored: %s", strings.Join(texts, ", "))
 	}
 }
 
@@ -128,7 +128,7 @@ func (r *reading) refuseIdleParts() error {
 	}
 	if parts[0].line == 0 {
 		r.input.head = nil // only records have lines
-		if _, again, err := r.input.history(r.Options); err == nil && len(again.unexplainedParts()) > 0 {
+		if _, again, err := r.input.readHistory(r.Options); err == nil && len(again.unexplainedParts()) > 0 {
 			parts = again.unexplainedParts()
 		}
 	}
@@ -137,7 +137,7 @@ func (r *reading) refuseIdleParts() error {
 	for _, p := range parts {
 		fmt.Fprintf(&text, "\n  %s:%d: %s", p.file, p.line, p)
 		for _, c := range p.question().choices {
-			fmt.Fprintf(&text, "\n    if %s: %s", c.text, c.flags())
+			fmt.Fprintf(&text, "\n    if %s: %s", c.text, c.formatFlags())
 		}
 	}
 	return &histories.InputError{File: parts[0].file, Line: parts[0].line, Message: text.String(), Code: CodeDoubtful}
@@ -146,11 +146,11 @@ func (r *reading) refuseIdleParts() error {
 // nameEvent sets the function of the present event, which is no operation. It returns 0 if the mapping leaves
 // the event out. An entry for clients, such as start=acquire, does not rename a fault.
 func (f *file) nameEvent(it *item) (n int) {
-	it.F = word(f.cols.get(fRole))
+	it.F = wordOf(f.cols.get(fRole))
 	it.Extra = slices.Clone(it.Extra)
 	switch meant := f.layout.Functions[it.F]; {
 	case meant == none:
-		f.note("events that are left out: %s", it.F)
+		f.addNote("events that are left out: %s", it.F)
 		return 0
 	case fieldsOfEvent(meant) != nil:
 		it.F = meant

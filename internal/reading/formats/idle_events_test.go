@@ -48,11 +48,11 @@ func TestWhatNoCheckReadsInEventsIsListedOrRefused(t *testing.T) {
 					t.Errorf("%s\nwant %s, got %q, %v", text, c.want, got.Notes, err)
 				}
 				_, err = read(Options{Order: order, Strict: true}, text)
-				if refusal := fmt.Sprint(err); !strings.HasPrefix(refusal, "f0:4:") || !strings.Contains(refusal, c.want) || !strings.Contains(refusal, c.remedy.flags()) {
+				if refusal := fmt.Sprint(err); !strings.HasPrefix(refusal, "f0:4:") || !strings.Contains(refusal, c.want) || !strings.Contains(refusal, c.remedy.formatFlags()) {
 					t.Errorf("%s\nwant %s, got %v", text, c.want, err)
 				}
 				if _, err = read(Options{Order: order, Strict: true, Mapping: c.remedy}, text); err != nil {
-					t.Errorf("%s\nwith %s: %v", text, c.remedy.flags(), err)
+					t.Errorf("%s\nwith %s: %v", text, c.remedy.formatFlags(), err)
 				}
 			}
 		}

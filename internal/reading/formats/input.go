@@ -27,14 +27,14 @@ type input struct {
 }
 
 func newInput(o Options, sources []Source) (*input, error) {
-	if err := o.Mapping.check(); err != nil {
+	if err := o.Mapping.validate(); err != nil {
 		return nil, err
 	}
 	in := &input{sources: slices.Clone(sources), late: make([][]record, len(sources))}
 	if len(sources) == 1 && o.allowsDirect() {
 		head := sources[0].Text.Head()
-		n := comments(head)
-		in.head, _ = probe(o, append(emptyLines(head[:n]), head[n:]...))
+		n := leadingCommentsLength(head)
+		in.head, _ = probeHead(o, append(emptyLines(head[:n]), head[n:]...))
 	}
 	return in, nil
 }
@@ -47,10 +47,10 @@ func (in *input) mayBeReadAgain(o Options) bool {
 // isShort reports whether the first source costs next to nothing to keep.
 func (in *input) isShort() bool { return len(in.sources[0].Text.Head()) < 32<<10 }
 
-// keep makes all sources ones that can be read again.
-func (in *input) keep() error {
+// makeRereadable makes all sources ones that can be read again.
+func (in *input) makeRereadable() error {
 	for i := range in.sources {
-		if err := in.sources[i].keep(); err != nil {
+		if err := in.sources[i].makeRereadable(); err != nil {
 			return err
 		}
 	}
@@ -59,11 +59,11 @@ func (in *input) keep() error {
 
 // allowsDirect reports whether package histories can read a file with these options.
 func (o Options) allowsDirect() bool {
-	return o.Order != ByTime && o.ClockError == 0 && !o.CSV && o.unit() <= time.Nanosecond && !o.Mapping.IsSet()
+	return o.Order != ByTime && o.ClockError == 0 && !o.CSV && o.givenTimeUnit() <= time.Nanosecond && !o.Mapping.IsSet()
 }
 
-// unit returns the unit of times that the options give, or 0.
-func (o Options) unit() time.Duration {
+// givenTimeUnit returns the unit of times that the options give, or 0.
+func (o Options) givenTimeUnit() time.Duration {
 	if o.Unit != 0 {
 		return o.Unit
 	}
@@ -75,8 +75,8 @@ func (in *input) needsNoChange(o Options) bool {
 	return in.head != nil && !in.head.changed && o.allowsDirect()
 }
 
-// history reads the files with some options, and returns the last pass too.
-func (in *input) history(o Options) (Result, *reading, error) {
+// readHistory reads the files with some options, and returns the last pass too.
+func (in *input) readHistory(o Options) (Result, *reading, error) {
 	var h *histories.History
 	var r *reading
 	var err error
@@ -88,7 +88,7 @@ func (in *input) history(o Options) (Result, *reading, error) {
 		h, r, err = in.readRecords(o)
 	}
 	if err != nil {
-		return Result{}, r, r.advised(err)
+		return Result{}, r, r.withFlagAdvice(err)
 	}
 	r.resolveRevisions(h, in.sources[0].Name)
 	r.acceptShards(h)
@@ -105,13 +105,13 @@ func (in *input) history(o Options) (Result, *reading, error) {
 	}
 	r.askAboutOrder(h, &in.sources[0])
 	r.noteFinalReads(h)
-	return in.result(o, h, r, direct), r, nil
+	return in.buildResult(o, h, r, direct), r, nil
 }
 
 // readRecords returns the history of the records, with the events that roles on answers imply.
 func (in *input) readRecords(o Options) (h *histories.History, r *reading, err error) {
 	pass := func(r *reading) (err error) {
-		h, err = r.build(func() error { return r.events(in.sources) })
+		h, err = r.buildHistory(func() error { return r.readEvents(in.sources) })
 		return err
 	}
 	r, err = in.untilSettled(o, pass)
@@ -123,7 +123,7 @@ func (in *input) readRecords(o Options) (h *histories.History, r *reading, err e
 	return h, r, err
 }
 
-func (in *input) result(o Options, h *histories.History, r *reading, direct bool) Result {
+func (in *input) buildResult(o Options, h *histories.History, r *reading, direct bool) Result {
 	got := Result{
 		History: h, Notes: r.notes, Direct: direct, ClientNames: r.clients, Anonymous: r.anonymous,
 		initial: o.Initial, origin: r.clock.origin, isStrict: o.Strict && !r.isJepsen(), questions: r.questions,
@@ -149,22 +149,22 @@ func (in *input) result(o Options, h *histories.History, r *reading, direct bool
 			if records == wholeFiles {
 				again.head = in.head
 			}
-			got, _, err := again.history(other)
+			got, _, err := again.readHistory(other)
 			return got, err
 		}
 	}
 	return got
 }
 
-// confirm returns an error unless the readings of the files agree, and otherwise what to note about them.
-func (in *input) confirm(o Options, judge Judge) (notes []string, err error) {
+// confirmReadings returns an error unless the readings of the files agree, and otherwise what to note about them.
+func (in *input) confirmReadings(o Options, judge Judge) (notes []string, err error) {
 	r, err := in.untilSettled(o, func(r *reading) error {
 		r.converts = true
 		r.take = func(*item) error { return nil }
-		return r.events(in.sources)
+		return r.readEvents(in.sources)
 	})
 	if err != nil {
-		return nil, r.advised(err)
+		return nil, r.withFlagAdvice(err)
 	}
 	r.askAboutIdleFields(nil)
 	r.askAboutMembers()
@@ -172,7 +172,7 @@ func (in *input) confirm(o Options, judge Judge) (notes []string, err error) {
 	if isSettled && len(r.roleAnswers.all) == 0 {
 		return nil, nil
 	}
-	got, _, err := in.history(o) // which also plans the events for roles
+	got, _, err := in.readHistory(o) // which also plans the events for roles
 	if err != nil || judge == nil {
 		return nil, err
 	}
@@ -183,12 +183,12 @@ func (in *input) confirm(o Options, judge Judge) (notes []string, err error) {
 	return notes, err
 }
 
-// mostPasses limits how often a history is read until its survey confirms what was assumed.
-const mostPasses = 5
+// maxPasses limits how often a history is read until its survey confirms what was assumed.
+const maxPasses = 5
 
 // untilSettled makes passes over the files until one has relied on nothing that all records contradict.
 func (in *input) untilSettled(o Options, pass func(*reading) error) (r *reading, err error) {
-	for range mostPasses {
+	for range maxPasses {
 		r = in.newReading(o)
 		err = pass(r)
 		if !r.sawAll {
@@ -222,8 +222,8 @@ func (in *input) newDirectReading(o Options) *reading {
 
 // readDirect lets package histories read a source, and surveys the fields that it does not know.
 func (r *reading) readDirect(s *Source) (h *histories.History, err error) {
-	err = s.read(func(t text) error {
-		h, err = histories.ReadHistoryFunc(t.Plaintext, r.direct(t), func(e *histories.Event, _, line int) {
+	err = s.withText(func(t text) error {
+		h, err = histories.ReadHistoryFunc(t.Plaintext, r.directReadOptions(t), func(e *histories.Event, _, line int) {
 			r.surveyEvent(e, t.name, line)
 		})
 		return err
@@ -240,14 +240,14 @@ func (r *reading) readDirect(s *Source) (h *histories.History, err error) {
 
 func (in *input) directEvents(o Options, take func(*histories.Event) error) (notes, warnings []string, err error) {
 	r := in.newDirectReading(o)
-	err = in.sources[0].read(func(t text) error {
-		summary, err := histories.ReadEvents(t.Plaintext, r.direct(t), take)
+	err = in.sources[0].withText(func(t text) error {
+		summary, err := histories.ReadEvents(t.Plaintext, r.directReadOptions(t), take)
 		warnings = summary.Warnings
 		return err
 	})
-	return r.notes, warnings, r.advised(err)
+	return r.notes, warnings, r.withFlagAdvice(err)
 }
 
-func (r *reading) direct(t text) histories.ReadOptions {
+func (r *reading) directReadOptions(t text) histories.ReadOptions {
 	return histories.ReadOptions{Format: r.Format, Keyed: r.keyed, Name: t.name, Literal: true}
 }

@@ -26,8 +26,8 @@ func looksKeyed(items []item) (proof bool) {
 	return proof
 }
 
-// request returns the steps of a transaction without what they read; Nil for other values.
-func request(v histories.Value) histories.Value {
+// withoutReadResults returns the steps of a transaction without what they read; Nil for other values.
+func withoutReadResults(v histories.Value) histories.Value {
 	var steps []histories.Value
 	ok := true
 	v.EachElement(func(step histories.Value) {
@@ -35,8 +35,8 @@ func request(v histories.Value) histories.Value {
 			return
 		}
 		parts, _ := step.Elements()
-		if ok = len(parts) >= 3 && slices.Contains([]string{"r", "w", "append", "read", "write"}, word(parts[0])); ok {
-			if word(parts[0])[0] == 'r' {
+		if ok = len(parts) >= 3 && slices.Contains([]string{"r", "w", "append", "read", "write"}, wordOf(parts[0])); ok {
+			if wordOf(parts[0])[0] == 'r' {
 				parts[2] = histories.Nil
 			}
 			steps = append(steps, histories.List(parts[:3]...))
@@ -48,7 +48,7 @@ func request(v histories.Value) histories.Value {
 	return histories.List(steps...)
 }
 
-func isSteps(v histories.Value) bool { return !request(v).IsNil() }
+func isSteps(v histories.Value) bool { return !withoutReadResults(v).IsNil() }
 
 // onlyCompletions reports whether events are transactions without invokes, as Elle allows.
 func onlyCompletions(items []item) bool {
@@ -60,14 +60,14 @@ func onlyCompletions(items []item) bool {
 // invokeOf returns the invoke that such a transaction lacks.
 func (r *reading) invokeOf(it *item) item {
 	if !r.untimed {
-		r.change("there are only completions, so each transaction counts as running alone, in the order of the file; levels with real time, such as the default, rest on that")
+		r.noteChange("there are only completions, so each transaction counts as running alone, in the order of the file; levels with real time, such as the default, rest on that")
 	}
 	call := *it
 	call.Type = histories.Invoke
 	call.Index = -1
 	call.Error = ""
 	call.Extra = nil
-	if asked := request(it.Value); !asked.IsNil() {
+	if asked := withoutReadResults(it.Value); !asked.IsNil() {
 		call.Value = asked
 	}
 	return call
@@ -79,7 +79,7 @@ var finalMark = histories.Field{Name: "final?", Value: yes}
 
 func (r *reading) noteFinalReads(h *histories.History) {
 	if slices.ContainsFunc(h.Faults, func(e histories.Event) bool { return e.F == finalReads && slices.Contains(e.Extra, finalMark) }) {
-		r.note("the last reads have :final?, so they must show the final state")
+		r.addNote("the last reads have :final?, so they must show the final state")
 	}
 }
 

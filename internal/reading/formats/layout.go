@@ -52,30 +52,30 @@ var roles = map[string][]string{
 	"revision": {},
 }
 
-// find returns the best name that has a role, or "".
-func (m Mapping) find(role string, names []string) string {
+// bestNameForRole returns the best name that has a role, or "".
+func (m Mapping) bestNameForRole(role string, names []string) string {
 	return cmp.Or(m.findAll(role, names)...)
 }
 
 // findAll returns the names that have a role, the best first.
 func (m Mapping) findAll(role string, names []string) (all []string) {
-	if patterns, given := m.asked(role); given {
+	if patterns, given := m.patternsForRole(role); given {
 		for _, pattern := range patterns {
-			all = append(all, only(names, func(name string) bool { return relate(pattern, name) == same })...)
+			all = append(all, filterNames(names, func(name string) bool { return relationOf(pattern, name) == same })...)
 		}
 		return all
 	}
 	timed := role == "time" || role == "call" || role == "return" || role == "duration"
 	folded := make([]string, len(names))
 	for i, name := range names {
-		folded[i] = fold(lastPart(name))
+		folded[i] = foldName(lastPart(name))
 	}
 	for _, usual := range roles[role] {
 		var found []string
 		for i, name := range names {
 			rest, ok := strings.CutPrefix(folded[i], usual)
 			fits := ok && (rest == "" || (timed && lexicon.Units[rest] != 0))
-			if fits && !m.assigned(name) && !relates(m.Ignore, name, same|within) {
+			if fits && !m.assignsRoleTo(name) && !hasRelation(m.Ignore, name, same|within) {
 				found = append(found, name)
 			}
 		}
@@ -87,7 +87,7 @@ func (m Mapping) findAll(role string, names []string) (all []string) {
 	return all
 }
 
-func only(names []string, keep func(string) bool) []string {
+func filterNames(names []string, keep func(string) bool) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !keep(name) })
 }
 
@@ -95,7 +95,9 @@ func only(names []string, keep func(string) bool) []string {
 func lastPart(name string) string { return name[strings.LastIndexByte(name, '.')+1:] }
 
 // isCalled reports whether a field has one of some folded names.
-func isCalled(name string, usual ...string) bool { return slices.Contains(usual, fold(lastPart(name))) }
+func isCalled(name string, usual ...string) bool {
+	return slices.Contains(usual, foldName(lastPart(name)))
+}
 
 // fieldNames lists the names in the records, in order of appearance.
 func fieldNames(records []record) (names []string) {
@@ -126,7 +128,7 @@ type layout struct {
 	opened        []string // objects whose entries are fields
 	wholes        []string // fields that are a value, even if they are opened
 	filled        []string // fields that are filled in the sample
-	unused        unused
+	unused        unusedZeros
 	returns       map[string]string        // Returns, by our names of the functions
 	steps         bool                     // some function is an increment or a decrement
 	rewrites      bool                     // some function returns its old or new value
@@ -144,19 +146,19 @@ type sample struct {
 	values       map[string][]histories.Value // see valuesOf
 }
 
-// flatten brings a sample up to date with the fields that the layout opens.
-func (l *layout) flatten(s *sample) {
+// flattenSample brings a sample up to date with the fields that the layout opens.
+func (l *layout) flattenSample(s *sample) {
 	s.records = slices.Clone(s.raw)
 	opens := map[string]bool{}
 	for i := range s.records {
 		fields := slices.Clip(s.records[i].fields)
 		for n := 0; n < len(fields); n++ {
 			f := fields[n]
-			if kind := f.Value.Kind(); kind != histories.MapKind && (kind != histories.ListKind || !l.indexes(f.Name)) {
+			if kind := f.Value.Kind(); kind != histories.MapKind && (kind != histories.ListKind || !l.refersInside(f.Name)) {
 				continue
 			}
 			if _, known := opens[f.Name]; !known {
-				opens[f.Name] = l.opens(f.Name)
+				opens[f.Name] = l.opensField(f.Name)
 			}
 			if opens[f.Name] {
 				fields = withEntries(fields, f)
@@ -186,22 +188,22 @@ func (s *sample) valuesOf(name string) []histories.Value {
 	return s.values[name]
 }
 
-// some reports whether a field has such a value in some record.
-func (s *sample) some(name string, such func(histories.Value) bool) bool {
+// anyValue reports whether a field has such a value in some record.
+func (s *sample) anyValue(name string, such func(histories.Value) bool) bool {
 	return name != "" && slices.ContainsFunc(s.valuesOf(name), such)
 }
 
-// all reports whether a field has values, and only such ones.
-func (s *sample) all(name string, such func(histories.Value) bool) bool {
-	return s.some(name, such) && !s.some(name, func(v histories.Value) bool { return !such(v) })
+// allValues reports whether a field has values, and only such ones.
+func (s *sample) allValues(name string, such func(histories.Value) bool) bool {
+	return s.anyValue(name, such) && !s.anyValue(name, func(v histories.Value) bool { return !such(v) })
 }
 
-// each calls visit with every record in the columns of a layout.
-func (s *sample) each(l *layout, visit func(c *columns, f string)) {
-	c := compile(l, s.names)
+// forEachRecord calls visit with every record in the columns of a layout.
+func (s *sample) forEachRecord(l *layout, visit func(c *columns, f string)) {
+	c := compileColumns(l, s.names)
 	for _, rec := range s.raw {
-		if c.load(rec) == nil {
-			visit(c, l.function(c.get(fRole)))
+		if c.loadRecord(rec) == nil {
+			visit(c, l.modelFunction(c.get(fRole)))
 		}
 	}
 }
@@ -209,47 +211,49 @@ func (s *sample) each(l *layout, visit func(c *columns, f string)) {
 // isEntry reports whether a field stands within an object.
 func (s *sample) isEntry(name string) bool {
 	parent, _, isNested := strings.Cut(name, ".")
-	return isNested && s.some(parent, isMap)
+	return isNested && s.anyValue(parent, isMap)
 }
 
 // readsHaveValues reports whether some read has something in the field of the value.
 func (s *sample) readsHaveValues(l *layout) (have bool) {
-	s.each(l, func(c *columns, f string) { have = have || (answers(f) && isFilled(c.get(valueRole))) })
+	s.forEachRecord(l, func(c *columns, f string) { have = have || (isCalledForResult(f) && isFilled(c.get(valueRole))) })
 	return have
 }
 
 func isMap(v histories.Value) bool  { return v.Kind() == histories.MapKind }
 func isBool(v histories.Value) bool { return v.Kind() == histories.BoolKind }
 
-// marks returns the fields that leave a record out, or refuse it.
-func (l *layout) marks() []string {
+// excludingFields returns the fields that leave a record out, or refuse it.
+func (l *layout) excludingFields() []string {
 	return slices.Concat(l.Skip, l.preset.Unread, l.preset.Several, l.preset.Unfit)
 }
 
-// indexes reports whether the mapping or a role names something within a field.
-func (l *layout) indexes(name string) bool {
+// refersInside reports whether the mapping or a role names something within a field.
+func (l *layout) refersInside(name string) bool {
 	for role := range l.Fields {
-		if patterns, _ := l.asked(role); relates(patterns, name, around) {
+		if patterns, _ := l.patternsForRole(role); hasRelation(patterns, name, around) {
 			return true
 		}
 	}
-	return l.hasWordsAt(name+".") || relates(l.marks(), name, around) || slices.Contains(l.of["key"], name+".0")
+	return l.hasWordsAt(name+".") || hasRelation(l.excludingFields(), name, around) || slices.Contains(l.of["key"], name+".0")
 }
 
-// opens reports whether the entries of a field are fields too.
-func (l *layout) opens(name string) bool { return slices.Contains(l.opened, name) || l.indexes(name) }
+// opensField reports whether the entries of a field are fields too.
+func (l *layout) opensField(name string) bool {
+	return slices.Contains(l.opened, name) || l.refersInside(name)
+}
 
-// matches reports whether a field is one that a role lists. Detected names are meant literally.
-func (l *layout) matches(role, pattern, name string) bool {
+// matchesField reports whether a field is one that a role lists. Detected names are meant literally.
+func (l *layout) matchesField(role, pattern, name string) bool {
 	_, given := l.Fields[role]
-	return pattern == name || ((given || role == "outcome" || strings.HasSuffix(pattern, ".*")) && relate(pattern, name) == same)
+	return pattern == name || ((given || role == "outcome" || strings.HasSuffix(pattern, ".*")) && relationOf(pattern, name) == same)
 }
 
 // hasRole reports whether a field has a role. An event has no place for the id and for what an answer says about
 // leaders, so these count only if anyRole is set.
 func (l *layout) hasRole(name string, anyRole bool) bool {
 	for role, patterns := range l.of {
-		if (anyRole || (role != "id" && !isAboutLeaders(role))) && slices.ContainsFunc(patterns, func(pattern string) bool { return l.matches(role, pattern, name) }) {
+		if (anyRole || (role != "id" && !isAboutLeaders(role))) && slices.ContainsFunc(patterns, func(pattern string) bool { return l.matchesField(role, pattern, name) }) {
 			return true
 		}
 	}
@@ -259,52 +263,52 @@ func (l *layout) hasRole(name string, anyRole bool) bool {
 // isExtra reports whether a field is free to get a role, or else is kept as an additional field.
 func (l *layout) isExtra(name string) bool {
 	isReplaced := !l.intervals && slices.Contains(eventRoles, name) && len(l.of[name]) > 0 // another field has its role
-	return name != "" && !l.hasRole(name, false) && !relates(l.wholes, name, within) && !relates(l.Ignore, name, same|within) && !isReplaced
+	return name != "" && !l.hasRole(name, false) && !hasRelation(l.wholes, name, within) && !hasRelation(l.Ignore, name, same|within) && !isReplaced
 }
 
 // isIdle reports whether a field has no role, and is not part of a value.
 // A preset says itself what it leaves out.
 func (l *layout) isIdle(name string) bool {
-	return name != "" && !l.hasRole(name, true) && !relates(l.wholes, name, within) && !relates(l.preset.Ignore, name, same|within)
+	return name != "" && !l.hasRole(name, true) && !hasRelation(l.wholes, name, within) && !hasRelation(l.preset.Ignore, name, same|within)
 }
 
 // mayHaveRole reports whether a field without a role could get one if further records were known.
 func (l *layout) mayHaveRole(name string) bool {
 	hint := lexicon.HintOf(name)
 	return strings.Contains(name, ".") || isCalled(name, hostNames...) || hint == lexicon.Success || hint == lexicon.Failure || hint == lexicon.Code ||
-		slices.ContainsFunc(roleNames[:], func(role string) bool { return l.find(role, []string{name}) != "" })
+		slices.ContainsFunc(roleNames[:], func(role string) bool { return l.bestNameForRole(role, []string{name}) != "" })
 }
 
 // placeOrKey returns the field that was detected as the path or the node, if it may be the key instead.
 // ZooKeeper calls its keys by both names.
 func (l *layout) placeOrKey(role string) string {
-	if l.explicit || len(l.of["key"]) > 0 || l.given("key") || l.given(role) {
+	if l.explicit || len(l.of["key"]) > 0 || l.isRoleGiven("key") || l.isRoleGiven(role) {
 		return ""
 	}
-	return l.first(role)
+	return l.firstField(role)
 }
 
 // hasDurations reports whether each record has one time and a duration.
 func (l *layout) hasDurations() bool { return l.intervals && !l.untimed && len(l.of["duration"]) > 0 }
 
-// given reports whether the mapping says which field has a role.
-func (l *layout) given(role string) bool {
+// isRoleGiven reports whether the mapping says which field has a role.
+func (l *layout) isRoleGiven(role string) bool {
 	_, given := l.Fields[role]
 	return given
 }
 
-func (l *layout) first(role string) string { return cmp.Or(l.of[role]...) }
+func (l *layout) firstField(role string) string { return cmp.Or(l.of[role]...) }
 
-// set gives a role to fields, unless the mapping does that.
-func (l *layout) set(role string, names ...string) {
-	if patterns, given := l.asked(role); given {
+// assignRole gives a role to fields, unless the mapping does that.
+func (l *layout) assignRole(role string, names ...string) {
+	if patterns, given := l.patternsForRole(role); given {
 		names = patterns
 	}
 	l.of[role] = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == "" })
 }
 
-// detect fills in a mapping from the first records of a file, and some later ones. The layout is never nil.
-func detect(m Mapping, raw, late []record) (*layout, *sample, error) {
+// detectLayout fills in a mapping from the first records of a file, and some later ones. The layout is never nil.
+func detectLayout(m Mapping, raw, late []record) (*layout, *sample, error) {
 	l, s, err := detectAs(false, m, raw, late)
 	if !l.lacksCalls(s) {
 		return l, s, err
@@ -319,7 +323,7 @@ func detect(m Mapping, raw, late []record) (*layout, *sample, error) {
 	case len(others) > 0:
 		l.untimedHint = fmt.Sprintf("; only read, write, cas and delete need no invokes, and the file has %.40q", others[0])
 	case len(unknown) > 0:
-		l.untimedHint = fmt.Sprintf("; if the file has neither invokes nor times, set %.300s and a level such as --require causal", Mapping{Ignore: unknown}.flags())
+		l.untimedHint = fmt.Sprintf("; if the file has neither invokes nor times, set %.300s and a level such as --require causal", Mapping{Ignore: unknown}.formatFlags())
 	default:
 		return untimed, rows, nil
 	}
@@ -334,25 +338,25 @@ func detectAs(untimed bool, m Mapping, raw, late []record) (*layout, *sample, er
 	l := &layout{untimed: untimed, preset: presetFor(raw[0]), of: map[string][]string{}, returns: map[string]string{}}
 	l.Mapping = l.preset.With(m).withRevisionAsVersion()
 	s := &sample{raw: slices.Concat(raw, late), first: len(raw)}
-	l.flatten(s)
+	l.flattenSample(s)
 	kind := l.kindField(s)
 	stampRole, hasDurations := l.findStampRole(s)
-	hasBothTimes := l.find("call", s.names) != "" && l.find("return", s.names) != ""
-	l.intervals = (hasBothTimes || hasDurations) && !s.some(kind, l.means(called))
+	hasBothTimes := l.bestNameForRole("call", s.names) != "" && l.bestNameForRole("return", s.names) != ""
+	l.intervals = (hasBothTimes || hasDurations) && !s.anyValue(kind, l.hasMeaning(called))
 	if l.intervals && hasDurations {
 		l.stampRole = stampRole
-		l.set("duration", l.find("duration", s.names))
-		l.set(roleNames[stampRole], l.find(roleNames[stampRole], s.names))
+		l.assignRole("duration", l.bestNameForRole("duration", s.names))
+		l.assignRole(roleNames[stampRole], l.bestNameForRole(roleNames[stampRole], s.names))
 	}
 	if untimed {
 		l.intervals = true
-		l.set("time", l.orderField(s))
+		l.assignRole("time", l.orderField(s))
 	}
 	for role := range l.Fields {
 		if role == "list" { // which is no field of the records
 			continue
 		}
-		l.set(role)
+		l.assignRole(role)
 		if role != "each" && role != "f" && role != "input" && role != "type" && role != "outcome" {
 			l.wholes = append(l.wholes, l.of[role]...)
 		}
@@ -363,8 +367,8 @@ func detectAs(untimed bool, m Mapping, raw, late []record) (*layout, *sample, er
 		l.changed, err = true, l.operationFields(s)
 	case kind == "":
 		l.changed = !slices.Contains(s.names, "process")
-		err = fmt.Errorf("expected the field type, or call and return, found %s; name them with --field, such as --field call=NAME,return=NAME or call=NAME,duration=NAME", some(s.names))
-		if list := cmp.Or(only(s.names, func(name string) bool { return s.some(name, isListOfObjects) })...); list != "" {
+		err = fmt.Errorf("expected the field type, or call and return, found %s; name them with --field, such as --field call=NAME,return=NAME or call=NAME,duration=NAME", listFirstNames(s.names))
+		if list := cmp.Or(filterNames(s.names, func(name string) bool { return s.anyValue(name, isListOfObjects) })...); list != "" {
 			err = fmt.Errorf("%w; if %s has the records, set %s", err, list, fieldFlag("list", list))
 		} else if slices.ContainsFunc(s.names, lexicon.IsMessageField) {
 			err = fmt.Errorf("%w. %s", err, lexicon.ApplicationLogHint)
@@ -381,39 +385,39 @@ func detectAs(untimed bool, m Mapping, raw, late []record) (*layout, *sample, er
 	}
 	for role, name := range l.Fields {
 		if name == none {
-			l.Ignore = append(l.Ignore, only(Mapping{}.findAll(role, s.names), l.isExtra)...)
+			l.Ignore = append(l.Ignore, filterNames(Mapping{}.findAll(role, s.names), l.isExtra)...)
 		}
 	}
 	for _, r := range []role{timeRole, callRole, returnRole, durationRole} {
-		l.units[r] = unitOfField(l.first(roleNames[r]), roles[roleNames[r]])
+		l.units[r] = unitOfField(l.firstField(roleNames[r]), roles[roleNames[r]])
 	}
 	for f, how := range l.Returns {
-		l.returns[cmp.Or(synonyms[fold(f)], fold(f))] = how
+		l.returns[cmp.Or(synonyms[foldName(f)], foldName(f))] = how
 		l.rewrites = l.rewrites || how != none
 	}
-	l.filled = only(s.names, func(name string) bool { return s.some(name, isFilled) })
+	l.filled = filterNames(s.names, func(name string) bool { return s.anyValue(name, isFilled) })
 	l.findSteps(s)
 	l.findUnused(s)
-	l.describe(s)
+	l.describeFields(s)
 	return l, s, nil
 }
 
 // findSteps notices increments. Without a cas, a field such as new_value has the sum that they return.
 func (l *layout) findSteps(s *sample) {
 	swaps := false
-	s.each(l, func(_ *columns, f string) {
+	s.forEachRecord(l, func(_ *columns, f string) {
 		l.steps = l.steps || signOf(f) != 0
 		swaps = swaps || f == "cas"
 	})
 	l.changed = l.changed || l.steps
-	if l.steps && !swaps && len(l.of["new"]) > 0 && len(l.of["output"]) == 0 && !l.given("new") {
-		l.set("output", slices.Concat(l.of["new"], l.of["value"])...)
+	if l.steps && !swaps && len(l.of["new"]) > 0 && len(l.of["output"]) == 0 && !l.isRoleGiven("new") {
+		l.assignRole("output", slices.Concat(l.of["new"], l.of["value"])...)
 		l.of["new"] = nil
 	}
 }
 
-func (l *layout) means(m meaning) func(histories.Value) bool {
-	return func(v histories.Value) bool { return l.meaning(v) == m }
+func (l *layout) hasMeaning(m meaning) func(histories.Value) bool {
+	return func(v histories.Value) bool { return l.meaningOf(v) == m }
 }
 
 // kindField returns the field that tells calls from returns. Porcupine's events have false and
@@ -421,28 +425,28 @@ func (l *layout) means(m meaning) func(histories.Value) bool {
 func (l *layout) kindField(s *sample) string {
 	candidates := l.findAll("type", s.names)
 	if _, given := l.Fields["type"]; !given {
-		candidates = append(candidates, only(s.names, func(name string) bool { return isCalled(name, "phase", "stage", "ev", "eventkind") })...)
+		candidates = append(candidates, filterNames(s.names, func(name string) bool { return isCalled(name, "phase", "stage", "ev", "eventkind") })...)
 	}
 	for _, name := range candidates {
-		if s.some(name, l.means(called)) {
+		if s.anyValue(name, l.hasMeaning(called)) {
 			return name
 		}
 	}
 	for _, name := range candidates {
 		for call, done := range map[histories.Value]histories.Value{no: yes, histories.Int(0): histories.Int(1)} {
-			if isCalled(name, "kind", "type") && l.find("call", s.names) == "" && s.records[0].get(name) == call &&
-				s.all(name, func(v histories.Value) bool { return v == call || v == done }) {
-				l.Mapping = Mapping{Words: map[string]string{word(call): "call", word(done): "return"}}.With(l.Mapping)
+			if isCalled(name, "kind", "type") && l.bestNameForRole("call", s.names) == "" && s.records[0].get(name) == call &&
+				s.allValues(name, func(v histories.Value) bool { return v == call || v == done }) {
+				l.Mapping = Mapping{Words: map[string]string{wordOf(call): "call", wordOf(done): "return"}}.With(l.Mapping)
 				l.notes = append(l.notes, fmt.Sprintf("words: %s=call, %s=return", call, done))
 				return name
 			}
 		}
 	}
-	return l.find("type", s.names)
+	return l.bestNameForRole("type", s.names)
 }
 
-// describe notes the fields that are not called after their role.
-func (l *layout) describe(s *sample) {
+// describeFields notes the fields that are not called after their role.
+func (l *layout) describeFields(s *sample) {
 	var all []string
 	for _, role := range slices.Sorted(maps.Keys(l.of)) {
 		if name := strings.Join(l.of[role], " or "); name != "" && name != role {
@@ -461,7 +465,7 @@ func (l *layout) describe(s *sample) {
 	}
 }
 
-// some lists the first names.
-func some(names []string) string {
+// listFirstNames lists the first names.
+func listFirstNames(names []string) string {
 	return cmp.Or(fmt.Sprintf("%.300s", strings.Join(names, ", ")), "no field")
 }

@@ -43,14 +43,14 @@ func (f *file) convertEarliest(it *item, clock role) {
 	if err != nil || !s.known {
 		return
 	}
-	n, err := f.nanoseconds(s)
+	n, err := f.stampToNanoseconds(s)
 	if sinceOrigin := n - f.clock.origin; err == nil && sinceOrigin <= it.Time && (f.clock.origin <= 0 || n > f.clock.origin/2) {
 		it.Extra[i].Value = histories.Int(max(0, sinceOrigin))
 	}
 }
 
-// shortestTerm tells a row "leads" that spans a term from one that only spans the question to a node.
-const shortestTerm = int64(time.Second)
+// minTermLength tells a row "leads" that spans a term from one that only spans the question to a node.
+const minTermLength = int64(time.Second)
 
 // eventInRow converts a record such as "leads" in a file whose other records are whole operations. It is one event, and not a call and a
 // return. Only if it spans a term does the node also claim the lead at its end.
@@ -64,14 +64,14 @@ func (f *file) eventInRow(from, to stamp) (n int, err error) {
 		return 0, err
 	}
 	for _, col := range f.cols.inTurn[:f.cols.filled] {
-		if _, isRead := namedEvents[first.F][fold(col.name)]; isRead && !col.value.IsNil() {
-			first.Extra = append(first.Extra, histories.Field{Name: fold(col.name), Value: col.value})
+		if _, isRead := namedEvents[first.F][foldName(col.name)]; isRead && !col.value.IsNil() {
+			first.Extra = append(first.Extra, histories.Field{Name: foldName(col.name), Value: col.value})
 		} else if col.idle && !col.value.IsNil() {
 			f.idleField(col.name)
 		}
 	}
 	f.convertEarliest(first, cmp.Or(f.layout.stampRole, callRole))
-	if first.F != "leads" || last.Time-first.Time < shortestTerm {
+	if first.F != "leads" || last.Time-first.Time < minTermLength {
 		return 1, nil
 	}
 	last.Extra = first.Extra

@@ -9,8 +9,8 @@ import (
 
 // This file tells what a value looks like, whatever its field.
 
-// flag reads a value as a flag. ok is false if it is no way to write true or false.
-func flag(v histories.Value) (set, ok bool) {
+// parseFlag reads a value as a flag. ok is false if it is no way to write true or false.
+func parseFlag(v histories.Value) (set, ok bool) {
 	if set, ok := v.AsBool(); ok {
 		return set, true
 	}
@@ -25,7 +25,7 @@ func flag(v histories.Value) (set, ok bool) {
 }
 
 func isFlag(v histories.Value) bool {
-	_, ok := flag(v)
+	_, ok := parseFlag(v)
 	return ok
 }
 
@@ -33,12 +33,12 @@ func isFlag(v histories.Value) bool {
 func isFlagOrEmpty(v histories.Value) bool { return isFlag(v) || !isFilled(v) }
 
 func isTrue(v histories.Value) bool {
-	set, _ := flag(v)
+	set, _ := parseFlag(v)
 	return set
 }
 
 func isFalse(v histories.Value) bool {
-	set, ok := flag(v)
+	set, ok := parseFlag(v)
 	return ok && !set
 }
 
@@ -54,16 +54,16 @@ func looksLikeOutcome(v histories.Value) bool {
 	if !isText || isPlainValue(text) {
 		return false
 	}
-	return text == "" || usualWords[fold(text)] != 0 || lexicon.MayBeFailure(text)
+	return text == "" || usualWords[foldName(text)] != 0 || lexicon.MayBeFailure(text)
 }
 
 // isPlainValue is a quick test for texts such as c3-17 and v12, which most clients write.
 func isPlainValue(text string) bool {
-	const shortestMessage = len("err 1")
+	const minMessageLength = len("err 1")
 	if text == "" || text[len(text)-1]-'0' > 9 {
 		return false
 	}
-	return len(text) < shortestMessage || (!startsWithLetters(text, len("err")) && !strings.Contains(text, " "))
+	return len(text) < minMessageLength || (!startsWithLetters(text, len("err")) && !strings.Contains(text, " "))
 }
 
 func startsWithLetters(text string, n int) bool {

@@ -88,7 +88,7 @@ func ParseMapping(text []byte) (m Mapping, err error) {
 		}
 		m = m.With(more)
 	}
-	return m, m.check()
+	return m, m.validate()
 }
 
 // splitEntries returns each entry of a mapping file as a map of its own. It refuses unknown keys.
@@ -137,7 +137,7 @@ func (m Mapping) With(other Mapping) Mapping {
 // Roles lists the roles that a mapping can give to fields.
 func Roles() []string { return slices.Sorted(maps.Keys(roles)) }
 
-func (m Mapping) check() error {
+func (m Mapping) validate() error {
 	if _, err := ParseUnit(m.TimeUnit); err != nil && m.TimeUnit != "" {
 		return fmt.Errorf("time-unit: %w", err)
 	}
@@ -164,15 +164,15 @@ func (m Mapping) check() error {
 		}
 	}
 	for _, f := range slices.Sorted(maps.Keys(m.Returns)) {
-		if choices := returnable(m.function(histories.String(f))); !slices.Contains(choices, m.Returns[f]) {
+		if choices := possibleReturns(m.modelFunction(histories.String(f))); !slices.Contains(choices, m.Returns[f]) {
 			return fmt.Errorf("--returns %s=%s: %s", f, m.Returns[f], suggest.Or(m.Returns[f], choices, "expected "+strings.Join(choices, " or ")+" after the ="))
 		}
 	}
 	return nil
 }
 
-// asked returns the fields that the mapping gives a role.
-func (m Mapping) asked(role string) (patterns []string, given bool) {
+// patternsForRole returns the fields that the mapping gives a role.
+func (m Mapping) patternsForRole(role string) (patterns []string, given bool) {
 	text, given := m.Fields[role]
 	if !given || text == none {
 		return nil, given
@@ -183,10 +183,10 @@ func (m Mapping) asked(role string) (patterns []string, given bool) {
 	return patterns, true
 }
 
-// assigned reports whether the mapping gives a field its role.
-func (m Mapping) assigned(name string) bool {
+// assignsRoleTo reports whether the mapping gives a field its role.
+func (m Mapping) assignsRoleTo(name string) bool {
 	for role := range m.Fields {
-		if patterns, _ := m.asked(role); relates(patterns, name, same) {
+		if patterns, _ := m.patternsForRole(role); hasRelation(patterns, name, same) {
 			return true
 		}
 	}
@@ -202,7 +202,7 @@ const (
 	around
 )
 
-func relate(pattern, name string) relation {
+func relationOf(pattern, name string) relation {
 	for {
 		p, patterns, deeper := strings.Cut(pattern, ".")
 		n, names, nested := strings.Cut(name, ".")
@@ -222,9 +222,9 @@ func relate(pattern, name string) relation {
 	}
 }
 
-// relates reports whether a field stands in one of some relations to any of the patterns.
-func relates(patterns []string, name string, how relation) bool {
-	return slices.ContainsFunc(patterns, func(p string) bool { return p != "" && relate(p, name)&how != 0 })
+// hasRelation reports whether a field stands in one of some relations to any of the patterns.
+func hasRelation(patterns []string, name string, how relation) bool {
+	return slices.ContainsFunc(patterns, func(p string) bool { return p != "" && relationOf(p, name)&how != 0 })
 }
 
 // A preset is the mapping for what a known program saves.

@@ -79,17 +79,17 @@ func (r *reading) detectedMapping() Mapping {
 		}
 	}
 	for name, meant := range seen.kinds {
-		if meanings[name] != meanings[meant] && !r.intervals && usualWords[fold(name)] != 0 {
+		if meanings[name] != meanings[meant] && !r.intervals && usualWords[foldName(name)] != 0 {
 			m.Words[name] = meant
 		}
 	}
 	for key, meant := range r.unexplained.Words {
-		if !slices.ContainsFunc(openQuestions(r.questions), func(q *question) bool { return q.about == key }) {
+		if !slices.ContainsFunc(openQuestions(r.questions), func(q *question) bool { return q.id == key }) {
 			m.Words[key] = meant
 		}
 	}
 	for function, how := range r.unexplained.Returns {
-		if !r.isAsked("returns " + function) {
+		if !r.hasQuestion("returns " + function) {
 			m.Returns[function] = how
 		}
 	}
@@ -98,13 +98,13 @@ func (r *reading) detectedMapping() Mapping {
 			m.Ignore = append(m.Ignore, name)
 		}
 	}
-	if unit := max(seen.unit, r.Unit); (unit > time.Nanosecond || r.Unit != 0) && !r.isAsked("unit") && r.guessedUnit == 0 {
+	if unit := max(seen.unit, r.Unit); (unit > time.Nanosecond || r.Unit != 0) && !r.hasQuestion("unit") && r.guessedUnit == 0 {
 		m.TimeUnit = unitSymbols[unit]
 	}
-	if !r.isAsked("unit") && r.Strict && r.guessedUnit == 0 {
+	if !r.hasQuestion("unit") && r.Strict && r.guessedUnit == 0 {
 		m.TimeUnit = cmp.Or(m.TimeUnit, r.unexplained.TimeUnit)
 	}
-	if !slices.ContainsFunc(openQuestions(r.questions), func(q *question) bool { return q.about == aboutTiming }) {
+	if !slices.ContainsFunc(openQuestions(r.questions), func(q *question) bool { return q.id == aboutTiming }) {
 		m = m.With(r.guessedTiming)
 		if len(r.guessedTiming.Fields) > 0 { // the field is then the call or the return
 			delete(m.Fields, "time")
@@ -116,7 +116,7 @@ func (r *reading) detectedMapping() Mapping {
 // isOpen reports whether a question is about a role, or about one of some fields.
 func (r *reading) isOpen(role string, fields []string) bool {
 	return slices.ContainsFunc(openQuestions(r.questions), func(q *question) bool {
-		return relates(fields, q.field, same|within) || slices.ContainsFunc(q.choices, func(c choice) bool { return c.Fields[role] != "" })
+		return hasRelation(fields, q.field, same|within) || slices.ContainsFunc(q.choices, func(c choice) bool { return c.Fields[role] != "" })
 	})
 }
 
@@ -137,7 +137,7 @@ func sameOperations(a, b *histories.History) bool {
 func (c choice) writeAsComment(text *bytes.Buffer) {
 	lines := c.flowYAML()
 	if len(lines) == 0 {
-		fmt.Fprintf(text, "# If %s, set %s.\n", oneLine(c.text), oneLine(c.flags()))
+		fmt.Fprintf(text, "# If %s, set %s.\n", oneLine(c.text), oneLine(c.formatFlags()))
 		return
 	}
 	fmt.Fprintf(text, "# If %s:\n#%s\n", oneLine(c.text), strings.Join(lines, "\n#"))

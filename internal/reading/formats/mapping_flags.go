@@ -11,20 +11,20 @@ import (
 
 // This file converts between a mapping and the flags of the command.
 
-// flags returns the flags that say the same as a mapping, as a shell needs them.
-func (m Mapping) flags() string {
+// formatFlags returns the flags that say the same as a mapping, as a shell needs them.
+func (m Mapping) formatFlags() string {
 	var all []string
 	add := func(flag string, values []string) {
 		if len(values) > 0 {
 			all = append(all, "--"+flag, shell.Word(strings.Join(values, ",")))
 		}
 	}
-	add("field", pairs(m.Fields))
-	add("function", pairs(m.Functions))
-	add("word", pairs(m.Words))
-	add("returns", pairs(m.Returns))
-	add("ignore", listed(m.Ignore))
-	add("skip", listed(m.Skip))
+	add("field", formatPairs(m.Fields))
+	add("function", formatPairs(m.Functions))
+	add("word", formatPairs(m.Words))
+	add("returns", formatPairs(m.Returns))
+	add("ignore", quoteListItems(m.Ignore))
+	add("skip", quoteListItems(m.Skip))
 	if m.TimeUnit != "" {
 		add("time-unit", []string{m.TimeUnit})
 	}
@@ -51,21 +51,21 @@ func (m Mapping) flags() string {
 
 // fieldFlag returns the flag that gives a role to a field.
 func fieldFlag(role, field string) string {
-	return Mapping{Fields: map[string]string{role: field}}.flags()
+	return Mapping{Fields: map[string]string{role: field}}.formatFlags()
 }
 
 var escapeSeparators = strings.NewReplacer(",", `\,`, "=", `\=`).Replace
 
-// pairs returns the entries of a map as ParsePairs reads them.
-func pairs(entries map[string]string) (all []string) {
+// formatPairs returns the entries of a map as ParsePairs reads them.
+func formatPairs(entries map[string]string) (all []string) {
 	for _, name := range slices.Sorted(maps.Keys(entries)) {
 		all = append(all, escapeSeparators(name)+"="+escapeSeparators(entries[name]))
 	}
 	return all
 }
 
-// listed quotes names as a flag with a list needs them, which is as in CSV.
-func listed(names []string) (all []string) {
+// quoteListItems quotes names as a flag with a list needs them, which is as in CSV.
+func quoteListItems(names []string) (all []string) {
 	for _, name := range names {
 		if strings.ContainsAny(name, ",\"\n") {
 			name = `"` + strings.ReplaceAll(name, `"`, `""`) + `"`

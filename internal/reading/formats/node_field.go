@@ -13,20 +13,22 @@ import (
 var hostNames = []string{"host", "hostname", "addr", "address", "ip", "machine", "pod", "target", "url", "port"}
 
 // mayBeNodeByName reports whether a field is the node whatever its values are. Other standard names need findServerField.
-func (l *layout) mayBeNodeByName(name string) bool { return isCalled(name, "node") || l.assigned(name) }
+func (l *layout) mayBeNodeByName(name string) bool {
+	return isCalled(name, "node") || l.assignsRoleTo(name)
+}
 
 // findServerField gives the role node to a field such as server, unless operations already have a node.
 func (l *layout) findServerField(s *sample) {
 	operations := s.operationRecords(l)
 	hasNode := slices.ContainsFunc(l.of["node"], func(name string) bool { return len(valuesIn(operations, name)) > 0 })
-	if hasNode || l.given("node") {
+	if hasNode || l.isRoleGiven("node") {
 		return
 	}
-	candidates := only(s.names, func(name string) bool {
-		mayBeNode := l.find("node", []string{name}) != "" || isCalled(name, hostNames...)
+	candidates := filterNames(s.names, func(name string) bool {
+		mayBeNode := l.bestNameForRole("node", []string{name}) != "" || isCalled(name, hostNames...)
 		return mayBeNode && !isCalled(name, "node") && l.isFree(name) && areNodeNames(valuesIn(operations, name))
 	})
-	server := l.find("node", candidates)
+	server := l.bestNameForRole("node", candidates)
 	if server == "" {
 		server = l.findHostOfServer(operations, candidates)
 		l.hostField = server
@@ -39,7 +41,7 @@ func (l *layout) findServerField(s *sample) {
 
 // isFree reports whether detection may still give a role to a field.
 func (l *layout) isFree(name string) bool {
-	return l.isIdle(name) && !l.assigned(name) && !relates(l.Ignore, name, same|within)
+	return l.isIdle(name) && !l.assignsRoleTo(name) && !hasRelation(l.Ignore, name, same|within)
 }
 
 // findHostOfServer returns the field among some that differs between the operations of one client, or "". A client
@@ -64,7 +66,7 @@ func (l *layout) someClientChanges(operations []record, name string) bool {
 	changes := false
 	repeats := false
 	for _, rec := range operations {
-		client := rec.get(l.first("process"))
+		client := rec.get(l.firstField("process"))
 		v := rec.get(name)
 		if client.IsNil() || !isFilled(v) {
 			continue
@@ -97,7 +99,7 @@ func areNodeNames(values []histories.Value) bool {
 
 // operationRecords returns the records of the sample that are not about faults or leaders.
 func (s *sample) operationRecords(l *layout) []record {
-	process := l.find("process", s.names)
+	process := l.bestNameForRole("process", s.names)
 	return slices.DeleteFunc(slices.Clone(s.records), func(rec record) bool { return isFaultProcess(rec.get(process)) })
 }
 
@@ -117,8 +119,8 @@ func (r *reading) askAboutHost(file string) {
 	if r.hostField == "" || !r.hasParallelClients {
 		return
 	}
-	r.ask(&question{
-		about: "field " + r.hostField, field: r.hostField, text: hostQuestionText(r.hostField), example: example{file: file},
+	r.addQuestion(&question{
+		id: "field " + r.hostField, field: r.hostField, text: hostQuestionText(r.hostField), example: example{file: file},
 		choices: []choice{withRole(isServerText, "node", r.hostField), {text: isClientMachineText, Mapping: Mapping{Ignore: []string{r.hostField}}}},
 	})
 }

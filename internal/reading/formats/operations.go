@@ -9,8 +9,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// operation converts a record that is a whole operation into two events, or none if it is left out.
-func (f *file) operation() (n int, err error) {
+// convertOperation converts a record that is a whole operation into two events, or none if it is left out.
+func (f *file) convertOperation() (n int, err error) {
 	if f.layout.untimed {
 		return f.untimedOperation()
 	}
@@ -34,28 +34,28 @@ func (f *file) operation() (n int, err error) {
 	if !call.Process.IsClient() && namedEvents[call.F] != nil {
 		return f.eventInRow(from, to)
 	}
-	return 2, cmp.Or(f.complete(returns, returnRole), f.setTime(call, from), f.setTime(done, to))
+	return 2, cmp.Or(f.completeOperation(returns, returnRole), f.setTime(call, from), f.setTime(done, to))
 }
 
 // requiredStamp returns a time that every record must have.
 func (f *file) requiredStamp(r role) (stamp, error) {
-	at, err := f.second.stamp(f.cols.get(r), f.layout.units[r])
+	at, err := f.second.parse(f.cols.get(r), f.layout.units[r])
 	if err == nil && !at.known {
-		err = fmt.Errorf("expected a time in the field %s of this record, found none", f.layout.first(roleNames[r]))
+		err = fmt.Errorf("expected a time in the field %s of this record, found none", f.layout.firstField(roleNames[r]))
 	}
 	return at, err
 }
 
-// complete sets how the operation of the record ended. The field with the role end says whether it returned.
-func (f *file) complete(returns bool, end role) (err error) {
+// completeOperation sets how the operation of the record ended. The field with the role end says whether it returned.
+func (f *file) completeOperation(returns bool, end role) (err error) {
 	call := &f.now[0]
 	done := &f.now[1]
 	if returns {
-		err = f.answer(call, done, returned)
+		err = f.setResponse(call, done, returned)
 	} else {
 		done.Type = histories.Info
 		if !isOfFaults(f.cols) {
-			f.endings.count(reason{meaning: uncertain, field: f.layout.first(roleNames[end]), value: f.cols.get(end)})
+			f.endings.countReason(outcomeReason{meaning: uncertain, field: f.layout.firstField(roleNames[end]), value: f.cols.get(end)})
 		}
 		f.listIdleFields()
 	}
@@ -69,27 +69,29 @@ func (f *file) complete(returns bool, end role) (err error) {
 func (f *file) beginOperation() (isWanted bool, err error) {
 	call := &f.now[0]
 	done := &f.now[1]
-	if err := f.place(&call.Event); err != nil {
+	if err := f.setEventOrigin(&call.Event); err != nil {
 		return false, err
 	}
 	call.Type = histories.Invoke
-	call.F = f.function()
+	call.F = f.currentFunction()
 	call.Value = f.cols.get(valueRole)
 	if call.F == none {
-		f.omitted.count(f.unwanted())
+		f.omitted.countReason(f.unmappedFunctionReason())
 		return false, nil
 	}
 	f.dropUnused(call)
 	*done = *call
-	if err := f.request(call); err != nil {
+	if err := f.setCallValue(call); err != nil {
 		return false, err
 	}
 	done.F = call.F
 	return true, nil
 }
 
-// unwanted says why the operation of the record is left out, if the mapping has none for its function.
-func (f *file) unwanted() string { return "with the function " + word(f.cols.get(fRole)) }
+// unmappedFunctionReason says why the operation of the record is left out, if the mapping has none for its function.
+func (f *file) unmappedFunctionReason() string {
+	return "with the function " + wordOf(f.cols.get(fRole))
+}
 
 // returnTime returns when an operation returned. If it did not, it returns the time of its call.
 func (f *file) returnTime(call stamp) (at stamp, returns bool, err error) {
@@ -97,7 +99,7 @@ func (f *file) returnTime(call stamp) (at stamp, returns bool, err error) {
 	if isNever(v) {
 		return call, false, nil
 	}
-	at, err = f.second.stamp(v, f.layout.units[returnRole])
+	at, err = f.second.parse(v, f.layout.units[returnRole])
 	isUnset := (at.whole == 0 || at.whole == -1) && at.whole < call.whole
 	if !at.known || isUnset {
 		return call, false, err
@@ -105,26 +107,26 @@ func (f *file) returnTime(call stamp) (at stamp, returns bool, err error) {
 	return at, true, nil
 }
 
-// request completes the value of a call.
-func (f *file) request(call *item) error {
+// setCallValue completes the value of a call.
+func (f *file) setCallValue(call *item) error {
 	c := f.cols
 	l := f.layout
 	switch name := call.F; {
 	case (name == "" && l.intervals) || name == "true" || name == "false" || isDigits(strings.TrimPrefix(name, "-")):
-		return fmt.Errorf("expected the name of a function in %s, found %q; name the codes with --function, such as --function 0=get,1=put", l.first("f"), name)
-	case name == "cas" && c.has(expectedRole) && (l.intervals || call.Value.Kind() != histories.ListKind):
+		return fmt.Errorf("expected the name of a function in %s, found %q; name the codes with --function, such as --function 0=get,1=put", l.firstField("f"), name)
+	case name == "cas" && c.hasRole(expectedRole) && (l.intervals || call.Value.Kind() != histories.ListKind):
 		f.zeroAsNil = !c.get(expectedRole).IsNil()
-		call.Value = histories.List(f.expected(c.get(expectedRole)), f.written(name, cmp.Or(c.get(newRole), call.Value)))
+		call.Value = histories.List(f.expectedValue(c.get(expectedRole)), f.writtenValue(name, cmp.Or(c.get(newRole), call.Value)))
 	case name == "cas" && !l.explicit && call.Value.Kind() != histories.ListKind:
 		return errors.New("expected a cas to have the pair [expected new] as its value, or a field such as expected; name that with --field expected=NAME")
 	case name == "write":
-		call.Value = f.written(name, cmp.Or(call.Value, c.get(newRole)))
-		if c.has(conditionRole) || c.has(expectedRole) {
-			f.condition(call)
+		call.Value = f.writtenValue(name, cmp.Or(call.Value, c.get(newRole)))
+		if c.hasRole(conditionRole) || c.hasRole(expectedRole) {
+			f.convertConditionalWrite(call)
 		}
 	case name == "read":
 		isArgument := call.Value.Kind() == histories.ListKind || l.explicit
-		if !isArgument || (l.intervals && !c.has(outputRole)) {
+		if !isArgument || (l.intervals && !c.hasRole(outputRole)) {
 			call.Value = histories.Nil
 		}
 	}
@@ -135,27 +137,27 @@ func (f *file) request(call *item) error {
 	return nil
 }
 
-// condition turns a write into a cas if its record has the value that it expected.
-func (f *file) condition(call *item) {
+// convertConditionalWrite turns a write into a cas if its record has the value that it expected.
+func (f *file) convertConditionalWrite(call *item) {
 	c := f.cols
 	if expected := c.get(conditionRole); !expected.IsNil() && (isFilled(expected) || f.holds(fact{test: wasWritten, value: expected})) {
 		if expected == yes { // as in if_absent=true
 			expected = histories.Nil
 		}
-		f.note("a write with %s counts as a cas", f.layout.first("condition"))
+		f.addNote("a write with %s counts as a cas", f.layout.firstField("condition"))
 		call.F = "cas"
 		call.Value = histories.List(expected, call.Value)
 		return
 	}
-	if isFilled(c.get(expectedRole)) && !f.layout.given("condition") && !f.isAsked("condition") {
-		f.ask(askCondition(f.layout.first("expected"), f.example(), Mapping{Fields: map[string]string{"condition": none}}))
+	if isFilled(c.get(expectedRole)) && !f.layout.isRoleGiven("condition") && !f.hasQuestion("condition") {
+		f.addQuestion(askCondition(f.layout.firstField("expected"), f.currentExample(), Mapping{Fields: map[string]string{"condition": none}}))
 	}
 }
 
-// answer sets the type and the value of an operation that returned, as kind says.
-func (f *file) answer(call, done *item, kind meaning) error {
-	function, output := call.F, f.output(call, done)
-	changes := replaces(function)
+// setResponse sets the type and the value of an operation that returned, as kind says.
+func (f *file) setResponse(call, done *item, kind meaning) error {
+	function, output := call.F, f.readOutput(call, done)
+	changes := makesNewVersion(function)
 	switch {
 	case changes && (!call.Value.IsNil() || f.meaningOfZero(function, valueRole) == absent):
 		done.Value = call.Value
@@ -164,18 +166,18 @@ func (f *file) answer(call, done *item, kind meaning) error {
 	}
 	record := tally{all: 1}
 	switch {
-	case answers(function) && hasResult(output):
+	case isCalledForResult(function) && hasResult(output):
 		record.results = 1
 	case signOf(function) != 0 && isNumber(output) && isFilled(output) && !f.isEcho:
 		record.sums = 1
 	}
-	f.outcome(done, kind)
+	f.setOutcome(done, kind)
 	if done.Type == histories.Fail {
 		record.refused = 1
 	}
 	if done.Type == histories.OK {
 		record.happened = 1
-		if answers(function) && done.Value.IsNil() {
+		if isCalledForResult(function) && done.Value.IsNil() {
 			record.nothing = 1
 		}
 	}
@@ -185,21 +187,21 @@ func (f *file) answer(call, done *item, kind meaning) error {
 	case function == "read":
 		done.Value = f.resultOfRead(done.Value)
 	case function == "delete" || signOf(function) != 0 || (changes && !call.Value.IsNil()):
-		return f.returned(call, done, output)
+		return f.handleChangeResult(call, done, output)
 	case function == "acquire" && f.Tokens && isNumber(output) && f.tellsOutcomeOf(function):
-	case isConditional(function) && f.result != nil && f.isOutcome(f.cols.signalOf(outputRole, f.result.name), utterance{function: function, value: output}):
+	case isConditional(function) && f.result != nil && f.isOutcome(f.cols.signalOf(outputRole, f.result.name), signalValue{function: function, value: output}):
 		done.Value = histories.Nil // it is no token
 	}
 	return nil
 }
 
-// output returns what the operation of the record returned, and notes the column that has it.
-func (f *file) output(call, done *item) (output histories.Value) {
+// readOutput returns what the operation of the record returned, and notes the column that has it.
+func (f *file) readOutput(call, done *item) (output histories.Value) {
 	c := f.cols
 	l := f.layout
 	output = c.get(outputRole)
 	f.result = c.columnOf(outputRole)
-	isInValue := !c.has(outputRole) || (!l.intervals && output.IsNil() && l.input == "" && !done.Value.IsNil())
+	isInValue := !c.hasRole(outputRole) || (!l.intervals && output.IsNil() && l.input == "" && !done.Value.IsNil())
 	if isInValue {
 		output = done.Value
 		f.result = c.columnOf(valueRole)
@@ -207,23 +209,23 @@ func (f *file) output(call, done *item) (output histories.Value) {
 	if f.result != nil && !f.result.hasResults {
 		f.result = nil
 	}
-	isNoValue := call.Value.IsNil() && output == zero && writes(call.F) // see written
-	isArgument := isInValue && (l.intervals || isNoValue || (call.F == "cas" && c.has(expectedRole) && !isBool(output) && f.meaning(output) == 0))
-	f.isEcho = !answers(call.F) && (isArgument || (!output.IsNil() && output == call.Value))
+	isNoValue := call.Value.IsNil() && output == zero && writesItsValue(call.F) // see written
+	isArgument := isInValue && (l.intervals || isNoValue || (call.F == "cas" && c.hasRole(expectedRole) && !isBool(output) && f.meaningOf(output) == 0))
+	f.isEcho = !isCalledForResult(call.F) && (isArgument || (!output.IsNil() && output == call.Value))
 	return output
 }
 
 // dropUnused removes a version that is only the zero of an unused field.
 func (f *file) dropUnused(it *item) {
 	u := f.layout.unused
-	if (u.writeVersions || u.readVersions) && it.Version == histories.At(0) && replaces(it.F) == u.writeVersions {
+	if (u.writeVersions || u.readVersions) && it.Version == histories.At(0) && makesNewVersion(it.F) == u.writeVersions {
 		it.Version = histories.Version{}
 	}
 }
 
 // result returns what the record's operation returned.
 func (c *columns) result() histories.Value {
-	if c.has(outputRole) {
+	if c.hasRole(outputRole) {
 		return c.get(outputRole)
 	}
 	return c.get(valueRole)

@@ -27,7 +27,7 @@ func (r *reading) checkOrder(h *histories.History) error {
 	switch how := h.TimeContradiction(); {
 	case how == "":
 	case r.indexed:
-		r.note("the events are judged in the order of their indexes, which their times contradict: %s; see --order time", how)
+		r.addNote("the events are judged in the order of their indexes, which their times contradict: %s; see --order time", how)
 	default:
 		return fmt.Errorf("the times contradict the order of the file: %s; set --order time if clients' records were joined (with --clock-error if their clocks differ), or --order file if the times are wrong", how)
 	}
@@ -45,8 +45,8 @@ func (r *reading) askAboutOrder(h *histories.History, source *Source) {
 	if source.Reopen == nil { // a long stream is gone, so a pass can only name its assumption
 		byTime.support = unsupported
 	}
-	r.ask(&question{
-		about: "order", text: "the lines are not in the order of their times", example: example{file: source.Name},
+	r.addQuestion(&question{
+		id: "order", text: "the lines are not in the order of their times", example: example{file: source.Name},
 		choices: []choice{{text: "the lines give the order of events", Mapping: Mapping{order: ByFile}}, byTime},
 	})
 }
@@ -61,11 +61,11 @@ func FromIntervals(all []Interval) (*histories.History, error) {
 	r.intervals = true
 	r.touching = true
 	r.timeline = new(timeline)
-	r.timeline.begin("")
+	r.timeline.beginFile("")
 	for _, op := range all {
-		if err := cmp.Or(r.timeline.add(&item{Event: op.Call}, true), r.timeline.add(&item{Event: op.Return}, true)); err != nil {
+		if err := cmp.Or(r.timeline.addEvent(&item{Event: op.Call}, true), r.timeline.addEvent(&item{Event: op.Return}, true)); err != nil {
 			return nil, err
 		}
 	}
-	return r.build(r.byTime)
+	return r.buildHistory(r.byTime)
 }

@@ -11,7 +11,7 @@ import (
 // A question is something that the data leaves open. The history is read by its first choice, and
 // Result.Confirm tries the others.
 type question struct {
-	about   string // identifies it
+	id      string // identifies it
 	field   string
 	text    string
 	example example
@@ -63,33 +63,33 @@ type example struct {
 	fields []histories.Field
 }
 
-// mostShownFields limits the fields of an example. The survey keeps several examples for each field.
-const mostShownFields = 30
+// maxExampleFields limits the fields of an example. The survey keeps several examples for each field.
+const maxExampleFields = 30
 
 func (e example) String() string {
-	const longestValue = 60
+	const maxValueLength = 60
 	var parts []string
-	for _, f := range e.fields[:min(len(e.fields), mostShownFields)] {
-		parts = append(parts, fmt.Sprintf("%s=%.*s", f.Name, longestValue, f.Value.EDN()))
+	for _, f := range e.fields[:min(len(e.fields), maxExampleFields)] {
+		parts = append(parts, fmt.Sprintf("%s=%.*s", f.Name, maxValueLength, f.Value.EDN()))
 	}
 	return strings.Join(parts, " ")
 }
 
-// mostQuestions limits the open questions about one history, and likewise the others. Far fewer open
+// maxQuestions limits the open questions about one history, and likewise the others. Far fewer open
 // ones already give too many readings.
-const mostQuestions = 20
+const maxQuestions = 20
 
-// isAsked reports whether a question need not be asked again.
-func (r *reading) isAsked(about string) bool {
-	return slices.ContainsFunc(r.questions, func(q *question) bool { return q.about == about })
+// hasQuestion reports whether a question need not be asked again.
+func (r *reading) hasQuestion(about string) bool {
+	return slices.ContainsFunc(r.questions, func(q *question) bool { return q.id == about })
 }
 
-func (r *reading) ask(q *question) {
+func (r *reading) addQuestion(q *question) {
 	alike := len(openQuestions(r.questions))
 	if !q.isOpen() {
 		alike = len(r.questions) - alike
 	}
-	if alike < mostQuestions && !r.isAsked(q.about) {
+	if alike < maxQuestions && !r.hasQuestion(q.id) {
 		r.questions = append(r.questions, q)
 	}
 }

@@ -36,7 +36,7 @@ type reading struct {
 	partial   bool // some source is not known to be complete
 	merging   bool // there are several sources
 	isTable   bool // the present source is CSV, where an empty cell is like a missing field
-	values    values
+	values    valueKinds
 	clock     clock
 	unread    error // why the beginning of a source cannot be parsed
 
@@ -102,12 +102,12 @@ type reading struct {
 }
 
 func (in *input) newReading(o Options) *reading {
-	o.Unit = o.unit()
+	o.Unit = o.givenTimeUnit()
 	if len(in.sources) > 1 || o.ClockError > 0 {
 		o.Order = ByTime
 	}
 	r := &reading{Options: o, input: in, merging: len(in.sources) > 1, ignored: o.Ignore}
-	r.forget()
+	r.resetLearned()
 	r.earlier = in.survey
 	if in.rolePlan != nil {
 		r.insertions = in.rolePlan.insertions
@@ -118,8 +118,8 @@ func (in *input) newReading(o Options) *reading {
 	return r
 }
 
-// forget discards what was learned from records.
-func (r *reading) forget() {
+// resetLearned discards what was learned from records.
+func (r *reading) resetLearned() {
 	r.survey = newSurvey()
 	r.taken = map[fact]bool{}
 	r.idle = nil
@@ -137,7 +137,7 @@ func (r *reading) isJepsen() bool {
 	return r.ownNames && (r.format == histories.EDN.String() || r.format == histories.Text.String())
 }
 
-func (r *reading) note(format string, a ...any) {
+func (r *reading) addNote(format string, a ...any) {
 	if len(a) == 0 && slices.Contains(r.notes, format) {
 		return
 	}
@@ -146,19 +146,19 @@ func (r *reading) note(format string, a ...any) {
 	}
 }
 
-// change notes something that package histories does not do by itself.
-func (r *reading) change(format string, a ...any) {
+// noteChange notes something that package histories does not do by itself.
+func (r *reading) noteChange(format string, a ...any) {
 	r.changed = true
-	r.note(format, a...)
+	r.addNote(format, a...)
 }
 
-// events passes the normalized events of all sources to r.take.
-func (r *reading) events(sources []Source) error {
+// readEvents passes the normalized events of all sources to r.take.
+func (r *reading) readEvents(sources []Source) error {
 	for i := range sources {
 		f := &file{reading: r, name: sources[i].Name, number: i}
-		err := sources[i].read(func(t text) error { return r.records(t, f) })
+		err := sources[i].withText(func(t text) error { return r.readRecords(t, f) })
 		if err == nil || errors.Is(err, errEnough) {
-			err = f.end()
+			err = f.finishFile()
 		}
 		if err != nil {
 			return cmp.Or(r.failure, err)
@@ -181,7 +181,7 @@ func (r *reading) events(sources []Source) error {
 	}
 	r.earlier = r.survey // for the facts that the timeline needs
 	if r.merging {
-		r.note("%d files are merged", len(sources))
+		r.addNote("%d files are merged", len(sources))
 	}
 	return r.byTime()
 }
@@ -189,8 +189,8 @@ func (r *reading) events(sources []Source) error {
 // isProvisional reports whether a pass that has seen all records must be repeated.
 func (r *reading) isProvisional() bool { return r.outdated || !r.confirmedBy(r.survey) }
 
-// build returns the history of the events that read passes to r.take.
-func (r *reading) build(read func() error) (*histories.History, error) {
+// buildHistory returns the history of the events that read passes to r.take.
+func (r *reading) buildHistory(read func() error) (*histories.History, error) {
 	var b histories.Builder
 	var write item // the last one, while none has a value
 	valued := false
@@ -200,7 +200,7 @@ func (r *reading) build(read func() error) (*histories.History, error) {
 			b.Expect(r.timeline.n)
 		}
 		if err := b.AddAt(&it.Event, it.line); err != nil {
-			return it.placed(err)
+			return it.withLocation(err)
 		}
 		if it.roleAnswer != 0 && it.Type != histories.Invoke && it.Process.IsClient() {
 			r.placedAnswers = append(r.placedAnswers, placedAnswer{int32(position), it.roleAnswer})
@@ -209,7 +209,7 @@ func (r *reading) build(read func() error) (*histories.History, error) {
 		if !it.Process.IsClient() {
 			r.findIdleParts(it)
 		}
-		if !valued && writes(it.F) {
+		if !valued && writesItsValue(it.F) {
 			valued = !it.Value.IsNil()
 			write = *it
 		}
@@ -219,7 +219,7 @@ func (r *reading) build(read func() error) (*histories.History, error) {
 		return nil, err
 	}
 	if write.F != "" && !valued {
-		return nil, write.fail("expected a value, but no write has one; name its field with --field value=NAME")
+		return nil, write.errorf("expected a value, but no write has one; name its field with --field value=NAME")
 	}
 	h, err := b.History()
 	if err != nil {
@@ -227,7 +227,7 @@ func (r *reading) build(read func() error) (*histories.History, error) {
 	}
 	r.rejoinClients(h)
 	h.ClockError = r.ClockError
-	r.clock.rebase(h)
+	r.clock.rebaseTimes(h)
 	h.Whole = !r.partial
 	h.Notes = append(r.warnings, h.Notes...)
 	if r.untimed {

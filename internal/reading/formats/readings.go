@@ -22,9 +22,9 @@ func IsDoubtful(err error) bool {
 	return ok && bad.Code == CodeDoubtful
 }
 
-// mostReadings limits how often one history is read and checked for supported choices, and likewise for
+// maxReadings limits how often one history is read and checked for supported choices, and likewise for
 // the others.
-const mostReadings = 32
+const maxReadings = 32
 
 // An Agreement is what remains to be said about an answer that all supported readings give.
 type Agreement struct {
@@ -42,7 +42,7 @@ func (r Result) Confirm(first Judgement, judge Judge) (Agreement, error) {
 	search := readingSearch{first: r, answer: cmp.Or(first.Answer, refusedInput), class: first.Class, judge: judge, tried: 1, agreed: 1}
 	queue := []branch{{questions: r.questions}}
 	for i := 0; i < len(queue); i++ {
-		more, err := search.vary(queue[i])
+		more, err := search.tryOtherChoices(queue[i])
 		if err != nil {
 			return Agreement{}, err
 		}
@@ -77,15 +77,15 @@ type readingSearch struct {
 	dispute                         *Dispute
 }
 
-// vary tries the other choices of each question of a branch. The questions before it keep their first
+// tryOtherChoices tries the other choices of each question of a branch. The questions before it keep their first
 // choice, and those after it stay open. So every combination is tried once.
-func (s *readingSearch) vary(b branch) (agreeing []branch, err error) {
+func (s *readingSearch) tryOtherChoices(b branch) (agreeing []branch, err error) {
 	for _, q := range b.questions {
 		answers := []Answer{s.answer}
 		differs := false
 		for _, c := range q.choices[1:] {
 			next := branch{chosen: b.chosen.With(c.Mapping), departing: b.departing.With(c.Mapping), isUnsupported: b.isUnsupported}
-			answer, err := s.try(&next, c)
+			answer, err := s.tryBranch(&next, c)
 			if err != nil {
 				return nil, err
 			}
@@ -94,7 +94,7 @@ func (s *readingSearch) vary(b branch) (agreeing []branch, err error) {
 			case answer == s.answer:
 				agreeing = append(agreeing, branch{chosen: next.chosen, departing: next.departing, isUnsupported: next.isUnsupported, questions: next.questions})
 			case next.isUnsupported && !(s.first.isStrict && s.answer == passes):
-				s.assume(q, c, answer, next.departing)
+				s.addAssumption(q, c, answer, next.departing)
 				answer = ""
 			default:
 				differs = true
@@ -106,15 +106,15 @@ func (s *readingSearch) vary(b branch) (agreeing []branch, err error) {
 			answers = append(answers, answer)
 		}
 		if differs {
-			return nil, q.refusal(answers, b.departing)
+			return nil, q.ambiguityError(answers, b.departing)
 		}
 		b.chosen = b.chosen.With(q.choices[0].Mapping)
 	}
 	return agreeing, nil
 }
 
-// try returns the answer for a branch, and completes the branch. The answer is "" if the branch is ruled out.
-func (s *readingSearch) try(b *branch, c choice) (Answer, error) {
+// tryBranch returns the answer for a branch, and completes the branch. The answer is "" if the branch is ruled out.
+func (s *readingSearch) tryBranch(b *branch, c choice) (Answer, error) {
 	passed := s.answer == passes
 	isAboutSessions := c.Fields["node"] != "" || c.Fields["process"] != ""
 	if ((c.support == excuse || c.support == unlikelyExcuse) && passed) || (isAboutSessions && s.class == checker.ClassLinearizable && passed) {
@@ -138,19 +138,19 @@ func (s *readingSearch) try(b *branch, c choice) (Answer, error) {
 		return notTried, nil
 	case b.isUnsupported:
 		s.triedUnsupported++
-	case s.tried == mostReadings:
-		return "", s.first.refuseAll(fmt.Sprintf("there are more than %d plausible readings", mostReadings))
+	case s.tried == maxReadings:
+		return "", s.first.refuseAll(fmt.Sprintf("there are more than %d plausible readings", maxReadings))
 	default:
 		s.tried++
 	}
 	if isUnfit {
-		return c.unfit(), nil
+		return c.answerIfUnfit(), nil
 	}
 	b.questions = got.questions
 	b.reading = Reading{got.History, got.initial, got.Notes}
 	judged, err := s.judge(got.History, got.initial)
 	b.class = judged.Class
-	return cmp.Or(judged.Answer, c.unfit()), err
+	return cmp.Or(judged.Answer, c.answerIfUnfit()), err
 }
 
 // isLong reports whether a history is so long that it is read again only if the answer may depend on that.
@@ -158,7 +158,7 @@ func (s *readingSearch) isLong() bool { return len(s.first.History.Operations) >
 
 func (s *readingSearch) mayTryUnsupported() bool {
 	isAffordable := !s.isLong() || (s.first.isStrict && s.answer == passes)
-	return isAffordable && s.first.again != nil && s.triedUnsupported < mostReadings
+	return isAffordable && s.first.again != nil && s.triedUnsupported < maxReadings
 }
 
 // isRefutedEarly reports whether the beginning of a long history refutes a choice. If the rows are not in
@@ -172,29 +172,29 @@ func (s *readingSearch) isRefutedEarly(b *branch, c choice) bool {
 	if firstErr != nil || err != nil {
 		return false
 	}
-	stale, unwritten := surprises(first.History)
+	stale, unwritten := countSuspiciousReads(first.History)
 	makesSense := stale+unwritten <= sampleSize/50
 	return (makesSense || c.Fields["key"] == "") && c.isRefuted(first.History, this.History)
 }
 
-// unfit returns the answer for a choice with which a history cannot be read or checked. That rules a
+// answerIfUnfit returns the answer for a choice with which a history cannot be read or checked. That rules a
 // key out. An outcome may well be right even so, and the user has to look at the error.
-func (c choice) unfit() Answer {
+func (c choice) answerIfUnfit() Answer {
 	if c.mayNotFit {
 		return ""
 	}
 	return refusedInput
 }
 
-// refusal returns the error for a question whose choices have different answers. Choices without an
+// ambiguityError returns the error for a question whose choices have different answers. Choices without an
 // answer are left out. beside are the other choices that lead to this difference.
-func (q *question) refusal(answers []Answer, beside Mapping) error {
+func (q *question) ambiguityError(answers []Answer, beside Mapping) error {
 	var text strings.Builder
 	fmt.Fprintf(&text, "%s, and the answer depends on that; select a reading with its flag", q.text)
 	q.writeExample(&text)
 	for i, c := range q.choices {
 		if answers[i] != "" {
-			fmt.Fprintf(&text, "\n  %s if %s:\n    %s", answers[i], c.text, beside.With(c.Mapping).flags())
+			fmt.Fprintf(&text, "\n  %s if %s:\n    %s", answers[i], c.text, beside.With(c.Mapping).formatFlags())
 		}
 	}
 	return &histories.InputError{File: q.example.file, Line: q.example.line, Message: text.String(), Code: CodeDoubtful}
@@ -208,15 +208,15 @@ func (q *question) writeExample(text *strings.Builder) {
 
 // refuseAll returns an error that lists the questions, without any answers.
 func (r Result) refuseAll(why string) error {
-	const mostShown = 5
+	const maxQuestionsInMessage = 5
 	var text strings.Builder
 	fmt.Fprintf(&text, "%s; settle these questions with their flags, or see --explain-input", why)
 	open := openQuestions(r.questions)
-	for _, q := range open[:min(len(open), mostShown)] {
+	for _, q := range open[:min(len(open), maxQuestionsInMessage)] {
 		fmt.Fprintf(&text, "\n%s", q.text)
 		q.writeExample(&text)
 		for _, c := range q.choices {
-			fmt.Fprintf(&text, "\n  if %s:\n    %s", c.text, c.flags())
+			fmt.Fprintf(&text, "\n  if %s:\n    %s", c.text, c.formatFlags())
 		}
 	}
 	first := open[0].example

@@ -31,18 +31,18 @@ func (rec record) get(name string) histories.Value {
 func withEntries(fields []histories.Field, of histories.Field) []histories.Field {
 	pairs, _ := of.Value.Pairs()
 	for _, p := range pairs {
-		fields = append(fields, histories.Field{Name: of.Name + "." + word(p.Key), Value: p.Value})
+		fields = append(fields, histories.Field{Name: of.Name + "." + wordOf(p.Key), Value: p.Value})
 	}
 	elements, _ := of.Value.Elements()
-	for i, e := range elements[:min(len(elements), mostElements)] {
+	for i, e := range elements[:min(len(elements), maxNamedElements)] {
 		fields = append(fields, histories.Field{Name: of.Name + "." + strconv.Itoa(i), Value: e})
 	}
 	return fields
 }
 
-// nested puts the objects together again that the parser has opened: an empty map that is followed by
+// nestFields puts the objects together again that the parser has opened: an empty map that is followed by
 // fields such as Input.Key. It removes a prefix from all names.
-func nested(fields []histories.Field, prefix string) (whole []histories.Field) {
+func nestFields(fields []histories.Field, prefix string) (whole []histories.Field) {
 	for i := 0; i < len(fields); i++ {
 		f := fields[i]
 		from := i + 1
@@ -51,7 +51,7 @@ func nested(fields []histories.Field, prefix string) (whole []histories.Field) {
 		}
 		if i >= from {
 			var entries []histories.Pair
-			for _, entry := range nested(fields[from:i+1], f.Name+".") {
+			for _, entry := range nestFields(fields[from:i+1], f.Name+".") {
 				entries = append(entries, histories.Pair{Key: histories.String(entry.Name), Value: entry.Value})
 			}
 			f.Value = histories.Map(entries...)
@@ -62,12 +62,12 @@ func nested(fields []histories.Field, prefix string) (whole []histories.Field) {
 	return whole
 }
 
-// mostElements is how many elements of a list can be named.
-const mostElements = 16
+// maxNamedElements is how many elements of a list can be named.
+const maxNamedElements = 16
 
-// comments returns the length of the comment lines at the start of a text. In EDN, # begins
+// leadingCommentsLength returns the length of the comment lines at the start of a text. In EDN, # begins
 // tags and sets as well.
-func comments(head []byte) (n int) {
+func leadingCommentsLength(head []byte) (n int) {
 	at := 0
 	cannotBeEDN := true
 	for line := range bytes.Lines(head) {
@@ -93,10 +93,10 @@ func emptyLines(text []byte) []byte {
 	return bytes.Repeat([]byte{'\n'}, bytes.Count(text, []byte{'\n'}))
 }
 
-// uncommented replaces the leading comments of a text by empty lines.
-func uncommented(text *histories.Plaintext) (*histories.Plaintext, error) {
+// blankLeadingComments replaces the leading comments of a text by empty lines.
+func blankLeadingComments(text *histories.Plaintext) (*histories.Plaintext, error) {
 	head := text.Head()
-	n := comments(head)
+	n := leadingCommentsLength(head)
 	if n == 0 {
 		return text, nil
 	}
@@ -110,25 +110,25 @@ func uncommented(text *histories.Plaintext) (*histories.Plaintext, error) {
 // firstKeyword matches a text whose first map begins with a keyword, as in EDN.
 var firstKeyword = regexp.MustCompile(`^[^{"]*\{\s*:`)
 
-// records passes the records of a source to a file.
-func (r *reading) records(s text, f *file) error {
+// readRecords passes the records of a source to a file.
+func (r *reading) readRecords(s text, f *file) error {
 	if (r.Format == histories.Auto || r.Format == histories.Text) && !r.CSV && firstStep.Match(s.Head()) {
-		return r.stepLines(s, f.add)
+		return r.stepLines(s, f.addRecord)
 	}
 	t, ok := r.findTable(s.Head())
 	r.isTable = ok
 	switch {
-	case ok && t.line > mostTitles:
+	case ok && t.line > maxTitleLines:
 		r.changed = true // package histories alone would not see a table here
-		return &histories.InputError{File: s.name, Line: t.line + 1, Message: fmt.Sprintf("expected at most %d lines above the header, found %d", mostTitles, t.line)}
+		return &histories.InputError{File: s.name, Line: t.line + 1, Message: fmt.Sprintf("expected at most %d lines above the header, found %d", maxTitleLines, t.line)}
 	case ok:
-		return r.rows(s, t, f)
+		return r.readRows(s, t, f)
 	case r.CSV:
 		return &histories.InputError{File: s.name, Message: "expected a header with the columns call and return, or process and type; name others with --field, such as --field call=begin,return=done"}
 	}
-	o := histories.ScanOptions{ReadOptions: histories.ReadOptions{Format: r.Format, Name: s.name}, Opens: f.opens}
+	o := histories.ScanOptions{ReadOptions: histories.ReadOptions{Format: r.Format, Name: s.name}, Opens: f.opensField}
 	r.isEDN = r.Format == histories.EDN || firstKeyword.Match(s.Head())
-	r.unwrap(s, &o)
+	r.unwrapDocument(s, &o)
 	r.changed = r.changed || o.List != ""
 	declared := int64(-1) // the events that closing lines count, or -1 without such a line
 	var count int64
@@ -136,13 +136,13 @@ func (r *reading) records(s text, f *file) error {
 		rec := record{line, fields}
 		if len(fields) == 2 && rec.get("end") == yes {
 			if events := rec.get("events"); events.IsWholeNumber() {
-				n, _ := strconv.ParseFloat(word(events), 64) // it reads each form of a whole number
+				n, _ := strconv.ParseFloat(wordOf(events), 64) // it reads each form of a whole number
 				declared = max(declared, 0) + int64(n)
 				return nil
 			}
 		}
 		count++
-		return f.add(rec)
+		return f.addRecord(rec)
 	})
 	r.warnings = append(r.warnings, summary.Notes...)
 	r.format = summary.Format.String()

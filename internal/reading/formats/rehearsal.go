@@ -17,39 +17,39 @@ type trial struct {
 	timed  []timedOperation // if records have durations
 }
 
-// try converts the first records, to see what their values and times are like. An error in one of them
+// learnFromTrial converts the first records, to see what their values and times are like. An error in one of them
 // is left for the real conversion.
-func (f *file) try() error {
-	t, first := f.rehearse()
+func (f *file) learnFromTrial() error {
+	t, first := f.runTrial()
 	f.byName = onlyNames(t.items)
 	f.completes = onlyCompletions(t.items)
 	f.splits = f.Keyed != nil && *f.Keyed
 	if f.Keyed == nil && (looksKeyed(t.items) || (f.layout.untimed && f.askAboutPairs(t.items))) {
-		f.note("values are [key value]; if not, set --keyed=false")
+		f.addNote("values are [key value]; if not, set --keyed=false")
 		f.splits = true
 	}
 	f.keyed = f.keyed || f.splits
 	if name := first.onlyResultField(); name != "" && f.Fields["output"] == "" {
-		f.change("results are in the field %s", name)
+		f.noteChange("results are in the field %s", name)
 		f.found = f.withOutput(name)
 	} else if entry := entryWithValue(t.items); entry != "" && len(f.layout.of["output"]) == 0 && f.Fields["value"] == "" {
-		field := f.layout.first("value")
-		f.change("reads return records, of which only the entry %s counts", entry)
+		field := f.layout.firstField("value")
+		f.noteChange("reads return records, of which only the entry %s counts", entry)
 		f.found = Mapping{Fields: map[string]string{"value": field + "." + entry + "|" + field}}
 	}
 	if f.found.IsSet() {
-		l, s, err := f.detect()
+		l, s, err := f.detectFileLayout()
 		if err != nil {
-			return f.at(f.raw[0]).placed(err)
+			return f.newItemAt(f.raw[0]).withLocation(err)
 		}
 		l.notes = f.layout.notes
-		f.adopt(l, s)
-		_, first = f.rehearse()
+		f.adoptLayout(l, s)
+		_, first = f.runTrial()
 	}
 	if f.earlier == nil {
 		f.earlier = first.survey
 	}
-	f.cols.forget()
+	f.cols.resetSignals()
 	if !f.cols.hasDurations {
 		return f.setClock(t.stamps)
 	}
@@ -61,11 +61,11 @@ func (f *file) try() error {
 	return nil
 }
 
-// rehearse converts the first records in a reading of its own, which it returns.
-func (f *file) rehearse() (*trial, *reading) {
+// runTrial converts the first records in a reading of its own, which it returns.
+func (f *file) runTrial() (*trial, *reading) {
 	t := &trial{items: make([]item, 0, len(f.raw)), stamps: make([]placedStamp, 0, len(f.raw))}
 	scratch := *f.reading
-	scratch.forget()
+	scratch.resetLearned()
 	scratch.earlier = newSurvey()
 	scratch.notes = nil
 	scratch.omitted = nil
@@ -74,7 +74,7 @@ func (f *file) rehearse() (*trial, *reading) {
 	rehearsal := &file{reading: &scratch, name: f.name, number: f.number, raw: f.raw, layout: f.layout, cols: f.cols, trial: t, splits: f.splits}
 	f.understood = -1
 	for _, rec := range f.raw {
-		if rehearsal.convert(rec) != nil && f.understood < 0 {
+		if rehearsal.convertRecord(rec) != nil && f.understood < 0 {
 			f.understood = len(t.items)
 		}
 	}
@@ -96,7 +96,7 @@ func (r *reading) onlyResultField() string {
 		if len(reads) == 0 || idle.isIgnored || isMeasurement(idle.name) || r.isInRequests(idle.name) || slices.ContainsFunc(reads, func(c *valueCount) bool { return c.results > 0 }) {
 			continue
 		}
-		isNamed := r.find("output", []string{idle.name}) != ""
+		isNamed := r.bestNameForRole("output", []string{idle.name}) != ""
 		wasWritten := slices.ContainsFunc(reads, func(c *valueCount) bool { return !isFlag(c.value) && r.survey.written[c.value] })
 		if isNamed || (wasWritten && !r.explicit && !r.isOfChanges(idle.name) && !factTests[readsHaveResults](r.survey, fact{})) {
 			found = append(found, idle.name)
@@ -125,7 +125,7 @@ func entryWithValue(items []item) string {
 		pairs, _ := it.Value.Pairs()
 		for _, p := range pairs {
 			if it.F == "read" && !p.Value.IsNil() {
-				name := word(p.Key)
+				name := wordOf(p.Key)
 				soFar, seen := fits[name]
 				fits[name] = (soFar || !seen) && written[p.Value]
 			}
@@ -134,7 +134,7 @@ func entryWithValue(items []item) string {
 	maps.DeleteFunc(fits, func(_ string, does bool) bool { return !does })
 	names := slices.Sorted(maps.Keys(fits))
 	if len(names) > 1 {
-		names = only(names, func(name string) bool { return isCalled(name, results...) })
+		names = filterNames(names, func(name string) bool { return isCalled(name, results...) })
 	}
 	return cmp.Or(names...)
 }

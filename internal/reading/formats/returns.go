@@ -11,8 +11,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/functions"
 )
 
-// returnable lists what a function may be said to return.
-func returnable(f string) []string {
+// possibleReturns lists what a function may be said to return.
+func possibleReturns(f string) []string {
 	switch {
 	case f == "append" || f == "add" || signOf(f) != 0:
 		return []string{"old", "new", none}
@@ -22,9 +22,9 @@ func returnable(f string) []string {
 	return []string{none}
 }
 
-// returned handles what a change returned.
-func (f *file) returned(call, done *item, output histories.Value) error {
-	if f.isEcho && f.cols.has(outputRole) && output == call.Value && isNumber(output) {
+// handleChangeResult handles what a change returned.
+func (f *file) handleChangeResult(call, done *item, output histories.Value) error {
+	if f.isEcho && f.cols.hasRole(outputRole) && output == call.Value && isNumber(output) {
 		f.askAboutEcho(call.F)
 	}
 	if len(f.layout.returns) == 0 && !f.layout.steps && (f.isEcho || !isFilled(output)) {
@@ -42,7 +42,7 @@ func (f *file) returned(call, done *item, output histories.Value) error {
 	l := f.layout
 	how := l.returns[call.F]
 	if len(l.Returns) > 0 {
-		how = cmp.Or(l.Returns[word(f.cols.get(fRole))], how) // by the file's own word
+		how = cmp.Or(l.Returns[wordOf(f.cols.get(fRole))], how) // by the file's own word
 	}
 	if how == "" {
 		f.askReturns(call, output)
@@ -52,13 +52,13 @@ func (f *file) returned(call, done *item, output histories.Value) error {
 		return nil
 	case call.F == "cas":
 		expected, _, _ := call.Value.AsPair()
-		bothAbsent := isAbsence(word(output)) && isAbsence(word(expected))
-		if f.expected(output) != expected && !bothAbsent {
-			f.note("a cas that returned another value than it expected counts as a read of that value")
+		bothAbsent := isAbsence(wordOf(output)) && isAbsence(wordOf(expected))
+		if f.expectedValue(output) != expected && !bothAbsent {
+			f.addNote("a cas that returned another value than it expected counts as a read of that value")
 			call.F = "read"
 			done.F = "read"
 			call.Value = histories.Nil
-			done.Value = f.expected(output)
+			done.Value = f.expectedValue(output)
 		}
 		return nil
 	}
@@ -67,14 +67,14 @@ func (f *file) returned(call, done *item, output histories.Value) error {
 
 // returnedValue turns a change that returned the old or the new value into a cas.
 func (f *file) returnedValue(call, done *item, output histories.Value, how string) error {
-	old := f.expected(output)
+	old := f.expectedValue(output)
 	next := call.Value
 	switch call.F {
 	case "delete":
 		next = histories.Nil
 	case "append":
-		text := word(output)
-		tail := word(call.Value)
+		text := wordOf(output)
+		tail := wordOf(call.Value)
 		if output.Kind() == histories.ListKind || call.Value.Kind() == histories.ListKind {
 			return fmt.Errorf("--returns append=%s: expected text, found a list; set --returns append=none", how)
 		}
@@ -91,7 +91,7 @@ func (f *file) returnedValue(call, done *item, output histories.Value, how strin
 			next = histories.String(text)
 		}
 	}
-	f.note("a change that returned a value counts as a cas")
+	f.addNote("a change that returned a value counts as a cas")
 	f.values.blanks = true
 	call.F, call.Value = "cas", histories.List(old, next)
 	done.F, done.Value = "cas", call.Value
@@ -117,21 +117,21 @@ func (f *file) returnedSum(call, done *item, output histories.Value, how string)
 
 // statedSum returns what the mapping says that an addition or an increment returns, or "".
 func (l *layout) statedSum(function string) string {
-	return cmp.Or(l.returns[fold(function)], l.returns["add"])
+	return cmp.Or(l.returns[foldName(function)], l.returns["add"])
 }
 
 // askAboutEcho asks what additions return if that is always their amount. It is also what they return if
 // each was the first, because all others were lost.
 func (f *file) askAboutEcho(function string) {
 	isAddition := function == "add" || signOf(function) != 0
-	if !isAddition || f.layout.statedSum(function) != "" || f.isAsked("echo") || f.sumReturned(function) != none {
+	if !isAddition || f.layout.statedSum(function) != "" || f.hasQuestion("echo") || f.sumReturned(function) != none {
 		return
 	}
 	sum := returnsChoice(function, "new")
 	sum.mayNotFit = true
 	sum.isRefuted = readsOtherSums
-	f.ask(&question{
-		about: "echo", field: f.result.name, example: f.example(), text: fmt.Sprintf("it is not clear what %s returns in %s", function, f.result.name),
+	f.addQuestion(&question{
+		id: "echo", field: f.result.name, example: f.currentExample(), text: fmt.Sprintf("it is not clear what %s returns in %s", function, f.result.name),
 		choices: []choice{returnsChoice(function, none), sum},
 	})
 }
@@ -154,7 +154,7 @@ func (f *file) sumReturned(function string) string {
 	if how := f.layout.statedSum(function); how != "" {
 		return how
 	}
-	field := cmp.Or(f.layout.first("output"), f.layout.first("value"))
+	field := cmp.Or(f.layout.firstField("output"), f.layout.firstField("value"))
 	if signOf(function) != 0 && f.holds(fact{test: returnsSums, function: function, field: field}) {
 		return "new"
 	}
@@ -167,14 +167,14 @@ func (f *file) askReturns(call *item, output histories.Value) {
 	if f.result == nil || f.isEcho || !isFilled(output) || isBool(output) {
 		return
 	}
-	if f.layout.explicit && !f.cols.has(outputRole) && function != "append" {
+	if f.layout.explicit && !f.cols.hasRole(outputRole) && function != "append" {
 		return // in our own format, the ok of a write may have any answer
 	}
 	if _, replacement, isPair := call.Value.AsPair(); isPair && function == "cas" && output == replacement {
 		return
 	}
 	field := f.result.name
-	if f.isAsked("returns "+function) || f.isOutcome(f.cols.signalOf(outputRole, field), utterance{function: function, value: output}) {
+	if f.hasQuestion("returns "+function) || f.isOutcome(f.cols.signalOf(outputRole, field), signalValue{function: function, value: output}) {
 		return
 	}
 	isAppended := function == "append" && !isNumber(output)
@@ -183,17 +183,17 @@ func (f *file) askReturns(call *item, output histories.Value) {
 		return
 	}
 	if function == "append" && output.Kind() == histories.ListKind {
-		f.unchecked = f.now[0].fail("%v", errAppendReturnsList)
+		f.unchecked = f.now[0].errorf("%v", errAppendReturnsList)
 		return
 	}
-	q := &question{about: "returns " + function, field: field, example: f.example(), text: fmt.Sprintf("it is not clear what %s returns in %s", function, field)}
-	for _, how := range slices.Backward(returnable(function)) {
+	q := &question{id: "returns " + function, field: field, example: f.currentExample(), text: fmt.Sprintf("it is not clear what %s returns in %s", function, field)}
+	for _, how := range slices.Backward(possibleReturns(function)) {
 		q.choices = append(q.choices, returnsChoice(function, how))
 	}
 	if len(q.choices) > 1 {
-		f.ask(q)
+		f.addQuestion(q)
 	} else {
-		f.note("what %s returns in %s is not checked", function, field)
+		f.addNote("what %s returns in %s is not checked", function, field)
 	}
 }
 
@@ -202,7 +202,7 @@ var errAppendReturnsList = errors.New("expected append to return only an acknowl
 // askSum asks what an increment returns. Nearly all return the new sum. A history does not fit that by
 // accident, so the other readings matter only if it does not fit.
 func (f *file) askSum(function string) {
-	if f.result == nil || f.isAsked("returns "+function) {
+	if f.result == nil || f.hasQuestion("returns "+function) {
 		return
 	}
 	old := returnsChoice(function, "old")
@@ -210,8 +210,8 @@ func (f *file) askSum(function string) {
 	old.support = excuse
 	unchecked.support = excuse
 	unchecked.isRefuted = func(first, _ *histories.History) bool { return sumsAreReachable(first) }
-	f.ask(&question{
-		about: "returns " + function, field: f.result.name, example: f.example(), text: fmt.Sprintf("it is not clear what %s returns in %s", function, f.result.name),
+	f.addQuestion(&question{
+		id: "returns " + function, field: f.result.name, example: f.currentExample(), text: fmt.Sprintf("it is not clear what %s returns in %s", function, f.result.name),
 		choices: []choice{returnsChoice(function, "new"), old, unchecked},
 	})
 }
@@ -219,14 +219,14 @@ func (f *file) askSum(function string) {
 // askAboutAmount asks what the value of an increment is, in a record that has no field for a result.
 func (f *file) askAboutAmount(call *item) {
 	l := f.layout
-	isOnlyNumber := l.intervals && !f.cols.has(outputRole) && isNumber(call.Value) && !isFlag(call.Value)
-	if !isOnlyNumber || signOf(call.F) == 0 || l.given("value") || f.isAsked("amount") {
+	isOnlyNumber := l.intervals && !f.cols.hasRole(outputRole) && isNumber(call.Value) && !isFlag(call.Value)
+	if !isOnlyNumber || signOf(call.F) == 0 || l.isRoleGiven("value") || f.hasQuestion("amount") {
 		return
 	}
-	field := l.first("value")
+	field := l.firstField("value")
 	asSum := Mapping{Fields: map[string]string{"value": none, "output": field}, Returns: map[string]string{call.F: "new"}}
-	f.ask(&question{
-		about: "amount", field: field, example: f.example(), text: fmt.Sprintf("it is not clear what %s has in %s", article(call.F), field),
+	f.addQuestion(&question{
+		id: "amount", field: field, example: f.currentExample(), text: fmt.Sprintf("it is not clear what %s has in %s", withArticle(call.F), field),
 		choices: []choice{
 			{text: "it is the amount", Mapping: Mapping{Fields: map[string]string{"value": field}}},
 			{text: "it is the new sum", Mapping: asSum, support: excuse, mayNotFit: true},
@@ -237,12 +237,12 @@ func (f *file) askAboutAmount(call *item) {
 // sumsAreReachable reports whether the results of add-and-get look like sums: the additions to their
 // key can make each of them, and they are not all 1. Otherwise they may be revisions, or acknowledgements.
 func sumsAreReachable(h *histories.History) bool {
-	least, most := make([]int64, len(h.Keys)), make([]int64, len(h.Keys))
+	minSum, maxSum := make([]int64, len(h.Keys)), make([]int64, len(h.Keys))
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		amount, _ := h.Data.Unpack(op.Argument).AsInt()
-		least[op.Key] += min(amount, 0)
-		most[op.Key] += max(amount, 0)
+		minSum[op.Key] += min(amount, 0)
+		maxSum[op.Key] += max(amount, 0)
 	}
 	onlyOnes := true
 	for i := range h.Operations {
@@ -251,7 +251,7 @@ func sumsAreReachable(h *histories.History) bool {
 		if !isSum || h.Functions[op.F] != functions.AddAndGet.Name() {
 			continue
 		}
-		if sum < least[op.Key] || sum > most[op.Key] {
+		if sum < minSum[op.Key] || sum > maxSum[op.Key] {
 			return false
 		}
 		onlyOnes = onlyOnes && sum == 1
@@ -274,7 +274,7 @@ func signOf(function string) int64 {
 	if len(function) < len("inc") || (function[2]|0x20) != 'c' {
 		return 0
 	}
-	return signs[fold(function)]
+	return signs[foldName(function)]
 }
 
 // amountOf returns what an addition, an increment or a decrement adds, given the value of its call.
@@ -298,13 +298,13 @@ func (f *file) countStep(it *item) {
 	}
 	name := f.steps.get(it.F, func(function string) string {
 		if sign := signOf(function); sign != 0 {
-			f.change("%s is read as add, of %d if it is invoked without an amount", function, sign)
+			f.noteChange("%s is read as add, of %d if it is invoked without an amount", function, sign)
 		}
 		how := f.sumReturned(function)
 		if how == none {
 			return functions.Add.Name()
 		}
-		f.note("%s returns the %s sum, which is checked", function, how)
+		f.addNote("%s returns the %s sum, which is checked", function, how)
 		return functions.AddAndGet.Name()
 	})
 	if it.Type == histories.Invoke || (name == functions.Add.Name() && !it.Value.IsNil()) {

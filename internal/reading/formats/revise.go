@@ -7,26 +7,26 @@ import (
 
 // This file changes the layout of a file for what later records, or other files, show.
 
-// mostRevisions limits how often the layout of one file is detected again.
-const mostRevisions = 200
+// maxRevisions limits how often the layout of one file is detected again.
+const maxRevisions = 200
 
-// revise detects the layout again, for a record after the sample that uses a field in a new way. If the
+// reviseLayout detects the layout again, for a record after the sample that uses a field in a new way. If the
 // records before it may have been misread, the pass is outdated.
-func (f *file) revise(rec record) error {
+func (f *file) reviseLayout(rec record) error {
 	old := f.layout
 	late := &f.input.late[f.number]
-	whole := record{rec.line, nested(rec.fields, "")}
+	whole := record{rec.line, nestFields(rec.fields, "")}
 	if old.preset.Name != "" || slices.ContainsFunc(*late, func(known record) bool { return slices.Equal(known.fields, whole.fields) }) {
 		return nil
 	}
-	if len(*late) == mostRevisions {
-		return fmt.Errorf("expected at most %d records with new fields after the first %d, found more", mostRevisions, sampleSize)
+	if len(*late) == maxRevisions {
+		return fmt.Errorf("expected at most %d records with new fields after the first %d, found more", maxRevisions, sampleSize)
 	}
 	*late = append(slices.Clip(*late), whole)
 	if err := f.refuseForeignEvents(); err != nil {
 		return err
 	}
-	l, s, err := f.detect()
+	l, s, err := f.detectFileLayout()
 	if err != nil {
 		return err
 	}
@@ -36,9 +36,9 @@ func (f *file) revise(rec record) error {
 	f.outdated = f.outdated || !l.extends(old)
 	f.notes = slices.DeleteFunc(f.notes, func(text string) bool { return slices.Contains(old.notes, text) })
 	shapes := f.cols.shapes
-	f.adopt(l, s)
+	f.adoptLayout(l, s)
 	f.cols.shapes = shapes
-	return f.cols.load(whole)
+	return f.cols.loadRecord(whole)
 }
 
 // roleOfField says that a field has a role.

@@ -10,7 +10,7 @@ import (
 
 // hasRevisions reports whether the mapping names a field with revisions.
 func (m Mapping) hasRevisions() bool {
-	patterns, _ := m.asked("revision")
+	patterns, _ := m.patternsForRole("revision")
 	return patterns != nil
 }
 
@@ -30,9 +30,9 @@ func (r *reading) resolveRevisions(h *histories.History, file string) {
 	switch {
 	case r.hasRevisions():
 		h.UseRevisions()
-		r.note("versions are revisions of the whole store, so a read has that of the last write to its key")
+		r.addNote("versions are revisions of the whole store, so a read has that of the last write to its key")
 	case field != "" && field != "version" && r.Fields["revision"] != none && readsRevisionsOfOtherKeys(h):
-		r.ask(&question{about: "revisions", text: "some reads have the version of a write to another key", example: example{file: file}, choices: []choice{
+		r.addQuestion(&question{id: "revisions", text: "some reads have the version of a write to another key", example: example{file: file}, choices: []choice{
 			{text: "each key has its own versions", Mapping: Mapping{Fields: map[string]string{"revision": none}}},
 			{text: "they are revisions of the whole store", Mapping: Mapping{Fields: map[string]string{"revision": field}}, support: excuse},
 		}})

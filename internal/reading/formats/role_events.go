@@ -202,8 +202,8 @@ func detectLeaderScope(sightings []roleSighting) (scope LeaderScope, isOpen bool
 	return LeaderPerCluster, len(goesOn) > 0
 }
 
-// deliver passes an event of the files to r.take, with the planned events before and after it.
-func (r *reading) deliver(it *item) error {
+// deliverEvent passes an event of the files to r.take, with the planned events before and after it.
+func (r *reading) deliverEvent(it *item) error {
 	if len(r.insertions) == 0 {
 		return r.take(it)
 	}
@@ -237,16 +237,16 @@ func (r *reading) explainRolePlan(plan *rolePlan, file string) {
 		return
 	}
 	if plan.scope == LeaderPerKey {
-		r.note("each answer tells whether its node leads its key; if one node leads all keys, set --leader-per cluster")
+		r.addNote("each answer tells whether its node leads its key; if one node leads all keys, set --leader-per cluster")
 	} else {
-		r.note("each answer tells whether its node leads")
+		r.addNote("each answer tells whether its node leads")
 	}
 	if plan.unknownRoles > 0 {
-		r.note("answers without a role: %d", plan.unknownRoles)
+		r.addNote("answers without a role: %d", plan.unknownRoles)
 	}
 	if plan.mayBePerKey {
-		r.ask(&question{
-			about: "leader scope", text: "two nodes answer as leader by turns, for different keys", example: example{file: file},
+		r.addQuestion(&question{
+			id: "leader scope", text: "two nodes answer as leader by turns, for different keys", example: example{file: file},
 			choices: []choice{
 				{text: "one node should lead all keys", Mapping: Mapping{LeaderPer: LeaderPerCluster}},
 				{text: "each key has its own leader", Mapping: Mapping{LeaderPer: LeaderPerKey}},

@@ -31,7 +31,7 @@ var (
 // stateOfWord returns what a word such as "primary" or Raft's "StateLeader" means.
 func stateOfWord(v histories.Value) nodeState {
 	name, _ := v.Name()
-	switch folded := strings.TrimPrefix(fold(name), "state"); {
+	switch folded := strings.TrimPrefix(foldName(name), "state"); {
 	case slices.Contains(leaderWords, folded):
 		return leading
 	case slices.Contains(followerWords, folded):
@@ -42,7 +42,7 @@ func stateOfWord(v histories.Value) nodeState {
 
 // stateOfFlag returns ifSet if a flag is set, and the other state if it is not.
 func stateOfFlag(v histories.Value, ifSet nodeState) nodeState {
-	switch set, ok := flag(v); {
+	switch set, ok := parseFlag(v); {
 	case !ok:
 		return unknownState
 	case set:
@@ -67,23 +67,23 @@ func (l *layout) findRoleFields(s *sample) error {
 	if l.untimed || len(l.of["node"]) == 0 || l.recordsLeaders(s) {
 		return nil
 	}
-	kind := l.first("type")
-	answers := slices.DeleteFunc(s.operationRecords(l), func(rec record) bool { return !l.intervals && l.meaning(rec.get(kind)) == called })
+	kind := l.firstField("type")
+	answers := slices.DeleteFunc(s.operationRecords(l), func(rec record) bool { return !l.intervals && l.meaningOf(rec.get(kind)) == called })
 	nodes := map[string]bool{}
-	for _, v := range s.valuesOf(l.first("node")) {
-		nodes[word(v)] = true
+	for _, v := range s.valuesOf(l.firstField("node")) {
+		nodes[wordOf(v)] = true
 	}
-	namesNode := func(v histories.Value) bool { return nodes[word(v)] }
+	namesNode := func(v histories.Value) bool { return nodes[wordOf(v)] }
 	find := func(role string, fits func(name string, values []histories.Value) bool) {
-		l.set(role, cmp.Or(only(l.findAll(role, s.names), func(name string) bool { return l.isFree(name) && fits(name, valuesIn(answers, name)) })...))
+		l.assignRole(role, cmp.Or(filterNames(l.findAll(role, s.names), func(name string) bool { return l.isFree(name) && fits(name, valuesIn(answers, name)) })...))
 	}
 	find("role", func(name string, values []histories.Value) bool {
 		if isCalled(name, stateNames...) {
 			// On its own, "active" may be the state of anything.
-			return slices.ContainsFunc(values, func(v histories.Value) bool { return stateOfWord(v) != unknownState && fold(word(v)) != "active" })
+			return slices.ContainsFunc(values, func(v histories.Value) bool { return stateOfWord(v) != unknownState && foldName(wordOf(v)) != "active" })
 		}
 		// With the nodes 0 and 1, leader=1 may be a flag or a name.
-		return areFlags(values) && (strings.HasPrefix(fold(lastPart(name)), "is") || !slices.ContainsFunc(values, namesNode))
+		return areFlags(values) && (strings.HasPrefix(foldName(lastPart(name)), "is") || !slices.ContainsFunc(values, namesNode))
 	})
 	find("follower", func(_ string, values []histories.Value) bool { return areFlags(values) })
 	find("leader", func(name string, values []histories.Value) bool {
@@ -109,7 +109,7 @@ func areFlags(values []histories.Value) bool {
 
 // recordsLeaders reports whether the sample has events such as "leads". These take precedence over roles on answers.
 func (l *layout) recordsLeaders(s *sample) bool {
-	return s.some(l.first("f"), func(v histories.Value) bool { return word(v) == "leads" })
+	return s.anyValue(l.firstField("f"), func(v histories.Value) bool { return wordOf(v) == "leads" })
 }
 
 // tellsRoles reports whether answers say if their node leads.
@@ -119,13 +119,13 @@ func (l *layout) tellsRoles() bool {
 
 // checkRoleWords returns an error if the mapping names a field for the role in which no value is one.
 func (l *layout) checkRoleWords(s *sample) error {
-	name := l.find("role", s.names)
+	name := l.bestNameForRole("role", s.names)
 	values := s.valuesOf(name)
-	if !l.given("role") || len(values) == 0 || slices.ContainsFunc(values, func(v histories.Value) bool { return isFlag(v) || stateOfWord(v) != unknownState }) {
+	if !l.isRoleGiven("role") || len(values) == 0 || slices.ContainsFunc(values, func(v histories.Value) bool { return isFlag(v) || stateOfWord(v) != unknownState }) {
 		return nil
 	}
 	return fmt.Errorf("expected true, false or a word such as leader or follower in the field %s, found %.40q; if the field names the leader, set %s",
-		name, word(values[0]), fieldFlag("leader", name))
+		name, wordOf(values[0]), fieldFlag("leader", name))
 }
 
 // A roleAnswer is what one answer says about who leads.
@@ -153,7 +153,7 @@ type roleAnswers struct {
 	numbers map[roleAnswer]int32
 }
 
-func (t *roleAnswers) number(a roleAnswer) int32 {
+func (t *roleAnswers) numberOf(a roleAnswer) int32 {
 	if t.numbers[a] == 0 {
 		if t.numbers == nil {
 			t.numbers = map[roleAnswer]int32{}
@@ -173,17 +173,17 @@ func (f *file) numberRoleAnswer() int32 {
 	c := f.cols
 	state := f.states.get(c.get(stateRole), func(v histories.Value) nodeState {
 		state := cmp.Or(stateOfWord(v), stateOfFlag(v, leading))
-		if state == unknownState && isFilled(v) && len(f.notes) < mostWords {
-			f.note("the role is not known where %s", describeValue(f.layout.first("role"), v))
+		if state == unknownState && isFilled(v) && len(f.notes) < maxWords {
+			f.addNote("the role is not known where %s", describeValue(f.layout.firstField("role"), v))
 		}
 		return state
 	})
-	a := roleAnswer{state: cmp.Or(state, stateOfFlag(c.get(followerRole), following)), leader: word(c.get(leaderRole))}
+	a := roleAnswer{state: cmp.Or(state, stateOfFlag(c.get(followerRole), following)), leader: wordOf(c.get(leaderRole))}
 	if a == (roleAnswer{}) {
 		return 0
 	}
 	if epoch, ok := c.get(epochRole).AsInt(); ok && epoch >= 0 {
 		a.epoch = histories.At(epoch)
 	}
-	return f.roleAnswers.number(a)
+	return f.roleAnswers.numberOf(a)
 }

@@ -90,7 +90,7 @@ func TestOpenTimingsAreReadings(t *testing.T) {
 		{strings.ReplaceAll(rounded, "latency_ms", "spent_ms"), Options{ClockError: time.Millisecond, Mapping: Mapping{Fields: map[string]string{"duration": "spent_ms"}}}, passes},
 	} {
 		if got := answer(t, test.options, test.text); got != test.want {
-			t.Errorf("got %s, want %s with %s for\n%s", got, test.want, test.options.flags(), test.text)
+			t.Errorf("got %s, want %s with %s for\n%s", got, test.want, test.options.formatFlags(), test.text)
 		}
 	}
 }

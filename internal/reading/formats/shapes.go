@@ -16,8 +16,8 @@ func newShapes() *shapes {
 	return &shapes{functions: map[string]uint64{}, fields: map[string]*seenIn{}}
 }
 
-// bit returns the bit for the returns of a function. All functions after the 31st share one.
-func (s *shapes) bit(function string) uint64 {
+// returnBit returns the bit for the returns of a function. All functions after the 31st share one.
+func (s *shapes) returnBit(function string) uint64 {
 	const last = 31
 	if s.functions[function] == 0 && len(s.functions) == last {
 		return 1 << (2 * last)
@@ -28,8 +28,8 @@ func (s *shapes) bit(function string) uint64 {
 	return s.functions[function]
 }
 
-// classify looks up the function and the type of the present record, and returns the bit of its shape.
-func (f *file) classify() (bit uint64) {
+// classifyRecord looks up the function and the type of the present record, and returns the bit of its shape.
+func (f *file) classifyRecord() (bit uint64) {
 	f.called = f.functions.get(f.cols.get(fRole), f.nameFunction)
 	f.kind = 0
 	if !f.layout.intervals {
@@ -55,7 +55,7 @@ func (c *columns) isNovel(bit uint64) (novel bool) {
 			continue
 		}
 		if col.seen == nil {
-			col.seen = c.shapes.field(col.name)
+			col.seen = c.shapes.shapesOfField(col.name)
 		}
 		if col.seen.present&bit != 0 && (col.value == zero || col.value == no) {
 			continue
@@ -73,7 +73,7 @@ func (c *columns) isNovel(bit uint64) (novel bool) {
 
 const everyShape = 1<<64 - 1
 
-func (s *shapes) field(name string) *seenIn {
+func (s *shapes) shapesOfField(name string) *seenIn {
 	if s.fields[name] == nil {
 		s.fields[name] = new(seenIn)
 	}

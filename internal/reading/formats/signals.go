@@ -15,21 +15,21 @@ type signal struct {
 	role role
 	tag  histories.Value // see use
 	// statements remembers what values mean. Understanding one takes far longer than looking it up.
-	statements memo[utterance, *statement]
+	statements memo[signalValue, *signalMeaning]
 }
 
 // signalRoles are the roles of signals. A field for which only the mapping has words has wordRole.
 var signalRoles = []role{unknownRole, failedRole, errorRole, outcomeRole, outputRole, foundRole, missingRole}
 
-// An utterance is what a signal has in one record.
-type utterance struct {
+// A signalValue is what a signal has in one record.
+type signalValue struct {
 	function  string
 	value     histories.Value // Nil if the record lacks the field
 	hasResult bool            // the record is a read that returned a value
 }
 
-// A statement is what an utterance means.
-type statement struct {
+// A signalMeaning is what an utterance means.
+type signalMeaning struct {
 	meaning meaning // happened, if it has no objection
 	weight  weight
 	// others are the meanings that it could have as well.
@@ -55,15 +55,15 @@ const (
 	weightOfUnknown
 )
 
-var noObjection = statement{meaning: happened}
+var noObjection = signalMeaning{meaning: happened}
 
-func says(w weight, m meaning, others ...meaning) statement {
-	return statement{meaning: m, weight: w, others: others}
+func newSignalMeaning(w weight, m meaning, others ...meaning) signalMeaning {
+	return signalMeaning{meaning: m, weight: w, others: others}
 }
 
-// understand returns what a signal says.
-func (f *file) understand(s *signal, u utterance) *statement {
-	var st statement
+// interpretSignal returns what a signal says.
+func (f *file) interpretSignal(s *signal, u signalValue) *signalMeaning {
+	var st signalMeaning
 	switch s.role {
 	case unknownRole:
 		st = understandUnknown(u)
@@ -80,45 +80,45 @@ func (f *file) understand(s *signal, u utterance) *statement {
 	case missingRole:
 		st = understandMissing(u)
 	default:
-		st = says(weightOfError, happened)
+		st = newSignalMeaning(weightOfError, happened)
 	}
 	// A word keeps the weight that it has without the mapping. So each meaning that a question offers
 	// gives the same history as if it had been the first.
 	if m := f.layout.scopedMeaning(u.function, s.name, u.value); m != 0 {
-		st = statement{meaning: m, weight: cmp.Or(st.weight, weightOfFlag), stated: true}
+		st = signalMeaning{meaning: m, weight: cmp.Or(st.weight, weightOfFlag), stated: true}
 	}
 	f.explainWord(s, u, &st)
 	return &st
 }
 
-func understandUnknown(u utterance) statement {
+func understandUnknown(u signalValue) signalMeaning {
 	switch {
 	case isTrue(u.value):
-		return says(weightOfUnknown, uncertain)
+		return newSignalMeaning(weightOfUnknown, uncertain)
 	case isSet(u.value):
-		return says(weightOfUnknown, uncertain, happened)
+		return newSignalMeaning(weightOfUnknown, uncertain, happened)
 	}
 	return noObjection
 }
 
-func understandFailed(u utterance) statement {
+func understandFailed(u signalValue) signalMeaning {
 	if isSet(u.value) {
-		return says(weightOfFailed, refused)
+		return newSignalMeaning(weightOfFailed, refused)
 	}
 	return noObjection
 }
 
-func understandMissing(u utterance) statement {
-	if isTrue(u.value) && answers(u.function) {
-		return says(weightOfFound, absent)
+func understandMissing(u signalValue) signalMeaning {
+	if isTrue(u.value) && isCalledForResult(u.function) {
+		return newSignalMeaning(weightOfFound, absent)
 	}
 	return noObjection
 }
 
 // understandError reads an error. A request that ended with one may still have taken effect, unless
 // the error says otherwise.
-func (f *file) understandError(s *signal, u utterance) statement {
-	text := word(u.value)
+func (f *file) understandError(s *signal, u signalValue) signalMeaning {
+	text := wordOf(u.value)
 	stated := meanings[f.layout.Words[text]]
 	if stated == 0 && isSuccess(u.value) {
 		return noObjection
@@ -126,34 +126,34 @@ func (f *file) understandError(s *signal, u utterance) statement {
 	if isTrue(u.value) && f.holdsFor(holdsFlags, s, u) && stated == 0 {
 		return understandErrorFlag(s, u)
 	}
-	m := f.meaning(u.value)
+	m := f.meaningOf(u.value)
 	switch {
 	case m == happened:
 		return noObjection
-	case m == absent && !replaces(u.function):
-		return says(weightOfAbsence, absent)
+	case m == absent && !makesNewVersion(u.function):
+		return newSignalMeaning(weightOfAbsence, absent)
 	case m == absent && u.function == "cas":
-		return says(weightOfError, refused)
-	case stated == refused || fold(text) == "errversion":
-		return says(weightOfError, refused)
+		return newSignalMeaning(weightOfError, refused)
+	case stated == refused || foldName(text) == "errversion":
+		return newSignalMeaning(weightOfError, refused)
 	case stated != 0:
-		return says(weightOfError, uncertain)
+		return newSignalMeaning(weightOfError, uncertain)
 	case !lexicon.MayBeFailure(text) && (u.hasResult || f.holds(fact{test: accompaniesResults, field: s.name, value: u.value})):
-		return says(weightOfError, uncertain, happened) // it may be this program's word for no error
-	case answers(u.function):
+		return newSignalMeaning(weightOfError, uncertain, happened) // it may be this program's word for no error
+	case isCalledForResult(u.function):
 		isCodeOfReads := isNumber(u.value) && !f.holdsFor(holdsFlags, s, u) && !f.holds(fact{test: changesHaveValue, field: s.name, value: u.value})
 		if !u.hasResult && (lexicon.MayBeAbsence(text) || isCodeOfReads) {
-			return says(weightOfError, uncertain, absent)
+			return newSignalMeaning(weightOfError, uncertain, absent)
 		}
 	case lexicon.MayBeRefusal(text):
-		return says(weightOfError, uncertain, refused)
+		return newSignalMeaning(weightOfError, uncertain, refused)
 	case u.function == "cas" && lexicon.MayBeAbsence(text):
-		return says(weightOfError, uncertain, refused)
+		return newSignalMeaning(weightOfError, uncertain, refused)
 	}
-	st := says(weightOfError, uncertain)
+	st := newSignalMeaning(weightOfError, uncertain)
 	switch {
 	case lexicon.BlamesServer(text) || m != 0 || u.hasResult:
-	case answers(u.function):
+	case isCalledForResult(u.function):
 		st.unlikely = absent
 	default:
 		st.unlikely = refused
@@ -162,17 +162,17 @@ func (f *file) understandError(s *signal, u utterance) statement {
 }
 
 // understandErrorFlag reads an error that is only a flag. Its name says what happened, as in aborted=true.
-func understandErrorFlag(s *signal, u utterance) statement {
+func understandErrorFlag(s *signal, u signalValue) signalMeaning {
 	name := lastPart(s.name)
-	if !answers(u.function) && (lexicon.MayBeRefusal(name) || isCalled(name, "failed", "fail", "failure")) {
-		return says(weightOfError, uncertain, refused)
+	if !isCalledForResult(u.function) && (lexicon.MayBeRefusal(name) || isCalled(name, "failed", "fail", "failure")) {
+		return newSignalMeaning(weightOfError, uncertain, refused)
 	}
-	return says(weightOfError, uncertain)
+	return newSignalMeaning(weightOfError, uncertain)
 }
 
 // understandFound reads a flag that says whether the key had a value.
-func (f *file) understandFound(s *signal, u utterance) statement {
-	if isSet(u.value) || writes(u.function) {
+func (f *file) understandFound(s *signal, u signalValue) signalMeaning {
+	if isSet(u.value) || writesItsValue(u.function) {
 		return noObjection
 	}
 	used := f.holdsFor(setsField, s, u)
@@ -180,14 +180,14 @@ func (f *file) understandFound(s *signal, u utterance) statement {
 		return noObjection
 	}
 	switch {
-	case answers(u.function) && (used || !u.hasResult):
-		return says(weightOfFound, absent)
+	case isCalledForResult(u.function) && (used || !u.hasResult):
+		return newSignalMeaning(weightOfFound, absent)
 	case u.function != "cas":
 		return noObjection
 	case used:
-		return says(weightOfFound, refused)
+		return newSignalMeaning(weightOfFound, refused)
 	case !f.tellsOutcomeOf(u.function):
-		return says(weightOfFound, happened, refused) // it may be the only flag of the program's answers
+		return newSignalMeaning(weightOfFound, happened, refused) // it may be the only flag of the program's answers
 	}
 	return noObjection
 }
@@ -200,6 +200,6 @@ func (f *file) tellsOutcomeOf(function string) bool {
 }
 
 // holdsFor reports whether a fact holds for a signal and the function of an utterance.
-func (f *file) holdsFor(test factTest, s *signal, u utterance) bool {
+func (f *file) holdsFor(test factTest, s *signal, u signalValue) bool {
 	return f.holds(fact{test: test, function: u.function, field: s.name})
 }

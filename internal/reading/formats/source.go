@@ -20,14 +20,14 @@ type Source struct {
 	Reopen func() (*histories.Plaintext, io.Closer, error)
 }
 
-// keep makes a source one that can be read again.
-func (s *Source) keep() error {
+// makeRereadable makes a source one that can be read again.
+func (s *Source) makeRereadable() error {
 	if s.Reopen != nil {
 		return nil
 	}
-	const longestPlain = 1 << 20
-	kept, err := io.ReadAll(io.LimitReader(s.Text, longestPlain))
-	if err == nil && (len(kept) == longestPlain || s.Text.Cut()) {
+	const maxUncompressedBytes = 1 << 20
+	kept, err := io.ReadAll(io.LimitReader(s.Text, maxUncompressedBytes))
+	if err == nil && (len(kept) == maxUncompressedBytes || s.Text.Cut()) {
 		kept, err = s.compress(kept)
 	}
 	if bad, ok := errors.AsType[*histories.InputError](err); ok {
@@ -62,8 +62,8 @@ func (s *Source) compress(beginning []byte) ([]byte, error) {
 	return kept.Bytes(), err
 }
 
-// read calls use with the text of a source, in which leading comments are empty lines.
-func (s *Source) read(use func(text) error) error {
+// withText calls use with the text of a source, in which leading comments are empty lines.
+func (s *Source) withText(use func(text) error) error {
 	whole := s.Text
 	s.Text = nil
 	if whole == nil {
@@ -75,7 +75,7 @@ func (s *Source) read(use func(text) error) error {
 		defer again.Close()
 		whole = again
 	}
-	plain, err := uncommented(whole)
+	plain, err := blankLeadingComments(whole)
 	if err != nil {
 		return err
 	}

@@ -31,7 +31,7 @@ type gatheredSteps struct {
 
 // stepLines passes on a completion for each transaction, in the order of their first steps.
 func (r *reading) stepLines(s text, take func(record) error) error {
-	r.change("each line is a step r|w(key,value,client,transaction); 0 is the initial value, and transaction -1 is aborted")
+	r.noteChange("each line is a step r|w(key,value,client,transaction); 0 is the initial value, and transaction -1 is aborted")
 	r.format = histories.Text.String()
 	r.partial = true
 	r.untimed = true
@@ -64,9 +64,9 @@ func gatherSteps(s text) (all []*gatheredSteps, err error) {
 		}
 		parts := stepLine.FindStringSubmatch(line)
 		if parts == nil {
-			return all, at.fail("expected r(key,value,client,transaction) or w(…) with four numbers, found %.60q", line)
+			return all, at.errorf("expected r(key,value,client,transaction) or w(…) with four numbers, found %.60q", line)
 		}
-		owner := stepsOwner{client: cell(parts[4]), number: cell(parts[5])}
+		owner := stepsOwner{client: parseCell(parts[4]), number: parseCell(parts[5])}
 		if owner.number == histories.Int(-1) {
 			owner.abortedAt = at.line
 		}
@@ -74,21 +74,21 @@ func gatherSteps(s text) (all []*gatheredSteps, err error) {
 			byOwner[owner] = &gatheredSteps{stepsOwner: owner, line: at.line}
 			all = append(all, byOwner[owner])
 		}
-		value := cell(parts[3])
+		value := parseCell(parts[3])
 		if value == zero && parts[1] == "w" {
-			return all, at.fail("expected a write of another value than 0, with which every key begins; remove writes that only initialize keys")
+			return all, at.errorf("expected a write of another value than 0, with which every key begins; remove writes that only initialize keys")
 		}
 		if value == zero {
 			value = histories.Nil
 		}
 		t := byOwner[owner]
-		t.steps = append(t.steps, histories.List(histories.String(parts[1]), cell(parts[2]), value))
+		t.steps = append(t.steps, histories.List(histories.String(parts[1]), parseCell(parts[2]), value))
 	}
 	if err := lines.Err(); errors.Is(err, bufio.ErrTooLong) {
-		return all, at.fail("expected one step, found a line of more than 64 KB")
+		return all, at.errorf("expected one step, found a line of more than 64 KB")
 	}
 	if s.isCut() {
-		return all, at.fail("expected the rest of the compressed file, which is cut off")
+		return all, at.errorf("expected the rest of the compressed file, which is cut off")
 	}
 	return all, lines.Err()
 }

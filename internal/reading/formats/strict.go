@@ -31,20 +31,20 @@ func StandardWords() map[string][]string {
 // isStandardName reports whether the name of a field is that of a role, a position in a list, or the tag
 // of a variant, as in {"Put": …} or {"Ok": …}.
 func isStandardName(name string) bool {
-	last := fold(lastPart(name))
+	last := foldName(lastPart(name))
 	if last == "" || isDigits(last) || usualWords[last] != 0 || functions.Named(synonymOf(last)).Known() || isCalled(name, slices.Concat(contents, results, tags)...) {
 		return true
 	}
-	return slices.ContainsFunc(Roles(), func(role string) bool { return Mapping{}.find(role, []string{name}) != "" })
+	return slices.ContainsFunc(Roles(), func(role string) bool { return Mapping{}.bestNameForRole(role, []string{name}) != "" })
 }
 
 // explainFields collects the fields of a layout whose roles were guessed.
 func (f *file) explainFields(l *layout, s *sample) {
 	for role, patterns := range l.of {
 		isGuessed := func(name string) bool {
-			return relates(patterns, name, same) && !isStandardName(name) && !f.assigned(name) && !f.hasWordsFor(name)
+			return hasRelation(patterns, name, same) && !isStandardName(name) && !f.assignsRoleTo(name) && !f.hasWordsFor(name)
 		}
-		if guessed := only(s.names, isGuessed); len(guessed) > 0 && l.preset.Name == "" && !slices.ContainsFunc(patterns, isTagPattern) {
+		if guessed := filterNames(s.names, isGuessed); len(guessed) > 0 && l.preset.Name == "" && !slices.ContainsFunc(patterns, isTagPattern) {
 			f.unexplained = f.unexplained.With(Mapping{Fields: map[string]string{role: strings.Join(guessed, ", ")}})
 		}
 	}
@@ -53,28 +53,28 @@ func (f *file) explainFields(l *layout, s *sample) {
 func isTagPattern(pattern string) bool { return strings.HasSuffix(pattern, ".*") }
 
 // explainWord collects the value of a signal, unless it is a standard word or the mapping has it.
-func (f *file) explainWord(s *signal, u utterance, st *statement) {
+func (f *file) explainWord(s *signal, u signalValue, st *signalMeaning) {
 	code, _ := u.value.AsInt()
-	isStandard := isFlagOrEmpty(u.value) || f.meaning(u.value) != 0 || (s.role == errorRole && isSuccess(u.value)) || (s.role == outcomeRole && statusCodes[code] != 0)
+	isStandard := isFlagOrEmpty(u.value) || f.meaningOf(u.value) != 0 || (s.role == errorRole && isSuccess(u.value)) || (s.role == outcomeRole && statusCodes[code] != 0)
 	isResult := s.role == outputRole && st.meaning == happened && len(st.others) == 0
 	if tellsWhetherKeyExisted(s, u, st) && !st.stated && f.layout.preset.Name == "" {
 		f.dropResult(u.function, s.name)
 	}
 	switch {
-	case st.stated || isStandard || f.layout.preset.Name != "" || len(f.unexplained.Words) == mostWords:
+	case st.stated || isStandard || f.layout.preset.Name != "" || len(f.unexplained.Words) == maxWords:
 	case !isResult || (isMessage(u.value) && isConditional(u.function) && f.layout.returns[u.function] == ""):
-		f.unexplained = f.unexplained.With(Mapping{Words: map[string]string{scopedWord(u.function, s.name, word(u.value)): meaningNames[st.meaning]}})
+		f.unexplained = f.unexplained.With(Mapping{Words: map[string]string{scopedWord(u.function, s.name, wordOf(u.value)): meaningNames[st.meaning]}})
 	case slices.Contains([]string{"write", "cas", "delete", "append"}, u.function):
 		f.dropResult(u.function, s.name)
 	}
 }
 
 // tellsWhetherKeyExisted reports whether a delete returned a count, a flag or a word that says so.
-func tellsWhetherKeyExisted(s *signal, u utterance, st *statement) bool {
+func tellsWhetherKeyExisted(s *signal, u signalValue, st *signalMeaning) bool {
 	if u.function != "delete" || u.value.IsNil() || (st.meaning != happened && st.meaning != absent) {
 		return false
 	}
-	isResult := s.role == outputRole && (isNumber(u.value) || isFalse(u.value) || usualWords[fold(word(u.value))] == absent)
+	isResult := s.role == outputRole && (isNumber(u.value) || isFalse(u.value) || usualWords[foldName(wordOf(u.value))] == absent)
 	return isResult || st.meaning == absent || s.role == foundRole || s.role == missingRole
 }
 
@@ -83,7 +83,7 @@ func (f *file) dropResult(function, field string) {
 	if f.ownNames || f.layout.returns[function] != "" || f.unexplained.Returns[function] != "" {
 		return
 	}
-	f.note("what %s returns in %s is not checked", function, field)
+	f.addNote("what %s returns in %s is not checked", function, field)
 	f.unexplained = f.unexplained.With(Mapping{Returns: map[string]string{function: none}})
 }
 
@@ -99,7 +99,7 @@ func (r *reading) refuseUnexplained() error {
 			open = append(open, "the field "+name)
 		}
 	}
-	open = append(open, only(r.idleMembers(), func(name string) bool { return !relates(r.Ignore, name, same) })...)
+	open = append(open, filterNames(r.idleMembers(), func(name string) bool { return !hasRelation(r.Ignore, name, same) })...)
 	for _, key := range slices.Sorted(maps.Keys(r.unexplained.Words)) {
 		open = append(open, "the word "+key)
 	}
@@ -109,7 +109,7 @@ func (r *reading) refuseUnexplained() error {
 	if r.unexplained.TimeUnit != "" && (r.Timed || r.ClockError > 0) {
 		open = append(open, "the unit of the times")
 	}
-	if r.guessedTiming.flags() != "" {
+	if r.guessedTiming.formatFlags() != "" {
 		open = append(open, "the times and durations")
 	}
 	if len(open) == 0 {
@@ -124,5 +124,5 @@ func (r *reading) refuseUnexplained() error {
 		return err
 	}
 	return &histories.InputError{File: r.input.sources[0].Name, Code: CodeDoubtful, Message: fmt.Sprintf(
-		"strict input needs a mapping for %s; correct the guesses in this one, and give it with --mapping (--save-mapping FILE writes it):\n\n%s", some(open), strings.TrimSpace(string(file)))}
+		"strict input needs a mapping for %s; correct the guesses in this one, and give it with --mapping (--save-mapping FILE writes it):\n\n%s", listFirstNames(open), strings.TrimSpace(string(file)))}
 }

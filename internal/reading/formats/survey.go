@@ -79,8 +79,8 @@ func newSurvey() *survey {
 	return &survey{known: map[string]bool{}, written: map[histories.Value]bool{}}
 }
 
-// find returns a group, or nil if no record belongs to it.
-func (s *survey) find(function string, calls bool) *group {
+// findGroup returns a group, or nil if no record belongs to it.
+func (s *survey) findGroup(function string, calls bool) *group {
 	for _, g := range s.groups {
 		if g.calls == calls && g.function == function {
 			return g
@@ -89,15 +89,15 @@ func (s *survey) find(function string, calls bool) *group {
 	return nil
 }
 
-// mostGroups is more than the builder accepts: it limits the number of functions.
-const mostGroups = 600
+// maxGroups is more than the builder accepts: it limits the number of functions.
+const maxGroups = 600
 
-// count adds a record to its group, and returns that.
-func (s *survey) count(function string, calls bool, record tally) *group {
-	g := s.find(function, calls)
+// countRecord adds a record to its group, and returns that.
+func (s *survey) countRecord(function string, calls bool, record tally) *group {
+	g := s.findGroup(function, calls)
 	if g == nil {
 		g = &group{function: function, calls: calls, fields: map[string]*usage{}}
-		if len(s.groups) < mostGroups {
+		if len(s.groups) < maxGroups {
 			s.groups = append(s.groups, g)
 		}
 	}
@@ -108,7 +108,7 @@ func (s *survey) count(function string, calls bool, record tally) *group {
 // countField adds a field of a record. It calls show if the value is new.
 func (s *survey) countField(g *group, f *histories.Field, record tally, show func() example) {
 	u := g.recent.get(f.Name, func(name string) *usage {
-		if g.fields[name] == nil && len(s.known) < mostNames {
+		if g.fields[name] == nil && len(s.known) < maxFieldNames {
 			g.fields[name] = new(usage)
 			s.known[name] = true
 		}
@@ -135,8 +135,8 @@ func (s *survey) countField(g *group, f *histories.Field, record tally, show fun
 	}
 }
 
-// wrote notes what a change wrote.
-func (s *survey) wrote(v histories.Value) {
+// noteWrittenValue notes what a change wrote.
+func (s *survey) noteWrittenValue(v histories.Value) {
 	_, isText := v.Name()
 	s.writesText = s.writesText || isText
 	if len(s.written) < firstWritten || v == zero || (isText && looksLikeOutcome(v)) {
@@ -146,43 +146,43 @@ func (s *survey) wrote(v histories.Value) {
 	}
 }
 
-// usage returns what the returns of a function have in a field. It is never nil.
-func (s *survey) usage(function, field string) *usage {
-	if g := s.find(function, false); g != nil && g.fields[field] != nil {
+// fieldUsage returns what the returns of a function have in a field. It is never nil.
+func (s *survey) fieldUsage(function, field string) *usage {
+	if g := s.findGroup(function, false); g != nil && g.fields[field] != nil {
 		return g.fields[field]
 	}
 	return new(usage)
 }
 
-// returns counts the returns of a function.
-func (s *survey) returns(function string) tally {
-	if g := s.find(function, false); g != nil {
+// countReturns counts the returns of a function.
+func (s *survey) countReturns(function string) tally {
+	if g := s.findGroup(function, false); g != nil {
 		return g.tally
 	}
 	return tally{}
 }
 
-// anywhere reports whether the returns of some function of a kind have such a value in a field.
-func (s *survey) anywhere(kind func(function string) bool, field string, such func(histories.Value) bool) bool {
+// anyReturnHas reports whether the returns of some function of a kind have such a value in a field.
+func (s *survey) anyReturnHas(kind func(function string) bool, field string, such func(histories.Value) bool) bool {
 	return slices.ContainsFunc(s.groups, func(g *group) bool {
-		return !g.calls && kind(g.function) && g.fields[field] != nil && g.fields[field].has(such)
+		return !g.calls && kind(g.function) && g.fields[field] != nil && g.fields[field].hasValue(such)
 	})
 }
 
 func anyFunction(string) bool { return true }
 
-// has reports whether some listed value is such.
-func (u *usage) has(such func(histories.Value) bool) bool {
+// hasValue reports whether some listed value is such.
+func (u *usage) hasValue(such func(histories.Value) bool) bool {
 	return slices.ContainsFunc(u.values, func(c *valueCount) bool { return such(c.value) })
 }
 
-// only reports whether there are values, and all are such.
-func (u *usage) only(such func(histories.Value) bool) bool {
-	return u.all > 0 && !u.many && !u.has(func(v histories.Value) bool { return !such(v) })
+// hasOnly reports whether there are values, and all are such.
+func (u *usage) hasOnly(such func(histories.Value) bool) bool {
+	return u.all > 0 && !u.many && !u.hasValue(func(v histories.Value) bool { return !such(v) })
 }
 
-// of returns the count of one value.
-func (u *usage) of(v histories.Value) tally {
+// tallyOf returns the count of one value.
+func (u *usage) tallyOf(v histories.Value) tally {
 	for _, c := range u.values {
 		if c.value == v {
 			return c.tally
@@ -191,8 +191,8 @@ func (u *usage) of(v histories.Value) tally {
 	return tally{}
 }
 
-// cases returns the listed values of a field in a group. Nil stands for the records without the field.
-func (g *group) cases(field string) []*valueCount {
+// valueCounts returns the listed values of a field in a group. Nil stands for the records without the field.
+func (g *group) valueCounts(field string) []*valueCount {
 	u := g.fields[field]
 	if u == nil {
 		return []*valueCount{{tally: g.tally}}

@@ -10,25 +10,25 @@ import (
 
 // suspectCondition returns the suspicion that a field is the value that a write expected.
 func (r *reading) suspectCondition(idle *idleField, _ *histories.History) (s suspicion) {
-	g := r.survey.find("write", !r.intervals)
+	g := r.survey.findGroup("write", !r.intervals)
 	if g == nil || g.fields[idle.name] == nil || r.Fields["condition"] != "" {
 		return s
 	}
 	u := g.fields[idle.name]
 	at := slices.IndexFunc(u.values, func(c *valueCount) bool { return isFilled(c.value) })
-	reads := r.survey.find("read", !r.intervals)
-	if at < 0 || (reads != nil && reads.fields[idle.name] != nil && reads.fields[idle.name].has(isFilled)) {
+	reads := r.survey.findGroup("read", !r.intervals)
+	if at < 0 || (reads != nil && reads.fields[idle.name] != nil && reads.fields[idle.name].hasValue(isFilled)) {
 		return s
 	}
 	c := askCondition(idle.name, example{}, Mapping{}).choices[1]
 	switch {
-	case u.only(isBool):
+	case u.hasOnly(isBool):
 		c.text = "the write is a cas that expected no value"
 		if idle.hint != lexicon.Condition {
 			c.support = unsupported
 		}
 	case idle.hint == lexicon.Condition:
-	case u.has(func(v histories.Value) bool { return isFilled(v) && !r.survey.written[v] && v != r.Initial }):
+	case u.hasValue(func(v histories.Value) bool { return isFilled(v) && !r.survey.written[v] && v != r.Initial }):
 		return s
 	default:
 		c.isRefuted = expectsItsOwnValue
@@ -58,7 +58,7 @@ func expectsItsOwnValue(_, h *histories.History) bool {
 // mapping that says no.
 func askCondition(field string, e example, ignore Mapping) *question {
 	return &question{
-		about: "condition", field: field, example: e, text: fmt.Sprintf("the field %s may be a condition of a write", field),
+		id: "condition", field: field, example: e, text: fmt.Sprintf("the field %s may be a condition of a write", field),
 		choices: []choice{{text: "it is no condition", Mapping: ignore}, withRole("the write is a cas that expected this value", "condition", field)},
 	}
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/lexicon"
 )
 
-// partitions reports whether some fields together divide the operations as a key does: all have one of
+// dividesLikeKey reports whether some fields together divide the operations as a key does: all have one of
 // them, there are several values, and some value repeats. It returns one of the records.
-func (r *reading) partitions(names []string, h *histories.History) (e example, ok bool) {
+func (r *reading) dividesLikeKey(names []string, h *histories.History) (e example, ok bool) {
 	counts := map[histories.Value]int{}
 	having := 0
 	all := 0
@@ -22,7 +22,7 @@ func (r *reading) partitions(names []string, h *histories.History) (e example, o
 		}
 		all += g.all
 		for _, name := range names {
-			for _, c := range g.cases(name) {
+			for _, c := range g.valueCounts(name) {
 				if !c.value.IsNil() {
 					counts[c.value] += c.all
 					e = c.first
@@ -50,7 +50,7 @@ func (r *reading) partitions(names []string, h *histories.History) (e example, o
 func (r *reading) suspectKey(idle *idleField, h *histories.History) (s suspicion) {
 	hasKeys := r.hasKeys || r.keyed || (h != nil && !h.Keys[0].IsNil())
 	names := r.variantsOf(idle.name)
-	e, ok := r.partitions(names, h)
+	e, ok := r.dividesLikeKey(names, h)
 	if !ok || names[0] != idle.name || (hasKeys && r.explicit) {
 		return s
 	}
@@ -63,7 +63,7 @@ func (r *reading) suspectKey(idle *idleField, h *histories.History) (s suspicion
 	switch {
 	case idle.hint == lexicon.Key && !r.ownNames:
 		return suspicion{"the key", e, []choice{c}}
-	case hasKeys && r.survey.usage("read", idle.name).many:
+	case hasKeys && r.survey.fieldUsage("read", idle.name).many:
 		return s
 	case hasKeys:
 		witnesses = 8
@@ -115,7 +115,7 @@ func (r *reading) variantsOf(name string) (names []string) {
 	parts[1] = "*"
 	pattern := strings.Join(parts, ".")
 	for _, idle := range r.idle {
-		if idle.name == name || (pattern != name && relate(pattern, idle.name) == same) {
+		if idle.name == name || (pattern != name && relationOf(pattern, idle.name) == same) {
 			names = append(names, idle.name)
 		}
 	}
@@ -124,14 +124,14 @@ func (r *reading) variantsOf(name string) (names []string) {
 
 // askWhetherPathIsKey asks about the field that was detected as the path, in a history without keys.
 func (r *reading) askWhetherPathIsKey(name string) {
-	e, ok := r.partitions([]string{name}, nil)
+	e, ok := r.dividesLikeKey([]string{name}, nil)
 	if !ok {
 		return
 	}
 	asKey := withRole("it is the key", "key", name)
 	asKey.isRefuted = func(first, keyed *histories.History) bool { return scattersReads(first, keyed, 0) }
-	r.ask(&question{
-		about: "field " + name, field: name, example: e, text: fmt.Sprintf("the field %s may be the key", name),
+	r.addQuestion(&question{
+		id: "field " + name, field: name, example: e, text: fmt.Sprintf("the field %s may be the key", name),
 		choices: []choice{withRole("it is the way in which a client reads", "path", name), asKey},
 	})
 }
@@ -139,8 +139,8 @@ func (r *reading) askWhetherPathIsKey(name string) {
 // scattersReads reports whether the keys of a history separate reads from the writes that they saw.
 // That happens if a field such as the server is taken for the key. A true key does the opposite.
 func scattersReads(first, keyed *histories.History, tolerated int) bool {
-	staleBefore, unwrittenBefore := surprises(first)
-	stale, unwritten := surprises(keyed)
+	staleBefore, unwrittenBefore := countSuspiciousReads(first)
+	stale, unwritten := countSuspiciousReads(keyed)
 	if sharesValues(keyed) { // a write to one key may have hidden a stale read of another
 		staleBefore++
 	}
@@ -176,10 +176,10 @@ type keyedValue struct {
 	value histories.Datum
 }
 
-// surprises counts the reads that returned an old value of their key, and those that returned one that was
+// countSuspiciousReads counts the reads that returned an old value of their key, and those that returned one that was
 // never written to it. This is an estimate, and no check.
-func surprises(h *histories.History) (stale, unwritten int) {
-	const mostRecent = 64
+func countSuspiciousReads(h *histories.History) (stale, unwritten int) {
+	const maxRecentChanges = 64
 	changes := make([][]*histories.Operation, len(h.Keys))
 	written := map[keyedValue]bool{}
 	for i := range h.Operations {
@@ -199,7 +199,7 @@ func surprises(h *histories.History) (stale, unwritten int) {
 		}
 		begun, _ := slices.BinarySearchFunc(changes[read.Key], read.Completed, func(op *histories.Operation, at int32) int { return cmp.Compare(op.Invoked, at) })
 		isRecent := false
-		for _, change := range slices.Backward(changes[read.Key][max(0, begun-mostRecent):begun]) {
+		for _, change := range slices.Backward(changes[read.Key][max(0, begun-maxRecentChanges):begun]) {
 			isRecent = writtenBy(change) == read.Result
 			if isRecent || change.Precedes(read) {
 				break

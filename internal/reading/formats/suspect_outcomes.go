@@ -27,26 +27,26 @@ func (r *reading) suspectOutcome(idle *idleField, _ *histories.History) (s suspi
 		return s
 	}
 	s.role = "an outcome"
-	odd := r.failures(idle)
-	if len(odd) > 0 || r.survey.anywhere(anyFunction, idle.name, func(v histories.Value) bool { return isCalled(word(v), "ok", "success") }) {
+	odd := r.failureLikeValues(idle)
+	if len(odd) > 0 || r.survey.anyReturnHas(anyFunction, idle.name, func(v histories.Value) bool { return isCalled(wordOf(v), "ok", "success") }) {
 		odd = r.withOtherWords(odd, idle.name)
 	}
 	if len(odd) > 0 {
-		s.add(idle.name, odd)
+		s.addFailureChoices(idle.name, odd)
 		return s
 	}
 	if r.explicit { // the type of an event says the outcome, unless a cas changed nothing
-		if u := r.survey.usage("cas", idle.name); !r.isJepsen() && u.only(isFlag) && !r.survey.anywhere(writes, idle.name, isFalse) {
+		if u := r.survey.fieldUsage("cas", idle.name); !r.isJepsen() && u.hasOnly(isFlag) && !r.survey.anyReturnHas(writesItsValue, idle.name, isFalse) {
 			r.suspectRefusals(&s, idle)
 		}
 		return s
 	}
 	varying := r.varyingGroups(idle)
-	for _, success := range r.successes(idle, varying) {
-		s.add(idle.name, r.allBut(success, idle.name, varying))
+	for _, success := range r.successCandidates(idle, varying) {
+		s.addFailureChoices(idle.name, r.allBut(success, idle.name, varying))
 	}
 	if r.mayTellFound(idle.name) {
-		s.example = r.survey.usage("read", idle.name).values[0].first
+		s.example = r.survey.fieldUsage("read", idle.name).values[0].first
 		s.choices = append(s.choices, choice{text: "it says whether a read found a value", Mapping: Mapping{Fields: map[string]string{"found": idle.name}}})
 	}
 	if len(s.choices) == 0 {
@@ -58,43 +58,43 @@ func (r *reading) suspectOutcome(idle *idleField, _ *histories.History) (s suspi
 // mayTellFound reports whether a flag is set by all reads that have a result, and by no change. It may
 // then tell a missing key from one that holds 0.
 func (r *reading) mayTellFound(field string) bool {
-	reads := r.survey.usage("read", field)
+	reads := r.survey.fieldUsage("read", field)
 	set := tally{}
 	for _, c := range reads.values {
 		if isTrue(c.value) {
 			set.add(c.tally)
 		}
 	}
-	setByChanges := r.survey.anywhere(func(function string) bool { return !answers(function) }, field, isSet)
+	setByChanges := r.survey.anyReturnHas(func(function string) bool { return !isCalledForResult(function) }, field, isSet)
 	matters := set.all > 0 || r.survey.written[zero]
-	return reads.only(isFlagOrEmpty) && matters && set.results == r.survey.returns("read").results && !setByChanges && r.Fields["found"] == ""
+	return reads.hasOnly(isFlagOrEmpty) && matters && set.results == r.survey.countReturns("read").results && !setByChanges && r.Fields["found"] == ""
 }
 
-// failures returns the values that look like failures, by themselves or with the name of their field.
-func (r *reading) failures(idle *idleField) (odd []oddValue) {
+// failureLikeValues returns the values that look like failures, by themselves or with the name of their field.
+func (r *reading) failureLikeValues(idle *idleField) (odd []oddValue) {
 	for _, g := range r.survey.groups {
 		u := g.fields[idle.name]
 		if u == nil || g.calls {
 			continue
 		}
 		// In Go, a function that does not use a flag has false in it.
-		usesFlag := r.explicit || isConditional(g.function) || u.has(isSet)
+		usesFlag := r.explicit || isConditional(g.function) || u.hasValue(isSet)
 		for _, c := range u.values {
-			text := word(c.value)
+			text := wordOf(c.value)
 			isFailure := lexicon.SaysFailure(lastPart(idle.name), text) || (!r.explicit && isWordOfFailure(c.value)) || r.mayMeanUnknown(idle, c.value)
-			isRefusal := r.explicit && idle.hint == lexicon.Result && c.value == no && replaces(g.function)
+			isRefusal := r.explicit && idle.hint == lexicon.Result && c.value == no && makesNewVersion(g.function)
 			isUnknown := c.all > c.happened+c.refused
-			matters := c.happened > 0 || (c.refused > 0 && r.mayMeanUnknown(idle, c.value)) || (isUnknown && !answers(g.function) && lexicon.MayBeRefusal(text))
+			matters := c.happened > 0 || (c.refused > 0 && r.mayMeanUnknown(idle, c.value)) || (isUnknown && !isCalledForResult(g.function) && lexicon.MayBeRefusal(text))
 			if matters && (isFailure || isRefusal) && !r.survey.written[c.value] && !isMap(c.value) && (usesFlag || !isFalse(c.value)) {
-				odd = append(odd, g.odd(idle.name, c))
+				odd = append(odd, g.newOddValue(idle.name, c))
 			}
 		}
 	}
 	return odd
 }
 
-// odd returns a value of a field as one that may be no success.
-func (g *group) odd(field string, c *valueCount) oddValue {
+// newOddValue returns a value of a field as one that may be no success.
+func (g *group) newOddValue(field string, c *valueCount) oddValue {
 	o := oddValue{function: g.function, valueCount: c}
 	if u := g.fields[field]; u != nil && u.many && isMessage(c.value) {
 		o.among = u
@@ -105,12 +105,12 @@ func (g *group) odd(field string, c *valueCount) oddValue {
 // mayMeanUnknown reports whether a value may say that an outcome is unknown. A cas with swapped=false
 // has then not failed for certain.
 func (r *reading) mayMeanUnknown(idle *idleField, v histories.Value) bool {
-	isError := isWordOfFailure(v) && usualWords[fold(word(v))] != refused && !lexicon.MayBeRefusal(word(v))
+	isError := isWordOfFailure(v) && usualWords[foldName(wordOf(v))] != refused && !lexicon.MayBeRefusal(wordOf(v))
 	return !r.explicit && (isError || (isTrue(v) && lexicon.MayHaveHappened(idle.name)))
 }
 
 func isWordOfFailure(v histories.Value) bool {
-	return looksLikeOutcome(v) && (usualWords[fold(word(v))] >= refused || lexicon.MayBeFailure(word(v)))
+	return looksLikeOutcome(v) && (usualWords[foldName(wordOf(v))] >= refused || lexicon.MayBeFailure(wordOf(v)))
 }
 
 // withOtherWords adds to the failures in a field its other words that are no success. If a field has
@@ -142,7 +142,7 @@ func (r *reading) varyingGroups(idle *idleField) (varying []*group) {
 		}
 		withResults := 0
 		succeeded := 0
-		for _, c := range g.cases(idle.name) {
+		for _, c := range g.valueCounts(idle.name) {
 			withResults += min(c.results, 1)
 			succeeded += min(c.happened, 1)
 		}
@@ -156,12 +156,12 @@ func (r *reading) varyingGroups(idle *idleField) (varying []*group) {
 	return varying
 }
 
-// successes returns the values of a field of which each could be the one that means success.
-func (r *reading) successes(idle *idleField, varying []*group) []histories.Value {
+// successCandidates returns the values of a field of which each could be the one that means success.
+func (r *reading) successCandidates(idle *idleField, varying []*group) []histories.Value {
 	var values []histories.Value
 	many := false
 	for _, g := range varying {
-		for _, c := range g.cases(idle.name) {
+		for _, c := range g.valueCounts(idle.name) {
 			if c.happened > 0 && !slices.Contains(values, c.value) {
 				values = append(values, c.value)
 			}
@@ -169,11 +169,13 @@ func (r *reading) successes(idle *idleField, varying []*group) []histories.Value
 		many = many || g.fields[idle.name].many
 	}
 	hasNo := func(such func(histories.Value) bool) bool { return !slices.ContainsFunc(values, such) }
-	those := func(such func(histories.Value) bool) []histories.Value {
+	valuesWhere := func(such func(histories.Value) bool) []histories.Value {
 		return slices.DeleteFunc(slices.Clone(values), func(v histories.Value) bool { return !such(v) })
 	}
-	ofReads := those(func(v histories.Value) bool { return isSet(v) && r.survey.usage("read", idle.name).of(v).results > 0 })
-	const mostWords = 3
+	ofReads := valuesWhere(func(v histories.Value) bool {
+		return isSet(v) && r.survey.fieldUsage("read", idle.name).tallyOf(v).results > 0
+	})
+	const maxCandidates = 3
 	switch {
 	case len(values) < 2 || !hasNo(isMap) || (many && hasNo(isMessage)):
 		return nil
@@ -183,12 +185,12 @@ func (r *reading) successes(idle *idleField, varying []*group) []histories.Value
 		}
 		return []histories.Value{yes, no}
 	case !hasNo(looksLikeSuccess) && len(ofReads) == 0:
-		return those(looksLikeSuccess)[:1]
+		return valuesWhere(looksLikeSuccess)[:1]
 	case many:
 		return nil
 	case len(ofReads) == 1 && (looksLikeSuccess(ofReads[0]) || isMessage(ofReads[0]) || idle.hint == lexicon.Code):
 		return ofReads
-	case len(ofReads) == 0 && len(values) <= mostWords && (idle.hint == lexicon.Code || len(those(isMessage)) == len(values)):
+	case len(ofReads) == 0 && len(values) <= maxCandidates && (idle.hint == lexicon.Code || len(valuesWhere(isMessage)) == len(values)):
 		return values
 	}
 	return nil
@@ -197,7 +199,7 @@ func (r *reading) successes(idle *idleField, varying []*group) []histories.Value
 // looksLikeSuccess reports whether programs write a value for success: nothing, 0, 200 or a word such as ok.
 func looksLikeSuccess(v histories.Value) bool {
 	code, _ := v.AsInt()
-	return isSuccess(v) || (code >= 200 && code < 300) || usualWords[fold(word(v))] == happened
+	return isSuccess(v) || (code >= 200 && code < 300) || usualWords[foldName(wordOf(v))] == happened
 }
 
 // isMessage reports whether a value is a word or a sentence, and no name such as n1.
@@ -222,10 +224,10 @@ func (r *reading) allBut(success histories.Value, field string, varying []*group
 			continue
 		}
 		uses := slices.Contains(varying, g)
-		for _, c := range g.cases(field) {
+		for _, c := range g.valueCounts(field) {
 			isStated := isSet(c.value) || (isFalse(c.value) && isConditional(g.function))
 			if c.happened > 0 && c.results == 0 && !isSuccessful(c.value) && (uses || isStated) {
-				odd = append(odd, g.odd(field, c))
+				odd = append(odd, g.newOddValue(field, c))
 			}
 		}
 	}
@@ -234,13 +236,13 @@ func (r *reading) allBut(success histories.Value, field string, varying []*group
 
 // suspectRefusals adds the suspicion that a flag which never varies says that every cas was refused.
 func (r *reading) suspectRefusals(s *suspicion, idle *idleField) {
-	isFalseOfReads := r.survey.usage("read", idle.name).has(isFalse)
+	isFalseOfReads := r.survey.fieldUsage("read", idle.name).hasValue(isFalse)
 	for _, g := range r.survey.groups {
 		u := g.fields[idle.name]
-		if u == nil || g.calls || !isConditional(g.function) || u.happened == 0 || u.has(isSet) || !u.has(isFalse) {
+		if u == nil || g.calls || !isConditional(g.function) || u.happened == 0 || u.hasValue(isSet) || !u.hasValue(isFalse) {
 			continue
 		}
-		s.add(idle.name, []oddValue{{function: g.function, valueCount: u.values[0]}})
+		s.addFailureChoices(idle.name, []oddValue{{function: g.function, valueCount: u.values[0]}})
 		// If many seem to have succeeded and the history passes, the flag is about something else.
 		for i := 0; i < len(s.choices) && isFalseOfReads && u.happened >= frequent; i++ {
 			s.choices[i].support = weakExcuse
@@ -248,9 +250,9 @@ func (r *reading) suspectRefusals(s *suspicion, idle *idleField) {
 	}
 }
 
-// add adds the choices in which some values of a field mean that operations did not succeed. A value
+// addFailureChoices adds the choices in which some values of a field mean that operations did not succeed. A value
 // such as timeout has its usual meaning. The others all mean an unknown outcome, or all a failure.
-func (s *suspicion) add(field string, odd []oddValue) {
+func (s *suspicion) addFailureChoices(field string, odd []oddValue) {
 	if len(odd) == 0 {
 		return
 	}
@@ -262,7 +264,7 @@ func (s *suspicion) add(field string, odd []oddValue) {
 		var first meaning
 		for _, o := range odd {
 			m := meaningOfOdd(o, otherwise)
-			words[scopedWord(o.function, field, word(o.value))] = meaningNames[m]
+			words[scopedWord(o.function, field, wordOf(o.value))] = meaningNames[m]
 			if o.among != nil {
 				o.addOtherWords(words, field, otherwise)
 			}
@@ -273,7 +275,7 @@ func (s *suspicion) add(field string, odd []oddValue) {
 		if slices.ContainsFunc(s.choices, func(c choice) bool { return maps.Equal(c.Words, words) }) {
 			continue
 		}
-		text := fmt.Sprintf("%s, for %s where %s", describeMeaning(first), article(odd[0].function), describeValue(field, odd[0].value))
+		text := fmt.Sprintf("%s, for %s where %s", describeMeaning(first), withArticle(odd[0].function), describeValue(field, odd[0].value))
 		s.choices = append(s.choices, choice{text: text, Mapping: Mapping{Words: words}})
 	}
 }
@@ -283,16 +285,16 @@ func (o oddValue) addOtherWords(words map[string]string, field string, m meaning
 	words[scopedWord(o.function, field, anyWord)] = meaningNames[m]
 	for _, c := range o.among.values {
 		if isSet(c.value) && looksLikeSuccess(c.value) {
-			words[scopedWord(o.function, field, word(c.value))] = meaningNames[happened]
+			words[scopedWord(o.function, field, wordOf(c.value))] = meaningNames[happened]
 		}
 	}
 }
 
 // meaningOfOdd returns what a value means if it is no success.
 func meaningOfOdd(o oddValue, otherwise meaning) meaning {
-	text := word(o.value)
-	isRead := answers(o.function)
-	switch usual := usualWords[fold(text)]; {
+	text := wordOf(o.value)
+	isRead := isCalledForResult(o.function)
+	switch usual := usualWords[foldName(text)]; {
 	case usual == refused:
 		return refused
 	case usual == uncertain || lexicon.MayHaveHappened(text):

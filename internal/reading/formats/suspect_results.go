@@ -19,10 +19,10 @@ func (r *reading) suspectResult(idle *idleField, h *histories.History) (s suspic
 	hasResults := factTests[readsHaveResults](r.survey, fact{}) || (h != nil && someReadHasResult(h))
 	isBesideResults := slices.ContainsFunc(reads, func(c *valueCount) bool { return c.results > 0 })
 	isWritten := func(c *valueCount) bool { return r.survey.written[c.value] || c.value == r.Initial }
-	switch u := r.survey.usage("read", idle.name); {
+	switch u := r.survey.fieldUsage("read", idle.name); {
 	case len(reads) == 0:
 	case isBesideResults: // which may be only what the client hoped for
-		differing := r.survey.returns("read").results - u.echoes
+		differing := r.survey.countReturns("read").results - u.echoes
 		if r.isOfChanges(idle.name) || differing == 0 || !slices.ContainsFunc(reads, isWritten) {
 			break
 		}
@@ -52,9 +52,9 @@ func (r *reading) isValue(v histories.Value) bool {
 // valuesOfReads returns what successful reads have in a field, if it could be their result.
 func (r *reading) valuesOfReads(field string) (values []*valueCount) {
 	for _, g := range r.survey.groups {
-		for _, c := range g.cases(field) {
+		for _, c := range g.valueCounts(field) {
 			isZeroResult := c.value == zero && c.results == 0 && (r.survey.written[zero] || r.hasSteps())
-			if !g.calls && answers(g.function) && c.happened > 0 && (isZeroResult || r.isValue(c.value)) {
+			if !g.calls && isCalledForResult(g.function) && c.happened > 0 && (isZeroResult || r.isValue(c.value)) {
 				values = append(values, c)
 			}
 		}
@@ -64,9 +64,9 @@ func (r *reading) valuesOfReads(field string) (values []*valueCount) {
 
 // isOfChanges reports whether changes have more in a field than the value that they wrote, a word or a sum.
 func (r *reading) isOfChanges(field string) bool {
-	readsHaveWritten := r.survey.usage("read", field).has(func(v histories.Value) bool { return r.survey.written[v] })
+	readsHaveWritten := r.survey.fieldUsage("read", field).hasValue(func(v histories.Value) bool { return r.survey.written[v] })
 	return slices.ContainsFunc(r.survey.groups, func(g *group) bool {
-		return !g.calls && !answers(g.function) && slices.ContainsFunc(g.cases(field), func(c *valueCount) bool {
+		return !g.calls && !isCalledForResult(g.function) && slices.ContainsFunc(g.valueCounts(field), func(c *valueCount) bool {
 			isWord := isMessage(c.value) && !r.survey.written[c.value] && readsHaveWritten
 			return r.isValue(c.value) && c.echoes < c.all && !isWord && !(g.lacksSums() && isNumber(c.value))
 		})
@@ -92,7 +92,7 @@ func (r *reading) hasSteps() bool {
 
 func someReadHasResult(h *histories.History) bool {
 	return slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
-		return op.Outcome == histories.Happened && answers(h.Functions[op.F]) && !h.Data.Unpack(op.Result).IsNil()
+		return op.Outcome == histories.Happened && isCalledForResult(h.Functions[op.F]) && !h.Data.Unpack(op.Result).IsNil()
 	})
 }
 
@@ -100,13 +100,13 @@ func someReadHasResult(h *histories.History) bool {
 func (r *reading) resultOfChanges(idle *idleField) (first example, ok bool) {
 	for _, g := range r.survey.groups {
 		u := g.fields[idle.name]
-		if u == nil || g.calls || answers(g.function) {
+		if u == nil || g.calls || isCalledForResult(g.function) {
 			continue
 		}
 		isNamed := idle.hint == lexicon.Result && (len(u.values) > 1 || (!r.explicit && signOf(g.function) != 0) || g.function == "append")
 		for _, c := range u.values {
-			isSum := g.lacksSums() && isNumber(c.value) && (len(u.values) > 1 || r.survey.usage("read", idle.name).results == 0)
-			isOldValue := relates(r.answers, idle.name, within) && r.survey.written[c.value] && !isFlag(c.value) && r.survey.usage("read", idle.name).results == 0
+			isSum := g.lacksSums() && isNumber(c.value) && (len(u.values) > 1 || r.survey.fieldUsage("read", idle.name).results == 0)
+			isOldValue := hasRelation(r.answers, idle.name, within) && r.survey.written[c.value] && !isFlag(c.value) && r.survey.fieldUsage("read", idle.name).results == 0
 			if c.happened > 0 && ((isNamed && !r.explicit) || (r.isValue(c.value) && !isMap(c.value) && (isNamed || isSum || isOldValue))) {
 				return c.first, true
 			}
@@ -127,9 +127,9 @@ func (r *reading) askAboutAppends(h *histories.History, file string) {
 			continue
 		}
 		result := h.Data.Unpack(op.Result)
-		if text, isText := result.AsString(); isText && text != "" && r.meaning(result) != happened {
-			r.ask(&question{
-				about: "returns append", text: fmt.Sprintf("it is not clear what the append at event %d returns", op.Invoked),
+		if text, isText := result.AsString(); isText && text != "" && r.meaningOf(result) != happened {
+			r.addQuestion(&question{
+				id: "returns append", text: fmt.Sprintf("it is not clear what the append at event %d returns", op.Invoked),
 				example: example{file: file, fields: []histories.Field{{Name: "value", Value: h.Data.Unpack(op.Argument)}, {Name: "result", Value: result}}},
 				choices: []choice{returnsChoice("append", none), returnsChoice("append", "new"), returnsChoice("append", "old")},
 			})

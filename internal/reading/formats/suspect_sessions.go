@@ -15,7 +15,7 @@ func (r *reading) suspectClient(idle *idleField, h *histories.History) (s suspic
 	if !r.BySession || !r.anonymous {
 		return s
 	}
-	e, ok := r.partitions([]string{idle.name}, h)
+	e, ok := r.dividesLikeKey([]string{idle.name}, h)
 	if !ok {
 		return s
 	}
@@ -28,14 +28,14 @@ func (r *reading) suspectClient(idle *idleField, h *histories.History) (s suspic
 
 // suspectNode returns the suspicion that a field is the node that answered a read.
 func (r *reading) suspectNode(idle *idleField, h *histories.History) (s suspicion) {
-	u := r.survey.usage("read", idle.name)
-	if calls := r.survey.find("read", true); u.all == 0 && calls != nil && calls.fields[idle.name] != nil {
+	u := r.survey.fieldUsage("read", idle.name)
+	if calls := r.survey.findGroup("read", true); u.all == 0 && calls != nil && calls.fields[idle.name] != nil {
 		u = calls.fields[idle.name]
 	}
-	isLabel := func(v histories.Value) bool { return isNumber(v) || (word(v) != v.EDN() && !isFlag(v)) }
+	isLabel := func(v histories.Value) bool { return isNumber(v) || (wordOf(v) != v.EDN() && !isFlag(v)) }
 	// Even without such a level, the node tells lag from divergence.
 	namesMachine := isCalled(idle.name, serverNames...) || isCalled(idle.name, hostNames...) || lexicon.NamesMachine(lastPart(idle.name))
-	if (!r.BySession && !namesMachine) || h == nil || len(h.Nodes) > 1 || !u.only(isLabel) || (len(u.values) == u.all && !isCalled(idle.name, hostNames...)) {
+	if (!r.BySession && !namesMachine) || h == nil || len(h.Nodes) > 1 || !u.hasOnly(isLabel) || (len(u.values) == u.all && !isCalled(idle.name, hostNames...)) {
 		return s
 	}
 	c := withRole(isServerText, "node", idle.name)
@@ -50,8 +50,8 @@ func (r *reading) suspectNode(idle *idleField, h *histories.History) (s suspicio
 
 // tellsOperationsApart reports whether a field has several values, or only reads have it.
 func (r *reading) tellsOperationsApart(field string) bool {
-	ofReads := r.survey.usage("read", field).values
-	return len(ofReads) != 1 || r.survey.usage("write", field).of(ofReads[0].value).all < max(1, r.survey.returns("write").all)
+	ofReads := r.survey.fieldUsage("read", field).values
+	return len(ofReads) != 1 || r.survey.fieldUsage("write", field).tallyOf(ofReads[0].value).all < max(1, r.survey.countReturns("write").all)
 }
 
 // everyoneGoesBack reports whether the reads of several clients or nodes all step back to an older write at

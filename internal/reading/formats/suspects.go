@@ -36,7 +36,7 @@ func (r *reading) isLogLevel(name string) bool {
 		return false
 	}
 	isAlarming := func(c *valueCount) bool {
-		return c.happened > 0 && !slices.Contains([]string{"info", "debug", "trace"}, fold(word(c.value)))
+		return c.happened > 0 && !slices.Contains([]string{"info", "debug", "trace"}, foldName(wordOf(c.value)))
 	}
 	return !slices.ContainsFunc(r.survey.groups, func(g *group) bool {
 		return g.fields[name] != nil && slices.ContainsFunc(g.fields[name].values, isAlarming)
@@ -50,7 +50,7 @@ func (r *reading) askAboutIdleFields(h *histories.History) {
 			continue
 		}
 		ignore := Mapping{Ignore: r.variantsOf(idle.name)}
-		q := &question{about: "field " + idle.name, field: idle.name, isAboutRole: true, choices: []choice{{text: "it does not matter", Mapping: ignore}}}
+		q := &question{id: "field " + idle.name, field: idle.name, isAboutRole: true, choices: []choice{{text: "it does not matter", Mapping: ignore}}}
 		var roles []string
 		for _, suspect := range r.suspectsFor(idle.name) {
 			s := suspect(idle, h)
@@ -69,7 +69,7 @@ func (r *reading) askAboutIdleFields(h *histories.History) {
 				q.text = hostQuestionText(idle.name)
 				q.choices[0].text = isClientMachineText
 			}
-			r.ask(q)
+			r.addQuestion(q)
 		}
 	}
 	if r.pathOrKey != "" {
@@ -106,12 +106,12 @@ func (r *reading) suspectsFor(name string) []suspect {
 }
 
 // isArgument reports whether a field stands in the object that is the request.
-func (r *reading) isArgument(name string) bool { return relates(r.inputs, name, within) }
+func (r *reading) isArgument(name string) bool { return hasRelation(r.inputs, name, within) }
 
 // isInRequests reports whether a field is known before an operation returns.
 func (r *reading) isInRequests(name string) bool {
 	return (r.intervals && r.isArgument(name)) || slices.ContainsFunc(r.survey.groups, func(g *group) bool {
-		return g.calls && g.fields[name] != nil && g.fields[name].has(isSet)
+		return g.calls && g.fields[name] != nil && g.fields[name].hasValue(isSet)
 	})
 }
 
@@ -123,7 +123,7 @@ func withRole(text, role string, fields ...string) choice {
 // numbersRecords reports whether every operation has its own value in a field, as with a row number or a
 // unique label.
 func (r *reading) numbersRecords(field string) bool {
-	if r.explicit && !r.survey.anywhere(replaces, field, isFilled) { // the survey lacks the events without further fields
+	if r.explicit && !r.survey.anyReturnHas(makesNewVersion, field, isFilled) { // the survey lacks the events without further fields
 		return false
 	}
 	seen := map[histories.Value]bool{}
@@ -131,7 +131,7 @@ func (r *reading) numbersRecords(field string) bool {
 		if g.calls {
 			continue
 		}
-		for _, c := range g.cases(field) {
+		for _, c := range g.valueCounts(field) {
 			code, _ := c.value.AsInt()
 			if c.all > 1 || seen[c.value] || (looksLikeOutcome(c.value) && !isNumber(c.value)) || statusCodes[code] != 0 {
 				return false

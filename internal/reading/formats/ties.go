@@ -72,15 +72,15 @@ func (t *timeline) keepTurns(edges []edge) {
 
 // keptHandovers returns the handovers among some events of the same time that can all keep their order.
 func (t *timeline) keptHandovers(edges []edge) (kept []handover) {
-	const mostKept = 16
-	all := t.handovers(edges)
+	const maxKept = 16
+	all := t.findHandovers(edges)
 	if len(all) < 2 {
 		return all
 	}
 	// A client's order matters most if it misses its own change. The rest makes the choice the same
 	// for every order of the rows.
 	slices.SortStableFunc(all, func(a, b handover) int {
-		return cmp.Or(cmp.Compare(t.urgency(b), t.urgency(a)), cmp.Compare(t.clients[a.client].label, t.clients[b.client].label))
+		return cmp.Or(cmp.Compare(t.rankHandover(b), t.rankHandover(a)), cmp.Compare(t.clients[a.client].label, t.clients[b.client].label))
 	})
 	several := map[int32]int{} // clients with operations that take no time have several handovers
 	for _, h := range all {
@@ -88,15 +88,15 @@ func (t *timeline) keptHandovers(edges []edge) (kept []handover) {
 	}
 	for _, h := range all {
 		fits := len(kept) == 0 || (several[h.client] == 1 && several[kept[0].client] == 1)
-		if fits && len(kept) < mostKept && !slices.ContainsFunc(kept, func(before handover) bool { return t.areCompared(before.from, h.next) }) {
+		if fits && len(kept) < maxKept && !slices.ContainsFunc(kept, func(before handover) bool { return t.areCompared(before.from, h.next) }) {
 			kept = append(kept, h)
 		}
 	}
 	return kept
 }
 
-// handovers returns those among some events of the same time.
-func (t *timeline) handovers(edges []edge) (all []handover) {
+// findHandovers returns those among some events of the same time.
+func (t *timeline) findHandovers(edges []edge) (all []handover) {
 	for _, e := range edges {
 		if e.id < 0 || e.id%2 == 1 {
 			continue
@@ -116,8 +116,8 @@ func (t *timeline) handovers(edges []edge) (all []handover) {
 	return all
 }
 
-// urgency ranks a handover by what its order can show.
-func (t *timeline) urgency(h handover) int {
+// rankHandover ranks a handover by what its order can show.
+func (t *timeline) rankHandover(h handover) int {
 	switch {
 	case h.from.key != h.next.key || h.from.outcome != histories.OK:
 		return 0

@@ -78,8 +78,8 @@ const spansPerChunk = 1 << 12
 
 func (t *timeline) span(i int32) *span { return &t.chunks[i/spansPerChunk][i%spansPerChunk] }
 
-// begin starts the next file. Clients keep their numbers unless another file has the same.
-func (t *timeline) begin(file string) {
+// beginFile starts the next file. Clients keep their numbers unless another file has the same.
+func (t *timeline) beginFile(file string) {
 	t.file = file
 	t.byNumber = map[int]*client{}
 	if t.taken == nil {
@@ -89,7 +89,7 @@ func (t *timeline) begin(file string) {
 	}
 }
 
-func (t *timeline) client(number int) *client {
+func (t *timeline) clientFor(number int) *client {
 	c := t.byNumber[number]
 	if c == nil {
 		c = (&client{file: t.file, index: int32(len(t.clients)), label: number, session: noSession, parallel: number == nobody.Client})
@@ -104,7 +104,7 @@ func (t *timeline) client(number int) *client {
 	return c
 }
 
-func (t *timeline) label(l label) int32 {
+func (t *timeline) internLabel(l label) int32 {
 	return t.recent.get(l, func(l label) int32 {
 		n, ok := t.labelOf[l]
 		if !ok {
@@ -116,18 +116,18 @@ func (t *timeline) label(l label) int32 {
 	})
 }
 
-// add adds the next event of the file, with its additional fields if these are needed.
-func (t *timeline) add(it *item, extras bool) error {
+// addEvent adds the next event of the file, with its additional fields if these are needed.
+func (t *timeline) addEvent(it *item, extras bool) error {
 	if !it.Process.IsClient() {
 		t.faults = append(t.faults, *it)
 		return nil
 	}
 	n := it.Process.Client
-	c := t.client(n)
+	c := t.clientFor(n)
 	side := 1
 	if it.Type == histories.Invoke && c.open == 0 {
 		if t.n == 1<<30 {
-			return it.fail("the history has more than %d operations, which is as many as can be ordered by time", t.n)
+			return it.errorf("the history has more than %d operations, which is as many as can be ordered by time", t.n)
 		}
 		if t.n%spansPerChunk == 0 {
 			t.chunks = append(t.chunks, make([]span, spansPerChunk))
@@ -138,7 +138,7 @@ func (t *timeline) add(it *item, extras bool) error {
 	} else if c.open == 0 && it.Type == histories.Info {
 		return nil
 	} else if c.open == 0 {
-		return it.fail("process %d completes %q but has invoked nothing", n, it.F)
+		return it.errorf("process %d completes %q but has invoked nothing", n, it.F)
 	}
 	last := c.spans[len(c.spans)-1]
 	s := t.span(last)
@@ -146,16 +146,16 @@ func (t *timeline) add(it *item, extras bool) error {
 	case side == 0:
 		s.client, s.key = c.index, t.data.Pack(it.Key)
 	case it.Type == histories.Invoke:
-		return it.fail("process %d invokes %q while its operation of line %d is still open", n, it.F, call.line)
+		return it.errorf("process %d invokes %q while its operation of line %d is still open", n, it.F, call.line)
 	case it.Time < call.time:
-		return it.fail("expected an operation to return after its call, found it %v before", time.Duration(call.time-it.Time))
+		return it.errorf("expected an operation to return after its call, found it %v before", time.Duration(call.time-it.Time))
 	case !it.Key.IsNil() && it.Key != t.data.Unpack(s.key):
-		return it.fail("process %d completes an operation on key %.40q but the one it invoked at line %d is on key %.40q", n, it.Key, call.line, t.data.Unpack(s.key))
+		return it.errorf("process %d completes an operation on key %.40q but the one it invoked at line %d is on key %.40q", n, it.Key, call.line, t.data.Unpack(s.key))
 	default:
 		s.outcome = it.Type
 	}
 	c.open = 1 - side
-	s.events[side] = half{it.Time, t.data.Pack(it.Value), t.label(label{it.F, it.Node, it.Path, it.Error, it.roleAnswer}), int32(it.line)}
+	s.events[side] = half{it.Time, t.data.Pack(it.Value), t.internLabel(label{it.F, it.Node, it.Path, it.Error, it.roleAnswer}), int32(it.line)}
 	if v, known := it.Version.Get(); known {
 		s.version = v + 1
 	}
@@ -165,8 +165,8 @@ func (t *timeline) add(it *item, extras bool) error {
 	return nil
 }
 
-// event unpacks an event of an operation.
-func (t *timeline) event(it *item, e edge) {
+// unpackEvent unpacks an event of an operation.
+func (t *timeline) unpackEvent(it *item, e edge) {
 	s := t.span(int32(e.id / 2))
 	h := &s.events[e.id%2]
 	l := &t.labels[h.label]
@@ -226,8 +226,8 @@ func (t *timeline) takeTurns(c *client, rows bool, rounding time.Duration) {
 	c.open = 0
 }
 
-// edges returns all events in the order of time, with each completion later by the clock error.
-func (t *timeline) edges(clockError time.Duration) []edge {
+// sortedEdges returns all events in the order of time, with each completion later by the clock error.
+func (t *timeline) sortedEdges(clockError time.Duration) []edge {
 	all := make([]edge, 0, 2*t.n+len(t.faults))
 	for i := range t.faults {
 		all = append(all, edge{time: t.faults[i].Time, id: edgeID(-1 - i)})
@@ -280,7 +280,7 @@ func (r *reading) byTime() error {
 		t.takeTurns(c, r.intervals, r.rounding)
 		r.hasParallelClients = r.hasParallelClients || (c.parallel && c.label != nobody.Client)
 	}
-	edges := t.edges(r.ClockError)
+	edges := t.sortedEdges(r.ClockError)
 	for from, to := 0, 0; from < len(edges); from = to {
 		for to < len(edges) && edges[to].time == edges[from].time {
 			to++
@@ -297,31 +297,31 @@ func (r *reading) byTime() error {
 		if e.id < 0 {
 			*it = t.faults[-1-e.id]
 		} else {
-			if t.number(e) {
+			if t.assignClientNumber(e) {
 				split++
 			}
 			if e.id%2 == 0 {
 				sessions = append(sessions, t.sessionOf(t.span(int32(e.id/2))))
 			}
-			t.event(it, e)
-			r.present(it)
+			t.unpackEvent(it, e)
+			r.normalizeAbsentValue(it)
 		}
-		it.Time -= r.clock.least
-		if err := r.deliver(it); err != nil {
+		it.Time -= r.clock.earliest
+		if err := r.deliverEvent(it); err != nil {
 			return err
 		}
 	}
 	r.timeline = nil
-	r.clock.least = 0
+	r.clock.earliest = 0
 	if r.ClockError > 0 {
-		r.note("ordered by time; operations at most %v apart count as concurrent", r.ClockError)
+		r.addNote("ordered by time; operations at most %v apart count as concurrent", r.ClockError)
 	} else {
-		r.note("ordered by time, as from one clock; for several, set --clock-error")
+		r.addNote("ordered by time, as from one clock; for several, set --clock-error")
 	}
 	switch {
 	case split == 0:
 	case r.converts || r.touching:
-		r.note("operations that count as concurrent with their client's previous one, and have a new client number: %d", split)
+		r.addNote("operations that count as concurrent with their client's previous one, and have a new client number: %d", split)
 	default:
 		r.sessions = sessions
 	}
@@ -357,9 +357,9 @@ func (r *reading) rejoinClients(h *histories.History) {
 	r.sessions = nil
 }
 
-// number gives a call a client number without an open operation, and takes it back at the
+// assignClientNumber gives a call a client number without an open operation, and takes it back at the
 // completion. It reports whether a session had to be split.
-func (t *timeline) number(e edge) (split bool) {
+func (t *timeline) assignClientNumber(e edge) (split bool) {
 	s := t.span(int32(e.id / 2))
 	c := t.clients[s.client]
 	if e.id%2 == 1 {

@@ -36,7 +36,7 @@ func ParseUnit(name string) (time.Duration, error) {
 func unitOfField(name string, usual []string) time.Duration {
 	unit := lexicon.Unit(name)
 	for _, prefix := range usual {
-		if rest, ok := strings.CutPrefix(fold(lastPart(name)), prefix); ok {
+		if rest, ok := strings.CutPrefix(foldName(lastPart(name)), prefix); ok {
 			unit = cmp.Or(unit, lexicon.Units[rest])
 		}
 	}
@@ -181,14 +181,14 @@ func withoutExponent(text string) (plain string, changed bool) {
 	return n.FloatString(9), true
 }
 
-// second is the last date that was parsed. Most of the next ones differ only in their fractions.
-type second struct {
+// dateCache is the last date that was parsed. Most of the next ones differ only in their fractions.
+type dateCache struct {
 	text, zone string
 	whole      int64
 }
 
-// stamp is parseStamp with a short way for such dates.
-func (s *second) stamp(v histories.Value, unit time.Duration) (stamp, error) {
+// parse is parseStamp with a short way for such dates.
+func (s *dateCache) parse(v histories.Value, unit time.Duration) (stamp, error) {
 	const n = len("2006-01-02T15:04:05.")
 	text, _ := v.AsString()
 	if len(text) <= n || text[n-1] != '.' {
@@ -204,7 +204,7 @@ func (s *second) stamp(v histories.Value, unit time.Duration) (stamp, error) {
 	}
 	at, err := parseStamp(v, unit)
 	if at.date && at.known && at.part == part {
-		*s = second{text[:n], text[end:], at.whole}
+		*s = dateCache{text[:n], text[end:], at.whole}
 	}
 	return at, err
 }
@@ -217,8 +217,8 @@ func unixUnit(times []int64) time.Duration {
 	return lexicon.UnixUnit(slices.Min(times), slices.Max(times), len(times))
 }
 
-// nanoseconds converts a stamp, and reports whether it fits.
-func (s stamp) nanoseconds(unit time.Duration) (int64, bool) {
+// toNanoseconds converts a stamp, and reports whether it fits.
+func (s stamp) toNanoseconds(unit time.Duration) (int64, bool) {
 	return s.whole*int64(unit) + int64(s.part)*int64(unit)/1e9, math.Abs(float64(s.whole)*float64(unit)) < math.MaxInt64/2-2e9
 }
 
@@ -242,10 +242,10 @@ func (r *reading) unitOf(stamps []placedStamp) (unit time.Duration, found bool) 
 	case r.guessedUnit != 0:
 		return r.guessedUnit, true
 	case unit > time.Nanosecond:
-		r.change("times are %s since 1970; if not, set --time-unit", unitNames[unit])
+		r.noteChange("times are %s since 1970; if not, set --time-unit", unitNames[unit])
 		return unit, true
 	case fractions && unit == 0:
-		r.change("times have fractions, and are read as seconds; if not, set --time-unit")
+		r.noteChange("times have fractions, and are read as seconds; if not, set --time-unit")
 		r.fractions = true
 		return time.Second, true
 	}
@@ -279,19 +279,19 @@ func groupedTime(stamps []placedStamp) (grouped *placedStamp) {
 
 // clock says from when the times of a history count. Dates and negative times count from the first.
 type clock struct {
-	file          string // the first one
-	set           bool
-	origin, least int64
+	file             string // the first one
+	set              bool
+	origin, earliest int64
 }
 
-// rebase moves the times of a history whose earliest event came late in the file.
-func (c *clock) rebase(h *histories.History) {
-	if c.least >= 0 {
+// rebaseTimes moves the times of a history whose earliest event came late in the file.
+func (c *clock) rebaseTimes(h *histories.History) {
+	if c.earliest >= 0 {
 		return
 	}
 	move := func(t *int64) {
 		if *t != histories.UnknownTime && *t != histories.OpenTime {
-			*t -= c.least
+			*t -= c.earliest
 		}
 	}
 	for i := range h.Operations {
@@ -311,24 +311,24 @@ func (f *file) setClock(stamps []placedStamp) error {
 	at := item{file: f.name, line: stamps[0].line}
 	unit, found := f.unitOf(stamps)
 	if f.clock.set && found != f.unitKnown {
-		return at.fail("expected times of the same kind as in %s; set --time-unit", f.clock.file)
+		return at.errorf("expected times of the same kind as in %s; set --time-unit", f.clock.file)
 	}
 	f.unit = unit
 	f.unitKnown = found
 	if a, b := stamps[0], stamps[len(stamps)-1]; f.Unit == 0 && a.unit == 0 && unit == time.Second && a.whole > 40_000 && a.whole < 55_000 && b.whole-a.whole <= 1 {
-		return at.fail("the times may be a spreadsheet's days since 1900; save them as ISO 8601, or set --time-unit s if they are seconds")
+		return at.errorf("the times may be a spreadsheet's days since 1900; save them as ISO 8601, or set --time-unit s if they are seconds")
 	}
 	if s := groupedTime(stamps); s != nil && f.Unit == 0 {
 		at.line = s.line
-		return at.fail("the point in the time %d.%03d may separate thousands; save the times without separators, or set --time-unit if it begins a fraction", s.whole, s.part/1e6)
+		return at.errorf("the point in the time %d.%03d may separate thousands; save the times without separators, or set --time-unit if it begins a fraction", s.whole, s.part/1e6)
 	}
 	first := int64(math.MaxInt64)
 	for _, s := range stamps {
 		if s.date {
 			f.hasDates = true
-			f.change("times are ISO 8601")
+			f.noteChange("times are ISO 8601")
 		}
-		if n, err := f.nanoseconds(s.stamp); s.known && err == nil {
+		if n, err := f.stampToNanoseconds(s.stamp); s.known && err == nil {
 			first = min(first, n)
 		}
 	}
@@ -341,14 +341,14 @@ func (f *file) setClock(stamps []placedStamp) error {
 	return nil
 }
 
-func (f *file) nanoseconds(s stamp) (int64, error) {
+func (f *file) stampToNanoseconds(s stamp) (int64, error) {
 	unit := cmp.Or(f.Unit, time.Duration(s.unit), f.unit, time.Nanosecond)
 	if s.date {
 		unit = time.Second
 	} else if s.part != 0 && s.unit == 0 && !f.unitKnown {
 		return 0, errors.New("expected a whole number as in the first times, found a fraction; set --time-unit")
 	}
-	n, fits := s.nanoseconds(unit)
+	n, fits := s.toNanoseconds(unit)
 	if !fits {
 		return 0, fmt.Errorf("expected a time of less than 146 years, found %d; check --time-unit", s.whole)
 	}
@@ -364,10 +364,10 @@ func (f *file) setTime(it *item, s stamp) error {
 	if f.trial != nil || !s.known {
 		return nil
 	}
-	n, err := f.nanoseconds(s)
+	n, err := f.stampToNanoseconds(s)
 	if it.Time = n - f.clock.origin; it.Time < 0 {
 		it.Time-- // so that it is not UnknownTime
-		f.clock.least = min(f.clock.least, it.Time)
+		f.clock.earliest = min(f.clock.earliest, it.Time)
 	}
 	return err
 }
@@ -396,11 +396,11 @@ func (r *reading) askAboutUnit(h *histories.History, file string) {
 	)
 	if !r.Timed {
 		if typical < fasterThanNetworks && !r.indexed && !r.fractions {
-			r.note("times are read as nanoseconds, though a typical operation then took only %d; if not, set --time-unit", typical)
+			r.addNote("times are read as nanoseconds, though a typical operation then took only %d; if not, set --time-unit", typical)
 		}
 		return
 	}
-	q := &question{about: "unit", example: example{file: file}}
+	q := &question{id: "unit", example: example{file: file}}
 	offer := func(name string, s support, isPossible bool) {
 		if isPossible {
 			q.choices = append(q.choices, choice{text: "times are " + unitNames[lexicon.Units[name]], support: s, Mapping: Mapping{TimeUnit: name}})
@@ -421,6 +421,6 @@ func (r *reading) askAboutUnit(h *histories.History, file string) {
 	}
 	q.text = fmt.Sprintf("the unit of the times is not known (a typical operation took %v)", asWritten)
 	if len(q.choices) > 1 {
-		r.ask(q)
+		r.addQuestion(q)
 	}
 }

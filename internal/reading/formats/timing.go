@@ -36,12 +36,12 @@ func (t timing) timeOf(at stamp) int64 {
 	if at.date {
 		unit = time.Second
 	}
-	n, _ := at.nanoseconds(unit)
+	n, _ := at.toNanoseconds(unit)
 	return n
 }
 
 func (t timing) lengthOf(took stamp) (nanoseconds int64, fits bool) {
-	return took.nanoseconds(cmp.Or(time.Duration(took.unit), t.durationUnit, time.Nanosecond))
+	return took.toNanoseconds(cmp.Or(time.Duration(took.unit), t.durationUnit, time.Nanosecond))
 }
 
 // A ratedTiming is a timing with what the first operations say about it.
@@ -91,7 +91,7 @@ func (f *file) chooseTiming(operations []timedOperation) {
 	if open == (openTiming{}) {
 		return
 	}
-	q := &question{about: aboutTiming, text: f.describeOpenTiming(open), example: example{f.name, f.raw[0].line, f.raw[0].fields}}
+	q := &question{id: aboutTiming, text: f.describeOpenTiming(open), example: example{f.name, f.raw[0].line, f.raw[0].fields}}
 	var offered []timing
 	for i, t := range rated {
 		isRepeated := slices.ContainsFunc(offered, func(other timing) bool { return !f.Timed && t.ordersLike(other) })
@@ -106,10 +106,10 @@ func (f *file) chooseTiming(operations []timedOperation) {
 		}
 		q.choices = append(q.choices, c)
 	}
-	f.note("assumed that %s", q.choices[0].text)
+	f.addNote("assumed that %s", q.choices[0].text)
 	f.guessedTiming = q.choices[0].Mapping
 	if len(q.choices) > 1 {
-		f.ask(q)
+		f.addQuestion(q)
 	}
 }
 
@@ -261,7 +261,7 @@ func compareTrueFirst(a, b bool) int {
 }
 
 func (f *file) describeOpenTiming(open openTiming) string {
-	stamp := f.layout.first(roleNames[f.layout.stampRole])
+	stamp := f.layout.firstField(roleNames[f.layout.stampRole])
 	var parts []string
 	if open.stampIsEnd {
 		parts = append(parts, "whether "+stamp+" is the start or the end of an operation")
@@ -270,14 +270,14 @@ func (f *file) describeOpenTiming(open openTiming) string {
 		parts = append(parts, "which unit "+stamp+" has")
 	}
 	if open.durationUnit {
-		parts = append(parts, "which unit "+f.layout.first("duration")+" has")
+		parts = append(parts, "which unit "+f.layout.firstField("duration")+" has")
 	}
 	return "it is not clear " + english.List(parts)
 }
 
 // timingChoice returns the choice that selects the open parts of a timing.
 func (f *file) timingChoice(t timing, open openTiming) choice {
-	stamp := f.layout.first(roleNames[f.layout.stampRole])
+	stamp := f.layout.firstField(roleNames[f.layout.stampRole])
 	var c choice
 	var parts []string
 	switch {
@@ -294,7 +294,7 @@ func (f *file) timingChoice(t timing, open openTiming) choice {
 	}
 	if open.durationUnit {
 		c.DurationUnit = unitSymbols[t.durationUnit]
-		parts = append(parts, fmt.Sprintf("%s is in %s", f.layout.first("duration"), unitNames[t.durationUnit]))
+		parts = append(parts, fmt.Sprintf("%s is in %s", f.layout.firstField("duration"), unitNames[t.durationUnit]))
 	}
 	c.text = strings.Join(parts, ", and ")
 	return c

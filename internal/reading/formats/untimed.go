@@ -21,18 +21,18 @@ const needsRealTime = "expected invokes, or the times of call and return; withou
 // lacksCalls reports whether the records of a layout for events name their clients, and none is a call. An unknown
 // word may be that for a call.
 func (l *layout) lacksCalls(s *sample) bool {
-	mayBeCall := func(v histories.Value) bool { return l.meaning(v) == called || l.meaning(v) == 0 }
-	return !l.intervals && l.find("process", s.names) != "" && !s.some(l.first("type"), mayBeCall)
+	mayBeCall := func(v histories.Value) bool { return l.meaningOf(v) == called || l.meaningOf(v) == 0 }
+	return !l.intervals && l.bestNameForRole("process", s.names) != "" && !s.anyValue(l.firstField("type"), mayBeCall)
 }
 
 // orderField returns a field that has to grow within each client, or "".
 func (l *layout) orderField(s *sample) string {
-	return cmp.Or(l.find("index", s.names), l.find("time", s.names), l.find("call", s.names), l.find("return", s.names))
+	return cmp.Or(l.bestNameForRole("index", s.names), l.bestNameForRole("time", s.names), l.bestNameForRole("call", s.names), l.bestNameForRole("return", s.names))
 }
 
 // findRegisters reports whether some operations are on single registers, and returns the functions of the others.
 func (l *layout) findRegisters(s *sample) (found bool, others []string) {
-	s.each(l, func(c *columns, f string) {
+	s.forEachRecord(l, func(c *columns, f string) {
 		if slices.Contains([]string{"read", "write", "cas", "delete"}, f) && !isSteps(c.get(valueRole)) {
 			found = true
 		} else if f != none && !isOfFaults(c) {
@@ -47,25 +47,25 @@ func isOfFaults(c *columns) bool { return isFaultProcess(c.get(processRole)) }
 // isFaultProcess reports whether a process is one of those that record faults and leaders.
 func isFaultProcess(process histories.Value) bool {
 	name, _ := process.Name()
-	return fold(name) == histories.Nemesis.Name || fold(name) == histories.Cluster.Name
+	return foldName(name) == histories.Nemesis.Name || foldName(name) == histories.Cluster.Name
 }
 
 // mayShowCalls returns the fields without a role, which may be times or tell calls from returns. With
 // our own names, the type would do that.
 func (l *layout) mayShowCalls(s *sample) []string {
-	if l.first("process") == "process" && l.first("outcome") == "type" {
+	if l.firstField("process") == "process" && l.firstField("outcome") == "type" {
 		return nil
 	}
-	return only(s.names, func(name string) bool { return l.isExtra(name) && !l.opens(name) && !l.hasWordsFor(name) })
+	return filterNames(s.names, func(name string) bool { return l.isExtra(name) && !l.opensField(name) && !l.hasWordsFor(name) })
 }
 
 // untimedOperation converts a record that is an operation without a time for its call.
 func (f *file) untimedOperation() (n int, err error) {
 	if isOfFaults(f.cols) {
-		f.note("faults and leaders are left out, since they need real time")
+		f.addNote("faults and leaders are left out, since they need real time")
 		return 0, nil
 	}
-	if f.meaning(f.cols.get(outcomeRole)) == called {
+	if f.meaningOf(f.cols.get(outcomeRole)) == called {
 		return 0, errors.New("expected only completions, as in the first records, found an invoke")
 	}
 	if isWanted, err := f.beginOperation(); !isWanted || err != nil {
@@ -73,7 +73,7 @@ func (f *file) untimedOperation() (n int, err error) {
 	}
 	call := &f.now[0]
 	done := &f.now[1]
-	if err := cmp.Or(f.checkClientOrder(call.Process), f.answer(call, done, returned)); err != nil {
+	if err := cmp.Or(f.checkClientOrder(call.Process), f.setResponse(call, done, returned)); err != nil {
 		return 0, err
 	}
 	for i := range f.now {
@@ -87,7 +87,7 @@ func (f *file) untimedOperation() (n int, err error) {
 	case call.F != "read":
 		err = cmp.Or(call.SplitKey(), done.SplitKey())
 	case done.Type != histories.OK && done.Value.IsNil():
-		f.omitted.count("that read no key")
+		f.omitted.countReason("that read no key")
 		return 0, nil
 	default:
 		err = done.SplitKey()
@@ -98,7 +98,7 @@ func (f *file) untimedOperation() (n int, err error) {
 
 // checkClientOrder returns an error if the index or time of the record contradicts the order of the file.
 func (f *file) checkClientOrder(client histories.Process) error {
-	at, err := f.second.stamp(f.cols.get(timeRole), 0)
+	at, err := f.second.parse(f.cols.get(timeRole), 0)
 	if err != nil || !at.known {
 		return err
 	}
@@ -108,7 +108,7 @@ func (f *file) checkClientOrder(client histories.Process) error {
 	before := f.latest[client]
 	f.latest[client] = at
 	if before.known && cmp.Or(cmp.Compare(at.whole, before.whole), cmp.Compare(at.part, before.part)) < 0 {
-		return fmt.Errorf("expected the operations of client %s in their order, but %s goes back; sort the file by it", client, f.layout.first("time"))
+		return fmt.Errorf("expected the operations of client %s in their order, but %s goes back; sort the file by it", client, f.layout.firstField("time"))
 	}
 	return nil
 }
@@ -127,8 +127,8 @@ func (f *file) askAboutPairs(items []item) (areKeyed bool) {
 		isProven = isProven || (it.F == "read" && it.Value.IsNil())
 	}
 	if areKeyed && !isProven {
-		f.ask(&question{
-			about: "pairs", text: "it is not clear what the pairs are", example: example{file: f.name, line: f.raw[0].line},
+		f.addQuestion(&question{
+			id: "pairs", text: "it is not clear what the pairs are", example: example{file: f.name, line: f.raw[0].line},
 			choices: []choice{
 				{text: "they are [key value]", Mapping: Mapping{keyed: new(true)}},
 				{text: "one register holds them", Mapping: Mapping{keyed: new(false)}, support: unsupported, mayNotFit: true},

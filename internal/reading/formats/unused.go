@@ -8,8 +8,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// unused says where a field is only the zero that Go leaves in an unused field of a struct.
-type unused struct {
+// unusedZeros says where a field is only the zero that Go leaves in an unused field of a struct.
+type unusedZeros struct {
 	writeVersions, readVersions bool
 }
 
@@ -20,12 +20,12 @@ func (l *layout) versionFields(s *sample, asked, answered []string) error {
 	if _, given := l.Fields["version"]; given {
 		return nil
 	}
-	l.set("version", l.findAll("version", answered)...)
+	l.assignRole("version", l.findAll("version", answered)...)
 	for _, name := range l.findAll("version", asked) {
 		switch inner := strings.HasPrefix(name, l.input+"."); {
 		case !inner && !slices.Contains(answered, name):
 			l.of["version"] = append(l.of["version"], name)
-		case inner && l.first("version") == "" && s.some(name, isFilled):
+		case inner && l.firstField("version") == "" && s.anyValue(name, isFilled):
 			return fmt.Errorf("%s may be the version that an operation expected, or the one that it wrote or read; set --field version=none for the first, or %s for the second", name, fieldFlag("version", name))
 		}
 	}
@@ -34,7 +34,7 @@ func (l *layout) versionFields(s *sample, asked, answered []string) error {
 
 // findUnused looks for fields that only some functions fill.
 func (l *layout) findUnused(s *sample) {
-	if l.explicit && l.first("process") == "process" {
+	if l.explicit && l.firstField("process") == "process" {
 		return
 	}
 	type write struct{ key, value histories.Value }
@@ -43,15 +43,15 @@ func (l *layout) findUnused(s *sample) {
 	keys := map[histories.Value]bool{}
 	zeros := map[write]bool{}
 	seen := map[write]bool{}
-	s.each(l, func(c *columns, f string) {
-		if !l.intervals && l.meaning(c.get(typeRole)) == called {
+	s.forEachRecord(l, func(c *columns, f string) {
+		if !l.intervals && l.meaningOf(c.get(typeRole)) == called {
 			return
 		}
 		version := c.get(versionRole)
 		key := c.get(keyRole)
 		switch result := c.result(); {
 		case version.IsNil() || f == "":
-		case replaces(f):
+		case makesNewVersion(f):
 			changes.filled, changes.zero = changes.filled || isFilled(version), changes.zero || (!isFilled(version) && isSuccess(c.get(errorRole)))
 			twice, keys[key], zeros[write{key, c.get(valueRole)}] = twice || keys[key], true, true
 		case isFilled(version):
@@ -69,9 +69,9 @@ func (l *layout) findUnused(s *sample) {
 		l.unused.readVersions = reads.zero && !reads.filled && changes.filled && !changes.zero
 	}
 	if l.unused.writeVersions {
-		l.changed, l.notes = true, append(l.notes, l.first("version")+" is 0 for every write, so only reads have versions")
+		l.changed, l.notes = true, append(l.notes, l.firstField("version")+" is 0 for every write, so only reads have versions")
 	}
 	if l.unused.readVersions {
-		l.changed, l.notes = true, append(l.notes, l.first("version")+" is 0 for every read, so only writes have versions")
+		l.changed, l.notes = true, append(l.notes, l.firstField("version")+" is 0 for every read, so only writes have versions")
 	}
 }

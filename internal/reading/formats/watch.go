@@ -12,7 +12,7 @@ import (
 // surveyRecord counts the present record, which is a call or a return.
 func (f *file) surveyRecord(it *item, calls bool, record tally) {
 	c := f.cols
-	g := f.survey.count(it.F, calls, record)
+	g := f.survey.countRecord(it.F, calls, record)
 	for _, col := range c.watched {
 		switch {
 		case col.value.IsNil():
@@ -20,9 +20,9 @@ func (f *file) surveyRecord(it *item, calls bool, record tally) {
 		case col.isResult && (col != f.result || f.isEcho || record.results > 0):
 		case col.idle && hasMeaningInEvents(col.name) && !f.layout.intervals:
 		case col.idle:
-			f.surveyIdle(g, histories.Field{Name: col.name, Value: col.value}, it.Value, record, f.example)
+			f.surveyIdle(g, histories.Field{Name: col.name, Value: col.value}, it.Value, record, f.currentExample)
 		default:
-			f.survey.countField(g, &histories.Field{Name: col.name, Value: col.value}, record, f.example)
+			f.survey.countField(g, &histories.Field{Name: col.name, Value: col.value}, record, f.currentExample)
 		}
 	}
 }
@@ -33,14 +33,14 @@ func (r *reading) surveyChange(call *item) {
 	case call.F == "cas":
 		expected, replacement, _ := call.Value.AsPair()
 		r.survey.expectsNil = r.survey.expectsNil || (expected.IsNil() && !r.zeroAsNil)
-		r.survey.wrote(replacement)
-	case writes(call.F):
-		r.survey.wrote(call.Value)
+		r.survey.noteWrittenValue(replacement)
+	case writesItsValue(call.F):
+		r.survey.noteWrittenValue(call.Value)
 	}
 }
 
-// longestWatched is the size of an object without a role up to which its entries are counted too.
-const longestWatched = 500
+// maxWatchedObjectSize is the size of an object without a role up to which its entries are counted too.
+const maxWatchedObjectSize = 500
 
 // surveyIdle counts a field that has no role. value is that of the operation.
 func (r *reading) surveyIdle(g *group, f histories.Field, value histories.Value, record tally, show func() example) {
@@ -53,7 +53,7 @@ func (r *reading) surveyIdle(g *group, f histories.Field, value histories.Value,
 		counted.echoes = 1
 	}
 	r.survey.countField(g, &f, counted, show)
-	if isMap(f.Value) && len(f.Value.EDN()) < longestWatched {
+	if isMap(f.Value) && len(f.Value.EDN()) < maxWatchedObjectSize {
 		for _, entry := range withEntries(nil, f) {
 			if !entry.Value.IsNil() {
 				r.idleField(entry.Name).isEntry = true
@@ -76,8 +76,8 @@ type idleField struct {
 func (r *reading) idleField(name string) *idleField {
 	idle := r.idleByName[name]
 	if idle == nil {
-		idle = &idleField{name: name, hint: lexicon.HintOf(lastPart(name)), isIgnored: relates(r.ignored, name, same|within), hasWords: r.hasWordsFor(name)}
-		if len(r.idle) < mostNames {
+		idle = &idleField{name: name, hint: lexicon.HintOf(lastPart(name)), isIgnored: hasRelation(r.ignored, name, same|within), hasWords: r.hasWordsFor(name)}
+		if len(r.idle) < maxFieldNames {
 			r.idleByName[name] = idle
 			r.idle = append(r.idle, idle)
 		}
@@ -93,20 +93,20 @@ func (r *reading) surveyEvent(e *histories.Event, file string, line int) {
 	record := tally{all: 1}
 	if e.Type == histories.OK {
 		record.happened = 1
-		if answers(e.F) && e.Value.IsNil() {
+		if isCalledForResult(e.F) && e.Value.IsNil() {
 			record.nothing = 1
-		} else if answers(e.F) {
+		} else if isCalledForResult(e.F) {
 			record.results = 1
 		}
 	}
 	var g *group
 	if e.Type <= histories.OK {
-		g = r.survey.count(synonymOf(e.F), e.Type == histories.Invoke, record)
+		g = r.survey.countRecord(synonymOf(e.F), e.Type == histories.Invoke, record)
 	}
 	show := func() example { return example{file, line, fieldsOf(e)} }
 	for _, f := range e.Extra {
 		switch {
-		case f.Value.IsNil() || hasMeaningInEvents(f.Name) || relates(r.roleFields, f.Name, same):
+		case f.Value.IsNil() || hasMeaningInEvents(f.Name) || hasRelation(r.roleFields, f.Name, same):
 		case g == nil:
 			r.idleField(f.Name)
 		default:
@@ -128,14 +128,14 @@ func fieldsOf(e *histories.Event) []histories.Field {
 		{Name: "key", Value: e.Key},
 		{Name: "value", Value: e.Value},
 	}
-	return slices.DeleteFunc(append(fields, e.Extra[:min(len(e.Extra), mostShownFields)]...), func(f histories.Field) bool { return f.Value.IsNil() })
+	return slices.DeleteFunc(append(fields, e.Extra[:min(len(e.Extra), maxExampleFields)]...), func(f histories.Field) bool { return f.Value.IsNil() })
 }
 
-// example returns the present record.
-func (f *file) example() example {
+// currentExample returns the present record.
+func (f *file) currentExample() example {
 	e := example{file: f.name, line: f.now[0].line}
 	for _, col := range f.cols.inTurn[:f.cols.filled] {
-		if len(e.fields) == mostShownFields {
+		if len(e.fields) == maxExampleFields {
 			break
 		}
 		if !col.value.IsNil() {

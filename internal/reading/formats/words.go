@@ -16,12 +16,12 @@ var (
 	emptyList = histories.List()
 )
 
-func fold(name string) string { return lexicon.Fold(name) }
+func foldName(name string) string { return lexicon.Fold(name) }
 
 func isNumber(v histories.Value) bool { return v.Kind() == histories.IntKind }
 
-// word returns a name or number as text.
-func word(v histories.Value) string {
+// wordOf returns a name or number as text.
+func wordOf(v histories.Value) string {
 	if name, ok := v.Name(); ok || v.IsNil() {
 		return strings.TrimPrefix(name, ":")
 	}
@@ -75,8 +75,8 @@ var usualWords = func() map[string]meaning {
 	return all
 }()
 
-// stated returns the meaning that the mapping gives a word, or 0.
-func (m *Mapping) stated(key string) meaning {
+// statedMeaning returns the meaning that the mapping gives a word, or 0.
+func (m *Mapping) statedMeaning(key string) meaning {
 	stated := meanings[m.Words[key]]
 	if stated != 0 && m.consulted != nil {
 		m.consulted[key] = true
@@ -84,18 +84,18 @@ func (m *Mapping) stated(key string) meaning {
 	return stated
 }
 
-// meaning returns what a value says.
-func (m *Mapping) meaning(v histories.Value) meaning {
+// meaningOf returns what a value says.
+func (m *Mapping) meaningOf(v histories.Value) meaning {
 	if _, isName := v.Name(); !isName && len(m.Words) == 0 {
 		return 0
 	}
-	return cmp.Or(m.stated(word(v)), usualWords[fold(word(v))])
+	return cmp.Or(m.statedMeaning(wordOf(v)), usualWords[foldName(wordOf(v))])
 }
 
 // eventMeaning is meaning for the type of an event. There a word such as done need not mean success.
 func (m *Mapping) eventMeaning(v histories.Value) meaning {
-	usual := m.meaning(v)
-	if (usual == happened || usual == absent) && m.Words[word(v)] == "" && !isCalled(word(v), "ok", "success") {
+	usual := m.meaningOf(v)
+	if (usual == happened || usual == absent) && m.Words[wordOf(v)] == "" && !isCalled(wordOf(v), "ok", "success") {
 		return 0
 	}
 	return usual
@@ -113,7 +113,7 @@ func isAbsence(text string) bool {
 	if isPlainValue(text) || len(text) >= longest {
 		return false
 	}
-	folded := fold(text)
+	folded := foldName(text)
 	return folded == "empty" || folded == "none" || slices.Contains(absenceWords, folded)
 }
 
@@ -122,7 +122,7 @@ func isSuccess(failure histories.Value) bool {
 	if entries, isObject := failure.Pairs(); isObject { // such as {"code": 0, "message": ""}
 		return !slices.ContainsFunc(entries, func(p histories.Pair) bool { return !isSuccess(p.Value) })
 	}
-	return !isSet(failure) || failure == emptyList || lexicon.SaysNoError(word(failure))
+	return !isSet(failure) || failure == emptyList || lexicon.SaysNoError(wordOf(failure))
 }
 
 // anyWord stands for all values of a field that are not empty, in a scoped word.
@@ -133,12 +133,12 @@ func scopedWord(function, field, word string) string { return function + ":" + f
 
 // scopedMeaning returns what the mapping says about a value in one field, or 0.
 func (m *Mapping) scopedMeaning(function, field string, v histories.Value) meaning {
-	words := []string{word(v)}
+	words := []string{wordOf(v)}
 	if isSet(v) {
 		words = append(words, anyWord)
 	}
 	for _, w := range words {
-		if stated := cmp.Or(m.stated(scopedWord(function, field, w)), m.stated(field+":"+w)); stated >= happened {
+		if stated := cmp.Or(m.statedMeaning(scopedWord(function, field, w)), m.statedMeaning(field+":"+w)); stated >= happened {
 			return stated
 		}
 	}
@@ -179,27 +179,29 @@ func synonymOf(function string) string { return cmp.Or(synonyms[function], funct
 
 // The next functions run several times for each record, so they answer the usual cases themselves.
 
-// writes reports whether the value of a function is what it writes.
-func writes(f string) bool { return f == "write" || (f != "read" && functions.Named(f).StoresValue()) }
+// writesItsValue reports whether the value of a function is what it writes.
+func writesItsValue(f string) bool {
+	return f == "write" || (f != "read" && functions.Named(f).StoresValue())
+}
 
-// replaces reports whether a function makes a new version.
-func replaces(f string) bool { return f == "cas" || writes(f) }
+// makesNewVersion reports whether a function makes a new version.
+func makesNewVersion(f string) bool { return f == "cas" || writesItsValue(f) }
 
-// answers reports whether a function is called for its result.
-func answers(f string) bool {
+// isCalledForResult reports whether a function is called for its result.
+func isCalledForResult(f string) bool {
 	return f == "read" || (f != "write" && (f == "get" || functions.Named(f).Reads()))
 }
 
 // isConditional reports whether false means for a function that it certainly did nothing.
 func isConditional(f string) bool { return f == "cas" || f == "acquire" || f == "release" }
 
-// function returns the name that the models have for a function.
-func (m *Mapping) function(v histories.Value) string {
-	name := word(v)
+// modelFunction returns the name that the models have for a function.
+func (m *Mapping) modelFunction(v histories.Value) string {
+	name := wordOf(v)
 	if asked, ok := m.Functions[name]; ok {
 		return synonymOf(asked)
 	}
-	if known := functions.Named(synonymOf(fold(name))); known.Known() {
+	if known := functions.Named(synonymOf(foldName(name))); known.Known() {
 		return known.Name()
 	}
 	return name

@@ -65,7 +65,7 @@ func Read(files fs.FS, folder string) ([]Message, error) {
 		if line == Header || line == "\n" {
 			continue
 		}
-		m, wrong := parse(line)
+		m, wrong := parseMessage(line)
 		if wrong == nil {
 			all = append(all, m)
 			continue
@@ -94,7 +94,7 @@ func lastOfEach(lines []Message) []Message {
 	return kept
 }
 
-func parse(line string) (Message, error) {
+func parseMessage(line string) (Message, error) {
 	line, whole := strings.CutSuffix(line, "\n")
 	if !whole {
 		return Message{}, errors.New("the file ends within this line")
@@ -102,63 +102,63 @@ func parse(line string) (Message, error) {
 	if found := strings.Count(line, "\t") + 1; found != len(columns) {
 		return Message{}, fmt.Errorf("expected %d fields with tabs between them, found %d", len(columns), found)
 	}
-	f := fields{rest: line}
+	f := fieldReader{rest: line}
 	m := Message{
-		Number: int(f.number(10, 31)), Sent: f.time(), From: f.name(), To: f.name(), Protocol: f.name(),
-		Port: uint16(f.number(10, 16)), Size: int(f.number(10, 31)), Checksum: uint32(f.number(16, 32)),
-		CopyOf: int(f.number(10, 31)), HeldBy: f.cause(), Fate: Fate(f.next()),
+		Number: int(f.readNumber(10, 31)), Sent: f.readTime(), From: f.readName(), To: f.readName(), Protocol: f.readName(),
+		Port: uint16(f.readNumber(10, 16)), Size: int(f.readNumber(10, 31)), Checksum: uint32(f.readNumber(16, 32)),
+		CopyOf: int(f.readNumber(10, 31)), HeldBy: f.readCause(), Fate: Fate(f.next()),
 	}
 	f.expect(m.Fate == Delivered || m.Fate == Dropped || m.Fate == Undelivered, "delivered, dropped or undelivered")
 	if m.Fate == Undelivered {
 		f.expect(f.next() == "", "nothing")
 	} else {
-		m.Ended = f.time()
+		m.Ended = f.readTime()
 		f.expect(m.Ended >= m.Sent, "a time after the message was sent")
 	}
-	m.DroppedBy = f.cause()
+	m.DroppedBy = f.readCause()
 	f.expect((m.DroppedBy != "") == (m.Fate == Dropped), "a cause for a dropped message, and for no other")
 	m.Text = f.rest
 	return m, f.err
 }
 
-// fields reads those of a line from left to right, and keeps the first error.
-type fields struct {
+// fieldReader reads those of a line from left to right, and keeps the first error.
+type fieldReader struct {
 	last, rest string
 	taken      int
 	err        error
 }
 
-func (f *fields) next() string {
+func (f *fieldReader) next() string {
 	f.last, f.rest, _ = strings.Cut(f.rest, "\t")
 	f.taken++
 	return f.last
 }
 
-func (f *fields) expect(holds bool, what string) {
+func (f *fieldReader) expect(holds bool, what string) {
 	if !holds && f.err == nil {
 		f.err = fmt.Errorf("column %s: expected %s, found %.40q", columns[f.taken-1], what, f.last)
 	}
 }
 
-func (f *fields) name() string {
+func (f *fieldReader) readName() string {
 	f.expect(f.next() != "", "a name")
 	return f.last
 }
 
-func (f *fields) number(base, bits int) uint64 {
+func (f *fieldReader) readNumber(base, bits int) uint64 {
 	n, err := strconv.ParseUint(f.next(), base, bits)
 	f.expect(err == nil, "a number")
 	return n
 }
 
-func (f *fields) time() time.Duration {
-	const mostSeconds = 1e9 // within the range of a Duration
+func (f *fieldReader) readTime() time.Duration {
+	const maxSeconds = 1e9 // within the range of a Duration
 	seconds, err := strconv.ParseFloat(f.next(), 64)
-	f.expect(err == nil && math.Abs(seconds) < mostSeconds, "a time in seconds")
+	f.expect(err == nil && math.Abs(seconds) < maxSeconds, "a time in seconds")
 	return time.Duration(math.Round(seconds*1e6)) * time.Microsecond
 }
 
-func (f *fields) cause() Cause {
+func (f *fieldReader) readCause() Cause {
 	c := Cause(f.next())
 	f.expect(c == "" || causeTexts[c] != "", "a cause such as partition")
 	return c

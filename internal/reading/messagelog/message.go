@@ -106,15 +106,15 @@ func (m *Message) Journey() (text string) {
 	return fmt.Sprintf("%sdropped by %s at %.3f s", text, causeTexts[m.DroppedBy], ended)
 }
 
-// longestText is how many bytes of a text are kept.
-const longestText = 200
+// maxTextBytes is how many bytes of a text are kept.
+const maxTextBytes = 200
 
 // TextOf returns the Text of a message without a label.
 func TextOf(data []byte) string {
-	head := string(data[:min(len(data), longestText+utf8.UTFMax)])
+	head := string(data[:min(len(data), maxTextBytes+utf8.UTFMax)])
 	for i, r := range head {
 		isControl := unicode.IsControl(r) && !breaksField(r)
-		if i < longestText && (isControl || r == utf8.RuneError) {
+		if i < maxTextBytes && (isControl || r == utf8.RuneError) {
 			return ""
 		}
 	}
@@ -125,8 +125,8 @@ func breaksField(r rune) bool { return r == '\t' || r == '\n' || r == '\r' }
 
 // OneLine returns a label as the Text of a message.
 func OneLine(label string) string {
-	if len(label) > longestText {
-		label = strings.ToValidUTF8(label[:longestText], "") + "…"
+	if len(label) > maxTextBytes {
+		label = strings.ToValidUTF8(label[:maxTextBytes], "") + "…"
 	}
 	label = strings.TrimSpace(label)
 	if strings.ContainsAny(label, "\t\n\r") {

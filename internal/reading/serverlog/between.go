@@ -8,8 +8,8 @@ import (
 
 // Rarest returns the lines between two times in their order, and how many it left out. If there are
 // more than most, it keeps those about a change of role and then the rarest, each shape once for each node.
-func (g Log) Rarest(from, to time.Duration, most int) (lines []Line, leftOut int, err error) {
-	c, err := g.census()
+func (g Log) Rarest(from, to time.Duration, maxLines int) (lines []Line, leftOut int, err error) {
+	c, err := g.countShapes()
 	if err != nil {
 		return nil, 0, err
 	}
@@ -27,24 +27,24 @@ func (g Log) Rarest(from, to time.Duration, most int) (lines []Line, leftOut int
 			return l.At <= to
 		}
 		k := nodeShape{l.Node, shapeOf(l.Text)}
-		cost := c.of(l).lines
+		cost := c.frequencyOf(l).lines
 		switch {
 		case l.changesRole():
 			cost = 0
-		case l.continues() || l.Mark == Probe || seen[k]:
+		case l.isContinuation() || l.Mark == Probe || seen[k]:
 			cost += repeated
 		}
 		seen[k] = true
 		kept = append(kept, ranked{l, count, cost})
 		count++
-		if len(kept) > 4*most {
+		if len(kept) > 4*maxLines {
 			slices.SortFunc(kept, byCost)
-			kept = kept[:most]
+			kept = kept[:maxLines]
 		}
 		return true
 	})
 	slices.SortFunc(kept, byCost)
-	kept = kept[:min(len(kept), most)]
+	kept = kept[:min(len(kept), maxLines)]
 	slices.SortFunc(kept, func(a, b ranked) int { return a.position - b.position })
 	for _, r := range kept {
 		lines = append(lines, r.Line)

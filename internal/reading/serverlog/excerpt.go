@@ -42,26 +42,26 @@ const overhead = 24
 // Excerpt returns the whole log if it fits. Otherwise it leaves out first what is folded, then what is far
 // from the moments, and what a node repeats within a second. A flood of one line hides no other.
 func (g Log) Excerpt(r Request) (*Excerpt, error) {
-	c, err := g.census()
+	c, err := g.countShapes()
 	if err != nil {
 		return nil, err
 	}
 	x := &Excerpt{LeftOut: map[int]int{}}
-	if x.Quotes, err = g.quotes(c, r.Focuses); err != nil {
+	if x.Quotes, err = g.selectQuotes(c, r.Focuses); err != nil {
 		return nil, err
 	}
 	moments := slices.Sorted(slices.Values(r.Moments))
-	folded, err := g.folds()
+	folded, err := g.computeFolds()
 	if err != nil {
 		return nil, err
 	}
 	var sizes [ranks]int
-	if err := g.ranked(folded, moments, func(l Line, _ Fold, rank int) { sizes[rank] += len(l.Text) + overhead }); err != nil {
+	if err := g.forEachRanked(folded, moments, func(l Line, _ Fold, rank int) { sizes[rank] += len(l.Text) + overhead }); err != nil {
 		return nil, err
 	}
 	last, room := lastRankWithRoom(sizes, r.Bytes)
 	open := map[string]int{} // the entry that each node's next line may continue
-	err = g.ranked(folded, moments, func(l Line, fold Fold, rank int) {
+	err = g.forEachRanked(folded, moments, func(l Line, fold Fold, rank int) {
 		x.Lines++
 		if rank == last {
 			room -= len(l.Text) + overhead
@@ -71,11 +71,11 @@ func (g Log) Excerpt(r Request) (*Excerpt, error) {
 		case rank > last || (rank == last && room < 0):
 			x.LeftOut[int(math.Floor(l.At.Seconds()))]++
 			delete(open, l.Node)
-		case l.continues() && isOpen && l.At-x.Entries[i].At <= sameEntry:
+		case l.isContinuation() && isOpen && l.At-x.Entries[i].At <= sameEntry:
 			x.Entries[i].More = append(x.Entries[i].More, l.Text)
 		default:
 			open[l.Node] = len(x.Entries)
-			rare := l.mayBeQuoted() && c.isRare(c.of(l))
+			rare := l.mayBeQuoted() && c.isRare(c.frequencyOf(l))
 			x.Entries = append(x.Entries, Entry{Line: l, Rare: rare, Folded: fold == RepeatedProbe})
 		}
 	})

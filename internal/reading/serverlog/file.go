@@ -8,11 +8,11 @@ import (
 	"os"
 )
 
-// longestLine is how many bytes of a line the merged log keeps.
-const longestLine = 16 << 10
+// maxLineBytes is how many bytes of a line the merged log keeps.
+const maxLineBytes = 16 << 10
 
-// longestRead is how many bytes of a line are masked before it is cut. The rest is not looked at.
-const longestRead = 4 * longestLine
+// maxReadBytes is how many bytes of a line are masked before it is cut. The rest is not looked at.
+const maxReadBytes = 4 * maxLineBytes
 
 // file is a node's log, which is read line by line as it grows.
 type file struct {
@@ -37,7 +37,7 @@ func (f *file) readTo(end int64, take func(string)) error {
 		n, err := f.ReadAt(f.buffer[:min(int64(len(f.buffer)), end-f.offset)], f.offset)
 		f.offset += int64(n)
 		for part := range bytes.Lines(f.buffer[:n]) {
-			f.begun = append(f.begun, part[:min(len(part), longestRead-len(f.begun))]...)
+			f.begun = append(f.begun, part[:min(len(part), maxReadBytes-len(f.begun))]...)
 			if part[len(part)-1] == '\n' {
 				f.endLine(take)
 			}

@@ -23,7 +23,7 @@ type folds []Fold
 
 // EachWithFold is like Each, and also says whether each line is folded.
 func (g Log) EachWithFold(f func(Line, Fold) bool) error {
-	all, err := g.folds()
+	all, err := g.computeFolds()
 	if err != nil {
 		return err
 	}
@@ -42,8 +42,8 @@ func (g Log) eachWith(rest folds, f func(Line, Fold) bool) error {
 	})
 }
 
-// folds reads the log once, since only the end of a trace shows whether it is new.
-func (g Log) folds() (folds, error) {
+// computeFolds reads the log once, since only the end of a trace shows whether it is new.
+func (g Log) computeFolds() (folds, error) {
 	var all folds
 	nodes := map[string]*nodeFolder{}
 	err := g.Each(func(l Line) bool {
@@ -52,10 +52,10 @@ func (g Log) folds() (folds, error) {
 			n = &nodeFolder{probes: map[shape]bool{}, traces: map[uint64]bool{}}
 			nodes[l.Node] = n
 		}
-		if !l.continues() {
+		if !l.isContinuation() {
 			n.endTrace(all)
 		}
-		all = append(all, n.take(l, len(all)))
+		all = append(all, n.foldLine(l, len(all)))
 		return true
 	})
 	for _, n := range nodes {
@@ -75,10 +75,10 @@ type nodeFolder struct {
 	hash   maphash.Hash
 }
 
-// take returns the fold of the line at a position, as far as it is known before the end of a trace.
-func (n *nodeFolder) take(l Line, position int) Fold {
+// foldLine returns the fold of the line at a position, as far as it is known before the end of a trace.
+func (n *nodeFolder) foldLine(l Line, position int) Fold {
 	switch {
-	case !l.continues():
+	case !l.isContinuation():
 		n.above = Unfolded
 		if l.Mark == Probe {
 			s := shapeOf(l.Text)

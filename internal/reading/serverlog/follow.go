@@ -19,10 +19,10 @@ import (
 )
 
 const (
-	// pollEvery is how often the files are looked at, and so how late a stamp may be.
-	pollEvery = 5 * time.Millisecond
-	// searchEvery is how often new files are looked for.
-	searchEvery = 50 * time.Millisecond
+	// pollInterval is how often the files are looked at, and so how late a stamp may be.
+	pollInterval = 5 * time.Millisecond
+	// searchInterval is how often new files are looked for.
+	searchInterval = 50 * time.Millisecond
 )
 
 // Options are what a Follower knows about the system.
@@ -84,14 +84,14 @@ func (f *Follower) Print(node, text string) {
 
 func (f *Follower) writePrinted() {
 	for _, line := range f.printed {
-		f.write(line.Node, line.At, line.Text)
+		f.writeLine(line.Node, line.At, line.Text)
 	}
 	f.printed = f.printed[:0]
 	_ = f.out.Flush() // it keeps its error for Close
 }
 
 func (f *Follower) run() {
-	polls := time.NewTicker(pollEvery)
+	polls := time.NewTicker(pollInterval)
 	defer polls.Stop()
 	for n := 0; ; n++ {
 		select {
@@ -99,8 +99,8 @@ func (f *Follower) run() {
 			return
 		case <-polls.C:
 			f.mu.Lock()
-			if n%int(searchEvery/pollEvery) == 0 {
-				f.search(f.dir, 2)
+			if n%int(searchInterval/pollInterval) == 0 {
+				f.openNewLogs(f.dir, 2)
 			}
 			f.poll(clock.Now())
 			f.mu.Unlock()
@@ -124,10 +124,10 @@ func (f *Follower) Close() error {
 	f.begun = true
 	f.writePrinted()
 	now := clock.Now()
-	f.search(f.dir, 2)
+	f.openNewLogs(f.dir, 2)
 	f.poll(now)
 	for _, file := range f.files {
-		file.finish(func(text string) { f.write(file.node, now, text) })
+		file.finish(func(text string) { f.writeLine(file.node, now, text) })
 	}
 	return errors.Join(f.err, f.out.Flush())
 }
@@ -138,9 +138,9 @@ var outputs = []struct{ file, suffix string }{{runfolder.ServerLog, ""}, {"node.
 // DataSuffix ends the name of a folder beside that of a node, in which the node keeps its data.
 const DataSuffix = ".data"
 
-// search opens the new logs in the folders of dir. A folder without any may hold more nodes, such as
+// openNewLogs opens the new logs in the folders of dir. A folder without any may hold more nodes, such as
 // the ZooKeeper servers of Kafka.
-func (f *Follower) search(dir string, depth int) {
+func (f *Follower) openNewLogs(dir string, depth int) {
 	entries, _ := os.ReadDir(dir) // it may not exist yet
 	for _, entry := range entries {
 		if !entry.IsDir() {
@@ -150,19 +150,19 @@ func (f *Follower) search(dir string, depth int) {
 		node, isData := strings.CutSuffix(entry.Name(), DataSuffix)
 		found := false
 		for _, output := range outputs {
-			if f.open(filepath.Join(folder, output.file), node+output.suffix) {
+			if f.followFile(filepath.Join(folder, output.file), node+output.suffix) {
 				found = true
 			}
 		}
 		if !found && !isData && depth > 1 {
-			f.search(folder, depth-1)
+			f.openNewLogs(folder, depth-1)
 		}
 	}
 }
 
-// open follows a file unless it does so already, and reports whether the file exists. A log that a
+// followFile follows a file unless it does so already, and reports whether the file exists. A log that a
 // node's own command removed is another file after the next start.
-func (f *Follower) open(path, node string) bool {
+func (f *Follower) followFile(path, node string) bool {
 	info, err := os.Lstat(path)
 	if err != nil || !info.Mode().IsRegular() {
 		return false
@@ -190,7 +190,7 @@ func (f *Follower) poll(now time.Duration) {
 		return
 	}
 	for _, a := range f.waiting {
-		err := a.file.readTo(a.size, func(text string) { f.write(a.file.node, a.at, text) })
+		err := a.file.readTo(a.size, func(text string) { f.writeLine(a.file.node, a.at, text) })
 		f.err = cmp.Or(f.err, err)
 	}
 	f.waiting = f.waiting[:0]
@@ -208,15 +208,15 @@ func WithoutColours(text string) string {
 	return colours.ReplaceAllString(text, "")
 }
 
-func (f *Follower) write(node string, at time.Duration, text string) {
+func (f *Follower) writeLine(node string, at time.Duration, text string) {
 	text = WithoutColours(text)
 	line := Line{At: at - f.zero, Node: node}
-	line.Mark, line.Key = f.markOf(cut(text, longestLine))
+	line.Mark, line.Key = f.markOf(truncateText(text, maxLineBytes))
 	if f.options.Mask != nil {
 		text = f.options.Mask(text)
 		line.Key = f.options.Mask(line.Key)
 	}
-	line.Text = cut(text, longestLine)
+	line.Text = truncateText(text, maxLineBytes)
 	_, _ = f.out.Write(line.Append(f.out.AvailableBuffer())) // it keeps its error for Close
 }
 
@@ -231,10 +231,10 @@ func (f *Follower) markOf(text string) (mark checker.QuoteKind, key string) {
 	return "", ""
 }
 
-// cut shortens a text to at most so many bytes, and says so with an ellipsis.
-func cut(text string, most int) string {
-	if len(text) <= most {
+// truncateText shortens a text to at most so many bytes, and says so with an ellipsis.
+func truncateText(text string, maxBytes int) string {
+	if len(text) <= maxBytes {
 		return text
 	}
-	return strings.ToValidUTF8(text[:most-len("…")], "") + "…"
+	return strings.ToValidUTF8(text[:maxBytes-len("…")], "") + "…"
 }

@@ -41,14 +41,14 @@ type Line struct {
 	Text string
 }
 
-// continues reports whether a line belongs to the one before it, as those of a stack trace do.
-func (l Line) continues() bool { return l.Text == "" || l.Text[0] == ' ' || l.Text[0] == '\t' }
+// isContinuation reports whether a line belongs to the one before it, as those of a stack trace do.
+func (l Line) isContinuation() bool { return l.Text == "" || l.Text[0] == ' ' || l.Text[0] == '\t' }
 
 // changesRole reports whether a line says that its node begins or ceases to lead.
 func (l Line) changesRole() bool { return l.Mark != "" && l.Mark != Probe }
 
 // mayBeQuoted reports whether a line can explain a finding.
-func (l Line) mayBeQuoted() bool { return l.At >= 0 && !l.continues() && l.Mark != Probe }
+func (l Line) mayBeQuoted() bool { return l.At >= 0 && !l.isContinuation() && l.Mark != Probe }
 
 // Append appends the line as the merged log has it.
 func (l Line) Append(b []byte) []byte {
@@ -79,7 +79,7 @@ func (g Log) Each(f func(Line) bool) error {
 		return err
 	}
 	defer r.Close()
-	lines := bufio.NewReaderSize(r, 4*longestLine)
+	lines := bufio.NewReaderSize(r, 4*maxLineBytes)
 	for number := 1; ; number++ {
 		text, err := lines.ReadSlice('\n')
 		if errors.Is(err, io.EOF) {
@@ -88,7 +88,7 @@ func (g Log) Each(f func(Line) bool) error {
 		if err != nil {
 			return &histories.InputError{File: g.Name, Line: number, Message: err.Error()}
 		}
-		line, err := parse(text)
+		line, err := parseLine(text)
 		if err != nil {
 			return &histories.InputError{File: g.Name, Line: number, Message: err.Error()}
 		}
@@ -98,10 +98,10 @@ func (g Log) Each(f func(Line) bool) error {
 	}
 }
 
-// mostSeconds keeps a time within the range of a Duration.
-const mostSeconds = 1e9
+// maxSeconds keeps a time within the range of a Duration.
+const maxSeconds = 1e9
 
-func parse(text []byte) (Line, error) {
+func parseLine(text []byte) (Line, error) {
 	rest := strings.TrimRight(string(text), "\r\n")
 	var fields [3]string
 	for i := range fields {
@@ -111,7 +111,7 @@ func parse(text []byte) (Line, error) {
 		}
 	}
 	seconds, err := strconv.ParseFloat(fields[0], 64)
-	if err != nil || !(math.Abs(seconds) < mostSeconds) {
+	if err != nil || !(math.Abs(seconds) < maxSeconds) {
 		return Line{}, fmt.Errorf("expected a time in seconds, found %.40q", fields[0])
 	}
 	at := time.Duration(math.Round(seconds*1000)) * time.Millisecond
@@ -119,6 +119,6 @@ func parse(text []byte) (Line, error) {
 	return Line{At: at, Node: fields[1], Mark: checker.QuoteKind(mark), Key: key, Text: rest}, nil
 }
 
-func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
+func toMilliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 
-func duration(ms float64) time.Duration { return time.Duration(ms * float64(time.Millisecond)) }
+func durationFromMS(ms float64) time.Duration { return time.Duration(ms * float64(time.Millisecond)) }

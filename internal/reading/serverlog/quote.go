@@ -9,10 +9,10 @@ import (
 )
 
 const (
-	// near is how far from a finding a rare line may be.
-	near = 2 * time.Second
-	// longestQuote is in bytes.
-	longestQuote = 400
+	// maxRareLineDistance is how far from a finding a rare line may be.
+	maxRareLineDistance = 2 * time.Second
+	// maxQuoteBytes is in bytes.
+	maxQuoteBytes = 400
 )
 
 // A Focus is a finding whose lines are wanted.
@@ -33,16 +33,16 @@ func FocusOn(e checker.Episode) (f Focus, ok bool) {
 	if e.FromMS == nil || e.ToMS == nil {
 		return f, false
 	}
-	f = Focus{Node: e.Node, Key: e.Key, From: duration(*e.FromMS), To: duration(*e.ToMS)}
+	f = Focus{Node: e.Node, Key: e.Key, From: durationFromMS(*e.FromMS), To: durationFromMS(*e.ToMS)}
 	if next := e.Successor; next != nil && next.FromMS != nil {
 		f.Successor = next.Node
-		f.TookOver = duration(*next.FromMS)
-		f.Since = f.TookOver - near
+		f.TookOver = durationFromMS(*next.FromMS)
+		f.Since = f.TookOver - maxRareLineDistance
 		if next.EarliestMS != nil {
-			f.Since = duration(*next.EarliestMS) - near
+			f.Since = durationFromMS(*next.EarliestMS) - maxRareLineDistance
 		}
 		if faults := e.Faults(); len(faults) > 0 && faults[0].FromMS != nil {
-			f.Since = min(duration(*faults[0].FromMS), f.TookOver)
+			f.Since = min(durationFromMS(*faults[0].FromMS), f.TookOver)
 		}
 	}
 	return f, true
@@ -54,23 +54,23 @@ func FocusOnProof(a checker.Anomaly) (f Focus, ok bool) {
 		if w.CallMS == nil {
 			continue
 		}
-		if !ok || duration(*w.CallMS) < f.From {
-			f.From = duration(*w.CallMS)
+		if !ok || durationFromMS(*w.CallMS) < f.From {
+			f.From = durationFromMS(*w.CallMS)
 		}
-		f.To = max(f.To, duration(*cmp.Or(w.ReturnMS, w.CallMS)))
+		f.To = max(f.To, durationFromMS(*cmp.Or(w.ReturnMS, w.CallMS)))
 		ok = true
 	}
 	return f, ok
 }
 
-// A slot keeps the best lines for one purpose, no two of one shape.
-type slot struct {
+// A quoteSlot keeps the best lines for one purpose, no two of one shape.
+type quoteSlot struct {
 	kind checker.QuoteKind
 	room int
 	// cost says how well a line fits: the lower, the better.
 	cost func(Line, frequency) (cost float64, fits bool)
 	// unless is a slot that makes this one needless if it finds a line.
-	unless *slot
+	unless *quoteSlot
 	kept   []candidate
 }
 
@@ -79,7 +79,7 @@ type candidate struct {
 	cost float64
 }
 
-func (s *slot) offer(l Line, f frequency) {
+func (s *quoteSlot) considerLine(l Line, f frequency) {
 	cost, fits := s.cost(l, f)
 	if !fits || (len(s.kept) == s.room && cost >= s.kept[s.room-1].cost) {
 		return
@@ -96,47 +96,47 @@ func (s *slot) offer(l Line, f frequency) {
 	s.kept = s.kept[:min(len(s.kept), s.room)]
 }
 
-// outside returns how far a time is from a period, in seconds.
-func outside(at, from, to time.Duration) float64 { return max(0, from-at, at-to).Seconds() }
+// secondsOutside returns how far a time is from a period, in seconds.
+func secondsOutside(at, from, to time.Duration) float64 { return max(0, from-at, at-to).Seconds() }
 
 // rareNear returns a slot for rare lines of a node near a period, or of any node if that is "".
-func (c *census) rareNear(node string, from, to time.Duration, room int) *slot {
-	return &slot{kind: checker.QuoteRare, room: room, cost: func(l Line, f frequency) (float64, bool) {
-		distance := outside(l.At, from, to)
-		fits := (node == "" || l.Node == node) && distance <= near.Seconds() && c.isRare(f)
+func (c *shapeCounts) rareNear(node string, from, to time.Duration, room int) *quoteSlot {
+	return &quoteSlot{kind: checker.QuoteRare, room: room, cost: func(l Line, f frequency) (float64, bool) {
+		distance := secondsOutside(l.At, from, to)
+		fits := (node == "" || l.Node == node) && distance <= maxRareLineDistance.Seconds() && c.isRare(f)
 		return float64(f.lines) * (distance + 0.05), fits
 	}}
 }
 
-// latestStepDown is how long after its last stale answer a leader may give up. Its clients may have left it long before.
-const latestStepDown = time.Minute
+// maxStepDownDelay is how long after its last stale answer a leader may give up. Its clients may have left it long before.
+const maxStepDownDelay = time.Minute
 
-// slots returns what is wanted for a focus.
-func (c *census) slots(x Focus) []*slot {
-	fatal := &slot{kind: checker.QuoteFatal, room: 1, cost: func(l Line, f frequency) (float64, bool) {
+// quoteSlots returns what is wanted for a focus.
+func (c *shapeCounts) quoteSlots(x Focus) []*quoteSlot {
+	fatal := &quoteSlot{kind: checker.QuoteFatal, room: 1, cost: func(l Line, f frequency) (float64, bool) {
 		since := x.From
 		if x.Successor != "" {
 			since = min(since, x.Since)
 		}
-		distance := outside(l.At, since, x.To)
-		return distance, f.fatal && distance <= near.Seconds()
+		distance := secondsOutside(l.At, since, x.To)
+		return distance, f.fatal && distance <= maxRareLineDistance.Seconds()
 	}}
 	switch {
 	case x.Node == "":
-		return []*slot{fatal, c.rareNear("", x.From, x.To, 5)}
+		return []*quoteSlot{fatal, c.rareNear("", x.From, x.To, 5)}
 	case x.Successor == "":
-		return []*slot{fatal, c.rareNear(x.Node, x.From, x.From, 2), c.rareNear(x.Node, x.To, x.To, 2), c.rareNear("", x.From, x.From, 1)}
+		return []*quoteSlot{fatal, c.rareNear(x.Node, x.From, x.From, 2), c.rareNear(x.Node, x.To, x.To, 2), c.rareNear("", x.From, x.From, 1)}
 	}
-	stepDown := &slot{kind: checker.QuoteStepDown, room: 1, cost: func(l Line, _ frequency) (float64, bool) {
+	stepDown := &quoteSlot{kind: checker.QuoteStepDown, room: 1, cost: func(l Line, _ frequency) (float64, bool) {
 		fits := l.Mark == checker.QuoteStepDown && l.Node == x.Node && l.Key == x.Key
-		return l.At.Seconds(), fits && max(x.To-near, x.Since) <= l.At && l.At <= x.To+latestStepDown
+		return l.At.Seconds(), fits && max(x.To-maxRareLineDistance, x.Since) <= l.At && l.At <= x.To+maxStepDownDelay
 	}}
-	takeOver := &slot{kind: checker.QuoteTakeOver, room: 1, cost: func(l Line, _ frequency) (float64, bool) {
+	takeOver := &quoteSlot{kind: checker.QuoteTakeOver, room: 1, cost: func(l Line, _ frequency) (float64, bool) {
 		fits := l.Mark == checker.QuoteTakeOver && l.Node == x.Successor && l.Key == x.Key
-		return outside(l.At, x.TookOver, x.TookOver), fits && x.Since <= l.At && l.At <= x.TookOver+near
+		return secondsOutside(l.At, x.TookOver, x.TookOver), fits && x.Since <= l.At && l.At <= x.TookOver+maxRareLineDistance
 	}}
 	// A leader may also give up as soon as it misses its followers, and go on answering all the same.
-	afterFault := &slot{kind: checker.QuoteRare, room: 2, unless: stepDown, cost: func(l Line, f frequency) (float64, bool) {
+	afterFault := &quoteSlot{kind: checker.QuoteRare, room: 2, unless: stepDown, cost: func(l Line, f frequency) (float64, bool) {
 		fits := l.Node == x.Node && x.Since <= l.At && l.At < x.To && c.isRare(f)
 		return float64(f.lines) * (1 + (l.At - x.Since).Seconds()), fits
 	}}
@@ -144,34 +144,34 @@ func (c *census) slots(x Focus) []*slot {
 	nearEnd.unless = stepDown
 	nearElection := c.rareNear(x.Successor, x.TookOver, x.TookOver, 2)
 	nearElection.unless = takeOver
-	return []*slot{fatal, stepDown, takeOver, afterFault, nearEnd, nearElection}
+	return []*quoteSlot{fatal, stepDown, takeOver, afterFault, nearEnd, nearElection}
 }
 
 // Quotes returns the few lines that matter for each focus, in the order of time.
 func (g Log) Quotes(all []Focus) ([][]checker.Quote, error) {
-	c, err := g.census()
+	c, err := g.countShapes()
 	if err != nil {
 		return nil, err
 	}
-	return g.quotes(c, all)
+	return g.selectQuotes(c, all)
 }
 
-func (g Log) quotes(c *census, all []Focus) ([][]checker.Quote, error) {
-	slots := make([][]*slot, len(all))
+func (g Log) selectQuotes(c *shapeCounts, all []Focus) ([][]checker.Quote, error) {
+	slots := make([][]*quoteSlot, len(all))
 	for i, x := range all {
-		slots[i] = c.slots(x)
+		slots[i] = c.quoteSlots(x)
 	}
 	err := g.Each(func(l Line) bool {
 		if !l.mayBeQuoted() {
 			return true
 		}
-		f := c.of(l)
+		f := c.frequencyOf(l)
 		if l.Mark == "" && !f.fatal && !c.isRare(f) {
 			return true
 		}
 		for _, of := range slots {
 			for _, s := range of {
-				s.offer(l, f)
+				s.considerLine(l, f)
 			}
 		}
 		return true
@@ -183,7 +183,7 @@ func (g Log) quotes(c *census, all []Focus) ([][]checker.Quote, error) {
 	return quotes, err
 }
 
-func quotesIn(slots []*slot) (quotes []checker.Quote) {
+func quotesIn(slots []*quoteSlot) (quotes []checker.Quote) {
 	var taken []Line
 	for _, s := range slots {
 		if s.unless != nil && len(s.unless.kept) > 0 {
@@ -192,7 +192,7 @@ func quotesIn(slots []*slot) (quotes []checker.Quote) {
 		for _, c := range s.kept {
 			if !slices.Contains(taken, c.Line) {
 				taken = append(taken, c.Line)
-				quotes = append(quotes, checker.Quote{Kind: s.kind, Node: c.Node, AtMS: milliseconds(c.At), Text: cut(c.Text, longestQuote)})
+				quotes = append(quotes, checker.Quote{Kind: s.kind, Node: c.Node, AtMS: toMilliseconds(c.At), Text: truncateText(c.Text, maxQuoteBytes)})
 			}
 		}
 	}

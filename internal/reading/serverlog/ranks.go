@@ -18,8 +18,8 @@ const (
 	unitOfDistance          = 10 * time.Millisecond
 )
 
-// ranked calls take with each line and its rank.
-func (g Log) ranked(folded folds, moments []time.Duration, take func(l Line, fold Fold, rank int)) error {
+// forEachRanked calls take with each line and its rank.
+func (g Log) forEachRanked(folded folds, moments []time.Duration, take func(l Line, fold Fold, rank int)) error {
 	repeats := map[nodeShape]int{}
 	second := time.Duration(math.MinInt64)
 	return g.eachWith(folded, func(l Line, fold Fold) bool {
@@ -33,7 +33,7 @@ func (g Log) ranked(folded folds, moments []time.Duration, take func(l Line, fol
 		}
 		k := nodeShape{l.Node, shapeOf(l.Text)}
 		repeats[k]++
-		unitsAway := float64(distance(moments, l.At)) / float64(unitOfDistance)
+		unitsAway := float64(distanceToNearest(moments, l.At)) / float64(unitOfDistance)
 		rank := ranksPerDoubledRepeats*math.Log2(float64(repeats[k])) + ranksPerDoubledDistance*math.Log2(1+unitsAway)
 		if l.changesRole() && repeats[k] == 1 {
 			rank = 0
@@ -43,8 +43,8 @@ func (g Log) ranked(folded folds, moments []time.Duration, take func(l Line, fol
 	})
 }
 
-// distance returns how far a time is from the nearest of some sorted moments, or 0 if there are none.
-func distance(moments []time.Duration, at time.Duration) time.Duration {
+// distanceToNearest returns how far a time is from the nearest of some sorted moments, or 0 if there are none.
+func distanceToNearest(moments []time.Duration, at time.Duration) time.Duration {
 	if len(moments) == 0 {
 		return 0
 	}

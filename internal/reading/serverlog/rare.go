@@ -51,32 +51,32 @@ type frequency struct {
 	fatal           bool
 }
 
-// mostShapes limits the memory for logs whose lines all differ. Later shapes count as seen once.
-const mostShapes = 1 << 18
+// maxShapes limits the memory for logs whose lines all differ. Later shapes count as seen once.
+const maxShapes = 1 << 18
 
-// census knows how rare each line of a log is.
-type census struct {
+// shapeCounts knows how rare each line of a log is.
+type shapeCounts struct {
 	shapes map[shape]*frequency
 	length time.Duration
 }
 
-// mostTriedAsFatal limits the time for logs whose lines all differ.
-const mostTriedAsFatal = 20_000
+// maxShapesTriedAsFatal limits the time for logs whose lines all differ.
+const maxShapesTriedAsFatal = 20_000
 
-func (g Log) census() (*census, error) {
-	c := &census{shapes: map[shape]*frequency{}}
+func (g Log) countShapes() (*shapeCounts, error) {
+	c := &shapeCounts{shapes: map[shape]*frequency{}}
 	err := g.Each(func(l Line) bool {
-		if l.At < 0 || l.continues() {
+		if l.At < 0 || l.isContinuation() {
 			return true
 		}
 		c.length = l.At
 		s := shapeOf(l.Text)
 		f := c.shapes[s]
 		if f == nil {
-			if len(c.shapes) == mostShapes {
+			if len(c.shapes) == maxShapes {
 				return true
 			}
-			f = &frequency{latest: -1, fatal: len(c.shapes) < mostTriedAsFatal && crash.IsFatal(cut(l.Text, longestQuote))}
+			f = &frequency{latest: -1, fatal: len(c.shapes) < maxShapesTriedAsFatal && crash.IsFatal(truncateText(l.Text, maxQuoteBytes))}
 			c.shapes[s] = f
 		}
 		f.lines++
@@ -89,7 +89,7 @@ func (g Log) census() (*census, error) {
 	return c, err
 }
 
-func (c *census) of(l Line) frequency {
+func (c *shapeCounts) frequencyOf(l Line) frequency {
 	if f := c.shapes[shapeOf(l.Text)]; f != nil {
 		return *f
 	}
@@ -98,7 +98,7 @@ func (c *census) of(l Line) frequency {
 
 // isRare reports whether a shape is no routine: it comes in few of the run's seconds, and not in
 // floods. A line of every election is rare, and one of every request or heartbeat is not.
-func (c *census) isRare(f frequency) bool {
-	const fewSeconds, mostPerSecond = 4, 20
-	return f.seconds <= max(fewSeconds, int(c.length/time.Second)/3) && f.lines <= mostPerSecond*f.seconds
+func (c *shapeCounts) isRare(f frequency) bool {
+	const fewSeconds, maxPerSecond = 4, 20
+	return f.seconds <= max(fewSeconds, int(c.length/time.Second)/3) && f.lines <= maxPerSecond*f.seconds
 }

@@ -32,7 +32,7 @@ func (r *Reader) NewLines(hasEnded bool, take func(string)) error {
 			copied = append(append(copied, line...), '\n')
 		}
 	}
-	err := r.open(takeAndCopy)
+	err := r.openIfNew(takeAndCopy)
 	if !bytes.Equal(r.tail, r.readTail()) {
 		r.present.offset = 0
 		r.present.begun = nil
@@ -47,8 +47,8 @@ func (r *Reader) NewLines(hasEnded bool, take func(string)) error {
 	return errors.Join(err, appendTo(r.CopyTo, copied))
 }
 
-// open opens the file at Path, if there is a new one.
-func (r *Reader) open(take func(string)) error {
+// openIfNew opens the file at Path, if there is a new one.
+func (r *Reader) openIfNew(take func(string)) error {
 	if info, err := os.Stat(r.Path); err == nil && r.present.File != nil && os.SameFile(info, r.present.info) {
 		return nil
 	}

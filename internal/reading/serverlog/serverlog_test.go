@@ -58,7 +58,7 @@ func printTo(t *testing.T, path, text string) {
 func look(f *Follower) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.search(f.dir, 2)
+	f.openNewLogs(f.dir, 2)
 	f.poll(clock.Now())
 }
 

@@ -33,7 +33,7 @@ var (
 	stop    func()
 	start   = sync.OnceValue(func() error {
 		// A sandbox needs what containers and root do not have; the pages are ours.
-		options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(find()), chromedp.NoSandbox,
+		options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(findChromium()), chromedp.NoSandbox,
 			chromedp.Flag("disable-dev-shm-usage", true))
 		allocator, stopAllocator := chromedp.NewExecAllocator(context.Background(), options...)
 		ctx, end := chromedp.NewContext(allocator)
@@ -42,8 +42,8 @@ var (
 	})
 )
 
-// find returns the path of a Chromium, or nothing.
-func find() string {
+// findChromium returns the path of a Chromium, or nothing.
+func findChromium() string {
 	for _, name := range []string{os.Getenv(Variable), "chromium", "chromium-browser", "google-chrome"} {
 		if path, err := exec.LookPath(name); name != "" && err == nil {
 			return path

@@ -21,8 +21,8 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// patience is how long anything that a page is asked for may take.
-const patience = time.Minute
+// actionTimeout is how long anything that a page is asked for may take.
+const actionTimeout = time.Minute
 
 // Screen is what a page is looked at on.
 type Screen struct {
@@ -51,7 +51,7 @@ type Tab struct {
 // Open opens an empty tab, or skips the test where no Chromium is installed.
 func Open(t testing.TB, screen Screen) *Tab {
 	t.Helper()
-	if find() == "" {
+	if findChromium() == "" {
 		t.Skip("no Chromium is installed, so that the pages are not tried in a browser; scripts/ensure-chromium installs one, " + Variable + " names another")
 	}
 	if err := start(); err != nil {
@@ -70,7 +70,7 @@ func Open(t testing.TB, screen Screen) *Tab {
 	if err := chromedp.Do(ctx); err != nil { // which opens it, for as long as the context lives
 		t.Fatal(err)
 	}
-	if err := chromedp.Listen(ctx, tab.listen); err != nil {
+	if err := chromedp.Listen(ctx, tab.handleEvent); err != nil {
 		t.Fatal(err)
 	}
 	var options []chromedp.EmulateViewportOption
@@ -82,7 +82,7 @@ func Open(t testing.TB, screen Screen) *Tab {
 	if screen.Dark {
 		colours = "dark"
 	}
-	call(tab, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{
+	sendCommand(tab, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{
 		Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: colours}},
 	})
 	return tab
@@ -95,7 +95,7 @@ func (tab *Tab) Tolerate(text string) {
 	tab.tolerated = append(tab.tolerated, text)
 }
 
-func (tab *Tab) listen(event any) {
+func (tab *Tab) handleEvent(event any) {
 	complaint := ""
 	switch e := event.(type) {
 	case *runtime.EventExceptionThrown:
@@ -142,12 +142,12 @@ func (tab *Tab) VisitFile(name, text string) {
 // Run does steps one after the other.
 func (tab *Tab) Run(steps ...chromedp.Action[chromedp.Void]) {
 	tab.t.Helper()
-	do(tab, chromedp.Steps(steps...))
+	runAction(tab, chromedp.Steps(steps...))
 }
 
-func do[T any](tab *Tab, action chromedp.Action[T]) T {
+func runAction[T any](tab *Tab, action chromedp.Action[T]) T {
 	tab.t.Helper()
-	ctx, cancel := context.WithTimeout(tab.ctx, patience)
+	ctx, cancel := context.WithTimeout(tab.ctx, actionTimeout)
 	defer cancel()
 	out, err := chromedp.Run(ctx, action)
 	if err != nil {
@@ -156,16 +156,16 @@ func do[T any](tab *Tab, action chromedp.Action[T]) T {
 	return out
 }
 
-// call sends a command of the protocol for which chromedp has no action.
-func call[P, R any](tab *Tab, command cdp.Command[P, R], params P) R {
+// sendCommand sends a command of the protocol for which chromedp has no action.
+func sendCommand[P, R any](tab *Tab, command cdp.Command[P, R], params P) R {
 	tab.t.Helper()
-	return do(tab, func(ctx context.Context, t *chromedp.Target) (R, error) { return cdp.Call(ctx, t, command, params) })
+	return runAction(tab, func(ctx context.Context, t *chromedp.Target) (R, error) { return cdp.Call(ctx, t, command, params) })
 }
 
 // Eval returns the value of an expression, or of the promise that it is.
 func Eval[T any](tab *Tab, expression string) T {
 	tab.t.Helper()
-	return do(tab, chromedp.Evaluate[T](expression, chromedp.EvalAwaitPromise))
+	return runAction(tab, chromedp.Evaluate[T](expression, chromedp.EvalAwaitPromise))
 }
 
 // Await waits until an expression is true, on whatever page is open by then. It may throw
@@ -173,7 +173,7 @@ func Eval[T any](tab *Tab, expression string) T {
 func (tab *Tab) Await(expression string) {
 	tab.t.Helper()
 	look := chromedp.Evaluate[bool](`new Promise((done) => setTimeout(done, 10)).then(() => Boolean(`+expression+`)).catch(() => false)`, chromedp.EvalAwaitPromise)
-	ctx, cancel := context.WithTimeout(tab.ctx, patience)
+	ctx, cancel := context.WithTimeout(tab.ctx, actionTimeout)
 	defer cancel()
 	for ctx.Err() == nil {
 		// An error is one of a page that is just being left.
@@ -214,7 +214,7 @@ func (tab *Tab) Shot(name string) {
 	if dir == "" {
 		return
 	}
-	if err := os.WriteFile(filepath.Join(dir, name+".png"), do(tab, chromedp.CaptureScreenshot()), 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, name+".png"), runAction(tab, chromedp.CaptureScreenshot()), 0o644); err != nil {
 		tab.t.Fatal(err)
 	}
 }

@@ -22,7 +22,7 @@ func (tab *Tab) Touch(fingers ...[2]Point) {
 	}
 	touch := func(kind input.DispatchTouchEventType, points []*input.TouchPoint) {
 		tab.t.Helper()
-		call(tab, input.DispatchTouchEvent, input.DispatchTouchEventParams{Type: kind, TouchPoints: points})
+		sendCommand(tab, input.DispatchTouchEvent, input.DispatchTouchEventParams{Type: kind, TouchPoints: points})
 	}
 	touch(input.DispatchTouchEventTypeTouchStart, at(0))
 	for step := 1; step <= steps; step++ {

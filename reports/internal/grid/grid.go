@@ -35,7 +35,7 @@ var usualSystems = []string{push, kraft, "kafka-zk", "kafka-kraft"}
 func Of(cells []Cell) (g Grid) {
 	cells = slices.Clone(cells)
 	slices.SortStableFunc(cells, func(a, b Cell) int {
-		return cmp.Or(rank(usualSystems, a.System)-rank(usualSystems, b.System), len(a.Off)-len(b.Off))
+		return cmp.Or(positionInOrder(usualSystems, a.System)-positionInOrder(usualSystems, b.System), len(a.Off)-len(b.Off))
 	})
 	for _, c := range cells {
 		if head := Column(c.System, len(c.Off) > 0); !slices.Contains(g.Columns, head) {
@@ -51,12 +51,12 @@ func Of(cells []Cell) (g Grid) {
 		g.Rows[n].Entries[slices.Index(g.Columns, Column(c.System, len(c.Off) > 0))] = Entry{&c}
 	}
 	names := troubles.Names()
-	slices.SortStableFunc(g.Rows, func(a, b Row) int { return rank(names, a.Trouble) - rank(names, b.Trouble) })
+	slices.SortStableFunc(g.Rows, func(a, b Row) int { return positionInOrder(names, a.Trouble) - positionInOrder(names, b.Trouble) })
 	return g
 }
 
-// rank puts a name that is not in the order last.
-func rank(order []string, name string) int {
+// positionInOrder puts a name that is not in the order last.
+func positionInOrder(order []string, name string) int {
 	if i := slices.Index(order, name); i >= 0 {
 		return i
 	}

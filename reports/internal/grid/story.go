@@ -32,7 +32,7 @@ func StoryOf(c *Cell) Story {
 		s.Text = e.Text
 		s.Copies = e.Copies
 		if e.Proof != nil && e.Proof.Cause != "" {
-			s.Cause = sentence("Cause: " + e.Proof.Cause)
+			s.Cause = withFullStop("Cause: " + e.Proof.Cause)
 		}
 	}
 	switch m := s.Moment; {
@@ -41,14 +41,14 @@ func StoryOf(c *Cell) Story {
 		// A run triggers its trouble many times. The text is about the first time, and would
 		// name another partition than the story.
 	case m.MomentCame:
-		s.MomentText = sentence("The trouble was triggered: " + m.Text)
+		s.MomentText = withFullStop("The trouble was triggered: " + m.Text)
 	default:
-		s.MomentText = sentence("The trouble was not triggered: " + m.Text)
+		s.MomentText = withFullStop("The trouble was not triggered: " + m.Text)
 	}
 	return s
 }
 
-func sentence(clause string) string { return strings.TrimSuffix(clause, ".") + "." }
+func withFullStop(clause string) string { return strings.TrimSuffix(clause, ".") + "." }
 
 // Sentences says what the row's trouble does to each design.
 func (r Row) Sentences() []string {
@@ -59,12 +59,12 @@ func (r Row) Sentences() []string {
 }
 
 // Stories returns those that stand side by side. Of two runs of push, it has the one without the guard.
-func (r Row) Stories() []Story { return r.stories(false) }
+func (r Row) Stories() []Story { return r.selectStories(false) }
 
 // FurtherStories returns the others.
-func (r Row) FurtherStories() []Story { return r.stories(true) }
+func (r Row) FurtherStories() []Story { return r.selectStories(true) }
 
-func (r Row) stories(further bool) (all []Story) {
+func (r Row) selectStories(further bool) (all []Story) {
 	for _, e := range r.Entries {
 		if e.Cell != nil && e.Example != nil && r.hasUnguardedTwin(e.Cell) == further {
 			all = append(all, StoryOf(e.Cell))

@@ -70,7 +70,7 @@ func (g Grid) Glossary() []string {
 	all := []string{"Clients move the leaders of partitions, and ask each broker who leads: that is the read path broker. " +
 		"Linearizable: no answer was old. Ordered lag: some were, but one order of the changes explains them all. " +
 		"Divergent: a broker skipped a change, went back, or stayed wrong."}
-	if !g.has(push) && !g.has(kraft) {
+	if !g.hasSystem(push) && !g.hasSystem(kraft) {
 		return all
 	}
 	return append(all,
@@ -81,7 +81,7 @@ func (g Grid) Glossary() []string {
 		"The read paths quorum and leader are additions of these models. Real KRaft has no linearizable read.")
 }
 
-func (g Grid) has(system string) bool {
+func (g Grid) hasSystem(system string) bool {
 	return g.hasEntry(func(e Entry) bool { return e.System == system })
 }
 

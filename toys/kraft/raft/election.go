@@ -106,7 +106,7 @@ func (r *Replica) onVote(m *VoteRequest, reply func(node.Message)) {
 	granted := r.logUpToDate(m)
 	if m.PreVote {
 		granted = granted && r.wouldVote()
-		if r.precedes(m) {
+		if r.winsTieBreak(m) {
 			granted = false
 			r.askAgain(m.Candidate)
 		}

@@ -6,9 +6,9 @@ import "github.com/stalemate-io/stalemate/toys/node"
 // Each then grants the other's pre-vote and votes for itself, and nobody is elected until an
 // election timeout has passed. With the guard TieBreak, both know which of them goes first.
 
-// precedes reports whether this replica is a prospective that goes before the sender of a
+// winsTieBreak reports whether this replica is a prospective that goes before the sender of a
 // pre-vote: its log is newer, or it is as new and the replica is listed first among the voters.
-func (r *Replica) precedes(rival *VoteRequest) bool {
+func (r *Replica) winsTieBreak(rival *VoteRequest) bool {
 	if !r.cfg.Guards.TieBreak || r.role != Prospective {
 		return false
 	}

@@ -265,10 +265,10 @@ func (s *seededGoroutine) heir() seededOrigin {
 //
 //go:yeswritebarrierrec
 func seededYield() {
-	const mostYields = 4000
+	const maxYields = 4000
 	s := &getg().seeded
 	yields := s.yields + 1
-	if yields > mostYields {
+	if yields > maxYields {
 		timeSleep(seededNap)
 	} else {
 		gopark(seededQueueLast, nil, waitReasonSynctestWait, traceBlockSynctest, 0)
