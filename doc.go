@@ -1,7 +1,7 @@
 // Package stalemate checks whether a replicated system keeps its promises of consistency, and says when
 // which node served stale or contradictory reads.
 //
-// Start here. Most programs need only this package, those named below, and the types of histories and
+// Start here. Most programs need only this package, the packages named below, and the types of histories and
 // checker that it uses. The other packages are the parts of the command.
 //
 // It gives the same answers as the command stalemate. There are three ways to get one:

@@ -29,7 +29,7 @@ type Result struct {
 	Answer Answer
 	// Reason explains the answer in one sentence.
 	Reason string
-	// ExitCode is that of the command.
+	// ExitCode is the code with which the command stalemate would exit for this result.
 	ExitCode int
 	// Incidents are in the order of the reports, the worst first. A result that holds may have some, on read
 	// paths that are allowed to lag.

@@ -80,8 +80,8 @@ func (o Options) forJudging() (judge.Options, error) {
 	return required, nil
 }
 
-// Check checks a history, such as that of a [histories.Recorder]. There is an error if nothing could be
-// checked. A broken promise is no error, but the answer of the result.
+// Check checks a history, such as one from a [histories.Recorder]. There is an error if nothing
+// could be checked. A broken promise is no error, but the answer of the result.
 func Check(ctx context.Context, h *histories.History, o Options) (*Result, error) {
 	required, err := o.forJudging()
 	if err != nil {

@@ -112,7 +112,8 @@ func cleanRun(ctx context.Context, file string, w io.Writer) error {
 }
 
 // RemoveData removes the data of one run or watch from the existing cluster that the settings of s
-// describe, and reports to w what it does. The name is that of the data, with or without its prefix.
+// describe, and reports to w what it does. name is the name that the run gave its data, such as
+// stalemate-dno2peiv1xxe. The prefix may be left out.
 func RemoveData(ctx context.Context, s systems.System, name string, w io.Writer) error {
 	return removeLeftover(ctx, connected.Place{System: s}, load.Leftover{Name: name}, w)
 }

@@ -13,7 +13,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems/own"
 )
 
-// fileInPods returns the system if it is that of a file whose nodes are pods, and otherwise nil.
+// fileInPods returns the system if an experiment file describes it and its nodes are pods, and
+// otherwise nil.
 func (x *Experiment) fileInPods() *own.System {
 	if file := x.systemFromFile(); file != nil && file.Pods() != nil {
 		return file

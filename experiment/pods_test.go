@@ -43,7 +43,7 @@ func TestEachFaultOfPodsHasANeedAndAPlan(t *testing.T) {
 		x := inPods("kafka", f.Name())
 		var plan strings.Builder
 		must(t, x.Rehearse(t.Context(), []string{"a", "b"}, &plan))
-		touchesPods := f.Family() != nemesis.Topics // those faults only send requests to Kafka
+		touchesPods := f.Family() != nemesis.Topics // faults of topics only send requests to Kafka
 		if needs, _, _ := x.PodNeeds(); needs.HasFaults() != touchesPods || !strings.Contains(plan.String(), f.Name()) {
 			t.Errorf("%s needs %+v, and has the plan:\n%s", f.Name(), needs, &plan)
 		}

@@ -8,7 +8,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 )
 
-// Experiment has fields of its own, so its flags cannot point into a plan's settings, as those of virtual time do.
+// Experiment has fields of its own, so its flags cannot point into a plan's settings, as the flags
+// for virtual time do.
 func TestANameSetsTheSameInEveryPlace(t *testing.T) {
 	for i, named := range new(plan.Settings).Named() {
 		x := New(Named("etcd"))

@@ -35,7 +35,7 @@ type PathAnswer struct {
 	Answer checker.Answer
 }
 
-// Paths returns the answer for each path, and for those that were judged together, by name.
+// Paths returns the answer for each read path, and for the paths that were judged together, by name.
 func (j *Judged) Paths() (all []PathAnswer) {
 	for i := range j.Ruling.Findings {
 		f := &j.Ruling.Findings[i]

@@ -121,8 +121,8 @@ func (p *printer) printFaults(t *checker.Tested) {
 const (
 	// labelWidth is the width of the labels at the end of the text on a run.
 	labelWidth = len("report  ")
-	// maxFaultsWithNodes is how many faults are named with their nodes, and maxIdleFaults how many without an
-	// effect are explained.
+	// maxFaultsWithNodes is how many faults are named with their nodes. maxIdleFaults is how many
+	// faults that had no effect are explained.
 	maxFaultsWithNodes = 5
 	maxIdleFaults      = 3
 	// maxLogLines is how many lines of a log are shown.
@@ -145,8 +145,9 @@ func outcomesText(o checker.Outcomes, what string) string {
 	return text
 }
 
-// effectiveFaults says how many faults took effect, and names them. It leaves out their nodes if they are
-// many, or if the moment of a trouble names those that matter.
+// effectiveFaults says how many faults took effect, and names them. It leaves out their nodes if
+// they are many, or if the text about the trouble's trigger (see momentText) already names the nodes
+// that matter.
 func effectiveFaults(t *checker.Tested) string {
 	if len(t.Faults) == 0 {
 		return "none"

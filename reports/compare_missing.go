@@ -11,7 +11,7 @@ import (
 // CompareMissing is what a comparison has no result for, and why.
 type CompareMissing struct {
 	System string `json:"system"`
-	// Seed is that of a run that failed; nil for a system that was skipped.
+	// Seed is the seed of the run that failed. It is nil for a system that was skipped.
 	Seed  *uint64 `json:"seed,omitempty"`
 	Error string  `json:"error"`
 	// Trouble is set if only that is missing, and WithoutGuard if it had switched off a guard.

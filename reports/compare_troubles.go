@@ -14,7 +14,7 @@ import (
 //	go doc github.com/stalemate-io/stalemate/reports/internal/grid.Cell
 type CompareCell = grid.Cell
 
-// CompareRun is one of those runs.
+// CompareRun is one of the runs that a CompareCell sums up.
 // For its fields, see [grid.Run]:
 //
 //	go doc github.com/stalemate-io/stalemate/reports/internal/grid.Run

@@ -56,7 +56,8 @@ func (p *printer) fatalLines(v *checker.Verdict) {
 	}
 }
 
-// brokenInvariant returns the clause about that of a run, or "".
+// brokenInvariant returns a clause that says when and how the nodes of a run broke an invariant, or
+// "" if they broke none.
 func brokenInvariant(v *checker.Verdict) string {
 	if v.Tested == nil {
 		return ""

@@ -30,7 +30,8 @@ func differencesTable(differences []kafkameta.Difference) (table *Table, notes [
 	return table, slices.Concat(notes, remedies)
 }
 
-// writeDifferences writes that table for a terminal, after an empty line. It writes nothing if there are no differences.
+// writeDifferences writes the table of differences for a terminal, after an empty line. It writes
+// nothing if there are no differences.
 func (p *printer) writeDifferences(differences []kafkameta.Difference) {
 	if len(differences) == 0 {
 		return
@@ -44,7 +45,7 @@ func (p *printer) writeDifferences(differences []kafkameta.Difference) {
 	}
 }
 
-// writeDifferences writes that table in Markdown.
+// writeDifferences writes the table of differences in Markdown.
 func (m *markdown) writeDifferences(differences []kafkameta.Difference) {
 	table, notes := differencesTable(differences)
 	m.table(table)

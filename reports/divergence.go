@@ -40,8 +40,8 @@ func Confirmed(v *checker.Verdict) string {
 	return "violations" + prefixed(where, strings.Join(names, ", ")) + " confirmed by porcupine"
 }
 
-// introLines returns what a report for machines begins with: the opening, the proof of the incident, and
-// those of divergences that no failure shows.
+// introLines returns what a report for machines begins with: the opening, the proof of the incident,
+// and the proofs of divergences that no failure shows.
 func (j *Judged) introLines() []string {
 	v := j.Verdict
 	o := j.Opening()

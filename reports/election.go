@@ -145,7 +145,7 @@ func (j *Judged) electionStatement() resultStatement {
 	return j.addedStatement(f)
 }
 
-// writeElection writes what follows the opening.
+// writeElection writes the part of an election's report that follows the opening.
 func (p *printer) writeElection(j *Judged) {
 	v := j.Verdict
 	p.writeFailovers(v)

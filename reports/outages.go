@@ -16,7 +16,7 @@ const (
 	maxOutageRows = 10
 )
 
-// outagesLongestFirst returns the outages of a verdict by their length.
+// outagesLongestFirst returns the outages of a verdict, sorted by descending length.
 func outagesLongestFirst(v *checker.Verdict) []checker.Outage {
 	return slices.SortedStableFunc(slices.Values(v.Outages), func(a, b checker.Outage) int { return cmp.Compare(b.LengthMS, a.LengthMS) })
 }

@@ -29,7 +29,8 @@ func quoteLines(quotes []checker.Quote) string {
 	return b.String()
 }
 
-// incidentQuotes returns the lines about the incident, or else those about the worst finding.
+// incidentQuotes returns the lines of the servers' logs about the incident, or else their lines
+// about the worst finding.
 func (j *Judged) incidentQuotes() []checker.Quote {
 	if incident := j.Incident(); incident != nil && j.Verdict.Incident != nil {
 		return incident.Quotes

@@ -36,7 +36,7 @@ func tellsLoss(e checker.Episode) bool {
 	return e.Copies != nil && e.Divergence != nil && e.Divergence.Kind == divergence.Lost
 }
 
-// worstDivergenceStory returns that of the worst divergence, or nil if that has none.
+// worstDivergenceStory returns nil if there is no divergence, or if the worst one has no story.
 func (j *Judged) worstDivergenceStory() *divergence.Story {
 	all := j.Episodes()
 	if i := worstDivergence(all); i >= 0 && all[i].Divergence.IsTold() {

@@ -172,7 +172,8 @@ func LeaderTable(tested *checker.Tested, limit int) *Table {
 	return t
 }
 
-// minShownHealingMS is from what length on a table tells the healing of faults from the faults.
+// minShownHealingMS is how long the healing of faults must take for a table to show it separately
+// from the faults.
 const minShownHealingMS = 100
 
 // FaultTable returns a table of what the first faults of a run did.

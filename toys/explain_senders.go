@@ -19,7 +19,8 @@ type kill struct {
 	from, to time.Duration
 }
 
-// killsIn returns the kills that a trace shows, or else those among the faults of a run. tested may be nil.
+// killsIn returns the kills that a trace shows, or else the kills among the faults of a run. tested
+// may be nil.
 func killsIn(trace []sim.Entry, tested *checker.Tested) (kills []kill) {
 	for i := range trace {
 		if e := &trace[i]; e.Kind == sim.Crashed {

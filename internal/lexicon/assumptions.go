@@ -1,7 +1,8 @@
 package lexicon
 
-// The names of the assumptions about leaders. Verdicts list those that an answer rests on, and the event
-// "guarantees" lists those that are true of a system. Package checker/internal/leaders defines them.
+// The names of the assumptions about leaders. Verdicts list the assumptions that an answer rests on,
+// and the event "guarantees" lists the assumptions that are true of a system. Package
+// checker/internal/leaders defines them.
 const (
 	AllTakeovers      = "all-takeovers"
 	TimelyResignation = "timely-resignation"
@@ -24,12 +25,13 @@ func OfConsensus() []string {
 	return []string{ReturnsFollowing, UpToDateFollows, Isolation, RightfulWrites}
 }
 
-// OfReplication lists those that are true of a primary with replicas. A primary copies nothing from other nodes. But
-// it may restart as a primary, and accept writes on its own.
+// OfReplication lists the assumptions that are true of a primary with replicas. A primary copies
+// nothing from other nodes. But it may restart as a primary, and accept writes on its own.
 func OfReplication() []string { return []string{UpToDateFollows, Isolation} }
 
-// OfKafka lists those that are true of leaders that a controller appoints. A node that starts waits for its roles. But the
-// controller does not ask a broker first, so it may appoint one that is cut off or dead.
+// OfKafka lists the assumptions that are true of leaders that a controller appoints. A node that
+// starts waits for its roles. But the controller does not ask a broker first, so it may appoint one
+// that is cut off or dead.
 func OfKafka() []string { return []string{UpToDateFollows, ReturnsFollowing} }
 
 // Polled is the field of the event "members" which says that the recorder only asked from time to time who leads. A short

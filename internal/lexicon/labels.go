@@ -22,8 +22,9 @@ func subjectOf(words []string) string {
 // NamesMachine reports whether a name suggests a server.
 func NamesMachine(name string) bool { return machineWords.matchesAny(Words(name)) }
 
-// NamesCircumstance reports whether a name suggests where, when or on what an operation ran, and nothing
-// about what it did. A count may be that of the rows that it changed.
+// NamesCircumstance reports whether a name suggests where, when or on what an operation ran, and
+// nothing about what it did. A name such as "count" is excluded, because it may hold the number of
+// rows that the operation changed.
 func NamesCircumstance(name string) bool {
 	words := Words(name)
 	subject := subjectOf(words)

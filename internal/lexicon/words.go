@@ -50,8 +50,8 @@ func newVocabulary(words string) vocabulary {
 	return v
 }
 
-// matchesAny reports whether a word of the vocabulary is among some words. Two neighbours also count as
-// one word, so "timed out" has timedout.
+// matchesAny reports whether a word of the vocabulary is among the given words. Two neighbours also
+// count as one word, so "timed out" has timedout.
 func (v vocabulary) matchesAny(words []string) bool {
 	for i, w := range words {
 		if v[w] {

@@ -13,7 +13,8 @@ var (
 	valueWidths = []int{16}
 )
 
-// canvasLabels returns a label for each width, for those texts that are longer than the last width.
+// canvasLabels maps each text that is longer than the last width to its shortened labels, one for
+// each width.
 func canvasLabels(texts []string, widths []int) map[string][]string {
 	texts = slices.Compact(slices.Sorted(slices.Values(texts)))
 	all := map[string][]string{}

@@ -229,7 +229,7 @@ func (f *copiesFigure) drawStates(all []divergence.Cell, top, height float64) {
 	}
 }
 
-// linesOf returns the lines of a cell's value, and those below it.
+// linesOf returns the lines of a cell's value, and the lines of the remarks below the value.
 func (f *copiesFigure) linesOf(cell divergence.Cell, moment int) (value, remarks []string) {
 	for _, remark := range cells.Remarks(cell) {
 		remarks = append(remarks, remarkStyleOf(cell).wrap(remark, f.roomOf(moment))...)

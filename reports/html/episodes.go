@@ -25,8 +25,7 @@ func listedEpisodes(in Input) []checker.Episode {
 
 // episodeMark says where an episode is in a picture. Times are microseconds.
 type episodeMark struct {
-	// Path and Key are indexes into those of the history, or -1. The key is that of its leader, or else
-	// that of its proof.
+	// Path and Key are indexes into the history's paths and keys, or -1. keyOf chooses the key.
 	Path int `json:"path"`
 	Key  int `json:"key"`
 	// From and To are when its first and last read returned.

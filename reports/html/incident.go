@@ -109,8 +109,8 @@ func (f *incidentFigure) nodeLabel(node string) string {
 	return nameStyle.labelsFor(slices.Concat(f.nodes, f.h.Nodes), figureLeft-figureMargin).Of(node)
 }
 
-// collectReads sets the reads, and the nodes that get a lane: those of the incident, and then others
-// that answered.
+// collectReads sets the reads, and the nodes that get a lane: first the nodes of the incident, and
+// then other nodes that answered.
 func (f *incidentFigure) collectReads() {
 	f.reads = map[string][]int32{}
 	var answered []string
@@ -167,7 +167,7 @@ func (f *incidentFigure) drawAxis(top, bottom float64) {
 	}
 }
 
-// termsInView returns the terms of the key's leaders, or else those of the cluster's.
+// termsInView returns the terms of the key's leaders, or else the terms of the cluster's leaders.
 func (f *incidentFigure) termsInView() []termBand {
 	all := f.termBands()
 	led := -1
@@ -318,7 +318,8 @@ func (f *incidentFigure) markOf(i int32) readMark {
 	return freshMark
 }
 
-// drawReads draws the wrong reads on top of the others, and of those that would overlap only one.
+// drawReads draws the wrong reads on top of the others. If several marks of one kind would overlap,
+// it draws only the first.
 func (f *incidentFigure) drawReads(reads []int32, y float64) {
 	const apart = 7
 	for mark := range readMarks {

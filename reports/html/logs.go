@@ -74,7 +74,7 @@ func newLogs(in Input, episodes []checker.Episode, moments []time.Duration) (log
 	return logs, note
 }
 
-// timesOfInterest returns the times around which the logs matter, besides those of episodes.
+// timesOfInterest returns the times around which the logs matter, besides the times of episodes.
 func (p *picture) timesOfInterest(anomalies []*anomaly) (all []time.Duration) {
 	add := func(microseconds ...float64) {
 		for _, us := range microseconds {

@@ -21,11 +21,12 @@ type messagesFigure struct {
 	lanes map[string]float64
 	// captions has the places that texts have taken.
 	captions []image.Rectangle
-	// taken has those of arrows.
+	// taken has the places that arrows have taken.
 	taken map[arrowPlace]bool
 }
 
-// arrowPlace has room for one arrow, besides those that begin a series.
+// An arrowPlace has room for one arrow. The first arrow of a series is drawn even if its place is
+// taken.
 type arrowPlace struct {
 	from, to string
 	look     messageLook
@@ -116,7 +117,8 @@ func (f *messagesFigure) inSeries(number int, draw func()) {
 	f.WriteString("</g>\n")
 }
 
-// drawNodeLine draws the line of a node with its faults, and above that of the incident's node its wrong reads.
+// drawNodeLine draws the line of a node with its faults. For the node of the incident, it also draws
+// the wrong reads above the line.
 func (f *messagesFigure) drawNodeLine(node string) {
 	y := f.lanes[node]
 	for i := range f.line.Faults {
@@ -133,7 +135,8 @@ func (f *messagesFigure) drawNodeLine(node string) {
 	f.svg.drawText(figureMargin, y+4, nameStyle, f.nodeLabel(node))
 }
 
-// drawSeries draws the first message boldly, and faintly those of the others for which there is room.
+// drawSeries draws the first message of a series boldly. It draws each later message faintly, if
+// there is room for it.
 func (f *messagesFigure) drawSeries(s messageSeries, maxDrawn int) {
 	span := f.x(inMicroseconds(s.last().Sent)) - f.x(inMicroseconds(s[0].Sent))
 	free := 0.0

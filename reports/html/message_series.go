@@ -125,7 +125,8 @@ func patternsOf(messages []*messagelog.Message) [][]*wordPattern {
 	return patterns
 }
 
-// wordsOfMessage returns the first words of a message. Those of binary data are its port and its size, roughly and exactly.
+// wordsOfMessage returns the first words of a message. A binary message has no words, so its port,
+// its rough size and its exact size stand in for them.
 func wordsOfMessage(m *messagelog.Message) []string {
 	if m.Text == "" {
 		return []string{m.Service(), strings.Repeat("|", bits.Len(uint(m.Size))), fmt.Sprint(m.Size)}

@@ -151,7 +151,7 @@ func (f *messagesFigure) chooseView(page *pageView, info *runs.Info, all []messa
 
 func (f *messagesFigure) isInView(us float64) bool { return f.ViewFrom <= us && us <= f.ViewTo }
 
-// messagesInView returns those that were sent or delivered in the time shown.
+// messagesInView returns the messages that were sent or delivered in the time shown.
 func (f *messagesFigure) messagesInView(all []messagelog.Message) (inView []*messagelog.Message) {
 	for i := range all {
 		m := &all[i]
@@ -162,7 +162,8 @@ func (f *messagesFigure) messagesInView(all []messagelog.Message) (inView []*mes
 	return inView
 }
 
-// seriesOf folds messages, apart from the very last of a run. One of those may have ended it.
+// seriesOf groups similar messages into series. The last few messages of a run stay separate,
+// because one of them may have ended the run.
 func (f *messagesFigure) seriesOf(messages []*messagelog.Message) []messageSeries {
 	const lastUnfolded = 6
 	folded := len(messages)

@@ -30,8 +30,8 @@ func drawStrips(c *divergence.Copies, perStrip int, title string) template.HTML 
 	return template.HTML(out.String()) // svg escapes all texts
 }
 
-// momentsToDraw returns the indexes of the necessary moments, and of the optional ones for which their strips have room.
-// Of these, it prefers those with an event.
+// momentsToDraw returns the indexes of the necessary moments, and of the optional ones for which
+// their strips have room. Among the optional moments, it prefers the ones with an event.
 func momentsToDraw(c *divergence.Copies, perStrip int) []int {
 	var necessary, eventful, others []int
 	for n, m := range c.Moments {

@@ -21,7 +21,8 @@ import (
 // Setting is the setting in run.json that names the scenario, if the run is one of its acts.
 const Setting = "scenario"
 
-// runInfo describes an act as a run. The story's verdict follows from it, as that of a later check does.
+// runInfo describes an act as a run. Both the story's own verdict and a later check of the stored
+// run follow from this description.
 func (s *Scenario) runInfo(index int, place systems.Place) runs.Info {
 	a := &s.Acts[index]
 	check := a.checkOptions()

@@ -20,7 +20,7 @@ const (
 	maxKept    = 5
 )
 
-// requestTrap takes requests off links.
+// A requestTrap intercepts requests on the simulated links.
 type requestTrap struct {
 	drops  bool
 	whole  *active

@@ -14,7 +14,7 @@ import (
 )
 
 // The methods in this file that return an error make one attempt, and are safe in any goroutine.
-// Kafka reports most failures inside a response, so they return those as errors too.
+// Kafka reports most failures inside a response, so they return such failures as errors too.
 
 const (
 	producerByteRate = "producer_byte_rate"

@@ -40,9 +40,10 @@ func (c *cluster) storeSecrets() {
 	})
 }
 
-// secrets returns the texts that no output about a secure cluster may contain: all passwords, and the
-// stored forms of the SCRAM credential and the password config. It reads those from ZooKeeper, which
-// must be running. Call it in the phase under test, since a controller may encrypt the config anew.
+// secrets returns the texts that no output about a secure cluster may contain: all passwords, and
+// the stored forms of the SCRAM credential and the password config. It reads the stored forms from
+// ZooKeeper, which must be running. Call it in the phase under test, since a controller may encrypt
+// the config anew.
 func (c *cluster) secrets() []string {
 	c.t.Helper()
 	secrets := []string{passwordConfigValue, passwordEncoderSecret}

@@ -9,7 +9,7 @@ import (
 
 // This file says what was taken and what was left.
 
-// A skipReason says why an entry was left.
+// A skipReason says why the search skipped a file or folder.
 type skipReason string
 
 // What was left for these reasons is known not to be another history, or not to be asked for.
@@ -55,7 +55,7 @@ const (
 	notUnderstood skipReason = "mentions leadership in a form that is not understood"
 )
 
-// skippedEntry is a file or folder that was left.
+// skippedEntry is a file or folder that the search skipped.
 type skippedEntry struct {
 	path string
 	why  skipReason

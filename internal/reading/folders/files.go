@@ -20,7 +20,7 @@ import (
 // headBytes is how much of a file decides what it is.
 const headBytes = 1 << 16
 
-// readHead returns how the text in a file begins, or why there is none.
+// readHead returns the beginning of the text in a file, or the reason why the file has no text.
 func readHead(path string) (head []byte, why skipReason) {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		if info.Mode()&os.ModeNamedPipe != 0 { // opening it would wait
@@ -92,8 +92,8 @@ func (s *search) addHistory(path string, test Test) {
 // report matches the beginning of a page, a picture, JUnit's XML, SARIF or verdict.json.
 var report = regexp.MustCompile(`(?i)^\s*((<\?xml[^>]*>\s*)?<(!doctype (html|svg)|html|svg|testsuite)|\{\s*("format":\s*\d+,\s*"verdict"|"\$schema":\s*"[^"]*sarif))`)
 
-// isReport reports whether a text is a report on a history. It quotes operations, but only those of a
-// history that is elsewhere.
+// isReport reports whether a text is a report on a history. A report quotes operations, but the
+// history that they belong to is in another file.
 func isReport(path string, head []byte) bool {
 	return slices.Contains(compressedToo(resultsFile), filepath.Base(path)) || report.Match(head)
 }
@@ -105,7 +105,7 @@ func (s *search) isHistory(path string, head []byte) bool {
 	return head != nil && !isReport(path, head) && (formats.IsHistoryWith(s.Read, head) || invokes.Match(head))
 }
 
-// visitFile takes or leaves a file, or keeps it for a second look.
+// visitFile takes a file, skips it, or keeps it for a second look.
 func (s *search) visitFile(path string) {
 	switch head, why := readHead(path); {
 	case why != "":
@@ -196,8 +196,8 @@ func (s *search) searchToEnd(path string) {
 	s.addHistory(path, Test{})
 }
 
-// scanTexts reads the texts to their ends, and takes those in which Kafka tells of leadership. A
-// rotated log may begin in a stack trace, and a console's output with other programs.
+// scanTexts reads the texts to their ends, and takes as logs the texts in which Kafka reports
+// leadership. A rotated log may begin in a stack trace, and a console's output with other programs.
 func (s *search) scanTexts() {
 	for _, path := range s.texts {
 		if why := s.scanForKafkaLog(path); why == "" {

@@ -63,7 +63,8 @@ type search struct {
 	texts   []string // files that begin like nothing known
 }
 
-// Search searches a folder and those below it, and follows links. Of a store, it takes the latest run.
+// Search searches a folder and its subfolders, and follows links. Of a store, it takes the latest
+// run.
 func Search(ctx context.Context, folder string, o Options) (*Found, error) {
 	folder = filepath.Clean(folder)
 	s := &search{Found: Found{Folder: folder}, Options: o, ctx: ctx, root: resolvePath(folder), seen: map[string]bool{}, settled: map[string]bool{}}
@@ -141,7 +142,7 @@ func containsAny(folder string, names ...string) bool {
 // IsRun reports whether a folder is a run of stalemate.
 func IsRun(folder string) bool { return containsAny(folder, runs.InfoFile) }
 
-// visitPath takes or leaves one entry.
+// visitPath takes or skips one file or folder.
 func (s *search) visitPath(path string) error {
 	s.entries++
 	if s.entries > maxEntries {
@@ -208,7 +209,7 @@ func (s *search) visitFolder(dir string) error {
 	return s.visitAll(paths)
 }
 
-// visitAll visits those of some paths that are neither taken nor left.
+// visitAll visits each path that the search has not yet taken or skipped.
 func (s *search) visitAll(paths []string) error {
 	for _, path := range paths {
 		if s.settled[path] {
@@ -286,7 +287,7 @@ func IsFolder(path string) bool {
 	return err == nil && info.IsDir()
 }
 
-// compressedToo returns the names, each followed by those of its compressed forms.
+// compressedToo returns the names, each followed by the names of its compressed forms.
 func compressedToo(names ...string) (all []string) {
 	for _, name := range names {
 		all = append(all, name, name+".gz", name+".zst")

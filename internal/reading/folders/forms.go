@@ -138,7 +138,7 @@ func (s *search) readEvents(path string, take func(*histories.Event)) error {
 
 var digestSeed = maphash.MakeSeed()
 
-// hashEvent sums up an event in a way that all forms agree on. They differ in quotes, in the order
+// hashEvent hashes an event in a way that all forms agree on. They differ in quotes, in the order
 // within maps and sets, and in whether a key is part of the value, so only the words count.
 func hashEvent(e *histories.Event, withValue bool) uint64 {
 	var h maphash.Hash
@@ -162,7 +162,7 @@ func hashEvent(e *histories.Event, withValue bool) uint64 {
 	return h.Sum64()
 }
 
-// existingPaths returns the paths of those names that a folder has. A link to nothing counts.
+// existingPaths returns the path of each name that exists in dir. A dangling link counts.
 func existingPaths(dir string, names []string) (paths []string) {
 	for _, name := range names {
 		path := filepath.Join(dir, name)

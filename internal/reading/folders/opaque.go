@@ -33,8 +33,8 @@ var signatures = []struct {
 // checked out as text.
 var annexPointer = regexp.MustCompile(`^(/|(\.\./)*\.git/)annex/objects/\S+\s*$`)
 
-// dataExtensions are those of formats in which programs save records. A file that has one and is
-// not text is encoded in a way that has no signature, as in history.jsonl.br or history.gob.
+// dataExtensions are the extensions of formats in which programs save records. A file that has one
+// and is not text is encoded in a way that has no signature, as in history.jsonl.br or history.gob.
 var dataExtensions = []string{"jsonl", "ndjson", "json", "edn", "csv", "tsv", "br", "gob", "pb", "msgpack", "cbor", "bson", "pickle", "pkl"}
 
 // whyNotSearchable returns why a file with this beginning cannot be searched as text, or "".

@@ -16,7 +16,8 @@ type assumption struct {
 	flags  string
 }
 
-// addAssumption notes the first such choice of a question. flags select it.
+// addAssumption records that the unsupported choice c gives another answer, unless the question
+// already has an assumption. flags select the choice.
 func (s *readingSearch) addAssumption(q *question, c choice, other Answer, flags Mapping) {
 	isAnswer := other == passes || other == fails || other == undecided || (other == notTried && s.answer == passes)
 	if isAnswer && c.support != excuse && !slices.ContainsFunc(s.assumed, func(a assumption) bool { return a.id == q.id }) {

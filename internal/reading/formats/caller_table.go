@@ -7,7 +7,7 @@ import "slices"
 type callerTable[V any] struct {
 	callers []caller
 	values  []V
-	more    map[caller]V // those that did not fit into the list
+	more    map[caller]V // the entries that did not fit into the list
 }
 
 const maxListedCallers = 32

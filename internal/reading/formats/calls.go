@@ -16,7 +16,7 @@ type calls struct {
 	named map[histories.Value]caller
 	names int
 	spare int
-	held  []*item // events that wait for the return of an operation; see hold
+	held  []*item // events that wait for the return of an operation; see holdOrEmit
 	last  caller  // of the latest call
 }
 
@@ -51,7 +51,8 @@ type call struct {
 	skipped bool
 }
 
-// pairCallAndReturn completes an event with what its other half says. It returns 0 if both are left out.
+// pairCallAndReturn matches a call with its return, and completes the event with what the other one
+// says. It returns 0 if both are left out.
 func (f *file) pairCallAndReturn(it *item, m meaning, skip string) (n int, err error) {
 	c := &f.calls
 	if c.named == nil {

@@ -47,7 +47,8 @@ const (
 	leaderRole
 	epochRole
 	roleCount
-	// wordRole is that of a signal which has no role, but for whose values the mapping has words.
+	// wordRole is given to a signal which has no other role, but for whose values the mapping has
+	// words.
 	wordRole
 )
 
@@ -69,14 +70,15 @@ type columns struct {
 	sole    [roleCount]*column // if get need not choose
 	signals []*signal
 	shapes  *shapes
-	// hasDurations and tellsRoles are those of the layout, which are too slow to ask for each record.
+	// hasDurations and tellsRoles cache the layout's methods of the same names, which are too slow
+	// to call for each record.
 	hasDurations, tellsRoles bool
 
 	row    int
-	inTurn []*column // the first of them are those of the record, in its order
-	filled int       // how many
-	// extra has the record's fields that an event keeps, watched the columns that the survey counts,
-	// and marked those that may leave the record out.
+	inTurn []*column // begins with the columns of the current record, in the record's order
+	filled int       // how many columns the current record has
+	// extra has the record's fields that an event keeps. watched has the columns that the survey
+	// counts, and marked has the columns that may cause the record to be left out.
 	extra           []histories.Field
 	watched, marked []*column
 	untried         bool   // see checkExtras

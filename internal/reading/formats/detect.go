@@ -180,7 +180,8 @@ func (l *layout) isTagged(s *sample, name string) bool {
 	})
 }
 
-// assignRoleToNamesakes gives a role to the best field, and to those that have its name in other objects.
+// assignRoleToNamesakes gives a role to the best field, and to the fields with the same name in
+// other objects.
 func (l *layout) assignRoleToNamesakes(role string, names ...[]string) {
 	all := l.findAll(role, slices.Concat(names...))
 	var same []string
@@ -192,7 +193,8 @@ func (l *layout) assignRoleToNamesakes(role string, names ...[]string) {
 	l.assignRole(role, same...)
 }
 
-// detectRequestAndResponseRoles finds the roles among the fields of requests and those of answers.
+// detectRequestAndResponseRoles finds the roles among the fields of requests (asked) and the fields
+// of responses (answered).
 func (l *layout) detectRequestAndResponseRoles(s *sample, asked, answered []string) error {
 	l.functionField(s, asked)
 	f := l.firstField("f")

@@ -70,8 +70,8 @@ func (f *file) operationWithDuration() (n int, err error) {
 	if !fits {
 		return 0, fmt.Errorf("expected a duration of less than 146 years, found %d; check --duration-unit", took.whole)
 	}
-	// A time in whole seconds says nothing about the milliseconds of the other end. If those were kept, two
-	// operations of one client in the same second would overlap.
+	// A time in whole seconds says nothing about the milliseconds of the other end. If the
+	// milliseconds were kept, two operations of one client in the same second would overlap.
 	length -= length % f.stampResolution
 	done.Time = call.Time
 	switch {

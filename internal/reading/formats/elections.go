@@ -240,9 +240,9 @@ const (
 
 // writeIndex has the writes of registers.
 type writeIndex struct {
-	// acknowledged has those of each key, in the order of their completions.
+	// acknowledged has the acknowledged writes of each key, in the order of their completions.
 	acknowledged map[int32][]*histories.Operation
-	// byValue has those that may have happened, in the order of their calls.
+	// byValue has the writes that may have happened, in the order of their calls.
 	byValue map[keyedValue][]*histories.Operation
 }
 

@@ -64,7 +64,6 @@ func (f *file) opensField(name string) bool {
 // errEnough ends a pass that is to read only the first records.
 var errEnough = errors.New("enough records")
 
-// addRecord takes the next record.
 func (f *file) addRecord(rec record) error {
 	if f.layout != nil && f.input.records != wholeFiles && f.converted >= f.input.records {
 		return errEnough
@@ -96,7 +95,7 @@ func (f *file) convertOrDeferError(rec record) error {
 	return nil
 }
 
-// finishFile finishes a file.
+// finishFile is called after the last record of a file.
 func (f *file) finishFile() error {
 	if len(f.raw) == 0 {
 		return &histories.InputError{File: f.name, Message: "expected a history, found no event"}
@@ -183,7 +182,6 @@ func (f *file) detectFileLayout() (*layout, *sample, error) {
 	return detectLayout(f.found.With(f.Mapping), f.raw, f.input.late[f.number])
 }
 
-// adoptLayout makes a layout the file's.
 func (f *file) adoptLayout(l *layout, s *sample) {
 	f.layout = l
 	l.consulted = f.usedWords

@@ -8,7 +8,7 @@
 //     open. The result is a layout.
 //   - The layout is compiled to columns, through which every record passes to become events.
 //   - Signals, such as a status or an error, say how each operation ended.
-//   - Events in the order of the file go straight to the builder. Those that are ordered by
+//   - Events in the order of the file go straight to the builder. Events that are ordered by
 //     time wait in a timeline, as compact operations.
 //
 // Two rules keep an answer from resting on a guess.
@@ -63,7 +63,7 @@ type Options struct {
 type Result struct {
 	History *histories.History
 	Notes   []string
-	// Direct is set if the events are those of the file, in its order.
+	// Direct is set if the history has the file's own events, in the file's order.
 	Direct bool
 	// ClientNames has the names that were replaced by numbers.
 	ClientNames []string
@@ -75,7 +75,7 @@ type Result struct {
 	Resignation string
 
 	initial   histories.Value
-	origin    int64 // the time in the files from which those of the history count
+	origin    int64 // the time in the files that is time 0 of the history
 	isStrict  bool  // no pass may rest on an assumption
 	questions []*question
 	// again reads the first records of each file with further choices. It is nil if that is impossible.

@@ -49,7 +49,8 @@ func (p idlePart) question() *question {
 	return q
 }
 
-// maxIdleParts limits how many are listed. One more is kept, to show that there are others.
+// maxIdleParts limits how many idle parts are listed. One more is kept, to show that there are
+// others.
 const maxIdleParts = 100
 
 // findIdleParts collects what no check reads of an event that is no operation.

@@ -14,11 +14,12 @@ type input struct {
 	sources []Source
 	// head is the reading of the beginning of the only source, if package histories might read it.
 	head *reading
-	// survey is that of the last reading, if it saw all records.
+	// survey is the survey of the last pass, if that pass saw all records.
 	survey *survey
 	// late has the records of each source that brought a new field after the sample.
 	late [][]record
-	// signals are those of all sources. One client's file may lack a flag that is omitted if false.
+	// signals has the signals of all sources together. One client's file may lack a flag that is
+	// omitted if false.
 	signals []roleOfField
 	// rolePlan is set once a pass has found roles on answers.
 	rolePlan   *rolePlan
@@ -47,7 +48,7 @@ func (in *input) mayBeReadAgain(o Options) bool {
 // isShort reports whether the first source costs next to nothing to keep.
 func (in *input) isShort() bool { return len(in.sources[0].Text.Head()) < 32<<10 }
 
-// makeRereadable makes all sources ones that can be read again.
+// makeRereadable prepares all sources for being read more than once.
 func (in *input) makeRereadable() error {
 	for i := range in.sources {
 		if err := in.sources[i].makeRereadable(); err != nil {

@@ -91,7 +91,8 @@ func filterNames(names []string, keep func(string) bool) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !keep(name) })
 }
 
-// lastPart returns the name of a field without those of the objects in which it stands.
+// lastPart returns the name of a field without the names of the enclosing objects: "key" for
+// "input.key".
 func lastPart(name string) string { return name[strings.LastIndexByte(name, '.')+1:] }
 
 // isCalled reports whether a field has one of some folded names.
@@ -188,12 +189,12 @@ func (s *sample) valuesOf(name string) []histories.Value {
 	return s.values[name]
 }
 
-// anyValue reports whether a field has such a value in some record.
+// anyValue reports whether, in some record, a field has a value that satisfies a predicate.
 func (s *sample) anyValue(name string, such func(histories.Value) bool) bool {
 	return name != "" && slices.ContainsFunc(s.valuesOf(name), such)
 }
 
-// allValues reports whether a field has values, and only such ones.
+// allValues reports whether a field has values, and all of them satisfy a predicate.
 func (s *sample) allValues(name string, such func(histories.Value) bool) bool {
 	return s.anyValue(name, such) && !s.anyValue(name, func(v histories.Value) bool { return !such(v) })
 }
@@ -465,7 +466,7 @@ func (l *layout) describeFields(s *sample) {
 	}
 }
 
-// listFirstNames lists the first names.
+// listFirstNames joins names for a message, and cuts the list off after 300 characters.
 func listFirstNames(names []string) string {
 	return cmp.Or(fmt.Sprintf("%.300s", strings.Join(names, ", ")), "no field")
 }

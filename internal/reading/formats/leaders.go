@@ -20,8 +20,8 @@ const (
 // mattersForRegisters reports whether package histories looks at an additional field of a read or a write.
 func mattersForRegisters(f histories.Field) bool { return f == finalMark || f.Name == shardField }
 
-// acceptShards takes the field shard from those without a role, if leaders lead its values. Where operations have no
-// keys, it may still be their key.
+// acceptShards removes the field shard from the list of fields without a role, if leaders lead its
+// values. Where operations have no keys, it may still be their key.
 func (r *reading) acceptShards(h *histories.History) {
 	if !h.HasShards() || (h.Keys[0].IsNil() && len(h.Data.StepKeys()) == 0) {
 		return

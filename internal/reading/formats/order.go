@@ -54,8 +54,8 @@ func (r *reading) askAboutOrder(h *histories.History, source *Source) {
 // Interval is an operation with the times of its two events.
 type Interval struct{ Call, Return histories.Event }
 
-// FromIntervals returns the history of operations that only their times order, as porcupine
-// does: operations that touch are concurrent, even those of one client.
+// FromIntervals returns the history of operations that only their times order, as porcupine does:
+// operations that touch are concurrent, even if they belong to one client.
 func FromIntervals(all []Interval) (*histories.History, error) {
 	r := new(input).newReading(Options{Unit: time.Nanosecond})
 	r.intervals = true

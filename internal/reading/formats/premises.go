@@ -15,7 +15,7 @@ type factTest uint8
 // premises are the facts on which the conversion of records has relied so far.
 //
 // A record is converted before the later ones are known. So facts are taken from an earlier survey:
-// at first from that of the first records. If all records together contradict one of them, the history
+// at first from the survey of the first records. If all records together contradict one of them, the history
 // is read again with the whole survey.
 type premises struct {
 	earlier *survey

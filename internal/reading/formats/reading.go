@@ -53,7 +53,7 @@ type reading struct {
 	// What answers say about leaders.
 	roleAnswers   roleAnswers
 	placedAnswers []placedAnswer
-	insertions    []insertion // those of the plan that are still to come
+	insertions    []insertion // the planned insertions that are still to come
 	delivered     int32       // events of the files
 	roleFields    []string
 	roleAdvice    string // see Result.RoleAdvice
@@ -94,7 +94,7 @@ type reading struct {
 	steps     memo[string, string]
 	absences  memo[histories.Value, bool]
 	zeroAsNil bool              // the present cas has an expected value, which may have been read as none
-	timeline  *timeline         // nil while the order is that of the file
+	timeline  *timeline         // nil while events keep the file's order
 	sessions  []int32           // see rejoinClients
 	take      func(*item) error // receives the events in their final order
 	converts  bool              // take needs all additional fields

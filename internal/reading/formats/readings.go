@@ -22,8 +22,8 @@ func IsDoubtful(err error) bool {
 	return ok && bad.Code == CodeDoubtful
 }
 
-// maxReadings limits how often one history is read and checked for supported choices, and likewise for
-// the others.
+// maxReadings limits how often one history is read and checked for supported choices, and separately
+// for unsupported choices.
 const maxReadings = 32
 
 // An Agreement is what remains to be said about an answer that all supported readings give.
@@ -58,8 +58,8 @@ func (r Result) Confirm(first Judgement, judge Judge) (Agreement, error) {
 // A branch is a reading that gave the first answer, and the questions that it left open.
 type branch struct {
 	chosen        Mapping // all choices so far
-	departing     Mapping // those of them that are not the first of their question
-	isUnsupported bool    // some choice is
+	departing     Mapping // only the choices that are not the first of their question
+	isUnsupported bool    // one of the choices is unsupported
 	questions     []*question
 	// These are set when it has been checked. The queue does not keep them, since a history is large.
 	reading Reading
@@ -77,8 +77,9 @@ type readingSearch struct {
 	dispute                         *Dispute
 }
 
-// tryOtherChoices tries the other choices of each question of a branch. The questions before it keep their first
-// choice, and those after it stay open. So every combination is tried once.
+// tryOtherChoices tries the other choices of each question of a branch. While it varies one
+// question, the earlier questions keep their first choice, and the later questions stay open. So
+// every combination is tried once.
 func (s *readingSearch) tryOtherChoices(b branch) (agreeing []branch, err error) {
 	for _, q := range b.questions {
 		answers := []Answer{s.answer}

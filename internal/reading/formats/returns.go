@@ -22,7 +22,8 @@ func possibleReturns(f string) []string {
 	return []string{none}
 }
 
-// handleChangeResult handles what a change returned.
+// handleChangeResult interprets the output of an operation that changes a value, such as a write or
+// an add. It adds a question if the output could mean several things.
 func (f *file) handleChangeResult(call, done *item, output histories.Value) error {
 	if f.isEcho && f.cols.hasRole(outputRole) && output == call.Value && isNumber(output) {
 		f.askAboutEcho(call.F)

@@ -39,7 +39,8 @@ func (r *reading) resolveRevisions(h *histories.History, file string) {
 	}
 }
 
-// readsRevisionsOfOtherKeys reports whether no two keys share a version, and yet a read has that of another key.
+// readsRevisionsOfOtherKeys reports whether no two keys share a version, and yet a read has a
+// version that belongs to another key.
 func readsRevisionsOfOtherKeys(h *histories.History) (found bool) {
 	keyOf := map[int64]int32{}
 	for i := range h.Operations {

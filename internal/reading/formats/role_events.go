@@ -43,7 +43,7 @@ func (s roleSighting) position() int32 {
 	return s.Completed
 }
 
-// An insertion is an event, and its place among those of the files.
+// An insertion is an event, and its place among the events of the files.
 type insertion struct {
 	event    histories.Event
 	position int32

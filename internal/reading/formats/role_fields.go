@@ -53,7 +53,7 @@ func stateOfFlag(v histories.Value, ifSet nodeState) nodeState {
 	return leading
 }
 
-// isAboutLeaders reports whether a field role is one of those that this file reads.
+// isAboutLeaders reports whether a field role is one of the roles that this file reads.
 func isAboutLeaders(role string) bool { return slices.Contains(roleNames[stateRole:], role) }
 
 // stateNames are the folded names of fields that hold the role only if their values are words for one.

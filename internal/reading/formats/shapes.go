@@ -9,7 +9,8 @@ type shapes struct {
 	fields    map[string]*seenIn
 }
 
-// seenIn has the bits of the shapes in which a field had a value, and of those in which it was filled.
+// seenIn has the bits of the shapes in which a field had a value, and of the shapes in which it was
+// filled.
 type seenIn struct{ present, filled uint64 }
 
 func newShapes() *shapes {

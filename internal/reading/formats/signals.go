@@ -28,7 +28,7 @@ type signalValue struct {
 	hasResult bool            // the record is a read that returned a value
 }
 
-// A signalMeaning is what an utterance means.
+// A signalMeaning is what a signalValue means.
 type signalMeaning struct {
 	meaning meaning // happened, if it has no objection
 	weight  weight
@@ -199,7 +199,7 @@ func (f *file) tellsOutcomeOf(function string) bool {
 	})
 }
 
-// holdsFor reports whether a fact holds for a signal and the function of an utterance.
+// holdsFor reports whether a fact holds for a signal and the function of a signalValue.
 func (f *file) holdsFor(test factTest, s *signal, u signalValue) bool {
 	return f.holds(fact{test: test, function: u.function, field: s.name})
 }

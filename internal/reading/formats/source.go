@@ -20,7 +20,7 @@ type Source struct {
 	Reopen func() (*histories.Plaintext, io.Closer, error)
 }
 
-// makeRereadable makes a source one that can be read again.
+// makeRereadable prepares a source for being read more than once.
 func (s *Source) makeRereadable() error {
 	if s.Reopen != nil {
 		return nil

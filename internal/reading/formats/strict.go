@@ -28,8 +28,8 @@ func StandardWords() map[string][]string {
 	return words
 }
 
-// isStandardName reports whether the name of a field is that of a role, a position in a list, or the tag
-// of a variant, as in {"Put": …} or {"Ok": …}.
+// isStandardName reports whether the name of a field is a usual name for a role, a position in a
+// list, or the tag of a variant, as in {"Put": …} or {"Ok": …}.
 func isStandardName(name string) bool {
 	last := foldName(lastPart(name))
 	if last == "" || isDigits(last) || usualWords[last] != 0 || functions.Named(synonymOf(last)).Known() || isCalled(name, slices.Concat(contents, results, tags)...) {

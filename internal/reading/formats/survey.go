@@ -92,7 +92,7 @@ func (s *survey) findGroup(function string, calls bool) *group {
 // maxGroups is more than the builder accepts: it limits the number of functions.
 const maxGroups = 600
 
-// countRecord adds a record to its group, and returns that.
+// countRecord adds a record to its group, and returns the group.
 func (s *survey) countRecord(function string, calls bool, record tally) *group {
 	g := s.findGroup(function, calls)
 	if g == nil {
@@ -162,7 +162,8 @@ func (s *survey) countReturns(function string) tally {
 	return tally{}
 }
 
-// anyReturnHas reports whether the returns of some function of a kind have such a value in a field.
+// anyReturnHas reports whether a field has a value that satisfies such, in the returns of some
+// function that satisfies kind.
 func (s *survey) anyReturnHas(kind func(function string) bool, field string, such func(histories.Value) bool) bool {
 	return slices.ContainsFunc(s.groups, func(g *group) bool {
 		return !g.calls && kind(g.function) && g.fields[field] != nil && g.fields[field].hasValue(such)
@@ -171,12 +172,12 @@ func (s *survey) anyReturnHas(kind func(function string) bool, field string, suc
 
 func anyFunction(string) bool { return true }
 
-// hasValue reports whether some listed value is such.
+// hasValue reports whether some listed value satisfies a predicate.
 func (u *usage) hasValue(such func(histories.Value) bool) bool {
 	return slices.ContainsFunc(u.values, func(c *valueCount) bool { return such(c.value) })
 }
 
-// hasOnly reports whether there are values, and all are such.
+// hasOnly reports whether there are values, and all of them satisfy a predicate.
 func (u *usage) hasOnly(such func(histories.Value) bool) bool {
 	return u.all > 0 && !u.many && !u.hasValue(func(v histories.Value) bool { return !such(v) })
 }

@@ -176,8 +176,8 @@ type keyedValue struct {
 	value histories.Datum
 }
 
-// countSuspiciousReads counts the reads that returned an old value of their key, and those that returned one that was
-// never written to it. This is an estimate, and no check.
+// countSuspiciousReads counts the reads that returned an old value of their key, and the reads that
+// returned a value that was never written to it. This is an estimate, and no check.
 func countSuspiciousReads(h *histories.History) (stale, unwritten int) {
 	const maxRecentChanges = 64
 	changes := make([][]*histories.Operation, len(h.Keys))

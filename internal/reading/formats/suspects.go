@@ -13,8 +13,8 @@ import (
 // these, a function decides from its values whether that is possible. Together they make one question
 // about the field.
 
-// These names give a field its role, although it is not detected: the field is a measurement, or the node.
-// A name with a unit of time is that of a measurement too.
+// These names give a field its role, although it is not detected: the field is a measurement, or the
+// node. A name with a unit of time counts as a measurement too.
 var (
 	measurementNames = []string{"latency", "duration", "elapsed", "attempt", "attempts", "retries", "retried"}
 	serverNames      = []string{"server", "replica", "host", "endpoint", "dc", "datacenter"}

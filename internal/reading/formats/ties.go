@@ -95,7 +95,7 @@ func (t *timeline) keptHandovers(edges []edge) (kept []handover) {
 	return kept
 }
 
-// findHandovers returns those among some events of the same time.
+// findHandovers returns the handovers among events that have the same time.
 func (t *timeline) findHandovers(edges []edge) (all []handover) {
 	for _, e := range edges {
 		if e.id < 0 || e.id%2 == 1 {

@@ -23,7 +23,7 @@ type timeline struct {
 	recent  memo[label, int32]
 
 	file     string
-	byNumber map[int]*client // those of this file
+	byNumber map[int]*client // the clients of this file
 	taken    map[int]bool    // the numbers of all files
 	unused   int             // above all of them
 }
@@ -39,8 +39,8 @@ type span struct {
 	events       [2]half // the call and the completion
 	key          histories.Datum
 	version      int64 // plus one
-	client, turn int32 // turn is its place among those of the client
-	number       int32 // that of the client in the history
+	client, turn int32 // turn is its place among the client's operations
+	number       int32 // the client's number in the history
 	outcome      histories.Type
 }
 
@@ -165,7 +165,7 @@ func (t *timeline) addEvent(it *item, extras bool) error {
 	return nil
 }
 
-// unpackEvent unpacks an event of an operation.
+// unpackEvent fills it with the call or completion that e stands for.
 func (t *timeline) unpackEvent(it *item, e edge) {
 	s := t.span(int32(e.id / 2))
 	h := &s.events[e.id%2]

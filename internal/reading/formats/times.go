@@ -75,7 +75,7 @@ var dateLayouts = []string{
 	"2006/01/02 15:04:05", "20060102T150405Z0700",
 }
 
-// parseStamp reads a number or an ISO 8601 time. unit is that of numbers, if it is known.
+// parseStamp reads a number or an ISO 8601 time. unit is the unit of a plain number, if it is known.
 func parseStamp(v histories.Value, unit time.Duration) (stamp, error) {
 	if n, ok := v.AsInt(); ok || v.IsNil() {
 		return stamp{whole: n, unit: int32(unit), known: ok}, nil
@@ -187,7 +187,8 @@ type dateCache struct {
 	whole      int64
 }
 
-// parse is parseStamp with a short way for such dates.
+// parse is like parseStamp, but is faster for a date that differs from the cached one only in its
+// fraction of a second.
 func (s *dateCache) parse(v histories.Value, unit time.Duration) (stamp, error) {
 	const n = len("2006-01-02T15:04:05.")
 	text, _ := v.AsString()

@@ -44,7 +44,8 @@ func (l *layout) findRegisters(s *sample) (found bool, others []string) {
 
 func isOfFaults(c *columns) bool { return isFaultProcess(c.get(processRole)) }
 
-// isFaultProcess reports whether a process is one of those that record faults and leaders.
+// isFaultProcess reports whether a process is the nemesis or the cluster, which record faults and
+// leaders.
 func isFaultProcess(process histories.Value) bool {
 	name, _ := process.Name()
 	return foldName(name) == histories.Nemesis.Name || foldName(name) == histories.Cluster.Name

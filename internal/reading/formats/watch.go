@@ -42,7 +42,7 @@ func (r *reading) surveyChange(call *item) {
 // maxWatchedObjectSize is the size of an object without a role up to which its entries are counted too.
 const maxWatchedObjectSize = 500
 
-// surveyIdle counts a field that has no role. value is that of the operation.
+// surveyIdle counts a field that has no role. value is the operation's own value.
 func (r *reading) surveyIdle(g *group, f histories.Field, value histories.Value, record tally, show func() example) {
 	idle := r.idleField(f.Name)
 	if idle.isIgnored || (idle.hint == lexicon.Result && f.Value == value) {

@@ -169,7 +169,7 @@ func (m *Mapping) hasWordsAt(prefix string) bool {
 	return false
 }
 
-// synonyms maps folded names of functions to those of the models.
+// synonyms maps folded names of functions to the names that the models use.
 var synonyms = map[string]string{
 	"get": "read", "put": "write", "set": "write", "del": "delete",
 	"addandget": functions.AddAndGet.Name(), "compareandset": "cas", "compareandswap": "cas", "broadcast": "add",

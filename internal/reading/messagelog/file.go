@@ -121,7 +121,7 @@ func parseMessage(line string) (Message, error) {
 	return m, f.err
 }
 
-// fieldReader reads those of a line from left to right, and keeps the first error.
+// fieldReader reads the fields of a line from left to right, and keeps the first error.
 type fieldReader struct {
 	last, rest string
 	taken      int

@@ -15,7 +15,8 @@ import (
 
 // Message is a packet, or what one call has written to a connection.
 type Message struct {
-	// Number counts from 1. CopyOf is that of the packet which the network has duplicated, or 0.
+	// Number counts from 1. CopyOf is the Number of the packet which the network has duplicated, or
+	// 0.
 	Number, CopyOf int
 	From, To       string
 	// Protocol is tcp or udp. Port is the one that was dialled, also for a reply on a connection. It is 0 if

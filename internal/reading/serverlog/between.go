@@ -7,7 +7,8 @@ import (
 )
 
 // Rarest returns the lines between two times in their order, and how many it left out. If there are
-// more than most, it keeps those about a change of role and then the rarest, each shape once for each node.
+// more than maxLines, it keeps the lines about a change of role and then the rarest lines, each
+// shape once for each node.
 func (g Log) Rarest(from, to time.Duration, maxLines int) (lines []Line, leftOut int, err error) {
 	c, err := g.countShapes()
 	if err != nil {

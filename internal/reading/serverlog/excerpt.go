@@ -8,7 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-// An Entry is a line together with those that continue it, such as a stack trace.
+// An Entry is a line together with the lines that continue it, such as a stack trace.
 type Entry struct {
 	Line
 	More []string
@@ -20,7 +20,8 @@ type Entry struct {
 // Excerpt is as much of a log as fits into some room.
 type Excerpt struct {
 	Entries []Entry
-	// Lines counts all lines, and LeftOut those that did not fit, by the second in which they arrived.
+	// Lines counts all lines. LeftOut counts the lines that did not fit, by the second in which they
+	// arrived.
 	Lines   int
 	LeftOut map[int]int
 	// Quotes has the quotes for each focus of the request.

@@ -135,7 +135,8 @@ func (f *Follower) Close() error {
 // outputs are the files in a node's folder that have what it prints, and what the user's clients of it print.
 var outputs = []struct{ file, suffix string }{{runfolder.ServerLog, ""}, {"node.log", ""}, {"clients.log", "/clients"}}
 
-// DataSuffix ends the name of a folder beside that of a node, in which the node keeps its data.
+// DataSuffix ends the name of the folder in which a node keeps its data. That folder is beside the
+// node's own folder.
 const DataSuffix = ".data"
 
 // openNewLogs opens the new logs in the folders of dir. A folder without any may hold more nodes, such as
@@ -231,7 +232,7 @@ func (f *Follower) markOf(text string) (mark checker.QuoteKind, key string) {
 	return "", ""
 }
 
-// truncateText shortens a text to at most so many bytes, and says so with an ellipsis.
+// truncateText shortens a text to at most maxBytes, and marks the cut with an ellipsis.
 func truncateText(text string, maxBytes int) string {
 	if len(text) <= maxBytes {
 		return text

@@ -41,7 +41,8 @@ type Line struct {
 	Text string
 }
 
-// isContinuation reports whether a line belongs to the one before it, as those of a stack trace do.
+// isContinuation reports whether a line belongs to the one before it, as the lines of a stack trace
+// do.
 func (l Line) isContinuation() bool { return l.Text == "" || l.Text[0] == ' ' || l.Text[0] == '\t' }
 
 // changesRole reports whether a line says that its node begins or ceases to lead.

@@ -11,7 +11,7 @@ import (
 const (
 	// maxRareLineDistance is how far from a finding a rare line may be.
 	maxRareLineDistance = 2 * time.Second
-	// maxQuoteBytes is in bytes.
+	// maxQuoteBytes is the length at which a quoted line is cut.
 	maxQuoteBytes = 400
 )
 
@@ -111,7 +111,7 @@ func (c *shapeCounts) rareNear(node string, from, to time.Duration, room int) *q
 // maxStepDownDelay is how long after its last stale answer a leader may give up. Its clients may have left it long before.
 const maxStepDownDelay = time.Minute
 
-// quoteSlots returns what is wanted for a focus.
+// quoteSlots returns one slot for each kind of line that should be quoted for a focus.
 func (c *shapeCounts) quoteSlots(x Focus) []*quoteSlot {
 	fatal := &quoteSlot{kind: checker.QuoteFatal, room: 1, cost: func(l Line, f frequency) (float64, bool) {
 		since := x.From

@@ -21,7 +21,7 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// actionTimeout is how long anything that a page is asked for may take.
+// actionTimeout limits each action on a page.
 const actionTimeout = time.Minute
 
 // Screen is what a page is looked at on.

@@ -87,8 +87,8 @@ func withoutOptionalMoments(c *divergence.Copies) *divergence.Copies {
 	return part
 }
 
-// clearContext empties the cells of other operations. It keeps those which say that a write is still the newest, and
-// the sums of a counter, which belong to no operation.
+// clearContext empties the cells of other operations. It keeps the cells which say that a write is
+// still the newest, and the sums of a counter, which belong to no operation.
 func clearContext(lane divergence.Lane, isProof func(divergence.Cell) bool) {
 	for n, cell := range lane.Cells {
 		if cell.Index != nil && !isProof(cell) && !ContinuesWrite(lane, n) {

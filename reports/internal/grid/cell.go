@@ -18,7 +18,8 @@ type Cell struct {
 	Off     []string      `json:"guards_off,omitempty"`
 	// Refused says why the system cannot have the trouble.
 	Refused string `json:"refused,omitempty"`
-	// Runs counts those with a verdict, and Moments those of them in which the trouble's moment came.
+	// Runs counts the runs with a verdict. Moments counts how many of these runs triggered the
+	// trouble.
 	Runs       int                   `json:"runs"`
 	Moments    int                   `json:"moments"`
 	Verdicts   map[checker.Class]int `json:"verdicts,omitempty"`
@@ -135,7 +136,7 @@ func lagText(ms float64) string {
 	return fmt.Sprintf("%.0f s", ms/1000)
 }
 
-// Guards names those that were off, if any were.
+// Guards names the guards that were off, if any were.
 func (e Entry) Guards() string {
 	if e.Cell == nil || len(e.Off) == 0 {
 		return ""

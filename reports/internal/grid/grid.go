@@ -55,7 +55,7 @@ func Of(cells []Cell) (g Grid) {
 	return g
 }
 
-// positionInOrder puts a name that is not in the order last.
+// positionInOrder returns a sort key for a name. A name that is not in order sorts last.
 func positionInOrder(order []string, name string) int {
 	if i := slices.Index(order, name); i >= 0 {
 		return i

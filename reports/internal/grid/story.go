@@ -58,10 +58,11 @@ func (r Row) Sentences() []string {
 	return []string{"Faults of all kinds hit at random, and aim at no moment."}
 }
 
-// Stories returns those that stand side by side. Of two runs of push, it has the one without the guard.
+// Stories returns the stories that a report shows side by side. If a system ran both with and
+// without a guard, it returns the story without the guard.
 func (r Row) Stories() []Story { return r.selectStories(false) }
 
-// FurtherStories returns the others.
+// FurtherStories returns the stories that Stories leaves out.
 func (r Row) FurtherStories() []Story { return r.selectStories(true) }
 
 func (r Row) selectStories(further bool) (all []Story) {
