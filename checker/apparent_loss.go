@@ -81,8 +81,8 @@ func describeApparentLoss(h *histories.History, loss incident.ApparentLoss) stri
 	if key := h.Keys[first.Read.Key]; !key.IsNil() {
 		subject = h.KeyLabel(key)
 	}
-	return fmt.Sprintf("%s to be lost. At %.1f s, %s went back from %s to %s, and the newer values were never read again",
-		count, float64(first.Read.Return)/1e9, subject, h.Label(h.Data.Unpack(first.From.Result)), h.Label(h.Data.Unpack(first.Read.Result)))
+	return fmt.Sprintf("%s to be lost. At %s, %s went back from %s to %s, and the newer values were never read again",
+		count, words.Moment(first.Read.Return, first.Read.Completed), subject, h.Label(h.Data.Unpack(first.From.Result)), h.Label(h.Data.Unpack(first.Read.Result)))
 }
 
 // describeLackedWrite describes a write that may be lost, with the read that lacked it.

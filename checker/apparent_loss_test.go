@@ -19,7 +19,7 @@ func warningOfApparentLoss(h *histories.History, v *Verdict) string {
 func TestWritesThatAppearToBeLost(t *testing.T) {
 	// Client 0 uses the node a, and client 1 uses b.
 	for _, test := range []struct{ rule, steps, want string }{
-		{"a rollback", "a write 1; start-isolate; a write 2; a write 3; 1: b read 3; 1: b read 1; a write 4; 1: b read 4", "2 acknowledged writes appear to be lost. At 0.0 s, k went back from 3 to 1"},
+		{"a rollback", "a write 1; start-isolate; a write 2; a write 3; 1: b read 3; 1: b read 1; a write 4; 1: b read 4", "2 acknowledged writes appear to be lost. At 0 ms, k went back from 3 to 1"},
 		{"no fault", "a write 1; a write 2; a write 3; 1: b read 3; 1: b read 1; a write 4; 1: b read 4", ""},
 		{"lag", "a write 1; start-isolate; a write 2; a write 3; a read 3; 1: b read 1; a write 4; 1: b read 4", ""},
 		{"the newer value returns", "a write 1; start-isolate; a write 2; a write 3; 1: b read 3; 1: b read 1; a read 3", ""},
@@ -29,8 +29,8 @@ func TestWritesThatAppearToBeLost(t *testing.T) {
 		{"the old value is read twice", "a write 1; start-isolate; a write 2; 1: b read 2; 1: b read 1; a read 1; a write 4; 1: b read 4", "1 acknowledged write appears to be lost"},
 		{"a node is stuck", "a write 1; start-isolate; a write 2; 1: b read 2; 1: b read 1; a write 4; a read 4; 1: b read 1", ""},
 		{"the first node and client", "a write 1; start-isolate; a write 2; a read 2; a read 1; a write 4; a read 4", "1 acknowledged write appears to be lost"},
-		{"the first of two is named", "a write 1; start-isolate; a write 2; 1: b read 2; 1: b read 1; a write 3; a write 4; 1: b read 4; 1: b read 3; a write 5; 1: b read 5", "2 acknowledged writes appear to be lost. At 0.0 s, k went back from 2 to 1"},
-		{"unless it undid nothing", "a write 1; start-isolate; a write 2; 1: b read 2; a write 3; 1: b read 1; a read 3; a write 4; a write 5; 1: b read 5; 1: b read 4; a write 6; 1: b read 6", "1 acknowledged write appears to be lost. At 0.0 s, k went back from 5 to 4"},
+		{"the first of two is named", "a write 1; start-isolate; a write 2; 1: b read 2; 1: b read 1; a write 3; a write 4; 1: b read 4; 1: b read 3; a write 5; 1: b read 5", "2 acknowledged writes appear to be lost. At 0 ms, k went back from 2 to 1"},
+		{"unless it undid nothing", "a write 1; start-isolate; a write 2; 1: b read 2; a write 3; 1: b read 1; a read 3; a write 4; a write 5; 1: b read 5; 1: b read 4; a write 6; 1: b read 6", "1 acknowledged write appears to be lost. At 0 ms, k went back from 5 to 4"},
 		{"another node replays", "a write 1; a write 2; start-isolate; a write 3; 1: b read 3; a read 2; 1: b read 1; a write 4; 1: b read 4", ""},
 		{"some value is written twice", "a write 5; a write 5; a write 1; start-isolate; a write 2; 1: b read 2; 1: b read 1; a write 4; 1: b read 4", "1 acknowledged write appears to be lost"},
 		{"a value is written again", "a write 1; start-isolate; a write 2; 1: b read 2; a write 1; 1: b read 1", ""},

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 )
 
 // This is the only file that sets the class, the answer, the reason and the doubts of a verdict.
@@ -299,7 +300,7 @@ func (v *Verdict) LimitOutages(limit time.Duration) *OutageLimit {
 		}
 		for i := range v.Outages {
 			if o := &v.Outages[i]; o.LengthMS == longest.MS {
-				l.Reason = fmt.Sprintf("%s, from %.1f s on", o.Summary(), *o.FromMS/1000)
+				l.Reason = fmt.Sprintf("%s, from %s on", o.Summary(), timetext.Time(timetext.FromMS(*o.FromMS)))
 				break
 			}
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 )
 
 // warnOfDeposedController warns if a controller (the leader of the whole cluster, as in Kafka)
@@ -37,7 +38,7 @@ func (v *Verdict) warnOfDeposedController(h *histories.History) {
 		}
 		if overlap := time.Duration(until - next.Began.Latest); overlap > longest {
 			longest = overlap
-			text = fmt.Sprintf("the deposed controller %s stayed active for %.1f s after %s took over, which no read can show", old.Node, overlap.Seconds(), next.Node)
+			text = fmt.Sprintf("the deposed controller %s stayed active for %s after %s took over, which no read can show", old.Node, timetext.Length(overlap), next.Node)
 		}
 	}
 	if text != "" {

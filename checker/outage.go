@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/outage"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 )
 
 // Package outage measures when a system did not serve its clients. This file has the public types
@@ -164,12 +165,7 @@ func (o *Outage) Summary() string {
 }
 
 // outageLength formats milliseconds.
-func outageLength(ms float64) string {
-	if ms < 1000 {
-		return fmt.Sprintf("%.4g ms", ms)
-	}
-	return fmt.Sprintf("%.1f s", ms/1000)
-}
+func outageLength(ms float64) string { return timetext.Length(timetext.FromMS(ms)) }
 
 // describe returns the value for Outage.Text.
 func (o *Outage) describe() string {
@@ -186,7 +182,7 @@ func (o *Outage) describe() string {
 	if len(faults) > 0 {
 		under = "under " + strings.Join(faults, " and ")
 	}
-	what := fmt.Sprintf("From %.1f s to %.1f s %s, %s.", *o.FromMS/1000, *o.ToMS/1000, o.Summary(), under)
+	what := fmt.Sprintf("From %s to %s %s, %s.", timetext.Time(timetext.FromMS(*o.FromMS)), timetext.Time(timetext.FromMS(*o.ToMS)), o.Summary(), under)
 	if o.Of == Leading {
 		return what
 	}

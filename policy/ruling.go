@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 )
 
 // Ruling is the result of checking a verdict against a policy, or against its own
@@ -301,4 +302,4 @@ func reads(n int) string {
 }
 
 // ms formats milliseconds.
-func ms(x float64) string { return fmt.Sprintf("%g ms", x) }
+func ms(x float64) string { return timetext.Exact(timetext.FromMS(x)) }

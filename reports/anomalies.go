@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
 
@@ -273,7 +274,7 @@ func secondsCell(ms *float64) string {
 	if ms == nil {
 		return "-"
 	}
-	return strconv.FormatFloat(*ms/1000, 'f', 6, 64)
+	return timetext.SecondsWithoutUnit(timetext.FromMS(*ms), 6)
 }
 
 // Deed returns what an operation did: write r1 57, read r1 -> 41, cas r1 41 -> 57.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
 
@@ -18,9 +19,9 @@ func Seconds(ms *float64) string {
 		return "-"
 	}
 	if *ms < 100 {
-		return strconv.FormatFloat(*ms/1000, 'f', 3, 64)
+		return timetext.SecondsWithoutUnit(timetext.FromMS(*ms), 3)
 	}
-	return strconv.FormatFloat(*ms/1000, 'f', 1, 64)
+	return timetext.SecondsWithoutUnit(timetext.FromMS(*ms), 1)
 }
 
 // Oldest formats the staleness of an episode in milliseconds.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
 
@@ -60,7 +61,7 @@ func secondsToHundredths(ms *float64) string {
 	if ms == nil {
 		return "-"
 	}
-	return strconv.FormatFloat(*ms/1000, 'f', 2, 64)
+	return timetext.SecondsWithoutUnit(timetext.FromMS(*ms), 2)
 }
 
 // isWideOpen reports whether an open read could change the overlap by more than a tenth.
@@ -172,12 +173,7 @@ func overlapText(f checker.Failover) string {
 }
 
 // spanText formats a length of time that is given in milliseconds.
-func spanText(ms float64) string {
-	if ms < 1000 {
-		return Number(ms) + " ms"
-	}
-	return Seconds(&ms) + " s"
-}
+func spanText(ms float64) string { return timetext.Length(timetext.FromMS(ms)) }
 
 // maxFailoverRows is how many rows the table has, unless all are asked for.
 const maxFailoverRows = 15

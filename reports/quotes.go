@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 )
 
 const quotesCaption = "what the servers logged around the worst finding"
@@ -17,7 +18,7 @@ func quoteHead(q checker.Quote) string {
 		checker.QuoteFatal:    "logged a fatal line",
 		checker.QuoteRare:     "logged a rare line",
 	}
-	return fmt.Sprintf("%.3f s  %s %s", q.AtMS/1000, q.Node, meaning[q.Kind])
+	return fmt.Sprintf("%s  %s %s", timetext.Timestamp(timetext.FromMS(q.AtMS)), q.Node, meaning[q.Kind])
 }
 
 // quoteLines returns two lines for each quote. The quoted line is unbroken, so that it can be searched for.

@@ -19,6 +19,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/inert"
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -177,7 +178,7 @@ func (f *logsFlags) printLogs(c *cobra.Command, dir string) error {
 	case folded > 1:
 		fmt.Fprintf(c.ErrOrStderr(), "folded %d lines of repeated probes and stack traces; --all prints them\n", folded)
 	case printed == 0:
-		fmt.Fprintf(c.ErrOrStderr(), "no line matches; the logs go from %.3f s to %.3f s\n", first.Seconds(), last.Seconds())
+		fmt.Fprintf(c.ErrOrStderr(), "no line matches; the logs go from %s to %s\n", timetext.Timestamp(first), timetext.Timestamp(last))
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -56,7 +57,7 @@ func (e messageEvent) precedesLine(logged time.Duration) bool {
 func (e messageEvent) line() (l serverlog.Line, peer string) {
 	at := e.at.Round(time.Millisecond)
 	if e.isDelivery {
-		text := fmt.Sprintf("← %s %s (sent at %.3f s): %s", e.From, e.Service(), e.Sent.Round(time.Millisecond).Seconds(), e.Content())
+		text := fmt.Sprintf("← %s %s (sent at %s): %s", e.From, e.Service(), timetext.Timestamp(e.Sent.Round(time.Millisecond)), e.Content())
 		return serverlog.Line{At: at, Node: e.To, Text: text}, e.From
 	}
 	text := fmt.Sprintf("→ %s %s (%s): %s", e.To, e.Service(), e.Journey(), e.Content())

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
@@ -101,7 +102,7 @@ func troubleStartTime(moment time.Duration, v *checker.Verdict) time.Duration {
 func logsBetween(log serverlog.Log, from, to time.Duration) string {
 	const maxLines, width = 75, 300
 	from = max(0, from-time.Second)
-	title := fmt.Sprintf("Logs from %.1f s to %.1f s", from.Seconds(), (to + time.Second).Seconds())
+	title := fmt.Sprintf("Logs from %s to %s", timetext.Time(from), timetext.Time(to+time.Second))
 	if to == 0 {
 		title = "Logs"
 		to = math.MaxInt64 - time.Second

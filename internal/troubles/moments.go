@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
@@ -66,7 +67,7 @@ func (tl *timeline) findCrashAfterWrite(f Fault) string {
 			return tl.hadChange(broker, c, f.From) || !tl.lackedChange(broker, c, f.From, never)
 		}
 		if len(brokers) > 0 && tl.controllerAt(c.knownAt) == f.Node && !slices.ContainsFunc(brokers, mayHaveHad) {
-			return fmt.Sprintf("the controller %s died at %s, and %s had %s, which it had committed", f.Node, formatSeconds(f.From), whom, tl.describeChange(c))
+			return fmt.Sprintf("the controller %s died at %s, and %s had %s, which it had committed", f.Node, timetext.Time(f.From), whom, tl.describeChange(c))
 		}
 	}
 	return ""
@@ -82,7 +83,7 @@ func (tl *timeline) findLostUpdate(f Fault) string {
 	// began.
 	for _, c := range slices.Backward(tl.changesBetween(f.From, f.To)) {
 		if tl.lackedChange(f.Node, c, c.knownAt, f.To) {
-			return fmt.Sprintf("updates for %s were lost from %s on, and it lacked %s", f.Node, formatSeconds(f.From), tl.describeChange(c))
+			return fmt.Sprintf("updates for %s were lost from %s on, and it lacked %s", f.Node, timetext.Time(f.From), tl.describeChange(c))
 		}
 	}
 	return ""
@@ -99,7 +100,7 @@ func (tl *timeline) findOvertakenUpdate(f Fault) string {
 	for i, c := range changes {
 		isOutdated := func(earlier change) bool { return earlier.partition == c.partition && earlier.epoch < c.epoch }
 		if slices.ContainsFunc(changes[:i], isOutdated) && tl.hadChange(f.Node, c, f.To) {
-			return fmt.Sprintf("an update for %s was held until %s, when it already had %s", f.Node, formatSeconds(f.To), tl.describeChange(c))
+			return fmt.Sprintf("an update for %s was held until %s, when it already had %s", f.Node, timetext.Time(f.To), tl.describeChange(c))
 		}
 	}
 	return ""
@@ -121,7 +122,7 @@ func (tl *timeline) findCacheRegression() string {
 				newest = read
 			case read.epoch < newest.epoch && newest.answered < read.sent && tl.hadOnlyUpdatesHeld(at.broker, read.answered):
 				return fmt.Sprintf("an update for %s was held, and it went back from epoch %d to epoch %d of %s at %s",
-					at.broker, newest.epoch, read.epoch, tl.displayName(at.partition), formatSeconds(read.answered))
+					at.broker, newest.epoch, read.epoch, tl.displayName(at.partition), timetext.Time(read.answered))
 			}
 		}
 	}
@@ -168,7 +169,7 @@ func (tl *timeline) findReplacementDuringChange(f Fault) string {
 		return ""
 	}
 	return fmt.Sprintf("a request to move the leader of %s was waiting when %s replaced %s at %s, and %[3]s came back at %[5]s",
-		tl.displayName(oldest.partition), next.Node, f.Node, formatSeconds(time.Duration(next.Began.Latest)), formatSeconds(f.To))
+		tl.displayName(oldest.partition), next.Node, f.Node, timetext.Time(time.Duration(next.Began.Latest)), timetext.Time(f.To))
 }
 
 // maxRequestAgeAtFault is how long before a fault a request may have been sent, and still count as
@@ -194,7 +195,7 @@ func (tl *timeline) findZombieController(f Fault) string {
 			continue
 		}
 		if c, ok := tl.lastChangeReceived(lost.Node, time.Duration(next.Began.Latest), lost.To); ok {
-			return fmt.Sprintf("the replaced controller %s could reach %s again at %s, which had %s from %s by then", f.Node, lost.Node, formatSeconds(lost.To), tl.describeChange(c), tl.controllerAt(c.knownAt))
+			return fmt.Sprintf("the replaced controller %s could reach %s again at %s, which had %s from %s by then", f.Node, lost.Node, timetext.Time(lost.To), tl.describeChange(c), tl.controllerAt(c.knownAt))
 		}
 	}
 	return ""
@@ -219,11 +220,9 @@ func (tl *timeline) findReplacementWhileCutOff(f Fault) string {
 		return ""
 	}
 	last := changes[len(changes)-1]
-	return fmt.Sprintf("%s was cut off at %s, and its successor %s committed %s meanwhile", f.Node, formatSeconds(f.From), tl.controllerAt(last.knownAt), tl.describeChange(last))
+	return fmt.Sprintf("%s was cut off at %s, and its successor %s committed %s meanwhile", f.Node, timetext.Time(f.From), tl.controllerAt(last.knownAt), tl.describeChange(last))
 }
 
 func (tl *timeline) describeChange(c change) string {
 	return fmt.Sprintf("epoch %d of %s", c.epoch, tl.displayName(c.partition))
 }
-
-func formatSeconds(t time.Duration) string { return fmt.Sprintf("%.1f s", t.Seconds()) }

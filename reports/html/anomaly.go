@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/reports/internal/capital"
 	"github.com/stalemate-io/stalemate/reports/internal/naming"
@@ -203,5 +204,5 @@ func seconds(ms *float64) string {
 	if ms == nil {
 		return "–"
 	}
-	return fmt.Sprintf("%.6f", *ms/1000)
+	return timetext.SecondsWithoutUnit(timetext.FromMS(*ms), 6)
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 )
 
 // clock returns the position of events on the time axis. If a history has no times,
@@ -75,5 +76,5 @@ func (c *clock) text(us float64) string {
 	if !c.timed {
 		return fmt.Sprintf("event %.0f", us/perPosition)
 	}
-	return fmt.Sprintf("%.3f s", us/1e6)
+	return timetext.Timestamp(timetext.FromMS(us / 1000))
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 	"github.com/stalemate-io/stalemate/reports/internal/capital"
 )
 
@@ -303,7 +303,7 @@ func (c *clock) briefTime(us float64) string {
 	if !c.timed {
 		return c.text(us)
 	}
-	return reports.Seconds(new(us/1000)) + " s"
+	return timetext.Time(timetext.FromMS(us / 1000))
 }
 
 func (f *incidentFigure) markOf(i int32) readMark {

@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/inert"
 	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -232,5 +233,5 @@ func (c *clock) seriesRow(s messageSeries, number, maxMessages int) messageRow {
 }
 
 func describeMessage(m *messagelog.Message) string {
-	return inert.Text(fmt.Sprintf("%.6f s  %s → %s %s (%s): %s", m.Sent.Seconds(), m.From, m.To, m.Service(), m.Journey(), m.Content()))
+	return inert.Text(fmt.Sprintf("%s  %s → %s %s (%s): %s", timetext.Seconds(m.Sent, 6), m.From, m.To, m.Service(), m.Journey(), m.Content()))
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/runfolder"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
 )
@@ -46,7 +47,7 @@ func (e *entry) Unfinished() string {
 	switch {
 	case e.Verdict != nil && e.Verdict.Unfinished != nil:
 		u := e.Verdict.Unfinished
-		return fmt.Sprintf("%s after %.1f s of %g s", reports.UnfinishedWord(u), u.RanMS/1000, u.PlannedMS/1000)
+		return fmt.Sprintf("%s after %s of %g s", reports.UnfinishedWord(u), timetext.Time(timetext.FromMS(u.RanMS)), u.PlannedMS/1000)
 	case e.Info.Outcome == runs.Interrupted:
 		return "interrupted"
 	case e.Info.Outcome == runs.Running && !e.Busy:

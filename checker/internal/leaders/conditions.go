@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 )
 
 // This file answers the conditions on leaders that a user can require of a store: no stale leader, a
@@ -141,7 +142,7 @@ func openAnswer(open *OpenRead, effect string) Answer {
 	}
 	when := fmt.Sprintf("event %d", open.Event)
 	if open.AtMS != nil {
-		when = fmt.Sprintf("%.3f s (%s)", *open.AtMS/1000, when)
+		when = fmt.Sprintf("%s (%s)", timetext.Timestamp(timetext.FromMS(*open.AtMS)), when)
 	}
 	where := words.Prefixed(" at ", open.Node) + words.Prefixed(" on path ", open.Path)
 	why := fmt.Sprintf("the %s%s that returned at %s may have been a deposed leader's%s", what, where, when, effect)

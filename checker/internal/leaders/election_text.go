@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 )
 
 // This file puts the overlaps of an application's election into words: the story that a report tells
@@ -203,9 +204,9 @@ func (t *Takeover) crowdWorkClause() string {
 // possibleOverlapText describes in a clause an overlap that the history allows, but does not prove.
 func (t *Takeover) possibleOverlapText() string {
 	if t.isOpenEnded() {
-		return fmt.Sprintf("%s may both have acted as leader from %.1f s on, and beyond the end of the history", t.bothNames(), t.AtMS/1000)
+		return fmt.Sprintf("%s may both have acted as leader from %s on, and beyond the end of the history", t.bothNames(), timetext.Time(timetext.FromMS(t.AtMS)))
 	}
-	return fmt.Sprintf("%s may both have acted as leader for up to %s, around %.1f s", t.bothNames(), lengthText(t.MostOverlapMS), t.AtMS/1000)
+	return fmt.Sprintf("%s may both have acted as leader for up to %s, around %s", t.bothNames(), lengthText(t.MostOverlapMS), timetext.Time(timetext.FromMS(t.AtMS)))
 }
 
 func (t *Takeover) bothNames() string { return words.Node(t.Old) + " and " + words.Node(t.New) }
@@ -222,11 +223,6 @@ func (t *Takeover) lengthText() string {
 	return "for " + lengthText(t.OverlapMS)
 }
 
-func lengthText(ms float64) string {
-	if ms < 1000 {
-		return fmt.Sprintf("%.0f ms", max(ms, 1))
-	}
-	return fmt.Sprintf("%.1f s", ms/1000)
-}
+func lengthText(ms float64) string { return timetext.Length(timetext.FromMS(max(ms, 1))) }
 
 func timeText(at int64) string { return words.Moment(at, 0) }

@@ -3,10 +3,12 @@ package narrate
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 )
 
 // StoryBuilder is a story with the accesses behind it.
@@ -106,9 +108,9 @@ func (t *StoryBuilder) label(at instant) string {
 		return words.Moment(at.time, at.position)
 	}
 	if t.isEarly {
-		return fmt.Sprintf("%.*f ms", t.digits, float64(at.time)/1e6)
+		return timetext.Milliseconds(time.Duration(at.time), t.digits)
 	}
-	return fmt.Sprintf("%.*f s", t.digits, float64(at.time)/1e9)
+	return timetext.Seconds(time.Duration(at.time), t.digits)
 }
 
 func (t *StoryBuilder) when(a *access) string { return t.label(t.instantOf(a)) }

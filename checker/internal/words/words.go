@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/english"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 )
 
 // MS converts nanoseconds to milliseconds, with microsecond precision.
@@ -22,40 +24,18 @@ func KnownMS(ns int64) *float64 {
 	return &at
 }
 
-// Milliseconds formats a short duration.
-func Milliseconds(ns int64) string {
-	if ns > 0 && ns < 1000 {
-		return fmt.Sprintf("%d ns", ns)
-	}
-	if ns < 10_000_000 {
-		return fmt.Sprintf("%.3g ms", float64(ns)/1e6)
-	}
-	return fmt.Sprintf("%.0f ms", float64(ns)/1e6)
-}
+// Milliseconds formats a lag that is given in nanoseconds, the unit of a history.
+func Milliseconds(ns int64) string { return timetext.Lag(time.Duration(ns)) }
 
-// Seconds formats a time since the start of a run: to the millisecond, but more precisely
-// within the first second, where whole in-memory runs may lie.
-func Seconds(ns int64) string {
-	switch {
-	case ns >= 1_000_000_000 || ns%1_000_000 == 0:
-		return fmt.Sprintf("%.3f s", float64(ns)/1e9)
-	case ns >= 1_000_000:
-		return strings.TrimRight(fmt.Sprintf("%.6f", float64(ns)/1e9), "0") + " s"
-	case ns >= 1_000:
-		return fmt.Sprintf("%.4g µs", float64(ns)/1e3)
-	}
-	return fmt.Sprintf("%d ns", ns)
-}
+// Seconds formats a time of a history for a proof.
+func Seconds(ns int64) string { return timetext.ProofTime(time.Duration(ns)) }
 
 // Moment formats a time to a tenth of a second, or the position if there is no time.
 func Moment(ns int64, position int32) string {
-	switch {
-	case ns == histories.UnknownTime:
+	if ns == histories.UnknownTime {
 		return fmt.Sprintf("event %d", position)
-	case ns < 1e8:
-		return Milliseconds(ns)
 	}
-	return fmt.Sprintf("%.1f s", float64(ns)/1e9)
+	return timetext.Time(time.Duration(ns))
 }
 
 // Plural returns a number with the name of what is counted.

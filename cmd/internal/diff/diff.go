@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 )
 
 // Tolerance says how much staleness may grow before it counts as worse: by a
@@ -249,13 +250,13 @@ func (d *verdictComparison) compareQuantile(path, what string, old, new *checker
 	shown := func(v *checker.Verdict, x float64) string {
 		switch {
 		case !v.Measured:
-			return fmt.Sprintf("at least %g ms", x)
+			return "at least " + timetext.Exact(timetext.FromMS(x))
 		case isUntimed(v, x):
 			return "unknown"
 		case v.StaleReads == 0:
 			return "none stale"
 		}
-		return fmt.Sprintf("%g ms", x)
+		return timetext.Exact(timetext.FromMS(x))
 	}
 	trend := Same
 	switch {

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -59,7 +60,7 @@ func compareMessages(firstDir, secondDir string) string {
 			return "(the end)"
 		}
 		m := all[same]
-		return fmt.Sprintf("at %.6f s, %s sent %s %s (%s, checksum %x, %s)", m.Sent.Seconds(), m.From, m.To, m.Content(), m.Service(), m.Checksum, m.Journey())
+		return fmt.Sprintf("at %s, %s sent %s %s (%s, checksum %x, %s)", timetext.Seconds(m.Sent, 6), m.From, m.To, m.Content(), m.Service(), m.Checksum, m.Journey())
 	}
 	return fmt.Sprintf("%s, message %d\n  first   %s\n  second  %s", messagelog.File, same+1, describe(first), describe(second))
 }

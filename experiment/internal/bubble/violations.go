@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 )
 
 // violations has what the nodes of a run have done that must never happen.
@@ -26,7 +27,7 @@ func (v violations) String() string {
 	if v.at == 0 {
 		return fmt.Sprintf("%s before the load: %s", lab.BrokenInvariant, v.first)
 	}
-	return fmt.Sprintf("%s at %.3f s: %s", lab.BrokenInvariant, v.at.Seconds(), v.first)
+	return fmt.Sprintf("%s at %s: %s", lab.BrokenInvariant, timetext.Timestamp(v.at), v.first)
 }
 
 // Violated ends the run, so that its logs and messages end with the cause.

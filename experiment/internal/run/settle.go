@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment/internal/folder"
 	"github.com/stalemate-io/stalemate/experiment/internal/load"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 )
 
 // A final read that is stale makes a history divergent. But after a short wait a node may only be slow,
@@ -36,7 +37,7 @@ func (r *activeRun) awaitAgreement(ctx context.Context, w load.Work) (inTime boo
 	if !settlesWithin(ctx, w, overtime) {
 		return false, nil
 	}
-	text := fmt.Sprintf("the nodes agreed only after %.1f s; use a longer --settle than %s", time.Since(began).Seconds(), r.Settle)
+	text := fmt.Sprintf("the nodes agreed only after %s; use a longer --settle than %s", timetext.Length(time.Since(began)), r.Settle)
 	return false, folder.Warn(r.run, folder.Notes(checker.CodeSettledLate, text))
 }
 

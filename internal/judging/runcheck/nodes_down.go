@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -67,8 +68,8 @@ func nodesDownWarnings(info *runs.Info, h *histories.History) (notes []checker.N
 	}
 	for node, s := range streaks {
 		if s.reads >= minFailedReads && s.to-s.from >= minDowntime && end-s.to <= minDowntime {
-			notes = append(notes, newNote(checker.CodeNodesDown, fmt.Sprintf("down at the end, with no fault in force: %s, where all %d reads from %.1f s on failed; look in its log for why",
-				h.Nodes[node], s.reads, time.Duration(s.from).Seconds())))
+			notes = append(notes, newNote(checker.CodeNodesDown, fmt.Sprintf("down at the end, with no fault in force: %s, where all %d reads from %s on failed; look in its log for why",
+				h.Nodes[node], s.reads, timetext.Time(time.Duration(s.from)))))
 		}
 	}
 	return notes

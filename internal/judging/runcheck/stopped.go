@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/english"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
@@ -101,7 +102,7 @@ func findActivityWhileStopped(h *histories.History, traits histories.Traits, isE
 			from, to := f.From+f.Beginning+stopGracePeriod, f.To-f.Healing
 			numCompleted := countAnswersBetween(h, node, from, to, isEvidence) + countWorkBetween(work, node, from, to)
 			if numCompleted > 0 && !mayHaveRevived(faults, i, node) {
-				found[i] = fmt.Sprintf("%s was %s from %.1f s on, but completed %s in that time", node, state, time.Duration(f.From+f.Beginning).Seconds(), english.Count(numCompleted, "operation"))
+				found[i] = fmt.Sprintf("%s was %s from %s on, but completed %s in that time", node, state, timetext.Time(time.Duration(f.From+f.Beginning)), english.Count(numCompleted, "operation"))
 			}
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/stored/former"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -37,7 +38,7 @@ func noRecoveryWarnings(info *runs.Info, t *checker.Tested) []checker.Note {
 	if s == nil || s.Attempts < minStalledAttempts || s.HealthyMS < shortRecoveryMS || writesNeverResumed(s) {
 		return nil
 	}
-	text := fmt.Sprintf("none of the last %d writes succeeded, from %.1f s to %.1f s, so the run does not show that the system recovers", s.Attempts, s.FromMS/1000, s.ToMS/1000)
+	text := fmt.Sprintf("none of the last %d writes succeeded, from %s to %s, so the run does not show that the system recovers", s.Attempts, timetext.Time(timetext.FromMS(s.FromMS)), timetext.Time(timetext.FromMS(s.ToMS)))
 	if advice := adviceToRunLonger(info, "--time or --fault-rest", "use a longer --time"); advice != "" {
 		text += "; " + advice
 	}
@@ -66,8 +67,8 @@ func hasNote(info *runs.Info, code checker.Code) bool {
 // with its remedy. recorded has the warnings in run.json.
 func untestedDoubts(info *runs.Info, recorded []checker.Note, t *checker.Tested) (doubts []checker.Note) {
 	if s := t.Stalled; s != nil && writesNeverResumed(s) {
-		doubts = append(doubts, newNote(checker.CodeNeverResumed, fmt.Sprintf("writes never resumed: none of %d succeeded from %.1f s to %.1f s, although no fault was in force for %.1f s of that time; "+
-			"look in the nodes' logs for why they did not recover", s.Attempts, s.FromMS/1000, s.ToMS/1000, s.HealthyMS/1000)))
+		doubts = append(doubts, newNote(checker.CodeNeverResumed, fmt.Sprintf("writes never resumed: none of %d succeeded from %s to %s, although no fault was in force for %s of that time; "+
+			"look in the nodes' logs for why they did not recover", s.Attempts, timetext.Time(timetext.FromMS(s.FromMS)), timetext.Time(timetext.FromMS(s.ToMS)), timetext.Length(timetext.FromMS(s.HealthyMS)))))
 	}
 	for _, n := range recorded {
 		if n.Code == checker.CodeScheduleUnplayed {

@@ -11,6 +11,8 @@ import (
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/stalemate-io/stalemate/internal/timetext"
 )
 
 // Message is a packet, or what one call has written to a connection.
@@ -95,16 +97,16 @@ func (m *Message) Journey() (text string) {
 	if m.HeldBy != "" {
 		text += "held by " + causeTexts[m.HeldBy] + ", "
 	}
-	ended := m.Ended.Round(time.Millisecond).Seconds()
+	ended := m.Ended.Round(time.Millisecond)
 	switch {
 	case m.Fate == Delivered:
-		return fmt.Sprintf("%sdelivered at %.3f s", text, ended)
+		return fmt.Sprintf("%sdelivered at %s", text, timetext.Timestamp(ended))
 	case m.Fate == Undelivered:
 		return text + "never delivered"
 	case m.Ended == m.Sent:
 		return text + "dropped by " + causeTexts[m.DroppedBy]
 	}
-	return fmt.Sprintf("%sdropped by %s at %.3f s", text, causeTexts[m.DroppedBy], ended)
+	return fmt.Sprintf("%sdropped by %s at %s", text, causeTexts[m.DroppedBy], timetext.Timestamp(ended))
 }
 
 // maxTextBytes is how many bytes of a text are kept.

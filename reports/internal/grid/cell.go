@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/english"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -116,24 +117,12 @@ func (e Entry) Figures() string {
 	}
 	var figures []string
 	if e.showsLag() {
-		figures = append(figures, "up to "+lagText(e.LagWorstMS)+" old")
+		figures = append(figures, "up to "+timetext.CompactLag(timetext.FromMS(e.LagWorstMS))+" old")
 	}
 	if n := e.untestedRuns(); n > 0 {
 		figures = append(figures, fmt.Sprintf("%d not triggered", n))
 	}
 	return strings.Join(figures, ", ")
-}
-
-func lagText(ms float64) string {
-	switch {
-	case ms > 0 && ms < 1:
-		return "<1 ms"
-	case ms < 100:
-		return fmt.Sprintf("%.0f ms", ms)
-	case ms < 9950:
-		return fmt.Sprintf("%.1f s", ms/1000)
-	}
-	return fmt.Sprintf("%.0f s", ms/1000)
 }
 
 // Guards names the guards that were off, if any were.

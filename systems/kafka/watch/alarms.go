@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/timetext"
 )
 
 // Alarms follows a watch from state to state and returns when alarms begin and end. There is one
@@ -68,7 +70,7 @@ func (a *Alarms) Next(s *State) (changed []Alarm) {
 	if s.Blind == "" {
 		a.since = s.At
 	} else if lasts := s.At - a.since; lasts >= cmp.Or(a.PageAfter, usualPageAfter) {
-		now[unknownState] = &Alarm{Key: unknownState, Text: fmt.Sprintf("nobody has been able to tell for %s whether the brokers agree: %s", seconds(lasts), s.Blind)}
+		now[unknownState] = &Alarm{Key: unknownState, Text: fmt.Sprintf("nobody has been able to tell for %s whether the brokers agree: %s", timetext.Elapsed(lasts), s.Blind)}
 		pages[unknownState] = true
 	}
 	for _, key := range slices.Sorted(maps.Keys(now)) {

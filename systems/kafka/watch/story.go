@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/english"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 )
 
 // Story follows a watch from state to state: it reports what changed, and how the watch ended.
@@ -141,7 +142,7 @@ func (s *Story) Verdict() (wrong, open []string) {
 		open = append(open, "all brokers went back to old leaders at once")
 	}
 	if s.longest >= usualPageAfter {
-		open = append(open, fmt.Sprintf("for %s nobody could tell: %s", seconds(s.longest), s.why))
+		open = append(open, fmt.Sprintf("for %s nobody could tell: %s", timetext.Elapsed(s.longest), s.why))
 	}
 	for _, f := range s.paged {
 		wrong = append(wrong, f.String())

@@ -3,9 +3,9 @@ package watch
 import (
 	"encoding/json"
 	"fmt"
-	"time"
 
 	"github.com/stalemate-io/stalemate/internal/english"
+	"github.com/stalemate-io/stalemate/internal/timetext"
 )
 
 // Headline says in one line whether the brokers agree.
@@ -41,7 +41,7 @@ func (s *State) silent() string {
 
 // String says in a sentence what is wrong, and for how long.
 func (f Finding) String() string {
-	on, lasts := english.Count(f.Count, "partition"), seconds(f.For)
+	on, lasts := english.Count(f.Count, "partition"), timetext.Elapsed(f.For)
 	switch f.Kind {
 	case TwoLeaders:
 		return fmt.Sprintf("brokers have named two leaders for one epoch for %s on %s", lasts, on)
@@ -78,7 +78,7 @@ func (f Finding) Over() string {
 	default:
 		text = "brokers name the same leaders again"
 	}
-	return text + ", after " + seconds(f.For)
+	return text + ", after " + timetext.Elapsed(f.For)
 }
 
 // Proof returns one example; it is empty if the finding itself says everything.
@@ -131,5 +131,3 @@ func (p Partition) String() string {
 	}
 	return fmt.Sprintf("broker %d (epoch %d)", p.Leader, p.Epoch)
 }
-
-func seconds(d time.Duration) string { return d.Round(time.Second).String() }
