@@ -46,16 +46,16 @@ type LackedWrite struct {
 // Run searches all keys.
 func (s LossSearch) Run() ApparentLoss {
 	h := s.History
-	f := &lapseFinder{
+	f := &lossFinder{
 		LossSearch: s, faults: recorded.Faults(h), terms: newTermsByKey(h), scopes: leaders.ScopesOf(h, s.ValuesAreLeaders),
-		onlyLeadersWrite: h.LeaderOnly().Writes, followsFrom: map[int]int32{}, loss: ApparentLoss{Writes: map[*histories.Operation]bool{}},
+		onlyLeadersWrite: h.LeaderOnly().Writes, followsFrom: map[int]int32{}, result: ApparentLoss{Writes: map[*histories.Operation]bool{}},
 	}
 	for key := written.Key(-len(h.Data.StepKeys())); key < written.Key(len(h.Keys)); key++ {
 		if !s.IsCovered(key) {
 			f.searchKey(key)
 		}
 	}
-	loss := f.loss
+	loss := f.result
 	for _, setback := range lastingSetbacks(h, s.Index, f.faults, s.BrokePromise) {
 		if s.IsCovered(written.Key(setback.Read.Key)) {
 			continue

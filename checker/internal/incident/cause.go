@@ -28,53 +28,53 @@ import (
 // Onset is where and when something went wrong. Its numbers are positions.
 type Onset struct {
 	// nodes went wrong between good and bad. An empty name stands for any node.
-	nodes     []string
-	good, bad int32
+	nodes              []string
+	lastGood, firstBad int32
 	// Sources are the nodes from which they get their data, such as the leader. A fault of a source counts from
 	// sourcesGood on.
 	Sources     []string
-	sourcesGood int32
+	sourcesFrom int32
 	// messagesFrom is from when a lost or late message counts. It is recorded when it is sent, and only its
 	// arrival has to lie between the two observations.
 	messagesFrom int32
 }
 
 // OnsetBetween returns the onset at some nodes between two positions.
-func OnsetBetween(good, bad int32, nodes ...string) Onset {
-	return Onset{nodes: nodes, good: good, bad: bad, sourcesGood: good, messagesFrom: good}
+func OnsetBetween(lastGood, firstBad int32, nodes ...string) Onset {
+	return Onset{nodes: nodes, lastGood: lastGood, firstBad: firstBad, sourcesFrom: lastGood, messagesFrom: lastGood}
 }
 
 // Candidates returns the faults that may be the cause, in the order in which they began.
 func (o *Onset) Candidates(faults []recorded.Fault) (found []*recorded.Fault) {
-	from := min(o.good, o.sourcesGood, o.messagesFrom)
+	from := min(o.lastGood, o.sourcesFrom, o.messagesFrom)
 	first := sort.Search(len(faults), func(k int) bool { return faults[k].Reach > from })
-	for k := first; k < len(faults) && faults[k].Start < o.bad; k++ {
-		if f := &faults[k]; f.Acted() && o.touchedBy(f) {
+	for k := first; k < len(faults) && faults[k].Start < o.firstBad; k++ {
+		if f := &faults[k]; f.Acted() && o.isAffectedBy(f) {
 			found = append(found, f)
 		}
 	}
 	return found
 }
 
-// touchedBy reports whether a fault touched what is concerned, at a time that fits. A fault that names
+// isAffectedBy reports whether a fault touched what is concerned, at a time that fits. A fault that names
 // no targets, as many of Jepsen's do, may have touched any node. A partition names the nodes that
 // it cuts off, so the others are touched only if they depend on one of these.
-func (o *Onset) touchedBy(f *recorded.Fault) bool {
-	good := o.good
+func (o *Onset) isAffectedBy(f *recorded.Fault) bool {
+	good := o.lastGood
 	if f.OfMessage() {
 		good = o.messagesFrom
 	} else if !f.Lasts() {
-		good = min(good, o.sourcesGood) // it acts afterwards, on the write that is missed
+		good = min(good, o.sourcesFrom) // it acts afterwards, on the write that is missed
 	}
 	switch {
 	case len(f.Targets) == 0 || slices.Contains(o.nodes, ""):
-		return f.Overlaps(good, o.bad)
+		return f.Overlaps(good, o.firstBad)
 	case f.OfMessage():
-		return f.Overlaps(good, o.bad) && o.dependsOnLink(f.Targets[0], f.Targets[1])
+		return f.Overlaps(good, o.firstBad) && o.dependsOnLink(f.Targets[0], f.Targets[1])
 	case slices.ContainsFunc(o.nodes, f.Hits):
-		return f.Overlaps(good, o.bad)
+		return f.Overlaps(good, o.firstBad)
 	}
-	return f.Overlaps(o.sourcesGood, o.bad) && slices.ContainsFunc(o.Sources, f.Hits)
+	return f.Overlaps(o.sourcesFrom, o.firstBad) && slices.ContainsFunc(o.Sources, f.Hits)
 }
 
 // dependsOnLink reports whether a message between two nodes is of concern. What a leader sends to one
@@ -101,16 +101,16 @@ func newTermsByKey(h *histories.History) termsByKey {
 
 // terms returns the terms of the cluster's history, which it sorts by key only once.
 func (c *Cluster) terms() termsByKey {
-	if c.sortedTerms.terms == nil {
-		c.sortedTerms = newTermsByKey(c.History)
+	if c.cachedTerms.terms == nil {
+		c.cachedTerms = newTermsByKey(c.History)
 	}
-	return c.sortedTerms
+	return c.cachedTerms
 }
 
 // leadersDuring returns the nodes that led the key of an operation at some time between two positions.
 func (l termsByKey) leadersDuring(op *histories.Operation, from, to int32) (nodes []string) {
 	terms := l.termsOf(op)
-	for _, t := range terms[max(0, begunBy(terms, from)-1):begunBy(terms, to)] {
+	for _, t := range terms[max(0, countTermsBegunBy(terms, from)-1):countTermsBegunBy(terms, to)] {
 		nodes = append(nodes, t.Node)
 	}
 	return nodes
@@ -120,7 +120,7 @@ func (l termsByKey) leadersDuring(op *histories.Operation, from, to int32) (node
 // none, or if its node had resigned by then.
 func (l termsByKey) unresignedPreviousTerm(op *histories.Operation, at int32) *histories.Term {
 	terms := l.termsOf(op)
-	n := begunBy(terms, at) - 2
+	n := countTermsBegunBy(terms, at) - 2
 	if n < 0 || (terms[n].Resigned != nil && terms[n].Resigned.Position < at) {
 		return nil
 	}
@@ -131,7 +131,7 @@ func (l termsByKey) unresignedPreviousTerm(op *histories.Operation, at int32) *h
 // name is empty if there is none.
 func (l termsByKey) previousLeader(op *histories.Operation, at int32) (node string, takeover int32) {
 	terms := l.termsOf(op)
-	n := begunBy(terms, at) - 1
+	n := countTermsBegunBy(terms, at) - 1
 	if n < 1 {
 		return "", 0
 	}
@@ -146,8 +146,8 @@ func (l termsByKey) termsOf(op *histories.Operation) []histories.Term {
 	return l.terms[histories.Nil]
 }
 
-// begunBy counts the terms that had begun at a position.
-func begunBy(terms []histories.Term, at int32) int {
+// countTermsBegunBy counts the terms that had begun at a position.
+func countTermsBegunBy(terms []histories.Term, at int32) int {
 	return sort.Search(len(terms), func(i int) bool { return terms[i].Began.Position > at })
 }
 

@@ -14,7 +14,7 @@ import (
 // CausesOfRead returns the candidates for an operation, if it is among some wrong reads and their origin is known.
 func CausesOfRead(reads []WrongRead, op int32) (candidates []*recorded.Fault, known bool) {
 	n, found := slices.BinarySearchFunc(reads, op, func(r WrongRead, i int32) int { return cmp.Compare(r.Op, i) })
-	if !found || (!reads[n].stale && reads[n].origin.from == nil) {
+	if !found || (!reads[n].stale && reads[n].origin.wentBackFrom == nil) {
 		return nil, false
 	}
 	return reads[n].origin.candidates, true
@@ -40,9 +40,9 @@ func OnsetOfProof(h *histories.History, proof []int32) Onset {
 	}
 	for _, i := range proof {
 		op := &ops[i]
-		o.bad = max(o.bad, op.Invoked)
+		o.firstBad = max(o.firstBad, op.Invoked)
 		if op.Completed != histories.Open {
-			o.bad = max(o.bad, op.Completed)
+			o.firstBad = max(o.firstBad, op.Completed)
 		}
 		if op.Node != 0 {
 			o.nodes = append(o.nodes, h.Nodes[op.Node])
@@ -51,7 +51,7 @@ func OnsetOfProof(h *histories.History, proof []int32) Onset {
 	// The last operation counts even if it names no node. Its empty name then makes a fault of any node a candidate.
 	last := &ops[proof[len(proof)-1]]
 	o.nodes = append(o.nodes, h.Nodes[last.Node])
-	o.Sources = newTermsByKey(h).leadersDuring(last, o.good, o.bad)
+	o.Sources = newTermsByKey(h).leadersDuring(last, o.lastGood, o.firstBad)
 	return o
 }
 
@@ -107,6 +107,6 @@ func OnsetOfLoss(h *histories.History, faults []recorded.Fault, e LostElement) O
 		}
 	}
 	o := OnsetBetween(good.Invoked, bad.Completed, append(had, h.Nodes[bad.Node])...)
-	o.Sources = terms.leadersDuring(good, o.good, o.bad)
+	o.Sources = terms.leadersDuring(good, o.lastGood, o.firstBad)
 	return o
 }

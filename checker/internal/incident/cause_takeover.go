@@ -10,11 +10,11 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// possibleCauses returns the faults that may have cost a node the lead. The takeover is the first bad
+// causesOfTakeover returns the faults that may have cost a node the lead. The takeover is the first bad
 // observation. An election takes time, so the last good one is a second before the node was last seen
 // to lead, or its last write since then. But a node may acknowledge writes while it is being replaced,
 // so that write counts only if it leaves a candidate.
-func (c *Cluster) possibleCauses(term *leaders.Term, takeover histories.Moment) []*recorded.Fault {
+func (c *Cluster) causesOfTakeover(term *leaders.Term, takeover histories.Moment) []*recorded.Fault {
 	since := func(good int32) []*recorded.Fault {
 		o := OnsetBetween(good, takeover.Position, term.Node)
 		found := o.Candidates(c.Faults)
@@ -25,7 +25,7 @@ func (c *Cluster) possibleCauses(term *leaders.Term, takeover histories.Moment) 
 			return slices.ContainsFunc(found, func(later *recorded.Fault) bool { return wasTooShort(term, f, later) })
 		})
 	}
-	if found := since(c.lastWrite(term, takeover.Position)); len(found) > 0 {
+	if found := since(c.lastCommittedWriteStart(term, takeover.Position)); len(found) > 0 {
 		return found
 	}
 	return since(term.Began.Position)
@@ -42,10 +42,10 @@ func wasTooShort(term *leaders.Term, f, later *recorded.Fault) bool {
 	return f.Lasts() && !f.Kills() && f.Stop < later.Start && later.Verb() != "" && later.Hits(term.Node) && away > f.To-f.From
 }
 
-// lastWrite returns where the last write before a position began that the node must have committed: it
+// lastCommittedWriteStart returns where the last write before a position began that the node must have committed: it
 // acknowledged it, or was still seen to lead afterwards. Without a recent one, it returns the beginning
 // of the term.
-func (c *Cluster) lastWrite(term *leaders.Term, before int32) int32 {
+func (c *Cluster) lastCommittedWriteStart(term *leaders.Term, before int32) int32 {
 	ops := c.History.Operations
 	scopes := c.Timeline().Scopes
 	led := term.ReplacedBy.Began.Earliest

@@ -18,15 +18,15 @@ func CauseClause(candidates []*recorded.Fault, op *histories.Operation) string {
 	case len(candidates) == 0:
 		return ""
 	case len(candidates) > 1:
-		return "; " + anyOfFaults(candidates)
+		return "; " + severalCausesText(candidates)
 	case candidates[0].Stop > op.Invoked:
 		return "; during " + candidates[0].Phrase()
 	}
 	return "; after " + candidates[0].Phrase()
 }
 
-// anyOfFaults says that there are several candidates, and which.
-func anyOfFaults(candidates []*recorded.Fault) string {
+// severalCausesText says that there are several candidates, and which.
+func severalCausesText(candidates []*recorded.Fault) string {
 	if len(candidates) == 2 {
 		return "either of two faults may be the cause: " + FaultList(candidates)
 	}

@@ -36,8 +36,8 @@ type Cluster struct {
 	// KeyNames has the names that texts use in place of some keys.
 	KeyNames map[string]string
 
-	stories     func(key int32) *keyStory // set by Periods
-	sortedTerms termsByKey                // see terms
+	opsOfRegister func(key int32) *registerOps // set by Periods
+	cachedTerms   termsByKey                   // see terms
 }
 
 // Kind says why the reads of an episode were wrong.

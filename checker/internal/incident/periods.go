@@ -36,34 +36,34 @@ type Period struct {
 	// origin is the origin of the first read, and setbacks has the origin of each read with which the node went back.
 	origin   *origin
 	setbacks []*origin
-	// lacking has the nodes that lacked the node's stranded writes, if the period is about such writes.
-	lacking []string
+	// lackingNodes has the nodes that lacked the node's stranded writes, if the period is about such writes.
+	lackingNodes []string
 	// namedFormerLeader is set if a stale value of the model Leadership had another leader than the value that it missed.
 	namedFormerLeader bool
 	// staysWrong is set if the node did not recover from some contradiction on this path, in this period or a later one.
 	staysWrong bool
-	// elected is set if the node took over when the period began.
-	elected bool
+	// wasJustElected is set if the node took over when the period began.
+	wasJustElected bool
 }
 
 // periodKey is what all reads of a period have in common.
 type periodKey struct {
 	node, path          int16
 	deposed, hasNoCause bool
-	led                 histories.Value // by a deposed leader
+	ledKey              histories.Value // by a deposed leader
 	doubt               leaders.Doubt
-	stranded            *leaders.Term // whose stranded writes the reads lack
+	strandedTerm        *leaders.Term // whose stranded writes the reads lack
 	// Answers that contradict earlier ones are apart from lag, and from those with other candidates.
-	contradicts bool
-	first, last *recorded.Fault // of the candidates
+	contradicts                   bool
+	firstCandidate, lastCandidate *recorded.Fault // of the candidates
 }
 
 type nodeAndPath struct{ node, path string }
 
-// grouping puts the wrong reads of a history into periods.
-type grouping struct {
+// periodGrouper puts the wrong reads of a history into periods.
+type periodGrouper struct {
 	*Cluster
-	account  *leaders.Timeline
+	timeline *leaders.Timeline
 	stranded *strandedFinder // nil unless the history is one of registers
 	open     map[periodKey]*Period
 	periods  []*Period
@@ -74,30 +74,30 @@ func (c *Cluster) Periods(reads []WrongRead) []*Period {
 	if len(reads) == 0 {
 		return nil
 	}
-	c.stories = storiesOnDemand(c.Index)
-	a := c.Timeline()
-	g := &grouping{Cluster: c, account: a, open: map[periodKey]*Period{}}
-	if c.OfRegisters && a.NamesLeaders() && !c.ValuesAreLeaders {
-		g.stranded = newStrandedFinder(c.History, a, c.stories, c.HasVersions)
+	c.opsOfRegister = cachedRegisterOps(c.Index)
+	timeline := c.Timeline()
+	g := &periodGrouper{Cluster: c, timeline: timeline, open: map[periodKey]*Period{}}
+	if c.OfRegisters && timeline.NamesLeaders() && !c.ValuesAreLeaders {
+		g.stranded = newStrandedFinder(c.History, timeline, c.opsOfRegister, c.HasVersions)
 	}
 	for _, r := range reads {
-		b := a.Blamer.Blame(&c.History.Operations[r.Op], &c.History.Operations[r.Missed])
+		blame := timeline.Blamer.Blame(&c.History.Operations[r.Op], &c.History.Operations[r.Missed])
 		// MissingTakeover may mean only that another node knew more than the leader. Stranded writes explain that too.
-		mayBeDeposed := !b.IsCleared() && b.Doubt.Missing != leaders.MissingTakeover
-		if mayBeDeposed || !g.addStranded(r, b) {
-			g.addRead(r, b)
+		mayBeDeposed := !blame.IsCleared() && blame.Doubt.Missing != leaders.MissingTakeover
+		if mayBeDeposed || !g.addStranded(r, blame) {
+			g.addRead(r, blame)
 		}
 	}
 	lastUnrecovered := map[nodeAndPath]int{} // the position of the last contradictory read after which a key stayed wrong
 	for _, r := range reads {
-		if r.contradictory && r.stale && !r.origin.caughtUp {
+		if r.contradictory && r.stale && !r.origin.hasCaughtUp {
 			read := &c.History.Operations[r.Op]
 			lastUnrecovered[nodeAndPath{c.History.Nodes[read.Node], c.History.Paths[read.Path]}] = int(read.Completed)
 		}
 	}
 	takeovers := map[*leaders.Term]histories.Moment{} // the earliest bound that any period has found
 	for _, p := range g.periods {
-		if known, some := takeovers[p.lostTerm]; !some || p.takeover.Position < known.Position {
+		if known, ok := takeovers[p.lostTerm]; !ok || p.takeover.Position < known.Position {
 			takeovers[p.lostTerm] = p.takeover
 		}
 	}
@@ -106,7 +106,7 @@ func (c *Cluster) Periods(reads []WrongRead) []*Period {
 		p.staysWrong = lastUnrecovered[nodeAndPath{p.Node, p.Path}] >= p.FirstEvent
 		p.classify()
 		if p.lastOpen != nil {
-			p.Open = a.OpenReads.Describe(p.lastOpen, p.doubt)
+			p.Open = timeline.OpenReads.Describe(p.lastOpen, p.doubt)
 		}
 	}
 	slices.SortStableFunc(g.periods, func(a, b *Period) int { return WorseFirst(&a.Episode, &b.Episode) })
@@ -114,7 +114,7 @@ func (c *Cluster) Periods(reads []WrongRead) []*Period {
 }
 
 // beginPeriod opens a period of a node with the operation that it first showed.
-func (g *grouping) beginPeriod(key periodKey, node string, first *histories.Operation, r WrongRead) *Period {
+func (g *periodGrouper) beginPeriod(key periodKey, node string, first *histories.Operation, r WrongRead) *Period {
 	p := &Period{
 		Episode: Episode{Node: node, Path: g.History.Paths[key.path], FirstEvent: int(first.Completed)},
 		from:    first.Return, to: first.Return, Stalest: r.StaleRead, origin: r.origin,
@@ -126,16 +126,16 @@ func (g *grouping) beginPeriod(key periodKey, node string, first *histories.Oper
 
 // addStranded adds a read to the period of an old leader, if it lacks only that one's stranded writes.
 // The read may be contradictory too, since the successor goes on to show newer writes to other keys.
-func (g *grouping) addStranded(r WrongRead, b leaders.Blame) (added bool) {
+func (g *periodGrouper) addStranded(r WrongRead, blame leaders.Blame) (added bool) {
 	if g.stranded == nil || !r.stale {
 		return false
 	}
 	read := &g.History.Operations[r.Op]
-	s := g.stranded.missedBy(read, &g.History.Operations[r.Missed])
+	s := g.stranded.strandedWritesMissedBy(read, &g.History.Operations[r.Missed])
 	if s == nil {
 		return false
 	}
-	key := periodKey{path: read.Path, stranded: s.term}
+	key := periodKey{path: read.Path, strandedTerm: s.term}
 	p := g.open[key]
 	if p == nil {
 		p = g.beginPeriod(key, s.term.Node, s.first, r)
@@ -143,71 +143,71 @@ func (g *grouping) addStranded(r WrongRead, b leaders.Blame) (added bool) {
 		p.takeover = s.term.ReplacedBy.Began
 	}
 	p.countRead(r, g.History)
-	p.Assumes |= b.AssumesIfExplained()
+	p.Assumes |= blame.AssumesIfExplained()
 	p.extendTo(s.first)
 	p.extendTo(s.last)
-	if node := g.History.Nodes[read.Node]; !slices.Contains(p.lacking, node) {
-		p.lacking = append(p.lacking, node)
+	if node := g.History.Nodes[read.Node]; !slices.Contains(p.lackingNodes, node) {
+		p.lackingNodes = append(p.lackingNodes, node)
 	}
 	return true
 }
 
 // addRead adds a read to a period of its own node.
-func (g *grouping) addRead(r WrongRead, b leaders.Blame) {
+func (g *periodGrouper) addRead(r WrongRead, blame leaders.Blame) {
 	h := g.History
 	read := &h.Operations[r.Op]
 	missed := &h.Operations[r.Missed]
 	node := h.Nodes[read.Node]
-	scopes := g.account.Scopes
-	lost := b.Deposed
+	scopes := g.timeline.Scopes
+	lostTerm := blame.Deposed
 	since := min(missed.Return, read.Call)
 	outdated := min(missed.Completed, read.Invoked)
 	candidates := r.origin.candidates
-	key := periodKey{node: read.Node, path: read.Path, deposed: lost != nil, doubt: b.Doubt, hasNoCause: lost == nil && len(candidates) == 0}
+	key := periodKey{node: read.Node, path: read.Path, deposed: lostTerm != nil, doubt: blame.Doubt, hasNoCause: lostTerm == nil && len(candidates) == 0}
 	switch {
-	case lost != nil:
-		key.led = lost.Key
-	case r.origin.contradicts:
+	case lostTerm != nil:
+		key.ledKey = lostTerm.Key
+	case r.origin.isContradiction:
 		key.contradicts = true
-		if good := r.origin.from; good != nil {
+		if good := r.origin.wentBackFrom; good != nil {
 			since = good.Call
 			outdated = good.Invoked
 		}
 		if !key.hasNoCause {
-			key.first = candidates[0]
-			key.last = candidates[len(candidates)-1]
+			key.firstCandidate = candidates[0]
+			key.lastCandidate = candidates[len(candidates)-1]
 		}
 	}
 	p := g.open[key]
-	if p == nil || !p.continuedBy(since, outdated, lost, candidates) {
+	if p == nil || !p.isContinuedBy(since, outdated, lostTerm, candidates) {
 		p = g.beginPeriod(key, node, read, r)
-		p.lostTerm = lost
-		p.Assumes = b.Assumes
-		if lost != nil {
-			p.takeover = lost.ReplacedBy.Began
+		p.lostTerm = lostTerm
+		p.Assumes = blame.Assumes
+		if lostTerm != nil {
+			p.takeover = lostTerm.ReplacedBy.Began
 		} else if !scopes.AsBroker(read) {
-			p.elected = g.account.Terms.TookOverAt(node, scopes.LedKeyOf(read), read.Return)
+			p.wasJustElected = g.timeline.Terms.TookOverAt(node, scopes.LedKeyOf(read), read.Return)
 		}
 	}
-	if lost != nil {
+	if lostTerm != nil {
 		// A takeover is noticed late. It came before the stale read, and before the successor's write.
-		p.tookOverBefore(read)
-		if h.Nodes[missed.Node] == lost.ReplacedBy.Node && g.Roles.Writes(missed) && g.account.Blamer.WasReplaced(lost, missed) {
-			p.tookOverBefore(missed)
+		p.boundTakeoverBy(read)
+		if h.Nodes[missed.Node] == lostTerm.ReplacedBy.Node && g.Roles.Writes(missed) && g.timeline.Blamer.WasReplaced(lostTerm, missed) {
+			p.boundTakeoverBy(missed)
 		}
 	}
-	p.Evidence = b.Evidence
+	p.Evidence = blame.Evidence
 	// To clear a node takes the assumptions of all its reads. To accuse it, the read that assumes least is enough.
-	if lost == nil {
-		p.Assumes |= b.Assumes
-	} else if leaders.Fewer(b.Assumes, p.Assumes) {
-		p.Assumes = b.Assumes
+	if lostTerm == nil {
+		p.Assumes |= blame.Assumes
+	} else if leaders.Fewer(blame.Assumes, p.Assumes) {
+		p.Assumes = blame.Assumes
 	}
-	if b.Doubt.Missing != "" && int(read.Completed) > p.LastEvent {
+	if blame.Doubt.Missing != "" && int(read.Completed) > p.LastEvent {
 		p.lastOpen = read
-		p.doubt = b.Doubt
+		p.doubt = blame.Doubt
 	}
-	if r.origin.from != nil && r.origin.first == read {
+	if r.origin.wentBackFrom != nil && r.origin.firstBadRead == read {
 		p.setbacks = append(p.setbacks, r.origin)
 	}
 	if int(read.Completed) < p.FirstEvent {
@@ -218,14 +218,14 @@ func (g *grouping) addRead(r WrongRead, b leaders.Blame) {
 	p.namedFormerLeader = p.namedFormerLeader || (g.ValuesAreLeaders && r.stale && namedLeader(h, read) != namedLeader(h, missed))
 }
 
-// continuedBy reports whether a read belongs to the period. The read's answer has been outdated
+// isContinuedBy reports whether a read belongs to the period. The read's answer has been outdated
 // since a time and position. lost is as in a period, and candidates are those of the read.
-func (p *Period) continuedBy(since int64, outdated int32, lost *leaders.Term, candidates []*recorded.Fault) bool {
+func (p *Period) isContinuedBy(since int64, outdated int32, lostTerm *leaders.Term, candidates []*recorded.Fault) bool {
 	hits := func(f *recorded.Fault) bool { return f.Hits(p.Node) }
 	shared := func(f *recorded.Fault) bool { return slices.Contains(p.origin.candidates, f) }
 	switch {
-	case lost != nil:
-		return lost == p.lostTerm
+	case lostTerm != nil:
+		return lostTerm == p.lostTerm
 	case slices.ContainsFunc(candidates, func(f *recorded.Fault) bool { return hits(f) && shared(f) }):
 		return true // one fault of the node makes one episode, however seldom the node is asked
 	case len(candidates) == 0 || slices.ContainsFunc(candidates, shared):
@@ -239,10 +239,10 @@ func (p *Period) continuedBy(since int64, outdated int32, lost *leaders.Term, ca
 
 // caughtUpAgain reports whether the node caught up on everything on which it went back, and on all other keys.
 func (p *Period) caughtUpAgain() bool {
-	return !p.staysWrong && !slices.ContainsFunc(p.setbacks, func(o *origin) bool { return !o.caughtUp })
+	return !p.staysWrong && !slices.ContainsFunc(p.setbacks, func(o *origin) bool { return !o.hasCaughtUp })
 }
 
-func (p *Period) tookOverBefore(op *histories.Operation) {
+func (p *Period) boundTakeoverBy(op *histories.Operation) {
 	p.takeover.Latest = min(p.takeover.Latest, op.Return)
 	p.takeover.Position = min(p.takeover.Position, op.Completed)
 }
@@ -252,7 +252,7 @@ func (p *Period) countRead(r WrongRead, h *histories.History) {
 	if r.contradictory {
 		p.ContradictoryReads++
 	}
-	if r.contradictory && len(p.Contradictory) < searchLimit {
+	if r.contradictory && len(p.Contradictory) < maxOpsSearched {
 		p.Contradictory = append(p.Contradictory, r.Op)
 	}
 	if !r.stale {
@@ -289,7 +289,7 @@ func (p *Period) classify() {
 		p.Key = p.lostTerm.KeyName()
 	}
 	switch {
-	case p.lacking != nil:
+	case p.lackingNodes != nil:
 		p.Kind = RolledBack
 	case p.lostTerm != nil:
 		p.Kind = DeposedLeader

@@ -38,7 +38,7 @@ func restartBefore(h *histories.History, faults []recorded.Fault, since int32, r
 
 // nodeThatKeptWrites returns a node that still had the writes which a read missed after a restart of its own node.
 // It returns "" if there was no restart, or no node is known to have had them.
-func (k *keyStory) nodeThatKeptWrites(h *histories.History, faults []recorded.Fault, terms termsByKey, read *histories.Operation) string {
+func (k *registerOps) nodeThatKeptWrites(h *histories.History, faults []recorded.Fault, terms termsByKey, read *histories.Operation) string {
 	old := k.stateOf(read)
 	restart := restartBefore(h, faults, old.Begun, read)
 	if restart == nil {
@@ -46,7 +46,7 @@ func (k *keyStory) nodeThatKeptWrites(h *histories.History, faults []recorded.Fa
 	}
 	// A value will do if it is newer than the old one, and not older than the last write before the restart.
 	newest := int32(-1)
-	for _, write := range slices.Backward(k.writes[:invokedBefore(k.writes, restart.Start)]) {
+	for _, write := range slices.Backward(k.writes[:countInvokedBefore(k.writes, restart.Start)]) {
 		if write.Completed < restart.Start {
 			newest = write.Invoked
 			break
@@ -54,7 +54,7 @@ func (k *keyStory) nodeThatKeptWrites(h *histories.History, faults []recorded.Fa
 	}
 	kept := func(v written.State) bool { return v.Begun > old.Known && v.Known > newest && v.Begun < read.Invoked }
 	// The best evidence is another node whose next read still returns such a value.
-	later := k.reads[invokedBefore(k.reads, read.Completed):]
+	later := k.reads[countInvokedBefore(k.reads, read.Completed):]
 	next := firstAtEachNode(slices.All(later), len(h.Nodes))
 	for node, s := range next {
 		if s != nil && int16(node) != read.Node && kept(s.value) {
@@ -66,8 +66,8 @@ func (k *keyStory) nodeThatKeptWrites(h *histories.History, faults []recorded.Fa
 	}
 	// Otherwise a node will do that last showed such a value, if it did not go back at its next read, and no fault can
 	// have taken the value from it.
-	for _, steps := range [][]storyStep{k.reads, k.writes} {
-		for node, s := range firstAtEachNode(slices.Backward(steps[:invokedBefore(steps, read.Completed)]), len(h.Nodes)) {
+	for _, ops := range [][]opWithValue{k.reads, k.writes} {
+		for node, s := range firstAtEachNode(slices.Backward(ops[:countInvokedBefore(ops, read.Completed)]), len(h.Nodes)) {
 			if s == nil || int16(node) == read.Node || !kept(s.value) {
 				continue
 			}
@@ -86,25 +86,25 @@ func (k *keyStory) nodeThatKeptWrites(h *histories.History, faults []recorded.Fa
 // mayCostWrites reports whether a fault may leave a target without writes that it had.
 func mayCostWrites(f *recorded.Fault) bool { return f.MayKill() || f.Traits.Any(histories.Cuts) }
 
-// invokedBefore counts the steps that began before a position.
-func invokedBefore(steps []storyStep, position int32) int {
-	return sort.Search(len(steps), func(i int) bool { return steps[i].Invoked >= position })
+// countInvokedBefore counts the steps that began before a position.
+func countInvokedBefore(ops []opWithValue, position int32) int {
+	return sort.Search(len(ops), func(i int) bool { return ops[i].Invoked >= position })
 }
 
-// searchLimit is how many operations are searched for one that should be close.
-const searchLimit = 1000
+// maxOpsSearched is how many operations are searched for one that should be close.
+const maxOpsSearched = 1000
 
 // firstAtEachNode returns the first of some steps at each node, by its index. It has nil for a node
 // without one.
-func firstAtEachNode(steps iter.Seq2[int, storyStep], nodes int) []*storyStep {
-	first := make([]*storyStep, nodes)
+func firstAtEachNode(ops iter.Seq2[int, opWithValue], nodes int) []*opWithValue {
+	first := make([]*opWithValue, nodes)
 	seen := 0
-	for _, s := range steps {
+	for _, s := range ops {
 		if s.Node != 0 && first[s.Node] == nil {
 			first[s.Node] = new(s)
 		}
 		seen++
-		if seen == searchLimit {
+		if seen == maxOpsSearched {
 			break
 		}
 	}
@@ -116,17 +116,17 @@ func (c *Cluster) replayText(p *Period) string {
 	if len(p.setbacks) == 0 || p.Kind != Contradiction || c.ValuesAreLeaders || !p.caughtUpAgain() {
 		return ""
 	}
-	from := p.setbacks[0].from
-	read := p.setbacks[0].first
+	from := p.setbacks[0].wentBackFrom
+	read := p.setbacks[0].firstBadRead
 	if restartBefore(c.History, c.Faults, from.Invoked, read) == nil {
 		return ""
 	}
 	const text = "It had restarted, and went back only until it had caught up, as a replica does that replays its log."
-	story := c.stories(read.Key)
-	if keeper := story.nodeThatKeptWrites(c.History, c.Faults, c.terms(), read); keeper != "" {
+	ops := c.opsOfRegister(read.Key)
+	if keeper := ops.nodeThatKeptWrites(c.History, c.Faults, c.terms(), read); keeper != "" {
 		return text + " " + nodeAsSubject(keeper) + " still had the newer writes."
 	}
-	if story.stateOf(from).LastRead > read.Completed {
+	if ops.stateOf(from).LastRead > read.Completed {
 		return text // the newer value came back
 	}
 	return ""

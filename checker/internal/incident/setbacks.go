@@ -46,19 +46,19 @@ func lastingSetbacks(h *histories.History, index *written.Index, faults []record
 		if index.Register(key) == nil { // the key has appends
 			continue
 		}
-		story := newKeyStory(index, key)
-		counts := func(from, read *storyStep) bool {
+		ops := newRegisterOps(index, key)
+		isEligible := func(from, read *opWithValue) bool {
 			switch {
 			case read.Completed <= faults[0].Start:
 				return false
 			case brokePromise(h.Paths[read.Path]), read.Node != 0 && from.Node == read.Node && from.Path == read.Path:
 				return true
 			}
-			later := story.writes[invokedBefore(story.writes, read.Completed):]
+			later := ops.writes[countInvokedBefore(ops.writes, read.Completed):]
 			return len(later) > 0 && later[0].Node == read.Node && !wasCutOff(h, faults, later[0].Operation) && wasCutOff(h, faults, from.value.Operation)
 		}
-		for _, s := range story.firstSetbacks(h, counts) {
-			if story.nodeThatKeptWrites(h, faults, terms, s.Read) == "" && !story.writerKeptWrites(h, faults, terms, s) {
+		for _, s := range ops.firstSetbacks(h, isEligible) {
+			if ops.nodeThatKeptWrites(h, faults, terms, s.Read) == "" && !ops.writerKeptWrites(h, faults, terms, s) {
 				all = append(all, s)
 			}
 		}
@@ -69,13 +69,13 @@ func lastingSetbacks(h *histories.History, index *written.Index, faults []record
 // writerKeptWrites reports whether a setback concerns only a replica. Another node acknowledged the last of
 // the writes and also the next one, and never went back. In between, it was not cut off, no node was
 // killed, and no leader changed.
-func (k *keyStory) writerKeptWrites(h *histories.History, faults []recorded.Fault, terms termsByKey, s Setback) bool {
+func (k *registerOps) writerKeptWrites(h *histories.History, faults []recorded.Fault, terms termsByKey, s Setback) bool {
 	last := s.writes[len(s.writes)-1]
 	writer := last.Node
 	if writer == 0 || s.Read.Node == 0 || writer == s.Read.Node {
 		return false
 	}
-	laterWrites := k.writes[invokedBefore(k.writes, s.Read.Invoked):]
+	laterWrites := k.writes[countInvokedBefore(k.writes, s.Read.Invoked):]
 	next := firstAtEachNode(slices.All(laterWrites), len(h.Nodes))[writer]
 	if next == nil {
 		return false
@@ -88,8 +88,8 @@ func (k *keyStory) writerKeptWrites(h *histories.History, faults []recorded.Faul
 		return f.Overlaps(last.Invoked, next.Completed) && (f.MayKill() || f.MayHit(h.Nodes[writer]))
 	}
 	old := k.stateOf(s.Read)
-	wentBack := func(read storyStep) bool { return read.value.Write == old.Write && read.Node == writer }
-	sinceLast := k.reads[invokedBefore(k.reads, last.Completed):invokedBefore(k.reads, old.LastRead+1)]
+	wentBack := func(read opWithValue) bool { return read.value.Write == old.Write && read.Node == writer }
+	sinceLast := k.reads[countInvokedBefore(k.reads, last.Completed):countInvokedBefore(k.reads, old.LastRead+1)]
 	return !slices.ContainsFunc(faults, mayHaveCostIt) && !slices.ContainsFunc(sinceLast, wentBack)
 }
 
@@ -99,21 +99,21 @@ type Setback struct {
 	writes     []*histories.Operation
 }
 
-// readsSoFar has the last read of each client, or of each pair of node and path, by its number. Small numbers avoid the map.
-type readsSoFar struct {
-	few  [128]*storyStep
-	more map[int32]*storyStep
+// lastReadTable has the last read of each client, or of each pair of node and path, by its number. Small numbers avoid the map.
+type lastReadTable struct {
+	few  [128]*opWithValue
+	more map[int32]*opWithValue
 }
 
 // swap notes a read, and returns the one before it, or nil. It ignores negative numbers.
-func (l *readsSoFar) swap(n int32, read *storyStep) (last *storyStep) {
+func (l *lastReadTable) swap(n int32, read *opWithValue) (last *opWithValue) {
 	switch {
 	case n < 0:
 	case int(n) < len(l.few):
 		last = l.few[n]
 		l.few[n] = read
 	case l.more == nil:
-		l.more = map[int32]*storyStep{n: read}
+		l.more = map[int32]*opWithValue{n: read}
 	default:
 		last = l.more[n]
 		l.more[n] = read
@@ -122,19 +122,19 @@ func (l *readsSoFar) swap(n int32, read *storyStep) (last *storyStep) {
 }
 
 // firstSetbacks returns the first setback to each value, among the reads that count.
-func (k *keyStory) firstSetbacks(h *histories.History, counts func(from, read *storyStep) bool) (all []Setback) {
+func (k *registerOps) firstSetbacks(h *histories.History, isEligible func(from, read *opWithValue) bool) (all []Setback) {
 	tried := map[*written.Write]bool{}
-	var atNode, ofClient readsSoFar
+	var atNode, ofClient lastReadTable
 	for i := range k.reads {
 		read := &k.reads[i]
 		old := read.value
-		place := int32(read.Node-1)*int32(len(h.Paths)) + int32(read.Path) // negative without a node
-		for _, from := range [...]*storyStep{atNode.swap(place, read), ofClient.swap(read.Process, read)} {
+		nodeAndPathID := int32(read.Node-1)*int32(len(h.Paths)) + int32(read.Path) // negative without a node
+		for _, from := range [...]*opWithValue{atNode.swap(nodeAndPathID, read), ofClient.swap(read.Process, read)} {
 			// One value is older than another if it was known before the write of the other began.
 			if from == nil || old.IsInitial() || old.Known >= from.value.Begun {
 				continue
 			}
-			if tried[old.Write] || !from.Precedes(read.Operation) || !counts(from, read) {
+			if tried[old.Write] || !from.Precedes(read.Operation) || !isEligible(from, read) {
 				continue
 			}
 			tried[old.Write] = true
@@ -152,7 +152,7 @@ func (k *keyStory) firstSetbacks(h *histories.History, counts func(from, read *s
 
 // undoneWrites returns the writes that are newer than old and were acknowledged before a read. It
 // returns none if one of them was read after it.
-func (k *keyStory) undoneWrites(old, read *histories.Operation) (writes []*histories.Operation) {
+func (k *registerOps) undoneWrites(old, read *histories.Operation) (writes []*histories.Operation) {
 	first := sort.Search(len(k.writes), func(i int) bool { return old.Precedes(k.writes[i].Operation) })
 	for _, write := range k.writes[first:] {
 		switch {
@@ -170,11 +170,11 @@ func (k *keyStory) undoneWrites(old, read *histories.Operation) (writes []*histo
 
 // looksLikeReplay reports whether a value other than old, and older than that of from, was returned
 // after from. After the writes of 1, 2 and 3, a node that returns 3, 1, 2 may be replaying its log.
-func (k *keyStory) looksLikeReplay(from *storyStep, old written.State) bool {
-	if k.oldest == nil {
-		k.findOldest()
+func (k *registerOps) looksLikeReplay(from *opWithValue, old written.State) bool {
+	if k.oldestValues == nil {
+		k.computeOldestValues()
 	}
-	oldest := k.oldest[sort.Search(len(k.reads), func(i int) bool { return from.Precedes(k.reads[i].Operation) })]
+	oldest := k.oldestValues[sort.Search(len(k.reads), func(i int) bool { return from.Precedes(k.reads[i].Operation) })]
 	other := oldest[0]
 	if other.Write == old.Write {
 		other = oldest[1]
@@ -182,24 +182,24 @@ func (k *keyStory) looksLikeReplay(from *storyStep, old written.State) bool {
 	return other.Write != nil && other.Known < from.value.Begun
 }
 
-func (k *keyStory) findOldest() {
-	k.oldest = make([][2]written.State, len(k.reads)+1)
+func (k *registerOps) computeOldestValues() {
+	k.oldestValues = make([][2]written.State, len(k.reads)+1)
 	for i, read := range slices.Backward(k.reads) {
 		v := read.value
-		two := k.oldest[i+1]
+		two := k.oldestValues[i+1]
 		switch {
 		case two[0].Write == nil || v.Known < two[0].Known:
 			two = [2]written.State{v, two[0]}
 		case v.Write != two[0].Write && (two[1].Write == nil || v.Known < two[1].Known):
 			two[1] = v
 		}
-		k.oldest[i] = two
+		k.oldestValues[i] = two
 	}
 }
 
 // looksStuck reports whether the value of the read at index i was returned again after a later write
 // had been read. Then some node stays at the old value while the system goes on.
-func (k *keyStory) looksStuck(i int) bool {
+func (k *registerOps) looksStuck(i int) bool {
 	read := k.reads[i]
 	last := read.value.LastRead
 	for _, later := range k.reads[i:] {

@@ -35,8 +35,8 @@ import (
 
 // strandedWrites are the stranded writes of one term to one register.
 type strandedWrites struct {
-	term  *leaders.Term
-	story *keyStory
+	term *leaders.Term
+	ops  *registerOps
 	// side are the nodes that were cut off together with the leader, and the leader itself.
 	side   []string
 	values map[*written.Write]bool
@@ -47,10 +47,10 @@ type strandedWrites struct {
 // strandedFinder finds the stranded writes of a history of registers.
 type strandedFinder struct {
 	*leaders.Timeline
-	h        *histories.History
-	stories  func(key int32) *keyStory
-	versions bool
-	found    map[termAndKey]*strandedWrites
+	h             *histories.History
+	opsOfRegister func(key int32) *registerOps
+	hasVersions   bool
+	cache         map[termAndKey]*strandedWrites
 }
 
 type termAndKey struct {
@@ -58,13 +58,13 @@ type termAndKey struct {
 	key  int32
 }
 
-func newStrandedFinder(h *histories.History, a *leaders.Timeline, stories func(key int32) *keyStory, versions bool) *strandedFinder {
-	return &strandedFinder{Timeline: a, h: h, stories: stories, versions: versions, found: map[termAndKey]*strandedWrites{}}
+func newStrandedFinder(h *histories.History, timeline *leaders.Timeline, opsOfRegister func(key int32) *registerOps, hasVersions bool) *strandedFinder {
+	return &strandedFinder{Timeline: timeline, h: h, opsOfRegister: opsOfRegister, hasVersions: hasVersions, cache: map[termAndKey]*strandedWrites{}}
 }
 
-// missedBy returns the stranded writes that made a read stale. It returns nil if the read missed any
+// strandedWritesMissedBy returns the stranded writes that made a read stale. It returns nil if the read missed any
 // other write.
-func (f *strandedFinder) missedBy(read, missed *histories.Operation) *strandedWrites {
+func (f *strandedFinder) strandedWritesMissedBy(read, missed *histories.Operation) *strandedWrites {
 	if missed.Node == read.Node || missed.Node == 0 || read.Node == 0 {
 		return nil
 	}
@@ -78,13 +78,13 @@ func (f *strandedFinder) missedBy(read, missed *histories.Operation) *strandedWr
 		return nil
 	}
 	s := f.strandedIn(term, read.Key)
-	if !s.values[s.story.stateOf(missed).Write] || s.onOldLeadersSide(f.h, read) {
+	if !s.values[s.ops.stateOf(missed).Write] || s.isOnOldLeadersSide(f.h, read) {
 		return nil
 	}
 	// If the read also missed a write that is not stranded, its own node was behind.
-	old := s.story.stateOf(read)
-	newer := s.story.writes[invokedBefore(s.story.writes, old.Known):]
-	for _, write := range newer[:min(searchLimit, invokedBefore(newer, read.Invoked))] {
+	old := s.ops.stateOf(read)
+	newer := s.ops.writes[countInvokedBefore(s.ops.writes, old.Known):]
+	for _, write := range newer[:min(maxOpsSearched, countInvokedBefore(newer, read.Invoked))] {
 		if write.Precedes(read) && !s.values[write.value.Write] && write.value.Write != old.Write {
 			return nil
 		}
@@ -92,18 +92,18 @@ func (f *strandedFinder) missedBy(read, missed *histories.Operation) *strandedWr
 	return s
 }
 
-// onOldLeadersSide reports whether an operation was at a node on the old leader's side.
-func (s *strandedWrites) onOldLeadersSide(h *histories.History, op *histories.Operation) bool {
+// isOnOldLeadersSide reports whether an operation was at a node on the old leader's side.
+func (s *strandedWrites) isOnOldLeadersSide(h *histories.History, op *histories.Operation) bool {
 	return slices.Contains(s.side, h.Nodes[op.Node])
 }
 
 // strandedIn returns the stranded writes of a term that was lost to a fault. There may be none.
 func (f *strandedFinder) strandedIn(term *leaders.Term, key int32) *strandedWrites {
-	if s := f.found[termAndKey{term, key}]; s != nil {
+	if s := f.cache[termAndKey{term, key}]; s != nil {
 		return s
 	}
-	s := &strandedWrites{term: term, story: f.stories(key), side: []string{term.Node}, values: map[*written.Write]bool{}}
-	f.found[termAndKey{term, key}] = s
+	s := &strandedWrites{term: term, ops: f.opsOfRegister(key), side: []string{term.Node}, values: map[*written.Write]bool{}}
+	f.cache[termAndKey{term, key}] = s
 	if term.CutOffUntilReplaced() {
 		s.side = term.Fault.Targets
 	}
@@ -111,13 +111,13 @@ func (f *strandedFinder) strandedIn(term *leaders.Term, key int32) *strandedWrit
 	if next := term.ReplacedBy; next.ReplacedBy != nil {
 		end = next.ReplacedBy.Began.Position
 	}
-	reads := s.story.reads[invokedBefore(s.story.reads, term.Began.Position):invokedBefore(s.story.reads, end)]
-	atSuccessor := slices.DeleteFunc(slices.Clone(reads), func(read storyStep) bool { return f.h.Nodes[read.Node] != term.ReplacedBy.Node })
+	reads := s.ops.reads[countInvokedBefore(s.ops.reads, term.Began.Position):countInvokedBefore(s.ops.reads, end)]
+	atSuccessor := slices.DeleteFunc(slices.Clone(reads), func(read opWithValue) bool { return f.h.Nodes[read.Node] != term.ReplacedBy.Node })
 	shown := s.shownOnlyOnItsSide(f, reads, end)
 	takeover := term.ReplacedBy.Began
 	// Find the first write that meets one of the two conditions at the top of this file.
-	first := slices.IndexFunc(shown, func(step storyStep) bool {
-		return showedWhileCutOff(term, step) || (!f.versions && lackedAfter(max(step.Return, takeover.Latest)+recorded.Reaction, step, atSuccessor))
+	first := slices.IndexFunc(shown, func(op opWithValue) bool {
+		return showedWhileCutOff(term, op) || (!f.hasVersions && lackedAfter(max(op.Return, takeover.Latest)+recorded.Reaction, op, atSuccessor))
 	})
 	if first < 0 {
 		return s
@@ -127,10 +127,10 @@ func (f *strandedFinder) strandedIn(term *leaders.Term, key int32) *strandedWrit
 		first--
 	}
 	s.first = shown[first].Operation
-	for _, step := range shown[first:] {
-		if step.value.Known > shown[first].value.Begun {
-			s.values[step.value.Write] = true
-			s.last = step.Operation
+	for _, op := range shown[first:] {
+		if op.value.Known > shown[first].value.Begun {
+			s.values[op.value.Write] = true
+			s.last = op.Operation
 		}
 	}
 	return s
@@ -138,12 +138,12 @@ func (f *strandedFinder) strandedIn(term *leaders.Term, key int32) *strandedWrit
 
 // shownOnlyOnItsSide returns the acknowledgements and reads of the old leader's writes that no other
 // side is known to have received, in order of completion. reads are those up to the position end.
-func (s *strandedWrites) shownOnlyOnItsSide(f *strandedFinder, reads []storyStep, end int32) []storyStep {
+func (s *strandedWrites) shownOnlyOnItsSide(f *strandedFinder, reads []opWithValue, end int32) []opWithValue {
 	h := f.h
 	term := s.term
 	isOwn := func(v written.State) bool {
 		w := v.Operation
-		if w == nil || (w.Node != 0 && !s.onOldLeadersSide(h, w)) || w.Invoked < term.Began.Position {
+		if w == nil || (w.Node != 0 && !s.isOnOldLeadersSide(h, w)) || w.Invoked < term.Began.Position {
 			return false
 		}
 		inFault := w.Invoked < term.Fault.Stop || (w.Call != histories.UnknownTime && w.Call-recorded.Reaction < term.Fault.To)
@@ -152,7 +152,7 @@ func (s *strandedWrites) shownOnlyOnItsSide(f *strandedFinder, reads []storyStep
 	arrived := map[*written.Write]bool{}
 	arrivedUpTo := int32(-1) // a node that has a write also has the leader's earlier ones
 	for _, read := range reads {
-		if s.onOldLeadersSide(h, read.Operation) || !isOwn(read.value) {
+		if s.isOnOldLeadersSide(h, read.Operation) || !isOwn(read.value) {
 			continue
 		}
 		arrived[read.value.Write] = true
@@ -160,10 +160,10 @@ func (s *strandedWrites) shownOnlyOnItsSide(f *strandedFinder, reads []storyStep
 			arrivedUpTo = max(arrivedUpTo, read.value.Begun)
 		}
 	}
-	writes := s.story.writes[invokedBefore(s.story.writes, term.Began.Position):invokedBefore(s.story.writes, end)]
-	shown := slices.DeleteFunc(slices.Concat(writes, reads), func(step storyStep) bool {
-		v := step.value
-		if !s.onOldLeadersSide(h, step.Operation) || !isOwn(v) || v.IsAmbiguous() {
+	writes := s.ops.writes[countInvokedBefore(s.ops.writes, term.Began.Position):countInvokedBefore(s.ops.writes, end)]
+	shown := slices.DeleteFunc(slices.Concat(writes, reads), func(op opWithValue) bool {
+		v := op.value
+		if !s.isOnOldLeadersSide(h, op.Operation) || !isOwn(v) || v.IsAmbiguous() {
 			return true
 		}
 		// A value that is still read after the successor's term has survived too.
@@ -174,7 +174,7 @@ func (s *strandedWrites) shownOnlyOnItsSide(f *strandedFinder, reads []storyStep
 }
 
 // showedWhileCutOff reports whether a value was both written and shown inside the partition.
-func showedWhileCutOff(term *leaders.Term, shown storyStep) bool {
+func showedWhileCutOff(term *leaders.Term, shown opWithValue) bool {
 	f := term.Fault
 	write := shown.value.Operation
 	return term.CutOffUntilReplaced() && write.Invoked > f.Start && write.Call >= f.From+f.Beginning && shown.Completed < f.Stop
@@ -182,7 +182,7 @@ func showedWhileCutOff(term *leaders.Term, shown storyStep) bool {
 
 // lackedAfter reports whether the first of some reads after a time returned an older value than one that
 // had been shown.
-func lackedAfter(at int64, shown storyStep, reads []storyStep) bool {
+func lackedAfter(at int64, shown opWithValue, reads []opWithValue) bool {
 	n := sort.Search(len(reads), func(i int) bool { return reads[i].Call > at })
 	return shown.Return != histories.UnknownTime && n < len(reads) && reads[n].value.Known < shown.value.Begun
 }
@@ -190,5 +190,5 @@ func lackedAfter(at int64, shown storyStep, reads []storyStep) bool {
 // strandedText tells the part of a rolled-back episode that follows the takeover.
 func (p *Period) strandedText(key string) string {
 	return fmt.Sprintf("%s %s showed writes%s that appear to have been rolled back: the other nodes never returned them. That left %s at %s.",
-		english.Capitalized(p.When()), words.Node(p.Node), words.Prefixed(" to ", key), english.Count(p.StaleReads, "stale read")+words.Prefixed(" on path ", p.Path), words.Nodes(p.lacking))
+		english.Capitalized(p.When()), words.Node(p.Node), words.Prefixed(" to ", key), english.Count(p.StaleReads, "stale read")+words.Prefixed(" on path ", p.Path), words.Nodes(p.lackingNodes))
 }

@@ -31,13 +31,13 @@ const FitsNoOrder = "gave answers that no single order explains"
 // Describe returns the story of one of the Periods.
 func (c *Cluster) Describe(p *Period) Description {
 	var successor *histories.Term
-	var story []string
+	var sentences []string
 	candidates := p.origin.candidates
 	if p.lostTerm != nil {
-		candidates = c.possibleCauses(p.lostTerm, p.takeover)
+		candidates = c.causesOfTakeover(p.lostTerm, p.takeover)
 	}
 	if len(candidates) == 1 {
-		story = append(story, FaultSentence(candidates[0], p.Node))
+		sentences = append(sentences, FaultSentence(candidates[0], p.Node))
 	}
 	if p.lostTerm != nil {
 		next := *p.lostTerm.ReplacedBy.Term
@@ -47,36 +47,36 @@ func (c *Cluster) Describe(p *Period) Description {
 		}
 		next.Began.Earliest = min(next.Began.Earliest, next.Began.Latest)
 		successor = &next
-		story = append(story, c.takeoverText(&next))
+		sentences = append(sentences, c.takeoverText(&next))
 	}
-	deed := len(story)
-	story = append(story, p.deedText(cmp.Or(c.KeyNames[p.Key], p.Key)))
+	behaviourIndex := len(sentences)
+	sentences = append(sentences, p.behaviourText(cmp.Or(c.KeyNames[p.Key], p.Key)))
 	if p.AnsweredAfterMS != nil && p.Kind != RolledBack {
-		story = append(story, fmt.Sprintf("Reads had to wait, so an answer came %s after the write that it missed.", words.Moment(p.answeredAfter, 0)))
+		sentences = append(sentences, fmt.Sprintf("Reads had to wait, so an answer came %s after the write that it missed.", words.Moment(p.answeredAfter, 0)))
 	}
 	if p.Open != nil {
-		story = append(story, "It may have been a deposed leader: "+p.Open.Why+".")
-	} else if p.elected {
-		story = append(story, "It had just been elected.")
+		sentences = append(sentences, "It may have been a deposed leader: "+p.Open.Why+".")
+	} else if p.wasJustElected {
+		sentences = append(sentences, "It had just been elected.")
 	}
 	if len(candidates) > 1 {
-		story = append(story, english.Capitalized(anyOfFaults(candidates))+".")
+		sentences = append(sentences, english.Capitalized(severalCausesText(candidates))+".")
 	}
 	if text := c.replayText(p); text != "" {
-		story = append(story, text)
+		sentences = append(sentences, text)
 	}
-	told := Description{Candidates: candidates, Successor: successor, Text: strings.Join(story, " ")}
-	told.Before = told.Text
+	description := Description{Candidates: candidates, Successor: successor, Text: strings.Join(sentences, " ")}
+	description.Before = description.Text
 	if p.Kind == Contradiction {
-		story[deed] = fmt.Sprintf("%s %s served %s.", english.Capitalized(p.When()), words.Node(p.Node), p.countsText())
-		told.Before = strings.Join(story[:deed], " ")
-		told.After = strings.Join(story[deed:], " ")
+		sentences[behaviourIndex] = fmt.Sprintf("%s %s served %s.", english.Capitalized(p.When()), words.Node(p.Node), p.countsText())
+		description.Before = strings.Join(sentences[:behaviourIndex], " ")
+		description.After = strings.Join(sentences[behaviourIndex:], " ")
 	}
-	return told
+	return description
 }
 
-// deedText says what the node of a period did when. key is the name of what it had led.
-func (p *Period) deedText(key string) string {
+// behaviourText says what the node of a period did when. key is the name of what it had led.
+func (p *Period) behaviourText(key string) string {
 	did := "was behind"
 	switch p.Kind {
 	case RolledBack:

@@ -12,33 +12,33 @@ import (
 // access is a read of one key, or a write to one. Equal accesses are the same pointer.
 type access struct {
 	*histories.Operation
-	key  *key
+	key  *keyView
 	step int32
-	// source is the step as package written has it, and datum is its value.
-	source  written.Access
+	// rawStep is the step as package written has it, and datum is its value.
+	rawStep written.Access
 	datum   histories.Datum
 	isWrite bool
 	// version is that of a register, or the offset of a message.
 	version int64
 
-	shown      *access // see shownBy
-	knowsShown bool
+	cachedProof   *access // see shownBy
+	isProofCached bool
 }
 
-// object says what is certain about the accesses to one key. Each method answers no, or nil, when in doubt.
-type object interface {
+// semantics says what is certain about the accesses to one key. Each method answers no, or nil, when in doubt.
+type semantics interface {
 	// has reports whether a read returned a state that includes a write, and lacks whether the state does not.
 	has(read, write *access) bool
 	lacks(read, write *access) bool
 	// isOlder reports whether the read a lacks something that the read b has, and covers whether it has all of it.
 	isOlder(a, b *access) bool
 	covers(a, b *access) bool
-	// firstLacked returns the first write that took effect, that fits, and that a read lacks.
-	firstLacked(read *access, fits func(write *access) bool) *access
-	// newestHeld returns the last write that a read has.
-	newestHeld(read *access) *access
-	// unwritten returns the value or element of a read that no write explains.
-	unwritten(read *access) (_ histories.Value, found bool)
+	// firstLackedWrite returns the first write that took effect, that fits, and that a read lacks.
+	firstLackedWrite(read *access, fits func(write *access) bool) *access
+	// newestWriteIn returns the last write that a read has.
+	newestWriteIn(read *access) *access
+	// findUnwrittenValue returns the value or element of a read that no write explains.
+	findUnwrittenValue(read *access) (_ histories.Value, found bool)
 }
 
 // has is like that of object, for any write or nil. A transaction sees its own writes before they take effect, so
@@ -79,32 +79,32 @@ func (a *access) value() histories.Value {
 	return steps[a.step].Value
 }
 
-// shownBy returns what first showed that a write took effect: its own acknowledgement, or a read. It may be nil.
-func (a *access) shownBy() *access {
-	if a.knowsShown {
-		return a.shown
+// proofOfEffect returns what first showed that a write took effect: its own acknowledgement, or a read. It may be nil.
+func (a *access) proofOfEffect() *access {
+	if a.isProofCached {
+		return a.cachedProof
 	}
-	a.knowsShown = true
+	a.isProofCached = true
 	if a.Outcome == histories.Happened {
-		a.shown = a
+		a.cachedProof = a
 	}
 	k := a.key
 	proof := k.Index.FirstProof(k.id, written.Entry{Operation: a.Operation, Datum: a.datum})
 	if proof == nil || proof == a.Operation {
-		return a.shown
+		return a.cachedProof
 	}
 	for step, source := range k.stepsOf(proof) {
 		// The index compares only values, so the read may have another version.
-		if read := k.accessAt(proof, step, source); !read.isWrite && k.returns(read, a) {
-			a.shown = read
+		if read := k.accessAt(proof, step, source); !read.isWrite && k.returnsWrite(read, a) {
+			a.cachedProof = read
 		}
 	}
-	return a.shown
+	return a.cachedProof
 }
 
 // knownAt returns the position of shownBy, or histories.Open.
 func (a *access) knownAt() int32 {
-	if shown := a.shownBy(); shown != nil {
+	if shown := a.proofOfEffect(); shown != nil {
 		return shown.Completed
 	}
 	return histories.Open

@@ -8,10 +8,10 @@ import (
 
 // collection is a set or a list. Each write adds an element, and nothing removes one.
 type collection struct {
-	key *key
-	// recent has the elements of the last reads that were asked about. Those of all reads may not fit into memory.
-	recent  map[*access]elementSet
-	atFirst elementSet
+	key *keyView
+	// recentReads has the elements of the last reads that were asked about. Those of all reads may not fit into memory.
+	recentReads     map[*access]elementSet
+	initialElements elementSet
 }
 
 type elementSet map[histories.Value]bool
@@ -23,25 +23,25 @@ func newElementSet(v histories.Value) elementSet {
 }
 
 func (c *collection) elementsOf(read *access) elementSet {
-	if all, ok := c.recent[read]; ok {
+	if all, ok := c.recentReads[read]; ok {
 		return all
 	}
-	if c.recent == nil || len(c.recent) > 2*mostAccesses {
-		c.recent = map[*access]elementSet{}
+	if c.recentReads == nil || len(c.recentReads) > 2*maxAccesses {
+		c.recentReads = map[*access]elementSet{}
 	}
-	c.recent[read] = newElementSet(read.value())
-	return c.recent[read]
+	c.recentReads[read] = newElementSet(read.value())
+	return c.recentReads[read]
 }
 
-func (c *collection) wasThereAtFirst(element histories.Value) bool {
-	if c.atFirst == nil {
-		c.atFirst = newElementSet(c.key.History.Data.Unpack(c.key.initial))
+func (c *collection) isInitialElement(element histories.Value) bool {
+	if c.initialElements == nil {
+		c.initialElements = newElementSet(c.key.History.Data.Unpack(c.key.initial))
 	}
-	return c.atFirst[element]
+	return c.initialElements[element]
 }
 
 func (c *collection) has(read, write *access) bool {
-	if !c.elementsOf(read)[write.value()] || c.wasThereAtFirst(write.value()) {
+	if !c.elementsOf(read)[write.value()] || c.isInitialElement(write.value()) {
 		return false
 	}
 	return slices.Equal(c.key.sourcesOf(write.datum, read), []*access{write})
@@ -49,8 +49,8 @@ func (c *collection) has(read, write *access) bool {
 
 func (c *collection) lacks(read, write *access) bool { return !c.elementsOf(read)[write.value()] }
 
-// firstMissing returns the first element of the read b that the read a lacks.
-func (c *collection) firstMissing(a, b *access) (_ histories.Value, found bool) {
+// firstMissingElement returns the first element of the read b that the read a lacks.
+func (c *collection) firstMissingElement(a, b *access) (_ histories.Value, found bool) {
 	has := c.elementsOf(a)
 	elements, _ := b.value().Elements()
 	for _, e := range elements {
@@ -62,44 +62,44 @@ func (c *collection) firstMissing(a, b *access) (_ histories.Value, found bool) 
 }
 
 func (c *collection) isOlder(a, b *access) bool {
-	_, found := c.firstMissing(a, b)
+	_, found := c.firstMissingElement(a, b)
 	return found
 }
 
 func (c *collection) covers(a, b *access) bool { return !c.isOlder(a, b) }
 
-func (c *collection) firstLacked(read *access, fits func(*access) bool) *access {
+func (c *collection) firstLackedWrite(read *access, fits func(*access) bool) *access {
 	k := c.key
 	has := c.elementsOf(read)
-	for _, p := range k.writes {
-		isAcknowledged := p.Outcome == histories.Happened
-		if isAcknowledged && p.Operation != read.Operation && !has[k.History.Data.Unpack(p.Datum)] && fits(k.write(p)) {
-			return k.write(p)
+	for _, entry := range k.writes {
+		isAcknowledged := entry.Outcome == histories.Happened
+		if isAcknowledged && entry.Operation != read.Operation && !has[k.History.Data.Unpack(entry.Datum)] && fits(k.writeAccess(entry)) {
+			return k.writeAccess(entry)
 		}
 	}
 	return nil
 }
 
-func (c *collection) newestHeld(read *access) *access {
+func (c *collection) newestWriteIn(read *access) *access {
 	k := c.key
 	has := c.elementsOf(read)
-	for _, p := range slices.Backward(invokedBetween(k.writes, 0, read.Completed)) {
-		if has[k.History.Data.Unpack(p.Datum)] && read.has(k.write(p)) {
-			return k.write(p)
+	for _, entry := range slices.Backward(invokedBetween(k.writes, 0, read.Completed)) {
+		if has[k.History.Data.Unpack(entry.Datum)] && read.has(k.writeAccess(entry)) {
+			return k.writeAccess(entry)
 		}
 	}
 	return nil
 }
 
-func (c *collection) unwritten(read *access) (histories.Value, bool) {
+func (c *collection) findUnwrittenValue(read *access) (histories.Value, bool) {
 	k := c.key
 	added := elementSet{}
-	for _, p := range invokedBetween(k.writes, 0, read.Completed) {
-		added[k.History.Data.Unpack(p.Datum)] = true
+	for _, entry := range invokedBetween(k.writes, 0, read.Completed) {
+		added[k.History.Data.Unpack(entry.Datum)] = true
 	}
 	elements, _ := read.value().Elements()
 	for _, e := range elements {
-		if !added[e] && !c.wasThereAtFirst(e) {
+		if !added[e] && !c.isInitialElement(e) {
 			return e, true
 		}
 	}
@@ -109,7 +109,7 @@ func (c *collection) unwritten(read *access) (histories.Value, bool) {
 // additionOf returns the only write that can have given a read an element, or nil.
 func (c *collection) additionOf(element histories.Value, read *access) *access {
 	datum, isKnown := c.key.History.Data.Find(element)
-	if !isKnown || c.wasThereAtFirst(element) {
+	if !isKnown || c.isInitialElement(element) {
 		return nil
 	}
 	if sources := c.key.sourcesOf(datum, read); len(sources) == 1 {

@@ -11,28 +11,28 @@ import (
 // counter is a key to which numbers are added. A sum does not name its additions, but among a few it may leave no
 // choice: after additions of 1, 10 and 100, the sum 101 lacks the 10.
 type counter struct {
-	key                    *key
+	key                    *keyView
 	additions              []written.Entry
 	onlyGrows, countsByOne bool
-	choices                map[*access]choice
+	explanations           map[*access]sumExplanation
 }
 
-// mostCombined is the number of additions up to which all their combinations are tried.
-const mostCombined = 12
+// maxCombinedAdditions is the number of additions up to which all their combinations are tried.
+const maxCombinedAdditions = 12
 
-// choice is what all combinations of additions that make a sum have in common. Bit n stands for the nth addition.
-type choice struct {
+// sumExplanation is what all combinations of additions that make a sum have in common. Bit n stands for the nth addition.
+type sumExplanation struct {
 	inAll, inSome uint
 	// isTried is set if the additions were few enough, and isPossible if some combination makes the sum.
 	isTried, isPossible bool
 }
 
-func newCounter(k *key) *counter {
-	c := &counter{key: k, onlyGrows: true, choices: map[*access]choice{}, additions: k.writes}
+func newCounter(k *keyView) *counter {
+	c := &counter{key: k, onlyGrows: true, explanations: map[*access]sumExplanation{}, additions: k.writes}
 	c.countsByOne = true
-	sum := max(0, c.number(k.initial))
-	for _, p := range k.writes {
-		amount := c.number(p.Datum)
+	sum := max(0, c.toInt(k.initial))
+	for _, entry := range k.writes {
+		amount := c.toInt(entry.Datum)
 		sum += amount
 		c.countsByOne = c.countsByOne && amount == 1
 		c.onlyGrows = c.onlyGrows && amount >= 0 && sum >= 0 // a sum that overflows goes down
@@ -40,105 +40,105 @@ func newCounter(k *key) *counter {
 	return c
 }
 
-func (c *counter) number(x histories.Datum) int64 {
+func (c *counter) toInt(x histories.Datum) int64 {
 	n, _ := c.key.History.Data.Unpack(x).AsInt()
 	return n
 }
 
-func (c *counter) choiceOf(read *access) choice {
-	found, isKnown := c.choices[read]
+func (c *counter) explainSum(read *access) sumExplanation {
+	found, isKnown := c.explanations[read]
 	begun := invokedBetween(c.additions, 0, read.Completed)
-	if isKnown || len(begun) > mostCombined {
+	if isKnown || len(begun) > maxCombinedAdditions {
 		return found
 	}
-	found = choice{inAll: ^uint(0), isTried: true}
-	sums := []int64{c.number(c.key.initial)} // by combination
-	for _, p := range begun {
+	found = sumExplanation{inAll: ^uint(0), isTried: true}
+	sums := []int64{c.toInt(c.key.initial)} // by combination
+	for _, entry := range begun {
 		for _, sum := range sums {
-			sums = append(sums, sum+c.number(p.Datum))
+			sums = append(sums, sum+c.toInt(entry.Datum))
 		}
 	}
 	for combination, sum := range sums {
-		if sum == c.number(read.datum) {
+		if sum == c.toInt(read.datum) {
 			found.isPossible = true
 			found.inAll &= uint(combination)
 			found.inSome |= uint(combination)
 		}
 	}
-	c.choices[read] = found
+	c.explanations[read] = found
 	return found
 }
 
 func (c *counter) bitOf(write *access) uint {
-	return 1 << invokedBefore(c.additions, write.Invoked)
+	return 1 << countInvokedBefore(c.additions, write.Invoked)
 }
 
 func (c *counter) has(read, write *access) bool {
-	found := c.choiceOf(read)
+	found := c.explainSum(read)
 	return found.isPossible && found.inAll&c.bitOf(write) != 0
 }
 
 func (c *counter) lacks(read, write *access) bool {
-	found := c.choiceOf(read)
+	found := c.explainSum(read)
 	return found.isPossible && found.inSome&c.bitOf(write) == 0
 }
 
 func (c *counter) isOlder(a, b *access) bool {
-	return c.onlyGrows && c.number(a.datum) < c.number(b.datum)
+	return c.onlyGrows && c.toInt(a.datum) < c.toInt(b.datum)
 }
 
 func (c *counter) covers(a, b *access) bool { return c.onlyGrows && !c.isOlder(a, b) }
 
-func (c *counter) firstLacked(read *access, fits func(*access) bool) *access {
-	for _, p := range c.additions[:min(len(c.additions), mostCombined)] {
-		if write := c.key.write(p); read.lacks(write) && write.shownBy() != nil && fits(write) {
+func (c *counter) firstLackedWrite(read *access, fits func(*access) bool) *access {
+	for _, entry := range c.additions[:min(len(c.additions), maxCombinedAdditions)] {
+		if write := c.key.writeAccess(entry); read.lacks(write) && write.proofOfEffect() != nil && fits(write) {
 			return write
 		}
 	}
 	return nil
 }
 
-func (c *counter) newestHeld(read *access) *access {
-	if found := c.choiceOf(read); found.isPossible && found.inAll != 0 {
-		return c.key.write(c.additions[bits.Len(found.inAll)-1])
+func (c *counter) newestWriteIn(read *access) *access {
+	if found := c.explainSum(read); found.isPossible && found.inAll != 0 {
+		return c.key.writeAccess(c.additions[bits.Len(found.inAll)-1])
 	}
 	return nil
 }
 
-func (c *counter) unwritten(read *access) (histories.Value, bool) {
-	if found := c.choiceOf(read); found.isTried {
+func (c *counter) findUnwrittenValue(read *access) (histories.Value, bool) {
+	if found := c.explainSum(read); found.isTried {
 		return read.value(), !found.isPossible
 	}
-	sum := c.number(read.datum)
-	return read.value(), c.onlyGrows && (sum < c.number(c.key.initial) || sum > c.sentBy(read.Completed))
+	sum := c.toInt(read.datum)
+	return read.value(), c.onlyGrows && (sum < c.toInt(c.key.initial) || sum > c.sumSentBy(read.Completed))
 }
 
 // mayFallAfter reports whether the sum can get below that of the additions which were acknowledged by a position.
 func (c *counter) mayFallAfter(position int32) bool {
-	return !c.onlyGrows && slices.ContainsFunc(c.additions, func(p written.Entry) bool {
-		return c.number(p.Datum) < 0 && (p.Outcome != histories.Happened || p.Completed > position)
+	return !c.onlyGrows && slices.ContainsFunc(c.additions, func(entry written.Entry) bool {
+		return c.toInt(entry.Datum) < 0 && (entry.Outcome != histories.Happened || entry.Completed > position)
 	})
 }
 
-// sentBy returns the sum with all additions that began before a position.
-func (c *counter) sentBy(position int32) int64 {
-	sum := c.number(c.key.initial)
-	for _, p := range invokedBetween(c.additions, 0, position) {
-		sum += c.number(p.Datum)
+// sumSentBy returns the sum with all additions that began before a position.
+func (c *counter) sumSentBy(position int32) int64 {
+	sum := c.toInt(c.key.initial)
+	for _, entry := range invokedBetween(c.additions, 0, position) {
+		sum += c.toInt(entry.Datum)
 	}
 	return sum
 }
 
-// acknowledgedBy returns the sum with the additions that were acknowledged by a position, and the last of them or nil.
-func (c *counter) acknowledgedBy(position int32) (sum int64, last *access) {
-	sum = c.number(c.key.initial)
-	for _, p := range slices.Backward(invokedBetween(c.additions, 0, position)) {
-		if p.Outcome != histories.Happened || p.Completed > position {
+// sumAcknowledgedBy returns the sum with the additions that were acknowledged by a position, and the last of them or nil.
+func (c *counter) sumAcknowledgedBy(position int32) (sum int64, last *access) {
+	sum = c.toInt(c.key.initial)
+	for _, entry := range slices.Backward(invokedBetween(c.additions, 0, position)) {
+		if entry.Outcome != histories.Happened || entry.Completed > position {
 			continue
 		}
-		sum += c.number(p.Datum)
-		if last == nil || p.Completed > last.Completed {
-			last = c.key.write(p)
+		sum += c.toInt(entry.Datum)
+		if last == nil || entry.Completed > last.Completed {
+			last = c.key.writeAccess(entry)
 		}
 	}
 	return sum, last

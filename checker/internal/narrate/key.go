@@ -14,32 +14,32 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// key is a story's view of one key. Its reads and writes are the entries in the index of package written. A story needs
+// keyView is a story's view of one key. Its reads and writes are the entries in the index of package written. A story needs
 // a few dozen of perhaps a million, so an entry becomes an access only when it is asked for.
-type key struct {
+type keyView struct {
 	*Narrator
-	object
+	semantics
 	id      written.Key
 	value   histories.Value
 	initial histories.Datum
 	// Both lists are in order of invocation. They have no failed operations, and must not be changed.
 	reads, writes []written.Entry
 
-	accesses   map[place]*access
+	accesses   map[accessID]*access
 	byObserver map[order.Observer][]written.Entry
 	// lastAcknowledged has, for each of the writes, the last position at which it or an earlier one was acknowledged.
 	lastAcknowledged []int32
 }
 
-// place identifies an access by the position at which its operation began, and by its step.
-type place struct{ invoked, step int32 }
+// accessID identifies an access by the position at which its operation began, and by its step.
+type accessID struct{ invoked, step int32 }
 
-func (n *Narrator) keyOf(id written.Key) *key {
+func (n *Narrator) keyOf(id written.Key) *keyView {
 	if k := n.keys[id]; k != nil {
 		return k
 	}
 	h := n.History
-	k := &key{Narrator: n, id: id, reads: n.Index.Reads(id), writes: n.Index.Writes(id), accesses: map[place]*access{}}
+	k := &keyView{Narrator: n, id: id, reads: n.Index.Reads(id), writes: n.Index.Writes(id), accesses: map[accessID]*access{}}
 	if id < 0 {
 		k.value = h.Data.Unpack(h.Data.StepKeys()[^id])
 		k.initial = n.Spec.InitialOfSteps[int32(^id)]
@@ -52,18 +52,18 @@ func (n *Narrator) keyOf(id written.Key) *key {
 	}
 	switch n.Data {
 	case Sets, Lists:
-		k.object = &collection{key: k}
+		k.semantics = &collection{key: k}
 	case Counters:
-		k.object = newCounter(k)
+		k.semantics = newCounter(k)
 	case Registers, Leaderships, Logs:
-		k.object = register{k}
+		k.semantics = register{k}
 	}
 	n.keys[id] = k
 	return k
 }
 
 // stepsOf yields the numbered steps in which an operation wrote the key, or got an answer from a copy of it.
-func (k *key) stepsOf(op *histories.Operation) iter.Seq2[int32, written.Access] {
+func (k *keyView) stepsOf(op *histories.Operation) iter.Seq2[int32, written.Access] {
 	return func(yield func(int32, written.Access) bool) {
 		step := int32(-1)
 		hasWritten := false
@@ -90,7 +90,7 @@ func (k *key) stepsOf(op *histories.Operation) iter.Seq2[int32, written.Access] 
 	}
 }
 
-func (k *key) isReadOfOwnWrite(read written.Entry) bool {
+func (k *keyView) isReadOfOwnWrite(read written.Entry) bool {
 	for _, a := range k.stepsOf(read.Operation) {
 		if !a.Changes() && a.Value == read.Datum {
 			return false
@@ -102,7 +102,7 @@ func (k *key) isReadOfOwnWrite(read written.Entry) bool {
 // accessesOf returns what a part of a proof read and wrote.
 func (n *Narrator) accessesOf(part Part) (all []*access) {
 	op := &recorded.InvokedAfter(n.History, int32(part.Index-1))[0]
-	var keys []*key
+	var keys []*keyView
 	for a := range written.Accesses(n.History, op) {
 		if k := n.keyOf(a.Key); !slices.Contains(keys, k) {
 			keys = append(keys, k)
@@ -122,9 +122,9 @@ func (n *Narrator) accessesOf(part Part) (all []*access) {
 	})
 }
 
-// read returns the access behind one of the key's reads. If a transaction got that answer twice, or read a list twice,
+// readAccess returns the access behind one of the key's reads. If a transaction got that answer twice, or read a list twice,
 // the last step stands for both.
-func (k *key) read(e written.Entry) (found *access) {
+func (k *keyView) readAccess(e written.Entry) (found *access) {
 	for step, a := range k.stepsOf(e.Operation) {
 		if !a.Changes() && (a.Value == e.Datum || k.Data == Lists) {
 			found = k.accessAt(e.Operation, step, a)
@@ -133,8 +133,8 @@ func (k *key) read(e written.Entry) (found *access) {
 	return found
 }
 
-// write returns the access behind one of the key's writes.
-func (k *key) write(e written.Entry) (found *access) {
+// writeAccess returns the access behind one of the key's writes.
+func (k *keyView) writeAccess(e written.Entry) (found *access) {
 	for step, a := range k.stepsOf(e.Operation) {
 		if a.Changes() && a.Value == e.Datum {
 			found = k.accessAt(e.Operation, step, a)
@@ -143,12 +143,12 @@ func (k *key) write(e written.Entry) (found *access) {
 	return found
 }
 
-func (k *key) accessAt(op *histories.Operation, step int32, source written.Access) *access {
-	at := place{op.Invoked, step}
+func (k *keyView) accessAt(op *histories.Operation, step int32, source written.Access) *access {
+	at := accessID{op.Invoked, step}
 	if a := k.accesses[at]; a != nil {
 		return a
 	}
-	a := &access{Operation: op, key: k, step: step, source: source, datum: source.Value, isWrite: source.Changes(), version: histories.UnknownVersion}
+	a := &access{Operation: op, key: k, step: step, rawStep: source, datum: source.Value, isWrite: source.Changes(), version: histories.UnknownVersion}
 	if first, _, hasSteps := k.History.Data.Steps(cmp.Or(op.Result, op.Argument)); hasSteps && k.Data == Logs {
 		if offset, ok := k.History.Data.StepVersion(first + uint32(step)).Get(); ok {
 			a.version = offset
@@ -160,22 +160,22 @@ func (k *key) accessAt(op *histories.Operation, step int32, source written.Acces
 	return a
 }
 
-// invokedBefore counts the entries that began before a position.
-func invokedBefore(all []written.Entry, position int32) int {
+// countInvokedBefore counts the entries that began before a position.
+func countInvokedBefore(all []written.Entry, position int32) int {
 	return sort.Search(len(all), func(i int) bool { return all[i].Invoked >= position })
 }
 
 func invokedBetween(all []written.Entry, from, to int32) []written.Entry {
-	all = all[invokedBefore(all, from):]
-	return all[:invokedBefore(all, to)]
+	all = all[countInvokedBefore(all, from):]
+	return all[:countInvokedBefore(all, to)]
 }
 
 // readsOf returns the reads of one copy.
-func (k *key) readsOf(o order.Observer) []written.Entry { return k.readsByObserver()[o] }
+func (k *keyView) readsOf(o order.Observer) []written.Entry { return k.readsByObserver()[o] }
 
-func (k *key) observers() []order.Observer { return slices.Sorted(maps.Keys(k.readsByObserver())) }
+func (k *keyView) observers() []order.Observer { return slices.Sorted(maps.Keys(k.readsByObserver())) }
 
-func (k *key) readsByObserver() map[order.Observer][]written.Entry {
+func (k *keyView) readsByObserver() map[order.Observer][]written.Entry {
 	if k.byObserver == nil {
 		k.byObserver = map[order.Observer][]written.Entry{}
 		for _, read := range k.reads {
@@ -187,13 +187,13 @@ func (k *key) readsByObserver() map[order.Observer][]written.Entry {
 }
 
 // readsAfter returns the reads of one copy that began after a position.
-func (k *key) readsAfter(o order.Observer, position int32) []written.Entry {
+func (k *keyView) readsAfter(o order.Observer, position int32) []written.Entry {
 	all := k.readsOf(o)
-	return all[invokedBefore(all, position):]
+	return all[countInvokedBefore(all, position):]
 }
 
 // lastAcknowledgedUpTo returns the last position at which one of the writes up to the nth was acknowledged, or -1.
-func (k *key) lastAcknowledgedUpTo(n int) int32 {
+func (k *keyView) lastAcknowledgedUpTo(n int) int32 {
 	if k.lastAcknowledged == nil {
 		last := int32(-1)
 		for _, write := range k.writes {
@@ -206,21 +206,21 @@ func (k *key) lastAcknowledgedUpTo(n int) int32 {
 	return k.lastAcknowledged[n]
 }
 
-// mostSources is the number of writes of one value beyond which a story does not ask which one a read saw.
-const mostSources = 64
+// maxSources is the number of writes of one value beyond which a story does not ask which one a read saw.
+const maxSources = 64
 
 // sourcesOf returns the writes that may have given an access a value or an element, but at most mostSources.
-func (k *key) sourcesOf(value histories.Datum, a *access) (sources []*access) {
-	for _, write := range k.Index.Sources(k.id, written.Entry{Operation: a.Operation, Datum: value}, mostSources) {
-		sources = append(sources, k.write(write))
+func (k *keyView) sourcesOf(value histories.Datum, a *access) (sources []*access) {
+	for _, write := range k.Index.Sources(k.id, written.Entry{Operation: a.Operation, Datum: value}, maxSources) {
+		sources = append(sources, k.writeAccess(write))
 	}
 	return sources
 }
 
-// returns reports whether a read shows a write itself, and not only something that replaced it.
-func (k *key) returns(read, write *access) bool {
+// returnsWrite reports whether a read shows a write itself, and not only something that replaced it.
+func (k *keyView) returnsWrite(read, write *access) bool {
 	if k.holdsOneValue() {
-		return read.datum == write.datum && read.Operation != write.Operation && k.newestHeld(read) == write
+		return read.datum == write.datum && read.Operation != write.Operation && k.newestWriteIn(read) == write
 	}
 	return read.has(write)
 }

@@ -56,33 +56,33 @@ type Narrator struct {
 	// AsksBroker reports whether a read of Leaderships asks a broker, and not a controller.
 	AsksBroker func(*histories.Operation) bool
 
-	final          int32  // the position from which reads are final
-	isPerKey       []bool // by path, see History.OrderedPerKey
-	deleteFunction int    // an index into History.Functions, or -1
-	faults         []recorded.Fault
-	separations    map[string][]*recorded.Fault // the partitions and pauses of each node
-	termsByKey     map[histories.Value][]histories.Term
-	keys           map[written.Key]*key
-	staleReads     map[order.Observer][]staleRead
+	finalReadsFrom  int32  // the position from which reads are final
+	isPerKey        []bool // by path, see History.OrderedPerKey
+	deleteFunction  int    // an index into History.Functions, or -1
+	faults          []recorded.Fault
+	isolatingFaults map[string][]*recorded.Fault // the partitions and pauses of each node
+	termsByKey      map[histories.Value][]histories.Term
+	keys            map[written.Key]*keyView
+	staleReads      map[order.Observer][]staleRead
 }
 
-// prepare looks up what all stories need. A history without a divergence does not pay for that.
-func (n *Narrator) prepare() {
+// prepareLookups looks up what all stories need. A history without a divergence does not pay for that.
+func (n *Narrator) prepareLookups() {
 	if n.keys != nil {
 		return
 	}
 	h := n.History
-	n.keys = map[written.Key]*key{}
+	n.keys = map[written.Key]*keyView{}
 	n.staleReads = map[order.Observer][]staleRead{}
-	n.final = recorded.FinalReads(h)
+	n.finalReadsFrom = recorded.FinalReads(h)
 	n.isPerKey = h.OrderedPerKey()
 	n.deleteFunction = slices.Index(h.Functions, functions.Delete.Name())
 	n.faults = recorded.Faults(h)
-	n.separations = map[string][]*recorded.Fault{}
+	n.isolatingFaults = map[string][]*recorded.Fault{}
 	for i := range n.faults {
 		if f := &n.faults[i]; f.Acted() && f.Traits.Any(histories.Cuts|histories.Pauses) {
 			for _, node := range f.Targets {
-				n.separations[node] = append(n.separations[node], f)
+				n.isolatingFaults[node] = append(n.isolatingFaults[node], f)
 			}
 		}
 	}
@@ -95,7 +95,7 @@ func (n *Narrator) prepare() {
 
 // isOfController reports whether a read asks a controller who leads a partition.
 func (n *Narrator) isOfController(read *access) bool {
-	_, _, namesLeader := read.leadership()
+	_, _, namesLeader := read.leaderAndEpoch()
 	return namesLeader && n.History.Paths[read.Path] != "" && !n.AsksBroker(read.Operation)
 }
 
@@ -142,23 +142,23 @@ type Part struct {
 
 // FindStory returns the story that a proof shows, or nil if it fits none.
 func (n *Narrator) FindStory(p Proof) *StoryBuilder {
-	s := n.newScene(p)
+	s := n.newStoryFinder(p)
 	// The order decides between stories that are both true. A node that went back for good has never caught up either.
 	patterns := []func() *StoryBuilder{
-		s.lostWrite, s.twoValuesOfVersion, s.neverWritten, s.wentBack, s.cameBack, s.missedByAllBrokers, s.skipped,
-		s.forkedLists, s.oppositeValues, s.oppositeChanges, s.wentBackEarlier, s.cameBackEarlier,
-		s.neverCaughtUp, s.shortSum, s.differentEnds, s.rivalOfVersion,
+		s.findLostWrite, s.findVersionConflict, s.findNeverWritten, s.findWentBack, s.findValueCameBack, s.findMissedByAllBrokers, s.findSkippedChange,
+		s.findForkedLists, s.findOppositeValues, s.findOppositeChanges, s.findWentBackInHistory, s.findValueCameBackInHistory,
+		s.findNeverCaughtUp, s.findLowFinalSum, s.findDifferentFinalValues, s.findVersionConflictInHistory,
 	}
 	if n.Data == Logs {
-		patterns = []func() *StoryBuilder{s.lostMessage, s.twoValuesOfVersion, s.neverWritten}
+		patterns = []func() *StoryBuilder{s.findLostMessage, s.findVersionConflict, s.findNeverWritten}
 	}
-	return firstTale(patterns...)
+	return firstStory(patterns...)
 }
 
-func firstTale(patterns ...func() *StoryBuilder) *StoryBuilder {
+func firstStory(patterns ...func() *StoryBuilder) *StoryBuilder {
 	for _, pattern := range patterns {
-		if t := pattern(); t != nil {
-			return t
+		if sb := pattern(); sb != nil {
+			return sb
 		}
 	}
 	return nil
@@ -167,49 +167,49 @@ func firstTale(patterns ...func() *StoryBuilder) *StoryBuilder {
 // BuildWithoutStory returns a tale without a story, so that the table of a proof can be made. wrong has the positions at which
 // the reads began that complete the contradiction.
 func (n *Narrator) BuildWithoutStory(p Proof, wrong ...int) *StoryBuilder {
-	s := n.newScene(p)
-	t := s.begin(divergence.Other, slices.Concat(s.writes, s.reads)...)
+	s := n.newStoryFinder(p)
+	sb := s.newStoryBuilder(divergence.Other, slices.Concat(s.writes, s.reads)...)
 	for _, read := range s.reads {
 		if slices.Contains(wrong, int(read.Invoked)) {
-			t.cite(divergence.Conflicting, read, "fits no order")
+			sb.cite(divergence.Conflicting, read, "fits no order")
 		}
 	}
-	return t
+	return sb
 }
 
 // BuildForStaleRead is like BuildWithoutStory for the proof of a stale read. It returns nil if the proof has no such read.
 func (n *Narrator) BuildForStaleRead(p Proof) *StoryBuilder {
-	s := n.newScene(p)
+	s := n.newStoryFinder(p)
 	for _, read := range slices.Backward(s.reads) {
-		missed := s.missedBy(read)
+		missed := s.writeMissedBy(read)
 		if missed == nil {
 			continue
 		}
-		r := recoveryOfChange(read, missed)
-		t := s.begin(divergence.Other, missed, read, r.read)
-		t.cite(divergence.MissedWrite, missed, "")
-		t.cite(divergence.EarlierRead, read, "stale")
+		r := findRecoveryOfWrite(read, missed)
+		sb := s.newStoryBuilder(divergence.Other, missed, read, r.read)
+		sb.cite(divergence.MissedWrite, missed, "")
+		sb.cite(divergence.EarlierRead, read, "stale")
 		if r.isHealed {
-			t.cite(divergence.HealedRead, r.read, "has the change")
+			sb.cite(divergence.HealedRead, r.read, "has the change")
 		}
-		return t
+		return sb
 	}
 	return nil
 }
 
-// scene is the reads and writes of a proof, in order of invocation.
-type scene struct {
+// storyFinder is the reads and writes of a proof, in order of invocation.
+type storyFinder struct {
 	*Narrator
 	Proof
 	reads, writes []*access
 }
 
-// mostAccesses limits the reads, and the writes, that patterns combine.
-const mostAccesses = 24
+// maxAccesses limits the reads, and the writes, that patterns combine.
+const maxAccesses = 24
 
-func (n *Narrator) newScene(p Proof) *scene {
-	n.prepare()
-	s := &scene{Narrator: n, Proof: p}
+func (n *Narrator) newStoryFinder(p Proof) *storyFinder {
+	n.prepareLookups()
+	s := &storyFinder{Narrator: n, Proof: p}
 	matters := func(a *access) bool { return slices.Contains(p.Keys, a.key.value) }
 	for _, part := range p.Parts {
 		all := n.accessesOf(part)
@@ -225,15 +225,15 @@ func (n *Narrator) newScene(p Proof) *scene {
 			}
 		}
 	}
-	s.reads = s.reads[max(0, len(s.reads)-mostAccesses):]
-	s.writes = s.writes[max(0, len(s.writes)-mostAccesses):]
+	s.reads = s.reads[max(0, len(s.reads)-maxAccesses):]
+	s.writes = s.writes[max(0, len(s.writes)-maxAccesses):]
 	return s
 }
 
-func (s *scene) isOnPath(read *access) bool { return s.Path < 0 || read.Path == s.Path }
+func (s *storyFinder) isOnPath(read *access) bool { return s.Path < 0 || read.Path == s.Path }
 
-// pairs yields each read with each other one.
-func (s *scene) pairs(yield func(a, b *access) bool) {
+// readPairs yields each read with each other one.
+func (s *storyFinder) readPairs(yield func(a, b *access) bool) {
 	for _, a := range s.reads {
 		for _, b := range s.reads {
 			if a != b && !yield(a, b) {
@@ -243,32 +243,32 @@ func (s *scene) pairs(yield func(a, b *access) bool) {
 	}
 }
 
-// successions yields the pairs of reads of one copy of which the first ended before the second began.
-func (s *scene) successions(yield func(first, second *access) bool) {
-	for a, b := range s.pairs {
+// successiveReads yields the pairs of reads of one copy of which the first ended before the second began.
+func (s *storyFinder) successiveReads(yield func(first, second *access) bool) {
+	for a, b := range s.readPairs {
 		if a.observer() == b.observer() && a.Precedes(b.Operation) && !yield(a, b) {
 			return
 		}
 	}
 }
 
-// lackedBy returns some writes that a read lacks, those of the proof first.
-func (s *scene) lackedBy(read *access) []*access {
-	first := read.key.firstLacked(read, anyWrite)
+// writesLackedBy returns some writes that a read lacks, those of the proof first.
+func (s *storyFinder) writesLackedBy(read *access) []*access {
+	first := read.key.firstLackedWrite(read, anyWrite)
 	lacked := slices.DeleteFunc(append(slices.Clone(s.writes), first), func(w *access) bool { return !read.lacks(w) })
 	return withSplitWritesLast(lacked, read)
 }
 
 func anyWrite(*access) bool { return true }
 
-// heldBy returns some writes that a read has, the newest first.
-func (s *scene) heldBy(read *access) []*access {
-	return slices.DeleteFunc(append([]*access{read.key.newestHeld(read)}, s.writes...), func(w *access) bool { return !read.has(w) })
+// writesIncludedIn returns some writes that a read has, the newest first.
+func (s *storyFinder) writesIncludedIn(read *access) []*access {
+	return slices.DeleteFunc(append([]*access{read.key.newestWriteIn(read)}, s.writes...), func(w *access) bool { return !read.has(w) })
 }
 
-// missedBy returns a write that a read lacks, although it was known before the read began, or nil.
-func (s *scene) missedBy(read *access) *access {
-	for _, write := range s.lackedBy(read) {
+// writeMissedBy returns a write that a read lacks, although it was known before the read began, or nil.
+func (s *storyFinder) writeMissedBy(read *access) *access {
+	for _, write := range s.writesLackedBy(read) {
 		if write.knownAt() < read.Invoked {
 			return write
 		}

@@ -8,10 +8,10 @@ import (
 )
 
 const (
-	// nearbyOperations is how far from a proof FindStoryNearby looks for reads, in each direction.
-	nearbyOperations = 48
-	// mostAdditions limits the sets, counters and lists that FindStoryNearby searches. Each read costs a pass over them.
-	mostAdditions = 1000
+	// maxNearbyOperations is how far from a proof FindStoryNearby looks for reads, in each direction.
+	maxNearbyOperations = 48
+	// maxAdditions limits the sets, counters and lists that FindStoryNearby searches. Each read costs a pass over them.
+	maxAdditions = 1000
 )
 
 // FindStoryNearby returns a story that the reads around the end of a proof show, or nil. A proof is minimal, so it may lack
@@ -23,14 +23,14 @@ func (n *Narrator) FindStoryNearby(p Proof) *StoryBuilder {
 	if n.Data == Logs || len(p.Parts) == 0 {
 		return nil
 	}
-	n.prepare()
+	n.prepareLookups()
 	// A scene takes few reads. Scenes overlap by half, so that two neighbours are together in one of them.
-	for reads := n.readsNear(p); len(reads) > 0; reads = reads[min(len(reads), mostAccesses/2):] {
-		s := &scene{Narrator: n, Proof: Proof{Path: p.Path}, reads: reads[:min(len(reads), mostAccesses)]}
-		t := firstTale(s.neverWritten, s.wentBack, s.missedByAllBrokers, s.skipped, s.forkedLists, s.neverCaughtUp, s.shortSum, s.differentEnds)
-		if t != nil {
+	for reads := n.readsNear(p); len(reads) > 0; reads = reads[min(len(reads), maxAccesses/2):] {
+		s := &storyFinder{Narrator: n, Proof: Proof{Path: p.Path}, reads: reads[:min(len(reads), maxAccesses)]}
+		sb := firstStory(s.findNeverWritten, s.findWentBack, s.findMissedByAllBrokers, s.findSkippedChange, s.findForkedLists, s.findNeverCaughtUp, s.findLowFinalSum, s.findDifferentFinalValues)
+		if sb != nil {
 			s.reads = nil // they are no proof, so the table needs only those that the story cites
-			return t
+			return sb
 		}
 	}
 	return nil
@@ -40,15 +40,15 @@ func (n *Narrator) readsNear(p Proof) (reads []*access) {
 	all := n.History.Operations
 	last := slices.MaxFunc(p.Parts, func(a, b Part) int { return a.Index - b.Index })
 	end := len(all) - len(recorded.InvokedAfter(n.History, int32(last.Index)))
-	for _, op := range all[max(0, end-nearbyOperations):min(len(all), end+nearbyOperations)] {
+	for _, op := range all[max(0, end-maxNearbyOperations):min(len(all), end+maxNearbyOperations)] {
 		if op.Path != p.Path || (op.F != histories.Read && !op.F.HasSteps()) {
 			continue
 		}
 		for _, a := range n.accessesOf(Part{Index: int(op.Invoked)}) {
-			if !a.isWrite && (n.holdsOneValue() || len(a.key.writes) <= mostAdditions) {
+			if !a.isWrite && (n.holdsOneValue() || len(a.key.writes) <= maxAdditions) {
 				reads = append(reads, a)
 			}
 		}
 	}
-	return reads[:min(len(reads), 2*nearbyOperations)]
+	return reads[:min(len(reads), 2*maxNearbyOperations)]
 }

@@ -49,7 +49,7 @@ func (n *Narrator) missedAt(op *histories.Operation, read written.Access) int32 
 
 // firstLackedAt returns from when the first write that a read lacks was known, or histories.Open.
 func (a *access) firstLackedAt() int32 {
-	if write := a.key.firstLacked(a, anyWrite); write != nil {
+	if write := a.key.firstLackedWrite(a, anyWrite); write != nil {
 		return write.knownAt()
 	}
 	return histories.Open
@@ -57,7 +57,7 @@ func (a *access) firstLackedAt() int32 {
 
 // recoveryOfOtherKeys returns the worst recovery among the other keys of some copies, each of which was wrong in one of the
 // reads. It returns nil if all other keys were right by the time of the read healed.
-func (s *scene) recoveryOfOtherKeys(healed *access, wrongReads ...*access) (worst *recovery) {
+func (s *storyFinder) recoveryOfOtherKeys(healed *access, wrongReads ...*access) (worst *recovery) {
 	if len(s.History.Keys)+len(s.History.Data.StepKeys()) < 2 {
 		return nil
 	}
@@ -67,12 +67,12 @@ func (s *scene) recoveryOfOtherKeys(healed *access, wrongReads ...*access) (wors
 			if stale.Invoked < wrong.Invoked {
 				break
 			}
-			if isDone[stale.key] || stale.missedAt >= s.dueBy(stale.Operation, wrong) {
+			if isDone[stale.key] || stale.missedAt >= s.deadlineForChanges(stale.Operation, wrong) {
 				continue
 			}
 			isDone[stale.key] = true
-			read := s.keyOf(stale.key).read(stale.Entry)
-			if read == nil || !s.isStaleByOwnFault(read) {
+			read := s.keyOf(stale.key).readAccess(stale.Entry)
+			if read == nil || !s.lacksWriteItShouldHave(read) {
 				continue
 			}
 			r := s.recoveryOfOtherKey(read, wrong)
@@ -88,55 +88,55 @@ func (s *scene) recoveryOfOtherKeys(healed *access, wrongReads ...*access) (wors
 	return worst
 }
 
-// dueBy returns the position before which a change must have been known for a read of another key to count as wrong
+// deadlineForChanges returns the position before which a change must have been known for a read of another key to count as wrong
 // without it. A final read needs all changes. Any other needs those from before the story's wrong read, since newer ones
 // may just be on their way.
-func (s *scene) dueBy(read *histories.Operation, wrong *access) int32 {
+func (s *storyFinder) deadlineForChanges(read *histories.Operation, wrong *access) int32 {
 	if s.isAfterSettling(read) {
 		return read.Invoked
 	}
 	return min(read.Invoked, wrong.Completed)
 }
 
-func (s *scene) recoveryOfOtherKey(stale, wrong *access) recovery {
-	missed := s.missedBy(stale)
+func (s *storyFinder) recoveryOfOtherKey(stale, wrong *access) recovery {
+	missed := s.writeMissedBy(stale)
 	isWrong := func(read *access) bool {
-		return min(s.missedAt(read.Operation, read.source), read.firstLackedAt()) < s.dueBy(read.Operation, wrong)
+		return min(s.missedAt(read.Operation, read.rawStep), read.firstLackedAt()) < s.deadlineForChanges(read.Operation, wrong)
 	}
 	isRight := func(read *access) bool { return !isWrong(read) && (s.Data == Counters || read.has(missed)) }
-	return recoveryAfter(stale, isRight, isWrong)
+	return findRecovery(stale, isRight, isWrong)
 }
 
-// isStaleByOwnFault reports whether a stale read lacks a write that its copy should have got.
-func (s *scene) isStaleByOwnFault(read *access) bool {
-	missed := s.missedBy(read)
+// lacksWriteItShouldHave reports whether a stale read lacks a write that its copy should have got.
+func (s *storyFinder) lacksWriteItShouldHave(read *access) bool {
+	missed := s.writeMissedBy(read)
 	if missed == nil {
 		return s.Data == Counters // a sum may be too low without showing which addition it lacks
 	}
-	return !missed.isUnlogged() && splitBehind(missed, read) == nil
+	return !missed.isMissingFromLog() && findSplit(missed, read) == nil
 }
 
-// sayOtherKeys sets the outcome of a story whose own key is right again, and says what became of the other keys.
-func (t *StoryBuilder) sayOtherKeys(r *recovery) {
+// describeOtherKeys sets the outcome of a story whose own key is right again, and says what became of the other keys.
+func (sb *StoryBuilder) describeOtherKeys(r *recovery) {
 	switch {
 	case r == nil:
-		t.Story.Outcome = divergence.Healed
+		sb.Story.Outcome = divergence.Healed
 	case r.read == nil:
-		t.say(unknownOutcome)
+		sb.addSentence(unknownOutcomeText)
 	case r.isHealed:
-		t.Story.Outcome = divergence.Healed
-		t.cite(divergence.HealedRead, r.read, "healed")
-		t.say("This had healed by %s, when %s had caught up on %s too.", t.when(r.read), t.who(r.read), r.read.key.name())
+		sb.Story.Outcome = divergence.Healed
+		sb.cite(divergence.HealedRead, r.read, "healed")
+		sb.addSentence("This had healed by %s, when %s had caught up on %s too.", sb.timeText(r.read), sb.copyName(r.read), r.read.key.name())
 	case r.read.isFinal():
-		t.Story.Outcome = divergence.Lasted
-		t.cite(divergence.LastRead, r.read, "still wrong")
-		t.say("But %s stayed wrong about %s: at %s, after the system had settled, it %s.", t.who(r.read), r.read.key.name(), t.when(r.read), t.had(r.read))
+		sb.Story.Outcome = divergence.Lasted
+		sb.cite(divergence.LastRead, r.read, "still wrong")
+		sb.addSentence("But %s stayed wrong about %s: at %s, after the system had settled, it %s.", sb.copyName(r.read), r.read.key.name(), sb.timeText(r.read), sb.readPhrase(r.read))
 	default:
-		t.cite(divergence.LastRead, r.read, "still wrong")
-		t.say("But %s was still wrong in its last answer about %s: at %s it %s.", t.who(r.read), r.read.key.name(), t.when(r.read), t.had(r.read))
+		sb.cite(divergence.LastRead, r.read, "still wrong")
+		sb.addSentence("But %s was still wrong in its last answer about %s: at %s it %s.", sb.copyName(r.read), r.read.key.name(), sb.timeText(r.read), sb.readPhrase(r.read))
 	}
 }
 
 func (n *Narrator) isAfterSettling(op *histories.Operation) bool {
-	return n.IsSettled && op.Invoked > n.final
+	return n.IsSettled && op.Invoked > n.finalReadsFrom
 }

@@ -8,10 +8,10 @@ import (
 
 // register is a key whose writes replace each other. Versions order its states. Without them, a state is older than
 // another if every write that may have made it comes before every write that may have made the other.
-type register struct{ key *key }
+type register struct{ key *keyView }
 
-// makers returns the writes that may have made the state of an access, and whether it may be the initial state.
-func (r register) makers(a *access) (writes []*access, mayBeInitial bool) {
+// possibleWrites returns the writes that may have made the state of an access, and whether it may be the initial state.
+func (r register) possibleWrites(a *access) (writes []*access, mayBeInitial bool) {
 	if a.isWrite {
 		return []*access{a}, false
 	}
@@ -19,7 +19,7 @@ func (r register) makers(a *access) (writes []*access, mayBeInitial bool) {
 	if a.hasVersion() && slices.ContainsFunc(writes, func(w *access) bool { return w.version == a.version }) {
 		return slices.DeleteFunc(writes, func(w *access) bool { return w.version != a.version }), false
 	}
-	if len(writes) < mostSources { // a full list stands for further writes
+	if len(writes) < maxSources { // a full list stands for further writes
 		writes = slices.DeleteFunc(writes, func(w *access) bool { return a.hasVersion() && w.hasVersion() })
 	}
 	return writes, a.datum == r.key.initial
@@ -32,10 +32,10 @@ func (r register) isOlder(a, b *access) bool {
 	if a.datum == b.datum {
 		return false
 	}
-	older, olderMayBeInitial := r.makers(a)
-	newer, newerMayBeInitial := r.makers(b)
+	older, olderMayBeInitial := r.possibleWrites(a)
+	newer, newerMayBeInitial := r.possibleWrites(b)
 	isExplained := len(newer) > 0 && (len(older) > 0 || olderMayBeInitial)
-	if !isExplained || newerMayBeInitial || max(len(older), len(newer)) == mostSources {
+	if !isExplained || newerMayBeInitial || max(len(older), len(newer)) == maxSources {
 		return false
 	}
 	for _, first := range older {
@@ -58,8 +58,8 @@ func (r register) haveComparableVersions(a, b *access) bool {
 	if a.version > b.version {
 		return r.haveComparableVersions(b, a)
 	}
-	lower := r.newestHeld(a)
-	higher := r.newestHeld(b)
+	lower := r.newestWriteIn(a)
+	higher := r.newestWriteIn(b)
 	if lower == nil || higher == nil {
 		return true
 	}
@@ -87,37 +87,37 @@ func (r register) covers(a, b *access) bool {
 
 func (r register) has(read, write *access) bool {
 	// A later value includes a write only if that took effect at all.
-	return r.newestHeld(read) == write || (write.shownBy() != nil && r.isOlder(write, read) && r.covers(read, write))
+	return r.newestWriteIn(read) == write || (write.proofOfEffect() != nil && r.isOlder(write, read) && r.covers(read, write))
 }
 
 func (r register) lacks(read, write *access) bool { return r.isOlder(read, write) }
 
-func (r register) newestHeld(read *access) *access {
-	writes, mayBeInitial := r.makers(read)
+func (r register) newestWriteIn(read *access) *access {
+	writes, mayBeInitial := r.possibleWrites(read)
 	if len(writes) != 1 || mayBeInitial {
 		return nil
 	}
 	return writes[0]
 }
 
-// nearbyWrites is how many writes are searched for the next one that took effect.
-const nearbyWrites = 500
+// maxWritesSearched is how many writes are searched for the next one that took effect.
+const maxWritesSearched = 500
 
-func (r register) firstLacked(read *access, fits func(*access) bool) *access {
+func (r register) firstLackedWrite(read *access, fits func(*access) bool) *access {
 	k := r.key
 	from := int32(0)
-	if writes, _ := r.makers(read); len(writes) > 0 {
+	if writes, _ := r.possibleWrites(read); len(writes) > 0 {
 		from = writes[len(writes)-1].Invoked
 	}
 	later := invokedBetween(k.writes, from, histories.Open)
-	for _, p := range later[:min(len(later), nearbyWrites)] {
-		if write := k.write(p); read.lacks(write) && write.shownBy() != nil && fits(write) {
+	for _, entry := range later[:min(len(later), maxWritesSearched)] {
+		if write := k.writeAccess(entry); read.lacks(write) && write.proofOfEffect() != nil && fits(write) {
 			return write
 		}
 	}
 	return nil
 }
 
-func (r register) unwritten(read *access) (histories.Value, bool) {
+func (r register) findUnwrittenValue(read *access) (histories.Value, bool) {
 	return read.value(), read.datum != r.key.initial && len(r.key.sourcesOf(read.datum, read)) == 0
 }

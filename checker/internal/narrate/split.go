@@ -29,9 +29,9 @@ type Split struct {
 	successor string
 }
 
-// splitBehind returns the split that kept a write from the other nodes, or nil if there is none. The write may be nil.
+// findSplit returns the split that kept a write from the other nodes, or nil if there is none. The write may be nil.
 // victim is the access that lacks the write or conflicts with it, or nil if the write is known to be lost.
-func splitBehind(write, victim *access) *Split {
+func findSplit(write, victim *access) *Split {
 	if write == nil || write.Node == 0 {
 		return nil
 	}
@@ -39,11 +39,11 @@ func splitBehind(write, victim *access) *Split {
 	if k.Data == Logs || (k.Losses.ByLog && !write.isListedAsLost()) { // the system's own log has the write
 		return nil
 	}
-	for _, fault := range k.separations[write.node()] {
+	for _, fault := range k.isolatingFaults[write.node()] {
 		if fault.Start > write.Invoked {
 			break
 		}
-		split := write.splitBy(fault)
+		split := write.splitCausedBy(fault)
 		if split == nil {
 			continue
 		}
@@ -54,7 +54,7 @@ func splitBehind(write, victim *access) *Split {
 		}
 		// Something must show that the other side went on: the loss, an answer from there, or another value with that version.
 		showsOtherSide := victim == nil || !fault.Hits(victim.node()) || (write.hasVersion() && victim.version == write.version)
-		if wasAsked, mayHaveIt := write.findOutside(fault, end); !mayHaveIt && (wasAsked || showsOtherSide) {
+		if wasAsked, mayHaveIt := write.searchOtherSide(fault, end); !mayHaveIt && (wasAsked || showsOtherSide) {
 			return split
 		}
 	}
@@ -65,10 +65,10 @@ func splitBehind(write, victim *access) *Split {
 // resignation is recorded earlier. Later writes are taken for those that a follower forwards.
 const maxTimeToStepDown = int64(time.Second)
 
-// splitBy returns a split if a fault had cut off the node of a write, or had cost it the lead unnoticed, as a pause does.
-func (a *access) splitBy(fault *recorded.Fault) *Split {
+// splitCausedBy returns a split if a fault had cut off the node of a write, or had cost it the lead unnoticed, as a pause does.
+func (a *access) splitCausedBy(fault *recorded.Fault) *Split {
 	isSoonAfter := a.Call != histories.UnknownTime && a.Call-maxTimeToStepDown < fault.To
-	if (a.Invoked > fault.Stop && !isSoonAfter) || a.shownBy() == nil {
+	if (a.Invoked > fault.Stop && !isSoonAfter) || a.proofOfEffect() == nil {
 		return nil
 	}
 	split := &Split{Fault: fault, wasCutOff: fault.Traits.Any(histories.Cuts) && a.knownAt() < fault.Stop}
@@ -86,16 +86,16 @@ func (a *access) splitBy(fault *recorded.Fault) *Split {
 	return split
 }
 
-// findOutside looks at the reads that began before the position end, at nodes outside the targets of a fault. It reports
+// searchOtherSide looks at the reads that began before the position end, at nodes outside the targets of a fault. It reports
 // whether any of them asked for the key after the write was sent, and whether one may have returned the write.
-func (a *access) findOutside(fault *recorded.Fault, end int32) (wasAsked, mayHaveIt bool) {
+func (a *access) searchOtherSide(fault *recorded.Fault, end int32) (wasAsked, mayHaveIt bool) {
 	k := a.key
 	for _, o := range k.observers() {
 		all := k.readsOf(o)
 		if fault.Hits(k.History.Nodes[all[0].Node]) {
 			continue
 		}
-		all = all[:invokedBefore(all, end)]
+		all = all[:countInvokedBefore(all, end)]
 		if len(all) == 0 || all[len(all)-1].Completed < a.Invoked {
 			continue
 		}
@@ -111,7 +111,7 @@ func (a *access) findOutside(fault *recorded.Fault, end int32) (wasAsked, mayHav
 // they have got, so their last read decides.
 func (a *access) mayBeReturnedBy(reads []written.Entry) bool {
 	if !a.key.holdsOneValue() {
-		return !a.key.read(reads[len(reads)-1]).lacks(a)
+		return !a.key.readAccess(reads[len(reads)-1]).lacks(a)
 	}
 	return slices.ContainsFunc(reads, func(read written.Entry) bool {
 		hasOtherVersion := a.hasVersion() && read.Version != histories.UnknownVersion && read.Version != a.version
@@ -120,7 +120,7 @@ func (a *access) mayBeReturnedBy(reads []written.Entry) bool {
 }
 
 // terms returns the terms of the key's own leaders, or the cluster's if it has none.
-func (k *key) terms() []histories.Term {
+func (k *keyView) terms() []histories.Term {
 	if own, isLed := k.termsByKey[histories.LogKey(k.value)]; isLed {
 		return own
 	}
@@ -130,26 +130,26 @@ func (k *key) terms() []histories.Term {
 // withSplitWritesLast sorts the writes that a read lacks. Those that a split kept from the read's node come last, after
 // one that should have reached it, if there is any. So a node that is stuck is blamed even after a split brain.
 func withSplitWritesLast(lacked []*access, read *access) []*access {
-	n := slices.IndexFunc(lacked, func(write *access) bool { return splitBehind(write, read) != nil })
+	n := slices.IndexFunc(lacked, func(write *access) bool { return findSplit(write, read) != nil })
 	if n < 0 {
 		return lacked
 	}
-	fault := splitBehind(lacked[n], read).Fault
+	fault := findSplit(lacked[n], read).Fault
 	// The writes from just before the fault may not have left that side either.
 	mayHaveArrived := func(write *access) bool {
 		if fault.Hits(write.node()) && write.Invoked < fault.Start {
-			_, mayHaveIt := write.findOutside(fault, histories.Open)
+			_, mayHaveIt := write.searchOtherSide(fault, histories.Open)
 			return mayHaveIt
 		}
-		return splitBehind(write, read) == nil
+		return findSplit(write, read) == nil
 	}
 	var sorted, ofSplit []*access
-	for _, write := range append(lacked, read.key.firstLacked(read, mayHaveArrived)) {
+	for _, write := range append(lacked, read.key.firstLackedWrite(read, mayHaveArrived)) {
 		switch {
 		case write == nil:
 		case mayHaveArrived(write):
 			sorted = append(sorted, write)
-		case splitBehind(write, read) != nil:
+		case findSplit(write, read) != nil:
 			ofSplit = append(ofSplit, write)
 		}
 	}

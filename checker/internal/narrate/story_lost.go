@@ -8,32 +8,32 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// lostWrite finds a lost write that a read of the proof returned or missed, or that the proof is made of.
-func (s *scene) lostWrite() *StoryBuilder {
+// findLostWrite finds a lost write that a read of the proof returned or missed, or that the proof is made of.
+func (s *storyFinder) findLostWrite() *StoryBuilder {
 	if !s.Losses.Any {
 		return nil
 	}
 	for _, read := range slices.Backward(s.reads) {
-		if write := read.key.newestHeld(read); s.isLost(write) {
-			return s.tellLost(write)
+		if write := read.key.newestWriteIn(read); s.isLost(write) {
+			return s.buildLostWrite(write)
 		}
-		if write := s.missedBy(read); s.isLost(write) {
-			return s.tellLost(write)
+		if write := s.writeMissedBy(read); s.isLost(write) {
+			return s.buildLostWrite(write)
 		}
 	}
 	if n := slices.IndexFunc(s.writes, s.isLost); n >= 0 {
-		return s.tellLost(s.writes[n])
+		return s.buildLostWrite(s.writes[n])
 	}
 	return nil
 }
 
 // isLost reports whether the system did not keep a write, which may be nil.
-func (s *scene) isLost(write *access) bool {
+func (s *storyFinder) isLost(write *access) bool {
 	if write == nil || write.Outcome != histories.Happened {
 		return false
 	}
 	// Brokers only cache who leads. If none of them has a change, the store may still have it.
-	if _, _, namesLeader := write.leadership(); namesLeader {
+	if _, _, namesLeader := write.leaderAndEpoch(); namesLeader {
 		return s.Losses.ByLog && write.isListedAsLost()
 	}
 	// A transaction is listed if any of its writes is lost.
@@ -42,67 +42,67 @@ func (s *scene) isLost(write *access) bool {
 
 func (a *access) isInNoFinalRead() bool {
 	k := a.key
-	return a.Completed <= k.final && len(k.finalReads()) > 0 && !k.anyFinalRead(func(read *access) bool { return !read.lacks(a) })
+	return a.Completed <= k.finalReadsFrom && len(k.finalReads()) > 0 && !k.anyFinalRead(func(read *access) bool { return !read.lacks(a) })
 }
 
-// firstLostBefore returns the first of the writes to a register that one node lost in a row. If a read returned it,
+// firstLostInSeries returns the first of the writes to a register that one node lost in a row. If a read returned it,
 // it shows the loss best, since the other nodes go on returning the value before it.
-func firstLostBefore(write *access) *access {
+func firstLostInSeries(write *access) *access {
 	k := write.key
 	if !k.holdsOneValue() || write.F.HasSteps() {
 		return write
 	}
-	for _, p := range slices.Backward(invokedBetween(k.writes, 0, write.Invoked)) {
-		if p.Node != write.Node || p.Outcome != histories.Happened {
+	for _, entry := range slices.Backward(invokedBetween(k.writes, 0, write.Invoked)) {
+		if entry.Node != write.Node || entry.Outcome != histories.Happened {
 			continue
 		}
-		if !k.write(p).isListedAsLost() {
+		if !k.writeAccess(entry).isListedAsLost() {
 			break
 		}
-		write = k.write(p)
+		write = k.writeAccess(entry)
 	}
 	return write
 }
 
-func (s *scene) tellLost(write *access) *StoryBuilder {
-	if seen, _ := s.tracesOf(firstLostBefore(write)); seen != nil {
-		write = firstLostBefore(write)
+func (s *storyFinder) buildLostWrite(write *access) *StoryBuilder {
+	if seen, _ := s.readsShowingLoss(firstLostInSeries(write)); seen != nil {
+		write = firstLostInSeries(write)
 	}
-	seen, wrong := s.tracesOf(write)
-	t := s.begin(divergence.Lost, write, seen, wrong)
-	t.beginLoss(write)
+	seen, wrong := s.readsShowingLoss(write)
+	sb := s.newStoryBuilder(divergence.Lost, write, seen, wrong)
+	sb.describeLoss(write)
 	if seen != nil {
-		t.cite(divergence.EarlierRead, seen, "has the lost write")
-		t.say("At %s %s %s.", t.when(seen), t.who(seen), t.had(seen))
+		sb.cite(divergence.EarlierRead, seen, "has the lost write")
+		sb.addSentence("At %s %s %s.", sb.timeText(seen), sb.copyName(seen), sb.readPhrase(seen))
 	}
 	if wrong != nil {
 		role := divergence.PeerRead // by itself, it may only lag
 		if wrong.isFinal() {
 			role = divergence.WrongRead
 		}
-		t.cite(role, wrong, "lacks the lost write")
+		sb.cite(role, wrong, "lacks the lost write")
 		older := ""
-		if t.holdsOneValue() {
+		if sb.holdsOneValue() {
 			older = ", which is older"
 		}
-		t.say("At %s %s %s%s.", t.when(wrong), t.who(wrong), t.had(wrong), older)
+		sb.addSentence("At %s %s %s%s.", sb.timeText(wrong), sb.copyName(wrong), sb.readPhrase(wrong), older)
 	} else if seen != nil && s.holdsOneValue() {
-		t.sayPeer(peerOf(seen, func(read *access) bool { return read.datum != write.datum && !s.holdsLostValue(read) }))
+		sb.describePeer(findPeerRead(seen, func(read *access) bool { return read.datum != write.datum && !s.holdsLostValue(read) }))
 	}
 	switch {
 	case write.isInNoFinalRead():
-		t.say("No read had the write after the system had settled.")
+		sb.addSentence("No read had the write after the system had settled.")
 	case s.Losses.ByLog:
-		t.Story.WhyNotLag = "The system's own log lacks the write, so waiting will not bring it back."
+		sb.Story.WhyNotLag = "The system's own log lacks the write, so waiting will not bring it back."
 	default:
-		t.say("The system went on without the write.")
+		sb.addSentence("The system went on without the write.")
 	}
-	return t
+	return sb
 }
 
-// tracesOf returns a read that returned a lost write, and a late one that lacked it. Either may be nil. Those of the
+// readsShowingLoss returns a read that returned a lost write, and a late one that lacked it. Either may be nil. Those of the
 // proof are preferred.
-func (s *scene) tracesOf(write *access) (seen, wrong *access) {
+func (s *storyFinder) readsShowingLoss(write *access) (seen, wrong *access) {
 	k := write.key
 	later := invokedBetween(k.reads, write.Completed, histories.Open)
 	nearby := 10 // reads of sets are costly, and the final ones show their losses
@@ -110,13 +110,13 @@ func (s *scene) tracesOf(write *access) (seen, wrong *access) {
 		nearby = 1000
 	}
 	var reads []*access
-	for _, p := range later[:min(len(later), nearby)] {
-		reads = append(reads, k.read(p))
+	for _, entry := range later[:min(len(later), nearby)] {
+		reads = append(reads, k.readAccess(entry))
 	}
 	for _, read := range slices.Concat(reads, k.finalReads(), s.reads) {
 		switch {
 		case read.key != k, !s.isOnPath(read):
-		case k.returns(read, write):
+		case k.returnsWrite(read, write):
 			seen = read
 		case !write.Precedes(read.Operation), !read.lacks(write), s.holdsLostValue(read):
 		case wrong == nil, read.isFinal(), read.Invoked > wrong.Invoked:
@@ -127,35 +127,35 @@ func (s *scene) tracesOf(write *access) (seen, wrong *access) {
 }
 
 // holdsLostValue reports whether a read of a register is from the side that lost its writes.
-func (s *scene) holdsLostValue(read *access) bool {
-	return s.holdsOneValue() && s.isLost(read.key.newestHeld(read))
+func (s *storyFinder) holdsLostValue(read *access) bool {
+	return s.holdsOneValue() && s.isLost(read.key.newestWriteIn(read))
 }
 
-func (t *StoryBuilder) beginLoss(write *access) {
-	t.Story.Outcome = divergence.Lasted
-	t.Story.WhyNotLag = lagArrives
-	t.cite(divergence.MissedWrite, write, "acknowledged"+words.Prefixed(" by ", write.node())+", but lost")
-	t.Story.LostChange = t.change(write)
-	t.summarize("%s was acknowledged and then lost", t.Story.LostChange)
-	t.say("A write was lost.")
-	if split := splitBehind(write, nil); split != nil {
-		t.blameSplit(split, write)
+func (sb *StoryBuilder) describeLoss(write *access) {
+	sb.Story.Outcome = divergence.Lasted
+	sb.Story.WhyNotLag = lagLosesNothingText
+	sb.cite(divergence.MissedWrite, write, "acknowledged"+words.Prefixed(" by ", write.node())+", but lost")
+	sb.Story.LostChange = sb.changeName(write)
+	sb.setSummary("%s was acknowledged and then lost", sb.Story.LostChange)
+	sb.addSentence("A write was lost.")
+	if split := findSplit(write, nil); split != nil {
+		sb.blameSplit(split, write)
 	} else {
-		t.say("%s.", t.acknowledged(write))
+		sb.addSentence("%s.", sb.acknowledgementText(write))
 	}
 }
 
-// acknowledged returns a sentence without its period: At 5.0 s n1 acknowledged the change of colour to blue.
-func (t *StoryBuilder) acknowledged(write *access) string {
+// acknowledgementText returns a sentence without its period: At 5.0 s n1 acknowledged the change of colour to blue.
+func (sb *StoryBuilder) acknowledgementText(write *access) string {
 	preposition := "At "
-	if t.isDatedBySending(write) {
+	if sb.isDatedBySending(write) {
 		preposition = "After "
 	}
-	return preposition + t.when(write) + " " + words.Node(write.node()) + " acknowledged " + t.change(write)
+	return preposition + sb.timeText(write) + " " + words.Node(write.node()) + " acknowledged " + sb.changeName(write)
 }
 
-// lostMessage tells of an acknowledged message that nobody got, although a consumer reached its offset.
-func (s *scene) lostMessage() *StoryBuilder {
+// findLostMessage tells of an acknowledged message that nobody got, although a consumer reached its offset.
+func (s *storyFinder) findLostMessage() *StoryBuilder {
 	for _, send := range s.writes {
 		k := send.key
 		if !s.ShowsLoss || !send.hasVersion() || wasEverPolled(send) {
@@ -165,17 +165,17 @@ func (s *scene) lostMessage() *StoryBuilder {
 			if poll.key != k || poll.version < send.version {
 				continue
 			}
-			t := s.begin(divergence.Lost, send, poll)
-			t.beginLoss(send)
+			sb := s.newStoryBuilder(divergence.Lost, send, poll)
+			sb.describeLoss(send)
 			note := "past the lost message"
 			if poll.version == send.version {
 				note = "in place of the lost message"
 			}
-			t.cite(divergence.WrongRead, poll, note)
-			t.say("At %s %s %s.", t.when(poll), t.who(poll), t.had(poll))
-			t.say("No consumer ever got message %s.", t.History.Label(send.value()))
-			t.Story.WhyNotLag = "A consumer that only lags gets each message in its turn."
-			return t
+			sb.cite(divergence.WrongRead, poll, note)
+			sb.addSentence("At %s %s %s.", sb.timeText(poll), sb.copyName(poll), sb.readPhrase(poll))
+			sb.addSentence("No consumer ever got message %s.", sb.History.Label(send.value()))
+			sb.Story.WhyNotLag = "A consumer that only lags gets each message in its turn."
+			return sb
 		}
 	}
 	return nil

@@ -8,27 +8,27 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-func (s *scene) neverWritten() *StoryBuilder {
+func (s *storyFinder) findNeverWritten() *StoryBuilder {
 	for _, read := range slices.Backward(s.reads) {
-		if value, found := read.key.unwritten(read); found {
-			return s.tellNeverWritten(read, value)
+		if value, found := read.key.findUnwrittenValue(read); found {
+			return s.buildNeverWritten(read, value)
 		}
 	}
 	return nil
 }
 
-func (s *scene) tellNeverWritten(wrong *access, value histories.Value) *StoryBuilder {
+func (s *storyFinder) buildNeverWritten(wrong *access, value histories.Value) *StoryBuilder {
 	k := wrong.key
 	// An attempt to write the value has failed, or comes too late.
 	var attempt *access
 	if datum, ok := s.History.Data.Find(value); ok && s.Data != Counters {
 		if op := s.Index.FirstAttempt(k.id, datum); op != nil {
-			attempt = k.write(written.Entry{Operation: op, Datum: datum})
+			attempt = k.writeAccess(written.Entry{Operation: op, Datum: datum})
 		}
 	}
-	t := s.begin(divergence.NeverWritten, wrong, attempt)
-	t.watch(k, value)
-	t.blame(wrong, "never written")
+	sb := s.newStoryBuilder(divergence.NeverWritten, wrong, attempt)
+	sb.highlightElement(k, value)
+	sb.blameRead(wrong, "never written")
 	which := "which nobody wrote"
 	switch {
 	case s.Data == Counters:
@@ -39,52 +39,52 @@ func (s *scene) tellNeverWritten(wrong *access, value histories.Value) *StoryBui
 	default:
 		which = "which nobody had written yet"
 	}
-	if _, isCollection := k.object.(*collection); isCollection {
-		t.summarize("%s had the element %s in %s, %s", t.who(wrong), t.History.Label(value), k.name(), which)
+	if _, isCollection := k.semantics.(*collection); isCollection {
+		sb.setSummary("%s had the element %s in %s, %s", sb.copyName(wrong), sb.History.Label(value), k.name(), which)
 	} else {
-		t.summarize("%s %s, %s", t.who(wrong), t.had(wrong), which)
+		sb.setSummary("%s %s, %s", sb.copyName(wrong), sb.readPhrase(wrong), which)
 	}
-	t.say("At %s %s.", t.when(wrong), t.Story.Summary)
+	sb.addSentence("At %s %s.", sb.timeText(wrong), sb.Story.Summary)
 	if attempt != nil {
-		t.cite(divergence.OtherWrite, attempt, "")
-		t.say("That write was %s.", t.made(attempt))
+		sb.cite(divergence.OtherWrite, attempt, "")
+		sb.addSentence("That write was %s.", sb.whenWritten(attempt))
 	}
 	if last := k.lastWriteBefore(wrong); last != nil {
-		t.cite(divergence.OtherWrite, last, "")
+		sb.cite(divergence.OtherWrite, last, "")
 	}
-	t.Story.WhyNotLag = "A copy that only lags has a value that was once written."
+	sb.Story.WhyNotLag = "A copy that only lags has a value that was once written."
 	if s.Data == Logs {
-		t.sayDelivered()
-		return t
+		sb.describeIrreversibleDelivery()
+		return sb
 	}
 	isWrong := func(read *access) bool {
-		other, found := k.unwritten(read)
+		other, found := k.findUnwrittenValue(read)
 		return found && (other == value || s.Data == Counters)
 	}
 	isRight := func(read *access) bool {
-		if c, isCounter := k.object.(*counter); isCounter && !c.countsByOne {
-			return c.choiceOf(read).isPossible // a sum within the bounds may be made up too
+		if c, isCounter := k.semantics.(*counter); isCounter && !c.countsByOne {
+			return c.explainSum(read).isPossible // a sum within the bounds may be made up too
 		}
-		_, found := k.unwritten(read)
+		_, found := k.findUnwrittenValue(read)
 		return !found
 	}
-	t.sayRecovery(recoveryAfter(wrong, isRight, isWrong))
-	t.sayPeer(peerOf(wrong, isRight))
-	return t
+	sb.describeRecovery(findRecovery(wrong, isRight, isWrong))
+	sb.describePeer(findPeerRead(wrong, isRight))
+	return sb
 }
 
 // lastWriteBefore returns the last write that was acknowledged before a read began, or nil.
-func (k *key) lastWriteBefore(read *access) *access {
-	for _, p := range slices.Backward(invokedBetween(k.writes, 0, read.Invoked)) {
-		if p.Outcome == histories.Happened && p.Precedes(read.Operation) {
-			return k.write(p)
+func (k *keyView) lastWriteBefore(read *access) *access {
+	for _, entry := range slices.Backward(invokedBetween(k.writes, 0, read.Invoked)) {
+		if entry.Outcome == histories.Happened && entry.Precedes(read.Operation) {
+			return k.writeAccess(entry)
 		}
 	}
 	return nil
 }
 
-// sayDelivered ends the story of a message that a consumer should not have got.
-func (t *StoryBuilder) sayDelivered() {
-	t.Story.Outcome = divergence.Lasted
-	t.say("This cannot heal, since a delivery cannot be taken back.")
+// describeIrreversibleDelivery ends the story of a message that a consumer should not have got.
+func (sb *StoryBuilder) describeIrreversibleDelivery() {
+	sb.Story.Outcome = divergence.Lasted
+	sb.addSentence("This cannot heal, since a delivery cannot be taken back.")
 }

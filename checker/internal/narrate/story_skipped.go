@@ -8,15 +8,15 @@ import (
 	"github.com/stalemate-io/stalemate/internal/english"
 )
 
-// views yields two reads of one copy, of which the second shows a state that is not older. They may be the same read,
+// orderedReads yields two reads of one copy, of which the second shows a state that is not older. They may be the same read,
 // since one read of a set can have an element and lack another.
-func (s *scene) views(yield func(first, second *access) bool) {
+func (s *storyFinder) orderedReads(yield func(first, second *access) bool) {
 	for _, a := range s.reads {
 		if !s.holdsOneValue() && !yield(a, a) {
 			return
 		}
 	}
-	for a, b := range s.pairs {
+	for a, b := range s.readPairs {
 		isLater := (a.Operation == b.Operation && !b.isReadAgain()) || (a.observer() == b.observer() && a.Precedes(b.Operation))
 		maySkew := a.F == histories.Read && s.isPerKey[a.Path]
 		if isLater && a.key != b.key && !maySkew && !yield(a, b) {
@@ -35,65 +35,65 @@ func (a *access) isReadAgain() bool {
 	return false
 }
 
-func (s *scene) skipped() *StoryBuilder {
-	for ahead, wrong := range s.views {
+func (s *storyFinder) findSkippedChange() *StoryBuilder {
+	for ahead, wrong := range s.orderedReads {
 		// A transaction need not be one snapshot. If it read the old value first, both changes may have come in between.
 		mayComeBetween := func(missed *access) bool {
 			return ahead.Operation == wrong.Operation && wrong.step < ahead.step && missed.knownAt() > wrong.Invoked
 		}
-		lacked := slices.DeleteFunc(s.lackedBy(wrong), mayComeBetween)
-		for _, later := range s.heldBy(ahead) {
+		lacked := slices.DeleteFunc(s.writesLackedBy(wrong), mayComeBetween)
+		for _, later := range s.writesIncludedIn(ahead) {
 			if n := slices.IndexFunc(lacked, func(missed *access) bool { return missed.comesBefore(later) }); n >= 0 {
-				return s.tellSkipped(lacked[n], later, ahead, wrong)
+				return s.buildSkippedChange(lacked[n], later, ahead, wrong)
 			}
 		}
 	}
 	return nil
 }
 
-func (s *scene) tellSkipped(missed, later, ahead, wrong *access) *StoryBuilder {
-	if split := splitBehind(missed, wrong); split != nil {
-		return s.tellSplitBrain(split, missed, wrong, later, ahead)
+func (s *storyFinder) buildSkippedChange(missed, later, ahead, wrong *access) *StoryBuilder {
+	if split := findSplit(missed, wrong); split != nil {
+		return s.buildSplitBrain(split, missed, wrong, later, ahead)
 	}
-	r := recoveryOfChange(wrong, missed)
-	t := s.begin(divergence.Skipped, missed, later, ahead, wrong, r.read)
-	t.cite(divergence.MissedWrite, missed, "earlier change")
-	t.cite(divergence.OtherWrite, later, "later change")
-	t.blame(wrong, "skipped the earlier change")
-	t.cite(divergence.EarlierRead, ahead, "has the later change")
+	r := findRecoveryOfWrite(wrong, missed)
+	sb := s.newStoryBuilder(divergence.Skipped, missed, later, ahead, wrong, r.read)
+	sb.cite(divergence.MissedWrite, missed, "earlier change")
+	sb.cite(divergence.OtherWrite, later, "later change")
+	sb.blameRead(wrong, "skipped the earlier change")
+	sb.cite(divergence.EarlierRead, ahead, "has the later change")
 	if ahead.Operation == wrong.Operation && ahead != wrong {
 		// Under read committed the node may be right, and have applied both changes between the two reads.
-		t.Story.Blamed = ""
-		t.summarize("a transaction of %s skipped %s", t.who(wrong), t.change(missed))
-		t.say("A transaction of %s skipped a change.", t.who(wrong))
+		sb.Story.Blamed = ""
+		sb.setSummary("a transaction of %s skipped %s", sb.copyName(wrong), sb.changeName(missed))
+		sb.addSentence("A transaction of %s skipped a change.", sb.copyName(wrong))
 	} else if s.noBrokerHadBefore(missed, later) {
-		t.Story.Blamed = ""
-		t.summarize("no broker had got %s by %s", t.change(missed), t.when(later))
-		t.say("%s.", english.Capitalized(t.Story.Summary))
-		t.say("%s went on without it.", t.subject(wrong))
+		sb.Story.Blamed = ""
+		sb.setSummary("no broker had got %s by %s", sb.changeName(missed), sb.timeText(later))
+		sb.addSentence("%s.", english.Capitalized(sb.Story.Summary))
+		sb.addSentence("%s went on without it.", sb.copyAsSubject(wrong))
 	} else {
-		t.summarize("%s skipped %s", t.who(wrong), t.change(missed))
-		t.say("%s skipped a change.", t.subject(wrong))
+		sb.setSummary("%s skipped %s", sb.copyName(wrong), sb.changeName(missed))
+		sb.addSentence("%s skipped a change.", sb.copyAsSubject(wrong))
 	}
-	t.say("At %s it %s.", t.when(ahead), t.hadWith(ahead, later))
+	sb.addSentence("At %s it %s.", sb.timeText(ahead), sb.readPhraseWith(ahead, later))
 	if ahead == wrong {
-		t.say("But it lacked the %s %s.", t.bare(missed), t.made(missed))
+		sb.addSentence("But it lacked the %s %s.", sb.valueText(missed), sb.whenWritten(missed))
 	} else {
-		t.say("At %s it %s.", t.when(wrong), t.hadWithout(wrong, missed))
+		sb.addSentence("At %s it %s.", sb.timeText(wrong), sb.readPhraseWithout(wrong, missed))
 	}
-	t.sayHowKnown(missed, later)
-	t.sayRecovery(r)
+	sb.describeHowKnown(missed, later)
+	sb.describeRecovery(r)
 	if ahead.Operation != wrong.Operation {
-		t.sayIfOnlyClient(wrong)
+		sb.describeClientAssumption(wrong)
 	}
-	t.sayPeerWithBoth(wrong, missed, later)
-	t.Story.WhyNotLag = "A copy that only lags gets changes in order."
-	return t
+	sb.describePeerWithBothWrites(wrong, missed, later)
+	sb.Story.WhyNotLag = "A copy that only lags gets changes in order."
+	return sb
 }
 
-func (t *StoryBuilder) sayPeerWithBoth(wrong, missed, later *access) {
+func (sb *StoryBuilder) describePeerWithBothWrites(wrong, missed, later *access) {
 	// A peer with a newer value may have skipped the change too.
-	first := peerOf(wrong, func(read *access) bool { return read.key.returns(read, missed) })
+	first := findPeerRead(wrong, func(read *access) bool { return read.key.returnsWrite(read, missed) })
 	if first == nil {
 		return
 	}
@@ -102,9 +102,9 @@ func (t *StoryBuilder) sayPeerWithBoth(wrong, missed, later *access) {
 		second = later.key.readAround(first.observer(), first.Invoked, func(read *access) bool { return read.has(later) })
 	}
 	if second == nil || !second.has(later) {
-		t.sayPeer(first)
+		sb.describePeer(first)
 		return
 	}
-	t.cite(divergence.PeerRead, first, "")
-	t.sayOfPeer(second, "%s had both changes by %s.", t.subject(first), t.when(slices.MaxFunc([]*access{first, second}, byCompletion)))
+	sb.cite(divergence.PeerRead, first, "")
+	sb.addPeerSentence(second, "%s had both changes by %s.", sb.copyAsSubject(first), sb.timeText(slices.MaxFunc([]*access{first, second}, byCompletion)))
 }

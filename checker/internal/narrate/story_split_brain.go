@@ -6,55 +6,55 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// tellSplitBrain tells of a read that lacks a write because of a split. ahead is a read of the same copy that has the
+// buildSplitBrain tells of a read that lacks a write because of a split. ahead is a read of the same copy that has the
 // later write. Both are nil if the read is final, and so needs no later write to be more than lag.
-func (s *scene) tellSplitBrain(split *Split, missed, victim, later, ahead *access) *StoryBuilder {
-	t := s.begin(divergence.SplitBrain, missed, missed.shownBy(), victim, later, ahead)
-	t.cite(divergence.MissedWrite, missed, "only on the side of "+missed.node())
-	t.summarize("%s %s %s %s, and the other nodes went on without it", words.Node(missed.node()), missed.tookVerb(), t.change(missed), split.briefly())
-	t.say("There was a split brain.")
-	t.blameSplit(split, missed)
-	t.say("The other nodes went on without that change.")
+func (s *storyFinder) buildSplitBrain(split *Split, missed, victim, later, ahead *access) *StoryBuilder {
+	sb := s.newStoryBuilder(divergence.SplitBrain, missed, missed.proofOfEffect(), victim, later, ahead)
+	sb.cite(divergence.MissedWrite, missed, "only on the side of "+missed.node())
+	sb.setSummary("%s %s %s %s, and the other nodes went on without it", words.Node(missed.node()), missed.tookVerb(), sb.changeName(missed), split.shortReason())
+	sb.addSentence("There was a split brain.")
+	sb.blameSplit(split, missed)
+	sb.addSentence("The other nodes went on without that change.")
 	if ahead != nil {
-		t.cite(divergence.OtherWrite, later, "later change")
-		t.cite(divergence.EarlierRead, ahead, "has the later change")
-		t.say("At %s %s %s.", t.when(ahead), t.who(ahead), t.hadWith(ahead, later))
+		sb.cite(divergence.OtherWrite, later, "later change")
+		sb.cite(divergence.EarlierRead, ahead, "has the later change")
+		sb.addSentence("At %s %s %s.", sb.timeText(ahead), sb.copyName(ahead), sb.readPhraseWith(ahead, later))
 	}
 	if victim != ahead {
-		t.cite(divergence.EarlierRead, victim, "lacks the change")
-		t.say("At %s %s still %s.", t.when(victim), t.who(victim), t.had(victim))
+		sb.cite(divergence.EarlierRead, victim, "lacks the change")
+		sb.addSentence("At %s %s still %s.", sb.timeText(victim), sb.copyName(victim), sb.readPhrase(victim))
 	}
-	switch r := recoveryOfChange(victim, missed); {
+	switch r := findRecoveryOfWrite(victim, missed); {
 	case missed.isInNoFinalRead():
-		t.Story.Outcome = divergence.Lasted
-		t.say("No node had the change after the system had settled.")
+		sb.Story.Outcome = divergence.Lasted
+		sb.addSentence("No node had the change after the system had settled.")
 	case r.isHealed, r.read != nil && r.read.isFinal():
-		t.sayRecovery(r)
+		sb.describeRecovery(r)
 	default:
-		t.say(unknownOutcome)
+		sb.addSentence(unknownOutcomeText)
 	}
-	t.Story.WhyNotLag = "With mere lag, every node gets all changes, in the same order."
-	return t
+	sb.Story.WhyNotLag = "With mere lag, every node gets all changes, in the same order."
+	return sb
 }
 
 // blameSplit blames the node that took a write during a split.
-func (t *StoryBuilder) blameSplit(split *Split, write *access) {
-	t.Split = split
-	t.Story.Blamed = write.node()
+func (sb *StoryBuilder) blameSplit(split *Split, write *access) {
+	sb.Split = split
+	sb.Story.Blamed = write.node()
 	if write.Outcome == histories.Happened {
-		t.say("%s %s.", t.acknowledged(write), split.inFull())
+		sb.addSentence("%s %s.", sb.acknowledgementText(write), split.fullReason())
 		return
 	}
-	shown := write.shownBy()
-	t.cite(divergence.EarlierRead, shown, "")
-	t.say("%s held %s %s: at %s %s %s.", t.subject(write), t.change(write), split.inFull(), t.when(shown), t.who(shown), t.had(shown))
+	shown := write.proofOfEffect()
+	sb.cite(divergence.EarlierRead, shown, "")
+	sb.addSentence("%s held %s %s: at %s %s %s.", sb.copyAsSubject(write), sb.changeName(write), split.fullReason(), sb.timeText(shown), sb.copyName(shown), sb.readPhrase(shown))
 }
 
 // blameEitherSide blames the node of one of two conflicting writes, if a split kept only that one from the other nodes.
 // The write of each side may be nil. It reports whether it has blamed a node.
-func (t *StoryBuilder) blameEitherSide(a, b side) bool {
-	splitOfA := splitBehind(a.had, b.behind)
-	splitOfB := splitBehind(b.had, a.behind)
+func (sb *StoryBuilder) blameEitherSide(a, b conflictSide) bool {
+	splitOfA := findSplit(a.had, b.behind)
+	splitOfB := findSplit(b.had, a.behind)
 	if splitOfA != nil && splitOfB != nil {
 		if splitOfA.Fault != splitOfB.Fault || splitOfA.wasCutOff == splitOfB.wasCutOff {
 			return false
@@ -72,35 +72,35 @@ func (t *StoryBuilder) blameEitherSide(a, b side) bool {
 	if split == nil {
 		return false
 	}
-	t.culprit = a.behind
-	t.cite(divergence.OtherWrite, a.had, "")
-	t.say("The cause was a split brain.")
-	t.blameSplit(split, a.had)
+	sb.blamedAccess = a.behind
+	sb.cite(divergence.OtherWrite, a.had, "")
+	sb.addSentence("The cause was a split brain.")
+	sb.blameSplit(split, a.had)
 	return true
 }
 
 // sideOf returns the side of an access to a register, for blameEitherSide.
-func sideOf(a *access) side {
+func sideOf(a *access) conflictSide {
 	if a.key.Data == Logs {
-		return side{behind: a}
+		return conflictSide{behind: a}
 	}
-	return side{behind: a, had: a.key.newestHeld(a)}
+	return conflictSide{behind: a, had: a.key.newestWriteIn(a)}
 }
 
-// briefly says in a clause why the node should not have taken the write.
-func (s *Split) briefly() string {
+// shortReason says in a clause why the node should not have taken the write.
+func (s *Split) shortReason() string {
 	if s.wasCutOff {
 		return "while it was cut off"
 	}
 	return "after " + words.Node(s.successor) + " had taken over"
 }
 
-// inFull is like briefly, but gives both reasons if both apply.
-func (s *Split) inFull() string {
+// fullReason is like briefly, but gives both reasons if both apply.
+func (s *Split) fullReason() string {
 	if s.wasCutOff && s.successor != "" {
-		return s.briefly() + ", and after " + words.Node(s.successor) + " had taken over"
+		return s.shortReason() + ", and after " + words.Node(s.successor) + " had taken over"
 	}
-	return s.briefly()
+	return s.shortReason()
 }
 
 // tookVerb says what a node did with a write that is known to have taken effect. Without an acknowledgement, the history

@@ -12,128 +12,128 @@ import (
 // This file has the stories of two copies that contradict each other, while either may be right.
 
 const (
-	blamesNeither = "The history does not show which of them is wrong."
-	sameOrder     = "Copies that only lag get changes in the same order."
+	blamesNeitherText = "The history does not show which of them is wrong."
+	lagKeepsOrderText = "Copies that only lag get changes in the same order."
 )
 
-// oppositeValues finds a copy of a register that returned x and then y, and another that returned y and then x.
-func (s *scene) oppositeValues() *StoryBuilder {
-	for a1, a2 := range s.successions {
-		for b1, b2 := range s.successions {
-			if a1.observer() >= b1.observer() || !areOtherWrites(a1, a2) || !areSameWrite(a1, b2) || !areSameWrite(a2, b1) {
+// findOppositeValues finds a copy of a register that returned x and then y, and another that returned y and then x.
+func (s *storyFinder) findOppositeValues() *StoryBuilder {
+	for a1, a2 := range s.successiveReads {
+		for b1, b2 := range s.successiveReads {
+			if a1.observer() >= b1.observer() || !returnDifferentWrites(a1, a2) || !returnSameWrite(a1, b2) || !returnSameWrite(a2, b1) {
 				continue
 			}
 			k := a1.key
-			t := s.begin(divergence.OppositeOrders, a1, a2, b1, b2)
-			t.summarize("%s saw the changes of %s to %s and to %s in opposite orders", t.both(a1, b1), k.name(), t.bare(a1), t.bare(a2))
-			t.say("%s and %s applied two changes in opposite orders.", t.subject(a1), t.who(b1))
+			sb := s.newStoryBuilder(divergence.OppositeOrders, a1, a2, b1, b2)
+			sb.setSummary("%s saw the changes of %s to %s and to %s in opposite orders", sb.bothCopyNames(a1, b1), k.name(), sb.valueText(a1), sb.valueText(a2))
+			sb.addSentence("%s and %s applied two changes in opposite orders.", sb.copyAsSubject(a1), sb.copyName(b1))
 			for _, reads := range [][2]*access{{a1, a2}, {b1, b2}} {
-				t.cite(divergence.OtherWrite, k.newestHeld(reads[0]), "")
-				t.cite(divergence.EarlierRead, reads[0], "")
-				t.cite(divergence.Conflicting, reads[1], "opposite order")
-				t.say("%s %s at %s, and then %s at %s.", t.subject(reads[0]), t.had(reads[0]), t.when(reads[0]), t.bare(reads[1]), t.when(reads[1]))
+				sb.cite(divergence.OtherWrite, k.newestWriteIn(reads[0]), "")
+				sb.cite(divergence.EarlierRead, reads[0], "")
+				sb.cite(divergence.Conflicting, reads[1], "opposite order")
+				sb.addSentence("%s %s at %s, and then %s at %s.", sb.copyAsSubject(reads[0]), sb.readPhrase(reads[0]), sb.timeText(reads[0]), sb.valueText(reads[1]), sb.timeText(reads[1]))
 			}
-			t.say(blamesNeither)
-			t.sayAgreement(a2, b2)
-			t.Story.WhyNotLag = sameOrder
-			return t
+			sb.addSentence(blamesNeitherText)
+			sb.describeAgreement(a2, b2)
+			sb.Story.WhyNotLag = lagKeepsOrderText
+			return sb
 		}
 	}
 	return nil
 }
 
-// side is a copy that had one write in the read ahead, and then lacked another in the read behind.
-type side struct{ ahead, behind, had, lacked *access }
+// conflictSide is a copy that had one write in the read ahead, and then lacked another in the read behind.
+type conflictSide struct{ ahead, behind, had, lacked *access }
 
-// oppositeChanges finds two copies that each had a change that the other still lacked.
-func (s *scene) oppositeChanges() *StoryBuilder {
+// findOppositeChanges finds two copies that each had a change that the other still lacked.
+func (s *storyFinder) findOppositeChanges() *StoryBuilder {
 	held := map[*access][]*access{}
 	for _, read := range s.reads {
-		held[read] = s.heldBy(read)
+		held[read] = s.writesIncludedIn(read)
 	}
 	onlyIn := func(read, other *access) *access {
 		if n := slices.IndexFunc(held[read], other.lacks); n >= 0 {
 			return held[read][n]
 		}
-		if c, isCollection := read.key.object.(*collection); isCollection && read.key == other.key {
-			if e, found := c.firstMissing(other, read); found && read.has(c.additionOf(e, read)) {
+		if c, isCollection := read.key.semantics.(*collection); isCollection && read.key == other.key {
+			if e, found := c.firstMissingElement(other, read); found && read.has(c.additionOf(e, read)) {
 				return c.additionOf(e, read)
 			}
 		}
 		return nil
 	}
-	for a1, a2 := range s.views {
-		for b1, b2 := range s.views {
+	for a1, a2 := range s.orderedReads {
+		for b1, b2 := range s.orderedReads {
 			if a1.observer() > b1.observer() || a1.Operation == b1.Operation {
 				continue
 			}
 			x := onlyIn(a1, b2)
 			y := onlyIn(b1, a2)
 			if b2.lacks(x) && a2.lacks(y) && x.Operation != y.Operation {
-				return s.tellOppositeChanges(side{a1, a2, x, y}, side{b1, b2, y, x})
+				return s.buildOppositeChanges(conflictSide{a1, a2, x, y}, conflictSide{b1, b2, y, x})
 			}
 		}
 	}
 	return nil
 }
 
-func (s *scene) tellOppositeChanges(a, b side) *StoryBuilder {
-	t := s.begin(divergence.OppositeOrders, a.ahead, a.behind, b.ahead, b.behind)
-	t.watch(a.had.key, a.had.value())
-	t.watch(b.had.key, b.had.value())
-	t.summarize("%s saw %s and %s in opposite orders", t.both(a.ahead, b.ahead), t.change(a.had), t.change(b.had))
-	t.say("Two changes were applied in opposite orders: %s, and %s.", t.change(a.had), t.change(b.had))
+func (s *storyFinder) buildOppositeChanges(a, b conflictSide) *StoryBuilder {
+	sb := s.newStoryBuilder(divergence.OppositeOrders, a.ahead, a.behind, b.ahead, b.behind)
+	sb.highlightElement(a.had.key, a.had.value())
+	sb.highlightElement(b.had.key, b.had.value())
+	sb.setSummary("%s saw %s and %s in opposite orders", sb.bothCopyNames(a.ahead, b.ahead), sb.changeName(a.had), sb.changeName(b.had))
+	sb.addSentence("Two changes were applied in opposite orders: %s, and %s.", sb.changeName(a.had), sb.changeName(b.had))
 	var healed []*access
-	for _, of := range []side{a, b} {
-		t.cite(divergence.OtherWrite, of.had, "")
-		t.cite(divergence.Conflicting, of.behind, "opposite order")
-		t.cite(divergence.EarlierRead, of.ahead, "")
-		if of.ahead == of.behind {
-			t.say("At %s %s %s, so it got %s before %s.", t.when(of.ahead), t.who(of.ahead), t.had(of.ahead), t.bare(of.had), t.bare(of.lacked))
+	for _, side := range []conflictSide{a, b} {
+		sb.cite(divergence.OtherWrite, side.had, "")
+		sb.cite(divergence.Conflicting, side.behind, "opposite order")
+		sb.cite(divergence.EarlierRead, side.ahead, "")
+		if side.ahead == side.behind {
+			sb.addSentence("At %s %s %s, so it got %s before %s.", sb.timeText(side.ahead), sb.copyName(side.ahead), sb.readPhrase(side.ahead), sb.valueText(side.had), sb.valueText(side.lacked))
 		} else {
-			t.say("At %s %s %s, and at %s it still %s.", t.when(of.ahead), t.who(of.ahead), t.had(of.ahead), t.when(of.behind), t.had(of.behind))
+			sb.addSentence("At %s %s %s, and at %s it still %s.", sb.timeText(side.ahead), sb.copyName(side.ahead), sb.readPhrase(side.ahead), sb.timeText(side.behind), sb.readPhrase(side.behind))
 		}
-		switch r := recoveryOfChange(of.behind, of.lacked); {
+		switch r := findRecoveryOfWrite(side.behind, side.lacked); {
 		case r.isHealed:
 			healed = append(healed, r.read)
 		case r.read != nil && r.read.isFinal():
-			t.Story.Outcome = divergence.Lasted
-			t.cite(divergence.LastRead, r.read, "still lacks it")
+			sb.Story.Outcome = divergence.Lasted
+			sb.cite(divergence.LastRead, r.read, "still lacks it")
 		}
 	}
-	t.sayWhoseOrderIsWrong(a, b)
+	sb.blameWrongOrder(a, b)
 	switch {
 	case len(healed) == 2:
-		t.sayBothHealed([]*access{a.behind, b.behind}, healed, "By %s each had got the other change too.")
-	case t.Story.Outcome == divergence.Lasted:
-		t.say("This never healed: a change was still missing after the system had settled.")
+		sb.describeBothHealed([]*access{a.behind, b.behind}, healed, "By %s each had got the other change too.")
+	case sb.Story.Outcome == divergence.Lasted:
+		sb.addSentence("This never healed: a change was still missing after the system had settled.")
 	default:
-		t.say(unknownOutcome)
+		sb.addSentence(unknownOutcomeText)
 	}
-	t.Story.WhyNotLag = sameOrder
-	return t
+	sb.Story.WhyNotLag = lagKeepsOrderText
+	return sb
 }
 
-// sayWhoseOrderIsWrong blames the copy that had the later of two writes first, if their order is known and no split
+// blameWrongOrder blames the copy that had the later of two writes first, if their order is known and no split
 // brain explains it. A write may be nil.
-func (t *StoryBuilder) sayWhoseOrderIsWrong(a, b side) {
-	if t.blameEitherSide(a, b) {
+func (sb *StoryBuilder) blameWrongOrder(a, b conflictSide) {
+	if sb.blameEitherSide(a, b) {
 		return
 	}
-	for _, of := range []side{a, b} {
-		if of.had != nil && of.lacked != nil && of.lacked.comesBefore(of.had) {
-			t.culprit = of.behind
-			t.Story.Blamed = of.behind.node()
-			t.say("%s is wrong, since %s came first.", t.subject(of.behind), t.change(of.lacked))
+	for _, side := range []conflictSide{a, b} {
+		if side.had != nil && side.lacked != nil && side.lacked.comesBefore(side.had) {
+			sb.blamedAccess = side.behind
+			sb.Story.Blamed = side.behind.node()
+			sb.addSentence("%s is wrong, since %s came first.", sb.copyAsSubject(side.behind), sb.changeName(side.lacked))
 			return
 		}
 	}
-	t.say(blamesNeither)
+	sb.addSentence(blamesNeitherText)
 }
 
-// forkedLists finds two lists that have different elements in one place.
-func (s *scene) forkedLists() *StoryBuilder {
-	for a, b := range s.pairs {
+// findForkedLists finds two lists that have different elements in one place.
+func (s *storyFinder) findForkedLists() *StoryBuilder {
+	for a, b := range s.readPairs {
 		if s.Data != Lists || a.key != b.key || a.value().Kind() != histories.ListKind || b.value().Kind() != histories.ListKind {
 			continue
 		}
@@ -141,61 +141,61 @@ func (s *scene) forkedLists() *StoryBuilder {
 		ofB, _ := b.value().Elements()
 		for i := range min(len(ofA), len(ofB)) {
 			if ofA[i] != ofB[i] {
-				return s.tellForkedLists(a, b, ofA[i], ofB[i], i+1)
+				return s.buildForkedLists(a, b, ofA[i], ofB[i], i+1)
 			}
 		}
 	}
 	return nil
 }
 
-func (s *scene) tellForkedLists(a, b *access, x, y histories.Value, place int) *StoryBuilder {
+func (s *storyFinder) buildForkedLists(a, b *access, x, y histories.Value, place int) *StoryBuilder {
 	k := a.key
-	lists := k.object.(*collection)
-	t := s.begin(divergence.TwoValues, a, b)
-	t.watch(k, x)
-	t.watch(k, y)
+	lists := k.semantics.(*collection)
+	sb := s.newStoryBuilder(divergence.TwoValues, a, b)
+	sb.highlightElement(k, x)
+	sb.highlightElement(k, y)
 	note := "differs"
 	if lists.elementsOf(a)[y] && lists.elementsOf(b)[x] {
-		t.Story.Kind = divergence.OppositeOrders
+		sb.Story.Kind = divergence.OppositeOrders
 		note = "opposite order"
-		t.summarize("%s had the elements %s and %s of %s in opposite orders", t.both(a, b), t.History.Label(x), t.History.Label(y), k.name())
-		t.say("Two appends were applied in opposite orders.")
+		sb.setSummary("%s had the elements %s and %s of %s in opposite orders", sb.bothCopyNames(a, b), sb.History.Label(x), sb.History.Label(y), k.name())
+		sb.addSentence("Two appends were applied in opposite orders.")
 	} else {
-		t.summarize("%s disagreed on whether element number %s of %s is %s or %s", t.both(a, b), strconv.Itoa(place), k.name(), t.History.Label(x), t.History.Label(y))
-		t.say("One list went on in two ways.")
+		sb.setSummary("%s disagreed on whether element number %s of %s is %s or %s", sb.bothCopyNames(a, b), strconv.Itoa(place), k.name(), sb.History.Label(x), sb.History.Label(y))
+		sb.addSentence("One list went on in two ways.")
 	}
-	first := side{a, a, lists.additionOf(x, a), lists.additionOf(y, b)}
-	second := side{b, b, first.lacked, first.had}
-	for _, of := range []side{first, second} {
-		t.cite(divergence.Conflicting, of.ahead, note)
-		t.say("At %s %s %s.", t.when(of.ahead), t.who(of.ahead), t.had(of.ahead))
-		if of.had != nil {
-			t.cite(divergence.OtherWrite, of.had, "")
+	first := conflictSide{a, a, lists.additionOf(x, a), lists.additionOf(y, b)}
+	second := conflictSide{b, b, first.lacked, first.had}
+	for _, side := range []conflictSide{first, second} {
+		sb.cite(divergence.Conflicting, side.ahead, note)
+		sb.addSentence("At %s %s %s.", sb.timeText(side.ahead), sb.copyName(side.ahead), sb.readPhrase(side.ahead))
+		if side.had != nil {
+			sb.cite(divergence.OtherWrite, side.had, "")
 		}
 	}
-	t.sayWhoseOrderIsWrong(first, second)
-	t.sayAgreement(a, b)
-	t.Story.WhyNotLag = "A list that only lags is the beginning of the newer one."
-	return t
+	sb.blameWrongOrder(first, second)
+	sb.describeAgreement(a, b)
+	sb.Story.WhyNotLag = "A list that only lags is the beginning of the newer one."
+	return sb
 }
 
-// twoValuesOfVersion finds a version, an epoch or an offset with two values.
-func (s *scene) twoValuesOfVersion() *StoryBuilder {
+// findVersionConflict finds a version, an epoch or an offset with two values.
+func (s *storyFinder) findVersionConflict() *StoryBuilder {
 	all := slices.Concat(s.reads, s.writes)
 	all = slices.DeleteFunc(all, func(a *access) bool { return !a.hasVersion() || a.Outcome == histories.Failed })
 	for i, a := range all {
 		for _, b := range all[:i] {
 			if a.key == b.key && a.version == b.version && a.datum != b.datum {
-				return s.tellTwoValuesOfVersion(s.asRead(a), s.asRead(b))
+				return s.buildVersionConflict(s.firstReadOfVersion(a), s.firstReadOfVersion(b))
 			}
 		}
 	}
 	return nil
 }
 
-// rivalOfVersion is like twoValuesOfVersion, but looks beyond the proof. A verdict lists only a few proofs, so a later
+// findVersionConflictInHistory is like twoValuesOfVersion, but looks beyond the proof. A verdict lists only a few proofs, so a later
 // episode may have nothing but its read.
-func (s *scene) rivalOfVersion() *StoryBuilder {
+func (s *storyFinder) findVersionConflictInHistory() *StoryBuilder {
 	for _, read := range slices.Backward(s.reads) {
 		if !read.hasVersion() {
 			continue
@@ -203,18 +203,18 @@ func (s *scene) rivalOfVersion() *StoryBuilder {
 		k := read.key
 		isRival := func(e written.Entry) bool { return e.Version == read.version && e.Datum != read.datum }
 		if n := slices.IndexFunc(k.writes, isRival); n >= 0 {
-			return s.tellTwoValuesOfVersion(s.asRead(k.write(k.writes[n])), read)
+			return s.buildVersionConflict(s.firstReadOfVersion(k.writeAccess(k.writes[n])), read)
 		}
 		if n := slices.IndexFunc(k.reads, isRival); n >= 0 {
-			return s.tellTwoValuesOfVersion(k.read(k.reads[n]), read)
+			return s.buildVersionConflict(k.readAccess(k.reads[n]), read)
 		}
 	}
 	return nil
 }
 
-// asRead returns the first read of the version that a write made, since that shows which copy held it. If there is none,
+// firstReadOfVersion returns the first read of the version that a write made, since that shows which copy held it. If there is none,
 // or the access is a read, it returns the access itself.
-func (s *scene) asRead(a *access) *access {
+func (s *storyFinder) firstReadOfVersion(a *access) *access {
 	if !a.isWrite {
 		return a
 	}
@@ -222,25 +222,25 @@ func (s *scene) asRead(a *access) *access {
 		if e.Datum != a.datum {
 			continue
 		}
-		if read := a.key.read(e); read.version == a.version && s.isOnPath(read) {
+		if read := a.key.readAccess(e); read.version == a.version && s.isOnPath(read) {
 			return read
 		}
 	}
 	return a
 }
 
-func (s *scene) tellTwoValuesOfVersion(a, b *access) *StoryBuilder {
+func (s *storyFinder) buildVersionConflict(a, b *access) *StoryBuilder {
 	if b.Completed < a.Completed {
 		a, b = b, a
 	}
-	t := s.begin(divergence.TwoValues, a, b)
+	sb := s.newStoryBuilder(divergence.TwoValues, a, b)
 	number := strconv.FormatInt(a.version, 10)
 	unit := "version"
 	things := "values"
-	x := t.History.Label(a.value())
-	y := t.History.Label(b.value())
-	leaderOfA, _, _ := a.leadership()
-	leaderOfB, _, _ := b.leadership()
+	x := sb.History.Label(a.value())
+	y := sb.History.Label(b.value())
+	leaderOfA, _, _ := a.leaderAndEpoch()
+	leaderOfB, _, _ := b.leaderAndEpoch()
 	if s.Data == Logs {
 		unit = "offset"
 		things = "messages"
@@ -250,72 +250,72 @@ func (s *scene) tellTwoValuesOfVersion(a, b *access) *StoryBuilder {
 		x = leaderOfA
 		y = leaderOfB
 	}
-	t.summarize("%s %s of %s had two %s, %s and %s", unit, number, a.key.name(), things, x, y)
-	t.say("There were two %s for %s %s of %s.", things, unit, number, a.key.name())
-	for _, of := range []*access{a, b} {
-		t.cite(divergence.Conflicting, of, "as "+unit+" "+number)
-		if of.isWrite {
-			t.say("%s.", t.acknowledged(of))
+	sb.setSummary("%s %s of %s had two %s, %s and %s", unit, number, a.key.name(), things, x, y)
+	sb.addSentence("There were two %s for %s %s of %s.", things, unit, number, a.key.name())
+	for _, side := range []*access{a, b} {
+		sb.cite(divergence.Conflicting, side, "as "+unit+" "+number)
+		if side.isWrite {
+			sb.addSentence("%s.", sb.acknowledgementText(side))
 		} else {
-			t.say("At %s %s %s.", t.when(of), t.who(of), t.had(of))
+			sb.addSentence("At %s %s %s.", sb.timeText(side), sb.copyName(side), sb.readPhrase(side))
 		}
 	}
-	if !t.blameEitherSide(sideOf(a), sideOf(b)) {
-		t.say("Only one of them can be right.")
+	if !sb.blameEitherSide(sideOf(a), sideOf(b)) {
+		sb.addSentence("Only one of them can be right.")
 	}
 	if s.Data == Logs && !a.isWrite && !b.isWrite {
-		t.sayDelivered()
+		sb.describeIrreversibleDelivery()
 	} else if a.isWrite != b.isWrite || (!a.isWrite && a.observer() == b.observer()) {
-		t.sayNewerVersion(a, b)
+		sb.describeNewerVersion(a, b)
 	} else {
-		t.sayAgreement(a, b)
+		sb.describeAgreement(a, b)
 	}
-	t.Story.WhyNotLag = "Copies that only lag agree on each " + unit + " that they have."
-	return t
+	sb.Story.WhyNotLag = "Copies that only lag agree on each " + unit + " that they have."
+	return sb
 }
 
-// sayNewerVersion ends the story of a version with two values, of which only one copy returned any. That has healed
+// describeNewerVersion ends the story of a version with two values, of which only one copy returned any. That has healed
 // once the copy has a newer version, whichever value was right.
-func (t *StoryBuilder) sayNewerVersion(a, b *access) {
+func (sb *StoryBuilder) describeNewerVersion(a, b *access) {
 	last := b
 	if b.isWrite {
 		last = a
 	}
 	isNewer := func(read *access) bool { return b.Precedes(read.Operation) && read.version > last.version }
-	r := recoveryAfter(last, isNewer, func(read *access) bool { return !isNewer(read) })
-	if t.Data == Logs || !r.isHealed {
-		t.sayFinalAgreement(last)
+	r := findRecovery(last, isNewer, func(read *access) bool { return !isNewer(read) })
+	if sb.Data == Logs || !r.isHealed {
+		sb.describeFinalAgreement(last)
 		return
 	}
-	t.cite(divergence.HealedRead, r.read, "healed")
-	t.say("By %s %s had moved on: it %s.", t.when(r.read), t.who(r.read), t.had(r.read))
-	t.sayOtherKeys(t.recoveryOfOtherKeys(r.read, last))
+	sb.cite(divergence.HealedRead, r.read, "healed")
+	sb.addSentence("By %s %s had moved on: it %s.", sb.timeText(r.read), sb.copyName(r.read), sb.readPhrase(r.read))
+	sb.describeOtherKeys(sb.recoveryOfOtherKeys(r.read, last))
 }
 
-// differentEnds finds two final reads of a register that returned different writes, both of which had long been known.
-func (s *scene) differentEnds() *StoryBuilder {
-	for a, b := range s.pairs {
+// findDifferentFinalValues finds two final reads of a register that returned different writes, both of which had long been known.
+func (s *storyFinder) findDifferentFinalValues() *StoryBuilder {
+	for a, b := range s.readPairs {
 		k := a.key
-		if !a.isFinal() || !b.isFinal() || !areOtherWrites(a, b) || k.isOlder(a, b) || k.isOlder(b, a) {
+		if !a.isFinal() || !b.isFinal() || !returnDifferentWrites(a, b) || k.isOlder(a, b) || k.isOlder(b, a) {
 			continue
 		}
-		if max(k.newestHeld(a).knownAt(), k.newestHeld(b).knownAt()) > min(a.Invoked, b.Invoked) {
+		if max(k.newestWriteIn(a).knownAt(), k.newestWriteIn(b).knownAt()) > min(a.Invoked, b.Invoked) {
 			continue
 		}
-		t := s.begin(divergence.TwoValues, a, b)
-		t.summarize("%s ended with different values of %s, %s and %s", t.both(a, b), k.name(), t.bare(a), t.bare(b))
-		t.say("The copies still differed after the system had settled.")
+		sb := s.newStoryBuilder(divergence.TwoValues, a, b)
+		sb.setSummary("%s ended with different values of %s, %s and %s", sb.bothCopyNames(a, b), k.name(), sb.valueText(a), sb.valueText(b))
+		sb.addSentence("The copies still differed after the system had settled.")
 		for _, read := range []*access{a, b} {
-			t.cite(divergence.OtherWrite, k.newestHeld(read), "")
-			t.cite(divergence.Conflicting, read, "differs at the end")
-			t.say("At %s %s %s.", t.when(read), t.who(read), t.hadWith(read, k.newestHeld(read)))
+			sb.cite(divergence.OtherWrite, k.newestWriteIn(read), "")
+			sb.cite(divergence.Conflicting, read, "differs at the end")
+			sb.addSentence("At %s %s %s.", sb.timeText(read), sb.copyName(read), sb.readPhraseWith(read, k.newestWriteIn(read)))
 		}
-		if !t.blameEitherSide(sideOf(a), sideOf(b)) {
-			t.say(blamesNeither)
+		if !sb.blameEitherSide(sideOf(a), sideOf(b)) {
+			sb.addSentence(blamesNeitherText)
 		}
-		t.Story.Outcome = divergence.Lasted
-		t.Story.WhyNotLag = lagEnds
-		return t
+		sb.Story.Outcome = divergence.Lasted
+		sb.Story.WhyNotLag = lagEndsText
+		return sb
 	}
 	return nil
 }

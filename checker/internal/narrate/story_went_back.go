@@ -6,30 +6,30 @@ import (
 	"github.com/stalemate-io/stalemate/checker/divergence"
 )
 
-const neverBack = "A copy that only lags never goes back."
+const lagNeverGoesBackText = "A copy that only lags never goes back."
 
-func (s *scene) wentBack() *StoryBuilder {
-	for newer, older := range s.successions {
+func (s *storyFinder) findWentBack() *StoryBuilder {
+	for newer, older := range s.successiveReads {
 		if newer.key == older.key && older.key.isOlder(older, newer) {
-			return s.tellWentBack(newer, older)
+			return s.buildWentBack(newer, older)
 		}
 	}
 	return nil
 }
 
-// wentBackEarlier looks beyond the proof. That of a node which is stuck has only its final read, although the node may
+// findWentBackInHistory looks beyond the proof. That of a node which is stuck has only its final read, although the node may
 // have had the newer value long before.
-func (s *scene) wentBackEarlier() *StoryBuilder {
+func (s *storyFinder) findWentBackInHistory() *StoryBuilder {
 	for _, wrong := range slices.Backward(s.reads) {
 		k := wrong.key
 		newer := wrong.earlierRead(func(read *access) bool { return k.isOlder(wrong, read) })
 		if newer == nil {
 			continue
 		}
-		if next := k.read(k.readsAfter(wrong.observer(), newer.Completed)[0]); k.isOlder(next, newer) && k.covers(wrong, next) {
+		if next := k.readAccess(k.readsAfter(wrong.observer(), newer.Completed)[0]); k.isOlder(next, newer) && k.covers(wrong, next) {
 			wrong = next
 		}
-		return s.tellWentBack(newer, wrong)
+		return s.buildWentBack(newer, wrong)
 	}
 	return nil
 }
@@ -38,66 +38,66 @@ func (s *scene) wentBackEarlier() *StoryBuilder {
 func (a *access) earlierRead(fits func(*access) bool) *access {
 	k := a.key
 	earlier := invokedBetween(k.readsOf(a.observer()), 0, a.Invoked)
-	back := gallop(len(earlier), func(i int) bool {
-		read := k.read(earlier[len(earlier)-1-i])
+	back := gallopingSearch(len(earlier), func(i int) bool {
+		read := k.readAccess(earlier[len(earlier)-1-i])
 		return read.Precedes(a.Operation) && fits(read)
 	})
 	if back < 0 {
 		return nil
 	}
-	return k.read(earlier[len(earlier)-1-back])
+	return k.readAccess(earlier[len(earlier)-1-back])
 }
 
-func (s *scene) tellWentBack(newer, older *access) *StoryBuilder {
+func (s *storyFinder) buildWentBack(newer, older *access) *StoryBuilder {
 	k := older.key
 	isRight := func(read *access) bool { return k.covers(read, newer) }
-	r := recoveryAfter(older, isRight, func(read *access) bool { return k.isOlder(read, newer) })
-	t := s.begin(divergence.WentBack, newer, older, r.read)
-	t.cite(divergence.EarlierRead, newer, "")
-	t.blame(older, "went back")
-	t.say("%s went back.", t.subject(older))
+	r := findRecovery(older, isRight, func(read *access) bool { return k.isOlder(read, newer) })
+	sb := s.newStoryBuilder(divergence.WentBack, newer, older, r.read)
+	sb.cite(divergence.EarlierRead, newer, "")
+	sb.blameRead(older, "went back")
+	sb.addSentence("%s went back.", sb.copyAsSubject(older))
 	var missed *access
-	switch object := k.object.(type) {
+	switch object := k.semantics.(type) {
 	case *collection:
-		gone, _ := object.firstMissing(older, newer)
+		gone, _ := object.firstMissingElement(older, newer)
 		missed = object.additionOf(gone, newer)
-		t.watch(k, gone)
-		t.summarize("%s went back, and dropped %s from %s", t.who(older), t.History.Label(gone), k.name())
-		t.say("At %s it %s.", t.when(newer), t.had(newer))
-		t.say("At %s%s the %s was gone: it %s.", t.when(older), t.restartBetween(newer, older), t.History.Label(gone), t.had(older))
+		sb.highlightElement(k, gone)
+		sb.setSummary("%s went back, and dropped %s from %s", sb.copyName(older), sb.History.Label(gone), k.name())
+		sb.addSentence("At %s it %s.", sb.timeText(newer), sb.readPhrase(newer))
+		sb.addSentence("At %s%s the %s was gone: it %s.", sb.timeText(older), sb.restartClause(newer, older), sb.History.Label(gone), sb.readPhrase(older))
 	case *counter:
-		t.summarize("%s went back from %s to %s", t.who(older), t.state(newer), t.bare(older))
-		t.say("At %s it %s.", t.when(newer), t.had(newer))
-		t.say("At %s%s it %s, although nothing was subtracted.", t.when(older), t.restartBetween(newer, older), t.had(older))
+		sb.setSummary("%s went back from %s to %s", sb.copyName(older), sb.stateText(newer), sb.valueText(older))
+		sb.addSentence("At %s it %s.", sb.timeText(newer), sb.readPhrase(newer))
+		sb.addSentence("At %s%s it %s, although nothing was subtracted.", sb.timeText(older), sb.restartClause(newer, older), sb.readPhrase(older))
 	default:
-		missed = k.newestHeld(newer)
-		t.summarizeSetback(newer, older)
-		t.say("At %s it %s.", t.when(newer), t.had(newer))
-		t.say("At %s%s it %s, which is older.", t.when(older), t.restartBetween(newer, older), t.had(older))
-		if source := k.newestHeld(older); source != nil {
-			t.cite(divergence.OtherWrite, source, "")
+		missed = k.newestWriteIn(newer)
+		sb.setWentBackSummary(newer, older)
+		sb.addSentence("At %s it %s.", sb.timeText(newer), sb.readPhrase(newer))
+		sb.addSentence("At %s%s it %s, which is older.", sb.timeText(older), sb.restartClause(newer, older), sb.readPhrase(older))
+		if source := k.newestWriteIn(older); source != nil {
+			sb.cite(divergence.OtherWrite, source, "")
 		}
 	}
 	if missed != nil {
-		t.cite(divergence.MissedWrite, missed, "")
+		sb.cite(divergence.MissedWrite, missed, "")
 	}
-	t.sayRecovery(r)
-	t.sayIfOnlyClient(older)
-	t.Story.WhyNotLag = neverBack
-	return t
+	sb.describeRecovery(r)
+	sb.describeClientAssumption(older)
+	sb.Story.WhyNotLag = lagNeverGoesBackText
+	return sb
 }
 
-func (t *StoryBuilder) summarizeSetback(from, to *access) {
-	if _, _, ok := from.leadership(); ok {
-		t.summarize("%s went back, and %s", t.who(to), t.had(to))
+func (sb *StoryBuilder) setWentBackSummary(from, to *access) {
+	if _, _, ok := from.leaderAndEpoch(); ok {
+		sb.setSummary("%s went back, and %s", sb.copyName(to), sb.readPhrase(to))
 		return
 	}
-	t.summarize("%s went back from %s to %s", t.who(to), t.state(from), t.bare(to))
+	sb.setSummary("%s went back from %s to %s", sb.copyName(to), sb.stateText(from), sb.valueText(to))
 }
 
-// restartBetween returns a clause if the node of two reads was killed between them.
-func (t *StoryBuilder) restartBetween(first, second *access) string {
-	for _, f := range t.faults {
+// restartClause returns a clause if the node of two reads was killed between them.
+func (sb *StoryBuilder) restartClause(first, second *access) string {
+	for _, f := range sb.faults {
 		isBetween := first.Invoked < f.Start && f.Stop < second.Completed
 		if isBetween && f.Hits(second.node()) && stateUnder(&f) == divergence.Dead {
 			return ", after its restart,"
@@ -106,23 +106,23 @@ func (t *StoryBuilder) restartBetween(first, second *access) string {
 	return ""
 }
 
-// cameBack finds a copy that returned x, then y, and then x again, where nothing else orders the two writes.
-func (s *scene) cameBack() *StoryBuilder {
-	for first, middle := range s.successions {
-		for other, last := range s.successions {
+// findValueCameBack finds a copy that returned x, then y, and then x again, where nothing else orders the two writes.
+func (s *storyFinder) findValueCameBack() *StoryBuilder {
+	for first, middle := range s.successiveReads {
+		for other, last := range s.successiveReads {
 			if other == middle && returnsToWrite(first, middle, last) {
-				return s.tellCameBack(first, middle, last)
+				return s.buildValueCameBack(first, middle, last)
 			}
 		}
 	}
 	return nil
 }
 
-// cameBackEarlier is like cameBack, but looks beyond the proof. It finds a deleted key that is back, although the read
+// findValueCameBackInHistory is like cameBack, but looks beyond the proof. It finds a deleted key that is back, although the read
 // of nil may have been of the delete or of the initial state.
-func (s *scene) cameBackEarlier() *StoryBuilder {
+func (s *storyFinder) findValueCameBackInHistory() *StoryBuilder {
 	for _, last := range slices.Backward(s.reads) {
-		if !s.holdsOneValue() || last.key.newestHeld(last) == nil {
+		if !s.holdsOneValue() || last.key.newestWriteIn(last) == nil {
 			continue
 		}
 		middle := last.earlierRead(func(read *access) bool { return read.datum != last.datum })
@@ -130,7 +130,7 @@ func (s *scene) cameBackEarlier() *StoryBuilder {
 			continue
 		}
 		if first := middle.earlierRead(func(read *access) bool { return returnsToWrite(read, middle, last) }); first != nil {
-			return s.tellCameBack(first, middle, last)
+			return s.buildValueCameBack(first, middle, last)
 		}
 	}
 	return nil
@@ -139,43 +139,43 @@ func (s *scene) cameBackEarlier() *StoryBuilder {
 // returnsToWrite reports whether the first and the last of three reads returned one write, and the middle one another
 // state that the key has had.
 func returnsToWrite(first, middle, last *access) bool {
-	if !areSameWrite(first, last) || middle.key != first.key || middle.datum == first.datum {
+	if !returnSameWrite(first, last) || middle.key != first.key || middle.datum == first.datum {
 		return false
 	}
-	_, isInvented := middle.key.unwritten(middle)
+	_, isInvented := middle.key.findUnwrittenValue(middle)
 	return !isInvented
 }
 
-func (s *scene) tellCameBack(first, middle, last *access) *StoryBuilder {
+func (s *storyFinder) buildValueCameBack(first, middle, last *access) *StoryBuilder {
 	k := last.key
-	t := s.begin(divergence.WentBack, first, middle, last)
-	t.cite(divergence.EarlierRead, first, "")
-	t.cite(divergence.EarlierRead, middle, "")
-	t.blame(last, "went back")
-	t.cite(divergence.OtherWrite, k.newestHeld(last), "")
-	if write := k.newestHeld(middle); write != nil {
-		t.cite(divergence.OtherWrite, write, "")
+	sb := s.newStoryBuilder(divergence.WentBack, first, middle, last)
+	sb.cite(divergence.EarlierRead, first, "")
+	sb.cite(divergence.EarlierRead, middle, "")
+	sb.blameRead(last, "went back")
+	sb.cite(divergence.OtherWrite, k.newestWriteIn(last), "")
+	if write := k.newestWriteIn(middle); write != nil {
+		sb.cite(divergence.OtherWrite, write, "")
 	}
-	t.summarizeSetback(middle, last)
-	t.say("%s went back.", t.subject(last))
-	t.say("It %s at %s, and then %s at %s.", t.had(first), t.when(first), t.bare(middle), t.when(middle))
-	t.say("At %s it %s again, although that had been written only once.", t.when(last), t.had(last))
+	sb.setWentBackSummary(middle, last)
+	sb.addSentence("%s went back.", sb.copyAsSubject(last))
+	sb.addSentence("It %s at %s, and then %s at %s.", sb.readPhrase(first), sb.timeText(first), sb.valueText(middle), sb.timeText(middle))
+	sb.addSentence("At %s it %s again, although that had been written only once.", sb.timeText(last), sb.readPhrase(last))
 	isRight := func(read *access) bool { return k.covers(read, middle) }
-	t.sayRecovery(recoveryAfter(last, isRight, func(read *access) bool { return areSameWrite(read, last) }))
-	t.sayIfOnlyClient(last)
-	t.Story.WhyNotLag = neverBack
-	return t
+	sb.describeRecovery(findRecovery(last, isRight, func(read *access) bool { return returnSameWrite(read, last) }))
+	sb.describeClientAssumption(last)
+	sb.Story.WhyNotLag = lagNeverGoesBackText
+	return sb
 }
 
-// areSameWrite reports whether two reads of a register certainly returned one write, and areOtherWrites whether they
+// returnSameWrite reports whether two reads of a register certainly returned one write, and areOtherWrites whether they
 // returned two.
-func areSameWrite(a, b *access) bool {
-	return haveKnownWrites(a, b) && a.key.newestHeld(a) == a.key.newestHeld(b)
+func returnSameWrite(a, b *access) bool {
+	return haveKnownWrites(a, b) && a.key.newestWriteIn(a) == a.key.newestWriteIn(b)
 }
 
-func areOtherWrites(a, b *access) bool { return haveKnownWrites(a, b) && a.datum != b.datum }
+func returnDifferentWrites(a, b *access) bool { return haveKnownWrites(a, b) && a.datum != b.datum }
 
 func haveKnownWrites(a, b *access) bool {
 	k := a.key
-	return k == b.key && k.holdsOneValue() && k.newestHeld(a) != nil && k.newestHeld(b) != nil
+	return k == b.key && k.holdsOneValue() && k.newestWriteIn(a) != nil && k.newestWriteIn(b) != nil
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A lapse is a read that lacks acknowledged writes, after which its node never shows that it got them:
+// A possibleLoss is a read that lacks acknowledged writes, after which its node never shows that it got them:
 //
 //	write 1 at a
 //	write 2 at a
@@ -22,30 +22,30 @@ import (
 // Most lapses are harmless: b is a follower that lags, and 2 was overwritten before anybody asked again. But if a was
 // killed and b took the write of 3, then 2 may never have left a. This file finds the lapses of each kind of object, and
 // lapse_doubts.go tells the two cases apart.
-type lapse struct {
+type possibleLoss struct {
 	read *histories.Operation
 	// lacked are the writes that the read lacks, in order of invocation. Not all of them were acknowledged before it.
 	lacked []written.Entry
-	// next is the write with which the key went on, or nil.
-	next *histories.Operation
+	// nextWrite is the write with which the key went on, or nil.
+	nextWrite *histories.Operation
 	// readsWith returns the reads that show that their node had the nth of the lacked writes.
 	readsWith func(n int) []*histories.Operation
 	// isOfSum is set for a counter, whose read lacks only some of the writes, and does not show which.
 	isOfSum bool
 }
 
-// lapseFinder adds the lapses of a history to an ApparentLoss.
-type lapseFinder struct {
+// lossFinder adds the lapses of a history to an ApparentLoss.
+type lossFinder struct {
 	LossSearch
 	faults           []recorded.Fault
 	terms            termsByKey
 	scopes           *leaders.Scopes
 	onlyLeadersWrite bool
-	loss             ApparentLoss
+	result           ApparentLoss
 	// versionsAreGlobal has the answer of hasGlobalVersions, or is nil until that is needed.
 	versionsAreGlobal *bool
-	// caches has the answers of isCache by path, or is nil until the first is needed.
-	caches []bool
+	// isCacheByPath has the answers of isCache by path, or is nil until the first is needed.
+	isCacheByPath []bool
 
 	// The other fields are about the key that is being searched.
 	key           written.Key
@@ -54,7 +54,7 @@ type lapseFinder struct {
 	followsFrom   map[int]int32 // caches oldLeaderFollowsFrom
 }
 
-func (f *lapseFinder) searchKey(key written.Key) {
+func (f *lossFinder) searchKey(key written.Key) {
 	f.key = key
 	clear(f.followsFrom)
 	f.reads = f.Index.Reads(key)
@@ -73,7 +73,7 @@ func (f *lapseFinder) searchKey(key written.Key) {
 
 // isOnlyLagOfFollowers is a quick test for the usual case. Without a fault or a change of leader, nothing puts a write at
 // risk, and only a node that may lead can raise a doubt by lacking one.
-func (f *lapseFinder) isOnlyLagOfFollowers(register *written.Register) bool {
+func (f *lossFinder) isOnlyLagOfFollowers(register *written.Register) bool {
 	hasOneTerm := f.termAt(f.writes[0].Operation) == len(f.keyTerms)-1 && len(f.keyTerms) <= 1
 	if len(f.faults) > 0 || !hasOneTerm {
 		return false
@@ -103,7 +103,7 @@ type lastRead struct {
 }
 
 // searchRegister examines the last read of each state at each node and path, once under each leader.
-func (f *lapseFinder) searchRegister(register *written.Register) {
+func (f *lossFinder) searchRegister(register *written.Register) {
 	readsByWrite := sync.OnceValue(func() map[*written.Write][]*histories.Operation {
 		all := map[*written.Write][]*histories.Operation{}
 		for i, read := range f.reads {
@@ -126,18 +126,18 @@ func (f *lapseFinder) searchRegister(register *written.Register) {
 		if missed := register.MissedBy(old); missed == nil || !missed.Precedes(read.Operation) || !register.Explains(read) {
 			return
 		}
-		first := f.writesBefore(old.Known)
-		end := f.writesBefore(read.Invoked)
+		first := f.countWritesBefore(old.Known)
+		end := f.countWritesBefore(read.Invoked)
 		state := stateAtNode{read.Node, f.termAt(read.Operation), old.Write}
 		if first >= end || explained[state] {
 			return
 		}
-		l := lapse{read: read.Operation, lacked: f.writes[first:end], next: firstAcknowledged(f.writes[end:])}
+		l := possibleLoss{read: read.Operation, lacked: f.writes[first:end], nextWrite: firstAcknowledged(f.writes[end:])}
 		if next != nil {
-			l.next = next.Operation
+			l.nextWrite = next.Operation
 		}
 		l.readsWith = func(n int) []*histories.Operation { return readsByWrite()[&register.Writes()[first+n]] }
-		if f.judge(&l) {
+		if f.classifyWrites(&l) {
 			explained[state] = true
 		}
 	}
@@ -170,7 +170,7 @@ func (f *lapseFinder) searchRegister(register *written.Register) {
 
 // searchCollection examines the last read of a set or list at each node and path. Nothing overwrites an element, so
 // earlier reads do not matter.
-func (f *lapseFinder) searchCollection() {
+func (f *lossFinder) searchCollection() {
 	h := f.History
 	var lastReads []*histories.Operation
 	var elements []map[histories.Value]bool
@@ -180,8 +180,8 @@ func (f *lapseFinder) searchCollection() {
 		elements = append(elements, f.elementsOf(last))
 	}
 	for i, read := range lastReads {
-		l := lapse{read: read, next: f.lastWriteIfAt(read.Node)}
-		for _, write := range f.writes[:f.writesBefore(read.Invoked)] {
+		l := possibleLoss{read: read, nextWrite: f.lastWriteIfAt(read.Node)}
+		for _, write := range f.writes[:f.countWritesBefore(read.Invoked)] {
 			if write.Precedes(read) && !elements[i][h.Data.Unpack(write.Datum)] {
 				l.lacked = append(l.lacked, write)
 			}
@@ -194,11 +194,11 @@ func (f *lapseFinder) searchCollection() {
 			}
 			return reads
 		}
-		f.judge(&l)
+		f.classifyWrites(&l)
 	}
 }
 
-func (f *lapseFinder) elementsOf(read written.Entry) map[histories.Value]bool {
+func (f *lossFinder) elementsOf(read written.Entry) map[histories.Value]bool {
 	data := f.History.Data
 	elements := map[histories.Value]bool{}
 	if !f.HasLists {
@@ -220,36 +220,36 @@ func (f *lapseFinder) elementsOf(read written.Entry) map[histories.Value]bool {
 
 // searchCounter examines each node and path whose sum stays short until the end. Any addition since its last complete
 // sum may be the one that it lacks.
-func (f *lapseFinder) searchCounter() {
-	var lapses []lapse
+func (f *lossFinder) searchCounter() {
+	var lapses []possibleLoss
 	var completeReads []*histories.Operation
 	for _, reads := range f.readsByCopy() {
 		complete, firstShort, lastShort := f.findShortSums(reads)
 		first := 0
 		if complete != nil {
 			completeReads = append(completeReads, complete)
-			first = f.writesBefore(complete.Invoked)
+			first = f.countWritesBefore(complete.Invoked)
 		}
 		if lastShort != nil {
-			lacked := f.writes[first:f.writesBefore(firstShort.Invoked)]
-			lapses = append(lapses, lapse{read: lastShort, lacked: lacked, next: f.lastWriteIfAt(lastShort.Node), isOfSum: true})
+			lacked := f.writes[first:f.countWritesBefore(firstShort.Invoked)]
+			lapses = append(lapses, possibleLoss{read: lastShort, lacked: lacked, nextWrite: f.lastWriteIfAt(lastShort.Node), isOfSum: true})
 		}
 	}
 	for _, l := range lapses {
 		l.readsWith = func(n int) []*histories.Operation {
 			return slices.DeleteFunc(slices.Clone(completeReads), func(read *histories.Operation) bool { return !l.lacked[n].Precedes(read) })
 		}
-		f.judge(&l)
+		f.classifyWrites(&l)
 	}
 }
 
-// freshSumsForComplete is how many sums in a row must be large enough to count as complete in a busy history. In a single
+// minFreshSums is how many sums in a row must be large enough to count as complete in a busy history. In a single
 // sum, an addition that is under way can make up for one that is lost.
-const freshSumsForComplete = 16
+const minFreshSums = 16
 
 // findShortSums returns the last of some reads that had every addition, and the first and last stale read after it. Each
 // is nil if there is none.
-func (f *lapseFinder) findShortSums(reads []written.Entry) (complete, firstShort, lastShort *histories.Operation) {
+func (f *lossFinder) findShortSums(reads []written.Entry) (complete, firstShort, lastShort *histories.Operation) {
 	fresh := 0
 	for _, read := range slices.Backward(reads) {
 		if missed := f.Index.FirstMissed(read.Operation); missed != nil && missed.Precedes(read.Operation) {
@@ -261,22 +261,22 @@ func (f *lapseFinder) findShortSums(reads []written.Entry) (complete, firstShort
 			continue
 		}
 		fresh++
-		if fresh == freshSumsForComplete || !f.overlapsAcknowledgedWrite(read.Operation) {
+		if fresh == minFreshSums || !f.overlapsAcknowledgedWrite(read.Operation) {
 			return read.Operation, firstShort, lastShort
 		}
 	}
 	return nil, firstShort, lastShort
 }
 
-func (f *lapseFinder) overlapsAcknowledgedWrite(read *histories.Operation) bool {
-	begun := f.writes[:f.writesBefore(read.Completed)]
-	return slices.ContainsFunc(begun[max(0, len(begun)-searchLimit):], func(write written.Entry) bool {
+func (f *lossFinder) overlapsAcknowledgedWrite(read *histories.Operation) bool {
+	begun := f.writes[:f.countWritesBefore(read.Completed)]
+	return slices.ContainsFunc(begun[max(0, len(begun)-maxOpsSearched):], func(write written.Entry) bool {
 		return write.Outcome == histories.Happened && !write.Precedes(read)
 	})
 }
 
 // readsByCopy groups the reads of the key by node and path.
-func (f *lapseFinder) readsByCopy() (groups [][]written.Entry) {
+func (f *lossFinder) readsByCopy() (groups [][]written.Entry) {
 	indexes := map[recorded.NodeAndPath]int{}
 	for _, read := range f.reads {
 		at := recorded.NodeAndPath{Node: read.Node, Path: read.Path}
@@ -291,13 +291,13 @@ func (f *lapseFinder) readsByCopy() (groups [][]written.Entry) {
 	return groups
 }
 
-// writesBefore counts the writes of the key that began before a position.
-func (f *lapseFinder) writesBefore(position int32) int {
+// countWritesBefore counts the writes of the key that began before a position.
+func (f *lossFinder) countWritesBefore(position int32) int {
 	return sort.Search(len(f.writes), func(i int) bool { return f.writes[i].Invoked >= position })
 }
 
 // readsAfter returns the reads of the key that began after a position.
-func (f *lapseFinder) readsAfter(position int32) []written.Entry {
+func (f *lossFinder) readsAfter(position int32) []written.Entry {
 	return f.reads[sort.Search(len(f.reads), func(i int) bool { return f.reads[i].Invoked > position }):]
 }
 
@@ -311,7 +311,7 @@ func firstAcknowledged(writes []written.Entry) *histories.Operation {
 }
 
 // lastWriteIfAt returns the last acknowledged write of the key if a node took it, and otherwise nil.
-func (f *lapseFinder) lastWriteIfAt(node int16) *histories.Operation {
+func (f *lossFinder) lastWriteIfAt(node int16) *histories.Operation {
 	for _, write := range slices.Backward(f.writes) {
 		switch {
 		case write.Outcome != histories.Happened:

@@ -10,54 +10,54 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// table makes the Copies of a tale.
-type table struct {
+// tableBuilder makes the Copies of a tale.
+type tableBuilder struct {
 	*StoryBuilder
 	// shown are the accesses of the story and its proof.
 	shown     []*access
-	shownKeys []*key
-	moments   []moment
-	// copies has one read of each copy that gets lanes.
-	copies []*access
+	shownKeys []*keyView
+	columns   []column
+	// copyReads has one read of each copy that gets lanes.
+	copyReads []*access
 }
 
 // Copies that the story and its proof do not need are added only up to these limits.
 const (
-	mostCopies      = 3
-	mostLanes       = 4
-	mostBrokers     = 7
-	mostControllers = 2
+	maxCopies      = 3
+	maxLanes       = 4
+	maxBrokers     = 7
+	maxControllers = 2
 )
 
 // BuildTable returns what was written and what the copies answered during a tale, or nil if its proof has no reads or
 // writes. causes are faults that get a moment.
-func (t *StoryBuilder) BuildTable(causes []histories.FaultSpan) *divergence.Copies {
-	b := &table{StoryBuilder: t}
+func (sb *StoryBuilder) BuildTable(causes []histories.FaultSpan) *divergence.Copies {
+	b := &tableBuilder{StoryBuilder: sb}
 	b.chooseAccesses()
 	if len(b.shown) == 0 {
 		return nil
 	}
-	b.setAccessMoments()
+	b.addAccessColumns()
 	b.chooseCopies()
-	b.addEventMoments(causes)
+	b.addEventColumns(causes)
 
 	c := &divergence.Copies{}
-	for i, m := range b.moments {
-		isNeeded := m.event != "" || !t.Story.IsTold() || slices.ContainsFunc(m.accesses, b.isNeeded)
-		if t.IsSettled && m.from > t.final && (i == 0 || b.moments[i-1].from <= t.final) {
-			m.event = cmp.Or(m.event, "the system had settled")
+	for i, col := range b.columns {
+		isNeeded := col.event != "" || !sb.Story.IsTold() || slices.ContainsFunc(col.accesses, b.isNeeded)
+		if sb.IsSettled && col.from > sb.finalReadsFrom && (i == 0 || b.columns[i-1].from <= sb.finalReadsFrom) {
+			col.event = cmp.Or(col.event, "the system had settled")
 		}
-		c.Moments = append(c.Moments, divergence.Moment{Label: t.label(m.instant), Event: m.event, IsOptional: !isNeeded})
+		c.Moments = append(c.Moments, divergence.Moment{Label: sb.instantText(col.instant), Event: col.event, IsOptional: !isNeeded})
 	}
 	for _, k := range b.shownKeys {
 		c.Lanes = append(c.Lanes, b.laneOfWrites(k))
 	}
 	for _, k := range b.shownKeys {
-		if slices.ContainsFunc(b.shown, func(a *access) bool { return a.key == k && a.isUnlogged() }) {
+		if slices.ContainsFunc(b.shown, func(a *access) bool { return a.key == k && a.isMissingFromLog() }) {
 			c.Lanes = append(c.Lanes, b.laneOfLosses(k))
 		}
 	}
-	for _, read := range b.copies {
+	for _, read := range b.copyReads {
 		for _, k := range b.shownKeys {
 			c.Lanes = append(c.Lanes, b.laneOfCopy(read, k))
 		}
@@ -69,25 +69,25 @@ func (t *StoryBuilder) BuildTable(causes []histories.FaultSpan) *divergence.Copi
 }
 
 // AddProofToTable adds the operations of another proof to the table of a tale.
-func (t *StoryBuilder) AddProofToTable(p Proof) {
-	other := t.newScene(p)
-	t.reads = slices.Concat(t.reads, other.reads)
-	t.writes = slices.Concat(t.writes, other.writes)
+func (sb *StoryBuilder) AddProofToTable(p Proof) {
+	other := sb.newStoryFinder(p)
+	sb.reads = slices.Concat(sb.reads, other.reads)
+	sb.writes = slices.Concat(sb.writes, other.writes)
 }
 
-func (b *table) isNeeded(a *access) bool {
+func (b *tableBuilder) isNeeded(a *access) bool {
 	c := b.citationOf(a)
 	return c.access != nil && (c.role != divergence.PeerRead || b.Story.Kind == divergence.Lost)
 }
 
-func (b *table) citationOf(a *access) citation {
+func (b *tableBuilder) citationOf(a *access) citation {
 	if n := slices.IndexFunc(b.cited, func(c citation) bool { return c.access == a }); n >= 0 {
 		return b.cited[n]
 	}
 	return citation{}
 }
 
-func (b *table) chooseAccesses() {
+func (b *tableBuilder) chooseAccesses() {
 	show := func(a *access) {
 		if !slices.Contains(b.shown, a) {
 			b.shown = append(b.shown, a)
@@ -115,37 +115,37 @@ func (b *table) chooseAccesses() {
 }
 
 // chooseCopies lists the copies in the order in which a change reaches them: controllers, and then all others.
-func (b *table) chooseCopies() {
+func (b *tableBuilder) chooseCopies() {
 	for _, a := range b.shown {
 		if !a.isWrite && !b.hasCopyOf(a) {
-			b.copies = append(b.copies, a)
+			b.copyReads = append(b.copyReads, a)
 		}
 	}
-	own := slices.Clone(b.copies)
+	own := slices.Clone(b.copyReads)
 	controllers := 0
-	for _, read := range b.bystanders() {
+	for _, read := range b.readsOfOtherCopies() {
 		hasNode := func(other *access) bool { return other.Node == read.Node }
 		hasPath := func(other *access) bool { return other.Path == read.Path }
-		others := len(b.copies) - controllers
-		hasRoom := others < mostCopies && (others+1)*len(b.shownKeys) <= mostLanes
+		others := len(b.copyReads) - controllers
+		hasRoom := others < maxCopies && (others+1)*len(b.shownKeys) <= maxLanes
 		if b.LogLag != nil && !b.Story.IsTold() { // each broker shows how far it is behind
-			hasRoom = others < mostBrokers
+			hasRoom = others < maxBrokers
 		}
-		_, _, namesLeader := read.leadership()
+		_, _, namesLeader := read.leaderAndEpoch()
 		switch {
 		case b.hasCopyOf(read):
 		case b.isOfController(read):
-			if controllers < mostControllers && !slices.ContainsFunc(b.copies, hasNode) {
-				b.copies = append(b.copies, read)
+			if controllers < maxControllers && !slices.ContainsFunc(b.copyReads, hasNode) {
+				b.copyReads = append(b.copyReads, read)
 				controllers++
 			}
-		case namesLeader && slices.ContainsFunc(own, hasNode) && len(own) <= mostCopies: // a broker has a cache, and roles
-			b.copies = append(b.copies, read)
+		case namesLeader && slices.ContainsFunc(own, hasNode) && len(own) <= maxCopies: // a broker has a cache, and roles
+			b.copyReads = append(b.copyReads, read)
 		case hasRoom && (len(own) == 0 || slices.ContainsFunc(own, hasPath) || b.isOfController(own[0])):
-			b.copies = append(b.copies, read)
+			b.copyReads = append(b.copyReads, read)
 		}
 	}
-	slices.SortStableFunc(b.copies, func(x, y *access) int {
+	slices.SortStableFunc(b.copyReads, func(x, y *access) int {
 		if b.isOfController(x) || b.isOfController(y) {
 			return recorded.TrueFirst(b.isOfController(x), b.isOfController(y))
 		}
@@ -153,20 +153,20 @@ func (b *table) chooseCopies() {
 	})
 }
 
-func (b *table) hasCopyOf(read *access) bool {
-	return slices.ContainsFunc(b.copies, func(other *access) bool { return other.observer() == read.observer() })
+func (b *tableBuilder) hasCopyOf(read *access) bool {
+	return slices.ContainsFunc(b.copyReads, func(other *access) bool { return other.observer() == read.observer() })
 }
 
-// bystanders returns the first read of each node and path during the table. A controller that died before it
+// readsOfOtherCopies returns the first read of each node and path during the table. A controller that died before it
 // could answer has its last read instead.
-func (b *table) bystanders() (reads []*access) {
+func (b *tableBuilder) readsOfOtherCopies() (reads []*access) {
 	if b.Data == Logs { // other consumers are at other offsets
 		return nil
 	}
-	from := b.moments[0].from
+	from := b.columns[0].from
 	for _, k := range b.shownKeys {
 		for _, o := range k.observers() {
-			isInTable := func(read *access) bool { return read.Completed >= from && b.isBy(read, len(b.moments)-1) }
+			isInTable := func(read *access) bool { return read.Completed >= from && b.hasEndedBy(read, len(b.columns)-1) }
 			isOfDead := func(read *access) bool { return b.isOfController(read) && b.diesInTable(read.node()) }
 			if read := cmp.Or(k.readAround(o, from, isInTable), k.readAround(o, from, isOfDead)); read != nil && read.Node != 0 {
 				reads = append(reads, read)

@@ -12,54 +12,54 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-func (b *table) newLane(name string, k *key) divergence.Lane {
-	lane := divergence.Lane{Name: name, Cells: make([]divergence.Cell, len(b.moments))}
+func (b *tableBuilder) newLane(name string, k *keyView) divergence.Lane {
+	lane := divergence.Lane{Name: name, Cells: make([]divergence.Cell, len(b.columns))}
 	if !k.value.IsNil() {
 		lane.Key = k.name()
 	}
 	return lane
 }
 
-func (b *table) laneOfWrites(k *key) divergence.Lane {
+func (b *tableBuilder) laneOfWrites(k *keyView) divergence.Lane {
 	lane := b.newLane("written", k)
 	lane.OfWrites = true
 	namesLeader := func(a *access) bool {
-		_, _, ok := a.leadership()
+		_, _, ok := a.leaderAndEpoch()
 		return ok && a.key == k
 	}
 	if b.Names.Store != "" && slices.ContainsFunc(b.shown, namesLeader) {
 		lane.Name = b.Names.Store
 		lane.Part = "committed"
 	}
-	for n, m := range b.moments {
-		if i := slices.IndexFunc(m.accesses, func(a *access) bool { return a.isWrite && a.key == k && !a.isUnlogged() }); i >= 0 {
-			lane.Cells[n] = b.cellOfWrite(m.accesses[i])
+	for n, col := range b.columns {
+		if i := slices.IndexFunc(col.accesses, func(a *access) bool { return a.isWrite && a.key == k && !a.isMissingFromLog() }); i >= 0 {
+			lane.Cells[n] = b.cellOfWrite(col.accesses[i])
 		} else {
-			lane.Cells[n] = b.writtenBy(k, n)
+			lane.Cells[n] = b.cellOfWrittenState(k, n)
 		}
 	}
 	return lane
 }
 
-// isUnlogged reports whether an access is an acknowledged write to a register that the system's own log lacks.
-func (a *access) isUnlogged() bool {
+// isMissingFromLog reports whether an access is an acknowledged write to a register that the system's own log lacks.
+func (a *access) isMissingFromLog() bool {
 	return a.isWrite && !a.F.HasSteps() && a.key.Losses.ByLog && a.isListedAsLost()
 }
 
 // laneOfLosses has such writes. Among the others they would seem to have been overwritten.
-func (b *table) laneOfLosses(k *key) divergence.Lane {
+func (b *tableBuilder) laneOfLosses(k *keyView) divergence.Lane {
 	lane := b.newLane("lost", k)
 	lane.OfWrites = true
 	lane.Part = "not in the system's log"
-	for n, m := range b.moments {
-		if i := slices.IndexFunc(m.accesses, func(a *access) bool { return a.key == k && a.isUnlogged() }); i >= 0 {
-			lane.Cells[n] = b.cellOfWrite(m.accesses[i])
+	for n, col := range b.columns {
+		if i := slices.IndexFunc(col.accesses, func(a *access) bool { return a.key == k && a.isMissingFromLog() }); i >= 0 {
+			lane.Cells[n] = b.cellOfWrite(col.accesses[i])
 		}
 	}
 	return lane
 }
 
-func (b *table) cellOfWrite(write *access) divergence.Cell {
+func (b *tableBuilder) cellOfWrite(write *access) divergence.Cell {
 	cell := b.cellOf(write)
 	switch b.Data {
 	case Sets:
@@ -67,7 +67,7 @@ func (b *table) cellOfWrite(write *access) divergence.Cell {
 	case Counters:
 		cell.Text = "add " + cell.Text
 		if !b.isDatedBySending(write) {
-			sum, _ := write.key.object.(*counter).acknowledgedBy(write.Completed)
+			sum, _ := write.key.semantics.(*counter).sumAcknowledgedBy(write.Completed)
 			cell.Text += fmt.Sprint(", sum ", sum)
 		}
 	case Lists:
@@ -89,11 +89,11 @@ func (b *table) cellOfWrite(write *access) divergence.Cell {
 	return cell
 }
 
-// writtenBy returns what the acknowledged writes make of a key at the nth moment. The cell is empty if they leave that
+// cellOfWrittenState returns what the acknowledged writes make of a key at the nth moment. The cell is empty if they leave that
 // open, as two writes at once do.
-func (b *table) writtenBy(k *key, n int) divergence.Cell {
-	if c, isCounter := k.object.(*counter); isCounter {
-		sum, _ := c.acknowledgedBy(b.moments[n].position)
+func (b *tableBuilder) cellOfWrittenState(k *keyView, n int) divergence.Cell {
+	if c, isCounter := k.semantics.(*counter); isCounter {
+		sum, _ := c.sumAcknowledgedBy(b.columns[n].position)
 		return divergence.Cell{Text: fmt.Sprint("sum ", sum)}
 	}
 	if !b.holdsOneValue() {
@@ -118,60 +118,60 @@ func (b *table) writtenBy(k *key, n int) divergence.Cell {
 // lastWritesBy returns the acknowledged writes that may be the newest at the nth moment. These are the few that began
 // last, and every earlier one that was still open when the last began. A slow write may be newer than any number of
 // writes that began after it.
-func (b *table) lastWritesBy(k *key, n int) (writes []*access) {
+func (b *tableBuilder) lastWritesBy(k *keyView, n int) (writes []*access) {
 	const minWrites = 8
-	for i, p := range slices.Backward(k.writes[:b.begunBy(k.writes, n)]) {
+	for i, entry := range slices.Backward(k.writes[:b.countBegunBy(k.writes, n)]) {
 		if len(writes) >= minWrites {
 			if k.lastAcknowledgedUpTo(i) < writes[0].Invoked {
 				break
 			}
-			if p.Precedes(writes[0].Operation) {
+			if entry.Precedes(writes[0].Operation) {
 				continue
 			}
 		}
-		write := k.write(p)
+		write := k.writeAccess(entry)
 		if write.Outcome != histories.Happened || (write.isListedAsLost() && b.Losses.ByLog) {
 			continue
 		}
 		// A write that has a cell may be dated by its sending.
-		if b.isBy(write, n) || (slices.Contains(b.shown, write) && b.instantOf(write).position <= b.moments[n].position) {
+		if b.hasEndedBy(write, n) || (slices.Contains(b.shown, write) && b.instantOf(write).position <= b.columns[n].position) {
 			writes = append(writes, write)
 		}
 	}
 	return writes
 }
 
-// begunBy counts the accesses that began early enough to end by the nth moment.
-func (b *table) begunBy(all []written.Entry, n int) int {
-	m := &b.moments[n]
+// countBegunBy counts the accesses that began early enough to end by the nth moment.
+func (b *tableBuilder) countBegunBy(all []written.Entry, n int) int {
+	col := &b.columns[n]
 	return sort.Search(len(all), func(i int) bool {
 		op := all[i]
-		isAfterNext := n+1 < len(b.moments) && op.Invoked > b.moments[n+1].from
-		return op.Invoked > m.position && (isAfterNext || b.label(instant{op.Call, op.Invoked}) != b.label(m.instant))
+		isAfterNext := n+1 < len(b.columns) && op.Invoked > b.columns[n+1].from
+		return op.Invoked > col.position && (isAfterNext || b.instantText(instant{op.Call, op.Invoked}) != b.instantText(col.instant))
 	})
 }
 
 // laneOfCopy returns the lane of a key in the copy that a read asked.
-func (b *table) laneOfCopy(of *access, k *key) divergence.Lane {
-	lane := b.newLane(words.Node(of.observer().Name(b.History)), k)
-	path := b.History.Paths[of.Path]
+func (b *tableBuilder) laneOfCopy(copyRead *access, k *keyView) divergence.Lane {
+	lane := b.newLane(words.Node(copyRead.observer().Name(b.History)), k)
+	path := b.History.Paths[copyRead.Path]
 	lane.Part = cmp.Or(b.Names.Paths[path], words.Prefixed("path ", path))
-	for n, m := range b.moments {
-		state := b.stateAt(of.node(), m.position)
-		own := slices.IndexFunc(m.accesses, func(a *access) bool { return !a.isWrite && a.key == k && a.observer() == of.observer() })
-		read := b.lastAnswer(of, k, n)
+	for n, col := range b.columns {
+		state := b.stateAt(copyRead.node(), col.position)
+		own := slices.IndexFunc(col.accesses, func(a *access) bool { return !a.isWrite && a.key == k && a.observer() == copyRead.observer() })
+		read := b.lastReadInColumn(copyRead, k, n)
 		if own >= 0 {
-			read = m.accesses[own]
+			read = col.accesses[own]
 		}
 		// A fault is recorded from before the kill until after the restart, so a node may answer within it.
-		answersInFault := read != nil && m.event == "" && b.stateAt(of.node(), read.Invoked) == divergence.Dead
+		answersInFault := read != nil && col.event == "" && b.stateAt(copyRead.node(), read.Invoked) == divergence.Dead
 		if state == divergence.Dead && (own >= 0 || answersInFault) {
 			state = ""
 		}
 		if read != nil && state != divergence.Dead {
 			lane.Cells[n] = b.cellOf(read)
-			if b.when(read) != b.label(m.instant) {
-				lane.Cells[n].Earlier = b.when(read)
+			if b.timeText(read) != b.instantText(col.instant) {
+				lane.Cells[n].Earlier = b.timeText(read)
 			}
 		}
 		lane.Cells[n].State = state
@@ -179,33 +179,33 @@ func (b *table) laneOfCopy(of *access, k *key) divergence.Lane {
 	return lane
 }
 
-// lastAnswer returns the last read of a copy between the nth moment and the one before, or nil.
-func (b *table) lastAnswer(of *access, k *key, n int) (last *access) {
+// lastReadInColumn returns the last read of a copy between the nth moment and the one before, or nil.
+func (b *tableBuilder) lastReadInColumn(copyRead *access, k *keyView, n int) (last *access) {
 	if b.Data == Logs {
 		return nil
 	}
-	all := k.readsOf(of.observer())
+	all := k.readsOf(copyRead.observer())
 	// A slow read is answered after others that began later.
 	const maxOvertakingReads = 100
-	begun := b.begunBy(all, n)
-	for _, p := range slices.Backward(all[max(0, begun-maxOvertakingReads):begun]) {
-		if last != nil && p.Completed <= last.Completed {
+	begun := b.countBegunBy(all, n)
+	for _, entry := range slices.Backward(all[max(0, begun-maxOvertakingReads):begun]) {
+		if last != nil && entry.Completed <= last.Completed {
 			continue
 		}
-		if read := k.read(p); b.isBy(read, n) && !slices.Contains(b.shown, read) {
+		if read := k.readAccess(entry); b.hasEndedBy(read, n) && !slices.Contains(b.shown, read) {
 			last = read
 		}
 	}
-	if last == nil || b.isBy(last, n-1) || last.Completed < b.moments[0].from {
+	if last == nil || b.hasEndedBy(last, n-1) || last.Completed < b.columns[0].from {
 		return nil
 	}
 	return last
 }
 
-func (b *table) plainCell(a *access) divergence.Cell {
-	cell := divergence.Cell{Text: b.bare(a), Index: new(int(a.Invoked))}
-	if leader, epoch, ok := a.leadership(); ok {
-		cell.Text = leader + " leads" + inEpoch(epoch)
+func (b *tableBuilder) plainCell(a *access) divergence.Cell {
+	cell := divergence.Cell{Text: b.valueText(a), Index: new(int(a.Invoked))}
+	if leader, epoch, ok := a.leaderAndEpoch(); ok {
+		cell.Text = leader + " leads" + epochSuffix(epoch)
 	}
 	if a.isDeletion() {
 		cell.Text = "deleted"
@@ -216,7 +216,7 @@ func (b *table) plainCell(a *access) divergence.Cell {
 	return cell
 }
 
-func (b *table) cellOf(a *access) divergence.Cell {
+func (b *tableBuilder) cellOf(a *access) divergence.Cell {
 	cell := b.plainCell(a)
 	c := b.citationOf(a)
 	cell.Note = c.note
@@ -227,7 +227,7 @@ func (b *table) cellOf(a *access) divergence.Cell {
 		return c.role == divergence.MissedWrite && c.knownAt() < a.Invoked && a.lacks(c.access)
 	}
 	// Of two conflicting answers, one is right if the story blames the other.
-	mayBeWrong := b.culprit == nil || b.culprit == a || (c.role == divergence.LastRead && b.culprit.observer() == a.observer())
+	mayBeWrong := b.blamedAccess == nil || b.blamedAccess == a || (c.role == divergence.LastRead && b.blamedAccess.observer() == a.observer())
 	switch {
 	case b.Story.Kind == divergence.SplitBrain: // the nodes that lack the write are right
 		if c.role == divergence.MissedWrite {
@@ -242,7 +242,7 @@ func (b *table) cellOf(a *access) divergence.Cell {
 	case !a.isWrite && a.isFinal() && slices.ContainsFunc(b.cited, isMissed):
 		cell.Mark = divergence.Wrong
 		cell.Note = cmp.Or(cell.Note, "lacks the change too")
-	case !a.isWrite && a.isFinal() && b.holdsOneValue() && !b.Losses.ByLog && c.access == nil && b.isStaleByOwnFault(a):
+	case !a.isWrite && a.isFinal() && b.holdsOneValue() && !b.Losses.ByLog && c.access == nil && b.lacksWriteItShouldHave(a):
 		cell.Mark = divergence.Wrong
 		cell.Note = "stale in the end"
 	case !a.isWrite && slices.ContainsFunc(b.cited, isMissed):

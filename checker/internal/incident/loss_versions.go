@@ -14,13 +14,13 @@ import (
 //
 // A node without the first write would have given version 7 to the second. If the second had version 300, the versions
 // might be times, which show nothing. A gap counts as filled if there were enough writes that could have those versions.
-func (f *lapseFinder) nextVersionFollows(l *lapse, d doubt) bool {
+func (f *lossFinder) nextVersionFollows(l *possibleLoss, d writeDoubt) bool {
 	write := d.write
 	if write.Version == histories.UnknownVersion || f.Kind != written.Registers || f.HasLists {
 		return false
 	}
 	var next *histories.Operation
-	for _, later := range f.writes[f.writesBefore(l.read.Invoked):] {
+	for _, later := range f.writes[f.countWritesBefore(l.read.Invoked):] {
 		// A deposed leader counts on too, which shows nothing.
 		mayBeDeposed := later.Node == write.Node && later.Node != l.read.Node && (d.isAtSuccessor || wasCutOff(f.History, f.faults, later.Operation))
 		if later.Outcome == histories.Happened && !mayBeDeposed {
@@ -33,7 +33,7 @@ func (f *lapseFinder) nextVersionFollows(l *lapse, d doubt) bool {
 	}
 	gap := next.Version - write.Version - 1
 	operations := f.History.Operations
-	first := max(0, int(recorded.IndexOf(f.History, write))-concurrentOperations)
+	first := max(0, int(recorded.IndexOf(f.History, write))-maxConcurrentOperations)
 	for i := first; gap > 0 && i < len(operations) && operations[i].Invoked < next.Completed; i++ {
 		op := &operations[i]
 		if op.F == histories.Read || op.Outcome == histories.Failed || (op.Key != write.Key && !f.hasGlobalVersions()) {
@@ -47,11 +47,11 @@ func (f *lapseFinder) nextVersionFollows(l *lapse, d doubt) bool {
 	return gap == 0
 }
 
-// concurrentOperations is how many operations before a write may still take effect after it.
-const concurrentOperations = 100
+// maxConcurrentOperations is how many operations before a write may still take effect after it.
+const maxConcurrentOperations = 100
 
 // hasGlobalVersions reports whether no two keys were written with the same version.
-func (f *lapseFinder) hasGlobalVersions() bool {
+func (f *lossFinder) hasGlobalVersions() bool {
 	if f.versionsAreGlobal == nil {
 		f.versionsAreGlobal = new(!keysShareVersion(f.History))
 	}

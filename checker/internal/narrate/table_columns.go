@@ -10,9 +10,9 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// moment is a column of the table. Time is not to scale there: a proof may have a write at 8 s, and two reads at 38 s
+// column is a column of the table. Time is not to scale there: a proof may have a write at 8 s, and two reads at 38 s
 // that are a millisecond apart.
-type moment struct {
+type column struct {
 	// instant is that of its last access, and from the position of its first.
 	instant
 	from     int32
@@ -20,12 +20,12 @@ type moment struct {
 	event    string
 }
 
-// mostFaults is how many faults get a moment.
-const mostFaults = 2
+// maxFaultColumns is how many faults get a moment.
+const maxFaultColumns = 2
 
-// setAccessMoments gives each access a moment. Those with the same time share one, unless they are of one copy, whose
+// addAccessColumns gives each access a moment. Those with the same time share one, unless they are of one copy, whose
 // order matters.
-func (b *table) setAccessMoments() {
+func (b *tableBuilder) addAccessColumns() {
 	slices.SortStableFunc(b.shown, func(x, y *access) int { return cmp.Compare(b.instantOf(x).position, b.instantOf(y).position) })
 	for _, a := range b.shown {
 		at := b.instantOf(a)
@@ -33,23 +33,23 @@ func (b *table) setAccessMoments() {
 			isSameCopy := other.isWrite == a.isWrite && (a.isWrite || other.observer() == a.observer())
 			return isSameCopy && (other.Operation != a.Operation || other.key == a.key)
 		}
-		n := len(b.moments)
-		if n == 0 || b.label(b.moments[n-1].instant) != b.label(at) || slices.ContainsFunc(b.moments[n-1].accesses, needsOwn) {
-			b.moments = append(b.moments, moment{from: at.position})
+		n := len(b.columns)
+		if n == 0 || b.instantText(b.columns[n-1].instant) != b.instantText(at) || slices.ContainsFunc(b.columns[n-1].accesses, needsOwn) {
+			b.columns = append(b.columns, column{from: at.position})
 		}
-		last := &b.moments[len(b.moments)-1]
+		last := &b.columns[len(b.columns)-1]
 		last.instant = at
 		last.accesses = append(last.accesses, a)
 	}
 }
 
-// addEventMoments adds the faults that bear most on the story, and the first change of leader in it. They are facts of
+// addEventColumns adds the faults that bear most on the story, and the first change of leader in it. They are facts of
 // the history. Whether they are the cause is for package incident to say.
-func (b *table) addEventMoments(causes []histories.FaultSpan) {
-	from := b.moments[0].from
-	to := b.moments[len(b.moments)-1].position
-	if climax := b.ViolatingOp(); climax != nil && b.Story.Kind != divergence.Other {
-		to = min(to, climax.Completed)
+func (b *tableBuilder) addEventColumns(causes []histories.FaultSpan) {
+	from := b.columns[0].from
+	to := b.columns[len(b.columns)-1].position
+	if violating := b.ViolatingOp(); violating != nil && b.Story.Kind != divergence.Other {
+		to = min(to, violating.Completed)
 	}
 	var faults []*recorded.Fault
 	for _, cause := range causes {
@@ -62,36 +62,36 @@ func (b *table) addEventMoments(causes []histories.FaultSpan) {
 		kills := stateUnder(f) == divergence.Dead
 		matters := kills && slices.ContainsFunc(b.shown, isHit)
 		if len(causes) == 0 {
-			matters = slices.ContainsFunc(b.shown, isHit) || (kills && slices.ContainsFunc(b.copies, isHit))
+			matters = slices.ContainsFunc(b.shown, isHit) || (kills && slices.ContainsFunc(b.copyReads, isHit))
 		}
 		if matters && !isCause && stateUnder(f) != "" && f.Overlaps(from, to) {
 			faults = append(faults, f)
 		}
 	}
-	for _, f := range faults[:min(len(faults), mostFaults)] {
+	for _, f := range faults[:min(len(faults), maxFaultColumns)] {
 		event := "fault: " + f.Title()
 		if f.Effect() != "" && len(f.Targets) == 1 {
 			event = words.Node(f.Targets[0]) + " " + f.Effect()
 		}
-		b.addEvent(instant{f.From, f.Start}, event)
+		b.insertEventColumn(instant{f.From, f.Start}, event)
 	}
-	if term := b.firstTakeover(b.moments[0].from, b.moments[len(b.moments)-1].position); term != nil {
+	if term := b.firstTakeover(b.columns[0].from, b.columns[len(b.columns)-1].position); term != nil {
 		event := words.Node(term.Node) + " leads by now"
 		if b.Data == Leaderships && term.Key.IsNil() {
 			event = words.Node(term.Node) + " is controller by now"
 		}
-		b.addEvent(instant{term.Began.Latest, term.Began.Position}, event)
+		b.insertEventColumn(instant{term.Began.Latest, term.Began.Position}, event)
 	}
 }
 
-func (b *table) addEvent(at instant, event string) {
-	n, _ := slices.BinarySearchFunc(b.moments, at.position, func(m moment, position int32) int { return cmp.Compare(m.position, position) })
-	b.moments = slices.Insert(b.moments, n, moment{instant: at, from: at.position, event: event})
+func (b *tableBuilder) insertEventColumn(at instant, event string) {
+	n, _ := slices.BinarySearchFunc(b.columns, at.position, func(col column, position int32) int { return cmp.Compare(col.position, position) })
+	b.columns = slices.Insert(b.columns, n, column{instant: at, from: at.position, event: event})
 }
 
 // firstTakeover returns the first term between two positions that follows one of another node, or nil. If the story's
 // first key has leaders of its own, only these count.
-func (b *table) firstTakeover(from, to int32) *histories.Term {
+func (b *tableBuilder) firstTakeover(from, to int32) *histories.Term {
 	terms := b.shownKeys[0].terms()
 	for i := 1; i < len(terms); i++ {
 		if at := terms[i].Began.Position; from < at && at < to && terms[i].Node != terms[i-1].Node {
@@ -101,16 +101,16 @@ func (b *table) firstTakeover(from, to int32) *histories.Term {
 	return nil
 }
 
-// isBy reports whether an access had ended at the nth moment. It may be a little later, if its time reads the same.
-func (b *table) isBy(a *access, n int) bool {
+// hasEndedBy reports whether an access had ended at the nth moment. It may be a little later, if its time reads the same.
+func (b *tableBuilder) hasEndedBy(a *access, n int) bool {
 	if n < 0 || a.Completed == histories.Open {
 		return false
 	}
-	isBeforeNext := n == len(b.moments)-1 || a.Completed < b.moments[n+1].from
-	readsTheSame := b.label(instant{a.Return, a.Completed}) == b.label(b.moments[n].instant)
+	isBeforeNext := n == len(b.columns)-1 || a.Completed < b.columns[n+1].from
+	readsTheSame := b.instantText(instant{a.Return, a.Completed}) == b.instantText(b.columns[n].instant)
 	// The lane of writes would not show what came after the moment's own write.
-	hasWrite := slices.ContainsFunc(b.moments[n].accesses, func(other *access) bool { return other.isWrite })
-	return a.Completed <= b.moments[n].position || (isBeforeNext && readsTheSame && !hasWrite)
+	hasWrite := slices.ContainsFunc(b.columns[n].accesses, func(other *access) bool { return other.isWrite })
+	return a.Completed <= b.columns[n].position || (isBeforeNext && readsTheSame && !hasWrite)
 }
 
 // stateUnder returns what a fault does to its targets while it lasts, or "".
@@ -129,7 +129,7 @@ func stateUnder(f *recorded.Fault) divergence.State {
 }
 
 // stateAt returns the state of a node at a position. Death outranks the others.
-func (b *table) stateAt(node string, position int32) (state divergence.State) {
+func (b *tableBuilder) stateAt(node string, position int32) (state divergence.State) {
 	for i := range b.faults {
 		if f := &b.faults[i]; f.Start <= position && position < f.Stop && f.Hits(node) && state != divergence.Dead {
 			state = cmp.Or(stateUnder(f), state)
@@ -138,8 +138,8 @@ func (b *table) stateAt(node string, position int32) (state divergence.State) {
 	return state
 }
 
-func (b *table) diesInTable(node string) bool {
+func (b *tableBuilder) diesInTable(node string) bool {
 	return slices.ContainsFunc(b.faults, func(f recorded.Fault) bool {
-		return f.Hits(node) && stateUnder(&f) == divergence.Dead && b.moments[0].from < f.Start && f.Start < b.moments[len(b.moments)-1].position
+		return f.Hits(node) && stateUnder(&f) == divergence.Dead && b.columns[0].from < f.Start && f.Start < b.columns[len(b.columns)-1].position
 	})
 }

@@ -1,0 +1,56 @@
+package incident
+
+import (
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// registerOps is the successful reads and writes of one register, in order of invocation.
+type registerOps struct {
+	*written.Register
+	reads, writes []opWithValue
+	// oldestValues has, for each read, the two oldest values that it or a later read returned.
+	oldestValues [][2]written.State
+}
+
+// opWithValue is an operation, and the value that it wrote or returned.
+type opWithValue struct {
+	*histories.Operation
+	value written.State
+}
+
+func newRegisterOps(index *written.Index, key written.Key) *registerOps {
+	k := &registerOps{Register: index.Register(key)}
+	reads := index.Reads(key)
+	k.reads = make([]opWithValue, 0, len(reads))
+	for i, read := range reads {
+		k.reads = append(k.reads, opWithValue{read.Operation, k.StateOfRead(i)})
+	}
+	writes := k.Writes()
+	k.writes = make([]opWithValue, 0, len(writes))
+	for i := range writes {
+		if write := &writes[i]; write.Outcome == histories.Happened {
+			k.writes = append(k.writes, opWithValue{write.Operation, write.State()})
+		}
+	}
+	return k
+}
+
+// stateOf returns what a successful operation wrote or returned.
+func (k *registerOps) stateOf(op *histories.Operation) written.State {
+	if write := k.WriteOf(op); write != nil {
+		return write.State()
+	}
+	return k.StateReadBy(written.Entry{Operation: op, Datum: op.Result})
+}
+
+// cachedRegisterOps returns a function that gives the story of a key, and makes each only once.
+func cachedRegisterOps(index *written.Index) func(key int32) *registerOps {
+	stories := map[int32]*registerOps{}
+	return func(key int32) *registerOps {
+		if stories[key] == nil {
+			stories[key] = newRegisterOps(index, written.Key(key))
+		}
+		return stories[key]
+	}
+}
