@@ -7,49 +7,58 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// LossSearch looks for acknowledged writes that may be lost although nothing proves it. Either a node never showed them
-// (lapses.go), or it took them back (setbacks.go).
+// LossSearch looks for acknowledged writes that may be lost although the history does not prove it.
+// It finds two patterns: a node never showed a write (possible_losses.go), or reads showed a write
+// and then went back to an older value for good (setbacks.go). Set the fields, and call Run.
 type LossSearch struct {
 	History *histories.History
 	Index   *written.Index
-	// Kind says what reads return. HasLists is set if they return lists, which the index takes for registers.
-	Kind     written.Kind
+	// Kind says whether the keys are registers, sets or counters.
+	Kind written.Kind
+	// HasLists is set if reads return lists. Index treats lists as registers, so Kind cannot say that.
 	HasLists bool
-	// ValuesAreLeaders is set for the model Leadership.
+	// ValuesAreLeaders is set for the model Leadership, whose reads return who leads a partition.
 	ValuesAreLeaders bool
-	// IsCovered reports whether the system's own record decides about a key, which is then left out.
+	// IsCovered reports whether the system's own record, such as its log, already says which writes
+	// to a key are lost. The search skips such keys.
 	IsCovered func(written.Key) bool
-	// IsLinearizable has an entry for each of History.Paths.
+	// IsLinearizable says, for each read path in History.Paths, whether its reads were
+	// linearizable. A read path is a way to read, such as a local read or a quorum read.
 	IsLinearizable []bool
-	// BrokePromise reports whether a read path broke its promise. If it is nil, there is no search for setbacks.
+	// BrokePromise reports whether a read path violated the consistency level that was required of
+	// it. If it is nil, the search for setbacks is skipped.
 	BrokePromise func(path string) bool
 }
 
-// ApparentLoss is what a LossSearch has found.
+// ApparentLoss is the result of a LossSearch.
 type ApparentLoss struct {
-	// Writes appear to be lost. FirstLacked is the first that a node never showed, or nil. If it is nil and there are
-	// Writes, FirstSetback is the first read that took some back.
-	Writes       map[*histories.Operation]bool
-	FirstLacked  *LackedWrite
+	// Writes has the writes that appear to be lost.
+	Writes map[*histories.Operation]bool
+	// FirstLacked is the earliest of the Writes that a node never showed, or nil.
+	FirstLacked *LackedWrite
+	// FirstSetback is the earliest read that went back to an older value. It is always set if there
+	// are Writes but FirstLacked is nil.
 	FirstSetback Setback
-	// Unconfirmed is the first write for which lag is as likely as a loss, or nil.
+	// Unconfirmed is the earliest missing write for which lag is as likely as a loss, or nil.
 	Unconfirmed *LackedWrite
 }
 
 // LackedWrite is an acknowledged write, and the last read at some node that lacked it.
 type LackedWrite struct {
 	Write, Read *histories.Operation
-	// IsOfSum is set for a counter. The read may then lack another addition than Write.
+	// IsOfSum is set for a counter. A sum does not show which addition it lacks, so the missing
+	// addition may be a different one from Write.
 	IsOfSum bool
 }
 
-// Run searches all keys.
+// Run searches all keys that are not covered by the system's own record.
 func (s LossSearch) Run() ApparentLoss {
 	h := s.History
 	f := &lossFinder{
 		LossSearch: s, faults: recorded.Faults(h), terms: newTermsByKey(h), scopes: leaders.ScopesOf(h, s.ValuesAreLeaders),
 		onlyLeadersWrite: h.LeaderOnly().Writes, followsFrom: map[int]int32{}, result: ApparentLoss{Writes: map[*histories.Operation]bool{}},
 	}
+	// Negative keys are the keys inside transactions.
 	for key := written.Key(-len(h.Data.StepKeys())); key < written.Key(len(h.Keys)); key++ {
 		if !s.IsCovered(key) {
 			f.searchKey(key)

@@ -9,37 +9,39 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Every text that names a fault as a cause follows one rule. A fault is a candidate only if it touched
-// the nodes concerned, between the last good observation and the first bad one:
+// This file decides which injected faults may have caused a problem. We call them its candidates.
+// Every text that names a cause follows one rule: a fault is a candidate only if it affected the
+// nodes concerned, between the last good observation and the first bad one.
 //
 //	a leads
-//	b is paused, and goes on    no candidate: b is seen to be well afterwards
-//	read 1 at b
+//	b is paused and resumed     no candidate: b returns the right value afterwards
+//	read 1 at b                 the last good observation
 //	write 2 at a
 //	c is cut off                no candidate: b does not depend on c
 //	b loses power               the candidate
-//	read 1 at b
-//	b is killed                 no candidate: b was wrong already
+//	read 1 at b                 the first bad observation
+//	b is killed                 no candidate: b was already wrong
 //	read 1 at b
 //
-// If several remain, a history cannot tell them apart, and all are listed. This file has the rule.
-// origins.go finds the observations for wrong reads, and cause_proof.go for other anomalies.
+// If several faults remain, the history cannot tell them apart, and all are listed. origins.go
+// finds the two observations for wrong reads, and cause_proof.go finds them for other anomalies.
 
-// Onset is where and when something went wrong. Its numbers are positions.
+// Onset says at which nodes, and in which window, something began to go wrong. Its numbers are
+// positions, that is, indexes of events in the history.
 type Onset struct {
-	// nodes went wrong between good and bad. An empty name stands for any node.
+	// nodes went wrong between lastGood and firstBad. An empty name stands for any node.
 	nodes              []string
 	lastGood, firstBad int32
-	// Sources are the nodes from which they get their data, such as the leader. A fault of a source counts from
-	// sourcesGood on.
+	// Sources are the nodes from which the wrong nodes get their data, such as the leader. For
+	// faults of a source, the window begins at sourcesFrom.
 	Sources     []string
 	sourcesFrom int32
-	// messagesFrom is from when a lost or late message counts. It is recorded when it is sent, and only its
-	// arrival has to lie between the two observations.
+	// messagesFrom is where the window begins for lost or delayed messages. It may be before lastGood, because
+	// such a fault is recorded when the message is sent, but has its effect when the message should arrive.
 	messagesFrom int32
 }
 
-// OnsetBetween returns the onset at some nodes between two positions.
+// OnsetBetween returns the onset of a problem that began at some nodes between two positions.
 func OnsetBetween(lastGood, firstBad int32, nodes ...string) Onset {
 	return Onset{nodes: nodes, lastGood: lastGood, firstBad: firstBad, sourcesFrom: lastGood, messagesFrom: lastGood}
 }
@@ -47,6 +49,7 @@ func OnsetBetween(lastGood, firstBad int32, nodes ...string) Onset {
 // Candidates returns the faults that may be the cause, in the order in which they began.
 func (o *Onset) Candidates(faults []recorded.Fault) (found []*recorded.Fault) {
 	from := min(o.lastGood, o.sourcesFrom, o.messagesFrom)
+	// Skip the faults that had ended before the window. Reach is the latest end so far.
 	first := sort.Search(len(faults), func(k int) bool { return faults[k].Reach > from })
 	for k := first; k < len(faults) && faults[k].Start < o.firstBad; k++ {
 		if f := &faults[k]; f.Acted() && o.isAffectedBy(f) {
@@ -56,15 +59,16 @@ func (o *Onset) Candidates(faults []recorded.Fault) (found []*recorded.Fault) {
 	return found
 }
 
-// isAffectedBy reports whether a fault touched what is concerned, at a time that fits. A fault that names
-// no targets, as many of Jepsen's do, may have touched any node. A partition names the nodes that
-// it cuts off, so the others are touched only if they depend on one of these.
+// isAffectedBy reports whether a fault hit one of the nodes or sources within the window. A fault that
+// names no targets, as many of Jepsen's do, may have hit any node. The targets of a partition are the
+// nodes that it cuts off, so any other node is affected only if one of its sources is a target.
 func (o *Onset) isAffectedBy(f *recorded.Fault) bool {
 	good := o.lastGood
 	if f.OfMessage() {
 		good = o.messagesFrom
 	} else if !f.Lasts() {
-		good = min(good, o.sourcesFrom) // it acts afterwards, on the write that is missed
+		// An instantaneous fault may have its effect later, on the write that the node missed.
+		good = min(good, o.sourcesFrom)
 	}
 	switch {
 	case len(f.Targets) == 0 || slices.Contains(o.nodes, ""):
@@ -77,16 +81,18 @@ func (o *Onset) isAffectedBy(f *recorded.Fault) bool {
 	return f.Overlaps(o.sourcesFrom, o.firstBad) && slices.ContainsFunc(o.Sources, f.Hits)
 }
 
-// dependsOnLink reports whether a message between two nodes is of concern. What a leader sends to one
-// follower does not concern the others.
+// dependsOnLink reports whether the wrong nodes depend on a message from one node to another. They
+// depend on what they receive, and on what they send to a source. A message from the leader to a
+// different follower does not matter to them.
 func (o *Onset) dependsOnLink(from, to string) bool {
 	return slices.Contains(o.nodes, to) || (slices.Contains(o.nodes, from) && slices.Contains(o.Sources, to))
 }
 
-// termsByKey says who led the key of an operation.
+// termsByKey finds the leaders of an operation's key. A term is the time during which one node led.
 type termsByKey struct {
 	scopes *leaders.Scopes
-	// terms has those of each key or shard, and under Nil those of the cluster, in order.
+	// terms has the terms of each key or shard, in order. The terms of the whole cluster's leader
+	// are under histories.Nil.
 	terms map[histories.Value][]histories.Term
 }
 
@@ -96,10 +102,11 @@ func newTermsByKey(h *histories.History) termsByKey {
 	for _, t := range all {
 		terms[t.Key] = append(terms[t.Key], t)
 	}
-	return termsByKey{scopes: leaders.ScopesOfTerms(h, all, false), terms: terms} // what leads a key is the same in every model
+	// The last argument says whether values are leaders, which does not affect who leads a key.
+	return termsByKey{scopes: leaders.ScopesOfTerms(h, all, false), terms: terms}
 }
 
-// terms returns the terms of the cluster's history, which it sorts by key only once.
+// terms returns the terms of the history, grouped by key. It caches the result.
 func (c *Cluster) terms() termsByKey {
 	if c.cachedTerms.terms == nil {
 		c.cachedTerms = newTermsByKey(c.History)
@@ -116,8 +123,8 @@ func (l termsByKey) leadersDuring(op *histories.Operation, from, to int32) (node
 	return nodes
 }
 
-// unresignedPreviousTerm returns the term before the one that was current at a position. It returns nil if there is
-// none, or if its node had resigned by then.
+// unresignedPreviousTerm returns the term before the current one at a position, if its node had not
+// resigned by then and so may still have acted as leader. Otherwise it returns nil.
 func (l termsByKey) unresignedPreviousTerm(op *histories.Operation, at int32) *histories.Term {
 	terms := l.termsOf(op)
 	n := countTermsBegunBy(terms, at) - 2
@@ -127,8 +134,8 @@ func (l termsByKey) unresignedPreviousTerm(op *histories.Operation, at int32) *h
 	return &terms[n]
 }
 
-// previousLeader returns the node that led before the leader at a position, and where it was replaced. The
-// name is empty if there is none.
+// previousLeader returns the predecessor of the node that led an operation's key at a position, and
+// the position at which the predecessor was replaced. node is empty if there was no predecessor.
 func (l termsByKey) previousLeader(op *histories.Operation, at int32) (node string, takeover int32) {
 	terms := l.termsOf(op)
 	n := countTermsBegunBy(terms, at) - 1
@@ -138,7 +145,8 @@ func (l termsByKey) previousLeader(op *histories.Operation, at int32) (node stri
 	return terms[n-1].Node, terms[n].Began.Position
 }
 
-// termsOf returns the terms of an operation's shard or key. One without leaders of its own has those of the cluster.
+// termsOf returns the terms of an operation's shard or key. If that has no leaders of its own, it
+// returns the terms of the cluster's leader.
 func (l termsByKey) termsOf(op *histories.Operation) []histories.Term {
 	if terms, led := l.terms[l.scopes.LedKeyOf(op)]; led {
 		return terms
@@ -146,17 +154,16 @@ func (l termsByKey) termsOf(op *histories.Operation) []histories.Term {
 	return l.terms[histories.Nil]
 }
 
-// countTermsBegunBy counts the terms that had begun at a position.
 func countTermsBegunBy(terms []histories.Term, at int32) int {
 	return sort.Search(len(terms), func(i int) bool { return terms[i].Began.Position > at })
 }
 
-// wasCutOff reports whether a partition separated the node of an operation from the others.
+// wasCutOff reports whether a partition separated an operation's node from the others while it ran.
 func wasCutOff(h *histories.History, faults []recorded.Fault, op *histories.Operation) bool {
 	return len(cutsOfNode(h, faults, op)) > 0
 }
 
-// cutsOfNode returns the partitions that separated the node of an operation from the others while it ran.
+// cutsOfNode returns the partitions that separated an operation's node from the others while it ran.
 func cutsOfNode(h *histories.History, faults []recorded.Fault, op *histories.Operation) []*recorded.Fault {
 	at := OnsetBetween(op.Invoked, op.Completed, h.Nodes[op.Node])
 	return slices.DeleteFunc(at.Candidates(faults), func(f *recorded.Fault) bool {
@@ -164,7 +171,8 @@ func cutsOfNode(h *histories.History, faults []recorded.Fault, op *histories.Ope
 	})
 }
 
-// CutsDuring returns the partitions during which nodes that were cut off acknowledged the writes among some operations.
+// CutsDuring looks at the acknowledged writes among ops, which are indexes into h.Operations. It
+// returns the partitions that had cut off the nodes of these writes while the writes ran.
 func CutsDuring(h *histories.History, faults []recorded.Fault, ops []int32) (cuts []*recorded.Fault) {
 	for _, i := range ops {
 		op := &h.Operations[i]

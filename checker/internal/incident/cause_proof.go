@@ -9,9 +9,14 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file finds the candidates for an anomaly from the operations that prove it.
+// This file finds the faults that may have caused an anomaly, its candidates, from the operations
+// that prove the anomaly. Most functions return an Onset: the nodes concerned, and the window from
+// the last good observation to the first bad one. Onset.Candidates then picks the faults (see
+// cause.go). Operations are identified by their indexes into History.Operations.
 
-// CausesOfRead returns the candidates for an operation, if it is among some wrong reads and their origin is known.
+// CausesOfRead looks up an operation in the result of Cluster.WrongReads, and returns its
+// candidates. known is false if the operation is not among the reads, or if it is neither stale nor
+// a return to an older value. The read alone then does not show when the problem began.
 func CausesOfRead(reads []WrongRead, op int32) (candidates []*recorded.Fault, known bool) {
 	n, found := slices.BinarySearchFunc(reads, op, func(r WrongRead, i int32) int { return cmp.Compare(r.Op, i) })
 	if !found || (!reads[n].stale && reads[n].origin.wentBackFrom == nil) {
@@ -20,17 +25,18 @@ func CausesOfRead(reads []WrongRead, op int32) (candidates []*recorded.Fault, kn
 	return reads[n].origin.candidates, true
 }
 
-// OnsetOfProof returns the onset of what some operations prove together. All their nodes are concerned, and
-// the leaders, from the first operation to the end of the last.
+// OnsetOfProof returns the onset of an anomaly that several operations prove together. The window
+// runs from the start of the first operation to the end of the last. The nodes concerned are the
+// nodes of all these operations, and their sources are the leaders during the window.
 func OnsetOfProof(h *histories.History, proof []int32) Onset {
 	ops := h.Operations
 	proof = slices.Compact(slices.Sorted(slices.Values(proof)))
 	first := &ops[proof[0]]
 	switch {
-	case len(proof) == 1: // the operation is wrong by itself, so the one before it is the last good observation
+	case len(proof) == 1: // the operation is wrong by itself, so the last good observation is the one before it
 		first = previousAtNode(h, proof[0])
 	case len(proof) > 2 && (first.F == histories.Write || first.F == histories.CAS) && first.Precedes(&ops[proof[1]]):
-		// It only set the value that the others began with.
+		// The first write only set up the value that the other operations began with.
 		proof = proof[1:]
 		first = &ops[proof[0]]
 	}
@@ -67,21 +73,23 @@ func previousAtNode(h *histories.History, i int32) *histories.Operation {
 	return nil
 }
 
-// LostElement is an element of a set that disappeared. Its numbers are indexes of operations, or -1.
+// LostElement is an element of a set that disappeared. Its fields are indexes of operations, or -1.
 type LostElement struct {
-	// Add added it, and Known is the operation whose completion made it known.
+	// Add is the operation that added the element. Known is the first operation whose completion
+	// showed that the element was in the set.
 	Add, Known int32
-	// LastPresent and LastAbsent are the last reads with and without it.
+	// LastPresent and LastAbsent are the last reads with and without the element.
 	LastPresent, LastAbsent int32
 }
 
 // OnsetOfLoss returns the onset of the loss of an element.
 //
-// The last good observation is the last read that had the element. If there is none, or its node was cut off, the add
-// counts instead: a node that is cut off may go on showing what the others have already lost.
+// The last good observation is the last read that had the element. If there is no such read, or its
+// node was cut off, the add is used instead: a node that is cut off may go on showing an element
+// that the other nodes have already lost.
 //
-// The first bad observation is the next read at a node that had the element, or at the leader. Any other node may only
-// lag, so its read counts only after episodeGap.
+// The first bad observation is the next read at a node that had the element, or at the leader. Any
+// other node may only be lagging, so its read counts only if it comes more than episodeGap later.
 func OnsetOfLoss(h *histories.History, faults []recorded.Fault, e LostElement) Onset {
 	ops := h.Operations
 	seen := max(e.Known, e.LastPresent)

@@ -10,17 +10,25 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// causesOfTakeover returns the faults that may have cost a node the lead. The takeover is the first bad
-// observation. An election takes time, so the last good one is a second before the node was last seen
-// to lead, or its last write since then. But a node may acknowledge writes while it is being replaced,
-// so that write counts only if it leaves a candidate.
+// This file finds the faults that may have caused a takeover, in which one node replaces another as
+// leader. It applies the rule of cause.go: a fault is a candidate if it hit the old leader between
+// the last good observation and the first bad one. A term is the time during which one node led.
+// The history gives only bounds for a takeover, and term.ReplacedBy.Began.Earliest is the last time
+// at which the old leader is known to have led.
+
+// causesOfTakeover returns the faults that may have ended a term. The takeover is the first bad
+// observation. An election takes time, so the last good observation is leaders.LongestElection
+// before the node was last known to lead, or its last committed write since then.
+//
+// A node may still acknowledge writes while it is being replaced. So if no fault follows that
+// write, the write is ignored.
 func (c *Cluster) causesOfTakeover(term *leaders.Term, takeover histories.Moment) []*recorded.Fault {
 	since := func(good int32) []*recorded.Fault {
 		o := OnsetBetween(good, takeover.Position, term.Node)
 		found := o.Candidates(c.Faults)
 		return slices.DeleteFunc(slices.Clone(found), func(f *recorded.Fault) bool {
 			if f.To < term.ReplacedBy.Began.Earliest-leaders.LongestElection {
-				return true // the node was seen to lead long after this fault
+				return true // the node still led long after this fault had ended
 			}
 			return slices.ContainsFunc(found, func(later *recorded.Fault) bool { return wasTooShort(term, f, later) })
 		})
@@ -31,20 +39,21 @@ func (c *Cluster) causesOfTakeover(term *leaders.Term, takeover histories.Moment
 	return since(term.Began.Position)
 }
 
-// wasTooShort reports whether a fault was too short to cost the node the lead: the node was still seen to lead
-// after a later fault had kept it away for longer. A kill is never too short.
+// wasTooShort reports whether the fault f was too short to end a term. That is the case if a later
+// fault made the node unavailable for longer, and the node still led. A kill is never too short.
 //
 //	2.0 s  a is paused for 100 ms    too short
 //	2.2 s  a is cut off
-//	2.8 s  a is last seen to lead    so 600 ms away did not cost it the lead
+//	2.8 s  a is last seen to lead    so its leadership survived 600 ms of absence
 func wasTooShort(term *leaders.Term, f, later *recorded.Fault) bool {
 	away := min(later.To, term.ReplacedBy.Began.Earliest) - later.From
 	return f.Lasts() && !f.Kills() && f.Stop < later.Start && later.Verb() != "" && later.Hits(term.Node) && away > f.To-f.From
 }
 
-// lastCommittedWriteStart returns where the last write before a position began that the node must have committed: it
-// acknowledged it, or was still seen to lead afterwards. Without a recent one, it returns the beginning
-// of the term.
+// lastCommittedWriteStart finds the last write that the term's node must have committed before a
+// position, and returns the position at which that write began. The node committed a write if it
+// acknowledged the write itself, or still led after the acknowledgement. If no such write began
+// shortly before the takeover, the result is the beginning of the term.
 func (c *Cluster) lastCommittedWriteStart(term *leaders.Term, before int32) int32 {
 	ops := c.History.Operations
 	scopes := c.Timeline().Scopes

@@ -8,11 +8,15 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// MaxNamed is how many candidates a text names.
+// This file puts the candidates of an anomaly into words. Its candidates are the injected faults
+// that may have caused it (see cause.go).
+
+// MaxNamed is how many faults a text lists by name.
 const MaxNamed = 5
 
-// CauseClause names the candidates for what an operation showed, as a separate clause. It is empty if
-// there are none.
+// CauseClause returns a clause to append to the description of a wrong operation. For one
+// candidate, it is "; during" or "; after" and the fault, depending on whether the fault had ended
+// when the operation began. Several candidates are listed. Without candidates, the clause is empty.
 func CauseClause(candidates []*recorded.Fault, op *histories.Operation) string {
 	switch {
 	case len(candidates) == 0:
@@ -25,7 +29,7 @@ func CauseClause(candidates []*recorded.Fault, op *histories.Operation) string {
 	return "; after " + candidates[0].Phrase()
 }
 
-// severalCausesText says that there are several candidates, and which.
+// severalCausesText lists two or more candidates, and says that any of them may be the cause.
 func severalCausesText(candidates []*recorded.Fault) string {
 	if len(candidates) == 2 {
 		return "either of two faults may be the cause: " + FaultList(candidates)
@@ -33,8 +37,8 @@ func severalCausesText(candidates []*recorded.Fault) string {
 	return fmt.Sprintf("any of %d faults may be the cause: %s", len(candidates), FaultList(candidates))
 }
 
-// FaultList describes the first few of some faults: pause a (1.000 s - 2.000 s), kill b (3.000 s).
-// Faults that read the same, such as two lost messages at one time, are listed once, with their number.
+// FaultList describes up to MaxNamed faults: "pause a (1.000 s - 2.000 s), kill b (3.000 s)". Faults with the
+// same description, such as two messages that were lost at the same time, are listed once, with their number.
 func FaultList(faults []*recorded.Fault) string {
 	named := faults[:min(len(faults), MaxNamed)]
 	var names []string

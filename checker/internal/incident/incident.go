@@ -1,14 +1,25 @@
-// Package incident describes what happened around the wrong reads of a history: which node gave them when, and which
-// faults may be the cause. A mistake here never changes whether a promise was kept.
+// Package incident describes what happened around the wrong reads of a history: which node returned them
+// when, and which faults may be the cause. Package checker calls it to explain a verdict. A mistake here
+// never changes whether a promise, the consistency level that a system must meet, was kept.
 //
-// A read is wrong if it is stale or contradictory. A stale read missed a write that was known before the read began. A
-// contradictory read shows more than lag: no single order explains it, or it is still stale after the system has
-// settled. In a setback, a node or a client goes back from a newer value to an older one. An episode is a group of wrong
-// reads that are told as one story, and its candidates are the faults that may be its cause.
+// The package uses these terms:
 //
-// It works in steps. [Cluster.WrongReads] finds the origin of each wrong read (origins.go). [Cluster.Periods] groups
-// the reads. It asks package leaders whether a deposed leader served them, and looks for writes that a successor never
-// got (stranded.go). [Cluster.Describe] adds the causes (cause.go) and the text.
+//   - A read is wrong if it is stale or contradictory. A stale read missed a write that was known
+//     before the read began. A contradictory read shows more than lag: no single order of the
+//     writes explains it, or it is still stale after the system has had time to settle.
+//   - In a setback, a node or a client goes back from a newer value to an older one.
+//   - An episode is a group of wrong reads that a report describes together.
+//   - The candidates of an episode or an anomaly are the injected faults that may be its cause.
+//   - A path is a way to read from the system, such as a local read or a quorum read.
+//   - A position is the index of an event in the history. An operation has two, Invoked and
+//     Completed. Its Call and Return are the times of these events in nanoseconds.
+//
+// Episodes are built in three steps. [Cluster.WrongReads] finds out when each node began to be
+// wrong (origins.go). [Cluster.Periods] groups the reads. It asks package leaders whether a deposed
+// leader served them, and looks for writes that the next leader never received (stranded.go).
+// [Cluster.Describe] adds the causes (cause.go) and the text.
+//
+// Separately, [LossSearch] looks for writes that appear to be lost.
 package incident
 
 import (
@@ -21,29 +32,30 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Cluster is a history, and what its model says about the system.
+// Cluster is the input of this package: a history, and what its model says about the system.
 type Cluster struct {
 	History *histories.History
 	Index   *written.Index
 	Faults  []recorded.Fault
 	Roles   *recorded.Roles
-	// Timeline returns the account of the whole history, also if History has only some of its paths.
+	// Timeline returns who led when in the whole history, even if History has only some of its paths.
 	Timeline func() *leaders.Timeline
-	// ValuesAreLeaders is set for the model Leadership, and OfRegisters if each read returns the value of one key.
+	// ValuesAreLeaders is set for the model Leadership, whose reads return who leads a partition.
+	// OfRegisters is set if each read returns the value of one key.
 	ValuesAreLeaders, OfRegisters bool
-	// HasVersions is set if the system returned any.
+	// HasVersions is set if the system returned versions with its values.
 	HasVersions bool
 	// KeyNames has the names that texts use in place of some keys.
 	KeyNames map[string]string
 
 	opsOfRegister func(key int32) *registerOps // set by Periods
-	cachedTerms   termsByKey                   // see terms
+	cachedTerms   termsByKey                   // set by the method terms
 }
 
 // Kind says why the reads of an episode were wrong.
 type Kind string
 
-// The kinds are those of checker.EpisodeKind.
+// These kinds are documented at checker.EpisodeKind, which has the same values.
 const (
 	DeposedLeader Kind = "deposed-leader"
 	Contradiction Kind = "contradiction"
@@ -52,7 +64,8 @@ const (
 	Lag           Kind = "lag"
 )
 
-// Episode has the fields of checker.Episode that say who did what when.
+// Episode has the fields of checker.Episode that say which node did what when. They are documented
+// there. This package cannot use that type, because checker imports this package.
 type Episode struct {
 	Node, Path, Key                string
 	Kind                           Kind
@@ -63,14 +76,15 @@ type Episode struct {
 	FirstEvent, LastEvent          int
 }
 
-// episodeGap is for how long a node must not be seen behind for its episode to end.
+// episodeGap is how many nanoseconds must pass without a sign of lag for a node's episode to end.
 const episodeGap = int64(time.Second)
 
-// noOp stands for no operation.
+// noOp is the operation index that means "no operation".
 const noOp = int32(-1)
 
-// WorseFirst orders episodes: contradictions, then deposed leaders, then writes that were rolled
-// back, then nodes that may have been deposed leaders, then the oldest answers.
+// WorseFirst compares episodes for sorting. Contradictions come first, then deposed leaders, then
+// writes that were rolled back, then nodes that may have been deposed leaders. Ties are broken by
+// the greater staleness, and then by the greater number of stale reads.
 func WorseFirst(a, b *Episode) int {
 	var none float64
 	return cmp.Or(

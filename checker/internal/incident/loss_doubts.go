@@ -10,17 +10,24 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A lapse is ordinary lag as long as the node that has a write goes on leading. Otherwise the write is in doubt, and
-// how much depends on the node that lacks it:
+// This file decides whether a possibleLoss, a read that lacks acknowledged writes which its node
+// never shows later, is lag or a loss. It is ordinary lag as long as the node that has the write
+// remains the leader. Otherwise the write is in doubt. How much depends on the node that lacks it:
 //
-//	it has become the leader                            doubtAtNewLeader
-//	it takes the next write, so it may be the leader    doubtAtNextWriter
-//	it is any other node                                doubtAtFollower
+//	it has become the leader                              doubtAtNewLeader
+//	it accepts the next write, so it may be the leader    doubtAtNextWriter
+//	it is any other node                                  doubtAtFollower
 //
-// A doubt ends if a node that outlasts the change returns the write, or if versions show that the next write built on it.
+// The doubt is removed if a node that survives the failover returns the write, or if versions show
+// that the next write built on it.
+//
+// A term is the time during which one node led, and is passed around as an index into f.keyTerms. A term is
+// often recorded late, so its beginning has an earliest and a latest time. A position is the index of an
+// event in the history, and a path is a way to read, such as a quorum read. The node number 0 means that
+// the history does not name the node. recorded.Reaction is the time that nodes need to notice a change.
 
-// A node that lacks a write for noticeableLag is not just replicating it. After longLag, no election or replay of a
-// log is a likely reason either.
+// Normal replication does not explain why a node lacks a write for noticeableLag. After longLag, an
+// election or the replay of a log is not a likely reason either.
 const (
 	noticeableLag = int64(time.Second)
 	longLag       = int64(5 * time.Second)
@@ -34,25 +41,29 @@ const (
 	appearsLost
 )
 
-// writeDoubt is why a write of a lapse may be lost.
+// writeDoubt says how likely it is that a missing write is lost, and why. The zero value is no doubt.
 type writeDoubt struct {
 	write *histories.Operation
 	level doubtLevel
-	// riskFrom is the position from which the write was at risk, and lasted is for how long it was lacking after that.
+	// riskFrom is the position from which the write could have been lost, for example because its
+	// leader was killed. missingFor is how many nanoseconds after that the read still lacked it.
 	riskFrom   int32
 	missingFor int64
-	// fault put it at risk. It may be nil.
+	// fault is the fault that put the write at risk, or nil.
 	fault *recorded.Fault
-	// isAtSuccessor is set if the key goes on from the node that lacks the write. Other nodes then do not help by having it.
+	// isAtSuccessor is set if later writes build on the state of the node that lacks the write. It
+	// then does not help that other nodes still have the write.
 	isAtSuccessor bool
 }
 
 func (d writeDoubt) isLongAtSuccessor() bool { return d.isAtSuccessor && d.missingFor >= longLag }
 
+// isStrong reports whether the doubt stands even if the key was read on a linearizable path afterwards.
 func (d writeDoubt) isStrong() bool { return d.level == appearsLost || d.isLongAtSuccessor() }
 
-// classifyWrites adds the writes of a lapse that are in doubt to the result. It reports whether a read has explained the lapse.
-// A node applies writes in order, so one write that was kept speaks for the whole lapse.
+// classifyWrites adds each write of a possible loss that is in doubt to the result, as apparently lost
+// or as unconfirmed. It adds nothing, and returns true, if some read shows that one of these writes
+// was kept. Nodes apply writes in order, so one kept write is taken as evidence for all of them.
 func (f *lossFinder) classifyWrites(l *possibleLoss) (isExplained bool) {
 	var doubts []writeDoubt
 	for n, write := range l.lacked {
@@ -72,9 +83,11 @@ func (f *lossFinder) classifyWrites(l *possibleLoss) (isExplained bool) {
 		return false
 	}
 	last := doubts[len(doubts)-1]
+	// A sum may lack just one addition, so only the most doubtful one is reported.
 	if l.isOfSum {
 		doubts = []writeDoubt{slices.MaxFunc(doubts, func(a, b writeDoubt) int { return int(a.level - b.level) })}
 	}
+	// Two kinds of evidence can still remove or weaken the doubts: a later linearizable read, and versions.
 	hasStrongDoubt := slices.ContainsFunc(doubts, writeDoubt.isStrong)
 	if f.isReadLinearizablyAfter(l.read) && (!hasStrongDoubt || f.isCache(l.read.Path)) {
 		return false
@@ -84,7 +97,8 @@ func (f *lossFinder) classifyWrites(l *possibleLoss) (isExplained bool) {
 		return false
 	}
 	for _, d := range doubts {
-		// The store behind a controller may still have a change of leader that no node shows.
+		// If the values name leaders, as in Kafka's metadata, the controller's store may still have
+		// a change that no node shows. So such a write is at most unconfirmed.
 		if d.level == appearsLost && !versionsFollow && !f.scopes.NamesLeaders(l.read) {
 			f.addApparentlyLost(l, d)
 		} else {
@@ -107,6 +121,7 @@ func (f *lossFinder) addUnconfirmed(l *possibleLoss, d writeDoubt) {
 	}
 }
 
+// doubtAbout rates one missing write, by the role of the node that lacks it.
 func (f *lossFinder) doubtAbout(l *possibleLoss, write *histories.Operation) writeDoubt {
 	if term := f.termAt(l.read); term >= 0 && f.keyTerms[term].Node == f.nodeOf(l.read) && f.isOfEarlierLeader(l, write, term) {
 		return f.doubtAtNewLeader(l, write, term)
@@ -117,11 +132,13 @@ func (f *lossFinder) doubtAbout(l *possibleLoss, write *histories.Operation) wri
 	return f.doubtAtFollower(l, write)
 }
 
-// isOfEarlierLeader reports whether a write is from before a term, or from the leader that the term deposed.
+// isOfEarlierLeader reports whether a write was accepted by a predecessor of the term's leader:
+// either before the term began, or by the deposed leader afterwards.
 func (f *lossFinder) isOfEarlierLeader(l *possibleLoss, write *histories.Operation, term int) bool {
 	began := f.keyTerms[term].Began
 	if write.Invoked < began.Position {
-		isOwn := write.Node == l.read.Node && write.Return > began.Earliest // the term was noticed late
+		// The node already led, but that was recorded late.
+		isOwn := write.Node == l.read.Node && write.Return > began.Earliest
 		return !isOwn
 	}
 	if term == 0 || write.Node == l.read.Node {
@@ -131,12 +148,14 @@ func (f *lossFinder) isOfEarlierLeader(l *possibleLoss, write *histories.Operati
 	if old.Node != f.nodeOf(write) || (old.Resigned != nil && old.Resigned.Position < write.Invoked) {
 		return false
 	}
-	// An old leader that has become a follower may pass a write on, and acknowledge it just before the leader applies it.
+	// An old leader that has become a follower may forward a write, and acknowledge it just before
+	// the new leader applies it. Such a write belongs to the new leader.
 	return f.onlyLeadersWrite || write.Invoked < f.oldLeaderFollowsFrom(term)
 }
 
-// oldLeaderFollowsFrom returns where the leader before a term first returned a write that another node took in that term
-// or later. It returns histories.Open if it never did.
+// oldLeaderFollowsFrom returns the position from which the predecessor of a term's leader is known
+// to be a follower. That is when it first returned a write that another node had accepted since the
+// term began. The result is histories.Open if it never did.
 func (f *lossFinder) oldLeaderFollowsFrom(term int) int32 {
 	if position, isKnown := f.followsFrom[term]; isKnown {
 		return position
@@ -156,13 +175,15 @@ func (f *lossFinder) oldLeaderFollowsFrom(term int) int32 {
 	return f.followsFrom[term]
 }
 
+// doubtAtNewLeader rates a write of an earlier leader that the leader of a term lacks.
 func (f *lossFinder) doubtAtNewLeader(l *possibleLoss, write *histories.Operation, term int) writeDoubt {
 	if next := term + 1; next < len(f.keyTerms) && f.keyTerms[next].Node == f.nodeOf(write) && !f.takesWrite(l.read.Node, write.Completed, f.keyTerms[next].Began.Position) {
-		return writeDoubt{} // the writer leads again before anything has replaced its write
+		return writeDoubt{} // the write's node became leader again before anything replaced the write
 	}
 	began := f.keyTerms[term].Began
 	d := writeDoubt{level: unconfirmed, riskFrom: began.Position, missingFor: timeUntilRead(max(began.Latest, write.Return), l.read), isAtSuccessor: true}
-	// For a moment, a leader may only be applying its log. But it cannot have what a deposed leader took by itself.
+	// A new leader that lacks the write only briefly may still be applying its log. But it cannot
+	// have a write that a deposed or cut-off leader accepted alone.
 	isOfDeposedLeader := f.onlyLeadersWrite && write.Invoked > began.Position
 	if d.missingFor >= recorded.Reaction || isOfDeposedLeader || wasCutOff(f.History, f.faults, write) {
 		d.level = appearsLost
@@ -170,6 +191,9 @@ func (f *lossFinder) doubtAtNewLeader(l *possibleLoss, write *histories.Operatio
 	return d
 }
 
+// doubtAtNextWriter rates a missing write if the node that lacks it accepted the next write. That
+// node may be a new leader that the history does not record, or a follower that forwards writes.
+// The write appears lost only if a fault hit the write's node and not this node.
 func (f *lossFinder) doubtAtNextWriter(l *possibleLoss, write *histories.Operation) writeDoubt {
 	total := timeUntilRead(write.Return, l.read)
 	isSameNode := write.Node == l.read.Node
@@ -191,36 +215,40 @@ func (f *lossFinder) doubtAtNextWriter(l *possibleLoss, write *histories.Operati
 	case total < noticeableLag, isSameNode && total < longLag:
 		return writeDoubt{}
 	case f.faultOn(f.nodeOf(l.read), write, l.read.Completed) != nil, !f.takesAllWritesFrom(l.nextWrite):
-		return writeDoubt{} // a fault explains the lag, or the node only passes writes on as others do
+		return writeDoubt{} // a fault explains the lag, or the node only forwards writes
 	}
 	return writeDoubt{level: unconfirmed, riskFrom: write.Invoked, missingFor: total, isAtSuccessor: total >= longLag}
 }
 
+// doubtAtFollower rates a missing write at a node that shows no sign of leading. Such a node may
+// simply lag, so the write is at most unconfirmed.
 func (f *lossFinder) doubtAtFollower(l *possibleLoss, write *histories.Operation) writeDoubt {
 	d, isAtRisk := f.findRisk(l, write, l.read.Completed)
 	if !isAtRisk {
 		return writeDoubt{}
 	}
-	// A node that is cut off is not replicating its writes, so there is nothing to wait for.
+	// A node that is cut off cannot replicate its writes, so even a brief absence counts.
 	isStranded := d.fault != nil && d.fault.Hits(f.nodeOf(write)) && wasAcknowledgedInCut(write, d.fault)
 	if d.missingFor < noticeableLag && !isStranded {
 		return writeDoubt{}
 	}
+	// A fault of the follower itself explains why it lags.
 	if own := f.faultOn(f.nodeOf(l.read), write, l.read.Completed); own != nil && own.Hits(f.nodeOf(l.read)) {
 		return writeDoubt{}
 	}
 	if l.nextWrite != nil && write.Node != 0 && l.nextWrite.Node == write.Node && d.fault != nil {
 		mayHaveDroppedIt := d.fault.MayKill() || (wasAcknowledgedInCut(write, d.fault) && d.fault.Stop < l.nextWrite.Completed)
 		if !mayHaveDroppedIt && f.termAt(write) == f.termAt(l.nextWrite) {
-			return writeDoubt{} // the writer went on, and the follower got its next write
+			return writeDoubt{} // the write's node kept its state, and accepted the next write
 		}
 	}
 	d.level = unconfirmed
 	return d
 }
 
-// findRisk returns the first event before a position that may have taken a write from the leader that had it: a fault
-// on that leader, or its replacement. The level of the doubt is left to the caller.
+// findRisk looks for an event, before the position until, through which a write could have been
+// lost: a fault of the leader that held it, or else that leader's replacement. isAtRisk says
+// whether there was one. The caller sets the level of the doubt.
 func (f *lossFinder) findRisk(l *possibleLoss, write *histories.Operation, until int32) (d writeDoubt, isAtRisk bool) {
 	if fault := f.faultOn(f.nodeHoldingWrite(write), write, until); fault != nil {
 		return writeDoubt{riskFrom: max(fault.Start, write.Invoked), missingFor: timeUntilRead(max(fault.From, write.Return), l.read), fault: fault}, true
@@ -229,7 +257,8 @@ func (f *lossFinder) findRisk(l *possibleLoss, write *histories.Operation, until
 	if next == len(f.keyTerms) || f.keyTerms[next].Began.Position > until || f.keyTerms[next].Node == f.nodeOf(write) {
 		return writeDoubt{}, false
 	}
-	// If the replaced leader lacks the write of another node, its successor made that write before it was noticed.
+	// If the replaced leader lacks another node's write, the successor probably accepted that write
+	// before its takeover was recorded. The takeover then did not put the write at risk.
 	if next > 0 && l.read.Node != write.Node && f.keyTerms[next-1].Node == f.nodeOf(l.read) {
 		return writeDoubt{}, false
 	}
@@ -237,12 +266,13 @@ func (f *lossFinder) findRisk(l *possibleLoss, write *histories.Operation, until
 	return writeDoubt{riskFrom: began.Position, missingFor: timeUntilRead(began.Latest, l.read)}, true
 }
 
-// showsWriteWasKept reports whether a read that returned a write ends the doubt about it.
+// showsWriteWasKept reports whether a read that returned a doubted write removes the doubt. A read at
+// another node does not if it came before the risk, or from inside the partition that caused the risk.
 func (f *lossFinder) showsWriteWasKept(l *possibleLoss, d writeDoubt, read *histories.Operation) bool {
 	write := d.write
 	node := f.nodeOf(read)
 	if read.Node == l.read.Node {
-		// If a named node had the write before, it went back, which is a matter for setbacks.go.
+		// If a named node had the write before it lacked it, the node went back. setbacks.go handles that.
 		return read.Node != 0 || read.Invoked > d.riskFrom
 	}
 	if read.Invoked < d.riskFrom || (d.fault != nil && d.fault.Traits.Any(histories.Cuts) && d.fault.Hits(node) && read.Invoked < d.fault.Stop) {
@@ -261,8 +291,8 @@ func (f *lossFinder) showsWriteWasKept(l *possibleLoss, d writeDoubt, read *hist
 	return true
 }
 
-// isReadLinearizablyAfter reports whether a linearizable path read the key after a read. A write that was
-// missing for more than a moment would have made that path stale.
+// isReadLinearizablyAfter reports whether the key was read on a linearizable path after a stale read.
+// If the write had been lost, that path would have missed it too, and would not be linearizable.
 func (f *lossFinder) isReadLinearizablyAfter(stale *histories.Operation) bool {
 	if !slices.Contains(f.IsLinearizable, true) {
 		return false
@@ -270,8 +300,8 @@ func (f *lossFinder) isReadLinearizablyAfter(stale *histories.Operation) bool {
 	return slices.ContainsFunc(f.readsAfter(stale.Completed), func(read written.Entry) bool { return f.IsLinearizable[read.Path] })
 }
 
-// isCache reports whether a node has answered on a path without a write that it had shown on a linearizable path.
-// What such a path lacks says nothing about its node.
+// isCache reports whether a path behaves like a cache: a read on it has lacked a write that the same node had
+// already returned on a linearizable path. A write that is missing on such a path may still be on the node.
 func (f *lossFinder) isCache(path int16) bool {
 	if f.isCacheByPath == nil {
 		f.isCacheByPath = f.findCaches()
@@ -279,6 +309,7 @@ func (f *lossFinder) isCache(path int16) bool {
 	return f.isCacheByPath[path]
 }
 
+// findCaches computes isCache for all paths, in one pass over the history.
 func (f *lossFinder) findCaches() []bool {
 	type keyAtNode struct {
 		key  int32
@@ -303,8 +334,8 @@ func (f *lossFinder) findCaches() []bool {
 	return caches
 }
 
-// faultOn returns the first fault that may have taken a node out of the cluster between a write and a position, or nil.
-// The empty name stands for any node.
+// faultOn returns the first fault that may have killed, paused or cut off a node between the start
+// of a write and the position until, or nil. The empty name stands for any node.
 func (f *lossFinder) faultOn(node string, write *histories.Operation, until int32) *recorded.Fault {
 	first := sort.Search(len(f.faults), func(i int) bool { return f.faults[i].Reach > write.Invoked })
 	for i := first; i < len(f.faults) && f.faults[i].Start < until; i++ {
@@ -313,7 +344,8 @@ func (f *lossFinder) faultOn(node string, write *histories.Operation, until int3
 		if !takesOut || !fault.Acted() || fault.OfMessage() || fault.Stop < write.Invoked || (node != "" && !fault.MayHit(node)) {
 			continue
 		}
-		// The restart after a kill may not be recorded.
+		// The history may not record the restart after a kill. A node that accepts a write long
+		// after it was killed must have restarted.
 		hasRestarted := fault.MayKill() && node == f.nodeOf(write) && write.Call-fault.From > longLag
 		if !hasRestarted {
 			return fault
@@ -322,7 +354,8 @@ func (f *lossFinder) faultOn(node string, write *histories.Operation, until int3
 	return nil
 }
 
-// nodeHoldingWrite returns the node on which a write depends. That is the leader if the write's own node only passed it on.
+// nodeHoldingWrite returns the node on which the survival of a write depends. That is the node that
+// accepted the write, unless that node only forwarded it to the leader.
 func (f *lossFinder) nodeHoldingWrite(write *histories.Operation) string {
 	node := f.nodeOf(write)
 	term := f.termAt(write)
@@ -336,8 +369,9 @@ func (f *lossFinder) nodeHoldingWrite(write *histories.Operation) string {
 	return f.keyTerms[term].Node
 }
 
-// termAt returns the index of the key's last term that was recorded before an operation began, or -1. It returns the next
-// term instead if that is the term of the operation's own node, and was only noticed late.
+// termAt returns the term in which an operation began, or -1 if it began before the first term.
+// Terms are recorded late, so the result is the next term if the operation's own node leads in that
+// term and may already have led.
 func (f *lossFinder) termAt(op *histories.Operation) int {
 	begun := countTermsBegunBy(f.keyTerms, op.Invoked)
 	if begun < len(f.keyTerms) && f.keyTerms[begun].Node == f.nodeOf(op) && f.keyTerms[begun].Began.Earliest < op.Call {
@@ -346,7 +380,8 @@ func (f *lossFinder) termAt(op *histories.Operation) int {
 	return begun - 1
 }
 
-// mayLead reports whether the recorded leaders allow that the node of a write led. A term may be recorded late.
+// mayLead reports whether the node of a write may have been the leader, as far as the recorded
+// terms show. The next term counts too, because it may have been recorded late.
 func (f *lossFinder) mayLead(write *histories.Operation) bool {
 	term := f.termAt(write)
 	if term < 0 || write.Node == 0 || f.onlyLeadersWrite {
@@ -361,7 +396,8 @@ func (f *lossFinder) takesWrite(node int16, from, to int32) bool {
 	return slices.ContainsFunc(between, func(write written.Entry) bool { return write.Node == node && write.Outcome == histories.Happened })
 }
 
-// takesAllWritesFrom reports whether the node of a write also took the next few writes, as only a leader would.
+// takesAllWritesFrom reports whether the node of a write also acknowledged the next few writes.
+// That suggests a leader, and not one of several nodes that forward writes.
 func (f *lossFinder) takesAllWritesFrom(first *histories.Operation) bool {
 	const maxWritesChecked = 10
 	later := f.writes[f.countWritesBefore(first.Invoked):]
@@ -377,7 +413,7 @@ func wasAcknowledgedInCut(write *histories.Operation, fault *recorded.Fault) boo
 	return fault.Traits.Any(histories.Cuts) && write.Invoked > fault.Start && write.Call >= fault.From+fault.Beginning && write.Completed < fault.Stop
 }
 
-// timeUntilRead returns how long after a time a read began. It returns 0 if either time is unknown.
+// timeUntilRead returns the nanoseconds from a time to the start of a read, or 0 if either is unknown.
 func timeUntilRead(from int64, read *histories.Operation) int64 {
 	if from == histories.UnknownTime || read.Call == histories.UnknownTime {
 		return 0

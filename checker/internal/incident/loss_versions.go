@@ -6,14 +6,19 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// nextVersionFollows reports whether versions count writes, as offsets and revisions do, and the count went on from a
-// write that is in doubt:
+// This file uses versions to show that a write was not lost, although some node never returned it.
+// classifyWrites (loss_doubts.go) calls it before it reports such a write.
+
+// nextVersionFollows reports whether the first acknowledged write after the read of a possible loss
+// continued the version numbers of the doubted write. That shows that the doubted write was kept,
+// in systems whose versions count writes, as offsets and revisions do:
 //
 //	write 1 at a, version 7
 //	write 2 at b, version 8
 //
-// A node without the first write would have given version 7 to the second. If the second had version 300, the versions
-// might be times, which show nothing. A gap counts as filled if there were enough writes that could have those versions.
+// If b had lacked the first write, it would have given version 7 to the second. If the second had
+// version 300, the versions might be timestamps, which show nothing. So a gap between the two
+// versions is accepted only if enough other writes could have used the versions in between.
 func (f *lossFinder) nextVersionFollows(l *possibleLoss, d writeDoubt) bool {
 	write := d.write
 	if write.Version == histories.UnknownVersion || f.Kind != written.Registers || f.HasLists {
@@ -21,7 +26,7 @@ func (f *lossFinder) nextVersionFollows(l *possibleLoss, d writeDoubt) bool {
 	}
 	var next *histories.Operation
 	for _, later := range f.writes[f.countWritesBefore(l.read.Invoked):] {
-		// A deposed leader counts on too, which shows nothing.
+		// A deposed leader continues its own numbers, which does not show that its successor has the write.
 		mayBeDeposed := later.Node == write.Node && later.Node != l.read.Node && (d.isAtSuccessor || wasCutOff(f.History, f.faults, later.Operation))
 		if later.Outcome == histories.Happened && !mayBeDeposed {
 			next = later.Operation
@@ -47,10 +52,12 @@ func (f *lossFinder) nextVersionFollows(l *possibleLoss, d writeDoubt) bool {
 	return gap == 0
 }
 
-// maxConcurrentOperations is how many operations before a write may still take effect after it.
+// maxConcurrentOperations is how far back the search for writes in a gap begins. A write that was
+// invoked up to this many operations before the doubted write may still have taken effect after it.
 const maxConcurrentOperations = 100
 
-// hasGlobalVersions reports whether no two keys were written with the same version.
+// hasGlobalVersions reports whether all keys appear to share one version counter, as in etcd. That
+// is assumed if no two keys were written with the same version.
 func (f *lossFinder) hasGlobalVersions() bool {
 	if f.versionsAreGlobal == nil {
 		f.versionsAreGlobal = new(!keysShareVersion(f.History))

@@ -9,46 +9,53 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// An origin is how a node came to give wrong answers. The reads that follow from it share it.
+// This file finds out when each node began to return wrong reads, and which injected faults may be
+// the cause (the candidates; cause.go has the rule). It replays the reads in order, separately for
+// each node and read path, to find the node's last good read and its first bad one.
+//
+// A position is the index of an event in the history. WrongRead.Op and WrongRead.Missed are indexes
+// of operations: the read, and the operation that first showed the newer value which it missed.
+
+// An origin is the point at which a node went wrong. All wrong reads that follow from it share it.
 type origin struct {
-	// firstBadRead is the first bad observation.
 	firstBadRead *histories.Operation
-	// wentBackFrom is the read from whose value the node went back, or nil if it only fell behind.
+	// wentBackFrom is the earlier read that returned a newer value, or nil if the node only fell behind.
 	wentBackFrom *histories.Operation
 	// candidates are the faults that may be the cause.
 	candidates []*recorded.Fault
 	// isSlight is set if the lag was no more than is usual without a fault.
 	isSlight bool
-	// isContradiction is set if it is more than lag: the node went back, never caught up, or fits no order.
+	// isContradiction is set if lag is no explanation: the node went back, never caught up, or
+	// returned values that fit no order of the writes.
 	isContradiction bool
-	// hasCaughtUp is set once the node has caught up.
-	hasCaughtUp bool
+	hasCaughtUp     bool
 }
 
-// registerReads is what one node has answered about one register, over one path.
+// registerReads has the latest reads of one register at one node and path.
 type registerReads struct {
-	// Two reads, of which older ended before last began.
+	// last is the latest read, and older is a read that ended before last began.
 	last, older observedRead
-	// lag is the greatest lag that no fault explains, since the answer last changed.
+	// lag is the greatest lag that no fault explains, since the returned value last changed.
 	lag int64
 }
 
-// observedRead is a read. It was right if it has no origin.
+// observedRead is a read with what is known about it. missed and origin are nil if it was right.
 type observedRead struct {
 	*histories.Operation
 	missed *histories.Operation
 	origin *origin
 }
 
-// keyAndClient identifies a register among the answers of one node and path. If a history names no nodes, each client stands for one.
+// keyAndClient identifies a register within a nodeReads. client is set only for reads that name no
+// node. Each client is then treated as a node of its own.
 type keyAndClient struct{ key, client int32 }
 
-// nodeReads is how one node answers over one path.
+// nodeReads is what the reads so far have shown about one node on one path.
 type nodeReads struct {
 	registers map[keyAndClient]*registerReads
-	// goodReads has the positions at which the reads began that were right, or only slightly stale.
+	// goodReads has the starting positions of the reads that were right, or only slightly stale.
 	goodReads []int32
-	// receivedAfter is a position after which the node has received a write.
+	// receivedAfter is the latest position after which the node is known to have received a write.
 	receivedAfter int32
 	// usualLag is the greatest lag from which the node has recovered, and which no fault explains.
 	usualLag int64
@@ -60,12 +67,12 @@ type originFinder struct {
 	faults           []recorded.Fault
 	terms            termsByKey
 	hasRegisters     bool
-	hasMessageFaults bool // some fault befell one
+	hasMessageFaults bool // set if some fault lost or delayed a single message
 	index            *written.Index
-	readsByNode      []*nodeReads // by node and path; nil without a wrong read
+	readsByNode      []*nodeReads // by nodeAndPathIndex; nil for a node and path without wrong reads
 }
 
-// traceOrigins sets the origin of each wrong read. They are in order of invocation.
+// traceOrigins sets the origin of each wrong read. The reads must be in order of invocation.
 func (c *Cluster) traceOrigins(wrong []WrongRead) {
 	if len(c.Faults) == 0 && !slices.ContainsFunc(wrong, func(r WrongRead) bool { return r.contradictory }) {
 		plainLag := &origin{}
@@ -100,7 +107,8 @@ func (finder *originFinder) nodeAndPathIndex(op *histories.Operation) int {
 	return int(op.Node)*len(finder.h.Paths) + int(op.Path)
 }
 
-// readsOfRegister returns the answers about the register of a read. key is the register, or what stands for one.
+// readsOfRegister returns the node's latest reads of a register. key identifies the register. For a
+// transaction, it is the index of the missed operation instead (see addWrongRead).
 func (node *nodeReads) readsOfRegister(read *histories.Operation, key int32) *registerReads {
 	name := keyAndClient{key: key}
 	if read.Node == 0 {
@@ -114,7 +122,7 @@ func (node *nodeReads) readsOfRegister(read *histories.Operation, key int32) *re
 	return reads
 }
 
-// lastReadBefore returns the latest read that ended before a read began. It may be empty.
+// lastReadBefore returns the latest read that ended before the given read began, or the zero value.
 func (reads *registerReads) lastReadBefore(read *histories.Operation) observedRead {
 	if reads.last.Operation != nil && reads.last.Precedes(read) {
 		return reads.last
@@ -122,7 +130,8 @@ func (reads *registerReads) lastReadBefore(read *histories.Operation) observedRe
 	return reads.older
 }
 
-// addRead notes a read, unless it overlaps the last one. Then it is not known which was answered first.
+// addRead records a read as the latest one. It ignores a read that overlaps the latest one, because
+// it is not known which of the two was served first.
 func (reads *registerReads) addRead(s observedRead, node *nodeReads) {
 	if reads.last.Operation != nil && !reads.last.Precedes(s.Operation) {
 		return
@@ -149,9 +158,10 @@ func (finder *originFinder) addRightRead(read *histories.Operation) {
 	reads.addRead(observedRead{Operation: read}, node)
 }
 
-// addWrongRead sets the origin of a wrong read. The read shares the origin of the node's last read if it shows the same
-// trouble, since a fault that began after the node was wrong cannot be the cause. But healthy followers lag a little, so
-// slight lag does not rule out a later fault. Each example follows "write 1 at a; write 2 at a":
+// addWrongRead sets the origin of a wrong read. If the node's previous read showed the same
+// problem, the two share an origin, because a fault that began after the node was wrong cannot be
+// the cause. But healthy followers lag a little, so slight lag does not rule out a later fault.
+// Each example follows "write 1 at a; write 2 at a":
 //
 //	read 1 at b, 500 ms later; b is paused; read 1 at b    one origin, without a candidate
 //	read 1 at b, 50 ms later; b is paused; read 1 at b     the pause is a candidate for the second read
@@ -161,7 +171,8 @@ func (finder *originFinder) addWrongRead(r *WrongRead) {
 	node := finder.readsByNode[finder.nodeAndPathIndex(read)]
 	key := read.Key
 	if !finder.hasRegisters {
-		key = r.Missed // a transaction reads many keys, so only those that missed the same write compare
+		// A transaction reads many keys, so it is compared only with transactions that missed the same write.
+		key = r.Missed
 	}
 	reads := node.readsOfRegister(read, key)
 	last := reads.lastReadBefore(read)
@@ -169,19 +180,20 @@ func (finder *originFinder) addWrongRead(r *WrongRead) {
 	sameWrongValue := last.origin != nil && last.Result == read.Result
 	switch {
 	case !r.stale && last.origin != nil && last.origin.wentBackFrom != nil && !sameWrongValue:
-		// A proof may end with the read that shows the newer value again.
+		// The node went back, and now returns a newer value again. This read is listed as wrong
+		// only because it is the last operation in the proof of the contradiction.
 		r.origin = last.origin
 		finder.addRightRead(read)
 		return
 	case finder.wentBack(last, r):
 		r.origin = &origin{firstBadRead: read, wentBackFrom: last.Operation, candidates: finder.causesOfSetback(r, last.Operation)}
 	case last.origin != nil && !last.origin.isSlight && (sameWrongValue || (!slight && missed.Precedes(last.Operation))):
-		r.origin = last.origin // it lacked that write then already
+		r.origin = last.origin // the previous read already lacked this write
 		if r.contradictory && finder.hasMessageFaults && len(r.origin.candidates) == 0 {
 			r.origin.candidates = finder.messageFaultsSince(missed, read)
 		}
 	default:
-		// Slight lag is no bad observation yet, so a fault that began after it still counts.
+		// Slight lag does not count as a bad observation, so a fault that began after it is a candidate.
 		candidates := finder.causesOfLag(r, last, node, !slight && !sameWrongValue)
 		r.origin = last.origin
 		if !sameWrongValue || !slices.Equal(candidates, last.origin.candidates) {
@@ -196,22 +208,23 @@ func (finder *originFinder) addWrongRead(r *WrongRead) {
 	if r.origin.isSlight {
 		node.goodReads = append(node.goodReads, read.Invoked)
 	}
-	// Twice the usual lag is slight, so this limit keeps slight lag within episodeGap.
+	// Up to twice the usual lag counts as slight, so this limit keeps slight lag within episodeGap.
 	if len(r.origin.candidates) == 0 && r.Lag <= episodeGap/2 {
 		reads.lag = max(reads.lag, r.Lag)
 	}
 	reads.addRead(observedRead{read, missed, r.origin}, node)
 }
 
-// messageFaultsSince returns the faults of the messages to the node of a read, since a write that it missed. A change may
-// first be only late, and turn into a contradiction when the message with it is lost. Faults at the same time count once.
+// messageFaultsSince returns the faults that lost or delayed a message to the node of a read, since the
+// write that the read missed. A write may at first be merely late, and the lag turns into a
+// contradiction only when the message that carries it is lost. Equal faults at the same time count once.
 func (finder *originFinder) messageFaultsSince(missed, read *histories.Operation) []*recorded.Fault {
 	since := OnsetBetween(missed.Invoked, read.Completed, finder.h.Nodes[read.Node])
 	faults := slices.DeleteFunc(since.Candidates(finder.faults), func(f *recorded.Fault) bool { return !f.OfMessage() })
 	return slices.CompactFunc(faults, func(a, b *recorded.Fault) bool { return a.From == b.From && a.Title() == b.Title() })
 }
 
-// wentBack reports whether a wrong read returned an older value than the last one.
+// wentBack reports whether a wrong read returned an older value than the node's previous read, last.
 func (finder *originFinder) wentBack(last observedRead, r *WrongRead) bool {
 	read := &finder.h.Operations[r.Op]
 	missed := &finder.h.Operations[r.Missed]
@@ -227,29 +240,33 @@ func (finder *originFinder) wentBack(last observedRead, r *WrongRead) bool {
 	return missed.Precedes(last.Operation) || missed == last.Operation || (r.contradictory && missed.Completed < last.Completed)
 }
 
-// causesOfSetback returns the candidates for a node that went back from the value of another read.
+// causesOfSetback returns the candidates for a read that returned an older value than the same node
+// had returned in the read from.
 func (finder *originFinder) causesOfSetback(r *WrongRead, from *histories.Operation) []*recorded.Fault {
 	read := &finder.h.Operations[r.Op]
 	missed := &finder.h.Operations[r.Missed]
 	good := from.Invoked
 	if r.stale && missed.Node == read.Node && wasCutOff(finder.h, finder.faults, missed) {
-		// What a node acknowledged while it was cut off was doomed, however long it went on showing it.
+		// A write that the node acknowledged while it was cut off was bound to be rolled back,
+		// however long the node went on returning it. So the window begins at that write.
 		good = min(good, missed.Invoked)
 	}
 	o := OnsetBetween(good, read.Completed, finder.h.Nodes[read.Node])
 	o.Sources = finder.terms.leadersDuring(read, good, o.firstBad)
 	if old := finder.terms.unresignedPreviousTerm(read, good); old != nil && old.Resigned != nil {
-		o.Sources = append(o.Sources, old.Node) // it still took itself for the leader
+		o.Sources = append(o.Sources, old.Node) // the old leader had not resigned yet
 	}
 	if old, takeover := finder.terms.previousLeader(read, good); old != "" && finder.writeOf(from, r.Op, takeover) == nil {
-		o.Sources = append(o.Sources, old) // the value that is gone was written under it
+		o.Sources = append(o.Sources, old) // the vanished value was written under the old leader
 	}
 	o.messagesFrom = min(good, finder.earliestLateMessage(r))
 	return o.Candidates(finder.faults)
 }
 
-// earliestLateMessage returns from when a late message can have set a node back to the value of a read. Such a
-// message has that value, so it may have been sent at any time since that was written.
+// earliestLateMessage returns the earliest position at which a delayed message could have been sent
+// that set a node back to the value of a read. Such a message carries the old value, so it may have
+// been sent at any time since that value was written. The result is -1 if that write is not known,
+// and histories.Open if no such message is possible.
 func (finder *originFinder) earliestLateMessage(r *WrongRead) int32 {
 	if !finder.hasMessageFaults || !finder.hasRegisters {
 		return histories.Open
@@ -260,13 +277,16 @@ func (finder *originFinder) earliestLateMessage(r *WrongRead) int32 {
 	return -1
 }
 
-// causesOfLag returns the candidates for a node that has just been seen to miss a write. last is its read
-// of that register before. unwatched is set if nobody has asked it for a while, so that it may also have
-// had the write, and gone back.
+// causesOfLag returns the candidates for a node that has just been seen to miss a write. last is
+// the node's previous read of that register. mayHaveGoneBack is set if the node has not been read
+// for a while, so that it may have had the write and dropped it again unobserved.
 //
-// A right answer shows that the node was well if it is about that register, or came before the write.
-// A later one about another register does not, since that may not have changed. The wrong answer shows
-// something too: the node still got the value that it returned.
+// The last good observation is the latest of these:
+//
+//   - a right read of any register before the missed write. A later read of another register shows
+//     nothing, since that register may not have changed;
+//   - the previous read of this register, if it was right;
+//   - the write of the stale value itself, since the node did receive that write.
 func (finder *originFinder) causesOfLag(r *WrongRead, last observedRead, node *nodeReads, mayHaveGoneBack bool) []*recorded.Fault {
 	read := &finder.h.Operations[r.Op]
 	missed := &finder.h.Operations[r.Missed]
@@ -294,8 +314,9 @@ func (finder *originFinder) causesOfLag(r *WrongRead, last observedRead, node *n
 	return slices.DeleteFunc(o.Candidates(finder.faults), func(f *recorded.Fault) bool { return finder.hasHealedUnrecorded(f, r) })
 }
 
-// hasHealedUnrecorded reports whether a partition without an end must have healed before a read: the node
-// that it cut off returned a write that was made at another node long after the partition began.
+// hasHealedUnrecorded reports whether a partition whose end is not recorded must have healed before
+// a read. It must have if the node that it cut off returned a write which the other side accepted
+// long after the partition began.
 func (finder *originFinder) hasHealedUnrecorded(f *recorded.Fault, r *WrongRead) bool {
 	read := &finder.h.Operations[r.Op]
 	if !finder.hasRegisters || f.Stop != histories.Open || !f.Traits.Any(histories.Cuts) || !f.Hits(finder.h.Nodes[read.Node]) {
@@ -305,9 +326,9 @@ func (finder *originFinder) hasHealedUnrecorded(f *recorded.Fault, r *WrongRead)
 	return write != nil && write.Node != 0 && !f.Hits(finder.h.Nodes[write.Node]) && write.Call > f.From+f.Beginning+episodeGap
 }
 
-// sourcesOfWrite returns the nodes from which a write should have reached the node of a read: the leaders.
-// The node that acknowledged it may only have passed it on. It counts if no leader is known, or if it
-// may still have taken itself for one.
+// sourcesOfWrite returns the nodes that should have replicated the missed write to the node of a read.
+// These are the leaders. The node that acknowledged the write may only have forwarded it, so that node
+// is included only if no leader is known, or if it is a former leader that had not resigned.
 func (finder *originFinder) sourcesOfWrite(r *WrongRead) []string {
 	read := &finder.h.Operations[r.Op]
 	write := &finder.h.Operations[r.Missed]
@@ -326,8 +347,8 @@ func (finder *originFinder) sourcesOfWrite(r *WrongRead) []string {
 	return nodes
 }
 
-// formerLeaderStillFollowed returns the former leader, if the node of a read is not known to have received anything
-// since that was replaced. It may not have found the successor yet. Otherwise it returns "".
+// formerLeaderStillFollowed returns the former leader if the node of a read may not have found the new leader
+// yet, because it is not known to have received any write since the takeover. Otherwise it returns "".
 func (finder *originFinder) formerLeaderStillFollowed(r *WrongRead, node *nodeReads) string {
 	read := &finder.h.Operations[r.Op]
 	old, takeover := finder.terms.previousLeader(read, finder.h.Operations[r.Missed].Invoked)
@@ -337,8 +358,8 @@ func (finder *originFinder) formerLeaderStillFollowed(r *WrongRead, node *nodeRe
 	return old
 }
 
-// writeOf returns the last write of the value that a read returned, or nil. It looks back from the operation with the
-// index fromOp, and only at writes that began after a position.
+// writeOf returns the last write of the value that a read returned, or nil. It searches backwards
+// from the operation with the index fromOp, and ignores writes that began at or before afterPosition.
 func (finder *originFinder) writeOf(read *histories.Operation, fromOp, afterPosition int32) *histories.Operation {
 	write := finder.index.Register(written.Key(read.Key)).LastWriteOf(read.Result, finder.h.Operations[fromOp].Invoked)
 	if write == nil || write.Invoked <= afterPosition {

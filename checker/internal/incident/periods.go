@@ -10,39 +10,52 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file groups wrong reads into episodes.
+// This file groups wrong reads into episodes, so that a report can say "from 8 s to 10 s, b served
+// 500 stale reads" in place of listing them. Reads belong together if they are at the same node and
+// read path, are wrong in the same way, and are close in time or share a possible cause.
+//
+// The candidates of a read are the injected faults that may be its cause, and its origin is the
+// point at which its node went wrong (origins.go). A term is the time during which one node led.
+// Stranded writes are writes that a leader accepted and its successor never received (stranded.go).
+// A leaders.Blame says whether a deposed leader served a read.
 
-// Period is an episode while its reads are collected.
+// Period is an episode together with the details that are needed to build and describe it.
 type Period struct {
 	Episode
 	VersionsBehind  int
 	AnsweredAfterMS *float64 // as in checker.Episode
 	// Evidence is what shows that a deposed leader still acted as leader at its last read.
 	Evidence leaders.Evidence
-	// Assumes is what it takes to call the node a deposed leader for one of the reads, or to clear it for all of them.
+	// Assumes has the assumptions that are needed to call the node a deposed leader, or to rule that out.
 	Assumes leaders.Assumptions
-	// Stalest is its stalest read, and Contradictory has its first contradictory ones.
+	// Stalest is the read with the greatest lag. Contradictory has the operation indexes of the
+	// first contradictory reads.
 	Stalest       order.StaleRead
 	Contradictory []int32
 
 	// These are FromMS, ToMS and AnsweredAfterMS in nanoseconds.
 	from, to, answeredAfter int64
-	// lostTerm is the term in which the node was deposed or left stranded writes, or nil. takeover ended that term.
+	// lostTerm is the term in which the node was deposed or left stranded writes, or nil. takeover
+	// is when its successor took over.
 	lostTerm *leaders.Term
 	takeover histories.Moment
-	// lastOpen is the last read that may have been a deposed leader's, or nil. doubt says why that is open.
+	// lastOpen is the last read for which the history cannot decide whether a deposed leader served
+	// it, or nil. doubt says which evidence is missing.
 	lastOpen *histories.Operation
 	doubt    leaders.Doubt
-	// origin is the origin of the first read, and setbacks has the origin of each read with which the node went back.
+	// origin is the origin of the first read. setbacks has an origin for each time that the node
+	// went back to an older value.
 	origin   *origin
 	setbacks []*origin
-	// lackingNodes has the nodes that lacked the node's stranded writes, if the period is about such writes.
+	// lackingNodes is set if the period is about stranded writes. It has the nodes that lacked them.
 	lackingNodes []string
-	// namedFormerLeader is set if a stale value of the model Leadership had another leader than the value that it missed.
+	// namedFormerLeader is for the model Leadership, whose values name leaders. It is set if a
+	// stale value named a different leader from the newer value, and not just an older epoch.
 	namedFormerLeader bool
-	// staysWrong is set if the node did not recover from some contradiction on this path, in this period or a later one.
+	// staysWrong is set if the node never recovered from some contradiction on this path, in this
+	// period or a later one.
 	staysWrong bool
-	// wasJustElected is set if the node took over when the period began.
+	// wasJustElected is set if the node became leader at about the time when the period began.
 	wasJustElected bool
 }
 
@@ -50,17 +63,17 @@ type Period struct {
 type periodKey struct {
 	node, path          int16
 	deposed, hasNoCause bool
-	ledKey              histories.Value // by a deposed leader
+	ledKey              histories.Value // the key that a deposed leader had led
 	doubt               leaders.Doubt
-	strandedTerm        *leaders.Term // whose stranded writes the reads lack
-	// Answers that contradict earlier ones are apart from lag, and from those with other candidates.
+	strandedTerm        *leaders.Term // the term whose stranded writes the reads lack
+	// Contradictory reads are kept apart from lag, and from contradictory reads with other candidates.
 	contradicts                   bool
-	firstCandidate, lastCandidate *recorded.Fault // of the candidates
+	firstCandidate, lastCandidate *recorded.Fault
 }
 
 type nodeAndPath struct{ node, path string }
 
-// periodGrouper puts the wrong reads of a history into periods.
+// periodGrouper puts the wrong reads of a history into periods. open has the latest period of each key.
 type periodGrouper struct {
 	*Cluster
 	timeline *leaders.Timeline
@@ -69,7 +82,7 @@ type periodGrouper struct {
 	periods  []*Period
 }
 
-// Periods groups reads, and returns the worst group first.
+// Periods groups the result of WrongReads into periods, and returns the worst period first.
 func (c *Cluster) Periods(reads []WrongRead) []*Period {
 	if len(reads) == 0 {
 		return nil
@@ -82,20 +95,24 @@ func (c *Cluster) Periods(reads []WrongRead) []*Period {
 	}
 	for _, r := range reads {
 		blame := timeline.Blamer.Blame(&c.History.Operations[r.Op], &c.History.Operations[r.Missed])
-		// MissingTakeover may mean only that another node knew more than the leader. Stranded writes explain that too.
+		// The doubt MissingTakeover may mean only that another node knew more than the leader.
+		// Stranded writes explain that too, so they are tried first.
 		mayBeDeposed := !blame.IsCleared() && blame.Doubt.Missing != leaders.MissingTakeover
 		if mayBeDeposed || !g.addStranded(r, blame) {
 			g.addRead(r, blame)
 		}
 	}
-	lastUnrecovered := map[nodeAndPath]int{} // the position of the last contradictory read after which a key stayed wrong
+	// For each node and path, find the position of the last contradictory read after which a key stayed wrong.
+	lastUnrecovered := map[nodeAndPath]int{}
 	for _, r := range reads {
 		if r.contradictory && r.stale && !r.origin.hasCaughtUp {
 			read := &c.History.Operations[r.Op]
 			lastUnrecovered[nodeAndPath{c.History.Nodes[read.Node], c.History.Paths[read.Path]}] = int(read.Completed)
 		}
 	}
-	takeovers := map[*leaders.Term]histories.Moment{} // the earliest bound that any period has found
+	// Periods on different paths may be about the same takeover. All get the earliest bound that
+	// any has found.
+	takeovers := map[*leaders.Term]histories.Moment{}
 	for _, p := range g.periods {
 		if known, ok := takeovers[p.lostTerm]; !ok || p.takeover.Position < known.Position {
 			takeovers[p.lostTerm] = p.takeover
@@ -113,7 +130,7 @@ func (c *Cluster) Periods(reads []WrongRead) []*Period {
 	return g.periods
 }
 
-// beginPeriod opens a period of a node with the operation that it first showed.
+// beginPeriod opens a new period of a node. first is the operation with which the period begins.
 func (g *periodGrouper) beginPeriod(key periodKey, node string, first *histories.Operation, r WrongRead) *Period {
 	p := &Period{
 		Episode: Episode{Node: node, Path: g.History.Paths[key.path], FirstEvent: int(first.Completed)},
@@ -124,8 +141,9 @@ func (g *periodGrouper) beginPeriod(key periodKey, node string, first *histories
 	return p
 }
 
-// addStranded adds a read to the period of an old leader, if it lacks only that one's stranded writes.
-// The read may be contradictory too, since the successor goes on to show newer writes to other keys.
+// addStranded handles a read that is stale only because it lacks an old leader's stranded writes.
+// The old leader is to blame for that, so the read is added to the old leader's period. The read
+// may also be contradictory, since the successor goes on to show newer writes to other keys.
 func (g *periodGrouper) addStranded(r WrongRead, blame leaders.Blame) (added bool) {
 	if g.stranded == nil || !r.stale {
 		return false
@@ -152,7 +170,7 @@ func (g *periodGrouper) addStranded(r WrongRead, blame leaders.Blame) (added boo
 	return true
 }
 
-// addRead adds a read to a period of its own node.
+// addRead adds a read to a period of the node that served it, and opens a new period if necessary.
 func (g *periodGrouper) addRead(r WrongRead, blame leaders.Blame) {
 	h := g.History
 	read := &h.Operations[r.Op]
@@ -160,6 +178,7 @@ func (g *periodGrouper) addRead(r WrongRead, blame leaders.Blame) {
 	node := h.Nodes[read.Node]
 	scopes := g.timeline.Scopes
 	lostTerm := blame.Deposed
+	// The read's value was out of date from the time since, which is at the position outdated.
 	since := min(missed.Return, read.Call)
 	outdated := min(missed.Completed, read.Invoked)
 	candidates := r.origin.candidates
@@ -190,14 +209,16 @@ func (g *periodGrouper) addRead(r WrongRead, blame leaders.Blame) {
 		}
 	}
 	if lostTerm != nil {
-		// A takeover is noticed late. It came before the stale read, and before the successor's write.
+		// A takeover is recorded late. It must have come before the stale read, and before the
+		// successor's write.
 		p.boundTakeoverBy(read)
 		if h.Nodes[missed.Node] == lostTerm.ReplacedBy.Node && g.Roles.Writes(missed) && g.timeline.Blamer.WasReplaced(lostTerm, missed) {
 			p.boundTakeoverBy(missed)
 		}
 	}
 	p.Evidence = blame.Evidence
-	// To clear a node takes the assumptions of all its reads. To accuse it, the read that assumes least is enough.
+	// To rule out a deposed leader, the assumptions of all reads are needed. To show one, a single
+	// read is enough, so the read with the fewest assumptions is used.
 	if lostTerm == nil {
 		p.Assumes |= blame.Assumes
 	} else if leaders.Fewer(blame.Assumes, p.Assumes) {
@@ -218,8 +239,9 @@ func (g *periodGrouper) addRead(r WrongRead, blame leaders.Blame) {
 	p.namedFormerLeader = p.namedFormerLeader || (g.ValuesAreLeaders && r.stale && namedLeader(h, read) != namedLeader(h, missed))
 }
 
-// isContinuedBy reports whether a read belongs to the period. The read's answer has been outdated
-// since a time and position. lost is as in a period, and candidates are those of the read.
+// isContinuedBy reports whether a read belongs to the period. since and outdated are the time and
+// the position from which the read's value was out of date. lost is the term in which the node was
+// deposed, or nil. candidates are the faults that may have caused the read.
 func (p *Period) isContinuedBy(since int64, outdated int32, lostTerm *leaders.Term, candidates []*recorded.Fault) bool {
 	hits := func(f *recorded.Fault) bool { return f.Hits(p.Node) }
 	shared := func(f *recorded.Fault) bool { return slices.Contains(p.origin.candidates, f) }
@@ -227,27 +249,28 @@ func (p *Period) isContinuedBy(since int64, outdated int32, lostTerm *leaders.Te
 	case lostTerm != nil:
 		return lostTerm == p.lostTerm
 	case slices.ContainsFunc(candidates, func(f *recorded.Fault) bool { return hits(f) && shared(f) }):
-		return true // one fault of the node makes one episode, however seldom the node is asked
+		return true // one fault of the node makes one episode, however seldom the node is read
 	case len(candidates) == 0 || slices.ContainsFunc(candidates, shared):
 		return since <= p.to+episodeGap
 	}
-	// One fault has followed another. They make one episode if the node had not caught up in between, and if both
-	// faults hit the node or neither did.
+	// One fault has followed another. They make one episode if the node had not caught up in
+	// between, and if both faults hit the node or neither did.
 	hitAlike := slices.ContainsFunc(candidates, hits) == slices.ContainsFunc(p.origin.candidates, hits)
 	return hitAlike && int(outdated) < p.LastEvent
 }
 
-// caughtUpAgain reports whether the node caught up on everything on which it went back, and on all other keys.
+// caughtUpAgain reports whether the node recovered from each of its setbacks, and stayed wrong on no key.
 func (p *Period) caughtUpAgain() bool {
 	return !p.staysWrong && !slices.ContainsFunc(p.setbacks, func(o *origin) bool { return !o.hasCaughtUp })
 }
 
+// boundTakeoverBy records that the takeover happened before an operation returned.
 func (p *Period) boundTakeoverBy(op *histories.Operation) {
 	p.takeover.Latest = min(p.takeover.Latest, op.Return)
 	p.takeover.Position = min(p.takeover.Position, op.Completed)
 }
 
-// countRead adds a read to the numbers of a period.
+// countRead adds a read to the counts and the maxima of the period.
 func (p *Period) countRead(r WrongRead, h *histories.History) {
 	if r.contradictory {
 		p.ContradictoryReads++
@@ -276,12 +299,13 @@ func (p *Period) extendTo(op *histories.Operation) {
 	p.LastEvent = max(p.LastEvent, int(op.Completed))
 }
 
-// classify sets what episodes are ranked by.
+// classify sets the fields by which WorseFirst ranks episodes, once all reads have been added.
 func (p *Period) classify() {
 	p.FromMS = words.KnownMS(p.from)
 	p.ToMS = words.KnownMS(p.to)
 	p.StalenessMS = words.KnownMS(p.Stalest.Lag)
-	// Staleness is measured to the request. The time to the answer is worth telling only if it is much longer.
+	// Staleness is measured up to the start of a read. The time up to its response is reported only
+	// if it is much longer.
 	if lag := p.Stalest.Lag; p.answeredAfter > lag+max(2*recorded.Reaction, lag/2) {
 		p.AnsweredAfterMS = words.KnownMS(p.answeredAfter)
 	}

@@ -11,7 +11,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A possibleLoss is a read that lacks acknowledged writes, after which its node never shows that it got them:
+// A possibleLoss is a read that lacks acknowledged writes, after which its node never shows that it
+// received them. Here b never shows the 2:
 //
 //	write 1 at a
 //	write 2 at a
@@ -19,22 +20,27 @@ import (
 //	write 3
 //	read 3 at b
 //
-// Most lapses are harmless: b is a follower that lags, and 2 was overwritten before anybody asked again. But if a was
-// killed and b took the write of 3, then 2 may never have left a. This file finds the lapses of each kind of object, and
-// lapse_doubts.go tells the two cases apart.
+// Usually that is harmless: b is a follower that lags, and 2 was overwritten before b was read
+// again. But if a was killed and b accepted the write of 3, then 2 may never have left a. This file
+// finds such reads of registers, sets, lists and counters for LossSearch. classifyWrites, in
+// loss_doubts.go, then tells lag from loss.
+//
+// A path is a way to read, such as a local read or a quorum read. A term is the time during which
+// one node led. A position is the index of an event in the history.
 type possibleLoss struct {
 	read *histories.Operation
-	// lacked are the writes that the read lacks, in order of invocation. Not all of them were acknowledged before it.
+	// lacked are the writes that the read lacks, in order of invocation. The list may include
+	// writes that had not been acknowledged when the read began.
 	lacked []written.Entry
-	// nextWrite is the write with which the key went on, or nil.
+	// nextWrite is the write that the key continued with (the write of 3 above), or nil.
 	nextWrite *histories.Operation
-	// readsWith returns the reads that show that their node had the nth of the lacked writes.
+	// readsWith returns the reads, at any node, which show that their node had lacked[n].
 	readsWith func(n int) []*histories.Operation
-	// isOfSum is set for a counter, whose read lacks only some of the writes, and does not show which.
+	// isOfSum is set for a counter. Its read lacks only some of the writes, and does not show which.
 	isOfSum bool
 }
 
-// lossFinder adds the lapses of a history to an ApparentLoss.
+// lossFinder searches a history for possible losses, one key at a time, and collects the result.
 type lossFinder struct {
 	LossSearch
 	faults           []recorded.Fault
@@ -42,9 +48,9 @@ type lossFinder struct {
 	scopes           *leaders.Scopes
 	onlyLeadersWrite bool
 	result           ApparentLoss
-	// versionsAreGlobal has the answer of hasGlobalVersions, or is nil until that is needed.
+	// versionsAreGlobal caches the result of hasGlobalVersions. It is nil until first needed.
 	versionsAreGlobal *bool
-	// isCacheByPath has the answers of isCache by path, or is nil until the first is needed.
+	// isCacheByPath caches the results of isCache. It is nil until first needed.
 	isCacheByPath []bool
 
 	// The other fields are about the key that is being searched.
@@ -71,8 +77,9 @@ func (f *lossFinder) searchKey(key written.Key) {
 	}
 }
 
-// isOnlyLagOfFollowers is a quick test for the usual case. Without a fault or a change of leader, nothing puts a write at
-// risk, and only a node that may lead can raise a doubt by lacking one.
+// isOnlyLagOfFollowers reports whether the search of a register can be skipped, as it can in most
+// healthy histories. Without a fault or a change of leader, a missing write is suspicious only at a
+// node that may be the leader. So it is enough to check that no such node served a stale read.
 func (f *lossFinder) isOnlyLagOfFollowers(register *written.Register) bool {
 	hasOneTerm := f.termAt(f.writes[0].Operation) == len(f.keyTerms)-1 && len(f.keyTerms) <= 1
 	if len(f.faults) > 0 || !hasOneTerm {
@@ -102,7 +109,9 @@ type lastRead struct {
 	state written.State
 }
 
-// searchRegister examines the last read of each state at each node and path, once under each leader.
+// searchRegister looks for possible losses in a register. A node may return one value many times,
+// and its last such read lacks the most writes. So for each node and path, only the last read of
+// each value is examined, once in each term.
 func (f *lossFinder) searchRegister(register *written.Register) {
 	readsByWrite := sync.OnceValue(func() map[*written.Write][]*histories.Operation {
 		all := map[*written.Write][]*histories.Operation{}
@@ -112,14 +121,15 @@ func (f *lossFinder) searchRegister(register *written.Register) {
 		}
 		return all
 	})
-	// Without nodes, the reads of one stuck replica alternate with fresh reads. One explanation serves for all of them.
+	// If the history names no nodes, the reads of one stuck replica alternate with fresh reads, so
+	// each of them looks like a last read. Once one has been explained as lag, the others are skipped.
 	type stateAtNode struct {
 		node  int16
 		term  int
 		write *written.Write
 	}
 	explained := map[stateAtNode]bool{}
-	// next is the write of the next state that is read at the same node and path. It may be nil.
+	// next is the write of the next value that the same node returned on the same path, or nil.
 	examine := func(last lastRead, next *written.Write) {
 		read := last.Entry
 		old := last.state
@@ -168,8 +178,8 @@ func (f *lossFinder) searchRegister(register *written.Register) {
 	}
 }
 
-// searchCollection examines the last read of a set or list at each node and path. Nothing overwrites an element, so
-// earlier reads do not matter.
+// searchCollection looks for possible losses in a set or list. It examines only the last read at each
+// node and path, because nothing overwrites an element: a node that has received it still shows it.
 func (f *lossFinder) searchCollection() {
 	h := f.History
 	var lastReads []*histories.Operation
@@ -198,6 +208,7 @@ func (f *lossFinder) searchCollection() {
 	}
 }
 
+// elementsOf returns the elements of the current key's set or list that a read returned.
 func (f *lossFinder) elementsOf(read written.Entry) map[histories.Value]bool {
 	data := f.History.Data
 	elements := map[histories.Value]bool{}
@@ -218,8 +229,9 @@ func (f *lossFinder) elementsOf(read written.Entry) map[histories.Value]bool {
 	return elements
 }
 
-// searchCounter examines each node and path whose sum stays short until the end. Any addition since its last complete
-// sum may be the one that it lacks.
+// searchCounter looks for possible losses in a counter. It examines each node and path whose sum
+// falls short at some point and is never complete again. Any addition between its last complete sum
+// and its first short sum may be the one that it lacks.
 func (f *lossFinder) searchCounter() {
 	var lapses []possibleLoss
 	var completeReads []*histories.Operation
@@ -243,12 +255,13 @@ func (f *lossFinder) searchCounter() {
 	}
 }
 
-// minFreshSums is how many sums in a row must be large enough to count as complete in a busy history. In a single
-// sum, an addition that is under way can make up for one that is lost.
+// minFreshSums is how many reads in a row must return a large enough sum to count as complete, if
+// they overlap with additions. One read is not enough, because an addition that is still under way
+// can make up for one that is lost.
 const minFreshSums = 16
 
-// findShortSums returns the last of some reads that had every addition, and the first and last stale read after it. Each
-// is nil if there is none.
+// findShortSums takes the reads of a counter at one node and path. It returns the last read that had
+// every addition, and the first and the last stale read after that. Each is nil if there is none.
 func (f *lossFinder) findShortSums(reads []written.Entry) (complete, firstShort, lastShort *histories.Operation) {
 	fresh := 0
 	for _, read := range slices.Backward(reads) {
@@ -310,7 +323,8 @@ func firstAcknowledged(writes []written.Entry) *histories.Operation {
 	return nil
 }
 
-// lastWriteIfAt returns the last acknowledged write of the key if a node took it, and otherwise nil.
+// lastWriteIfAt returns the last acknowledged write of the key if it was sent to the given node,
+// and otherwise nil.
 func (f *lossFinder) lastWriteIfAt(node int16) *histories.Operation {
 	for _, write := range slices.Backward(f.writes) {
 		switch {

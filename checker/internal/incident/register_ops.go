@@ -5,15 +5,19 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// registerOps is the successful reads and writes of one register, in order of invocation.
+// registerOps has the successful reads and writes of one register, each in order of invocation. The
+// searches for lost and rolled-back writes (setbacks.go, replay.go, stranded.go) use it to compare
+// the values that different nodes returned.
 type registerOps struct {
 	*written.Register
 	reads, writes []opWithValue
-	// oldestValues has, for each read, the two oldest values that it or a later read returned.
+	// oldestValues has, for each read, the two oldest values that this read or a later one
+	// returned. It is nil until computeOldestValues is called.
 	oldestValues [][2]written.State
 }
 
-// opWithValue is an operation, and the value that it wrote or returned.
+// opWithValue is an operation, and the value that it wrote or returned. A written.State identifies
+// a value by the write that produced it, and says when that write began and when it was known.
 type opWithValue struct {
 	*histories.Operation
 	value written.State
@@ -44,7 +48,7 @@ func (k *registerOps) stateOf(op *histories.Operation) written.State {
 	return k.StateReadBy(written.Entry{Operation: op, Datum: op.Result})
 }
 
-// cachedRegisterOps returns a function that gives the story of a key, and makes each only once.
+// cachedRegisterOps returns a function that builds the registerOps of a key on first use.
 func cachedRegisterOps(index *written.Index) func(key int32) *registerOps {
 	stories := map[int32]*registerOps{}
 	return func(key int32) *registerOps {

@@ -10,7 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A replica that replays its log after a restart goes back for a moment, although nothing is lost:
+// A replica that replays its log after a restart briefly returns old values, although nothing is lost:
 //
 //	write 1 at a
 //	write 2 at a
@@ -20,11 +20,16 @@ import (
 //	write 3 at a
 //	read 3 at b
 //
-// The 2 is never read again. But a had it, no fault took it from a, and a never went back. This file
-// finds such a node. That changes only what is said about a history, and never its verdict.
+// The 2 is never read again, so it looks lost. But a had it, no fault took it from a, and a never
+// went back. This file finds such a node. That suppresses the warning about lost writes
+// (setbacks.go) and adds a sentence to the episode. It never changes whether a promise was kept.
+//
+// Values are compared by positions, which are indexes of events in the history. A value's Begun is
+// where its write began, and its Known is where that write was known to have taken effect. So x is
+// older than y if x.Known < y.Begun.
 
-// restartBefore returns the last fault that restarted the node of a read, since a position and before
-// the read ended. It returns nil if there is none.
+// restartBefore returns the last fault that killed the node of a read between the position since
+// and the end of the read, or nil.
 func restartBefore(h *histories.History, faults []recorded.Fault, since int32, read *histories.Operation) *recorded.Fault {
 	node := h.Nodes[read.Node]
 	o := OnsetBetween(since, read.Completed, node)
@@ -44,7 +49,8 @@ func (k *registerOps) nodeThatKeptWrites(h *histories.History, faults []recorded
 	if restart == nil {
 		return ""
 	}
-	// A value will do if it is newer than the old one, and not older than the last write before the restart.
+	// A node has kept the writes if its value is newer than the stale value, and not older than the
+	// last write that was acknowledged before the restart.
 	newest := int32(-1)
 	for _, write := range slices.Backward(k.writes[:countInvokedBefore(k.writes, restart.Start)]) {
 		if write.Completed < restart.Start {
@@ -62,10 +68,10 @@ func (k *registerOps) nodeThatKeptWrites(h *histories.History, faults []recorded
 		}
 	}
 	if slices.Contains(terms.leadersDuring(read, read.Invoked, read.Completed), h.Nodes[read.Node]) {
-		return "" // the others will follow it
+		return "" // the restarted node leads, so the other nodes will adopt its state
 	}
-	// Otherwise a node will do that last showed such a value, if it did not go back at its next read, and no fault can
-	// have taken the value from it.
+	// Otherwise, look for a node whose last read or write showed such a value. It counts if it did
+	// not go back at its next read, and no fault can have taken the value from it.
 	for _, ops := range [][]opWithValue{k.reads, k.writes} {
 		for node, s := range firstAtEachNode(slices.Backward(ops[:countInvokedBefore(ops, read.Completed)]), len(h.Nodes)) {
 			if s == nil || int16(node) == read.Node || !kept(s.value) {
@@ -83,19 +89,19 @@ func (k *registerOps) nodeThatKeptWrites(h *histories.History, faults []recorded
 	return ""
 }
 
-// mayCostWrites reports whether a fault may leave a target without writes that it had.
+// mayCostWrites reports whether a fault may make one of its targets lose writes.
 func mayCostWrites(f *recorded.Fault) bool { return f.MayKill() || f.Traits.Any(histories.Cuts) }
 
-// countInvokedBefore counts the steps that began before a position.
+// countInvokedBefore counts the operations that began before a position.
 func countInvokedBefore(ops []opWithValue, position int32) int {
 	return sort.Search(len(ops), func(i int) bool { return ops[i].Invoked >= position })
 }
 
-// maxOpsSearched is how many operations are searched for one that should be close.
+// maxOpsSearched limits searches for an operation that should be nearby, to keep long histories fast.
 const maxOpsSearched = 1000
 
-// firstAtEachNode returns the first of some steps at each node, by its index. It has nil for a node
-// without one.
+// firstAtEachNode returns the first of the given operations at each node, indexed by node. The
+// entry is nil for a node that has none among the first maxOpsSearched.
 func firstAtEachNode(ops iter.Seq2[int, opWithValue], nodes int) []*opWithValue {
 	first := make([]*opWithValue, nodes)
 	seen := 0
@@ -111,7 +117,8 @@ func firstAtEachNode(ops iter.Seq2[int, opWithValue], nodes int) []*opWithValue 
 	return first
 }
 
-// replayText says that the node of a period only replayed its log, or is empty.
+// replayText returns a sentence that says that the node of a period went back only because it
+// replayed its log. It returns "" if the history does not suggest that.
 func (c *Cluster) replayText(p *Period) string {
 	if len(p.setbacks) == 0 || p.Kind != Contradiction || c.ValuesAreLeaders || !p.caughtUpAgain() {
 		return ""

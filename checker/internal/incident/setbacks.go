@@ -9,16 +9,17 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A write to a register counts as lost only if the history proves that. Often it cannot,
-// since the next write replaces the value before every node was asked. This file finds what a loss
-// looks like until then:
+// A write to a register counts as lost only if the history proves that. Often it cannot, since the
+// next write replaces the value before every node has been read. This file finds setbacks, reads
+// that go back to an older value, which look like a loss. All of these must hold:
 //
-//   - after a fault has begun, a node or a client goes back from a newer value to an older one,
-//   - none of the writes that were acknowledged in between is ever read again,
-//   - no other old value appears, unlike on a node that replays its log,
-//   - the node that acknowledged them has not simply gone on, unlike beside a replica that lags,
-//   - if the node had restarted, no other is known to have kept the writes (see replay.go), and
-//   - once a later write has been read, the older value is gone too, unlike on a node that is stuck.
+//   - after a fault has begun, a node or a client goes back from a newer value to an older one;
+//   - none of the writes that were acknowledged in between is ever read again;
+//   - no other old value appears, as it would on a node that replays its log;
+//   - the node that acknowledged the writes has not simply carried on, as it would if only a
+//     replica had gone back;
+//   - if the node had restarted, no other node is known to have kept the writes (see replay.go);
+//   - once a later write has been read, the older value is gone too, which rules out a stuck node.
 //
 // Here the writes of 2 and 3 appear to be lost:
 //
@@ -31,12 +32,17 @@ import (
 //	write 4 at a
 //	read 4 at b
 //
-// That is no proof, since a may have held 3 until the write of 4. So it gives only a warning, and
-// never changes whether a promise was kept. The warning also counts the writes of lapses.go.
+// That is no proof, since a may have held 3 until the write of 4. So LossSearch reports these writes
+// only as an apparent loss, which never changes whether the required consistency level was met.
+//
+// Values are compared by positions, which are indexes of events in the history. A value's Begun is
+// where its write began, Known is where that write was known to have taken effect, and LastRead is
+// where its last read began.
 
-// lastingSetbacks returns the setbacks that look like losses. On a path that keeps its promise, clients
-// may go back whenever they change nodes. There a setback counts only if a node went back, or if a node
-// that was cut off had the newer value and the one without it went on to take the writes.
+// lastingSetbacks returns the setbacks that look like losses. brokePromise says whether a read path,
+// such as local reads, violated its required consistency level. On a path that did not, clients may be
+// allowed to go back whenever they change nodes. There a setback counts only if one node went back, or
+// if a cut-off node had accepted the newer value and the node without it accepted the next write.
 func lastingSetbacks(h *histories.History, index *written.Index, faults []recorded.Fault, brokePromise func(path string) bool) (all []Setback) {
 	if brokePromise == nil || len(faults) == 0 {
 		return nil
@@ -66,9 +72,9 @@ func lastingSetbacks(h *histories.History, index *written.Index, faults []record
 	return all
 }
 
-// writerKeptWrites reports whether a setback concerns only a replica. Another node acknowledged the last of
-// the writes and also the next one, and never went back. In between, it was not cut off, no node was
-// killed, and no leader changed.
+// writerKeptWrites reports whether a setback concerns only a replica. That is the case if another node
+// acknowledged both the last undone write and a later write, and never went back. Between these two
+// writes, no fault may have hit that node or killed any node, and the leader must not have changed.
 func (k *registerOps) writerKeptWrites(h *histories.History, faults []recorded.Fault, terms termsByKey, s Setback) bool {
 	last := s.writes[len(s.writes)-1]
 	writer := last.Node
@@ -93,19 +99,21 @@ func (k *registerOps) writerKeptWrites(h *histories.History, faults []recorded.F
 	return !slices.ContainsFunc(faults, mayHaveCostIt) && !slices.ContainsFunc(sinceLast, wentBack)
 }
 
-// Setback is a read that returned an older value than the read from, and the writes that it undid.
+// Setback is a read that returned an older value than the earlier read From. writes are the
+// acknowledged writes that it undid.
 type Setback struct {
 	From, Read *histories.Operation
 	writes     []*histories.Operation
 }
 
-// lastReadTable has the last read of each client, or of each pair of node and path, by its number. Small numbers avoid the map.
+// lastReadTable maps the number of a client, or of a pair of node and path, to its last read. It is
+// consulted for every read, so small numbers use an array in place of the map.
 type lastReadTable struct {
 	few  [128]*opWithValue
 	more map[int32]*opWithValue
 }
 
-// swap notes a read, and returns the one before it, or nil. It ignores negative numbers.
+// swap stores a read under the number n, and returns the previous one, or nil. It ignores a negative n.
 func (l *lastReadTable) swap(n int32, read *opWithValue) (last *opWithValue) {
 	switch {
 	case n < 0:
@@ -121,7 +129,8 @@ func (l *lastReadTable) swap(n int32, read *opWithValue) (last *opWithValue) {
 	return last
 }
 
-// firstSetbacks returns the first setback to each value, among the reads that count.
+// firstSetbacks considers the first eligible setback to each value, and returns the ones that undo
+// writes for good. It compares each read with the previous read at its node, and by its client.
 func (k *registerOps) firstSetbacks(h *histories.History, isEligible func(from, read *opWithValue) bool) (all []Setback) {
 	tried := map[*written.Write]bool{}
 	var atNode, ofClient lastReadTable
@@ -150,8 +159,8 @@ func (k *registerOps) firstSetbacks(h *histories.History, isEligible func(from, 
 	return all
 }
 
-// undoneWrites returns the writes that are newer than old and were acknowledged before a read. It
-// returns none if one of them was read after it.
+// undoneWrites returns the writes that are newer than the write old, and were acknowledged before a
+// read began. It returns nil if any of them is returned by a later read.
 func (k *registerOps) undoneWrites(old, read *histories.Operation) (writes []*histories.Operation) {
 	first := sort.Search(len(k.writes), func(i int) bool { return old.Precedes(k.writes[i].Operation) })
 	for _, write := range k.writes[first:] {
@@ -168,8 +177,8 @@ func (k *registerOps) undoneWrites(old, read *histories.Operation) (writes []*hi
 	return writes
 }
 
-// looksLikeReplay reports whether a value other than old, and older than that of from, was returned
-// after from. After the writes of 1, 2 and 3, a node that returns 3, 1, 2 may be replaying its log.
+// looksLikeReplay reports whether a second outdated value, besides old, was returned after the read
+// from. After writes of 1, 2 and 3, a node that returns 3, 1, 2 may be replaying its log.
 func (k *registerOps) looksLikeReplay(from *opWithValue, old written.State) bool {
 	if k.oldestValues == nil {
 		k.computeOldestValues()

@@ -13,8 +13,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/english"
 )
 
-// A leader that is being replaced may take writes that its successor never gets. This file calls them
-// stranded. They make the reads of all other nodes stale, although these have the value that lasts:
+// A leader that is being replaced may accept writes that its successor never receives. This file calls them
+// stranded. They make the reads of all other nodes stale, although these nodes have the value that survives:
 //
 //	a leads, and is cut off
 //	write 2 at a    acknowledged, or of unknown outcome
@@ -23,15 +23,21 @@ import (
 //	read 1 at b     stale, but a is to blame
 //	write 3 at b
 //
-// A write is stranded if no node outside the old leader's side ever returned it or a later write of
-// that leader, and
+// A node shows a write if it acknowledges the write or returns it in a read. A write is stranded if
+// no node outside the old leader's side of the partition ever returned it or a later write of that
+// leader, and one of these conditions holds:
 //
-//   - the leader showed it while it was cut off, and was replaced before the partition healed, or
-//   - the successor still lacked it a moment after it was seen to lead. Without that moment, it may only
-//     be applying its log. With versions the same may be true much later, and a loss shows as a conflict.
+//   - The leader showed the write while it was cut off, and was replaced before the partition
+//     healed.
+//   - The successor still lacked the write recorded.Reaction after it was seen to lead. Before
+//     that, it may still be applying its log. This condition is not used if the history has
+//     versions: a real loss then shows up as two values with one version.
 //
-// That is no proof, since the write may have arrived and been overwritten unseen. So it changes who is
-// blamed, and never a verdict.
+// That is no proof, since the write may have arrived and been overwritten unobserved. So it changes
+// which node an episode blames, and never a verdict.
+//
+// A term is the time during which one node led. Positions are indexes of events in the history. A
+// value's Begun and Known are the positions where its write began and was known to have taken effect.
 
 // strandedWrites are the stranded writes of one term to one register.
 type strandedWrites struct {
@@ -40,7 +46,7 @@ type strandedWrites struct {
 	// side are the nodes that were cut off together with the leader, and the leader itself.
 	side   []string
 	values map[*written.Write]bool
-	// first and last are the operations with which that side first and last showed one of the values.
+	// first and last are the operations in which that side first and last showed one of the values.
 	first, last *histories.Operation
 }
 
@@ -62,8 +68,8 @@ func newStrandedFinder(h *histories.History, timeline *leaders.Timeline, opsOfRe
 	return &strandedFinder{Timeline: timeline, h: h, opsOfRegister: opsOfRegister, hasVersions: hasVersions, cache: map[termAndKey]*strandedWrites{}}
 }
 
-// strandedWritesMissedBy returns the stranded writes that made a read stale. It returns nil if the read missed any
-// other write.
+// strandedWritesMissedBy returns the stranded writes that made a read stale. missed is the operation
+// that first showed a newer value. The result is nil if the read missed any write that is not stranded.
 func (f *strandedFinder) strandedWritesMissedBy(read, missed *histories.Operation) *strandedWrites {
 	if missed.Node == read.Node || missed.Node == 0 || read.Node == 0 {
 		return nil
@@ -72,7 +78,8 @@ func (f *strandedFinder) strandedWritesMissedBy(read, missed *histories.Operatio
 	if term == nil || !term.LostToFault() {
 		return nil
 	}
-	// Long after its fault, the old leader is taken for a follower that passes writes on, unless it still had the role.
+	// Long after its fault, the old leader is assumed to be a follower that forwards writes, unless
+	// it is known to have still acted as leader.
 	isLongAfterFault := missed.Invoked > term.Fault.Stop && missed.Call > term.Fault.To+leaders.LongestElection
 	if isLongAfterFault && !f.Blamer.WasServedIn(term, missed) {
 		return nil
@@ -92,12 +99,12 @@ func (f *strandedFinder) strandedWritesMissedBy(read, missed *histories.Operatio
 	return s
 }
 
-// isOnOldLeadersSide reports whether an operation was at a node on the old leader's side.
 func (s *strandedWrites) isOnOldLeadersSide(h *histories.History, op *histories.Operation) bool {
 	return slices.Contains(s.side, h.Nodes[op.Node])
 }
 
-// strandedIn returns the stranded writes of a term that was lost to a fault. There may be none.
+// strandedIn returns the writes to a key that were stranded in a term which a fault ended. The
+// result is never nil, but its values may be empty.
 func (f *strandedFinder) strandedIn(term *leaders.Term, key int32) *strandedWrites {
 	if s := f.cache[termAndKey{term, key}]; s != nil {
 		return s
@@ -107,6 +114,7 @@ func (f *strandedFinder) strandedIn(term *leaders.Term, key int32) *strandedWrit
 	if term.CutOffUntilReplaced() {
 		s.side = term.Fault.Targets
 	}
+	// Look only as far as the end of the successor's term.
 	end := histories.Open
 	if next := term.ReplacedBy; next.ReplacedBy != nil {
 		end = next.ReplacedBy.Began.Position
@@ -122,7 +130,7 @@ func (f *strandedFinder) strandedIn(term *leaders.Term, key int32) *strandedWrit
 	if first < 0 {
 		return s
 	}
-	// The writes just before these are gone too, if the successor took over without them.
+	// The preceding writes are stranded too, if the successor took over without them.
 	for first > 0 && lackedAfter(takeover.Earliest, shown[first-1], atSuccessor) {
 		first--
 	}
@@ -136,8 +144,9 @@ func (f *strandedFinder) strandedIn(term *leaders.Term, key int32) *strandedWrit
 	return s
 }
 
-// shownOnlyOnItsSide returns the acknowledgements and reads of the old leader's writes that no other
-// side is known to have received, in order of completion. reads are those up to the position end.
+// shownOnlyOnItsSide returns the operations in which the old leader's side showed writes that no
+// other node is known to have received, in order of completion. reads has the register's reads from
+// the beginning of the term up to the position end.
 func (s *strandedWrites) shownOnlyOnItsSide(f *strandedFinder, reads []opWithValue, end int32) []opWithValue {
 	h := f.h
 	term := s.term
@@ -173,21 +182,22 @@ func (s *strandedWrites) shownOnlyOnItsSide(f *strandedFinder, reads []opWithVal
 	return shown
 }
 
-// showedWhileCutOff reports whether a value was both written and shown inside the partition.
+// showedWhileCutOff reports whether a value was both written and shown during a partition that
+// lasted until the leader was replaced.
 func showedWhileCutOff(term *leaders.Term, shown opWithValue) bool {
 	f := term.Fault
 	write := shown.value.Operation
 	return term.CutOffUntilReplaced() && write.Invoked > f.Start && write.Call >= f.From+f.Beginning && shown.Completed < f.Stop
 }
 
-// lackedAfter reports whether the first of some reads after a time returned an older value than one that
-// had been shown.
+// lackedAfter reports whether the first of the reads that began after the time at returned an older
+// value than the operation shown.
 func lackedAfter(at int64, shown opWithValue, reads []opWithValue) bool {
 	n := sort.Search(len(reads), func(i int) bool { return reads[i].Call > at })
 	return shown.Return != histories.UnknownTime && n < len(reads) && reads[n].value.Known < shown.value.Begun
 }
 
-// strandedText tells the part of a rolled-back episode that follows the takeover.
+// strandedText describes an episode of stranded writes. key names what the node had led, or is empty.
 func (p *Period) strandedText(key string) string {
 	return fmt.Sprintf("%s %s showed writes%s that appear to have been rolled back: the other nodes never returned them. That left %s at %s.",
 		english.Capitalized(p.When()), words.Node(p.Node), words.Prefixed(" to ", key), english.Count(p.StaleReads, "stale read")+words.Prefixed(" on path ", p.Path), words.Nodes(p.lackingNodes))

@@ -14,21 +14,25 @@ import (
 	"github.com/stalemate-io/stalemate/internal/english"
 )
 
-// Description is what is told about a period.
+// This file writes the text of an episode, a group of wrong reads that periods.go has formed. For example: "a
+// was cut off at 4.0 s. b took over at 6.0 s. From 8.0 s to 10.0 s a still answered as leader: 2 stale reads."
+
+// Description is the text of an episode, and the facts that were found for it.
 type Description struct {
 	// Candidates are the faults that may be the cause.
 	Candidates []*recorded.Fault
-	// Successor is who had taken over from its node, or nil.
+	// Successor is the term of the leader that had replaced the episode's node, or nil.
 	Successor *histories.Term
 	Text      string
-	// Before and After are what remains of Text around the story of a divergence, which takes the place of FitsNoOrder.
+	// Package narrate may later explain a contradiction in detail. Its sentences then replace
+	// FitsNoOrder, and Before and After are the parts of the text that surround them.
 	Before, After string
 }
 
-// FitsNoOrder is what is said of a node whose contradictory reads have no story.
+// FitsNoOrder describes a node whose contradictory reads have no more specific explanation.
 const FitsNoOrder = "gave answers that no single order explains"
 
-// Describe returns the story of one of the Periods.
+// Describe finds the possible causes of a period that Periods has returned, and writes its text.
 func (c *Cluster) Describe(p *Period) Description {
 	var successor *histories.Term
 	var sentences []string
@@ -42,7 +46,7 @@ func (c *Cluster) Describe(p *Period) Description {
 	if p.lostTerm != nil {
 		next := *p.lostTerm.ReplacedBy.Term
 		next.Began = p.takeover
-		if len(candidates) > 0 { // it came after its cause
+		if len(candidates) > 0 { // the takeover came after its cause
 			next.Began.Earliest = max(next.Began.Earliest, candidates[0].From)
 		}
 		next.Began.Earliest = min(next.Began.Earliest, next.Began.Latest)
@@ -75,7 +79,8 @@ func (c *Cluster) Describe(p *Period) Description {
 	return description
 }
 
-// behaviourText says what the node of a period did when. key is the name of what it had led.
+// behaviourText returns the sentence that says what the node of a period did, and when. key names
+// what the node had led, or is empty.
 func (p *Period) behaviourText(key string) string {
 	did := "was behind"
 	switch p.Kind {
@@ -96,7 +101,7 @@ func (p *Period) behaviourText(key string) string {
 	return fmt.Sprintf("%s %s %s: %s.", english.Capitalized(p.When()), words.Node(p.Node), did, p.countsText())
 }
 
-// takeoverText says when a term began. It gives both bounds unless they are close.
+// takeoverText returns the sentence that says which node took over as leader, and when.
 func (c *Cluster) takeoverText(t *histories.Term) string {
 	text := nodeAsSubject(t.Node) + " took over"
 	if !t.Key.IsNil() {
@@ -105,7 +110,7 @@ func (c *Cluster) takeoverText(t *histories.Term) string {
 	return text + " " + boundsText(t.Began.Earliest, t.Began.Latest, words.Moment(t.Began.Latest, t.Began.Position)) + "."
 }
 
-// boundsText says that something happened between two times, or at one moment if they are close.
+// boundsText returns "between 4.0 s and 5.0 s", or "at " and the given moment if the times are close.
 func boundsText(earliest, latest int64, moment string) string {
 	if latest-earliest > episodeGap/4 {
 		return "between " + words.Moment(earliest, 0) + " and " + words.Moment(latest, 0)
@@ -113,6 +118,7 @@ func boundsText(earliest, latest int64, moment string) string {
 	return "at " + moment
 }
 
+// countsText returns a text such as "3 stale reads on path local, up to 1.2 s old".
 func (p *Period) countsText() string {
 	var counts []string
 	if p.ContradictoryReads > 0 {
@@ -128,7 +134,8 @@ func (p *Period) countsText() string {
 	return text + p.Age()
 }
 
-// Age says in a clause how old the answers were. It is empty if that is not known.
+// Age returns a clause about the staleness of the reads, such as ", up to 1.2 s old". It is empty
+// if the staleness is zero or unknown.
 func (e *Episode) Age() string {
 	if e.StalenessMS == nil || *e.StalenessMS == 0 {
 		return ""
@@ -149,7 +156,7 @@ func (e *Episode) Age() string {
 	return ", up to " + age + " old"
 }
 
-// When says from when to when an episode lasted.
+// When returns "from 8.0 s to 10.0 s", or "at 8.0 s". It uses event numbers if the history has no times.
 func (e *Episode) When() string {
 	at := func(ms *float64, position int) string {
 		if ms == nil {
@@ -164,7 +171,8 @@ func (e *Episode) When() string {
 	return "from " + from + " to " + to
 }
 
-// nodeAsSubject names a node at the beginning of a sentence. A name keeps its spelling.
+// nodeAsSubject names a node at the beginning of a sentence. It capitalizes "node 1" and "the
+// system", but not a name such as "b2".
 func nodeAsSubject(node string) string {
 	if name := words.Node(node); name != node {
 		return english.Capitalized(name)
@@ -172,7 +180,8 @@ func nodeAsSubject(node string) string {
 	return node
 }
 
-// FaultSentence says in a sentence when a fault began, in the episode of a node.
+// FaultSentence returns a sentence about the beginning of a fault, such as "a was cut off at 4.0
+// s." If the fault hit several nodes, the sentence prefers the given node as its subject.
 func FaultSentence(f *recorded.Fault, node string) string {
 	when := boundsText(f.From, f.From+f.Beginning, words.Moment(f.From, f.Start))
 	switch verb := f.PlainVerb(); {

@@ -10,15 +10,18 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// WrongRead is a read that is stale, contradictory or both.
+// WrongRead is a read that is stale, contradictory or both. A stale read missed a write that was
+// known before the read began. A contradictory read cannot be explained by lag alone. origin says
+// when its node began to be wrong, and which faults may be the cause.
 type WrongRead struct {
 	order.StaleRead      // if it is not stale, Missed is the read itself
 	stale, contradictory bool
 	origin               *origin
 }
 
-// WrongReads merges stale and contradictory reads, in order of invocation, and finds their origins. A
-// read that is still stale after the system has settled is both.
+// WrongReads merges the stale and the contradictory reads that the checks have found into one list, in
+// order of invocation, and finds their origins. contradictory has indexes into History.Operations. A stale
+// read also counts as contradictory if it is a final read, made after the system has had time to settle.
 func (c *Cluster) WrongReads(stale []order.StaleRead, contradictory []int32) []WrongRead {
 	h := c.History
 	all := make([]WrongRead, 0, len(stale)+len(contradictory))
@@ -44,8 +47,9 @@ func (c *Cluster) WrongReads(stale []order.StaleRead, contradictory []int32) []W
 	return merged
 }
 
-// LastRead returns the read that counts as contradictory, which is the last one among the operations of a
-// contradiction. The list has that one read, or is empty if there are only writes.
+// LastRead takes the operations that prove a contradiction, and returns the one that counts as the
+// contradictory read: the last successful read among them. The result has that one operation index,
+// or is empty if the proof has only writes.
 func LastRead(h *histories.History, ops []int32) []int32 {
 	last := noOp
 	for _, i := range ops {

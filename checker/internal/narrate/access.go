@@ -9,55 +9,68 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// access is a read of one key, or a write to one. Equal accesses are the same pointer.
+// This file defines the unit that stories are made of: one read or write of one key. A simple
+// operation is one access, and a transaction has one for each step. Positions, such as Invoked and
+// Completed, are indexes of events in the history.
+
+// access is a read of one key, or a write to one. keyView.accessAt creates each access only once,
+// so accesses can be compared as pointers.
 type access struct {
 	*histories.Operation
 	key  *keyView
 	step int32
-	// rawStep is the step as package written has it, and datum is its value.
+	// rawStep is the step as package written reports it, and datum is its value in packed form.
 	rawStep written.Access
 	datum   histories.Datum
 	isWrite bool
-	// version is that of a register, or the offset of a message.
+	// version is the version of a register or the offset of a message, or histories.UnknownVersion.
 	version int64
 
-	cachedProof   *access // see shownBy
+	cachedProof   *access // the result of proofOfEffect
 	isProofCached bool
 }
 
-// semantics says what is certain about the accesses to one key. Each method answers no, or nil, when in doubt.
+// semantics says what is certain about the accesses to one key. It is implemented by register, collection
+// and counter. Each method returns false or nil when in doubt, so has and lacks may both be false.
 type semantics interface {
-	// has reports whether a read returned a state that includes a write, and lacks whether the state does not.
+	// has reports whether the state that a read returned includes a write.
 	has(read, write *access) bool
+	// lacks reports whether the state that a read returned does not include a write.
 	lacks(read, write *access) bool
-	// isOlder reports whether the read a lacks something that the read b has, and covers whether it has all of it.
+	// isOlder reports whether the read a lacks something that the read b has.
 	isOlder(a, b *access) bool
+	// covers reports whether the read a has everything that the read b has.
 	covers(a, b *access) bool
-	// firstLackedWrite returns the first write that took effect, that fits, and that a read lacks.
+	// firstLackedWrite returns the first write that took effect, that a read lacks, and for which
+	// fits returns true.
 	firstLackedWrite(read *access, fits func(write *access) bool) *access
-	// newestWriteIn returns the last write that a read has.
+	// newestWriteIn returns the last write that a read includes.
 	newestWriteIn(read *access) *access
-	// findUnwrittenValue returns the value or element of a read that no write explains.
+	// findUnwrittenValue returns a value or an element of a read that no write explains.
 	findUnwrittenValue(read *access) (_ histories.Value, found bool)
 }
 
-// has is like that of object, for any write or nil. A transaction sees its own writes before they take effect, so
-// these do not count.
+// has reports whether the read a certainly includes a write, which may be nil or of another key.
 func (a *access) has(write *access) bool { return a.mayShow(write) && a.key.has(a, write) }
 
-// lacks is like that of object, for any write or nil.
+// lacks reports whether the read a certainly lacks a write, which may be nil or of another key.
 func (a *access) lacks(write *access) bool { return a.mayShow(write) && a.key.lacks(a, write) }
 
+// mayShow reports whether the read a can say anything about a write. It cannot about a write of its
+// own transaction, because a transaction sees its own writes before they take effect.
 func (a *access) mayShow(write *access) bool {
 	return write != nil && write.key == a.key && write.Operation != a.Operation && write.Outcome != histories.Failed
 }
 
+// observer identifies who served the access: its node, or else its client, together with its read path.
 func (a *access) observer() order.Observer { return order.ObserverOf(a.key.History, a.Operation) }
 
 func (a *access) node() string { return a.key.History.Nodes[a.Node] }
 
+// isFinal reports whether the access came at the end of the run, after the system had settled.
 func (a *access) isFinal() bool { return a.key.isAfterSettling(a.Operation) }
 
+// isListedAsLost reports whether the checks have proven the access's operation to be a lost write.
 func (a *access) isListedAsLost() bool {
 	_, found := slices.BinarySearchFunc(a.key.Losses.Writes, a.Invoked, func(write, invoked int32) int {
 		return cmp.Compare(a.key.History.Operations[write].Invoked, invoked)
@@ -79,7 +92,8 @@ func (a *access) value() histories.Value {
 	return steps[a.step].Value
 }
 
-// proofOfEffect returns what first showed that a write took effect: its own acknowledgement, or a read. It may be nil.
+// proofOfEffect returns the first access to show that the write a took effect. That is a read that
+// returned the write, or the write itself if it was acknowledged first. It returns nil if there is none.
 func (a *access) proofOfEffect() *access {
 	if a.isProofCached {
 		return a.cachedProof
@@ -94,7 +108,7 @@ func (a *access) proofOfEffect() *access {
 		return a.cachedProof
 	}
 	for step, source := range k.stepsOf(proof) {
-		// The index compares only values, so the read may have another version.
+		// The index compares only values. Check that the read did not return another version of the value.
 		if read := k.accessAt(proof, step, source); !read.isWrite && k.returnsWrite(read, a) {
 			a.cachedProof = read
 		}
@@ -102,7 +116,7 @@ func (a *access) proofOfEffect() *access {
 	return a.cachedProof
 }
 
-// knownAt returns the position of shownBy, or histories.Open.
+// knownAt returns the position from which the write a was known to have taken effect, or histories.Open.
 func (a *access) knownAt() int32 {
 	if shown := a.proofOfEffect(); shown != nil {
 		return shown.Completed
@@ -110,7 +124,8 @@ func (a *access) knownAt() int32 {
 	return histories.Open
 }
 
-// comesBefore reports whether a write took effect before another.
+// comesBefore reports whether the write a certainly took effect before the write b. They may be of
+// different keys, so their versions are compared only if these are revisions, which all keys share.
 func (a *access) comesBefore(b *access) bool {
 	if a.key.History.Revisions && a.hasVersion() && b.hasVersion() {
 		return a.version < b.version

@@ -11,26 +11,29 @@ import (
 	"github.com/stalemate-io/stalemate/internal/timetext"
 )
 
-// StoryBuilder is a story with the accesses behind it.
+// StoryBuilder builds the explanation of one divergence. A pattern (story_*.go) creates it, adds
+// sentences, and cites the accesses that the sentences mention. An access is one read or write of
+// one key. The caller then takes Story, and calls BuildTable for the table that goes with it.
 type StoryBuilder struct {
 	Story divergence.Story
 	// Split is set if the story blames a node for a split brain.
 	Split *Split
 
 	*storyFinder
-	// mainAccesses are the accesses whose order the story rests on. Their times get enough digits to differ.
+	// mainAccesses are the accesses on whose order the story rests.
 	mainAccesses []*access
+	// timeDecimals is chosen so that different times of the main accesses print differently.
 	timeDecimals int
-	// usesMilliseconds is set if the whole cast is within the first tenth of a second. Times are then in milliseconds.
+	// usesMilliseconds is set if all main accesses are within the first tenth of a second.
 	usesMilliseconds bool
 	cited            []citation
-	// blamedAccess is the one of two conflicting reads that the story calls wrong, or nil.
+	// blamedAccess is the one of two conflicting accesses that the story calls wrong, or nil.
 	blamedAccess *access
-	// highlighted are those of sets and lists that the story is about.
+	// highlighted are the elements of sets and lists that the story is about.
 	highlighted []element
 }
 
-// citation is an access that a story speaks of. note is for its cell.
+// citation is an access that a story mentions. note is shown in the access's cell of the table.
 type citation struct {
 	*access
 	role divergence.Role
@@ -42,10 +45,10 @@ type element struct {
 	value histories.Value
 }
 
-// newStoryBuilder starts a tale. Some of the cast may be nil.
+// newStoryBuilder starts a story. It ignores main accesses that are nil.
 func (s *storyFinder) newStoryBuilder(kind divergence.Kind, mainAccesses ...*access) *StoryBuilder {
 	sb := &StoryBuilder{storyFinder: s, Story: divergence.Story{Kind: kind, Outcome: divergence.Unknown}}
-	sb.Story.Facts = []divergence.Fact{} // a list in JSON, even if the tale cites nothing
+	sb.Story.Facts = []divergence.Fact{} // a list in JSON, even if the story cites nothing
 	sb.mainAccesses = slices.DeleteFunc(mainAccesses, func(a *access) bool { return a == nil })
 	for _, a := range sb.mainAccesses {
 		if a.isWrite {
@@ -61,6 +64,7 @@ func (s *storyFinder) newStoryBuilder(kind divergence.Kind, mainAccesses ...*acc
 	return sb
 }
 
+// timesDiffer reports whether timeDecimals is enough to tell the times of the main accesses apart.
 func (sb *StoryBuilder) timesDiffer() bool {
 	times := map[string]int64{}
 	for _, a := range sb.mainAccesses {
@@ -73,19 +77,20 @@ func (sb *StoryBuilder) timesDiffer() bool {
 	return true
 }
 
-// highlightElement makes the words for a long set or list say whether it has an element.
+// highlightElement makes the abbreviated text of a long set or list say whether it has an element.
 func (sb *StoryBuilder) highlightElement(k *keyView, value histories.Value) {
 	if e := (element{k, value}); !slices.Contains(sb.highlighted, e) {
 		sb.highlighted = append(sb.highlighted, e)
 	}
 }
 
-// instant is an event of the history.
+// instant is the time, in nanoseconds, and the index of an event in the history.
 type instant struct {
 	time     int64
 	position int32
 }
 
+// instantOf returns when the story says that an access happened. That is usually when it returned.
 func (sb *StoryBuilder) instantOf(a *access) instant {
 	if sb.isDatedBySending(a) {
 		return instant{a.Call, a.Invoked}
@@ -93,8 +98,9 @@ func (sb *StoryBuilder) instantOf(a *access) instant {
 	return instant{a.Return, a.Completed}
 }
 
-// isDatedBySending reports whether an access has no answer, or is a write that was read before its acknowledgement. A
-// story would otherwise say: at 6.0 s it had x = 1, written at 6.3 s.
+// isDatedBySending reports whether the story gives the time of an access's request in place of its
+// response. It does if the access did not succeed, or is a write that was read before its
+// acknowledgement. A story would otherwise say: "at 6.0 s it had x = 1, written at 6.3 s".
 func (sb *StoryBuilder) isDatedBySending(a *access) bool {
 	if a.Outcome != histories.Happened || a.Completed == histories.Open {
 		return true
@@ -103,6 +109,7 @@ func (sb *StoryBuilder) isDatedBySending(a *access) bool {
 	return a.isWrite && slices.ContainsFunc(sb.mainAccesses, readsItEarlier)
 }
 
+// instantText formats an instant: "6.3 s", "61 ms", or "event 12" if the history has no times.
 func (sb *StoryBuilder) instantText(at instant) string {
 	if at.time == histories.UnknownTime {
 		return words.Moment(at.time, at.position)
@@ -115,7 +122,7 @@ func (sb *StoryBuilder) instantText(at instant) string {
 
 func (sb *StoryBuilder) timeText(a *access) string { return sb.instantText(sb.instantOf(a)) }
 
-// cite adds a fact, unless the story has that access already.
+// cite adds an access to the facts of the story. If it is already cited, its first role and note stay.
 func (sb *StoryBuilder) cite(role divergence.Role, a *access, note string) {
 	if sb.isCited(a) {
 		return
@@ -132,13 +139,13 @@ func (sb *StoryBuilder) isCited(a *access) bool {
 	return slices.ContainsFunc(sb.cited, func(c citation) bool { return c.access == a })
 }
 
-// blameRead cites a read as wrong, and its node with it.
+// blameRead cites a read as wrong, and makes its node the one that the story blames.
 func (sb *StoryBuilder) blameRead(read *access, note string) {
 	sb.cite(divergence.WrongRead, read, note)
 	sb.Story.Blamed = read.node()
 }
 
-// addSentence adds a sentence. Each %s of the format stands for one of the parts.
+// addSentence adds a sentence to the story. Each %s of the format stands for one of the parts.
 func (sb *StoryBuilder) addSentence(format string, parts ...string) {
 	sb.Story.Sentences = append(sb.Story.Sentences, formatStrings(format, parts))
 }
@@ -155,7 +162,9 @@ func formatStrings(format string, parts []string) string {
 	return fmt.Sprintf(format, arguments...)
 }
 
-// ViolatingOp returns the operation at which the contradiction became visible, or nil.
+// ViolatingOp returns the operation at which the contradiction became visible. That is the first read
+// that was cited as wrong, or else the latest conflicting access. Failing that, it falls back on the
+// first cited access, and then on the last main access. It returns nil if the story has no accesses.
 func (sb *StoryBuilder) ViolatingOp() *histories.Operation {
 	var found *access
 	for _, c := range sb.cited {

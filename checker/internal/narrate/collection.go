@@ -6,10 +6,12 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// collection is a set or a list. Each write adds an element, and nothing removes one.
+// collection implements semantics for a set or a list: it says which writes a read of the key
+// includes or lacks. Each write adds one element, and nothing removes an element.
 type collection struct {
 	key *keyView
-	// recentReads has the elements of the last reads that were asked about. Those of all reads may not fit into memory.
+	// recentReads caches the elements of the reads that were examined last. It is emptied when it
+	// is full, because the elements of all reads may not fit into memory.
 	recentReads     map[*access]elementSet
 	initialElements elementSet
 }
@@ -40,6 +42,7 @@ func (c *collection) isInitialElement(element histories.Value) bool {
 	return c.initialElements[element]
 }
 
+// has requires that no other write, and not the initial value, can have supplied the write's element.
 func (c *collection) has(read, write *access) bool {
 	if !c.elementsOf(read)[write.value()] || c.isInitialElement(write.value()) {
 		return false
@@ -106,7 +109,8 @@ func (c *collection) findUnwrittenValue(read *access) (histories.Value, bool) {
 	return histories.Nil, false
 }
 
-// additionOf returns the only write that can have given a read an element, or nil.
+// additionOf returns the write that supplied an element of a read, or nil unless exactly one write
+// can have done so.
 func (c *collection) additionOf(element histories.Value, read *access) *access {
 	datum, isKnown := c.key.History.Data.Find(element)
 	if !isKnown || c.isInitialElement(element) {

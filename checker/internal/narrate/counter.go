@@ -8,20 +8,28 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// counter is a key to which numbers are added. A sum does not name its additions, but among a few it may leave no
-// choice: after additions of 1, 10 and 100, the sum 101 lacks the 10.
+// counter implements semantics for a key to which numbers are added: it says which additions a read
+// includes or lacks. A sum does not name its additions, but if there are few, they can often be
+// deduced. After additions of 1, 10 and 100, the sum 101 must lack the 10.
+//
+// Positions are indexes of events in the history.
 type counter struct {
-	key                    *keyView
-	additions              []written.Entry
+	key       *keyView
+	additions []written.Entry
+	// onlyGrows is set if no addition is negative and the sum cannot overflow. countsByOne is set
+	// if every addition is 1.
 	onlyGrows, countsByOne bool
-	explanations           map[*access]sumExplanation
+	// explanations caches the results of explainSum.
+	explanations map[*access]sumExplanation
 }
 
-// maxCombinedAdditions is the number of additions up to which all their combinations are tried.
+// maxCombinedAdditions is the most additions for which explainSum tries all combinations.
 const maxCombinedAdditions = 12
 
-// sumExplanation is what all combinations of additions that make a sum have in common. Bit n stands for the nth addition.
+// sumExplanation summarizes the combinations of additions that add up to the sum which a read returned.
 type sumExplanation struct {
+	// inAll has the additions that are in every such combination, and inSome the additions that are
+	// in at least one. Bit n stands for the nth addition.
 	inAll, inSome uint
 	// isTried is set if the additions were few enough, and isPossible if some combination makes the sum.
 	isTried, isPossible bool
@@ -45,6 +53,8 @@ func (c *counter) toInt(x histories.Datum) int64 {
 	return n
 }
 
+// explainSum tries every combination of the additions that began before a read ended. It returns
+// the zero value if there are too many.
 func (c *counter) explainSum(read *access) sumExplanation {
 	found, isKnown := c.explanations[read]
 	begun := invokedBetween(c.additions, 0, read.Completed)
@@ -52,7 +62,7 @@ func (c *counter) explainSum(read *access) sumExplanation {
 		return found
 	}
 	found = sumExplanation{inAll: ^uint(0), isTried: true}
-	sums := []int64{c.toInt(c.key.initial)} // by combination
+	sums := []int64{c.toInt(c.key.initial)} // indexed by the bits of a combination
 	for _, entry := range begun {
 		for _, sum := range sums {
 			sums = append(sums, sum+c.toInt(entry.Datum))
@@ -69,6 +79,7 @@ func (c *counter) explainSum(read *access) sumExplanation {
 	return found
 }
 
+// bitOf returns the bit that stands for an addition in a sumExplanation.
 func (c *counter) bitOf(write *access) uint {
 	return 1 << countInvokedBefore(c.additions, write.Invoked)
 }
@@ -113,14 +124,15 @@ func (c *counter) findUnwrittenValue(read *access) (histories.Value, bool) {
 	return read.value(), c.onlyGrows && (sum < c.toInt(c.key.initial) || sum > c.sumSentBy(read.Completed))
 }
 
-// mayFallAfter reports whether the sum can get below that of the additions which were acknowledged by a position.
+// mayFallAfter reports whether the sum can drop below sumAcknowledgedBy(position), because a
+// negative addition had not been acknowledged by then.
 func (c *counter) mayFallAfter(position int32) bool {
 	return !c.onlyGrows && slices.ContainsFunc(c.additions, func(entry written.Entry) bool {
 		return c.toInt(entry.Datum) < 0 && (entry.Outcome != histories.Happened || entry.Completed > position)
 	})
 }
 
-// sumSentBy returns the sum with all additions that began before a position.
+// sumSentBy returns the initial value plus all additions that began before a position.
 func (c *counter) sumSentBy(position int32) int64 {
 	sum := c.toInt(c.key.initial)
 	for _, entry := range invokedBetween(c.additions, 0, position) {
@@ -129,7 +141,8 @@ func (c *counter) sumSentBy(position int32) int64 {
 	return sum
 }
 
-// sumAcknowledgedBy returns the sum with the additions that were acknowledged by a position, and the last of them or nil.
+// sumAcknowledgedBy returns the initial value plus the additions that were acknowledged by a
+// position. last is the addition that was acknowledged last, or nil.
 func (c *counter) sumAcknowledgedBy(position int32) (sum int64, last *access) {
 	sum = c.toInt(c.key.initial)
 	for _, entry := range slices.Backward(invokedBetween(c.additions, 0, position)) {

@@ -14,26 +14,34 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// keyView is a story's view of one key. Its reads and writes are the entries in the index of package written. A story needs
-// a few dozen of perhaps a million, so an entry becomes an access only when it is asked for.
+// keyView gives the stories access to the reads and writes of one key. These are entries in the
+// index of package written. A story needs a few dozen of perhaps a million entries, so an entry is
+// converted to an access only on demand, by readAccess or writeAccess.
+//
+// Positions are indexes of events in the history. A copy, identified by an order.Observer, is one
+// node as seen through one read path.
 type keyView struct {
 	*Narrator
 	semantics
 	id      written.Key
 	value   histories.Value
 	initial histories.Datum
-	// Both lists are in order of invocation. They have no failed operations, and must not be changed.
+	// Both lists are in order of invocation, and have no failed operations. They may be shared with
+	// the index, so they must not be changed.
 	reads, writes []written.Entry
 
+	// accesses and the following fields are caches.
 	accesses   map[accessID]*access
 	byObserver map[order.Observer][]written.Entry
-	// lastAcknowledged has, for each of the writes, the last position at which it or an earlier one was acknowledged.
+	// lastAcknowledged[i] is the latest position at which one of writes[:i+1] was acknowledged.
 	lastAcknowledged []int32
 }
 
 // accessID identifies an access by the position at which its operation began, and by its step.
 type accessID struct{ invoked, step int32 }
 
+// keyOf returns the view of a key, which it creates on first use. A negative id is a key inside
+// transactions, and its complement is an index into Data.StepKeys.
 func (n *Narrator) keyOf(id written.Key) *keyView {
 	if k := n.keys[id]; k != nil {
 		return k
@@ -62,7 +70,8 @@ func (n *Narrator) keyOf(id written.Key) *keyView {
 	return k
 }
 
-// stepsOf yields the numbered steps in which an operation wrote the key, or got an answer from a copy of it.
+// stepsOf yields the steps in which an operation wrote the key or read it from a copy. Each comes
+// with its index among all steps of the operation.
 func (k *keyView) stepsOf(op *histories.Operation) iter.Seq2[int32, written.Access] {
 	return func(yield func(int32, written.Access) bool) {
 		step := int32(-1)
@@ -79,7 +88,7 @@ func (k *keyView) stepsOf(op *histories.Operation) iter.Seq2[int32, written.Acce
 				counts = true
 				hasWritten = true
 			case op.Outcome != histories.Happened && k.Data != Logs:
-			case hasWritten && k.Data == Registers: // the transaction reads its own value, and not a copy's
+			case hasWritten && k.Data == Registers: // the transaction reads its own write, not a copy
 			default:
 				counts = op.F != histories.Read || k.Index.IsInformative(op)
 			}
@@ -90,6 +99,7 @@ func (k *keyView) stepsOf(op *histories.Operation) iter.Seq2[int32, written.Acce
 	}
 }
 
+// isReadOfOwnWrite reports whether a transaction read a value only after it had written the key itself.
 func (k *keyView) isReadOfOwnWrite(read written.Entry) bool {
 	for _, a := range k.stepsOf(read.Operation) {
 		if !a.Changes() && a.Value == read.Datum {
@@ -99,7 +109,8 @@ func (k *keyView) isReadOfOwnWrite(read written.Entry) bool {
 	return true
 }
 
-// accessesOf returns what a part of a proof read and wrote.
+// accessesOf returns the reads and writes of one operation of a proof. For Logs, it returns only
+// the accesses to the message that the part names.
 func (n *Narrator) accessesOf(part Part) (all []*access) {
 	op := &recorded.InvokedAfter(n.History, int32(part.Index-1))[0]
 	var keys []*keyView
@@ -122,8 +133,8 @@ func (n *Narrator) accessesOf(part Part) (all []*access) {
 	})
 }
 
-// readAccess returns the access behind one of the key's reads. If a transaction got that answer twice, or read a list twice,
-// the last step stands for both.
+// readAccess converts an entry of k.reads to an access. If a transaction read the same value twice,
+// or read a list twice, the last step stands for both.
 func (k *keyView) readAccess(e written.Entry) (found *access) {
 	for step, a := range k.stepsOf(e.Operation) {
 		if !a.Changes() && (a.Value == e.Datum || k.Data == Lists) {
@@ -133,7 +144,7 @@ func (k *keyView) readAccess(e written.Entry) (found *access) {
 	return found
 }
 
-// writeAccess returns the access behind one of the key's writes.
+// writeAccess converts an entry of k.writes to an access.
 func (k *keyView) writeAccess(e written.Entry) (found *access) {
 	for step, a := range k.stepsOf(e.Operation) {
 		if a.Changes() && a.Value == e.Datum {
@@ -143,6 +154,7 @@ func (k *keyView) writeAccess(e written.Entry) (found *access) {
 	return found
 }
 
+// accessAt returns the access for one step of an operation, and always the same pointer for that step.
 func (k *keyView) accessAt(op *histories.Operation, step int32, source written.Access) *access {
 	at := accessID{op.Invoked, step}
 	if a := k.accesses[at]; a != nil {
@@ -165,6 +177,7 @@ func countInvokedBefore(all []written.Entry, position int32) int {
 	return sort.Search(len(all), func(i int) bool { return all[i].Invoked >= position })
 }
 
+// invokedBetween returns the entries that began at or after the position from, and before to.
 func invokedBetween(all []written.Entry, from, to int32) []written.Entry {
 	all = all[countInvokedBefore(all, from):]
 	return all[:countInvokedBefore(all, to)]
@@ -173,6 +186,7 @@ func invokedBetween(all []written.Entry, from, to int32) []written.Entry {
 // readsOf returns the reads of one copy.
 func (k *keyView) readsOf(o order.Observer) []written.Entry { return k.readsByObserver()[o] }
 
+// observers returns the copies from which the key was read.
 func (k *keyView) observers() []order.Observer { return slices.Sorted(maps.Keys(k.readsByObserver())) }
 
 func (k *keyView) readsByObserver() map[order.Observer][]written.Entry {
@@ -186,13 +200,13 @@ func (k *keyView) readsByObserver() map[order.Observer][]written.Entry {
 	return k.byObserver
 }
 
-// readsAfter returns the reads of one copy that began after a position.
+// readsAfter returns the reads of one copy that began at or after a position.
 func (k *keyView) readsAfter(o order.Observer, position int32) []written.Entry {
 	all := k.readsOf(o)
 	return all[countInvokedBefore(all, position):]
 }
 
-// lastAcknowledgedUpTo returns the last position at which one of the writes up to the nth was acknowledged, or -1.
+// lastAcknowledgedUpTo returns the latest position at which one of k.writes[:n+1] was acknowledged, or -1.
 func (k *keyView) lastAcknowledgedUpTo(n int) int32 {
 	if k.lastAcknowledged == nil {
 		last := int32(-1)
@@ -206,10 +220,11 @@ func (k *keyView) lastAcknowledgedUpTo(n int) int32 {
 	return k.lastAcknowledged[n]
 }
 
-// maxSources is the number of writes of one value beyond which a story does not ask which one a read saw.
+// maxSources limits the result of sourcesOf. If a value was written this often, stories do not try
+// to work out which write a read saw.
 const maxSources = 64
 
-// sourcesOf returns the writes that may have given an access a value or an element, but at most mostSources.
+// sourcesOf returns up to maxSources writes from which an access may have got a value or an element.
 func (k *keyView) sourcesOf(value histories.Datum, a *access) (sources []*access) {
 	for _, write := range k.Index.Sources(k.id, written.Entry{Operation: a.Operation, Datum: value}, maxSources) {
 		sources = append(sources, k.writeAccess(write))
@@ -217,7 +232,8 @@ func (k *keyView) sourcesOf(value histories.Datum, a *access) (sources []*access
 	return sources
 }
 
-// returnsWrite reports whether a read shows a write itself, and not only something that replaced it.
+// returnsWrite reports whether a read returned the write's own value or element. Unlike has, it is
+// false if a register returned a later value.
 func (k *keyView) returnsWrite(read, write *access) bool {
 	if k.holdsOneValue() {
 		return read.datum == write.datum && read.Operation != write.Operation && k.newestWriteIn(read) == write

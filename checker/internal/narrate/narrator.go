@@ -1,18 +1,24 @@
-// Package narrate turns the proof of a divergence into a story, and into a table of what each copy held.
+// Package narrate explains a divergence, an anomaly that lag cannot account for. It turns the proof
+// into a story of a few sentences, and into a table of what each copy held. A copy is one node as seen
+// through one read path, such as local reads. If reads name no node, each client counts as a copy.
 //
-// A proof says that no order exists. People want to know what a node did instead. So this package looks among the
-// operations of a proof for a few patterns, each of which is a contradiction by itself:
+// A proof only says that no valid order exists. People want to know what a node did. So this package
+// looks among the operations of a proof for a few patterns, each of which is a contradiction by itself:
 //
 //	write x 1, and then write y 2
 //	n2 reads y 2
 //	n2 reads x 0      n2 skipped a change
 //
-// A pattern asks only what is certain in every order of the writes: whether a read has a write, lacks it, or is older
-// than another read. register.go, collection.go and counter.go answer that, and say no when in doubt. So a story may be
-// missing, but it is not false. Package written knows which writes a read may have returned, and from when each write was
-// known. Only that a write is lost is taken from the checks.
+// A pattern relies only on what is certain in every order of the writes: whether a read includes a
+// write, lacks it, or is older than another read. register.go, collection.go and counter.go answer
+// these questions, and say no when in doubt. So a story may be missing, but it is not false.
+// Package written says which writes a read may have returned, and from when each write was known.
+// The only conclusion that is taken from the checks is that a write is lost.
 //
-// The patterns are in the files story_*.go, wording.go has their phrases, and copies.go makes the table.
+// A position is the index of an event in the history. Final reads are the reads at the end of a
+// run, after the faults have ended and the system has had time to settle.
+//
+// The patterns are in the files story_*.go, wording.go has their phrases, and table.go builds the table.
 package narrate
 
 import (
@@ -30,7 +36,8 @@ import (
 // Data says what the keys of a history hold.
 type Data uint8
 
-// The kinds of data. The values of Leaderships are leaders with their epochs, such as "b2/5".
+// The kinds of data. The values of Leaderships are leaders of partitions with their epochs, such as
+// "b2/5". Logs are sequences of messages with offsets.
 const (
 	Registers Data = iota + 1
 	Leaderships
@@ -40,25 +47,28 @@ const (
 	Logs
 )
 
-// Narrator tells the divergences of one history. It is not safe for concurrent use.
+// Narrator explains the divergences of one history. Package checker sets the exported fields. It is
+// not safe for concurrent use.
 type Narrator struct {
 	History *histories.History
 	// Index has the reads and writes of History.
 	Index *written.Index
 	Data  Data
 	// Spec gives the initial values, and the meaning of a read of nil.
-	Spec   model.Spec
+	Spec model.Spec
+	// Names has the system's own words for its keys, read paths and store.
 	Names  divergence.Names
 	Losses Losses
+	// LogLag says by how many records of a log each read was behind. It may be nil.
 	LogLag *recorded.LogLag
 	// IsSettled is set if the final reads came after the system had settled.
 	IsSettled bool
 	// AsksBroker reports whether a read of Leaderships asks a broker, and not a controller.
 	AsksBroker func(*histories.Operation) bool
 
-	finalReadsFrom  int32  // the position from which reads are final
-	isPerKey        []bool // by path, see History.OrderedPerKey
-	deleteFunction  int    // an index into History.Functions, or -1
+	finalReadsFrom  int32  // a position
+	isPerKey        []bool // by path: whether it orders changes only within each key
+	deleteFunction  int    // the index of "delete" in History.Functions, or -1
 	faults          []recorded.Fault
 	isolatingFaults map[string][]*recorded.Fault // the partitions and pauses of each node
 	termsByKey      map[histories.Value][]histories.Term
@@ -66,7 +76,7 @@ type Narrator struct {
 	staleReads      map[order.Observer][]staleRead
 }
 
-// prepareLookups looks up what all stories need. A history without a divergence does not pay for that.
+// prepareLookups builds what all stories need, on first use. A healthy history does not pay for it.
 func (n *Narrator) prepareLookups() {
 	if n.keys != nil {
 		return
@@ -101,26 +111,26 @@ func (n *Narrator) isOfController(read *access) bool {
 
 // Losses is what the checks have proven to be lost.
 type Losses struct {
-	// Any is set if they have counted some, which they need not list.
+	// Any is set if some write was lost. Writes may be empty even then, as a check may only count losses.
 	Any bool
-	// Writes are indexes into History.Operations, in order.
+	// Writes has the lost writes as indexes into History.Operations, in order.
 	Writes []int32
-	// ByLog is set if the system's own log shows the losses.
+	// ByLog is set if the losses were found by comparing the history with the system's own log.
 	ByLog bool
 }
 
 // Proof is the operations that show a divergence.
 type Proof struct {
 	Parts []Part
-	// Path is that of the reads, as an index into History.Paths, or -1 for all.
+	// Path is the read path that the proof is about, as an index into History.Paths, or -1 for all.
 	Path int16
-	// Keys, unless it is empty, has the keys of transactions that matter.
+	// Keys, unless it is empty, restricts the transactions of the proof to these keys.
 	Keys []histories.Value
-	// ShowsLoss is set if the proof is that one of its messages was lost.
+	// ShowsLoss is set if the proof shows that a message of a log was lost.
 	ShowsLoss bool
 }
 
-// With returns a proof that also has the operation which began at a position.
+// With returns a copy of the proof that also has the operation which was invoked at the position index.
 func (p Proof) With(index int) Proof {
 	if !slices.ContainsFunc(p.Parts, func(part Part) bool { return part.Index == index }) {
 		p.Parts = append(slices.Clone(p.Parts), Part{Index: index})
@@ -133,17 +143,19 @@ func (p Proof) With(index int) Proof {
 type Part struct {
 	// Index is the position of its invocation.
 	Index int
-	// For Logs, the rest says which of its messages is meant.
+	// The other fields are for Logs, where one operation may send or poll many messages. They say
+	// which message is meant.
 	Log     string
 	Message histories.Value
 	Offset  *int64
 	IsSend  bool
 }
 
-// FindStory returns the story that a proof shows, or nil if it fits none.
+// FindStory returns the story that a proof shows, or nil if the proof matches no pattern.
 func (n *Narrator) FindStory(p Proof) *StoryBuilder {
 	s := n.newStoryFinder(p)
-	// The order decides between stories that are both true. A node that went back for good has never caught up either.
+	// Several patterns may match, and the first wins. For example, a node that went back for good
+	// has also never caught up, but "went back" says more.
 	patterns := []func() *StoryBuilder{
 		s.findLostWrite, s.findVersionConflict, s.findNeverWritten, s.findWentBack, s.findValueCameBack, s.findMissedByAllBrokers, s.findSkippedChange,
 		s.findForkedLists, s.findOppositeValues, s.findOppositeChanges, s.findWentBackInHistory, s.findValueCameBackInHistory,
@@ -164,8 +176,8 @@ func firstStory(patterns ...func() *StoryBuilder) *StoryBuilder {
 	return nil
 }
 
-// BuildWithoutStory returns a tale without a story, so that the table of a proof can be made. wrong has the positions at which
-// the reads began that complete the contradiction.
+// BuildWithoutStory is for a proof that matches no pattern. It returns a builder without sentences, from which
+// the table can still be built. wrong has the starting positions of the reads that complete the contradiction.
 func (n *Narrator) BuildWithoutStory(p Proof, wrong ...int) *StoryBuilder {
 	s := n.newStoryFinder(p)
 	sb := s.newStoryBuilder(divergence.Other, slices.Concat(s.writes, s.reads)...)
@@ -177,7 +189,8 @@ func (n *Narrator) BuildWithoutStory(p Proof, wrong ...int) *StoryBuilder {
 	return sb
 }
 
-// BuildForStaleRead is like BuildWithoutStory for the proof of a stale read. It returns nil if the proof has no such read.
+// BuildForStaleRead is like BuildWithoutStory, for the proof of a stale read. It returns nil if no
+// read of the proof is certain to have missed a write.
 func (n *Narrator) BuildForStaleRead(p Proof) *StoryBuilder {
 	s := n.newStoryFinder(p)
 	for _, read := range slices.Backward(s.reads) {
@@ -197,14 +210,15 @@ func (n *Narrator) BuildForStaleRead(p Proof) *StoryBuilder {
 	return nil
 }
 
-// storyFinder is the reads and writes of a proof, in order of invocation.
+// storyFinder searches one proof for the patterns. It has the reads and writes of the proof.
 type storyFinder struct {
 	*Narrator
 	Proof
 	reads, writes []*access
 }
 
-// maxAccesses limits the reads, and the writes, that patterns combine.
+// maxAccesses limits the reads, and the writes, of a storyFinder. Patterns try combinations of up
+// to four reads, so a long proof is cut to its end.
 const maxAccesses = 24
 
 func (n *Narrator) newStoryFinder(p Proof) *storyFinder {
@@ -213,7 +227,8 @@ func (n *Narrator) newStoryFinder(p Proof) *storyFinder {
 	matters := func(a *access) bool { return slices.Contains(p.Keys, a.key.value) }
 	for _, part := range p.Parts {
 		all := n.accessesOf(part)
-		// A transaction may be in a cycle only by the order of its client, and have none of the keys.
+		// A transaction that has none of p.Keys is kept whole. It may be in a dependency cycle only
+		// because of the order of its client's operations.
 		hasKey := slices.ContainsFunc(all, matters)
 		for _, a := range all {
 			switch {
@@ -232,7 +247,7 @@ func (n *Narrator) newStoryFinder(p Proof) *storyFinder {
 
 func (s *storyFinder) isOnPath(read *access) bool { return s.Path < 0 || read.Path == s.Path }
 
-// readPairs yields each read with each other one.
+// readPairs yields each pair of different reads, in both orders.
 func (s *storyFinder) readPairs(yield func(a, b *access) bool) {
 	for _, a := range s.reads {
 		for _, b := range s.reads {
@@ -243,7 +258,7 @@ func (s *storyFinder) readPairs(yield func(a, b *access) bool) {
 	}
 }
 
-// successiveReads yields the pairs of reads of one copy of which the first ended before the second began.
+// successiveReads yields the pairs of reads of one copy in which the first ended before the second began.
 func (s *storyFinder) successiveReads(yield func(first, second *access) bool) {
 	for a, b := range s.readPairs {
 		if a.observer() == b.observer() && a.Precedes(b.Operation) && !yield(a, b) {
@@ -252,7 +267,8 @@ func (s *storyFinder) successiveReads(yield func(first, second *access) bool) {
 	}
 }
 
-// writesLackedBy returns some writes that a read lacks, those of the proof first.
+// writesLackedBy returns some writes that a read lacks: the writes of the proof, and then the first
+// one in the whole history. Writes that a split brain kept from the read's node come last.
 func (s *storyFinder) writesLackedBy(read *access) []*access {
 	first := read.key.firstLackedWrite(read, anyWrite)
 	lacked := slices.DeleteFunc(append(slices.Clone(s.writes), first), func(w *access) bool { return !read.lacks(w) })
@@ -261,12 +277,12 @@ func (s *storyFinder) writesLackedBy(read *access) []*access {
 
 func anyWrite(*access) bool { return true }
 
-// writesIncludedIn returns some writes that a read has, the newest first.
+// writesIncludedIn returns some writes that a read includes: the newest one, and the writes of the proof.
 func (s *storyFinder) writesIncludedIn(read *access) []*access {
 	return slices.DeleteFunc(append([]*access{read.key.newestWriteIn(read)}, s.writes...), func(w *access) bool { return !read.has(w) })
 }
 
-// writeMissedBy returns a write that a read lacks, although it was known before the read began, or nil.
+// writeMissedBy returns a write that a read lacks although it was known before the read began, or nil.
 func (s *storyFinder) writeMissedBy(read *access) *access {
 	for _, write := range s.writesLackedBy(read) {
 		if write.knownAt() < read.Invoked {

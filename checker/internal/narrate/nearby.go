@@ -7,15 +7,20 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// This file is the fallback for a proof whose own operations match none of the patterns in
+// story_*.go. It searches the reads that surround the proof in the history.
+
 const (
 	// maxNearbyOperations is how far from a proof FindStoryNearby looks for reads, in each direction.
 	maxNearbyOperations = 48
-	// maxAdditions limits the sets, counters and lists that FindStoryNearby searches. Each read costs a pass over them.
+	// maxAdditions is the most writes that a set, counter or list may have to be searched. Each
+	// read costs a pass over all of them.
 	maxAdditions = 1000
 )
 
-// FindStoryNearby returns a story that the reads around the end of a proof show, or nil. A proof is minimal, so it may lack
-// the read that tells most. Here the proof has only the two appends, and the story needs the read:
+// FindStoryNearby returns a story that the reads around the end of a proof show, or nil. A proof is
+// minimal, so it may lack the read that explains the anomaly best. Here the proof has only the two
+// appends, and the story needs the read:
 //
 //	append 1, and then append 2
 //	n2 reads [2]      n2 skipped a change
@@ -24,18 +29,21 @@ func (n *Narrator) FindStoryNearby(p Proof) *StoryBuilder {
 		return nil
 	}
 	n.prepareLookups()
-	// A scene takes few reads. Scenes overlap by half, so that two neighbours are together in one of them.
+	// A storyFinder takes at most maxAccesses reads, so the reads are searched in windows. The
+	// windows overlap by half, so that any two neighbouring reads are together in one of them.
 	for reads := n.readsNear(p); len(reads) > 0; reads = reads[min(len(reads), maxAccesses/2):] {
 		s := &storyFinder{Narrator: n, Proof: Proof{Path: p.Path}, reads: reads[:min(len(reads), maxAccesses)]}
 		sb := firstStory(s.findNeverWritten, s.findWentBack, s.findMissedByAllBrokers, s.findSkippedChange, s.findForkedLists, s.findNeverCaughtUp, s.findLowFinalSum, s.findDifferentFinalValues)
 		if sb != nil {
-			s.reads = nil // they are no proof, so the table needs only those that the story cites
+			// These reads are not a proof, so the table should show only the ones that the story cites.
+			s.reads = nil
 			return sb
 		}
 	}
 	return nil
 }
 
+// readsNear returns the reads on the proof's read path that were invoked around its last operation.
 func (n *Narrator) readsNear(p Proof) (reads []*access) {
 	all := n.History.Operations
 	last := slices.MaxFunc(p.Parts, func(a, b Part) int { return a.Index - b.Index })

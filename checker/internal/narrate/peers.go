@@ -5,7 +5,13 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 )
 
-// findPeerRead returns a read that fits, of another node on the path of a wrong read and near it in time, or nil.
+// A story about a wrong node is more convincing if it adds what a healthy node, a peer, returned at about
+// the same time. This file finds and describes such reads. A copy, identified by an order.Observer, is
+// one node as seen through one read path. A position is the index of an event in the history.
+
+// findPeerRead returns a read of another node, on the same key and read path as the wrong read, for
+// which fits returns true. It picks the read that is closest to the wrong read, and returns nil if
+// no neighbouring read fits.
 func findPeerRead(wrong *access, fits func(*access) bool) (nearest *access) {
 	distance := func(read *access) int32 { return max(read.Completed-wrong.Completed, wrong.Completed-read.Completed) }
 	k := wrong.key
@@ -20,7 +26,8 @@ func findPeerRead(wrong *access, fits func(*access) bool) (nearest *access) {
 	return nearest
 }
 
-// readAround returns the last read of a copy before a position if that fits, or else its next read if that does, or nil.
+// readAround tries a copy's last read before a position, and then its next read. It returns the
+// first of the two for which fits returns true, or nil.
 func (k *keyView) readAround(o order.Observer, position int32, fits func(*access) bool) *access {
 	all := k.readsOf(o)
 	next := countInvokedBefore(all, position)
@@ -32,19 +39,22 @@ func (k *keyView) readAround(o order.Observer, position int32, fits func(*access
 	return nil
 }
 
-// describePeer says what another node had. The read may be nil, or one that the story has told already.
+// describePeer adds a sentence about what a peer returned. It does nothing if the read is nil, or
+// if the story already cites it.
 func (sb *StoryBuilder) describePeer(read *access) {
 	if read != nil && !sb.isCited(read) {
 		sb.addPeerSentence(read, "%s %s at %s.", sb.copyAsSubject(read), sb.readPhrase(read), sb.timeText(read))
 	}
 }
 
+// addPeerSentence cites a peer's read as evidence, and adds a sentence.
 func (sb *StoryBuilder) addPeerSentence(read *access, format string, parts ...string) {
 	sb.cite(divergence.PeerRead, read, "")
 	sb.addSentence(format, parts...)
 }
 
-// finalReads returns the last read of each copy of a key, if that came after the system had settled.
+// finalReads returns the last read of each copy of the key. It omits copies that were not read at
+// the end of the run, after the system had settled.
 func (k *keyView) finalReads() (reads []*access) {
 	for _, o := range k.observers() {
 		all := k.readsOf(o)

@@ -9,21 +9,29 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// recovery is what became of a copy after a wrong read.
+// This file writes the end of a story: whether the divergence healed, lasted, or has an unknown
+// outcome. A copy is one node as seen through one read path. A final read is made at the end of the
+// run, after the system has had time to settle, so a copy that is wrong in a final read has not healed.
+
+// recovery is what became of a copy after the read wrong.
 type recovery struct {
 	wrong *access
-	// read is right again if isHealed. Otherwise it is the copy's last read, or nil unless that is wrong too.
+	// If isHealed is set, read is a later read that was right again. Otherwise it is the copy's
+	// last read if that was still wrong, or the same read as wrong if there is no later one. It is
+	// nil if the later reads are inconclusive.
 	read     *access
 	isHealed bool
 }
 
+// findRecovery examines the later reads of the key by the copy that served a wrong read. isRight
+// and isWrong classify them. Both may return false for a read that shows nothing for certain.
 func findRecovery(wrong *access, isRight, isWrong func(*access) bool) recovery {
 	k := wrong.key
 	later := k.readsAfter(wrong.observer(), wrong.Completed)
 	if len(later) == 0 {
 		return recovery{wrong: wrong, read: wrong}
 	}
-	// A copy that is right for a while, and ends with the same fault, has not healed.
+	// A copy that is right for a while, but ends with the same error, has not healed.
 	if last := k.readAccess(later[len(later)-1]); isWrong(last) {
 		return recovery{wrong: wrong, read: last}
 	}
@@ -33,12 +41,14 @@ func findRecovery(wrong *access, isRight, isWrong func(*access) bool) recovery {
 	return recovery{wrong: wrong}
 }
 
+// findRecoveryOfWrite finds out whether a copy later received a write that it had missed.
 func findRecoveryOfWrite(wrong, missed *access) recovery {
 	return findRecovery(wrong, func(read *access) bool { return read.has(missed) }, func(read *access) bool { return read.lacks(missed) })
 }
 
-// gallopingSearch returns an early index below n for which fits is true, or -1. It tries the first few, and then takes growing
-// steps, since a read of a large set is costly. So it finds the first index only if all later ones fit too.
+// gallopingSearch returns an early index below n for which fits is true, or -1 if it finds none. It
+// tries the first few indexes, and then takes growing steps, because examining a read of a large
+// set is costly. So it is sure to find the first such index only if all later indexes fit too.
 func gallopingSearch(n int, fits func(int) bool) int {
 	for from := 0; from < n; {
 		to := min(from+from/8, n-1)
@@ -52,6 +62,7 @@ func gallopingSearch(n int, fits func(int) bool) int {
 
 const unknownOutcomeText = "It is not known whether this healed."
 
+// describeRecovery adds the sentences about a recovery, and sets the outcome of the story if it is known.
 func (sb *StoryBuilder) describeRecovery(r recovery) {
 	switch {
 	case r.isHealed:
@@ -78,14 +89,15 @@ func (sb *StoryBuilder) describeRecovery(r recovery) {
 	}
 }
 
-// describeAgreement says whether the copies of two conflicting reads returned the same value afterwards.
+// describeAgreement adds whether the copies of two conflicting reads returned the same value
+// afterwards, and sets the outcome of the story if it is known.
 func (sb *StoryBuilder) describeAgreement(a, b *access) {
 	if a.isWrite || b.isWrite || a.observer() == b.observer() {
 		sb.addSentence(unknownOutcomeText)
 		return
 	}
 	k := a.key
-	// Each list begins with the conflicting read, since one copy may keep its value and the other take it over.
+	// Each list begins with the conflicting read, since one copy may keep its value and the other adopt it.
 	ofA := k.readsAfter(a.observer(), a.Invoked)
 	ofB := k.readsAfter(b.observer(), b.Invoked)
 	lastA := k.readAccess(ofA[len(ofA)-1])
@@ -103,12 +115,13 @@ func (sb *StoryBuilder) describeAgreement(a, b *access) {
 		if read := k.readAccess(reads[countInvokedBefore(reads, position)-1]); conflicting.Precedes(read.Operation) {
 			return read
 		}
-		return conflicting // a read that overlaps it may show an earlier state
+		return conflicting // a read that overlaps the conflicting one may show an earlier state
 	}
 	agreeBefore := func(position int32) bool {
 		return latestBefore(ofA, position).value() == latestBefore(ofB, position).value()
 	}
-	// One copy's last read may have begun before the other's conflicting read ended. So the end is tried too.
+	// One copy's last read may have begun before the other's conflicting read ended, and is then not
+	// in later. So if the search finds nothing, the copies are compared at the end of the history.
 	position := histories.Open
 	if n := gallopingSearch(len(later), func(n int) bool { return agreeBefore(later[n].Invoked + 1) }); n >= 0 {
 		position = later[n].Invoked + 1
@@ -125,8 +138,8 @@ func (sb *StoryBuilder) describeAgreement(a, b *access) {
 	sb.describeBothHealed([]*access{a, b}, agreeing, format, sb.readPhrase(agreeing[0]))
 }
 
-// describeFinalAgreement ends the story of a conflicting read, if its copy and all others returned one value in their final
-// reads. Otherwise the outcome is unknown.
+// describeFinalAgreement ends the story of a conflicting read. The conflict has healed if the final
+// reads of its copy and of all other copies returned the same value. Otherwise the outcome is unknown.
 func (sb *StoryBuilder) describeFinalAgreement(conflicting *access) {
 	finals := conflicting.key.finalReads()
 	own := slices.IndexFunc(finals, func(read *access) bool { return read.observer() == conflicting.observer() })
@@ -140,8 +153,8 @@ func (sb *StoryBuilder) describeFinalAgreement(conflicting *access) {
 	sb.describeOtherKeys(sb.recoveryOfOtherKeys(finals[own], conflicting))
 }
 
-// describeBothHealed ends the story of two copies, whose reads first conflicted and were then right. The first %s of the
-// format is the time of the later right read.
+// describeBothHealed ends the story of two copies whose reads first conflicted and were later
+// right. The first %s of the format is the time of the later right read, and parts fill the others.
 func (sb *StoryBuilder) describeBothHealed(conflicting, right []*access, format string, parts ...string) {
 	for _, read := range right {
 		sb.cite(divergence.HealedRead, read, "healed")

@@ -9,12 +9,16 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A story follows one key, but a copy has healed only if it is right about all keys:
+// A story follows one key, but a copy (a node, as seen through one read path) has healed only if it
+// is right about all keys:
 //
 //	n2 restarts, and has lost the last changes of x and y
 //	write x 3
 //	n2 reads x 3      right again, but only because of a new write
 //	n2 reads y 1      and still wrong about y
+//
+// This file checks the other keys before a story says that a divergence has healed. A position is
+// the index of an event in the history, and histories.Open stands for "never".
 
 // staleRead is a read of one key that missed a change, which was known from the position missedAt on.
 type staleRead struct {
@@ -39,7 +43,8 @@ func (n *Narrator) staleReadsOf(o order.Observer) []staleRead {
 	return all
 }
 
-// missedAt returns from when a change was known that a read lacks according to the index, or histories.Open.
+// missedAt returns the position from which a newer state was known than a read returned, according
+// to the index of package written, or histories.Open.
 func (n *Narrator) missedAt(op *histories.Operation, read written.Access) int32 {
 	if missed := n.Index.Missed(op, read); missed != nil {
 		return missed.Completed
@@ -47,7 +52,8 @@ func (n *Narrator) missedAt(op *histories.Operation, read written.Access) int32 
 	return histories.Open
 }
 
-// firstLackedAt returns from when the first write that a read lacks was known, or histories.Open.
+// firstLackedAt returns the position from which the first write that the read a lacks was known, or
+// histories.Open.
 func (a *access) firstLackedAt() int32 {
 	if write := a.key.firstLackedWrite(a, anyWrite); write != nil {
 		return write.knownAt()
@@ -55,13 +61,15 @@ func (a *access) firstLackedAt() int32 {
 	return histories.Open
 }
 
-// recoveryOfOtherKeys returns the worst recovery among the other keys of some copies, each of which was wrong in one of the
-// reads. It returns nil if all other keys were right by the time of the read healed.
+// recoveryOfOtherKeys checks the other keys of the copies that served wrongReads. healed is the read in which
+// the story's own key was right again. The result is nil if all other keys were right by then. Otherwise it
+// is the recovery of a key that is not known to have healed, or else of the key that healed last.
 func (s *storyFinder) recoveryOfOtherKeys(healed *access, wrongReads ...*access) (worst *recovery) {
 	if len(s.History.Keys)+len(s.History.Data.StepKeys()) < 2 {
 		return nil
 	}
 	for _, wrong := range wrongReads {
+		// Walk backwards, to examine only the last stale read of each key.
 		isDone := map[written.Key]bool{wrong.key.id: true}
 		for _, stale := range slices.Backward(s.staleReadsOf(wrong.observer())) {
 			if stale.Invoked < wrong.Invoked {
@@ -88,9 +96,9 @@ func (s *storyFinder) recoveryOfOtherKeys(healed *access, wrongReads ...*access)
 	return worst
 }
 
-// deadlineForChanges returns the position before which a change must have been known for a read of another key to count as wrong
-// without it. A final read needs all changes. Any other needs those from before the story's wrong read, since newer ones
-// may just be on their way.
+// deadlineForChanges returns a position for a read of another key: the read counts as wrong only if it
+// lacks a change that was known before that position. A final read must have all changes. Any other read
+// needs only the changes from before the story's wrong read, since newer ones may still be on their way.
 func (s *storyFinder) deadlineForChanges(read *histories.Operation, wrong *access) int32 {
 	if s.isAfterSettling(read) {
 		return read.Invoked
@@ -98,6 +106,8 @@ func (s *storyFinder) deadlineForChanges(read *histories.Operation, wrong *acces
 	return min(read.Invoked, wrong.Completed)
 }
 
+// recoveryOfOtherKey finds out whether a copy caught up after a stale read of another key. wrong is
+// the wrong read of the story's own key.
 func (s *storyFinder) recoveryOfOtherKey(stale, wrong *access) recovery {
 	missed := s.writeMissedBy(stale)
 	isWrong := func(read *access) bool {
@@ -107,7 +117,8 @@ func (s *storyFinder) recoveryOfOtherKey(stale, wrong *access) recovery {
 	return findRecovery(stale, isRight, isWrong)
 }
 
-// lacksWriteItShouldHave reports whether a stale read lacks a write that its copy should have got.
+// lacksWriteItShouldHave reports whether a copy is to blame for a stale read. It is not if the
+// system lost the missed write, or if a split brain kept the write from the copy.
 func (s *storyFinder) lacksWriteItShouldHave(read *access) bool {
 	missed := s.writeMissedBy(read)
 	if missed == nil {
@@ -116,7 +127,8 @@ func (s *storyFinder) lacksWriteItShouldHave(read *access) bool {
 	return !missed.isMissingFromLog() && findSplit(missed, read) == nil
 }
 
-// describeOtherKeys sets the outcome of a story whose own key is right again, and says what became of the other keys.
+// describeOtherKeys sets the outcome of a story whose own key is right again, and adds what became
+// of the other keys. r is the result of recoveryOfOtherKeys.
 func (sb *StoryBuilder) describeOtherKeys(r *recovery) {
 	switch {
 	case r == nil:
@@ -137,6 +149,7 @@ func (sb *StoryBuilder) describeOtherKeys(r *recovery) {
 	}
 }
 
+// isAfterSettling reports whether an operation came at the end of the run, after the system had settled.
 func (n *Narrator) isAfterSettling(op *histories.Operation) bool {
 	return n.IsSettled && op.Invoked > n.finalReadsFrom
 }

@@ -6,11 +6,17 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// register is a key whose writes replace each other. Versions order its states. Without them, a state is older than
-// another if every write that may have made it comes before every write that may have made the other.
+// register implements semantics for a key whose writes replace each other: it says which writes a
+// read includes or lacks, and returns false or nil when in doubt. A read includes a write if it
+// returned that write's value or a later one.
+//
+// The state of an access is the value that it read or wrote. Versions order the states. Without
+// versions, a state is older than another if every write that may have produced the first comes
+// before every write that may have produced the second.
 type register struct{ key *keyView }
 
-// possibleWrites returns the writes that may have made the state of an access, and whether it may be the initial state.
+// possibleWrites returns the writes that may have produced the state of an access, and whether that
+// state may also be the initial value. If versions are known, they narrow down the writes.
 func (r register) possibleWrites(a *access) (writes []*access, mayBeInitial bool) {
 	if a.isWrite {
 		return []*access{a}, false
@@ -19,7 +25,8 @@ func (r register) possibleWrites(a *access) (writes []*access, mayBeInitial bool
 	if a.hasVersion() && slices.ContainsFunc(writes, func(w *access) bool { return w.version == a.version }) {
 		return slices.DeleteFunc(writes, func(w *access) bool { return w.version != a.version }), false
 	}
-	if len(writes) < maxSources { // a full list stands for further writes
+	// A list of maxSources writes may be incomplete. It is left at that length so that callers can tell.
+	if len(writes) < maxSources {
 		writes = slices.DeleteFunc(writes, func(w *access) bool { return a.hasVersion() && w.hasVersion() })
 	}
 	return writes, a.datum == r.key.initial
@@ -46,11 +53,14 @@ func (r register) isOlder(a, b *access) bool {
 	return true
 }
 
-// haveComparableVersions reports whether versions say which of two states is older. They do not if the states are from
-// two sides of a split, each of which counted on by itself:
+// haveComparableVersions reports whether versions say which of two states is older. They do not if
+// the states are from two sides of a split brain, each of which numbered its own writes:
 //
 //	r1 is cut off, and writes a as version 9
 //	r2 takes over, and writes b as version 6    b is newer
+//
+// The signs of a split are that only one of the writes is lost, or that the higher version was
+// known before the write of the lower one began.
 func (r register) haveComparableVersions(a, b *access) bool {
 	if !a.hasVersion() || !b.hasVersion() {
 		return false
@@ -66,6 +76,8 @@ func (r register) haveComparableVersions(a, b *access) bool {
 	return lower.isListedAsLost() == higher.isListedAsLost() && higher.knownAt() > lower.Invoked
 }
 
+// isReplacedBy reports whether the write first certainly took effect before the write second. Versions
+// can show that, or a compare-and-set that expected the first write's value, or the order in time.
 func (r register) isReplacedBy(first, second *access) bool {
 	if r.haveComparableVersions(first, second) {
 		return first.version < second.version
@@ -78,7 +90,7 @@ func (r register) isReplacedBy(first, second *access) bool {
 }
 
 func (r register) covers(a, b *access) bool {
-	// After a split, version 6 may be newer than version 9, but it was not made from it.
+	// After a split brain, version 6 may be newer than version 9, but it does not include version 9.
 	if a.hasVersion() && b.hasVersion() && a.version <= b.version {
 		return a.version == b.version && a.datum == b.datum
 	}
@@ -100,7 +112,7 @@ func (r register) newestWriteIn(read *access) *access {
 	return writes[0]
 }
 
-// maxWritesSearched is how many writes are searched for the next one that took effect.
+// maxWritesSearched limits how many writes firstLackedWrite examines after the write that a read returned.
 const maxWritesSearched = 500
 
 func (r register) firstLackedWrite(read *access, fits func(*access) bool) *access {

@@ -9,7 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// In a split brain, the proof is made of the answers of healthy nodes:
+// In a split brain, the proof of a divergence consists of reads at healthy nodes:
 //
 //	a is cut off, and b takes over
 //	write x 2 at a
@@ -17,20 +17,23 @@ import (
 //	read y 5 at b
 //	read x 1 at b      b seems to have skipped a change
 //
-// But b never had a chance to get that change. This file finds such writes, so that stories blame the node that took them.
+// But b never had a chance to receive that change. This file finds such writes, so that stories blame
+// the node that accepted them. An access is one read or write of one key. Positions, such as a fault's
+// Start and Stop, are indexes of events in the history. A term is the time during which one node led.
 
-// Split says why a node should not have taken a write.
+// Split says why a node should not have accepted a write.
 type Split struct {
 	// Fault separated the node from the others. Its targets are the node's side.
 	Fault *recorded.Fault
-	// wasCutOff is set if the node took the write during a partition.
+	// wasCutOff is set if the node accepted the write during a partition.
 	wasCutOff bool
-	// successor had replaced the node as leader by then, or is "".
+	// successor is the node that had replaced it as leader by then, or "".
 	successor string
 }
 
-// findSplit returns the split that kept a write from the other nodes, or nil if there is none. The write may be nil.
-// victim is the access that lacks the write or conflicts with it, or nil if the write is known to be lost.
+// findSplit returns the split that kept a write from the other nodes, or nil if there is none. The
+// write may be nil. victim is the access that lacks the write or conflicts with it, or nil if the
+// write is known to be lost.
 func findSplit(write, victim *access) *Split {
 	if write == nil || write.Node == 0 {
 		return nil
@@ -52,7 +55,8 @@ func findSplit(write, victim *access) *Split {
 		if victim != nil && split.wasCutOff && victim.Completed < fault.Stop {
 			end = fault.Stop
 		}
-		// Something must show that the other side went on: the loss, an answer from there, or another value with that version.
+		// There must be evidence that the other side went on without the write: the loss itself, a
+		// read on that side, or another value with the same version.
 		showsOtherSide := victim == nil || !fault.Hits(victim.node()) || (write.hasVersion() && victim.version == write.version)
 		if wasAsked, mayHaveIt := write.searchOtherSide(fault, end); !mayHaveIt && (wasAsked || showsOtherSide) {
 			return split
@@ -61,11 +65,12 @@ func findSplit(write, victim *access) *Split {
 	return nil
 }
 
-// maxTimeToStepDown is for how long after a fault a replaced leader may still take itself for the leader, unless its
-// resignation is recorded earlier. Later writes are taken for those that a follower forwards.
+// maxTimeToStepDown is how long after the end of a fault a replaced leader may still believe that it leads,
+// unless its resignation is recorded earlier. After that, it is assumed to be a follower that forwards writes.
 const maxTimeToStepDown = int64(time.Second)
 
-// splitCausedBy returns a split if a fault had cut off the node of a write, or had cost it the lead unnoticed, as a pause does.
+// splitCausedBy returns a split if a fault had cut off the node of the write a, or had cost that
+// node its leadership without its noticing, as a pause can. Otherwise it returns nil.
 func (a *access) splitCausedBy(fault *recorded.Fault) *Split {
 	isSoonAfter := a.Call != histories.UnknownTime && a.Call-maxTimeToStepDown < fault.To
 	if (a.Invoked > fault.Stop && !isSoonAfter) || a.proofOfEffect() == nil {
@@ -86,8 +91,9 @@ func (a *access) splitCausedBy(fault *recorded.Fault) *Split {
 	return split
 }
 
-// searchOtherSide looks at the reads that began before the position end, at nodes outside the targets of a fault. It reports
-// whether any of them asked for the key after the write was sent, and whether one may have returned the write.
+// searchOtherSide looks for the write a at the nodes that a fault did not hit, in the reads that
+// began before the position end. wasAsked is true if any of these nodes served a read of the key
+// after the write was sent. mayHaveIt is true if such a read may have returned the write.
 func (a *access) searchOtherSide(fault *recorded.Fault, end int32) (wasAsked, mayHaveIt bool) {
 	k := a.key
 	for _, o := range k.observers() {
@@ -107,8 +113,8 @@ func (a *access) searchOtherSide(fault *recorded.Fault, end int32) (wasAsked, ma
 	return wasAsked, false
 }
 
-// mayBeReturnedBy reports whether one of a copy's reads may have returned a write. Sets, counters and lists keep what
-// they have got, so their last read decides.
+// mayBeReturnedBy reports whether one of a node's reads may have returned the write a. Sets,
+// counters and lists keep every write that they have received, so for them the last read decides.
 func (a *access) mayBeReturnedBy(reads []written.Entry) bool {
 	if !a.key.holdsOneValue() {
 		return !a.key.readAccess(reads[len(reads)-1]).lacks(a)
@@ -127,8 +133,9 @@ func (k *keyView) terms() []histories.Term {
 	return k.termsByKey[histories.LogKey(histories.Nil)]
 }
 
-// withSplitWritesLast sorts the writes that a read lacks. Those that a split kept from the read's node come last, after
-// one that should have reached it, if there is any. So a node that is stuck is blamed even after a split brain.
+// withSplitWritesLast reorders the writes that a read lacks. Writes that should have reached the
+// read's node come first, and writes that a split kept from it come last. Stories use the first
+// write, so a node that is stuck is blamed even if there was also a split brain.
 func withSplitWritesLast(lacked []*access, read *access) []*access {
 	n := slices.IndexFunc(lacked, func(write *access) bool { return findSplit(write, read) != nil })
 	if n < 0 {

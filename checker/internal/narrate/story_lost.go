@@ -8,7 +8,12 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// findLostWrite finds a lost write that a read of the proof returned or missed, or that the proof is made of.
+// This file has the stories of an acknowledged write, or message, that the system lost. The find
+// functions are patterns that Narrator.FindStory tries on the reads and writes of a proof. Each returns
+// nil if it does not match. Final reads are made at the end of the run, after the system has settled.
+
+// findLostWrite looks for a lost write that a read of the proof returned or missed, or that is
+// itself part of the proof.
 func (s *storyFinder) findLostWrite() *StoryBuilder {
 	if !s.Losses.Any {
 		return nil
@@ -27,26 +32,29 @@ func (s *storyFinder) findLostWrite() *StoryBuilder {
 	return nil
 }
 
-// isLost reports whether the system did not keep a write, which may be nil.
+// isLost reports whether a write was acknowledged and then lost. The write may be nil.
 func (s *storyFinder) isLost(write *access) bool {
 	if write == nil || write.Outcome != histories.Happened {
 		return false
 	}
-	// Brokers only cache who leads. If none of them has a change, the store may still have it.
+	// Kafka's brokers only cache who leads a partition. If none of them has a change of leader, the
+	// controller's store may still have it, so only the system's own log can show that it is lost.
 	if _, _, namesLeader := write.leaderAndEpoch(); namesLeader {
 		return s.Losses.ByLog && write.isListedAsLost()
 	}
-	// A transaction is listed if any of its writes is lost.
+	// A transaction is listed as lost if any of its writes is lost, which need not be this write.
 	return (write.isListedAsLost() && !write.F.HasSteps()) || write.isInNoFinalRead()
 }
 
+// isInNoFinalRead reports whether the write a ended before the final reads, and all of them lack it.
 func (a *access) isInNoFinalRead() bool {
 	k := a.key
 	return a.Completed <= k.finalReadsFrom && len(k.finalReads()) > 0 && !k.anyFinalRead(func(read *access) bool { return !read.lacks(a) })
 }
 
-// firstLostInSeries returns the first of the writes to a register that one node lost in a row. If a read returned it,
-// it shows the loss best, since the other nodes go on returning the value before it.
+// firstLostInSeries returns the first of the consecutive lost writes to a register, by one node,
+// that end with the given write. If a read returned that first write, it shows the loss best, since
+// the other nodes go on returning the value just before it.
 func firstLostInSeries(write *access) *access {
 	k := write.key
 	if !k.holdsOneValue() || write.F.HasSteps() {
@@ -64,6 +72,7 @@ func firstLostInSeries(write *access) *access {
 	return write
 }
 
+// buildLostWrite builds the story of a lost write: who acknowledged it, who returned it, and who lacked it.
 func (s *storyFinder) buildLostWrite(write *access) *StoryBuilder {
 	if seen, _ := s.readsShowingLoss(firstLostInSeries(write)); seen != nil {
 		write = firstLostInSeries(write)
@@ -76,7 +85,7 @@ func (s *storyFinder) buildLostWrite(write *access) *StoryBuilder {
 		sb.addSentence("At %s %s %s.", sb.timeText(seen), sb.copyName(seen), sb.readPhrase(seen))
 	}
 	if wrong != nil {
-		role := divergence.PeerRead // by itself, it may only lag
+		role := divergence.PeerRead // before the final reads, the node may only be lagging
 		if wrong.isFinal() {
 			role = divergence.WrongRead
 		}
@@ -100,12 +109,12 @@ func (s *storyFinder) buildLostWrite(write *access) *StoryBuilder {
 	return sb
 }
 
-// readsShowingLoss returns a read that returned a lost write, and a late one that lacked it. Either may be nil. Those of the
-// proof are preferred.
+// readsShowingLoss returns a read that returned a lost write, and a late read that lacked it. Either
+// may be nil. It looks at the reads soon after the write, the final reads and the reads of the proof.
 func (s *storyFinder) readsShowingLoss(write *access) (seen, wrong *access) {
 	k := write.key
 	later := invokedBetween(k.reads, write.Completed, histories.Open)
-	nearby := 10 // reads of sets are costly, and the final ones show their losses
+	nearby := 10 // reads of sets are costly, and their final reads show the loss anyway
 	if s.holdsOneValue() {
 		nearby = 1000
 	}
@@ -126,11 +135,12 @@ func (s *storyFinder) readsShowingLoss(write *access) (seen, wrong *access) {
 	return seen, wrong
 }
 
-// holdsLostValue reports whether a read of a register is from the side that lost its writes.
+// holdsLostValue reports whether a read of a register returned the value of a lost write.
 func (s *storyFinder) holdsLostValue(read *access) bool {
 	return s.holdsOneValue() && s.isLost(read.key.newestWriteIn(read))
 }
 
+// describeLoss sets the summary and the outcome of a loss, and adds its opening sentences.
 func (sb *StoryBuilder) describeLoss(write *access) {
 	sb.Story.Outcome = divergence.Lasted
 	sb.Story.WhyNotLag = lagLosesNothingText
@@ -145,7 +155,8 @@ func (sb *StoryBuilder) describeLoss(write *access) {
 	}
 }
 
-// acknowledgementText returns a sentence without its period: At 5.0 s n1 acknowledged the change of colour to blue.
+// acknowledgementText returns a sentence without its full stop: "At 5.0 s n1 acknowledged the
+// change of colour to blue".
 func (sb *StoryBuilder) acknowledgementText(write *access) string {
 	preposition := "At "
 	if sb.isDatedBySending(write) {
@@ -154,7 +165,8 @@ func (sb *StoryBuilder) acknowledgementText(write *access) string {
 	return preposition + sb.timeText(write) + " " + words.Node(write.node()) + " acknowledged " + sb.changeName(write)
 }
 
-// findLostMessage tells of an acknowledged message that nobody got, although a consumer reached its offset.
+// findLostMessage looks for an acknowledged message of a log that no consumer received, although a
+// consumer reached its offset.
 func (s *storyFinder) findLostMessage() *StoryBuilder {
 	for _, send := range s.writes {
 		k := send.key
@@ -181,7 +193,8 @@ func (s *storyFinder) findLostMessage() *StoryBuilder {
 	return nil
 }
 
-// wasEverPolled reports whether any consumer got a message. Unlike the index, it counts the polls of aborted transactions.
+// wasEverPolled reports whether any consumer received a message. It scans the history, because the
+// index of reads omits the polls of aborted transactions.
 func wasEverPolled(send *access) bool {
 	k := send.key
 	for i := range k.History.Operations {

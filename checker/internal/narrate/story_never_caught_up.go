@@ -10,11 +10,19 @@ import (
 	"github.com/stalemate-io/stalemate/internal/english"
 )
 
+// This file has the stories of a copy that still lacks a write in a final read. A copy is one node
+// as seen through one read path. Final reads are made at the end of the run, after the faults have
+// ended and the system has had time to settle. The find functions are patterns that
+// Narrator.FindStory tries on the reads of a proof. Each returns nil if it does not match.
+
+// These sentences tell the reader why a story is more than lag.
 const (
 	lagEndsText         = "A copy that only lags catches up once the faults are over."
 	lagLosesNothingText = "With mere lag, every acknowledged write arrives in the end."
 )
 
+// findNeverCaughtUp looks for a final read that lacks a known write. It skips a copy that had the
+// write earlier, because that copy went back, which is a different story.
 func (s *storyFinder) findNeverCaughtUp() *StoryBuilder {
 	for _, wrong := range slices.Backward(s.reads) {
 		if !wrong.isFinal() {
@@ -42,7 +50,9 @@ func (s *storyFinder) findNeverCaughtUp() *StoryBuilder {
 // maxOtherStuckNodes is how many further nodes a story names.
 const maxOtherStuckNodes = 4
 
-// describeStuckCopy tells of a copy that lacked something in a final read, and of the others on its path that did too.
+// describeStuckCopy blames the copy whose final read r.wrong lacked something. missed names what it
+// lacked, and had is the phrase for what it returned. lacks reports whether a read of another node
+// lacks the same thing.
 func (sb *StoryBuilder) describeStuckCopy(r recovery, missed, had string, lacks func(*access) bool) {
 	wrong := r.wrong
 	did := "never caught up"
@@ -62,7 +72,8 @@ func (sb *StoryBuilder) describeStuckCopy(r recovery, missed, had string, lacks 
 	sb.describeOtherStuckNodes(wrong, lacks)
 }
 
-// describeOtherStuckNodes names the other nodes on the path of a wrong read whose final reads lacked the same.
+// describeOtherStuckNodes names the other nodes on the wrong read's path whose final reads lacked
+// the same thing.
 func (sb *StoryBuilder) describeOtherStuckNodes(wrong *access, lacks func(*access) bool) {
 	var others []string
 	for _, read := range wrong.key.finalReads() {
@@ -77,7 +88,9 @@ func (sb *StoryBuilder) describeOtherStuckNodes(wrong *access, lacks func(*acces
 	}
 }
 
-// findLowFinalSum is neverCaughtUp and lostWrite for a counter whose sum does not show which additions it lacks.
+// findLowFinalSum looks for a final read of a counter that is below the sum of the acknowledged
+// additions. It is needed because a sum often does not show which additions it lacks. The story is a
+// loss if the checks found one and every final read is too low. Otherwise the copy never caught up.
 func (s *storyFinder) findLowFinalSum() *StoryBuilder {
 	for _, wrong := range slices.Backward(s.reads) {
 		c, isCounter := wrong.key.semantics.(*counter)

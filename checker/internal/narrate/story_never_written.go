@@ -8,6 +8,11 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// This file has the story of a read that returned a value, or an element, that no write explains.
+// The value was never written, or its write failed, or its write began only after the read.
+
+// findNeverWritten is a pattern that Narrator.FindStory tries on the reads of a proof. It returns
+// the story of the last such read, or nil.
 func (s *storyFinder) findNeverWritten() *StoryBuilder {
 	for _, read := range slices.Backward(s.reads) {
 		if value, found := read.key.findUnwrittenValue(read); found {
@@ -17,9 +22,11 @@ func (s *storyFinder) findNeverWritten() *StoryBuilder {
 	return nil
 }
 
+// buildNeverWritten builds the story of the read wrong, which returned the unexplained value. The
+// story ends with whether the node recovered, and with what another node returned.
 func (s *storyFinder) buildNeverWritten(wrong *access, value histories.Value) *StoryBuilder {
 	k := wrong.key
-	// An attempt to write the value has failed, or comes too late.
+	// If a client did try to write the value, that attempt failed or came too late.
 	var attempt *access
 	if datum, ok := s.History.Data.Find(value); ok && s.Data != Counters {
 		if op := s.Index.FirstAttempt(k.id, datum); op != nil {
@@ -63,7 +70,9 @@ func (s *storyFinder) buildNeverWritten(wrong *access, value histories.Value) *S
 	}
 	isRight := func(read *access) bool {
 		if c, isCounter := k.semantics.(*counter); isCounter && !c.countsByOne {
-			return c.explainSum(read).isPossible // a sum within the bounds may be made up too
+			// A sum between the lowest and the highest possible one may still match no combination
+			// of additions.
+			return c.explainSum(read).isPossible
 		}
 		_, found := k.findUnwrittenValue(read)
 		return !found
@@ -83,7 +92,7 @@ func (k *keyView) lastWriteBefore(read *access) *access {
 	return nil
 }
 
-// describeIrreversibleDelivery ends the story of a message that a consumer should not have got.
+// describeIrreversibleDelivery ends the story of a message that a consumer should not have received.
 func (sb *StoryBuilder) describeIrreversibleDelivery() {
 	sb.Story.Outcome = divergence.Lasted
 	sb.addSentence("This cannot heal, since a delivery cannot be taken back.")

@@ -9,8 +9,14 @@ import (
 	"github.com/stalemate-io/stalemate/internal/english"
 )
 
-// findMissedByAllBrokers finds a change of leader that reached no broker, as when a controller commits it and dies. The
-// proof names one broker, but that one is no more wrong than the others.
+// This file is for histories of Kafka's metadata, in which a write makes a broker the leader of a
+// partition, and the version of a write is its leader epoch. A controller commits each change and
+// sends it to the brokers. If it dies in between, the change may reach no broker at all. Final
+// reads are made at the end of the run, after the system has settled.
+
+// findMissedByAllBrokers is a pattern that Narrator.FindStory tries on the reads of a proof. It looks
+// for a change of leader that reached none of several brokers, and returns nil if there is none. The
+// proof names one broker, but the story should not blame it, as it is no more wrong than the others.
 func (s *storyFinder) findMissedByAllBrokers() *StoryBuilder {
 	if s.Data != Leaderships {
 		return nil
@@ -30,8 +36,8 @@ func (s *storyFinder) findMissedByAllBrokers() *StoryBuilder {
 	return nil
 }
 
-// finalReadsIfNoBrokerHad returns the final read of each broker on each path, if all of them lack a change of leader
-// and none had it earlier. Otherwise it returns nil.
+// finalReadsIfNoBrokerHad returns the final read of each broker on each read path, if all of these
+// reads lack a change of leader and no broker had the change earlier. Otherwise it returns nil.
 func (s *storyFinder) finalReadsIfNoBrokerHad(missed *access) (finals []*access) {
 	if _, _, namesLeader := missed.leaderAndEpoch(); !namesLeader {
 		return nil
@@ -54,8 +60,9 @@ func (s *storyFinder) finalReadsIfNoBrokerHad(missed *access) (finals []*access)
 	return finals
 }
 
-// noBrokerHadBefore reports whether every one of several brokers still lacked a change of leader after a later change had
-// been acknowledged. A newer epoch may have healed that afterwards.
+// noBrokerHadBefore reports whether there are several brokers, and each still lacked the change
+// missed in its first read after the change later had been acknowledged. Unlike
+// finalReadsIfNoBrokerHad, it allows that a newer epoch repaired the brokers afterwards.
 func (s *storyFinder) noBrokerHadBefore(missed, later *access) bool {
 	if _, _, namesLeader := missed.leaderAndEpoch(); !namesLeader || later.Outcome != histories.Happened {
 		return false
@@ -77,8 +84,8 @@ func (s *storyFinder) noBrokerHadBefore(missed, later *access) bool {
 	return len(brokers) > 1
 }
 
-// anyMayHave reports whether the epochs leave it open that one of some reads has a change of leader. Comparing them is
-// much cheaper than asking each read whether it lacks the change.
+// anyMayHave reports whether any of the reads may include a change of leader, judging only by
+// epochs. That is much cheaper than calling lacks for each read.
 func (k *keyView) anyMayHave(reads []written.Entry, change *access) bool {
 	return !change.hasVersion() || slices.ContainsFunc(reads, func(entry written.Entry) bool {
 		version := entry.Version
@@ -86,6 +93,8 @@ func (k *keyView) anyMayHave(reads []written.Entry, change *access) bool {
 	})
 }
 
+// buildMissedByAllBrokers builds the story of the change missed. wrong is the final read of the
+// broker that the proof names.
 func (s *storyFinder) buildMissedByAllBrokers(missed, wrong *access) *StoryBuilder {
 	if split := findSplit(missed, wrong); split != nil {
 		return s.buildSplitBrain(split, missed, wrong, nil, nil)

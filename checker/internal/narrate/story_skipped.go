@@ -8,8 +8,20 @@ import (
 	"github.com/stalemate-io/stalemate/internal/english"
 )
 
-// orderedReads yields two reads of one copy, of which the second shows a state that is not older. They may be the same read,
-// since one read of a set can have an element and lack another.
+// This file has the story of a copy that has a later write but lacks an earlier one. A copy is one node
+// as seen through one read path. A copy that only lags applies writes in order, so it cannot do this:
+//
+//	write x 1         missed
+//	write y 2         later
+//	n2 reads y 2      ahead
+//	n2 reads x 0      wrong
+//
+// The words on the right are the names that the code uses for these four accesses.
+
+// orderedReads yields pairs of reads of one copy in which the second should include every write
+// that the first includes. They are reads of different keys, either one after the other or in one
+// transaction. Read paths that order writes only within each key are skipped. It also pairs a read
+// of a set, list or counter with itself, since one such read can have one write and lack another.
 func (s *storyFinder) orderedReads(yield func(first, second *access) bool) {
 	for _, a := range s.reads {
 		if !s.holdsOneValue() && !yield(a, a) {
@@ -25,7 +37,8 @@ func (s *storyFinder) orderedReads(yield func(first, second *access) bool) {
 	}
 }
 
-// isReadAgain reports whether a later step of the same transaction read the key, and so may have found more.
+// isReadAgain reports whether a later step of the same transaction read the key again, and so may
+// have seen more writes.
 func (a *access) isReadAgain() bool {
 	for step, other := range a.key.stepsOf(a.Operation) {
 		if step > a.step && !other.Changes() {
@@ -35,9 +48,12 @@ func (a *access) isReadAgain() bool {
 	return false
 }
 
+// findSkippedChange is a pattern that Narrator.FindStory tries on the reads of a proof. It returns
+// nil if no copy skipped a write.
 func (s *storyFinder) findSkippedChange() *StoryBuilder {
 	for ahead, wrong := range s.orderedReads {
-		// A transaction need not be one snapshot. If it read the old value first, both changes may have come in between.
+		// A transaction need not read from one snapshot. If it read the old value first, both
+		// writes may have happened between its two reads.
 		mayComeBetween := func(missed *access) bool {
 			return ahead.Operation == wrong.Operation && wrong.step < ahead.step && missed.knownAt() > wrong.Invoked
 		}
@@ -51,6 +67,7 @@ func (s *storyFinder) findSkippedChange() *StoryBuilder {
 	return nil
 }
 
+// buildSkippedChange builds the story. Its parameters are explained at the top of this file.
 func (s *storyFinder) buildSkippedChange(missed, later, ahead, wrong *access) *StoryBuilder {
 	if split := findSplit(missed, wrong); split != nil {
 		return s.buildSplitBrain(split, missed, wrong, later, ahead)
@@ -62,7 +79,7 @@ func (s *storyFinder) buildSkippedChange(missed, later, ahead, wrong *access) *S
 	sb.blameRead(wrong, "skipped the earlier change")
 	sb.cite(divergence.EarlierRead, ahead, "has the later change")
 	if ahead.Operation == wrong.Operation && ahead != wrong {
-		// Under read committed the node may be right, and have applied both changes between the two reads.
+		// Under read committed, the node may be right: it may have applied both writes between the two reads.
 		sb.Story.Blamed = ""
 		sb.setSummary("a transaction of %s skipped %s", sb.copyName(wrong), sb.changeName(missed))
 		sb.addSentence("A transaction of %s skipped a change.", sb.copyName(wrong))
@@ -91,8 +108,10 @@ func (s *storyFinder) buildSkippedChange(missed, later, ahead, wrong *access) *S
 	return sb
 }
 
+// describePeerWithBothWrites adds, for comparison, a sentence about another node that had the
+// skipped write, and if possible the later write too.
 func (sb *StoryBuilder) describePeerWithBothWrites(wrong, missed, later *access) {
-	// A peer with a newer value may have skipped the change too.
+	// The peer must return the skipped write itself. With a newer value, it may have skipped that write too.
 	first := findPeerRead(wrong, func(read *access) bool { return read.key.returnsWrite(read, missed) })
 	if first == nil {
 		return

@@ -6,8 +6,15 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// buildSplitBrain tells of a read that lacks a write because of a split. ahead is a read of the same copy that has the
-// later write. Both are nil if the read is final, and so needs no later write to be more than lag.
+// This file writes the sentences about a split brain, in which a node accepted a write although it
+// was cut off or had been replaced as leader. The other stories switch to them when findSplit
+// (split.go) says that such a write explains the anomaly. The node that accepted the write is then
+// blamed, and not the healthy nodes that lack it.
+
+// buildSplitBrain builds the story of the read victim, which lacks the write missed because of a split.
+//
+// A missing write alone could be lag. So later is a later write, and ahead is a read at the victim's
+// node that has it. Both are nil if victim was read after the system had settled, which rules out lag.
 func (s *storyFinder) buildSplitBrain(split *Split, missed, victim, later, ahead *access) *StoryBuilder {
 	sb := s.newStoryBuilder(divergence.SplitBrain, missed, missed.proofOfEffect(), victim, later, ahead)
 	sb.cite(divergence.MissedWrite, missed, "only on the side of "+missed.node())
@@ -37,7 +44,7 @@ func (s *storyFinder) buildSplitBrain(split *Split, missed, victim, later, ahead
 	return sb
 }
 
-// blameSplit blames the node that took a write during a split.
+// blameSplit blames the node that accepted a write during a split, and adds a sentence about the write.
 func (sb *StoryBuilder) blameSplit(split *Split, write *access) {
 	sb.Split = split
 	sb.Story.Blamed = write.node()
@@ -50,8 +57,9 @@ func (sb *StoryBuilder) blameSplit(split *Split, write *access) {
 	sb.addSentence("%s held %s %s: at %s %s %s.", sb.copyAsSubject(write), sb.changeName(write), split.fullReason(), sb.timeText(shown), sb.copyName(shown), sb.readPhrase(shown))
 }
 
-// blameEitherSide blames the node of one of two conflicting writes, if a split kept only that one from the other nodes.
-// The write of each side may be nil. It reports whether it has blamed a node.
+// blameEitherSide is for two conflicting accesses. If a split kept the write of just one side from
+// the other nodes, it blames the node that accepted that write, and returns true. Otherwise it
+// changes nothing. The write of a side, its field had, may be nil.
 func (sb *StoryBuilder) blameEitherSide(a, b conflictSide) bool {
 	splitOfA := findSplit(a.had, b.behind)
 	splitOfB := findSplit(b.had, a.behind)
@@ -59,7 +67,8 @@ func (sb *StoryBuilder) blameEitherSide(a, b conflictSide) bool {
 		if splitOfA.Fault != splitOfB.Fault || splitOfA.wasCutOff == splitOfB.wasCutOff {
 			return false
 		}
-		// The node may have forwarded the write that it took after the partition.
+		// One write was accepted during the partition and one after it. The node may only have
+		// forwarded the second, so the first is blamed.
 		if !splitOfA.wasCutOff {
 			splitOfA = nil
 		}
@@ -79,7 +88,7 @@ func (sb *StoryBuilder) blameEitherSide(a, b conflictSide) bool {
 	return true
 }
 
-// sideOf returns the side of an access to a register, for blameEitherSide.
+// sideOf pairs an access to a register with the write whose value it has, for blameEitherSide.
 func sideOf(a *access) conflictSide {
 	if a.key.Data == Logs {
 		return conflictSide{behind: a}
@@ -87,7 +96,7 @@ func sideOf(a *access) conflictSide {
 	return conflictSide{behind: a, had: a.key.newestWriteIn(a)}
 }
 
-// shortReason says in a clause why the node should not have taken the write.
+// shortReason returns a clause that says why the node should not have accepted the write.
 func (s *Split) shortReason() string {
 	if s.wasCutOff {
 		return "while it was cut off"
@@ -95,7 +104,7 @@ func (s *Split) shortReason() string {
 	return "after " + words.Node(s.successor) + " had taken over"
 }
 
-// fullReason is like briefly, but gives both reasons if both apply.
+// fullReason is like shortReason, but gives both reasons if both apply.
 func (s *Split) fullReason() string {
 	if s.wasCutOff && s.successor != "" {
 		return s.shortReason() + ", and after " + words.Node(s.successor) + " had taken over"
@@ -103,8 +112,8 @@ func (s *Split) fullReason() string {
 	return s.shortReason()
 }
 
-// tookVerb says what a node did with a write that is known to have taken effect. Without an acknowledgement, the history
-// shows when the node had the write, but not when it applied it.
+// tookVerb returns the verb for what a node did with a write that is known to have taken effect. Without
+// an acknowledgement, the history shows only that the node held the write, not when it applied it.
 func (a *access) tookVerb() string {
 	if a.Outcome == histories.Happened {
 		return "acknowledged"

@@ -9,14 +9,18 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file has the stories of two copies that contradict each other, while either may be right.
+// This file has the stories of two copies that contradict each other, where either may be the right
+// one. A copy, identified by observer(), is one node as seen through one read path. The find
+// functions are patterns that Narrator.FindStory tries on the reads and writes of a proof. Each
+// returns nil if it does not match. The build functions write the sentences for a match.
 
 const (
 	blamesNeitherText = "The history does not show which of them is wrong."
 	lagKeepsOrderText = "Copies that only lag get changes in the same order."
 )
 
-// findOppositeValues finds a copy of a register that returned x and then y, and another that returned y and then x.
+// findOppositeValues looks for one copy of a register that returned x and then y, and another copy
+// that returned y and then x.
 func (s *storyFinder) findOppositeValues() *StoryBuilder {
 	for a1, a2 := range s.successiveReads {
 		for b1, b2 := range s.successiveReads {
@@ -42,15 +46,20 @@ func (s *storyFinder) findOppositeValues() *StoryBuilder {
 	return nil
 }
 
-// conflictSide is a copy that had one write in the read ahead, and then lacked another in the read behind.
+// conflictSide is one of two conflicting copies. Its read ahead included the write had, and its
+// read behind, which is the same or a later read, lacked the write lacked.
 type conflictSide struct{ ahead, behind, had, lacked *access }
 
-// findOppositeChanges finds two copies that each had a change that the other still lacked.
+// findOppositeChanges looks for two copies that each had a write which the other still lacked:
+//
+//	n1 reads x 1, and then y 0
+//	n2 reads y 1, and then x 0
 func (s *storyFinder) findOppositeChanges() *StoryBuilder {
 	held := map[*access][]*access{}
 	for _, read := range s.reads {
 		held[read] = s.writesIncludedIn(read)
 	}
+	// onlyIn returns a write that read includes and other lacks, or nil.
 	onlyIn := func(read, other *access) *access {
 		if n := slices.IndexFunc(held[read], other.lacks); n >= 0 {
 			return held[read][n]
@@ -77,6 +86,7 @@ func (s *storyFinder) findOppositeChanges() *StoryBuilder {
 	return nil
 }
 
+// buildOppositeChanges builds the story of two copies that applied two writes in opposite orders.
 func (s *storyFinder) buildOppositeChanges(a, b conflictSide) *StoryBuilder {
 	sb := s.newStoryBuilder(divergence.OppositeOrders, a.ahead, a.behind, b.ahead, b.behind)
 	sb.highlightElement(a.had.key, a.had.value())
@@ -114,8 +124,9 @@ func (s *storyFinder) buildOppositeChanges(a, b conflictSide) *StoryBuilder {
 	return sb
 }
 
-// blameWrongOrder blames the copy that had the later of two writes first, if their order is known and no split
-// brain explains it. A write may be nil.
+// blameWrongOrder says which of two copies is wrong. A split brain is the preferred explanation.
+// Otherwise, if the order of the two writes is known, it blames the copy that had the later write
+// first. The writes of a side may be nil.
 func (sb *StoryBuilder) blameWrongOrder(a, b conflictSide) {
 	if sb.blameEitherSide(a, b) {
 		return
@@ -131,7 +142,7 @@ func (sb *StoryBuilder) blameWrongOrder(a, b conflictSide) {
 	sb.addSentence(blamesNeitherText)
 }
 
-// findForkedLists finds two lists that have different elements in one place.
+// findForkedLists looks for two reads of a list that have different elements at the same index.
 func (s *storyFinder) findForkedLists() *StoryBuilder {
 	for a, b := range s.readPairs {
 		if s.Data != Lists || a.key != b.key || a.value().Kind() != histories.ListKind || b.value().Kind() != histories.ListKind {
@@ -148,6 +159,8 @@ func (s *storyFinder) findForkedLists() *StoryBuilder {
 	return nil
 }
 
+// buildForkedLists builds the story of the reads a and b, which have the elements x and y at the
+// same place, counted from 1.
 func (s *storyFinder) buildForkedLists(a, b *access, x, y histories.Value, place int) *StoryBuilder {
 	k := a.key
 	lists := k.semantics.(*collection)
@@ -179,7 +192,7 @@ func (s *storyFinder) buildForkedLists(a, b *access, x, y histories.Value, place
 	return sb
 }
 
-// findVersionConflict finds a version, an epoch or an offset with two values.
+// findVersionConflict looks for two accesses that have different values for one version, epoch or offset.
 func (s *storyFinder) findVersionConflict() *StoryBuilder {
 	all := slices.Concat(s.reads, s.writes)
 	all = slices.DeleteFunc(all, func(a *access) bool { return !a.hasVersion() || a.Outcome == histories.Failed })
@@ -193,8 +206,8 @@ func (s *storyFinder) findVersionConflict() *StoryBuilder {
 	return nil
 }
 
-// findVersionConflictInHistory is like twoValuesOfVersion, but looks beyond the proof. A verdict lists only a few proofs, so a later
-// episode may have nothing but its read.
+// findVersionConflictInHistory is like findVersionConflict, but searches the whole history for the second
+// access. A verdict lists only a few proofs, so the proof of a later conflict may be just one read.
 func (s *storyFinder) findVersionConflictInHistory() *StoryBuilder {
 	for _, read := range slices.Backward(s.reads) {
 		if !read.hasVersion() {
@@ -212,8 +225,8 @@ func (s *storyFinder) findVersionConflictInHistory() *StoryBuilder {
 	return nil
 }
 
-// firstReadOfVersion returns the first read of the version that a write made, since that shows which copy held it. If there is none,
-// or the access is a read, it returns the access itself.
+// firstReadOfVersion returns the first read that returned the value and version of the write a, since
+// a read shows which copy held them. If there is no such read, or a is a read, it returns a itself.
 func (s *storyFinder) firstReadOfVersion(a *access) *access {
 	if !a.isWrite {
 		return a
@@ -229,6 +242,7 @@ func (s *storyFinder) firstReadOfVersion(a *access) *access {
 	return a
 }
 
+// buildVersionConflict builds the story of two accesses that have different values for one version.
 func (s *storyFinder) buildVersionConflict(a, b *access) *StoryBuilder {
 	if b.Completed < a.Completed {
 		a, b = b, a
@@ -274,8 +288,8 @@ func (s *storyFinder) buildVersionConflict(a, b *access) *StoryBuilder {
 	return sb
 }
 
-// describeNewerVersion ends the story of a version with two values, of which only one copy returned any. That has healed
-// once the copy has a newer version, whichever value was right.
+// describeNewerVersion ends the story of a version conflict that involves the reads of only one
+// copy. The conflict has healed once that copy returns a newer version, whichever value was right.
 func (sb *StoryBuilder) describeNewerVersion(a, b *access) {
 	last := b
 	if b.isWrite {
@@ -292,7 +306,8 @@ func (sb *StoryBuilder) describeNewerVersion(a, b *access) {
 	sb.describeOtherKeys(sb.recoveryOfOtherKeys(r.read, last))
 }
 
-// findDifferentFinalValues finds two final reads of a register that returned different writes, both of which had long been known.
+// findDifferentFinalValues looks for two reads of a register, after the system had settled, that returned
+// different writes. Neither write is known to be the older, and both were known before the reads.
 func (s *storyFinder) findDifferentFinalValues() *StoryBuilder {
 	for a, b := range s.readPairs {
 		k := a.key

@@ -6,8 +6,14 @@ import (
 	"github.com/stalemate-io/stalemate/checker/divergence"
 )
 
+// This file has the stories of a copy that returned a newer state and then an older one. A copy,
+// identified by observer(), is one node as seen through one read path. The find functions are
+// patterns that Narrator.FindStory tries on the reads of a proof. Each returns nil if it does not
+// match. The build functions write the sentences for a match.
+
 const lagNeverGoesBackText = "A copy that only lags never goes back."
 
+// findWentBack looks for two successive reads of one copy and key, of which the second is certainly older.
 func (s *storyFinder) findWentBack() *StoryBuilder {
 	for newer, older := range s.successiveReads {
 		if newer.key == older.key && older.key.isOlder(older, newer) {
@@ -17,8 +23,8 @@ func (s *storyFinder) findWentBack() *StoryBuilder {
 	return nil
 }
 
-// findWentBackInHistory looks beyond the proof. That of a node which is stuck has only its final read, although the node may
-// have had the newer value long before.
+// findWentBackInHistory is like findWentBack, but searches the history for the newer read. The proof
+// for a stuck node has only its last read, although the node may have had the newer value long before.
 func (s *storyFinder) findWentBackInHistory() *StoryBuilder {
 	for _, wrong := range slices.Backward(s.reads) {
 		k := wrong.key
@@ -26,6 +32,7 @@ func (s *storyFinder) findWentBackInHistory() *StoryBuilder {
 		if newer == nil {
 			continue
 		}
+		// Prefer the read right after the newer one, since it shows when the copy went back.
 		if next := k.readAccess(k.readsAfter(wrong.observer(), newer.Completed)[0]); k.isOlder(next, newer) && k.covers(wrong, next) {
 			wrong = next
 		}
@@ -34,7 +41,8 @@ func (s *storyFinder) findWentBackInHistory() *StoryBuilder {
 	return nil
 }
 
-// earlierRead returns a recent read of the same copy that fits, or nil.
+// earlierRead returns a recent read of the same copy and key, before the read a, for which fits
+// returns true. It returns nil if it finds none. It does not examine every read (see gallopingSearch).
 func (a *access) earlierRead(fits func(*access) bool) *access {
 	k := a.key
 	earlier := invokedBetween(k.readsOf(a.observer()), 0, a.Invoked)
@@ -48,6 +56,7 @@ func (a *access) earlierRead(fits func(*access) bool) *access {
 	return k.readAccess(earlier[len(earlier)-1-back])
 }
 
+// buildWentBack builds the story of a copy that served the read newer, and then the read older.
 func (s *storyFinder) buildWentBack(newer, older *access) *StoryBuilder {
 	k := older.key
 	isRight := func(read *access) bool { return k.covers(read, newer) }
@@ -95,7 +104,7 @@ func (sb *StoryBuilder) setWentBackSummary(from, to *access) {
 	sb.setSummary("%s went back from %s to %s", sb.copyName(to), sb.stateText(from), sb.valueText(to))
 }
 
-// restartClause returns a clause if the node of two reads was killed between them.
+// restartClause returns ", after its restart," if the node was killed and restarted between two reads.
 func (sb *StoryBuilder) restartClause(first, second *access) string {
 	for _, f := range sb.faults {
 		isBetween := first.Invoked < f.Start && f.Stop < second.Completed
@@ -106,7 +115,8 @@ func (sb *StoryBuilder) restartClause(first, second *access) string {
 	return ""
 }
 
-// findValueCameBack finds a copy that returned x, then y, and then x again, where nothing else orders the two writes.
+// findValueCameBack looks for a copy that returned x, then y, and then x again, although x was written
+// only once. The copy went back whichever write came first, so this works for concurrent writes too.
 func (s *storyFinder) findValueCameBack() *StoryBuilder {
 	for first, middle := range s.successiveReads {
 		for other, last := range s.successiveReads {
@@ -118,8 +128,9 @@ func (s *storyFinder) findValueCameBack() *StoryBuilder {
 	return nil
 }
 
-// findValueCameBackInHistory is like cameBack, but looks beyond the proof. It finds a deleted key that is back, although the read
-// of nil may have been of the delete or of the initial state.
+// findValueCameBackInHistory is like findValueCameBack, but searches the history for the first two
+// reads. For example, it finds a deleted key that reappears. findWentBack misses that, because the
+// read of nil may have returned either the deletion or the initial state.
 func (s *storyFinder) findValueCameBackInHistory() *StoryBuilder {
 	for _, last := range slices.Backward(s.reads) {
 		if !s.holdsOneValue() || last.key.newestWriteIn(last) == nil {
@@ -136,8 +147,8 @@ func (s *storyFinder) findValueCameBackInHistory() *StoryBuilder {
 	return nil
 }
 
-// returnsToWrite reports whether the first and the last of three reads returned one write, and the middle one another
-// state that the key has had.
+// returnsToWrite reports whether the first and the last of three reads returned the same write, and
+// the middle one returned another value that a write or the initial state explains.
 func returnsToWrite(first, middle, last *access) bool {
 	if !returnSameWrite(first, last) || middle.key != first.key || middle.datum == first.datum {
 		return false
@@ -146,6 +157,7 @@ func returnsToWrite(first, middle, last *access) bool {
 	return !isInvented
 }
 
+// buildValueCameBack builds the story of three successive reads for which returnsToWrite is true.
 func (s *storyFinder) buildValueCameBack(first, middle, last *access) *StoryBuilder {
 	k := last.key
 	sb := s.newStoryBuilder(divergence.WentBack, first, middle, last)
@@ -167,12 +179,13 @@ func (s *storyFinder) buildValueCameBack(first, middle, last *access) *StoryBuil
 	return sb
 }
 
-// returnSameWrite reports whether two reads of a register certainly returned one write, and areOtherWrites whether they
-// returned two.
+// returnSameWrite reports whether two reads of a register certainly returned the same write.
 func returnSameWrite(a, b *access) bool {
 	return haveKnownWrites(a, b) && a.key.newestWriteIn(a) == a.key.newestWriteIn(b)
 }
 
+// returnDifferentWrites reports whether two reads of a register returned different values, each of
+// which comes from one known write.
 func returnDifferentWrites(a, b *access) bool { return haveKnownWrites(a, b) && a.datum != b.datum }
 
 func haveKnownWrites(a, b *access) bool {

@@ -10,18 +10,30 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// tableBuilder makes the Copies of a tale.
+// This file builds the table that accompanies a story, a divergence.Copies. It shows what was
+// written, and what each copy returned. A copy is one node as seen through one read path. The
+// table's rows are called lanes, and its columns are moments:
+//
+//	           1.0 s   2.0 s   3.0 s
+//	written    1       2       2
+//	n1                 2       2
+//	n2                 2       1
+//
+// This file chooses the accesses (reads and writes of one key) and the copies to show.
+// table_columns.go makes the columns, and table_lanes.go fills in the cells.
+
+// tableBuilder builds the table of one story.
 type tableBuilder struct {
 	*StoryBuilder
-	// shown are the accesses of the story and its proof.
+	// shown are the accesses of the story and of its proof. Each gets a cell.
 	shown     []*access
 	shownKeys []*keyView
 	columns   []column
-	// copyReads has one read of each copy that gets lanes.
+	// copyReads identifies the copies that get lanes, by one read of each.
 	copyReads []*access
 }
 
-// Copies that the story and its proof do not need are added only up to these limits.
+// Copies that neither the story nor its proof needs are shown for comparison, up to these limits.
 const (
 	maxCopies      = 3
 	maxLanes       = 4
@@ -29,8 +41,8 @@ const (
 	maxControllers = 2
 )
 
-// BuildTable returns what was written and what the copies answered during a tale, or nil if its proof has no reads or
-// writes. causes are faults that get a moment.
+// BuildTable returns the table of the story, or nil if its proof has no reads or writes. causes are
+// the faults that may have caused the divergence, which get columns of their own.
 func (sb *StoryBuilder) BuildTable(causes []histories.FaultSpan) *divergence.Copies {
 	b := &tableBuilder{StoryBuilder: sb}
 	b.chooseAccesses()
@@ -68,18 +80,21 @@ func (sb *StoryBuilder) BuildTable(causes []histories.FaultSpan) *divergence.Cop
 	return c
 }
 
-// AddProofToTable adds the operations of another proof to the table of a tale.
+// AddProofToTable makes BuildTable show the operations of another proof too.
 func (sb *StoryBuilder) AddProofToTable(p Proof) {
 	other := sb.newStoryFinder(p)
 	sb.reads = slices.Concat(sb.reads, other.reads)
 	sb.writes = slices.Concat(sb.writes, other.writes)
 }
 
+// isNeeded reports whether the story cannot be understood without an access. Reports may omit the
+// other columns. A read of another node is only for comparison, except in the story of a lost write.
 func (b *tableBuilder) isNeeded(a *access) bool {
 	c := b.citationOf(a)
 	return c.access != nil && (c.role != divergence.PeerRead || b.Story.Kind == divergence.Lost)
 }
 
+// citationOf returns how the story cites an access, or the zero value if it does not.
 func (b *tableBuilder) citationOf(a *access) citation {
 	if n := slices.IndexFunc(b.cited, func(c citation) bool { return c.access == a }); n >= 0 {
 		return b.cited[n]
@@ -87,6 +102,7 @@ func (b *tableBuilder) citationOf(a *access) citation {
 	return citation{}
 }
 
+// chooseAccesses sets shown and shownKeys.
 func (b *tableBuilder) chooseAccesses() {
 	show := func(a *access) {
 		if !slices.Contains(b.shown, a) {
@@ -114,7 +130,9 @@ func (b *tableBuilder) chooseAccesses() {
 	}
 }
 
-// chooseCopies lists the copies in the order in which a change reaches them: controllers, and then all others.
+// chooseCopies sets copyReads to the copies of the shown reads, and adds other copies while there
+// is room. It sorts them in the order in which a change reaches them: Kafka's controllers first,
+// and then all other nodes by name.
 func (b *tableBuilder) chooseCopies() {
 	for _, a := range b.shown {
 		if !a.isWrite && !b.hasCopyOf(a) {
@@ -139,7 +157,7 @@ func (b *tableBuilder) chooseCopies() {
 				b.copyReads = append(b.copyReads, read)
 				controllers++
 			}
-		case namesLeader && slices.ContainsFunc(own, hasNode) && len(own) <= maxCopies: // a broker has a cache, and roles
+		case namesLeader && slices.ContainsFunc(own, hasNode) && len(own) <= maxCopies: // show the broker's other read paths too
 			b.copyReads = append(b.copyReads, read)
 		case hasRoom && (len(own) == 0 || slices.ContainsFunc(own, hasPath) || b.isOfController(own[0])):
 			b.copyReads = append(b.copyReads, read)
@@ -149,6 +167,7 @@ func (b *tableBuilder) chooseCopies() {
 		if b.isOfController(x) || b.isOfController(y) {
 			return recorded.TrueFirst(b.isOfController(x), b.isOfController(y))
 		}
+		// Shorter names come first, so that n2 comes before n10.
 		return cmp.Or(cmp.Compare(len(x.node()), len(y.node())), strings.Compare(x.node(), y.node()))
 	})
 }
@@ -157,8 +176,8 @@ func (b *tableBuilder) hasCopyOf(read *access) bool {
 	return slices.ContainsFunc(b.copyReads, func(other *access) bool { return other.observer() == read.observer() })
 }
 
-// readsOfOtherCopies returns the first read of each node and path during the table. A controller that died before it
-// could answer has its last read instead.
+// readsOfOtherCopies returns, for each shown key and each copy, a read from the beginning of the time that
+// the table covers. For a controller that died before it could answer, it returns the last earlier read.
 func (b *tableBuilder) readsOfOtherCopies() (reads []*access) {
 	if b.Data == Logs { // other consumers are at other offsets
 		return nil

@@ -10,21 +10,26 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// column is a column of the table. Time is not to scale there: a proof may have a write at 8 s, and two reads at 38 s
-// that are a millisecond apart.
+// This file makes the columns of a story's table (see table.go). There is a column for each moment
+// at which a shown read or write happened, and for a few faults and changes of leader. A position
+// is the index of an event in the history, and a copy is one node as seen through one read path.
+
+// column is one moment of the table. Time is not to scale there: a proof may have a write at 8 s,
+// and two reads at 38 s that are a millisecond apart.
 type column struct {
-	// instant is that of its last access, and from the position of its first.
+	// instant is the time and position of the column's last access, and from is the position of its first.
 	instant
 	from     int32
 	accesses []*access
-	event    string
+	// event describes a fault or a change of leader. Such a column has no accesses.
+	event string
 }
 
-// maxFaultColumns is how many faults get a moment.
 const maxFaultColumns = 2
 
-// addAccessColumns gives each access a moment. Those with the same time share one, unless they are of one copy, whose
-// order matters.
+// addAccessColumns puts each shown access into a column. Accesses whose times print the same share
+// a column. But two writes, or two reads of one copy, get separate columns, because their order
+// matters. The exception is accesses of one transaction to different keys.
 func (b *tableBuilder) addAccessColumns() {
 	slices.SortStableFunc(b.shown, func(x, y *access) int { return cmp.Compare(b.instantOf(x).position, b.instantOf(y).position) })
 	for _, a := range b.shown {
@@ -43,8 +48,9 @@ func (b *tableBuilder) addAccessColumns() {
 	}
 }
 
-// addEventColumns adds the faults that bear most on the story, and the first change of leader in it. They are facts of
-// the history. Whether they are the cause is for package incident to say.
+// addEventColumns adds columns for the faults that are most relevant to the story, and for the first
+// change of leader during it. causes are the faults that package incident considers possible causes.
+// They come first. The other faults are shown only as context, if they hit a node in the table.
 func (b *tableBuilder) addEventColumns(causes []histories.FaultSpan) {
 	from := b.columns[0].from
 	to := b.columns[len(b.columns)-1].position
@@ -89,8 +95,9 @@ func (b *tableBuilder) insertEventColumn(at instant, event string) {
 	b.columns = slices.Insert(b.columns, n, column{instant: at, from: at.position, event: event})
 }
 
-// firstTakeover returns the first term between two positions that follows one of another node, or nil. If the story's
-// first key has leaders of its own, only these count.
+// firstTakeover returns the first term of leadership that began between two positions and replaced
+// a different node, or nil. It looks at the leaders of the first shown key if that key has its own,
+// and otherwise at the leaders of the cluster.
 func (b *tableBuilder) firstTakeover(from, to int32) *histories.Term {
 	terms := b.shownKeys[0].terms()
 	for i := 1; i < len(terms); i++ {
@@ -101,19 +108,21 @@ func (b *tableBuilder) firstTakeover(from, to int32) *histories.Term {
 	return nil
 }
 
-// hasEndedBy reports whether an access had ended at the nth moment. It may be a little later, if its time reads the same.
+// hasEndedBy reports whether an access had ended by the time of column n. An access that ended
+// slightly later counts too if its time prints the same.
 func (b *tableBuilder) hasEndedBy(a *access, n int) bool {
 	if n < 0 || a.Completed == histories.Open {
 		return false
 	}
 	isBeforeNext := n == len(b.columns)-1 || a.Completed < b.columns[n+1].from
 	readsTheSame := b.instantText(instant{a.Return, a.Completed}) == b.instantText(b.columns[n].instant)
-	// The lane of writes would not show what came after the moment's own write.
+	// That tolerance does not apply to a column with a write. The row of writes shows that write,
+	// and a later access might reflect a newer one.
 	hasWrite := slices.ContainsFunc(b.columns[n].accesses, func(other *access) bool { return other.isWrite })
 	return a.Completed <= b.columns[n].position || (isBeforeNext && readsTheSame && !hasWrite)
 }
 
-// stateUnder returns what a fault does to its targets while it lasts, or "".
+// stateUnder returns the state of a fault's targets while it lasts, or "" if the table shows none.
 func stateUnder(f *recorded.Fault) divergence.State {
 	switch {
 	case !f.Acted():
@@ -128,7 +137,7 @@ func stateUnder(f *recorded.Fault) divergence.State {
 	return ""
 }
 
-// stateAt returns the state of a node at a position. Death outranks the others.
+// stateAt returns the state of a node at a position. If several faults are in force, Dead wins.
 func (b *tableBuilder) stateAt(node string, position int32) (state divergence.State) {
 	for i := range b.faults {
 		if f := &b.faults[i]; f.Start <= position && position < f.Stop && f.Hits(node) && state != divergence.Dead {
@@ -138,6 +147,7 @@ func (b *tableBuilder) stateAt(node string, position int32) (state divergence.St
 	return state
 }
 
+// diesInTable reports whether a node was killed during the time that the table covers.
 func (b *tableBuilder) diesInTable(node string) bool {
 	return slices.ContainsFunc(b.faults, func(f recorded.Fault) bool {
 		return f.Hits(node) && stateUnder(&f) == divergence.Dead && b.columns[0].from < f.Start && f.Start < b.columns[len(b.columns)-1].position

@@ -12,6 +12,10 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// This file fills in the rows of a story's table, which are called lanes (see table.go). Each key has a lane
+// with what was written, and a lane for each copy with what that copy returned. A copy is one node as seen
+// through one read path. An access is one read or write of one key, and n is always the index of a column.
+
 func (b *tableBuilder) newLane(name string, k *keyView) divergence.Lane {
 	lane := divergence.Lane{Name: name, Cells: make([]divergence.Cell, len(b.columns))}
 	if !k.value.IsNil() {
@@ -20,6 +24,8 @@ func (b *tableBuilder) newLane(name string, k *keyView) divergence.Lane {
 	return lane
 }
 
+// laneOfWrites returns the lane of what was written to a key. A column without a write of its own
+// shows the state that the earlier writes have left.
 func (b *tableBuilder) laneOfWrites(k *keyView) divergence.Lane {
 	lane := b.newLane("written", k)
 	lane.OfWrites = true
@@ -41,12 +47,14 @@ func (b *tableBuilder) laneOfWrites(k *keyView) divergence.Lane {
 	return lane
 }
 
-// isMissingFromLog reports whether an access is an acknowledged write to a register that the system's own log lacks.
+// isMissingFromLog reports whether an access is an acknowledged write, outside a transaction, that
+// the system's own log lacks.
 func (a *access) isMissingFromLog() bool {
 	return a.isWrite && !a.F.HasSteps() && a.key.Losses.ByLog && a.isListedAsLost()
 }
 
-// laneOfLosses has such writes. Among the others they would seem to have been overwritten.
+// laneOfLosses returns the lane of the writes that the system's own log lacks. In the lane of the
+// other writes, they would seem to have taken effect and been overwritten.
 func (b *tableBuilder) laneOfLosses(k *keyView) divergence.Lane {
 	lane := b.newLane("lost", k)
 	lane.OfWrites = true
@@ -89,8 +97,8 @@ func (b *tableBuilder) cellOfWrite(write *access) divergence.Cell {
 	return cell
 }
 
-// cellOfWrittenState returns what the acknowledged writes make of a key at the nth moment. The cell is empty if they leave that
-// open, as two writes at once do.
+// cellOfWrittenState returns the value that a key should have at column n, given the acknowledged
+// writes. The cell is empty for sets, lists and logs, and if concurrent writes leave the value open.
 func (b *tableBuilder) cellOfWrittenState(k *keyView, n int) divergence.Cell {
 	if c, isCounter := k.semantics.(*counter); isCounter {
 		sum, _ := c.sumAcknowledgedBy(b.columns[n].position)
@@ -115,9 +123,9 @@ func (b *tableBuilder) cellOfWrittenState(k *keyView, n int) divergence.Cell {
 	return b.plainCell(newest)
 }
 
-// lastWritesBy returns the acknowledged writes that may be the newest at the nth moment. These are the few that began
-// last, and every earlier one that was still open when the last began. A slow write may be newer than any number of
-// writes that began after it.
+// lastWritesBy returns the acknowledged writes that may be the newest at column n. These are the
+// few that began last, and every earlier write that was still running when the last one began. A
+// slow write may take effect after any number of writes that began after it.
 func (b *tableBuilder) lastWritesBy(k *keyView, n int) (writes []*access) {
 	const minWrites = 8
 	for i, entry := range slices.Backward(k.writes[:b.countBegunBy(k.writes, n)]) {
@@ -133,7 +141,7 @@ func (b *tableBuilder) lastWritesBy(k *keyView, n int) (writes []*access) {
 		if write.Outcome != histories.Happened || (write.isListedAsLost() && b.Losses.ByLog) {
 			continue
 		}
-		// A write that has a cell may be dated by its sending.
+		// A shown write may be placed at the time of its request, before it ended (see isDatedBySending).
 		if b.hasEndedBy(write, n) || (slices.Contains(b.shown, write) && b.instantOf(write).position <= b.columns[n].position) {
 			writes = append(writes, write)
 		}
@@ -141,7 +149,7 @@ func (b *tableBuilder) lastWritesBy(k *keyView, n int) (writes []*access) {
 	return writes
 }
 
-// countBegunBy counts the accesses that began early enough to end by the nth moment.
+// countBegunBy counts the entries that began early enough that they may have ended by column n.
 func (b *tableBuilder) countBegunBy(all []written.Entry, n int) int {
 	col := &b.columns[n]
 	return sort.Search(len(all), func(i int) bool {
@@ -151,7 +159,7 @@ func (b *tableBuilder) countBegunBy(all []written.Entry, n int) int {
 	})
 }
 
-// laneOfCopy returns the lane of a key in the copy that a read asked.
+// laneOfCopy returns the lane of a key for the copy that served copyRead.
 func (b *tableBuilder) laneOfCopy(copyRead *access, k *keyView) divergence.Lane {
 	lane := b.newLane(words.Node(copyRead.observer().Name(b.History)), k)
 	path := b.History.Paths[copyRead.Path]
@@ -163,7 +171,8 @@ func (b *tableBuilder) laneOfCopy(copyRead *access, k *keyView) divergence.Lane 
 		if own >= 0 {
 			read = col.accesses[own]
 		}
-		// A fault is recorded from before the kill until after the restart, so a node may answer within it.
+		// A fault is recorded from before the kill until after the restart, so a node may answer
+		// during it. The node is then not shown as dead.
 		answersInFault := read != nil && col.event == "" && b.stateAt(copyRead.node(), read.Invoked) == divergence.Dead
 		if state == divergence.Dead && (own >= 0 || answersInFault) {
 			state = ""
@@ -179,13 +188,14 @@ func (b *tableBuilder) laneOfCopy(copyRead *access, k *keyView) divergence.Lane 
 	return lane
 }
 
-// lastReadInColumn returns the last read of a copy between the nth moment and the one before, or nil.
+// lastReadInColumn returns the last read of a key, by the copy that served copyRead, that ended between
+// columns n-1 and n. It skips reads that have a cell of their own, and returns nil if there is none.
 func (b *tableBuilder) lastReadInColumn(copyRead *access, k *keyView, n int) (last *access) {
 	if b.Data == Logs {
 		return nil
 	}
 	all := k.readsOf(copyRead.observer())
-	// A slow read is answered after others that began later.
+	// The reads are in order of invocation, but a slow read may end after reads that began later.
 	const maxOvertakingReads = 100
 	begun := b.countBegunBy(all, n)
 	for _, entry := range slices.Backward(all[max(0, begun-maxOvertakingReads):begun]) {
@@ -202,6 +212,7 @@ func (b *tableBuilder) lastReadInColumn(copyRead *access, k *keyView, n int) (la
 	return last
 }
 
+// plainCell returns the cell of an access without a mark or a note.
 func (b *tableBuilder) plainCell(a *access) divergence.Cell {
 	cell := divergence.Cell{Text: b.valueText(a), Index: new(int(a.Invoked))}
 	if leader, epoch, ok := a.leaderAndEpoch(); ok {
@@ -216,6 +227,7 @@ func (b *tableBuilder) plainCell(a *access) divergence.Cell {
 	return cell
 }
 
+// cellOf returns the cell of an access, marked as wrong, behind or evidence by its role in the story.
 func (b *tableBuilder) cellOf(a *access) divergence.Cell {
 	cell := b.plainCell(a)
 	c := b.citationOf(a)
@@ -226,7 +238,7 @@ func (b *tableBuilder) cellOf(a *access) divergence.Cell {
 	isMissed := func(c citation) bool {
 		return c.role == divergence.MissedWrite && c.knownAt() < a.Invoked && a.lacks(c.access)
 	}
-	// Of two conflicting answers, one is right if the story blames the other.
+	// If the story blames one of two conflicting reads, the other is not marked as wrong.
 	mayBeWrong := b.blamedAccess == nil || b.blamedAccess == a || (c.role == divergence.LastRead && b.blamedAccess.observer() == a.observer())
 	switch {
 	case b.Story.Kind == divergence.SplitBrain: // the nodes that lack the write are right

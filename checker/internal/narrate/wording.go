@@ -11,7 +11,11 @@ import (
 	"github.com/stalemate-io/stalemate/internal/english"
 )
 
-// copyName names the copy that a read asked. It names the path too if the story has several.
+// This file has the phrases from which the stories build their sentences. Most functions describe
+// an access, which is one read or write of one key. A copy is one node as seen through one read
+// path, such as local reads. If reads name no node, each client counts as a copy.
+
+// copyName names the copy that served an access. It adds the read path if the story involves several.
 func (sb *StoryBuilder) copyName(a *access) string {
 	name := words.Node(a.observer().Name(sb.History))
 	if a.Node == 0 && sb.Data != Logs { // the client itself did nothing wrong
@@ -23,7 +27,8 @@ func (sb *StoryBuilder) copyName(a *access) string {
 	return name
 }
 
-// copyAsSubject is like who, for the beginning of a sentence. The name of a node keeps its spelling.
+// copyAsSubject is like copyName, for the beginning of a sentence. It does not capitalize a node's
+// own name, such as "b2".
 func (sb *StoryBuilder) copyAsSubject(a *access) string {
 	if words.Node(a.node()) == a.node() {
 		return sb.copyName(a)
@@ -31,7 +36,7 @@ func (sb *StoryBuilder) copyAsSubject(a *access) string {
 	return english.Capitalized(sb.copyName(a))
 }
 
-// bothCopyNames names the copies of two reads.
+// bothCopyNames names the copies of two reads: "n1 and n2", or "two reads of n1".
 func (sb *StoryBuilder) bothCopyNames(a, b *access) string {
 	if a.observer() == b.observer() {
 		return "two reads of " + sb.copyName(a)
@@ -44,7 +49,8 @@ func (sb *StoryBuilder) bothCopyNames(a, b *access) string {
 
 var keyNouns = map[Data]string{Registers: "register", Leaderships: "partition", Sets: "set", Counters: "counter", Lists: "list", Logs: "log"}
 
-// name returns what a sentence calls a key. A bare number would read as a value.
+// name returns what a sentence calls a key. A bare number would read as a value, so it becomes
+// "register 3", for example.
 func (k *keyView) name() string {
 	name := k.History.KeyLabel(k.value)
 	switch {
@@ -58,7 +64,8 @@ func (k *keyView) name() string {
 	return name
 }
 
-// leaderAndEpoch returns the leader and the epoch in the value of an access, if it is one of who leads.
+// leaderAndEpoch splits a value such as "b2/5", in a history of who leads Kafka's partitions. ok is
+// false for any other kind of value.
 func (a *access) leaderAndEpoch() (leader, epoch string, ok bool) {
 	if a.key.Data != Leaderships {
 		return "", "", false
@@ -66,10 +73,11 @@ func (a *access) leaderAndEpoch() (leader, epoch string, ok bool) {
 	return words.Leadership(a.value())
 }
 
-// maxCollectionTextLength is the length of the longest set or list that is written out.
+// maxCollectionTextLength is the most bytes that the text of a set or list may have before it is abbreviated.
 const maxCollectionTextLength = 20
 
-// valueText returns the value of an access without its key: blue, b2 (epoch 5), [1 4] or [… 17 …] without 16.
+// valueText returns the value of an access without its key: "blue", "b2 (epoch 5)", "[1 4]", or "[…
+// 17 …] without 16". It adds the version if the story has the same value with another version.
 func (sb *StoryBuilder) valueText(a *access) string {
 	if leader, epoch, ok := a.leaderAndEpoch(); ok {
 		return leader + epochSuffix(epoch)
@@ -101,8 +109,9 @@ func epochSuffix(epoch string) string {
 	return " (epoch " + epoch + ")"
 }
 
-// collectionExcerpt shows only those elements of a long set or list that the story is about, or else its last one.
-// It includes those that differ only in their type: ["0" …] without 0.
+// collectionExcerpt abbreviates a long set or list. It shows only the elements that the story is
+// about, or else the last element. It also shows elements that differ from these only in type,
+// since that may be the whole anomaly: ["0" …] without 0.
 func (sb *StoryBuilder) collectionExcerpt(read *access) string {
 	all, _ := read.value().Elements()
 	watched := map[histories.Value]bool{}
@@ -136,7 +145,7 @@ func (sb *StoryBuilder) collectionExcerpt(read *access) string {
 	return opening + strings.Join(shown, " ") + closing + words.Prefixed(" without ", strings.Join(missing, ", "))
 }
 
-// stateText returns the value of an access with its key: colour = blue, or b2 leads t-0 (epoch 5).
+// stateText returns the value of an access with its key: "colour = blue", or "b2 leads t-0 (epoch 5)".
 func (sb *StoryBuilder) stateText(a *access) string {
 	if leader, epoch, ok := a.leaderAndEpoch(); ok {
 		return leader + " leads " + a.key.name() + epochSuffix(epoch)
@@ -150,7 +159,8 @@ func (sb *StoryBuilder) stateText(a *access) string {
 	return a.key.name() + " = " + sb.valueText(a)
 }
 
-// readPhrase returns what a copy did in a read: had colour = blue, or said that b2 leads t-0 (epoch 5).
+// readPhrase says what a copy returned, to follow the copy's name: "had colour = blue", or "said
+// that b2 leads t-0 (epoch 5)".
 func (sb *StoryBuilder) readPhrase(read *access) string {
 	switch _, _, namesLeader := read.leaderAndEpoch(); {
 	case namesLeader:
@@ -163,7 +173,7 @@ func (sb *StoryBuilder) readPhrase(read *access) string {
 	return "had " + sb.stateText(read)
 }
 
-// changeName names a write: the change of colour to blue.
+// changeName names a write: "the change of colour to blue".
 func (sb *StoryBuilder) changeName(write *access) string {
 	name := write.key.name()
 	if leader, epoch, ok := write.leaderAndEpoch(); ok {
@@ -187,8 +197,8 @@ func (sb *StoryBuilder) changeName(write *access) string {
 	}
 }
 
-// isMove reports whether a write gave a partition a leader that the older answers of the story do not name. A new epoch
-// may also keep the leader, or have none.
+// isMove reports whether a write moved a partition to a different leader than the story's older
+// reads name. A new epoch may also keep the same leader, or have no leader.
 func (sb *StoryBuilder) isMove(write *access) bool {
 	leader, _, ok := write.leaderAndEpoch()
 	namesIt := func(read *access) bool {
@@ -200,7 +210,7 @@ func (sb *StoryBuilder) isMove(write *access) bool {
 
 var writeVerbs = map[Data]string{Sets: "added", Counters: "added", Lists: "appended", Logs: "acknowledged"}
 
-// whenWritten says when a write was made: written at 5.0 s.
+// whenWritten says when a write was made: "written at 5.0 s".
 func (sb *StoryBuilder) whenWritten(write *access) string {
 	if sb.isDatedBySending(write) {
 		return "sent at " + sb.timeText(write)
@@ -211,7 +221,7 @@ func (sb *StoryBuilder) whenWritten(write *access) string {
 	return cmp.Or(writeVerbs[write.key.Data], "written") + " at " + sb.timeText(write)
 }
 
-// readPhraseWith says that a read has a write: had size = large, written at 5.0 s.
+// readPhraseWith is readPhrase for a read that includes a write: "had size = large, written at 5.0 s".
 func (sb *StoryBuilder) readPhraseWith(read, write *access) string {
 	switch {
 	case !sb.holdsOneValue():
@@ -222,7 +232,8 @@ func (sb *StoryBuilder) readPhraseWith(read, write *access) string {
 	return sb.readPhrase(read) + ", " + sb.whenWritten(write)
 }
 
-// readPhraseWithout says that a read lacks a write: still had colour = red, although the change to blue was written at 3.0 s.
+// readPhraseWithout is readPhrase for a read that lacks a write: "still had colour = red, although
+// the change to blue was written at 3.0 s".
 func (sb *StoryBuilder) readPhraseWithout(read, write *access) string {
 	if !sb.holdsOneValue() {
 		return fmt.Sprintf("%s, although %s was %s", sb.readPhrase(read), sb.valueText(write), sb.whenWritten(write))
@@ -236,7 +247,8 @@ func (sb *StoryBuilder) readPhraseWithout(read, write *access) string {
 	return fmt.Sprintf("still %s, although the change to %s was %s", sb.readPhrase(read), sb.valueText(write), sb.whenWritten(write))
 }
 
-// describeHowKnown says how a write is known to have taken effect before an access began, unless its acknowledgement shows that.
+// describeHowKnown adds a sentence with the evidence that a write took effect before a later access: a read
+// that had already returned it, or its revision. None is needed if the write was acknowledged in time.
 func (sb *StoryBuilder) describeHowKnown(write, later *access) {
 	isAcknowledged := write.Outcome == histories.Happened && write.Precedes(later.Operation)
 	switch shown := write.proofOfEffect(); {
@@ -248,7 +260,8 @@ func (sb *StoryBuilder) describeHowKnown(write, later *access) {
 	}
 }
 
-// describeClientAssumption names what a story about two reads of one client assumes. The client may have changed its node.
+// describeClientAssumption adds a caveat if a read names no node. The story then assumes that the
+// client's reads came from one copy, although the client may have switched nodes.
 func (sb *StoryBuilder) describeClientAssumption(read *access) {
 	if read.Node == 0 {
 		sb.addSentence("These reads name no node, so their client counts as one copy.")

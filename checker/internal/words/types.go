@@ -7,8 +7,11 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// WithoutType returns the same value for values that differ only in their type, such as 7, 7.0 and "7", or :red and "red".
-// It does so for the parts of a list, a set or a map too.
+// A client that writes the number 7 and reads back the string "7" produces an anomaly whose two
+// values look alike. This file lets the texts of a verdict recognize such values.
+
+// WithoutType maps values that differ only in their type to one value. Examples are 7, 7.0 and "7",
+// or the EDN keyword :red and "red". It also converts the parts of a list, a set or a map.
 func WithoutType(v histories.Value) histories.Value {
 	if name, isName := v.Name(); isName {
 		return parseName(name)
@@ -35,8 +38,8 @@ func WithoutType(v histories.Value) histories.Value {
 	return histories.List(elements...)
 }
 
-// parseName returns the value of another type that a text spells exactly, or else the text as a string. So "7" is 7, but
-// "007" and "7 " stay what they are.
+// parseName converts the text of a string or a keyword to the value that it spells exactly, such as
+// a number. So "7" becomes 7. Any other text, such as "007" or "7 ", is returned as a string.
 func parseName(text string) histories.Value {
 	asString := histories.String(text)
 	if text == "null" {

@@ -1,4 +1,6 @@
-// Package words formats times, values and nodes for the texts of a verdict.
+// Package words formats the times, values and nodes of a history for the texts of a verdict.
+// Package checker and its internal packages share it, so that they all call things the same. A
+// history has its times in nanoseconds. The formats themselves are in package timetext.
 package words
 
 import (
@@ -15,7 +17,8 @@ import (
 // MS converts nanoseconds to milliseconds, with microsecond precision.
 func MS(ns int64) float64 { return float64(ns/1000) / 1000 }
 
-// KnownMS converts a time to milliseconds; nil if there is no such time.
+// KnownMS is like MS, for an optional field of a verdict. It returns nil if the time was not
+// recorded, or is the end of something that never ended.
 func KnownMS(ns int64) *float64 {
 	if ns == histories.UnknownTime || ns == histories.OpenTime {
 		return nil
@@ -30,7 +33,8 @@ func Milliseconds(ns int64) string { return timetext.Lag(time.Duration(ns)) }
 // Seconds formats a time of a history for a proof.
 func Seconds(ns int64) string { return timetext.ProofTime(time.Duration(ns)) }
 
-// Moment formats a time to a tenth of a second, or the position if there is no time.
+// Moment says when an event happened, for a sentence: "7.4 s". If the history has no times, it
+// gives the event's position in the history: "event 12".
 func Moment(ns int64, position int32) string {
 	if ns == histories.UnknownTime {
 		return fmt.Sprintf("event %d", position)
@@ -38,7 +42,7 @@ func Moment(ns int64, position int32) string {
 	return timetext.Time(time.Duration(ns))
 }
 
-// Plural returns a number with the name of what is counted.
+// Plural returns a number with a noun: "1 read" or "2 reads".
 func Plural(n int, what string) string { return english.Count(n, what) }
 
 // Prefixed returns a text after a prefix, or "" if the text is empty.
@@ -49,7 +53,8 @@ func Prefixed(prefix, s string) string {
 	return prefix + s
 }
 
-// Node returns how a sentence names a node. A bare number would read as a count.
+// Node returns how a sentence names a node. A bare number would read as a count, so 3 becomes "node
+// 3". An operation that names no node is attributed to "the system".
 func Node(node string) string {
 	switch {
 	case node == "":
@@ -60,7 +65,7 @@ func Node(node string) string {
 	return node
 }
 
-// Nodes returns "a", or "a, b and c".
+// Nodes lists nodes in sorted order: "a", or "a, b and c".
 func Nodes(nodes []string) string {
 	names := slices.Sorted(slices.Values(nodes))
 	for i := range names {
@@ -69,10 +74,11 @@ func Nodes(nodes []string) string {
 	return english.List(names)
 }
 
-// NoLeader is who leads a partition without a leader.
+// NoLeader is what Leadership returns as the leader of a partition that has none.
 const NoLeader = "nobody"
 
-// Leadership splits a value of the model Leadership: "b2/5" has the leader b2 and the epoch 5. The epoch may be missing.
+// Leadership splits a value of the model Leadership, which says who leads a Kafka partition: "b2/5"
+// has the leader b2 and the epoch 5. The epoch may be empty. ok is false if the value is not a string.
 func Leadership(v histories.Value) (leader, epoch string, ok bool) {
 	text, ok := v.AsString()
 	leader, epoch, _ = strings.Cut(text, "/")
