@@ -334,7 +334,7 @@ func detectLayout(m Mapping, raw, late []record) (*layout, *sample, error) {
 	return l, s, err
 }
 
-// detectAs is like detect, once it is decided whether the records are operations without times.
+// detectAs is like detectLayout, once it is decided whether the records are operations without times.
 func detectAs(untimed bool, m Mapping, raw, late []record) (*layout, *sample, error) {
 	l := &layout{untimed: untimed, preset: presetFor(raw[0]), of: map[string][]string{}, returns: map[string]string{}}
 	l.Mapping = l.preset.With(m).withRevisionAsVersion()

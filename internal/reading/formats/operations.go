@@ -209,7 +209,7 @@ func (f *file) readOutput(call, done *item) (output histories.Value) {
 	if f.result != nil && !f.result.hasResults {
 		f.result = nil
 	}
-	isNoValue := call.Value.IsNil() && output == zero && writesItsValue(call.F) // see written
+	isNoValue := call.Value.IsNil() && output == zero && writesItsValue(call.F) // see writtenValue
 	isArgument := isInValue && (l.intervals || isNoValue || (call.F == "cas" && c.hasRole(expectedRole) && !isBool(output) && f.meaningOf(output) == 0))
 	f.isEcho = !isCalledForResult(call.F) && (isArgument || (!output.IsNil() && output == call.Value))
 	return output

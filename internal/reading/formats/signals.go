@@ -13,7 +13,7 @@ import (
 type signal struct {
 	*column
 	role role
-	tag  histories.Value // see use
+	tag  histories.Value // see columnUse
 	// statements remembers what values mean. Understanding one takes far longer than looking it up.
 	statements memo[signalValue, *signalMeaning]
 }
