@@ -38,7 +38,7 @@ func (hints fieldHints) checkExtraFields(e *Event, line int) error {
 			hints[f.Name] = hint
 		}
 		switch {
-		case f.Value.IsNil() || f.Value == e.Value || f.Name == "error" || hint == lexicon.Measure:
+		case f.Value.IsNil() || f.Value == e.Value || f.Name == "error" || hint == lexicon.Measure: // harmless
 		case hint == lexicon.Result && ((isRead && e.Value.IsNil()) || f.Value == Bool(false)):
 			return &InputError{Line: line, Message: fmt.Sprintf("expected the result in the field value, found %s in %s%s", shown(f.Value), quoteShort(f.Name), literalAdvice)}
 		case saysFailure(f, hint):
@@ -155,7 +155,7 @@ func hasImplausiblyFastOperations(h *History) bool {
 	slow := 0
 	for i := range h.Operations {
 		switch op := &h.Operations[i]; {
-		case op.Outcome != Happened:
+		case op.Outcome != Happened: // only successful operations count
 		case time.Duration(op.Return-op.Call) < 10*time.Microsecond:
 			fast++
 		default:

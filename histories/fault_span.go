@@ -39,7 +39,7 @@ type FaultSpan struct {
 //
 // Besides the events that Fault describes, it understands Jepsen's pairs: start and stop, kill and
 // start, pause and resume, and bump-clock or strobe-clock and reset-clock. Each may be recorded
-// once or twice. A general event such as "heal", which names no active fault, ends the active
+// once or twice. A general event such as "heal", which names no active fault, may end several
 // faults.
 func FaultSpans(events []Event) []FaultSpan {
 	// "start" begins a fault in Jepsen's simple tests, and restarts nodes in the others.
@@ -63,7 +63,7 @@ func FaultSpans(events []Event) []FaultSpan {
 			p.healUnnamed(e)
 		case e.F == fLeads:
 			p.electedAt[e.Node] = int32(e.Index)
-		case name == "":
+		case name == "": // the event is not about a fault
 		case ends:
 			p.stopFault(parseFault(name, e, p.guesses), e)
 		default:

@@ -23,7 +23,7 @@ func (h *History) UseRevisions() {
 	lacksRevision := map[write]bool{}
 	for i := range h.Operations {
 		switch op := &h.Operations[i]; {
-		case (op.F != Write && op.F != CAS) || op.Outcome == Failed:
+		case (op.F != Write && op.F != CAS) || op.Outcome == Failed: // nothing was written
 		case op.Version != UnknownVersion:
 			revisions[op.Key] = append(revisions[op.Key], op.Version)
 		case op.F == CAS:
@@ -46,7 +46,7 @@ func (h *History) UseRevisions() {
 		case len(ofKey) == 0 || lacksRevision[write{op.Key, op.Result}]:
 			// The read may have returned a write whose revision is unknown.
 			op.Version = UnknownVersion
-		case isExact:
+		case isExact: // a write to this key has exactly that revision
 		case after == 0:
 			op.Version = 0 // no write came before, so the read returned the initial value
 		default:

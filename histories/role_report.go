@@ -97,7 +97,7 @@ func buildTerms(reports []RoleReport) (terms []Term) {
 		case r.Kind == ElectionReport:
 			unresigned[r.holder()] = len(terms)
 			terms = append(terms, Term{Node: r.Node, Key: r.Key, Epoch: r.Epoch, Began: r.At})
-		case !leads:
+		case !leads: // the node has no term that the report could belong to
 		case r.Kind == ClaimReport:
 			terms[n].Claimed = new(r.At)
 		default:
