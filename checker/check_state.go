@@ -40,10 +40,12 @@ func newCheckState(h *histories.History) checkState {
 }
 
 // forHint returns the state for a repeated check with other options. Its losses must not get into
-// the stories of the real verdict, and it needs its own index, which depends on the initial values.
+// the stories of the real verdict, and it needs its own index and timeline, which depend on the
+// initial values.
 func (s checkState) forHint() checkState {
 	s.losses = nil
 	s.indexCache = nil
+	s.timelineCache = nil
 	return s
 }
 
