@@ -29,7 +29,7 @@ func (x *Experiment) podSettings() []systems.Setting {
 	all := []systems.Setting{
 		{Name: podsSetting, Usual: true, To: systems.Lines{Text: &x.Pods, Given: &x.flagged.pods},
 			Usage: "test the cluster in `pods` of Kubernetes: statefulset/NAME, a selector such as app=zk, or names; may be repeated"},
-		{Name: "namespace", To: &x.Namespace, Beside: podsSetting, Usage: "`name` of the pods' namespace (default: that of the context)"},
+		{Name: "namespace", To: &x.Namespace, Beside: podsSetting, Usage: "`name` of the pods' namespace (default: the context's namespace)"},
 		{Name: "context", To: &x.Context, Beside: podsSetting, Usage: "`name` of a context in the kubeconfig (default: the current one)"},
 		{Name: "helper-image", To: &x.HelperImage, Beside: podsSetting,
 			Usage: "`image` with a shell, for the helpers in the pods (default: the pod's own if it has one, else " + kubernetes.DefaultImage + ")"},

@@ -53,7 +53,7 @@ func (a *Access) Settings() []Setting {
 		{Name: "password-file", To: &a.PasswordFile, Usage: password},
 		{Name: "tls", To: &a.TLS, Of: []string{VerifyFull, VerifyCA, RequireTLS, DisableTLS}, Usage: "`mode` of TLS: verify-full (check certificates and host names), " +
 			"verify-ca (check only certificates), require (check nothing) or disable (default: verify-full with --tls-ca or --tls-cert)"},
-		{Name: "tls-ca", To: &a.CA, Usage: "PEM `file` with the CA certificates to trust (default: those of this machine)"},
+		{Name: "tls-ca", To: &a.CA, Usage: "PEM `file` with the CA certificates to trust (default: this machine's certificates)"},
 		{Name: "tls-cert", To: &a.Cert, Usage: "PEM `file` with the client's certificate"},
 		{Name: "tls-key", To: &a.Key, Usage: "PEM `file` with the client's key (default: the file of --tls-cert)"},
 	}

@@ -25,7 +25,7 @@ type podDiagnosis struct {
 func addPodCheckFlags(c *cobra.Command, to *kubernetes.Choice) {
 	f := c.Flags()
 	f.StringArrayVar(&to.Pods, "pods", nil, "check `pods` of Kubernetes: statefulset/NAME, a selector such as app=zk, or names; may be repeated")
-	f.StringVar(&to.Namespace, "namespace", "", "`name` of the pods' namespace (default: that of the context)")
+	f.StringVar(&to.Namespace, "namespace", "", "`name` of the pods' namespace (default: the context's namespace)")
 	f.StringVar(&to.Context, "context", "", "`name` of a context in the kubeconfig (default: the current one)")
 	f.StringVar(&to.HelperImage, "helper-image", "", "`image` for the helpers in the pods, as for run")
 	f.Bool("yes", false, "also start a helper, whose record stays in its pod")

@@ -30,7 +30,7 @@ func newFaultsHelp(all []systems.System) *cobra.Command {
 	c.Long = listFaults(nemesis.Catalog(nemesis.Settings{}), nil) + `
 
 No system supports all of these, and some systems have further faults.
-"stalemate help faults SYSTEM" lists those of one system. docs/faults.md says
+"stalemate help faults SYSTEM" lists one system's faults. docs/faults.md says
 how to write a schedule, and docs/reference/faults.md what each fault needs.`
 	for _, s := range all {
 		name := s.Describe().Name

@@ -33,7 +33,7 @@ func (r *reported) writeToUsualPlace(file string, text []byte) (string, error) {
 	// The working directory is itself a run's folder, so writing there would replace that run's
 	// report.
 	case run != nil && folders.IsRun("."):
-		return "", fmt.Errorf("%s would replace that of the run, of which something else was required; name another file with -o", file)
+		return "", fmt.Errorf("%s would replace the run's own report, which was made for other requirements; name another file with -o", file)
 	}
 	return file, os.WriteFile(file, text, 0o666)
 }

@@ -15,7 +15,7 @@ var unsupportedAnswers = []struct {
 	{"NodeId", "LogEndOffset", insteadOfQuorum},
 	{`"server_state"`, "", insteadOfAdminServer},
 	{"{", `"server_state"`, insteadOfAdminServer},
-	{`"leaderEpoch" :`, "", "the output of kafka-metadata-shell is not read; bring that of kafka-dump-log --cluster-metadata-decoder instead"},
+	{`"leaderEpoch" :`, "", "the output of kafka-metadata-shell is not read; bring the output of kafka-dump-log --cluster-metadata-decoder instead"},
 	{"{", `"leader_epoch"`, "the state of a partition is not read without its path; bring the line `get /brokers/topics/T/partitions/N/state` above it"},
 	{"{", `"partitions":{"`, "the assignment of a topic is not read without its path; bring the line `get /brokers/topics/T` above it"},
 	{`payload: {"type"`, `_RECORD"`, "records are not read without their offsets; run kafka-dump-log without --skip-record-metadata"},

@@ -32,7 +32,7 @@ var errNoHunt = errors.New("expected the folder of a hunt, found no " + stateFil
 func createAndLockFolder(dir string) (*os.File, error) {
 	entries, _ := os.ReadDir(dir)
 	if len(entries) > 0 && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == stateFile || e.Name() == lockFile }) {
-		return nil, refusedErrorf("--out %s: expected an empty folder or that of a hunt", dir)
+		return nil, refusedErrorf("--out %s: expected an empty folder, or the folder of an earlier hunt", dir)
 	}
 	if err := os.MkdirAll(dir, 0o777); err != nil {
 		return nil, err

@@ -60,7 +60,7 @@ func (a *Adopted) WhyUnbreakable() string {
 	if i < 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s has %s, so its traffic cannot be told from that of others; use faults that kill or pause",
+	return fmt.Sprintf("%s has %s, so its traffic cannot be told from other traffic; use faults that kill or pause",
 		names[i], sharedNetwork(a.lastSeenState(a.all[names[i]])))
 }
 

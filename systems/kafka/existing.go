@@ -115,7 +115,7 @@ func (k *Existing) Settings() []systems.Setting {
 	messages := k.messageSettings()
 	for i := range messages {
 		if s := &messages[i]; s.To == &k.MinInSync || s.To == &k.UncleanElection {
-			s.Usage, s.Unsaid = s.Usage+" (default: that of the cluster)", true
+			s.Usage, s.Unsaid = s.Usage+" (default: the cluster's setting)", true
 		}
 	}
 	return append([]systems.Setting{

@@ -35,7 +35,7 @@ func (p *Plan) checkTrouble() error {
 	switch {
 	case !ok:
 	case p.Work.CheckedAs() != checker.Leadership.String():
-		return fmt.Errorf("--trouble %s needs clients that move the leaders of Kafka's partitions, which those of --workload %s do not", p.Trouble, p.Workload)
+		return fmt.Errorf("--trouble %s needs clients that move the leaders of Kafka's partitions, which the clients of --workload %s do not", p.Trouble, p.Workload)
 	case !p.Work.Reads(string(protocol.ReadBroker)):
 		return fmt.Errorf("--trouble %s needs the path %s in --read, whose answers show whether its moment came", p.Trouble, protocol.ReadBroker)
 	}
