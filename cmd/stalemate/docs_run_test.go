@@ -18,12 +18,9 @@ import (
 // that are not run, with the reason.
 var notRun = map[string]map[string]string{
 	"README.md": {
-		"make demo":                             "needs ZooKeeper, and a minute",
-		"make test":                             "runs this test",
-		"go install ./cmd/stalemate":            "the test builds the program itself",
-		"stalemate doctor --get java,zookeeper": "make test has done that",
-		"stalemate compare --on local --systems push,kraft --trouble write-then-crash --fail-on divergence --report markdown=summary.md": "needs ZooKeeper; TestWriteThenCrashOnRealZooKeeper plays the trouble",
-		"stalemate doctor --get kafka": "downloads Kafka",
+		"make demo":                  "needs ZooKeeper, and a minute",
+		"make test":                  "runs this test",
+		"go install ./cmd/stalemate": "the test builds the program itself",
 	},
 	"docs/tutorial.md": {
 		"make build":                            "the test builds the program itself",
@@ -49,7 +46,6 @@ var notRun = map[string]map[string]string{
 // kept holds a run in testdata for commands that print something else each time. The document
 // shows what is printed for this run.
 var kept = map[string]string{
-	"stalemate run kafka-kraft": pictured,
 	"stalemate run zookeeper --compose examples/zookeeper/docker-compose.yml --faults isolate-leader --read get,sync,check --rate 50 --keys 2 --time 3m --stop-on-violation": "testdata/tutorial/zookeeper/20261226T060101.015Z",
 	"stalemate run zookeeper --faults isolate-leader --read get,sync,check --rate 50 --keys 2":                                                                               "testdata/tutorial/zookeeper/20261229T124918.778Z",
 	"stalemate run zookeeper --compose examples/zookeeper/docker-compose.yml --faults isolate-leader --read check --rate 50 --keys 2 --time 1m":                              "testdata/tutorial/zookeeper/20270102T030224.164Z",
