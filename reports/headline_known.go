@@ -59,15 +59,20 @@ var knownBehaviours = map[string]knownBehaviour{
 	"kafka-kraft": kafkaBehaviour,
 }
 
-// explainKnownBehaviour adds to the headline that a failure is known behaviour of its system, and how to avoid it.
-// Readers will dismiss such a failure, so it says nothing unless that behaviour explains every broken requirement.
+// explainKnownBehaviour adds to the headline that a finding is known behaviour of its system, and how to avoid it.
+// Readers will dismiss such a finding, so it says nothing unless that behaviour explains every broken requirement.
 func (h *headline) explainKnownBehaviour() {
 	known, isBuiltIn := knownBehaviours[h.System]
 	v := h.Verdict
-	if !isBuiltIn || h.answer() != checker.Violated || v.Election != nil || v.Metadata.Differs() || len(Crashes(v)) > 0 {
+	if !isBuiltIn || v.Election != nil || v.Metadata.Differs() || len(Crashes(v)) > 0 {
 		return
 	}
 	switch {
+	case h.PassesBut() == butStaleLeader && h.showsOnlyStaleLeader(known.staleLeaderPaths):
+		// The fix replaces the advice to add --fail-on stale-leader, which would fail every healthy Kafka.
+		h.nextSteps = []string{known.staleLeaderFix}
+	case h.answer() != checker.Violated:
+		return
 	case h.failsOnlyByStaleLeader(known.staleLeaderPaths):
 		h.addNextStep(known.staleLeaderFix)
 	case known.failoverLossFix != "" && h.failsOnlyByLossInFailover():
@@ -78,22 +83,25 @@ func (h *headline) explainKnownBehaviour() {
 	h.said.finding += ", which is known behaviour of " + known.product
 }
 
-// failsOnlyByStaleLeader reports whether a run fails because a deposed leader served stale reads on some of these
-// paths, and shows nothing worse.
-func (j *Judged) failsOnlyByStaleLeader(paths []string) bool {
-	v := j.Verdict
-	loss := v.JudgeLoss().Status
+// showsOnlyStaleLeader reports whether a run shows nothing worse than lag, and has deposed leaders on no other paths
+// than these.
+func (j *Judged) showsOnlyStaleLeader(paths []string) bool {
+	loss := j.Verdict.JudgeLoss().Status
 	if j.Final().Class != checker.ClassOrderedLag || loss == checker.LossProven || loss == checker.LossSuspected {
 		return false
 	}
-	if !j.incidentIsReason() || !j.Incident().DeposedLeader {
+	isUnexpected := func(e checker.Episode) bool { return e.DeposedLeader && !slices.Contains(paths, e.Path) }
+	return !slices.ContainsFunc(j.Verdict.Episodes, isUnexpected)
+}
+
+// failsOnlyByStaleLeader reports whether a run fails because a deposed leader served stale reads on some of these
+// paths, and shows nothing worse.
+func (j *Judged) failsOnlyByStaleLeader(paths []string) bool {
+	if !j.showsOnlyStaleLeader(paths) || !j.incidentIsReason() || !j.Incident().DeposedLeader {
 		return false
 	}
 	hasDeposedLeader := map[string]bool{}
-	for _, e := range v.Episodes {
-		if e.DeposedLeader && !slices.Contains(paths, e.Path) {
-			return false
-		}
+	for _, e := range j.Verdict.Episodes {
 		hasDeposedLeader[e.Path] = hasDeposedLeader[e.Path] || e.DeposedLeader
 	}
 	return j.allBrokenAre(func(f policy.Finding) bool {

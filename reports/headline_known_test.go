@@ -59,3 +59,19 @@ func TestOnlyKnownBehaviourIsCalledSo(t *testing.T) {
 		})
 	}
 }
+
+func TestAPassDoesNotAdviseFailingOnKnownBehaviour(t *testing.T) {
+	h := script.History(t, "default every=1s; a leads; 0: a write x 1; start-isolate a; b leads; 0: b write x 2; 1: a read x 1 path=fetch; a claims")
+	v, err := checker.Check(h, checker.Options{Promise: checker.OrderedLag})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for system, isKnown := range map[string]bool{"kafka": true, "etcd": false, "shop": false} {
+		j := Judged{System: system, Verdict: v, Ruling: (*policy.Policy)(nil).Rule(v, policy.Request{})}
+		o := j.Opening()
+		advisesFailing := strings.Contains(o.NextStep, "--fail-on stale-leader")
+		if o.Label != "PASS, but a stale leader" || strings.Contains(o.Finding, "known behaviour") != isKnown || advisesFailing == isKnown {
+			t.Errorf("%s: %q", system, o.lines("run"))
+		}
+	}
+}

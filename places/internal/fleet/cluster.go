@@ -111,7 +111,7 @@ func (s *search) errIfHostsMissing() error {
 	case required != nil:
 		return fmt.Errorf("not every node serves clients; look at their logs, or if these are no nodes, name those that are with --services, --containers or --pods:\n%w", errors.Join(required...))
 	case len(s.servingHosts()) == 0:
-		return fmt.Errorf("no container serves clients of this system, whose usual port is %d; check the system's name, and the logs of the containers:\n%w",
+		return fmt.Errorf("no container serves clients of this system, whose usual port is %d; check that you named the right system, and see in the containers' logs whether they have started:\n%w",
 			s.Port, errors.Join(failures...))
 	}
 	return nil
