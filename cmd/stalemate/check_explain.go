@@ -20,16 +20,17 @@ import (
 
 // explainInput prints how each history would be read. A source is one history that the arguments
 // name (see check_folders.go). If one history cannot be read, the rest are still explained.
-func (f *checkFlags) explainInput(in *inputs, sources []source, read formats.Options) error {
+func (f *checkFlags) explainInput(in *inputs, sources []source, parse formats.Options) error {
 	if f.saveMapping != "" && len(sources) > 1 {
 		return &exitError{exitUsage, fmt.Errorf("--save-mapping applies to one history, found %d", len(sources))}
 	}
 	var failed error
 	for i, s := range sources {
-		if i > 0 {
-			in.restartTimer()
+		followsAnother := i > 0
+		if followsAnother {
+			in.restartTimer() // each history gets its own --timeout
 		}
-		if err := f.explainSource(in, s, read, i > 0); err != nil {
+		if err := f.explainSource(in, s, parse, followsAnother); err != nil {
 			failed = errors.Join(failed, errors.New(prefixWithName(s.Name, err)))
 		}
 	}
@@ -41,7 +42,7 @@ func (f *checkFlags) explainInput(in *inputs, sources []source, read formats.Opt
 
 // explainSource prints how one history would be read, and saves its mapping if --save-mapping is
 // set. If followsAnother is set, an empty line separates the text from the previous history's.
-func (f *checkFlags) explainSource(in *inputs, s source, read formats.Options, followsAnother bool) error {
+func (f *checkFlags) explainSource(in *inputs, s source, parse formats.Options, followsAnother bool) error {
 	switch {
 	case s.err != nil:
 		return s.err
@@ -55,7 +56,7 @@ func (f *checkFlags) explainSource(in *inputs, s source, read formats.Options, f
 	defer done()
 	// Explain may return both an explanation and an error. The explanation is then printed anyway,
 	// but the mapping is not saved.
-	explanation, readErr := formats.Explain(s.readOptions(read), files...)
+	explanation, readErr := formats.Explain(s.readOptions(parse), files...)
 	if explanation == nil {
 		return readErr
 	}
@@ -119,7 +120,11 @@ func explanationText(name string, explanation *formats.Explanation) string {
 		heading("Words and their meanings")
 	}
 	for _, w := range explanation.Words {
-		row(w.Field, cmp.Or(w.Value, "(empty)"), strings.TrimSuffix(w.Meaning+", for "+w.Function, ", for "))
+		meaning := w.Meaning
+		if w.Function != "" {
+			meaning += ", for " + w.Function
+		}
+		row(w.Field, cmp.Or(w.Value, "(empty)"), meaning)
 	}
 	if len(explanation.Examples) > 0 {
 		heading("Records and what they became")

@@ -86,11 +86,21 @@ func (f *checkFlags) areKafkaLogs(in *inputs, args []string) bool {
 	if f.format != "auto" {
 		return f.format == kafkaLogs
 	}
-	return slices.ContainsFunc(args, func(name string) bool {
-		return (f.found[name] != nil && len(f.found[name].Logs) > 0) || in.isLog(name) || in.isRelatedLog(name)
-	}) && !slices.ContainsFunc(args, func(name string) bool {
-		return (f.found[name] != nil && len(f.found[name].Histories) > 0) || in.isHistory(name)
-	})
+	hasLogs := func(name string) bool {
+		if found := f.found[name]; found != nil && len(found.Logs) > 0 {
+			return true
+		}
+		// A related log is from ZooKeeper or a Kafka client. It counts, so that the error about it
+		// can say which logs to bring instead.
+		return in.isLog(name) || in.isRelatedLog(name)
+	}
+	hasHistory := func(name string) bool {
+		if found := f.found[name]; found != nil && len(found.Histories) > 0 {
+			return true
+		}
+		return in.isHistory(name)
+	}
+	return slices.ContainsFunc(args, hasLogs) && !slices.ContainsFunc(args, hasHistory)
 }
 
 // judgeFoundLogs analyzes all Kafka logs that the arguments name or contain, as one cluster. The
@@ -99,13 +109,13 @@ func (f *checkFlags) judgeFoundLogs(in *inputs, args []string) (report *forensic
 	var files, empty, summaries []string
 	for _, name := range args {
 		found := f.found[name]
-		if found == nil {
+		if found == nil { // the argument is a file
 			files = append(files, name)
 			continue
 		}
 		files = append(files, found.Logs...)
 		empty = append(empty, found.Empty()...)
-		summaries = append(summaries, found.Account(f.json || f.verbose))
+		summaries = append(summaries, found.Account(f.json || f.verbose)) // which files were used and skipped
 		doubts = append(doubts, doubtsOf(found)...)
 	}
 	report, err = judgeLogs(in, files, empty)
@@ -125,7 +135,7 @@ func (f *checkFlags) sources(args []string) (all []source) {
 		switch found := f.found[name]; {
 		case found != nil:
 			all = append(all, sourcesIn(found, f.json || f.verbose)...)
-		case folders.IsFolder(name):
+		case folders.IsFolder(name): // a folder that was not searched is a run
 			all = append(all, source{History: folders.History{Name: name}})
 		default:
 			all = append(all, source{History: folders.History{Name: name, Files: []string{name}}})
@@ -142,7 +152,9 @@ func (f *checkFlags) sources(args []string) (all []source) {
 // summary is printed once. Unless listAll is set, long lists of files in it are shortened.
 func sourcesIn(found *folders.Found, listAll bool) (all []source) {
 	for _, h := range found.Histories {
-		all = append(all, source{History: h, doubts: append(doubtsOf(found), judge.DoubtsOfOrphan(h.Name)...), unexplainedFiles: found.Unexplained(), foundInFolder: true})
+		// An orphan is the history of a run whose run.json is missing.
+		doubts := append(doubtsOf(found), judge.DoubtsOfOrphan(h.Name)...)
+		all = append(all, source{History: h, doubts: doubts, unexplainedFiles: found.Unexplained(), foundInFolder: true})
 	}
 	if len(all) > 0 {
 		all[0].folderSummaries = []string{found.Account(listAll)}
@@ -177,7 +189,8 @@ func historyFile(c *cobra.Command, name string, o formats.Options) (string, erro
 	if err != nil {
 		return "", &exitError{exitUsage, err}
 	}
-	s, err := singleSource(sourcesIn(found, false), name)
+	const listAllFiles = false
+	s, err := singleSource(sourcesIn(found, listAllFiles), name)
 	switch {
 	case err != nil:
 		return "", err
@@ -195,13 +208,19 @@ func historyFile(c *cobra.Command, name string, o formats.Options) (string, erro
 // checked, or the test is of a Kafka-like log, the hint suggests checking the folder.
 func (s *source) suggestFolder(r *judge.Result) {
 	wasNamed := !s.foundInFolder && len(s.Files) == 1 && s.Name != "-"
-	if !wasNamed || r.Err != nil || r.Options.Check.Promise != "" || r.Answer() == checker.Holds {
+	userChoseLevel := r.Options.Check.Promise != ""
+	if !wasNamed || userChoseLevel || r.Err != nil || r.Answer() == checker.Holds {
 		return
 	}
 	dir := filepath.Dir(s.Name)
-	t := folders.TestIn(dir)
-	weaker := !t.Level.Implies(cmp.Or(r.Verdict.Promise, checker.Linearizable)) && t.Level != checker.StrictSerializable
-	if t.Level != "" && (t.Model == checker.Log || weaker) {
-		r.Remark(fmt.Sprintf("the file is part of %s; to check what that promises, try `stalemate check %s`", t.Workload, shell.Word(dir)))
+	test := folders.TestIn(dir)
+	if test.Level == "" {
+		return
+	}
+	checkedLevel := cmp.Or(r.Verdict.Promise, checker.Linearizable)
+	// No level is stronger than strict serializability.
+	expectsLess := !test.Level.Implies(checkedLevel) && test.Level != checker.StrictSerializable
+	if expectsLess || test.Model == checker.Log {
+		r.Remark(fmt.Sprintf("the file is part of %s; to check what that promises, try `stalemate check %s`", test.Workload, shell.Word(dir)))
 	}
 }

@@ -75,8 +75,10 @@ func (f *checkFlags) newFileGroups(c *cobra.Command, all []source, o judge.Optio
 // for each group that the file belongs to. The returned result may suggest --merge, and may no
 // longer pass. See judge.Result.AsPartOf.
 func (g *fileGroups) adjustResult(index int, r judge.Result) judge.Result {
-	found := g.sources[index].foundInFolder
-	if len(g.sources) < 2 || g.flags.unrelated || g.read.Order == formats.ByFile || !r.MayBePart(found) {
+	foundInFolder := g.sources[index].foundInFolder
+	// Files are merged by their timestamps, which "--order file" says not to use.
+	userRulesOutMerge := g.flags.unrelated || g.read.Order == formats.ByFile
+	if len(g.sources) < 2 || userRulesOutMerge || !r.MayBePart(foundInFolder) {
 		return r
 	}
 	if g.groupsBySource == nil {
@@ -88,7 +90,7 @@ func (g *fileGroups) adjustResult(index int, r judge.Result) judge.Result {
 		}
 		mergedResult := group.mergedResult()
 		in := newInputs(g.c, g.flags.timeout) // reads nothing, but applies --timeout
-		r = r.AsPartOf(in.context(), mergedResult, group.Group, found)
+		r = r.AsPartOf(in.context(), mergedResult, group.Group, foundInFolder)
 		in.close()
 	}
 	return r
@@ -121,7 +123,9 @@ func (g *fileGroups) findGroups() {
 // or Maelstrom test recorded, cannot be read, or has no timestamps to merge by.
 func (g *fileGroups) partOf(s source) judge.Part {
 	info, err := os.Stat(s.Name)
-	if err != nil || !info.Mode().IsRegular() || s.Test.Promises() { // a pipe cannot be read again
+	canReadAgain := err == nil && info.Mode().IsRegular() // unlike a pipe
+	isWholeTest := s.Test.Promises()
+	if !canReadAgain || isWholeTest {
 		return judge.Part{}
 	}
 	in := newInputs(g.c, g.flags.timeout)
@@ -147,6 +151,6 @@ func (g *fileGroups) judgeMerged(parts []source) judge.Result {
 	byTime := g.read
 	byTime.Order = formats.ByTime
 	r := g.flags.judgeSource(in, mergeSources(parts), g.options, byTime).Result
-	r.Release()
+	r.Release() // only the verdict is needed, so free the history
 	return r
 }

@@ -15,23 +15,23 @@ import (
 
 // This file reads one source (a history in files, or the folder of a run) and passes it to package
 // judge, which checks it and applies the user's requirements. In these functions, o says what to
-// check and read says how to parse the files. The result type, reported, is a judge.Result with the
+// check and parse says how to parse the files. The result type, reported, is a judge.Result with the
 // extra details that reports need.
 
 // judgeSource reads and checks one history or run. Errors are returned in the result's Err, so that
 // the caller can go on with other sources.
-func (f *checkFlags) judgeSource(in *inputs, s source, o judge.Options, read formats.Options) *reported {
+func (f *checkFlags) judgeSource(in *inputs, s source, o judge.Options, parse formats.Options) *reported {
 	if s.err != nil {
 		return &reported{Result: judge.Failed(s.Name, s.err)}
 	}
-	if read.Strict && s.unexplainedFiles != "" {
+	if parse.Strict && s.unexplainedFiles != "" {
 		return &reported{Result: judge.Failed(s.Name, errors.New(s.unexplainedFiles))}
 	}
 	var r *reported
 	if len(s.Files) == 0 {
-		r = f.judgeRun(in, s, o, read)
+		r = f.judgeRun(in, s, o, parse)
 	} else {
-		r = f.judgeHistory(in, s, o, read)
+		r = f.judgeHistory(in, s, o, parse)
 	}
 	if r.Err != nil && len(s.folderSummaries) > 0 {
 		r.Err = fmt.Errorf("%w\n%s", r.Err, strings.Join(s.folderSummaries, "\n"))
@@ -40,39 +40,44 @@ func (f *checkFlags) judgeSource(in *inputs, s source, o judge.Options, read for
 }
 
 // judgeHistory checks a history that is given as files, not as a run.
-func (f *checkFlags) judgeHistory(in *inputs, s source, o judge.Options, read formats.Options) *reported {
+func (f *checkFlags) judgeHistory(in *inputs, s source, o judge.Options, parse formats.Options) *reported {
 	subject := s.subject()
 	if s.Name == "-" {
 		subject.Name = reports.StandardInput
 	}
+	failed := func(name string, err error) *reported {
+		const direct = false // no history was read, so there are no line numbers
+		return f.reportedFiles(judge.Failed(name, err), s, direct)
+	}
 	if err := judge.ErrIfNothingToCheck(subject, o); err != nil {
-		return f.reportedFiles(judge.Failed(subject.Name, err), s, false)
+		return failed(subject.Name, err)
 	}
 	if f.log != "" {
 		var err error
 		if subject.Log, err = in.readWriteLog(f.log); err != nil {
-			return f.reportedFiles(judge.Failed(f.log, err), s, false)
+			return failed(f.log, err)
 		}
 	}
-	result, direct := judgeFiles(in, subject, s.Files, o, s.readOptions(read))
+	result, direct := judgeFiles(in, subject, s.Files, o, s.readOptions(parse))
 	s.suggestFolder(&result)
 	return f.reportedFiles(result, s, direct)
 }
 
-// readOptions returns read, adjusted by what Jepsen or Maelstrom recorded about the test that
+// readOptions returns parse, adjusted by what Jepsen or Maelstrom recorded about the test that
 // produced the source. An explicit --keyed takes precedence.
-func (s *source) readOptions(read formats.Options) formats.Options {
-	if s.Test.Keyed && read.Keyed == nil {
-		read.Keyed = &s.Test.Keyed
+func (s *source) readOptions(parse formats.Options) formats.Options {
+	if s.Test.Keyed && parse.Keyed == nil {
+		parse.Keyed = &s.Test.Keyed
 	}
-	read.BySession = read.BySession || s.Test.Level != ""
-	return read
+	// The recorded level may be one that depends on which client made each operation.
+	parse.BySession = parse.BySession || s.Test.Level != ""
+	return parse
 }
 
 // judgeFiles reads a history from files and checks it. direct is set if the history has exactly the
 // events of the file, in the file's order, so that reports can refer to line numbers.
-func judgeFiles(in *inputs, s judge.Subject, files []string, o judge.Options, read formats.Options) (_ judge.Result, direct bool) {
-	got, err := in.readHistory(files, read)
+func judgeFiles(in *inputs, s judge.Subject, files []string, o judge.Options, parse formats.Options) (_ judge.Result, direct bool) {
+	got, err := in.readHistory(files, parse)
 	if err != nil {
 		return judge.Failed(s.Name, err), false
 	}
@@ -93,11 +98,12 @@ func (all *inputs) readWriteLog(name string) (*histories.Log, error) {
 }
 
 // judgeRun checks a run. If that changes the answer that is stored in the run's folder, the reports
-// in the folder are rewritten to match.
-func (f *checkFlags) judgeRun(in *inputs, s source, o judge.Options, read formats.Options) *reported {
+// in the folder are rewritten to match. In the result, the field "again" has the command that
+// repeats this check.
+func (f *checkFlags) judgeRun(in *inputs, s source, o judge.Options, parse formats.Options) *reported {
 	subject := s.subject()
 	var err error
-	if subject.Run, err = f.openRun(in, s.Name, o, read); err == nil {
+	if subject.Run, err = f.openRun(in, s.Name, o, parse); err == nil {
 		subject.History, err = in.readRunHistory(subject.Run)
 	}
 	if err != nil {
@@ -114,7 +120,7 @@ func (f *checkFlags) judgeRun(in *inputs, s source, o judge.Options, read format
 
 // openRun opens the folder of a run. A run records how its history is to be read, so the flags for
 // reading a history are refused. Only --format and --keyed get a warning instead.
-func (f *checkFlags) openRun(in *inputs, name string, o judge.Options, read formats.Options) (*runs.Run, error) {
+func (f *checkFlags) openRun(in *inputs, name string, o judge.Options, parse formats.Options) (*runs.Run, error) {
 	if f.merge {
 		return nil, errMergedRun
 	}
@@ -130,10 +136,12 @@ func (f *checkFlags) openRun(in *inputs, name string, o judge.Options, read form
 			warnIgnored(in.c, flag, name+" is a run, whose history is JSONL and names its keys")
 		}
 	}
-	if read.Unit != 0 || read.Order != "" || read.ClockError != 0 || read.IsSet() {
+	if parse.Unit != 0 || parse.Order != "" || parse.ClockError != 0 || parse.IsSet() {
 		return nil, errors.New("--time-unit, --order, --clock-error, --field and the other flags of a mapping apply to a history in a file, not to a run")
 	}
-	if o.FirstValues || (!o.Check.Default.IsNil() && len(run.Info.Initial) > 0) {
+	// "--initial first-read" is always refused, and "--initial VALUE" if the run recorded its own.
+	overridesInitial := !o.Check.Default.IsNil() && len(run.Info.Initial) > 0
+	if o.FirstValues || overridesInitial {
 		return nil, errors.New("--initial " + f.initial + " applies to a history in a file; the folder of a run already has the initial values")
 	}
 	return run, nil

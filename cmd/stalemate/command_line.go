@@ -111,6 +111,7 @@ func (l commandLine) flagAt(i int) typedFlag {
 	if !f.isJoined && i+1 < len(l.words) && !isFlag(l.words[i+1]) {
 		f.value = l.words[i+1]
 	}
+	// correctSubcommand also passes words that are not flags.
 	if !isFlag(f.name) {
 		return f
 	}
@@ -142,6 +143,7 @@ func (l commandLine) String() string {
 
 	words := []string{"stalemate"}
 	for i, word := range concealed {
+		// In "run FILE.yaml", the second word is a generated subcommand. Show the file instead.
 		if file := l.command.Annotations[experimentFile]; i == 1 && file != "" {
 			word = file
 		}
@@ -192,7 +194,7 @@ func (l commandLine) expectsSubcommand() bool {
 
 // correctSubcommand corrects the word at which expectsSubcommand expects a name.
 func (l commandLine) correctSubcommand() []correction {
-	next := strings.Count(l.command.CommandPath(), " ")
+	next := strings.Count(l.command.CommandPath(), " ") // the index of the word after the command
 	if next >= len(l.words) {
 		return nil
 	}
@@ -273,13 +275,7 @@ func (l commandLine) adviceOnMisleadingValue() []correction {
 // line's command does not have the replacement's flag.
 func (l commandLine) matchGuesses(table []guess, f typedFlag, command, problem string) (found []correction) {
 	for _, g := range table {
-		if !hasWord(g.typed, f.name) || (g.commands != "" && !hasWord(g.commands, command)) {
-			continue
-		}
-		if (g.accepts != nil && !g.accepts(f.value)) || (strings.Contains(g.replacement, "{value}") && f.value == "") {
-			continue
-		}
-		if f.isJoined && !g.takesValue() { // as in --docker=false
+		if !g.matches(f, command) {
 			continue
 		}
 		replacement := g.expand(f.name, f.value)
@@ -293,6 +289,23 @@ func (l commandLine) matchGuesses(table []guess, f typedFlag, command, problem s
 		found = append(found, correction{words: l.replaceWords(f.index, length, replacement...), problem: problem, advice: g.advice})
 	}
 	return found
+}
+
+// matches reports whether the entry applies to what the user typed after the named command.
+func (g guess) matches(f typedFlag, command string) bool {
+	switch {
+	case !hasWord(g.typed, f.name):
+		return false
+	case g.commands != "" && !hasWord(g.commands, command):
+		return false
+	case g.accepts != nil && !g.accepts(f.value):
+		return false
+	case f.value == "" && strings.Contains(g.replacement, "{value}"): // the replacement needs a value
+		return false
+	case f.isJoined && !g.takesValue(): // the value would be lost, as in --docker=false
+		return false
+	}
+	return true
 }
 
 // wordCount returns how many words of the line the flag and its value take.

@@ -28,11 +28,12 @@ func (l *realComparison) chooseTroubles(c *cobra.Command, names []string) error 
 		warnIgnored(c, "trouble", "--faults takes its place")
 		return nil
 	}
+	// A family is the simulator's definition of a trouble. Package troubles has the ones for real nodes.
 	families, err := familiesNamed(names)
 	for _, f := range families {
 		if _, isReal := troubles.Named(f.Name); isReal {
 			l.troubles = append(l.troubles, f.Name)
-		} else if slices.Contains(names, f.Name) {
+		} else if slices.Contains(names, f.Name) { // warn only if the user named this very trouble
 			warnIgnored(c, "trouble "+f.Name, "it works only with --on sim")
 		}
 	}
@@ -59,6 +60,7 @@ func (l *realComparison) planTroubles(ctx context.Context) (all []plannedRun, er
 	var refusals []error
 	for _, trouble := range l.troubles {
 		for _, s := range chosen {
+			// If the trouble switches a guard off, there is a second run with that guard on.
 			for n, t := range troubleRuns(trouble, s.Describe().Name, systems.Place(l.on), l.first, l.guardsOn) {
 				t.Name = "compare-" + t.title()
 				t.Store = l.store
@@ -69,7 +71,7 @@ func (l *realComparison) planTroubles(ctx context.Context) (all []plannedRun, er
 					l.skipped = append(l.skipped, reports.CompareMissing{System: t.system(), Trouble: trouble, WithoutGuard: len(t.guardsOff) > 0, Error: cell.Refused})
 					continue
 				}
-				all = append(all, plannedRun{t, n > 0})
+				all = append(all, plannedRun{troubleRun: t, isGuardedTwin: n > 0})
 			}
 		}
 	}

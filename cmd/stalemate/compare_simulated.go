@@ -43,13 +43,14 @@ func (s *simulatedComparison) run(c *cobra.Command, asJSON bool) error {
 	if s.Seeds < 1 {
 		return fmt.Errorf("--seeds %d: expected at least 1", s.Seeds)
 	}
-	s.On = map[string][]string{}
+	s.On = map[string][]string{} // the guards to switch on, by system
 	for _, system := range s.Systems {
 		if !slices.Contains(processes.Systems(), system) {
 			return fmt.Errorf("unknown system %q; %s", system, suggest.Among(system, processes.Systems()))
 		}
 		s.On[system] = supportedGuards(system, s.guardsOn)
 	}
+	// policyCheck judges each run by the user's requirements, and sums up the answers.
 	policyCheck, err := newCompared(c)
 	if err != nil {
 		return err
@@ -63,8 +64,9 @@ func (s *simulatedComparison) run(c *cobra.Command, asJSON bool) error {
 			}
 		}
 	}
-	s.Recorded = func(family, system string, seed uint64, o *toys.Outcome) {
-		t := s.runsOf(family, system, seed)[0]
+	// The survey calls Recorded after each simulation.
+	s.Recorded = func(trouble, system string, seed uint64, o *toys.Outcome) {
+		t := s.runsOf(trouble, system, seed)[0] // the run as requested
 		race := s.recordOutcome(t, o)
 		policyCheck.addSimulated(c.Context(), t, o, race)
 	}
@@ -83,7 +85,8 @@ func (s *simulatedComparison) run(c *cobra.Command, asJSON bool) error {
 		return &exitError{exitFailed, err}
 	}
 	cellsToExplain := slices.Clone(r.Troubles)
-	if !slices.ContainsFunc(reportsOf(c), func(t reportTarget) bool { return pageFormats[t.format] != nil }) {
+	wantsHTMLOrMarkdown := slices.ContainsFunc(reportsOf(c), func(t reportTarget) bool { return pageFormats[t.format] != nil })
+	if !wantsHTMLOrMarkdown {
 		// Only HTML and Markdown reports explain every cell. Other outputs explain only divergences.
 		cellsToExplain = slices.DeleteFunc(cellsToExplain, func(cell reports.CompareCell) bool { return cell.Example.Verdict != checker.ClassDivergent })
 	}
@@ -109,6 +112,7 @@ func (s *simulatedComparison) runsOf(trouble, system string, seed uint64) []trou
 // storm.
 func (s *simulatedComparison) recordOutcome(t troubleRun, o *toys.Outcome) *checker.TestedTrouble {
 	family := s.Families[slices.IndexFunc(s.Families, func(f toys.Family) bool { return f.Name == t.Trouble })]
+	// Confirm looks for the race. Add its finding to a copy of the verdict, where addRun expects it.
 	v := *o.Verdict
 	v.Tested = &checker.Tested{Trouble: (*checker.TestedTrouble)(family.Confirm(o))}
 	s.table.addRun(t, experiment.Result{Verdict: &v})
@@ -125,12 +129,14 @@ func (s *simulatedComparison) simulateWithAllGuards(ctx context.Context) error {
 		guarded.Systems = []string{system}
 		guarded.Families = nil
 		for _, f := range s.Families {
+			// With returns the trouble with the given guards on, and OffIn lists the guards still off.
 			if off := f.With(s.guardsOn).OffIn(system); len(off) > 0 {
 				guarded.Families = append(guarded.Families, f.With(off))
 			}
 		}
-		guarded.Recorded = func(family, system string, seed uint64, o *toys.Outcome) {
-			s.recordOutcome(s.runsOf(family, system, seed)[1], o)
+		guarded.Recorded = func(trouble, system string, seed uint64, o *toys.Outcome) {
+			withAllGuards := s.runsOf(trouble, system, seed)[1]
+			s.recordOutcome(withAllGuards, o)
 		}
 		if _, err := guarded.Run(ctx); err != nil {
 			return err

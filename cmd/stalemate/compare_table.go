@@ -18,9 +18,11 @@ import (
 // (a schedule of faults that aims at one race in Kafka's control plane) and a column for each
 // system. Each cell counts the verdicts of its runs, and shows one run as an example.
 //
-// A run can miss the race that it aims at. In the names of other packages, the race is the
-// trouble's "moment". A verdict is divergent if no single order of the writes explains what clients
-// read.
+// A run can miss its race, and the table counts the runs in which the race occurred. The fields
+// Moment, Moments and MomentCame of other packages all refer to that race.
+//
+// A verdict is divergent if no single order of the writes explains what clients read. An episode
+// describes one period in which a node gave stale or contradictory answers.
 
 // brokerPath is the read path (the way of reading) that the table reports on: asking a broker who
 // leads a partition. It is the path that real Kafka and both of our models have in common.
@@ -39,7 +41,8 @@ type troubleTally struct {
 	runs []reports.CompareRun
 }
 
-// cellOf returns the cell that a run belongs to, and creates it if necessary.
+// cellOf returns the cell that a run belongs to, and creates it if necessary. Runs share a cell if
+// they have the same trouble, system and place, and the same guards (Kafka's protections) off.
 func (table *troubleTable) cellOf(t troubleRun) *troubleTally {
 	system := t.system()
 	for _, c := range table.tallies {
@@ -67,11 +70,11 @@ func (table *troubleTable) addRun(t troubleRun, r experiment.Result) {
 	c.Verdicts[run.Verdict]++
 	if raceOccurred(run.Moment) {
 		c.Moments++
-	} else if _, needsTrigger := troubles.Named(t.Trouble); needsTrigger && run.Verdict != checker.ClassDivergent {
+	} else if _, aimsAtRace := troubles.Named(t.Trouble); aimsAtRace && run.Verdict != checker.ClassDivergent {
 		// The run missed its race and did not diverge, so its verdict proves little.
 		c.Untested[run.Verdict]++
 	}
-	if p := comparedVerdict(r.Verdict, brokerPath, false); p != nil {
+	if p := verdictOnBrokerPath(r.Verdict); p != nil {
 		c.LagWorstMS = max(c.LagWorstMS, p.StalenessMS.Max)
 	}
 }
@@ -84,6 +87,7 @@ func (table *troubleTable) cells() (all []reports.CompareCell) {
 		scores := table.seedScores(c.Trouble)
 		if len(c.runs) > 0 {
 			c.Example = new(slices.MaxFunc(c.runs, func(x, y reports.CompareRun) int {
+				// The seeds are compared in reverse, so that the lowest is the maximum.
 				return cmp.Or(divergenceScore(x)-divergenceScore(y), scores[x.Seed]-scores[y.Seed], cmp.Compare(y.Seed, x.Seed))
 			}))
 		}
@@ -127,13 +131,20 @@ func testedTroubleOf(v *checker.Verdict) *checker.TestedTrouble {
 	return v.Tested.Trouble
 }
 
-func raceOccurred(m *checker.TestedTrouble) bool { return m != nil && m.MomentCame }
+func raceOccurred(t *checker.TestedTrouble) bool { return t != nil && t.MomentCame }
 
-// brokerVerdict returns the verdict on brokerPath. A real run in which the race did not occur
-// counts as undecided unless it diverged, because it does not show that the system survives the
-// race.
+// verdictOnBrokerPath returns the part of v that is about brokerPath, or nil. If the clients' reads
+// leave it undecided, the system's own log of commits may decide it.
+func verdictOnBrokerPath(v *checker.Verdict) *checker.Verdict {
+	const isOnlyPath = false // so look in v.Paths, and not at v itself
+	return comparedVerdict(v, brokerPath, isOnlyPath)
+}
+
+// brokerVerdict returns the class, such as divergent, that the table counts for a run. A real run in
+// which the race did not occur counts as undecided unless it diverged, because it does not show
+// that the system survives the race.
 func brokerVerdict(place systems.Place, v *checker.Verdict) checker.Class {
-	p := comparedVerdict(v, brokerPath, false)
+	p := verdictOnBrokerPath(v)
 	isTested := place == systems.Simulator || raceOccurred(testedTroubleOf(v))
 	if p == nil || (!isTested && p.Verdict != checker.ClassDivergent) {
 		return checker.ClassUndecided
@@ -162,6 +173,8 @@ func bestBrokerEpisode(v *checker.Verdict) *checker.Episode {
 
 // notesOnOtherDivergentPaths returns a note for each read path that diverged although brokerPath
 // did not. Without the notes, the table would hide such a divergence.
+//
+// r.Run must not be nil. Only comparisons on real nodes call this, and they store every run.
 func notesOnOtherDivergentPaths(t troubleRun, r experiment.Result) (notes []string) {
 	if brokerVerdict(t.Place, r.Verdict) == checker.ClassDivergent {
 		return nil

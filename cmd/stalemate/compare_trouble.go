@@ -36,11 +36,12 @@ func newTroubleRun(trouble, system string, place systems.Place, seed int64, guar
 	enableGuards(t.System, guardsOn)
 	for _, f := range toys.Families() {
 		if f.Name == trouble {
+			// These are the guards that the trouble switches off, except for the ones in guardsOn.
 			t.guardsOff = f.With(guardsOn).OffIn(system)
 		}
 	}
 	if place != systems.Simulator {
-		t.FitLoad()
+		t.FitLoad() // real nodes may need a longer run for the faults to fit
 	}
 	return t
 }
@@ -88,7 +89,7 @@ func supportedGuards(system string, guards []string) (own []string) {
 	for _, guard := range guards {
 		if toy, ok := experiment.Named(system).(*toys.System); ok {
 			toy.Cluster.On = []string{guard}
-			if toy.Cluster.Check() == nil {
+			if toy.Cluster.Check() == nil { // Check refuses a guard that the model does not have
 				own = append(own, guard)
 			}
 		}

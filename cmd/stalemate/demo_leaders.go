@@ -21,7 +21,8 @@ import (
 // This file implements the demo's default scene (a scene is a prepared set of experiments). It
 // partitions the leader of three systems from the other nodes, and shows that the deposed leader
 // serves stale reads. The systems are a real ZooKeeper and our two models of Kafka, push and kraft.
-// A read path is one way of reading from a system, such as ZooKeeper's sync followed by a get.
+// A read path is one way of reading from a system, such as ZooKeeper's sync followed by a get. An
+// episode is a period in which one node served stale reads.
 
 // leadersScene is the name of the default scene.
 const leadersScene = "stale-leaders"
@@ -57,16 +58,24 @@ func leaderRuns(place systems.Place) []*leaderRun {
 	// cutOff returns an experiment that isolates the leader of s once.
 	cutOff := func(s systems.System, startAfter, faultDuration, loadDuration time.Duration) experiment.Experiment {
 		x := experiment.New(s)
-		x.Name, x.Place, x.Load = "demo-"+s.Describe().Name, place, loadDuration
-		x.Faults, x.Healthy, x.FaultFor, x.DeposeWithin = "isolate-leader", startAfter, faultDuration, loadDuration
+		x.Name = "demo-" + s.Describe().Name
+		x.Place = place
+		x.Load = loadDuration
+		x.Faults = "isolate-leader"
+		x.Healthy = startAfter
+		x.FaultFor = faultDuration
+		x.DeposeWithin = loadDuration
 		return x
 	}
 	// cutOffModel is cutOff for one of our models. Bear sets the model's session timeout.
 	cutOffModel := func(s *toys.System) experiment.Experiment {
-		s.Cluster.Brokers, s.Cluster.Partitions = 3, 2
+		s.Cluster.Brokers = 3
+		s.Cluster.Partitions = 2
 		s.Bear(3 * time.Second)
 		x := cutOff(s, 2*time.Second, 6*time.Second, 11*time.Second)
-		x.Think, x.Timeout, x.Settle = 50*time.Millisecond, 250*time.Millisecond, 3*time.Second
+		x.Think = 50 * time.Millisecond
+		x.Timeout = 250 * time.Millisecond
+		x.Settle = 3 * time.Second
 		return x
 	}
 	// The option tie-break prevents split votes. After a split vote, the old leader would resign
@@ -77,9 +86,13 @@ func leaderRuns(place systems.Place) []*leaderRun {
 	// keeps serving for almost a tick after its followers have given up on it.
 	const tick = 4 * time.Second
 	ensemble := zookeeper.NewSystem()
-	ensemble.TickTime, ensemble.SyncLimit = tick, 1
-	zk, reads := cutOff(ensemble, tick, 2*tick, 4*tick), []string{zookeeper.PathGet, zookeeper.PathSync, zookeeper.PathCheck}
-	zk.Keys, zk.Rate, zk.Read = 1, 100, strings.Join(reads, ",")
+	ensemble.TickTime = tick
+	ensemble.SyncLimit = 1
+	reads := []string{zookeeper.PathGet, zookeeper.PathSync, zookeeper.PathCheck}
+	zk := cutOff(ensemble, tick, 2*tick, 4*tick)
+	zk.Keys = 1
+	zk.Rate = 100
+	zk.Read = strings.Join(reads, ",")
 	return []*leaderRun{
 		{Experiment: zk, title: "ZooKeeper", paths: reads, stalePath: zookeeper.PathSync, freshPath: zookeeper.PathCheck},
 		{Experiment: cutOffModel(toys.NewPush()), title: "push", paths: []string{"leader", "broker"}, stalePath: "leader"},
@@ -90,7 +103,8 @@ func leaderRuns(place systems.Place) []*leaderRun {
 // runLeadersScene runs the three experiments one after another, and prints their results. It also
 // starts the runs in which brokers diverge (see startModelRuns), and waits for them.
 func (d *demo) runLeadersScene(ctx context.Context) error {
-	style, all := textStyle(d.c.OutOrStdout()), leaderRuns(d.place)
+	style := textStyle(d.c.OutOrStdout())
+	all := leaderRuns(d.place)
 	d.print("%s", reports.Wrap("Three systems meet the same fault: their leader is cut off from the other nodes, but not from clients. "+
 		"ZooKeeper is the real one. push is a controller that keeps metadata in ZooKeeper and pushes it to brokers, as Kafka's did. "+
 		"kraft keeps it in one replicated log, as Kafka does now.", style))
@@ -129,14 +143,14 @@ func (d *demo) runKraftScene(ctx context.Context) error {
 // runUntilStaleRead repeats an experiment until it shows what is expected, up to maxDemoAttempts
 // times. A stale read on freshPath makes the demo fail, even if a later attempt has none.
 func (d *demo) runUntilStaleRead(ctx context.Context, run *leaderRun) error {
-	return d.untilShown(run.title, maxDemoAttempts, func(round int) (string, error) {
+	return d.untilShown(run.title, maxDemoAttempts, func(attempt int) (string, error) {
 		// Healthy is the time before the fault. Successive attempts use all, two thirds and one
 		// third of it. FaultEvery leaves no room for a random delay, so the fault starts after
 		// exactly x.Healthy.
 		x := run.Experiment
-		x.Healthy -= x.Healthy * time.Duration(round%faultStartTimes) / faultStartTimes
+		x.Healthy -= x.Healthy * time.Duration(attempt%faultStartTimes) / faultStartTimes
 		x.FaultEvery = x.FaultFor + 2*x.Healthy
-		r, err := d.record(ctx, x, round)
+		r, err := d.record(ctx, x, attempt)
 		if err != nil {
 			return "", err
 		}
@@ -163,8 +177,8 @@ func (run *leaderRun) missingEvidence() string {
 	return ""
 }
 
-// worstEpisode returns the first episode in the verdict that fits, or nil. An episode is a period
-// in which a node served stale reads, and the verdict lists the worst first.
+// worstEpisode returns the first episode in the verdict that fits, or nil. The verdict lists the
+// worst episodes first.
 func (run *leaderRun) worstEpisode(fits func(checker.Episode) bool) *checker.Episode {
 	if i := slices.IndexFunc(run.verdict.Episodes, fits); i >= 0 {
 		return &run.verdict.Episodes[i]
@@ -195,19 +209,20 @@ func formatLeaderRuns(all []*leaderRun) string {
 	for _, run := range all {
 		title := run.title
 		for _, path := range run.paths {
-			row := []string{title, path, "no reads", "no node", "-", "-", "-", "-"}
+			verdict := "no reads"
 			if p := run.verdict.Paths[path]; p != nil {
-				row[2] = reports.ClassWord(p.Verdict)
+				verdict = reports.ClassWord(p.Verdict)
 			}
 			if e := run.worstEpisode(func(e checker.Episode) bool { return e.Path == path }); e != nil {
-				row[3] = e.Node
+				node := e.Node
 				if e.DeposedLeader {
-					row[3] += ", deposed"
+					node += ", deposed"
 				}
-				row = append(row[:4], reports.Seconds(e.FromMS), reports.Seconds(e.ToMS), strconv.Itoa(e.StaleReads), reports.Oldest(e))
+				t.Row(title, path, verdict, node, reports.Seconds(e.FromMS), reports.Seconds(e.ToMS), strconv.Itoa(e.StaleReads), reports.Oldest(e))
+			} else {
+				t.Row(title, path, verdict, "no node", "-", "-", "-", "-")
 			}
-			t.Row(row...)
-			title = ""
+			title = "" // only the first row names the system
 		}
 	}
 	return t.String() + "Each row has the worst episode of its path.\n"

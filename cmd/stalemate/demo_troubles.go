@@ -26,6 +26,9 @@ import (
 // and a guard is a protection that Kafka has against it. The systems are real Kafka and our two
 // models of it: push for ZooKeeper mode, and kraft. Results are collected in d.table (see
 // compare_table.go).
+//
+// A scene is one prepared set of experiments that the demo can show. d.tell prints a paragraph now,
+// d.note saves one to print with the table, and d.miss records a reason why the demo fails.
 
 // The names of two scenes of the demo. divergence runs all troubles in the simulator, and kafka
 // runs one trouble on real Kafka.
@@ -139,13 +142,13 @@ func (d *demo) runTrouble(ctx context.Context, t troubleRun, report *progress) (
 	if t.Name == "" {
 		t.Name = "demo-" + t.title()
 	}
-	rounds := maxDemoAttempts
+	maxAttempts := maxDemoAttempts
 	if t.Place == systems.Simulator {
-		rounds = 1
+		maxAttempts = 1
 	}
 	var r experiment.Result
 	attempts := 0
-	err := d.untilShown(t.title(), rounds, func(int) (missing string, err error) {
+	err := d.untilShown(t.title(), maxAttempts, func(int) (missing string, err error) {
 		attempts++
 		if r, err = d.conduct(ctx, t.Experiment, report); err != nil {
 			return "", err
@@ -154,6 +157,7 @@ func (d *demo) runTrouble(ctx context.Context, t troubleRun, report *progress) (
 			d.miss(fmt.Sprintf("%s: it diverged; see %s", t.title(), r.Run.Dir))
 			return "", nil
 		}
+		// Reads that a quorum confirms must never be stale, whatever the trouble.
 		d.requireFresh(t.title(), r, string(protocol.ReadQuorum))
 		return t.missingEvidence(r.Verdict), nil
 	})
@@ -181,7 +185,8 @@ func (t troubleRun) shouldDiverge() bool {
 // Otherwise it says what the verdict was.
 func (t troubleRun) missingEvidence(v *checker.Verdict) string {
 	class := brokerVerdict(t.Place, v)
-	if class == checker.ClassUndecided || (class == checker.ClassDivergent) != t.shouldDiverge() {
+	diverged := class == checker.ClassDivergent
+	if class == checker.ClassUndecided || diverged != t.shouldDiverge() {
 		return fmt.Sprintf("the verdict on the brokers of %s is %s, with seed %d", t.system(), reports.ClassWord(class), t.Seed)
 	}
 	return ""
@@ -227,7 +232,7 @@ func (d *demo) printTroubleTable() error {
 	if err := reports.CompareTroubles(out, r, textStyle(out)); err != nil {
 		return &exitError{exitFailed, err}
 	}
-	if err := pageFormats.finish(d.c, r, exitHolds); err != nil {
+	if err := pageFormats.finish(d.c, r, exitHolds); err != nil { // writes the files of --report
 		return err
 	}
 	if len(r.Troubles) == 0 {

@@ -33,9 +33,11 @@ func readBaseline(c *cobra.Command, names []string, newName string) ([]*checker.
 		}
 		members = append(members, some...)
 	}
-	var seen []string
-	// The exception is "diff RUN RUN", which explicitly compares a run with itself.
-	if len(names) > 1 || !slices.Equal(members, names) {
+	var seen []string // the canonical paths to skip
+	// The new run is not skipped if the baseline is a single run or file, since "diff RUN RUN"
+	// explicitly compares a run with itself.
+	isSingleResult := len(names) <= 1 && slices.Equal(members, names)
+	if !isSingleResult {
 		seen = []string{canonicalPath(newName)}
 	}
 	var baseline []*checker.Verdict
@@ -74,10 +76,10 @@ func baselineMembers(name string) ([]string, error) {
 		verdict := filepath.Join(path, runs.VerdictFile)
 		_, statErr := os.Stat(verdict)
 		switch {
-		case strings.HasPrefix(e.Name(), "."):
+		case strings.HasPrefix(e.Name(), "."): // skip hidden files
 		case folders.IsRun(path):
 			members = append(members, path)
-		case statErr == nil:
+		case statErr == nil: // a folder in which only the verdict was kept
 			members = append(members, verdict)
 		case folders.IsRun(filepath.Join(path, "latest")):
 			return nil, fmt.Errorf("%s: expected the runs of one experiment, found a store; did you mean %s?", name, path)

@@ -26,9 +26,9 @@ func loadVerdict(c *cobra.Command, name string) (*checker.Verdict, error) {
 		r, err := storedRun(c, judge.Subject{Name: name}, judge.Options{})
 		return r.Verdict, err
 	}
-	in := newInputs(c, 0)
+	in := newInputs(c, 0) // without a timeout
 	defer in.close()
-	file, err := in.look(name)
+	file, err := in.look(name) // opens the file, and keeps it in in.seen
 	if err != nil {
 		return nil, err
 	}
@@ -44,13 +44,16 @@ func loadVerdict(c *cobra.Command, name string) (*checker.Verdict, error) {
 	}
 	_ = json.Unmarshal(value, &first) // a history has none of these fields
 	whole := io.MultiReader(&consumed, file.Plaintext)
+	isReportOnLogs := first.Verdict != "" && bytes.HasPrefix(first.Files, []byte("[")) // it lists the log files
+	isVerdict := first.Format != 0
+	isBrokenJSON := !isJSON && filepath.Ext(name) == ".json"
 	switch {
-	case first.Verdict != "" && bytes.HasPrefix(first.Files, []byte("[")):
+	case isReportOnLogs:
 		return nil, &exitError{exitUsage, fmt.Errorf("%s: this is a report on servers' logs, and diff compares only runs and histories; "+
 			"to fail on what logs show, use `stalemate check LOGS --fail-on divergence`", name)}
 	// A broken .json file is also treated as a verdict, so that the error says what is wrong with
 	// the JSON.
-	case first.Format != 0, !isJSON && filepath.Ext(name) == ".json":
+	case isVerdict, isBrokenJSON:
 		return decodeVerdict(whole, name)
 	}
 	// The input is a history. Put it back among the opened inputs, with the consumed bytes in

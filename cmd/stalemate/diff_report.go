@@ -41,11 +41,11 @@ func diffHeadline(d *diff.Diff) string {
 }
 
 // diffTable returns a table with a row for each change. Things that stayed the same are included
-// only if all is set.
-func diffTable(changes []diff.Change, all bool) *reports.Table {
+// only if includeSame is set.
+func diffTable(changes []diff.Change, includeSame bool) *reports.Table {
 	t := reports.NewTable("path", "what", "old", "new", "")
 	for _, change := range changes {
-		if all || change.Trend != diff.Same {
+		if includeSame || change.Trend != diff.Same {
 			t.Row(cmp.Or(change.Path, "all"), change.What, change.Old, change.New, string(change.Trend))
 		}
 	}
@@ -66,11 +66,12 @@ func printDiff(out io.Writer, d *diff.Diff, asJSON, all bool) error {
 
 // diffAdvice returns a hint to print below the table, or "".
 func diffAdvice(d *diff.Diff) string {
-	has := func(is func(diff.Change) bool) bool { return slices.ContainsFunc(d.Changes, is) }
+	isUnpromised := func(c diff.Change) bool { return c.Trend == diff.Unpromised }
+	isWorseBeyondStaleness := func(c diff.Change) bool { return c.Trend == diff.Worse && !c.OfStaleness() }
 	switch {
-	case has(func(c diff.Change) bool { return c.Trend == diff.Unpromised }):
+	case slices.ContainsFunc(d.Changes, isUnpromised):
 		return "\nWhat is unpromised varies from run to run, and does not count.\n"
-	case d.Trend == diff.Worse && !has(func(c diff.Change) bool { return c.Trend == diff.Worse && !c.OfStaleness() }):
+	case d.Trend == diff.Worse && !slices.ContainsFunc(d.Changes, isWorseBeyondStaleness):
 		return "\nOnly staleness got worse, and it varies between real runs. To leave it out, use\n--levels-only.\n"
 	}
 	return ""
@@ -79,7 +80,7 @@ func diffAdvice(d *diff.Diff) string {
 // changesWorstFirst returns all changes in this order: worse, could not be compared, better or
 // unpromised, and the same.
 func changesWorstFirst(d *diff.Diff) []diff.Change {
-	rank := map[diff.Trend]int{diff.Worse: -2, diff.Open: -1, diff.Same: 1}
+	rank := map[diff.Trend]int{diff.Worse: -2, diff.Open: -1, diff.Better: 0, diff.Unpromised: 0, diff.Same: 1}
 	return slices.SortedStableFunc(slices.Values(d.Changes), func(a, b diff.Change) int { return rank[a.Trend] - rank[b.Trend] })
 }
 
@@ -89,7 +90,8 @@ const maxChangesInMarkdown = 100
 func writeDiffMarkdown(w io.Writer, d *diff.Diff) error {
 	changes := slices.DeleteFunc(changesWorstFirst(d), func(c diff.Change) bool { return c.Trend == diff.Same })
 	shown := min(len(changes), maxChangesInMarkdown)
-	text := fmt.Sprintf("## %s: compared with earlier runs\n\nResult: %s.\n\n%s", reports.Result(d.Answer()), diffHeadline(d), diffTable(changes[:shown], true).Markdown())
+	const includeSame = false
+	text := fmt.Sprintf("## %s: compared with earlier runs\n\nResult: %s.\n\n%s", reports.Result(d.Answer()), diffHeadline(d), diffTable(changes[:shown], includeSame).Markdown())
 	if shown < len(changes) {
 		text += fmt.Sprintf("%d more changes are left out.\n", len(changes)-shown)
 	}
@@ -102,7 +104,8 @@ func writeDiffMarkdown(w io.Writer, d *diff.Diff) error {
 // properties of the suite instead of test cases.
 func writeDiffJUnit(w io.Writer, d *diff.Diff) error {
 	const name = "stalemate diff"
-	suite := junit.Suite{Name: name, Out: diffHeadline(d) + "\n" + diffTable(d.Changes, false).String()}
+	const includeSame = false
+	suite := junit.Suite{Name: name, Out: diffHeadline(d) + "\n" + diffTable(d.Changes, includeSame).String()}
 	facts := []junit.Property{{Name: "trend", Value: string(d.Trend)}, {Name: "baseline_runs", Value: fmt.Sprint(d.Runs)}}
 	for _, change := range changesWorstFirst(d) {
 		c := junit.Case{Class: name, Name: inert.Text(cmp.Or(change.Path, "all") + ": " + change.Title())}

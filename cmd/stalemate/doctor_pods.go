@@ -29,6 +29,7 @@ func addPodCheckFlags(c *cobra.Command, to *kubernetes.Choice) {
 	f.StringVar(&to.Context, "context", "", "`name` of a context in the kubeconfig (default: the current one)")
 	f.StringVar(&to.HelperImage, "helper-image", "", "`image` for the helpers in the pods, as for run")
 	f.Bool("yes", false, "also start a helper, whose record stays in its pod")
+	// These flags are refused without --pods.
 	onlyWith(f, "--pods", "", "namespace", "context", "helper-image", "yes")
 	c.MarkFlagsMutuallyExclusive("pods", "get")
 }
@@ -78,6 +79,7 @@ func podFindings(ctx context.Context, choice kubernetes.Choice, startHelper bool
 	}
 	refused := pods.CheckAdmission(ctx, needs)
 	add("security level", "allows the helpers", refused)
+	// If the cluster refuses helpers that can cut links, check the image without that need.
 	needs.Breaks = refused == nil
 	images, err := pods.CheckImages(ctx, needs, startHelper)
 	add("helper image", strings.Join(images, ", "), err)

@@ -33,9 +33,9 @@ func (l commandLine) correctMissingCommand() []correction {
 	case isFlag(first):
 		return nil
 	case isExperiment(first) || experiment.Named(first) != nil:
-		return []correction{{l.replaceWords(0, 0, "run"), problem, "To test this system:"}}
+		return []correction{{words: l.replaceWords(0, 0, "run"), problem: problem, advice: "To test this system:"}}
 	case mayBeHistoryOrRun(first) && strings.ContainsAny(first, "./"): // a bare word is more likely a misspelt command
-		return []correction{{l.replaceWords(0, 0, "check"), problem, "To check it:"}}
+		return []correction{{words: l.replaceWords(0, 0, "check"), problem: problem, advice: "To check it:"}}
 	}
 	return nil
 }
@@ -55,8 +55,10 @@ func (l commandLine) correctMissingSystem(at int) []correction {
 		if sub, _, _ := l.command.Find([]string{name}); sub == l.command {
 			return nil
 		}
-		return []correction{{slices.Insert(slices.Clone(words), at, name), fmt.Sprintf("expected a system after %q", l.command.CommandPath()), advice}}
+		return []correction{{words: slices.Insert(slices.Clone(words), at, name), problem: fmt.Sprintf("expected a system after %q", l.command.CommandPath()), advice: advice}}
 	}
+	// Look for --compose, whether the user typed it or it was inserted above.
+	startsWithFlag := isFlag(l.words[at])
 	flagged := commandLine{words: words, command: l.command}
 	for i := range words {
 		f := flagged.flagAt(i)
@@ -66,11 +68,11 @@ func (l commandLine) correctMissingSystem(at int) []correction {
 		if system := systemOfComposeFile(f.value); system != "" {
 			return withSystem(system, "This Compose file runs "+system+":")
 		}
-		if isFlag(l.words[at]) {
+		if startsWithFlag {
 			return withSystem("zookeeper", "--compose works with "+systems.Either(adoptableSystems())+`. For any other system, "stalemate init" creates an experiment file. For ZooKeeper:`)
 		}
 	}
-	if !isFlag(l.words[at]) {
+	if !startsWithFlag {
 		// The Compose file has no known system. The command will try to read it as an experiment
 		// file, and that error explains what to do.
 		return nil
@@ -91,17 +93,18 @@ func (l commandLine) correctArguments() []correction {
 		case "report", "logs":
 			return []correction{{words: withLatest}}
 		case "check": // in a script, "check $FILE" with an empty variable must not pass
-			return []correction{{withLatest, "expected a history or a run", "To check the latest run:"}}
+			return []correction{{words: withLatest, problem: "expected a history or a run", advice: "To check the latest run:"}}
 		}
 	}
 	for _, i := range l.arguments {
 		name := l.words[i]
 		inStore := filepath.Join(filepath.Dir(latestRun), name)
-		if hasWord("check report logs diff serve", command) && filepath.Base(name) == "latest" && !pathExists(name) && pathExists(inStore) {
+		takesRuns := hasWord("check report logs diff serve", command)
+		if takesRuns && filepath.Base(name) == "latest" && !pathExists(name) && pathExists(inStore) {
 			return []correction{{words: l.replaceWords(i, 1, inStore)}}
 		}
 		if l.command.Flags().Lookup("compose") != nil && isComposeFile(name) {
-			return []correction{{l.replaceWords(i, 0, "--compose"), fmt.Sprintf("expected no arguments, found %q", name), "To test the cluster of this Compose file:"}}
+			return []correction{{words: l.replaceWords(i, 0, "--compose"), problem: fmt.Sprintf("expected no arguments, found %q", name), advice: "To test the cluster of this Compose file:"}}
 		}
 	}
 	return nil

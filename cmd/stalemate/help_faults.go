@@ -51,18 +51,27 @@ func faultSettings(s systems.System) nemesis.Settings {
 func systemFaultsPage(s systems.System) string {
 	description := s.Describe()
 	settings := faultSettings(s)
+	// shapes has one entry for each of description.Places. If the system can also run in the user's
+	// own containers or pods (canAdopt), one more entry at the end describes those nodes.
 	shapes := experiment.Shapes(s)
 	supportedIn := func(p systems.Place) []nemesis.Fault {
-		return slices.DeleteFunc(nemesis.Catalog(settings), func(f nemesis.Fault) bool {
-			return !slices.Contains(description.Places, p) || f.Available(shapes[slices.Index(description.Places, p)]) != nil
-		})
+		i := slices.Index(description.Places, p)
+		if i < 0 {
+			return nil
+		}
+		return availableFaults(settings, shapes[i])
 	}
+	hasSimulator := slices.Contains(description.Places, systems.Simulator)
+
+	// Start with the faults of local processes. Each further place adds its faults to the list, and
+	// notes on how it differs from the list so far.
 	faults := supportedIn(systems.Processes)
 	var notes []string
+
 	inContainers := supportedIn(systems.Containers)
 	if names := faultsMissingFrom(faults, inContainers); names != nil {
 		where := "Only with --on local: "
-		if slices.Contains(description.Places, systems.Simulator) {
+		if hasSimulator {
 			where = "Not with --on docker: "
 		}
 		notes = append(notes, where+strings.Join(names, ", ")+".")
@@ -70,37 +79,48 @@ func systemFaultsPage(s systems.System) string {
 	if names := faultsMissingFrom(inContainers, faults); names != nil {
 		notes = append(notes, "Only with --on docker: "+strings.Join(names, ", ")+".")
 	}
-	for _, f := range inContainers {
-		if !slices.ContainsFunc(faults, func(g nemesis.Fault) bool { return g.Name() == f.Name() }) {
-			faults = append(faults, f)
-		}
-	}
-	// If the system can run in the user's own containers or pods, the last shape describes those
-	// nodes.
+	faults = appendNewFaults(faults, inContainers)
+
 	if canAdopt(s) {
-		adopted := slices.DeleteFunc(nemesis.Catalog(nemesis.Settings{}), func(f nemesis.Fault) bool { return f.Available(shapes[len(shapes)-1]) != nil })
-		if len(faults) == 0 {
+		adopted := availableFaults(nemesis.Settings{}, shapes[len(shapes)-1])
+		if len(faults) == 0 { // stalemate cannot start this system itself
 			return listFaults(adopted, nil) + "\n\nThese faults need --compose, --containers or --pods."
 		}
 		notes = append(notes, "Not with --compose, --containers or --pods: "+strings.Join(faultsMissingFrom(faults, adopted), ", ")+".")
+		// Of these faults, add only the deletion of a pod, which no other place has.
 		faults = append(faults, slices.DeleteFunc(adopted, func(f nemesis.Fault) bool { return f.Action() != nemesis.DeletePod })...)
 	}
-	if slices.Contains(description.Places, systems.Simulator) {
+
+	if hasSimulator {
 		simulated := slices.DeleteFunc(supportedIn(systems.Simulator), func(f nemesis.Fault) bool { return !experiment.CanSimulate(f) })
 		notes = append(notes, "Not with --on sim: "+strings.Join(faultsMissingFrom(faults, simulated), ", ")+".")
 		if names := faultsMissingFrom(simulated, faults); names != nil {
 			notes = append(notes, "Only with --on sim: "+strings.Join(names, ", ")+".")
 		}
-		faults = append(faults, slices.DeleteFunc(simulated, func(f nemesis.Fault) bool {
-			return slices.ContainsFunc(faults, func(g nemesis.Fault) bool { return g.Name() == f.Name() })
-		})...)
+		faults = appendNewFaults(faults, simulated)
 	}
+
 	// Only systems in which brokers get metadata updates from a controller support --trouble.
 	if shapes[0].Updates.By != "" {
 		notes = append(notes, "--trouble aims some of these faults at one way to diverge; see \"stalemate help troubles\".")
 	}
 	notes = append(notes, `These are the faults of `+description.Name+` with its default settings. "stalemate help faults" also lists those that need other settings.`)
 	return listFaults(faults, description.Faults) + "\n\n" + strings.Join(notes, "\n\n")
+}
+
+// availableFaults returns the faults of the catalog that a cluster of the given shape allows.
+func availableFaults(settings nemesis.Settings, shape systems.Shape) []nemesis.Fault {
+	return slices.DeleteFunc(nemesis.Catalog(settings), func(f nemesis.Fault) bool { return f.Available(shape) != nil })
+}
+
+// appendNewFaults appends each fault in more whose name is not yet in faults.
+func appendNewFaults(faults, more []nemesis.Fault) []nemesis.Fault {
+	for _, f := range more {
+		if !slices.ContainsFunc(faults, func(g nemesis.Fault) bool { return g.Name() == f.Name() }) {
+			faults = append(faults, f)
+		}
+	}
+	return faults
 }
 
 // faultsMissingFrom returns the names of the faults that are in some but not in others. The names
@@ -115,8 +135,9 @@ func faultsMissingFrom(some, others []nemesis.Fault) (names []string) {
 	return names
 }
 
-// listFaults formats faults as the sections of a help page: actions, targets, and faults without a
-// target. own maps the names of a system's own faults to their descriptions.
+// listFaults formats faults as the sections of a help page: actions, targets, targets that depend
+// on a node's role, and faults without a target. own maps the names of a system's own faults to
+// their descriptions.
 func listFaults(faults []nemesis.Fault, own map[string]string) string {
 	var actions, targets, others, allTargets []string
 	for _, t := range nemesis.TargetIndex() {

@@ -60,7 +60,9 @@ func listLevels() string {
 docs/reference/verdict.md defines them. The model of a history decides which levels apply.`
 	for _, subject := range []checker.Subject{checker.OfObjects, checker.OfTransactions, checker.OfMessages, checker.OfCoordination} {
 		levels := slices.DeleteFunc(checker.Levels(), func(l checker.Level) bool {
-			return !slices.ContainsFunc(checker.Models(), func(m checker.Model) bool { return m.Subject() == subject && m.Ask(l) == nil })
+			// Ask returns an error if the model cannot be checked for the level.
+			canCheck := func(m checker.Model) bool { return m.Subject() == subject && m.Ask(l) == nil }
+			return !slices.ContainsFunc(checker.Models(), canCheck)
 		})
 		meanings := maps.Clone(levelMeanings)
 		if subject == checker.OfMessages {
@@ -105,9 +107,10 @@ docs/reference/verdict.md says which level each breaks.` + section("Kinds of ano
 // listRoles lists the roles that a field of a history can have, such as the key or the client, with
 // the field names and words that are recognized without a mapping.
 func listRoles() string {
+	const roleColumn = len("  condition  ") // where the lists of names begin
 	table := func(entries map[string][]string) (lines []string) {
 		for _, name := range slices.Sorted(maps.Keys(entries)) {
-			lines = append(lines, listed(name, cmp.Or(strings.Join(entries[name], ", "), "(only with --field)"), len("  condition  ")))
+			lines = append(lines, listed(name, cmp.Or(strings.Join(entries[name], ", "), "(only with --field)"), roleColumn))
 		}
 		return lines
 	}

@@ -26,6 +26,9 @@ import (
 // This file implements "stalemate hunt", which searches a system for bugs with many short runs
 // (trials) that have random faults and settings. Package hunt does the search. This file defines
 // the flags, and turns the hunt's final state into output, reports and an exit code.
+//
+// A finding is a failure that the hunt has found. A shard is the share of the trials that one
+// machine runs. An experiment adopts its nodes if they are the user's own containers or pods.
 
 // huntDescription returns the text of the help page for hunting in a system.
 func huntDescription(system string) string {
@@ -93,14 +96,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 	if x.Place == systems.Simulator {
 		x.Place = systems.Processes
 	}
-	adopts := canAdopt(x.System) || x.Adopts()
-	// The experiment's settings become flags. Left out are the settings that the hunt chooses for
-	// each trial, the settings that modify --faults (Beside), and the settings that apply only to
-	// places where a hunt cannot run, such as the simulator.
-	settings := slices.DeleteFunc(x.Settings(), func(s systems.Setting) bool {
-		return s.Beside == "faults" || (s.Places != nil && !adopts && !slices.ContainsFunc(s.Places, canHuntIn)) ||
-			slices.Contains([]string{"addr", "faults", "schedule", "trouble", "time", "seed", "stop-on-violation"}, s.Name)
-	})
+	settings := huntSettings(&x)
 	f := c.Flags()
 	bindSettings(f, description.Places, settings)
 	addServerVersionFlag(c, experiment.Named(target)) // not for an experiment file, which names its own servers
@@ -108,22 +104,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 	addDryRunFlag(f)
 	f.Lookup("on").Usage = "where to run: local (processes on this machine) or docker (containers)"
 	_ = c.RegisterFlagCompletionFunc("on", cobra.FixedCompletions([]string{"local", "docker"}, cobra.ShellCompDirectiveNoFileComp))
-	f.DurationVar(&h.For, "time", 10*time.Minute, "how long to search; shrinking and repeating take extra time")
-	addMaxOutageFlag(f)
-	addFormerName(f, "time", "for", f.Lookup("time").Value)
-	f.DurationVar(&h.ShrinkFor, "shrink-for", 5*time.Minute, "how long to shrink each failure")
-	addCheckTimeoutFlag(c, &h.CheckTimeout)
-	f.IntVar(&h.Repeat, "repeat", 10, "how often to repeat each shrunk failure")
-	f.StringVar(&h.Faults, "faults", "", `faults to choose from, separated by commas; -pause leaves one out, and +clock adds one; see "stalemate help faults" (default: all that the servers should survive)`)
-	f.IntVar(&h.Parallel, "parallel", 0, "how many trials run side by side (default: as many as the machine has room for)")
-	f.BoolVar(&h.StopOnViolation, "stop-on-violation", false, "stop searching at the first new finding")
-	f.Int64Var(&h.Seed, "seed", 0, "seed for the trials (default: random)")
-	f.StringVar(&h.Dir, "out", "", "`folder` of the hunt (default: hunts/SYSTEM, with the version and the shard)")
-	shard := f.String("shard", "0/1", "share of the trials to run on this machine, as i/n; 0/4 is the first of four")
-	asJSON := f.Bool("json", false, "print the result as JSON")
-	setFlagGroup(f, groupSearch, "time", "faults", "shrink-for", "repeat", "seed", "shard", "parallel", "stop-on-violation")
-	listFirstInGroup(f, "time", "faults")
-	setFlagGroup(f, groupOutput, "out", "json")
+	shard, asJSON := addSearchFlags(c, &h)
 	// Each trial starts from a fresh experiment. The user's settings reach it through h.Flags.
 	trials.New = func() (experiment.Experiment, error) {
 		if isExperiment(target) {
@@ -135,15 +116,8 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 		return fresh, err
 	}
 	c.RunE = func(c *cobra.Command, _ []string) (err error) {
-		switch {
-		case !canHuntIn(x.Place) && !x.Adopts():
-			return fmt.Errorf("hunt breaks the nodes in each trial: expected --on local, --on docker, --compose, --containers or --pods, found --on %s; run tests an existing cluster, and lab explore searches the simulator", x.Place)
-		case h.Parallel > 1 && x.Adopts():
-			return fmt.Errorf("--parallel %d: all trials use your one cluster, so they cannot run side by side", h.Parallel)
-		case h.For <= 0:
-			return fmt.Errorf("--time %v: expected a positive duration", h.For)
-		case h.ShrinkFor < 0 || h.Repeat < 0 || h.CheckTimeout < 0 || h.Parallel < 0:
-			return errors.New("--shrink-for, --repeat, --parallel and --timeout: expected 0 or more")
+		if err := validateHunt(&h, &x); err != nil {
+			return err
 		}
 		if h.Shard, h.Shards, err = parseShard(*shard); err != nil {
 			return err
@@ -156,7 +130,8 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 		}
 		// Pass on the settings that the user gave, and the place if it is not the system's default.
 		for _, s := range settings {
-			if f.Changed(s.AsFlag().Name) || (s.Name == "on" && x.Place != description.Places[0] && !x.Adopts()) {
+			isUnusualPlace := s.Name == "on" && x.Place != description.Places[0] && !x.Adopts()
+			if f.Changed(s.AsFlag().Name) || isUnusualPlace {
 				h.Flags = append(h.Flags, flagsOfTrials(s)...)
 			}
 		}
@@ -170,7 +145,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 		}
 		if x.Pods != "" {
 			end, err := prepareHuntInPods(c, &h, &trials, x)
-			if end == nil {
+			if end == nil { // an error, or --dry-run
 				return err
 			}
 			defer end()
@@ -184,16 +159,72 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 			name += fmt.Sprintf("-%d-of-%d", h.Shard, h.Shards)
 		}
 		h.Dir = cmp.Or(h.Dir, filepath.Join("hunts", name))
-		report := newProgress(c.ErrOrStderr())
-		// On a second interrupt, the guard kills the clusters of the running trials at once.
-		guard := newGuard(report)
-		defer guard.release()
-		h.Say = report.say
-		trials.Hold = guard.holdsFor
-		s, err := h.Run(c.Context())
-		return reportHuntResult(c, s, err, s != nil && s.Finished, *asJSON)
+		return runHunt(c, &h, &trials, *asJSON)
 	}
 	return c
+}
+
+// huntSettings returns the settings of an experiment that become flags of hunt. They point into x.
+func huntSettings(x *experiment.Experiment) []systems.Setting {
+	mayAdopt := canAdopt(x.System) || x.Adopts()
+	return slices.DeleteFunc(x.Settings(), func(s systems.Setting) bool {
+		isChosenByHunt := slices.Contains([]string{"addr", "faults", "schedule", "trouble", "time", "seed", "stop-on-violation"}, s.Name)
+		modifiesFaults := s.Beside == "faults"
+		// Places is nil if the setting applies everywhere.
+		needsOtherPlace := s.Places != nil && !mayAdopt && !slices.ContainsFunc(s.Places, canHuntIn)
+		return isChosenByHunt || modifiesFaults || needsOtherPlace
+	})
+}
+
+// addSearchFlags adds the flags of the search itself, as opposed to the system's settings. Their
+// values are stored in h, except for --shard and --json, which it returns.
+func addSearchFlags(c *cobra.Command, h *hunt.Hunt) (shard *string, asJSON *bool) {
+	f := c.Flags()
+	f.DurationVar(&h.For, "time", 10*time.Minute, "how long to search; shrinking and repeating take extra time")
+	addMaxOutageFlag(f)
+	addFormerName(f, "time", "for", f.Lookup("time").Value)
+	f.DurationVar(&h.ShrinkFor, "shrink-for", 5*time.Minute, "how long to shrink each failure")
+	addCheckTimeoutFlag(c, &h.CheckTimeout)
+	f.IntVar(&h.Repeat, "repeat", 10, "how often to repeat each shrunk failure")
+	f.StringVar(&h.Faults, "faults", "", `faults to choose from, separated by commas; -pause leaves one out, and +clock adds one; see "stalemate help faults" (default: all that the servers should survive)`)
+	f.IntVar(&h.Parallel, "parallel", 0, "how many trials run side by side (default: as many as the machine has room for)")
+	f.BoolVar(&h.StopOnViolation, "stop-on-violation", false, "stop searching at the first new finding")
+	f.Int64Var(&h.Seed, "seed", 0, "seed for the trials (default: random)")
+	f.StringVar(&h.Dir, "out", "", "`folder` of the hunt (default: hunts/SYSTEM, with the version and the shard)")
+	shard = f.String("shard", "0/1", "share of the trials to run on this machine, as i/n; 0/4 is the first of four")
+	asJSON = f.Bool("json", false, "print the result as JSON")
+	setFlagGroup(f, groupSearch, "time", "faults", "shrink-for", "repeat", "seed", "shard", "parallel", "stop-on-violation")
+	listFirstInGroup(f, "time", "faults")
+	setFlagGroup(f, groupOutput, "out", "json")
+	return shard, asJSON
+}
+
+// validateHunt returns an error if the flags ask for a hunt that cannot run.
+func validateHunt(h *hunt.Hunt, x *experiment.Experiment) error {
+	switch {
+	case !canHuntIn(x.Place) && !x.Adopts():
+		return fmt.Errorf("hunt breaks the nodes in each trial: expected --on local, --on docker, --compose, --containers or --pods, found --on %s; run tests an existing cluster, and lab explore searches the simulator", x.Place)
+	case h.Parallel > 1 && x.Adopts():
+		return fmt.Errorf("--parallel %d: all trials use your one cluster, so they cannot run side by side", h.Parallel)
+	case h.For <= 0:
+		return fmt.Errorf("--time %v: expected a positive duration", h.For)
+	case h.ShrinkFor < 0 || h.Repeat < 0 || h.CheckTimeout < 0 || h.Parallel < 0:
+		return errors.New("--shrink-for, --repeat, --parallel and --timeout: expected 0 or more")
+	}
+	return nil
+}
+
+// runHunt runs a prepared hunt with a progress display, and reports its result.
+func runHunt(c *cobra.Command, h *hunt.Hunt, trials *servers.Lab, asJSON bool) error {
+	display := newProgress(c.ErrOrStderr())
+	// The guard listens for interrupts. On the second, it kills the clusters of the running trials.
+	guard := newGuard(display)
+	defer guard.release()
+	h.Say = display.say
+	trials.Hold = guard.holdsFor
+	state, err := h.Run(c.Context())
+	isComplete := state != nil && state.Finished
+	return reportHuntResult(c, state, err, isComplete, asJSON)
 }
 
 // flagsOfTrials returns the flags that pass the value of a setting on to each trial. A repeatable
@@ -233,7 +264,8 @@ missing or not finished.
 			return err
 		}
 		s, err := hunt.Merge(*out, dirs)
-		return reportHuntResult(c, s, err, s != nil && s.Finished && len(s.Shards) == s.Of, *asJSON)
+		isComplete := s != nil && s.Finished && len(s.Shards) == s.Of // Of is the total number of shards
+		return reportHuntResult(c, s, err, isComplete, *asJSON)
 	}
 	return c
 }
@@ -257,7 +289,7 @@ func reportHuntResult(c *cobra.Command, s *hunt.State, failed error, isComplete,
 		judged, err := judgeKeptRun(c, dir, s.Covered.StaleLeaderTrials > 0)
 		if err != nil {
 			failed = errors.Join(failed, err)
-		} else if next := worse(code, judged.Answer().ExitCode()); next != code {
+		} else if next := worse(code, judged.Answer().ExitCode()); next != code { // the worst so far
 			code = next
 			all = slices.Insert(all, 0, judged)
 		} else {
@@ -268,7 +300,7 @@ func reportHuntResult(c *cobra.Command, s *hunt.State, failed error, isComplete,
 		warnOfGaps(all[0], s)
 	}
 	for _, f := range s.Findings {
-		if f.Unchecked {
+		if f.Unchecked { // the finding's run has no history that could be checked
 			code = worse(code, exitUndecided)
 			all = append(all, &reported{Result: judge.Failed(c.CommandPath(), errors.New(f.String()))})
 		}
@@ -289,12 +321,7 @@ func reportHuntResult(c *cobra.Command, s *hunt.State, failed error, isComplete,
 	if asJSON {
 		err = printJSON(out, s)
 	} else {
-		result := map[int]checker.Answer{exitHolds: checker.Holds, exitViolated: checker.Violated}[code]
-		word := reports.Result(cmp.Or(result, checker.Undecided))
-		if result == "" && s.Crashed() {
-			word = reports.Crashed
-		}
-		_, err = fmt.Fprintf(out, "%s: %s", word, s.Summary(textStyle(out))+describeUnmetRequirement(all[0], textStyle(out)))
+		_, err = fmt.Fprintf(out, "%s: %s", huntResultWord(code, s), s.Summary(textStyle(out))+describeUnmetRequirement(all[0], textStyle(out)))
 	}
 	for _, t := range reportsOf(c) {
 		format := reportFormats[t.format]
@@ -313,6 +340,19 @@ func reportHuntResult(c *cobra.Command, s *hunt.State, failed error, isComplete,
 	return &exitError{code, errors.Join(failed, err)}
 }
 
+// huntResultWord returns the word that begins the hunt's summary, such as PASS, for an exit code.
+func huntResultWord(code int, s *hunt.State) string {
+	switch {
+	case code == exitHolds:
+		return reports.Result(checker.Holds)
+	case code == exitViolated:
+		return reports.Result(checker.Violated)
+	case s.Crashed():
+		return reports.Crashed
+	}
+	return reports.Result(checker.Undecided)
+}
+
 // describeUnmetRequirement returns a sentence on the user's requirement (such as --fail-on) that
 // decided the hunt's result, or "" if no such requirement did. The hunt's summary does not always
 // show it: for example, "--fail-on stale-leader" is not met if no trial tested stale-leader reads,
@@ -322,7 +362,7 @@ func describeUnmetRequirement(worst *reported, style reports.TextOptions) string
 		return ""
 	}
 	f := worst.Ruling.Deciding(worst.Verdict)
-	if f == nil || !f.Added() {
+	if f == nil || !f.Added() { // Added is false for a consistency level
 		return ""
 	}
 	return "\n" + reports.Wrap(fmt.Sprintf("The requirement %q (%s) is not met: %s.", f.Name(), f.From, f.Why), style)

@@ -31,9 +31,11 @@ var toleratedFlags = map[string]string{
 }
 
 // tolerateIneffectiveFlags prints a warning for each of the toleratedFlags that was given and has
-// no effect. It then removes the flag's prerequisites (the annotation besideOthers), so that
-// effective does not refuse it. An unknown name in --faults is still an error, even if the flag is
-// ignored.
+// no effect. A flag has no effect if its prerequisite is missing, as --fault-for needs --faults.
+// The function then removes the prerequisites (the annotation besideOthers), so that the flag is
+// not refused later. An unknown name in --faults is still an error, even if the flag is ignored.
+//
+// Two special cases come first: a --trouble that only the simulator has, and --max-outage 0s.
 func tolerateIneffectiveFlags(c *cobra.Command) error {
 	if err := restrictSimulatorOnlyTrouble(c); err != nil {
 		return err
@@ -42,11 +44,15 @@ func tolerateIneffectiveFlags(c *cobra.Command) error {
 	if limit, err := set.GetDuration(maxOutageFlag); err == nil && limit == 0 && set.Changed(maxOutageFlag) {
 		warnIgnored(c, maxOutageFlag, "0s means no limit")
 	}
-	names := strings.Fields(toleratedFlags[strings.TrimPrefix(c.CommandPath(), c.Root().Name()+" ")])
+	command := strings.TrimPrefix(c.CommandPath(), c.Root().Name()+" ")
+	names := strings.Fields(toleratedFlags[command])
 	var ignored []*pflag.Flag
 	set.Visit(func(f *pflag.Flag) {
-		// No release accepted --faults with --on connect, so that stays an error.
-		if !slices.Contains(names, f.Name) || (f.Name == "faults" && isSet(set, "--faults") && isSet(set, "--on connect")) {
+		if !slices.Contains(names, f.Name) {
+			return
+		}
+		// No release accepted faults other than "none" with --on connect, so that stays an error.
+		if f.Name == "faults" && isSet(set, "--faults") && isSet(set, "--on connect") {
 			return
 		}
 		if why := ineffective(set, f); why != "" {

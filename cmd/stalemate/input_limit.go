@@ -99,7 +99,9 @@ type interruptibleFile struct {
 
 func (f *interruptibleFile) Read(b []byte) (int, error) {
 	if ctx := f.current(); ctx.Err() != nil {
-		if err := interruptionError(ctx); !errors.Is(err, errTimeLimit) || f.bytesRead > minBytesBeforeTimeout {
+		err := interruptionError(ctx)
+		isSpared := errors.Is(err, errTimeLimit) && f.bytesRead <= minBytesBeforeTimeout
+		if !isSpared {
 			return 0, err
 		}
 	}

@@ -125,18 +125,19 @@ func (f *logsFlags) printLogs(c *cobra.Command, dir string) error {
 	// Folding means leaving out repeated probes and stack traces.
 	folds := !f.all && f.grep == ""
 	var printed, folded int
-	var first, last time.Duration
+	var first, last time.Duration // the times of the first and the last line, printed or not
 	// show prints a line if it passes the filters, and returns false if the output has failed. For
 	// a message, peer is the node at its other end. For a log line, it is the line's own node.
 	show := func(l serverlog.Line, peer string, fold serverlog.Fold) bool {
-		if len(nodes) == 0 {
+		if len(nodes) == 0 { // this is the first line
 			first = l.At
 		}
 		last = l.At
 		nodes[l.Node] = true
 		nodes[peer] = true
-		chosen := len(f.nodes) == 0 || slices.Contains(f.nodes, l.Node) || slices.Contains(f.nodes, peer)
-		if !chosen || l.At < from || l.At > to || !pattern.MatchString(l.Text) {
+		matchesNode := len(f.nodes) == 0 || slices.Contains(f.nodes, l.Node) || slices.Contains(f.nodes, peer)
+		matchesTime := from <= l.At && l.At <= to
+		if !matchesNode || !matchesTime || !pattern.MatchString(l.Text) {
 			return true
 		}
 		if folds && fold != serverlog.Unfolded {
@@ -161,7 +162,7 @@ func (f *logsFlags) printLogs(c *cobra.Command, dir string) error {
 		if !f.messages {
 			return explainMissingLog(run, dir)
 		}
-		err = nil
+		err = nil // there are still the messages to print
 	}
 	showMessagesBefore(math.MaxInt64)
 	if err := errors.Join(err, messagesErr, out.Flush()); err != nil {

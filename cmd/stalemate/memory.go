@@ -21,9 +21,13 @@ func limitMemory(o checker.Options) (restore func()) {
 	runtime.ReadMemStats(&m)
 	// A negative argument only reads the limit.
 	old := debug.SetMemoryLimit(-1)
-	if usedBytes, budgetMB := int64(m.Sys-m.HeapReleased), int64(cmp.Or(o.MemoryMB, defaultMemoryMB)); budgetMB < (old-usedBytes)>>20 {
+	const bytesPerMB = 1 << 20
+	usedBytes := int64(m.Sys - m.HeapReleased) // what the runtime counts against the limit
+	budgetMB := int64(cmp.Or(o.MemoryMB, defaultMemoryMB))
+	// Compare in megabytes, because a huge budget would overflow in bytes.
+	if roomMB := (old - usedBytes) / bytesPerMB; budgetMB < roomMB {
 		// The runtime may overshoot a soft limit, so aim at 15/16 of the budget.
-		debug.SetMemoryLimit(usedBytes + budgetMB<<20/16*15)
+		debug.SetMemoryLimit(usedBytes + budgetMB*bytesPerMB/16*15)
 	}
 	return func() { debug.SetMemoryLimit(old) }
 }
@@ -42,7 +46,8 @@ func useDefaultGCUnlessLarge(h *histories.History) (restore func()) {
 	if h == nil || len(h.Operations) >= minLargeHistory {
 		return func() {}
 	}
-	return setGCPercent(100)
+	const defaultGCPercent = 100
+	return setGCPercent(defaultGCPercent)
 }
 
 // setGCPercent is like debug.SetGCPercent, but GOGC in the environment takes precedence. The returned

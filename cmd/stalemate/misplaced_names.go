@@ -18,6 +18,10 @@ import (
 // troubles, guards, scenarios and scenes all name something that goes wrong in a run, and users mix
 // them up. For example, "--faults lost-push" gets the answer "lost-push is a trouble, not a fault",
 // followed by the corrected command.
+//
+// A trouble is a schedule of faults that aims at one race in Kafka. A guard is a protection in our
+// models of Kafka. A scenario is a scripted simulation of "lab scenario", and a scene is a part of
+// the demo.
 
 // nameKind is one of these kinds of name.
 type nameKind struct {

@@ -30,7 +30,7 @@ func addDryRunFlag(set *pflag.FlagSet) {
 	}
 	set.Bool("dry-run", false, "with --pods, check the permissions and print the plan, but change nothing")
 	setFlagGroup(set, systems.GroupFaults, "dry-run")
-	onlyWith(set, "--pods", "", "dry-run")
+	onlyWith(set, "--pods", "", "dry-run") // refuse it without --pods
 }
 
 func isDryRun(c *cobra.Command) bool {
@@ -58,6 +58,7 @@ func prepareRunInPods(c *cobra.Command, x *experiment.Experiment) (goOn bool, er
 // pods and their helpers. The caller must call end after the hunt, to stop the helpers. end is nil
 // if the hunt should not start, after an error or a dry run.
 func prepareHuntInPods(c *cobra.Command, h *hunt.Hunt, trials *servers.Lab, x experiment.Experiment) (end func(), err error) {
+	// The trials choose their own faults, so the pods are checked for these, and not for x's faults.
 	x.Faults = "none"
 	x.Schedule = ""
 	// A shape says which faults a cluster allows. The last one is the general shape for the user's

@@ -28,7 +28,7 @@ func (r *reported) writeToUsualPlace(file string, text []byte) (string, error) {
 	switch {
 	case r.IsOwn && file == runs.VerdictFile && r.hasSameStoredAnswer():
 		return run.Path(file), nil // the stored verdict is up to date
-	case r.IsOwn, r.Agrees && file != runs.VerdictFile:
+	case r.IsOwn || (r.Agrees && file != runs.VerdictFile):
 		return run.Path(file), run.WriteFile(file, text)
 	// The working directory is itself a run's folder, so writing there would replace that run's
 	// report.

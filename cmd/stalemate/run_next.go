@@ -34,13 +34,14 @@ var faultPlanFlags = []string{"schedule", "trouble", "fault-every", "fault-for",
 // a leader. The result is "" if the run did test such reads, if it stopped early at a violation, or
 // if no fault can depose a leader in this cluster.
 func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, v *checker.Verdict) string {
-	if reports.Untested(v) == "" || v.Warns(checker.CodeStoppedEarly) {
+	testedStaleLeader := reports.Untested(v) == ""
+	if testedStaleLeader || v.Warns(checker.CodeStoppedEarly) {
 		return ""
 	}
 	if v.Warns(checker.CodeSingleBroker) { // a single broker cannot be replaced, so suggest a larger cluster
 		return "stalemate run " + similarBuiltInSystems(x, systems.Shape{Nodes: 1})[0]
 	}
-	if f := c.Flags().Lookup("faults"); f == nil || ineffective(c.Flags(), f) != "" {
+	if f := c.Flags().Lookup("faults"); f == nil || ineffective(c.Flags(), f) != "" { // --faults cannot be used here
 		return ""
 	}
 	description := x.System.Describe()
@@ -49,13 +50,14 @@ func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, v *checker.Ve
 	if _, isOwnFault := description.Faults[fault]; isOwnFault && x.Adopts() { // the system's own faults do not work in the user's containers
 		fault = "isolate-leader"
 	}
-	if description.Workloads[0].KeyLeaders {
+	// In systems such as Kafka, each key has its own leader, which may need another fault.
+	if defaultWorkload := description.Workloads[0]; defaultWorkload.KeyLeaders {
 		fault = cmp.Or(description.KeyFailover.Fault, fault)
-	}
-	// Only the default workload, Workloads[0], reads at the leaders of keys, so switch back to it.
-	if description.Workloads[0].KeyLeaders && v.Tested.LedKeys == 0 {
-		leftOut = append(leftOut, "workload")
-		x.Workload = description.Workloads[0].Name
+		// If the run's workload saw no key with a leader, switch back to the default workload.
+		if v.Tested.LedKeys == 0 {
+			leftOut = append(leftOut, "workload")
+			x.Workload = defaultWorkload.Name
+		}
 	}
 	added := []string{"--faults", fault}
 	// If the run already had this fault with the default timing, only a longer run is left to try.
@@ -66,7 +68,7 @@ func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, v *checker.Ve
 	x.Schedule = ""
 	x.Trouble = ""
 	x.SimulateFaults = x.Place == systems.Simulator
-	x.FitLoad()
+	x.FitLoad() // lengthens x.Load, the duration of the run, if the fault needs more time
 	if fault == "" || x.Check() != nil {
 		return ""
 	}
@@ -97,7 +99,9 @@ func commandToTryNext(c *cobra.Command, x experiment.Experiment, info *runs.Info
 func reorderingCommand(c *cobra.Command, info *runs.Info, v *checker.Verdict) string {
 	delay, _ := time.ParseDuration(info.Settings["fault-for"])
 	timeout, _ := time.ParseDuration(info.Settings["push-timeout"])
-	if delay == 0 || delay > timeout || info.Settings["schedule"] != "" || !v.Warns(checker.CodeSystemRemark) {
+	delayFitsTimeout := delay != 0 && delay <= timeout
+	// The system reports updates that it could not reorder in a warning with CodeSystemRemark.
+	if !delayFitsTimeout || info.Settings["schedule"] != "" || !v.Warns(checker.CodeSystemRemark) {
 		return ""
 	}
 	if !slices.ContainsFunc(v.Tested.Faults, func(f checker.TestedFault) bool { return f.Name == "late-push" }) {

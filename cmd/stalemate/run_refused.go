@@ -46,7 +46,7 @@ func addAlternativesToRefusal(c *cobra.Command, x experiment.Experiment, err err
 func similarBuiltInSystems(x experiment.Experiment, shape systems.Shape) []string {
 	name := x.System.Describe().Name
 	switch {
-	case !x.Adopts() && experiment.Named(name) != nil:
+	case !x.Adopts() && experiment.Named(name) != nil: // a built-in system, not in the user's containers
 		return []string{name}
 	case shape.Nodes == 1: // the mode of a single broker may not be known yet
 		return []string{"kafka-zk", "kafka-kraft"}

@@ -17,6 +17,9 @@ import (
 // real nodes. By default, real nodes get random faults from --faults. The simulator instead gets a
 // trouble, which is a prepared schedule of faults, and injects --faults only if the user gives that
 // flag.
+//
+// Flags carry annotations (key-value pairs of package pflag). The command reads them before a run,
+// to refuse each given flag that would have no effect.
 
 // realDefault is the annotation of a flag whose default applies only to real nodes.
 const realDefault = "real-default"
@@ -34,7 +37,8 @@ func markFaultsDefaultAsReal(set *pflag.FlagSet, places []systems.Place) {
 // effect.
 func dropRealDefaults(set *pflag.FlagSet) (err error) {
 	set.VisitAll(func(f *pflag.Flag) {
-		if err == nil && annotation(f, realDefault) != "" && !f.Changed && isSet(set, "--on "+string(systems.Simulator)) {
+		usesRealDefault := annotation(f, realDefault) != "" && !f.Changed
+		if err == nil && usesRealDefault && isSet(set, "--on "+string(systems.Simulator)) {
 			err = f.Value.Set("")
 		}
 	})
@@ -58,12 +62,19 @@ func simulateGivenFaults(set *pflag.FlagSet, x *experiment.Experiment) {
 // declares that the flag needs --on sim, so that the usual checks of flags report a wrong --on.
 func restrictSimulatorOnlyTrouble(c *cobra.Command) error {
 	f := c.Flags().Lookup("trouble")
-	if f == nil || !f.Changed || c.Parent().Name() != "run" || !slices.Contains([]string{"storm", "none"}, f.Value.String()) {
+	if f == nil || !f.Changed || c.Parent().Name() != "run" {
 		return nil
 	}
-	if annotation(c.Flags().Lookup("faults"), realDefault) == "" {
+	if trouble := f.Value.String(); trouble != "storm" && trouble != "none" {
+		return nil
+	}
+	// markFaultsDefaultAsReal has annotated --faults exactly if the system can be simulated.
+	canSimulate := annotation(c.Flags().Lookup("faults"), realDefault) != ""
+	if !canSimulate {
 		return fmt.Errorf("--trouble %s works only in the simulator; use --faults, or one of %s", f.Value, strings.Join(troubles.Names(), ", "))
 	}
-	onlyWith(c.Flags(), "--on sim", "faults", f.Name)
+	// Without the prerequisite, the user is told to use the alternative flag instead of --trouble.
+	const prerequisite, alternativeFlag = "--on sim", "faults"
+	onlyWith(c.Flags(), prerequisite, alternativeFlag, f.Name)
 	return nil
 }

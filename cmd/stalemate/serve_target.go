@@ -63,7 +63,7 @@ func reportPage(c *cobra.Command, name string) ([]byte, error) {
 	case formatOfFile(name) == "html":
 		return os.ReadFile(name)
 	}
-	in := newInputs(c, 0)
+	in := newInputs(c, 0) // without a timeout
 	defer in.close()
 	if _, err := in.look(name); err != nil {
 		return nil, err

@@ -24,6 +24,7 @@ func addServerVersionFlag(c *cobra.Command, s systems.System) {
 		c.Flags().String(serverVersionFlag, "", "`version` of the servers to download and run; with --on docker, the tag of the official image")
 		setFlagGroup(c.Flags(), systems.GroupCluster, serverVersionFlag)
 		listFirstInGroup(c.Flags(), serverVersionFlag)
+		// The flag is refused unless stalemate starts the servers itself.
 		onlyWith(c.Flags(), "--on local or --on docker", "", serverVersionFlag)
 		c.MarkFlagsMutuallyExclusive(serverVersionFlag, source.Program)
 		c.MarkFlagsMutuallyExclusive(serverVersionFlag, currentFlag(c.Flag(source.Image)).Name)

@@ -39,10 +39,11 @@ func newCopyWatch(o kafkacompare.Options, brokers *kafka.Watcher) *copyWatch {
 // afterRound is called after each round, with the state of the basic watch. It updates the list of
 // brokers, and starts the comparison on the first call.
 func (w *copyWatch) afterRound(ctx context.Context, s *watch.State) {
-	// Blind is the reason why the rounds cannot tell whether the brokers agree, and a single broker
-	// is such a reason. It no longer applies if that broker answers (Silence is empty), and can be
-	// compared with ZooKeeper or the metadata log.
-	if w.hasOtherCopy && len(s.Brokers) == 1 && s.Brokers[0].Silence == "" && s.Topics > 0 {
+	// The basic watch sets Blind, its reason for being undecided, if there is only one broker, since
+	// it has nothing to compare that broker with. ZooKeeper or the metadata log fills that gap,
+	// provided that the broker answers and there are topics to compare.
+	singleBrokerAnswers := len(s.Brokers) == 1 && s.Brokers[0].Silence == ""
+	if w.hasOtherCopy && singleBrokerAnswers && s.Topics > 0 {
 		s.Blind = ""
 	}
 	w.comparison.SetBrokers(w.brokers.Addresses())
@@ -60,11 +61,13 @@ func (w *copyWatch) addToStep(current *step, lasted time.Duration) {
 	for _, notice := range changes.Notices {
 		current.notices = append(current.notices, w.noticeOf(notice))
 	}
-	// --once stops waiting for the rounds after onceAtMost, but always waits for the comparison.
-	current.ready = (current.ready || lasted >= onceAtMost) && w.comparison.IsReady()
+	// With --once, the watch ends when the step is ready. It waits for the rounds only until the
+	// timeout onceAtMost, but always waits for the comparison.
+	roundsAreDone := current.ready || lasted >= onceAtMost
+	current.ready = roundsAreDone && w.comparison.IsReady()
 	current.waiting = w.comparison.Progress()
 	current.err = w.comparison.Err()
-	rounds := *current
+	rounds := *current // a copy, which keeps the original functions for the wrappers below
 	current.metrics = func(to io.Writer) error { return errors.Join(rounds.metrics(to), w.comparison.WriteMetrics(to)) }
 	current.screen = func(lasted time.Duration) string { return rounds.screen(lasted) + "\n" + w.comparison.Screen() }
 }
@@ -90,7 +93,8 @@ func (w *copyWatch) close() {
 	w.running.Wait()
 }
 
-// addToVerdict merges the comparison's verdict into v, the verdict of the rounds.
+// addToVerdict merges the comparison's verdict into v, the verdict of the rounds. If sinceStart is
+// set, alarms that have ended count too, and not only the present state.
 func (w *copyWatch) addToVerdict(v *watchVerdict, sinceStart bool) {
 	compared := w.comparison.Verdict(sinceStart)
 	v.holds = compared.Holds // replaces the rounds' statement, since the comparison covers leaders too

@@ -44,6 +44,7 @@ func (f *copyFlags) bind(c *cobra.Command) {
 	setFlagGroup(fs, groupWatch, "all-metadata", "zookeeper", "controllers", "compare-rate")
 	setFlagGroup(fs, systems.GroupConnection, "controller-config")
 	listFirstInGroup(fs, "all-metadata", "zookeeper", "controllers")
+	// --compare-rate is refused without --zookeeper, and --controller-config without --controllers.
 	onlyWith(fs, "--zookeeper", "", "compare-rate")
 	onlyWith(fs, "--controllers", "", "controller-config")
 
@@ -53,7 +54,7 @@ func (f *copyFlags) bind(c *cobra.Command) {
 	login := f.zooKeeper.Access.Settings()
 	for i := range login {
 		login[i].Usage = "for ZooKeeper: " + login[i].Usage
-		login[i].Beside = "zookeeper"
+		login[i].Beside = "zookeeper" // the flag needs --zookeeper
 	}
 	bindSettings(fs, nil, login)
 }

@@ -41,12 +41,17 @@ type Options struct {
 	Policy *policy.Policy
 	// MaxOutage, if positive, limits the length of every outage, in addition to the policy.
 	MaxOutage time.Duration
-	// MaxOverlap, FailOn and ByWork are as in policy.Flags, and OneOfMany as in policy.Request.
+	// MaxOverlap, if positive, limits how long an old and a new leader may both act.
 	MaxOverlap time.Duration
-	FailOn     []checker.About
-	ByWork     bool
-	OneOfMany  bool
-	// Now decides which allowances of the policy have expired.
+	// FailOn has the conditions of --fail-on, such as stale-leader, that must not occur.
+	FailOn []checker.About
+	// ByWork applies to an application's leader election. Two leaders then overlap only while both
+	// do work, and not while one merely keeps its role.
+	ByWork bool
+	// OneOfMany excuses this subject from testing reads at a deposed leader, because the caller
+	// makes sure that one of several subjects does.
+	OneOfMany bool
+	// Now decides which of the policy's allowances (its exceptions for known anomalies) have expired.
 	Now time.Time
 
 	// policyText is the content of the policy file. policyFound is set if the user did not name
@@ -62,7 +67,8 @@ type Options struct {
 func Judge(ctx context.Context, s Subject, o Options) Result {
 	if s.Run != nil {
 		stored, _ := s.storedVerdict() // if the stored verdict is damaged, this check replaces it
-		return judgeRun(ctx, s, stored, o, false)
+		const mayReuse = false
+		return judgeRun(ctx, s, stored, o, mayReuse)
 	}
 	r := Result{Subject: s, Options: o}
 	if r.Err = r.checkHistory(ctx); r.Err != nil {
@@ -92,7 +98,9 @@ func (r *Result) checkHistory(ctx context.Context) error {
 	test := s.Test
 	o, testNotes := applyTestSettings(given, test)
 	v, err := checker.CheckWithLog(ctx, s.History, s.Log, o)
-	if err != nil && o.Model == (checker.Model{}) && o.Promise != given.Promise {
+	modelWasDetected := o.Model == (checker.Model{})
+	levelIsFromTest := o.Promise != given.Promise
+	if err != nil && modelWasDetected && levelIsFromTest {
 		// Jepsen records an isolation level even for workloads without transactions. The detected
 		// model then refuses that level. So try again without it, and the model's own strictest
 		// level applies.
@@ -152,8 +160,9 @@ func (r *Result) applyRequirements(ctx context.Context) {
 // ExitFailed is the exit code of a run that failed, or whose verdict could not be saved.
 const ExitFailed = 3
 
-// chooseIncident selects the episode that reports explain in detail. The checker has chosen one by
-// the system's promises, but a policy may be violated on another read path.
+// chooseIncident selects the incident: the period of wrong answers that reports explain in detail.
+// The checker has chosen one by the system's promises, but a policy may be violated on another read
+// path (another way of reading).
 func (r *Result) chooseIncident() {
 	v := r.Verdict
 	chosen := r.Ruling.Incident(v)
@@ -167,8 +176,9 @@ func (r *Result) chooseIncident() {
 }
 
 // collectDoubts returns the reasons not to pass under any policy. These are the subject's doubts.
-// If it has none, the verdict may have its own, such as a run that failed. They show in the level
-// None, which requires nothing and is undecided only because of a doubt.
+// If the subject has none, the verdict may still have a doubt, such as a run that failed. To detect
+// that, it looks at the level None, which requires nothing, so that only a doubt can leave it
+// undecided.
 func (r *Result) collectDoubts() []checker.Note {
 	v := r.Verdict.CompletedByLog() // the log may settle what the history leaves open
 	if len(r.Subject.Doubts) == 0 && v.Levels[checker.None] == checker.Undecided {
@@ -177,12 +187,13 @@ func (r *Result) collectDoubts() []checker.Note {
 	return r.Subject.Doubts
 }
 
-// withholdPass turns a pass into undecided if there are doubts, and adds a finding named
-// requirement for each. It ignores what the policy requires and allows, so no policy can get around
-// it.
+// withholdPass turns a pass into undecided if there are doubts. For each doubt, it adds a finding
+// with the name given in requirement. It ignores what the policy requires and allows, so no policy
+// can get around it.
 func withholdPass(ruling *policy.Ruling, requirement string, v *checker.Verdict, doubts []checker.Note) {
-	// If only an added requirement, such as a fail-on condition, is unmet, still list the doubts.
-	// Otherwise a report would say that everything else holds.
+	// There is no pass to withhold if a consistency level does not hold. But if only an additional
+	// requirement is unmet, such as a condition of --fail-on, the doubts are still listed. Otherwise
+	// a report would say that everything else holds.
 	if ruling.WithoutAdded().Answer != checker.Holds {
 		return
 	}
@@ -215,8 +226,10 @@ func (r *Result) newRecheck(ctx context.Context) policy.Recheck {
 	}
 }
 
-// keepsStaleness implements policy.Request.KeepsStaleness. That is needed only for histories with
-// deletes or repeated values. Our own runs produce neither, so it does not load a run's history.
+// keepsStaleness checks the reads on the given paths again, and reports whether they are proven to
+// stay within the limit on staleness. A policy calls it if the verdict has only lower bounds on
+// staleness, which happens with deletes or repeated values. Our own runs produce neither, so it
+// does not load a run's history, and returns false if no history is in memory.
 func (r *Result) keepsStaleness(ctx context.Context, paths []string, limit time.Duration) bool {
 	if r.Subject.History == nil {
 		return false
@@ -227,7 +240,7 @@ func (r *Result) keepsStaleness(ctx context.Context, paths []string, limit time.
 	o.Promises = nil
 	o.MaxStaleness = limit
 	v, err := checker.CheckContext(ctx, r.Subject.History, o)
-	return err == nil && v.Kept == checker.Holds
+	return err == nil && v.Kept == checker.Holds // Kept is the answer to what o requires
 }
 
 // checkLevel checks the subject without any limit on staleness. The caller must have called load.

@@ -11,6 +11,10 @@ import (
 
 // This file computes the final answer when the input is not a history, but Kafka's log files or the
 // saved answers of ZooKeeper's servers. Package forensics has already analyzed them into a Report.
+//
+// There are two kinds of finding here. A finding of the report is something that the logs show,
+// such as a divergence. A policy.Finding is the answer to one requirement. Its method Counts
+// returns that answer, except that a violation which the policy allows counts as holding.
 
 // Logs compares the report with the requirements in o, as Rule does for a verdict. doubts are
 // reasons not to trust a pass, such as unread files. Logs adds them to the report, and sets the
@@ -47,6 +51,7 @@ func (o *Options) checkFlagsOnLogs(report *forensics.Report) []policy.Finding {
 	if o.MaxOverlap > 0 {
 		p.MaxOverlap = map[string]policy.Limit{policy.Logs: {Limit: o.MaxOverlap}}
 	}
+	// Drop the findings on the default requirements, which Logs already has from the real policy.
 	found := slices.DeleteFunc(p.JudgeLogs(report, o.Now).Findings, func(f policy.Finding) bool { return f.From == policy.Promise })
 	for i := range found {
 		found[i].From = "--fail-on"
@@ -81,7 +86,7 @@ func finalOfLogs(report *forensics.Report, ruling *policy.Ruling) checker.Final 
 	}
 	deciding := ruling.Findings[slices.IndexFunc(ruling.Findings, func(f policy.Finding) bool { return f.Counts() == ruling.Answer })]
 	final.Requirement = deciding.Name()
-	if deciding.About != "" {
+	if deciding.About != "" { // About names a condition, which has its own reason
 		final.Reason = deciding.Why
 	}
 	return final

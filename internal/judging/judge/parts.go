@@ -113,30 +113,42 @@ type Group struct {
 //     may number its clients from 0.
 //   - Files that have different clients.
 func Groups(parts []Part) (groups []Group) {
-	var dated, all []int
+	groups = groupsByTime(parts)
+	var withClients []int
+	for i, p := range parts {
+		if len(p.Clients) > 0 {
+			withClients = append(withClients, i)
+		}
+	}
+	for _, g := range groupsByClients(parts, withClients) {
+		if !slices.ContainsFunc(groups, func(other Group) bool { return slices.Equal(other.Files, g.Files) }) {
+			groups = append(groups, g)
+		}
+	}
+	return groups
+}
+
+// groupsByTime returns the groups of two or more files whose time ranges overlap, directly or
+// through other files. For example, files from 0 to 5 s, 4 to 9 s and 8 to 12 s form one group.
+func groupsByTime(parts []Part) (groups []Group) {
+	var dated []int // the files with Unix times that are not grouped yet
 	for i, p := range parts {
 		if p.firstTime != 0 {
 			dated = append(dated, i)
 		}
-		if len(p.Clients) > 0 {
-			all = append(all, i)
-		}
 	}
 	slices.SortStableFunc(dated, func(a, b int) int { return cmp.Compare(parts[a].firstTime, parts[b].firstTime) })
 	for len(dated) > 0 {
-		n := 1
-		for last := parts[dated[0]].lastTime; n < len(dated) && parts[dated[n]].firstTime <= last; n++ {
-			last = max(last, parts[dated[n]].lastTime)
+		size := 1
+		groupEnd := parts[dated[0]].lastTime
+		for size < len(dated) && parts[dated[size]].firstTime <= groupEnd {
+			groupEnd = max(groupEnd, parts[dated[size]].lastTime)
+			size++
 		}
-		if n > 1 {
-			groups = append(groups, Group{Files: slices.Sorted(slices.Values(dated[:n])), Simultaneous: true})
+		if size > 1 {
+			groups = append(groups, Group{Files: slices.Sorted(slices.Values(dated[:size])), Simultaneous: true})
 		}
-		dated = dated[n:]
-	}
-	for _, g := range groupsByClients(parts, all) {
-		if !slices.ContainsFunc(groups, func(known Group) bool { return slices.Equal(known.Files, g.Files) }) {
-			groups = append(groups, g)
-		}
+		dated = dated[size:]
 	}
 	return groups
 }
@@ -171,13 +183,18 @@ func groupsByClients(parts []Part, members []int) (groups []Group) {
 // worth reading them again. foundInFolder is set if the user named a folder, and not this file.
 func (r *Result) MayBePart(foundInFolder bool) bool {
 	switch {
-	case errors.Is(r.Err, checker.ErrNothingChecked):
+	case errors.Is(r.Err, checker.ErrNothingChecked): // for example, the file of a client that only writes
 		return true
-	case r.Err != nil, r.Subject.Run != nil:
+	case r.Err != nil, r.Subject.Run != nil: // an invalid file or a run cannot be merged
 		return false
-	case foundInFolder, r.hasPhantom(), r.Subject.hasUnixTimes:
+	case foundInFolder: // the folder may hold one test
+		return true
+	case r.hasPhantom(): // the missing write may be in another file
+		return true
+	case r.Subject.hasUnixTimes: // other files may have been recorded at the same time
 		return true
 	}
+	// Otherwise only a file with a single client looks like a part.
 	return len(numberedClients(r.Subject.History)) == 1
 }
 
@@ -195,9 +212,12 @@ func (r *Result) hasPhantom() bool {
 func (r Result) AsPartOf(ctx context.Context, whole Result, group Group, foundInFolder bool) Result {
 	likelyOneTest := group.Simultaneous || (foundInFolder && group.Distinct)
 	class := checker.ClassUndecided
-	if whole.Err == nil {
+	switch {
+	case whole.Err == nil:
 		class = whole.Verdict.Verdict
-	} else if !errors.Is(whole.Err, ErrInterrupted) && !formats.IsDoubtful(whole.Err) { // the files do not fit together
+	case errors.Is(whole.Err, ErrInterrupted), formats.IsDoubtful(whole.Err):
+		// The merged history was not read in time, or is ambiguous. It may still be one test.
+	default: // the files do not fit together
 		return r
 	}
 	hint := fmt.Sprintf("each file was checked alone; if they are the clients of one test, the verdict is %s; try --merge", class)
@@ -208,6 +228,7 @@ func (r Result) AsPartOf(ctx context.Context, whole Result, group Group, foundIn
 	v := r.Verdict
 	passes := r.Answer() == checker.Holds
 	wholePasses := whole.Answer() == checker.Holds
+	mergeExplainsPhantoms := r.hasPhantom() && whole.Err == nil && !whole.hasPhantom()
 	switch {
 	case passes && !wholePasses && likelyOneTest:
 		r.Remark(hint)
@@ -217,7 +238,8 @@ func (r Result) AsPartOf(ctx context.Context, whole Result, group Group, foundIn
 	case passes && whole.Answer() == checker.Violated:
 		r.Remark(hint) // the summary of several files omits the warnings of a file that passes
 		v.Warn(checker.CodeTryMerge, hint)
-	case !passes && (wholePasses || (r.hasPhantom() && whole.Err == nil && !whole.hasPhantom())):
+	case !passes && (wholePasses || mergeExplainsPhantoms):
+		// The other files are a better explanation than a wrong initial value, so replace that hint.
 		v.Unwarn(checker.CodeTryInitial)
 		v.Warn(checker.CodeTryMerge, hint)
 	default:

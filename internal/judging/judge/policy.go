@@ -54,20 +54,29 @@ func (o *Options) NamedPolicy() string {
 	return o.Policy.Name
 }
 
-// Reading returns read, the options for reading a history file, adjusted to the requirements in o.
-// For example, a limit on outages depends on durations, so the reader must be certain of the unit
-// of the file's times.
-func (o *Options) Reading(read formats.Options) formats.Options {
-	read = read.ForCheck(o.Check)
-	read.Timed = read.Timed || o.MaxOutage > 0 || o.MaxOverlap > 0
+// Reading returns the options for parsing a history file, adjusted to the requirements in o. The
+// parser may be lenient only about things on which the answer does not depend:
+//
+//   - Timed is set if a requirement limits a duration. The unit of the times must then be certain.
+//   - BySession is set if it may matter which client and which node an operation belongs to.
+//   - AllowsUntimed accepts operations without start times. It is never set together with a fail-on
+//     condition. With a policy and no --require, the policy chooses the levels later, and these may
+//     not need real time.
+func (o *Options) Reading(parse formats.Options) formats.Options {
+	parse = parse.ForCheck(o.Check)
+	parse.Timed = parse.Timed || o.MaxOutage > 0 || o.MaxOverlap > 0
 	if p := o.Policy; p != nil {
-		read.Timed = read.Timed || limitsStaleness(p) || p.OutageLimitOf("").Limit > 0 || p.MaxOverlap[policy.Every].Limit > 0
-		read.BySession = true
-		read.Strict = read.Strict || p.StrictInput
-		read.AllowsUntimed = (read.AllowsUntimed || o.Check.Promise == "") && len(p.FailOn) == 0
+		// A file names no system, so only the policy's limits for all systems apply.
+		limitsOutages := p.OutageLimitOf("").Limit > 0
+		limitsOverlaps := p.MaxOverlap[policy.Every].Limit > 0
+		parse.Timed = parse.Timed || limitsStaleness(p) || limitsOutages || limitsOverlaps
+		parse.BySession = true
+		parse.Strict = parse.Strict || p.StrictInput
+		policyChoosesLevels := o.Check.Promise == ""
+		parse.AllowsUntimed = (parse.AllowsUntimed || policyChoosesLevels) && len(p.FailOn) == 0
 	}
-	read.AllowsUntimed = read.AllowsUntimed && len(o.FailOn) == 0
-	return read
+	parse.AllowsUntimed = parse.AllowsUntimed && len(o.FailOn) == 0
+	return parse
 }
 
 // limitsStaleness reports whether the policy limits staleness in an entry for all systems. Only

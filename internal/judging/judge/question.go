@@ -11,6 +11,9 @@ import (
 
 // A stored run can be checked again, possibly with other flags or another policy. This file decides
 // which requirements then apply, and whether the result may replace the one in the run's folder.
+//
+// A policy is a file with requirements. The local policy is the stalemate.yaml in the working
+// directory, which applies without being named.
 
 // question is the set of requirements by which a command judges a stored run. The run's own
 // question is whether it meets the requirements with which it was made. Only the answer to that
@@ -37,6 +40,7 @@ type question struct {
 // questionFor returns the question that the given options ask about a run. stored is the final
 // answer in the run's folder, or nil.
 func questionFor(run *runs.Run, stored *checker.Final, given Options) (q question, err error) {
+	// Earlier releases did not save the requirements, but their verdicts show whether there were any.
 	required := run.Info.Required
 	if required == nil && stored != nil {
 		required = requiredFlagsOfOldVerdict(stored)
@@ -52,11 +56,14 @@ func questionFor(run *runs.Run, stored *checker.Final, given Options) (q questio
 		ownPolicy = required.Policy
 	}
 	q.Options = q.own
+	// If the run's requirements were not saved completely, given ones cannot be shown to be the same.
+	mayDifferFromOwn := q.mustUseStoredAnswer || !given.hasSameRequirements(&q.own)
 	switch {
-	case given.hasExplicitRequirements() && (q.mustUseStoredAnswer || !given.hasSameRequirements(&q.own)): // the user asks another question
+	case given.hasExplicitRequirements() && mayDifferFromOwn: // the user asks another question
 		q.Options = given
 	case given.Policy == nil || given.hasSamePolicy(&q.own): // nothing differs from the run's own requirements
 		q.isOwn = true
+	// In the remaining cases, there is a local policy that differs from the run's.
 	case localPolicyTakesPrecedence(ownPolicy, stored): // keep the run's flags, but change the policy
 		q.Policy = given.Policy
 		q.Now = given.Now
@@ -74,13 +81,14 @@ func questionFor(run *runs.Run, stored *checker.Final, given Options) (q questio
 // an earlier version of the same file. So editing the file can fail a run that passed, but only an
 // explicit --policy can pass a run that did not.
 func localPolicyTakesPrecedence(ownPolicy string, stored *checker.Final) bool {
-	return ownPolicy == "" || (ownPolicy == policy.File && stored != nil && stored.Answer == checker.Holds)
+	hasPassed := stored != nil && stored.Answer == checker.Holds
+	return ownPolicy == "" || (ownPolicy == policy.File && hasPassed)
 }
 
 // usesRunSettings reports whether o leaves the model, the read paths, the allowed anomalies and the
 // initial values as the run recorded them.
 func usesRunSettings(o checker.Options) bool {
-	return o.Model == checker.Model{} && len(o.Paths)+len(o.Allowed) == 0 && o.Default.IsNil()
+	return o.Model == checker.Model{} && len(o.Paths) == 0 && len(o.Allowed) == 0 && o.Default.IsNil()
 }
 
 // noticeFor returns a message on how r relates to the answer in the run's folder, or "" if there is
@@ -88,7 +96,7 @@ func usesRunSettings(o checker.Options) bool {
 func (q *question) noticeFor(r *Result, stored *checker.Final) string {
 	differs := stored != nil && stored.Answer != r.Answer()
 	switch {
-	case r.Revised:
+	case r.Revised: // r has been saved in place of another answer
 		return fmt.Sprintf("the stored answer was %s; this check replaces it", formatAnswer(stored))
 	case differs && q.isOwn:
 		return fmt.Sprintf("the stored answer remains %s", formatAnswer(stored))

@@ -25,6 +25,7 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 		return Judge(ctx, s, o)
 	}
 	r := judgeReading(formats.Reading{History: read.History, Initial: o.Check.Default, Notes: read.Notes})
+	// Confirm calls the function on the other readings, and returns an error if they disagree with r.
 	agreement, err := read.Confirm(r.answerAndClass(), func(h *histories.History, initial histories.Value) (formats.Judgement, error) {
 		other := judgeReading(formats.Reading{History: h, Initial: initial})
 		if ctx.Err() != nil {
@@ -39,7 +40,7 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 		return r
 	}
 	// The readings have the same answer, but one shows only lag and another a divergence. The
-	// verdict must then claim neither.
+	// verdict must then claim neither, so Unclassify reduces it to what both readings support.
 	if d := agreement.Dispute; d != nil {
 		r = judgeReading(d.Lagging)
 		divergent := judgeReading(d.Divergent)
@@ -54,6 +55,8 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 		r.Verdict.AdviseOnRoles(read.RoleAdvice, read.Resignation)
 		r.refreshUndecidedLeaderFindings(ctx)
 	}
+	// An assumption names a less plausible reading that may give another answer. Only a pass needs
+	// it as a warning.
 	for _, assumption := range agreement.Assumptions {
 		if r.Answer() == checker.Holds {
 			r.Verdict.Warn(checker.CodeAssumed, assumption)
@@ -80,7 +83,8 @@ func (r *Result) answerAndClass() formats.Judgement {
 // undecided. The reason in such a finding includes the verdict's advice, which has just changed.
 func (r *Result) refreshUndecidedLeaderFindings(ctx context.Context) {
 	for _, f := range r.Ruling.Findings {
-		if f.Answer == checker.Undecided && (f.About == checker.AboutStaleLeader || f.About == checker.AboutOverlap || f.About == checker.AboutUntested) {
+		isAboutLeaders := f.About == checker.AboutStaleLeader || f.About == checker.AboutOverlap || f.About == checker.AboutUntested
+		if isAboutLeaders && f.Answer == checker.Undecided {
 			r.applyRequirements(ctx)
 			return
 		}

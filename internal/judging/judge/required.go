@@ -13,6 +13,9 @@ import (
 // A run saves its requirements (flags such as --fail-on, and the text of its policy) in run.json,
 // so that a later check can apply the same ones. This file converts between Options and that saved
 // form, and compares requirements.
+//
+// Two fields have other names in the saved form: Options.OneOfMany is Trial, and Options.Now is At.
+// That time is saved because a policy's allowances (its exceptions for known anomalies) can expire.
 
 // Required returns the requirements to save in run.json. It returns nil if nothing is required
 // besides the system's own promises.
@@ -33,7 +36,7 @@ func (o *Options) Required() *runs.Required {
 	if o.Policy != nil {
 		r.Policy = o.Policy.Name
 		r.PolicyText = o.policyText
-		r.At = o.Now.UTC().Round(0)
+		r.At = o.Now.UTC().Round(0) // Round(0) strips the monotonic clock reading
 	}
 	return r
 }
@@ -90,7 +93,10 @@ func AddConditions(all []checker.About, list string) ([]checker.About, error) {
 // hasExplicitRequirements reports whether the user has given any requirement. A policy that was
 // merely found in the working directory does not count.
 func (o *Options) hasExplicitRequirements() bool {
-	return o.NamedPolicy() != "" || o.Check.Promise != "" || max(o.Check.MaxStaleness, o.MaxOutage, o.MaxOverlap) > 0 || len(o.FailOn) > 0 || o.ByWork
+	hasLevel := o.Check.Promise != ""
+	hasLimit := o.Check.MaxStaleness > 0 || o.MaxOutage > 0 || o.MaxOverlap > 0
+	hasCondition := len(o.FailOn) > 0 || o.ByWork
+	return o.NamedPolicy() != "" || hasLevel || hasLimit || hasCondition
 }
 
 // hasSameRequirements reports whether o and other require the same.

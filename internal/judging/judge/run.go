@@ -18,8 +18,8 @@ import (
 // requirements with which it was made. A check with other requirements must not overwrite that
 // answer. See question.go.
 //
-// Rule and conclude compare a verdict with the requirements. A doubt is a reason not to trust a
-// pass, and turns it into undecided.
+// The function Rule and the method conclude compare an existing verdict with the requirements. A
+// doubt is a reason not to trust a pass, and turns it into undecided.
 
 // Require saves the requirements in o in a new run's run.json, unless the run already has
 // requirements.
@@ -44,9 +44,9 @@ func Stored(ctx context.Context, s Subject, o Options) Result {
 	return r
 }
 
-// judgeRun judges a run. stored is the verdict in its folder, or nil. If reuse is set, that verdict
-// may be used instead of a new check.
-func judgeRun(ctx context.Context, s Subject, stored *checker.Verdict, given Options, reuse bool) Result {
+// judgeRun judges a run. stored is the verdict in its folder, or nil. If mayReuse is set, that
+// verdict may be used instead of a new check.
+func judgeRun(ctx context.Context, s Subject, stored *checker.Verdict, given Options, mayReuse bool) Result {
 	var final *checker.Final
 	if stored != nil {
 		final = stored.Final
@@ -59,21 +59,31 @@ func judgeRun(ctx context.Context, s Subject, stored *checker.Verdict, given Opt
 	switch {
 	case q.isOwn && q.mustUseStoredAnswer:
 		r.restoreStoredAnswer()
-	case q.isOwn && reuse:
+	case q.isOwn && mayReuse:
 		r = r.conclude(ctx)
 	default:
 		r = q.checkAndStore(ctx, s, stored)
-		if reuse && errors.Is(r.Err, fs.ErrNotExist) { // the history is gone, and only the verdict was archived
+		if mayReuse && errors.Is(r.Err, fs.ErrNotExist) { // the history is gone, and only the verdict was archived
 			r = Rule(ctx, s, stored, q.Options)
 		}
 	}
 	if r.Err != nil {
 		return r
 	}
-	r.IsOwn = q.isOwn && len(r.Subject.Doubts) == 0
-	r.Agrees = r.IsOwn || (final != nil && len(r.Subject.Doubts) == 0 && final.Answer == r.Answer() && final.Requirement == r.Verdict.Final.Requirement)
+	// The stored verdict does not include the subject's doubts, so a result with doubts is never
+	// equivalent to it.
+	if len(r.Subject.Doubts) == 0 {
+		r.IsOwn = q.isOwn
+		r.Agrees = q.isOwn || r.hasSameOutcome(final)
+	}
 	r.Notice = q.noticeFor(&r, final)
 	return r
+}
+
+// hasSameOutcome reports whether r has the stored answer, decided by the same requirement. stored
+// may be nil.
+func (r *Result) hasSameOutcome(stored *checker.Final) bool {
+	return stored != nil && stored.Answer == r.Answer() && stored.Requirement == r.Verdict.Final.Requirement
 }
 
 // restoreStoredAnswer is like conclude for a stored answer that cannot be computed again. It
@@ -100,18 +110,21 @@ func (q *question) checkAndStore(ctx context.Context, s Subject, stored *checker
 	if lost != "" && usesRunSettings(q.Check) {
 		s.AddDoubt(checker.Note{Code: checker.CodeFilesUnread, Text: "the run did not pass, and its folder has since lost " + lost})
 	}
-	if s.readOnlyFiles != nil || lost != "" || !q.producesOwnVerdict() || (!q.isOwn && stored != nil) {
+	maySave := s.readOnlyFiles == nil && lost == "" && q.producesOwnVerdict()
+	shouldSave := q.isOwn || stored == nil
+	if !maySave || !shouldSave {
 		return Rule(ctx, s, v, q.Options)
 	}
 	// Leave out the subject's notes and doubts. They are about files outside the run's folder, and
 	// so do not belong in its verdict.
 	r := Rule(ctx, Subject{Name: s.Name, Run: s.Run, History: s.History, Log: s.Log}, new(*v), q.own)
-	if ctx.Err() == nil {
+	if ctx.Err() == nil { // an interrupted check is not saved
 		r.updateStoredVerdict(stored)
 	}
-	// r is also the result for the user, unless something has to be added. In that case, judge the
-	// verdict once more, with the user's requirements and the whole subject.
-	if q.isOwn && len(s.FolderNotes)+len(s.Doubts) == 0 && r.RunErr == nil {
+	// r is also the result for the user, unless the user asked another question, or it lacks notes,
+	// doubts or the exit code for a failure to save. In that case, judge the verdict once more.
+	hasAdditions := len(s.FolderNotes) > 0 || len(s.Doubts) > 0 || r.RunErr != nil
+	if q.isOwn && !hasAdditions {
 		return r
 	}
 	return Result{Subject: s, Options: q.Options, Verdict: v, RunErr: r.RunErr, Revised: r.Revised}.conclude(ctx)
@@ -124,9 +137,11 @@ func findLostEvidence(stored, v *checker.Verdict) string {
 	switch {
 	case stored == nil || stored.Final == nil || stored.Final.Answer == checker.Holds:
 		return ""
-	case stored.WithLog != nil && v.WithLog == nil:
+	case stored.WithLog != nil && v.WithLog == nil: // the system's own record of its commits is gone
 		return runs.LogFile
-	case v.Operations < stored.Operations, v.Warns(histories.CodeCutOff) && !stored.Warns(histories.CodeCutOff):
+	case v.Operations < stored.Operations:
+		return "a part of " + runs.HistoryFile
+	case v.Warns(histories.CodeCutOff) && !stored.Warns(histories.CodeCutOff): // the file is now truncated
 		return "a part of " + runs.HistoryFile
 	}
 	return ""

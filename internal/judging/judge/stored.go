@@ -44,7 +44,8 @@ func (s *Subject) storedVerdict() (*checker.Verdict, error) {
 		return nil, fmt.Errorf("%w: %w", ErrUnreadable, err)
 	}
 	v, err := checker.ParseVerdict(text, s.Run.Path(runs.VerdictFile))
-	if outcome := s.Run.Info.Outcome; err != nil && (outcome == runs.Interrupted || outcome == runs.Running) {
+	isUnfinished := s.Run.Info.Outcome == runs.Interrupted || s.Run.Info.Outcome == runs.Running
+	if err != nil && isUnfinished {
 		return nil, nil
 	}
 	if err != nil {
@@ -63,7 +64,8 @@ func DoubtsOfOrphan(file string) []checker.Note {
 	}
 	s := OfRun(&runs.Run{Dir: filepath.Dir(file)})
 	v, _ := s.storedVerdict()
-	if v == nil || v.Tested == nil || v.Final == nil || v.Final.Answer == checker.Holds {
+	isVerdictOfRun := v != nil && v.Tested != nil && v.Final != nil
+	if !isVerdictOfRun || v.Final.Answer == checker.Holds {
 		return nil
 	}
 	text := fmt.Sprintf("this is a run with the answer %s, but its %s is missing; to check the history alone, name the file", formatAnswer(v.Final), runs.InfoFile)
@@ -97,8 +99,10 @@ func ReadRun(name string, files fs.FS) (Subject, error) {
 		return s, err
 	}
 	err = s.readHistory()
-	if _, statErr := fs.Stat(files, runfolder.ClientsFile); errors.Is(err, fs.ErrNotExist) && statErr == nil {
-		err = s.readClientEvents()
+	if errors.Is(err, fs.ErrNotExist) {
+		if _, statErr := fs.Stat(files, runfolder.ClientsFile); statErr == nil {
+			err = s.readClientEvents()
+		}
 	}
 	if err != nil {
 		return s, err

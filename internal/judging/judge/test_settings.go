@@ -26,7 +26,7 @@ func applyTestSettings(o checker.Options, t folders.Test) (_ checker.Options, no
 		o.Model = t.Model
 		taken = append(taken, "the model is "+t.Model.String())
 	}
-	if o.Promise == "" && t.Level != "" && (o.Model == (checker.Model{}) || o.Model.Ask(t.Level) == nil) {
+	if o.Promise == "" && t.Level != "" && maySupportLevel(o.Model, t.Level) {
 		o.Promise = t.Level
 		taken = append(taken, fmt.Sprintf("the promise is %s, unless --require or a policy sets another", t.Level))
 	}
@@ -34,6 +34,12 @@ func applyTestSettings(o checker.Options, t folders.Test) (_ checker.Options, no
 		notes = append(notes, fmt.Sprintf("this is %s, so %s", t.Workload, strings.Join(taken, " and ")))
 	}
 	return o, notes
+}
+
+// maySupportLevel reports whether histories of a model can be checked for a level. It also returns
+// true for the zero model, which is yet to be detected.
+func maySupportLevel(m checker.Model, level checker.Level) bool {
+	return m == (checker.Model{}) || m.Ask(level) == nil
 }
 
 // markFinalReads marks the last reads of the history as final, if the workload is known to end with

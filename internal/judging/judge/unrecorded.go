@@ -17,7 +17,8 @@ import (
 func (r *Result) warnOfUnrecordedEvents() {
 	h := r.Subject.History
 	v := r.Verdict
-	if r.Subject.Run != nil || h == nil || r.Answer() != checker.Holds || len(v.Failovers) == 0 {
+	isUsersHistory := r.Subject.Run == nil && h != nil
+	if !isUsersHistory || r.Answer() != checker.Holds || len(v.Failovers) == 0 {
 		return
 	}
 	requires := func(about checker.About) bool {
@@ -27,10 +28,11 @@ func (r *Result) warnOfUnrecordedEvents() {
 	if requires(checker.AboutOutages) && len(h.FaultSpans()) == 0 {
 		v.Warn(checker.CodeUnrecorded, "the history records no faults, so a write ends an outage even if only a cut-off node took it")
 	}
-	answered := slices.ContainsFunc(v.Failovers, func(f checker.Failover) bool { return f.Answered > 0 })
+	// An old leader that answered a read was evidently alive.
+	oldLeaderAnswered := slices.ContainsFunc(v.Failovers, func(f checker.Failover) bool { return f.Answered > 0 })
 	switch {
 	case !requires(checker.AboutUntested): // the warnings below concern only that condition
-	case len(h.FaultSpans()) == 0 && !answered:
+	case len(h.FaultSpans()) == 0 && !oldLeaderAnswered:
 		v.Warn(checker.CodeUnrecorded, "the history records no faults, so the old leaders that answered no read may have been dead")
 	case !slices.ContainsFunc(h.Terms(), func(t histories.Term) bool { return t.Resigned != nil }):
 		v.Warn(checker.CodeUnrecorded, "the history records no resignations, so the old leaders that were asked may have been followers by then")

@@ -14,6 +14,10 @@ import (
 // A simulated power loss undoes the writes that a node had not synced to disk. It cannot imitate a
 // real one exactly. This file warns of the differences that affect how far a run's result can be
 // trusted.
+//
+// A power loss spares data if it leaves that data on disk although it was not synced. It tears a
+// write if it keeps only a part of it. Ext4Keeps counts the files whose content it dropped although
+// ext4 would have kept it, and LeftEmpty the files that kept their name but lost all their content.
 
 // spareExplanations has the user's text for each reason why a power loss left unsynced data in
 // place.

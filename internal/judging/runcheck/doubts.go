@@ -46,10 +46,11 @@ func unfinishedProgress(info *runs.Info, h *histories.History) *checker.Unfinish
 		return nil
 	}
 	var ran time.Duration
-	if n := len(h.Operations); n > 0 {
+	if n := len(h.Operations); n > 0 { // measure up to the start of the last operation
 		began := cmp.Or(info.LoadBegan, time.Duration(h.Operations[0].Call))
 		ran = max(0, min(planned, time.Duration(h.Operations[n-1].Call)-began))
 	} else if h.Instances() != nil {
+		// A test of a leader election has no operations. All its events are in h.Faults.
 		ran = min(planned, time.Duration(h.Faults[len(h.Faults)-1].Time))
 	}
 	return &checker.Unfinished{Killed: info.Outcome == runs.Running, RanMS: float64(ran.Milliseconds()), PlannedMS: float64(planned.Milliseconds())}

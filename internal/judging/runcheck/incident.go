@@ -10,7 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// A verdict's incident is the one episode of wrong answers that reports explain in detail. The
+// A verdict's incident is the one episode (period) of wrong answers that reports explain in detail. The
 // checker finds it in the history alone. This file adds the explanations that only a run can give.
 
 // ExplainIncident adds the relevant lines of the servers' logs to v's incident. If the incident is
@@ -55,10 +55,12 @@ func overlapBound(info *runs.Info, v *checker.Verdict) string {
 // is a violation but no incident, as with a lost write, it quotes the lines around the first
 // anomaly.
 func addLogQuotes(files fs.FS, v *checker.Verdict) {
-	var focus serverlog.Focus
+	var focus serverlog.Focus // the part of the logs to quote from
 	var hasTimes bool
 	switch {
 	case v.Incident != nil && v.Incident.IsOnlyStory() && v.Incident.Proof != nil:
+		// This divergence has no period of contradictory reads. Its times cover a single operation,
+		// so use the operations of the anomaly that proves it.
 		focus, hasTimes = serverlog.FocusOnProof(*v.Incident.Proof)
 	case v.Incident != nil:
 		focus, hasTimes = serverlog.FocusOn(v.Incident.Episode)

@@ -81,7 +81,7 @@ func WithNodeNames(info *runs.Info, h *histories.History) *histories.History {
 }
 
 // markKnownStalePaths marks the read paths that users expect to be linearizable, although the
-// system does not promise that.
+// system does not promise that (KnownStale). It sets OnlyExpected in the verdict of each such path.
 func markKnownStalePaths(info *runs.Info, v *checker.Verdict) {
 	s := Named(info.System)
 	if s == nil {
@@ -90,7 +90,7 @@ func markKnownStalePaths(info *runs.Info, v *checker.Verdict) {
 	for _, w := range s.Describe().Workloads {
 		for _, path := range w.Paths {
 			pathVerdict := v.Paths[path.Name]
-			if slices.Equal(v.ReadPaths, []string{path.Name}) {
+			if slices.Equal(v.ReadPaths, []string{path.Name}) { // the only path has no entry in v.Paths
 				pathVerdict = v
 			}
 			if pathVerdict != nil && path.KnownStale {

@@ -16,12 +16,14 @@ import (
 // fails the reads that only a leader may serve. So only failures on read paths (ways to read) that
 // followers serve are counted.
 
+// minNodeSwitches tells the paths that followers serve from the paths that only a leader serves.
+// Before the first fault, one leader serves all reads of a key on the latter, so they do not go back
+// and forth between nodes. A switch is a read at a node that has served the key before, but not
+// most recently. For example, reads at n1, n2, n1, n2 and n1 have three switches.
+const minNodeSwitches = 3
+
+// The thresholds of failureStreak.showsNodeDown.
 const (
-	// Followers are taken to serve a path if its reads of a key switched back to an earlier node at
-	// least minNodeSwitches times before the first fault. A single leader would serve them all.
-	minNodeSwitches = 3
-	// A node counts as down if at least minFailedReads failed there in a row, over at least
-	// minDowntime, and the last of them was at most minDowntime before the end of all such reads.
 	minFailedReads = 3
 	minDowntime    = int64(2 * time.Second)
 )
@@ -33,6 +35,14 @@ type failureStreak struct {
 	from, to int64
 }
 
+// showsNodeDown reports whether the failures are too many and too long to be a brief disturbance,
+// and lasted until about end, the time of the last counted read at any node.
+func (s failureStreak) showsNodeDown(end int64) bool {
+	lastedLong := s.to-s.from >= minDowntime
+	lastedUntilEnd := end-s.to <= minDowntime
+	return s.reads >= minFailedReads && lastedLong && lastedUntilEnd
+}
+
 // nodesDownWarnings returns a warning for each node that was down at the end. It returns nothing if
 // the run has already reported such nodes itself.
 func nodesDownWarnings(info *runs.Info, h *histories.History) (notes []checker.Note) {
@@ -40,7 +50,7 @@ func nodesDownWarnings(info *runs.Info, h *histories.History) (notes []checker.N
 	if len(spans) == 0 || hasNote(info, checker.CodeNodesDown) || len(info.NotRestarted) > 0 {
 		return nil
 	}
-	var lastFaultEnd int32
+	var lastFaultEnd int32 // a position in the history, as is op.Invoked
 	for _, f := range spans {
 		lastFaultEnd = max(lastFaultEnd, f.Stop)
 	}
@@ -67,7 +77,7 @@ func nodesDownWarnings(info *runs.Info, h *histories.History) (notes []checker.N
 		}
 	}
 	for node, s := range streaks {
-		if s.reads >= minFailedReads && s.to-s.from >= minDowntime && end-s.to <= minDowntime {
+		if s.showsNodeDown(end) {
 			notes = append(notes, newNote(checker.CodeNodesDown, fmt.Sprintf("down at the end, with no fault in force: %s, where all %d reads from %s on failed; look in its log for why",
 				h.Nodes[node], s.reads, timetext.Time(time.Duration(s.from)))))
 		}
@@ -95,7 +105,7 @@ func pathsServedByFollowers(h *histories.History, before int32) map[nodePath]boo
 	switches := make([]int, len(h.Paths))
 	for i := 0; i < len(h.Operations) && h.Operations[i].Invoked < before; i++ {
 		op := &h.Operations[i]
-		if op.Outcome != histories.Happened || op.Node == 0 || op.Path == 0 {
+		if op.Outcome != histories.Happened || op.Node == 0 || op.Path == 0 { // 0 means no node, or no read path
 			continue
 		}
 		at := keyPath{op.Key, op.Path}
@@ -107,7 +117,7 @@ func pathsServedByFollowers(h *histories.History, before int32) map[nodePath]boo
 			servers[at] = append(slices.Delete(nodes, n, n+1), op.Node)
 		}
 	}
-	leaderOnly := h.LeaderOnly().Paths
+	leaderOnly := h.LeaderOnly().Paths // what the system itself declares overrides the heuristic
 	served := map[nodePath]bool{}
 	for at, nodes := range servers {
 		for _, node := range nodes {

@@ -16,17 +16,27 @@ import (
 // on behalf of the leader. A lock that lasts as long as a connection, such as PostgreSQL's advisory
 // lock, is then never released, and the run has not tested a real partition.
 func proxiedCutDoubts(info *runs.Info, v *checker.Verdict) []checker.Note {
+	if v.Election == nil || !info.Proxied {
+		return nil
+	}
 	// The user's own schedule may make cuts shorter than the lease on purpose. So accept such a run
 	// if it has tested a change of leader in another way.
-	if v.Election == nil || !info.Proxied || (info.Settings["schedule"] != "" && v.WhyUntested() == "") {
+	if info.Settings["schedule"] != "" && v.WhyUntested() == "" {
 		return nil
 	}
 	name := "" // of a cut that did not change the leader
 	for _, f := range v.Tested.Faults {
-		if !f.AimedAtLeader || f.ToMS == nil || f.Traits.Any(histories.Kills|histories.Restarts|histories.Pauses) {
+		// A fault that is aimed at the leader and leaves its process running is a cut.
+		isCutOfLeader := f.AimedAtLeader && !f.Traits.Any(histories.Kills|histories.Restarts|histories.Pauses)
+		hasEnded := f.ToMS != nil
+		if !isCutOfLeader || !hasEnded {
 			continue
 		}
-		if slices.ContainsFunc(v.Election.Takeovers, func(t checker.Takeover) bool { return t.Fault == f.Name || (t.AtMS >= *f.FromMS && t.AtMS <= *f.ToMS) }) {
+		// A takeover counts if the checker attributes it to this fault, or if it occurred during it.
+		isDueToCut := func(t checker.Takeover) bool {
+			return t.Fault == f.Name || (t.AtMS >= *f.FromMS && t.AtMS <= *f.ToMS)
+		}
+		if slices.ContainsFunc(v.Election.Takeovers, isDueToCut) {
 			return nil
 		}
 		name = f.Name

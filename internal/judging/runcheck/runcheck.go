@@ -50,7 +50,8 @@ func Judge(ctx context.Context, run *runs.Run, o checker.Options) (*checker.Verd
 
 // JudgeRead is like Judge for a run whose history the caller has already read.
 func JudgeRead(ctx context.Context, run *runs.Run, h *histories.History, o checker.Options) (*checker.Verdict, error) {
-	return judgeAndExplain(ctx, run, h, o, false)
+	const justRecovered = false
+	return judgeAndExplain(ctx, run, h, o, justRecovered)
 }
 
 // judgeAndExplain checks h with JudgeHistory, and then adds what the other files in the run's
@@ -87,6 +88,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	}
 	h, droppedVersions := withoutVersions(WithNodeNames(info, h), o.Model)
 	o.Names = displayNames(info, h)
+	// A wipe is a fault that erased a node's data as a side effect. It may explain any failure.
 	wipe := describeFirstWipe(info, h)
 	v, err := checker.CheckWithLog(ctx, h, log, o)
 	if err != nil && wipe != "" {
@@ -101,32 +103,32 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	if info.Deployment == string(systems.Connected) && info.Model == "leadership" {
 		v.Warn(checker.CodeLeadersAsSeen, leadersAsSeenWarning)
 	}
-	v.Tested, v.Unfinished = o.Model.Tested(h), unfinishedProgress(info, h)
+	v.Tested = o.Model.Tested(h)
+	v.Unfinished = unfinishedProgress(info, h)
 	v.Metadata = info.Metadata.WithAliases(o.Names.Keys)
 	addHarmlessFailures(&v.Tested.Writes, info)
-	// recorded has the warnings that the run itself saved in run.json.
+	// recorded has the warnings that the run itself saved in run.json. Package former also
+	// understands the warnings of earlier releases, which had no codes.
 	recorded := former.Notes(info.Warnings, info.Notes)
-	for _, n := range slices.Concat(guardsOffWarnings(info), recorded, noDeposedLeaderWarnings(info, h, v.Tested), silencedLeaderWarnings(info, h, v.Tested), noRecoveryWarnings(info, v.Tested), nodesDownWarnings(info, h)) {
-		v.Warn(n.Code, n.Text)
-	}
-	if !isBuiltIn(info.System) && v.Warns(checker.CodeSystemRemark) && v.Warns(checker.CodeTryLoad) {
-		v.Unwarn(checker.CodeTryLoad) // the remark, such as one about slow programs, already gives a remedy
-	}
-	for _, n := range slices.Concat(addServerDetails(v.Tested, info), earlyEndDoubts(info, h), stoppedNodeDoubts(info, h, v.Tested), proxiedCutDoubts(info, v), untestedDoubts(info, recorded, v.Tested)) {
-		v.Doubt(n.Code, n.Text)
-	}
-	addTroubleResult(info, v)
+	addRunWarnings(v, info, h, recorded)
+	addRunDoubts(v, info, h, recorded)
+	// If a node came back late after a fault, more nodes were down than the history shows. The
+	// verdict then cannot claim that a majority was connected during an outage.
 	if v.Warns(checker.CodeNotBack) {
 		v.DoubtMajorities()
 	}
-	for _, n := range diskWarnings(v.Tested, v.Answer() == checker.Holds) {
+	// These warnings depend on the answer, so they come after the doubts.
+	passed := v.Answer() == checker.Holds
+	for _, n := range diskWarnings(v.Tested, passed) {
 		v.Warn(n.Code, n.Text)
 	}
 	if wipe != "" {
 		v = discountAfterWipe(v, wipe)
 	}
+	// If the run may have misread the system's answers, even a violation cannot be trusted.
+	// Withdrawn makes everything undecided.
 	for _, n := range recorded {
-		if n.Code == checker.CodeDoubtfulAnswers { // more answers may have been misread, so even a violation cannot be trusted
+		if n.Code == checker.CodeDoubtfulAnswers {
 			v = v.Withdrawn(n.Code, n.Text)
 		}
 	}
@@ -139,10 +141,49 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	return v, nil
 }
 
+// addRunWarnings adds the warnings in recorded to v, and the warnings that follow from the run's
+// settings and history.
+func addRunWarnings(v *checker.Verdict, info *runs.Info, h *histories.History, recorded []checker.Note) {
+	warnings := slices.Concat(
+		guardsOffWarnings(info),
+		recorded,
+		noDeposedLeaderWarnings(info, h, v.Tested),
+		silencedLeaderWarnings(info, h, v.Tested),
+		noRecoveryWarnings(info, v.Tested),
+		nodesDownWarnings(info, h),
+	)
+	for _, n := range warnings {
+		v.Warn(n.Code, n.Text)
+	}
+	// A remark on the user's own system, such as one about slow programs, already gives a remedy.
+	// It replaces the general advice to change the load.
+	if !isBuiltIn(info.System) && v.Warns(checker.CodeSystemRemark) && v.Warns(checker.CodeTryLoad) {
+		v.Unwarn(checker.CodeTryLoad)
+	}
+}
+
+// addRunDoubts adds the doubts about a run to v. Some of these steps also update v.Tested, the
+// summary of what was tested, and later steps read it, so the order matters.
+func addRunDoubts(v *checker.Verdict, info *runs.Info, h *histories.History, recorded []checker.Note) {
+	doubts := slices.Concat(
+		addServerDetails(v.Tested, info),
+		earlyEndDoubts(info, h),
+		stoppedNodeDoubts(info, h, v.Tested),
+		proxiedCutDoubts(info, v),
+		untestedDoubts(info, recorded, v.Tested),
+	)
+	for _, n := range doubts {
+		v.Doubt(n.Code, n.Text)
+	}
+	addTroubleResult(info, v)
+}
+
 // withoutVersions returns h without its versions if the model m would refuse them, and reports
 // whether it removed any. A user's client may serve all workloads, and return versions in each.
 func withoutVersions(h *histories.History, m checker.Model) (*histories.History, bool) {
-	if m == (checker.Model{}) || m.IsRegister() || !slices.ContainsFunc(h.Operations, func(op histories.Operation) bool { return op.Version != histories.UnknownVersion }) {
+	mayUseVersions := m == (checker.Model{}) || m.IsRegister() // the zero model is yet to be detected
+	hasVersion := func(op histories.Operation) bool { return op.Version != histories.UnknownVersion }
+	if mayUseVersions || !slices.ContainsFunc(h.Operations, hasVersion) {
 		return h, false
 	}
 	plain := *h
@@ -212,6 +253,7 @@ func adviceForViolations(info *runs.Info, v *checker.Verdict) (advice []string) 
 		if v.Lost != nil && v.Lost.Writes > 0 {
 			lost = append(lost, w.Lost)
 		}
+		// checker.Together stands for the check of all read paths together.
 		for _, path := range append(w.Paths, systems.Path{Name: checker.Together, Advice: w.Together}) {
 			switch p := v.Paths[path.Name]; {
 			case p == nil || p.Answer() != checker.Violated: // no advice is needed
@@ -234,12 +276,14 @@ func adviceForViolations(info *runs.Info, v *checker.Verdict) (advice []string) 
 // although nothing was wrong, such as a write that lost a race, and only run.json has their
 // numbers. These numbers are ignored if they do not fit the history.
 func addHarmlessFailures(writes *checker.Outcomes, info *runs.Info) {
-	h := info.Harmless
-	if min(h.Accepted, h.Declined, h.Conflicts) < 0 || h.Accepted+h.Declined+h.Conflicts > writes.Failed {
+	harmless := info.Harmless
+	isNegative := min(harmless.Accepted, harmless.Declined, harmless.Conflicts) < 0
+	if isNegative || harmless.Accepted+harmless.Declined+harmless.Conflicts > writes.Failed {
 		return
 	}
-	writes.Failed -= h.Accepted
-	writes.Accepted = h.Accepted
-	writes.Declined = h.Declined
-	writes.Conflicts = h.Conflicts
+	// An accepted write succeeded, but the history has its effect as a write by the system.
+	writes.Failed -= harmless.Accepted
+	writes.Accepted = harmless.Accepted
+	writes.Declined = harmless.Declined
+	writes.Conflicts = harmless.Conflicts
 }

@@ -21,6 +21,9 @@ import (
 //
 // The run sees no stale read. But an application that had not sent the first write would have got
 // one.
+//
+// A position is the index of an event in the history. An operation has the positions Invoked and
+// Completed, and a fault has Start and Stop. op.Call and fault.From are times.
 
 // ZooKeeper's read paths (ways to read). A server answers the local ones from its memory. The
 // others send a write first.
@@ -57,6 +60,8 @@ func silencedLeaderWarnings(info *runs.Info, h *histories.History, t *checker.Te
 			return nil
 		}
 		fault := lastCutOrPause(faults, change.Old, firstWrite)
+		// After the first warning, the loop only looks for an answered read, which would cancel it. A
+		// leader that got no read was not silenced.
 		if fault == nil || warning != nil || !gotLocalReadDuring(h, change.Old, fault) {
 			continue
 		}
@@ -123,7 +128,8 @@ func findBlockingWrite(h *histories.History, old string, fault *histories.FaultS
 			break
 		}
 		isWrite := h.Functions[op.F] != "read" || slices.Contains(zookeeperWritingPaths, h.Paths[op.Path])
-		reachedOld := h.Nodes[op.Node] == old || op.Call <= fault.From+fault.Beginning
+		sentBeforeCut := op.Call <= fault.From+fault.Beginning // Beginning is how long the injection took
+		reachedOld := h.Nodes[op.Node] == old || sentBeforeCut
 		pendingDuringFault := op.Completed > fault.Start && op.Call > fault.From-int64(maxWriteTime)
 		if isWrite && reachedOld && pendingDuringFault && op.Outcome != histories.Happened {
 			return op

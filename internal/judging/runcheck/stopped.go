@@ -41,9 +41,11 @@ func stoppedNodeDoubts(info *runs.Info, h *histories.History, t *checker.Tested)
 	// Count only operations that must have reached the node. A read that is not promised to be
 	// linearizable may have come from a cache in the client.
 	needsNode := func(op *histories.Operation) bool {
-		return h.Paths[op.Path] == "" || info.Promises[h.Paths[op.Path]] == string(checker.Linearizable)
+		readPath := h.Paths[op.Path] // the way of reading, or "" for a write
+		return readPath == "" || info.Promises[readPath] == string(checker.Linearizable)
 	}
-	// Kills count too, except in pods, since Kubernetes may restart a killed pod at any time.
+	// Kills count too if stalemate started the nodes, or if they are the user's containers. They do
+	// not count in the user's pods, since Kubernetes may restart a killed pod at any time.
 	traits := histories.Pauses
 	if info.Deployment != string(systems.Connected) || isInContainers(info) {
 		traits |= histories.Kills
@@ -60,7 +62,7 @@ func stoppedNodeDoubts(info *runs.Info, h *histories.History, t *checker.Tested)
 }
 
 func isInContainers(info *runs.Info) bool {
-	return info.Settings["compose"]+info.Settings["containers"] != ""
+	return info.Settings["compose"] != "" || info.Settings["containers"] != ""
 }
 
 // WarnOfPausedAnswers is the check for a history without a run. It adds a warning to v if a paused
@@ -84,14 +86,13 @@ func notStoppedNote(fault, why string) checker.Note {
 // of the fault completed while it should have been stopped, and is empty if nothing. isEvidence
 // selects the operations that count.
 //
-// Only built-in faults with one of the given traits are examined, because we do not know what a
-// user's own command did.
+// Only faults with one of the given traits (Pauses or Kills) are examined.
 func findActivityWhileStopped(h *histories.History, traits histories.Traits, isEvidence func(*histories.Operation) bool) []string {
 	faults := h.FaultSpans()
 	work := h.Work()
 	found := make([]string, len(faults))
 	for i, f := range faults {
-		if !f.Declared || !f.Traits.Any(traits) || f.Traits.Any(histories.Removes) || f.Failed || f.From == histories.UnknownTime || !builtInFaultNames()[f.Name] {
+		if !f.Traits.Any(traits) || !hasKnownEffect(&f) {
 			continue
 		}
 		state := "dead"
@@ -99,7 +100,9 @@ func findActivityWhileStopped(h *histories.History, traits histories.Traits, isE
 			state = "paused"
 		}
 		for _, node := range f.Targets {
-			from, to := f.From+f.Beginning+stopGracePeriod, f.To-f.Healing
+			// Leave out the time that it took to inject the fault (Beginning) and to undo it (Healing).
+			from := f.From + f.Beginning + stopGracePeriod
+			to := f.To - f.Healing
 			numCompleted := countAnswersBetween(h, node, from, to, isEvidence) + countWorkBetween(work, node, from, to)
 			if numCompleted > 0 && !mayHaveRevived(faults, i, node) {
 				found[i] = fmt.Sprintf("%s was %s from %s on, but completed %s in that time", node, state, timetext.Time(time.Duration(f.From+f.Beginning)), english.Count(numCompleted, "operation"))
@@ -107,6 +110,20 @@ func findActivityWhileStopped(h *histories.History, traits histories.Traits, isE
 		}
 	}
 	return found
+}
+
+// hasKnownEffect reports whether we can rely on a fault's traits and times to say when its targets
+// were stopped.
+func hasKnownEffect(f *histories.FaultSpan) bool {
+	switch {
+	case !f.Declared: // the traits were only guessed from the fault's name
+		return false
+	case f.Traits.Any(histories.Removes): // the targets also leave the cluster, so it is no plain stop
+		return false
+	case f.Failed, f.From == histories.UnknownTime: // it never began, or we do not know when
+		return false
+	}
+	return builtInFaultNames()[f.Name] // we do not know what a user's own command did
 }
 
 var builtInFaultNames = sync.OnceValue(func() map[string]bool {

@@ -22,7 +22,9 @@ func describeFirstWipe(info *runs.Info, h *histories.History) string {
 	if len(info.Tmpfs) == 0 && !inPods {
 		return ""
 	}
-	instances := h.Instances() // ignore these: the state of their election is in the store, not on their disks
+	// In a test of an application's leader election, the application's instances may lose their data.
+	// The state of the election is in the store that they share, not on their disks.
+	instances := h.Instances()
 	for _, f := range h.FaultSpans() {
 		f.Targets = slices.DeleteFunc(f.Targets, func(node string) bool { return slices.Contains(instances, node) })
 		if inPods && len(f.Targets) > 0 && f.Traits.Any(histories.Wipes) && !f.Failed {
@@ -43,7 +45,9 @@ const tmpfsRemedy = "keep the data in a persistent volume, or use faults that pa
 // reason.
 func discountAfterWipe(v *checker.Verdict, wipe string) *checker.Verdict {
 	lost := v.Lost != nil && v.Lost.Writes > 0
-	if v.Answer() == checker.Holds && v.Verdict != checker.ClassDivergent && !lost && !v.Metadata.Differs() && len(v.Tested.Crashes) == 0 {
+	// A run can pass with these findings if no promise forbids them, but the wipe may have caused them.
+	hasFindings := v.Verdict == checker.ClassDivergent || lost || v.Metadata.Differs() || len(v.Tested.Crashes) > 0
+	if v.Answer() == checker.Holds && !hasFindings {
 		v.Warn(checker.CodeTmpfsEmptied, wipe+", so a restart with the data on disk was not tested; "+tmpfsRemedy)
 		return v
 	}
@@ -61,6 +65,7 @@ func discountAfterWipe(v *checker.Verdict, wipe string) *checker.Verdict {
 		consequence = "the run did not pass"
 	}
 	w := v.Withdrawn(checker.CodeTmpfsEmptied, wipe+", which may be why "+consequence+"; "+tmpfsRemedy)
+	// Do not report the nodes that crashed or stayed down either, since the wipe may be the reason.
 	tested := *v.Tested
 	tested.Crashes = nil
 	tested.NotRestarted = nil

@@ -6,13 +6,13 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// addTroubleResult records in v whether the run produced its trouble. A trouble is a named failure
-// scenario whose faults must hit at a certain moment, such as between a controller's write and its
-// push to the brokers.
+// addTroubleResult records in v whether the run triggered the race that its trouble aims at. A
+// trouble is a named schedule of faults for one race, such as a controller that crashes between a
+// write and its push to the brokers. The names of fields and codes call that race the "moment".
 //
-// A run on real servers that missed the moment gets a doubt, and so cannot pass. A simulated run
-// only gets a warning, because pipelines rely on each seed keeping its answer. They can use
-// --fail-on untested to fail on it.
+// A run on real servers that missed the race gets a doubt, and so cannot pass. A simulated run only
+// gets a warning, because pipelines rely on each seed keeping its answer. They can use --fail-on
+// untested to fail on it.
 func addTroubleResult(info *runs.Info, v *checker.Verdict) {
 	t := info.Trouble
 	if t == nil {

@@ -27,8 +27,14 @@ const (
 	shortRecoveryMS    = 2000
 )
 
+// writesNeverResumed applies these thresholds to a stall: the time from the last successful write to
+// the last attempt. HealthyMS is the part of it in which no fault was in force.
 func writesNeverResumed(s *checker.Stall) bool {
-	return s.Attempts >= minStalledAttempts && (s.HealthyMS >= recoveryMS || (s.HealthyMS >= shortRecoveryMS && s.FromMS < s.ToMS/2))
+	if s.Attempts < minStalledAttempts {
+		return false
+	}
+	coversMostOfRun := s.FromMS < s.ToMS/2
+	return s.HealthyMS >= recoveryMS || (coversMostOfRun && s.HealthyMS >= shortRecoveryMS)
 }
 
 // noRecoveryWarnings returns a warning if writes were failing at the end, but not for long enough
@@ -71,10 +77,11 @@ func untestedDoubts(info *runs.Info, recorded []checker.Note, t *checker.Tested)
 			"look in the nodes' logs for why they did not recover", s.Attempts, timetext.Time(timetext.FromMS(s.FromMS)), timetext.Time(timetext.FromMS(s.ToMS)), timetext.Length(timetext.FromMS(s.HealthyMS)))))
 	}
 	for _, n := range recorded {
-		if n.Code == checker.CodeScheduleUnplayed {
+		if n.Code == checker.CodeScheduleUnplayed { // a part of the schedule of faults was not carried out
 			doubts = append(doubts, n)
 		}
 	}
+	// A partition has leaked if the nodes that it should have separated still reached each other.
 	if i := slices.IndexFunc(t.Faults, func(f checker.TestedFault) bool { return f.Leaked }); i >= 0 {
 		text := t.Faults[i].Name + " did not separate the nodes: " + t.Faults[i].Why
 		if info.Deployment == string(systems.Processes) && !isBuiltIn(info.System) { // containers name their own remedies
@@ -82,16 +89,25 @@ func untestedDoubts(info *runs.Info, recorded []checker.Note, t *checker.Tested)
 		}
 		return append(doubts, newNote(checker.CodeFaultLeaked, text))
 	}
-	// Find the flag with which the user asked for faults, and add a doubt if none took effect.
-	setting := "faults"
+	return append(doubts, noFaultDoubts(info, t)...)
+}
+
+// noFaultDoubts returns a doubt if the user asked for faults, but none took effect. A run that
+// failed before its first fault gets none here, since its failure is already a doubt.
+func noFaultDoubts(info *runs.Info, t *checker.Tested) (doubts []checker.Note) {
+	setting := "faults" // the flag with which the user asked for faults
 	if info.Settings["schedule"] != "" {
 		setting = "schedule"
 	}
 	if info.Deployment == string(systems.Simulator) && info.Settings["faults"] == "" {
 		setting = "trouble"
 	}
-	switch requested := info.Settings[setting]; {
-	case requested == "" || requested == "none" || slices.ContainsFunc(t.Faults, func(f checker.TestedFault) bool { return f.TookEffect }): // no doubt
+	requested := info.Settings[setting]
+	tookEffect := func(f checker.TestedFault) bool { return f.TookEffect }
+	if requested == "" || requested == "none" || slices.ContainsFunc(t.Faults, tookEffect) {
+		return nil
+	}
+	switch {
 	case len(t.Faults) > 0:
 		doubts = append(doubts, newNote(checker.CodeNoFault, "no fault took effect: "+t.Faults[0].Why+"; choose other faults, or make the nodes use only the addresses and folders that stalemate gives them"))
 	case hasNote(info, checker.CodeStoppedEarly):
@@ -119,7 +135,7 @@ func leaderUnchangedWarnings(info *runs.Info, t *checker.Tested) []checker.Note 
 	var faultNames []string
 	what := "the leader never changed under "
 	for _, f := range t.Faults {
-		if !f.AimedAtLeader || !f.TookEffect || f.LeaderChanged == nil {
+		if !f.AimedAtLeader || !f.TookEffect || f.LeaderChanged == nil { // nil if the history names no leaders
 			continue
 		}
 		if *f.LeaderChanged && !wasReplacedAfterFault(f, t.LeaderChanges) {
@@ -150,5 +166,10 @@ func wasReplacedAfterFault(f checker.TestedFault, changes []checker.LeaderChange
 		return false
 	}
 	during := func(at *float64) bool { return at != nil && *f.FromMS <= *at && *at <= *f.ToMS }
-	return !slices.ContainsFunc(changes, func(c checker.LeaderChange) bool { return c.AtMS == nil || during(c.AtMS) || during(c.FirstWriteMS) })
+	// A change may have happened during the fault if its time is unknown, or if the takeover or the
+	// new leader's first write falls within the fault.
+	mayBeDuringFault := func(c checker.LeaderChange) bool {
+		return c.AtMS == nil || during(c.AtMS) || during(c.FirstWriteMS)
+	}
+	return !slices.ContainsFunc(changes, mayBeDuringFault)
 }
