@@ -13,6 +13,10 @@ import (
 // Most faults combine an action, such as kill or isolate, with a target, such as the leader or a
 // minority. For example, the action "kill" at the target "leader" is the Fault "kill-leader". This
 // file defines actions, and builds faults from them. target.go defines the targets.
+//
+// A Fault only describes a kind of failure. Its plan function chooses the nodes for one use, and
+// returns a Disruption, whose Begin breaks these nodes and whose End heals them. The store is the
+// group of servers that the nodes depend on, such as Kafka's ZooKeeper.
 
 // action is what a fault does to the nodes that its target has chosen.
 type action struct {
@@ -33,16 +37,18 @@ type action struct {
 	// onRequest is true if the action is used only when the user names it, because it breaks what
 	// servers may assume, or needs further settings.
 	onRequest bool
-	// expiresLeases is true only for ExpireStandbys.
+	// expiresLeases is true only for the fault expire-standbys, which must last longer than a
+	// lease.
 	expiresLeases bool
-	// isRollingRestart is true only for RollingRestart.
+	// isRollingRestart is true only for the fault rolling-restart, which lasts until every node has
+	// been restarted.
 	isRollingRestart bool
-	// excludesStoreTargets is true if the action cannot be aimed at the servers that the nodes
-	// depend on, such as Kafka's ZooKeeper, which are called the store. For example, lose-store
-	// cuts a node off from these servers.
+	// excludesStoreTargets is true if the action cannot be aimed at the store's servers. For
+	// example, lose-store cuts a node off from the store, so it makes no sense for a server of the
+	// store.
 	excludesStoreTargets bool
-	// cutsFromRole is set if the action cuts a node off from just one role. A target within that
-	// role then needs at least two nodes.
+	// cutsFromRole is set if the action cuts a node off from all nodes of one role, as lose-brokers
+	// does. To aim it at a node of that same role, the role needs a second node.
 	cutsFromRole systems.NodeRole
 	// amount is the default of the action's argument, such as "200ms". checkAmount validates an
 	// argument, and is nil if the action takes none.
@@ -96,33 +102,42 @@ func (args actionArgs) describeAs(state string) string {
 // faultsAt returns a fault for each of the targets that the action can be aimed at.
 func (a action) faultsAt(targets []target) (faults []Fault) {
 	for _, t := range targets {
-		if (a.exclusive && t.several) || (a.excludesStoreTargets && t.role == systems.Store) {
+		hitsTooManyNodes := a.exclusive && t.several
+		hitsExcludedStore := a.excludesStoreTargets && t.role == systems.Store
+		if hitsTooManyNodes || hitsExcludedStore {
 			continue
 		}
 		if t.role != "" && t.role == a.cutsFromRole {
-			t.least = max(t.least, 2)
+			t.least = max(t.least, 2) // the minimum number of nodes with that role
 		}
-		f := Fault{
-			name: a.name + "-" + string(t.name), action: a, target: t.name, role: t.role, plain: t.plain,
-			deposes: a.deposes && t.deposes(), takes: t.takes, available: t.needs(a.available),
-		}
-		f.plan = func(ctx context.Context, c systems.Cluster, aim aim) (Disruption, error) {
-			nodes, who, err := t.nodes(ctx, c, aim)
-			if err != nil {
-				return Disruption{}, err
-			}
-			d := a.disrupt(c, actionArgs{nodes, who, aim.amount, aim.rng})
-			d.Deposes = f.deposes
-			// Let the fault last until the store has a new leader. With fewer than three servers,
-			// it cannot elect one.
-			if a.deposes && t.role == systems.Store && t.plain == AtLeader && len(systems.NodesOf(c, systems.Store)) > 2 {
-				d.replaced = storeFailoverCheck(c, nodes[0])
-			}
-			return d, nil
-		}
-		faults = append(faults, f)
+		faults = append(faults, a.faultAt(t))
 	}
 	return faults
+}
+
+// faultAt combines the action with one target.
+func (a action) faultAt(t target) Fault {
+	deposes := a.deposes && t.deposes()
+	// t.plain is the target without its role, such as "leader" for "store-leader".
+	deposesStoreLeader := a.deposes && t.role == systems.Store && t.plain == AtLeader
+	plan := func(ctx context.Context, c systems.Cluster, aim aim) (Disruption, error) {
+		nodes, subject, err := t.nodes(ctx, c, aim)
+		if err != nil {
+			return Disruption{}, err
+		}
+		d := a.disrupt(c, actionArgs{nodes: nodes, subject: subject, amount: aim.amount, rng: aim.rng})
+		d.Deposes = deposes
+		// Let the fault last until the store has a new leader. With fewer than three servers,
+		// it cannot elect one.
+		if deposesStoreLeader && len(systems.NodesOf(c, systems.Store)) > 2 {
+			d.replaced = storeFailoverCheck(c, nodes[0])
+		}
+		return d, nil
+	}
+	return Fault{
+		name: a.name + "-" + string(t.name), action: a, target: t.name, role: t.role, plain: t.plain,
+		deposes: deposes, takes: t.takes, available: t.needs(a.available), plan: plan,
+	}
 }
 
 // forEachNode calls do for all nodes in parallel, and joins the errors.

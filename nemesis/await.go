@@ -48,6 +48,8 @@ const (
 	// pendingWriteFraction defines Writing: a write has been in flight for this fraction of the
 	// usual time of a write.
 	pendingWriteFraction = 0.7
+	// untilAcknowledged makes Writes.AwaitWrite wait for the whole write.
+	untilAcknowledged = 1.0
 )
 
 // Writes lets a nemesis observe the clients' writes.
@@ -79,6 +81,8 @@ func (s Script) Patience() (sum time.Duration) {
 			sum += step.event.timeout
 		}
 		if step.fault.action.expiresLeases {
+			// After its own length, expire-standbys waits, kills the leader for at most that length
+			// again, and waits once more.
 			sum += step.length + 2*reconnectTime
 		}
 	}
@@ -87,20 +91,34 @@ func (s Script) Patience() (sum time.Duration) {
 
 // parseAwait parses the rest of a line after the word "await" into step.
 func (s Settings) parseAwait(step Step, w lineWords) (Step, error) {
-	switch step.awaits = State(w.next()); {
+	step.awaits = State(w.next())
+	switch {
 	case !slices.Contains(States(), step.awaits) && step.awaits != "":
 		return step, fmt.Errorf("no state %.40q after %q; %s", step.awaits, awaitWord, suggest.Among(string(step.awaits), States()))
 	case step.awaits == "" || len(w) > 0:
 		return step, fmt.Errorf("expected only %s after %q", systems.Either(States()), awaitWord)
-	case step.awaits.OfLeader() && s.Shape != nil && s.Shape.Leaderless && (step.awaits == Elected || !s.Shape.KeyLeaders):
+	case s.Shape != nil && !step.awaits.isObservableIn(*s.Shape):
 		return step, errors.New(step.awaits.Await() + ": the leader is not known")
 	}
 	return step, nil
 }
 
+// isObservableIn reports whether a run can notice the state in a cluster of this shape. An election
+// shows only if the cluster reports its leader. For a failover, the leaders of keys are enough.
+func (s State) isObservableIn(shape systems.Shape) bool {
+	switch s {
+	case Elected:
+		return !shape.Leaderless
+	case FailedOver:
+		return !shape.Leaderless || shape.KeyLeaders
+	}
+	return true
+}
+
 // awaitState runs an await line. If the state is not reached in time, the script just goes on. The
 // exception is Recovered: the line is then reported as missed, and the script ends.
 func (p *injector) awaitState(ctx context.Context, step Step) {
+	// Played saves the line for a replay, and Await tells the caller about the wait.
 	p.mu.Lock()
 	if p.Played != nil {
 		p.Played(step)
@@ -131,11 +149,11 @@ func (p *injector) waitForState(run context.Context, state State, limit time.Dur
 	case state == Elected:
 		_, _ = p.Elections.awaitElection(ctx, p.Cluster.Nodes(), 1)
 	case p.Writes == nil:
+		// The other states depend on writes. If these cannot be observed, do not wait.
 	case state == FailedOver:
-		for old := p.leaderBeingDeposed(); !p.Writes.Replaced(old) && sleepUntil(ctx, time.Now().Add(eventPollInterval)); {
-		}
-	default:
-		p.Writes.AwaitWrite(ctx, 1)
+		p.awaitReplacement(ctx, p.leaderBeingDeposed())
+	default: // Written or Writing
+		p.Writes.AwaitWrite(ctx, untilAcknowledged)
 		if state == Writing {
 			ctx, cancel := context.WithTimeout(ctx, writeWaitTimeout)
 			defer cancel()
@@ -145,9 +163,18 @@ func (p *injector) waitForState(run context.Context, state State, limit time.Dur
 	return ctx.Err() != nil && run.Err() == nil
 }
 
-// leaderBeingDeposed returns the leader whose failover a script waits for. If the latest deposing
-// fault in force has hit the leader of a key, it is that node. Otherwise it is the cluster's last
-// known leader.
+// awaitReplacement polls until a successor of oldLeader has acknowledged a write, or ctx is done.
+func (p *injector) awaitReplacement(ctx context.Context, oldLeader string) {
+	for !p.Writes.Replaced(oldLeader) {
+		if !sleepUntil(ctx, time.Now().Add(eventPollInterval)) {
+			return
+		}
+	}
+}
+
+// leaderBeingDeposed returns the leader whose failover a script waits for. It looks at the latest
+// fault that is still in force and is meant to depose a leader. If that fault has hit the leader of
+// a key, the result is that node. Otherwise it is the cluster's last known leader.
 func (p *injector) leaderBeingDeposed() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()

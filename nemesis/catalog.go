@@ -7,10 +7,15 @@ import (
 	"sync"
 )
 
-// This file lists all faults, and parses the value of --faults. Most faults combine an action with
-// a target, as in kill-leader. The basic faults are network and process faults at the two usual
-// targets, "leader" and "node". The catalog adds all other actions, and the further targets such as
-// "minority" and "broker".
+// This file lists all faults, and parses the value of --faults.
+//
+// Most faults combine an action, which says what is done, with a target, which says to which nodes.
+// For example, kill-leader is the action "kill" at the target "leader". A few faults, such as
+// halves and rolling-restart, choose their own nodes and have no target.
+//
+// There are two lists. All returns the short list of basic faults, and Catalog returns every fault.
+// The default targets are "leader" and "node" (usualTargets). Faults with any other target, such as
+// "minority" or "broker", are only in Catalog.
 
 // hardwareActions lists the actions that need a simulated disk or clock.
 func hardwareActions() []action { return slices.Concat(diskActions(), clockActions()) }
@@ -18,10 +23,12 @@ func hardwareActions() []action { return slices.Concat(diskActions(), clockActio
 // clusterTriggers lists the events that a cluster itself reports, and that a script can wait for.
 func clusterTriggers() []trigger { return diskTriggers() }
 
+// basicActions lists the actions that cut off, pause or kill nodes.
 func basicActions() []action { return slices.Concat(networkActions(), processActions()) }
 
-// All lists the basic faults, which hit one node or split the network, and the faults that only
-// this system has (Settings.Own). Despite its name, it is a subset of Catalog.
+// All lists the basic faults. Despite its name, it is only a part of Catalog. It has the basic
+// actions at the default targets, the faults that choose network links, and any faults that the
+// system under test defines itself (s.Own).
 func All(s Settings) (faults []Fault) {
 	if s.Delay <= 0 {
 		s.Delay = DefaultDelay
@@ -35,28 +42,37 @@ func All(s Settings) (faults []Fault) {
 	return slices.Concat(faults, networkFaults(s), s.Own)
 }
 
-// Catalog lists every fault. A fault in Settings.Own hides a general fault of the same name.
+// Catalog lists every fault: the basic faults, followed by each fault of extendedFaults whose name
+// is not among them.
 func Catalog(s Settings) []Fault {
 	faults := All(s)
-	taken := faultNames(faults)
-	more := extendedFaults()
-	faults = slices.Grow(faults, len(more))
-	for i := range more {
-		if !slices.Contains(taken, more[i].name) {
-			faults = append(faults, more[i])
+	basicNames := faultNames(faults)
+	extended := extendedFaults()
+	faults = slices.Grow(faults, len(extended))
+	for i := range extended {
+		if !slices.Contains(basicNames, extended[i].name) {
+			faults = append(faults, extended[i])
 		}
 	}
 	return faults
 }
 
-// extendedFaults lists every action at every target, and the special faults that All lacks. There
-// are hundreds, and no setting changes them, so they are built once.
+// extendedFaults lists the faults that Catalog adds to the basic ones. It combines every action
+// with every target, so it repeats some basic faults. There are hundreds, and no setting changes
+// them, so they are built once.
 var extendedFaults = sync.OnceValue(func() (all []Fault) {
 	targets := slices.Concat(usualTargets, furtherTargets, []target{keyLeaderTarget}, roleTargets())
-	for _, a := range slices.Concat(basicActions(), hardwareActions(), memberActions(), connectionActions(), roleLinkActions(), podActions(), []action{terminateAction()}) {
+	actions := slices.Concat(
+		basicActions(), hardwareActions(), memberActions(), connectionActions(), roleLinkActions(),
+		podActions(), []action{terminateAction()},
+	)
+	for _, a := range actions {
 		all = append(all, a.faultsAt(targets)...)
 	}
-	return slices.Concat(all, []Fault{rollingUpgrade()}, updateFaults(), []Fault{expireStandbys()}, topicFaults(), []Fault{rollingRestart()})
+	withoutTarget := slices.Concat(
+		[]Fault{rollingUpgrade()}, updateFaults(), []Fault{expireStandbys()}, topicFaults(), []Fault{rollingRestart()},
+	)
+	return slices.Concat(all, withoutTarget)
 })
 
 // Names lists the names of the basic faults.
@@ -74,64 +90,82 @@ func filterFaults(faults []Fault, keep func(Fault) bool) []Fault {
 	return slices.DeleteFunc(faults, func(f Fault) bool { return !keep(f) })
 }
 
-// Summary lists the names of faults for a help text. To stay short, it names each further target
-// only once, at the end, and not with every action.
+// Summary lists the names of faults for a help text. To stay short, it names each target other than
+// the default ones only once, at the end:
+//
+//	kill-leader, kill-node, halves (instead of -node also -minority, -all)
 func Summary(faults []Fault) string {
-	var plain, further []string
+	var names, otherTargets []string
 	for _, f := range faults {
+		hasOtherTarget := f.further()
 		suffix := "-" + string(f.target)
-		if !f.further() {
-			plain = append(plain, f.name)
-		} else if !slices.Contains(further, suffix) {
-			further = append(further, suffix)
+		if !hasOtherTarget {
+			names = append(names, f.name)
+		} else if !slices.Contains(otherTargets, suffix) {
+			otherTargets = append(otherTargets, suffix)
 		}
 	}
-	if len(further) == 0 {
-		return strings.Join(plain, ", ")
+	if len(otherTargets) == 0 {
+		return strings.Join(names, ", ")
 	}
-	return strings.Join(plain, ", ") + " (instead of -node also " + strings.Join(further, ", ") + ")"
+	return strings.Join(names, ", ") + " (instead of -node also " + strings.Join(otherTargets, ", ") + ")"
 }
 
-// Parse converts a comma-separated list of names into faults. An empty list and "none" mean no
-// fault.
+// Parse converts a comma-separated list into faults. An empty list and "none" mean no fault. An
+// item of the list has one of these forms:
 //
-// The first words of a name select all faults that begin with them, unless they are the whole name
-// of a fault. So "kill" means kill-leader and kill-node. Other targets than these two need the
-// whole name. "partition" is an alias of the action "isolate".
+//	kill-minority          the full name of one fault
+//	kill                   a prefix, for the default targets: kill-leader and kill-node
+//	clock-fast 1.05x       a name or a prefix, with an amount that replaces the default
+//	kill-key-leader t-0    a fault at the leader of one key, here the Kafka partition t-0
 //
-// If keys have leaders of their own, as Kafka's partitions do, "kill-leader" means kill-key-leader
-// too. That name may be followed by a space and a key. Other faults may be followed by their
-// amount, as in "clock-fast 1.05x".
+// A full name takes precedence over a prefix. "partition" is an alias of the action "isolate".
+//
+// In some systems, such as Kafka, each key has a leader of its own besides the cluster's leader.
+// There, a fault at the leader selects both: kill-leader also adds kill-key-leader.
 func Parse(list string, s Settings) ([]Fault, error) {
 	if list = strings.TrimSpace(list); list == "" || list == noFaults {
 		return nil, nil
 	}
 	var faults []Fault
-	for name := range strings.SplitSeq(list, ",") {
-		name, argument, _ := strings.Cut(strings.TrimSpace(name), " ")
-		argument = strings.TrimSpace(argument)
-		selected := s.selectFaults(name)
-		if len(selected) == 0 {
-			return nil, s.unknownFaultError(name, Meant(name, s))
+	for item := range strings.SplitSeq(list, ",") {
+		selected, err := s.parseListItem(item)
+		if err != nil {
+			return nil, err
 		}
-		if argument != "" && selected[0].target != AtKeyLeader && selected[0].action.checkAmount != nil {
-			selected = s.addKeyLeaderFaults(selected)
-			if err := setAmounts(selected, argument); err != nil {
-				return nil, err
-			}
-			faults = append(faults, selected...)
-			continue
-		}
-		if argument != "" && (selected[0].target != AtKeyLeader || len(strings.Fields(argument)) > 1) {
-			return nil, fmt.Errorf("%.40q after %s: expected a comma between faults; only the target %s is followed by a key", argument, name, AtKeyLeader)
-		}
-		selected[0].key = argument
-		faults = append(faults, s.addKeyLeaderFaults(selected)...)
+		faults = append(faults, selected...)
 	}
 	return faults, nil
 }
 
-// setAmounts replaces the default amounts of some faults.
+// parseListItem returns the faults that one item of a list selects, by the rules of Parse.
+func (s Settings) parseListItem(item string) ([]Fault, error) {
+	name, argument, _ := strings.Cut(strings.TrimSpace(item), " ")
+	argument = strings.TrimSpace(argument)
+	selected := s.selectFaults(name)
+	if len(selected) == 0 {
+		return nil, s.unknownFaultError(name, Meant(name, s))
+	}
+	if argument == "" {
+		return s.addKeyLeaderFaults(selected), nil
+	}
+	// The first fault decides what the argument means. Only a full name selects a fault that takes
+	// a key, so there is then no other fault. An amount is checked for each fault by setAmounts.
+	takesKey := selected[0].target == AtKeyLeader
+	takesAmount := !takesKey && selected[0].action.checkAmount != nil
+	switch {
+	case takesKey && len(strings.Fields(argument)) == 1:
+		selected[0].key = argument
+		return selected, nil
+	case takesAmount:
+		selected = s.addKeyLeaderFaults(selected)
+		return selected, setAmounts(selected, argument)
+	}
+	return nil, fmt.Errorf("%.40q after %s: expected a comma between faults; only the target %s is followed by a key", argument, name, AtKeyLeader)
+}
+
+// setAmounts replaces the default amount of each fault. It fails if one of the faults takes no
+// amount, or does not accept this one.
 func setAmounts(faults []Fault, amount string) error {
 	for i, f := range faults {
 		if f.action.checkAmount == nil {

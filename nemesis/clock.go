@@ -14,6 +14,10 @@ import (
 
 // This file has the actions that skew a node's clock. Each is combined with a target to make a
 // fault, such as clock-ahead-leader.
+//
+// A systems.Machine controls the simulated clock of one node. withHardware says which kind of
+// simulation an action needs. An action's amount is its argument, as in "clock-fast 1.05x". All of
+// these actions are onRequest, so they are used only if the user names them.
 
 func clockActions() []action {
 	return Clocks.assignTo(

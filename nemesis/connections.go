@@ -44,7 +44,7 @@ func forEachPeer(c systems.Cluster, nodes []string, do func(conns systems.LinkAb
 func resetConnections(c systems.Cluster, args actionArgs) Disruption {
 	interval, _ := time.ParseDuration(args.amount) // validated by checkAmount
 	var (
-		total    int
+		total    int // connections that were reset
 		repeater sync.WaitGroup
 		cancel   = func() {}
 	)
@@ -65,13 +65,16 @@ func resetConnections(c systems.Cluster, args actionArgs) Disruption {
 			}
 			ctx, cancel = context.WithCancel(ctx)
 			repeater.Go(func() {
-				for sleepUntil(ctx, time.Now().Add(interval)) && reset() == nil {
+				for sleepUntil(ctx, time.Now().Add(interval)) {
+					if reset() != nil {
+						return
+					}
 				}
 			})
 			return nil
 		},
 		NoEffect: func() string {
-			stop()
+			stop() // the fault is about to end, and total must not change while it is read
 			if total == 0 {
 				return "no connection was open on the links"
 			}
@@ -116,12 +119,12 @@ func (t *interceptors) add(caught func() int, release func(), err error) error {
 	return err
 }
 
-// noEffectReason returns "" if any message was intercepted, and otherwise why.
-func (t *interceptors) noEffectReason(why string) string {
+// noEffectReason returns the given reason if no message was intercepted, and otherwise "".
+func (t *interceptors) noEffectReason(reason string) string {
 	if slices.ContainsFunc(t.counts, func(caught func() int) bool { return caught() > 0 }) {
 		return ""
 	}
-	return why
+	return reason
 }
 
 // release removes all interceptors. It has the signature of Disruption.End.

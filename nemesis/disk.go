@@ -14,6 +14,10 @@ import (
 // This file has the actions that break a node's simulated disk, and the event "fsync", for which a
 // script can wait. Each action is combined with a target to make a fault, such as slow-disk-leader.
 // power.go implements the power losses.
+//
+// An action returns a Disruption, whose Begin breaks the chosen nodes, and whose End heals them.
+// Its NoEffect tells the run if the fault changed nothing. A systems.Machine controls the simulated
+// disk of one node.
 
 func diskActions() []action {
 	const powerLossTraits = killTraits | histories.CutsPower
@@ -37,7 +41,8 @@ func wipeDisk(c systems.Cluster, args actionArgs) Disruption {
 		if err := forEachMachine(c, args.nodes, func(_ int, m systems.Machine) error { return m.Wipe() }); err != nil {
 			return errors.Join(err, ErrLeftBroken)
 		}
-		// Sync the files of the fresh start, as is done after a node's first start.
+		// Sync the files that the restarted nodes create, as is done after a node's first start. A
+		// later power loss would otherwise drop them.
 		defer systems.FlushDisks(c, args.nodes)
 		return restartNodes(ctx, c, args.nodes)
 	}
@@ -142,9 +147,10 @@ func awaitSync(ctx context.Context, c systems.Cluster, nodes []string, pattern s
 	return holdFirstNode(ctx, c, nodes, func(ctx context.Context, m systems.Machine) (func(), error) { return m.AwaitSync(ctx, pattern, nth) })
 }
 
-// holdFirstNode calls await for all nodes in parallel. await blocks its node at some point, and
-// returns a function that lets it go on. holdFirstNode returns the first node to get there, with
-// that function. It releases any other node at once, and cancels the remaining waits.
+// holdFirstNode calls await for all nodes in parallel. await returns when its node has reached some
+// point, such as a sync, and keeps the node blocked there until the returned function is called.
+// holdFirstNode returns the first node to get there, with that function. It releases any other node
+// at once. The first call of await that returns, even with an error, cancels the others.
 func holdFirstNode(ctx context.Context, c systems.Cluster, nodes []string, await func(context.Context, systems.Machine) (func(), error)) (node string, release func(), err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

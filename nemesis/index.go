@@ -100,13 +100,15 @@ func (f Fault) About() string {
 // It leaves out the targets that RoleIndex lists.
 func Index(faults []Fault) (entries []Entry) {
 	for _, f := range faults {
-		if f.role != "" || f.target == AtKeyLeader {
+		if isInRoleIndex := f.role != "" || f.target == AtKeyLeader; isInRoleIndex {
 			continue
 		}
+		// A fault without a target, or one that the system defines itself, is listed by its full name.
 		if f.target == "" || f.Family() == Own {
 			entries = append(entries, Entry{Name: f.name, About: actionDescriptions[f.name]})
 			continue
 		}
+		// All other faults with the same action share one entry, which lists their targets.
 		i := slices.IndexFunc(entries, func(e Entry) bool { return e.Name == f.Action() && e.Targets != nil })
 		if i < 0 {
 			i = len(entries)

@@ -12,7 +12,6 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/english"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // This file takes one fault through its life:
@@ -24,6 +23,10 @@ import (
 // A fault is "in force" from 2 to 3, and "unhealed" until that function has returned, which may
 // take as long as a restart. The callers decide when each stage happens: runScript for a script,
 // and playWindows for faults at random times, which are called windows.
+//
+// A Step is a fault with its time, as on a line of a script. A Disruption is a fault whose nodes
+// (Targets) have been chosen; its Begin breaks them, and its End heals them. A run saves each fault
+// as a Step, through Nemesis.Played, so that it can be replayed as a script.
 
 // healTimeout limits how long healing a fault may take for each of its nodes. Healing goes on even
 // after the run was cancelled.
@@ -45,7 +48,7 @@ const briefLeaderTimeout = time.Second
 type injector struct {
 	*Nemesis
 	start time.Time
-	stop  context.CancelFunc
+	stop  context.CancelFunc // ends Run early, so that no further fault begins
 	// clockStoppedFor is the total time that windows have taken to begin. A run saves its windows
 	// as a script for replay, and a script's clock stands still while a fault begins, so the saved
 	// times leave this out.
@@ -87,13 +90,13 @@ type activeFault struct {
 
 var errRunEnded = errors.New("the run ended before it")
 
-// beginStep plans a step and injects its fault. event is the node at which the event that the step
-// waited for occurred, or "". An error means that nothing was injected. If the injection itself
-// fails, beginStep stops the run, and the caller must still end the fault.
-func (p *injector) beginStep(ctx context.Context, step Step, event string) (*activeFault, error) {
+// beginStep plans a step and injects its fault. If the step waited for an event, eventNode is the
+// node at which that occurred, and otherwise "". An error means that nothing was injected. If the
+// injection itself fails, beginStep stops the run, and the caller must still end the fault.
+func (p *injector) beginStep(ctx context.Context, step Step, eventNode string) (*activeFault, error) {
 	p.beginLock <- struct{}{}
 	defer func() { <-p.beginLock }()
-	f, err := p.planStep(ctx, step, event)
+	f, err := p.planStep(ctx, step, eventNode)
 	if err == nil {
 		p.injectFault(ctx, f)
 		if f.failedToBegin {
@@ -103,50 +106,64 @@ func (p *injector) beginStep(ctx context.Context, step Step, event string) (*act
 	return f, err
 }
 
-// planStep chooses the nodes for a step's fault, without changing the cluster.
-func (p *injector) planStep(ctx context.Context, step Step, event string) (_ *activeFault, err error) {
+// planStep chooses the nodes for a step's fault, without changing the cluster. It returns
+// errRunEnded if ctx is done.
+func (p *injector) planStep(ctx context.Context, step Step, eventNode string) (_ *activeFault, err error) {
 	defer func() {
 		if ctx.Err() != nil {
 			err = errRunEnded
 		}
 	}()
 	started := time.Now()
-	a := aim{rng: p.Rand, amount: cmp.Or(step.amount, step.fault.action.amount), event: event, keyLeaders: p.KeyLeaders, key: step.fault.key}
-	var overlaps bool
-	if a.spared, overlaps, err = p.unavailableNodes(step.fault.action, event); err != nil || ctx.Err() != nil {
+	unavailable, overlaps, err := p.unavailableNodes(step.fault.action, eventNode)
+	if err != nil || ctx.Err() != nil {
 		return nil, err
 	}
+	// An aim has the inputs from which a fault chooses its nodes.
+	a := aim{
+		rng: p.Rand, amount: cmp.Or(step.amount, step.fault.action.amount), event: eventNode,
+		spared: unavailable, keyLeaders: p.KeyLeaders, key: step.fault.key,
+	}
+
+	// Querying the cluster for its leader takes time, so the last known leader is preferred in two
+	// cases. A fault that an event has triggered must begin at once. And during other faults the
+	// cluster may have no leader, so only a fault at the leader itself queries it then.
+	isTriggered := eventNode != ""
+	hitsLeader := step.fault.PlainTarget() == AtLeader
+	prefersKnownLeader := isTriggered || (overlaps && !hitsLeader)
 	leaderName := p.Elections.lastLeader()
 	a.leader = func(ctx context.Context) (_ string, err error) {
-		// Prefer the last known leader in two cases. A fault that an event has triggered must begin
-		// at once, and during other faults the cluster may have no leader. A fault at the leader
-		// itself still queries the cluster in the second case.
-		if leaderName == "" || (event == "" && (!overlaps || step.fault.PlainTarget() == AtLeader)) {
-			if overlaps {
-				var cancel context.CancelFunc
-				ctx, cancel = context.WithTimeout(ctx, briefLeaderTimeout)
-				defer cancel()
-			}
-			leaderName, err = leader(ctx, p.Cluster)
+		if prefersKnownLeader && leaderName != "" {
+			return leaderName, nil
 		}
+		if overlaps {
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(ctx, briefLeaderTimeout)
+			defer cancel()
+		}
+		leaderName, err = leader(ctx, p.Cluster)
 		return leaderName, err
 	}
-	if a.nodes, err = resolveNodes(ctx, p.Cluster, step.nodes, a.leader); err == nil {
-		err = cmp.Or(step.fault.checkCount(len(a.nodes), systems.ShapeOf(p.Cluster)), step.fault.checkNamedNodes(p.Cluster, a.nodes))
-	}
-	if err != nil {
+
+	if a.nodes, err = step.resolveNamedNodes(ctx, p.Cluster, a.leader); err != nil {
 		return nil, err
 	}
 	d, err := step.fault.plan(ctx, p.Cluster, a)
 	if err != nil {
 		return nil, err
 	}
+	// Some faults depose a leader only if their node happens to lead a key, such as a partition.
+	d.Deposes = d.Deposes || (d.DeposesKeys && p.anyLeadsKey(d.Targets))
+
+	// Write the choices into the step, so that a replay repeats them. The nodes get names such as
+	// follower-1, since a replay may elect another leader. A step with an event keeps its nodes as
+	// they were written.
 	step.amount = cmp.Or(d.amount, a.amount)
-	if step.event == nil && step.fault.takes != nil {
+	acceptsNodeNames := step.fault.takes != nil
+	if step.event == nil && acceptsNodeNames {
 		step.nodes = relativeNames(leaderAndFollowers(p.Cluster), d.Targets, leaderName)
 	}
 	step.description = d.What
-	d.Deposes = d.Deposes || (d.DeposesKeys && p.anyLeadsKey(d.Targets))
 	return &activeFault{Disruption: d, step: step, record: d.recorded(step.fault), planningTime: time.Since(started), healed: make(chan struct{})}, nil
 }
 
@@ -159,11 +176,10 @@ func (p *injector) knownLeader(ctx context.Context) (string, error) {
 	return leader(ctx, p.Cluster)
 }
 
-// unavailableNodes returns the nodes that an action cannot hit now: the nodes on which the same
-// action is unhealed and, if the action stops nodes, the nodes that are stopped already. overlaps
-// reports whether any fault is unhealed. It fails if that fault or this action must not overlap
-// with others.
-func (p *injector) unavailableNodes(a action, event string) (nodes []string, overlaps bool, err error) {
+// unavailableNodes returns the nodes that the action a cannot hit now, because an unhealed fault
+// already has the same effect on them. overlaps reports whether any fault is unhealed. In that case
+// it fails if either action is exclusive, which means that it must not overlap with others.
+func (p *injector) unavailableNodes(a action, eventNode string) (nodes []string, overlaps bool, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, f := range p.unhealed {
@@ -171,8 +187,12 @@ func (p *injector) unavailableNodes(a action, event string) (nodes []string, ove
 		if a.exclusive || other.exclusive {
 			return nil, true, fmt.Errorf("it cannot begin while %s is in force", f.record.Name)
 		}
-		isRunningAgain := !f.endedAt.IsZero() && (slices.Contains(f.Targets, event) || time.Since(f.endedAt) >= assumedSpawnTime)
-		if !isRunningAgain && (a.name == other.name || (a.stopsNodes && other.stopsNodes)) {
+		// A restart is complete only when the node serves, but its process can be hit earlier. The
+		// process exists if it has caused the event, or has had enough time to start.
+		isHealing := !f.endedAt.IsZero()
+		isRunningAgain := isHealing && (slices.Contains(f.Targets, eventNode) || time.Since(f.endedAt) >= assumedSpawnTime)
+		hasSameEffect := a.name == other.name || (a.stopsNodes && other.stopsNodes)
+		if hasSameEffect && !isRunningAgain {
 			nodes = append(nodes, f.Targets...)
 		}
 	}
@@ -188,11 +208,12 @@ func (p *injector) injectFault(ctx context.Context, f *activeFault) {
 		f.step.at = time.Since(p.start) - p.clockStoppedFor - f.planningTime
 		defer func() { p.clockStoppedFor = f.begunAt.Sub(p.start) - f.step.at }()
 	}
-	if f.rolls {
+	if f.rolls { // a rolling restart injects and heals one fault for each node
 		p.runRollingRestart(ctx, f)
 		f.begunAt = time.Now()
 		return
 	}
+	// Skip the caller's hook if an event has triggered the fault, which must then begin at once.
 	if p.BeforeFault != nil && f.step.event == nil {
 		inForce := p.BeforeFault(ctx, f.record, f.healed)
 		defer inForce()
@@ -200,7 +221,7 @@ func (p *injector) injectFault(ctx context.Context, f *activeFault) {
 	err := f.record.Begin(p.Note, func() error {
 		p.mu.Lock()
 		for _, other := range p.unhealed {
-			other.healedDuringOtherFault = true
+			other.healedDuringOtherFault = true // endFault overwrites this if other is still in force
 		}
 		p.unhealed = append(p.unhealed, f)
 		p.begunCount++
@@ -221,23 +242,15 @@ func (p *injector) endFault(ctx context.Context, f *activeFault) (heal func()) {
 		p.endRollingRestart(f)
 		return func() {}
 	}
-	if f.NoEffect != nil && !f.failedToBegin {
-		f.record.NoEffect = f.NoEffect()
-	}
-	if f.losses != nil {
-		f.record.Disks = f.losses()
-	}
-	p.reportShutdownTimeouts(f)
-	if leak := f.links.leak(); leak != "" {
-		f.record.NoEffect = leak
-		f.record.Leaked = true
-	}
+	p.recordEffects(f)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	f.endedAt = time.Now()
 	f.healedDuringOtherFault = len(p.disruptionsInForce()) > 0
+	// Save the real length, unless a script has fixed it. Avoid 0, which means "until the end of
+	// the run".
 	if p.Script == nil || f.step.length == 0 {
-		f.step.length = max(1, f.endedAt.Sub(f.begunAt))
+		f.step.length = max(time.Nanosecond, f.endedAt.Sub(f.begunAt))
 	}
 	if p.Played != nil && !f.isPartOfOther {
 		p.Played(f.step)
@@ -246,26 +259,49 @@ func (p *injector) endFault(ctx context.Context, f *activeFault) (heal func()) {
 		f.What = actionArgs{nodes: f.restarts(), subject: english.List(f.restarts())}.describeAs("being restarted")
 		p.notifyWatcher()
 	}
-	return func() {
-		if f.step.fault.action.expiresLeases {
-			defer p.killLeaderAfter(ctx, f)
-		}
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), p.healingTimeout(f.Disruption))
-		defer cancel()
-		err := f.record.End(p.Note, func() error { return p.undoFault(ctx, f) })
-		f.failedToHeal = err != nil
-		p.recordError(f.record.Name, err)
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.unhealed = slices.DeleteFunc(p.unhealed, func(other *activeFault) bool { return other == f })
-		close(f.healed)
-		if err == nil {
-			p.notifyWatcher()
-		}
+	return func() { p.healFault(ctx, f) }
+}
+
+// recordEffects adds to a fault's record what is known only at its end: whether it changed
+// anything, what a power loss dropped, and which nodes ignored SIGTERM.
+func (p *injector) recordEffects(f *activeFault) {
+	if f.NoEffect != nil && !f.failedToBegin {
+		f.record.NoEffect = f.NoEffect()
+	}
+	if f.losses != nil {
+		f.record.Disks = f.losses()
+	}
+	p.reportShutdownTimeouts(f)
+	// A leak means that traffic went around the links that were cut.
+	if leak := f.links.leak(); leak != "" {
+		f.record.NoEffect = leak
+		f.record.Leaked = true
 	}
 }
 
-// healingTimeout returns how long healing a disruption may take.
+// healFault undoes a fault that has ended, and records that in the history.
+func (p *injector) healFault(ctx context.Context, f *activeFault) {
+	// The fault expire-standbys goes on after its network partition has healed.
+	if f.step.fault.action.expiresLeases {
+		defer p.killLeaderAfter(ctx, f)
+	}
+	healCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), p.healingTimeout(f.Disruption))
+	defer cancel()
+	err := f.record.End(p.Note, func() error { return p.undoFault(healCtx, f) })
+	f.failedToHeal = err != nil
+	p.recordError(f.record.Name, err)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.unhealed = slices.DeleteFunc(p.unhealed, func(other *activeFault) bool { return other == f })
+	close(f.healed)
+	if err == nil {
+		p.notifyWatcher()
+	}
+}
+
+// healingTimeout returns how long healing a disruption may take. That is its own limit, d.Healing,
+// or else healTimeout for each node. If it restarts nodes, the user can change the time for each
+// node with RestartWithin.
 func (p *injector) healingTimeout(d Disruption) time.Duration {
 	nodes := time.Duration(max(1, len(d.Targets)))
 	if d.restarts == nil || p.RestartWithin == 0 {
@@ -276,7 +312,9 @@ func (p *injector) healingTimeout(d Disruption) time.Duration {
 	return max(0, d.Healing-healTimeout*nodes) + p.RestartWithin*nodes
 }
 
-// undoFault reverses a fault. It leaves a link broken if another fault in force needs that.
+// undoFault reverses a fault. It leaves a link broken if another fault in force has broken the same
+// link. A restarted node that runs but does not serve is no error if another fault was in force
+// meanwhile.
 func (p *injector) undoFault(ctx context.Context, f *activeFault) error {
 	if f.links != nil && !f.step.fault.action.exclusive {
 		p.mu.Lock()

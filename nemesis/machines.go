@@ -38,7 +38,7 @@ func hardwareNeeded(h systems.Hardware) func(systems.Shape) error {
 		if err := nodesNeeded(1)(s); err != nil {
 			return err
 		}
-		return s.Equipment.Lacks(h)
+		return s.Equipment.Lacks(h) // nil, or an error that says what is missing
 	}
 }
 

@@ -14,6 +14,10 @@ import (
 // This file has the faults that change a cluster's membership or version, as an operator would:
 // remove, replace, upgrade and rolling-upgrade. The first three are actions, which are combined
 // with a target, as in remove-leader.
+//
+// One use of a fault is a Disruption, whose Begin makes the change, and whose End brings the node
+// back. systems.AbilitiesOf returns the optional operations of a cluster, which are nil if it lacks
+// them.
 
 const (
 	// nodeChangeTimeout limits one call of changeNode.
@@ -104,17 +108,21 @@ func upgradeNodes(c systems.Cluster, args actionArgs) Disruption {
 // that happens in Begin, so End has nothing to undo.
 func rollingUpgrade() Fault {
 	plan := func(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) {
-		last, err := a.leader(ctx)
-		nodes := restartOrder(c, last)
+		leaderName, err := a.leader(ctx)
+		nodes := restartOrder(c, leaderName)
 		upgraded := 0
 		return Disruption{
 			Targets: nodes,
 			What:    actionArgs{nodes: nodes, subject: english.List(nodes)}.describeAs("restarted in turn, in the other version"),
 			Begin: func(ctx context.Context) error {
-				for ; upgraded < len(nodes) && (upgraded == 0 || sleepUntil(ctx, time.Now().Add(restBetweenNodes))); upgraded++ {
-					if err := upgradeAndRestart(ctx, c, nodes[upgraded]); err != nil {
+				for i, node := range nodes {
+					if i > 0 && !sleepUntil(ctx, time.Now().Add(restBetweenNodes)) {
+						break // the run has ended, which NoEffect reports
+					}
+					if err := upgradeAndRestart(ctx, c, node); err != nil {
 						return err
 					}
+					upgraded++
 				}
 				return nil
 			},

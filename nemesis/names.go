@@ -16,30 +16,38 @@ import (
 // noFaults is the value of --faults that selects no fault.
 const noFaults = "none"
 
-// selectFaults returns the faults that one word of a list stands for, by the rules of Parse. It
-// tries aliases only if no real name matches, so that an alias never hides a fault that the system
+// selectFaults returns the faults that one word of the list in --faults stands for. It tries
+// aliases only if no real name matches, so that an alias never hides a fault that the system
 // defines itself.
 func (s Settings) selectFaults(word string) []Fault {
-	for _, nameOf := range []func(Fault) string{Fault.Name, Fault.alias} {
-		matches := func(f Fault) bool {
-			// A prefix never selects a fault with another target than "leader" or "node". Nor does
-			// it select rolling-restart, since "rolling" meant rolling-upgrade before that fault
-			// existed.
-			return nameOf(f) == word || (strings.HasPrefix(nameOf(f), word+"-") && !f.further() && !f.Rolls())
-		}
-		found := filterFaults(All(s), matches)
-		if len(found) == 0 {
-			found = filterFaults(Catalog(s), matches)
-		}
-		if i := slices.IndexFunc(found, func(f Fault) bool { return nameOf(f) == word }); i >= 0 {
-			return found[i : i+1]
-		}
-		if len(found) > 0 || word == "" {
-			return found
-		}
+	found := s.matchFaults(word, Fault.Name)
+	// A fault without an alias has the alias "", which an empty word must not match.
+	if len(found) > 0 || word == "" {
+		return found
 	}
-	return nil
+	return s.matchFaults(word, Fault.alias)
 }
+
+// matchFaults returns the fault for which nameOf returns the word, or else the faults for which the
+// word is a prefix. It searches the whole Catalog only if none of the basic faults in All matches.
+func (s Settings) matchFaults(word string, nameOf func(Fault) string) []Fault {
+	matches := func(f Fault) bool {
+		return nameOf(f) == word || (strings.HasPrefix(nameOf(f), word+"-") && f.isSelectableByPrefix())
+	}
+	found := filterFaults(All(s), matches)
+	if len(found) == 0 {
+		found = filterFaults(Catalog(s), matches)
+	}
+	if i := slices.IndexFunc(found, func(f Fault) bool { return nameOf(f) == word }); i >= 0 {
+		return found[i : i+1]
+	}
+	return found
+}
+
+// isSelectableByPrefix reports whether a prefix such as "kill" selects the fault. It does not if
+// the fault has a target other than "leader" or "node". Nor does a prefix select rolling-restart,
+// since "rolling" meant rolling-upgrade before that fault existed.
+func (f Fault) isSelectableByPrefix() bool { return !f.further() && !f.Rolls() }
 
 // findFault returns the fault in catalog whose full name, or else whose alias, is the word.
 func findFault(word string, catalog []Fault) (Fault, bool) {
@@ -71,9 +79,9 @@ func Canonical(list string, s Settings) string {
 		selected := s.selectFaults(word)
 		switch {
 		case len(selected) == 0:
-		case word == selected[0].alias():
+		case word == selected[0].alias(): // as in partition-leader
 			items[i] = strings.Replace(item, word, selected[0].name, 1)
-		case word == selected[0].action.alias:
+		case word == selected[0].action.alias: // as in partition
 			items[i] = strings.Replace(item, word, selected[0].action.name, 1)
 		}
 	}
@@ -94,7 +102,9 @@ func (s Settings) fullNames() []string {
 	return append(possible, others...)
 }
 
-// shortNames lists the prefixes that a list accepts, such as "kill".
+// shortNames lists the prefixes of names and aliases, cut at each hyphen, as candidates for a
+// suggestion. For example, lose-store-leader gives "lose" and "lose-store". Faults with a target
+// other than "leader" or "node" give none.
 func (s Settings) shortNames() []string {
 	var short []string
 	for _, f := range Catalog(s) {

@@ -12,7 +12,8 @@ import (
 // systems.Shape, before the cluster is started. Each check returns nil, or an error that tells the
 // user what is missing. They are used as Fault.available.
 
-// nodesNeeded returns a check for at least n nodes that a run is allowed to break.
+// nodesNeeded returns a check that the cluster has at least n nodes, and that the run may break
+// them. It may not if the cluster is Foreign, which means that somebody else runs it.
 func nodesNeeded(n int) func(systems.Shape) error {
 	return func(s systems.Shape) error {
 		if s.Foreign {
@@ -25,19 +26,21 @@ func nodesNeeded(n int) func(systems.Shape) error {
 	}
 }
 
-// leaderNeeded returns a check that the cluster can report its leader, and passes the check also.
-func leaderNeeded(also func(systems.Shape) error) func(systems.Shape) error {
+// leaderNeeded returns a check that the cluster can report its leader, and that it passes
+// otherCheck.
+func leaderNeeded(otherCheck func(systems.Shape) error) func(systems.Shape) error {
 	return func(s systems.Shape) error {
 		if s.Leaderless {
 			return errors.New("the leader is not known; use the same fault for a node")
 		}
-		return also(s)
+		return otherCheck(s)
 	}
 }
 
 // linksNeeded returns a check for a minimum number of nodes whose network links can be cut.
 func linksNeeded(nodes int) func(systems.Shape) error {
 	return func(s systems.Shape) error {
+		// For a foreign cluster, nodesNeeded gives the reason.
 		if s.Links == systems.Unbreakable && !s.Foreign {
 			return errors.New("links cannot be cut in this deployment: " + cmp.Or(s.WhyUnbreakable,
 				"each node has one address for all its peers, and only Linux shows which of them connects; use --on docker, or faults that kill or pause"))
@@ -74,17 +77,19 @@ func dependenciesNeeded(s systems.Shape) error {
 // pushesNeeded checks that late-push is possible: a controller must push its decisions to other
 // nodes, over links that can delay a single message.
 func pushesNeeded(s systems.Shape) error {
+	// If the system has said why the links of its brokers cannot be broken, give that reason.
 	if s.WhyUnbreakable != "" && s.Roles.Brokers > 0 {
 		return linksNeeded(2)(s)
 	}
-	if s.Pushed < 2 && updatesNeeded(s) == nil {
+	// s.Pushed counts the nodes that can receive a push. One of them may be the controller itself,
+	// so there must be two. The other cases differ only in their advice.
+	switch {
+	case s.Pushed >= 2:
+		return nil
+	case updatesNeeded(s) == nil:
 		return errors.New("use --faults reorder-updates or --trouble reordered-push, which delay the updates to a broker here")
-	}
-	if s.Pushed < 2 && s.Roles.Brokers > 1 {
+	case s.Roles.Brokers > 1:
 		return errors.New("no node pushes changes to others over a link that can be delayed; with ZooKeeper, the brokers' links must not use TLS")
 	}
-	if s.Pushed < 2 {
-		return errors.New("no node pushes changes to others over a link that can be delayed")
-	}
-	return nil
+	return errors.New("no node pushes changes to others over a link that can be delayed")
 }

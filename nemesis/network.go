@@ -19,6 +19,10 @@ import (
 // The functions here only plan a fault. Each returns a Disruption, whose Begin breaks the links,
 // and whose End heals them. An aim holds the inputs for choosing nodes: the random source, the
 // leader, and any nodes that a script has named.
+//
+// aim.one picks one node from a list, and prefers a node that the script has named. onLinks builds
+// the Disruption that cuts or delays a list of links, and between lists the links between two
+// groups of nodes, in both directions.
 
 // networkActions returns the actions that cut nodes off. Each is combined with a target to make a
 // fault, such as isolate-leader.
@@ -34,10 +38,12 @@ func networkActions() []action {
 // nodes. The field takes returns the minimum and the maximum number of nodes that a script may
 // name.
 func networkFaults(s Settings) []Fault {
+	upToHalf := func(s systems.Shape) (int, int) { return 1, s.Nodes / 2 }
+	allButOne := func(s systems.Shape) (int, int) { return s.Nodes - 1, s.Nodes - 1 }
 	faults := []Fault{
 		{name: "cut-one-way", available: linksNeeded(2), plan: cutOneWay, takes: oneNode, action: action{checkAmount: checkDirection}},
-		{name: "halves", available: linksNeeded(2), plan: splitInHalves, takes: func(s systems.Shape) (int, int) { return 1, s.Nodes / 2 }, action: action{traits: histories.Cuts}},
-		{name: "bridge", available: linksNeeded(3), plan: splitWithBridge, takes: func(s systems.Shape) (int, int) { return s.Nodes - 1, s.Nodes - 1 }},
+		{name: "halves", available: linksNeeded(2), plan: splitInHalves, takes: upToHalf, action: action{traits: histories.Cuts}},
+		{name: "bridge", available: linksNeeded(3), plan: splitWithBridge, takes: allButOne},
 		{name: "slow-link", available: leaderNeeded(delaysNeeded), plan: slowLink, takes: oneNode, action: action{amount: s.Delay.String(), checkAmount: checkDelay}},
 		{name: "late-push", available: pushesNeeded, plan: latePush, takes: oneNode, action: action{amount: s.Hold.String(), checkAmount: checkDelay}},
 	}
@@ -85,14 +91,15 @@ func loseStore(c systems.Cluster, args actionArgs) Disruption {
 	return d.withStoreName(c, args, "")
 }
 
-// withStoreName rewrites the description to name the store, as in "cut off from etcd", followed by
-// rest. It does so only if the cluster gives its store a name, as an application's election does,
-// and no server of the store is itself a target.
-func (d Disruption) withStoreName(c systems.Cluster, args actionArgs, rest string) Disruption {
+// withStoreName rewrites the description to name the store, as in "n1 is cut off from etcd",
+// followed by suffix. It does so only if the cluster gives its store a name, and no server of the
+// store is itself a target. A store has a name if the nodes are instances of an application that
+// elect their leader through it.
+func (d Disruption) withStoreName(c systems.Cluster, args actionArgs, suffix string) Disruption {
 	hitsOnlyInstances := len(without(args.nodes, systems.NodesOf(c, systems.Store)...)) == len(args.nodes)
 	if name := systems.AbilitiesOf(c).StoreName; name != nil && name() != "" && hitsOnlyInstances {
 		d.cutFrom = name()
-		d.What = args.describeAs("cut off from " + d.cutFrom + rest)
+		d.What = args.describeAs("cut off from " + d.cutFrom + suffix)
 	}
 	return d
 }
@@ -108,7 +115,7 @@ func losePeers(c systems.Cluster, args actionArgs) Disruption {
 func cutOff(c systems.Cluster, args actionArgs, from []string, state string) Disruption {
 	var links []link
 	for _, node := range args.nodes {
-		from = without(from, node)
+		from = without(from, node) // stays removed, so that a link between two chosen nodes is listed once
 		links = append(links, between([]string{node}, from)...)
 	}
 	return onLinks(c, links, args.nodes, args.describeAs(state), systems.Links.Cut)
@@ -121,11 +128,11 @@ func cutOneWay(_ context.Context, c systems.Cluster, a aim) (Disruption, error) 
 	if len(chosen) == 0 {
 		return Disruption{}, errNoTarget
 	}
-	if a.amount == "" {
+	if a.amount == "" { // the amount of this fault is its direction
 		a.amount = directions[a.rng.IntN(2)]
 	}
 	node := chosen[0]
-	cutsIncoming := a.amount == directions[0]
+	cutsIncoming := a.amount == "in"
 	what := node + " is heard by no other node, but hears them"
 	if cutsIncoming {
 		what = node + " hears no other node, but is heard"
@@ -143,13 +150,16 @@ func cutOneWay(_ context.Context, c systems.Cluster, a aim) (Disruption, error) 
 	return d, nil
 }
 
-// splitInHalves splits the nodes of each role into a majority and a minority that cannot reach each
-// other. The store is on the majority's side. The history records the minority as the target.
+// splitInHalves splits the nodes into two sides that cannot reach each other. Unless a script names
+// it, the smaller side (the minority) gets up to half of the nodes of each role, such as
+// controllers and brokers. The store is on the other side. The history records the minority as the
+// target.
 func splitInHalves(_ context.Context, c systems.Cluster, a aim) (Disruption, error) {
 	nodes := shuffled(c.Nodes(), a.rng)
 	minority := a.nodes
 	if minority == nil {
-		minority = quota{size: func(n int) int { return n / 2 }}.chooseNodes(nodes, roleGroups(c))
+		atMostHalf := quota{size: func(n int) int { return n / 2 }}
+		minority = atMostHalf.chooseNodes(nodes, roleGroups(c))
 	}
 	if minority == nil { // each role has one node
 		minority = nodes[:len(nodes)/2]
@@ -192,21 +202,21 @@ func slowLink(ctx context.Context, c systems.Cluster, a aim) (Disruption, error)
 // node. After the leader has timed out waiting for the response, it sends the push again, followed
 // by its later decisions. The first copy arrives last.
 func latePush(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) {
-	can := systems.AbilitiesOf(c)
-	if can.Pushed == nil {
-		return Disruption{}, pushesNeeded(systems.Shape{})
+	abilities := systems.AbilitiesOf(c)
+	if abilities.Pushed == nil {
+		return Disruption{}, pushesNeeded(systems.Shape{}) // the error for a cluster without pushes
 	}
-	from, to, hold, err := a.chooseLinkFromLeader(ctx, can.Pushed())
+	from, to, hold, err := a.chooseLinkFromLeader(ctx, abilities.Pushed())
 	if err != nil {
 		return Disruption{}, err
 	}
 	return Disruption{
 		Targets: []string{to},
 		What:    fmt.Sprintf("the next push of %s to %s arrives %v late", from, to, hold),
-		Begin:   func(context.Context) error { return can.HoldPush(to, hold) },
-		End:     func(context.Context) error { return can.HoldPush(to, 0) },
+		Begin:   func(context.Context) error { return abilities.HoldPush(to, hold) },
+		End:     func(context.Context) error { return abilities.HoldPush(to, 0) }, // 0 cancels the hold
 		NoEffect: func() string {
-			if can.PushHeld != nil && !can.PushHeld(to) {
+			if abilities.PushHeld != nil && !abilities.PushHeld(to) {
 				return "no push was seen on the link"
 			}
 			return ""

@@ -12,6 +12,9 @@ import (
 // nodes depend on, such as Kafka's ZooKeeper. A target is the rule by which a fault chooses its
 // nodes, such as "leader" or "minority". This file adds targets that stay within one role, and
 // takes minorities and majorities within each role.
+//
+// A plain target is one without a role. In a target, takes says how many nodes a script may name,
+// and title is put before the name of the chosen node in a description.
 
 // roleTargets returns the targets that stay within one role. The name of the role alone means any
 // one of its nodes, as in kill-broker. The other targets put the role before a plain target, as in
@@ -21,7 +24,8 @@ func roleTargets() (all []target) {
 		for _, t := range slices.Concat(usualTargets, furtherTargets) {
 			// There is no broker-leader or broker-follower, since brokers lead keys and not each
 			// other.
-			if role != systems.Broker || !t.byRole() {
+			isLeaderOrFollower := t.byRole()
+			if role != systems.Broker || !isLeaderOrFollower {
 				all = append(all, t.withinRole(role))
 			}
 		}
@@ -38,7 +42,8 @@ func (t target) withinRole(role systems.NodeRole) target {
 	if plain.name != AtNode {
 		t.name += "-" + plain.name
 	}
-	if role == systems.Store && plain.byRole() {
+	isLeaderOrFollower := plain.byRole()
+	if role == systems.Store && isLeaderOrFollower {
 		t.title = "the store's " + plain.title
 		// A script cannot name these nodes. Names such as follower-1 do not cover the store, and
 		// its servers may have changed roles when the script is replayed.
@@ -119,18 +124,19 @@ func (q quota) chooseNodes(candidates []string, groups [][]string) (taken []stri
 		groups = append(slices.Clip(groups), all)
 	}
 	for _, node := range candidates {
-		var hasRoom, isFull bool
+		var someGroupHasRoom, someGroupIsFull bool
 		for _, group := range groups {
 			if !slices.Contains(group, node) {
 				continue
 			}
-			if len(group)-len(without(group, taken...)) < q.size(len(group)) {
-				hasRoom = true
+			takenFromGroup := len(group) - len(without(group, taken...))
+			if takenFromGroup < q.size(len(group)) {
+				someGroupHasRoom = true
 			} else {
-				isFull = true
+				someGroupIsFull = true
 			}
 		}
-		if hasRoom && (q.atLeast || !isFull) {
+		if someGroupHasRoom && (q.atLeast || !someGroupIsFull) {
 			taken = append(taken, node)
 		}
 	}
@@ -148,7 +154,9 @@ func (q quota) maxNodes(s systems.Shape) int {
 	return limit
 }
 
-// eligibleNodes returns the nodes that a script may name for the fault.
+// eligibleNodes returns the nodes that a script may name for the fault. Faults that change topics
+// need a broker. The target "node" also accepts the servers of the store, which systems.Breakable
+// includes.
 func (f Fault) eligibleNodes(c systems.Cluster) []string {
 	switch {
 	case f.role != "":
@@ -177,6 +185,7 @@ func (s Script) CheckCluster(c systems.Cluster) error {
 	if err := s.CheckNodes(all); err != nil {
 		return err
 	}
+	// Only the existence of nodes is checked here, so any node can stand in for the leader.
 	anyLeader := func(context.Context) (string, error) { return all[0], nil }
 	for _, step := range s {
 		if step.event != nil && isGroupWord(step.event.node) {
@@ -184,6 +193,7 @@ func (s Script) CheckCluster(c systems.Cluster) error {
 				return fmt.Errorf("%s: on %s: %w", step.position, step.event.node, err)
 			}
 		}
+		// A relative name such as follower-1 can be checked only when its fault begins.
 		named := slices.DeleteFunc(slices.Clone(step.nodes), func(word string) bool { return !slices.Contains(all, word) })
 		if err := step.fault.checkNamedNodes(c, named); err != nil {
 			return fmt.Errorf("%s: %s: %w", step.position, step.fault.name, err)

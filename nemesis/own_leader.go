@@ -6,14 +6,18 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// NewAtLeader is like New, for a system's own fault that is meant to depose the leader, such as a
-// command from the user's experiment file. Each time the fault is used, plan is called with the
-// current leader, and returns what to do to it. If an election is in progress, the fault waits for
-// its result first.
+// NewAtLeader returns a fault that is not built in, and is meant to depose the leader, such as a
+// command from the user's experiment file. Like a fault from New, it never overlaps with another
+// fault.
+//
+// Each time the fault is used, plan is called with the current leader. It returns a Disruption,
+// which says how to break that node and how to heal it. If an election is in progress, the fault
+// waits for its result first.
 func NewAtLeader(name string, plan func(c systems.Cluster, leader string) (Disruption, error)) Fault {
+	noFurtherCheck := func(systems.Shape) error { return nil }
 	return Fault{
 		name: name, action: action{family: Own, exclusive: true}, target: AtLeader, deposes: true,
-		available: leaderNeeded(func(systems.Shape) error { return nil }),
+		available: leaderNeeded(noFurtherCheck),
 		plan: func(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) {
 			leader, err := a.leader(ctx)
 			if err != nil {

@@ -7,6 +7,11 @@ import (
 	"time"
 )
 
+// This file schedules faults by the measured speed of the cluster. A Window is a fault with its
+// planned start and end. A rest is the pause between two faults. Succession (succession.go) holds
+// the measured failover times and End, the time by which the faults should be over. A fault
+// "deposes" if it hits a leader and is meant to cause a failover.
+
 // Pace injects faults as quickly as the cluster allows, and not at fixed times. It measures each
 // fault's failover time, which runs from the start of the fault until a new leader acknowledges a
 // write. From that it derives how long later faults last, and how long the cluster rests between
@@ -52,8 +57,8 @@ func pacedTimeAfterFailover(failover time.Duration) time.Duration {
 }
 
 // failoverTime returns the last measured failover time of a fault, or 0 if there is none. A fault
-// that is not aimed at the leader causes no failover, so it gets the longest time that the same
-// action took at any leader.
+// that deposes no leader has no failover of its own, so it gets the longest time of the faults that
+// have the same action and do depose one. For example, kill-node gets the time of kill-leader.
 func (s *Succession) failoverTime(f Fault) (longest time.Duration) {
 	if f.deposes {
 		return s.failoverTimes[f.name]
@@ -81,23 +86,26 @@ func (s *Succession) expectedLength(f Fault) time.Duration {
 }
 
 // pacedWindows yields the faults one at a time, each with its planned start and end. The caller
-// injects and heals a fault before it takes the next. After the first fault, any that would end
-// after Succession.End is skipped, and the sequence ends when none fits.
+// injects and heals a fault before it takes the next. The faults come in rounds, in which each is
+// used once. A fault that would end after Succession.End is skipped, unless it is the very first.
+// The sequence ends after a round in which no fault fitted, or after one round with Pace.Once.
 func (p *injector) pacedWindows(ctx context.Context) iter.Seq[Window] {
 	s := p.Succession
 	return func(yield func(Window) bool) {
-		start := p.Healthy
-		for first, needsAnotherRound := true, true; needsAnotherRound; {
+		start := p.Healthy // the cluster is left alone for this long before the first fault
+		isFirst := true
+		for needsAnotherRound := true; needsAnotherRound; {
 			needsAnotherRound = false
 			for _, i := range shuffleFaultOrder(s.Pace.Faults, p.Rand) {
+				// This is usually one fault. expire-standbys may need another before it.
 				for _, f := range s.withLeaseProbe(s.Pace.Faults[i]) {
-					if !first && start+s.expectedLength(f) > s.End {
+					if !isFirst && start+s.expectedLength(f) > s.End {
 						continue
 					}
 					if !yield(Window{f, start, start + s.expectedLength(f)}) || !p.restAfterFault(ctx, f) {
 						return
 					}
-					first = false
+					isFirst = false
 					needsAnotherRound = !s.Pace.Once
 					start = time.Since(p.start)
 				}
@@ -106,9 +114,10 @@ func (p *injector) pacedWindows(ctx context.Context) iter.Seq[Window] {
 	}
 }
 
-// restAfterFault leaves the cluster alone after a fault, and reports whether the run goes on. A
-// node that returns may cause another election, so the pause is extended, up to Pace.Rest, until
-// one leader has been steady for its whole length.
+// restAfterFault leaves the cluster alone after a fault, and reports whether the run goes on. The
+// rest takes 1 to 1.5 failover times, within limits, or Pace.Rest if that time is unknown or
+// FixedRest is set. A node that returns may cause another election. So the rest is extended, up to
+// Pace.Rest, until one leader has acknowledged writes for as long as the rest was planned to take.
 func (p *injector) restAfterFault(ctx context.Context, after Fault) bool {
 	s := p.Succession
 	healed := time.Now()
@@ -116,9 +125,11 @@ func (p *injector) restAfterFault(ctx context.Context, after Fault) bool {
 	if failover := s.failoverTime(after); failover > 0 && !s.Pace.FixedRest {
 		// The random part keeps faults from meeting the cluster's timers in the same phase each
 		// time.
-		rest = min(p.Healthy, max(failover, minRest)+time.Duration(p.Rand.Int64N(int64(failover/2)+1)))
+		jitter := time.Duration(p.Rand.Int64N(int64(failover/2) + 1))
+		rest = min(p.Healthy, max(failover, minRest)+jitter)
 	}
-	for time.Since(healed) < rest || (s.Pace.Steady() < rest && time.Since(healed) < s.Pace.Rest) {
+	needsExtension := func() bool { return s.Pace.Steady() < rest && time.Since(healed) < s.Pace.Rest }
+	for time.Since(healed) < rest || needsExtension() {
 		if !sleepUntil(ctx, time.Now().Add(failoverPollInterval)) {
 			return false
 		}
@@ -134,18 +145,20 @@ func (p *injector) restAfterFault(ctx context.Context, after Fault) bool {
 //   - Shortly before that, while the followers' acknowledgements are on their way to the leader.
 //     This is more likely for a network partition, which holds them back until it heals.
 func (p *Pace) alignWithWrite(ctx context.Context, f Fault, rng *rand.Rand) {
+	// A leader that is cut off resigns at its next check for a majority. Beginning just after a
+	// check therefore leaves it in its role for the longest time. A stopped leader checks nothing.
 	if p.AwaitTick != nil && !f.action.stopsNodes {
 		p.AwaitTick(ctx)
 	}
 	ctx, cancel := context.WithTimeout(ctx, writeWaitTimeout)
 	defer cancel()
-	part := 1.0
+	part := untilAcknowledged
 	chanceOfPendingWrite := 0.75
 	if f.action.stopsNodes {
 		chanceOfPendingWrite = 1 - chanceOfPendingWrite
 	}
 	if rng.Float64() < chanceOfPendingWrite {
-		part = 0.5 + 0.4*rng.Float64()
+		part = 0.5 + 0.4*rng.Float64() // after 50 to 90 % of the usual time of a write
 	}
 	p.AwaitWrite(ctx, part)
 }

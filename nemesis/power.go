@@ -73,38 +73,52 @@ func awaitTear(ctx context.Context, m systems.Machine) (release func(), err erro
 // completes its description. All disks are stopped before the first node is killed, so that no node
 // can sync in reaction to the death of another.
 func losePower(c systems.Cluster, args actionArgs, how systems.PowerCut, effect string) Disruption {
-	d := killNodes(c, args)
+	d := killNodes(c, args) // its End, which restarts the nodes, is kept
 	killAll := d.Begin
 	losses := make([]histories.DiskLoss, len(args.nodes))
 	d.What = args.describeAs("without power, " + effect)
 	d.Begin = func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), healTimeout)
 		defer cancel()
-		off, err := breakDisks(c, args.nodes, systems.DiskFault{Off: true})
-		defer off.heal()
+		stoppedDisks, err := breakDisks(c, args.nodes, systems.DiskFault{Off: true})
+		defer stoppedDisks.heal()
 		if err := errors.Join(err, killAll(ctx)); err != nil {
 			return err
 		}
 		return forEachMachine(c, args.nodes, func(i int, m systems.Machine) (err error) {
-			switch lose := systems.MachineAbilitiesOf(m).LosePower; {
-			case lose != nil:
-				losses[i], err = lose(ctx, how)
-				return err
-			case how != systems.PowerCut{}:
-				return errOnlyPlainPowerLoss
-			}
-			return m.DropUnsynced(ctx)
+			losses[i], err = dropUnsyncedData(ctx, m, how)
+			return err
 		})
 	}
+	// losses has an empty entry for each node whose disk did not report what it lost.
 	d.losses = func() []histories.DiskLoss {
 		return slices.DeleteFunc(slices.Clone(losses), func(l histories.DiskLoss) bool { return l.Node == "" })
 	}
 	d.NoEffect = func() string {
-		used := func(node string) bool { m := systems.MachineOf(c, node); return m != nil && m.DiskUsed() }
-		if slices.ContainsFunc(c.Nodes(), used) || slices.ContainsFunc(losses, func(l histories.DiskLoss) bool { return l.Reverted.Files+l.Dropped.Files > 0 }) {
+		// A power loss that drops nothing is still a valid test, since the servers may have synced
+		// everything. It tests nothing only if no node uses its simulated disk at all.
+		usesDisk := func(node string) bool {
+			m := systems.MachineOf(c, node)
+			return m != nil && m.DiskUsed()
+		}
+		hasLostFiles := func(l histories.DiskLoss) bool { return l.Reverted.Files+l.Dropped.Files > 0 }
+		if slices.ContainsFunc(c.Nodes(), usesDisk) || slices.ContainsFunc(losses, hasLostFiles) {
 			return ""
 		}
 		return "no node has written to its folder while it served, so nothing could be dropped, and this was only a kill"
 	}
 	return d
+}
+
+// dropUnsyncedData removes from the disk of a killed node what the node has not synced, and returns
+// what was lost. Some disks can only drop everything: they support no option in how, and report no
+// losses.
+func dropUnsyncedData(ctx context.Context, m systems.Machine, how systems.PowerCut) (histories.DiskLoss, error) {
+	if lose := systems.MachineAbilitiesOf(m).LosePower; lose != nil {
+		return lose(ctx, how)
+	}
+	if how != (systems.PowerCut{}) {
+		return histories.DiskLoss{}, errOnlyPlainPowerLoss
+	}
+	return histories.DiskLoss{}, m.DropUnsynced(ctx)
 }

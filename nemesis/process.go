@@ -31,6 +31,7 @@ func killNodes(c systems.Cluster, args actionArgs) Disruption {
 		End:      func(ctx context.Context) error { return restartNodes(ctx, c, args.nodes) },
 		restarts: func() []string { return args.nodes },
 	}
+	// A pod may take longer to come back, and may lose its data when it is killed.
 	return d.adjustForKubernetes(c, func(comeback systems.Comeback) bool { return comeback.KillWipes })
 }
 
@@ -95,6 +96,8 @@ func restartNodes(ctx context.Context, c systems.Cluster, nodes []string) error 
 		if err != nil {
 			mu.Lock()
 			defer mu.Unlock()
+			// Died returns an error once a node has exited by itself. The others may then never get
+			// a quorum, so stop waiting for them.
 			if r, ok := c.(interface{ Died() error }); ok && r.Died() != nil {
 				failed.Exited = true
 				giveUp()

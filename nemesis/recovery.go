@@ -10,37 +10,39 @@ import (
 // accepts writes again after the faults before that line have healed. The receiver, injector, runs
 // the faults of one Nemesis.Run.
 
-// ErrNotRecovered is reported for such a line if the cluster does not recover. The script ends
+// ErrNotRecovered is reported for an "await recovery" line if the cluster does not recover. The script ends
 // there.
 var ErrNotRecovered = errors.New("no write succeeded after the faults had ended")
 
 // awaitRecovery reports whether a write is acknowledged after the faults so far have healed. The
 // limit counts from the moment at which the last of them has healed, since a restart may take long.
-// A fault that an event triggers during the wait starts the wait over.
+// If another fault begins during the wait, which an event can cause, the wait starts over.
 //
-// If the limit passes, it tries a write at every node, and then lets Nemesis.Overdue extend the
-// wait.
+// When the limit has passed, the cluster gets two more chances. Nemesis.WriteAtEveryNode tries the
+// nodes that the clients may have missed, and Nemesis.Overdue may ask to wait once more.
+//
+// The result is also true if writes cannot be observed, or if the run ends first.
 func (p *injector) awaitRecovery(ctx context.Context, limit time.Duration) bool {
 	if p.Writes == nil {
 		return true
 	}
 	for ctx.Err() == nil {
-		before, healing := p.faultActivity()
-		if healing != nil {
+		begunBefore, healed := p.faultActivity()
+		if healed != nil {
 			select {
-			case <-healing:
+			case <-healed:
 			case <-ctx.Done():
 			}
 			continue
 		}
 		limited, cancel := context.WithTimeout(ctx, limit)
-		p.Writes.AwaitWrite(limited, 1)
+		p.Writes.AwaitWrite(limited, untilAcknowledged)
 		written := limited.Err() == nil
 		cancel()
 		if !written && p.WriteAtEveryNode != nil {
 			written = p.WriteAtEveryNode(ctx)
 		}
-		if after, _ := p.faultActivity(); after != before || ctx.Err() != nil {
+		if begunAfter, _ := p.faultActivity(); begunAfter != begunBefore || ctx.Err() != nil {
 			continue
 		}
 		if written || p.Overdue == nil || !p.Overdue() {
@@ -50,15 +52,17 @@ func (p *injector) awaitRecovery(ctx context.Context, limit time.Duration) bool 
 	return true // the run has ended, which says nothing about the cluster
 }
 
-// faultActivity returns how many faults have begun so far. If some fault will heal without a
-// further line of the script, it also returns a channel that is closed once that has happened. Such
-// a fault is either being healed already, or was triggered by an event and has a length. Otherwise
-// the channel is nil.
+// faultActivity returns how many faults have begun so far, and a channel that is closed when one of
+// the unhealed faults has healed. It considers only faults that heal by themselves, since the
+// script stands still during the wait, and cannot end any. The channel is nil if there is no such
+// fault.
 func (p *injector) faultActivity() (begun int, healed <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, f := range p.unhealed {
-		if !f.endedAt.IsZero() || (f.step.event != nil && f.step.length > 0) {
+		isHealing := !f.endedAt.IsZero()
+		hasOwnTimer := f.step.event != nil && f.step.length > 0 // an event has triggered it
+		if isHealing || hasOwnTimer {
 			return p.begunCount, f.healed
 		}
 	}

@@ -15,9 +15,15 @@ import (
 // follower-1", so that it does the same whichever node was elected. This file translates between
 // such relative names and real nodes. It also resolves the node in an event clause, such as "on
 // leader fsync".
+//
+// The rank of a node is its position in that scheme: 0 for the leader, and N for follower-N. Real
+// names are the names in systems.Breakable, which lists every server that a fault can hit. They
+// take precedence over relative names and groups.
 
 // The relative names are "leader", and "follower-1", "follower-2" and so on for the other nodes, in
-// the order of Cluster.Nodes. If the cluster's leader is a broker, the brokers are numbered first.
+// the order of Cluster.Nodes. For example, if n2 leads n1, n2 and n3, then follower-1 is n1, and
+// follower-2 is n3. If the cluster's leader is one of its brokers, the other brokers are numbered
+// before the remaining nodes.
 const (
 	leaderWord     = "leader"
 	followerPrefix = "follower-"
@@ -63,7 +69,9 @@ func resolveWatchedNodes(ctx context.Context, c systems.Cluster, word string, le
 		return c.Nodes(), nil
 	case word == string(AtFollower):
 		leaderName, err := leader(ctx)
-		return without(leaderAndFollowers(c), leaderName), cmp.Or(err, nodesNeeded(2)(systems.Shape{Nodes: len(leaderAndFollowers(c))}))
+		nodes := leaderAndFollowers(c)
+		errNoFollower := nodesNeeded(2)(systems.Shape{Nodes: len(nodes)})
+		return without(nodes, leaderName), cmp.Or(err, errNoFollower)
 	}
 	role := systems.NodeRole(word)
 	return systems.NodesOf(c, role), roleNeeded(systems.ShapeOf(c), role, 1)
@@ -96,6 +104,16 @@ func resolveNodes(ctx context.Context, c systems.Cluster, words []string, leader
 		}
 	}
 	return nodes, nil
+}
+
+// resolveNamedNodes returns the nodes that a step names. It fails if the step's fault cannot hit
+// these nodes, or not that many.
+func (s Step) resolveNamedNodes(ctx context.Context, c systems.Cluster, leader func(context.Context) (string, error)) ([]string, error) {
+	nodes, err := resolveNodes(ctx, c, s.nodes, leader)
+	if err != nil {
+		return nil, err
+	}
+	return nodes, cmp.Or(s.fault.checkCount(len(nodes), systems.ShapeOf(c)), s.fault.checkNamedNodes(c, nodes))
 }
 
 // relativeNames is the inverse of resolveNodes, for saving a fault as a line of a script. all has

@@ -83,7 +83,7 @@ func planRollingRestart(ctx context.Context, c systems.Cluster, a aim) (Disrupti
 		What:    actionArgs{nodes: nodes, subject: english.List(nodes)}.describeAs("shut down with SIGTERM and restarted, one after another"),
 		Begin:   func(context.Context) error { return errors.New("only a Nemesis can carry out a rolling restart") },
 		End:     func(context.Context) error { return nil },
-		rolls:   true,
+		rolls:   true, // marks it for the injector
 	}, nil
 }
 
@@ -105,8 +105,12 @@ func restartOrder(c systems.Cluster, leader string) []string {
 	return nodes
 }
 
-// runRollingRestart restarts all targets of whole in order. injectFault calls it in place of Begin,
-// so the script's clock stands still meanwhile, and no other fault begins.
+// runRollingRestart restarts the nodes in order. whole is the rolling restart as one fault, with
+// all nodes as its targets. It stops early if a node does not catch up, since restarting the next
+// one could then make data unavailable.
+//
+// injectFault calls it in place of Begin, so the script's clock stands still meanwhile, and no
+// other fault begins.
 func (p *injector) runRollingRestart(ctx context.Context, whole *activeFault) {
 	result := RollingRestartResult{Nodes: len(whole.Targets)}
 	// An earlier fault may have left a node behind.
@@ -117,13 +121,14 @@ func (p *injector) runRollingRestart(ctx context.Context, whole *activeFault) {
 		}
 		restart := p.nodeRestartFault(whole, i)
 		p.injectFault(ctx, restart)
-		p.endFault(ctx, restart)()
+		heal := p.endFault(ctx, restart)
+		heal() // starts the node again
 		if restart.failedToBegin || restart.failedToHeal {
 			whole.failedToBegin = true // the restart's own error is already recorded
 			return
 		}
 		sleepUntil(ctx, time.Now().Add(restBetweenNodes))
-		if p.AwaitVictims != nil {
+		if p.AwaitVictims != nil { // the caller's own wait for the node to come back
 			p.AwaitVictims(ctx, restart.record)
 		}
 		result.NotInSync = p.awaitInSync(ctx, []string{node})
@@ -192,5 +197,5 @@ func (p *injector) awaitFirstWrite(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, firstWriteTimeout)
 	defer cancel()
-	p.Writes.AwaitWrite(ctx, 1)
+	p.Writes.AwaitWrite(ctx, untilAcknowledged)
 }

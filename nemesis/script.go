@@ -31,7 +31,7 @@ type Step struct {
 	event *eventCondition
 	// awaits is set in place of fault on an "await" line. length is then the time limit.
 	awaits State
-	// "file:line", for messages
+	// position is "file:line", for messages. line orders steps that have the same time.
 	position string
 	line     int
 	// description says what the fault did, if the step was saved from a run.
@@ -123,7 +123,9 @@ func (s Script) CheckNodes(nodes []string) error {
 			words = append(slices.Clip(words), step.event.node)
 		}
 		for _, word := range words {
-			if rank, ok := parseRank(word); !slices.Contains(nodes, word) && (!ok || rank >= len(nodes)) {
+			rank, isRelative := parseRank(word) // 0 for leader, and N for follower-N
+			exists := slices.Contains(nodes, word) || (isRelative && rank < len(nodes))
+			if !exists {
 				expected := "expected " + strings.Join(nodes, ", ") + ", leader or follower-N"
 				return fmt.Errorf("%s: no node %q: %s", step.position, word, suggest.Or(word, []string{"leader"}, expected))
 			}
@@ -132,15 +134,24 @@ func (s Script) CheckNodes(nodes []string) error {
 	return nil
 }
 
-// checkOverlaps returns an error if a fault that must not overlap with others does. It can check
-// only steps with a fixed time. The script must be sorted.
+// isTimedFault reports whether the step is a fault that begins at its time, and so neither waits
+// for an event nor is an "await" line.
+func (s Step) isTimedFault() bool { return s.event == nil && s.awaits == "" }
+
+// checkOverlaps returns an error if two faults overlap although one of them is exclusive, which
+// means that it must be the only fault in force. It cannot check faults that wait for an event. The
+// script must be sorted.
 func (s Script) checkOverlaps() error {
 	for i, first := range s {
+		if !first.isTimedFault() {
+			continue
+		}
 		for _, next := range s[i+1:] {
-			if first.event != nil || first.awaits != "" || (first.length > 0 && next.at >= first.at+first.length) {
+			hasFirstEnded := first.length > 0 && next.at >= first.at+first.length
+			if hasFirstEnded {
 				break
 			}
-			if next.event == nil && next.awaits == "" && (first.fault.action.exclusive || next.fault.action.exclusive) {
+			if next.isTimedFault() && (first.fault.action.exclusive || next.fault.action.exclusive) {
 				return fmt.Errorf("%s: %s cannot begin while %s is in force", next.position, next.fault.name, first.fault.name)
 			}
 		}
@@ -148,10 +159,10 @@ func (s Script) checkOverlaps() error {
 	return nil
 }
 
-// Overlapping converts windows, which are faults that follow one another, into a script in which
-// faults overlap. To each window it adds more faults, chosen at random from faults. These begin in
-// the first half of the window, and end in the second.
-func Overlapping(windows []Window, faults []Fault, more int, shape systems.Shape, rng *rand.Rand) (s Script, err error) {
+// Overlapping converts windows into a script in which faults overlap. A Window is a fault with a
+// start and an end, and windows follow one another. To each window it adds extraPerWindow faults,
+// chosen at random from faults. These begin in the first half of the window, and end in the second.
+func Overlapping(windows []Window, faults []Fault, extraPerWindow int, shape systems.Shape, rng *rand.Rand) (s Script, err error) {
 	for _, f := range faults {
 		if f.action.exclusive || shape.OneFault {
 			return nil, fmt.Errorf("%s cannot overlap with other faults", f.name)
@@ -160,7 +171,7 @@ func Overlapping(windows []Window, faults []Fault, more int, shape systems.Shape
 	for _, w := range windows {
 		s = append(s, w.toStep())
 		randomUpToHalf := func() time.Duration { return time.Duration(rng.Int64N(int64(w.End-w.Start+1) / 2)) }
-		for range more {
+		for range extraPerWindow {
 			s = append(s, Window{faults[rng.IntN(len(faults))], w.Start + randomUpToHalf(), w.End - randomUpToHalf()}.toStep())
 		}
 	}

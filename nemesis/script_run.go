@@ -26,11 +26,12 @@ type stepBoundary struct {
 // boundaries returns the starts of all steps, and the ends of the faults that have a fixed time, in
 // order. If one fault ends when a later one starts, the end comes first.
 func (s Script) boundaries() (all []stepBoundary) {
-	// The steps are sorted by start, so the stable sort below keeps such an end first.
+	// The steps are sorted by start, so the end of a fault is appended before the start of any
+	// later step. The stable sort keeps that order for equal times.
 	for i, step := range s {
-		all = append(all, stepBoundary{step.at, i, false})
-		if step.event == nil && step.awaits == "" && step.length > 0 {
-			all = append(all, stepBoundary{step.at + step.length, i, true})
+		all = append(all, stepBoundary{at: step.at, step: i})
+		if step.isTimedFault() && step.length > 0 {
+			all = append(all, stepBoundary{at: step.at + step.length, step: i, isEnd: true})
 		}
 	}
 	slices.SortStableFunc(all, func(a, b stepBoundary) int { return cmp.Compare(a.at, b.at) })
@@ -39,54 +40,65 @@ func (s Script) boundaries() (all []stepBoundary) {
 
 // runScript runs the script, and returns when all its faults have healed. It keeps the order of the
 // boundaries on a machine of any speed: if one fault begins late, everything after it is delayed by
-// as much. origin is the real time of the script's time 0, and moves with each delay.
+// as much.
+//
+// If ctx is done early, it still visits the remaining boundaries without waiting, to heal the
+// faults in force and to report the lines that were missed.
 func (p *injector) runScript(ctx context.Context) {
 	var (
-		wait    sync.WaitGroup
-		origin  = p.start
-		inForce = map[int]*activeFault{}
+		background sync.WaitGroup           // healing, and steps that wait for events
+		origin     = p.start                // the real time of the script's time 0
+		inForce    = map[int]*activeFault{} // by the index of the step
 	)
+	// resumeClockAt delays the rest of the script, so that its clock now shows the time at.
+	resumeClockAt := func(at time.Duration) { origin = time.Now().Add(-at) }
 	eventsCtx, stopAwaitingEvents := context.WithCancel(context.Background())
 	defer stopAwaitingEvents()
 	boundaries := p.Script.boundaries()
 	for i, boundary := range boundaries {
-		step, due := p.Script[boundary.step], sleepUntil(ctx, origin.Add(boundary.at))
+		step := p.Script[boundary.step]
+		isRunning := sleepUntil(ctx, origin.Add(boundary.at)) // false if the run has ended first
 		switch {
 		case boundary.isEnd:
-			if f := inForce[boundary.step]; f != nil {
-				delete(inForce, boundary.step)
-				if !due && !f.rolls { // a rolling restart reports its own progress
-					p.reportMissedStep(step, errors.New("the run ended while it was in force"))
-				}
-				// Ending this fault also kills the leader, which must happen before the next line.
-				if step.fault.action.expiresLeases {
-					p.endFault(ctx, f)()
-					origin = time.Now().Add(-boundary.at)
-				} else {
-					wait.Go(p.endFault(ctx, f))
-				}
+			f := inForce[boundary.step]
+			if f == nil { // it never began
+				continue
+			}
+			delete(inForce, boundary.step)
+			if !isRunning && !f.rolls { // a rolling restart reports its own progress
+				p.reportMissedStep(step, errors.New("the run ended while it was in force"))
+			}
+			heal := p.endFault(ctx, f)
+			if step.fault.action.expiresLeases {
+				// Healing the fault expire-standbys also kills the leader, which must happen before
+				// the next line.
+				heal()
+				resumeClockAt(boundary.at)
+			} else {
+				background.Go(heal)
 			}
 		case step.awaits != "":
-			if due {
+			if isRunning {
 				p.awaitState(ctx, step)
-				origin = time.Now().Add(-boundary.at)
+				resumeClockAt(boundary.at)
 			}
 		case step.event != nil:
-			wait.Go(func() { p.runTriggeredStep(ctx, eventsCtx, step) })
+			background.Go(func() { p.runTriggeredStep(ctx, eventsCtx, step) })
 		default:
-			for p.mustWaitForHealing(step) && sleepUntil(ctx, time.Now().Add(leaderPoll)) {
-			}
+			p.awaitEarlierHealing(ctx, step)
 			f, err := p.beginStep(ctx, step, "")
-			origin = time.Now().Add(-boundary.at)
+			resumeClockAt(boundary.at)
 			if err != nil {
 				p.reportMissedStep(step, err)
 			} else {
 				inForce[boundary.step] = f
 			}
 		}
-		// Once the cluster has recovered and no fault is in force, the caller may end the script
-		// early.
-		if due && step.awaits == Recovered && len(inForce) == 0 && p.Enough != nil && (i+1 == len(boundaries) || p.Enough()) {
+		// A caller that sets Nemesis.Enough may end the script after any "await recovery" line at
+		// which no fault is in force. If that is the last line, the script ends without asking it.
+		mayEndHere := isRunning && step.awaits == Recovered && len(inForce) == 0 && p.Enough != nil
+		isLast := i+1 == len(boundaries)
+		if mayEndHere && (isLast || p.Enough()) {
 			stopAwaitingEvents()
 			break
 		}
@@ -94,9 +106,9 @@ func (p *injector) runScript(ctx context.Context) {
 	// Faults without a length last until the end of the run.
 	for _, f := range inForce {
 		<-ctx.Done()
-		wait.Go(p.endFault(ctx, f))
+		background.Go(p.endFault(ctx, f))
 	}
-	wait.Wait()
+	background.Wait()
 }
 
 // runTriggeredStep runs a step that waits for an event. It is called in its own goroutine, so it
@@ -107,7 +119,8 @@ func (p *injector) runTriggeredStep(ctx, eventsCtx context.Context, step Step) {
 	defer cancel()
 	defer context.AfterFunc(eventsCtx, cancel)()
 	node, release, err := p.awaitEvent(waiting, step.event)
-	if err != nil && waiting.Err() != nil && ctx.Err() == nil {
+	hasStoppedWaiting := waiting.Err() != nil && ctx.Err() == nil // while the run goes on
+	if err != nil && hasStoppedWaiting {
 		return
 	}
 	var f *activeFault
@@ -116,6 +129,7 @@ func (p *injector) runTriggeredStep(ctx, eventsCtx context.Context, step Step) {
 	} else if ctx.Err() != nil {
 		err = errors.New("its event did not occur")
 	}
+	// An event such as fsync keeps its node blocked, so that the fault hits at exactly that point.
 	if release != nil {
 		release()
 	}
@@ -124,12 +138,26 @@ func (p *injector) runTriggeredStep(ctx, eventsCtx context.Context, step Step) {
 		return
 	}
 	sleepUntil(ctx, time.Now().Add(cmp.Or(step.length, maxScriptTime)))
-	p.endFault(ctx, f)()
+	heal := p.endFault(ctx, f)
+	heal()
+}
+
+// awaitEarlierHealing delays a step for as long as mustWaitForHealing says, or until ctx is done.
+func (p *injector) awaitEarlierHealing(ctx context.Context, step Step) {
+	for p.mustWaitForHealing(step) {
+		if !sleepUntil(ctx, time.Now().Add(leaderPoll)) {
+			return
+		}
+	}
 }
 
 // mustWaitForHealing reports whether a step has to wait for an earlier fault that is still being
-// healed, such as a node that is restarting. It does not wait for a node that the faults in force
-// may keep from serving, because they have hit that node too, or at least half of the cluster.
+// healed, as when a node is restarting. It always has to if one of the two faults is exclusive,
+// which means that it must not overlap with others.
+//
+// Otherwise it waits only if the healing can finish. A fault that is still in force may prevent
+// that, and the script cannot end that fault while it waits. For example, a restarted node does not
+// serve while it is cut off, or while the cluster has no majority.
 func (p *injector) mustWaitForHealing(step Step) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -147,10 +175,14 @@ func (p *injector) mustWaitForHealing(step Step) bool {
 			broken[node] = true
 		}
 	}
-	return 2*len(broken) < len(p.Cluster.Nodes()) && slices.ContainsFunc(healing, func(node string) bool { return !broken[node] })
+	isMajorityIntact := 2*len(broken) < len(p.Cluster.Nodes())
+	canHeal := func(node string) bool { return !broken[node] }
+	return isMajorityIntact && slices.ContainsFunc(healing, canHeal)
 }
 
-// reportMissedStep tells the caller that a line of the script was not run as written.
+// reportMissedStep tells the caller that a line of the script was not run as written: as text
+// through Nemesis.Missed, and as values through Nemesis.Skipped. It does not report a step without
+// a position, which was generated and is no line of a file.
 func (p *injector) reportMissedStep(step Step, why error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -27,8 +27,8 @@ const withinWord = "within"
 // overflowing.
 const maxScriptTime = 10000 * time.Hour
 
-// commentPattern matches a comment. Within a line, "#" before a digit is a count, as in "#2", and
-// starts none.
+// commentPattern matches a comment. After other words, a "#" that is followed by a digit does not
+// start a comment. It is a count, as in "on * election #2".
 var commentPattern = regexp.MustCompile(`^\s*#.*|\s#(\D.*|$)`)
 
 // ParseScript reads a script. Errors begin with name and the line number. Each line has one of two
@@ -103,9 +103,9 @@ func (w *lineWords) parseTimeClause(minimum time.Duration) (time.Duration, error
 	return d, nil
 }
 
-// parseStep parses one line. basic is All(s). It is searched first, and extendedFaults second,
-// since building the whole Catalog would take longer than parsing the line. If s.Shape describes
-// the cluster, a fault that is impossible there is an error.
+// parseStep parses one line. It looks the fault up in the short list basic, which is All(s), and
+// then in extendedFaults, since joining the two would take longer than parsing the line. If s.Shape
+// describes the cluster, a fault that is impossible there is an error.
 func (s Settings) parseStep(w lineWords, basic []Fault) (step Step, err error) {
 	if w.peek() != "at" {
 		return step, fmt.Errorf("expected a line such as \"at 3s for 5s kill-leader\", found %.40q", w.peek())
@@ -132,25 +132,11 @@ func (s Settings) parseStep(w lineWords, basic []Fault) (step Step, err error) {
 	if fault.Rolls() && step.length == 0 {
 		step.length = time.Millisecond
 	}
-	if check := step.fault.action.checkAmount; check != nil && len(w) > 0 {
-		if err := check(w.peek()); err == nil {
-			step.amount = w.next()
-		} else if strings.ContainsAny(w.peek()[:1], "+-.0123456789") && step.fault.target != AtKeyLeader {
-			return step, fmt.Errorf("%s %.40s: %w", name, w.peek(), err)
-		}
+	if err := step.parseAmount(&w, name); err != nil {
+		return step, err
 	}
-	for len(w) > 0 && w.peek() != "on" {
-		if w.peek() == "for" {
-			return step, errors.New(`expected "for" before the fault, as in "at 3s for 5s kill-leader"`)
-		}
-		step.nodes = append(step.nodes, w.next())
-	}
-	if step.fault.target == AtKeyLeader && len(step.nodes) > 0 {
-		if len(step.nodes) > 1 {
-			return step, fmt.Errorf("%s: expected at most one key after it, found %.40q", name, strings.Join(step.nodes, " "))
-		}
-		step.fault.key = step.nodes[0]
-		step.nodes = nil
+	if err := step.parseNodesOrKey(&w, name); err != nil {
+		return step, err
 	}
 	if w.next() == "on" {
 		if step.event, err = s.parseEventClause(w); err != nil {
@@ -158,6 +144,7 @@ func (s Settings) parseStep(w lineWords, basic []Fault) (step Step, err error) {
 		}
 	}
 	if s.Shape != nil {
+		// In a cluster that allows only one fault at a time, no fault may overlap with another.
 		step.fault.action.exclusive = step.fault.action.exclusive || s.Shape.OneFault
 		if err := step.checkShape(*s.Shape); err != nil {
 			return step, fmt.Errorf("%s: %w", name, err)
@@ -166,13 +153,56 @@ func (s Settings) parseStep(w lineWords, basic []Fault) (step Step, err error) {
 	return step, nil
 }
 
+// parseAmount consumes the next word if it is a valid amount for the step's fault, such as "200ms".
+// The amount is optional, so any other word is left to be parsed as a node or a key. name is the
+// fault's name as written, for errors.
+func (s *Step) parseAmount(w *lineWords, name string) error {
+	checkAmount := s.fault.action.checkAmount
+	if checkAmount == nil || len(*w) == 0 {
+		return nil
+	}
+	err := checkAmount(w.peek())
+	if err == nil {
+		s.amount = w.next()
+		return nil
+	}
+	// A word that begins like a number was meant as an amount, unless it may be a key.
+	looksLikeNumber := strings.ContainsAny(w.peek()[:1], "+-.0123456789")
+	if looksLikeNumber && s.fault.target != AtKeyLeader {
+		return fmt.Errorf("%s %.40s: %w", name, w.peek(), err)
+	}
+	return nil
+}
+
+// parseNodesOrKey consumes the words up to "on", or to the end of the line. They name the nodes
+// that the fault hits or, for a fault at the leader of a key, that key.
+func (s *Step) parseNodesOrKey(w *lineWords, name string) error {
+	var words []string
+	for len(*w) > 0 && w.peek() != "on" {
+		if w.peek() == "for" {
+			return errors.New(`expected "for" before the fault, as in "at 3s for 5s kill-leader"`)
+		}
+		words = append(words, w.next())
+	}
+	switch {
+	case s.fault.target != AtKeyLeader:
+		s.nodes = words
+	case len(words) == 1:
+		s.fault.key = words[0]
+	case len(words) > 1:
+		return fmt.Errorf("%s: expected at most one key after it, found %.40q", name, strings.Join(words, " "))
+	}
+	return nil
+}
+
 // checkShape returns an error if the step is not possible in a cluster of this shape.
 func (s Step) checkShape(shape systems.Shape) error {
 	if err := s.fault.Available(shape); err != nil {
 		return err
 	}
 	for i, word := range s.nodes {
-		switch rank, isRelative := parseRank(word); {
+		rank, isRelative := parseRank(word) // 0 for leader, and N for follower-N
+		switch {
 		case slices.Contains(s.nodes[:i], word):
 			return fmt.Errorf("%.40s is named twice", word)
 		case isRelative && shape.Leaderless:
@@ -184,9 +214,10 @@ func (s Step) checkShape(shape systems.Shape) error {
 	return s.fault.checkCount(len(s.nodes), shape)
 }
 
-// parseEventClause parses the words after "on".
+// parseEventClause parses the words after "on": NODE EVENT [KEY] [#N] [within TIME].
 func (s Settings) parseEventClause(w lineWords) (_ *eventCondition, err error) {
 	on := &eventCondition{node: w.next(), kind: w.next(), key: wildcard, nth: 1}
+	// Take "within TIME" off the end first, so that it is not mistaken for the key.
 	if n := len(w) - 2; n >= 0 && w[n] == withinWord {
 		limit := w[n:]
 		if on.timeout, err = limit.parseTimeClause(time.Millisecond); err != nil {
@@ -210,8 +241,14 @@ func (s Settings) parseEventClause(w lineWords) (_ *eventCondition, err error) {
 	return on, nil
 }
 
-// resolveEvent checks that the event can be observed in this cluster, and fills in how: by a
-// trigger of the cluster, or by a pattern for log lines. An election needs neither.
+// resolveEvent checks that the event can be observed in this cluster, and fills in how. There are
+// four kinds of event:
+//
+//   - A trigger, such as fsync, which the cluster reports itself.
+//   - "election", which the run notices in its own history.
+//   - "log", whose key is a regular expression for a line in a node's log.
+//   - A name from s.Signs, such as "snapshot", for which the system provides that regular
+//     expression.
 func (s Settings) resolveEvent(on *eventCondition) (err error) {
 	known := append([]string{electionEvent, logLineEvent}, slices.Sorted(maps.Keys(s.Signs))...)
 	for _, t := range clusterTriggers() {
@@ -235,7 +272,7 @@ func (s Settings) resolveEvent(on *eventCondition) (err error) {
 		if s.Shape != nil && s.Shape.Leaderless {
 			return errors.New("the leader is not known")
 		}
-	case s.LateLogs:
+	case s.LateLogs: // the logs can be read only after the run
 		return errors.New("a schedule can wait only for the logs of processes; use --on local")
 	case on.kind == logLineEvent:
 		on.logPattern, err = regexp.Compile(on.key)

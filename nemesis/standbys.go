@@ -21,13 +21,13 @@ import (
 //  2. It heals the network, and gives them time to reconnect.
 //  3. It kills the leader.
 
-// ExpireStandbys is the name of that fault.
+// ExpireStandbys is the name of the fault that lets the leases of all standbys expire.
 const ExpireStandbys = "expire-standbys"
 
-// reconnectTime is the length of the second stage.
+// reconnectTime is how long instances are given to reconnect, as in the second stage.
 const reconnectTime = 3 * time.Second
 
-// expireStandbys returns that fault. Its plan covers only the first stage. When that ends, the
+// expireStandbys returns the fault. Its plan covers only the first stage. When that ends, the
 // injector, which runs all faults, calls killLeaderAfter for the other two.
 func expireStandbys() Fault {
 	return Fault{
@@ -54,7 +54,7 @@ func cutOffStandbys(ctx context.Context, c systems.Cluster, a aim) (Disruption, 
 	if err != nil {
 		return Disruption{}, err
 	}
-	standbys := without(others(c, leaderName), a.spared...)
+	standbys := without(others(c, leaderName), a.spared...) // spared nodes are hit by other faults
 	if len(standbys) == 0 {
 		return Disruption{}, errNoTarget
 	}
@@ -83,8 +83,11 @@ func (s *Succession) withLeaseProbe(f Fault) []Fault {
 	return []Fault{f}
 }
 
-// timeToOutlastLease estimates from the measured failovers a time that is longer than a lease.
-// Clients commonly renew a lease after a third of it, so a failover may have taken only two thirds.
+// timeToOutlastLease returns how long the first stage lasts. The length of a lease is not known, so
+// it is estimated from the longest measured failover. Clients commonly renew a lease after a third
+// of its length. A failover may therefore have taken only two thirds of a lease, so the time is
+// multiplied by 3/2, and a margin of 2 s is added. The result is at least the default length of a
+// fault.
 func (s *Succession) timeToOutlastLease() time.Duration {
 	longest := time.Duration(0)
 	for _, failover := range s.failoverTimes {
@@ -93,32 +96,41 @@ func (s *Succession) timeToOutlastLease() time.Duration {
 	return max(s.Pace.For, longest*3/2+2*time.Second)
 }
 
-// killLeaderAfter runs the second and the third stage, after the network partition cut has healed.
-// The leader stays dead until it is replaced, but no longer than the partition lasted.
-func (p *injector) killLeaderAfter(ctx context.Context, cut *activeFault) {
+// killLeaderAfter runs the second and the third stage. partition is the fault of the first stage,
+// which has just healed. The leader stays dead until it is replaced, but no longer than the
+// partition lasted.
+//
+// An overlap is a time in which two instances both act as leader. awaitOverlaps lets the run finish
+// measuring any, so that the next stage does not cut them short.
+func (p *injector) killLeaderAfter(ctx context.Context, partition *activeFault) {
 	// Leave these stages out of the times that are saved for replay, since a script's clock stands
 	// still during them.
 	if p.Script == nil {
 		stoppedBefore := p.clockStoppedFor
-		defer func() { p.clockStoppedFor = stoppedBefore + time.Since(cut.endedAt) }()
+		defer func() { p.clockStoppedFor = stoppedBefore + time.Since(partition.endedAt) }()
 	}
-	if cut.failedToBegin || !sleepUntil(ctx, time.Now().Add(reconnectTime)) {
+	if partition.failedToBegin || !sleepUntil(ctx, time.Now().Add(reconnectTime)) {
 		return
 	}
 	p.awaitOverlaps(ctx)
 	kill, err := p.beginStep(ctx, Step{fault: basicFault("kill-leader")}, "")
 	if err != nil {
-		p.reportMissedStep(cut.step, err)
+		p.reportMissedStep(partition.step, err)
 		return
 	}
-	kill.isPartOfOther = true
-	limited, cancel := context.WithTimeout(ctx, cut.step.length)
+	kill.isPartOfOther = true // a replay of expire-standbys includes it, so it is not saved
+	limited, cancel := context.WithTimeout(ctx, partition.step.length)
 	defer cancel()
-	for (p.Writes == nil || !p.Writes.Replaced(kill.Targets[0])) && sleepUntil(limited, time.Now().Add(failoverPollInterval)) {
+	isReplaced := func() bool { return p.Writes != nil && p.Writes.Replaced(kill.Targets[0]) }
+	for !isReplaced() {
+		if !sleepUntil(limited, time.Now().Add(failoverPollInterval)) {
+			break
+		}
 	}
 	p.awaitOverlaps(ctx) // two standbys may both have taken over
-	p.endFault(ctx, kill)()
-	// Give the restarted instance time to become leader, beside a standby that leads without any
-	// right to.
+	restartOldLeader := p.endFault(ctx, kill)
+	restartOldLeader()
+	// If a standby now leads without a lease, the restarted instance can win the election, and
+	// there are two leaders. Allow time for that to show.
 	sleepUntil(ctx, time.Now().Add(reconnectTime))
 }

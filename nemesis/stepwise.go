@@ -12,12 +12,13 @@ import (
 )
 
 // Stepwise is an alternative to Run for a caller that decides itself when each fault begins, such
-// as between two requests of a client.
+// as between two requests of a client. It returns two functions, which must not be called
+// concurrently:
 //
-// begin injects a step's fault, and returns once the fault is in force. It ignores the step's start
-// time and event. The fault heals in the background after the step's length, or at end if it has
-// none. end heals all remaining faults, and returns the errors that Run would return. begin and end
-// must not be called concurrently.
+//   - begin injects the fault of a Step, which is one line of a fault script, and returns once the
+//     fault is in force. It ignores the step's start time and event. The fault heals in the
+//     background after the step's length. A fault without a length lasts until end is called.
+//   - end heals all remaining faults, and returns the errors that Run would return.
 func (n *Nemesis) Stepwise(ctx context.Context) (begin func(Step) error, end func() error) {
 	ctx, stop := context.WithCancel(ctx)
 	p := &injector{Nemesis: n, start: time.Now(), stop: stop, beginLock: make(chan struct{}, 1)}
@@ -39,7 +40,7 @@ func (n *Nemesis) Stepwise(ctx context.Context) (begin func(Step) error, end fun
 			sleepUntil(ctx, f.begunAt.Add(cmp.Or(step.length, maxScriptTime)))
 			p.endFault(ctx, f)()
 		})
-		if f.failedToBegin {
+		if f.failedToBegin { // heal everything, and return the fault's error
 			return end()
 		}
 		return nil
@@ -55,12 +56,10 @@ func (s Step) Plan(ctx context.Context, c systems.Cluster, rng *rand.Rand) (_ Di
 	if s.awaits != "" {
 		return Disruption{}, errNoFault
 	}
+	// An aim has the inputs from which a fault chooses its nodes.
 	a := aim{rng: rng, amount: cmp.Or(s.amount, s.fault.action.amount)}
 	a.leader = func(ctx context.Context) (string, error) { return leader(ctx, c) }
-	if a.nodes, err = resolveNodes(ctx, c, s.nodes, a.leader); err != nil {
-		return Disruption{}, err
-	}
-	if err := cmp.Or(s.fault.checkCount(len(a.nodes), systems.ShapeOf(c)), s.fault.checkNamedNodes(c, a.nodes)); err != nil {
+	if a.nodes, err = s.resolveNamedNodes(ctx, c, a.leader); err != nil {
 		return Disruption{}, err
 	}
 	return s.fault.plan(ctx, c, a)

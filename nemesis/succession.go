@@ -13,30 +13,33 @@ type Succession struct {
 	// Replaced reports whether everything that a node led has a successor that has acknowledged a
 	// write.
 	Replaced func(leader string) bool
-	// Limit is the longest that such a fault lasts. No fault is prolonged beyond End, which counts
-	// from the start of Run.
+	// Limit is the longest time that a fault waits for its failover. End is the time, from the
+	// start of Run, after which no fault waits any longer.
 	Limit, End time.Duration
-	// Pace, if not nil, replaces Nemesis.Windows. A fault then ends soon after the leader is
-	// replaced.
+	// Pace, if not nil, derives the times of faults from the measured failovers, in place of the
+	// fixed Nemesis.Windows. A fault then ends soon after the leader is replaced.
 	Pace *Pace
-	// AwaitOverlaps, if not nil, lets the caller measure overlaps: the time for which an old leader
-	// still acts beside its successor. It returns once no overlap is still being measured. It is
-	// called before each fault is healed, and again before the next fault. End then only limits
-	// when a fault may begin, so the caller has to keep its clients working until Run returns.
+	// AwaitOverlaps, if not nil, lets the caller measure overlaps. An overlap is the time for which
+	// an old leader still acts beside its successor, and healing the fault would cut it short. So
+	// AwaitOverlaps is called before each fault is healed, and again before the next fault, and
+	// returns when the measurements are complete.
+	//
+	// If it is set, faults may last beyond End, which then only limits when they begin. The caller
+	// has to keep its clients working until Run returns.
 	AwaitOverlaps func(context.Context)
 
 	// failoverTimes has the last measured failover time, by the name of the fault.
 	failoverTimes map[string]time.Duration
-	// hasDelayedEnd has the names of the faults whose wait for overlaps was added to End.
+	// hasDelayedEnd has the names of the faults for which holdFault has already postponed End.
 	hasDelayedEnd map[string]bool
 }
 
 // measuresOverlaps reports whether faults wait for overlaps. s may be nil.
 func (s *Succession) measuresOverlaps() bool { return s != nil && s.AwaitOverlaps != nil }
 
-// holdFault keeps a fault in force until its overlaps are measured. The first such wait for each
-// fault name postpones End by its length, so that one long wait does not use up the time of the
-// other faults. s may be nil.
+// holdFault keeps a fault in force until its overlaps are measured. The first time that it does so
+// for a fault of this name, it postpones End by the time that it has waited. One long wait then
+// does not use up the time of the other faults. s may be nil.
 func (s *Succession) holdFault(ctx context.Context, name string) {
 	if !s.measuresOverlaps() {
 		return
@@ -56,8 +59,9 @@ func (s *Succession) holdFault(ctx context.Context, name string) {
 // are writes for the old leader to miss.
 const timeAfterFailover = time.Second
 
-// hasTimeForFailover reports whether a fault that begins now is likely to cause a failover before
-// End. start is the start of Run.
+// hasTimeForFailover reports whether a fault that begins now is likely to complete its failover
+// before End, going by the fault's last failover. It is true if there was none yet. start is the
+// start of Run.
 func (s *Succession) hasTimeForFailover(fault string, start time.Time) bool {
 	return s.failoverTimes[fault] == 0 || time.Since(start)+s.failoverTimes[fault] <= s.End
 }
@@ -77,6 +81,7 @@ func (s *Succession) awaitFailover(ctx context.Context, start time.Time, f *acti
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	name := f.record.Name
+	// A fault at the leader of a store, such as Kafka's ZooKeeper, has its own check.
 	replaced := f.replaced
 	if replaced == nil {
 		replaced = func(context.Context) bool { return s.Replaced(f.Targets[0]) }
@@ -84,7 +89,7 @@ func (s *Succession) awaitFailover(ctx context.Context, start time.Time, f *acti
 	for !replaced(limited) {
 		if !sleepUntil(limited, time.Now().Add(failoverPollInterval)) {
 			if s.Pace != nil && s.failoverTimes[name] > 0 {
-				return time.Now() // with a Pace, the window was only an estimate
+				return time.Now() // the window was only estimated from the previous failover
 			}
 			return planned
 		}
@@ -92,7 +97,7 @@ func (s *Succession) awaitFailover(ctx context.Context, start time.Time, f *acti
 	if s.failoverTimes == nil {
 		s.failoverTimes = map[string]time.Duration{}
 	}
-	s.failoverTimes[name] = max(1, time.Since(f.begunAt))
+	s.failoverTimes[name] = max(time.Nanosecond, time.Since(f.begunAt)) // 0 means "not measured"
 	if s.Pace != nil {
 		sleepUntil(limited, time.Now().Add(pacedTimeAfterFailover(s.failoverTimes[name])))
 		return time.Now()

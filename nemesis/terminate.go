@@ -9,11 +9,12 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// Terminate is the name of the action that shuts nodes down with SIGTERM, and starts them again.
+// Terminate is the name of the action that shuts nodes down with SIGTERM, and starts them again. An
+// action is combined with a target to make a fault, such as terminate-leader.
 //
-// A node goes on serving while it shuts down, so the action lacks the trait histories.Kills. A
-// history has two events for the start of a fault, one before Begin and one after it. The shutdown
-// lies between them, and the fault is in force only once the node has exited.
+// The action lacks the trait histories.Kills, which would tell the checker that the node stops at
+// once. A node goes on serving while it shuts down. The history records one event when the signal
+// is about to be sent, and another when the node has exited. Only then is the fault in force.
 const Terminate = "terminate"
 
 func terminateAction() action {
@@ -69,7 +70,8 @@ func terminateNodes(c systems.Cluster, args actionArgs) Disruption {
 		restarts:         func() []string { return args.nodes },
 		shutdownTimeouts: func() []*systems.ShutdownTimeoutError { return timeouts },
 	}
-	// Kubernetes shuts a server down by deleting its pod.
+	// Kubernetes shuts a server down by deleting its pod. So the server loses its data if a
+	// deletion wipes it.
 	return d.adjustForKubernetes(c, func(comeback systems.Comeback) bool { return comeback.DeleteWipes })
 }
 

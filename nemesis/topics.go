@@ -13,6 +13,10 @@ import (
 // This file has the faults that do what an operator of Kafka does to topics. They break nothing by
 // themselves, and find bugs when they overlap with another fault. For example, a broker that is
 // down misses the deletion of a topic.
+//
+// One use of a fault is a Disruption. Its Begin makes the change, its End undoes it, and its
+// NoEffect returns the reason if the change did not happen. A systems.TopicAdmin sends the requests
+// to Kafka.
 
 // The names of the faults that change topics.
 const (
@@ -40,7 +44,7 @@ func topicFaults() []Fault {
 	}
 	recreate := topicFault(RecreateTopic, 1, planRecreation)
 	reassign := topicFault(ReassignPartitions, 2, planReassignment)
-	reassign.takes = oneNode
+	reassign.takes = oneNode // a script may name the broker
 	cancel := topicFault(CancelReassignment, 2, planCancellation)
 	cancel.takes = oneNode
 	return []Fault{recreate, reassign, cancel}
@@ -53,7 +57,7 @@ var errNoTopicAdmin = errors.New("only real Kafka has topics that can be changed
 func topicAdminNeeded(brokers int) func(systems.Shape) error {
 	return func(s systems.Shape) error {
 		switch {
-		case s.Foreign:
+		case s.Foreign: // somebody else runs the cluster, for which nodesNeeded has the error
 			return nodesNeeded(brokers)(s)
 		case !s.Administered:
 			return errNoTopicAdmin
@@ -94,7 +98,7 @@ func planRecreation(_ context.Context, c systems.Cluster, _ aim) (Disruption, er
 	}
 	d := topicChange("the run's idle topics are deleted, and then created again", admin.DeleteIdleTopics)
 	d.End = func(ctx context.Context) error {
-		if d.NoEffect() != "" {
+		if d.NoEffect() != "" { // the deletion was not accepted
 			return nil
 		}
 		return admin.CreateIdleTopics(ctx)

@@ -8,6 +8,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -75,11 +76,18 @@ type Elections struct {
 // Observe must be called with each event of the history. It ignores all but the start of a term of
 // the cluster's leader.
 func (e *Elections) Observe(event histories.Event) {
-	if event.Process == histories.Cluster && event.Key.IsNil() && len(histories.Terms([]histories.Event{event})) > 0 {
+	// An event with a key is about the leader of that key, such as a Kafka partition.
+	isAboutWholeCluster := event.Process == histories.Cluster && event.Key.IsNil()
+	if isAboutWholeCluster && startsTerm(event) {
 		e.mu.Lock()
 		defer e.mu.Unlock()
 		e.leaders = append(e.leaders, event.Node)
 	}
+}
+
+// startsTerm reports whether the event records that a node has become leader.
+func startsTerm(event histories.Event) bool {
+	return len(histories.Terms([]histories.Event{event})) > 0
 }
 
 // Leaders returns the leader of each term so far.
@@ -103,13 +111,16 @@ func (e *Elections) lastLeader() string {
 // awaitElection waits for the nth election from now on that one of the nodes wins, and returns the
 // winner.
 func (e *Elections) awaitElection(ctx context.Context, nodes []string, nth int) (string, error) {
-	seen := max(1, len(e.Leaders())) // the first leader was elected before the run
+	// next is the index of the next term to look at. The first leader was elected before the run.
+	next := max(1, len(e.Leaders()))
 	for sleepUntil(ctx, time.Now().Add(eventPollInterval)) {
-		for all := e.Leaders(); seen < len(all); seen++ {
-			if slices.Contains(nodes, all[seen]) {
-				if nth--; nth == 0 {
-					return all[seen], nil
-				}
+		for leaders := e.Leaders(); next < len(leaders); next++ {
+			if !slices.Contains(nodes, leaders[next]) {
+				continue
+			}
+			nth--
+			if nth == 0 {
+				return leaders[next], nil
 			}
 		}
 	}
@@ -141,10 +152,11 @@ func awaitLogLine(ctx context.Context, nodes []string, log func(node string) str
 				text, err := logs[i].ReadString('\n')
 				partialLines[i] += text
 				if err != nil {
-					break
+					break // the rest of the line has not been written yet
 				}
-				if pattern.MatchString(partialLines[i][:len(partialLines[i])-1]) {
-					if nth--; nth == 0 {
+				if pattern.MatchString(strings.TrimSuffix(partialLines[i], "\n")) {
+					nth--
+					if nth == 0 {
 						return node, nil
 					}
 				}

@@ -40,7 +40,7 @@ func updateFaults() (faults []Fault) {
 	} {
 		f := Fault{name: u.name, available: updatesNeeded, plan: u.plan, action: action{name: u.name, family: Network, onRequest: true}}
 		if !u.hitsAllBrokers {
-			f.takes = oneNode
+			f.takes = oneNode // a script may name the broker
 		}
 		faults = append(faults, f)
 	}
@@ -53,20 +53,21 @@ var errNoUpdates = errors.New("no controller sends updates to brokers; only Kafk
 // network.
 func updatesNeeded(s systems.Shape) error {
 	switch {
-	case s.Updates.By == "":
+	case s.Updates.By == "": // neither pushed nor fetched
 		return errNoUpdates
-	case s.Updates.WhyHidden != "":
+	case s.Updates.WhyHidden != "": // for example, by TLS
 		return errors.New(s.Updates.WhyHidden)
 	}
 	return leaderNeeded(connectionsNeeded)(s)
 }
 
-// plan intercepts the updates of the node that is the controller now. The updates of a successor
-// pass.
+// plan chooses the brokers, and returns the Disruption whose Begin installs an interceptor on the
+// link between each broker and the current controller. If another node becomes controller during
+// the fault, its updates are not affected.
 func (u updateFault) plan(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) {
-	can := systems.AbilitiesOf(c)
+	abilities := systems.AbilitiesOf(c)
 	catch := systems.LinkAbilitiesOf(c.Links()).CatchMessages
-	if can.Updates == nil || catch == nil {
+	if abilities.Updates == nil || catch == nil {
 		return Disruption{}, errNoUpdates
 	}
 	controller, err := a.leader(ctx)
@@ -75,23 +76,23 @@ func (u updateFault) plan(ctx context.Context, c systems.Cluster, a aim) (Disrup
 	}
 	brokers := without(systems.NodesOf(c, systems.Broker), controller)
 	if !u.hitsAllBrokers {
-		brokers = a.one(brokers)
+		brokers = a.one(brokers) // the one that a script names, or a random one
 	}
 	if len(brokers) == 0 {
 		return Disruption{}, errNoTarget
 	}
-	by := can.Updates().By
+	method := abilities.Updates().By
 	var installed interceptors
 	return Disruption{
 		Targets: brokers,
-		What:    u.describe(by, controller, brokers),
+		What:    u.describe(method, controller, brokers),
 		Begin: func(context.Context) (err error) {
 			for _, broker := range brokers {
 				l := link{controller, broker}
-				if by == systems.ByFetch {
+				if method == systems.ByFetch {
 					l = link{broker, controller}
 				}
-				what := systems.Catch{Pattern: can.UpdatePattern(controller, broker), Drop: u.drops}
+				what := systems.Catch{Pattern: abilities.UpdatePattern(controller, broker), Drop: u.drops}
 				err = cmp.Or(err, installed.add(catch(l.from, l.to, what)))
 			}
 			return err
@@ -102,9 +103,9 @@ func (u updateFault) plan(ctx context.Context, c systems.Cluster, a aim) (Disrup
 }
 
 // describe returns the sentence that the history records for the fault.
-func (u updateFault) describe(by systems.UpdateMethod, controller string, brokers []string) string {
+func (u updateFault) describe(method systems.UpdateMethod, controller string, brokers []string) string {
 	requests := fmt.Sprintf("pushes of %s to %s", controller, english.List(brokers))
-	if by == systems.ByFetch {
+	if method == systems.ByFetch {
 		requests = fmt.Sprintf("fetches of %s from %s", english.List(brokers), controller)
 	}
 	if u.drops {
