@@ -9,9 +9,16 @@ import (
 // These assertions list the optional interfaces that each type implements. A run discovers them by
 // type assertion, so a method with a wrong signature would otherwise turn a feature off silently.
 //
-// System starts a Kafka of its own, and Cluster is the result. Existing connects to the user's
-// Kafka. Its result is existing if the user gave addresses, and adopted (with KRaft, adoptedQuorum)
-// if the user gave containers or pods. logs and ownTopic are the topic that a run's clients use.
+// The types are:
+//
+//   - System: the settings for a Kafka that the run starts itself.
+//   - Cluster: the running Kafka that System has started.
+//   - Existing: the settings for connecting to the user's Kafka.
+//   - existing: the user's Kafka, reached at addresses that the user gave.
+//   - adopted: the user's Kafka in containers or pods, which faults can hit.
+//   - adoptedQuorum: an adopted Kafka that uses KRaft.
+//   - logs: the topic that a run's clients use.
+//   - ownTopic: that topic in the user's Kafka, which the run creates and deletes.
 var (
 	_ systems.Adopting = (*Existing)(nil)
 	_ systems.Marked   = (*Existing)(nil)

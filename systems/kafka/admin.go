@@ -14,8 +14,8 @@ import (
 // first use, and discarded after any failed request, so that the next request starts with new
 // connections and fresh metadata.
 type admin struct {
-	seeds  []string
-	access *Access
+	seeds  []string // the bootstrap addresses
+	access *Access  // the TLS and login settings
 
 	mu     sync.Mutex
 	client *kgo.Client
@@ -24,6 +24,8 @@ type admin struct {
 // adminIdleTimeout is shorter than the ten minutes after which brokers close an idle connection.
 const adminIdleTimeout = 5 * time.Minute
 
+// request sends one request, with up to two retries. Calls are serialized. The timeouts are
+// lengthened for a cluster that was measured to be slow.
 func (a *admin) request(ctx context.Context, q kmsg.Request) (_ kmsg.Response, err error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

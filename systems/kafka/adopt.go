@@ -20,8 +20,13 @@ import (
 // project calls adopting the cluster. It maps Kafka's node ids to containers, so that faults can
 // hit them, and finds the active controller of a KRaft cluster. adopt_controller.go does the latter
 // for a cluster with ZooKeeper.
+//
+// Existing has the user's settings, and existing is the connection to the cluster. Its field at
+// maps each broker, such as b1, to its advertised address. A systems.Site finds the container
+// behind such an address with Locate, which returns "" if there is none.
 
-// Adoption implements systems.Adopting.
+// Adoption implements systems.Adopting. It gives a run the functions that recognise Kafka in
+// containers and connect to it, and the default workload and fault.
 func (k *Existing) Adoption() systems.Adoption {
 	return systems.Adoption{
 		CheckFiles: k.checkFiles,
@@ -79,11 +84,11 @@ func (k *Existing) adopt(ctx context.Context, hosts systems.Adopted) (systems.Ru
 	if a.existing, err = k.connect(ctx, slices.Sorted(maps.Values(advertised)), access.within(a.site)); err != nil {
 		return nil, err
 	}
-	for id, at := range a.at {
-		name := a.site.Locate(at)
+	for id, address := range a.at {
+		name := a.site.Locate(address)
 		if !slices.Contains(a.nodes, name) {
 			_ = a.existing.Close() // it cannot fail
-			return nil, fmt.Errorf("expected all brokers of the cluster, but broker %d at %s is in none of %s", id.Number(), at, strings.Join(a.nodes, ", "))
+			return nil, fmt.Errorf("expected all brokers of the cluster, but broker %d at %s is in none of %s", id.Number(), address, strings.Join(a.nodes, ", "))
 		}
 		a.containers[id.Number()] = name
 	}
@@ -91,14 +96,17 @@ func (k *Existing) adopt(ctx context.Context, hosts systems.Adopted) (systems.Ru
 	config, _ := a.config(ctx, slices.Min(slices.Collect(maps.Keys(a.at))))
 	k.timeouts = timeoutsFromConfig(config, k.Mode)
 	if k.Mode == KRaft {
+		// A failure to find the controllers is reported only when the run needs the leader.
 		q := &adoptedQuorum{adopted: a, quorumStateFiles: map[string]string{}, voters: map[string]string{}}
 		q.discoveryErr = q.discoverControllers(ctx)
 		return q, nil
 	}
 	a.pushesUseTLS = encryptsPushes(config)
+	// With ZooKeeper, every broker can become the controller.
 	for _, node := range a.nodes {
 		a.controllers[node] = updateMetadataPattern
 	}
+	// One address may stand for several containers, which Spread lists.
 	for _, address := range systems.Spread(a.site, zooKeeperAddresses(config)...) {
 		if name := a.site.Locate(address); name != "" && !slices.Contains(a.nodes, name) {
 			a.zooKeeperServers[name] = address
@@ -159,6 +167,7 @@ func (q *adoptedQuorum) discoverControllers(ctx context.Context) error {
 		dir, _, _ := strings.Cut(cmp.Or(config["metadata.log.dir"], config["log.dirs"], config["log.dir"]), ",")
 		q.quorumStateFiles[q.containers[id.Number()]] = path.Join(strings.TrimSpace(dir), "__cluster_metadata-0", "quorum-state")
 	}
+	// The controllers are the same for all brokers, so the last broker's settings will do.
 	b := q.broker(ids[0])
 	defer b.Close()
 	security := controllerSecurity(config)
@@ -166,6 +175,7 @@ func (q *adoptedQuorum) discoverControllers(ctx context.Context) error {
 	q.votersArePlaintext = !q.votersUseTLS && security != "SASL_PLAINTEXT"
 	voters := b.voterAddresses(ctx, config)
 	for _, id := range slices.Sorted(maps.Keys(voters)) {
+		// A voter whose id belongs to no broker is a dedicated controller.
 		if name := q.site.Locate(voters[id]); name != "" && q.containers[id] == "" {
 			q.containers[id] = name
 			q.nodes = append(q.nodes, name)

@@ -46,8 +46,9 @@ func (a *adopted) Leader(ctx context.Context) (string, error) {
 	return a.containers[found.id], nil
 }
 
-// queryController queries all brokers in parallel, and returns as soon as their answers identify a
-// controller. It returns nil if they do not.
+// queryController queries all brokers, which are the keys of a.at, in parallel. It returns as soon
+// as their answers identify a controller, or nil if they do not. known is the result of the
+// previous search, or nil.
 func (a *adopted) queryController(ctx context.Context, known *knownController) *knownController {
 	ctx, cancel := context.WithTimeout(ctx, a.access.scaleTimeout(watchTimeout))
 	var asking sync.WaitGroup
@@ -78,8 +79,8 @@ func (a *adopted) queryController(ctx context.Context, known *knownController) *
 }
 
 // decideController returns the controller that the votes so far identify, or nil if they are not
-// enough. brokers is the size of the cluster. known is the result of the previous search, or nil.
-func (votes controllerVotes) decideController(known *knownController, brokers int) *knownController {
+// enough. known is the result of the previous search, or nil.
+func (votes controllerVotes) decideController(known *knownController, clusterSize int) *knownController {
 	voters := map[int32]map[int32]bool{} // by the controller that they name
 	for broker, id := range votes {
 		if id == noController {
@@ -91,16 +92,21 @@ func (votes controllerVotes) decideController(known *knownController, brokers in
 		voters[id][broker] = true
 	}
 	for id, namedBy := range voters {
-		isMajority := 2*len(namedBy) > brokers
-		isHalf := 2*len(namedBy) == brokers
+		isMajority := 2*len(namedBy) > clusterSize
+		isHalf := 2*len(namedBy) == clusterSize
 		if isMajority || (isHalf && known.isReplacedBy(id, namedBy)) {
 			return known.withVotes(id, namedBy)
 		}
 	}
 	// Half of the brokers can also confirm the known controller, but only once all have answered or
 	// timed out, because the other half may still report a successor.
-	if known != nil && len(votes) == brokers && 2*len(voters[known.id]) == brokers && known.isConfirmedBy(voters[known.id]) {
-		return known.withVotes(known.id, voters[known.id])
+	if known == nil || len(votes) != clusterSize {
+		return nil
+	}
+	stillNamedBy := voters[known.id]
+	isHalf := 2*len(stillNamedBy) == clusterSize
+	if isHalf && known.isConfirmedBy(stillNamedBy) {
+		return known.withVotes(known.id, stillNamedBy)
 	}
 	return nil
 }

@@ -42,18 +42,23 @@ func narrowByEnvironments(shape systems.Shape, environments []map[string]string)
 		}
 	}
 	nodes := len(environments)
+	allUseZooKeeper := nodes > 0 && withZooKeeper == nodes
+	// If the settings list more voters than there are controllers, some controllers run elsewhere.
+	hasAllControllers := roles.Controllers > 0 && roles.Controllers >= voters
+	isCompleteKRaft := withZooKeeper == 0 && roles.Brokers > 0 && hasAllControllers
 	switch {
-	case withZooKeeper == nodes && nodes > 0:
+	case allUseZooKeeper: // every broker can become the controller
 		roles = systems.RoleSizes{Controllers: nodes, Brokers: nodes, Stores: shape.Roles.Stores}
 		shape.Updates = ZooKeeper.updates()
-	case withZooKeeper == 0 && roles.Brokers > 0 && roles.Controllers > 0 && roles.Controllers >= voters:
+	case isCompleteKRaft:
 		shape.Updates = KRaft.updates()
 	default: // a migration to KRaft, or some nodes were not recognised
 		return shape
 	}
 	shape.Nodes = nodes
 	shape.Roles = roles
-	shape.Pushed = roles.Brokers
+	shape.Pushed = roles.Brokers // the nodes that receive metadata updates
+	// With TLS, faults cannot tell metadata updates from other requests.
 	if allUseTLS {
 		shape.Updates.WhyHidden = hiddenByTLS
 	}

@@ -26,6 +26,9 @@ import (
 // A systems.Site does that mapping. An Access has the client's TLS and login settings. The first
 // probes use access.nameless(), which skips the check of the certificate's host name, since the
 // advertised name is not known yet.
+//
+// access.within(site) connects to an advertised address by way of its container. Existing is the
+// user's cluster before the run has connected; its field greetings caches the result of each probe.
 
 // brokerAt returns a client for the broker at an address. The caller must close it.
 func brokerAt(access *Access, address string) *broker {
@@ -132,9 +135,10 @@ func (k *Existing) checkListenerUsable(ctx context.Context, site systems.Site, c
 	}
 	// If the advertised address leads to another port than the one just probed, probe that port
 	// too. Otherwise only the host name in the certificate is still unchecked.
+	checksHostName := access.tls != access.anyName // anyName is the TLS configuration without that check
 	if route, _ := site.Reach(own[0]); route != address {
 		_, err = probeListener(ctx, access.within(site), own[0])
-	} else if access.tls != access.anyName {
+	} else if checksHostName {
 		host, _, _ := net.SplitHostPort(own[0])
 		err = explainCertificate(verifyName(*info.certificate, host))
 	}

@@ -17,6 +17,9 @@ import (
 
 // This file queries a Kafka in the user's containers for its own list of members, which package
 // systems calls a roster. A run uses the list to decide which containers belong to the cluster.
+//
+// A systems.Site knows the containers, and its Locate returns the container behind an advertised
+// address. In a RosterEntry, Node is true for a member that serves clients.
 
 // listMembers implements systems.Adoption.Roster. It lists the brokers, and then the KRaft
 // controllers or the ZooKeeper servers that one broker's settings name.
@@ -25,15 +28,15 @@ func (k *Existing) listMembers(ctx context.Context, site systems.Site) ([]system
 	if err != nil {
 		return nil, err
 	}
-	access := given.nameless()
-	access.shared = newPool() // so that one connection serves all requests
+	access := given.nameless() // skips the check of host names, which are not known yet
+	access.shared = newPool()  // so that one connection serves all requests
 	defer access.shared.close()
 	advertised, node, err := findCommonListener(ctx, access, site)
 	if err != nil {
 		return nil, err
 	}
 	var members []systems.RosterEntry
-	queriedID := int32(-1)
+	queriedID := int32(-1) // the id of the broker in node, whose settings are read below
 	for _, id := range slices.Sorted(maps.Keys(advertised)) {
 		members = append(members, systems.RosterEntry{Name: fmt.Sprint("broker ", id), Role: "broker", Addresses: []string{advertised[id]}, Node: true})
 		if site.Locate(advertised[id]) == node {
@@ -51,7 +54,7 @@ func (k *Existing) listMembers(ctx context.Context, site systems.Site) ([]system
 	if err != nil {
 		return nil, fmt.Errorf("the settings of broker %d: %w", queriedID, err)
 	}
-	if config["process.roles"] == "" {
+	if config["process.roles"] == "" { // the cluster uses ZooKeeper
 		for _, address := range systems.Spread(site, zooKeeperAddresses(config)...) {
 			members = append(members, systems.RosterEntry{Name: "the ZooKeeper server", Role: "ZooKeeper server", Addresses: []string{address}})
 		}
@@ -59,7 +62,7 @@ func (k *Existing) listMembers(ctx context.Context, site systems.Site) ([]system
 	}
 	voters := b.voterAddresses(ctx, config)
 	for _, id := range slices.Sorted(maps.Keys(voters)) {
-		// A controller that is also a broker has one id for both.
+		// A controller that is also a broker has the broker's id, which then gives its container.
 		members = append(members, systems.RosterEntry{Name: fmt.Sprint("controller ", id), Role: "controller", Addresses: []string{voters[id]}, Container: site.Locate(advertised[id])})
 	}
 	return members, nil
@@ -88,7 +91,7 @@ func (b *broker) describeConfig(ctx context.Context, id int32, only ...string) (
 }
 
 // zooKeeperAddresses returns each host:port in a broker's zookeeper.connect. For example,
-// "a:2181,b/kafka" gives a:2181 and b:2181.
+// "zk1:2181,zk2/kafka" gives zk1:2181 and zk2:2181.
 func zooKeeperAddresses(config map[string]string) (addresses []string) {
 	servers, _, _ := strings.Cut(config["zookeeper.connect"], "/")
 	for _, server := range strings.FieldsFunc(servers, func(r rune) bool { return r == ',' || r == ' ' }) {
@@ -101,7 +104,7 @@ func zooKeeperAddresses(config map[string]string) (addresses []string) {
 }
 
 // voterAddresses returns the addresses of the KRaft controllers by id. A static quorum lists them
-// in controller.quorum.voters, as in 1@a:9093. For a dynamic quorum they come from DescribeQuorum,
+// in controller.quorum.voters, as in 1@c1:9093. For a dynamic quorum they come from DescribeQuorum,
 // and the result is empty if that request fails.
 func (b *broker) voterAddresses(ctx context.Context, config map[string]string) map[int32]string {
 	addresses := map[int32]string{}

@@ -15,16 +15,19 @@ import (
 //   - mixed runs the clients of both.
 //
 // Each workload lists its read paths, which are the ways in which clients read, with the
-// consistency level that each path promises. Reads of who leads promise "ordered-lag" only with
-// KRaft, where all brokers follow one log. With ZooKeeper they promise nothing.
+// consistency level that each path promises. With KRaft, all brokers follow one log, so
+// reads of who leads promise "ordered-lag": they may be stale, but see changes in order. With
+// ZooKeeper they promise nothing.
 func (m Mode) brokerWorkloads() (leaders, data, mixed systems.Workload) {
-	both := systems.BrokerWorkloads(Paths(), func(protocol.ReadPath) string {
+	promiseOfLeaderReads := func(protocol.ReadPath) string {
 		if m == KRaft {
 			return "ordered-lag"
 		}
 		return "none"
-	})
-	leaders, data = both[0], both[1]
+	}
+	both := systems.BrokerWorkloads(Paths(), promiseOfLeaderReads)
+	leaders = both[0]
+	data = both[1]
 	for i, path := range leaders.Paths {
 		if path.Name != string(protocol.ReadRole) {
 			continue
@@ -34,10 +37,10 @@ func (m Mode) brokerWorkloads() (leaders, data, mixed systems.Workload) {
 		// so this path is ordered only within each partition.
 		leaders.Paths[i].OrderedPerKey = true
 		if m == KRaft {
-			leaders.Paths[i].Across = "monotonic-reads"
+			leaders.Paths[i].Across = "monotonic-reads" // the weaker promise across partitions
 		}
 	}
-	data.KeyLeaders = true
+	data.KeyLeaders = true // each partition has a leader of its own, which faults can hit
 	// Data is ordered only within a partition too, since each partition is a log of its own. A
 	// broker that is cut off serves old data of a partition that has a new leader, while it rightly
 	// accepts new writes to another partition, in which it is the only in-sync replica.

@@ -29,8 +29,7 @@ var (
 	// propertyEscape matches an escape sequence in a properties file. If that is a UTF-16 surrogate
 	// pair, the two submatches are its halves.
 	propertyEscape = regexp.MustCompile(`\\u((?i)d[89ab][0-9a-f]{2})\\u((?i)d[c-f][0-9a-f]{2})|\\.`)
-	// securitySettingStart matches the start of a security setting. In a continuation line, it
-	// shows that the previous line ends in a backslash by mistake.
+	// securitySettingStart matches the start of a setting for TLS or SASL.
 	securitySettingStart = regexp.MustCompile(`^(security\.protocol|sasl\.[a-z.]+|ssl\.[a-z.]+)\s*[=:]`)
 	firstWord            = regexp.MustCompile(`^["']?[\w.-]*`)
 )
@@ -53,23 +52,28 @@ func (s clientSettings) parseProperties(file []byte) error {
 		return errors.New("expected a text file with key=value on each line")
 	}
 	hasByteOrderMark := !bytes.Equal(text, file)
-	logicalLine := ""
+	logicalLine := "" // the lines of one setting, joined
+	// The extra empty line completes a last line that ends in a backslash.
 	for i, line := range append(lineEnd.Split(string(text), -1), "") {
 		line = strings.TrimLeft(line, " \t\f")
+		isContinuation := logicalLine != ""
+		isBlankOrComment := line == "" || line[0] == '#' || line[0] == '!'
+		trailingBackslashes := len(line) - len(strings.TrimRight(line, `\`))
 		switch {
-		case logicalLine == "" && (line == "" || line[0] == '#' || line[0] == '!'):
+		case !isContinuation && isBlankOrComment:
 			continue
-		case (logicalLine != "" && securitySettingStart.MatchString(line) && !strings.HasPrefix(logicalLine, jaasConfig)) || (logicalLine != "" && strings.HasPrefix(line, "security.protocol")):
+		case isContinuation && isSwallowedSetting(logicalLine, line):
 			return fmt.Errorf(`line %d ends in \, which makes %s a part of its value: remove it, or write \\`, i, firstWord.FindString(line))
-		case (len(line)-len(strings.TrimRight(line, `\`)))%2 == 1:
+		case trailingBackslashes%2 == 1: // the last one is not escaped, so the next line continues this one
 			logicalLine += line[:len(line)-1]
 			continue
 		}
 		logicalLine += line
-		// Java reads the file as Latin-1, and librdkafka as UTF-8. Assume Latin-1 if the line is
-		// not valid UTF-8, or if it is the JAAS setting, which only Java has, and no byte order
-		// mark says otherwise.
-		if !utf8.ValidString(logicalLine) || (!hasByteOrderMark && strings.HasPrefix(logicalLine, jaasConfig)) {
+		// Java reads the file as Latin-1, and librdkafka as UTF-8, so the encoding is guessed for
+		// each setting. Only Java has the JAAS setting, so that is Latin-1 unless a byte order mark
+		// says otherwise.
+		isForJava := !hasByteOrderMark && strings.HasPrefix(logicalLine, jaasConfig)
+		if isForJava || !utf8.ValidString(logicalLine) {
 			logicalLine, _ = charmap.ISO8859_1.NewDecoder().String(logicalLine) // cannot fail
 		}
 		loader := properties.Loader{Encoding: properties.UTF8, DisableExpansion: true}
@@ -86,6 +90,19 @@ func (s clientSettings) parseProperties(file []byte) error {
 		logicalLine = ""
 	}
 	return nil
+}
+
+// isSwallowedSetting reports whether a continuation line is really a security setting of its own.
+// That happens if the previous line ends in a backslash by mistake, as a password may. The setting
+// would be lost silently. logicalLine is the text that the line continues.
+//
+// Within sasl.jaas.config, only security.protocol counts as a mistake, since the options of a login
+// module may have names such as ssl.truststore.location.
+func isSwallowedSetting(logicalLine, line string) bool {
+	if strings.HasPrefix(line, "security.protocol") {
+		return true
+	}
+	return securitySettingStart.MatchString(line) && !strings.HasPrefix(logicalLine, jaasConfig)
 }
 
 // isInvisible reports whether r is a no-break space, a zero-width space or a byte order mark. These
@@ -113,6 +130,9 @@ var (
 )
 
 // jaasOptions returns the name="value" options in sasl.jaas.config, such as username and password.
+// That setting looks like this:
+//
+//	com.example.LoginModule required username="alice" password="secret";
 func (s clientSettings) jaasOptions() (map[string]string, error) {
 	var tokens []string
 	for _, t := range jaasToken.FindAllString(s[jaasConfig], -1) {
@@ -126,6 +146,7 @@ func (s clientSettings) jaasOptions() (map[string]string, error) {
 	}
 	options := map[string]string{}
 	for ; len(tokens) > 0; tokens = tokens[3:] {
+		// An option has three tokens. A lone quote as its value is a string that was never closed.
 		if len(tokens) < 3 || tokens[1] != "=" || tokens[2] == `"` || tokens[2] == "'" {
 			return nil, fmt.Errorf(`%s: expected name="value" as option %d; in a file, a quote within a value is \\"`, jaasConfig, len(options)+1)
 		}

@@ -20,8 +20,12 @@ import (
 // ZooKeeper or in the KRaft metadata log. At the end of a run, package kafkacompare compares them.
 // This file tells that package which copies it can reach, and how.
 //
-// That depends on the kind of cluster. A run starts a Cluster itself, reaches existing at addresses
-// that the user gives, and finds adopted (with KRaft, adoptedQuorum) in the user's containers.
+// That depends on the kind of cluster:
+//
+//   - Cluster is a Kafka that the run has started, so every copy can be reached.
+//   - existing is the user's Kafka, of which only the brokers' addresses are known.
+//   - adopted is the user's Kafka in containers, which may include ZooKeeper.
+//   - adoptedQuorum is the same with KRaft.
 
 // CompareMetadata compares the brokers with ZooKeeper or the metadata log. It is exported only for
 // package experiment.
@@ -117,6 +121,8 @@ func (q *adoptedQuorum) CompareMetadata(ctx context.Context, o kafkameta.Settled
 func (a *adopted) containerCopies(run string) kafkacompare.Cluster {
 	copies := a.brokerCopies(run)
 	copies.BrokerNames = a.containers
+	// The user's ZooKeeper or controllers may not let this program in. If they never answer, they
+	// are left out of the comparison.
 	copies.IsStoreForeign = true
 	return copies
 }

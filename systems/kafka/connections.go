@@ -33,7 +33,8 @@ type connection struct {
 	idleSince     time.Time
 }
 
-// receiveResponses passes each response to c.responses until the connection ends.
+// receiveResponses passes each response to c.responses until the connection ends. The pool runs it
+// in a goroutine, and closes the connection when it returns.
 func (c *connection) receiveResponses() {
 	defer close(c.responses)
 	r := bufio.NewReader(c)
@@ -50,8 +51,8 @@ func (c *connection) receiveResponses() {
 	}
 }
 
-// isClosed reports whether an idle connection can no longer be used. A broker sends nothing without
-// a request, so anything on the channel means that.
+// isClosed reports whether an idle connection can no longer be used. That is so if the channel is
+// closed, or has a response although no request is in flight.
 func (c *connection) isClosed() bool {
 	select {
 	case <-c.responses:
@@ -79,7 +80,7 @@ func (c *connection) send(frame []byte, deadline time.Time) error {
 // connections is one client's access to all brokers. The client sends one request at a time.
 type connections struct {
 	addresses map[protocol.ID]string
-	access    *Access // nil for brokers that require nothing
+	access    *Access // the TLS and login settings; nil if there are none
 	pool      *pool
 	// timedOutRequests has a channel for each broker at which a request has timed out on a
 	// connection that was kept. The channel is closed once the late response has arrived, or the
@@ -109,7 +110,7 @@ func (cs *connections) exchange(ctx context.Context, to protocol.ID, frame []byt
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, protocol.ErrTimeout)
 	defer cancel()
 	// Wait for the previous request, so that a client never occupies more than one connection to a
-	// broker.
+	// broker. If ctx ends first, take fails at once, without using or opening a connection.
 	if finished := cs.timedOutRequests[to]; finished != nil {
 		select {
 		case <-finished:
@@ -127,7 +128,7 @@ func (cs *connections) exchange(ctx context.Context, to protocol.ID, frame []byt
 	}
 	select {
 	case response, open := <-c.responses:
-		if !open {
+		if !open { // the connection has ended, and the pool closes it
 			return nil, protocol.ErrReset
 		}
 		cs.lastUsed = c

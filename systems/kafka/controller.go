@@ -28,8 +28,12 @@ func (c *Cluster) Reign(ctx context.Context) (leader string, epoch int64, err er
 // quorumState is the part of a KRaft node's quorum-state file that records the last election.
 type quorumState struct{ LeaderID, LeaderEpoch int64 }
 
+// controllerIDOffset is the difference between a KRaft controller's node id and the number in its
+// name: c1 has the id 3001.
+const controllerIDOffset = 3000
+
 // controllerFromQuorumState returns the leader with the highest epoch in the nodes' quorum-state
-// files. It fails if that controller is stopped or paused. Controller cN has the node id 3000+N.
+// files. It fails if that controller is stopped or paused.
 //
 // It reads files because a broker would forward a DescribeQuorum request to the old leader, and the
 // clients' forwarded requests would queue up behind it.
@@ -37,8 +41,12 @@ func (c *Cluster) controllerFromQuorumState() (leader string, epoch int64, err e
 	for _, id := range c.ids {
 		var state quorumState
 		text, err := os.ReadFile(filepath.Join(c.Members[string(id)].Dir, "data", "__cluster_metadata-0", "quorum-state"))
-		if err == nil && json.Unmarshal(text, &state) == nil && state.LeaderID > 3000 && state.LeaderEpoch > epoch {
-			leader = fmt.Sprint("c", state.LeaderID-3000)
+		if err != nil || json.Unmarshal(text, &state) != nil {
+			continue
+		}
+		namesLeader := state.LeaderID > controllerIDOffset // it is -1 during an election
+		if namesLeader && state.LeaderEpoch > epoch {
+			leader = fmt.Sprint("c", state.LeaderID-controllerIDOffset)
 			epoch = state.LeaderEpoch
 		}
 	}
@@ -74,13 +82,14 @@ func (c *Cluster) readZnodes(ctx context.Context, paths ...string) (values [][]b
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	servers := c.store.Nodes()
-	failures := c.unanswered.Load()
+	failures := c.unanswered.Load() // counts the failed calls, and so selects the server
+	server := servers[failures%int64(len(servers))]
 	defer func() {
 		if err != nil {
 			c.unanswered.CompareAndSwap(failures, failures+1)
 		}
 	}()
-	s, err := zookeeper.OpenSession([]string{c.store.ClientAddr(servers[failures%int64(len(servers))])}, nil, askTimeout, nil)
+	s, err := zookeeper.OpenSession([]string{c.store.ClientAddr(server)}, nil, askTimeout, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -20,6 +20,9 @@ import (
 // node that still believes so after a successor was elected is a deposed leader. Each kind of
 // cluster provides a systems.Leadership with two functions: Leaders returns the real controller,
 // and Roles returns one node's own belief.
+//
+// A belief is a systems.OwnRole, whose Known is false if the node's answer is inconclusive. askers
+// and roleConnections cache one client for each node.
 
 // Leadership implements systems.Governed for a cluster that the run has started.
 func (c *Cluster) Leadership() systems.Leadership {
@@ -75,7 +78,8 @@ func (q *adoptedQuorum) roleFromQuorumState(ctx context.Context, node string) ([
 	}
 	var state quorumState
 	err = json.Unmarshal(text, &state)
-	return []systems.OwnRole{{Known: q.containers[int32(state.LeaderID)] != node}}, err
+	namesAnotherLeader := q.containers[int32(state.LeaderID)] != node
+	return []systems.OwnRole{{Known: namesAnotherLeader, Leads: false}}, err
 }
 
 // queryQuorumRole sends DescribeQuorum to a KRaft controller. Only a controller that believes it

@@ -19,6 +19,9 @@ import (
 // topic. Kafka creates that topic on the first FindCoordinator request, but never if the cluster
 // has fewer brokers than the topic's replication factor. This file waits for the coordinators of
 // the user's cluster before clients start, and tells a slow cluster from one that is too small.
+//
+// The type existing is the user's cluster, whose field at has one entry for each broker. ownTopic
+// is the topic that the run has created in it.
 
 // coordinatorKind describes the group coordinator or the transaction coordinator.
 type coordinatorKind struct {
@@ -83,6 +86,7 @@ func (e *existing) awaitCoordinator(ctx context.Context, c coordinatorKind, conf
 			return tooFewBrokersError(fmt.Sprintf("the topic for %s needs %d brokers, and the cluster has %d; %s", c.subject, factor, brokers, advice))
 		}
 	}
+	// If the factor is unknown, assume the default. The cluster may have a lower one, so still wait.
 	mayBeTooSmall := parseErr != nil && brokers < defaultReplicationFactor
 	timeout := coordinatorTimeout
 	if mayBeTooSmall {
@@ -107,6 +111,7 @@ func (t *ownTopic) awaitCoordinators(ctx context.Context) error {
 	untested := "groups and transactions" // transactions commit a group's offsets
 	t.noGroups = err != nil
 	if err == nil {
+		// Remember the names of the consumer groups that the clients will use.
 		t.groups = []string{t.group(systems.GroupMember), t.group(systems.Transactor)}
 	}
 	if err == nil && t.settings.Transactions == "true" {

@@ -5,6 +5,10 @@ import "github.com/stalemate-io/stalemate/systems"
 // This file has the explanations that a report prints when it finds a deposed leader in Kafka: a
 // node that has been replaced, and still answers with old data. Each says why that happens, and
 // which setting matters.
+//
+// In a systems.Failover, Why gives the cause. Bound says what limits the overlap, which is the time
+// for which the old leader still answers after its successor's first write. Fault is the fault that
+// tests this.
 
 // deposedPartitionLeader explains the stale reads of a broker whose partition has a new leader.
 // setting names the timeout after which the broker is replaced.

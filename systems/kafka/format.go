@@ -26,9 +26,10 @@ func (c *Cluster) formatMetadataLog(ctx context.Context, voters []string) (map[s
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
-	p := c.at[c.options.ControllerIDs()[0]]
-	p.home = "."
-	if err := os.WriteFile(filepath.Join(dir, propertiesFile), []byte(controllerProperties(c.options, c.installation.Version, p, voters)), 0o600); err != nil {
+	// Use the first controller's settings, with paths that are relative to the temporary folder.
+	controller := c.at[c.options.ControllerIDs()[0]]
+	controller.home = "."
+	if err := os.WriteFile(filepath.Join(dir, propertiesFile), []byte(controllerProperties(c.options, c.installation.Version, controller, voters)), 0o600); err != nil {
 		return nil, err
 	}
 	tool := c.installation.toolCommand(c.options.Image, "kafka.tools.StorageTool", "format", "--cluster-id="+c.id, "--config", propertiesFile)

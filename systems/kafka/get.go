@@ -42,6 +42,8 @@ var releaseVersion = regexp.MustCompile(`^\d+(\.\d+)+$`)
 func Get(ctx context.Context, mode Mode, say func(string)) error {
 	defaults := defaultReleases[mode]
 	version := cmp.Or(os.Getenv(defaults.variable), defaults.version)
+	// has reports whether the version supports the mode. Some versions support both, but Find takes
+	// a cached version only for its usual mode, unless the user names that version.
 	if !releaseVersion.MatchString(version) || !has(version, mode) || usualMode(version) != mode {
 		return fmt.Errorf("%s=%s: expected a version for %s, such as %s", defaults.variable, version, mode, defaults.version)
 	}
@@ -61,6 +63,7 @@ func GetVersion(ctx context.Context, mode Mode, version string, say func(string)
 		return "", err
 	}
 	folder := filepath.Dir(jars.Folder)
+	// This empty file is written last, so it shows that an earlier download has finished.
 	complete := filepath.Join(folder, "complete")
 	if _, err := os.Stat(complete); err == nil && versionIn(jars.Folder) == version && jars.Verify() == nil {
 		return folder, nil

@@ -15,6 +15,10 @@ import (
 // A broker does the work of a handshake in the network threads that also serve its other
 // connections, so many handshakes at once keep a small broker from answering anybody. TLS session
 // resumption would hardly help, because each of these threads accepts only its own tickets.
+//
+// An Access has the TLS and login settings for a cluster. Its field pace has the measured latency
+// of the brokers, and anyName is a TLS configuration that verifies a certificate's chain, but not
+// its host name.
 
 // roundTripPerHandshake scales the limit with the distance to the broker: each 20 ms of round-trip
 // time allows one more concurrent handshake. A handshake with a distant broker spends most of its
@@ -64,7 +68,8 @@ func (a *Access) startTLS(ctx context.Context, conn net.Conn, address string) (n
 	config := a.tls.Clone()
 	config.ServerName, _, _ = net.SplitHostPort(address) // valid, since it was dialled
 	if !config.InsecureSkipVerify {
-		config.InsecureSkipVerify = true // replaced by VerifyConnection below
+		// Replace Go's verification, whose check of the host name is stricter than Kafka's.
+		config.InsecureSkipVerify = true
 		config.VerifyConnection = func(state tls.ConnectionState) error {
 			if err := a.anyName.VerifyConnection(state); err != nil {
 				return err

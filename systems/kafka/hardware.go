@@ -11,6 +11,7 @@ import (
 // processes or containers, cannot be started with the simulated disks or clocks in h, which disk
 // and clock faults need.
 func (s *System) Lacks(p systems.Place, h systems.Hardware) error {
+	// With KRaft, the checker takes the time of each change from the controller that made it.
 	if h&systems.Clocks != 0 && s.Mode == KRaft {
 		return errors.New("changes of leaders are dated by the controllers' clocks, so a wrong one would make fresh reads look stale")
 	}

@@ -22,6 +22,9 @@ import (
 // two brokers, on the next. So whichever broker is down, it has replicas of some idle topics and
 // none of another. Both cases matter: with ZooKeeper, the deletion of a topic waits for the brokers
 // that have its replicas, but not for any other broker.
+//
+// tryBrokers calls a function with one broker after another, and that broker's view of the
+// metadata, until the call succeeds.
 
 // idleTopicPrefix returns the common prefix of the names of a run's idle topics.
 func idleTopicPrefix(clientsTopic string) string { return clientsTopic + "-idle" }
@@ -91,7 +94,7 @@ var errBeingRecreated = errors.New("the idle topics have not been created again 
 
 // DeleteIdleTopics implements systems.TopicAdmin.
 func (a *topicAdmin) DeleteIdleTopics(ctx context.Context) error {
-	// CreateIdleTopics may hold the lock for minutes
+	// Do not wait for the lock, which CreateIdleTopics may hold for minutes.
 	if !a.mu.TryLock() {
 		return errBeingRecreated
 	}
@@ -147,6 +150,7 @@ func (a *topicAdmin) CreateIdleTopics(ctx context.Context) error {
 		if errors.Is(err, kerr.TopicAlreadyExists) {
 			maps.DeleteFunc(missing, func(topic string, _ []int32) bool {
 				listed := len(view.partitionsOf(topic))
+				// KRaft deletes a topic at once, so there any listed topic counts as the new one.
 				return listed == partitions || (a.mode == KRaft && listed > 0)
 			})
 		}
@@ -194,7 +198,7 @@ func (b *broker) createTopics(ctx context.Context, replicasOf map[string][]int32
 func topicWithReplicas(name string, assignment [][]int32) kmsg.CreateTopicsRequestTopic {
 	topic := kmsg.NewCreateTopicsRequestTopic()
 	topic.Topic = name
-	topic.NumPartitions = -1
+	topic.NumPartitions = -1 // both must be -1 if the replicas are given
 	topic.ReplicationFactor = -1
 	for index, replicas := range assignment {
 		partition := kmsg.NewCreateTopicsRequestTopicReplicaAssignment()

@@ -29,7 +29,7 @@ func (c *Cluster) InSync(ctx context.Context, node string) error {
 	id := protocol.ID(node)
 	brokers := c.options.BrokerIDs()
 	isBroker := slices.Contains(brokers, id)
-	queried := id
+	queried := id // a controller's progress is requested through a broker
 	if !isBroker {
 		queried = brokers[0]
 	}
@@ -108,7 +108,9 @@ func (b *broker) checkVoterCaughtUp(ctx context.Context, node int32) error {
 		return fmt.Errorf("%s does not reach the controller: %w", b.to, err)
 	}
 	for _, voter := range quorum.CurrentVoters {
-		if voter.ReplicaID == node && (quorum.HighWatermark < 0 || voter.LogEndOffset < quorum.HighWatermark) {
+		// The high watermark is negative until a new leader has committed its first record.
+		mayBeBehind := quorum.HighWatermark < 0 || voter.LogEndOffset < quorum.HighWatermark
+		if voter.ReplicaID == node && mayBeBehind {
 			return fmt.Errorf("controller %d has the metadata log up to offset %d of %d", node, voter.LogEndOffset, quorum.HighWatermark)
 		}
 	}

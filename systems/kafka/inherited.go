@@ -31,7 +31,8 @@ const uncleanAdvice = "the cluster allows unclean elections: a replica that lack
 // If the response lacks the setting, the result is the value of the flag, which may be empty.
 func (e *existing) queryUncleanElection(ctx context.Context) string {
 	// Errors are reported later, when the real topic is created.
-	made, _ := e.createTopic(ctx, ownPrefix+"any", 1, true)
+	const partitions, validateOnly = 1, true
+	made, _ := e.createTopic(ctx, ownPrefix+"any", partitions, validateOnly)
 	for _, c := range made.Configs {
 		if c.Name == uncleanElectionSetting && c.Value != nil {
 			return *c.Value
@@ -68,11 +69,18 @@ func (t *ownTopic) queryMinInSync(ctx context.Context) (value string) {
 // Remarks implements systems.Remarking. It reports the topic's effective settings, where each came
 // from, and any clients that were left out.
 func (t *ownTopic) Remarks() []string {
-	originIfInherited := map[bool]string{true: "from the cluster", false: "from a flag"}
-	o := &t.cluster.options
-	remarks := []string{fmt.Sprintf("the verdict is about a topic with replication factor %d, %s=%s (%s) and %s=%s (%s)", t.cluster.copies(),
-		minInSyncSetting, cmp.Or(t.minInSync, "unknown"), originIfInherited[o.MinInSync == 0], uncleanElectionSetting, cmp.Or(t.cluster.unclean, "unknown"), originIfInherited[o.UncleanElection == ""])}
-	if t.cluster.unclean == "true" && o.UncleanElection == "" {
+	describe := func(setting, value string, isInherited bool) string {
+		origin := "from a flag"
+		if isInherited {
+			origin = "from the cluster"
+		}
+		return fmt.Sprintf("%s=%s (%s)", setting, cmp.Or(value, "unknown"), origin)
+	}
+	inheritsMinInSync := t.cluster.options.MinInSync == 0
+	inheritsUnclean := t.cluster.options.UncleanElection == ""
+	remarks := []string{fmt.Sprintf("the verdict is about a topic with replication factor %d, %s and %s", t.cluster.copies(),
+		describe(minInSyncSetting, t.minInSync, inheritsMinInSync), describe(uncleanElectionSetting, t.cluster.unclean, inheritsUnclean))}
+	if t.cluster.unclean == "true" && inheritsUnclean {
 		remarks = append(remarks, uncleanAdvice)
 	}
 	if t.leftOut != "" {

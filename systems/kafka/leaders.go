@@ -39,7 +39,8 @@ type leaderWatch struct {
 	vacant []bool
 }
 
-// newLeaderWatch returns a leaderWatch for the topic l. The caller must close it.
+// newLeaderWatch returns a leaderWatch for the topic that l describes, which has l.count
+// partitions. The caller must close it.
 func newLeaderWatch(l *logs) *leaderWatch {
 	w := &leaderWatch{
 		topic: l.topic, brokers: map[protocol.ID]*broker{}, busy: map[protocol.ID]bool{},

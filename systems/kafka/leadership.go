@@ -45,7 +45,8 @@ func (l *logs) leadershipOf(partitions []protocol.Partition) systems.Leadership 
 // ListOffsets as a consumer, which a broker answers only for the partitions that it serves as
 // leader, whatever its metadata says. After an unexpected error code, the role is unknown.
 func (b *broker) queryPartitionRoles(ctx context.Context, topic string, partitions []protocol.Partition) ([]systems.OwnRole, error) {
-	r, err := endOffsetsRequest(topic, -1, partitions...).RequestWith(ctx, b)
+	const anyLeaderEpoch = -1
+	r, err := endOffsetsRequest(topic, anyLeaderEpoch, partitions...).RequestWith(ctx, b)
 	if err != nil {
 		return nil, err
 	}
@@ -58,10 +59,10 @@ func (b *broker) queryPartitionRoles(ctx context.Context, topic string, partitio
 			}
 			switch p.ErrorCode {
 			case 0, kerr.OffsetNotAvailable.Code:
-				// The error comes from a new leader whose high watermark has not caught up yet.
+				// OffsetNotAvailable comes from a new leader whose high watermark has not caught up yet.
 				roles[i] = systems.OwnRole{Known: true, Leads: true}
 			case kerr.NotLeaderForPartition.Code, kerr.UnknownTopicOrPartition.Code:
-				roles[i] = systems.OwnRole{Known: true}
+				roles[i] = systems.OwnRole{Known: true, Leads: false}
 			}
 		}
 	}
@@ -82,7 +83,7 @@ func endOffsetsRequest(topic string, leaderEpoch int32, partitions ...protocol.P
 	}
 	q := kmsg.NewPtrListOffsetsRequest()
 	q.Version = 6
-	q.ReplicaID = -1
+	q.ReplicaID = -1 // a consumer
 	q.Topics = append(q.Topics, t)
 	return q
 }

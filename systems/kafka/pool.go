@@ -143,6 +143,7 @@ func (p *pool) dialAndDeliver(access *Access, address string) {
 	case err == nil:
 		c := &connection{Conn: conn, address: address, responses: make(chan []byte, 1), setupDuration: time.Since(began)}
 		go func() {
+			// Close the connection when it ends, or when the pool is closed.
 			defer c.Close()
 			defer context.AfterFunc(p.ctx, func() { _ = c.Close() })()
 			c.receiveResponses()

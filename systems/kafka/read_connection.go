@@ -38,7 +38,8 @@ func (c *ReadConnection) Request(ctx context.Context, request kmsg.Request) (kms
 		response, err = c.node.Request(ctx, request)
 	}
 	if err != nil {
-		return nil, c.node.access.explainFailure(ctx, c.address, err, true)
+		const allowController = true
+		return nil, c.node.access.explainFailure(ctx, c.address, err, allowController)
 	}
 	return response, nil
 }

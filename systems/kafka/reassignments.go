@@ -15,6 +15,10 @@ import (
 
 // This file moves the replicas of a run's topics off one broker, for the faults reassign-partitions
 // and cancel-reassignment.
+//
+// A brokerView is one broker's Metadata response. tryBrokers calls a function with one broker after
+// another, and that broker's view, until the call succeeds. The run's topics are the clients' topic
+// and some idle topics, which no client uses.
 
 // reassignment maps partitions to the replicas that they should have. A nil list cancels the
 // partition's reassignment.
@@ -51,7 +55,7 @@ func (a *topicAdmin) planMove(view brokerView, from int32) replicaMove {
 			switch {
 			case len(free) > 0:
 				move.replaced[partition] = slices.Clone(p.Replicas)
-				move.replaced[partition][position] = free[int(p.Partition)%len(free)]
+				move.replaced[partition][position] = free[int(p.Partition)%len(free)] // spreads the replicas
 			case len(p.Replicas) > max(2, a.minInSync):
 				// The remaining replicas must still accept writes, and survive the loss of a
 				// broker.
@@ -76,7 +80,9 @@ func (a *topicAdmin) planMoveOff(ctx context.Context, node string) (replicaMove,
 	return move, err
 }
 
-// MoveReplicas implements systems.TopicAdmin.
+// MoveReplicas implements systems.TopicAdmin. It starts to move the replicas off a node, and does
+// not wait for that to finish. restore adds the replicas that had to be dropped again. It must be
+// called even if there is an error.
 func (a *topicAdmin) MoveReplicas(ctx context.Context, node string) (restore func(context.Context) error, err error) {
 	move, err := a.planMoveOff(ctx, node)
 	// A request that timed out may still take effect, so the replicas are restored after an error too.
@@ -128,10 +134,12 @@ func (a *topicAdmin) MoveReplicasAndCancel(ctx context.Context, node string) err
 		if err := b.reassignSome(ctx, move.replaced); err != nil {
 			return err
 		}
-		// This broker has just reached the controller, so wait for it as long as ctx allows.
+		// This broker has just reached the controller, and the cancellation is sent only once. So
+		// replace the short request timeout with a very long one (minutes). The deadline of ctx
+		// still applies.
 		b.timeout = launchTimeout
 		cancelErr = b.reassignSome(ctx, cancellation)
-		return nil
+		return nil // an error would make tryBrokers start the reassignment again
 	})
 	switch {
 	case err != nil:

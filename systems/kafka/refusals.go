@@ -22,6 +22,9 @@ import (
 // or a login, a Kafka listener just closes the connection without a reason. So this file probes the
 // listener to find out what it requires, compares that with the client's settings, and says which
 // lines to add to them. The probes never send a password.
+//
+// An Access has the client's TLS and login settings. A systems.DeniedError is a failure that a
+// retry would not change, together with advice.
 
 // listenerRequirements are what a listener requires of its clients.
 type listenerRequirements struct {
@@ -86,9 +89,10 @@ func (a *Access) probeRequirements(ctx context.Context, address string, withTLS 
 	conn, err := anonymous.connect(ctx, address)
 	if err == nil {
 		defer conn.Close()
-		defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })()
+		defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })() // interrupts any read
 		supported, err = exchange(conn, kmsg.NewPtrApiVersionsRequest())
 	}
+	// The listener asked for a certificate and then hung up, so it did not accept what it got.
 	if err != nil && askedForCertificate && ctx.Err() == nil {
 		r.needsOtherCertificate = true
 		return r, nil
@@ -113,14 +117,16 @@ func (a *Access) hasCertificate() bool { return a.tls != nil && len(a.tls.Certif
 // explainBrokerFailure takes the error of the first request to a broker's listener. If the client's
 // settings are the cause, it returns a systems.DeniedError with advice instead.
 func (a *Access) explainBrokerFailure(ctx context.Context, address string, err error) error {
-	return a.explainFailure(ctx, address, err, false)
+	const allowController = false
+	return a.explainFailure(ctx, address, err, allowController)
 }
 
 // explainFailure is like explainBrokerFailure. If allowController is set, it is no error that the
 // listener belongs to a controller. Timeouts and failures to dial are returned unchanged.
 func (a *Access) explainFailure(ctx context.Context, address string, err error, allowController bool) error {
 	netErr, _ := errors.AsType[*net.OpError](err)
-	if a == nil || ctx.Err() != nil || errors.Is(err, protocol.ErrTimeout) || (netErr != nil && netErr.Op == "dial") {
+	isUnreachable := errors.Is(err, protocol.ErrTimeout) || (netErr != nil && netErr.Op == "dial")
+	if a == nil || ctx.Err() != nil || isUnreachable {
 		return err
 	}
 	r, probeErr := a.discoverRequirements(ctx, address)
@@ -202,7 +208,7 @@ func (unknownListenerError) Is(target error) bool { return target == systems.Err
 // checkRequirements returns nil if the client's settings meet the listener's requirements.
 // Otherwise it returns a systems.DeniedError whose advice has the lines to put into the settings.
 func (a *Access) checkRequirements(r listenerRequirements) error {
-	var needs, lines []string
+	var needs, lines []string // what the client lacks, in words, and the settings that would add it
 	if r.tls && a.tls == nil {
 		needs = append(needs, "TLS")
 		lines = append(lines, trustLines...)
@@ -217,9 +223,13 @@ func (a *Access) checkRequirements(r listenerRequirements) error {
 		needs = append(needs, "a client certificate")
 		lines = append(lines, keyLines...)
 	}
+	// Without an accepted certificate the probe could not learn the mechanisms, so assume that the
+	// client is right about needing a login.
 	withLogin := len(r.mechanisms) > 0 || (r.needsOtherCertificate && a.login != nil)
-	if len(r.mechanisms) > 0 && (a.login == nil || !slices.Contains(r.mechanisms, a.login.Name())) {
+	hasAcceptedMechanism := a.login != nil && slices.Contains(r.mechanisms, a.login.Name())
+	if len(r.mechanisms) > 0 && !hasAcceptedMechanism {
 		needs = append(needs, "a SASL login with "+systems.Either(r.mechanisms))
+		// Suggest the first of the mechanisms that this program supports which the listener offers.
 		i := slices.IndexFunc(mechanisms, func(name string) bool { return slices.Contains(r.mechanisms, name) })
 		if i < 0 {
 			return &systems.DeniedError{

@@ -70,7 +70,9 @@ func (a *adopted) StoreLeader(ctx context.Context) (leader string, err error) {
 		var status zookeeper.Status
 		address, queryErr := a.site.Reach(advertised)
 		if queryErr == nil {
-			status, queryErr = zookeeper.AskWithin(ctx, address, max(time.Second/2, 4*a.access.pace.roundTrip))
+			// Allow more time if the cluster was measured to be far away.
+			timeout := max(time.Second/2, 4*a.access.pace.roundTrip)
+			status, queryErr = zookeeper.AskWithin(ctx, address, timeout)
 		}
 		err = errors.Join(err, queryErr)
 		if status.Leads() && status.Zxid >= newest.Zxid {

@@ -92,7 +92,7 @@ func checkMetadataLogApplied(ctx context.Context, at map[protocol.ID]string, acc
 		if err != nil {
 			return fmt.Errorf("%s does not reach the controller: %w", b.to, err)
 		}
-		return b.awaitOffset(ctx, end-1)
+		return b.awaitOffset(ctx, end-1) // the last committed record
 	})
 }
 
@@ -105,11 +105,15 @@ func (b *broker) awaitOffset(ctx context.Context, offset int64) error {
 	const tries, pause = 10, 100 * time.Millisecond
 	for try := 1; ; try++ {
 		r, err := b.versions(ctx)
-		if err != nil || r.FinalizedFeaturesEpoch == protocol.NoOffset || r.FinalizedFeaturesEpoch >= offset {
+		if err != nil {
 			return err
 		}
+		applied := r.FinalizedFeaturesEpoch
+		if applied == protocol.NoOffset || applied >= offset { // without an offset, waiting cannot help
+			return nil
+		}
 		if try == tries || !sleep.For(ctx, pause) {
-			return fmt.Errorf("%s has applied the metadata log up to offset %d of %d", b.to, r.FinalizedFeaturesEpoch, offset)
+			return fmt.Errorf("%s has applied the metadata log up to offset %d of %d", b.to, applied, offset)
 		}
 	}
 }
@@ -154,11 +158,11 @@ func (c *Cluster) checkBrokerMatchesZooKeeper(ctx context.Context, id protocol.I
 	if err != nil {
 		return err
 	}
-	known, err := c.knows(ctx, id)
+	metadata, err := c.knows(ctx, id) // the broker's Metadata response
 	if err != nil {
 		return err
 	}
-	for _, t := range known.Topics {
+	for _, t := range metadata.Topics {
 		for _, p := range t.Partitions {
 			var state struct {
 				LeaderEpoch int32 `json:"leader_epoch"`

@@ -20,6 +20,7 @@ func (k *System) Software() []systems.Software {
 	find := func(ctx context.Context) (systems.Installed, error) {
 		in, err := Find(ctx, k.Mode, "", "")
 		found := systems.Installed{Version: in.Version, Where: in.Libs}
+		// Say so if this Kafka is too new for the default Java.
 		if defaultJava, _ := zookeeper.FindJava(ctx, ""); err == nil && defaultJava.Java != in.Java {
 			found.Note = fmt.Sprintf("needs Java %d, so it runs on %s", minJava(in.Version), in.Java)
 		}
@@ -34,6 +35,7 @@ func (k *System) Software() []systems.Software {
 				return err
 			}
 		}
+		// KAFKA_HOME takes precedence over the download, so warn if it is unusable.
 		if home := os.Getenv("KAFKA_HOME"); home != "" {
 			if _, err := find(ctx); err != nil {
 				say(fmt.Sprintf("KAFKA_HOME=%s has no Kafka for %s: unset it to use the downloaded one", home, k.Mode))

@@ -26,8 +26,9 @@ func withJKSPassword(password string, open func(encoded []byte) error) error {
 	return open([]byte(password))
 }
 
-// wrongJKSPasswordError is like wrongPasswordError. But a password with characters outside Latin-1
-// may be right and still fail, so the error then says that instead.
+// wrongJKSPasswordError returns the error for a JKS store that the password in a setting does not
+// open. A password with characters outside Latin-1 may be right and still fail, so the error then
+// names that limitation, and does not call the password wrong.
 func (s clientSettings) wrongJKSPasswordError(setting string) error {
 	if _, err := charmap.ISO8859_1.NewEncoder().String(s[setting]); err != nil {
 		return fmt.Errorf("for JKS, only Latin-1 is supported in %s; convert the file with keytool -importkeystore -deststoretype pkcs12", setting)
@@ -79,6 +80,7 @@ func checksumKey(password string) []byte {
 		encoded = binary.BigEndian.AppendUint16(encoded, unit)
 	}
 	input := bytes.Repeat([]byte{purposeMAC}, sha256.BlockSize)
+	// Append the password, repeated as needed to fill a whole number of blocks.
 	for i := 0; i < len(encoded) || i%sha256.BlockSize != 0; i++ {
 		input = append(input, encoded[i%len(encoded)])
 	}

@@ -46,7 +46,7 @@ func (s clientSettings) readStoreAsPEM(store, setting string) ([]byte, error) {
 	switch {
 	case bytes.HasPrefix(content, jksMagic):
 		content, err = s.convertJKS(store, content)
-	case block != nil:
+	case block != nil: // it is PEM already
 	case bytes.HasPrefix(content, pkcs12Magic):
 		content, err = s.convertPKCS12(store, content)
 	default:
@@ -134,6 +134,7 @@ func (s clientSettings) convertPKCS12(store string, content []byte) ([]byte, err
 	case err == nil:
 		return certificatesAsPEM(trusted), nil
 	}
+	// The file is not a pure trust store, so it should have a private key.
 	key, first, others, err := pkcs12.DecodeChain(content, password)
 	if err != nil {
 		return nil, fmt.Errorf("it cannot be read as PKCS#12 (%s); convert it to PEM with openssl", strings.TrimPrefix(err.Error(), "pkcs12: "))

@@ -25,7 +25,7 @@ const forwardingTimeout = 2 * time.Second
 
 // takeoverTime returns how long it takes until the partitions of a silent broker have new leaders.
 // It includes an election, because the broker may have been the controller too, and the new
-// controller then waits for a whole new session timeout.
+// controller then waits for a whole new session timeout. One second is added as a margin.
 func (t timeouts) takeoverTime() time.Duration { return t.election + t.session + time.Second }
 
 // moveTakeoverTime is like takeoverTime for workloads whose clients move leaders. Their requests

@@ -47,7 +47,7 @@ type topicAdmin struct {
 	areIdleTopicsDeleted bool
 }
 
-// TopicAdmin implements systems.Administered.
+// TopicAdmin implements systems.Administered for a Kafka that the run has started.
 func (c *Cluster) TopicAdmin() systems.TopicAdmin {
 	if c.topicAdmin != nil {
 		return c.topicAdmin
@@ -62,7 +62,8 @@ func (c *Cluster) TopicAdmin() systems.TopicAdmin {
 	return c.topicAdmin
 }
 
-// TopicAdmin implements systems.Administered.
+// TopicAdmin implements systems.Administered for a Kafka in the user's containers. a.copies() is
+// the replication factor of the run's topic.
 func (a *adopted) TopicAdmin() systems.TopicAdmin {
 	t := a.topic
 	if t.admin != nil {
@@ -154,7 +155,7 @@ func (a *topicAdmin) fetchViews(ctx context.Context) []brokerView {
 // for good, or ctx is done. With ZooKeeper only the controller accepts a change, and with KRaft any
 // broker that reaches the controller does.
 func (a *topicAdmin) tryBrokers(ctx context.Context, change func(*broker, brokerView) error) error {
-	reason := errors.New("no broker reaches one")
+	reason := errors.New("no broker reaches one") // "one" is a controller, in the final error below
 	timeout := adminRequestTimeout
 	for {
 		hasTimedOut := false
@@ -166,6 +167,7 @@ func (a *topicAdmin) tryBrokers(ctx context.Context, change func(*broker, broker
 				return err
 			}
 			hasTimedOut = hasTimedOut || errors.Is(err, protocol.ErrTimeout)
+			// Keep the latest error that says more than that this broker is not the controller.
 			if ctx.Err() == nil && !errors.Is(err, kerr.NotController) {
 				reason = fmt.Errorf("%s: %w", view.broker, err)
 			}

@@ -57,6 +57,7 @@ func (a *adopted) UpdatePattern(_, _ string) systems.Pattern { return ZooKeeper.
 // node that is also a broker receives the fetches of partition replicas on another port.
 func (q *adoptedQuorum) UpdatePattern(controller, _ string) systems.Pattern {
 	pattern := KRaft.updatePattern()
-	pattern.ToPort = responsePattern(q.voters[controller]).FromPort
+	controllerPort := responsePattern(q.voters[controller]).FromPort
+	pattern.ToPort = controllerPort
 	return pattern
 }

@@ -8,9 +8,14 @@ import (
 // These assertions list the optional interfaces that each type implements. A run discovers them by
 // type assertion, so a method with a wrong signature would otherwise turn a feature off silently.
 //
-// System has the settings. There are three kinds of ensemble: a run starts an Ensemble itself,
-// reaches a Remote at addresses that the user gives, and finds adopted in the user's containers or
-// pods. running wraps any of the three for the run.
+// The types are:
+//
+//   - System: the settings of a run.
+//   - Ensemble: servers that the run has started itself.
+//   - Remote: the user's servers, reached at addresses that the user gave.
+//   - adopted: the user's servers in containers or pods, which faults can hit.
+//   - running: a wrapper that presents any of these three to the run.
+//   - Registers: the znodes that the run's clients read and write.
 var (
 	_ systems.Adopting   = (*System)(nil)
 	_ systems.Marked     = (*System)(nil)

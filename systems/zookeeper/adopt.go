@@ -25,13 +25,14 @@ func (s *System) checkServesClients(ctx context.Context, address string) error {
 	if err != nil {
 		return &systems.DeniedError{Err: err}
 	}
-	_, err = ask(ctx, access, address)
+	_, err = ask(ctx, access, address) // sends srvr
 	switch {
 	case errors.Is(err, errNotAllowed):
 		return &systems.DeniedError{Err: err, Advice: "add srvr to 4lw.commands.whitelist, so that the leader can be found"}
 	case errors.Is(err, ErrNotServing):
 		return fmt.Errorf("%w; a majority of the servers in its configuration have to run, each with its own myid, and to reach each other", err)
 	}
+	// Add advice if the server needs TLS and the client has none. A nil error stays nil.
 	return secured.Explain(ctx, access, address, err)
 }
 

@@ -30,8 +30,8 @@ func (i *Inspector) QuietLeader() string { return i.quietLeader }
 // Servers returns the addresses at which the servers accept clients.
 func (i *Inspector) Servers() []string { return slices.Clone(i.addresses) }
 
-// Root returns the chroot path after the last address, such as /kafka in "a:2181,b:2181/kafka", or
-// "".
+// Root returns the chroot path after the last address, such as /kafka in "zk1:2181,zk2:2181/kafka",
+// or "".
 func (i *Inspector) Root() string { return i.root }
 
 // Send sends a four-letter command such as srvr to a server, and returns the response.
@@ -42,7 +42,7 @@ func (i *Inspector) Send(ctx context.Context, server, word string) (string, erro
 // Open opens a session with one server. The session can read znodes of any size.
 func (i *Inspector) Open(ctx context.Context, server string) (*Session, error) {
 	s := newSession([]string{server}, i.access)
-	s.answerLimit = 0
+	s.answerLimit = 0 // no limit on the size of a response
 	if err := s.connect(DefaultSession, nil); err != nil {
 		return nil, err
 	}

@@ -47,9 +47,11 @@ type login struct {
 }
 
 // chooseLogin finds out how the server at an address accepts clients. It tries no login, then SASL,
-// and then the scheme "digest". If none works, it returns a systems.DeniedError with advice. Each
-// attempt has its own session, since a server closes the connection after a failed SASL login, even
-// if it knows the user for "digest".
+// and then the scheme "digest". If none works, it returns a systems.DeniedError with advice.
+//
+// Each attempt has its own session, since a server closes the connection after a failed SASL login,
+// even if it knows the user for "digest". An error that has nothing to do with the login, such as a
+// timeout, ends the search and is returned as it is.
 func chooseLogin(ctx context.Context, access *systems.Credentials, address string) (login, error) {
 	err := trySession(ctx, access, address, func(rawConn) error { return nil })
 	if !errors.Is(err, errLoginRequired) {
@@ -59,10 +61,11 @@ func chooseLogin(ctx context.Context, access *systems.Credentials, address strin
 		return login{}, &systems.DeniedError{Err: err, Advice: "set --user NAME, and ZOOKEEPER_PASSWORD or --password-file; for SASL, the server's JAAS file has them as user_NAME"}
 	}
 	err = trySession(ctx, access, address, func(w rawConn) error { return w.logInWithSASL(access) })
+	needsOtherLogin := errors.Is(err, errNoDigestMD5) || errors.Is(err, errLoginRequired)
 	switch {
 	case errors.Is(err, errWrongPassword):
 		return login{}, &systems.DeniedError{Err: err, Advice: access.Login()}
-	case !errors.Is(err, errNoDigestMD5) && !errors.Is(err, errLoginRequired):
+	case !needsOtherLogin:
 		return login{Credentials: access, requiresSASL: true}, err
 	}
 	err = trySession(ctx, access, address, func(w rawConn) error { return w.logInWithDigest(access) })
@@ -77,6 +80,7 @@ func acceptsSASL(ctx context.Context, access *systems.Credentials, address strin
 	if access == nil || access.User == "" {
 		return false
 	}
+	// This login is optional, so it may use only a part of the time for connecting.
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout/3)
 	defer cancel()
 	return trySession(ctx, access, address, func(w rawConn) error { return w.logInWithSASL(access) }) == nil
@@ -178,7 +182,8 @@ func (w rawConn) call(op int32, body []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	switch int32(binary.BigEndian.Uint32(response[responseHeaderSize-4:])) {
+	errorCode := int32(binary.BigEndian.Uint32(response[responseHeaderSize-4:]))
+	switch errorCode {
 	case codeLoginRequired, codeAuthFailed:
 		return nil, errLoginRequired
 	}
@@ -214,7 +219,7 @@ func (w rawConn) logInWithSASL(access *systems.Credentials) error {
 // exchangeSASLToken sends one SASL token, and returns the server's token.
 func (w rawConn) exchangeSASLToken(token string) (string, error) {
 	body, err := w.call(opSASL, withLength([]byte(token)))
-	return string(body[min(4, len(body)):]), err
+	return string(body[min(4, len(body)):]), err // without the token's length
 }
 
 // saslSocket adds a SASL login to a connection of the library. Its first Read intercepts the

@@ -19,8 +19,8 @@ import (
 // upgrading a server. The type running wraps an ensemble for a run. These faults work only if the
 // run has started the ensemble itself, in which case running.ours is set.
 
-// formerPrefix starts the name of a folder, next to a server's data folder, that keeps the data of
-// a server which it has replaced.
+// formerPrefix starts the name of the folder to which the old data of a replaced server is moved.
+// That folder is next to the server's data folder.
 const formerPrefix = places.FormerPrefix
 
 // reconfigTimeout limits one attempt to change the members.
@@ -31,9 +31,9 @@ func (o Options) isReconfigurable() bool {
 	return strings.EqualFold(o.Set.Value("reconfigEnabled"), "true")
 }
 
-// Links returns the network links between the servers, or nil if faults cannot break them. Proxies
-// cannot be combined with reconfiguration, because the leader then sends its own list of addresses
-// to all servers.
+// Links returns the network links between the servers, or nil if faults cannot break them. That is
+// so if the links go through proxies and reconfiguration is enabled: the leader then sends its own
+// list of addresses to all servers, which replaces the addresses of their proxies.
 func (e Ensemble) Links() systems.Links {
 	if e.Proxied() && e.options.isReconfigurable() {
 		return nil
@@ -62,7 +62,8 @@ func (r *running) AddMember(ctx context.Context, node string) error {
 		return errors.ErrUnsupported
 	}
 	n := e.Members[node]
-	if n.Asleep() == places.ErrStopped && n.Died() == nil {
+	wasKilled := n.Asleep() == places.ErrStopped && n.Died() == nil // stopped, and not by a crash
+	if wasKilled {
 		// Make sure that it has no vote. A voter that loses its data could lose committed writes.
 		if err := r.RemoveMember(ctx, node); err != nil {
 			return err
@@ -105,7 +106,8 @@ func (e *Ensemble) reconfigure(ctx context.Context, node string, joining, leavin
 		}
 		defer s.Close()
 		defer time.AfterFunc(reconfigTimeout, func() { s.Close() }).Stop()
-		_, err = s.IncrementalReconfig(joining, leaving, -1)
+		const anyConfigVersion = -1
+		_, err = s.IncrementalReconfig(joining, leaving, anyConfigVersion)
 		return err
 	})
 }
@@ -132,6 +134,7 @@ func (s *System) newRunning(ctx context.Context, e *Ensemble, from map[string]st
 	if s.upgradeTo == "" {
 		return r, nil
 	}
+	// upgraded is a copy of the ensemble with the other version. Upgrade takes commands from it.
 	r.upgraded = new(*e)
 	if e.place.Contained() {
 		if r.upgraded.image, err = e.place.Image(ctx, s.upgradeTo, ChooseImage); err == nil {

@@ -19,6 +19,10 @@ import (
 // This file queries the ZooKeeper servers in the user's containers for their own list of members,
 // which package systems calls a roster. A run uses the list to decide which containers belong to
 // the ensemble, and refuses containers of different ensembles.
+//
+// A systems.Site knows the containers, each of which is a node. roster.Locate returns the container
+// behind an address, and roster.Remote drops addresses such as localhost and 0.0.0.0, which
+// identify no container.
 
 // configZnode lists the servers, since version 3.5. Anyone may read it, unless its ACL was changed.
 const configZnode = "/zookeeper/config"
@@ -112,14 +116,14 @@ func parseServers(config string) map[int64]configuredServer {
 	return servers
 }
 
-// mergeViews combines the nodes' configurations into one list of members. They differ even within
-// one ensemble, since a server often lists itself as 0.0.0.0. It fails if two nodes belong to
-// different ensembles.
+// mergeViews combines the nodes' configurations into one list of members. The configurations differ
+// even within one ensemble, since a server often lists itself as 0.0.0.0. It fails if two nodes
+// belong to different ensembles.
 func mergeViews(site systems.Site, views []ensembleView) ([]systems.RosterEntry, error) {
 	for i, v := range views {
 		for _, earlier := range views[:i] {
 			if areInDifferentEnsembles(site, earlier, v) {
-				return nil, roster.Apart(earlier.node, v.node)
+				return nil, roster.Apart(earlier.node, v.node) // the error that names both
 			}
 		}
 	}
@@ -160,17 +164,17 @@ func areInDifferentEnsembles(site systems.Site, a, b ensembleView) bool {
 	if a.isStandalone || b.isStandalone {
 		return true
 	}
-	shared := false
-	for id, ours := range a.servers {
-		theirs, known := b.servers[id]
-		shared = shared || known
-		one := roster.Locate(site, roster.Remote(ours.addresses))
-		other := roster.Locate(site, roster.Remote(theirs.addresses))
-		if one != "" && other != "" && one != other {
+	haveCommonID := false
+	for id, inA := range a.servers {
+		inB, isInBoth := b.servers[id]
+		haveCommonID = haveCommonID || isInBoth
+		containerInA := roster.Locate(site, roster.Remote(inA.addresses))
+		containerInB := roster.Locate(site, roster.Remote(inB.addresses))
+		if containerInA != "" && containerInB != "" && containerInA != containerInB {
 			return true
 		}
 	}
-	return !shared && len(a.servers) > 0 && len(b.servers) > 0
+	return !haveCommonID && len(a.servers) > 0 && len(b.servers) > 0
 }
 
 // nodeWithServerID returns the node that runs the server with this id, or "" unless exactly one

@@ -19,14 +19,15 @@ func (r *running) DataOf(run string) string {
 // RemoveData implements systems.Tidy. It deletes a run's znodes through any server that answers,
 // and reports whether there were any.
 func (r *running) RemoveData(ctx context.Context, run string) (bool, error) {
-	keys := r.Registers(run, "").(*Registers)
-	var found atomic.Bool // found is atomic because the callback may still be running after a timeout.
-	err := systems.OnAny(ctx, keys.servers, func(ctx context.Context, server Server) error {
-		return keys.once(ctx, server, func(ctx context.Context, s *Session) error {
-			if _, _, err := s.Children(keys.root); err == nil {
+	registers := r.Registers(run, "").(*Registers)
+	var found atomic.Bool // atomic, because the callback may still be running after a timeout
+	err := systems.OnAny(ctx, registers.servers, func(ctx context.Context, server Server) error {
+		// once opens a new session for this one call.
+		return registers.once(ctx, server, func(ctx context.Context, s *Session) error {
+			if _, _, err := s.Children(registers.root); err == nil {
 				found.Store(true)
 			}
-			return keys.remove(ctx, s)
+			return registers.remove(ctx, s)
 		})
 	})
 	return found.Load(), err

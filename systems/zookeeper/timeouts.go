@@ -38,7 +38,7 @@ func (t timeouts) takeoverTime() time.Duration {
 
 // Tick implements systems.Ticking. It returns the ensemble's tickTime.
 func (r *running) Tick(ctx context.Context) time.Duration {
-	if r.ours != nil {
+	if r.ours != nil { // the run has started the ensemble itself
 		return r.ours.options.TickTime
 	}
 	return queryTimeouts(ctx, r.access.Credentials, r.ClientAddr(r.Nodes()[0])).tick

@@ -17,6 +17,9 @@ import (
 // This file implements tree.Tree for ZooKeeper. That is the interface of the workload
 // "coordination", in which clients create and delete znodes in a few folders, watch these folders,
 // and run an election. tree_session.go has the sessions.
+//
+// A folder is a znode whose children the clients change and list. A client has one of several
+// roles: a member changes the tree, and an auditor reads one server to compare it with the others.
 
 // coordinationWorkload describes that workload. It leaves sessions to expire, so it is offered only
 // for ensembles that the run starts itself.
@@ -83,6 +86,7 @@ func (z *znodeTree) Create(ctx context.Context, folders []string) error {
 // fails, unless it is an auditor's, which must read one particular server.
 func (z *znodeTree) Open(server string, role tree.Role) (tree.Session, error) {
 	all := z.registers.servers
+	// Rotate the list of servers, so that the given one comes first.
 	home := slices.IndexFunc(all, func(s Server) bool { return s.Name == server })
 	servers := slices.Concat(all[home:], all[:home])
 	timeout := DefaultSession

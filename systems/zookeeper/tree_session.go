@@ -15,6 +15,13 @@ import (
 	"github.com/stalemate-io/stalemate/internal/tree"
 )
 
+// This file has the ZooKeeper sessions of the workload "coordination". Its clients create and
+// delete znodes in a few folders, which are znodes with children. They watch these folders, and run
+// an election in the folder tree.Election.
+//
+// The helper await runs a blocking call of the client library, and stops waiting for it when the
+// context is done.
+
 // treeSession implements tree.Session, which is one client of the workload "coordination". It
 // stands for exactly one ZooKeeper session. The client library would silently open a new session
 // after an expiry, so treeSession abandons the connection instead.
@@ -28,10 +35,11 @@ type treeSession struct {
 
 	expired    atomic.Bool
 	attachment atomic.Pointer[serverAttachment]
-	// watchGaps counts the connections whose first request did not restore the watches. The library
-	// lets other requests overtake setWatches after a reconnect. Their responses may then arrive
-	// before a notification, which is not the server's fault, so a watch that spans such a gap is
-	// not checked.
+	// watchGaps counts the reconnects after which the watches were not in place at once. After a
+	// reconnect, the library restores them with a setWatches request, but lets other requests
+	// overtake it. A read may then show a change before the notification of that change arrives.
+	// That is not the server's fault, so a watch is not checked if this count has changed since the
+	// watch was set.
 	watchGaps atomic.Int64
 }
 
@@ -83,14 +91,14 @@ type treeSocket struct {
 	net.Conn
 	packets   int // written so far; the first is the handshake
 	watchGaps *atomic.Int64
-	// 0 keeps the library's own timeout
+	// handshakeTimeout is 0 to keep the library's own timeout.
 	handshakeTimeout time.Duration
 }
 
 // wrap is called for each new connection of the session.
 func (t *treeSession) wrap(c net.Conn) net.Conn {
 	socket := &treeSocket{Conn: c, watchGaps: &t.watchGaps}
-	if len(t.servers) > 1 {
+	if len(t.servers) > 1 { // giving up early helps only if there is another server
 		socket.handshakeTimeout = max(t.owner.options.TickTime, time.Second)
 	}
 	return socket
@@ -111,7 +119,9 @@ func (c *treeSocket) SetReadDeadline(t time.Time) error {
 // each packet with one call.
 func (c *treeSocket) Write(packet []byte) (int, error) {
 	const opcodeAt, setWatches = 8, 101
-	if c.packets++; c.packets == 2 && binary.BigEndian.Uint32(packet[opcodeAt:]) != setWatches {
+	c.packets++
+	isFirstRequest := c.packets == 2
+	if isFirstRequest && binary.BigEndian.Uint32(packet[opcodeAt:]) != setWatches {
 		c.watchGaps.Add(1)
 	}
 	return c.Conn.Write(packet)
@@ -139,10 +149,12 @@ func (t *treeSession) Uptime() time.Duration {
 	return 0
 }
 
-// Change creates or deletes a znode in one multi request, and returns the zxid of that transaction
-// and, for an election, the new epoch. Only setData returns a zxid, so every multi includes one. If
-// c has an epoch, a version check on the election's folder fences the change, as Kafka's controller
-// does.
+// Change creates or deletes a znode in one multi request. It returns the zxid of that transaction
+// and, if c.Elect is set, the new epoch. Only setData returns a zxid, so every multi includes one.
+//
+// The epoch is the version of the election's folder. A client wins the election by creating a znode
+// in that folder, and raises the version in the same request. If c.Epoch is set, the request first
+// checks that version. That fences off a deposed leader, as in Kafka's controller.
 func (t *treeSession) Change(ctx context.Context, c tree.Change) (zxid, epoch int64, err error) {
 	if !t.isConnected() || ctx.Err() != nil {
 		return 0, 0, errNotConnected
@@ -156,7 +168,8 @@ func (t *treeSession) Change(ctx context.Context, c tree.Change) (zxid, epoch in
 	steps := []any{create, set}
 	switch {
 	case c.Elect:
-		set.Path, set.Data = r.znode(c.Folder), []byte(t.id) // the folder's version is the epoch
+		set.Path = r.znode(c.Folder) // raises the folder's version, which is the epoch
+		set.Data = []byte(t.id)
 	case c.Delete:
 		steps = []any{set, &zk.DeleteRequest{Path: create.Path, Version: -1}}
 	}
@@ -182,8 +195,9 @@ func (t *treeSession) Change(ctx context.Context, c tree.Change) (zxid, epoch in
 	return 0, 0, errors.New("the answer has no result of setData")
 }
 
-// Read lists a folder and sets a new watch on it. The result also says whether the previous Read
-// left a watch that the server had to honour, and whether that watch has fired.
+// Read lists a folder and sets a new watch on it. In the result, Watched says whether the watch of
+// the previous Read has been in place ever since, so that the server had to fire it on a change.
+// Notified says whether that watch has fired.
 func (t *treeSession) Read(ctx context.Context, folder string) (tree.Listing, error) {
 	if !t.isConnected() || ctx.Err() != nil {
 		return tree.Listing{}, errNotConnected
@@ -205,7 +219,7 @@ func (t *treeSession) Read(ctx context.Context, folder string) (tree.Listing, er
 	a.watch.watchGaps = t.watchGaps.Load()
 	last := t.watches[folder]
 	a.Watched = last.fired != nil && last.watchGaps == a.watch.watchGaps
-	a.Notified = len(last.fired) > 0
+	a.Notified = len(last.fired) > 0 // the event stays in the channel's buffer
 	t.watches[folder] = a.watch
 	return a.Listing, nil
 }

@@ -11,15 +11,16 @@ const anyEpoch = -1
 // and Fetch to the broker that the operation names, which refuses unless it believes that it leads.
 // A run uses such clients to query both the old and the new leader during a failover.
 //
-// number must be unique among all clients, since it keeps the values that they write distinct. Like
-// leadership.Options.First, it is the number of clients that come before this one.
+// number must be unique among all clients of the run, since it keeps the values that they write
+// distinct. Pass the count of the clients that were created before this one.
 func NewDirectPerformer(options leadership.Options, r leadership.Recording, number int) leadership.Performer {
 	return directClient{newClient(withDefaults(options), r, number)}
 }
 
 type directClient struct{ *client }
 
-// Do produces or fetches at op.Node, by making the ordinary client take that node for the leader.
+// Do produces or fetches at op.Node, and calls then when the operation is complete. It overwrites
+// the ordinary client's cached leader of the partition (its belief) with that node.
 func (d directClient) Do(op leadership.Op, then func()) {
 	d.leaders[op.Partition] = belief{op.Node, anyEpoch}
 	d.client.Do(op, then)

@@ -12,14 +12,17 @@ import (
 // epoch from one broker's cache. If no broker ever returns a write, it may be lost, or it may only
 // have failed to reach the caches. This file tells the checker which is the case, by looking at the
 // store: ZooKeeper or the metadata log.
-
-// findStoredWrites returns the partitions whose state in the store is known, and the acknowledged
-// writes to them that the store lacks. events is the history after Merge, and truth has the
-// committed changes in order.
 //
-// If the store could not be read, truth has only the changes that clients saw (see Observed), which
-// proves nothing about the store by itself. A partition then counts as known only if a final read
-// returned its newest change, and none of its epochs had two leaders.
+// A key of the history is a partition, and a value is a leader with its epoch, as formatted by
+// Text. id joins a key and a value into one string for use in a set.
+
+// findStoredWrites reports what the store has. The result's Keys are the partitions whose state in
+// the store is known. The store has every acknowledged write to these partitions, apart from the
+// writes in Except. events is the history, and truth has the committed changes in order.
+//
+// If the store could not be read, truth has only the changes that clients observed, which proves
+// nothing about the store by itself. A partition then counts as known only if a final read returned
+// its newest change, and none of its epochs had two leaders.
 func findStoredWrites(events []histories.Event, truth []protocol.Change) (has histories.StoreHas) {
 	changes := map[string][]protocol.Change{}
 	committed := map[string]bool{}
@@ -29,22 +32,25 @@ func findStoredWrites(events []histories.Event, truth []protocol.Change) (has hi
 		committed[id(key, Text(c.Leader, c.Epoch))] = true
 	}
 	inFinalReads := valuesOfFinalReads(events)
-	covered := map[string]bool{}
+	isKnown := map[string]bool{}
 	for _, key := range slices.Sorted(maps.Keys(changes)) {
 		all := changes[key]
 		newest := all[len(all)-1]
+		// Early is the uncertainty of a change's commit time. It is 0 if the store gave the time.
 		isOnlyObserved := slices.ContainsFunc(all, func(c protocol.Change) bool { return c.Early > 0 })
-		if isOnlyObserved && (!inFinalReads[id(key, Text(newest.Leader, newest.Epoch))] || hasRepeatedEpoch(all)) {
+		isInFinalReads := inFinalReads[id(key, Text(newest.Leader, newest.Epoch))]
+		if isOnlyObserved && (!isInFinalReads || hasRepeatedEpoch(all)) {
 			continue
 		}
-		covered[key] = true
+		isKnown[key] = true
 		has.Keys = append(has.Keys, histories.String(key))
 	}
 	for i := range events {
 		e := &events[i]
 		key, _ := e.Key.AsString()
 		value, _ := e.Value.AsString()
-		if e.Type == histories.OK && e.F == "write" && covered[key] && !committed[id(key, value)] {
+		isAcknowledgedWrite := e.Type == histories.OK && e.F == "write"
+		if isAcknowledgedWrite && isKnown[key] && !committed[id(key, value)] {
 			has.Except = append(has.Except, histories.Pair{Key: e.Key, Value: e.Value})
 		}
 	}

@@ -22,15 +22,15 @@ import (
 // Such a torn read looks like two leaders in one epoch, but the broker never acted on it. An answer
 // that conflicts with another about its epoch counts as torn only if all of this is true:
 //
-//   - The system did not commit it, and no other broker or read path returned it.
-//   - Another leader of its epoch is confirmed: it was committed, or returned on another path, or
+//  1. The system did not commit it, and no other broker or read path returned it.
+//  2. Another leader of its epoch is confirmed: it was committed, or returned on another path, or
 //     returned by two brokers.
-//   - The broker returned it only in one unbroken sequence of answers, which took at most
+//  3. The broker returned it only in one unbroken sequence of answers, which took at most
 //     maxTornDuration.
-//   - It is not one of the final reads, which follow the last fault, and the broker's epochs before
-//     and after it are in order.
-//   - It names a leader from a change that the broker applied between its previous answer and its
-//     next one.
+//  4. It is not one of the final reads, which follow the last fault. Its epoch is neither below the
+//     epoch of the broker's previous answer, nor above the epoch of its next one.
+//  5. Its leader led in an earlier or a later epoch within that range. For example, b3/11 between
+//     the answers b1/11 and b3/12 is explained by b3 leading in epoch 12.
 //
 // So two leaders in one epoch are still reported if the wrong answer lasts, comes back, spreads to
 // other brokers, or has no such explanation.
@@ -148,25 +148,29 @@ func finalReadsIndex(events []histories.Event) int {
 	return len(events)
 }
 
-// findTornReads returns the indexes of the events that complete torn reads. It applies the first
-// two rules at the top of this file, and isTorn applies the others.
+// findTornReads returns the indexes of the events that complete torn reads. It applies rules 1
+// and 2 at the top of this file, and isTorn applies the others.
 func (p *partitionReads) findTornReads() (events []int) {
 	conflicting := map[leaderInEpoch][]leaderRead{}
-	for _, a := range p.reads {
-		if len(p.leaders[a.epoch]) > 1 {
-			conflicting[a.leaderInEpoch] = append(conflicting[a.leaderInEpoch], a)
+	for _, read := range p.reads {
+		if len(p.leaders[read.epoch]) > 1 {
+			conflicting[read.leaderInEpoch] = append(conflicting[read.leaderInEpoch], read)
 		}
 	}
-	for suspect, same := range conflicting {
+	for suspect, suspectReads := range conflicting {
 		isConfirmed := func(leader int32) bool {
 			c := leaderInEpoch{leader, suspect.epoch}
 			return p.committed[c] || !areRoleReadsOfOneBroker(conflicting[c])
 		}
-		if isConfirmed(suspect.leader) || !slices.ContainsFunc(p.leaders[suspect.epoch], isConfirmed) || !p.isTorn(same) {
+		if isConfirmed(suspect.leader) {
 			continue
 		}
-		for _, a := range same {
-			events = append(events, a.completionIndex)
+		hasConfirmedRival := slices.ContainsFunc(p.leaders[suspect.epoch], isConfirmed)
+		if !hasConfirmedRival || !p.isTorn(suspectReads) {
+			continue
+		}
+		for _, read := range suspectReads {
+			events = append(events, read.completionIndex)
 		}
 	}
 	return events
@@ -177,28 +181,29 @@ func areRoleReadsOfOneBroker(answers []leaderRead) bool {
 	return !slices.ContainsFunc(answers, func(a leaderRead) bool { return a.node != answers[0].node || a.path != string(protocol.ReadRole) })
 }
 
-// isTorn applies the last three rules at the top of this file. same has all reads in which one
+// isTorn applies rules 3 to 5 at the top of this file. suspectReads has all reads in which one
 // broker returned the suspect leader and epoch.
-func (p *partitionReads) isTorn(same []leaderRead) bool {
-	first := same[0]
-	last := same[len(same)-1]
-	for _, a := range same {
-		if a.isFinal || a.invokedAt-first.completedAt > int64(maxTornDuration) {
+func (p *partitionReads) isTorn(suspectReads []leaderRead) bool {
+	first := suspectReads[0]
+	last := suspectReads[len(suspectReads)-1]
+	for _, read := range suspectReads {
+		if read.isFinal || read.invokedAt-first.completedAt > int64(maxTornDuration) {
 			return false
 		}
 	}
-	// Without an answer before or after, the broker may have applied any change, also one that
-	// nobody has seen yet.
+	// Find the epochs of the broker's previous and next answers. If it gave none, it may have
+	// applied any change, including one that nobody has seen yet.
 	epochBefore := int32(0)
 	epochAfter := p.lastEpoch + 1
-	for _, a := range p.reads {
+	for _, read := range p.reads {
 		switch {
-		case a.node != first.node, a.path != first.path, a.leaderInEpoch == first.leaderInEpoch:
-		case a.completedAt < first.invokedAt:
-			epochBefore = max(epochBefore, a.epoch)
-		case a.invokedAt > last.completedAt:
-			epochAfter = min(epochAfter, a.epoch)
-		case a.invokedAt > first.completedAt && a.completedAt < last.invokedAt:
+		case read.node != first.node, read.path != first.path, read.leaderInEpoch == first.leaderInEpoch:
+			// Only the other answers of the same broker and path matter.
+		case read.completedAt < first.invokedAt:
+			epochBefore = max(epochBefore, read.epoch)
+		case read.invokedAt > last.completedAt:
+			epochAfter = min(epochAfter, read.epoch)
+		case read.invokedAt > first.completedAt && read.completedAt < last.invokedAt:
 			return false // another answer interrupted the sequence
 		}
 	}

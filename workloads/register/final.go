@@ -55,14 +55,15 @@ func (w *Workload) borrowReaders() {
 func (w *Workload) finalReaders() []workloads.Agent { return slices.Concat(w.finals, w.borrowed) }
 
 // Final reads every register on every node and path, and records these reads as the run's last
-// operations. settled says whether Settle succeeded. If the state changes during the reads, they
-// are repeated.
+// operations. settled says whether the nodes agreed beforehand, which Settle waits for. If the
+// state changes during the reads, ReadFinally has them repeated.
 func (w *Workload) Final(ctx context.Context, settled bool) {
 	w.agreement.ReadFinally(ctx, settled, w.Settle, func(settled bool, fields ...histories.Field) { w.recordFinalReads(ctx, settled, fields) })
 }
 
 // recordFinalReads makes one round of final reads, after an event that marks their start and
-// carries the given fields. A borrowed reader that has never been served gives up after one key.
+// carries the given fields. A borrowed reader that has never had a successful read gives up after
+// the first key, since its node probably does not serve its path.
 func (w *Workload) recordFinalReads(ctx context.Context, settled bool, fields []histories.Field) {
 	event := workloads.FinalReads(settled)
 	event.Extra = append(event.Extra, fields...)
@@ -83,18 +84,18 @@ func (w *Workload) recordFinalReads(ctx context.Context, settled bool, fields []
 	wait.Wait()
 }
 
-// readFromOwnNode reads register k with send. A borrowed reader may send successive reads to
-// different nodes. So it repeats the read until its own node answers, or another node answers for
-// the second time.
+// readFromOwnNode reads register k with send, if possible from the reader's own node. The client of
+// a borrowed reader may rotate among nodes. So the read is repeated until the own node answers. It
+// gives up, and returns the last outcome, when another node answers for the second time.
 func (w *Workload) readFromOwnNode(reader workloads.Agent, k int, send func(systems.Op) systems.Outcome) systems.Outcome {
 	_, isBorrowed := reader.Client.(*borrowedClient)
-	var others []string
+	var otherNodesSeen []string
 	for {
 		o := send(systems.Op{F: w.kind.read, Key: workloads.KeyName(k), Path: reader.Path})
 		isElsewhere := o.Node != reader.Node && slices.Contains(w.system.Nodes(), o.Node)
-		if !isBorrowed || !isElsewhere || slices.Contains(others, o.Node) {
+		if !isBorrowed || !isElsewhere || slices.Contains(otherNodesSeen, o.Node) {
 			return o
 		}
-		others = append(others, o.Node)
+		otherNodesSeen = append(otherNodesSeen, o.Node)
 	}
 }

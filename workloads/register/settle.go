@@ -73,8 +73,11 @@ type readerView struct {
 }
 
 // checkAgreement reads all registers once with every reader. It returns the first reader's state as
-// text, and an error unless all readers agree. A queue cannot be compared, since reading removes
-// its elements, so it is drained instead.
+// text, and an error unless all readers agree. Failed reads take precedence in that error, then the
+// first difference, and then errTolerableDifference.
+//
+// If the registers are queues, they cannot be compared, since reading removes their elements. They
+// are drained instead.
 func (w *Workload) checkAgreement(ctx context.Context) (string, error) {
 	if w.kind.consumes {
 		return "", w.drainQueues(ctx)
@@ -84,17 +87,20 @@ func (w *Workload) checkAgreement(ctx context.Context) (string, error) {
 	var firstDifference, tolerated error
 	for i, v := range views {
 		difference := w.findDifference(views[0], v)
-		mayDiffer := i >= len(w.finals) && slices.Contains(w.options.Unpromised, v.Path)
+		isBorrowed := i >= len(w.finals) // the dedicated readers, w.finals, come first
+		mayDiffer := isBorrowed && slices.Contains(w.options.Unpromised, v.Path)
 		nodeIsUp := slices.ContainsFunc(views, func(other readerView) bool { return slices.Contains(other.servers, v.Node) })
 		switch {
 		case cmp.Or(v.failure, v.refusal, difference) == nil:
-		case mayDiffer:
+			// This reader agrees with the first one.
+		case mayDiffer: // the path promises no consistency
 			tolerated = errTolerableDifference
 		case v.failure != nil, v.refusal != nil && !nodeIsUp:
+			// A refusal counts as a failure if the node has answered no reader at all.
 			failures = append(failures, cmp.Or(v.failure, v.refusal))
 		case difference != nil:
 			firstDifference = cmp.Or(firstDifference, difference)
-		default:
+		default: // the node is up, and refuses only this path
 			tolerated = errTolerableDifference
 		}
 	}
@@ -111,13 +117,15 @@ func (w *Workload) agreeOnAnotherPath(ctx context.Context) bool {
 	}
 	views := w.readAllViews(ctx)
 	isIncomplete := func(v readerView) bool { return len(v.states) < w.keys }
+	dedicated := views[:len(w.finals)]
 	borrowed := views[len(w.finals):]
-	othersAgree := func(first readerView) bool {
-		return !slices.ContainsFunc(borrowed, func(v readerView) bool {
-			return v.Path == first.Path && (isIncomplete(v) || w.findDifference(first, v) != nil)
-		})
+	agreesWithItsPath := func(reference readerView) bool {
+		disagrees := func(v readerView) bool {
+			return v.Path == reference.Path && (isIncomplete(v) || w.findDifference(reference, v) != nil)
+		}
+		return !slices.ContainsFunc(borrowed, disagrees)
 	}
-	return !slices.ContainsFunc(views[:len(w.finals)], isIncomplete) && slices.ContainsFunc(borrowed, othersAgree)
+	return !slices.ContainsFunc(dedicated, isIncomplete) && slices.ContainsFunc(borrowed, agreesWithItsPath)
 }
 
 // readAllViews calls readView for all of finalReaders in parallel, and returns the views in that
@@ -152,7 +160,7 @@ func (w *Workload) readView(ctx context.Context, reader workloads.Agent) readerV
 	borrowed, isBorrowed := reader.Client.(*borrowedClient)
 	timedOut := false
 	send := func(op systems.Op) systems.Outcome {
-		ctx, cancel := context.WithTimeout(ctx, w.load.Patience())
+		ctx, cancel := context.WithTimeout(ctx, w.load.Patience()) // the timeout of one operation
 		defer cancel()
 		o := reader.Client.Invoke(ctx, op)
 		// Do not use ctx.Err, since a connection may notice the deadline before ctx does.
@@ -173,7 +181,7 @@ func (w *Workload) readView(ctx context.Context, reader workloads.Agent) readerV
 		}
 		err := fmt.Errorf("%s of %s on %s: %w", reader.Path, workloads.KeyName(k), reader.Node, o.Err)
 		switch {
-		case wasNeverServed(reader.Client):
+		case wasNeverServed(reader.Client): // the node does not serve this path, which is no error
 			return v
 		case !isBorrowed || timedOut:
 			v.failure = err

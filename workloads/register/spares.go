@@ -17,10 +17,11 @@ import (
 // one writer, each spare writer gets a new register of its own. A queue has no spare readers, since
 // they would empty it.
 func (w *Workload) Spares(ctx context.Context, count int, paths []string, open workloads.Opener) ([]workloads.Agent, error) {
-	o, writing := w.options.Options, w.writingNodes()
+	o := w.options.Options // a copy
+	writingNodes := w.writingNodes()
 	o.Clients = count
 	o.Paths = paths
-	writers := count * len(writing)
+	writers := count * len(writingNodes)
 	if w.options.NoSpareWriters {
 		writers = 0
 	}
@@ -30,17 +31,18 @@ func (w *Workload) Spares(ctx context.Context, count int, paths []string, open w
 			return nil, err
 		}
 	}
-	w.spares = o.WritingAgents(writers, writing, func(i int) func(*rand.Rand) systems.Op {
-		next := w.options.nextKey(0, 1)
+	// Each writer gets a function that generates its next operation.
+	w.spares = o.WritingAgents(writers, writingNodes, func(i int) func(*rand.Rand) systems.Op {
+		next := w.options.nextKey(0, 1) // chooses among all ordinary registers
 		return func(rng *rand.Rand) systems.Op {
-			key := o.Keys + i
+			key := o.Keys + i // the new registers follow the ordinary ones
 			if !hasOwnRegister {
 				key = next(rng)
 			}
 			return systems.Op{F: w.kind.write, Key: workloads.KeyName(key)}
 		}
 	})
-	if !w.kind.consumes {
+	if !w.kind.consumes { // not a queue
 		w.spares = append(w.spares, o.ReadingAgents(w.readingNodes(), w.options.nextRead)...)
 	}
 	return w.spares, w.load.Connect(ctx, open, w.spares)
