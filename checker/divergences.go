@@ -71,7 +71,7 @@ func (s storyWriter) addAllStories() {
 				merged = append(merged, i)
 			}
 		case e.Proof != nil && s.Data == narrate.Leaderships && !e.DeposedLeader:
-			s.addCopiesOfLag(e)
+			s.addTableForLaggingBroker(e)
 		}
 	}
 	for _, i := range slices.Backward(merged) {
@@ -156,9 +156,9 @@ func (e *Episode) setStory(story divergence.Story) {
 	e.Text = strings.TrimSpace(strings.Join(parts, " "))
 }
 
-// addCopiesOfLag adds the table of copies to the episode of a broker that only lagged, so that a
+// addTableForLaggingBroker adds the table of copies to the episode of a broker that only lagged, so that a
 // reader can compare it with a divergence.
-func (s storyWriter) addCopiesOfLag(e *Episode) {
+func (s storyWriter) addTableForLaggingBroker(e *Episode) {
 	proof := s.proofForNarrator(e.Path, e.Proof)
 	if _, _, namesLeader := words.Leadership(e.Proof.Witness[0].Value); !namesLeader {
 		return

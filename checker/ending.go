@@ -237,8 +237,8 @@ func (e *endCheck) checkReadAgainstChanges(ctx context.Context, k *keyAccesses, 
 	return Holds
 }
 
-// ofKey returns words such as " of k0", or none if the history has no keys.
-func (k *keyAccesses) ofKey(h *histories.History) string {
+// ofKeyPhrase returns words such as " of k0", or none if the history has no keys.
+func (k *keyAccesses) ofKeyPhrase(h *histories.History) string {
 	if k.name.IsNil() {
 		return ""
 	}

@@ -60,7 +60,7 @@ func (e *endCheck) reviewUnreadNodes(ctx context.Context, v *Verdict) {
 			if missed == noOp {
 				continue
 			}
-			looksStuck := e.faultFreeTimeBetween(e.firstMissedChange(op, missed), op) >= looksStuckAfter && !e.allows(KindStuck)
+			looksStuck := e.faultFreeTimeBetween(e.changeThatMadeStale(op, missed), op) >= looksStuckAfter && !e.allows(KindStuck)
 			if looksStuck {
 				v.LookStuck = append(v.LookStuck, name)
 			}
@@ -83,10 +83,10 @@ func (e *endCheck) reviewUnreadNodes(ctx context.Context, v *Verdict) {
 	}
 }
 
-// firstMissedChange returns the change since which a read was stale, given the result of
+// changeThatMadeStale returns the change since which a read was stale, given the result of
 // findMissedChange. For a counter that result is only the last change before the read, by which a
 // stuck node would always seem to be just one change behind.
-func (e *endCheck) firstMissedChange(read *histories.Operation, missed int32) *histories.Operation {
+func (e *endCheck) changeThatMadeStale(read *histories.Operation, missed int32) *histories.Operation {
 	if e.readsIdentifyMissedWrite() {
 		return &e.h.Operations[missed]
 	}

@@ -53,13 +53,13 @@ func (e *endCheck) findUnseenWrite(ctx context.Context, v *Verdict) (reason, rem
 		}
 		tail, decided := e.findStaleTail(ctx, k)
 		if !decided {
-			return "an acknowledged write may be lost: a search gave up on whether the last reads" + k.ofKey(e.h) + " were stale", ""
+			return "an acknowledged write may be lost: a search gave up on whether the last reads" + k.ofKeyPhrase(e.h) + " were stale", ""
 		}
 		if len(tail.reads) == 0 || e.isOrdinaryLag(k, tail, terms) {
 			continue
 		}
 		first := e.operation(tail.reads[0])
-		reason = fmt.Sprintf("an acknowledged write may be lost, or only late: every read%s from %s on was stale", k.ofKey(e.h), words.Moment(first.Call, first.Invoked))
+		reason = fmt.Sprintf("an acknowledged write may be lost, or only late: every read%s from %s on was stale", k.ofKeyPhrase(e.h), words.Moment(first.Call, first.Invoked))
 		if e.final == histories.Open {
 			remedy = finalReadsAdvice
 		}
@@ -74,8 +74,8 @@ type staleTail struct {
 	// missed is a write that the last of the reads may lack. fresh is the read just before them.
 	// Both are indexes into History.Operations, or noOp.
 	missed, fresh int32
-	// isLonger is set if maxStatesTried was reached, so that earlier reads may be stale too.
-	isLonger bool
+	// mayBeLonger is set if maxStatesTried was reached, so that earlier reads may be stale too.
+	mayBeLonger bool
 }
 
 // findStaleTail goes backwards through the reads of a key until it finds a fresh one. decided is
@@ -88,7 +88,7 @@ func (e *endCheck) findStaleTail(ctx context.Context, k *keyAccesses) (tail stal
 		missed, known := missedBy[read.state]
 		if !known || !e.h.Operations[missed].Precedes(e.operation(read)) {
 			if tries == maxStatesTried {
-				tail.isLonger = true
+				tail.mayBeLonger = true
 				break
 			}
 			tries++
@@ -113,12 +113,12 @@ func (e *endCheck) findStaleTail(ctx context.Context, k *keyAccesses) (tail stal
 // isOrdinaryLag applies the rule at the top of this file to a tail that has at least one read.
 // terms says who led when.
 func (e *endCheck) isOrdinaryLag(k *keyAccesses, tail staleTail, terms []histories.Term) bool {
-	if tail.isLonger && !e.readsIdentifyMissedWrite() {
+	if tail.mayBeLonger && !e.readsIdentifyMissedWrite() {
 		return false
 	}
 	lastRead := tail.reads[len(tail.reads)-1]
 	last := e.operation(lastRead)
-	missed := e.firstMissedChange(last, tail.missed)
+	missed := e.changeThatMadeStale(last, tail.missed)
 	// holder is the last operation that shows that some node had the write.
 	holder := missed
 	wasReturned := tail.fresh != noOp && holder.Precedes(&e.h.Operations[tail.fresh])

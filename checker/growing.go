@@ -50,10 +50,10 @@ type growth interface {
 	// callsNear returns a small subset of calls that may already show why a search got stuck at a
 	// read, or nil.
 	callsNear(calls []model.Call, initial uint64, read model.Call) []model.Call
-	// showRegresses records pairs of reads of one observer, of which the later returned less.
-	showRegresses(j *judgement, key int32, pairs [][]int32)
-	// showDivergence records a proof that the reads of a key were more than old.
-	showDivergence(j *judgement, f linear.Failure)
+	// recordShrinkingReads records pairs of reads of one observer, of which the later returned less.
+	recordShrinkingReads(j *judgement, key int32, pairs [][]int32)
+	// recordDivergence records a proof that the reads of a key were more than old.
+	recordDivergence(j *judgement, f linear.Failure)
 	// judgeSessions checks monotonic reads and read your writes.
 	judgeSessions(j *judgement)
 	// shrinks reports whether an addition makes the object smaller.
@@ -72,7 +72,7 @@ func (j *judgement) lagOfGrowing(ctx context.Context, final int32) []Answer {
 			answers[key] = Holds
 		} else if j.grows(int32(key), ops) {
 			if pairs := j.shrinkingReads(ops); len(pairs) > 0 {
-				j.model.growth.showRegresses(j, int32(key), pairs)
+				j.model.growth.recordShrinkingReads(j, int32(key), pairs)
 				answers[key] = Violated
 				return answers
 			}
@@ -89,7 +89,7 @@ func (j *judgement) lagOfGrowing(ctx context.Context, final int32) []Answer {
 		}
 	}
 	if len(found.Failures) > 0 && final == histories.Open {
-		j.model.growth.showDivergence(j, early.inOriginalHistory(found.Failures[0]))
+		j.model.growth.recordDivergence(j, early.inOriginalHistory(found.Failures[0]))
 	}
 	return answers
 }

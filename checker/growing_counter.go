@@ -91,13 +91,13 @@ func (counterGrowth) callsNear(calls []model.Call, initial uint64, read model.Ca
 	return near
 }
 
-func (counterGrowth) showRegresses(j *judgement, _ int32, pairs [][]int32) {
+func (counterGrowth) recordShrinkingReads(j *judgement, _ int32, pairs [][]int32) {
 	for _, pair := range pairs {
 		j.addFlaw(KindRegress, "a node or client returned less than before, though nothing was subtracted", pair...)
 	}
 }
 
-func (counterGrowth) showDivergence(j *judgement, f linear.Failure) {
+func (counterGrowth) recordDivergence(j *judgement, f linear.Failure) {
 	j.reportNoOrder(f.Key, slices.DeleteFunc(f.Witness, func(i int32) bool { return j.h.Operations[i].F != histories.Read }))
 }
 

@@ -29,15 +29,15 @@ func (setGrowth) earliestStarts(*judgement, int32, []int32) func(*histories.Oper
 	return func(*histories.Operation) int32 { return -1 }
 }
 
-// showRegresses reports the first pair of reads as a violation of linearizability, and not as
+// recordShrinkingReads reports the first pair of reads as a violation of linearizability, and not as
 // KindRegress. A set may shrink because elements were lost, which a policy can allow.
-func (e setGrowth) showRegresses(j *judgement, key int32, pairs [][]int32) {
-	e.showDivergence(j, linear.Failure{Key: key, Kind: "element missing from a later read of the same node or client", Witness: pairs[0], Anchor: noOp})
+func (e setGrowth) recordShrinkingReads(j *judgement, key int32, pairs [][]int32) {
+	e.recordDivergence(j, linear.Failure{Key: key, Kind: "element missing from a later read of the same node or client", Witness: pairs[0], Anchor: noOp})
 }
 
-// showDivergence replaces the key's proof against linearizability by f, and lists it first. f
+// recordDivergence replaces the key's proof against linearizability by f, and lists it first. f
 // refutes linearizability too, and says more than a proof that only shows lag.
-func (setGrowth) showDivergence(j *judgement, f linear.Failure) {
+func (setGrowth) recordDivergence(j *judgement, f linear.Failure) {
 	if n := slices.IndexFunc(j.linear.Failures, func(other linear.Failure) bool { return other.Key == f.Key }); n >= 0 {
 		j.linear.Failures = slices.Insert(slices.Delete(j.linear.Failures, n, n+1), 0, f)
 	}

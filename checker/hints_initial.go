@@ -32,7 +32,7 @@ type initialValueHints struct {
 
 // find returns the hint of the first guess that improves the verdict, or "".
 func (f *initialValueHints) find(ctx context.Context) string {
-	for _, try := range []func(context.Context) string{f.tryUnwrittenValues, f.tryZero, f.tryFirstObservedValue, f.tryIgnoringNilReads} {
+	for _, try := range []func(context.Context) string{f.tryUnwrittenValues, f.tryZero, f.tryValueWrittenLater, f.tryIgnoringNilReads} {
 		if hint := try(ctx); hint != "" {
 			return hint
 		}
@@ -99,9 +99,9 @@ func (f *initialValueHints) tryUnwrittenValues(ctx context.Context) string {
 	return ""
 }
 
-// firstStateOfSteps guesses the initial state for the model Registers. It returns a map from each
+// guessInitialMapOfRegisters guesses the initial state for the model Registers. It returns a map from each
 // key whose first use in a transaction is a read of a value other than nil, to that value.
-func firstStateOfSteps(h *histories.History) histories.Value {
+func guessInitialMapOfRegisters(h *histories.History) histories.Value {
 	var pairs []histories.Pair
 	met := make([]bool, len(h.Data.StepKeys()))
 	for i := range h.Operations {
@@ -225,10 +225,10 @@ func (f *initialValueHints) tryZero(ctx context.Context) string {
 	return fmt.Sprintf("if every key held 0 at first, the verdict is %s; try --initial 0", again.Verdict)
 }
 
-// tryFirstObservedValue guesses that every key began with the value that the first successful
+// tryValueWrittenLater guesses that every key began with the value that the first successful
 // change expected, if that change is a compare-and-set. Otherwise it guesses a value that was read
 // before it was written. tryUnwrittenValues misses both if a client writes the same value later.
-func (f *initialValueHints) tryFirstObservedValue(ctx context.Context) string {
+func (f *initialValueHints) tryValueWrittenLater(ctx context.Context) string {
 	h := f.h
 	v := f.verdict
 	o := f.options
@@ -295,7 +295,7 @@ func hasPhantomValue(v *Verdict) bool {
 // all of them count.
 func FirstValues(h *histories.History) map[histories.Value]histories.Value {
 	if len(h.Data.StepKeys()) > 0 {
-		return firstValuesOfSteps(h)
+		return firstValuesInTransactions(h)
 	}
 	overwritten := make([]int32, len(h.Keys)) // when the first write was acknowledged
 	changed := make([]int32, len(h.Keys))     // when the first other change was invoked
@@ -346,8 +346,8 @@ func FirstValues(h *histories.History) map[histories.Value]histories.Value {
 	return first
 }
 
-// firstValuesOfSteps is FirstValues for transactions on registers.
-func firstValuesOfSteps(h *histories.History) map[histories.Value]histories.Value {
+// firstValuesInTransactions is FirstValues for transactions on registers.
+func firstValuesInTransactions(h *histories.History) map[histories.Value]histories.Value {
 	first := map[histories.Value]histories.Value{}
 	if m, err := chooseModel(h, Model{}); err != nil || (m != Registers && !m.d.hasRegistersInSteps()) {
 		return first

@@ -48,7 +48,7 @@ var (
 	KeyValue = Model{objectModel(model.KeyValue, descriptor{values: written.Registers, hasStaleValues: true, mayBeZero: true, withoutAppends: objectModel(model.KeyValueRegister, registerDefaults)})}
 	// Registers is all keys of a store together. An operation is a txn: a list of reads
 	// [:r key value] and writes [:w key value] that take effect at one moment.
-	Registers = Model{objectModel(model.Registers, descriptor{values: written.Registers, firstState: firstStateOfSteps, hasCausalLevels: true})}
+	Registers = Model{objectModel(model.Registers, descriptor{values: written.Registers, firstState: guessInitialMapOfRegisters, hasCausalLevels: true})}
 	// FencedLock is a lock that its holder can lose, as when a lease expires. Each acquire
 	// returns a token, an integer greater than all before, so that a store can reject
 	// earlier holders of the lock. To check whether two clients ever held it at once, use
