@@ -19,6 +19,11 @@ import (
 // level is violated, so an allowed anomaly can hide a forbidden one. Therefore the allowed
 // anomalies are removed from the history, and the rest is checked.
 //
+// For registers, an anomaly is an order.Flaw: a few operations that fit no order of the writes. The
+// levels that matter here are Linearizable and OrderedLag, which allows stale reads as long as one
+// order of the writes explains them all. A judgement has the results of all checks on one read
+// path.
+//
 // An anomaly is removed by treating the outcome of one of its operations as unknown, or by deleting
 // a lost element from all operations on a set. Both changes only allow more orders, so a violation
 // that remains is also a violation of the real history. If allowed anomalies remain that could hide
@@ -27,10 +32,9 @@ import (
 // allows reports whether the user accepts a kind of anomaly.
 func (c *check) allows(kind Kind) bool { return slices.Contains(c.options.Allowed, kind) }
 
-// allowsFlaw reports whether the user accepts a flaw, which is a contradiction in the order of a
-// register's writes. Earlier releases reported every conflict among leaders as dual-leader,
-// including epochs that decrease. So that old policies keep their meaning, allowing dual-leader
-// still allows such conflicts.
+// allowsFlaw reports whether the user accepts a flaw. Earlier releases reported every conflict
+// among leaders as dual-leader, including epochs that decrease. So that old policies keep their
+// meaning, allowing dual-leader still allows such conflicts.
 func (c *check) allowsFlaw(f *order.Flaw) bool {
 	kind := c.kindOf(f)
 	return c.allows(kind) || (kind == KindConflict && c.allows(KindDualLeader) && c.namesLeaders(f.Ops))
@@ -40,6 +44,7 @@ func (c *check) allowsFlaw(f *order.Flaw) bool {
 // checks transactions. A level of single objects becomes the matching isolation level.
 func (c *check) allowedForTransactions(promise Level) isolation.Apart {
 	a := isolation.Apart{Level: isolation.Level(promise), Initial: c.spec.InitialOfSteps}
+	// Reads after the system has settled must not be stale, unless the user accepts stuck nodes.
 	if final := recorded.FinalReads(c.h); final != histories.Open && !c.allows(KindStuck) {
 		a.Final = final
 	}
@@ -51,7 +56,7 @@ func (c *check) allowedForTransactions(promise Level) isolation.Apart {
 	case Causal, CausalConvergent, StrongSessionReadAtomic:
 		a.Level = isolation.ReadAtomic
 	case OrderedLag:
-		a.Level = ""
+		a.Level = "" // this is how isolation.Apart names ordered lag
 	}
 	for _, k := range c.options.Allowed {
 		a.Allowed = append(a.Allowed, isolation.Kind(k))
@@ -60,10 +65,12 @@ func (c *check) allowedForTransactions(promise Level) isolation.Apart {
 }
 
 // mayHideOtherKinds reports whether the anomalies found so far may hide anomalies of other kinds.
-// Stale reads and broken session guarantees hide nothing, and queues and locks have only one kind
-// of anomaly.
+// They hide nothing if ordered lag holds, since they are then only stale reads or broken session
+// guarantees. Nor do they in a model with neither reads nor an invariant, such as a queue or a
+// lock, which has only one kind of anomaly.
 func (j *judgement) mayHideOtherKinds() bool {
-	return j.answers[Linearizable] == Violated && j.answers[OrderedLag] != Holds && (j.hasReads() || j.model.invariant != nil)
+	mayBeWorseThanLag := j.answers[Linearizable] == Violated && j.answers[OrderedLag] != Holds
+	return mayBeWorseThanLag && (j.hasReads() || j.model.invariant != nil)
 }
 
 // maxRemovalRounds limits how often allowed anomalies are removed to uncover further anomalies.
@@ -73,10 +80,15 @@ const maxRemovalRounds = 200
 // returns the verdict on one read path of that copy.
 func (c *check) checkPathWithoutAllowedAnomalies(ctx context.Context, path int16, promise Level) (*Verdict, error) {
 	rest := *c
-	rest.h = without(c.h, nil)
+	rest.h = without(c.h, nil) // a copy whose operations may be changed
 	if c.spec.Model.Register {
-		v := order.NewView(rest.h, path)
-		for n := 0; n < maxRemovalRounds && ctx.Err() == nil && rest.forgetResultsOfAllowedFlaws(order.FindContext(ctx, &v, &c.spec, histories.Open).Flaws); n++ {
+		// Removing one flaw may uncover the next, so repeat until nothing more is removed.
+		view := order.NewView(rest.h, path)
+		for n := 0; n < maxRemovalRounds && ctx.Err() == nil; n++ {
+			flaws := order.FindContext(ctx, &view, &c.spec, histories.Open).Flaws
+			if !rest.forgetResultsOfAllowedFlaws(flaws) {
+				break
+			}
 		}
 	} else if c.model.removeAllowed != nil {
 		c.model.removeAllowed(&rest, path)
@@ -88,6 +100,7 @@ func (c *check) checkPathWithoutAllowedAnomalies(ctx context.Context, path int16
 	f := j.findings(ctx, promise)
 	f.ignoringAllowed = &findingsIgnoringAllowed{}
 	f.ignoringAllowed.promise, f.ignoringAllowed.reason = j.judgePromiseIgnoringAllowed(f.evidence)
+	// The limit on staleness still applies, unless the user accepts reads that exceed it.
 	if !c.allows(KindTooStale) {
 		f.ignoringAllowed.bound = f.bound
 	}
@@ -98,24 +111,31 @@ func (c *check) checkPathWithoutAllowedAnomalies(ctx context.Context, path int16
 // not be removed are ignored. reason is "" if the verdict's ordinary reason explains the answer.
 func (j *judgement) judgePromiseIgnoringAllowed(evidence *Verdict) (_ Answer, reason string) {
 	promise := evidence.Promise
-	breaks := func(k Kind) bool { return evidence.AnomalyCounts[k] > 0 && k.Breaks(promise) && !j.allows(k) }
+	isForbiddenViolation := func(k Kind) bool { return evidence.AnomalyCounts[k] > 0 && k.Breaks(promise) && !j.allows(k) }
 	switch {
-	case slices.ContainsFunc(Kinds(), breaks):
+	case slices.ContainsFunc(Kinds(), isForbiddenViolation):
 		return Violated, ""
 	case evidence.Warns(CodeInternalError):
 		// After an internal error, some anomalies may not have been counted.
 		return Undecided, ""
 	case promise.IsAboutSessions() && j.answers[promise] == Violated && !j.allows(Kind(promise)):
+		// An allowed anomaly of another kind breaks the promised sequential or causal level. That says
+		// nothing about whether the level would hold without it.
 		return Undecided, "the allowed anomaly may hide others"
 	case !promise.Implies(OrderedLag) || !j.mayHideOtherKinds():
+		// Either nothing is hidden, or the promise is too weak to forbid what may be hidden. So it
+		// holds, unless its own check gave up.
 		if j.answers[promise] == Undecided {
 			return Undecided, ""
 		}
 	case j.order == nil:
+		// Only registers have a search for the order of writes. For other objects, the promise is no
+		// better than ordered lag in what remains of the history.
 		return j.answers[OrderedLag], ""
 	case j.order.Answer != linear.Holds && (j.order.Reason != "" || j.order.Flaws[0].Key != order.NoKey):
-		// The allowed flaws left no order of the writes, so other flaws may be hidden. A fork
-		// across keys hides nothing, since the order check looks for it last.
+		// The search for an order of the writes gave up (Reason), or stopped at an allowed flaw within
+		// one key, so other flaws may be hidden. A flaw across keys (NoKey) hides nothing, since the
+		// search looks for it last.
 		return Undecided, cmp.Or(j.order.Reason, "the allowed anomalies leave no order of the writes")
 	}
 	return Holds, ""
@@ -124,31 +144,34 @@ func (j *judgement) judgePromiseIgnoringAllowed(evidence *Verdict) (_ Answer, re
 // forgetResultsOfAllowedFlaws makes the outcome of one operation of each flaw unknown, preferably a
 // read. It changes nothing if any flaw is forbidden or spans several keys. It reports whether it
 // changed the history, in which case another round may find more.
-func (c *check) forgetResultsOfAllowedFlaws(flaws []order.Flaw) (some bool) {
+func (c *check) forgetResultsOfAllowedFlaws(flaws []order.Flaw) (isChanged bool) {
 	for _, f := range flaws {
 		if !c.allowsFlaw(&f) || f.Key == order.NoKey {
 			return false
 		}
 	}
 	for _, f := range flaws {
-		var last *histories.Operation
+		// Choose the last read of the flaw, or else its last successful operation.
+		var chosen *histories.Operation
 		for _, i := range f.Ops {
 			if i == noOp {
 				continue
 			}
-			if op := &c.h.Operations[i]; op.F == histories.Read || (op.Outcome == histories.Happened && (last == nil || last.F != histories.Read)) {
-				last = op
+			op := &c.h.Operations[i]
+			hasChosenRead := chosen != nil && chosen.F == histories.Read
+			if op.F == histories.Read || (op.Outcome == histories.Happened && !hasChosenRead) {
+				chosen = op
 			}
 		}
-		if last != nil && last.Outcome == histories.Happened {
-			last.Outcome = histories.Unknown
-			last.Completed = histories.Open
-			last.Return = histories.OpenTime
-			last.Version = histories.UnknownVersion
-			some = true
+		if chosen != nil && chosen.Outcome == histories.Happened {
+			chosen.Outcome = histories.Unknown
+			chosen.Completed = histories.Open
+			chosen.Return = histories.OpenTime
+			chosen.Version = histories.UnknownVersion
+			isChanged = true
 		}
 	}
-	return some
+	return isChanged
 }
 
 // forgetLostElements removes the lost elements from all operations on sets, as if they had never
@@ -157,19 +180,21 @@ func (c *check) forgetLostElements(path int16) {
 	if !c.allows(KindLost) {
 		return
 	}
-	h, v, gone := c.h, order.NewView(c.h, path), map[keyedDatum]bool{}
-	for _, e := range accountSet(&v, &c.spec).lost {
+	h := c.h
+	view := order.NewView(h, path)
+	isLost := map[keyedDatum]bool{}
+	for _, e := range accountSet(&view, &c.spec).lost {
 		if e.add != noOp {
-			gone[keyedDatum{h.Operations[e.add].Key, h.Operations[e.add].Argument}] = true
+			isLost[keyedDatum{h.Operations[e.add].Key, h.Operations[e.add].Argument}] = true
 		}
 	}
 	for i := range h.Operations {
 		op := &h.Operations[i]
-		if op.F == histories.Add && gone[keyedDatum{op.Key, op.Argument}] {
+		if op.F == histories.Add && isLost[keyedDatum{op.Key, op.Argument}] {
 			op.Outcome = histories.Failed
 		}
-		if all, ok := h.Data.Unpack(op.Result).Elements(); ok {
-			op.Result = h.Data.Pack(histories.List(slices.DeleteFunc(all, func(v histories.Value) bool { return gone[keyedDatum{op.Key, h.Data.Pack(v)}] })...))
+		if elements, ok := h.Data.Unpack(op.Result).Elements(); ok {
+			op.Result = h.Data.Pack(histories.List(slices.DeleteFunc(elements, func(e histories.Value) bool { return isLost[keyedDatum{op.Key, h.Data.Pack(e)}] })...))
 		}
 	}
 }

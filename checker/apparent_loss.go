@@ -11,10 +11,14 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A write appears to be lost if a node lacked it or went back to an older value, and no later read
-// returned it. That is no proof, since the node may only lag, or the write may have been
-// overwritten. Package incident searches for such writes. This file sets up that search and words
-// its result for loss_decision.go.
+// An acknowledged write appears to be lost in two cases:
+//
+//   - A node's reads never included the write (incident.LackedWrite).
+//   - Reads returned the write, and then went back to an older value for good (incident.Setback).
+//
+// Neither is a proof, since the node may only lag, or the write may have been overwritten. Package
+// incident searches for both cases. This file sets up that search, and puts its result into words
+// for loss_decision.go.
 
 // hasRegistersAsKeys reports whether the model treats each key of an operation as a separate
 // register. That includes the model key-value, whose keys are registers unless clients append to
@@ -26,12 +30,18 @@ func (d *descriptor) hasRegistersAsKeys() bool {
 // findApparentLoss returns the acknowledged writes that appear to be lost. v is the verdict on h,
 // and d describes its model.
 func findApparentLoss(h *histories.History, d *descriptor, o *Options, state checkState, v *Verdict) incident.ApparentLoss {
-	if v.Levels[Linearizable] == Holds || (d.subject != OfObjects && d.subject != OfTransactions) || d.valueKind() == written.Opaque {
+	// A linearizable history has lost nothing. The search also needs reads that show which writes
+	// they include. Reads of an Opaque model do not, and messages have their own check for losses.
+	isOfStoredData := d.subject == OfObjects || d.subject == OfTransactions
+	if v.Levels[Linearizable] == Holds || !isOfStoredData || d.valueKind() == written.Opaque {
 		return incident.ApparentLoss{}
 	}
-	// Skip the search if a loss cannot be ruled out anyway, and the history records no fault or
-	// change of leader that could have caused one.
-	isLossUnknown := v.Levels[OrderedLag] == Violated && v.Lost == nil && v.WithLog == nil && !v.hasLinearizableReads()
+	// If a history diverges, and neither a count of lost writes, the system's own log nor a
+	// linearizable read path says what was kept, a loss cannot be ruled out anyway. For registers,
+	// skip the search then, unless there was a fault or a change of leader that could have caused a
+	// loss.
+	hasEvidenceOfKeptWrites := v.Lost != nil || v.WithLog != nil || v.hasLinearizableReads()
+	isLossUnknown := v.Levels[OrderedLag] == Violated && !hasEvidenceOfKeptWrites
 	if isLossUnknown && d.hasRegistersAsKeys() && len(h.FaultSpans()) == 0 && len(h.Terms()) <= 1 {
 		return incident.ApparentLoss{}
 	}
@@ -39,10 +49,12 @@ func findApparentLoss(h *histories.History, d *descriptor, o *Options, state che
 		History: h.Fork(), Index: state.indexOf(h, Model{d}, o), Kind: d.valueKind(), HasLists: d.collectsElements && d.subject == OfTransactions,
 		ValuesAreLeaders: d.valuesAreLeaders, IsCovered: keysCoveredByStore(h, state, v), IsLinearizable: linearizablePaths(h, v),
 	}
-	// If some node went back to an older value, the search also needs to know which read paths
-	// broke their promised level.
-	wentBack := v.Levels[OrderedLag] != Holds || v.Levels[MonotonicReads] != Holds
-	if wentBack && d.hasRegistersAsKeys() && !d.valuesAreLeaders {
+	// Setting BrokePromise turns on the search for reads that went back to an older value. It is
+	// needed only for registers with ordinary data, and only if the levels do not rule such reads
+	// out. A path without a verdict of its own is judged by v. Kept says whether its required level
+	// held.
+	mayHaveGoneBack := v.Levels[OrderedLag] != Holds || v.Levels[MonotonicReads] != Holds
+	if mayHaveGoneBack && d.hasRegistersAsKeys() && !d.valuesAreLeaders {
 		search.BrokePromise = func(path string) bool { return cmp.Or(v.Paths[pathName(path)], v).Kept == Violated }
 	}
 	return search.Run()
@@ -52,6 +64,7 @@ func findApparentLoss(h *histories.History, d *descriptor, o *Options, state che
 // writes to a key it kept, in its own log or in the event "store-has". For such a key, there is no
 // need to guess from reads.
 func keysCoveredByStore(h *histories.History, state checkState, v *Verdict) func(written.Key) bool {
+	// A complete log covers all keys, unless it was only made up from the lists in the final reads.
 	if v.WithLog != nil && v.WithLog.Complete && !state.hasOnlyLastLists {
 		return func(written.Key) bool { return true }
 	}
@@ -59,10 +72,12 @@ func keysCoveredByStore(h *histories.History, state checkState, v *Verdict) func
 	for _, key := range h.StoreHas().Keys {
 		named[key] = true
 	}
+	// Negative keys are the keys in the steps of transactions, which are never covered this way.
 	return func(key written.Key) bool { return key >= 0 && named[h.Keys[key]] }
 }
 
-// describeApparentLoss counts the writes that appear to be lost, and gives an example.
+// describeApparentLoss counts the writes that appear to be lost, and gives an example. For a
+// counter (IsOfSum) it gives no count, since a sum does not show which additions it lacks.
 func describeApparentLoss(h *histories.History, loss incident.ApparentLoss) string {
 	count := fmt.Sprintf("%d acknowledged writes appear", len(loss.Writes))
 	if len(loss.Writes) == 1 {

@@ -14,6 +14,10 @@ import (
 // that the system must keep) is such a level, or if a violation of such a level could refute a
 // stronger level that is still undecided. It reports a violation as a causal.Flaw.
 
+// Verdict.Levels has an answer for each level: Holds, Violated or Undecided. Several functions here
+// take a function imply, which spreads those answers: a level that holds makes all weaker levels
+// hold, and a violated level violates all stronger ones.
+
 // causalLevels maps each level of package causal to its Level, from weakest to strongest.
 var causalLevels = []Level{
 	causal.None: None, causal.ReadAtomic: StrongSessionReadAtomic, causal.Causal: Causal, causal.Convergent: CausalConvergent, causal.Sequential: Sequential,
@@ -28,13 +32,13 @@ func (l Level) IsAboutSessions() bool { return l != None && slices.Contains(caus
 type causalCheck func(causal.Level, causal.Stop) causal.Result
 
 // addCausalLevels decides v.Promise, which must be one of the causalLevels, and adds the answers to
-// v.Levels. imply must propagate answers between stronger and weaker levels in v. decide is called
-// only if that leaves the promise undecided.
+// v.Levels. decide is called only if the promise does not already follow from the other levels.
 //
-// reason is "" if the verdict's ordinary reason fits. limited is set if the promise stays undecided
-// because the search reached a limit.
+// reason replaces the verdict's ordinary reason, unless it is "". limited is set if the promise
+// stays undecided because the search reached a limit.
 func (c *check) addCausalLevels(ctx context.Context, v *Verdict, decide causalCheck, imply func()) (reason string, limited bool) {
 	promised := causal.Level(slices.Index(causalLevels, v.Promise))
+	// List the levels from Causal up to the promise, or only the promise if it is weaker than Causal.
 	for _, l := range causalLevels[min(causal.Causal, promised) : promised+1] {
 		v.Levels[l] = Undecided
 	}
@@ -43,6 +47,8 @@ func (c *check) addCausalLevels(ctx context.Context, v *Verdict, decide causalCh
 		return "", false
 	}
 	result := c.runCausalCheck(ctx, promised, decide)
+	// result.Held is the strongest level that was shown to hold, and Flaw.Breaks the level that the
+	// flaw violates. Levels above the promise are not reported.
 	if held := causalLevels[min(result.Held, promised)]; v.Levels[held] == Undecided {
 		v.Levels[held] = Holds
 	}
@@ -59,7 +65,7 @@ func (c *check) addCausalLevels(ctx context.Context, v *Verdict, decide causalCh
 // runCausalCheck calls decide within the limits of time and memory. A panic becomes an undecided
 // result.
 func (c *check) runCausalCheck(ctx context.Context, level causal.Level, decide causalCheck) (result causal.Result) {
-	stop := func(held int64) string { return c.searchOptions().Exceeded(ctx, held) }
+	stop := func(memory int64) string { return c.searchOptions().Exceeded(ctx, memory) }
 	if failed := safely(func() { result = decide(level, stop) }); failed != "" {
 		return causal.Result{Undecided: failed, IsBug: true}
 	}
@@ -73,13 +79,13 @@ func (c *check) addCausalFlaw(v *Verdict, flaw *causal.Flaw) string {
 	v.Levels[causalLevels[flaw.Breaks]] = Violated
 	v.Anomalies = slices.Insert(v.Anomalies, 0, a)
 	v.AnomalyCounts[a.Kind]++
-	v.MayHide = true
+	v.MayHide = true // the check reports only one flaw, so there may be others
 	return a.Text
 }
 
 // addFlawOfOtherLevel adds a flaw that was found by checking a level other than the promise. flaw
-// may be nil. If the flaw decides the promise, reason is its text. Otherwise reason is "", and the
-// flaw is listed last.
+// may be nil. If the flaw changes the answer for the promise, reason is its text. Otherwise reason
+// is "", and the flaw is listed last.
 func (c *check) addFlawOfOtherLevel(v *Verdict, flaw *causal.Flaw, imply func()) (reason string) {
 	if flaw == nil {
 		return ""
@@ -110,20 +116,23 @@ func (c *check) addCausalLevelsOfTransactions(ctx context.Context, v *Verdict) (
 		return result
 	}
 	if v.Promise == Sequential {
+		// For transactions, sequential means strong session serializable. Package isolation has already
+		// checked that, and imply copies its answer.
 		v.Levels[Sequential] = Undecided
 	} else if v.Promise.IsAboutSessions() {
 		return c.addCausalLevels(ctx, v, decide, imply)
 	}
 	imply()
-	// Every isolation level that implies causal consistency also implies the level below. If that
-	// is decided, a causal check adds nothing. The check is also skipped if some anomalies are
-	// allowed, since it could find one of them again under another name.
+	// From here on, the causal check only tries to refute isolation levels that are still undecided.
+	// Every isolation level that implies causal consistency also implies strong session prefix
+	// consistency, so the check adds nothing if that level is decided. It is also skipped if the user
+	// accepts some anomalies, since it could find one of them again under another name.
 	if v.Levels[Level(isolation.StrongSessionPrefixConsistent)] != Undecided || len(c.options.Allowed) > 0 {
 		return "", false
 	}
 	result := c.runCausalCheck(ctx, causal.Causal, decide)
-	isStopped := result.Held == causal.None && result.Flaw == nil && !result.IsBug
-	return c.addFlawOfOtherLevel(v, result.Flaw, imply), isStopped && v.Promise.Implies(Causal)
+	hitLimit := result.Held == causal.None && result.Flaw == nil && !result.IsBug
+	return c.addFlawOfOtherLevel(v, result.Flaw, imply), hitLimit && v.Promise.Implies(Causal)
 }
 
 // decideCausal is the causalCheck for models of single objects.

@@ -17,6 +17,8 @@ import (
 func (c *check) causalAnomaly(f *causal.Flaw) Anomaly {
 	x := &explainer{h: c.h, faults: c.faults, gone: c.state.lostInvocations}
 	a := Anomaly{Kind: Kind(causalLevels[f.Breaks]), Witness: x.witness(slices.Clone(f.Ops)...)}
+	// If the system returned versions, only orders that agree with them were tried. The text must say
+	// so, since another order might fit the values.
 	byVersions := ""
 	if c.h.Data.HasStepVersions() || slices.ContainsFunc(a.Witness, func(w Witness) bool { return w.Version != nil }) {
 		byVersions = " that follows the versions"
@@ -41,13 +43,15 @@ func (c *check) causalAnomaly(f *causal.Flaw) Anomaly {
 	if f.Ops != nil {
 		a.Text = c.describeOpsByClient(f.Ops) + "; " + conclusion
 	}
-	// Show the cycle only if it is unique. If values repeat, its steps hold only for one choice of
-	// the writes that the reads saw.
+	// f.Chain is a cycle of operations, each of which must come before the next. IsOneOfMany means
+	// that values repeat, so that the cycle holds for only one choice of the writes that the reads
+	// saw. It is not shown then.
 	if len(f.Chain) > 1 && !f.IsOneOfMany {
-		// Up to this many operations fit into the one sentence of the claim.
-		const fewOperations = 6
+		// Claim is the sentence that goes with the cycle. If there are too many operations to list in
+		// one sentence, it has only the conclusion.
+		const maxOpsInClaim = 6
 		a.Claim = a.Text
-		if len(f.Ops) > fewOperations {
+		if len(f.Ops) > maxOpsInClaim {
 			a.Claim = strings.TrimPrefix(conclusion, "so ")
 		}
 		a.Cycle = x.causalLinks(f, a.Witness)
@@ -61,21 +65,23 @@ func (x *explainer) causalLinks(f *causal.Flaw, witness []Witness) (links []Link
 	for n, i := range f.Chain {
 		first, second := &x.h.Operations[i], &x.h.Operations[f.Chain[(n+1)%len(f.Chain)]]
 		link := Link{From: indexInWitness(witness, first), To: indexInWitness(witness, second), Key: x.h.Keys[first.Key]}
-		a, b := fmt.Sprint("T", link.From+1), fmt.Sprint("T", link.To+1)
+		// Transactions are called T1, T2 and so on, by their place in the witness.
+		firstName, secondName := fmt.Sprint("T", link.From+1), fmt.Sprint("T", link.To+1)
 		if first.F != histories.Txn {
-			a, b = x.describeOp(first), x.describeOp(second)
+			firstName, secondName = x.describeOp(first), x.describeOp(second)
 		}
 		switch {
 		case f.Shape == causal.MissedWrite && n == len(f.Chain)-1:
+			// The last link closes the cycle, from the read back to the write that it missed.
 			link.Label = "had not seen"
-			link.Text = a + " found a value from before " + b
+			link.Text = firstName + " found a value from before " + secondName
 		case first.Process == second.Process && first.Invoked < second.Invoked:
 			link.Key = histories.Nil
 			link.Label = "then, by the same client"
-			link.Text = a + " came before " + b + " from the same client"
+			link.Text = firstName + " came before " + secondName + " from the same client"
 		default:
 			link.Label = "was read by"
-			link.Text = a + " was seen by " + b
+			link.Text = firstName + " was seen by " + secondName
 		}
 		links = append(links, link)
 	}

@@ -20,6 +20,8 @@ var sessionGuarantees = []Level{MonotonicReads, ReadYourWrites, MonotonicWrites,
 // is true of the levels that keep each client's order but not real time. A level that keeps real
 // time needs no names, since real time includes each client's order.
 func (l Level) needsClients() bool {
+	// StrongSessionReadUncommitted is the weakest level that keeps each client's order, and
+	// StrongReadUncommitted the weakest that keeps real time.
 	return slices.Contains(sessionGuarantees, l) ||
 		(l.Implies(Level(isolation.StrongSessionReadUncommitted)) && !l.Implies(Level(isolation.StrongReadUncommitted)))
 }
@@ -43,7 +45,11 @@ func withholdClientLevels(answers map[Level]Answer) {
 
 // warnOfMissingClientsAndNodes warns of the anomalies that the check could not have noticed because
 // clients or nodes are not named, or because a client's operations overlap in time. Names matter
-// only if some path lags, since a linearizable history has no such anomalies.
+// only if some read path lags: it keeps ordered lag, but is not known to be linearizable. A
+// linearizable history has no such anomalies.
+//
+// c.clients.IsShown is set if some client has two operations. c.clients.Overlaps has the
+// consecutive operations of a client that seem to overlap because of clock error.
 func (c *check) warnOfMissingClientsAndNodes(v *Verdict) {
 	lags := false
 	for _, part := range append(slices.Collect(maps.Values(v.Paths)), v) {
@@ -60,10 +66,11 @@ func (c *check) warnOfMissingClientsAndNodes(v *Verdict) {
 	if lags && !c.clients.IsShown {
 		v.Warn(CodeNoClients, noClientsText+", so a client that goes back or misses its own write is not noticed; "+recordClientsAdvice)
 	}
-	// Models of single objects add this warning for each path themselves. Isolation levels follow
+	// Models of single objects warn of overlaps for each path themselves. Isolation levels follow
 	// each client's order exactly, so for transactions only a result of ordered lag needs the
 	// warning.
-	if len(c.clients.Overlaps) > 0 && (c.model.subject == OfCoordination || (lags && c.model.subject == OfTransactions)) {
+	needsOverlapWarning := c.model.subject == OfCoordination || (lags && c.model.subject == OfTransactions)
+	if len(c.clients.Overlaps) > 0 && needsOverlapWarning {
 		v.Warn(CodeClientsOverlap, clientsOverlapText)
 	}
 	if lags && c.hasReadWithoutNode() {
@@ -75,6 +82,7 @@ func (c *check) warnOfMissingClientsAndNodes(v *Verdict) {
 func (c *check) hasReadWithoutNode() bool {
 	for i := range c.h.Operations {
 		op := &c.h.Operations[i]
+		// Node 0 is the unnamed node.
 		if op.Node == 0 && op.Outcome == histories.Happened && (op.F == histories.Read || model.ReturnedRead(c.h, op)) {
 			return true
 		}

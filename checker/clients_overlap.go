@@ -17,16 +17,21 @@ import (
 // are called a turn. The linearizability engines know only the positions at which operations begin
 // and end, and positions cannot express every set of turns:
 //
-//	client 1: a, then b
-//	client 2: c, then d     all within the clock error
+//	client 1: A1, then A2
+//	client 2: B1, then B2     all four within the clock error
 //
-// However the four operations are placed, if a ends before b begins and c ends before d begins,
-// then a also ends before d begins, or c ends before b begins. Neither is known to be true.
+// However the four operations are placed, if A1 ends before A2 begins and B1 ends before B2 begins,
+// then A1 also ends before B2 begins, or B1 ends before A2 begins. Neither is known to be true.
 //
 // So such a history is checked twice. First, each operation is made to end before its client's next
 // one. That is stricter than the truth, so only a pass counts. If it does not pass, the history is
 // checked as recorded. That is more lenient than the truth, so the checks that follow each client
 // add the violations that it misses.
+//
+// A judgement has the results of all checks on one read path, with the answer for each level in
+// answers. Its view.Keys lists the operations of each key, as indexes into History.Operations. The
+// session guarantees are monotonic reads, read your writes, monotonic writes and writes follow
+// reads.
 
 // searchInClientOrder is the first, strict check. If it finds a linearization, it stores the result
 // in j and returns true.
@@ -37,7 +42,9 @@ func (j *judgement) searchInClientOrder(ctx context.Context) (found bool) {
 	}
 	j.linear = result
 	j.valuesFitTurns = true
-	j.lacksClientOrder = j.versions && j.spec.Model.Register // versions may demand another order than values
+	// The search has only shown that the values fit each client's order. The versions of a register
+	// may demand another order, so the checks that follow each client must still run.
+	j.lacksClientOrder = j.versions && j.spec.Model.Register
 	return true
 }
 
@@ -76,33 +83,40 @@ func withClientOrderEnforced(h *histories.History, turns []recorded.Turn) *histo
 func (j *judgement) undisturbedTurns() (turns []recorded.Turn) {
 	ops := j.h.Operations
 	for _, onKey := range j.view.Keys {
-		// next has, for each client, the index in onKey of its next operation.
-		next := map[int32]int{}
-		// disturbed has, for each index in onKey, the position at which another client next begins
+		// The loop runs backwards. nextOfClient has, for each client, the index in onKey of its next
+		// operation.
+		nextOfClient := map[int32]int{}
+		// otherBeginsAt has, for each index in onKey, the position at which another client next begins
 		// an operation.
-		disturbed := make([]int32, len(onKey))
+		otherBeginsAt := make([]int32, len(onKey))
 		for at, i := range slices.Backward(onKey) {
 			op := &ops[i]
 			switch {
 			case at == len(onKey)-1:
-				disturbed[at] = histories.Open
+				otherBeginsAt[at] = histories.Open
 			case ops[onKey[at+1]].Process == op.Process:
-				disturbed[at] = disturbed[at+1]
+				otherBeginsAt[at] = otherBeginsAt[at+1]
 			default:
-				disturbed[at] = ops[onKey[at+1]].Invoked
+				otherBeginsAt[at] = ops[onKey[at+1]].Invoked
 			}
-			if later, ok := next[op.Process]; ok && op.Completed < disturbed[later] && !op.Precedes(&ops[onKey[later]]) {
-				turns = append(turns, recorded.Turn{Earlier: i, Later: onKey[later]})
+			if later, hasNext := nextOfClient[op.Process]; hasNext {
+				isUndisturbed := op.Completed < otherBeginsAt[later]
+				isOverlapping := !op.Precedes(&ops[onKey[later]])
+				if isUndisturbed && isOverlapping {
+					turns = append(turns, recorded.Turn{Earlier: i, Later: onKey[later]})
+				}
 			}
-			next[op.Process] = at
+			nextOfClient[op.Process] = at
 		}
 	}
 	return turns
 }
 
-// addClientOrderViolations adds the violations that depend on each client's order, after the
-// second, lenient check.
+// addClientOrderViolations adds the violations that depend on each client's order. It runs after
+// the second, lenient check, and also after a strict check that did not look at versions.
 func (j *judgement) addClientOrderViolations(ctx context.Context) {
+	// A client that goes back to an older value breaks monotonic reads. If both reads have the same
+	// observer (their node, or the client if nodes are not named), that breaks ordered lag too.
 	for _, f := range j.sessions.Flaws {
 		first := &j.h.Operations[f.First]
 		second := &j.h.Operations[f.Second]
@@ -111,18 +125,20 @@ func (j *judgement) addClientOrderViolations(ctx context.Context) {
 		}
 	}
 	if j.spec.Model.Register && (j.answers[MonotonicWrites] == Undecided || j.answers[WritesFollowReads] == Undecided) {
-		// The chosen order of writes contradicts some client, so no session guarantee can be said
-		// to hold by that order.
+		// These two are undecided if the order of writes that the check chose contradicts some client.
+		// No session guarantee can then be said to hold by that order.
 		for _, l := range sessionGuarantees {
 			j.answers[l] = worseAnswer(j.answers[l], Undecided)
 		}
 	}
+	// For sets and counters (growth), the session guarantees no longer follow from a pass of the
+	// search, so check them directly.
 	if j.linear.Answer == linear.Holds && j.model.growth != nil {
 		j.model.growth.judgeSessions(j)
 	}
 	j.applyImplications()
 	if j.answers[Linearizable] != Holds || j.valuesFitTurns {
-		return
+		return // there is no pass to refute, or it came from the strict check
 	}
 	// The lenient search passed. Search once more with the turns that can be enforced exactly.
 	if turns := j.undisturbedTurns(); len(turns) > 0 {
@@ -132,6 +148,8 @@ func (j *judgement) addClientOrderViolations(ctx context.Context) {
 			}
 		}
 	}
+	// Only reads can lag. In a model without reads, such as a queue, lag cannot explain the new
+	// violation, so ordered lag no longer counts as holding.
 	if j.answers[Linearizable] == Violated && !j.hasReads() {
 		j.answers[OrderedLag] = Undecided
 	}
@@ -141,15 +159,18 @@ func (j *judgement) addClientOrderViolations(ctx context.Context) {
 // order. If there is none, the history is not linearizable either. If there is one, it may decide
 // the session guarantees. reason is "" unless the search decides the promised level.
 func (j *judgement) addSequentialOrder(ctx context.Context, v *Verdict) (reason string) {
-	isOpen := func(l Level) bool { return v.Levels[l] == Undecided }
-	mayBreak := v.Levels[Linearizable] == Holds && (!j.valuesFitTurns || j.h.Revisions)
-	if !j.spec.Model.Register || (!mayBreak && !slices.ContainsFunc(sessionGuarantees, isOpen)) {
+	isUndecided := func(l Level) bool { return v.Levels[l] == Undecided }
+	// A pass may still be wrong if it came from the lenient check, or if versions order the writes
+	// across keys (Revisions), which the strict check does not consider.
+	mayRefutePass := v.Levels[Linearizable] == Holds && (!j.valuesFitTurns || j.h.Revisions)
+	mayDecideGuarantee := slices.ContainsFunc(sessionGuarantees, isUndecided)
+	if !j.spec.Model.Register || (!mayRefutePass && !mayDecideGuarantee) {
 		return ""
 	}
 	result := j.runCausalCheck(ctx, causal.Sequential, j.decideCausal)
 	if result.Held == causal.Sequential && v.Levels[OrderedLag] == Holds {
 		for _, l := range sessionGuarantees {
-			if isOpen(l) {
+			if isUndecided(l) {
 				v.Levels[l] = Holds
 			}
 		}
@@ -165,7 +186,9 @@ func (j *judgement) addSequentialOrder(ctx context.Context, v *Verdict) (reason 
 // a real-time level then proves nothing about the levels that follow each client.
 func (j *judgement) applyImplications() {
 	implication.Apply(j.answers, func(stronger, weaker Level) bool {
-		isUnfounded := j.lacksClientOrder && j.answers[weaker] != Violated && weaker.needsClients() && !stronger.needsClients()
+		isFromRealTimeToClients := j.lacksClientOrder && weaker.needsClients() && !stronger.needsClients()
+		// A violation of the weaker level still refutes the stronger one.
+		isUnfounded := isFromRealTimeToClients && j.answers[weaker] != Violated
 		return stronger.Implies(weaker) && !isUnfounded
 	})
 }

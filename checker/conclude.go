@@ -28,6 +28,10 @@ import (
 // No step after the first improves an answer. Only Verdict.Answer does, if the log decides what the
 // history leaves undecided. Withdrawn makes a new verdict that decides nothing. Package policy then
 // compares the verdict with what the user requires, which gives the Final answer.
+//
+// Verdict.Levels has an answer for each consistency level. Whenever it changes, the function edges
+// recomputes the strongest levels that hold and the weakest that are broken. A read path is a way
+// to read, such as a local or a quorum read, and Verdict.Paths has a verdict for each.
 
 // classRank orders classes from best to worst.
 var classRank = map[Class]int{ClassLinearizable: 0, ClassOrderedLag: 1, ClassUndecided: 2, ClassDivergent: 3}
@@ -43,18 +47,20 @@ func worseAnswer(a, b Answer) Answer {
 	return a
 }
 
-// conclude returns the verdict that follows from the findings on one path.
+// conclude returns the verdict that follows from the findings on one read path. It completes
+// f.evidence in place.
 func conclude(f findings) *Verdict {
 	v := f.evidence
 	if f.hasNoClients {
 		withholdClientLevels(v.Levels)
 	}
 	v.concludeLevels()
-	v.Kept = worseAnswer(v.Kept, f.bound)
+	v.Kept = worseAnswer(v.Kept, f.bound) // the limit on staleness, if there is one
 	v.Reason = f.describe(v)
 	if f.hitSearchLimit {
 		v.setDoubtIfUndecided(CodeSearchLimit)
 	}
+	// If the user accepts some anomalies, the levels still count them, but the answer does not.
 	if f.ignoringAllowed != nil {
 		v.Kept = worseAnswer(f.ignoringAllowed.promise, f.ignoringAllowed.bound)
 		v.Reason = cmp.Or(f.ignoringAllowed.reason, v.Reason)
@@ -69,13 +75,13 @@ func conclude(f findings) *Verdict {
 // changed has tested nothing, and so is undecided.
 func (v *Verdict) concludeElection() {
 	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
-	v.Kept, v.Reason, _ = v.JudgeLeaders(AboutOneLeader, 0)
+	v.Kept, v.Reason, _ = v.JudgeLeaders(AboutOneLeader, 0 /* limit */)
 	if v.Election.Changes == 0 && v.Kept == Holds {
 		v.Kept = Undecided
-		_, v.Reason, _ = v.JudgeLeaders(AboutUntested, 0)
+		_, v.Reason, _ = v.JudgeLeaders(AboutUntested, 0 /* limit */)
 	}
 	switch {
-	case len(v.Episodes) > 0:
+	case len(v.Episodes) > 0: // each episode of an election is a period with two leaders
 		v.Verdict = ClassTwoLeaders
 	case v.Kept == Holds:
 		v.Verdict = ClassOneLeader
@@ -103,7 +109,8 @@ func (v *Verdict) concludeLevels() {
 	v.Kept = v.Levels[v.Promise]
 }
 
-// concludeUnclassified concludes a verdict from which Unclassify has withdrawn ordered lag.
+// concludeUnclassified makes the class undecided. Unclassify calls it if a file can be interpreted
+// in several ways, of which one shows lag and another divergence. why becomes part of the reason.
 func (v *Verdict) concludeUnclassified(why string) {
 	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
 	v.Verdict = ClassUndecided
@@ -131,13 +138,13 @@ func classOf(answers map[Level]Answer) Class {
 // answer for each level. Its promise holds only if every path keeps its own promise.
 func (v *Verdict) concludePaths() {
 	names := slices.Sorted(maps.Keys(v.Paths))
-	decisive := names[0]
-	v.Promise = v.Paths[decisive].Promise
-	v.Kept = v.Paths[decisive].Kept
+	worstPath := names[0]
+	v.Promise = v.Paths[worstPath].Promise
+	v.Kept = v.Paths[worstPath].Kept
 	for _, name := range names {
 		p := v.Paths[name]
-		if p.isWorseThan(v.Paths[decisive]) {
-			decisive = name
+		if p.isWorseThan(v.Paths[worstPath]) {
+			worstPath = name
 		}
 		if answerRank[p.Kept] > answerRank[v.Kept] {
 			v.Promise = p.Promise
@@ -147,15 +154,15 @@ func (v *Verdict) concludePaths() {
 			v.Levels[l] = worseAnswer(a, v.Levels[l])
 		}
 	}
-	// A level that follows sessions is checked only on the paths that promise it. Drop it unless
-	// every path shows that it holds.
+	// The sequential and causal levels are checked only on the paths that promise them. If one seems
+	// to hold, drop it unless every path shows that it holds.
 	maps.DeleteFunc(v.Levels, func(l Level, a Answer) bool {
 		isUnchecked := func(name string) bool { return !v.Paths[name].impliesLevel(l) }
 		return l.IsAboutSessions() && a == Holds && slices.ContainsFunc(names, isUnchecked)
 	})
 	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
-	v.Verdict = v.Paths[decisive].Verdict
-	v.Reason = v.reasonOfPaths(names, decisive)
+	v.Verdict = v.Paths[worstPath].Verdict
+	v.Reason = v.reasonOfPaths(names, worstPath)
 }
 
 // impliesLevel reports whether l follows from a level that holds, even if l itself was not checked.
@@ -171,8 +178,9 @@ func (v *Verdict) isWorseThan(other *Verdict) bool {
 	return classRank[v.Verdict] > classRank[other.Verdict]
 }
 
-// concludeBesidesLost lowers v, which was checked as if the lost writes had failed, so that it is
-// no better than seen, the verdict on the history as the clients saw it.
+// concludeBesidesLost is for a verdict v that was checked as if the lost writes had failed. That
+// may remove violations, so it makes the levels, the class and the answer of v at least as bad as
+// in seen, the verdict on the history as the clients saw it.
 func (v *Verdict) concludeBesidesLost(seen *Verdict) {
 	// Clone the levels, because the verdict of a single path shares the map.
 	v.Levels = maps.Clone(v.Levels)
@@ -195,12 +203,12 @@ func (v *Verdict) concludeWithoutRealTime(timed *Verdict) {
 	if !v.Promise.needsRealTime() {
 		v.Kept = timed.Kept
 	}
-	breaking := slices.IndexFunc(v.Anomalies, func(a Anomaly) bool { return a.Kind.Breaks(v.Promise) })
+	firstViolation := slices.IndexFunc(v.Anomalies, func(a Anomaly) bool { return a.Kind.Breaks(v.Promise) })
 	switch {
 	case len(v.Paths) > 0:
 		v.concludePaths()
-	case v.Kept == Violated && breaking >= 0:
-		v.Reason = v.Anomalies[breaking].Text
+	case v.Kept == Violated && firstViolation >= 0:
+		v.Reason = v.Anomalies[firstViolation].Text
 	case v.Kept == Holds && len(v.Anomalies) > 0:
 		v.Reason = v.Anomalies[0].Text
 	case v.Kept == Holds:
@@ -223,8 +231,9 @@ func (v *Verdict) concludeLoss(lost Lost) {
 	}
 }
 
-// concludeProvenLoss marks every level as violated. The final lists are what clients saw, so unlike a
-// system's own log they leave no doubt that a write is lost, and no isolation level allows that.
+// concludeProvenLoss marks every level as violated. It is for a committed append that the final
+// reads of its list lack. Clients saw those lists, so unlike a system's own log they leave no doubt
+// that the write is lost, and no isolation level allows that.
 func (v *Verdict) concludeProvenLoss() {
 	for l := range v.Levels {
 		if l != None {
@@ -288,11 +297,13 @@ func (v *Verdict) PromiseAnswer() Answer {
 // not change v.
 func (v *Verdict) LimitOutages(limit time.Duration) *OutageLimit {
 	l := &OutageLimit{Limit: limit, Kept: Undecided}
-	allowed := float64(limit) / 1e6
+	limitMS := float64(limit) / float64(time.Millisecond)
+	// longest.MS is the length that the history proves, and longest.MostMS the greatest length that
+	// it leaves possible.
 	switch longest := v.LongestOutage; {
 	case longest == nil:
 		l.Reason = "outages were not measured, which needs a time for every operation"
-	case longest.MS > allowed:
+	case longest.MS > limitMS:
 		l.Kept = Violated
 		l.Reason = "no write, or no read, succeeded for " + outageLength(longest.MS)
 		if v.Election != nil {
@@ -304,9 +315,9 @@ func (v *Verdict) LimitOutages(limit time.Duration) *OutageLimit {
 				break
 			}
 		}
-	case longest.MostMS > allowed && v.Election != nil:
+	case longest.MostMS > limitMS && v.Election != nil:
 		l.Reason = "one may have lasted " + outageLength(longest.MostMS) + ", since the instances did not show their roles all the time"
-	case longest.MostMS > allowed:
+	case longest.MostMS > limitMS:
 		l.Reason = "one may have lasted " + outageLength(longest.MostMS) + ", but clients tried too seldom, or only what a healthy system may refuse too"
 		if longest.IfWritesLost {
 			l.Reason = "one may have lasted " + outageLength(longest.MostMS) + ", in which only a cut-off node acknowledged writes, and nothing shows that these lasted"
@@ -325,7 +336,7 @@ func (v *Verdict) Doubt(code Code, text string) {
 	if !slices.Contains(v.Warnings, text) {
 		v.Warn(code, text)
 	}
-	v.Final = nil
+	v.Final = nil // the policy must be applied again
 	v.doubtLossDecision()
 	v.markUndecided(Note{Code: code, Text: text})
 	if code == CodeRunFailed || code == CodeNotRestarted {
@@ -415,9 +426,10 @@ func (v *Verdict) setDoubtIfUndecided(code Code) {
 	}
 }
 
-// alignDoubts makes sure that a verdict, each of its paths and its verdict with the log have a
-// doubt exactly if their promise is undecided. A verdict without a doubt of its own takes the code
-// of a path if that is more specific than CodeNotDecided.
+// alignDoubts makes sure that a verdict, each of its paths and its verdict with the log have one
+// doubt if their promise is undecided, and none otherwise. The doubt has Reason as its text, and
+// keeps the code of the first existing doubt. A verdict without any takes a code from its paths:
+// CodeNoClients if one has that, else CodeSearchLimit, else CodeNotDecided.
 func (v *Verdict) alignDoubts() {
 	if v.Kept != Undecided {
 		v.Doubts = nil
@@ -425,7 +437,8 @@ func (v *Verdict) alignDoubts() {
 	code := CodeNotDecided
 	for _, path := range v.Paths {
 		path.alignDoubts()
-		if len(path.Doubts) > 0 && code != CodeNoClients && slices.Contains([]Code{CodeSearchLimit, CodeNoClients}, path.Doubts[0].Code) {
+		hasSpecificDoubt := len(path.Doubts) > 0 && slices.Contains([]Code{CodeSearchLimit, CodeNoClients}, path.Doubts[0].Code)
+		if hasSpecificDoubt && code != CodeNoClients {
 			code = path.Doubts[0].Code
 		}
 	}

@@ -36,7 +36,9 @@ func (c *check) validateOptions() error {
 
 // validateLevel returns an error if the history cannot be checked against a level.
 func (c *check) validateLevel(l Level) error {
-	err := Model{c.model}.Ask(l)
+	err := Model{c.model}.Ask(l) // fails if the model does not have the level
+	// The model key-value has the levels that are checked only on request, such as Causal, only if no
+	// client appends. Without appends it has already been replaced by its variant withoutAppends.
 	if hasAppends := c.model.withoutAppends != nil; err == nil && hasAppends && l.IsOnRequest() {
 		return fmt.Errorf("%s is not checked in a %s history with appends; its levels are %s", l, c.model.name, names(objectLevels))
 	}
@@ -50,6 +52,8 @@ func (c *check) validateLevel(l Level) error {
 // initial one. The writes are then probably missing from the recording. isModelGiven turns that
 // rule off, since a user who names the model wants the check anyway.
 func validateOperations(h *histories.History, s *model.Spec, isModelGiven bool) error {
+	// Try each key that has an initial value of its own, and also the first key, which otherwise has
+	// the default.
 	for _, key := range append(sortedKeys(s.Initial), 0) {
 		if _, err := model.NewProgram(h, nil, s, key); err != nil {
 			return err // the model cannot have this initial value
@@ -59,7 +63,7 @@ func validateOperations(h *histories.History, s *model.Spec, isModelGiven bool) 
 	hasChange := false
 	hasReadOfNewValue := false
 	acts := s.Actions(h)
-	needsTypeCheck := !s.Model.Register
+	needsTypeCheck := !s.Model.Register // a register can hold any value
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		if op.Outcome == histories.Failed {
@@ -92,8 +96,10 @@ func validateOperations(h *histories.History, s *model.Spec, isModelGiven bool) 
 }
 
 // evidenceFrom returns how much a successful operation reveals about the state of its key. A plain
-// write reveals nothing. A write that returned a version is half evidence, since it takes a second
-// version to contradict it, unless the system's own log can.
+// write reveals nothing. A write to a register that returned a version is half evidence, since it
+// takes a second version to contradict it. If there is a log of the system's own, that can
+// contradict it, so it is full evidence. Other operations are full evidence, unless the model has
+// its own rule.
 func (c *check) evidenceFrom(op *histories.Operation, act model.Action) model.Evidence {
 	s := &c.spec
 	switch {
@@ -135,15 +141,19 @@ func (c *check) errIfNothingChecked() error {
 // violation, or the model was only detected and another plausible model would fail.
 func (c *check) reportIgnoredInput(v *Verdict) error {
 	s := &c.spec
-	isOfWholeTransactions := c.model.ordersByVersion && !c.h.Data.HasStepVersions()
-	unchecked := c.withIgnoredVersions
-	if c.versions && !s.Model.Register && !isOfWholeTransactions {
-		unchecked = c.h
+	// Versions are checked for registers, and in models that order whole transactions by them.
+	// historyWithUnused is a history with the versions that were not checked, or nil. Even for
+	// registers there may be some, on keys whose versions do not identify their writes.
+	ordersTransactions := c.model.ordersByVersion && !c.h.Data.HasStepVersions()
+	historyWithUnused := c.withIgnoredVersions
+	if c.versions && !s.Model.Register && !ordersTransactions {
+		historyWithUnused = c.h
 	}
-	if unchecked != nil {
-		if i := c.findSuspiciousVersion(unchecked); i != noOp && !c.model.isUserDefined {
+	if historyWithUnused != nil {
+		// The versions of a user-defined model may mean anything, so they are never suspicious.
+		if i := c.findSuspiciousVersion(historyWithUnused); i != noOp && !c.model.isUserDefined {
 			if v.Kept != Violated {
-				return model.Malformed(unchecked, i, "expected no field version, which the model %s cannot check, found %d, which is not newer than an earlier one; remove it", s.Model, unchecked.Operations[i].Version)
+				return model.Malformed(historyWithUnused, i, "expected no field version, which the model %s cannot check, found %d, which is not newer than an earlier one; remove it", s.Model, historyWithUnused.Operations[i].Version)
 			}
 			// The verdict fails anyway. But the versions may show a further violation, so allowing
 			// the known anomalies must not give a pass.
@@ -154,10 +164,14 @@ func (c *check) reportIgnoredInput(v *Verdict) error {
 		}
 		v.Warn(CodeVersionsUnused, fmt.Sprintf("the model %s does not check versions", s.Model))
 	}
-	if s.Model.Own != nil && !s.Model.Own.Starts() && (s.Fallback != nilDatum || len(s.Initial) > 0) {
+	// Own is set for a user-defined model, which uses initial values only through its Start.
+	ignoresInitial := s.Model.Own != nil && !s.Model.Own.Starts()
+	hasInitial := s.Fallback != nilDatum || len(s.Initial) > 0
+	if ignoresInitial && hasInitial {
 		v.Warn(CodeInitialUnused, fmt.Sprintf("the model %s has no Start, so it does not use the initial value", s.Model))
 	}
-	if c.model.errIfAmbiguous != nil && c.options.Model == (Model{}) && v.Levels[Linearizable] != Violated {
+	wasModelDetected := c.options.Model == (Model{})
+	if c.model.errIfAmbiguous != nil && wasModelDetected && v.Levels[Linearizable] != Violated {
 		return c.model.errIfAmbiguous(c.h)
 	}
 	return nil
@@ -174,9 +188,13 @@ func (c *check) findSuspiciousVersion(h *histories.History) int32 {
 		if op.Version == histories.UnknownVersion {
 			continue
 		}
-		last, changes := newest[op.Key], roles.Writes(op)
-		if last != nil && ((last.Precedes(op) && op.Version < last.Version) || (changes && op.Version == last.Version)) {
-			return int32(i)
+		last := newest[op.Key]
+		if last != nil {
+			wentBack := last.Precedes(op) && op.Version < last.Version
+			isReused := op.Version == last.Version && roles.Writes(op)
+			if wentBack || isReused {
+				return int32(i)
+			}
 		}
 		if op.F != histories.Read && (last == nil || op.Version > last.Version) {
 			newest[op.Key] = op
@@ -190,27 +208,28 @@ func (c *check) findSuspiciousVersion(h *histories.History) int32 {
 // not, the history could pass as a mutex and fail as a fenced lock, so the user has to choose.
 func errIfTokensFall(h *histories.History) error {
 	last := make([]*histories.Operation, len(h.Keys))
-	falls := noOp
-	differ := false
+	firstNotIncreasing := noOp
+	doTokensDiffer := false
 	for i := range h.Operations {
 		op := &h.Operations[i]
-		token, ok := h.Data.Unpack(op.Result).AsInt()
-		if op.F != histories.Acquire || !ok || op.Result == op.Argument {
+		token, isInteger := h.Data.Unpack(op.Result).AsInt()
+		// A response that only repeats the argument has no token.
+		if op.F != histories.Acquire || !isInteger || op.Result == op.Argument {
 			continue
 		}
-		if before := last[op.Key]; before != nil {
-			older, _ := h.Data.Unpack(before.Result).AsInt()
-			differ = differ || older != token
-			if falls == noOp && token <= older && before.Precedes(op) {
-				falls = int32(i)
+		if previous := last[op.Key]; previous != nil {
+			previousToken, _ := h.Data.Unpack(previous.Result).AsInt()
+			doTokensDiffer = doTokensDiffer || previousToken != token
+			if firstNotIncreasing == noOp && token <= previousToken && previous.Precedes(op) {
+				firstNotIncreasing = int32(i)
 			}
 		}
 		last[op.Key] = op
 	}
-	if !differ || falls == noOp {
+	if !doTokensDiffer || firstNotIncreasing == noOp {
 		return nil
 	}
-	return model.Malformed(h, falls, "returned a number that is not above the one before; set --model fenced-lock if these are tokens, or else --model mutex")
+	return model.Malformed(h, firstNotIncreasing, "returned a number that is not above the one before; set --model fenced-lock if these are tokens, or else --model mutex")
 }
 
 // errIfStepKeysAreShared returns an error if two operations differ in their field key, but have

@@ -16,12 +16,16 @@ import (
 	"github.com/stalemate-io/stalemate/internal/english"
 )
 
-// Package coordination checks a history of a service like ZooKeeper, with its tree of nodes,
-// sessions, watches and elections. This file turns the findings of that package into a verdict.
+// Package coordination checks a history of a service like ZooKeeper, with its tree of znodes,
+// sessions, watches and elections. This file turns the findings of that package into a verdict. As
+// elsewhere in this package, a node is a server.
+//
+// Final reads are the reads that clients make after the system has settled. An explainer puts
+// operations into words, and takes them as indexes into History.Operations.
 
 // checkCoordination returns the verdict on a history of the model Coordination. Both levels,
-// linearizable and ordered lag, start as holding. Open questions then make them undecided, and
-// anomalies make them violated.
+// linearizable and ordered lag, start as holding. Whatever the search left open then makes them
+// undecided, and anomalies make them violated.
 func (c *check) checkCoordination(_ context.Context, promise Level) (*Verdict, error) {
 	if paths := readPaths(c.h); len(paths) > 1 {
 		return nil, fmt.Errorf("model %s: expected one read path, found %d", c.model.name, len(paths))
@@ -35,46 +39,14 @@ func (c *check) checkCoordination(_ context.Context, promise Level) (*Verdict, e
 	v.Levels[Linearizable] = Holds
 	v.warnOfHistory(c.h)
 	all := order.NewView(c.h, order.EveryPath)
-	(&judgement{view: &all}).count(v)
+	(&judgement{view: &all}).count(v) // counts the operations and reads
 	if len(found.Anomalies) == 0 && (v.Reads == 0 || found.Changes == 0) {
 		return nil, fmt.Errorf("%w: %s acknowledged and %s answered, so there is nothing to compare", ErrNothingChecked, were(found.Changes, "change"), plural(v.Reads, "read"))
 	}
 	x := &explainer{h: c.h, faults: c.faults}
 	x.describe = func(i int32) string { return found.Describe(i, x.key(c.h.Operations[i].Key)) }
-	// Find out what the search left open.
-	whyUndecided := ""
-	if len(found.Unread) > 0 {
-		whyUndecided = "the final " + x.text(found.Unread[0]) + ", was not repeated with success"
-	}
-	if found.Unexplained >= 0 {
-		whyUndecided = "found no outcomes for the unknown changes that together explain the " + x.text(found.Unexplained)
-	}
-	if whyUndecided != "" {
-		v.Levels[OrderedLag] = Undecided
-		v.Levels[Linearizable] = Undecided
-	} else if found.MaybeStale != -1 && !c.allows(KindStale) {
-		whyUndecided = "one order explains all answers, but a read may be stale: if none is, no outcomes were found for the unknown changes that explain the " + x.text(found.MaybeStale)
-		v.Levels[Linearizable] = Undecided
-	}
-	// Add the anomalies, and mark the levels that they break.
-	var contradictory []int32
-	for _, a := range found.Anomalies {
-		kind := Kind(a.Kind)
-		if c.allows(kind) {
-			continue
-		}
-		if kind.Divergent() {
-			contradictory = append(contradictory, incident.LastRead(c.h, a.Ops[len(a.Ops)-1:])...)
-		}
-		if v.AnomalyCounts[kind]++; v.AnomalyCounts[kind] <= maxAnomalies {
-			v.Anomalies = append(v.Anomalies, x.coordinationAnomaly(a))
-		}
-		for l := range v.Levels {
-			if kind.Breaks(l) {
-				v.Levels[l] = Violated
-			}
-		}
-	}
+	whyUndecided := c.markUndecidedCoordination(v, x, found)
+	contradictory := c.addCoordinationAnomalies(v, x, found.Anomalies)
 	// Measure the stale reads, and group the wrong reads into episodes.
 	var stale []order.StaleRead
 	for _, s := range found.Stale {
@@ -87,6 +59,7 @@ func (c *check) checkCoordination(_ context.Context, promise Level) (*Verdict, e
 	x.wrong = sync.OnceValue(func() []incident.WrongRead { return c.cluster().WrongReads(stale, contradictory) })
 	c.setEpisodes(v, x)
 	slices.SortStableFunc(v.Anomalies, func(a, b Anomaly) int { return a.Kind.Graver(b.Kind) })
+	// If the search was incomplete, the anomalies found may not be the only ones.
 	v.MayHide = whyUndecided != "" && v.breaksAnyLevel()
 	describe := func(v *Verdict) string {
 		if v.Verdict == ClassDivergent {
@@ -103,9 +76,55 @@ func (c *check) checkCoordination(_ context.Context, promise Level) (*Verdict, e
 	return conclude(findings{evidence: v, describe: describe}), nil
 }
 
-// hasStaleNodeWithoutFinalRead reports whether some server's last read was stale and came before
-// the final reads, which clients make after the system has settled. Nothing then shows that the
-// server caught up.
+// markUndecidedCoordination marks the levels that the search left open as undecided, and returns
+// why. It returns "" if no level is left open.
+//
+// The search has to choose an outcome for each change whose outcome is unknown. found.Unexplained
+// is a response that no choice was found to explain, which leaves both levels open.
+// found.MaybeStale is a response that was explained only by allowing stale reads, which leaves only
+// linearizability open. Each is -1 if there is none. found.Unread has the final reads that failed.
+func (c *check) markUndecidedCoordination(v *Verdict, x *explainer, found *coordination.Result) (whyUndecided string) {
+	if len(found.Unread) > 0 {
+		whyUndecided = "the final " + x.text(found.Unread[0]) + ", was not repeated with success"
+	}
+	if found.Unexplained >= 0 {
+		whyUndecided = "found no outcomes for the unknown changes that together explain the " + x.text(found.Unexplained)
+	}
+	if whyUndecided != "" {
+		v.Levels[OrderedLag] = Undecided
+		v.Levels[Linearizable] = Undecided
+	} else if found.MaybeStale != -1 && !c.allows(KindStale) {
+		whyUndecided = "one order explains all answers, but a read may be stale: if none is, no outcomes were found for the unknown changes that explain the " + x.text(found.MaybeStale)
+		v.Levels[Linearizable] = Undecided
+	}
+	return whyUndecided
+}
+
+// addCoordinationAnomalies counts the anomalies that the user does not accept, lists the first few
+// of each kind, and marks the levels that they break. It returns the reads that show a divergence.
+func (c *check) addCoordinationAnomalies(v *Verdict, x *explainer, anomalies []coordination.Anomaly) (contradictory []int32) {
+	for _, a := range anomalies {
+		kind := Kind(a.Kind)
+		if c.allows(kind) {
+			continue
+		}
+		if kind.Divergent() {
+			contradictory = append(contradictory, incident.LastRead(c.h, a.Ops[len(a.Ops)-1:])...)
+		}
+		if v.AnomalyCounts[kind]++; v.AnomalyCounts[kind] <= maxAnomalies {
+			v.Anomalies = append(v.Anomalies, x.coordinationAnomaly(a))
+		}
+		for l := range v.Levels {
+			if kind.Breaks(l) {
+				v.Levels[l] = Violated
+			}
+		}
+	}
+	return contradictory
+}
+
+// hasStaleNodeWithoutFinalRead reports whether some node's last read was stale and came before the
+// final reads. Nothing then shows that the node caught up.
 func (c *check) hasStaleNodeWithoutFinalRead(stale []order.StaleRead) bool {
 	last := map[int16]int32{}
 	for i := range c.h.Operations {

@@ -21,8 +21,11 @@ func (v *Verdict) warnOfDeposedController(h *histories.History) {
 	if slices.ContainsFunc(v.Failovers, func(f Failover) bool { return f.Key == "" && f.Reads > 0 }) {
 		return
 	}
+	// A term is a period in which one node led. Terms without a key are about the whole cluster.
+	// Claimed is when the node last said that it led, and Resigned is when it stepped down. Each such
+	// time is known only as a range, from Earliest to Latest.
 	terms := slices.DeleteFunc(h.Terms(), func(t histories.Term) bool { return !t.Key.IsNil() })
-	longest := leaders.OrdinaryOverlap
+	longest := leaders.OrdinaryOverlap // an overlap up to this length is not reported
 	text := ""
 	for i := 1; i < len(terms); i++ {
 		old := terms[i-1]

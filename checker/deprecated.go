@@ -62,12 +62,14 @@ func (v *Verdict) Decided() *Verdict {
 	lost := v.Lost != nil && v.Lost.Writes > 0
 	switch {
 	case w == nil, v.Kept == Violated && v.breaksLevel():
+		// There is no log, or the clients alone saw a violation. Nothing needs to change.
 	case v.Kept == Violated && lost && v.Verdict == ClassDivergent:
 		// The loss breaks the promise of the whole history, not of its only path.
 		if len(v.Paths) == 1 {
 			d.Paths = nil
 		}
 	case d.Kept == Violated && len(w.Anomalies) > 0:
+		// The log contradicts the clients, which no verdict on a path shows.
 		d.Verdict = ClassDivergent
 		d.Paths = nil
 		d.Levels = map[Level]Answer{v.Promise: Violated}
@@ -77,6 +79,7 @@ func (v *Verdict) Decided() *Verdict {
 			d.Reason = v.LostText()
 		}
 	case d.Kept != v.Kept && w.Judgement != nil:
+		// The outcomes in the log changed the answer, so use the check that had them.
 		j := w.Judgement
 		d.Verdict = j.Verdict
 		d.Promise = j.Promise
@@ -115,6 +118,7 @@ func (v *Verdict) ReasonParts() (lost, found string) {
 	} else {
 		found = strings.TrimPrefix(rest, "; ")
 	}
+	// Remove the words about an undecided class, which would confuse next to a decided answer.
 	if v.Kept == Violated {
 		found = strings.TrimSuffix(found, undecidedClassSuffix)
 	}

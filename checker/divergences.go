@@ -23,10 +23,16 @@ import (
 //
 // Stories only explain a verdict and never change it. They are added last, since a story must know
 // which writes are lost.
+//
+// When this file runs, the episodes are sorted with the worst first. Each episode with
+// contradictory reads has a placeholder story in Divergence, and only the worst episode of each
+// path has a Proof. A narrate.StoryBuilder holds a story, and can build its table (Episode.Copies).
+// Story.IsTold is false for a placeholder. Operations are identified by the position at which they
+// were invoked.
 
-// maxStories is how many episodes get a story, besides the worst episode of each path. No report
-// lists more. After a split brain every episode gets one, since any of them may blame a healthy
-// node until its story is known.
+// maxStories is how many of the worst episodes get a story, besides the worst episode of each path.
+// No report lists more. Once a split brain has been found, every further episode gets a story,
+// since any of them may blame a healthy node until its story is known.
 const maxStories = 50
 
 // kindsWithStories are the kinds of anomalies that a story may explain. Other kinds, such as a
@@ -62,15 +68,18 @@ type storyWriter struct {
 // divergent path that still has none.
 func (s storyWriter) addAllStories() {
 	v := s.v
-	splits := splitEpisodes{}
+	splits := splitEpisodes{} // the split brains found so far
 	var merged []int
 	for i := range v.Episodes {
-		switch e := &v.Episodes[i]; {
-		case e.Divergence != nil && (e.Proof != nil || i < maxStories || len(splits) > 0):
+		e := &v.Episodes[i]
+		isWorstOfPath := e.Proof != nil
+		deservesStory := isWorstOfPath || i < maxStories || len(splits) > 0
+		switch {
+		case e.Divergence != nil && deservesStory:
 			if s.addEpisodeStory(e, splits) {
 				merged = append(merged, i)
 			}
-		case e.Proof != nil && s.Data == narrate.Leaderships && !e.DeposedLeader:
+		case isWorstOfPath && s.Data == narrate.Leaderships && !e.DeposedLeader:
 			s.addTableForLaggingBroker(e)
 		}
 	}
@@ -90,34 +99,40 @@ func (s storyWriter) addAllStories() {
 func (s storyWriter) addEpisodeStory(e *Episode, splits splitEpisodes) (isMerged bool) {
 	// The placeholder story names the episode's first contradictory read. Look for a story in the
 	// proof, and then in the proof together with that read.
-	wrong := e.Divergence.Facts[0].Index
+	firstWrongRead := e.Divergence.Facts[0].Index
 	proof := e.Proof
 	if proof == nil || !proof.Kind.Divergent() {
-		proof = s.proofOfRead(e.Path, wrong)
+		proof = s.proofOfRead(e.Path, firstWrongRead)
 	}
 	builder := s.findStory(e.Path, proof)
-	parts := s.proofForNarrator(e.Path, proof).With(wrong)
-	if builder == nil && len(parts.Parts) > len(proof.Witness) && slices.Contains(kindsWithStories, proof.Kind) {
-		builder = s.FindStory(parts)
+	proofWithRead := s.proofForNarrator(e.Path, proof).With(firstWrongRead)
+	isReadNew := len(proofWithRead.Parts) > len(proof.Witness)
+	if builder == nil && isReadNew && slices.Contains(kindsWithStories, proof.Kind) {
+		builder = s.FindStory(proofWithRead)
 	}
-	// Deposed leaders and rolled-back writes have episodes of their own kinds, which already name the right node.
-	isOfSplit := func() bool { return builder != nil && builder.Split != nil && e.Kind == EpisodeContradiction }
-	if isOfSplit() {
+	// After a split brain, the episode must move to the node that was cut off. That does not apply to
+	// deposed leaders and rolled-back writes, whose episodes already name the right node. Nor does it
+	// if the node that answered has a defect of its own.
+	isSplitBrain := func() bool { return builder != nil && builder.Split != nil && e.Kind == EpisodeContradiction }
+	if isSplitBrain() {
 		builder = cmp.Or(s.findUnrelatedStory(e), builder)
 	}
 	switch {
-	case isOfSplit():
+	case isSplitBrain():
 		isMerged = splits.addOrMerge(e, builder)
 	case builder != nil:
+		// Keep the placeholder's opening and closing sentences, which describe the episode.
 		builder.Story.Before = e.Divergence.Before
 		builder.Story.After = e.Divergence.After
-		isOfTwo := builder.Story.Kind == divergence.OppositeOrders || builder.Story.Kind == divergence.TwoValues
-		if isOfTwo && (builder.Story.Blamed == "" || builder.Story.Blamed != e.Node) {
-			builder.Story.After = "" // it counts the reads of one of two nodes as wrong
+		comparesTwoNodes := builder.Story.Kind == divergence.OppositeOrders || builder.Story.Kind == divergence.TwoValues
+		blamesThisNode := builder.Story.Blamed != "" && builder.Story.Blamed == e.Node
+		if comparesTwoNodes && !blamesThisNode {
+			// The closing sentence calls this node's reads wrong, but the other node may be at fault.
+			builder.Story.After = ""
 		}
 		e.setStory(builder.Story)
 	default:
-		builder = s.BuildWithoutStory(parts, wrong)
+		builder = s.BuildWithoutStory(proofWithRead, firstWrongRead)
 	}
 	if e.Proof != nil {
 		builder.AddProofToTable(s.proofForNarrator(e.Path, e.Proof))
@@ -170,13 +185,15 @@ func (s storyWriter) addTableForLaggingBroker(e *Episode) {
 
 // causesOf returns the faults that may have caused an episode, unless they are too many to show.
 func (s storyWriter) causesOf(e *Episode) []histories.FaultSpan {
-	if len(e.Faults()) == 0 || len(e.Faults()) > 2 {
+	const maxFaultsInTable = 2
+	if len(e.Faults()) == 0 || len(e.Faults()) > maxFaultsInTable {
 		return nil
 	}
+	// Find the history's own record of each fault, by its label and its start.
 	return slices.DeleteFunc(s.History.FaultSpans(), func(span histories.FaultSpan) bool {
-		own := faultOf(&span)
+		candidate := faultOf(&span)
 		return !slices.ContainsFunc(e.Faults(), func(f Fault) bool {
-			return f.Label() == own.Label() && f.FromMS != nil && own.FromMS != nil && *f.FromMS == *own.FromMS
+			return f.Label() == candidate.Label() && f.FromMS != nil && candidate.FromMS != nil && *f.FromMS == *candidate.FromMS
 		})
 	})
 }
@@ -184,14 +201,15 @@ func (s storyWriter) causesOf(e *Episode) []histories.FaultSpan {
 // addStoryOfFirstLoss adds a story about the first lost write, unless the worst episode of some
 // path is already about a loss.
 func (s storyWriter) addStoryOfFirstLoss() {
-	tellsLoss := func(e Episode) bool {
+	isAboutLoss := func(e Episode) bool {
 		return e.Copies != nil && e.Divergence.IsTold() && e.Divergence.Kind == divergence.Lost
 	}
-	if len(s.Losses.Writes) == 0 || slices.ContainsFunc(s.v.Episodes, tellsLoss) {
+	if len(s.Losses.Writes) == 0 || slices.ContainsFunc(s.v.Episodes, isAboutLoss) {
 		return
 	}
 	write := &s.History.Operations[s.Losses.Writes[0]]
-	proof := narrate.Proof{Parts: []narrate.Part{{Index: int(write.Invoked)}}, Path: -1}
+	const allPaths = -1
+	proof := narrate.Proof{Parts: []narrate.Part{{Index: int(write.Invoked)}}, Path: allPaths}
 	if builder := s.FindStory(proof); builder != nil && builder.Story.Kind == divergence.Lost {
 		// A loss concerns all paths. Give it the path of the worst episode, so that reports show
 		// the two together.
@@ -206,24 +224,29 @@ func (s storyWriter) addStoryOfFirstLoss() {
 // addStoryOfPath adds a story for a path that is divergent or has lost writes, if none of its
 // episodes has one. That is the usual case for sets, counters and messages, whose episodes have no
 // stories. verdict is the verdict on that path, or the whole verdict.
+//
+// It looks for a story in the anomalies, and then among the operations near the main proof. As a
+// last resort, it adds only a table.
 func (s storyWriter) addStoryOfPath(name string, verdict *Verdict) {
 	if verdict.Verdict != ClassDivergent && verdict.ProvenLosses() == 0 {
 		return
 	}
 	path := name
 	if !slices.Contains(s.History.Paths, name) && name != Together {
-		path = ""
+		path = "" // name is only a label for reads that have no path
 	}
-	shown := slices.DeleteFunc(slices.Concat(s.v.Episodes, s.v.OtherDivergences), func(e Episode) bool {
-		return e.Divergence == nil || e.Copies == nil || (e.Path != path && verdict != s.v)
+	// withTables has the divergences of this path for which reports already show a table.
+	withTables := slices.DeleteFunc(slices.Concat(s.v.Episodes, s.v.OtherDivergences), func(e Episode) bool {
+		isOnPath := e.Path == path || verdict == s.v
+		return e.Divergence == nil || e.Copies == nil || !isOnPath
 	})
-	if slices.ContainsFunc(shown, func(e Episode) bool { return e.Divergence.IsTold() }) {
+	if slices.ContainsFunc(withTables, func(e Episode) bool { return e.Divergence.IsTold() }) {
 		return
 	}
-	// If a promise that allows divergence is broken, such as read committed, a story about some
-	// node that went back would not explain the failure.
-	anyStoryMatters := verdict.Kept != Violated || verdict.Promise.Implies(OrderedLag)
-	if len(shown) > 0 && !anyStoryMatters {
+	// A required level (Promise) such as read committed allows divergence. If it is violated all the
+	// same, a story about some node that went back would not explain the failure.
+	isDivergenceRelevant := verdict.Kept != Violated || verdict.Promise.Implies(OrderedLag)
+	if len(withTables) > 0 && !isDivergenceRelevant {
 		return
 	}
 	if builder, proof := s.findStoryAmongAnomalies(path, verdict); builder != nil {
@@ -234,13 +257,13 @@ func (s storyWriter) addStoryOfPath(name string, verdict *Verdict) {
 		return
 	}
 	proof := mainProof(verdict)
-	if anyStoryMatters && !s.allowsAnomalies {
+	if isDivergenceRelevant && !s.allowsAnomalies {
 		if builder := s.FindStoryNearby(s.proofForNarrator(path, proof)); builder != nil {
 			s.addOtherDivergence(path, builder, nil)
 			return
 		}
 	}
-	if len(shown) == 0 && slices.Contains([]narrate.Data{narrate.Sets, narrate.Counters, narrate.Lists}, s.Data) {
+	if len(withTables) == 0 && slices.Contains([]narrate.Data{narrate.Sets, narrate.Counters, narrate.Lists}, s.Data) {
 		s.addTableWithoutStory(path, proof)
 	}
 }
@@ -253,7 +276,8 @@ func (s storyWriter) findStoryAmongAnomalies(path string, verdict *Verdict) (*na
 			return builder, &a
 		}
 	}
-	// A list that shrinks may show only as a cycle by the order of its client.
+	// Cycles are not among kindsWithStories. But if a client reads a list and then a shorter one, a
+	// cycle may be the only anomaly that shows it. So try cycles last, in a divergent verdict.
 	for _, a := range verdict.Anomalies {
 		if len(a.Cycle) == 0 || verdict.Verdict != ClassDivergent {
 			continue
@@ -265,7 +289,8 @@ func (s storyWriter) findStoryAmongAnomalies(path string, verdict *Verdict) (*na
 	return nil, nil
 }
 
-// mainProof returns the anomaly that says most about why a verdict is divergent.
+// mainProof returns the anomaly that says most about why a verdict is divergent: the first of a
+// divergent kind, else the first violation of linearizability, else the first of all.
 func mainProof(verdict *Verdict) *Anomaly {
 	n := slices.IndexFunc(verdict.Anomalies, func(a Anomaly) bool { return a.Kind.Divergent() })
 	if n < 0 {

@@ -16,19 +16,20 @@ import (
 
 // addDivergenceStories adds the stories and the tables of what each node held to v, the verdict on
 // h. It does nothing if package narrate does not understand the data of the model d. For the model
-// Leadership, it also sets v.RecordsBehind.
+// Leadership, whose reads return who leads a Kafka partition, it also sets v.RecordsBehind: by how
+// many records of the metadata log the reads lagged.
 func (v *Verdict) addDivergenceStories(h *histories.History, d *descriptor, o *Options, state checkState) {
 	data, hasStories := d.narratedData(h)
 	if !hasStories {
 		return
 	}
-	h = h.Fork()
+	h = h.Fork() // so that values added here do not get into the caller's history
 	spec := specOf(h, d.object, o)
 	h, _ = withDeletesAsWrites(h, &spec)
 	n := &narrate.Narrator{History: h, Index: state.indexOf(h, Model{d}, o), Data: data, Spec: spec, Names: o.Names, Losses: *state.losses, IsSettled: settled(h)}
 	n.Losses.Any = v.ProvenLosses() > 0
 	if d.valuesAreLeaders {
-		n.AsksBroker = leaders.ScopesOf(h, true).AsBroker
+		n.AsksBroker = leaders.ScopesOf(h, d.valuesAreLeaders).AsBroker
 		n.LogLag = recorded.NewLogLag(h)
 		v.setRecordsBehind(h, n.LogLag)
 	}
@@ -44,7 +45,7 @@ func (d *descriptor) narratedData(h *histories.History) (data narrate.Data, hasS
 		return narrate.Sets, true
 	case kind == written.Counters:
 		return narrate.Counters, true
-	case kind == written.Opaque:
+	case kind == written.Opaque: // reads do not show which writes they include
 		return 0, false
 	case d.firstState != nil: // the model has one initial value for all keys together
 		return 0, false

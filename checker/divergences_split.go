@@ -34,12 +34,14 @@ type splitKey struct {
 	faultStart   int32
 }
 
-// splitEpisodes has the worst episode of each split brain on each path.
+// splitEpisodes has one episode for each split brain and path: the first that was added. Later
+// episodes of that split brain are merged into it.
 type splitEpisodes map[splitKey]*splitEpisode
 
-// addOrMerge reassigns an episode to the node that its story blames. If the same split brain
-// already has an episode, it merges e into that one and returns true. The caller must then remove
-// e.
+// addOrMerge takes an episode and its story, which must be about a split brain (builder.Split). If
+// e is the first episode of that split brain, it is reassigned to the node that the story blames.
+// Otherwise e is merged into the first episode, and the caller must remove e. In both cases, the
+// story's closing sentence is updated to count all reads so far.
 func (all splitEpisodes) addOrMerge(e *Episode, builder *narrate.StoryBuilder) (isMerged bool) {
 	key := splitKey{builder.Story.Blamed, e.Path, builder.Split.Fault.Start}
 	first, isMerged := all[key]
@@ -49,6 +51,7 @@ func (all splitEpisodes) addOrMerge(e *Episode, builder *narrate.StoryBuilder) (
 		first = &splitEpisode{Episode: e}
 		all[key] = first
 	}
+	// Note the node that answered before blameSplit overwrites e.Node.
 	if !slices.Contains(first.readers, e.Node) {
 		first.readers = append(first.readers, e.Node)
 		slices.Sort(first.readers)
@@ -98,6 +101,7 @@ func (e *Episode) mergeReads(other *Episode) {
 // a leader that was cut off, and then get stuck. That node deserves the blame for its episode.
 func (s storyWriter) findUnrelatedStory(e *Episode) *narrate.StoryBuilder {
 	last := operationCompletedAt(s.History, int32(e.LastEvent))
+	// With only one contradictory read, the split brain is all that there is to explain.
 	if e.ContradictoryReads < 2 || last == nil {
 		return nil
 	}
@@ -110,6 +114,7 @@ func (s storyWriter) findUnrelatedStory(e *Episode) *narrate.StoryBuilder {
 
 // operationCompletedAt returns the operation that ended at a position, or nil.
 func operationCompletedAt(h *histories.History, position int32) *histories.Operation {
+	// Operations are sorted by invocation. Search backwards from the last one that had begun by then.
 	for i := len(h.Operations) - len(recorded.InvokedAfter(h, position)) - 1; i >= 0; i-- {
 		if op := &h.Operations[i]; op.Completed == position {
 			return op

@@ -14,6 +14,9 @@ import (
 // It only records when each instance claimed to lead and, optionally, when it did the leader's
 // work. Package leaders measures it, and this file builds the verdict: an overlap of two leaders
 // becomes an Episode, and a vacancy (a time without a leader) becomes an Outage.
+//
+// The verdict is about no consistency level, so its Promise is None. A doubt (Verdict.Doubt) is a
+// warning that also turns a pass into undecided.
 
 // These describe the election of an application: see histories.History.Instances. docs/reference/verdict-json.md lists their fields.
 type (
@@ -113,6 +116,7 @@ func (v *Verdict) warnOfElection(h *histories.History, measured *leaders.Measure
 	// vacancy at the end counts only if it is the longest one, and too long for an ordinary
 	// election.
 	isLeftVacant := measured.FinalVacancy == measured.LongestVacancy && measured.FinalVacancy > leaders.LongestElection
+	// A run records whether a leader emerged while it waited at the end.
 	if !settled(h) {
 		v.Doubt(CodeUnsettled, "no instance led at the end, although all faults were healed; look in their logs for why")
 	} else if isLeftVacant {
@@ -143,9 +147,12 @@ var errNoInstances = fmt.Errorf("%w: it has no operations. To check it as an ele
 
 // validateElection returns an error if the options or the events do not fit an election.
 func validateElection(h *histories.History, o Options) error {
-	if o.Model != (Model{}) || (o.Promise != "" && o.Promise != None) || o.MaxStaleness > 0 || len(o.Paths) > 0 {
+	hasLevel := o.Promise != "" && o.Promise != None
+	hasOptionAboutReads := o.Model != (Model{}) || hasLevel || o.MaxStaleness > 0 || len(o.Paths) > 0
+	if hasOptionAboutReads {
 		return fmt.Errorf("%w: it is an election, which has no reads, so no model, level or staleness applies", ErrNothingChecked)
 	}
+	// h.Faults has all events that are not operations, including the reports of roles.
 	if i := slices.IndexFunc(h.Faults, func(e histories.Event) bool { return e.Time == histories.UnknownTime }); i >= 0 {
 		return fmt.Errorf("event %d has no time, which each event of an election needs", h.Faults[i].Index)
 	}
@@ -163,7 +170,8 @@ func episodeOfOverlap(o leaders.Overlap, assumes Assumptions) Episode {
 		FromMS: new(ms(o.From)), ToMS: new(ms(o.To)), FirstEvent: int(o.FirstEvent), LastEvent: int(o.LastEvent),
 		Successor: &Term{Node: o.New, FromMS: &o.AtMS}, Takeover: &o.Takeover, Text: o.Text, Assumes: assumes,
 	}
-	if o.NewWasCutOff { // the earlier leader was the rightful one
+	if o.NewWasCutOff {
+		// The new leader took the role while it was cut off, so the earlier one was rightful.
 		e.Node = o.New
 		e.Successor = &Term{Node: o.Old, FromMS: new(ms(o.OldElectedAt))}
 	}
@@ -171,6 +179,7 @@ func episodeOfOverlap(o leaders.Overlap, assumes Assumptions) Episode {
 	return e
 }
 
+// outageOfVacancy converts a time without a leader to an Outage.
 func outageOfVacancy(vacancy leaders.Vacancy) Outage {
 	o := Outage{Of: Leading, FromMS: new(ms(vacancy.From)), ToMS: new(ms(vacancy.To)), LengthMS: ms(vacancy.To - vacancy.From), Majority: MajorityUnknown}
 	for _, f := range vacancy.Faults {
@@ -186,12 +195,13 @@ func (v *Verdict) JudgeWork(about About, limit time.Duration) (_ Answer, why str
 	if v.Election == nil {
 		return v.JudgeLeaders(about, limit)
 	}
-	answer := v.judgeElection(about, limit, true)
+	answer := v.judgeElection(about, limit, true /* byWork */)
 	return Answer(answer.Result), answer.Why, answer.Assumes
 }
 
 // judgeElection answers one requirement about an election. limit is used only for AboutOverlap, and
-// byWork is set for JudgeWork.
+// byWork is set for JudgeWork. Requirements that are not about leaders get the answer for
+// AboutOneLeader.
 func (v *Verdict) judgeElection(about About, limit time.Duration, byWork bool) leaders.Answer {
 	found := leaders.ElectionFindings{Election: v.Election, Recorder: v.leaderBasis().Recorder, ByWork: byWork}
 	switch about {
@@ -200,6 +210,8 @@ func (v *Verdict) judgeElection(about About, limit time.Duration, byWork bool) l
 	case AboutUntested:
 		return found.Tested()
 	case AboutOverlap:
+		// If the times seem to have the wrong unit, every overlap looks far shorter than it was, and
+		// would pass any ordinary limit.
 		if v.Warns(CodeBriefElection) && len(v.Episodes) > 0 && int64(limit) >= minPlausibleElection {
 			return leaders.Answer{Result: string(Undecided), Why: "the limit is longer than the whole election; " + timeUnitAdvice}
 		}

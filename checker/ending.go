@@ -17,13 +17,15 @@ import (
 // (ending_unread.go), or the write may be lost (ending_unseen.go).
 //
 // This file groups the operations by key, and finds the change that a given read has missed. A
-// change is any operation or step that modifies a key.
+// change is any operation, or step of a transaction, that modifies a key. Operations are given as
+// indexes into History.Operations, and noOp stands for none.
 type endCheck struct {
 	*check
 	// final is the position of the event "final-reads", which says that the system has settled. It
 	// is histories.Open if there is no such event.
 	final int32
-	// writes is nil if there is nothing to examine.
+	// writes tells which writes a read may have returned or missed. It is nil if there is nothing to
+	// examine.
 	writes *written.Index
 	keys   []keyAccesses
 	work   int // see maxEndCheckWork
@@ -31,6 +33,7 @@ type endCheck struct {
 
 // keyAccesses has the successful reads of a key, and its changes that did not fail, in order of invocation.
 type keyAccesses struct {
+	// index refers to History.Keys, or for transactions to the keys of their steps.
 	index          int32
 	name           histories.Value
 	reads, changes []keyAccess
@@ -98,10 +101,11 @@ func (e *endCheck) addOperations() {
 		op := &e.h.Operations[i]
 		k := &e.keys[op.Key]
 		switch {
-		case op.Outcome == histories.Failed:
+		case op.Outcome == histories.Failed: // had no effect
 		case op.F != histories.Read && acts[op.F] != model.ActRead:
 			k.changes = append(k.changes, keyAccess{int32(i), recorded.NodeAndPath{Node: op.Node, Path: op.Path}, keyState{value: model.Written(op)}})
 		case op.Outcome == histories.Happened && !model.SkipsRead(&e.spec, op, model.ActRead):
+			// SkipsRead leaves out a read whose nil only means that the client learned nothing.
 			k.reads = append(k.reads, keyAccess{int32(i), recorded.NodeAndPath{Node: op.Node, Path: op.Path}, keyState{value: op.Result}})
 		}
 	}
@@ -128,7 +132,8 @@ func (e *endCheck) addSteps() {
 	}
 }
 
-// keyOf returns the key under which written.Index knows k. The keys of steps are negative there.
+// keyOf returns the key under which written.Index knows k. The index tells the keys of steps from
+// ordinary keys by storing their bitwise complement, which is negative.
 func (e *endCheck) keyOf(k *keyAccesses) written.Key {
 	if e.hasSteps() {
 		return ^written.Key(k.index)
@@ -156,6 +161,7 @@ func (e *endCheck) findMissedChange(ctx context.Context, k *keyAccesses, read ke
 	case e.readsIdentifyMissedWrite():
 		return e.firstNewerWrite(k, read), true
 	}
+	// A read can be stale only if some change was acknowledged before it. Find the last one.
 	for _, change := range slices.Backward(k.changes) {
 		if !e.wasAcknowledgedBefore(change, read) {
 			continue
@@ -178,6 +184,7 @@ func (e *endCheck) readsIdentifyMissedWrite() bool {
 func (e *endCheck) firstMissingElement(k *keyAccesses, read keyAccess) int32 {
 	has := make(map[histories.Datum]bool, len(k.changes))
 	if list := read.state.list; list.Length > 0 {
+		// Reads of a list share its storage, and each read is a prefix of the stored list.
 		e.h.Data.EachOfList(list.List, func(element histories.Datum, known bool, length uint32) {
 			if known && length <= list.Length {
 				has[element] = true

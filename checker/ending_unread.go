@@ -15,7 +15,11 @@ import (
 )
 
 // This file reports nodes whose last read was stale, and that were not read again after the system
-// had settled. Reads after that point are called final reads. endCheck is in ending.go.
+// had settled. Reads after that point are called final reads.
+//
+// An endCheck has the reads and changes of each key (keys), and the position at which the system
+// settled (final). That position is histories.Open if the history has no final reads. A read path
+// is a way to read, such as a local or a quorum read.
 
 // looksStuckAfter is for how long a node must have missed a write, with no fault in force, to look
 // stuck rather than slow.
@@ -26,36 +30,42 @@ const maxNodesInWarning = 6
 
 // reviewUnreadNodes reports the nodes that the final reads left out, although they were stale:
 //
-//	write 1 at a
-//	read nil at b
+//	write 1 at n1
+//	read nil at n2
 //	the system settles
-//	read 1 at a
+//	read 1 at n1
 //
-// Nothing shows that b caught up, so v gets a warning. It gets a doubt instead, which turns a pass
-// into undecided, if b looks stuck, the history has final reads, and b's read path promises at
-// least ordered lag. Without any final reads, only a pass gets the warning. Verdict.LookStuck lists
-// b if it looks stuck.
+// Nothing shows that n2 caught up, so v gets a warning. If n2 looks stuck (see looksStuckAfter), it
+// is also listed in Verdict.LookStuck.
+//
+// The warning becomes a doubt, which turns a pass into undecided, if n2 looks stuck, other nodes
+// have final reads, and the read path must keep at least ordered lag, which a stuck node violates.
 func (e *endCheck) reviewUnreadNodes(ctx context.Context, v *Verdict) {
 	hasFinalReads := e.final != histories.Open
+	// Without any final reads, a stale last read is common. It then deserves a warning only in a pass
+	// that does not already warn of a lost write.
 	needsNoWarning := !hasFinalReads && (v.Kept != Holds || v.Warns(CodeMaybeLost))
-	if (needsNoWarning && v.Verdict == ClassDivergent) || len(e.keys) == 0 || v.Warns(CodeNoFinalAnswer) {
+	// Unless the verdict is divergent anyway, go on even without a warning, to fill in LookStuck.
+	hasNothingToAdd := needsNoWarning && v.Verdict == ClassDivergent
+	isAlreadyReported := v.Warns(CodeNoFinalAnswer)
+	if hasNothingToAdd || len(e.keys) == 0 || isAlreadyReported {
 		return
 	}
-	isLeaderOnly := leaderOnlyPaths(e.h, false)
-	var lagging, stuck []string
-	stale := "stale"
+	isLeaderOnly := leaderOnlyPaths(e.h, false /* onlyClusterLeaders */)
+	var nodesToWarnOf, nodesToDoubt []string
+	staleWording := "stale"
 	for n := range e.keys {
 		k := &e.keys[n]
 		for _, read := range e.lastReadsBeforeFinal(k, isLeaderOnly) {
 			op := e.operation(read)
 			path := e.h.Paths[op.Path]
 			if len(e.options.Paths) > 0 && !slices.Contains(e.options.Paths, path) {
-				continue
+				continue // the user did not ask for this path
 			}
 			name := cmp.Or(e.h.Nodes[op.Node], "a client") + words.Prefixed(" on path ", path)
 			missed, decided := e.findMissedChange(ctx, k, read)
 			if !decided {
-				stale = "possibly stale"
+				staleWording = "possibly stale"
 			}
 			if missed == noOp {
 				continue
@@ -65,9 +75,9 @@ func (e *endCheck) reviewUnreadNodes(ctx context.Context, v *Verdict) {
 				v.LookStuck = append(v.LookStuck, name)
 			}
 			if looksStuck && hasFinalReads && e.promise(path).Implies(OrderedLag) {
-				stuck = append(stuck, name)
+				nodesToDoubt = append(nodesToDoubt, name)
 			} else {
-				lagging = append(lagging, name)
+				nodesToWarnOf = append(nodesToWarnOf, name)
 			}
 		}
 	}
@@ -76,16 +86,17 @@ func (e *endCheck) reviewUnreadNodes(ctx context.Context, v *Verdict) {
 	const text = "no final read shows whether %s caught up after %s"
 	switch {
 	case needsNoWarning:
-	case len(stuck) > 0:
-		v.Doubt(CodeNoFinalAnswer, fmt.Sprintf(text, listSomeNodes(stuck), "being "+stale+" for seconds with no fault in force"))
-	case len(lagging) > 0:
-		v.Warn(CodeNoFinalReads, fmt.Sprintf(text, listSomeNodes(lagging), "a last read that was "+stale))
+	case len(nodesToDoubt) > 0:
+		v.Doubt(CodeNoFinalAnswer, fmt.Sprintf(text, listSomeNodes(nodesToDoubt), "being "+staleWording+" for seconds with no fault in force"))
+	case len(nodesToWarnOf) > 0:
+		v.Warn(CodeNoFinalReads, fmt.Sprintf(text, listSomeNodes(nodesToWarnOf), "a last read that was "+staleWording))
 	}
 }
 
-// changeThatMadeStale returns the change since which a read was stale, given the result of
-// findMissedChange. For a counter that result is only the last change before the read, by which a
-// stuck node would always seem to be just one change behind.
+// changeThatMadeStale returns the earliest change that a stale read is known to lack. missed is the
+// result of findMissedChange, which for registers, sets and lists is already that change. For a
+// counter it is only the last change before the read. Measured from there, a stuck node would
+// always seem to be just one change behind, so the index of writes is asked for an earlier one.
 func (e *endCheck) changeThatMadeStale(read *histories.Operation, missed int32) *histories.Operation {
 	if e.readsIdentifyMissedWrite() {
 		return &e.h.Operations[missed]
@@ -114,6 +125,7 @@ func (e *endCheck) lastReadsBeforeFinal(k *keyAccesses, isLeaderOnly []bool) (re
 		if isLeaderOnly[at.Path] {
 			at.Node = 0
 		}
+		// Comparing with the previous read only saves a lookup in the map.
 		isRepeated := n < len(k.reads)-1 && at == previous
 		previous = at
 		if isRepeated || seen[at] {
@@ -145,10 +157,14 @@ func (e *endCheck) faultFreeTimeBetween(write, read *histories.Operation) int64 
 // leaderOnlyPaths reports for each of History.Paths whether only leaders serve it. On such a path,
 // a former leader is not expected to answer a final read.
 //
-// The history may declare that. Otherwise it is assumed if every node that answered on the path has
-// led at some time, no two nodes took turns serving a key before the first fault, and no two nodes
-// served a key in the final reads. If onlyClusterLeaders is set, leading a single key does not
-// count as having led.
+// The history may declare that. Otherwise it is assumed, unless one of these shows that a follower
+// served the path:
+//
+//   - A node answered that never led. If onlyClusterLeaders is set, leading a single key does not
+//     count as having led.
+//   - Before the first fault, n1 served a key, then n2, and then n1 again. A single switch from n1
+//     to n2 may be an ordinary change of leader.
+//   - Two nodes served the same key in the final reads.
 func leaderOnlyPaths(h *histories.History, onlyClusterLeaders bool) []bool {
 	hasLed := make([]bool, len(h.Nodes))
 	for _, t := range h.Terms() {
@@ -157,7 +173,7 @@ func leaderOnlyPaths(h *histories.History, onlyClusterLeaders bool) []bool {
 		}
 	}
 	final := recorded.FinalReads(h)
-	firstFault := recorded.NextFaultStart(recorded.Faults(h), -1)
+	firstFault := recorded.NextFaultStart(recorded.Faults(h), -1) // -1 is before every position
 	type service struct {
 		key     int32
 		path    int16
@@ -179,11 +195,15 @@ func leaderOnlyPaths(h *histories.History, onlyClusterLeaders bool) []bool {
 		if op.Invoked > firstFault && !s.isFinal {
 			continue
 		}
-		switch nodes := servers[s]; {
-		case len(nodes) > 0 && nodes[len(nodes)-1] == op.Node:
-		case len(nodes) > 0 && s.isFinal, slices.Contains(nodes, op.Node):
+		nodes := servers[s]
+		if len(nodes) > 0 && nodes[len(nodes)-1] == op.Node {
+			continue // the same node as last time
+		}
+		isSecondFinalServer := len(nodes) > 0 && s.isFinal
+		isServingAgain := slices.Contains(nodes, op.Node)
+		if isSecondFinalServer || isServingAgain {
 			isLeaderOnly[op.Path] = false
-		default:
+		} else {
 			servers[s] = append(nodes, op.Node)
 		}
 	}

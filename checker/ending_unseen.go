@@ -13,25 +13,31 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file looks for lost writes at the end of a history, with the endCheck of ending.go. A write
-// that is lost before anybody builds on it looks like lag that has not ended yet:
+// This file looks for lost writes at the end of a history. A write that is lost before anybody
+// builds on it looks like lag that has not ended yet. For example, with a counter:
 //
-//	add 1 at a
-//	a is killed
-//	read 0 at a
-//	read 0 at b
+//	add 1 at n1
+//	n1 is killed
+//	read 0 at n1
+//	read 0 at n2
 //
 // Without final reads (reads after the system has settled), lag explains this history. But the
 // verdict must not say that nothing was lost. So a loss is suspected if the last reads of a key are
-// stale, unless they look like ordinary lag. They do if the node that last had the write was
-// neither hit by a fault nor replaced as leader, and also
+// stale, unless they look like ordinary lag.
 //
-//   - that node has returned the write, or
-//   - only one read is stale, at another node, or
-//   - the reads were stale only for the last moment of the history.
+// The holder of a write is the last node known to have had it: the node that served the last fresh
+// read of it, or else the node that acknowledged it. Stale reads look like ordinary lag if the
+// holder was neither hit by a fault nor replaced as leader, and one of these is true:
+//
+//   - A read has returned the write.
+//   - Only one read is stale, and it was not at the holder.
+//   - The reads were stale only briefly, so the history may just have ended too soon.
+//
+// An endCheck has the reads and changes of each key, in order of invocation. Operations are given
+// as indexes into History.Operations, and noOp stands for none.
 
-// The last moment of a history is shorter than maxOrdinaryLag, and also shorter than the history's
-// length divided by ordinaryLagDivisor.
+// Reads were stale only briefly if that time is shorter than maxOrdinaryLag, and also shorter than
+// the history's length divided by ordinaryLagDivisor.
 const (
 	maxOrdinaryLag     = int64(time.Second)
 	ordinaryLagDivisor = 10
@@ -42,7 +48,8 @@ const (
 const maxStatesTried = 16
 
 // findUnseenWrite returns why a write may be lost, and what the user can record to decide that.
-// Both are empty if the last reads of every key are fresh, or show only ordinary lag.
+// Both are empty if the last reads of every key are fresh, or show only ordinary lag. It skips the
+// keys for which the system itself has said which writes it kept.
 func (e *endCheck) findUnseenWrite(ctx context.Context, v *Verdict) (reason, remedy string) {
 	terms := e.h.Terms()
 	isCovered := keysCoveredByStore(e.h, e.state, v)
@@ -82,11 +89,13 @@ type staleTail struct {
 // false if a search gave up.
 func (e *endCheck) findStaleTail(ctx context.Context, k *keyAccesses) (tail staleTail, decided bool) {
 	tail = staleTail{missed: noOp, fresh: noOp}
+	// missedBy has the change that each result was found to lack. An earlier read with the same
+	// result lacks it too, if it began after that change was acknowledged. That saves a search.
 	missedBy := map[keyState]int32{}
 	tries := 0
 	for n, read := range slices.Backward(k.reads) {
-		missed, known := missedBy[read.state]
-		if !known || !e.h.Operations[missed].Precedes(e.operation(read)) {
+		missed, isCached := missedBy[read.state]
+		if !isCached || !e.h.Operations[missed].Precedes(e.operation(read)) {
 			if tries == maxStatesTried {
 				tail.mayBeLonger = true
 				break
@@ -103,7 +112,10 @@ func (e *endCheck) findStaleTail(ctx context.Context, k *keyAccesses) (tail stal
 			break
 		}
 		tail.reads = k.reads[n:]
-		if tail.missed == noOp || (!e.readsIdentifyMissedWrite() && read.state == k.reads[len(k.reads)-1].state) {
+		// Keep the change that the last read missed. For a counter, that is only the latest change
+		// before the read. An earlier stale read of the same sum shows that the sum is older than that.
+		repeatsLastSum := !e.readsIdentifyMissedWrite() && read.state == k.reads[len(k.reads)-1].state
+		if tail.missed == noOp || repeatsLastSum {
 			tail.missed = missed
 		}
 	}
@@ -114,36 +126,40 @@ func (e *endCheck) findStaleTail(ctx context.Context, k *keyAccesses) (tail stal
 // terms says who led when.
 func (e *endCheck) isOrdinaryLag(k *keyAccesses, tail staleTail, terms []histories.Term) bool {
 	if tail.mayBeLonger && !e.readsIdentifyMissedWrite() {
-		return false
+		return false // for a counter, it is then unknown since when the reads were stale
 	}
 	lastRead := tail.reads[len(tail.reads)-1]
 	last := e.operation(lastRead)
 	missed := e.changeThatMadeStale(last, tail.missed)
-	// holder is the last operation that shows that some node had the write.
+	// holder is the operation that shows that the holder had the write.
 	holder := missed
 	wasReturned := tail.fresh != noOp && holder.Precedes(&e.h.Operations[tail.fresh])
 	if wasReturned {
 		holder = &e.h.Operations[tail.fresh]
 	}
-	node := e.h.Nodes[holder.Node]
-	disturbs := func(f recorded.Fault) bool {
-		return f.Overlaps(holder.Invoked, last.Completed) && (node == "" || f.MayHit(node))
+	holderNode := e.h.Nodes[holder.Node]
+	mayHaveHitHolder := func(f recorded.Fault) bool {
+		return f.Overlaps(holder.Invoked, last.Completed) && (holderNode == "" || f.MayHit(holderNode))
 	}
 	shard := cmp.Or(e.h.ShardOf(holder), e.h.ShardOf(last))
-	replaces := func(t histories.Term) bool {
+	replacesHolder := func(t histories.Term) bool {
+		// A leader leads the whole cluster (no key), this key, or the key's shard.
 		leadsKey := t.Key.IsNil() || t.Key == k.name || t.Key == shard
-		return t.Began.Position > holder.Invoked && t.Node != node && leadsKey
+		return t.Began.Position > holder.Invoked && t.Node != holderNode && leadsKey
 	}
 	switch {
-	case slices.ContainsFunc(e.faults, disturbs), slices.ContainsFunc(terms, replaces):
+	case slices.ContainsFunc(e.faults, mayHaveHitHolder), slices.ContainsFunc(terms, replacesHolder):
 		return false
 	case wasReturned, len(tail.reads) == 1 && last.Node != holder.Node:
 		return true
 	}
+	// lag is the time from the missed write to the last read. It is negative without timestamps.
 	lag := order.Lag(e.h, recorded.IndexOf(e.h, missed), lastRead.op)
-	if lag >= 0 && !e.readsIdentifyMissedWrite() { // a sum that has lost an addition always seems to lack only the latest one
+	if lag >= 0 && !e.readsIdentifyMissedWrite() {
+		// A counter that has lost an old addition always seems to lack only the latest one. So count
+		// the whole time for which its reads were stale.
 		lag = max(lag, last.Call-e.operation(tail.reads[0]).Call)
 	}
-	length := last.Call - e.h.Operations[0].Call
-	return lag >= 0 && lag < min(maxOrdinaryLag, length/ordinaryLagDivisor)
+	historyLength := last.Call - e.h.Operations[0].Call
+	return lag >= 0 && lag < min(maxOrdinaryLag, historyLength/ordinaryLagDivisor)
 }

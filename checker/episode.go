@@ -13,9 +13,14 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A failing history may have thousands of wrong reads. Package incident groups them into a few
-// periods, each of one node, and finds the faults that may have caused them. This file turns those
-// periods into the Episodes of a verdict.
+// A failing history may have thousands of wrong reads. A read is wrong if it is stale (it missed an
+// acknowledged write) or contradictory (no single order of the writes explains it). Package
+// incident groups the wrong reads of each node, and finds the faults that may have caused each
+// group. It calls a group a Period. This file converts each Period to an Episode, which is the same
+// thing in the form that a verdict publishes.
+//
+// A path is a way to read, such as a local or a quorum read. A deposed leader is a node that still
+// acts as leader after another has taken over.
 
 // EpisodeKind says why the reads of an episode were wrong.
 type EpisodeKind string
@@ -129,34 +134,39 @@ func (c *check) cluster() *incident.Cluster {
 	}
 }
 
-// setEpisodes sets the episodes of a verdict on one read path. x.wrong must be set. A panic only
-// adds a warning, since a bug in an explanation must not cost the verdict.
+// setEpisodes sets the episodes of a verdict on one read path. x.wrong, which returns the wrong
+// reads, must be set. A panic only adds a warning, since a bug in an explanation must not cost the
+// verdict.
 func (c *check) setEpisodes(v *Verdict, x *explainer) {
 	failed := safely(func() {
 		cluster := c.cluster()
 		periods := cluster.Periods(x.wrong())
 		v.MoreEpisodes = max(0, len(periods)-maxEpisodes)
+		// Concluding that a node was not a deposed leader may rest on assumptions. The verdict must
+		// name them, even for periods that it does not list.
 		for _, p := range periods {
 			if p.Kind != incident.DeposedLeader {
 				v.addClearingAssumptions(p.Assumes)
 			}
 		}
-		// proven has the paths whose worst episode already has its proof.
-		proven := map[string]bool{}
+		// Periods come worst first, and only the first of each path gets a proof.
+		hasProof := map[string]bool{}
 		for _, p := range periods[:len(periods)-v.MoreEpisodes] {
+			// If staleness was not measured exactly, the true numbers may be higher.
 			p.LowerBounds = (v.LowerBounds || !v.Measured) && p.StaleReads > 0
-			story := cluster.Describe(p)
-			e := episodeOf(p, story)
+			description := cluster.Describe(p)
+			e := episodeOf(p, description)
 			e.KeyName = cluster.KeyNames[e.Key]
 			if len(p.Contradictory) > 0 {
+				// divergences.go replaces this story if it finds a better one.
 				e.Divergence = placeholderStory(c.h, &c.h.Operations[p.Contradictory[0]])
-				e.Divergence.Before = story.Before
-				e.Divergence.After = story.After
+				e.Divergence.Before = description.Before
+				e.Divergence.After = description.After
 			}
-			if !proven[p.Path] {
+			if !hasProof[p.Path] {
 				e.Proof = x.proofOf(p, v)
 			}
-			proven[p.Path] = true
+			hasProof[p.Path] = true
 			v.Episodes = append(v.Episodes, e)
 		}
 	})
@@ -165,17 +175,18 @@ func (c *check) setEpisodes(v *Verdict, x *explainer) {
 	}
 }
 
-func episodeOf(p *incident.Period, story incident.Description) Episode {
+// episodeOf converts a period and its description to an Episode, without a proof or a story.
+func episodeOf(p *incident.Period, description incident.Description) Episode {
 	e := Episode{
 		Node: p.Node, Path: p.Path, Kind: EpisodeKind(p.Kind), DeposedLeader: p.Kind == incident.DeposedLeader, Key: p.Key,
 		StaleReads: p.StaleReads, ContradictoryReads: p.ContradictoryReads, VersionsBehind: p.VersionsBehind,
 		FromMS: p.FromMS, ToMS: p.ToMS, StalenessMS: p.StalenessMS, AnsweredAfterMS: p.AnsweredAfterMS, LowerBounds: p.LowerBounds,
-		FirstEvent: p.FirstEvent, LastEvent: p.LastEvent, Text: story.Text, Evidence: Evidence(p.Evidence), Open: (*OpenRead)(p.Open), Assumes: p.Assumes,
+		FirstEvent: p.FirstEvent, LastEvent: p.LastEvent, Text: description.Text, Evidence: Evidence(p.Evidence), Open: (*OpenRead)(p.Open), Assumes: p.Assumes,
 	}
-	if story.Successor != nil {
-		e.Successor = new(newTerm(story.Successor))
+	if description.Successor != nil {
+		e.Successor = new(newTerm(description.Successor))
 	}
-	e.setCause(story.Candidates)
+	e.setCause(description.Candidates)
 	return e
 }
 
@@ -202,8 +213,9 @@ func (e *Episode) toIncidentEpisode() *incident.Episode {
 	}
 }
 
-// describeWorstStaleEpisode returns a clause about the worst episode that has stale reads, which
-// also counts the stale reads of all other episodes. It returns "" if there is no such episode.
+// describeWorstStaleEpisode returns a clause about the worst episode whose own node served stale
+// reads, which excludes EpisodeRolledBack. The clause also counts the stale reads of all other
+// episodes. It is "" if there is no such episode.
 func describeWorstStaleEpisode(v *Verdict) string {
 	i := slices.IndexFunc(v.Episodes, func(e Episode) bool { return e.StaleReads > 0 && e.Kind != EpisodeRolledBack })
 	if i < 0 {
@@ -223,7 +235,9 @@ func describeWorstStaleEpisode(v *Verdict) string {
 	return text
 }
 
-// contradictoryReads returns the reads that contradict one order of a register's writes.
+// contradictoryReads returns the reads that contradict one order of a register's writes, and the
+// reads that were still stale after the system had settled. They are indexes into
+// History.Operations.
 func (j *judgement) contradictoryReads() (reads []int32) {
 	if j.order == nil {
 		return nil
@@ -238,8 +252,11 @@ func (j *judgement) contradictoryReads() (reads []int32) {
 }
 
 // gatherEpisodes moves the episodes of all paths up to v, sorts them with the worst first, and sets
-// v.Leaders. The check of all paths together mostly finds the same reads again, so its episodes are
-// kept only if they show something that no single path does.
+// v.Leaders.
+//
+// v.Paths[Together] is the check of all paths together. It mostly finds the same reads again, so
+// its episodes are kept only if they show something that no single path does: any wrong read, a
+// contradiction, or a deposed leader.
 func gatherEpisodes(h *histories.History, v *Verdict) {
 	v.Leaders = clusterTerms(h)
 	if v.Episodes == nil {
@@ -260,10 +277,12 @@ func gatherEpisodes(h *histories.History, v *Verdict) {
 		p.MoreEpisodes = 0
 	}
 	contradicts := func(e Episode) bool { return e.ContradictoryReads > 0 }
-	none, agree := len(v.Episodes) == 0, !slices.ContainsFunc(v.Episodes, contradicts)
+	pathsHaveEpisodes := len(v.Episodes) > 0
+	pathsHaveContradiction := slices.ContainsFunc(v.Episodes, contradicts)
 	for _, e := range together {
 		e.Path = Together
-		if none || (agree && contradicts(e)) || e.addsBlame(v.Episodes) {
+		addsContradiction := !pathsHaveContradiction && contradicts(e)
+		if !pathsHaveEpisodes || addsContradiction || e.addsBlame(v.Episodes) {
 			v.Episodes = append(v.Episodes, e)
 		}
 	}

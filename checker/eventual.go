@@ -16,22 +16,29 @@ import (
 // This file checks eventual consistency. Earlier reads may return anything. Only the final reads
 // count, which clients make after the event "final-reads" has said that the system has settled.
 // They must agree, and return a state that the changes (writes or additions) explain.
+//
+// A judgement has the results of the checks on one read path. Its view.Keys lists the operations of
+// each key, as indexes into History.Operations, and noOp stands for none. Invoked and Completed are
+// positions in the history, and histories.Open is later than every position. Node 0 means that an
+// operation names no node.
 
 // judgeEventual sets the answer for the level Eventual, and returns the reason for it. Without the
 // event "final-reads", the last read of each node or client stands in. Such reads can show that the
 // nodes converged, but not that they never would, so the answer is then never Violated.
 func (j *judgement) judgeEventual() string {
 	hasFinalReads := recorded.FinalReads(j.h) != histories.Open
-	// doubt is the first reason why a key is undecided, and broken the first reason why one is
-	// violated.
-	doubt := ""
-	broken := ""
+	// whyUndecided is the first reason why a key is undecided, and whyViolated the first reason why
+	// one is violated.
+	whyUndecided := ""
+	whyViolated := ""
 	readAt := j.lastReadsOfNodes()
 	needsEveryNode := sync.OnceValue(j.needsFinalReadOfEveryNode)
 	for key, ops := range j.view.Keys {
-		reads, changes, missing := j.finalReadsAndChanges(ops, readAt)
-		if missing != "" && len(reads) > 0 && !needsEveryNode() {
-			missing = ""
+		reads, changes, whyIncomplete := j.finalReadsAndChanges(ops, readAt)
+		// If the key has some final reads, missing ones may be excused, for example because only the
+		// leader serves reads.
+		if whyIncomplete != "" && len(reads) > 0 && !needsEveryNode() {
+			whyIncomplete = ""
 		}
 		answer := Holds
 		why := ""
@@ -40,9 +47,10 @@ func (j *judgement) judgeEventual() string {
 			answer, why, proof = j.compareFinalReads(int32(key), reads, changes, j.h.Operations[reads[0]].Invoked)
 		}
 		if answer == Holds && len(reads) > 0 {
-			// A change that was acknowledged after the first final read began need not be in that read.
-			// But a state that lacks it is not the end.
-			if late, _, _ := j.compareFinalReads(int32(key), reads, changes, histories.Open); late != Holds {
+			// The comparison above requires only the changes that were acknowledged before the first
+			// final read began. Compare again with all acknowledged changes. If the reads lack a later
+			// one, that is no violation, but they do not show the final state either.
+			if withAllChanges, _, _ := j.compareFinalReads(int32(key), reads, changes, histories.Open); withAllChanges != Holds {
 				answer = Undecided
 				why = "the final reads lack a change that was acknowledged after the first of them began"
 			}
@@ -50,27 +58,27 @@ func (j *judgement) judgeEventual() string {
 		switch {
 		case answer == Violated && hasFinalReads:
 			j.addFlaw(KindUnconverged, why, proof...)
-			broken = cmp.Or(broken, why+order.OnKey(j.h, int32(key)))
-		case doubt == "" && (answer != Holds || missing != ""):
-			doubt = cmp.Or(why, missing) + order.OnKey(j.h, int32(key))
+			whyViolated = cmp.Or(whyViolated, why+order.OnKey(j.h, int32(key)))
+		case whyUndecided == "" && (answer != Holds || whyIncomplete != ""):
+			whyUndecided = cmp.Or(why, whyIncomplete) + order.OnKey(j.h, int32(key))
 		}
 	}
 	switch {
-	case broken != "":
+	case whyViolated != "":
 		j.answers[Eventual] = Violated
 		j.answers[OrderedLag] = Violated
 		j.answers[Linearizable] = Violated
-		return broken
-	case doubt == "" && j.hasNoVisibleChange():
-		doubt = "no change was acknowledged and none was read, so there was nothing to agree on"
-	case doubt == "":
+		return whyViolated
+	case whyUndecided == "" && j.hasNoVisibleChange():
+		whyUndecided = "no change was acknowledged and none was read, so there was nothing to agree on"
+	case whyUndecided == "":
 		j.answers[Eventual] = Holds
 		return "the final reads agree, whatever earlier ones returned"
 	case !hasFinalReads:
-		doubt += "; wait until the system has settled, record the event final-reads, and read from every node"
+		whyUndecided += "; wait until the system has settled, record the event final-reads, and read from every node"
 	}
 	j.answers[Eventual] = Undecided
-	return doubt
+	return whyUndecided
 }
 
 // hasNoVisibleChange reports whether no change was acknowledged and every read returned the initial
@@ -83,9 +91,10 @@ func (j *judgement) hasNoVisibleChange() bool {
 		if op.F != histories.Read {
 			return false
 		}
+		// Without any changes, the model's check accepts only the initial state.
 		start := j.h.Data.Unpack(j.spec.Start(op.Key))
-		if examine := j.model.newFinalReadCheck(j.h, start, nil, nil); examine != nil {
-			if _, wrong := examine(j.h.Data.Unpack(op.Result)); wrong != "" {
+		if checkRead := j.model.newFinalReadCheck(j.h, start, nil, nil); checkRead != nil {
+			if _, wrong := checkRead(j.h.Data.Unpack(op.Result)); wrong != "" {
 				return false
 			}
 		}
@@ -115,26 +124,30 @@ func (j *judgement) lastReadsOfNodes() map[replica]int32 {
 // may have happened. readAt is the result of lastReadsOfNodes. missing says why the final reads are
 // incomplete, and is "" if they are complete.
 func (j *judgement) finalReadsAndChanges(ops []int32, readAt map[replica]int32) (reads, changes []int32, missing string) {
-	h, from, lastAcknowledged := j.h, recorded.FinalReads(j.h), int32(-1)
-	// last has the last read of each node or client. It is noOp if a final read was tried but not
-	// answered.
-	last := map[order.Observer]int32{}
+	h := j.h
+	settledAt := recorded.FinalReads(h)
+	hasFinalEvent := settledAt != histories.Open
+	lastAcknowledged := int32(-1)
+	// lastRead has the last successful read of each node, or of each client if nodes are not named.
+	// It is noOp if there is none, although a final read was tried.
+	lastRead := map[order.Observer]int32{}
 	for _, i := range ops {
 		op := &h.Operations[i]
-		who := order.ObserverOf(h, op)
+		observer := order.ObserverOf(h, op)
+		isFinal := op.Invoked > settledAt
 		switch {
 		case op.F == histories.Read && op.Outcome == histories.Happened && !model.SkipsRead(&j.spec, op, model.ActRead):
-			if op.Invoked > from {
+			if isFinal {
 				reads = append(reads, i)
 			}
 			// A client, unlike a node, may have left before the final reads, so it is not expected
 			// to make one.
-			if op.Node > 0 || from == histories.Open || op.Invoked > from {
-				last[who] = i
+			if op.Node > 0 || !hasFinalEvent || isFinal {
+				lastRead[observer] = i
 			}
-		case op.F == histories.Read:
-			if _, ok := last[who]; !ok && op.Invoked > from {
-				last[who] = noOp
+		case op.F == histories.Read: // a read without a usable result
+			if _, ok := lastRead[observer]; !ok && isFinal {
+				lastRead[observer] = noOp
 			}
 		case op.Outcome == histories.Happened:
 			changes = append(changes, i)
@@ -142,36 +155,40 @@ func (j *judgement) finalReadsAndChanges(ops []int32, readAt map[replica]int32) 
 		case op.Outcome == histories.Unknown:
 			changes = append(changes, i)
 		}
-		if op.Outcome == histories.Unknown && op.Node == 0 && from == histories.Open {
+		if op.Outcome == histories.Unknown && op.Node == 0 && !hasFinalEvent {
 			// After an unknown outcome, a client continues under another number, so this one makes
 			// no more reads.
-			delete(last, who)
+			delete(lastRead, observer)
 		}
 	}
 	// Check that the last read of each node or client came late enough. Without the event
 	// "final-reads", these last reads become the final reads.
-	for _, i := range slices.Sorted(maps.Values(last)) {
+	for _, i := range slices.Sorted(maps.Values(lastRead)) {
 		switch {
 		case i == noOp:
 			missing = "a final read got no answer"
-		case h.Operations[i].Invoked < lastAcknowledged || (from != histories.Open && h.Operations[i].Invoked <= from):
+		case h.Operations[i].Invoked < lastAcknowledged, hasFinalEvent && h.Operations[i].Invoked <= settledAt:
+			// The read began before the last change was acknowledged, or before the system settled.
 			missing = "not every node or client was read at the end"
-		case from == histories.Open:
+		case !hasFinalEvent:
 			reads = append(reads, i)
 		}
 	}
-	if from == histories.Open {
-		from = lastAcknowledged
+	// Every node that took part must be read at the end, since it may hold a state of its own. That
+	// includes a node which only accepted changes. A read on any path will do.
+	end := settledAt
+	if !hasFinalEvent {
+		end = lastAcknowledged
 	}
-	// Every node that took part must be read at the end, since it may hold a state of its own.
 	for _, i := range ops {
 		if op := &h.Operations[i]; op.Node > 0 && missing == "" {
-			if at, read := readAt[replica{op.Key, op.Node}]; !read || at < from {
+			if at, wasRead := readAt[replica{op.Key, op.Node}]; !wasRead || at < end {
 				missing = h.Nodes[op.Node] + " was not read at the end"
 			}
 		}
 	}
-	if len(reads) == 0 && len(changes)+len(last) > 0 {
+	wasKeyUsed := len(changes) > 0 || len(lastRead) > 0
+	if len(reads) == 0 && wasKeyUsed {
 		missing = "there is no final read"
 	}
 	return reads, changes, missing
@@ -184,13 +201,15 @@ func (j *judgement) finalReadsAndChanges(ops []int32, readAt map[replica]int32) 
 //	write 1
 //	write 2
 //	the system settles
-//	read 1 at node a
-//	read 2 at node b
+//	read 1 at n1
+//	read 2 at n2
 //
 // Either write may win, but the nodes must agree, so this is a violation. If the write of 2 had an
-// unknown outcome, it might still be on its way to a, and the answer would be Undecided.
+// unknown outcome, it might still be on its way to n1, and the answer would be Undecided.
 func (j *judgement) compareFinalReads(key int32, reads, changes []int32, position int32) (answer Answer, why string, proof []int32) {
 	h := j.h
+	// The reads must include the acknowledged changes. They may or may not include the open ones,
+	// whose outcome is unknown or which were acknowledged too late.
 	var acknowledged, open []histories.Value
 	for _, i := range changes {
 		op := &h.Operations[i]
@@ -204,24 +223,25 @@ func (j *judgement) compareFinalReads(key int32, reads, changes []int32, positio
 			open = append(open, h.Data.Unpack(value))
 		}
 	}
-	examine := j.model.newFinalReadCheck(h, h.Data.Unpack(j.spec.Start(key)), acknowledged, open)
-	if examine == nil {
+	checkRead := j.model.newFinalReadCheck(h, h.Data.Unpack(j.spec.Start(key)), acknowledged, open)
+	if checkRead == nil {
 		return Undecided, "additions of unknown outcome allow too many sums", nil
 	}
 	states := map[histories.Value]bool{}
-	settled := noOp
+	// settledRead is a read of a register whose value comes from no open change.
+	settledRead := noOp
 	for _, i := range reads {
-		state, wrong := examine(h.Data.Unpack(h.Operations[i].Result))
+		state, wrong := checkRead(h.Data.Unpack(h.Operations[i].Result))
 		if wrong != "" {
 			return Violated, "a final read " + wrong, append(j.missedChange(i, changes, position), i)
 		}
 		// Two different values are a violation only if neither comes from a write that may still be
 		// under way.
 		if j.spec.Model.Register && !states[state] && !slices.Contains(open, state) {
-			if settled != noOp {
-				return Violated, "the final reads differ", []int32{settled, i}
+			if settledRead != noOp {
+				return Violated, "the final reads differ", []int32{settledRead, i}
 			}
-			settled = i
+			settledRead = i
 		}
 		states[state] = true
 	}

@@ -14,10 +14,10 @@ import (
 // Usually it must, because the unread node may hold a different value. But in many systems only the
 // leader serves reads, and such a system could then never pass:
 //
-//	write 1 at a, the leader
-//	b takes over, and the system settles
-//	read at a  refused, since a is a follower now
-//	read 1 at b
+//	write 1 at n1, the leader
+//	n2 takes over, and the system settles
+//	a read at n1 is refused, since n1 is a follower now
+//	read 1 at n2
 //
 // So the missing read is excused if all of the following are true:
 //
@@ -36,14 +36,16 @@ func (j *judgement) needsFinalReadOfEveryNode() bool {
 		return true
 	}
 	final := recorded.FinalReads(j.h)
-	isLeaderOnly := leaderOnlyPaths(j.h, false)
-	servesFollowers := false
+	isLeaderOnly := leaderOnlyPaths(j.h, false /* onlyClusterLeaders */)
+	followersServeReads := false
 	gotFinalRequest := map[int16]bool{}
 	lastReads := map[replica]*histories.Operation{}
 	for _, op := range j.view.Operations {
-		gotFinalRequest[op.Node] = gotFinalRequest[op.Node] || op.Node == 0 || (op.F == histories.Read && op.Invoked > final)
+		// Every node that took part gets an entry. Node 0 is the unnamed node, which needs no read.
+		isFinalRequest := op.F == histories.Read && op.Invoked > final
+		gotFinalRequest[op.Node] = gotFinalRequest[op.Node] || op.Node == 0 || isFinalRequest
 		if j.isRead(op) && !isLeaderOnly[op.Path] {
-			servesFollowers = true
+			followersServeReads = true
 			lastReads[replica{op.Key, op.Node}] = op
 		}
 	}
@@ -52,5 +54,6 @@ func (j *judgement) needsFinalReadOfEveryNode() bool {
 			return true
 		}
 	}
-	return servesFollowers && slices.Contains(slices.Collect(maps.Values(gotFinalRequest)), false)
+	hasUntriedNode := slices.Contains(slices.Collect(maps.Values(gotFinalRequest)), false)
+	return followersServeReads && hasUntriedNode
 }

@@ -15,6 +15,10 @@ import (
 // Some proofs of a violation have more operations than anybody can follow. This file shows only a
 // few of them, and says in words what the others establish. Such a shortened proof is called a
 // brief (linear.Failure.Brief).
+//
+// Operations are given as indexes into History.Operations. An explainer describes single operations
+// (text), lists them in an anomaly (witness), and names the faults that may have caused it
+// (causeClause).
 
 // abridgeProofs computes the briefs for the failures that the verdict will list. If that panics,
 // the failure just gets no brief.
@@ -27,15 +31,16 @@ func (j *judgement) abridgeProofs(ctx context.Context) {
 }
 
 // shortenProof returns the operations of a proof that should be shown. For a long proof, these are
-// the last few, which include the operation always, and clause says how many were left out.
-func shortenProof(proof []int32, always int32) (shown []int32, clause string) {
+// the last few, with mustShow in place of the first of them if it is not among them. clause then
+// says how many were left out.
+func shortenProof(proof []int32, mustShow int32) (shown []int32, clause string) {
 	all := slices.Compact(slices.Sorted(slices.Values(proof)))
 	if len(all) <= model.MaxProofOpsShown {
 		return proof, ""
 	}
 	shown = all[len(all)-model.LastShown:]
-	if !slices.Contains(shown, always) {
-		shown[0] = always
+	if !slices.Contains(shown, mustShow) {
+		shown[0] = mustShow
 	}
 	return shown, fmt.Sprintf("; the proof needs %d earlier operations too", len(all)-len(shown))
 }
@@ -46,6 +51,9 @@ func (x *explainer) describeLongFlaw(f *order.Flaw, kind Kind) Anomaly {
 	shown, _ := shortenProof(f.Ops, last)
 	text := fmt.Sprintf("no order of these %d operations and %d earlier ones agrees with what each observer saw", len(shown), len(f.Ops)-len(shown))
 	if l := f.Leap; l != nil {
+		// If values repeat, no single pair of reads may show that a node or client went back. A Leap
+		// shows it anyway. The observer's earlier reads prove that it had reached at least the write
+		// l.Floor. Then l.Read returned a value whose writes were all older than that, or too late.
 		text = fmt.Sprintf("%s went back: in every order, %s in a row had brought it to the %s, or to one that began later; "+
 			"each write of %s was over before these began, or came too late for its %s",
 			l.Observer.Name(x.h), plural(l.Reads, "read"), x.text(l.Floor), x.h.Label(x.h.Data.Unpack(x.h.Operations[l.Read].Result)), x.text(l.Read))
@@ -75,6 +83,9 @@ func (x *explainer) describeAbridgedFailure(f *linear.Failure) Anomaly {
 		these += " and " + plural(b.Omitted, "other")
 	}
 	last := b.Shown[len(b.Shown)-1]
+	// A brief has one of three forms. For a queue, Count compares how often one element went in and
+	// came out. States lists the states that the operations up to some event can leave, so that those
+	// operations need not be shown. Otherwise the brief is just a part of the proof.
 	switch c := b.Count; {
 	case c != nil && c.PassedOver:
 		last = c.Dequeue
@@ -93,7 +104,8 @@ func (x *explainer) describeAbridgedFailure(f *linear.Failure) Anomaly {
 			a.Text = f.Kind + ": " + a.Text
 		}
 	}
-	a.Node, a.Text = x.h.Nodes[x.h.Operations[last].Node], a.Text+x.causeClause(last, b.Shown...)
+	a.Node = x.h.Nodes[x.h.Operations[last].Node]
+	a.Text += x.causeClause(last, b.Shown...)
 	return a
 }
 
@@ -109,6 +121,7 @@ func describeStates(states []string) string {
 		}
 		return "the state " + strings.Join(shown, " or ")
 	}
+	// In a sorted list, a prefix of both the first and the last state is common to all.
 	first := strings.Fields(states[0])
 	last := strings.Fields(states[len(states)-1])
 	n := 0

@@ -14,7 +14,8 @@ func (x *explainer) causeClause(last int32, proof ...int32) string {
 		return ""
 	}
 	op := &x.h.Operations[last]
-	// For a stale or contradictory read, prefer the causes that its episode is based on.
+	// x.wrong returns the stale and contradictory reads, whose causes have already been found. Prefer
+	// those, so that the anomaly agrees with the episode that has the same read.
 	if x.wrong != nil {
 		if candidates, known := incident.CausesOfRead(x.wrong(), last); known {
 			return incident.CauseClause(candidates, op)
@@ -29,13 +30,14 @@ func (x *explainer) causeClause(last int32, proof ...int32) string {
 // whatever happened to the node that returned the other value.
 func (x *explainer) causeClauseOfFlaw(kind Kind, last int32, proof []int32) string {
 	if kind == KindConflict || kind == KindDualLeader {
-		if cuts := incident.CutsDuring(x.h, x.faults, proof); len(cuts) > 0 {
-			return incident.CauseClause(cuts, &x.h.Operations[last])
+		if partitions := incident.CutsDuring(x.h, x.faults, proof); len(partitions) > 0 {
+			return incident.CauseClause(partitions, &x.h.Operations[last])
 		}
 	}
 	return x.causeClause(last, proof...)
 }
 
+// onsetOf returns the window in which the anomaly that some operations prove came about.
 func (x *explainer) onsetOf(proof []int32) incident.Onset { return incident.OnsetOfProof(x.h, proof) }
 
 // onsetOfLoss returns the window in which an element of a set was lost.

@@ -21,6 +21,7 @@ func (x *explainer) describeCycle(f *order.Flaw, witness []Witness) (links []Lin
 		link := x.describeLink(first, second, step.Reason)
 		link.From = indexInWitness(witness, first)
 		link.To = indexInWitness(witness, second)
+		// A cycle within one key is about the order of its values, so name the two values first.
 		if f.Key != order.NoKey {
 			link.Text = fmt.Sprintf("%s before %s: %s", x.valueText(first), x.valueText(second), link.Text)
 		}
@@ -29,7 +30,8 @@ func (x *explainer) describeCycle(f *order.Flaw, witness []Witness) (links []Lin
 	return links
 }
 
-// indexInWitness returns the index of an operation in witness, or -1.
+// indexInWitness returns the index of an operation in witness, or -1. A Witness identifies its
+// operation by the position of the invocation.
 func indexInWitness(witness []Witness, op *histories.Operation) int {
 	return slices.IndexFunc(witness, func(w Witness) bool { return w.Index == int(op.Invoked) })
 }
@@ -37,10 +39,10 @@ func indexInWitness(witness []Witness, op *histories.Operation) int {
 // describeLink says why the operation first must come before the operation second.
 func (x *explainer) describeLink(first, second *histories.Operation, reason order.Reason) Link {
 	key := x.h.Keys[first.Key]
-	a, b := x.describeOp(first), x.describeOp(second)
+	firstName, secondName := x.describeOp(first), x.describeOp(second)
 	switch reason {
 	case order.ByTime:
-		return Link{Label: "was over before", Text: a + " was over before " + b + " began"}
+		return Link{Label: "was over before", Text: firstName + " was over before " + secondName + " began"}
 	case order.ByObserver:
 		label := "then, at the same node"
 		if first.Node == 0 {
@@ -49,19 +51,20 @@ func (x *explainer) describeLink(first, second *histories.Operation, reason orde
 		observer := order.ObserverOf(x.h, first).Name(x.h)
 		return Link{Label: label, Text: observer + " read " + x.valueAndEvent(first) + ", and then " + x.valueAndEvent(second)}
 	case order.ByVersion:
-		return Link{Key: key, Label: "has a lower version than", Text: a + " has a lower version than " + b}
+		return Link{Key: key, Label: "has a lower version than", Text: firstName + " has a lower version than " + secondName}
 	case order.ByExpected:
-		return Link{Key: key, Label: "is followed by", Text: a + " left the value that " + b + " expected"}
+		return Link{Key: key, Label: "is followed by", Text: firstName + " left the value that " + secondName + " expected"}
 	case order.ByInitial:
-		return Link{Key: key, Label: "had not seen", Text: a + " has the initial value, from before " + b}
+		return Link{Key: key, Label: "had not seen", Text: firstName + " has the initial value, from before " + secondName}
 	case order.ByReading:
-		return Link{Key: key, Label: "was read by", Text: a + " was seen by " + b}
+		return Link{Key: key, Label: "was read by", Text: firstName + " was seen by " + secondName}
 	}
+	// What remains is order.ByOrderOfKey: the order of the key's values puts first before second.
 	label := "is followed by"
 	if first.F == histories.Read {
 		label = "had not seen"
 	}
-	return Link{Key: key, Label: label, Text: a + " has an older value than " + b}
+	return Link{Key: key, Label: label, Text: firstName + " has an older value than " + secondName}
 }
 
 // describeOp names an operation on a register in a few words: "the read of x=1 (event 4)".

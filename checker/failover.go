@@ -14,7 +14,8 @@ import (
 // the overlap, and reads in it can be stale.
 //
 // There is one Failover for each read path, and there may be another for writes. Its times are
-// milliseconds since the start of the run.
+// milliseconds since the start of the run. In the fields, "the first write" is always that first
+// write under New.
 type Failover struct {
 	Old string `json:"old"`
 	New string `json:"new"`
@@ -25,11 +26,12 @@ type Failover struct {
 	// FirstWriteMS is when the first write under New or a later leader was acknowledged. It is absent if there was
 	// none.
 	FirstWriteMS *float64 `json:"first_write_ms,omitempty"`
-	// LastAnswerMS is when Old last answered as leader, or before that write.
+	// LastAnswerMS is when Old last answered. After the first write, only answers that it gave as
+	// leader count.
 	LastAnswerMS *float64 `json:"last_answer_ms,omitempty"`
-	// OverlapMS is the time from the first write to the last answer. If it is negative, Old stopped in
-	// time, with that margin. It is absent if Old was not seen to stop: clients may have left it, or it
-	// may have gone on as a follower. There is no margin either if a read is Open.
+	// OverlapMS is the time from the first write to the last answer. If it is negative, Old stopped
+	// that long before the first write. It is absent if Old was not seen to stop: clients may have
+	// left it, or it may have gone on as a follower. It is never negative if Open is set.
 	OverlapMS *float64 `json:"overlap_ms,omitempty"`
 	// UntilHealed is set if Old still answered when its fault was healed. A longer fault may give a longer overlap.
 	UntilHealed bool `json:"until_healed,omitempty"`
@@ -47,7 +49,8 @@ type Failover struct {
 	// StaleReads counts the stale reads of the episodes in which Old is the deposed leader. They
 	// may include reads that were sent before the first write, and missed an earlier write.
 	StaleReads int `json:"stale_reads"`
-	// Open is set if the overlap may have been longer than OverlapMS.
+	// Open is set if the overlap may have been longer than OverlapMS. It describes a read for which
+	// the history does not show whether Old answered it as leader.
 	Open *OpenRead `json:"open,omitempty"`
 	// OfWrites is set if this entry measures the responses to writes, and not to reads. There is
 	// such an entry only if Old may have acknowledged a write as leader after the first write.
@@ -79,7 +82,8 @@ func (f *Failover) forConditions() leaders.Failover {
 }
 
 // setFailovers sets v.Failovers, and the fields that say what the measurement assumes or could not
-// see. v.Episodes must already be set. It does nothing if the history names no leaders.
+// see. timeline says which node acted as leader when. v.Episodes, the periods in which a node
+// served wrong reads, must already be set. It does nothing if the history names no leaders.
 func (v *Verdict) setFailovers(h *histories.History, d *descriptor, timeline *leaders.Timeline) {
 	if !timeline.NamesLeaders() {
 		return
@@ -89,17 +93,21 @@ func (v *Verdict) setFailovers(h *histories.History, d *descriptor, timeline *le
 	for _, path := range h.Paths {
 		measured = append(measured, cmp.Or(v.Paths[pathName(path)], v).hasAllStaleReads(d))
 	}
-	wrong := map[int32]leaders.WrongReads{}
+	// wrongReads has the episodes of deposed leaders, by the position of their last read. An episode
+	// whose node only may have been a deposed leader (Open) gets an empty entry.
+	wrongReads := map[int32]leaders.WrongReads{}
 	for _, e := range v.Episodes {
 		if e.DeposedLeader {
-			age := int64(*cmp.Or(e.StalenessMS, new(0.0)) * 1e6)
-			wrong[int32(e.LastEvent)] = leaders.WrongReads{StaleAsLeader: e.StaleReads, Key: e.Key, StaleFor: age}
+			stalenessNanos := int64(*cmp.Or(e.StalenessMS, new(0.0)) * 1e6)
+			wrongReads[int32(e.LastEvent)] = leaders.WrongReads{StaleAsLeader: e.StaleReads, Key: e.Key, StaleFor: stalenessNanos}
 		} else if e.Open != nil {
-			wrong[int32(e.LastEvent)] = leaders.WrongReads{}
+			wrongReads[int32(e.LastEvent)] = leaders.WrongReads{}
 		}
 	}
-	overlaps := timeline.Failovers.MeasureOverlaps(wrong)
-	unmeasured, cleared := timeline.OpenReads.FindUnmeasured(measured)
+	overlaps := timeline.Failovers.MeasureOverlaps(wrongReads)
+	// On a path whose stale reads are not all known, a read at an old leader may have been stale
+	// unnoticed. Ruling that out may need assumptions, which the verdict must name.
+	unmeasured, clearingAssumptions := timeline.OpenReads.FindUnmeasured(measured)
 	v.MissingLeader = timeline.MissingLeader
 	v.LateAnswer = (*OpenRead)(overlaps.LateAnswer)
 	v.Failovers = nil
@@ -107,7 +115,7 @@ func (v *Verdict) setFailovers(h *histories.History, d *descriptor, timeline *le
 		v.Failovers = append(v.Failovers, failoverOf(f))
 	}
 	v.LeaderBasis = &LeaderBasis{
-		Cleared: v.leaderBasis().Cleared | cleared, Reached: overlaps.Reached, Excluded: overlaps.Excluded,
+		Cleared: v.leaderBasis().Cleared | clearingAssumptions, Reached: overlaps.Reached, Excluded: overlaps.Excluded,
 		Unmeasured: unmeasured, UnknownNodes: timeline.HasUnknownNodes(),
 	}
 }
@@ -159,13 +167,14 @@ func (v *Verdict) WhyUntested() string {
 		}
 		return ""
 	}
+	// v.Tested knows more, but not every verdict has it. v.Failovers is the fallback.
 	changes := len(v.Failovers)
 	wasOldLeaderRead := slices.ContainsFunc(v.Failovers, func(f Failover) bool { return f.Reads > 0 })
-	onlyCluster := false
+	onlyClusterLeaderChanged := false
 	if t := v.Tested; t != nil {
 		changes = len(t.LeaderChanges)
 		wasOldLeaderRead = slices.ContainsFunc(t.LeaderChanges, func(c LeaderChange) bool { return c.Reads > 0 })
-		onlyCluster = t.LedKeys > 0 && !slices.ContainsFunc(t.LeaderChanges, func(c LeaderChange) bool { return c.Key != "" })
+		onlyClusterLeaderChanged = t.LedKeys > 0 && !slices.ContainsFunc(t.LeaderChanges, func(c LeaderChange) bool { return c.Key != "" })
 	}
 	switch {
 	case slices.ContainsFunc(v.Episodes, func(e Episode) bool { return e.DeposedLeader }):
@@ -180,7 +189,7 @@ func (v *Verdict) WhyUntested() string {
 		return "the history does not show whether a read reached a deposed leader"
 	case changes == 0:
 		return "the leader never changed"
-	case onlyCluster:
+	case onlyClusterLeaderChanged:
 		return "the cluster's leader changed, but that of no partition or key did"
 	}
 	return "no read reached an old leader after its successor's first write"

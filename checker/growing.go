@@ -16,27 +16,36 @@ import (
 // or a client if nodes are not named) goes back in that order.
 //
 // A set, or a counter without negative additions, only grows. So the size of what a read returned
-// shows its place in any order, and ordered lag needs no search of its own. It holds iff no observer
-// read less than before, and the history would be linearizable had its reads begun earlier.
+// shows its place in any order, and ordered lag needs no search of its own. It holds exactly if
+// both of these are true:
 //
-//	add a     |--|
-//	add b           |--|
-//	read {a}              |--|  old, but linearizable had it begun before the addition of b
-//	read {b}              |--|  a violation however early it begins: no state has b without a
+//  1. No observer read less than it had read before.
+//  2. The early history is linearizable. That is the real history with the start of each read moved
+//     back to where its result first became possible, or further.
 //
-// Suppose that both are true, and take the order of that earlier history. Its updates agree with
-// real time, since they were not moved. Each read stands at a state that it fits, and that was
-// reached before the read ended. Move each read to the first state of its size, which is the same
-// state. No observer then goes back, since none read less than before. That is ordered lag.
+// For example, with a set:
 //
-// Suppose that ordered lag holds. Then no observer read less, since sizes only rise along the
-// order. Let each update take effect as early as the order allows, and each read just after the
-// updates that it saw. That is before the read ended. It is not before the position that
-// earliestStarts gives, since until then too few additions had begun. So the earlier history is
-// linearizable.
+//	add 1     |--|
+//	add 2           |--|
+//	read {1}              |--|  old, but linearizable had it begun before the addition of 2
+//	read {2}              |--|  a violation however early it begins: no state has 2 without 1
 //
-// Final reads must not be old, and so are not moved. The exact rules of package model then decide
-// the earlier history. What they leave open goes to the search in objects_lag.go.
+// Why the two conditions are sufficient: take a linearization of the early history. Its updates
+// agree with real time, since only reads were moved. Each read returned a state that was reached
+// before the read ended. Place each read at the first state of its size, which has the same
+// contents. By condition 1, no observer then goes back. That is ordered lag.
+//
+// Why they are necessary: under ordered lag, sizes only rise along the order, which gives the first
+// condition. Now let each update take effect as early as the order allows, and each read just after the
+// updates that it saw. That is before the read ended. It is also after the read's early start,
+// since until then too few additions had begun. This gives the second condition.
+//
+// Final reads, which come after the system has settled, must not be old, and so are not moved. The
+// early history is checked with the fast rules of package model. Keys that those leave undecided go
+// to the search in objects_lag.go.
+//
+// Operations are given as indexes into History.Operations. A judgement has the results of the
+// checks on one read path, and its view.Keys lists the operations of each key.
 
 // growth has the rules that differ between sets (growing_set.go) and counters (growing_counter.go).
 type growth interface {
@@ -50,9 +59,10 @@ type growth interface {
 	// callsNear returns a small subset of calls that may already show why a search got stuck at a
 	// read, or nil.
 	callsNear(calls []model.Call, initial uint64, read model.Call) []model.Call
-	// recordShrinkingReads records pairs of reads of one observer, of which the later returned less.
+	// recordShrinkingReads adds anomalies for pairs of reads of one observer, of which the later
+	// returned less.
 	recordShrinkingReads(j *judgement, key int32, pairs [][]int32)
-	// recordDivergence records a proof that the reads of a key were more than old.
+	// recordDivergence adds a proof that lag cannot explain the reads of a key.
 	recordDivergence(j *judgement, f linear.Failure)
 	// judgeSessions checks monotonic reads and read your writes.
 	judgeSessions(j *judgement)
@@ -62,14 +72,16 @@ type growth interface {
 	countMissing(start histories.Value, adds, finals []histories.Value) int
 }
 
-// lagOfGrowing returns, by key, whether the reads were merely old. The answer is empty for keys that
-// do not only grow, or that the rules of the model cannot decide. Reads after final must not be old.
+// lagOfGrowing returns for each key whether it keeps ordered lag. The answer is empty for keys that
+// do not only grow, or that the fast rules cannot decide. It stops at the first key on which an
+// observer read less than before. Reads after the position final must not be old. final is
+// histories.Open if all reads may be.
 func (j *judgement) lagOfGrowing(ctx context.Context, final int32) []Answer {
 	answers := make([]Answer, len(j.view.Keys))
 	var early earlyHistory
 	for key, ops := range j.view.Keys {
 		if j.linear.Outcomes[key].Answer() == linear.Holds {
-			answers[key] = Holds
+			answers[key] = Holds // the key is even linearizable
 		} else if j.grows(int32(key), ops) {
 			if pairs := j.shrinkingReads(ops); len(pairs) > 0 {
 				j.model.growth.recordShrinkingReads(j, int32(key), pairs)
@@ -88,6 +100,8 @@ func (j *judgement) lagOfGrowing(ctx context.Context, final int32) []Answer {
 			answers[key] = Answer(a)
 		}
 	}
+	// If final reads were not moved, a failure may only show that one of them was old. It proves a
+	// divergence among the reads only if all of them were moved.
 	if len(found.Failures) > 0 && final == histories.Open {
 		j.model.growth.recordDivergence(j, early.inOriginalHistory(found.Failures[0]))
 	}
@@ -124,17 +138,21 @@ func (j *judgement) shrinkingReads(ops []int32) (pairs [][]int32) {
 		}
 	}
 	op := func(r sized) *histories.Operation { return &j.h.Operations[r.op] }
-	over := slices.SortedFunc(slices.Values(reads), func(a, b sized) int { return cmp.Compare(op(a).Completed, op(b).Completed) })
+	// Go through the reads in order of invocation. largest has, for each observer, the largest read
+	// that ended before the current one began. pending has the reads not yet counted in it, in order
+	// of completion.
+	pending := slices.SortedFunc(slices.Values(reads), func(a, b sized) int { return cmp.Compare(op(a).Completed, op(b).Completed) })
 	largest := map[order.Observer]sized{}
-	for _, r := range reads {
-		for ; op(over[0]).Completed < op(r).Invoked; over = over[1:] {
-			id := order.ObserverOf(j.h, op(over[0]))
-			if l, ok := largest[id]; !ok || over[0].size >= l.size {
-				largest[id] = over[0]
+	for _, read := range reads {
+		for ; op(pending[0]).Completed < op(read).Invoked; pending = pending[1:] {
+			ended := pending[0]
+			observer := order.ObserverOf(j.h, op(ended))
+			if earlier, ok := largest[observer]; !ok || ended.size >= earlier.size {
+				largest[observer] = ended
 			}
 		}
-		if l, ok := largest[order.ObserverOf(j.h, op(r))]; ok && r.size < l.size {
-			pairs = append(pairs, []int32{l.op, r.op})
+		if earlier, ok := largest[order.ObserverOf(j.h, op(read))]; ok && read.size < earlier.size {
+			pairs = append(pairs, []int32{earlier.op, read.op})
 		}
 	}
 	return pairs
@@ -152,7 +170,8 @@ type earlyEvent struct {
 	ends         bool
 }
 
-// addKey adds the operations of a key.
+// addKey adds the operations of a key, and moves the start of each read before the position final
+// as far back as earliestStarts says.
 func (e *earlyHistory) addKey(j *judgement, key int32, ops []int32, final int32) {
 	earliest := j.model.growth.earliestStarts(j, key, ops)
 	for _, i := range ops {
@@ -170,24 +189,24 @@ func (e *earlyHistory) addKey(j *judgement, key int32, ops []int32, final int32)
 	}
 }
 
-// buildHistory returns the history, and its operations by key.
-func (e *earlyHistory) buildHistory(of *histories.History) (*histories.History, [][]int32) {
+// buildHistory returns the early history with its positions renumbered, and its operations by key.
+func (e *earlyHistory) buildHistory(original *histories.History) (*histories.History, [][]int32) {
 	slices.SortStableFunc(e.events, func(a, b earlyEvent) int { return cmp.Compare(a.position, b.position) })
-	h := *of
-	keys := make([][]int32, len(of.Keys))
-	index := make([]int32, len(of.Operations))
+	h := *original
+	keys := make([][]int32, len(original.Keys))
+	newIndex := make([]int32, len(original.Operations))
 	h.Operations = nil
 	for position, event := range e.events {
 		if event.ends {
-			h.Operations[index[event.op]].Completed = int32(position)
+			h.Operations[newIndex[event.op]].Completed = int32(position)
 			continue
 		}
-		op := of.Operations[event.op]
+		op := original.Operations[event.op]
 		op.Invoked = int32(position)
-		index[event.op] = int32(len(h.Operations))
+		newIndex[event.op] = int32(len(h.Operations))
 		h.Operations = append(h.Operations, op)
 		e.source = append(e.source, event.op)
-		keys[op.Key] = append(keys[op.Key], index[event.op])
+		keys[op.Key] = append(keys[op.Key], newIndex[event.op])
 	}
 	return &h, keys
 }

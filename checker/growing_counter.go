@@ -11,11 +11,15 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// counterGrowth implements the interface growth for counters. growing.go explains how that decides
-// whether reads were only old, without a search. The size of a counter is its sum, and a counter
-// only grows if no addition is negative.
+// counterGrowth implements the interface growth for counters. If no addition is negative, a counter
+// only grows, and a smaller sum is an older state. growing.go uses that to decide without a search
+// whether reads were only old: it lets each read begin earlier, and checks for linearizability.
+//
+// Operations are given as indexes into History.Operations, and ops lists the operations on one key
+// in order of invocation. An addition has its amount in Argument, and a read has the sum in Result.
 type counterGrowth struct{}
 
+// grows reports whether no addition is negative, and the sum of all additions does not overflow.
 func (counterGrowth) grows(j *judgement, key int32, ops []int32) bool {
 	sum := max(j.integerOrZero(j.spec.Start(key)), 0)
 	return !slices.ContainsFunc(ops, func(i int32) bool {
@@ -38,23 +42,26 @@ func (counterGrowth) sizes(j *judgement, _ []int32) func(read int32) int64 {
 // Moving every read to the start of the history would also be correct, but would leave the model's
 // rule too many choices.
 func (counterGrowth) earliestStarts(j *judgement, key int32, ops []int32) func(*histories.Operation) int32 {
+	// totals[n] is the sum of the first n additions, and begunAt[n] is the position at which the last
+	// of them began. Position -1 is before the start of the history.
 	totals := []int64{0}
-	begun := []int32{-1}
+	begunAt := []int32{-1}
 	for _, i := range ops {
 		if op := &j.h.Operations[i]; op.F == histories.Add && op.Outcome != histories.Failed {
 			totals = append(totals, totals[len(totals)-1]+j.integerOrZero(op.Argument))
-			begun = append(begun, op.Invoked)
+			begunAt = append(begunAt, op.Invoked)
 		}
 	}
 	return func(read *histories.Operation) int32 {
 		added := j.integerOrZero(read.Result) - j.integerOrZero(j.spec.Start(key))
-		return begun[sort.Search(len(totals)-1, func(n int) bool { return totals[n] >= added })]
+		return begunAt[sort.Search(len(totals)-1, func(n int) bool { return totals[n] >= added })]
 	}
 }
 
 // callsNear reduces the calls of a counter to a neighbourhood of one read, which is small enough to
 // search. It keeps the reads whose sums are closest to the sum of that read. The additions that all
 // these reads must have seen are merged into one, and additions that began after them are left out.
+// A model.Call is an operation as the search sees it, with the amount in Arg and the sum in Res.
 func (counterGrowth) callsNear(calls []model.Call, initial uint64, read model.Call) (near []model.Call) {
 	const maxReadsPerSide = 16
 	reads := slices.DeleteFunc(slices.Clone(calls), func(c model.Call) bool { return !c.IsRead() })
@@ -75,17 +82,18 @@ func (counterGrowth) callsNear(calls []model.Call, initial uint64, read model.Ca
 			from = c.Invoked
 		}
 	}
-	first := -1
+	merged := -1 // the index in near of the addition that stands for all early ones
 	for _, c := range calls {
 		switch {
 		case c.Invoked > until, c.IsRead() && !slices.Contains(reads, c):
+			// Leave out what began too late, and the reads that are not kept.
 		case c.IsRead() || c.Completed > from:
 			near = append(near, c)
-		case first < 0:
-			first = len(near)
+		case merged < 0:
+			merged = len(near)
 			near = append(near, c)
 		default:
-			near[first].Arg += c.Arg
+			near[merged].Arg += c.Arg
 		}
 	}
 	return near
@@ -97,6 +105,7 @@ func (counterGrowth) recordShrinkingReads(j *judgement, _ int32, pairs [][]int32
 	}
 }
 
+// recordDivergence reports that no order of the additions explains the reads in a proof.
 func (counterGrowth) recordDivergence(j *judgement, f linear.Failure) {
 	j.reportNoOrder(f.Key, slices.DeleteFunc(f.Witness, func(i int32) bool { return j.h.Operations[i].F != histories.Read }))
 }
@@ -109,28 +118,28 @@ func (counterGrowth) judgeSessions(j *judgement) {
 	}
 }
 
-// checkCounterSessions records each client that read less than before, or less than its own
-// additions make.
+// checkCounterSessions records each client that read less than before, or less than the initial
+// value plus its own additions. Both are violations only if the counter never shrinks.
 func (j *judgement) checkCounterSessions(key int32, ops []int32) {
 	if !j.grows(key, ops) {
 		return
 	}
 	for _, session := range j.groupByClient(ops) {
-		read := noOp
+		previousRead := noOp
 		var adds []int32
-		own := j.integerOrZero(j.spec.Start(key))
+		ownSum := j.integerOrZero(j.spec.Start(key))
 		for _, i := range session {
 			op := &j.h.Operations[i]
 			if op.F == histories.Add {
 				adds = append(adds, i)
-				own += j.integerOrZero(op.Argument)
+				ownSum += j.integerOrZero(op.Argument)
 				continue
 			}
-			if read != noOp && j.integerOrZero(op.Result) < j.integerOrZero(j.h.Operations[read].Result) {
-				j.addFlaw(Kind(MonotonicReads), "a client read less than before, though nothing was subtracted", read, i)
+			if previousRead != noOp && j.integerOrZero(op.Result) < j.integerOrZero(j.h.Operations[previousRead].Result) {
+				j.addFlaw(Kind(MonotonicReads), "a client read less than before, though nothing was subtracted", previousRead, i)
 			}
-			if len(adds) > 0 && j.integerOrZero(op.Result) < own {
-				why := fmt.Sprintf("a client read less than the %d that its own additions make", own)
+			if len(adds) > 0 && j.integerOrZero(op.Result) < ownSum {
+				why := fmt.Sprintf("a client read less than the %d that its own additions make", ownSum)
 				shown := adds
 				if len(adds) >= model.MaxProofOpsShown {
 					shown = adds[len(adds)-1:]
@@ -138,7 +147,7 @@ func (j *judgement) checkCounterSessions(key int32, ops []int32) {
 				}
 				j.addFlaw(Kind(ReadYourWrites), why, append(slices.Clip(shown), i)...)
 			}
-			read = i
+			previousRead = i
 		}
 	}
 }

@@ -8,14 +8,18 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// setGrowth implements the interface growth for sets. growing.go explains how that decides whether
-// reads were only old, without a search. The size of a set is the number of its distinct elements.
+// setGrowth implements the interface growth for sets. Elements are never removed, so a set with
+// fewer distinct elements is an older state. growing.go uses that to decide without a search
+// whether reads were only old: it lets each read begin earlier, and checks for linearizability.
+//
+// Operations are given as indexes into History.Operations, and noOp stands for none.
 type setGrowth struct{}
 
 func (setGrowth) grows(*judgement, int32, []int32) bool                   { return true }
 func (setGrowth) shrinks(histories.Value) bool                            { return false }
 func (setGrowth) callsNear([]model.Call, uint64, model.Call) []model.Call { return nil }
 
+// sizes returns a function that counts the distinct elements of a read.
 func (setGrowth) sizes(j *judgement, ops []int32) func(read int32) int64 {
 	s := j.newLastReadOfElements(ops)
 	return func(read int32) int64 {
@@ -55,7 +59,8 @@ func (setGrowth) judgeSessions(j *judgement) {
 
 // lastReadOfElements records which read of a set last returned each element.
 type lastReadOfElements struct {
-	h        *histories.History
+	h *histories.History
+	// index gives each element a number, and lastRead is indexed by that number.
 	index    *model.ElementIndex
 	lastRead []int32
 }
@@ -73,15 +78,16 @@ func (j *judgement) newLastReadOfElements(ops []int32) *lastReadOfElements {
 }
 
 // recordRead notes the elements of a read. It returns how many distinct elements the read has, and
-// how many of them were last returned by the read before. Both arguments are indexes into
-// History.Operations.
-func (s *lastReadOfElements) recordRead(read, before int32) (size, shared int) {
+// how many it shares with previous, which must be the read that was recorded last. shared means
+// nothing if previous is noOp.
+func (s *lastReadOfElements) recordRead(read, previous int32) (size, shared int) {
 	s.h.Data.Unpack(s.h.Operations[read].Result).EachElement(func(v histories.Value) {
 		n := s.index.Number(v)
+		// An element that nobody added gets a new number.
 		for int(n) >= len(s.lastRead) {
 			s.lastRead = append(s.lastRead, noOp)
 		}
-		if s.lastRead[n] == before {
+		if s.lastRead[n] == previous {
 			shared++
 		}
 		if s.lastRead[n] != read {
@@ -94,36 +100,41 @@ func (s *lastReadOfElements) recordRead(read, before int32) (size, shared int) {
 
 // checkSetSessions records each client that missed an element which it had read or added earlier.
 func (j *judgement) checkSetSessions(ops []int32) {
-	seen := j.newLastReadOfElements(ops)
+	elements := j.newLastReadOfElements(ops)
 	for _, session := range j.groupByClient(ops) {
 		var adds []int32
-		before := noOp
-		had := 0
+		previousRead := noOp
+		previousSize := 0
 		for _, i := range session {
 			if j.h.Operations[i].F == histories.Add {
 				adds = append(adds, i)
 				continue
 			}
-			size, shared := seen.recordRead(i, before)
-			if shared < had {
-				j.addFlaw(Kind(MonotonicReads), "a client missed an element that it had read before", before, i)
+			size, shared := elements.recordRead(i, previousRead)
+			if shared < previousSize {
+				j.addFlaw(Kind(MonotonicReads), "a client missed an element that it had read before", previousRead, i)
 			}
-			if n := slices.IndexFunc(adds, func(a int32) bool { return seen.lastRead[seen.index.Added.Find(j.h.Operations[a].Argument)] != i }); n >= 0 {
+			isMissingFromRead := func(add int32) bool {
+				number := elements.index.Added.Find(j.h.Operations[add].Argument)
+				return elements.lastRead[number] != i
+			}
+			if n := slices.IndexFunc(adds, isMissingFromRead); n >= 0 {
 				j.addFlaw(Kind(ReadYourWrites), "a client missed an element that it had added", adds[n], i)
 			}
-			before = i
-			had = size
+			previousRead = i
+			previousSize = size
 		}
 	}
 }
 
+// countMissing counts the added elements that are in none of the final reads.
 func (setGrowth) countMissing(_ histories.Value, adds, finals []histories.Value) (missing int) {
-	there := map[histories.Value]bool{}
+	isPresent := map[histories.Value]bool{}
 	for _, set := range finals {
-		set.EachElement(func(e histories.Value) { there[e] = true })
+		set.EachElement(func(e histories.Value) { isPresent[e] = true })
 	}
 	for _, e := range adds {
-		if !there[e] {
+		if !isPresent[e] {
 			missing++
 		}
 	}

@@ -14,13 +14,27 @@ import (
 	"github.com/stalemate-io/stalemate/internal/shell"
 )
 
-// initialValueHints finds out whether a bad verdict is only due to wrong initial values. By default
-// every key starts as nil, so "read 0" before any write looks like a value that nobody wrote,
-// although the test may simply have set all keys to 0 before it began to record.
+// This file finds out whether a bad verdict is only due to wrong initial values. By default every
+// key starts as nil, so "read 0" before any write looks like a value that nobody wrote, although
+// the test may simply have set all keys to 0 before it began to record.
 //
-// Each try method guesses initial values and checks the history again. If the verdict gets better,
-// it returns a hint that names the flag --initial, and otherwise "". The verdict itself never
-// changes, because only the user knows what the keys held.
+// The initial values are in two options. Options.Initial has the values of particular keys, and
+// Options.Default is the value of all other keys. Default also decides what a read of nil means. If
+// Default is nil, the read found the key empty. Otherwise no key can be empty, so the check takes
+// nil to mean that the client learned nothing, and ignores the read.
+//
+// A verdict has two results that a guess may improve. Its class (Verdict.Verdict) is, from best to
+// worst, linearizable, ordered lag, undecided or divergent. Its answer (Verdict.Kept) says whether
+// the required consistency level holds, is undecided or is violated. classRank and answerRank
+// number them in these orders, so a lower rank is better.
+//
+// Operation.Invoked and Operation.Completed are positions in the history, and histories.Open is
+// later than every position. A compare-and-set has the expected value in its Argument.
+
+// initialValueHints makes the hints for one verdict. Each try method guesses initial values and
+// checks the history again. If the verdict gets better, it returns a hint that names the flag
+// --initial, and otherwise "". The verdict itself never changes, because only the user knows what
+// the keys held.
 type initialValueHints struct {
 	h     *histories.History
 	model *descriptor
@@ -51,16 +65,22 @@ func (f *initialValueHints) index() *written.Index {
 }
 
 // tryUnwrittenValues guesses that values which were read, or expected by a compare-and-set,
-// although no client wrote them, were there from the start. It first tries one value for all keys,
-// and then a separate value for each key.
+// although no client wrote them, were there from the start.
+//
+// If the model treats all keys as one object, and the user gave no default, the only guess is the
+// model's own (descriptor.firstState). Otherwise the guesses come from FirstValues. If those values
+// are all equal, that value is tried for all keys first, since it makes the simpler hint. Then each
+// key is tried with its own value.
 func (f *initialValueHints) tryUnwrittenValues(ctx context.Context) string {
 	h := f.h
 	v := f.verdict
 	o := f.options
-	if (v.Verdict != ClassDivergent && v.Verdict != ClassOrderedLag) || !hasPhantomValue(v) {
+	hasViolation := v.Verdict == ClassDivergent || v.Verdict == ClassOrderedLag
+	if !hasViolation || !hasPhantomValue(v) {
 		return ""
 	}
-	better := func(o Options) (Class, bool) {
+	// improvedClass returns the class with the guessed options, if it is better than before.
+	improvedClass := func(o Options) (Class, bool) {
 		again, err := f.recheck(ctx, o)
 		if err != nil || ctx.Err() != nil || classRank[again.Verdict] >= classRank[v.Verdict] {
 			return "", false
@@ -69,50 +89,51 @@ func (f *initialValueHints) tryUnwrittenValues(ctx context.Context) string {
 	}
 	if f.model.firstState != nil && o.Default.IsNil() {
 		o.Default = f.model.firstState(h)
-		if class, ok := better(o); ok {
+		if class, ok := improvedClass(o); ok {
 			return fmt.Sprintf("values were read that were never written: if the keys held them at first, the verdict is %s; try --initial %s", class, shell.Quoted(o.Default.EDN()))
 		}
 		return ""
 	}
-	found := FirstValues(h)
-	if len(found) == 0 {
+	firstValues := FirstValues(h)
+	if len(firstValues) == 0 {
 		return ""
 	}
-	if values := upToTwoDistinctValues(found); len(values) == 1 {
+	if values := upToTwoDistinctValues(firstValues); len(values) == 1 {
 		o := o
 		o.Default = values[0]
-		if class, ok := better(o); ok {
+		if class, ok := improvedClass(o); ok {
 			return fmt.Sprintf("values were read that were never written: if every key held %s at first, the verdict is %s; try --initial %s", h.Label(values[0]), class, shell.Quoted(values[0].EDN()))
 		}
 	}
-	all := make(map[histories.Value]histories.Value, len(o.Initial)+len(found))
+	initial := make(map[histories.Value]histories.Value, len(o.Initial)+len(firstValues))
 	for key, value := range o.Initial {
-		all[key] = value
+		initial[key] = value
 	}
-	for key, value := range found {
-		all[key] = value
+	for key, value := range firstValues {
+		initial[key] = value
 	}
-	o.Initial = all
-	if class, ok := better(o); ok {
+	o.Initial = initial
+	if class, ok := improvedClass(o); ok {
 		return fmt.Sprintf("values were read that were never written, perhaps left by an earlier run: if the keys held them at first, the verdict is %s; try --initial first-read", class)
 	}
 	return ""
 }
 
-// guessInitialMapOfRegisters guesses the initial state for the model Registers. It returns a map from each
-// key whose first use in a transaction is a read of a value other than nil, to that value.
+// guessInitialMapOfRegisters is descriptor.firstState for the model Registers, which treats all
+// keys as one object whose state is a map. The guessed map has each key whose first use in a
+// transaction is a read of a value other than nil, with that value.
 func guessInitialMapOfRegisters(h *histories.History) histories.Value {
 	var pairs []histories.Pair
-	met := make([]bool, len(h.Data.StepKeys()))
+	wasUsed := make([]bool, len(h.Data.StepKeys()))
 	for i := range h.Operations {
 		// Only transactions that happened have a result.
 		from, to, _ := h.Data.Steps(h.Operations[i].Result)
 		for n := from; n < to; n++ {
 			step := h.Data.Step(n)
-			if !met[step.Key] && step.Kind == histories.StepRead && step.Value != nilDatum {
+			if !wasUsed[step.Key] && step.Kind == histories.StepRead && step.Value != nilDatum {
 				pairs = append(pairs, histories.Pair{Key: h.Data.Unpack(h.Data.StepKeys()[step.Key]), Value: h.Data.Unpack(step.Value)})
 			}
-			met[step.Key] = true
+			wasUsed[step.Key] = true
 		}
 	}
 	return histories.Map(pairs...)
@@ -120,13 +141,13 @@ func guessInitialMapOfRegisters(h *histories.History) histories.Value {
 
 // tryIgnoringNilReads explains why Jepsen's checker Knossos passes a history that fails here. In
 // "write 1, read nil", this package takes nil to mean that the key was empty, which is a violation.
-// Knossos takes it to mean that the result is unknown. An initial value other than nil, such as 0,
-// gives that meaning here too.
+// Knossos takes it to mean that the result is unknown. So this guess sets Options.Default to 0,
+// only because any default other than nil makes the check ignore reads of nil.
 func (f *initialValueHints) tryIgnoringNilReads(ctx context.Context) string {
 	h := f.h
 	v := f.verdict
 	o := f.options
-	if v.Levels[Linearizable] != Violated || !o.Default.IsNil() || !f.model.mayBeZero {
+	if !f.mayGuessZero() {
 		return ""
 	}
 	if o.Initial != nil {
@@ -138,27 +159,52 @@ func (f *initialValueHints) tryIgnoringNilReads(ctx context.Context) string {
 	if slices.Contains(h.Functions, functions.Append.Name()) {
 		return "" // nothing can be appended to 0, and a search would take long to find that out
 	}
-	// The guess can only help if some read returned nil after a write to its key was acknowledged.
-	written := slices.Repeat([]int32{histories.Open}, len(h.Keys))
-	if !slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
-		if op.F == histories.Write && op.Outcome == histories.Happened {
-			written[op.Key] = min(written[op.Key], op.Completed)
-		}
-		return op.F == histories.Read && op.Outcome == histories.Happened && op.Result == nilDatum && written[op.Key] < op.Invoked
-	}) {
-		return ""
+	if !hasNilReadAfterWrite(h) {
+		return "" // ignoring the reads of nil would not help
 	}
 	o.Default = histories.Int(0)
-	if v.Engine == EngineFast && len(h.Operations) >= longHistoryOps && isWritten(h, o.Default) {
-		return "" // values would repeat, and the search would take many times as long as the check did
+	// The first check was fast. But if clients wrote 0, an initial 0 would repeat that value, and the
+	// second check would need a search that takes many times as long as the first.
+	isLongAndWasFast := v.Engine == EngineFast && len(h.Operations) >= longHistoryOps
+	if isLongAndWasFast && isWritten(h, o.Default) {
+		return ""
 	}
-	if len(o.Paths)+len(o.Allowed) == 0 && hasStaleReadOfWrittenValue(h, f.index()) {
-		return "" // a second check would only find that read again
+	// Skip the second check if it would only find another stale read again. That is certain only if
+	// the user has neither restricted the check to some read paths nor accepted any anomalies.
+	doesEveryReadCount := len(o.Paths) == 0 && len(o.Allowed) == 0
+	if doesEveryReadCount && hasStaleReadOfWrittenValue(h, f.index()) {
+		return ""
 	}
 	if again, err := f.recheck(ctx, o); err != nil || again.Verdict != ClassLinearizable {
 		return ""
 	}
 	return "a read of nil counts as having found no value, where Knossos lets it match any; if nil means that the result is unknown, the verdict is linearizable; try --initial 0"
+}
+
+// mayGuessZero reports whether 0 is worth trying as the default: the history is not linearizable,
+// the user gave no default, and tests of this model often start their keys at 0.
+func (f *initialValueHints) mayGuessZero() bool {
+	return f.verdict.Levels[Linearizable] == Violated && f.options.Default.IsNil() && f.model.mayBeZero
+}
+
+// isNilRead reports whether an operation is a successful read that returned nil.
+func isNilRead(op histories.Operation) bool {
+	return op.F == histories.Read && op.Outcome == histories.Happened && op.Result == nilDatum
+}
+
+// hasNilReadAfterWrite reports whether some read returned nil, although it began after a write to
+// its key had been acknowledged.
+func hasNilReadAfterWrite(h *histories.History) bool {
+	firstWriteAcknowledgedAt := slices.Repeat([]int32{histories.Open}, len(h.Keys))
+	for _, op := range h.Operations {
+		if op.F == histories.Write && op.Outcome == histories.Happened {
+			firstWriteAcknowledgedAt[op.Key] = min(firstWriteAcknowledgedAt[op.Key], op.Completed)
+		}
+		if isNilRead(op) && firstWriteAcknowledgedAt[op.Key] < op.Invoked {
+			return true
+		}
+	}
+	return false
 }
 
 // hasStaleReadOfWrittenValue reports whether a read of a register returned a value other than nil and 0, although a newer
@@ -184,8 +230,8 @@ const longHistoryOps = 100_000
 
 // isWritten reports whether a value was or may have been written to some register.
 func isWritten(h *histories.History, value histories.Value) bool {
-	packed, known := h.Data.Find(value)
-	return known && slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
+	packed, isInHistory := h.Data.Find(value)
+	return isInHistory && slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
 		return order.Writes(&op) && model.Written(&op) == packed
 	})
 }
@@ -196,38 +242,62 @@ func (f *initialValueHints) tryZero(ctx context.Context) string {
 	h := f.h
 	v := f.verdict
 	o := f.options
-	if v.Levels[Linearizable] != Violated || !o.Default.IsNil() || len(o.Initial) > 0 || !f.model.mayBeZero {
+	if !f.mayGuessZero() || len(o.Initial) > 0 || !hasSignOfInitialZero(h) {
+		return ""
+	}
+	// A read of nil shows that its key did not begin as 0. With the guess, that read would merely be
+	// ignored, and the verdict would improve for the wrong reason. Guess anyway if some read returned
+	// a value that nobody wrote, since an initial value may explain that.
+	if slices.ContainsFunc(h.Operations, isNilRead) && !hasPhantomValue(v) {
 		return ""
 	}
 	o.Default = histories.Int(0)
-	zero, _ := h.Data.Find(o.Default)
-	// A long history is checked again only if 0 was seen before a write of it was acknowledged.
-	known, seen := slices.Repeat([]int32{histories.Open}, len(h.Keys)), false
-	for i := 0; i < len(h.Operations) && !seen; i++ {
-		op := &h.Operations[i]
-		saw := (op.F == histories.Read && op.Result == zero) || (op.F == histories.CAS && op.Argument == zero && op.Outcome != histories.Failed)
-		seen = saw && (op.Invoked < known[op.Key] || len(h.Operations) < longHistoryOps)
-		if op.F == histories.Write && op.Argument == zero && op.Outcome == histories.Happened {
-			known[op.Key] = min(known[op.Key], op.Completed)
-		}
-	}
-	// A read of nil shows that its key did not begin as 0. With the guess, that read would merely
-	// be ignored, and the verdict would improve for the wrong reason.
-	if !seen || (slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
-		return op.F == histories.Read && op.Outcome == histories.Happened && op.Result == nilDatum
-	}) && !hasPhantomValue(v)) {
+	again, err := f.recheck(ctx, o)
+	if err != nil || ctx.Err() != nil {
 		return ""
 	}
-	again, err := f.recheck(ctx, o)
-	if err != nil || ctx.Err() != nil || ((again.Verdict == ClassUndecided || classRank[again.Verdict] >= classRank[v.Verdict]) && answerRank[again.Kept] >= answerRank[v.Kept]) {
+	// The answer can improve while the class stays the same, if the user requires a level that is
+	// weaker than linearizability.
+	isAnswerBetter := answerRank[again.Kept] < answerRank[v.Kept]
+	if !hasBetterDecidedClass(again, v) && !isAnswerBetter {
 		return ""
 	}
 	return fmt.Sprintf("if every key held 0 at first, the verdict is %s; try --initial 0", again.Verdict)
 }
 
-// tryValueWrittenLater guesses that every key began with the value that the first successful
-// change expected, if that change is a compare-and-set. Otherwise it guesses a value that was read
-// before it was written. tryUnwrittenValues misses both if a client writes the same value later.
+// hasSignOfInitialZero reports whether some read returned 0, or some compare-and-set that did not
+// fail expected 0. A long history is expensive to check again, so there the operation counts only
+// if it began before any write of 0 to its key was acknowledged.
+func hasSignOfInitialZero(h *histories.History) bool {
+	zero, _ := h.Data.Find(histories.Int(0))
+	isShort := len(h.Operations) < longHistoryOps
+	zeroAcknowledgedAt := slices.Repeat([]int32{histories.Open}, len(h.Keys))
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		returnedZero := op.F == histories.Read && op.Result == zero
+		expectedZero := op.F == histories.CAS && op.Argument == zero && op.Outcome != histories.Failed
+		if (returnedZero || expectedZero) && (isShort || op.Invoked < zeroAcknowledgedAt[op.Key]) {
+			return true
+		}
+		if op.F == histories.Write && op.Argument == zero && op.Outcome == histories.Happened {
+			zeroAcknowledgedAt[op.Key] = min(zeroAcknowledgedAt[op.Key], op.Completed)
+		}
+	}
+	return false
+}
+
+// hasBetterDecidedClass reports whether the verdict with a guess has a better class than the
+// original one. Undecided does not count as better, since it does not show that the guess explains
+// anything.
+func hasBetterDecidedClass(withGuess, original *Verdict) bool {
+	return withGuess.Verdict != ClassUndecided && classRank[withGuess.Verdict] < classRank[original.Verdict]
+}
+
+// tryValueWrittenLater covers a case that tryUnwrittenValues misses. In "read 3, write 3", the keys
+// probably began as 3, but 3 is not a value that nobody wrote.
+//
+// If the first successful change is a compare-and-set, the guess for all keys is the value that it
+// expected. Otherwise the guess is a value that was read before it was written.
 func (f *initialValueHints) tryValueWrittenLater(ctx context.Context) string {
 	h := f.h
 	v := f.verdict
@@ -235,10 +305,11 @@ func (f *initialValueHints) tryValueWrittenLater(ctx context.Context) string {
 	if v.Verdict != ClassDivergent || !o.Default.IsNil() || len(o.Initial) > 0 {
 		return ""
 	}
-	first := slices.IndexFunc(h.Operations, func(op histories.Operation) bool { return op.F != histories.Read && op.Outcome == histories.Happened })
-	if first >= 0 && h.Operations[first].F == histories.CAS {
-		o.Default = h.Data.Unpack(h.Operations[first].Argument)
+	firstChange := slices.IndexFunc(h.Operations, func(op histories.Operation) bool { return op.F != histories.Read && op.Outcome == histories.Happened })
+	if firstChange >= 0 && h.Operations[firstChange].F == histories.CAS {
+		o.Default = h.Data.Unpack(h.Operations[firstChange].Argument)
 	}
+	// An Initial that is empty but not nil says that the keys are known to have begun empty.
 	if o.Default.IsNil() && o.Initial == nil {
 		o.Default = firstReadBeforeItsWrite(h, f.index())
 	}
@@ -246,7 +317,7 @@ func (f *initialValueHints) tryValueWrittenLater(ctx context.Context) string {
 		return ""
 	}
 	again, err := f.recheck(ctx, o)
-	if err != nil || ctx.Err() != nil || again.Verdict == ClassUndecided || classRank[again.Verdict] >= classRank[v.Verdict] {
+	if err != nil || ctx.Err() != nil || !hasBetterDecidedClass(again, v) {
 		return ""
 	}
 	return fmt.Sprintf("if every key held %s at first, the verdict is %s; try --initial %s", o.Default, again.Verdict, shell.Quoted(o.Default.EDN()))
@@ -263,8 +334,12 @@ func firstReadBeforeItsWrite(h *histories.History, index *written.Index) histori
 				continue
 			}
 			read := written.Entry{Operation: op, Datum: a.Value}
-			values := index.Register(a.Key)
-			if values != nil && !values.Explains(read) && values.LastWriteOf(a.Value, histories.Open) != nil && values.MissedAcknowledgement(read) == nil {
+			register := index.Register(a.Key)
+			if register == nil || register.Explains(read) {
+				continue // not a register, or the value was the initial one or already being written
+			}
+			isWrittenLater := register.LastWriteOf(a.Value, histories.Open) != nil
+			if isWrittenLater && register.MissedAcknowledgement(read) == nil {
 				return h.Data.Unpack(a.Value)
 			}
 		}
@@ -297,56 +372,66 @@ func FirstValues(h *histories.History) map[histories.Value]histories.Value {
 	if len(h.Data.StepKeys()) > 0 {
 		return firstValuesInTransactions(h)
 	}
-	overwritten := make([]int32, len(h.Keys)) // when the first write was acknowledged
-	changed := make([]int32, len(h.Keys))     // when the first other change was invoked
-	hasRealTime := !lacksRealTime(h)
-	for k := range changed {
-		overwritten[k], changed[k] = histories.Open, histories.Open
-	}
-	for i := range h.Operations {
-		switch op := &h.Operations[i]; {
-		case op.F == histories.Write || op.F == histories.CAS:
-			if op.F == histories.Write && op.Outcome == histories.Happened && hasRealTime {
-				overwritten[op.Key] = min(overwritten[op.Key], op.Completed)
-			}
-		case op.F != histories.Read && op.Outcome != histories.Failed && hasRealTime:
-			changed[op.Key] = min(changed[op.Key], op.Invoked)
-		}
-	}
-	// Collect the values that were observed early enough, and then find out which of them a client
-	// wrote.
-	var early []keyedDatum
-	wrote := make(map[keyedDatum]bool)
-	for i := range h.Operations {
-		op := &h.Operations[i]
-		seen := op.Result
-		if op.F == histories.CAS {
-			seen = op.Argument
-		}
-		if op.Outcome != histories.Happened || (op.F != histories.Read && op.F != histories.CAS) ||
-			op.Invoked > overwritten[op.Key] || op.Completed > changed[op.Key] || seen == nilDatum {
-			continue
-		}
-		early = append(early, keyedDatum{op.Key, seen})
-		wrote[keyedDatum{op.Key, seen}] = false
+	observations := earlyObservations(h)
+	// wasWritten has an entry for each observed value only, which keeps the map small.
+	wasWritten := make(map[keyedDatum]bool)
+	for _, observed := range observations {
+		wasWritten[observed] = false
 	}
 	for i := range h.Operations {
 		op := &h.Operations[i]
-		written := keyedDatum{op.Key, model.Written(op)}
-		if _, seen := wrote[written]; seen && (op.F == histories.Write || op.F == histories.CAS) {
-			wrote[written] = true
+		value := keyedDatum{op.Key, model.Written(op)}
+		if _, isObserved := wasWritten[value]; isObserved && (op.F == histories.Write || op.F == histories.CAS) {
+			wasWritten[value] = true
 		}
 	}
 	first := make(map[histories.Value]histories.Value)
-	for _, seen := range early {
-		if _, ok := first[h.Keys[seen.key]]; !ok && !wrote[seen] {
-			first[h.Keys[seen.key]] = h.Data.Unpack(seen.value)
+	for _, observed := range observations {
+		if _, hasValue := first[h.Keys[observed.key]]; !hasValue && !wasWritten[observed] {
+			first[h.Keys[observed.key]] = h.Data.Unpack(observed.value)
 		}
 	}
 	return first
 }
 
-// firstValuesInTransactions is FirstValues for transactions on registers.
+// earlyObservations returns the values other than nil that successful reads returned, or successful
+// compare-and-sets expected, while their key may still have had its initial value. In a history
+// without real-time order, no operation is known to be too late for that.
+func earlyObservations(h *histories.History) (observations []keyedDatum) {
+	// For each key, overwrittenAt is when the first write was acknowledged, and modifiedAt is when
+	// the first other change, such as an add, was invoked.
+	overwrittenAt := slices.Repeat([]int32{histories.Open}, len(h.Keys))
+	modifiedAt := slices.Repeat([]int32{histories.Open}, len(h.Keys))
+	hasRealTime := !lacksRealTime(h)
+	for i := range h.Operations {
+		switch op := &h.Operations[i]; {
+		case op.F == histories.Write || op.F == histories.CAS:
+			if op.F == histories.Write && op.Outcome == histories.Happened && hasRealTime {
+				overwrittenAt[op.Key] = min(overwrittenAt[op.Key], op.Completed)
+			}
+		case op.F != histories.Read && op.Outcome != histories.Failed && hasRealTime:
+			modifiedAt[op.Key] = min(modifiedAt[op.Key], op.Invoked)
+		}
+	}
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		if op.Outcome != histories.Happened || (op.F != histories.Read && op.F != histories.CAS) {
+			continue
+		}
+		value := op.Result
+		if op.F == histories.CAS {
+			value = op.Argument
+		}
+		isTooLate := op.Invoked > overwrittenAt[op.Key] || op.Completed > modifiedAt[op.Key]
+		if !isTooLate && value != nilDatum {
+			observations = append(observations, keyedDatum{op.Key, value})
+		}
+	}
+	return observations
+}
+
+// firstValuesInTransactions is FirstValues for a history of transactions, whose keys are in their
+// steps. The result is empty unless those keys are registers.
 func firstValuesInTransactions(h *histories.History) map[histories.Value]histories.Value {
 	first := map[histories.Value]histories.Value{}
 	if m, err := chooseModel(h, Model{}); err != nil || (m != Registers && !m.d.hasRegistersInSteps()) {
@@ -363,9 +448,10 @@ func firstValuesInTransactions(h *histories.History) map[histories.Value]histori
 	}
 	index := checkState{}.indexOf(h, RWRegister, &Options{})
 	for n, name := range h.Data.StepKeys() {
-		key := ^written.Key(n)
+		key := ^written.Key(n) // the index stores the keys of steps as negative numbers
 		for _, read := range index.Reads(key) {
-			if read.Datum != nilDatum && !wasSent[keyedDatum{int32(n), read.Datum}] && index.Register(key).MissedAcknowledgement(read) == nil {
+			isUnwritten := read.Datum != nilDatum && !wasSent[keyedDatum{int32(n), read.Datum}]
+			if isUnwritten && index.Register(key).MissedAcknowledgement(read) == nil {
 				first[h.Data.Unpack(name)] = h.Data.Unpack(read.Datum)
 				break
 			}

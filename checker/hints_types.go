@@ -12,6 +12,9 @@ import (
 // A client that writes the number 7 often gets the string "7" back. These are different values, so the read returned
 // something that nobody wrote, and every write seems to be lost. The verdict stays, since the system may really have
 // changed the value, but a hint tells the user to look at the recording first.
+//
+// Two values are lookalikes if they differ only in type. words.WithoutType maps them to the same
+// value. A proof is the list of operations (Witness) that shows an anomaly.
 
 // warnOfChangedType adds that hint if a proof has a read of a value that was written only with another type. If both 7
 // and "7" were written, a read of either has an explanation, and there is no hint.
@@ -114,6 +117,7 @@ func visitReads(h *histories.History, op *histories.Operation, visit func(valueU
 				visit(use)
 			}
 		})
+		// visitSteps leaves out the reads of lists, so visit them here.
 		steps, _ := h.Data.Unpack(op.Result).AsTransaction()
 		for _, step := range steps {
 			if !step.Changes() && step.Value.Kind() == histories.ListKind {
@@ -135,7 +139,7 @@ func visitWrites(h *histories.History, op *histories.Operation, visit func(value
 	switch {
 	case op.F.HasSteps():
 		visitSteps(h, op, func(kind histories.StepKind, use valueUse) {
-			if kind >= histories.StepWrite {
+			if kind >= histories.StepWrite { // a write, an append or a send
 				visit(use)
 			}
 		})
@@ -148,7 +152,8 @@ func visitWrites(h *histories.History, op *histories.Operation, visit func(value
 	}
 }
 
-// visitSteps visits the steps of an operation, except those that read a list, which have no single value.
+// visitSteps visits the steps of a transaction, or of an operation on a message log. It leaves out
+// the reads of lists, which have no single value.
 func visitSteps(h *histories.History, op *histories.Operation, visit func(histories.StepKind, valueUse)) {
 	for n, to := stepsOf(h, op); n < to; n++ {
 		if step := h.Data.Step(n); step.Kind != histories.StepList {
@@ -159,7 +164,10 @@ func visitSteps(h *histories.History, op *histories.Operation, visit func(histor
 	}
 }
 
-// matchWrites sets wasWritten and lookalike of each read.
+// matchWrites compares each read with all writes to its key and with the initial value. It sets
+// wasWritten if one of them has exactly the value that was read. It sets lookalike if one differs
+// only in type, and the read could have returned it: the write did not fail, and began before the
+// read ended.
 func matchWrites(h *histories.History, o *Options, reads []*provingRead) {
 	byValue := map[valueUse][]*provingRead{}
 	isKeyRead := make([]bool, len(h.Keys))
@@ -184,6 +192,8 @@ func matchWrites(h *histories.History, o *Options, reads []*provingRead) {
 		})
 	}
 	for _, read := range reads {
+		// For an element, the initial value can only set wasWritten, which matters only if there is a
+		// lookalike.
 		if read.lookalike != nil || !read.isElement {
 			read.matchInitialValue(o)
 		}

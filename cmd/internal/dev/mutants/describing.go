@@ -26,7 +26,7 @@ var describing = map[string][]string{
 	"checker/internal/recorded/faults.go": {"FinalReads"},
 	// Suggests other options in warnings. The command can take the first values as initial ones.
 	"checker/hints.go":         nil,
-	"checker/hints_initial.go": {"FirstValues", "firstValuesInTransactions"},
+	"checker/hints_initial.go": {"FirstValues", "earlyObservations", "firstValuesInTransactions"},
 	// These complete the proofs of anomalies that have been found.
 	"checker/internal/order/older.go": nil,
 	"checker/isolation/evidence.go":   nil,
