@@ -10,7 +10,14 @@ import (
 )
 
 // This file ranks the episodes of a verdict for reports, and finds the proof of each. An Episode is
-// a period in which one node served wrong reads on one read path.
+// a period in which one node served wrong reads on one read path (a way to read, such as from a
+// cache). A wrong read is either stale, or contradictory: no order of the writes explains it,
+// however old it is.
+//
+// A path's promise is the level that it must keep, and Verdict.Kept says whether it did. A deposed
+// leader is a node that still acts as leader after another has taken over. A story
+// (Episode.Divergence) explains step by step how nodes came to disagree. Verdict.OtherDivergences
+// has the stories that belong to no episode, in the form of episodes without counts of reads.
 
 // Incident is the episode that all reports begin with, together with what a run knows about it. Like
 // every episode, it explains a verdict and never changes it.
@@ -33,19 +40,12 @@ type Incident struct {
 // contradiction that is allowed on another path does not push the stale leader aside.
 func (v *Verdict) RankedEpisodes(answerOf func(path string) Answer) []Episode {
 	if answerOf == nil {
-		answerOf = func(path string) Answer { return cmp.Or(v.Paths[pathName(path)], v).Kept }
+		answerOf = func(path string) Answer { return v.verdictOfPath(path).Kept }
 	}
-	ranks := map[string]int{}
 	all := v.episodesAndDivergences()
-	for _, e := range all {
-		if _, known := ranks[e.Path]; !known {
-			ranks[e.Path] = 2 * answerRank[answerOf(e.Path)]
-		}
-		if e.DeposedLeader && cmp.Or(v.Paths[pathName(e.Path)], v).Promise != None {
-			ranks[e.Path] = max(ranks[e.Path], 2*answerRank[Holds]+1)
-		}
-	}
+	ranks := v.rankPaths(all, answerOf)
 	slices.SortStableFunc(all, func(a, b Episode) int { return ranks[b.Path] - ranks[a.Path] })
+	// Move the first episode of each path and kind to the front.
 	type pathAndKind struct {
 		path string
 		kind EpisodeKind
@@ -54,6 +54,7 @@ func (v *Verdict) RankedEpisodes(answerOf func(path string) Answer) []Episode {
 	seen := map[pathAndKind]bool{}
 	for _, e := range all {
 		group := pathAndKind{e.Path, e.Kind}
+		// Lag at a node that may have been a deposed leader is grouped with the deposed leaders.
 		if e.Open != nil && e.Kind == EpisodeLag {
 			group.kind = EpisodeDeposedLeader
 		}
@@ -67,8 +68,30 @@ func (v *Verdict) RankedEpisodes(answerOf func(path string) Answer) []Episode {
 	return append(first, rest...)
 }
 
+// rankPaths returns a number for the path of each episode. A higher number is shown earlier.
+func (v *Verdict) rankPaths(episodes []Episode, answerOf func(path string) Answer) map[string]int {
+	// answerRank orders Holds, Undecided and Violated. Doubling it leaves room for one more rank
+	// just above Holds.
+	rankOf := func(answer Answer) int { return 2 * answerRank[answer] }
+	holdsWithDeposedLeader := rankOf(Holds) + 1
+	ranks := map[string]int{}
+	for _, e := range episodes {
+		if _, isRanked := ranks[e.Path]; !isRanked {
+			ranks[e.Path] = rankOf(answerOf(e.Path))
+		}
+		if e.DeposedLeader && v.verdictOfPath(e.Path).Promise != None {
+			ranks[e.Path] = max(ranks[e.Path], holdsWithDeposedLeader)
+		}
+	}
+	return ranks
+}
+
+// verdictOfPath returns the verdict on one path, or v if the path has none of its own.
+func (v *Verdict) verdictOfPath(path string) *Verdict { return cmp.Or(v.Paths[pathName(path)], v) }
+
 // episodesAndDivergences returns OtherDivergences followed by Episodes. A divergence goes to the
-// end instead if its path has an episode of a deposed leader, which explains more.
+// end instead if its path has an episode of a deposed leader (one with a Successor), which
+// explains more.
 func (v *Verdict) episodesAndDivergences() []Episode {
 	var before, after []Episode
 	for _, other := range v.OtherDivergences {
@@ -155,15 +178,17 @@ func (e *Episode) Summary() string {
 	return node + " served stale reads"
 }
 
-// proofOf returns an anomaly that consists of the reads of a period, from which an episode is made.
-// It prefers a contradiction, and otherwise uses the stalest read. It returns nil if there is
-// neither. A contradiction that v does not list yet is added to v.Anomalies.
+// proofOf returns an anomaly that consists of the reads of an episode. p is the episode in its
+// internal form, which still has those reads. proofOf prefers a contradiction, and otherwise uses
+// the stalest read. It returns nil if there is neither. A contradiction that v does not list yet is
+// added to v.Anomalies.
 func (x *explainer) proofOf(p *incident.Period, v *Verdict) *Anomaly {
-	isOfPeriod := func(w Witness) bool {
+	// A Witness is one operation of a proof, and is identified by the position of its invocation.
+	isOfEpisode := func(w Witness) bool {
 		return slices.ContainsFunc(p.Contradictory, func(read int32) bool { return int(x.h.Operations[read].Invoked) == w.Index })
 	}
 	for _, a := range v.Anomalies {
-		if a.Kind.Divergent() && slices.ContainsFunc(a.Witness, isOfPeriod) {
+		if a.Kind.Divergent() && slices.ContainsFunc(a.Witness, isOfEpisode) {
 			return &a
 		}
 	}
@@ -179,7 +204,7 @@ func (x *explainer) proofOf(p *incident.Period, v *Verdict) *Anomaly {
 	switch {
 	case p.StaleReads == 0:
 		return nil
-	case x.order != nil:
+	case x.order != nil: // the order of the writes is known, which allows a fuller description
 		return new(x.stale(&s, KindStale))
 	}
 	read := &x.h.Operations[s.Op]
@@ -189,7 +214,9 @@ func (x *explainer) proofOf(p *incident.Period, v *Verdict) *Anomaly {
 	}
 }
 
-// contradictionOf returns the anomaly that makes a read of a register contradictory, or nil.
+// contradictionOf returns the anomaly that makes a read of a register contradictory, or nil. It
+// looks for a flaw in the order of the writes that ends with this read, and then for a proof that
+// the read was still stale after the system had settled.
 func (j *judgement) contradictionOf(x *explainer, read int32) *Anomaly {
 	for i := range j.order.Flaws {
 		if f := &j.order.Flaws[i]; slices.Contains(incident.LastRead(j.h, f.Ops), read) {

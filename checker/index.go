@@ -11,7 +11,8 @@ import (
 // valueKind returns what the reads of a model return, such as the values of registers or whole
 // sets. The zero Model and transactions count as registers.
 func (d *descriptor) valueKind() written.Kind {
-	if d.object == nil || d.object.Register || d.subject == OfTransactions {
+	isZeroModel := d.object == nil
+	if isZeroModel || d.object.Register || d.subject == OfTransactions {
 		return written.Registers
 	}
 	return d.values
@@ -20,7 +21,8 @@ func (d *descriptor) valueKind() written.Kind {
 // index returns the index of the history that c checks.
 func (c *check) index() *written.Index { return c.state.indexOf(c.h, Model{c.model}, c.options) }
 
-// onPath restricts an index to the reads of a path, which may be order.EveryPath.
+// onPath restricts an index to the reads of one read path, given as an index into History.Paths.
+// For order.EveryPath it returns the whole index.
 func onPath(index *written.Index, path int16) *written.Index {
 	if path == order.EveryPath {
 		return index

@@ -12,7 +12,8 @@ import (
 // separate object, so a read of one could miss every write to the other without a violation. This
 // file refuses such histories. histories.LogKey maps all spellings of a key to one value.
 
-// stepKeys returns the keys in the steps of transactions.
+// stepKeys returns the keys in the steps of transactions. A step is one read or write within a
+// transaction. A history lists these keys apart from History.Keys, the keys of plain operations.
 func stepKeys(h *histories.History) []histories.Value {
 	keys := make([]histories.Value, len(h.Data.StepKeys()))
 	for n, key := range h.Data.StepKeys() {
@@ -33,6 +34,8 @@ func errIfKeysDifferOnlyInType(h *histories.History, initial histories.Value) er
 		}
 	}
 	for n, keys := range [][]histories.Value{h.Keys, inSteps} {
+		areStepKeys := n == 1
+		// Nearly every history has keys of only one type, and needs no table.
 		if !slices.ContainsFunc(keys, func(key histories.Value) bool { return key.Kind() != keys[0].Kind() }) {
 			continue
 		}
@@ -40,7 +43,7 @@ func errIfKeysDifferOnlyInType(h *histories.History, initial histories.Value) er
 		for k, key := range keys {
 			if other, seen := spelt[histories.LogKey(key)]; seen && other != key {
 				return fmt.Errorf("%s: expected each key in one type, found %.60s and %.60s; write them alike, or rename one if they are different keys",
-					describeFirstUse(h, int32(k), n == 1), other.EDN(), key.EDN())
+					describeFirstUse(h, int32(k), areStepKeys), other.EDN(), key.EDN())
 			}
 			spelt[histories.LogKey(key)] = key
 		}
@@ -72,15 +75,16 @@ func withKeyTypesOf(h *histories.History, log *histories.Log) *histories.Log {
 	for _, key := range slices.Concat(h.Keys, stepKeys(h)) {
 		spelt[histories.LogKey(key)] = key
 	}
+	// A key that the history has in exactly this spelling stays as it is.
 	for _, key := range slices.Concat(h.Keys, stepKeys(h)) {
 		spelt[key] = key
 	}
-	out := log
+	out := log // copied at the first change
 	for n, w := range log.Writes {
 		if spelt[w.Key] == w.Key {
 			continue
 		}
-		if key, ours := spelt[histories.LogKey(w.Key)]; ours {
+		if key, isInHistory := spelt[histories.LogKey(w.Key)]; isInHistory {
 			if out == log {
 				out = &histories.Log{Writes: slices.Clone(log.Writes), Complete: log.Complete}
 			}

@@ -11,6 +11,11 @@ import (
 
 // A key that is only read, written and deleted is a register in which a delete writes nil. This file prepares such
 // histories for the checks of registers.
+//
+// A version is the number that a store returns with a read or write, such as a revision. The checks
+// of registers take it for the place of a write in the order of its key's writes. A descriptor says
+// how the histories of one model are checked. A keyedDatum is a key together with a value, and
+// nilDatum is the value nil.
 
 // variantFor returns the descriptor with which a history of the model d is checked. For the model
 // key-value, that is its register variant if the history has no appends. Otherwise it is d itself,
@@ -29,6 +34,9 @@ func (d *descriptor) variantFor(h *histories.History) *descriptor {
 	}
 	return d.withoutAppends
 }
+
+// copyOperations returns a copy of h whose operations may be changed without affecting h.
+func copyOperations(h *histories.History) *histories.History { return without(h, nil) }
 
 func isDelete(h *histories.History, op *histories.Operation) bool {
 	return model.FunctionName(h, op.F) == functions.Delete.Name()
@@ -49,7 +57,7 @@ func withDeletesAsWrites(h *histories.History, spec *model.Spec) (prepared, with
 	if !recorded.HasVersions(h) && !slices.ContainsFunc(h.Operations, isDeleteWithArgument) {
 		return h, nil
 	}
-	prepared = without(h, nil)
+	prepared = copyOperations(h)
 	for i := range prepared.Operations {
 		switch op := &prepared.Operations[i]; {
 		case isDelete(h, op):
@@ -62,7 +70,7 @@ func withDeletesAsWrites(h *histories.History, spec *model.Spec) (prepared, with
 	if !slices.Contains(isIgnored, true) {
 		return prepared, nil
 	}
-	withIgnoredVersions = without(h, nil)
+	withIgnoredVersions = copyOperations(h)
 	for i := range h.Operations {
 		if isIgnored[h.Operations[i].Key] {
 			prepared.Operations[i].Version = histories.UnknownVersion
@@ -80,6 +88,15 @@ func withDeletesAsWrites(h *histories.History, spec *model.Spec) (prepared, with
 //
 //	write "a" (version 0); write "b" (version 1); delete; write "c" (version 0)
 func keysWithUnusableVersions(h *histories.History, spec *model.Spec) []bool {
+	isUnusable, readVersions := findKeysWithUnwrittenVersions(h, spec)
+	markKeysWithRestartedVersions(h, readVersions, isUnusable)
+	return isUnusable
+}
+
+// findKeysWithUnwrittenVersions reports for each key whether some read returned a version that no
+// write of the read's value can have received. Reads of the initial value are exempt. readVersions
+// has the version that reads returned for each value whose write returned none.
+func findKeysWithUnwrittenVersions(h *histories.History, spec *model.Spec) (isUnusable []bool, readVersions map[keyedDatum]int64) {
 	type versionedValue struct {
 		keyedDatum
 		version int64
@@ -87,7 +104,6 @@ func keysWithUnusableVersions(h *histories.History, spec *model.Spec) []bool {
 	// Collect the versions that writes received.
 	isAcknowledged := map[versionedValue]bool{}
 	hasWriteWithoutVersion := map[keyedDatum]bool{}
-	isDeleted := make([]bool, len(h.Keys))
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		if op.F == histories.Read || op.Outcome == histories.Failed {
@@ -99,26 +115,36 @@ func keysWithUnusableVersions(h *histories.History, spec *model.Spec) []bool {
 		} else {
 			isAcknowledged[versionedValue{value, op.Version}] = true
 		}
-		isDeleted[op.Key] = isDeleted[op.Key] || isDelete(h, op)
 	}
 
-	// Find the keys with a read whose version no write of that value can have had.
-	isUnusable := make([]bool, len(h.Keys))
-	// readVersions has the version that reads returned for each value whose write returned none.
-	readVersions := map[keyedDatum]int64{}
+	isUnusable = make([]bool, len(h.Keys))
+	readVersions = map[keyedDatum]int64{}
 	for i := range h.Operations {
 		op := &h.Operations[i]
+		if op.F != histories.Read || op.Version == histories.UnknownVersion {
+			continue
+		}
 		value := keyedDatum{op.Key, op.Result}
 		switch {
-		case op.F != histories.Read || op.Version == histories.UnknownVersion || isAcknowledged[versionedValue{value, op.Version}]:
+		case isAcknowledged[versionedValue{value, op.Version}]:
 		case hasWriteWithoutVersion[value]:
 			readVersions[value] = op.Version
 		case op.Result != spec.Start(op.Key):
 			isUnusable[op.Key] = true
 		}
 	}
+	return isUnusable, readVersions
+}
 
-	// Find the deleted keys whose versions repeat or decrease.
+// markKeysWithRestartedVersions sets isUnusable for each key that has a delete, and whose versions
+// repeat or decrease. On a key without a delete, that is a real anomaly and is left to the checks.
+func markKeysWithRestartedVersions(h *histories.History, readVersions map[keyedDatum]int64, isUnusable []bool) {
+	isDeleted := make([]bool, len(h.Keys))
+	for i := range h.Operations {
+		if op := &h.Operations[i]; op.F != histories.Read && op.Outcome != histories.Failed {
+			isDeleted[op.Key] = isDeleted[op.Key] || isDelete(h, op)
+		}
+	}
 	newest := make([]*histories.Operation, len(h.Keys)) // the write with the highest version so far
 	for i := range h.Operations {
 		op := &h.Operations[i]
@@ -133,13 +159,14 @@ func keysWithUnusableVersions(h *histories.History, spec *model.Spec) []bool {
 		switch {
 		case version == histories.UnknownVersion:
 		case last == nil || version > last.Version:
-			if op.Version != histories.UnknownVersion {
+			if op.Version != histories.UnknownVersion { // later writes are compared with this field
 				newest[op.Key] = op
 			}
-		case version == last.Version && op.Argument == nilDatum && model.Written(last) == nilDatum: // a second delete changes nothing
+		case version == last.Version && op.Argument == nilDatum && model.Written(last) == nilDatum:
+			// A second delete changes nothing, so it may keep the version of the first.
 		case version == last.Version || last.Precedes(op):
+			// A lower version is normal only if the two writes were concurrent.
 			isUnusable[op.Key] = true
 		}
 	}
-	return isUnusable
 }

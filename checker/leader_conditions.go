@@ -12,6 +12,10 @@ import (
 // --max-overlap. It uses only the fields of a verdict, so it also works on stored verdicts. Package
 // leaders has the rules. A history rarely shows exactly who led when, so each answer comes with the
 // assumptions that it needs.
+//
+// A deposed leader is a node that still acts as leader after another has taken over, and an overlap
+// is the time for which both act as leader. An episode is a period in which one node served wrong
+// reads. A read is open if the history neither proves nor rules out that a deposed leader served it.
 
 // These describe what an answer about leaders rests on. docs/reference/verdict.md lists the assumptions, and verdict-json.md the fields.
 type (
@@ -48,7 +52,8 @@ func (v *Verdict) JudgeLeaders(about About, limit time.Duration) (_ Answer, why 
 	var answer leaders.Answer
 	switch found := v.leaderFindings(); {
 	case v.Election != nil:
-		answer = v.judgeElection(about, limit, false)
+		const byWork = false // count the whole overlap, and not only while the old leader worked
+		answer = v.judgeElection(about, limit, byWork)
 	case about == AboutStaleLeader:
 		answer = found.NoStaleLeader()
 	case about == AboutUntested:
@@ -56,9 +61,12 @@ func (v *Verdict) JudgeLeaders(about About, limit time.Duration) (_ Answer, why 
 	case about == AboutOverlap:
 		answer = found.OverlapWithin(limit)
 	}
+	// Prefer the advice that fits the format of the user's file (see AdviseOnRoles).
 	if Answer(answer.Result) == Undecided && v.roleAdvice != "" && !v.NamesLeaders() {
 		answer.Why = "nothing shows which node led; to decide it, " + v.roleAdvice
 	}
+	// Operations that were not checked may hide a violation. They cannot undo that stale-leader
+	// reads were tested.
 	if Answer(answer.Result) == Holds && about != AboutUntested && v.Warns(CodeUncheckedWork) {
 		return Undecided, uncheckedWorkText, 0
 	}
@@ -67,11 +75,18 @@ func (v *Verdict) JudgeLeaders(about About, limit time.Duration) (_ Answer, why 
 
 // leaderFindings collects the parts of v that package leaders needs to answer a requirement.
 func (v *Verdict) leaderFindings() *leaders.Findings {
+	// Outages are measured only if all operations have times.
+	operationsHaveTimes := v.LongestOutage != nil
+	termsHaveTimes := !slices.ContainsFunc(v.Leaders, func(t Term) bool { return t.FromMS == nil })
 	f := &leaders.Findings{
-		Basis: v.leaderBasis(), LateAnswer: (*leaders.OpenRead)(v.LateAnswer), NamesLeaders: v.NamesLeaders(),
-		HasTimes:     v.LongestOutage != nil && !slices.ContainsFunc(v.Leaders, func(t Term) bool { return t.FromMS == nil }),
-		NothingStale: v.Levels[Linearizable] == Holds, MissingLeader: v.MissingLeader,
-		Untested: v.WhyUntested(), IsDamaged: v.Warns(CodeInternalError),
+		Basis:         v.leaderBasis(),
+		LateAnswer:    (*leaders.OpenRead)(v.LateAnswer),
+		NamesLeaders:  v.NamesLeaders(),
+		HasTimes:      operationsHaveTimes && termsHaveTimes,
+		NothingStale:  v.Levels[Linearizable] == Holds,
+		MissingLeader: v.MissingLeader,
+		Untested:      v.WhyUntested(),
+		IsDamaged:     v.Warns(CodeInternalError),
 	}
 	for i := range v.Failovers {
 		f.Failovers = append(f.Failovers, v.Failovers[i].forConditions())
@@ -81,7 +96,7 @@ func (v *Verdict) leaderFindings() *leaders.Findings {
 	}
 	// The system's own log may show more, since it proves writes of unknown outcome.
 	logged := v.CompletedByLog()
-	f.Cleared |= logged.leaderBasis().Cleared
+	f.Cleared |= logged.leaderBasis().Cleared // see addClearingAssumptions
 	for _, e := range slices.Concat(v.RankedEpisodes(nil), logged.Episodes) {
 		if e.DeposedLeader {
 			f.Deposed = append(f.Deposed, leaders.Violated(e.Summary()+prefixed(" on path ", e.Path), e.Assumes))
@@ -92,24 +107,33 @@ func (v *Verdict) leaderFindings() *leaders.Findings {
 	for _, p := range v.Paths {
 		f.IsDamaged = f.IsDamaged || p.Warns(CodeInternalError)
 	}
-	namesNoNode := func(e Episode) bool { return e.Node == "" }
-	isLag := func(e Episode) bool { return e.ContradictoryReads == 0 }
-	switch {
-	case v.LeaderBasis == nil && (!v.Measured || v.Warns(CodeUnknownNodes) || slices.ContainsFunc(v.Episodes, namesNoNode)):
-		f.Incomplete = "the release that made this verdict could not relate every stale read to the leaders"
-	case v.MoreEpisodes > 0 && !slices.ContainsFunc(v.Episodes, isLag):
-		// Episodes of deposed leaders are listed right after contradictions. So some may have been
-		// cut off only if all listed episodes are contradictions.
-		f.Incomplete = "the verdict has no room for all episodes"
-	}
+	f.Incomplete = v.whyEpisodesAreIncomplete()
 	return f
+}
+
+// whyEpisodesAreIncomplete says why v.Episodes may lack a stale read of a deposed leader. It
+// returns "" if there is no such reason.
+func (v *Verdict) whyEpisodesAreIncomplete() string {
+	// Earlier releases stored no LeaderBasis. They could blame a deposed leader only if staleness
+	// was measured, and if the reads named their nodes as the events about leaders do.
+	namesNoNode := func(e Episode) bool { return e.Node == "" }
+	if v.LeaderBasis == nil && (!v.Measured || v.Warns(CodeUnknownNodes) || slices.ContainsFunc(v.Episodes, namesNoNode)) {
+		return "the release that made this verdict could not relate every stale read to the leaders"
+	}
+	// MoreEpisodes counts the episodes that did not fit into the list. Episodes of deposed leaders
+	// come right after contradictions, so some may be missing only if contradictions fill the list.
+	hasNoContradiction := func(e Episode) bool { return e.ContradictoryReads == 0 }
+	if v.MoreEpisodes > 0 && !slices.ContainsFunc(v.Episodes, hasNoContradiction) {
+		return "the verdict has no room for all episodes"
+	}
+	return ""
 }
 
 // leaderBasis returns a copy of v.LeaderBasis, or the zero value if that is nil.
 func (v *Verdict) leaderBasis() LeaderBasis { return *cmp.Or(v.LeaderBasis, &LeaderBasis{}) }
 
 // addClearingAssumptions records assumptions that were needed to conclude that some wrong reads did
-// not come from a deposed leader.
+// not come from a deposed leader. They are kept in LeaderBasis.Cleared, which is a bit set.
 func (v *Verdict) addClearingAssumptions(assumes Assumptions) {
 	if basis := v.leaderBasis(); assumes&^basis.Cleared != 0 {
 		basis.Cleared |= assumes

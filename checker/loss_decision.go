@@ -16,7 +16,12 @@ import (
 //	lost*.go, rolled_back*.go   proofs, from the system's own log or from what clients saw
 //	apparent_loss.go            writes that a node lacked or took back, and that were not seen again
 //	ending_unseen.go            keys whose last reads were stale
-//	loss_open.go                whether a linearizable path answers for a divergent path
+//	loss_open.go                whether a linearizable path rules out a loss on the other paths
+//
+// A path is a way to read, such as from a cache. Ordered lag is the level at which reads may be old,
+// but all agree on one order of the writes, so it rules out a loss. Final reads are the reads after
+// the system has settled. The event "store-has" is the system's statement of which writes the store
+// behind its nodes has. An endCheck has the reads and changes of each key, and examines the last.
 
 // LossStatus says how much a history shows about lost writes.
 type LossStatus string
@@ -60,19 +65,19 @@ const (
 // lossEvidence is what the reads of a history show about lost writes, beyond the counts, warnings
 // and levels in its verdict.
 type lossEvidence struct {
-	// doubt describes a write that may be lost. It is empty if there is none.
-	doubt string
-	// isSuspected is set if the doubt is strong enough for a warning.
+	// sign describes a write that may be lost. It is empty if there is none.
+	sign string
+	// isSuspected is set if the sign is strong enough for a warning.
 	isSuspected bool
-	// remedy says what the user can record to decide the doubt. It may be empty.
+	// remedy says what the user can record to find out whether the write is lost. It may be empty.
 	remedy string
 	// finalReadsHaveAll is set if writes only add to their keys, and the final reads include all of them.
 	finalReadsHaveAll bool
 }
 
 // reviewLoss sets v.LossDecision and v.LossOpen, and adds the warning CodeMaybeLost if a loss is
-// suspected. end examines the last reads of each key, and apparent is the result of
-// findApparentLoss.
+// suspected. end examines the last reads of each key, and apparent has the writes that look lost
+// although nothing proves it.
 func (v *Verdict) reviewLoss(ctx context.Context, end *endCheck, apparent incident.ApparentLoss) {
 	if end.writes != nil {
 		v.LossOpen = leavesLossOpen(end.h, end.writes, v.CompletedByLog())
@@ -83,7 +88,7 @@ func (v *Verdict) reviewLoss(ctx context.Context, end *endCheck, apparent incide
 	if !evidence.isSuspected {
 		return
 	}
-	warning := evidence.doubt
+	warning := evidence.sign
 	if evidence.remedy != "" {
 		warning += ". " + english.Capitalized(evidence.remedy)
 	}
@@ -98,20 +103,24 @@ func (v *Verdict) collectLossEvidence(ctx context.Context, end *endCheck, appare
 	}
 	evidence := lossEvidence{remedy: end.lossRemedy(), finalReadsHaveAll: end.finalReadsHaveEveryAddition()}
 	if len(apparent.Writes) > 0 {
-		evidence.doubt = describeApparentLoss(end.h, apparent)
+		evidence.sign = describeApparentLoss(end.h, apparent)
 		evidence.isSuspected = true
 		return evidence
 	}
-	// Stale reads at the end deserve a warning only in a pass. In any other verdict they still must not be taken for
-	// evidence that nothing was lost.
-	mayWarn := v.Kept == Holds && v.Lost == nil && !end.model.valuesAreLeaders && !v.Warns(CodeMaybeLost)
+	// A key whose last reads were stale is a weaker sign. It deserves a warning only in a pass that
+	// says nothing about losses yet, and not if the values are leaders. In any other verdict it
+	// matters only if the decision would otherwise be that nothing was lost.
+	isPass := v.Kept == Holds
+	mentionsLoss := v.Lost != nil || v.Warns(CodeMaybeLost)
+	mayWarn := isPass && !mentionsLoss && !end.model.valuesAreLeaders
 	if mayWarn || v.decideLoss(evidence).Status == LossNone {
 		if reason, remedy := end.findUnseenWrite(ctx, v); reason != "" {
-			return lossEvidence{doubt: reason, isSuspected: mayWarn, remedy: remedy}
+			return lossEvidence{sign: reason, isSuspected: mayWarn, remedy: remedy}
 		}
 	}
+	// The weakest sign is a missing write for which lag is as likely as a loss.
 	if apparent.Unconfirmed != nil {
-		evidence.doubt = describeLackedWrite(end.h, apparent.Unconfirmed)
+		evidence.sign = describeLackedWrite(end.h, apparent.Unconfirmed)
 	}
 	return evidence
 }
@@ -120,9 +129,11 @@ func (v *Verdict) collectLossEvidence(ctx context.Context, end *endCheck, appare
 // that nothing is lost, signs of a loss, and then levels that rule a loss out. If none applies, the
 // status is LossUnknown.
 func (v *Verdict) decideLoss(evidence lossEvidence) LossDecision {
+	// logged is the verdict in which the system's own log has resolved unknown outcomes, or else v.
 	logged := v.CompletedByLog()
-	// The log or the event "store-has" gives a count of zero. A doubt is about a key that it does not cover.
-	isRuledOut := v.Lost != nil && evidence.doubt == ""
+	// Below the cases for proven losses, v.Lost is a count of zero, from the log or from the event
+	// "store-has". If there is a sign of a loss anyway, it is about a key that the count omits.
+	isRuledOut := v.Lost != nil && evidence.sign == ""
 	switch lost := max(v.ProvenLosses(), logged.ProvenLosses()); {
 	case v.LostText() != "":
 		return LossDecision{Status: LossProven, Reason: v.LostText()}
@@ -136,13 +147,14 @@ func (v *Verdict) decideLoss(evidence lossEvidence) LossDecision {
 		return v.decideNoLoss("the system's own log has every acknowledged write")
 	case evidence.isSuspected, v.Warns(CodeMaybeLost), v.hasPath(func(p *Verdict) bool { return p.Warns(CodeMaybeLost) }):
 		return LossDecision{Status: LossSuspected, Reason: "acknowledged writes appear to be lost, which the history does not prove", Remedy: evidence.remedy}
-	case evidence.doubt != "":
-		return LossDecision{Status: LossUnknown, Reason: evidence.doubt, Remedy: evidence.remedy}
+	case evidence.sign != "":
+		return LossDecision{Status: LossUnknown, Reason: evidence.sign, Remedy: evidence.remedy}
 	case logged.Levels[AtLeastOnce] == Holds:
 		return v.decideNoLoss("every acknowledged message was delivered")
-	case logged.Levels[AtLeastOnce] != "":
+	case logged.Levels[AtLeastOnce] != "": // a history of messages, for which only this level counts
 		return LossDecision{Status: LossUnknown, Reason: "not every acknowledged message is shown to have been delivered"}
 	case logged.Levels[OrderedLag] == Holds, logged.Verdict == ClassOrderedLag, logged.hasLinearizableReads() && !v.LossOpen:
+		// Linearizable reads count only if they came late enough. LossOpen is set if they did not.
 		return v.decideNoLoss("no read shows a loss")
 	case evidence.finalReadsHaveAll:
 		return v.decideNoLoss("the final reads include every acknowledged write")
@@ -192,13 +204,13 @@ func (v *Verdict) hasLinearizableReads() bool {
 // nothing is known to help.
 func (e *endCheck) lossRemedy() string {
 	switch {
-	case e.writes == nil:
+	case e.writes == nil: // nothing was examined
 		return ""
 	case e.model.valuesAreLeaders:
 		return "to tell, record which changes the store has, with the event store-has"
 	case e.model.hasRegistersAsKeys():
 		return setOrLogAdvice
-	case e.final == histories.Open:
+	case e.final == histories.Open: // the history has no final reads
 		return finalReadsAdvice
 	}
 	return ""
@@ -207,9 +219,15 @@ func (e *endCheck) lossRemedy() string {
 // finalReadsHaveEveryAddition reports whether all sets or counters were read after the system had settled, and none of
 // those reads lacks an acknowledged addition. Nothing was lost then, whatever the order of the earlier reads.
 func (e *endCheck) finalReadsHaveEveryAddition() bool {
-	if e.writes == nil || e.model.growth == nil || e.final == histories.Open {
+	if e.writes == nil { // nothing was examined
 		return false
 	}
+	isSetOrCounter := e.model.growth != nil
+	hasFinalReads := e.final != histories.Open
+	if !isSetOrCounter || !hasFinalReads {
+		return false
+	}
+	// After a removal or a subtraction, a missing amount no longer shows what was lost.
 	mayHideLoss := func(change keyAccess) bool {
 		op := e.operation(change)
 		return op.F != histories.Add || e.model.growth.shrinks(e.h.Data.Unpack(op.Argument))
@@ -219,11 +237,11 @@ func (e *endCheck) finalReadsHaveEveryAddition() bool {
 		if len(k.changes) == 0 {
 			continue
 		}
-		first := slices.IndexFunc(k.reads, func(read keyAccess) bool { return e.operation(read).Invoked > e.final })
-		if first < 0 || slices.ContainsFunc(k.changes, mayHideLoss) {
+		firstFinal := slices.IndexFunc(k.reads, func(read keyAccess) bool { return e.operation(read).Invoked > e.final })
+		if firstFinal < 0 || slices.ContainsFunc(k.changes, mayHideLoss) {
 			return false
 		}
-		if slices.ContainsFunc(k.reads[first:], func(read keyAccess) bool { return e.writes.AnyMayBeStale(e.operation(read)) }) {
+		if slices.ContainsFunc(k.reads[firstFinal:], func(read keyAccess) bool { return e.writes.AnyMayBeStale(e.operation(read)) }) {
 			return false
 		}
 	}

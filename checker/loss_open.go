@@ -13,14 +13,17 @@ import (
 // enough. This file checks that for loss_decision.go.
 
 // leavesLossOpen reports whether some path is linearizable, and yet does not show that the writes
-// which other paths lack still exist. It returns false if the history keeps ordered lag, which
-// already rules out a loss.
+// which other paths lack still exist. It returns false if the history keeps ordered lag (reads
+// are only old, and agree on one order of the writes), which already rules out a loss.
 //
 //	write 1
 //	read 1 on the path sync    shows nothing about the write of 2
 //	write 2
-//	read 2 at a
-//	read 1 at a
+//	read 2 at n1
+//	read 1 at n1
+//
+// Here n1 went back to 1 on another path, and no later read on the path sync shows that the write
+// of 2 still exists, so the result is true.
 //
 // A linearizable read reflects every write that was acknowledged before it began. So a key is
 // confirmed if such a read begins after the last time that any node returned a new stale value for
@@ -30,7 +33,8 @@ func leavesLossOpen(h *histories.History, index *written.Index, v *Verdict) bool
 	if v.Levels[OrderedLag] == Holds || !slices.Contains(isLinearizable, true) {
 		return false
 	}
-	final := recorded.FinalReads(h)
+	final := recorded.FinalReads(h) // the position from which the system has settled
+	// A copy is a key as one node serves it on one path.
 	type copyOfKey struct {
 		recorded.NodeAndPath
 		key written.Key
@@ -52,13 +56,16 @@ func leavesLossOpen(h *histories.History, index *written.Index, v *Verdict) bool
 				continue
 			}
 			at := copyOfKey{recorded.NodeAndPath{Node: op.Node, Path: op.Path}, read.Key}
-			if wasStale[at] && lastRead[at] == read.Step {
+			repeatsStaleValue := wasStale[at] && lastRead[at] == read.Step
+			if repeatsStaleValue {
 				continue
 			}
 			lastRead[at] = read.Step
 			wasStale[at] = index.MayBeStale(op, read)
 			if wasStale[at] {
-				lackedAt[read.Key] = min(op.Completed, final) // the order of the final reads does not matter
+				// Once the system has settled, a linearizable read confirms the key whether it
+				// comes before or after this read.
+				lackedAt[read.Key] = min(op.Completed, final)
 			}
 		}
 	}

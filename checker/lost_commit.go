@@ -12,7 +12,11 @@ import (
 // This file finds committed transactions whose writes are gone. The evidence is the final reads,
 // which clients make after the system has settled. lastReads returns them for each key that every
 // node answered. Operations are given as indexes into History.Operations, and keys as indexes into
-// the keys of transaction steps.
+// the keys of transaction steps. A step is one read, write or append in a transaction, and a
+// keyedDatum is a key together with one value or list element.
+//
+// To save memory, a history stores each read of a list as a prefix of a longer list that many reads
+// share. Step.List is the number of that stored list, and Step.Length the length of the prefix.
 
 // addLostCommits adds an anomaly for each register of which every node returned an old value in the
 // final reads. The newer value is lost, which no isolation level allows.
@@ -20,32 +24,39 @@ import (
 //	write x 1
 //	write x 2
 //	the system settles
-//	read x 1 at node a
-//	read x 1 at node b
+//	read x 1 at n1
+//	read x 1 at n2
 //
-// If b had returned 2, the write would not be lost, and a would only be stuck.
+// If n2 had returned 2, the write would not be lost, and n1 would only be stuck.
 func (c *check) addLostCommits(x *explainer, v *Verdict) {
 	last := lastReads(c.h)
-	missed := map[[2]int32]oldFinalRead{}
+	type readOfKey struct{ key, read int32 }
+	// missedWriter has, for each stale final read, the transaction whose write it missed.
+	missedWriter := map[readOfKey]int32{}
 	for _, s := range c.findOldFinalReads() {
-		if s.Behind > 0 {
-			missed[[2]int32{s.Key, s.Op}] = s
+		if s.Behind > 0 { // otherwise it is not certain that this read is the stale one
+			missedWriter[readOfKey{s.Key, s.Op}] = s.writer
 		}
 	}
 	for _, key := range sortedKeys(last) {
-		if slices.ContainsFunc(last[key], func(i int32) bool { _, old := missed[[2]int32{key, i}]; return !old }) {
+		mayBeFresh := func(read int32) bool {
+			_, isStale := missedWriter[readOfKey{key, read}]
+			return !isStale
+		}
+		if slices.ContainsFunc(last[key], mayBeFresh) {
 			continue
 		}
 		// One node may have returned what another one missed, so take the write that began last.
 		read := slices.MaxFunc(last[key], func(a, b int32) int {
-			return cmp.Compare(missed[[2]int32{key, a}].writer, missed[[2]int32{key, b}].writer)
+			return cmp.Compare(missedWriter[readOfKey{key, a}], missedWriter[readOfKey{key, b}])
 		})
-		c.addLostCommit(x, v, key, missed[[2]int32{key, read}].writer, read)
+		c.addLostCommit(x, v, key, missedWriter[readOfKey{key, read}], read)
 	}
 }
 
 // addLostAppends is addLostCommits for transactions of unknown outcome that append to lists. The loss
-// of an acknowledged transaction needs no rule here, since LastLists shows it.
+// of an acknowledged transaction needs no rule here: the function LastLists turns the final reads
+// into a substitute for the system's log, and the check against that log finds the loss.
 //
 //	append 1 to x, append 1 to y  unknown outcome
 //	read x [1]
@@ -58,7 +69,9 @@ func (c *check) addLostAppends(x *explainer, v *Verdict) {
 	if v.Unknown == 0 {
 		return
 	}
-	h, final, last := c.h, recorded.FinalReads(c.h), lastReads(c.h)
+	h := c.h
+	final := recorded.FinalReads(h)
+	last := lastReads(h)
 	if len(last) == 0 {
 		return
 	}
@@ -66,23 +79,28 @@ func (c *check) addLostAppends(x *explainer, v *Verdict) {
 	readAtEnd, _ := elementsRead(h, func(op *histories.Operation) bool { return op.Invoked > final })
 	for i := range h.Operations {
 		op := &h.Operations[i]
+		if op.Outcome != histories.Unknown {
+			continue
+		}
 		committed := false
+		mayRemain := false // some append is in the final reads, or its key has none
 		lostKey := int32(-1)
-		for n, to := stepsOf(h, op); n < to && op.Outcome == histories.Unknown; n++ {
-			if s := h.Data.Step(n); s.Changes() {
-				committed = committed || readBefore[keyedDatum{s.Key, s.Value}]
-				if last[s.Key] != nil && !readAtEnd[keyedDatum{s.Key, s.Value}] {
-					lostKey = s.Key
-				}
+		for n, to := stepsOf(h, op); n < to; n++ {
+			s := h.Data.Step(n)
+			if !s.Changes() {
+				continue
+			}
+			appended := keyedDatum{s.Key, s.Value}
+			committed = committed || readBefore[appended]
+			if last[s.Key] != nil && !readAtEnd[appended] {
+				lostKey = s.Key
+			} else {
+				mayRemain = true
 			}
 		}
-		// If all its appends are gone, LastLists shows that the transaction failed. So report it
-		// only if one of them remains, or is to a key that not every node returned at the end.
-		for n, to := stepsOf(h, op); n < to && committed && lostKey >= 0; n++ {
-			if s := h.Data.Step(n); s.Changes() && (readAtEnd[keyedDatum{s.Key, s.Value}] || last[s.Key] == nil) {
-				c.addLostCommit(x, v, lostKey, int32(i), last[lostKey][0])
-				break
-			}
+		// If all its appends are gone, LastLists already shows that the transaction failed.
+		if committed && lostKey >= 0 && mayRemain {
+			c.addLostCommit(x, v, lostKey, int32(i), last[lostKey][0])
 		}
 	}
 }
@@ -90,6 +108,7 @@ func (c *check) addLostAppends(x *explainer, v *Verdict) {
 // elementsRead returns the list elements that were read by the transactions for which isIncluded is
 // true, both as a set and in a fixed order.
 func elementsRead(h *histories.History, isIncluded func(*histories.Operation) bool) (read map[keyedDatum]bool, inOrder []keyedDatum) {
+	// longest has the longest read of each stored list, which includes all shorter reads of it.
 	longest := map[uint32]histories.Step{}
 	for i := range h.Operations {
 		op := &h.Operations[i]
@@ -116,9 +135,12 @@ func elementsRead(h *histories.History, isIncluded func(*histories.Operation) bo
 // transaction itself and, if its outcome is unknown, the first transaction that read any of its
 // writes.
 func proofOfCommit(h *histories.History, writer int32) []int32 {
+	if h.Operations[writer].Outcome != histories.Unknown {
+		return []int32{writer}
+	}
 	written := map[keyedDatum]bool{}
 	for n, to := stepsOf(h, &h.Operations[writer]); n < to; n++ {
-		if s := h.Data.Step(n); s.Changes() && h.Operations[writer].Outcome == histories.Unknown {
+		if s := h.Data.Step(n); s.Changes() {
 			written[keyedDatum{s.Key, s.Value}] = true
 		}
 	}
@@ -138,7 +160,8 @@ func proofOfCommit(h *histories.History, writer int32) []int32 {
 		for n, to, _ := h.Data.Steps(h.Operations[i].Result); n < to; n++ {
 			s := h.Data.Step(n)
 			isInList := s.Kind == histories.StepList && shortest[s.List] > 0 && s.Length >= shortest[s.List]
-			if isInList || (s.Kind == histories.StepRead && written[keyedDatum{s.Key, s.Value}]) {
+			isInRegister := s.Kind == histories.StepRead && written[keyedDatum{s.Key, s.Value}]
+			if isInList || isInRegister {
 				return []int32{writer, int32(i)}
 			}
 		}
@@ -146,8 +169,8 @@ func proofOfCommit(h *histories.History, writer int32) []int32 {
 	return []int32{writer}
 }
 
-// addLostCommit records that the transaction write is lost on a key, as the final read read shows.
-// That violates every level.
+// addLostCommit records that a committed transaction lost its write to a key, which violates every
+// level. write is that transaction, and read is the final read that lacks the write.
 func (c *check) addLostCommit(x *explainer, v *Verdict, key, write, read int32) {
 	for l := range v.Levels {
 		if l != None {

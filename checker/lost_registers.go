@@ -15,6 +15,11 @@ import (
 // log. A history may have the event "store-has", which says that the store behind the nodes has all
 // writes to some keys, apart from listed exceptions. That event decides for the keys that it names.
 // For other keys, the reads have to prove that a write was rolled back (rolled_back.go).
+//
+// Operations are given as indexes into History.Operations. A path is a way to read, such as from a
+// cache. Ordered lag is the level at which reads may be old, but all agree on one order of the
+// writes. In the model Leadership, a key is a partition, a write changes its leader, and the
+// controller is the leader of the whole cluster.
 
 // storeRecord is what the events "store-has" say about the operations of a history.
 type storeRecord struct {
@@ -65,7 +70,9 @@ func (c *check) countLostWrites(v *Verdict) {
 	store := newStoreRecord(c.h)
 	lost := slices.Clone(store.lost)
 	acknowledged := store.acknowledged
-	if mayShowRollback(v) && (store.covers == nil || store.uncovered > 0) {
+	hasStoreRecord := store.covers != nil
+	storeCoversAll := hasStoreRecord && store.uncovered == 0
+	if mayShowRollback(v) && !storeCoversAll {
 		r := findRolledBack(c.h, c.index())
 		c.keepProvenRollbacks(v, r, store)
 		if len(r.lost) > 0 {
@@ -76,19 +83,22 @@ func (c *check) countLostWrites(v *Verdict) {
 		acknowledged = max(acknowledged, r.acknowledged)
 	}
 	if len(lost) == 0 {
-		// Ordered lag rules out a loss by itself. Otherwise only the store can.
-		if store.covers != nil && v.Levels[OrderedLag] != Holds && c.uncoveredKeysOnlyLag(v, store) {
+		// Report a count of zero only where it adds something. Ordered lag rules out a loss by
+		// itself. Otherwise the store can, provided that the keys it does not cover merely lag.
+		if hasStoreRecord && v.Levels[OrderedLag] != Holds && c.uncoveredKeysOnlyLag(v, store) {
 			v.concludeLoss(Lost{Acknowledged: acknowledged})
 		}
 		return
 	}
-	isExact := store.covers != nil && store.uncovered == 0
+	// Pass the lost writes on to the later steps of the check. ByLog says that the system's own
+	// record, and not the reads, shows all of them.
 	if losses := c.state.losses; losses != nil {
 		losses.Writes = slices.Sorted(slices.Values(lost))
 		losses.ByLog = len(lost) == len(store.lost)
 	}
-	v.LostAtLeast = len(lost) < acknowledged && !isExact
-	v.concludeLoss(Lost{len(lost), acknowledged})
+	// Reads cannot show every loss, so a count that relies on them is only a lower bound.
+	v.LostAtLeast = len(lost) < acknowledged && !storeCoversAll
+	v.concludeLoss(Lost{Writes: len(lost), Acknowledged: acknowledged})
 }
 
 // keepProvenRollbacks removes from r.lost the writes that may be missing only from caches. There
@@ -105,15 +115,17 @@ func (c *check) keepProvenRollbacks(v *Verdict, r *rollbackFinder, store storeRe
 		write := &c.h.Operations[i]
 		path := c.h.Paths[c.h.Operations[r.lost[i]].Path]
 		_, _, isLeader := words.Leadership(c.h.Data.Unpack(model.Written(write))) // a run may have keys with data too
+		isLeaderChange := c.model.valuesAreLeaders && isLeader
 		switch {
 		case store.covers != nil && store.covers[write.Key]:
 			delete(r.lost, i)
-		case c.model.valuesAreLeaders && isLeader && !c.promise(path).Implies(Linearizable) && !c.wentToReplacedController(write, terms):
+		case isLeaderChange && !c.promise(path).Implies(Linearizable) && !c.wentToReplacedController(write, terms):
 			delete(r.lost, i)
 			unproven = cmp.Or(unproven, write)
 		}
 	}
-	if unproven != nil && len(r.lost)+len(store.lost) == 0 {
+	hasProvenLoss := len(r.lost) > 0 || len(store.lost) > 0
+	if unproven != nil && !hasProvenLoss {
 		v.Warn(CodeMaybeLost, fmt.Sprintf("later answers lack the change of leader in event %d; the history does not show whether the store behind the nodes still has it", unproven.Completed))
 	}
 }
@@ -125,7 +137,8 @@ func (c *check) wentToReplacedController(write *histories.Operation, terms []his
 	hasLed := false
 	leads := false
 	for _, term := range terms {
-		if term.Key.IsNil() && term.Began.Position < write.Invoked {
+		isOfCluster := term.Key.IsNil()
+		if isOfCluster && term.Began.Position < write.Invoked {
 			leads = term.Node == node
 			hasLed = hasLed || leads
 		}
@@ -138,7 +151,7 @@ func (c *check) wentToReplacedController(write *histories.Operation, terms []his
 func (c *check) uncoveredKeysOnlyLag(v *Verdict, store storeRecord) bool {
 	onlyLags := make([]bool, len(c.h.Paths))
 	for path, name := range c.h.Paths {
-		onlyLags[path] = cmp.Or(v.Paths[pathName(name)], v).Levels[OrderedLag] == Holds
+		onlyLags[path] = v.verdictOfPath(name).Levels[OrderedLag] == Holds
 	}
 	return !slices.ContainsFunc(c.h.Operations, func(op histories.Operation) bool {
 		return op.F == histories.Read && op.Outcome == histories.Happened && !store.covers[op.Key] && !onlyLags[op.Path]

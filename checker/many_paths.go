@@ -35,8 +35,11 @@ func (c *check) checksPathsOnlyTogether(paths []int16) bool {
 		return false
 	}
 	promise := c.promise(c.h.Paths[paths[0]])
-	other, named := c.options.Promises[Together]
-	return (!named || other == promise) && !slices.ContainsFunc(paths, func(p int16) bool { return c.promise(c.h.Paths[p]) != promise })
+	// The user may have required a different level of all paths together.
+	if jointPromise, ok := c.options.Promises[Together]; ok && jointPromise != promise {
+		return false
+	}
+	return !slices.ContainsFunc(paths, func(p int16) bool { return c.promise(c.h.Paths[p]) != promise })
 }
 
 // warnOfManyPaths warns that the paths have no verdicts of their own. v may be nil.

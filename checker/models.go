@@ -15,6 +15,11 @@ import (
 // its descriptor has everything that the checks need to know about it. Other code reads the
 // descriptor instead of comparing models, so a new model is mostly a new entry here. choose.go
 // selects a model for a history.
+//
+// Most models are about objects: each key is a separate object, such as a register, and is checked
+// alone. The others are about transactions, messages or coordination, and their histories are
+// checked as a whole. A level is a consistency guarantee, such as Linearizable or Eventual. Final
+// reads are the reads after all faults are healed and the system has settled.
 
 // The built-in models.
 var (
@@ -27,13 +32,30 @@ var (
 	VersionedRegister = Model{objectModel(model.VersionedRegister, registerDefaults)}
 	// Leadership is a Register for each partition or similar, whose value is its leader and whose
 	// version is the epoch.
-	Leadership = Model{objectModel(model.Register, descriptor{name: "leadership", valuesAreLeaders: true, hasCausalLevels: true, newFinalReadCheck: checkFinalRegister})}
+	Leadership = Model{objectModel(model.Register, descriptor{
+		name:              "leadership",
+		valuesAreLeaders:  true,
+		hasCausalLevels:   true,
+		newFinalReadCheck: checkFinalRegister,
+	})}
 	// Mutex is a lock that clients acquire and release.
 	Mutex = Model{objectModel(model.Mutex, descriptor{errIfAmbiguous: errIfTokensFall})}
 	// Counter is a sum that clients add to and read. Amounts may be negative.
-	Counter = Model{objectModel(model.Counter, descriptor{values: written.Counters, growth: counterGrowth{}, newFinalReadCheck: checkFinalCounter, withSums: objectModel(model.CounterWithSums, descriptor{values: written.Counters, newFinalReadCheck: checkFinalCounter})})}
+	Counter = Model{objectModel(model.Counter, descriptor{
+		values:            written.Counters,
+		growth:            counterGrowth{},
+		newFinalReadCheck: checkFinalCounter,
+		withSums:          objectModel(model.CounterWithSums, descriptor{values: written.Counters, newFinalReadCheck: checkFinalCounter}),
+	})}
 	// Set is a set to which clients add elements. A read returns all of them.
-	Set = Model{objectModel(model.Set, descriptor{values: written.Sets, growth: setGrowth{}, collectsElements: true, newFinalReadCheck: checkFinalSet, invariant: (*judgement).followSetElements, removeAllowed: (*check).forgetLostElements})}
+	Set = Model{objectModel(model.Set, descriptor{
+		values:            written.Sets,
+		growth:            setGrowth{},
+		collectsElements:  true,
+		newFinalReadCheck: checkFinalSet,
+		invariant:         (*judgement).followSetElements,
+		removeAllowed:     (*check).forgetLostElements,
+	})}
 	// Queue is a queue in which a dequeue returns the oldest element.
 	Queue = Model{objectModel(model.Queue, descriptor{unordered: objectModel(model.UnorderedQueue, descriptor{})})}
 	// UnorderedQueue is a queue in which a dequeue may return any element.
@@ -123,9 +145,10 @@ type descriptor struct {
 	growth growth
 	// hasCausalLevels lets the model be checked against Sequential and the causal levels.
 	hasCausalLevels bool
-	// newFinalReadCheck lets the model be checked against Eventual. sure has the acknowledged
-	// changes of a key, and open the changes that may have happened.
-	newFinalReadCheck func(h *histories.History, initial histories.Value, sure, open []histories.Value) finalReadCheck
+	// newFinalReadCheck lets the model be checked against Eventual. It returns the test
+	// for the final reads of one key, given its acknowledged changes and its changes of unknown
+	// outcome.
+	newFinalReadCheck func(h *histories.History, initial histories.Value, acknowledged, unknown []histories.Value) finalReadCheck
 	// invariant checks what must be true of every state, however old, such as the total of a bank.
 	invariant func(*judgement, context.Context)
 	// removeAllowed removes the anomalies in Options.Allowed from the history of one read path.
@@ -138,9 +161,9 @@ type descriptor struct {
 	withSums *descriptor
 	// withoutAppends takes the place of the model if the history only reads, writes and deletes.
 	withoutAppends *descriptor
-	// The next three fields are for hints. mayBeZero is set if tests often start every key at 0.
-	// firstState guesses the initial state of the whole object. unordered is the same model without
-	// its order.
+	// The next three fields are for hints, which suggest other options after a check has failed.
+	// mayBeZero is set if tests often start every key at 0. firstState guesses the initial state of
+	// the whole object. unordered is the model to suggest if a queue fails only because of its order.
 	mayBeZero  bool
 	firstState func(*histories.History) histories.Value
 	unordered  *descriptor
@@ -164,7 +187,8 @@ func withElements(d *descriptor) *descriptor {
 	return d
 }
 
-// withOffsets marks a model whose polls return single messages of a log.
+// withOffsets marks a model whose polls return single messages of a log. To relate polls to sends,
+// each message is treated like a value that was written to a register.
 func withOffsets(d *descriptor) *descriptor {
 	d.values = written.Registers
 	return d
@@ -185,12 +209,12 @@ func objectModel(object *model.Model, d descriptor) *descriptor {
 	return &d
 }
 
-// wholeHistoryModel returns the descriptor of a model whose keys cannot be checked separately. has
-// lists its functions, and fallback may be nil.
-func wholeHistoryModel(name string, of Subject, judge func(*check, context.Context, Level) (*Verdict, error), fallback *descriptor, has ...functions.Function) *descriptor {
+// wholeHistoryModel returns the descriptor of a model whose keys cannot be checked separately. allowed
+// lists the functions that its histories may have. For fallback, which may be nil, see descriptor.
+func wholeHistoryModel(name string, subject Subject, judge func(*check, context.Context, Level) (*Verdict, error), fallback *descriptor, allowed ...functions.Function) *descriptor {
 	return &descriptor{
-		name: name, subject: of, object: &model.Model{Name: name}, judge: (*check).judgeAsWhole,
-		functions: functions.Names(has...), judgeWhole: judge, fallback: fallback,
+		name: name, subject: subject, object: &model.Model{Name: name}, judge: (*check).judgeAsWhole,
+		functions: functions.Names(allowed...), judgeWhole: judge, fallback: fallback,
 	}
 }
 

@@ -16,6 +16,9 @@ import (
 // that reads could be compared with. If such a history is not linearizable, this file finds out
 // which weaker levels hold. The main one is ordered lag: reads may be old, but one order of the
 // changes explains them all. A judgement (check.go) collects the results for one read path.
+//
+// A change is an operation that modifies an object. A flaw is an anomaly that has been found but not
+// yet described. Final reads are the reads after the system has settled, and must not be old.
 
 // judgeObject sets the answers for the levels below linearizability, after the linearizability
 // search has run. It also checks the model's invariant.
@@ -28,21 +31,7 @@ func (j *judgement) judgeObject(ctx context.Context) {
 	}
 	if j.linear.Answer == linear.Violated {
 		j.reason = fmt.Sprintf(noOrderInRealTime+"; whether reads of the %s were only old is not decided", j.spec.Model)
-		switch {
-		case j.hasReads():
-			j.answers[OrderedLag] = Violated
-			if !j.recordInventedReads() {
-				j.answers[OrderedLag] = j.lagOfObjects(ctx, histories.Open)
-			}
-			j.checkFinalReads(ctx)
-			if j.model.growth != nil {
-				j.model.growth.judgeSessions(j)
-			}
-		case !j.spec.Model.HiddenReads:
-			j.answers[OrderedLag] = Violated // all operations are updates, so none may be old
-		case j.recordInventedReads():
-			j.answers[OrderedLag] = Violated
-		}
+		j.judgeOrderedLag(ctx)
 	}
 	if j.model.hasStaleValues {
 		j.measureStalenessByValue(ctx)
@@ -53,17 +42,41 @@ func (j *judgement) judgeObject(ctx context.Context) {
 	j.applyImplications()
 }
 
+// judgeOrderedLag decides whether lag explains a history that is not linearizable.
+func (j *judgement) judgeOrderedLag(ctx context.Context) {
+	switch {
+	case j.hasReads():
+		j.answers[OrderedLag] = Violated
+		if !j.recordInventedReads() {
+			// First let every read be old, including the final reads.
+			j.answers[OrderedLag] = j.lagOfObjects(ctx, histories.Open)
+		}
+		j.checkFinalReads(ctx)
+		if j.model.growth != nil { // sets and counters also have rules for the levels about sessions
+			j.model.growth.judgeSessions(j)
+		}
+	case !j.spec.Model.HiddenReads:
+		j.answers[OrderedLag] = Violated // all operations are changes, so none may be old
+	case j.recordInventedReads():
+		// Some operations that the model lists as changes may only read, and so may be old. Then
+		// only a state that never existed proves a violation.
+		j.answers[OrderedLag] = Violated
+	}
+}
+
 // recordInventedReads reports whether the linearizability search found a read of a state that never
 // existed, which no lag can explain. It records such a read as an anomaly if the read alone is the
 // proof.
-func (j *judgement) recordInventedReads() (some bool) {
+func (j *judgement) recordInventedReads() (found bool) {
 	for _, f := range j.linear.Failures {
-		some = some || f.Invented
-		if f.Invented && f.Final && len(f.Witness) == 1 {
+		found = found || f.Invented
+		// Witness has the operations of the proof, and Final says that a rule chose exactly these.
+		isProvenByReadAlone := f.Final && len(f.Witness) == 1
+		if f.Invented && isProvenByReadAlone {
 			j.addFlaw(KindPhantom, noSuchState, f.Witness[0])
 		}
 	}
-	return some
+	return found
 }
 
 const noSuchState = "no order of the changes so far passes through this state"
@@ -98,9 +111,9 @@ func (j *judgement) explainObjects(v *Verdict) {
 		if v.AnomalyCounts[f.kind]++; v.AnomalyCounts[f.kind] <= maxAnomalies {
 			i := f.ops[len(f.ops)-1]
 			op := &j.h.Operations[i]
-			shown, others := shortenProof(f.ops, i)
+			shown, omittedNote := shortenProof(f.ops, i)
 			v.Anomalies = append(v.Anomalies, Anomaly{
-				Kind: f.kind, Key: x.key(op.Key), Node: j.h.Nodes[op.Node], Text: f.why + ": " + x.text(i) + x.causeClause(i, shown...) + others, Witness: x.witness(shown...),
+				Kind: f.kind, Key: x.key(op.Key), Node: j.h.Nodes[op.Node], Text: f.why + ": " + x.text(i) + x.causeClause(i, shown...) + omittedNote, Witness: x.witness(shown...),
 			})
 		}
 	}
@@ -110,11 +123,13 @@ func (j *judgement) explainObjects(v *Verdict) {
 // elements that the last read lacks. If that read came after the system had settled, ordered lag is
 // violated. Otherwise the element may only be late, so the levels that held become undecided.
 func (j *judgement) followSetElements(context.Context) {
+	// s lists the reads that repeat an element, and the elements that appear to be lost.
 	s := accountSet(j.view, &j.spec)
 	j.set = &s
 	for _, read := range s.repeating {
 		j.addFlaw(Kind(isolation.DuplicateElements), "a read of a set returned an element twice", read)
 	}
+	// A missing element is either lost or held back by a stuck node. The user may accept both.
 	if len(s.lost) == 0 || (j.allows(KindStuck) && j.allows(KindLost)) {
 		return
 	}
@@ -137,7 +152,9 @@ func (j *judgement) findImpossibleBalances(ctx context.Context) {
 		return
 	}
 	for key, ops := range j.view.Keys {
-		first, known := model.Balances(j.h.Data.Unpack(j.spec.Start(int32(key))))
+		// The total must stay as in the initial balances or, if none are given, as in the first
+		// read. That read then belongs to the proof.
+		first, hasFirst := model.Balances(j.h.Data.Unpack(j.spec.Start(int32(key))))
 		var proof []int32
 		for _, i := range ops {
 			op := &j.h.Operations[i]
@@ -147,9 +164,9 @@ func (j *judgement) findImpossibleBalances(ctx context.Context) {
 			switch all, _ := model.Balances(j.h.Data.Unpack(op.Result)); {
 			case model.Overdrawn(all):
 				j.addFlaw(KindPhantom, "a balance is negative", i)
-			case !known:
+			case !hasFirst:
 				first = all
-				known = true
+				hasFirst = true
 				proof = []int32{i}
 			case model.Total(all) != model.Total(first):
 				j.addFlaw(KindPhantom, fmt.Sprintf("the balances add up to %d, and at first to %d", model.Total(all), model.Total(first)), append(slices.Clip(proof), i)...)

@@ -19,11 +19,16 @@ import (
 //
 // The parameter final is the position after which the system has settled, so that reads must be
 // fresh. If it is histories.Open, every read may be old.
+//
+// A change is an operation that modifies an object. A model.Call is an operation in the form that a
+// search needs, and its field Op is the index into History.Operations. A search has a budget of
+// steps, and is undecided if that runs out. The anomalies are KindFork (reads that no single order
+// explains), KindPhantom (a read of a state that never existed) and KindStuck (an old final read).
 
 // lagOfObjects returns whether ordered lag holds, and records the proof of a violation. It checks
 // each key alone before all keys together, since a proof on one key is easier to understand.
 func (j *judgement) lagOfObjects(ctx context.Context, final int32) Answer {
-	answers := j.lagOfGrowing(ctx, final)
+	answers := j.lagOfGrowing(ctx, final) // by key, and empty where no rule decides
 	if slices.Contains(answers, Violated) {
 		return Violated
 	}
@@ -35,6 +40,8 @@ func (j *judgement) lagOfObjects(ctx context.Context, final int32) Answer {
 			return Violated
 		}
 	}
+	// Keys that each have an order may still have no common one. The same search also gives an
+	// undecided key a second chance.
 	if j.linear.Keys > 1 || slices.Contains(answers, Undecided) {
 		return j.searchCommonOrder(ctx, final)
 	}
@@ -44,8 +51,8 @@ func (j *judgement) lagOfObjects(ctx context.Context, final int32) Answer {
 // searchCommonOrder searches for one order of the changes to all keys.
 func (j *judgement) searchCommonOrder(ctx context.Context, final int32) Answer {
 	limits := j.searchOptions()
-	found := order.FindCommonOrder(j.view, &j.spec, final, func(held int64) bool { return limits.Exceeded(ctx, held) != "" })
-	j.reason = cmp.Or(found.Bug, j.reason)
+	found := order.FindCommonOrder(j.view, &j.spec, final, func(memory int64) bool { return limits.Exceeded(ctx, memory) != "" })
+	j.reason = cmp.Or(found.Bug, j.reason) // Bug describes an internal error of the search
 	if found.Answer != linear.Violated {
 		return Answer(found.Answer)
 	}
@@ -63,33 +70,34 @@ func (j *judgement) searchCommonOrder(ctx context.Context, final int32) Answer {
 	return Violated
 }
 
-// searchLag searches for an order of the changes to one key.
+// searchLag searches for an order of the changes to one key. If final is histories.Open, it also
+// records a short proof of a violation.
 func (j *judgement) searchLag(ctx context.Context, key, final int32) Answer {
 	if ctx.Err() != nil {
 		return Undecided
 	}
-	p, err := model.Compile(j.h, j.view.Keys[key], &j.spec, key)
+	program, err := model.Compile(j.h, j.view.Keys[key], &j.spec, key)
 	if err != nil {
 		return Undecided
 	}
 	limits := j.searchOptions()
-	search := func(calls []model.Call) *order.Search {
-		s := order.NewSearch(p.Machine, calls, func(c *model.Call) order.Observer { return order.ObserverOf(j.h, &j.h.Operations[c.Op]) })
-		s.Full = func(held int64) bool { return limits.Exceeded(ctx, held) != "" }
+	newSearch := func(calls []model.Call) *order.Search {
+		s := order.NewSearch(program.Machine, calls, func(c *model.Call) order.Observer { return order.ObserverOf(j.h, &j.h.Operations[c.Op]) })
+		s.Full = func(memory int64) bool { return limits.Exceeded(ctx, memory) != "" }
 		return s
 	}
-	s := search(p.Calls)
+	s := newSearch(program.Calls)
 	s.Final = final
 	answer := Answer(s.Run(order.Steps))
-	stuck, some := s.StuckAt()
-	if answer == Holds || final != histories.Open || !some {
+	blocker, hasBlocker := s.StuckAt() // the first call that no order got past
+	if answer == Holds || final != histories.Open || !hasBlocker {
 		return answer
 	}
-	// A search of only the calls near the read at which the full search got stuck may find a
+	// For an object that only grows, a search of just the calls near the blocking read may find a
 	// violation, even if the full search gave up.
-	calls := p.Calls
-	if j.grows(key, j.view.Keys[key]) && stuck.IsRead() {
-		if near := j.model.growth.callsNear(calls, p.Machine.Start(), stuck); near != nil && search(near).Run(order.Steps) == linear.Violated {
+	calls := program.Calls
+	if j.grows(key, j.view.Keys[key]) && blocker.IsRead() {
+		if near := j.model.growth.callsNear(calls, program.Machine.Start(), blocker); near != nil && newSearch(near).Run(order.Steps) == linear.Violated {
 			calls = near
 			answer = Violated
 		}
@@ -97,37 +105,43 @@ func (j *judgement) searchLag(ctx context.Context, key, final int32) Answer {
 	if answer != Violated {
 		return answer
 	}
-	reads := minimizeReads(ctx, calls, search)
+	reads := minimizeReads(ctx, calls, newSearch)
 	changes := slices.DeleteFunc(slices.Clone(calls), func(c model.Call) bool { return c.IsRead() })
-	// Changes with results may contradict each other, as two increments that both return 2 do. No read is
-	// to blame then, and the witness against linearizability shows the cause.
-	if len(reads) != 1 || j.model.growth != nil || search(changes).Run(order.ProofSteps) != linear.Violated {
-		j.reportNoOrder(key, reads)
+	// Changes with results may contradict each other, as two increments that both return 2 do. Any
+	// read then fails, so minimizeReads is left with one arbitrary read, which must not be blamed.
+	// The proof against linearizability shows the real cause.
+	mayBeArbitraryRead := len(reads) == 1 && j.model.growth == nil
+	if mayBeArbitraryRead && newSearch(changes).Run(order.ProofSteps) == linear.Violated {
+		return answer
 	}
+	j.reportNoOrder(key, reads)
 	return answer
 }
 
 // minimizeReads takes calls that have no valid order, and returns a small subset of their reads
 // that still has none. It tries to drop ever smaller runs of reads, until its budget of steps is
 // used up.
-func minimizeReads(ctx context.Context, calls []model.Call, search func([]model.Call) *order.Search) (reads []int32) {
+func minimizeReads(ctx context.Context, calls []model.Call, newSearch func([]model.Call) *order.Search) (reads []int32) {
 	for i := range calls {
 		if calls[i].IsRead() {
 			reads = append(reads, calls[i].Op)
 		}
 	}
+	// Limit each attempt, so that one hard search does not use up the whole budget.
+	const maxStepsPerAttempt = order.Steps / 10
 	steps := order.ProofSteps
 	for size := len(reads) / 2; size >= 1; size /= 2 {
 		for from := 0; from < len(reads) && steps > 0 && ctx.Err() == nil; from += size {
 			to := min(from+size, len(reads))
 			rest := slices.DeleteFunc(slices.Clone(calls), func(c model.Call) bool { return c.IsRead() && reads[from] <= c.Op && c.Op <= reads[to-1] })
-			s := search(rest)
-			budget := min(steps, order.Steps/10)
+			s := newSearch(rest)
+			budget := min(steps, maxStepsPerAttempt)
 			if s.Run(budget) == linear.Violated {
 				calls = rest
 				reads = slices.Delete(reads, from, to)
-				from -= size
+				from -= size // the next run has moved into this place
 			}
+			// s.Steps is what the search has left. Setting it up costs one step for each call.
 			steps -= budget - s.Steps + len(rest)
 		}
 	}
@@ -139,22 +153,25 @@ func minimizeReads(ctx context.Context, calls []model.Call, search func([]model.
 // Nothing is recorded if that proof is short and already has these reads.
 func (j *judgement) reportNoOrder(key int32, reads []int32) {
 	const maxShown = 20
-	// shown is set if a short proof against linearizability already has all these reads.
-	shown := slices.ContainsFunc(j.linear.Failures, func(f linear.Failure) bool {
-		return len(f.Witness) <= model.MaxProofOpsShown && !slices.ContainsFunc(reads, func(i int32) bool { return !slices.Contains(f.Witness, i) })
-	})
-	if shown || len(reads) == 0 {
+	showsAllReads := func(f linear.Failure) bool {
+		isMissing := func(read int32) bool { return !slices.Contains(f.Witness, read) }
+		return len(f.Witness) <= model.MaxProofOpsShown && !slices.ContainsFunc(reads, isMissing)
+	}
+	if len(reads) == 0 || slices.ContainsFunc(j.linear.Failures, showsAllReads) {
 		return
 	}
 	if len(reads) > maxShown {
 		j.addFlaw(KindFork, fmt.Sprintf("no order of the changes explains %d reads together, however old they are; these are the last of them, up to", len(reads)), reads[len(reads)-model.LastShown:]...)
 		return
 	}
+	// The proof also lists the changes that some of these reads may have seen.
 	var changes []int32
-	acts := j.spec.Actions(j.h)
+	actions := j.spec.Actions(j.h)
 	for _, c := range j.view.Keys[key] {
 		op := &j.h.Operations[c]
-		if op.Outcome != histories.Failed && acts[op.F] != model.ActRead && slices.ContainsFunc(reads, func(i int32) bool { return !j.h.Operations[i].Precedes(op) }) {
+		isChange := op.Outcome != histories.Failed && actions[op.F] != model.ActRead
+		maySeeChange := func(read int32) bool { return !j.h.Operations[read].Precedes(op) }
+		if isChange && slices.ContainsFunc(reads, maySeeChange) {
 			changes = append(changes, c)
 		}
 	}

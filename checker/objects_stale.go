@@ -12,7 +12,8 @@ import (
 )
 
 // This file checks Options.MaxStaleness if the staleness of reads cannot be measured exactly. A
-// read is stale by the time for which a newer value had been known when the read began.
+// read is stale by the time for which a newer value had been known when the read began. A
+// judgement collects the results for one read path, and calls that limit its bound.
 
 // measureStalenessByValue finds the stale reads in a key-value history with appends, on the keys
 // that have no appends. A read does not always show which write it saw. The measured ages are
@@ -31,12 +32,13 @@ func (j *judgement) measureStalenessByValue(ctx context.Context) {
 }
 
 // searchWithinBound tries to prove that no read was staler than the limit, if the measurement
-// leaves that undecided. It sets j.fitsBound, or else j.boundOpen. A failed search does not count
-// as a violation.
+// leaves that undecided. If it succeeds, it sets j.fitsBound. Otherwise j.boundOpen says why the
+// question stays undecided, since a failed search does not count as a violation.
 func (j *judgement) searchWithinBound(ctx context.Context) {
 	if j.bound() != Undecided {
 		return
 	}
+	// If the system returned versions, the order must agree with them too.
 	spec := j.searched()
 	if j.versions {
 		spec = j.withVersions()
@@ -53,15 +55,19 @@ func (j *judgement) searchWithinBound(ctx context.Context) {
 // withEarlierReads returns a copy of h in which each read begins earlier by the duration by. If
 // that copy is linearizable, no read of h was stale for longer than by. No read moves past an event
 // whose time is unknown or goes backwards.
+//
+// The checks order events by their positions in the history, and not by their times. So the copy
+// keeps the times, and gives the events new positions.
 func withEarlierReads(h *histories.History, by time.Duration) *histories.History {
 	type event struct {
 		position *int32
 		time     int64
 		isRead   bool // set only for the invocation of a read
-		// rank orders the events. It is odd for those that stay, so that reads fit between them.
+		// rank gives the new order. The nth event has the rank 2n+1 if it stays in place, so a read
+		// that moves to just before that event gets the rank 2n.
 		rank int
 	}
-	early := without(h, nil)
+	early := copyOperations(h)
 	var events []event
 	for i := range early.Operations {
 		op := &early.Operations[i]
@@ -71,21 +77,20 @@ func withEarlierReads(h *histories.History, by time.Duration) *histories.History
 		}
 	}
 	slices.SortFunc(events, func(a, b event) int { return cmp.Compare(*a.position, *b.position) })
-	// recent is the index of the first event that is no more than the duration by older than the
-	// current event.
-	recent := 0
+	// windowStart is the index of the first event within the duration by before the current event.
+	windowStart := 0
 	for n := range events {
 		e := &events[n]
 		e.rank = 2*n + 1
 		if e.time == histories.UnknownTime || (n > 0 && e.time < events[n-1].time) {
-			recent = n + 1
+			windowStart = n + 1
 			continue
 		}
-		for events[recent].time < e.time-int64(by) {
-			recent++
+		for events[windowStart].time < e.time-int64(by) {
+			windowStart++
 		}
 		if e.isRead {
-			e.rank = 2 * recent
+			e.rank = 2 * windowStart
 		}
 	}
 	slices.SortStableFunc(events, func(a, b event) int { return cmp.Compare(a.rank, b.rank) })

@@ -51,8 +51,9 @@ type OpenRead struct {
 	IsWrite bool `json:"is_write,omitempty"`
 }
 
-// addsBlame reports whether e says more about deposed leaders than any of the other episodes. A
-// proven deposed leader says more than a possible one, and a possible one says more than none.
+// addsBlame reports whether the episode e says more about deposed leaders than all the other
+// episodes do. An episode is a period in which one node served wrong reads. A proven deposed leader
+// says more than a possible one (Open), and a possible one says more than none.
 func (e *Episode) addsBlame(others []Episode) bool {
 	saysAsMuch := func(other Episode) bool { return other.DeposedLeader || (other.Open != nil && !e.DeposedLeader) }
 	return (e.DeposedLeader || e.Open != nil) && !slices.ContainsFunc(others, saysAsMuch)

@@ -14,7 +14,9 @@ import (
 )
 
 // Package outage measures when a system did not serve its clients. This file has the public types
-// for its results, and puts them into words.
+// for its results, and puts them into words. A node is cut off while a network partition separates
+// it from the other nodes. A doubt is a reason why a history shows less than it seems to, and turns
+// a pass into undecided.
 
 // Outage is a period in which clients tried, and no write or no read succeeded on any node.
 //
@@ -80,8 +82,8 @@ const (
 // Majority says whether more than half of the nodes were running, and reached each other.
 type Majority string
 
-// The values of Majority. If nodes have roles, such as brokers and controllers, yes and no are true
-// of each role.
+// The values of Majority. If nodes have roles, such as brokers and controllers, each role has its own
+// majority. The value is then yes or no only if that is true of every role.
 const (
 	MajorityYes     = Majority(outage.MajorityYes)
 	MajorityNo      = Majority(outage.MajorityNo)
@@ -101,7 +103,7 @@ func (m Majority) afterDoubt() Majority {
 const maxFaultsInText = 3
 
 // measureOutages sets v.Outages and v.LongestOutage, if all operations of h have times. cutOff has
-// the acknowledged writes that do not end an outage. If few requests succeeded even without faults,
+// the writes that a cut-off node acknowledged, and that do not end an outage if they are lost. If few requests succeeded even without faults,
 // v gets the doubt CodeStarved.
 func (v *Verdict) measureOutages(h *histories.History, m Model, cutOff cutOffWrites) {
 	d := m.described()
@@ -116,6 +118,7 @@ func (v *Verdict) measureOutages(h *histories.History, m Model, cutOff cutOffWri
 	}
 	slices.SortStableFunc(v.Outages, func(a, b Outage) int { return cmp.Compare(*a.FromMS, *b.FromMS) })
 	v.LongestOutage = &LongestOutage{MS: ms(found.Longest), MostMS: ms(found.LongestPossible)}
+	// The upper bound must also allow for the writes that are only possibly lost.
 	if len(cutOff.maybeLost) > len(cutOff.lost) {
 		if possible := ms(cluster.LongestPossibleOfWrites(cutOff.maybeLost)); possible > v.LongestOutage.MostMS {
 			v.LongestOutage.MostMS = possible
@@ -141,7 +144,9 @@ func outageOf(p *outage.Period) Outage {
 // if the outage has no such fault.
 func (o *Outage) Unexplained() *OutageFault {
 	for i := range o.Faults {
-		if f := &o.Faults[i]; o.Of == Writes && f.Whole && f.Majority == MajorityYes && !f.OnlyTargetsAsked {
+		f := &o.Faults[i]
+		clientsTriedMajority := f.Majority == MajorityYes && !f.OnlyTargetsAsked
+		if o.Of == Writes && f.Whole && clientsTriedMajority {
 			return f
 		}
 	}

@@ -21,6 +21,9 @@ import (
 //	32 s  read           1; no write succeeded from 2 s to 30 s
 //
 // If the read had returned a later write, nothing would show the loss. The outage is then only possible.
+//
+// A position is the number of an event in the history. The targets of a partition are the nodes that
+// it cuts off. A fault hits its targets, and may hit any node if the history does not name them.
 
 // cutOffWrites are writes that a node acknowledged while a partition cut it off. Both sets hold the
 // positions at which the writes were invoked.
@@ -36,12 +39,14 @@ type cutOffWrites struct {
 func findCutOffWrites(h *histories.History, log *histories.Log, o Options, state checkState, v *Verdict, apparent map[*histories.Operation]bool) cutOffWrites {
 	found := cutOffWrites{lost: map[int32]bool{}, maybeLost: map[int32]bool{}}
 	var knownLost map[int32]bool
-	// complete says that all lost writes are known, so that every other write has survived.
-	complete := v.Lost != nil || v.Levels[AtLeastOnce] == Holds
+	// If all lost writes are known, every other write has survived. That takes a count of lost
+	// writes, or a proof that every message was delivered.
+	knowsAllLosses := v.Lost != nil || v.Levels[AtLeastOnce] == Holds
 	showsLoss := v.JudgeLoss().Status == LossProven || len(apparent) > 0
 	faults := recorded.Faults(h)
-	if showsLoss && slices.ContainsFunc(faults, func(f recorded.Fault) bool { return f.Traits.Any(histories.Cuts) }) {
-		knownLost, complete = findKnownLosses(h, log, o, state, v)
+	isPartition := func(f recorded.Fault) bool { return f.Traits.Any(histories.Cuts) }
+	if showsLoss && slices.ContainsFunc(faults, isPartition) {
+		knownLost, knowsAllLosses = findKnownLosses(h, log, o, state, v)
 		for write := range apparent {
 			knownLost[write.Invoked] = true
 		}
@@ -50,7 +55,12 @@ func findCutOffWrites(h *histories.History, log *histories.Log, o Options, state
 	// endless has the titles of the partitions that never healed.
 	endless := map[string]bool{}
 	for _, f := range faults {
-		if !f.Traits.Any(histories.Cuts) || (!showsLoss && (complete || !cutsOffMinority(&f, h))) {
+		if !isPartition(f) {
+			continue
+		}
+		// Without any sign of a loss, only a minority is suspected of having lost writes unnoticed.
+		mayHideLoss := !knowsAllLosses && cutsOffMinority(&f, h)
+		if !showsLoss && !mayHideLoss {
 			continue
 		}
 		// An earlier partition with this title never healed, so its writes include all writes of
@@ -62,10 +72,12 @@ func findCutOffWrites(h *histories.History, log *histories.Log, o Options, state
 		writes := acknowledgedWrites(&f, h, roles)
 		// Unless all losses are known, a write of a cut-off node may be lost if other writes are,
 		// or if nothing shows that the cluster kept it.
-		inDoubt := !complete && len(writes) > 0 && (showsLoss || !targetsKeptTheirWrites(&f, h, roles, writes))
-		losing := map[int16]bool{} // a node that lost a write cannot have passed on its later ones
+		inDoubt := !knowsAllLosses && len(writes) > 0 && (showsLoss || !targetsKeptTheirWrites(&f, h, roles, writes))
+		// A target that lost a write cannot have passed on its later ones, so those count as lost
+		// too. That inference is needed only if not all losses are known.
+		losing := map[int16]bool{}
 		for _, op := range writes {
-			if knownLost[op.Invoked] && f.Hits(h.Nodes[op.Node]) && !complete {
+			if knownLost[op.Invoked] && f.Hits(h.Nodes[op.Node]) && !knowsAllLosses {
 				losing[op.Node] = true
 			}
 			if knownLost[op.Invoked] || losing[op.Node] {
@@ -83,7 +95,10 @@ func findCutOffWrites(h *histories.History, log *histories.Log, o Options, state
 func cutsOffMinority(f *recorded.Fault, h *histories.History) bool {
 	// History.Nodes always begins with the unnamed node.
 	nodes := len(h.Nodes) - 1
-	return f.Acted() && !f.Leaked && (len(f.Targets) == 1 || (len(f.Targets) > 0 && 2*len(f.Targets) < nodes))
+	tookEffect := f.Acted() && !f.Leaked // Leaked means that some traffic still got through
+	// A single target always counts, since the history may not name every node.
+	isMinority := len(f.Targets) == 1 || (len(f.Targets) > 0 && 2*len(f.Targets) < nodes)
+	return tookEffect && isMinority
 }
 
 // acknowledgedWrites returns the writes that nodes which the fault may have hit acknowledged while it lasted.
@@ -98,8 +113,11 @@ func acknowledgedWrites(f *recorded.Fault, h *histories.History, roles *recorded
 }
 
 // targetsKeptTheirWrites reports whether the cluster kept the writes that the targets of a
-// partition acknowledged. That is assumed if a target acknowledges the first write after the
-// partition healed, or if before that write another node returns the last of the targets' writes.
+// partition acknowledged. writes has those writes, and must not be empty. Two things count as
+// evidence after the partition has healed:
+//
+//   - A target acknowledges the first write, so it presumably still leads.
+//   - Before that write, another node returns the value of the last of the targets' writes.
 func targetsKeptTheirWrites(f *recorded.Fault, h *histories.History, roles *recorded.Roles, writes []*histories.Operation) bool {
 	ops := recorded.InvokedAfter(h, f.Stop)
 	for i := range ops {
@@ -121,12 +139,12 @@ func targetsKeptTheirWrites(f *recorded.Fault, h *histories.History, roles *reco
 // findKnownLosses returns the positions at which the provably lost writes were invoked. complete is
 // set if no other write can be lost, as with a complete log or the final reads of a set.
 func findKnownLosses(h *histories.History, log *histories.Log, o Options, state checkState, v *Verdict) (invoked map[int32]bool, complete bool) {
-	h = h.Fork()
+	h = h.Fork() // newSpec may add values to the history
 	invoked = map[int32]bool{}
 	var lost []int32
 	d, spec, err := newSpec(h, &o)
 	switch {
-	case err != nil:
+	case err != nil: // without a model, only the anomalies below can show a loss
 	case log != nil && log.Complete:
 		lost, _ = findLost(h, log)
 		complete = true
@@ -139,9 +157,10 @@ func findKnownLosses(h *histories.History, log *histories.Log, o Options, state 
 	for _, i := range lost {
 		invoked[h.Operations[i].Invoked] = true
 	}
-	for _, of := range append(slices.Collect(maps.Values(v.Paths)), v) {
-		for _, a := range of.Anomalies {
-			// The first operation of such a proof is the send of the lost message.
+	// Lost messages are known from the anomalies, in the whole verdict or on any read path.
+	for _, verdict := range append(slices.Collect(maps.Values(v.Paths)), v) {
+		for _, a := range verdict.Anomalies {
+			// The first operation of the proof (Witness) is the send of the lost message.
 			if (a.Kind == Kind(logs.LostWrite) || a.Kind == Kind(logs.OffsetReused)) && len(a.Witness) > 0 {
 				invoked[int32(a.Witness[0].Index)] = true
 			}

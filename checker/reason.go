@@ -6,9 +6,9 @@ import "slices"
 // over several read paths, and has phrases that several reasons share.
 
 // reasonOfPaths returns the reason for a verdict over several paths. names has the sorted names of
-// all paths, and decisive names the worst path, which determines the class. The result is that
-// path's reason, plus the reason of another path if it alone would omit a violation or not explain
-// an undecided answer.
+// all paths. decisive names the worst path, which determines the class of the verdict, such as
+// linearizable or divergent. The result is the reason of that path. Another path's reason is added
+// if the result would otherwise omit a violation, or not say why the whole is undecided.
 func (v *Verdict) reasonOfPaths(names []string, decisive string) string {
 	differs := func(name string) bool { return v.Paths[name].Reason != v.Paths[decisive].Reason }
 	if v.Verdict == ClassLinearizable && !slices.ContainsFunc(names, differs) {
@@ -17,13 +17,14 @@ func (v *Verdict) reasonOfPaths(names []string, decisive string) string {
 	}
 	reasonOf := func(name string) string { return "path " + name + ": " + v.Paths[name].Reason }
 	reason := reasonOf(decisive)
-	// What is proven comes before what is not decided.
+	// If the worst path is undecided but another is known not to be linearizable, say that first.
 	violated := func(name string) bool { return v.Paths[name].Levels[Linearizable] == Violated }
 	if i := slices.IndexFunc(names, violated); i >= 0 && v.Verdict == ClassUndecided && !violated(decisive) {
 		reason = reasonOf(names[i]) + "; " + reason
 	}
 	undecided := func(name string) bool { return v.Paths[name].Kept == Undecided }
-	// The worst path is decided, so its reason does not say why the whole is undecided.
+	// Kept says whether the promised level holds. If that is undecided for the whole but not for
+	// the worst path, add the reason of a path for which it is undecided.
 	if v.Kept == Undecided && !undecided(decisive) {
 		reason += "; " + reasonOf(names[slices.IndexFunc(names, undecided)])
 	}

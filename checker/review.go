@@ -22,24 +22,27 @@ func (v *Verdict) reviewWholeHistory(ctx context.Context, h *histories.History, 
 	}
 	v.alignDoubts()
 	v.warnOfChangedType(h, &o)
-	if lacksRealTime(h) {
+	if lacksRealTime(h) { // all further steps compare the times of operations
 		return
 	}
 	d := o.modelOf(h, v)
+	// end examines the last reads of each key. apparent has the writes that look lost without a proof.
 	end := newEndCheck(h, d, o, state, v)
 	apparent := findApparentLoss(h, d, &o, state, v)
 	v.reviewLoss(ctx, end, apparent)
 	v.measureOutages(h, Model{d}, findCutOffWrites(h, log, o, state, v, apparent.Writes))
-	if failed := safely(func() { v.setFailovers(h, d, state.timelineOf(h, Model{d}, &o)) }); failed != "" {
-		v.Warn(CodeInternalError, "the failovers are not shown: "+failed)
+	// Failovers and stories only explain the verdict, so a panic in them costs just a warning.
+	if panicText := safely(func() { v.setFailovers(h, d, state.timelineOf(h, Model{d}, &o)) }); panicText != "" {
+		v.Warn(CodeInternalError, "the failovers are not shown: "+panicText)
 	}
 	if d.valuesAreLeaders {
 		v.warnOfDeposedController(h)
 	}
+	// v.Leaders has only the terms of the cluster's leaders, so any other term is of a single key.
 	v.KeysHaveLeaders = len(h.Terms()) > len(v.Leaders)
 	v.KeyNames = o.Names.Keys
-	if failed := safely(func() { v.addDivergenceStories(h, d, &o, state) }); failed != "" {
-		v.Warn(CodeInternalError, "some divergences are not told: "+failed)
+	if panicText := safely(func() { v.addDivergenceStories(h, d, &o, state) }); panicText != "" {
+		v.Warn(CodeInternalError, "some divergences are not told: "+panicText)
 	}
 	v.Incident = v.IncidentBy(nil)
 	v.warnOfUnknownNodes(h)
@@ -62,30 +65,32 @@ func (v *Verdict) reviewWholeHistory(ctx context.Context, h *histories.History, 
 // has to compare the two periods because unanswered reads may not be recorded.
 //
 // Keys with data, and paths that only controllers serve, are left out. Only the leader answers
-// there, and by the end that may be another node.
+// there, and by the end that may be another node. final is where the final reads begin.
 func nodesWithoutFinalAnswer(h *histories.History, final int32) (why []string) {
-	scopes := leaders.ScopesOf(h, true)
+	const valuesAreLeaders = true
+	scopes := leaders.ScopesOf(h, valuesAreLeaders)
 	type pathAndNode struct{ path, node int16 }
-	before := map[pathAndNode]bool{}
-	after := map[pathAndNode]bool{}
-	paths := map[int16]bool{}
+	answeredBefore := map[pathAndNode]bool{}
+	answeredAfter := map[pathAndNode]bool{}
+	pathsWithFinalReads := map[int16]bool{}
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		switch at := (pathAndNode{op.Path, op.Node}); {
 		case op.F != histories.Read || op.Outcome != histories.Happened || !scopes.NamesLeaders(op):
 		case op.Invoked < final:
-			before[at] = true
+			answeredBefore[at] = true
 		default:
-			after[at] = true
-			paths[op.Path] = true
+			answeredAfter[at] = true
+			pathsWithFinalReads[op.Path] = true
 		}
 	}
-	if len(paths) == 0 {
+	if len(pathsWithFinalReads) == 0 {
 		return []string{"no node answered the final reads"}
 	}
-	isLeaderOnly := leaderOnlyPaths(h, true)
-	for at := range before {
-		if paths[at.path] && !after[at] && !isLeaderOnly[at.path] {
+	const onlyClusterLeaders = true
+	isLeaderOnly := leaderOnlyPaths(h, onlyClusterLeaders)
+	for at := range answeredBefore {
+		if pathsWithFinalReads[at.path] && !answeredAfter[at] && !isLeaderOnly[at.path] {
 			why = append(why, fmt.Sprintf("%s answered none of the final reads over the path %s", h.Nodes[at.node], h.Paths[at.path]))
 		}
 	}
@@ -97,7 +102,9 @@ func nodesWithoutFinalAnswer(h *histories.History, final int32) (why []string) {
 // for example by address and not by host name. The check can then relate no wrong read to a fault
 // or to a change of leader.
 func (v *Verdict) warnOfUnknownNodes(h *histories.History) {
-	if len(v.Episodes) == 0 || len(h.Nodes) < 2 {
+	hasWrongReads := len(v.Episodes) > 0
+	operationsNameNodes := len(h.Nodes) > 1 // History.Nodes always begins with the unnamed node
+	if !hasWrongReads || !operationsNameNodes {
 		return
 	}
 	var named []string

@@ -14,9 +14,13 @@ import (
 )
 
 // This file proves from the clients' history alone that acknowledged writes are lost, for use when
-// the system's own log is not available. It serves Verdict.Lost. Operations are given as indexes
-// into History.Operations. A position is the number of an event in the history, and so orders
-// events in real time. Final reads are the reads after the system has settled.
+// the system's own log is not available. The result goes into Verdict.Lost.
+//
+// Operations are given as indexes into History.Operations. A position is the number of an event in
+// the history, and so orders events in real time. Operation.Invoked and Operation.Completed are
+// positions, while Call and Return are clock times. A path is a way to read, such as from a cache.
+// A term is the period in which one node leads. Final reads are the reads after all faults are
+// healed and the system has settled.
 
 // countRolledBackWrites sets v.Lost if acknowledged writes were rolled back. It does nothing if the
 // system's own log is available, which gives a better count. It changes no level, since such a
@@ -31,9 +35,12 @@ func (c *check) countRolledBackWrites(v *Verdict) {
 	}
 }
 
-// mayShowRollback reports whether a verdict is bad enough for its reads to show that a write was rolled back.
+// mayShowRollback reports whether a verdict is bad enough for its reads to show that a write
+// was rolled back. That takes some violation, and one that lag alone does not explain.
 func mayShowRollback(v *Verdict) bool {
-	return v.Verdict != ClassOrderedLag && (v.Kept == Violated || v.Verdict == ClassDivergent || v.Levels[Linearizable] == Violated)
+	brokePromise := v.Kept == Violated
+	hasViolation := brokePromise || v.Verdict == ClassDivergent || v.Levels[Linearizable] == Violated
+	return hasViolation && v.Verdict != ClassOrderedLag
 }
 
 // countLostAdds is countRolledBackWrites for sets and counters.
@@ -50,6 +57,7 @@ func (c *check) countLostAdds(v *Verdict) {
 			v.Warn(CodeRolledBack, text)
 		}
 	}
+	// The count is only a lower bound, unless it is exact or already covers every write.
 	v.LostAtLeast = lost.Writes < lost.Acknowledged && !c.countsEachLoss()
 	v.concludeLoss(lost)
 }
@@ -71,7 +79,7 @@ func (r *rollbackFinder) describeFirstLoss(namesLeaders func(ops []int32) bool) 
 	if namesLeaders([]int32{first}) {
 		return fmt.Sprintf("the change of leader in event %d counts as a lost write, since later answers lack it; the store behind the nodes may still have it", write.Completed)
 	}
-	if read.F != histories.Read {
+	if read.F != histories.Read { // the proof is a write that reused the version
 		return fmt.Sprintf(
 			"the first lost write has the value %s, and was acknowledged in event %d with version %d; after a change of leader, event %d gave that version to the write of %s",
 			h.Data.Unpack(model.Written(write)), write.Completed, write.Version, read.Completed, h.Data.Unpack(model.Written(read)))
@@ -84,15 +92,14 @@ func (r *rollbackFinder) describeFirstLoss(namesLeaders func(ops []int32) bool) 
 // rollbackFinder finds writes to registers that were rolled back. A read of an old value is no
 // proof: it may be due to lag, a cache, or a node that has yet to replay its log. Nor is it a proof
 // that the newer value is never read again, since it may have been overwritten. A write counts as
-// rolled back if its value never comes back, and
+// rolled back if its value never comes back, and one of four rules applies. Each rule has a method,
+// whose comment gives an example:
 //
-//   - every node returns an older value after the system has settled, or
-//   - every node does so after a fault, the node that acknowledged the write went back, and the
-//     system went on without the write: a node has already returned a later write, or a
-//     compare-and-set has succeeded on the older value, or
-//   - a later leader does so, which has never returned a newer value, although it has already
-//     returned a later write of its own, or
-//   - a later leader gives the version of the write to another write.
+//   - findLostAtFinalReads: all final reads return an older value.
+//   - findLostAfterFault: after a fault, the node that acknowledged the write goes back to an older
+//     value, all other nodes return an older value too, and the system goes on without the write.
+//   - findLostAtNextLeader: the next leader returns an older value, although it is up to date.
+//   - findLostAtReusedVersions: the next leader gives the write's version to another write.
 type rollbackFinder struct {
 	h *histories.History
 	// writes has the acknowledged writes of each key.
@@ -100,12 +107,16 @@ type rollbackFinder struct {
 	// reads has the reads whose value some write explains.
 	reads []int32
 	// values says what each of these reads and writes returned or wrote, indexed like
-	// History.Operations. Its field Begun is the position at which the value's write was sent, and
-	// Known is the position by which that write had certainly taken effect.
+	// History.Operations. The field Begun is the position at which the value's write was sent, and
+	// Known is the position by which that write had certainly taken effect. So the value x is
+	// certainly older than y if x.Known < y.Begun. LastRead is the position at which the last read
+	// of the value began, and LastReadElsewhere is the same for nodes other than the writing one.
+	// A value is ambiguous if several writes may have produced it.
 	values []written.State
-	// lastSwaps has, for each write, when the last compare-and-set began that succeeded on its
-	// value.
-	lastSwaps    map[*written.Write]int32
+	// lastSwaps has, for each write, the position at which the last compare-and-set began that
+	// succeeded on its value.
+	lastSwaps map[*written.Write]int32
+	// acknowledged counts the acknowledged writes.
 	acknowledged int
 	// lost is the result. It maps each lost write to a read or write that proves the loss.
 	lost map[int32]int32
@@ -117,6 +128,8 @@ type rollbackFinder struct {
 // were rolled back.
 func findRolledBack(h *histories.History, index *written.Index) *rollbackFinder {
 	r := &rollbackFinder{h: h, writes: make([][]int32, len(h.Keys)), lost: map[int32]int32{}, lastSwaps: map[*written.Write]int32{}}
+	// Every rule needs a fault, a change of leader or the event "final-reads". History.Faults has
+	// the events of all three kinds.
 	if len(h.Faults) == 0 {
 		return r
 	}
@@ -154,7 +167,7 @@ func (r *rollbackFinder) addKeysThatMayEndStale(index *written.Index) {
 		case op.F != histories.Read:
 			lastWrites[op.Key] = op
 			endsFresh[op.Key] = false
-		case op.Invoked > final && last != nil && order.Writes(last) && op.Result == order.WroteOrSaw(last) && index.IsInformative(op):
+		case op.Invoked > final && returnsValueOf(op, last) && index.IsInformative(op):
 			endsFresh[op.Key] = index.Register(written.Key(op.Key)) != nil
 		}
 	}
@@ -170,7 +183,13 @@ func (r *rollbackFinder) addKeysThatMayEndStale(index *written.Index) {
 	}
 }
 
-// addOperation looks up what a successful operation wrote or returned.
+// returnsValueOf reports whether a read returned the value that write wrote. write may be nil.
+func returnsValueOf(read, write *histories.Operation) bool {
+	return write != nil && order.Writes(write) && read.Result == order.WroteOrSaw(write)
+}
+
+// addOperation looks up what a successful operation on a register wrote or returned, and adds it to
+// the tables of r. It ignores all other operations, and reads of values that nobody wrote.
 func (r *rollbackFinder) addOperation(index *written.Index, i int32) {
 	op := &r.h.Operations[i]
 	register := index.Register(written.Key(op.Key))
@@ -197,8 +216,11 @@ func (r *rollbackFinder) addOperation(index *written.Index, i int32) {
 
 // findDisruptions lists for each node the moments at which it may have lost its memory, or begun to
 // answer for another leader: every takeover, and the start and end of each fault that may have hit
-// it. The list is sorted by position. Each entry's Earliest is lowered to the minimum over all
-// later entries, so that keptStateBetween needs to look at only one entry.
+// it. The list is sorted by position.
+//
+// A disruption may be recorded later than it happened, so each entry also has the earliest clock
+// time at which it can have happened. That time is lowered to the minimum over all later entries,
+// so that keptStateBetween needs to look at only one entry.
 func (r *rollbackFinder) findDisruptions() {
 	faults := recorded.Faults(r.h)
 	terms := r.h.Terms()
@@ -212,6 +234,7 @@ func (r *rollbackFinder) findDisruptions() {
 				continue
 			}
 			end := histories.Moment{Earliest: f.To, Position: f.Stop}
+			// A killed node may have restarted at any time before the end was recorded.
 			if f.MayKill() && f.Hits(node) {
 				end.Earliest = f.From
 			}
@@ -231,7 +254,11 @@ func (r *rollbackFinder) keptStateBetween(first int32, second *histories.Operati
 	all := r.disruptions[second.Node]
 	from := r.h.Operations[first].Invoked
 	n := sort.Search(len(all), func(i int) bool { return all[i].Position > from })
-	return second.Node != 0 && (n == len(all) || (all[n].Position > second.Completed && all[n].Earliest >= second.Return))
+	if second.Node == 0 { // the history does not say which node answered
+		return false
+	}
+	// The next disruption must come after the second read, both by position and by the clock.
+	return n == len(all) || (all[n].Position > second.Completed && all[n].Earliest >= second.Return)
 }
 
 // newestReads holds, for each node and path, the read that returned the latest write since the node
@@ -239,19 +266,19 @@ func (r *rollbackFinder) keptStateBetween(first int32, second *histories.Operati
 // acknowledged before that write began.
 type newestReads map[recorded.NodeAndPath]int32
 
-// appliedBefore returns a position such that the node had passed all writes acknowledged before it
-// when it answered read. It returns 0 if the earlier reads in p do not show that. If counts is set,
-// it then records read in p as evidence for later calls.
-func (r *rollbackFinder) appliedBefore(p newestReads, read int32, counts bool) (position int32) {
+// trackProgress returns how far a node had come when it answered read: it had passed all writes that
+// were acknowledged before the returned position. The result is 0 if the earlier reads in newest do
+// not show any progress. If isEvidence is set, read is then recorded in newest for later calls.
+func (r *rollbackFinder) trackProgress(newest newestReads, read int32, isEvidence bool) (position int32) {
 	op := &r.h.Operations[read]
 	at := recorded.NodeAndPath{Node: op.Node, Path: op.Path}
-	proof, known := p[at]
-	stillValid := known && r.keptStateBetween(proof, op)
+	proof, hasProof := newest[at]
+	stillValid := hasProof && r.keptStateBetween(proof, op)
 	if stillValid && r.h.Operations[proof].Precedes(op) {
-		position = max(0, r.values[proof].Begun)
+		position = max(0, r.values[proof].Begun) // Begun is -1 for the initial value
 	}
-	if counts && (!stillValid || r.values[read].Begun > r.values[proof].Begun) {
-		p[at] = read
+	if isEvidence && (!stillValid || r.values[read].Begun > r.values[proof].Begun) {
+		newest[at] = read
 	}
 	return position
 }
@@ -259,86 +286,100 @@ func (r *rollbackFinder) appliedBefore(p newestReads, read int32, counts bool) (
 // markLost records as lost the writes that are certainly newer than the value that read returned,
 // and were acknowledged before the position before. It goes from the newest write backwards. It
 // stops at a write for which survived is true, since that write may have overwritten the earlier
-// ones.
+// ones. It also stops at a write that an earlier call has marked.
 func (r *rollbackFinder) markLost(read, before int32, survived func(*written.Write) bool) {
-	all, known := r.writes[r.h.Operations[read].Key], r.values[read].Known
-	n := sort.Search(len(all), func(i int) bool { return r.h.Operations[all[i]].Invoked > before })
-	for _, write := range slices.Backward(all[:n]) {
-		f := r.values[write].Write
-		if _, done := r.lost[write]; done || f.Begun <= known || survived(f) {
+	writes := r.writes[r.h.Operations[read].Key]
+	n := sort.Search(len(writes), func(i int) bool { return r.h.Operations[writes[i]].Invoked > before })
+	for _, i := range slices.Backward(writes[:n]) {
+		write := r.values[i].Write
+		_, isMarked := r.lost[i]
+		isNewerThanRead := write.Begun > r.values[read].Known
+		if isMarked || !isNewerThanRead || survived(write) {
 			return
 		}
-		if f.Completed < before {
-			r.lost[write] = read
+		if write.Completed < before {
+			r.lost[i] = read
 		}
 	}
 }
 
 // findLostAtNextLeader finds the writes of a leader that the next one does not have.
 //
-//	a leads
-//	write x 1 at a
-//	write x 2 at a
-//	b leads
-//	write y 5 at b
-//	read y 5 at b
-//	read x 1 at b
+//	n1 leads
+//	write x 1 at n1
+//	write x 2 at n1
+//	n2 leads
+//	write y 5 at n2
+//	read y 5 at n2
+//	read x 1 at n2
 //
-// The read of y shows that b has applied its own write, which comes after every write of a that it
-// will ever apply. So the write of 2 is lost. Without the read of y, b might only lag.
+// The read of y shows that n2 has applied its own write, which comes after every write of n1 that
+// n2 will ever apply. So the write of 2 is lost. Without the read of y, n2 might only lag.
 func (r *rollbackFinder) findLostAtNextLeader() {
+	// Keep the terms of the cluster's leaders. The leader of a single key has a Key.
 	terms := slices.DeleteFunc(r.h.Terms(), func(t histories.Term) bool { return !t.Key.IsNil() })
-	cached := r.findCachedPaths()
-	now := 0
+	isCache := r.findCachedPaths()
+	now := 0                // the index of the term in which the current read began
 	proofs := newestReads{} // reads of the leader's own latest write
-	// shown has, for each node and key, when the newest write began that the node has returned on
-	// any path.
-	shown := map[nodeAndKey]int32{}
+	// newestShown has, for each node and key, when the newest write began that the node has returned
+	// on any path.
+	newestShown := map[nodeAndKey]int32{}
 	for _, i := range r.reads {
-		op, f := &r.h.Operations[i], r.values[i]
+		op := &r.h.Operations[i]
+		value := r.values[i]
 		at := nodeAndKey{op.Node, op.Key}
-		newest := shown[at]
-		if f.Write.Begun > newest {
-			shown[at] = f.Write.Begun
+		shownBefore := newestShown[at]
+		if value.Write.Begun > shownBefore {
+			newestShown[at] = value.Write.Begun
 		}
 		for ; now+1 < len(terms) && terms[now+1].Began.Position < op.Invoked; now++ {
 			clear(proofs)
 		}
-		if now == 0 || cached[op.Path] || r.h.Nodes[op.Node] != terms[now].Node || terms[now-1].Node == terms[now].Node {
+		if now == 0 || isCache[op.Path] {
 			continue
 		}
-		readsOwnWrite := !f.IsInitial() && !f.IsAmbiguous() && f.Node == op.Node
-		neverShowedNewer := newest == 0 || newest <= f.Known
-		if passed := r.appliedBefore(proofs, i, readsOwnWrite); passed > 0 && neverShowedNewer {
-			r.markLost(i, passed, func(f *written.Write) bool {
-				return r.h.Nodes[f.Node] != terms[now-1].Node || f.LastReadElsewhere > op.Invoked
+		oldLeader := terms[now-1].Node
+		newLeader := terms[now].Node
+		if r.h.Nodes[op.Node] != newLeader || oldLeader == newLeader {
+			continue
+		}
+		readsOwnWrite := !value.IsInitial() && !value.IsAmbiguous() && value.Node == op.Node
+		passed := r.trackProgress(proofs, i, readsOwnWrite)
+		// A leader that has returned a newer value did receive it, so this rule does not apply.
+		neverShowedNewer := shownBefore == 0 || shownBefore <= value.Known
+		if passed > 0 && neverShowedNewer {
+			// Only the old leader's writes count, and only if no other node returns them later.
+			r.markLost(i, passed, func(write *written.Write) bool {
+				return r.h.Nodes[write.Node] != oldLeader || write.LastReadElsewhere > op.Invoked
 			})
 		}
 	}
 }
 
-// findLostAfterFault finds the writes that their node has taken back after a fault, and no other has.
+// findLostAfterFault finds the writes that their node has taken back after a fault, and that no
+// other node has.
 //
-//	write x 1 at a
+//	write x 1 at n1
 //	a fault begins
-//	write x 2 at a
-//	read x 2 at a
+//	write x 2 at n1
+//	read x 2 at n1
 //	the fault ends
-//	write y 5 at a
-//	read y 5 at a
-//	read x 1 at a, and then at every other node that was asked for x
+//	write y 5 at n1
+//	read y 5 at n1
+//	read x 1 at n1, and then at every other node that was asked for x
 //
-// The read of y shows that a is past the write of 2, and yet a no longer has that value. Without the
-// read of y, a might still be replaying its log.
+// The read of y shows that n1 is past the write of 2, and yet n1 no longer has that value. Without
+// the read of y, n1 might still be replaying its log. A compare-and-set that succeeds on the old
+// value 1 shows the same as the read of y: the system has gone on without the write of 2.
 func (r *rollbackFinder) findLostAfterFault() {
-	// lastRead is the last read of a register at one node and path, and the result of appliedBefore for it.
+	// lastRead is the last read of a register at one node and path, with its result of trackProgress.
 	type lastRead struct {
 		at           recorded.NodeAndPath
 		read, passed int32
 	}
 	type register struct {
-		last []lastRead
-		back int32 // the position at which a node last went back; 0 if none did
+		last       []lastRead
+		wentBackAt int32 // the position at which a node last took back a write; 0 if none did
 	}
 	faults := recorded.Faults(r.h)
 	registers := make([]register, len(r.h.Keys))
@@ -347,42 +388,54 @@ func (r *rollbackFinder) findLostAfterFault() {
 		op := &r.h.Operations[i]
 		reg := &registers[op.Key]
 		at := recorded.NodeAndPath{Node: op.Node, Path: op.Path}
+		// Step 1: notice a node that takes back a write.
 		n := slices.IndexFunc(reg.last, func(last lastRead) bool { return last.at == at })
 		if n < 0 {
 			n = len(reg.last)
 			reg.last = append(reg.last, lastRead{})
-		} else if last := reg.last[n].read; r.h.Operations[last].Precedes(op) {
-			had := r.values[last]
-			// Step 1: notice a node that goes back from a write that it acknowledged itself, with a
-			// fault in between.
-			undidOwnWrite := r.values[i].Known < had.Begun && !had.IsAmbiguous() && had.Node == op.Node
-			meanwhile := func(f recorded.Fault) bool { return f.Overlaps(had.Begun, op.Completed) }
-			if undidOwnWrite && slices.ContainsFunc(faults, meanwhile) {
-				reg.back = op.Invoked
-			}
+		} else if r.tookBackOwnWrite(reg.last[n].read, i, faults) {
+			reg.wentBackAt = op.Invoked
 		}
-		reg.last[n] = lastRead{at: at, read: i, passed: r.appliedBefore(proofs, i, true)}
-		if reg.back == 0 {
+		const isEvidence = true // a read of any node's write shows progress
+		reg.last[n] = lastRead{at: at, read: i, passed: r.trackProgress(proofs, i, isEvidence)}
+		if reg.wentBackAt == 0 {
 			continue
 		}
-		// Step 2: once every node and path has been read since then, the writes that are newer than
-		// all these reads are lost, if the system has gone on past them.
+		// Step 2: wait until every node and path that served the key has been read since then.
 		newest := i
-		all := true
+		allReadSince := true
 		passed := int32(0)
 		for _, last := range reg.last {
 			passed = max(passed, last.passed)
 			newest = r.maybeNewerRead(newest, last.read)
-			all = all && r.h.Operations[last.read].Invoked >= reg.back
+			allReadSince = allReadSince && r.h.Operations[last.read].Invoked >= reg.wentBackAt
 		}
-		if all {
-			r.markLost(newest, min(reg.back, max(passed, r.lastSwaps[r.values[newest].Write])), func(f *written.Write) bool { return f.LastRead > op.Invoked })
+		if !allReadSince {
+			continue
 		}
+		// Step 3: a write that is newer than all these reads is lost if it was acknowledged before
+		// the node went back, the system has gone on past it, and it is never read again.
+		wentOnAt := max(passed, r.lastSwaps[r.values[newest].Write])
+		isReadAgain := func(write *written.Write) bool { return write.LastRead > op.Invoked }
+		r.markLost(newest, min(reg.wentBackAt, wentOnAt), isReadAgain)
 	}
 }
 
+// tookBackOwnWrite takes two reads of one key at one node. It reports whether the first returned a
+// write that this node had accepted itself, and the second then returned an older value. Some fault
+// must have been in force between that write and the second read.
+func (r *rollbackFinder) tookBackOwnWrite(first, second int32, faults []recorded.Fault) bool {
+	secondRead := &r.h.Operations[second]
+	had := r.values[first]
+	wentBack := r.h.Operations[first].Precedes(secondRead) && r.values[second].Known < had.Begun
+	if !wentBack || had.IsAmbiguous() || had.Node != secondRead.Node {
+		return false
+	}
+	return slices.ContainsFunc(faults, func(f recorded.Fault) bool { return f.Overlaps(had.Begun, secondRead.Completed) })
+}
+
 // maybeNewerRead returns whichever of two reads returned the value that became known later, and so
-// may be the newer value.
+// may be the newer value. In a tie it returns the read that began first.
 func (r *rollbackFinder) maybeNewerRead(a, b int32) int32 {
 	if cmp.Or(cmp.Compare(r.values[a].Known, r.values[b].Known), cmp.Compare(b, a)) > 0 {
 		return a
@@ -404,16 +457,19 @@ func (r *rollbackFinder) findLostAtFinalReads() {
 		return
 	}
 	final := recorded.FinalReads(r.h)
-	newest := map[int32]int32{}
+	newest := map[int32]int32{} // by key: the final read of the newest value
 	for _, i := range r.reads {
 		if op := &r.h.Operations[i]; op.Invoked > final {
-			if other, some := newest[op.Key]; some {
+			if other, ok := newest[op.Key]; ok {
 				i = r.maybeNewerRead(i, other)
 			}
 			newest[op.Key] = i
 		}
 	}
+	// No final read has a newer value, so no newer write survived. The position final itself is
+	// included, since the event "final-reads" may share it with an acknowledgement.
+	noneSurvived := func(*written.Write) bool { return false }
 	for _, read := range newest {
-		r.markLost(read, final+1, func(*written.Write) bool { return false })
+		r.markLost(read, final+1, noneSurvived)
 	}
 }

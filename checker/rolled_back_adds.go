@@ -12,7 +12,8 @@ import (
 
 // This file counts and describes the lost additions to sets and counters, for rolled_back.go. These
 // objects only grow, so an acknowledged addition is lost if no final read includes it. Final reads
-// are the reads after the system has settled.
+// are the reads after the system has settled. A position is the number of an event in the history.
+// A growth has the arithmetic of one type of object, either sets or counters.
 
 // countMissingAdds counts the acknowledged additions that no final read includes. For counters,
 // that is the smallest number of additions that explains the missing amount. The result is zero if
@@ -42,6 +43,7 @@ func countMissingAdds(h *histories.History, s *model.Spec, g growth) (lost Lost)
 				o.adds = append(o.adds, added)
 			}
 		case op.Outcome == histories.Happened && op.Invoked > final && !model.SkipsRead(s, op, model.ActRead):
+			// This is a final read, and not a read of nil that the user has told us to ignore.
 			o.finals = append(o.finals, h.Data.Unpack(op.Result))
 		}
 	}
@@ -58,26 +60,30 @@ func countMissingAdds(h *histories.History, s *model.Spec, g growth) (lost Lost)
 // elements of sets. It names the faults that may have caused that node's first loss. The result is
 // empty if the history names no nodes.
 func describeLostAddsByNode(h *histories.History) (texts []string) {
-	var firsts []*histories.Operation
+	var firstLosses []*histories.Operation // the first lost addition of each node
 	counts := map[int16]int{}
 	final := recorded.FinalReads(h)
 	for _, i := range addsInNoFinalRead(h) {
 		op := &h.Operations[i]
-		if op.Outcome != histories.Happened || op.Completed > final || op.Node == 0 {
+		isAcknowledged := op.Outcome == histories.Happened && op.Completed <= final
+		namesNode := op.Node != 0
+		if !isAcknowledged || !namesNode {
 			continue
 		}
 		if counts[op.Node] == 0 {
-			firsts = append(firsts, op)
+			firstLosses = append(firstLosses, op)
 		}
 		counts[op.Node]++
 	}
 	faults := recorded.Faults(h)
-	for _, add := range firsts[:min(len(firsts), incident.MaxNamed)] {
+	for _, add := range firstLosses[:min(len(firstLosses), incident.MaxNamed)] {
 		node := h.Nodes[add.Node]
+		// The element was lost between its addition and the first read that lacks it, so the cause
+		// is among the faults that touched the node in that period.
 		missed := firstMiss(h, add, final)
-		at := incident.OnsetBetween(add.Invoked, missed, node)
+		period := incident.OnsetBetween(add.Invoked, missed, node)
 		texts = append(texts, fmt.Sprintf("%s acknowledged %d of the lost writes, the first at %s%s",
-			words.Node(node), counts[add.Node], words.Moment(add.Return, add.Completed), lossCauseClause(at.Candidates(faults), add)))
+			words.Node(node), counts[add.Node], words.Moment(add.Return, add.Completed), lossCauseClause(period.Candidates(faults), add)))
 	}
 	return texts
 }

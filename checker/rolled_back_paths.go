@@ -2,6 +2,10 @@ package checker
 
 // This file helps rollbackFinder (rolled_back.go) to tell a lost write from a stale cache. A node
 // may serve several read paths, and only some of them may show its real state.
+//
+// Reads are given as indexes into History.Operations. rollbackFinder.values has the value of each
+// read, with two positions in the history: its write was sent at Begun, and had certainly taken
+// effect by Known.
 
 // nodeAndKey is a register as one node shows it, on any path.
 type nodeAndKey struct {
@@ -13,26 +17,29 @@ type nodeAndKey struct {
 // node returned an older value on it than it had already returned on another path, with no fault or
 // change of leader in between. A write that such a path lacks need not be lost:
 //
-//	read x 2 at b, from its database
-//	read x 1 at b, from its cache
+//	read x 2 at n2, from its database
+//	read x 1 at n2, from its cache
 func (r *rollbackFinder) findCachedPaths() []bool {
-	behind := make([]bool, len(r.h.Paths))
+	isCache := make([]bool, len(r.h.Paths))
 	if len(readPaths(r.h)) < 2 {
-		return behind
+		return isCache
 	}
 	// newest has, for each node and key, the first read of the newest value.
 	newest := map[nodeAndKey]int32{}
 	for _, i := range r.reads {
 		op := &r.h.Operations[i]
 		at := nodeAndKey{op.Node, op.Key}
-		earlier, known := newest[at]
-		if !known || !r.keptStateBetween(earlier, op) || r.values[i].Begun > r.values[earlier].Begun {
+		earlier, hasEarlier := newest[at]
+		// Start again from this read if the node may have lost its state, or shows a later write.
+		if !hasEarlier || !r.keptStateBetween(earlier, op) || r.values[i].Begun > r.values[earlier].Begun {
 			newest[at] = i
 			continue
 		}
-		if other := &r.h.Operations[earlier]; other.Path != op.Path && other.Precedes(op) && r.values[i].Known < r.values[earlier].Begun {
-			behind[op.Path] = true
+		earlierRead := &r.h.Operations[earlier]
+		isOlderValue := r.values[i].Known < r.values[earlier].Begun
+		if isOlderValue && earlierRead.Path != op.Path && earlierRead.Precedes(op) {
+			isCache[op.Path] = true
 		}
 	}
-	return behind
+	return isCache
 }

@@ -11,15 +11,16 @@ import (
 
 // This file has one of the rules by which rollbackFinder (rolled_back.go) proves that an
 // acknowledged write is lost. Writes are given as indexes into History.Operations. A term is the
-// period in which one node leads.
+// period in which one node leads. rollbackFinder.values has the value of each write (Datum), and the
+// position in the history at which that value was last read (LastRead).
 
 // findLostAtReusedVersions finds the writes whose version a later leader gave to another write, as Kafka does with
 // offsets after an unclean election:
 //
-//	a leads
-//	write 1 at a, version 7
-//	b leads
-//	write 2 at b, version 7
+//	n1 leads
+//	write 1 at n1, version 7
+//	n2 leads
+//	write 2 at n2, version 7
 //
 // A version is a place in the order of a key's writes, and only one write can keep it. This proof needs no read, so it
 // also finds the writes that were overwritten at once.
@@ -32,9 +33,11 @@ func (r *rollbackFinder) findLostAtReusedVersions() {
 	if len(terms) == 0 {
 		return
 	}
-	scopes := leaders.ScopesOfTerms(r.h, all, false)
+	// A key follows either a leader of its own, as a partition does, or the leader of the cluster.
+	const valuesAreLeaders = false
+	scopes := leaders.ScopesOfTerms(r.h, all, valuesAreLeaders)
 	for key, writes := range r.writes {
-		ofKey := terms[scopes.LedKeyFor(written.Key(key))]
+		termsOfKey := terms[scopes.LedKeyFor(written.Key(key))]
 		holders := map[int64]int32{} // the write that has each version
 		for _, i := range writes {
 			write := &r.h.Operations[i]
@@ -44,7 +47,7 @@ func (r *rollbackFinder) findLostAtReusedVersions() {
 				clear(holders)
 			case write.Version == histories.UnknownVersion:
 			case isReused:
-				holders[write.Version] = r.markLoserOfVersion(ofKey, holder, i)
+				holders[write.Version] = r.markLoserOfVersion(termsOfKey, holder, i)
 			default:
 				holders[write.Version] = i
 			}
@@ -64,12 +67,13 @@ func (r *rollbackFinder) markLoserOfVersion(terms []histories.Term, first, secon
 	}
 	oldTerm := r.termOfWriter(terms, loser)
 	newTerm := r.termOfWriter(terms, winner)
-	if oldTerm < 0 || newTerm != oldTerm+1 || r.values[loser].Datum == r.values[winner].Datum {
+	areConsecutive := oldTerm >= 0 && newTerm == oldTerm+1
+	if !areConsecutive || r.values[loser].Datum == r.values[winner].Datum {
 		return winner
 	}
 	// The old leader may have won in the end, if its write is still read under a third leader.
 	cameBack := newTerm+1 < len(terms) && r.values[loser].LastRead > terms[newTerm+1].Began.Position
-	if _, isKnown := r.lost[loser]; !isKnown && !cameBack {
+	if _, isMarked := r.lost[loser]; !isMarked && !cameBack {
 		r.lost[loser] = winner
 	}
 	return winner

@@ -25,7 +25,8 @@ const minFailedReadsOfBrokenPath = 10
 func (v *Verdict) reviewSilentPaths(h *histories.History, o Options, m Model) {
 	for path, failed := range readsOfSilentPaths(h, m) {
 		name := h.Paths[path]
-		if failed == 0 || (len(o.Paths) > 0 && !slices.Contains(o.Paths, name)) {
+		isSelected := len(o.Paths) == 0 || slices.Contains(o.Paths, name)
+		if failed == 0 || !isSelected {
 			continue
 		}
 		text := fmt.Sprintf("path %s was not tested, since no read on it succeeded (%d tried)", name, failed)
@@ -55,7 +56,7 @@ func readsOfSilentPaths(h *histories.History, m Model) []int {
 	for i := 0; i < len(h.Operations) && silent > 0; i++ {
 		switch op := &h.Operations[i]; {
 		case op.Path == 0 || answered[op.Path]:
-		case op.Outcome == histories.Happened && (roles.Reads(op) || op.F.HasSteps()):
+		case op.Outcome == histories.Happened && (roles.Reads(op) || op.F.HasSteps()): // a read or a transaction
 			answered[op.Path] = true
 			failed[op.Path] = 0
 			silent--

@@ -13,8 +13,8 @@ import (
 // but not yet an earlier update of another key.
 //
 //	write x 1, and then write y 2
-//	read y 2 at b  skew.Ahead
-//	read x 0 at b  skew.Behind
+//	read y 2 at n2  skew.Ahead
+//	read x 0 at n2  skew.Behind
 //
 // Normally that is a divergence. On a read path that orders updates only within each key it is
 // allowed, and the text says so.

@@ -15,21 +15,27 @@ import (
 // until the event "final-reads" says that all faults are healed and the system has settled. Reads
 // after that event are called final reads, and a stale final read is an anomaly of KindStuck.
 // stuck_transactions.go does the same for transactions.
+//
+// A judgement collects the results for one read path. recorded.FinalReads returns the position of
+// the event "final-reads" in the history, or histories.Open if there is no such event.
 
 // findStuck collects the stale final reads of registers. Any such read violates ordered lag: there
 // may be one order of the writes, but a node that never reaches its end has diverged.
 func (j *judgement) findStuck(ctx context.Context) {
-	from := recorded.FinalReads(j.h)
+	final := recorded.FinalReads(j.h)
 	for _, s := range j.stale.Stale {
-		if j.h.Operations[s.Op].Invoked > from {
+		if j.h.Operations[s.Op].Invoked > final {
 			j.stuck = append(j.stuck, order.Stuck{StaleRead: s})
 		}
 	}
-	j.stuck = append(j.stuck, j.order.Stuck...)
+	j.stuck = append(j.stuck, j.order.Stuck...) // found while ordering the writes
+	// If the order of the writes is not known, a search may still show that a final read is stale.
+	mayHideStuckRead := j.answers[OrderedLag] == Undecided && j.answers[Linearizable] == Violated
+	hasFinalReads := final != histories.Open
 	switch {
 	case len(j.stuck) > 0:
 		j.answers[OrderedLag] = Violated
-	case j.answers[OrderedLag] == Undecided && j.answers[Linearizable] == Violated && from != histories.Open && !j.allows(KindStuck):
+	case mayHideStuckRead && hasFinalReads && !j.allows(KindStuck):
 		j.refuteFinalReads(ctx)
 	}
 }
@@ -59,20 +65,25 @@ func (j *judgement) checkFinalReads(ctx context.Context) {
 // other reads only allows more orders, so a violation among the rest also violates ordered lag.
 func (j *judgement) refuteFinalReads(ctx context.Context) {
 	final := recorded.FinalReads(j.h)
-	acts := j.spec.Actions(j.h)
-	reads := func(i int32) bool { f := j.h.Operations[i].F; return f == histories.Read || acts[f] == model.ActRead }
+	actions := j.spec.Actions(j.h)
+	isRead := func(i int32) bool {
+		f := j.h.Operations[i].F
+		return f == histories.Read || actions[f] == model.ActRead
+	}
+	// fresh has the operations of each key without the reads that may be old. A read that completed
+	// before the key's first change began cannot be old, so it stays.
 	fresh := make([][]int32, len(j.view.Keys))
 	for key, ops := range j.view.Keys {
-		firstChange := slices.IndexFunc(ops, func(i int32) bool { return !reads(i) })
+		firstChange := slices.IndexFunc(ops, func(i int32) bool { return !isRead(i) })
 		fresh[key] = slices.DeleteFunc(slices.Clone(ops), func(i int32) bool {
 			op := &j.h.Operations[i]
 			mayMissChange := firstChange >= 0 && !op.Precedes(&j.h.Operations[ops[firstChange]])
-			return reads(i) && op.Invoked < final && mayMissChange
+			return isRead(i) && op.Invoked < final && mayMissChange
 		})
 	}
 	for _, f := range linear.Check(ctx, j.h, fresh, j.searched(), j.searchOptions()).Failures {
 		j.answers[OrderedLag] = Violated
-		if n := slices.IndexFunc(f.Witness, func(i int32) bool { return reads(i) && j.h.Operations[i].Invoked > final }); n >= 0 {
+		if n := slices.IndexFunc(f.Witness, func(i int32) bool { return isRead(i) && j.h.Operations[i].Invoked > final }); n >= 0 {
 			// The read is repeated at the end, since an anomaly is about its last operation.
 			j.addFlaw(KindStuck, "after the system had settled, a read did not return the newest state", append(f.Witness, f.Witness[n])...)
 		}

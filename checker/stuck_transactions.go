@@ -10,10 +10,15 @@ import (
 
 // This file finds nodes that never catch up, in histories of transactions. Reads after all faults
 // are healed and the system has settled are called final reads, and must be fresh. stuck.go does
-// the same for single objects. Operations are given as indexes into History.Operations.
+// the same for single objects.
+//
+// Transactions are given as indexes into History.Operations, and noOp stands for none. A
+// transaction consists of steps, each of which reads or writes one key. A keyedDatum is a key
+// together with one of its values. An isolation.Stale describes a stale read: the transaction Op
+// read an old state of Key, although the transaction Missed had already shown a newer one.
 
 // addStuck adds a stale final read to v as an anomaly. It violates ordered lag and every stronger
-// level, because lag that never ends is a divergence.
+// level, because lag that never ends is a divergence. Nothing is added if the user allows KindStuck.
 func (c *check) addStuck(x *explainer, v *Verdict, s isolation.Stale) {
 	if c.allows(KindStuck) {
 		return
@@ -30,13 +35,14 @@ func (c *check) addStuck(x *explainer, v *Verdict, s isolation.Stale) {
 	missed := &c.h.Operations[s.Missed]
 	key := c.h.KeyLabel(c.h.Data.Unpack(c.h.Data.StepKeys()[s.Key]))
 	text := fmt.Sprintf("%s, and read an old state of %s: a newer one had been known%s to client %d", x.text(s.Op), key, x.at(" since ", missed.Return, missed.Completed), missed.Process)
-	if s.Behind == 0 {
+	if s.Behind == 0 { // either of two reads may be the stale one
 		text = fmt.Sprintf("%s, and %s: they read different states of %s, both of which had long been known, so one of them is old", x.text(s.Missed), x.text(s.Op), key)
 	}
 	v.Anomalies = append(v.Anomalies, Anomaly{Kind: KindStuck, Key: key, Node: c.h.Nodes[read.Node], Witness: x.witness(s.Op, s.Missed), Text: text})
 }
 
-// registerValuesSeen yields the values of registers that transactions read or wrote.
+// registerValuesSeen yields the values of registers that transactions read or wrote, in order of
+// invocation. It skips failed transactions, and the reads of a transaction without a response.
 func (c *check) registerValuesSeen(yield func(valueSeen) bool) {
 	for i := range c.h.Operations {
 		op := &c.h.Operations[i]
@@ -55,15 +61,15 @@ func (c *check) registerValuesSeen(yield func(valueSeen) bool) {
 
 // valueSeen is one step of a transaction, with the key and value that it read or wrote.
 type valueSeen struct {
-	op     int32
-	at     keyedDatum
+	op     int32 // the transaction
+	value  keyedDatum
 	writes bool
-	step   uint32
+	step   uint32 // an index for History.Data.Step
 }
 
-// writesLater reports whether the transaction of from writes value in the step from or in a later
-// step. For example, a transaction that reads 1 before anybody wrote it, writes 2 and then writes 1
-// has not replaced the value 1.
+// writesLater reports whether a transaction writes value in the step from, or in any of its later
+// steps. That is how a transaction can overwrite a value without replacing it: "read 1, write 2,
+// write 1" leaves the value 1 in place.
 func (c *check) writesLater(from valueSeen, value keyedDatum) bool {
 	_, to := stepsOf(c.h, &c.h.Operations[from.op])
 	for n := from.step; n < to; n++ {
@@ -107,67 +113,90 @@ type oldFinalRead struct {
 //	read x 1               |--|  final
 //	read x 2               |--|  final
 func (c *check) findOldFinalReads() (stuck []oldFinalRead) {
-	type valueInfo struct {
-		// writer wrote the value, and is noOp for an initial value. known is the first transaction
-		// to complete that read or wrote it, and is noOp if none did before the system settled.
-		writer, known int32
-		// replacer read the value, wrote the key and completed before the system settled. It is
-		// noOp if there is no such transaction.
-		replacer int32
-	}
 	h := c.h
-	infos := map[keyedDatum]*valueInfo{}
-	newest := map[int32]keyedDatum{}
-	finalRead := map[int32]valueSeen{}
 	final := recorded.FinalReads(h)
-	// previous has the last step on each key.
-	previous := map[int32]valueSeen{}
 	if final == histories.Open {
 		return nil
 	}
+	infos := c.collectValueInfos(final)
+	// newest has, for each key, the value whose write was invoked last among the values that were
+	// known before the system settled.
+	newest := map[int32]keyedDatum{}
 	for s := range c.registerValuesSeen {
-		f := infos[s.at]
-		if f == nil {
-			f = &valueInfo{writer: noOp, known: noOp, replacer: noOp}
-			infos[s.at] = f
-		}
-		if s.writes {
-			f.writer = s.op
-			if before, ok := previous[s.at.key]; ok && before.op == s.op && !c.writesLater(s, before.at) && h.Operations[s.op].Completed < final {
-				infos[before.at].replacer = s.op
-			}
-		}
-		previous[s.at.key] = s
-		if op := &h.Operations[s.op]; op.Completed < final && (f.known == noOp || op.Completed < h.Operations[f.known].Completed) {
-			f.known = s.op
+		if s.writes && infos[s.value].knownFrom != noOp {
+			newest[s.value.key] = s.value
 		}
 	}
-	for s := range c.registerValuesSeen {
-		// For each key, find the value whose write was invoked last among the values known before
-		// the system settled.
-		if s.writes && infos[s.at].known != noOp {
-			newest[s.at.key] = s.at
-		}
+	// precedes reports whether a value is initial, or was known before the write of another began.
+	precedes := func(older, newer *valueInfo) bool {
+		return older.writer == noOp || (older.knownFrom != noOp && h.Operations[older.knownFrom].Completed < h.Operations[newer.writer].Invoked)
 	}
+	// plausibleRead has, for each key, a final read that none of the cases shows to be stale.
+	plausibleRead := map[int32]valueSeen{}
 	for s := range c.registerValuesSeen {
-		f := infos[s.at]
-		if s.writes || f.writer == s.op || h.Operations[s.op].Invoked < final {
+		info := infos[s.value]
+		readsOwnWrite := info.writer == s.op
+		if s.writes || readsOwnWrite || h.Operations[s.op].Invoked < final {
 			continue
 		}
 		// s is a final read. Try the three cases above in order.
-		last, some := newest[s.at.key]
-		before, again := finalRead[s.at.key]
+		key := s.value.key
+		last, hasWrite := newest[key]
+		other, hasOther := plausibleRead[key]
 		switch {
-		case some && last != s.at && (f.writer == noOp || (f.known != noOp && h.Operations[f.known].Completed < h.Operations[infos[last].writer].Invoked)):
-			stuck = append(stuck, oldFinalRead{isolation.Stale{Op: s.op, Key: s.at.key, Missed: infos[last].known, Behind: 1}, infos[last].writer})
-		case f.replacer != noOp:
-			stuck = append(stuck, oldFinalRead{isolation.Stale{Op: s.op, Key: s.at.key, Missed: f.replacer, Behind: 1}, f.replacer})
-		case f.known == noOp:
-		case again && before.at != s.at:
-			stuck = append(stuck, oldFinalRead{isolation.Stale{Op: s.op, Key: s.at.key, Missed: before.op}, noOp})
+		case hasWrite && last != s.value && precedes(info, infos[last]):
+			stuck = append(stuck, oldFinalRead{isolation.Stale{Op: s.op, Key: key, Missed: infos[last].knownFrom, Behind: 1}, infos[last].writer})
+		case info.replacer != noOp:
+			stuck = append(stuck, oldFinalRead{isolation.Stale{Op: s.op, Key: key, Missed: info.replacer, Behind: 1}, info.replacer})
+		case info.knownFrom == noOp:
+			// The write may have taken effect during the final reads, so they may rightly differ.
+		case hasOther && other.value != s.value:
+			stuck = append(stuck, oldFinalRead{isolation.Stale{Op: s.op, Key: key, Missed: other.op}, noOp})
 		default:
-			finalRead[s.at.key] = s
+			plausibleRead[key] = s
 		}
 	}
 	return stuck
+}
+
+// valueInfo names the transactions that matter for one value of a register.
+type valueInfo struct {
+	// writer wrote the value. It is noOp for an initial value.
+	writer int32
+	// knownFrom is the first transaction to complete that read or wrote the value. It is noOp if
+	// none did before the system settled.
+	knownFrom int32
+	// replacer read or wrote the value, then overwrote it, and completed before the system settled.
+	// It is noOp if there is no such transaction.
+	replacer int32
+}
+
+// collectValueInfos returns a valueInfo for each value that was read or written. final is the
+// position in the history at which the system had settled.
+func (c *check) collectValueInfos(final int32) map[keyedDatum]*valueInfo {
+	h := c.h
+	infos := map[keyedDatum]*valueInfo{}
+	previousStep := map[int32]valueSeen{} // by key
+	for s := range c.registerValuesSeen {
+		info := infos[s.value]
+		if info == nil {
+			info = &valueInfo{writer: noOp, knownFrom: noOp, replacer: noOp}
+			infos[s.value] = info
+		}
+		op := &h.Operations[s.op]
+		isBeforeSettling := op.Completed < final
+		if s.writes {
+			info.writer = s.op
+			previous, ok := previousStep[s.value.key]
+			isSameTransaction := ok && previous.op == s.op
+			if isSameTransaction && isBeforeSettling && !c.writesLater(s, previous.value) {
+				infos[previous.value].replacer = s.op
+			}
+		}
+		previousStep[s.value.key] = s
+		if isBeforeSettling && (info.knownFrom == noOp || op.Completed < h.Operations[info.knownFrom].Completed) {
+			info.knownFrom = s.op
+		}
+	}
+	return infos
 }

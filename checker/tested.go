@@ -146,7 +146,7 @@ func NewTested(h *histories.History) *Tested { return Model{}.Tested(h) }
 // functions, and for Leadership, where a read at a broker does not count as a read at the leader,
 // even if that broker is the controller.
 func (m Model) Tested(h *histories.History) *Tested {
-	writes := availability{end: histories.Open}
+	writes := availability{end: histories.Open} // Open is later than every position
 	reads := availability{end: recorded.FinalReads(h)}
 	roles := m.rolesIn(h)
 	for i := range h.Operations {
@@ -160,6 +160,7 @@ func (m Model) Tested(h *histories.History) *Tested {
 	slices.Sort(writes.successes)
 	slices.Sort(reads.successes)
 	faults := recorded.Faults(h)
+	// The timeline says who led when. No check is under way, so it is built with an empty cache.
 	timeline := checkState{}.timelineOf(h, m, &Options{})
 	changes := timeline.Failovers.Changes()
 	t := &Tested{Writes: writes.Outcomes, Reads: reads.Outcomes, Faults: []TestedFault{}, Stalled: writes.timeAfterLastSuccess(faults)}
@@ -173,9 +174,17 @@ func (m Model) Tested(h *histories.History) *Tested {
 	for i := range faults {
 		f := &faults[i]
 		t.Faults = append(t.Faults, TestedFault{
-			Fault: faultOf(&f.FaultSpan), HealingMS: ms(f.Healing), Traits: f.Traits, TookEffect: f.NoEffect == "", Why: f.NoEffect, Leaked: f.Leaked, Disks: f.Disks, AimedAtLeader: f.Deposes,
+			Fault:               faultOf(&f.FaultSpan),
+			HealingMS:           ms(f.Healing),
+			Traits:              f.Traits,
+			TookEffect:          f.NoEffect == "",
+			Why:                 f.NoEffect,
+			Leaked:              f.Leaked,
+			Disks:               f.Disks,
+			AimedAtLeader:       f.Deposes,
 			LeaderChanged:       timeline.Terms.ChangedBetween(f.Start, recorded.NextFaultStart(faults, f.Stop)),
-			WritesUnavailableMS: ms(writes.longestWithoutSuccess(f)), ReadsUnavailableMS: ms(reads.longestWithoutSuccess(f)),
+			WritesUnavailableMS: ms(writes.longestWithoutSuccess(f)),
+			ReadsUnavailableMS:  ms(reads.longestWithoutSuccess(f)),
 		})
 	}
 	return t
@@ -249,15 +258,18 @@ func (s *availability) timeAfterLastSuccess(faults []recorded.Fault) *Stall {
 	if n := len(s.successes); n > 0 {
 		since = s.successes[n-1]
 	}
-	before, _ := slices.BinarySearch(s.failures, since)
-	if before == len(s.failures) || since == histories.UnknownTime {
+	earlierFailures, _ := slices.BinarySearch(s.failures, since)
+	attempts := len(s.failures) - earlierFailures
+	if attempts == 0 || since == histories.UnknownTime {
 		return nil
 	}
+	// Add up the time between faults, which are in order of their start. at is the time up to which
+	// the period has been covered.
 	healthy := int64(0)
 	at := since
 	for i := range faults {
 		healthy += max(0, min(faults[i].From, s.last)-at)
 		at = max(at, min(faults[i].To, s.last))
 	}
-	return &Stall{FromMS: ms(since), ToMS: ms(s.last), Attempts: len(s.failures) - before, HealthyMS: ms(healthy + s.last - at)}
+	return &Stall{FromMS: ms(since), ToMS: ms(s.last), Attempts: attempts, HealthyMS: ms(healthy + s.last - at)}
 }

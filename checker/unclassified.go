@@ -2,11 +2,13 @@ package checker
 
 import "slices"
 
-// Unclassify is for a file that has two plausible readings, of which one gives v, a verdict of
-// ordered lag, and the other gives the verdict divergent. It changes v to claim only what both
-// readings support. A level that holds only in v becomes undecided, and so does the class. What is
-// violated stays violated, so a failure remains a failure. why becomes part of the reason, and
-// should say what the class depends on.
+// Unclassify weakens v for a file that can be interpreted in two plausible ways. One interpretation
+// gave v, whose class is ordered lag: reads were only old. The other gave the argument divergent,
+// in which reads contradict each other.
+//
+// Afterwards v claims only what both interpretations support. A level that holds only in v becomes
+// undecided, and so does the class. What is violated stays violated, so a failure remains a
+// failure. why becomes part of the reason, and should say what the class depends on.
 func (v *Verdict) Unclassify(divergent *Verdict, why string) {
 	for level, answer := range v.Levels {
 		if answer == Holds && divergent.Levels[level] != Holds {
@@ -14,9 +16,9 @@ func (v *Verdict) Unclassify(divergent *Verdict, why string) {
 		}
 	}
 	v.concludeUnclassified(why)
-	// An episode of lag would claim that a node was only behind, so remove it. Keep the episodes of
-	// proven or possible deposed leaders, since requirements such as --fail-on stale-leader depend
-	// on them.
+	// An episode is a period in which one node served wrong reads. An episode of lag would claim
+	// that the node was only behind, so remove it. Keep the episodes of proven or possible (Open)
+	// deposed leaders, since requirements such as --fail-on stale-leader depend on them.
 	v.Episodes = slices.DeleteFunc(v.Episodes, func(e Episode) bool { return !e.DeposedLeader && e.Open == nil })
 	v.MoreEpisodes = 0
 	v.Incident = nil

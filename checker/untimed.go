@@ -38,10 +38,13 @@ func (v *Verdict) withoutRealTime(h *histories.History) *Verdict {
 	}
 	applyImplications(w.Levels)
 	hasNoClients := !recorded.ClientOrderOf(h).IsShown
-	// The levels that follow each client may have held only because real time implied them.
+	// If the history does not say which client made each operation, the levels about a client's own
+	// order, such as read-your-writes, may have held only because real time implied them.
 	if hasNoClients {
 		withholdClientLevels(w.Levels)
 	}
+	// Keep the anomalies that need no real time. Of the warnings, keep only those from reading the
+	// file and the doubts, which are the reasons for an undecided answer.
 	for _, a := range v.Anomalies {
 		if a.Kind.Breaks(Sequential) {
 			w.Anomalies = append(w.Anomalies, a)
@@ -70,7 +73,8 @@ func (v *Verdict) withoutRealTime(h *histories.History) *Verdict {
 // (hints_initial.go) do not work here, because they compare classes such as linearizable, which
 // need real time.
 func (v *Verdict) warnOfUnwritten(h *histories.History, o Options) {
-	if v.Kept == Violated && o.Default.IsNil() && o.Initial == nil && len(FirstValues(h)) > 0 {
+	hasInitialValues := !o.Default.IsNil() || o.Initial != nil
+	if v.Kept == Violated && !hasInitialValues && len(FirstValues(h)) > 0 {
 		v.Warn(CodeTryInitial, "values were read that were never written; if the keys held them at first, try --initial first-read")
 	}
 }

@@ -20,7 +20,8 @@ import (
 
 // judgeAsWhole validates the options and the operations for such a model, and returns the verdict.
 func (c *check) judgeAsWhole(ctx context.Context) (*Verdict, error) {
-	if (c.options.Default != histories.Nil || len(c.options.Initial) > 0) && !c.model.hasRegistersInSteps() {
+	hasInitialValues := c.options.Default != histories.Nil || len(c.options.Initial) > 0
+	if hasInitialValues && !c.model.hasRegistersInSteps() {
 		return nil, fmt.Errorf("model %s: expected no initial value, as every key begins empty, found %v", c.model.name, c.options.Default)
 	}
 	if e := c.options.Engine; e != "" && e != EngineAuto && e != EngineFast {
@@ -53,13 +54,7 @@ func (c *check) checkWholeHistory(ctx context.Context, promise Level) (*Verdict,
 // the path's own read-only transactions. The reads of a transaction that changes something count on
 // its own path, or on all paths if it names none.
 func (c *check) judgePathsAsWhole(ctx context.Context) (*Verdict, error) {
-	byPath := map[int16]bool{}
-	for i := range c.h.Operations {
-		if op := &c.h.Operations[i]; len(c.h.Paths) > 1 && model.ReturnedRead(c.h, op) && (c.h.Paths[op.Path] != "" || recorded.OnlyReads(c.h, op)) {
-			byPath[op.Path] = true
-		}
-	}
-	paths := slices.Sorted(maps.Keys(byPath))
+	paths := c.pathsWithReads()
 	differs := func(p int16) bool { return c.promise(c.h.Paths[p]) != c.promise(c.h.Paths[paths[0]]) }
 	if c.model.subject == OfMessages && !slices.ContainsFunc(paths, differs) {
 		// Check messages as one history, since a message that was delivered on another path is not
@@ -83,6 +78,8 @@ func (c *check) judgePathsAsWhole(ctx context.Context) (*Verdict, error) {
 	if err != nil {
 		return nil, err
 	}
+	// Paths that each keep their promise may still contradict each other, so check them together.
+	// Together is the name under which the user may require a level of that.
 	var promises []Level
 	for _, p := range paths {
 		promises = append(promises, c.promise(c.h.Paths[p]))
@@ -91,7 +88,9 @@ func (c *check) judgePathsAsWhole(ctx context.Context) (*Verdict, error) {
 	if err != nil {
 		return nil, err
 	}
-	all[Together], whole.ReadPaths = whole, c.pathNames(paths)
+	whole.ReadPaths = c.pathNames(paths)
+	all[Together] = whole
+	// The worst of these verdicts decides, but the counts are for the whole history.
 	v := c.worst(all)
 	v.Operations = whole.Operations
 	v.Reads = whole.Reads
@@ -99,19 +98,39 @@ func (c *check) judgePathsAsWhole(ctx context.Context) (*Verdict, error) {
 	return v, nil
 }
 
-// onlyReadsOver returns a copy of c whose history lacks the reads on all other paths.
+// pathsWithReads returns the sorted paths on which some read returned a result. It returns none if
+// the history names no path. The unnamed path counts only if it has a read-only operation, since
+// the reads of a writing transaction without a path count on all paths.
+func (c *check) pathsWithReads() []int16 {
+	if len(c.h.Paths) <= 1 { // History.Paths always begins with the unnamed path
+		return nil
+	}
+	hasReads := map[int16]bool{}
+	for i := range c.h.Operations {
+		op := &c.h.Operations[i]
+		namesPath := c.h.Paths[op.Path] != ""
+		if model.ReturnedRead(c.h, op) && (namesPath || recorded.OnlyReads(c.h, op)) {
+			hasReads[op.Path] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(hasReads))
+}
+
+// onlyReadsOver returns a copy of c whose history has only the reads on the given paths. On any other
+// path, a read-only transaction is dropped, and a writing transaction loses what it read. A writing
+// transaction that names no path keeps its reads.
 func (c *check) onlyReadsOver(paths []int16) *check {
 	part := *c
 	h := *c.h
 	h.Operations = nil
-	taken := pathSet(c.h, paths)
+	isSelected := pathSet(c.h, paths)
 	for _, op := range c.h.Operations {
-		other := op.F.HasSteps() && !taken[op.Path]
-		if other && recorded.OnlyReads(c.h, &op) {
+		isOnOtherPath := op.F.HasSteps() && !isSelected[op.Path]
+		if isOnOtherPath && recorded.OnlyReads(c.h, &op) {
 			part.partial = true
 			continue
 		}
-		if other && c.h.Paths[op.Path] != "" {
+		if isOnOtherPath && c.h.Paths[op.Path] != "" {
 			forgetReads(c.h, &op)
 		}
 		h.Operations = append(h.Operations, op)
@@ -135,9 +154,13 @@ func (c *check) commonPromise(promises []Level) Level {
 	if !slices.ContainsFunc(promises, func(p Level) bool { return p != promises[0] }) {
 		return promises[0]
 	}
+	// The candidates are the model's own levels, and any promised levels about a client's session,
+	// such as read-your-writes.
+	sessionLevels := slices.DeleteFunc(slices.Clone(promises), func(l Level) bool { return !l.IsAboutSessions() })
 	strongest := None
-	for _, l := range slices.Concat(c.model.subject.levels(), slices.DeleteFunc(slices.Clone(promises), func(l Level) bool { return !l.IsAboutSessions() })) {
-		if l.Implies(strongest) && !slices.ContainsFunc(promises, func(p Level) bool { return !p.Implies(l) }) {
+	for _, l := range slices.Concat(c.model.subject.levels(), sessionLevels) {
+		followsFromAll := !slices.ContainsFunc(promises, func(p Level) bool { return !p.Implies(l) })
+		if followsFromAll && l.Implies(strongest) {
 			strongest = l
 		}
 	}

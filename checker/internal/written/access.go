@@ -26,7 +26,16 @@ import (
 // the bitwise complement of an index into the keys of steps.
 type Key int32
 
-// Access is what an operation did to one key.
+// keyOfStep returns the Key for an index into the keys of steps.
+func keyOfStep(index int32) Key { return Key(^index) }
+
+// isOfStep reports whether k is a key in the steps of transactions.
+func (k Key) isOfStep() bool { return k < 0 }
+
+// stepIndex is the inverse of keyOfStep.
+func (k Key) stepIndex() int32 { return int32(^k) }
+
+// Access is what an operation did to one key. A step is one read or write within a transaction.
 type Access struct {
 	histories.Step
 	Key Key
@@ -50,7 +59,7 @@ func Accesses(h *histories.History, op *histories.Operation) iter.Seq[Access] {
 			from, to, _ = h.Data.Steps(op.Argument)
 		}
 		for n := from; n < to; n++ {
-			if s := h.Data.Step(n); !yield(Access{s, ^Key(s.Key)}) {
+			if s := h.Data.Step(n); !yield(Access{s, keyOfStep(s.Key)}) {
 				return
 			}
 		}

@@ -10,8 +10,17 @@ import (
 )
 
 // This file has the passes over the history that sort its reads and writes by key, for an Index. Each
-// result has a list for each slot, which is the place of a key in the tables of the index: see
-// Index.slotOf.
+// result has a list for each slot, which is the number of a key in the tables of the index.
+//
+// A plain operation is one that is not a transaction. An Access is what an operation did to one key,
+// and an Entry is an operation together with the value that it read or wrote there. Invoked and
+// Completed are positions, that is, indexes of events in the history.
+
+// The arguments of allocateLists.
+const (
+	forReads  = true
+	forWrites = false
+)
 
 // allocateLists returns an empty list for each slot. Its capacity is the number of plain reads of the
 // key if ofReads is set, and otherwise the number of its other plain operations, so that most lists
@@ -32,7 +41,7 @@ func (x *Index) allocateLists(ofReads bool) [][]Entry {
 
 // collectWrites returns the writes that did not fail. A delete counts as a write of nil.
 func (x *Index) collectWrites(roles *recorded.Roles) [][]Entry {
-	all := x.allocateLists(false)
+	all := x.allocateLists(forWrites)
 	deletes := slices.Index(x.h.Functions, functions.Delete.Name())
 	for i := range x.h.Operations {
 		op := &x.h.Operations[i]
@@ -53,7 +62,7 @@ func (x *Index) collectWrites(roles *recorded.Roles) [][]Entry {
 
 // collectReads returns the successful reads of the operations that includes accepts.
 func (x *Index) collectReads(includes func(*histories.Operation) bool) [][]Entry {
-	return x.appendReads(x.allocateLists(true), func(_ Key, read Entry) bool { return includes(read.Operation) })
+	return x.appendReads(x.allocateLists(forReads), func(_ Key, read Entry) bool { return includes(read.Operation) })
 }
 
 // collectEarlyReads is like collectReads, but returns only early reads of registers. A read is early
@@ -64,12 +73,13 @@ func (x *Index) collectEarlyReads(includes func(*histories.Operation) bool) [][]
 	// values. writingUntil has, for each slot, the last completion among the writes that have been
 	// sent so far.
 	writingUntil := make([]int32, x.slotCount())
-	unseen := x.h.Operations
+	notYetSent := x.h.Operations
 	return x.appendReads(make([][]Entry, x.slotCount()), func(key Key, read Entry) bool {
-		for ; len(unseen) > 0 && unseen[0].Invoked < read.Completed; unseen = unseen[1:] {
-			x.noteEndOfWrites(&unseen[0], writingUntil)
+		for ; len(notYetSent) > 0 && notYetSent[0].Invoked < read.Completed; notYetSent = notYetSent[1:] {
+			x.noteEndOfWrites(&notYetSent[0], writingUntil)
 		}
-		if writingUntil[x.slotOf(key)] <= read.Completed || !includes(read.Operation) {
+		isWriteInFlight := writingUntil[x.slotOf(key)] > read.Completed
+		if !isWriteInFlight || !includes(read.Operation) {
 			return false
 		}
 		r := x.Register(key)
@@ -114,7 +124,9 @@ func (x *Index) IsInformative(read *histories.Operation) bool {
 // the list is empty. ok is false if the access is no successful read, or says nothing about its key.
 func (x *Index) entryOfRead(op *histories.Operation, a Access) (_ Entry, ok bool) {
 	switch {
-	case op.Outcome != histories.Happened || a.Changes() || a.Kind == histories.StepMoved:
+	case op.Outcome != histories.Happened || a.Changes():
+		return Entry{}, false
+	case a.Kind == histories.StepMoved: // a log was assigned to a consumer or taken from it
 		return Entry{}, false
 	case a.Kind != histories.StepList:
 		return Entry{op, a.Value}, op.F != histories.Read || x.IsInformative(op)
@@ -126,7 +138,8 @@ func (x *Index) entryOfRead(op *histories.Operation, a Access) (_ Entry, ok bool
 }
 
 // collectLastElements returns the last element of each prefix of each list that a transaction read,
-// where that element is known.
+// where that element is known. To save memory, a history stores each read of a list as a Prefix of
+// a longer list that many reads share.
 func (x *Index) collectLastElements() map[histories.Prefix]histories.Datum {
 	last := map[histories.Prefix]histories.Datum{}
 	for key := range x.h.Data.StepKeys() {

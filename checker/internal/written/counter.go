@@ -15,6 +15,9 @@ import (
 //	add 2; add -1, which times out; read 0    missed the increment, since the value was 1 or 2
 //
 // Likewise, a read above the opposite bound has missed a decrement.
+//
+// An addition is an increment or a decrement. An Entry is an operation with the amount that it added
+// or the value that it read. Invoked and Completed are positions: indexes of events in the history.
 type counter struct {
 	h        *histories.History
 	start    int64
@@ -63,6 +66,8 @@ func (c *counter) trackMovement(sign int64, succeeded []Entry) (m counterMovemen
 	}
 	var acknowledged int64
 	for _, e := range succeeded {
+		// A read proves that the counter has moved at least to its value. An acknowledgement proves
+		// the sum of all acknowledged additions in this direction.
 		shown := sign * (c.intOf(e.Datum) - c.start)
 		if e.F != histories.Read {
 			acknowledged += max(0, sign*c.intOf(e.Datum))
@@ -99,13 +104,15 @@ func (m counterMovement) begunBefore(position int32) int64 {
 // not add up to the value that was read. It returns nil if the counter had not grown.
 func (c *counter) source(read Entry) *histories.Operation {
 	if moved := c.intOf(read.Datum) - c.start; moved > 0 {
-		return firstAbove(c.up.begun, moved-1)
+		return firstAbove(c.up.begun, moved-1) // the first total that is at least moved
 	}
 	return nil
 }
 
 // Missed returns the first operation to show that the counter had moved further, up or down, than a
-// read can have seen, or nil.
+// read can have seen, or nil. A read can have seen increments up to its own distance from the start,
+// plus all decrements that had begun, since those may cancel increments. For example, a read of 0
+// during "add -1" can have seen increments of at most 1. The same holds in the other direction.
 func (c *counter) Missed(read Entry) *histories.Operation {
 	moved := c.intOf(read.Datum) - c.start
 	return FirstToComplete(
@@ -113,6 +120,7 @@ func (c *counter) Missed(read Entry) *histories.Operation {
 		firstAbove(c.down.known, c.up.begunBefore(read.Completed)-moved))
 }
 
+// mayHideMiss is always false: a read counts as fresh if its value is within the bounds.
 func (*counter) mayHideMiss(Entry) bool { return false }
 
 // firstReads returns the reads whose value the earlier increments do not reach, and that so show an
@@ -120,8 +128,13 @@ func (*counter) mayHideMiss(Entry) bool { return false }
 // one that had been sent is a candidate too.
 func (c *counter) firstReads() (all []FirstRead) {
 	for n, add := range c.adds {
+		// Find the first operation to show more than the earlier increments add up to.
 		read := firstAbove(c.up.known, c.up.begunBefore(add.Invoked))
-		if read != nil && read.F == histories.Read && add.Invoked < read.Completed && read.Completed < add.Completed && c.intOf(add.Datum) > 0 {
+		if read == nil || read.F != histories.Read { // nothing did, or an acknowledgement came first
+			continue
+		}
+		isDuringAdd := add.Invoked < read.Completed && read.Completed < add.Completed
+		if isDuringAdd && c.intOf(add.Datum) > 0 {
 			all = append(all, FirstRead{Read: read, Writes: c.adds[n:invokedBefore(c.adds, read.Completed)]})
 		}
 	}

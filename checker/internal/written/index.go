@@ -12,6 +12,14 @@ import (
 	"github.com/stalemate-io/stalemate/internal/functions"
 )
 
+// This file has the Index, which passes each question on to the object for its key: a Register, a
+// set or a counter.
+//
+// A position is the index of an event in the history. An Access is what an operation did to one key,
+// and a step is one read or write within a transaction. A write is known from its acknowledgement or
+// from the first read that returns it. A read has missed a write that is newer than the value it
+// returned, and is stale if that write was known before the read began.
+
 // Kind says what type of object the keys of a history hold, and so what a read returns.
 type Kind uint8
 
@@ -30,11 +38,15 @@ type Index struct {
 	kind Kind
 	spec model.Spec
 
-	// These have a list for each key: see slotOf. collect.go computes them.
+	// These have a list for each key, at the index slotOf(key). earlyReads has the reads that
+	// returned while the first write of their value was still unacknowledged.
 	writes, reads, earlyReads func() [][]Entry
-	lastElements              func() map[histories.Prefix]histories.Datum
-	listGaps                  func() map[uint32]listGaps
-	objects                   func() []lazyObject
+	// These two are for transactions that read lists. They give the last element of each list that
+	// was read, and the appends that each list lacks.
+	lastElements func() map[histories.Prefix]histories.Datum
+	listGaps     func() map[uint32]listGaps
+	// objects has the object of each key, at the index slotOf(key).
+	objects func() []lazyObject
 }
 
 // Entry is an operation, and the value that it wrote to one key or read there.
@@ -50,9 +62,11 @@ type object interface {
 	Missed(read Entry) *histories.Operation
 	// mayHideMiss reports whether a read may be stale although Missed does not show it.
 	mayHideMiss(read Entry) bool
+	// firstReads implements Index.FirstReads.
 	firstReads() []FirstRead
 }
 
+// lazyObject is an object that is built on first use.
 type lazyObject struct {
 	once sync.Once
 	object
@@ -113,6 +127,7 @@ func (x *Index) Missed(op *histories.Operation, read Access) *histories.Operatio
 		return nil
 	}
 	missed := x.objectOf(read.Key).Missed(e)
+	// The object judged a list by its last element. The list may also lack an earlier element.
 	if read.Kind == histories.StepList && read.Length > 0 {
 		return FirstToComplete(missed, x.listGaps()[read.List].firstMissedByPrefix(read.Length))
 	}
@@ -124,7 +139,7 @@ func (x *Index) Missed(op *histories.Operation, read Access) *histories.Operatio
 // and skipping them is much cheaper than Missed.
 func (x *Index) PossiblyStaleReads(wanted func(*histories.Operation) bool) iter.Seq2[*histories.Operation, Access] {
 	return func(yield func(*histories.Operation, Access) bool) {
-		sentWrites := make([]int, x.slotCount())
+		sentWrites := make([]int, x.slotCount()) // by key: how many writes had begun so far
 		returnsLastWrite := func(op *histories.Operation, read Access) bool {
 			writes := x.Writes(read.Key)
 			sent := &sentWrites[x.slotOf(read.Key)]
@@ -161,10 +176,14 @@ func (x *Index) FirstMissed(op *histories.Operation) (first *histories.Operation
 func (x *Index) MayBeStale(op *histories.Operation, read Access) bool {
 	e, ok := x.entryOfRead(op, read)
 	if !ok {
+		// The access does not look like a successful read. For an opaque object it may still be one,
+		// since this package does not know which of its functions read.
 		return x.kind == Opaque
 	}
 	missed := x.Missed(op, read)
-	return (missed != nil && missed.Precedes(op)) || read.Kind == histories.StepPoll || x.objectOf(read.Key).mayHideMiss(e)
+	isProvenStale := missed != nil && missed.Precedes(op)
+	isPoll := read.Kind == histories.StepPoll // Missed does not examine polls
+	return isProvenStale || isPoll || x.objectOf(read.Key).mayHideMiss(e)
 }
 
 // AnyMayBeStale is like MayBeStale for all keys that an operation read.
@@ -192,6 +211,7 @@ type FirstRead struct {
 
 // FirstReads yields the first reads of all keys, in no particular order.
 func (x *Index) FirstReads(yield func(Key, FirstRead) bool) {
+	// The keys of steps are negative, and the keys of plain operations begin at 0.
 	for key := Key(-len(x.h.Data.StepKeys())); key < Key(len(x.h.Keys)); key++ {
 		for _, s := range x.objectOf(key).firstReads() {
 			if !yield(key, s) {
@@ -202,8 +222,8 @@ func (x *Index) FirstReads(yield func(Key, FirstRead) bool) {
 }
 
 func (x *Index) initial(key Key) histories.Datum {
-	if key < 0 {
-		return x.spec.InitialOfSteps[int32(^key)]
+	if key.isOfStep() {
+		return x.spec.InitialOfSteps[key.stepIndex()]
 	}
 	return x.spec.Start(int32(key))
 }
@@ -213,8 +233,8 @@ func (x *Index) slotCount() int { return len(x.h.Keys) + len(x.h.Data.StepKeys()
 // slotOf returns the place of a key in the index's tables. The keys of plain operations come first,
 // and then the keys of steps.
 func (x *Index) slotOf(key Key) int {
-	if key < 0 {
-		return len(x.h.Keys) + int(^key)
+	if key.isOfStep() {
+		return len(x.h.Keys) + int(key.stepIndex())
 	}
 	return int(key)
 }

@@ -13,8 +13,8 @@ import (
 // list as a register that holds its last element. That overlooks a gap before the last element, as in
 // a split brain:
 //
-//	append 1 at a; append 2 at b; append 3 at a
-//	read [1 3] at a    ends with the newest element, but missed the append of 2
+//	append 1 at n1; append 2 at n2; append 3 at n1
+//	read [1 3] at n1    ends with the newest element, but missed the append of 2
 //
 // This file finds such gaps. To save memory, a history stores a read as a prefix of a longer list of
 // the same key. So the gaps are computed once for each stored list, and a read looks up its own by
@@ -22,7 +22,9 @@ import (
 
 // listGaps has the appends to a key in the order in which they became known, and says for each how
 // much of one stored list a read must have returned in order not to miss it. It ends with the first
-// append that the list lacks.
+// append that the list lacks. For the list [1 3] above, if the appends became known in the order 1,
+// 2, 3, the minimum lengths are 1 and notInList. So the prefix [1] misses the append of 2, and so
+// does the whole list. An append is known from its acknowledgement, or from the first read of it.
 type listGaps []appendInList
 
 type appendInList struct {
@@ -50,10 +52,10 @@ func (x *Index) collectListGaps() map[uint32]listGaps {
 	all := map[uint32]listGaps{}
 	for key := range int32(len(x.h.Data.StepKeys())) {
 		lists := x.h.Data.StepLists(key)
-		if len(lists) == 0 || x.Register(Key(^key)) == nil {
+		if len(lists) == 0 || x.Register(keyOfStep(key)) == nil {
 			continue
 		}
-		appends := x.Register(Key(^key)).provenWritesInOrder()
+		appends := x.Register(keyOfStep(key)).provenWritesInOrder()
 		for _, list := range lists {
 			all[list] = x.findGaps(list, appends)
 		}
@@ -73,8 +75,9 @@ func (r *Register) provenWritesInOrder() (proven []Entry) {
 	return proven
 }
 
-// findGaps relates one stored list to the result of provenWritesInOrder.
+// findGaps returns the listGaps of one stored list. appends is the result of provenWritesInOrder.
 func (x *Index) findGaps(list uint32, appends []Entry) (gaps listGaps) {
+	// lengthWith has the length of the shortest prefix that contains each element, or 0.
 	lengthWith := map[histories.Datum]uint32{}
 	x.h.Data.EachOfList(list, func(element histories.Datum, known bool, length uint32) {
 		if known && lengthWith[element] == 0 {

@@ -9,6 +9,10 @@ import (
 // This file answers questions about one write, for every kind of object: when it was first proven to
 // have taken effect, and whether a read may have returned it. Reports use the answers to tell the
 // story of an anomaly.
+//
+// An Entry is an operation together with the value (Datum) that it wrote to a key or read there.
+// Invoked and Completed are positions, that is, indexes of events in the history. A transaction's
+// read of a list is stored as a prefix of a longer list that many reads share.
 
 // FirstProof returns the first operation to show that a write took effect: its acknowledgement, or a
 // read that no other write explains. It returns nil if there is no such operation.
@@ -23,9 +27,11 @@ func (x *Index) FirstProof(key Key, write Entry) *histories.Operation {
 	case *counter:
 		read = object.firstReadThatNeeds(write)
 	case *Register:
-		if key < 0 && len(x.h.Data.StepLists(int32(^key))) > 0 {
+		isList := key.isOfStep() && len(x.h.Data.StepLists(key.stepIndex())) > 0
+		if isList {
 			read = x.firstReadOfListWith(key, write)
 		} else if n := object.indexOfWrite(write.Operation); n >= 0 && object.writes[n].Datum == write.Datum {
+			// The values differ if a transaction overwrote this write with a later one.
 			read = object.firstProofOf(n)
 		}
 	}
@@ -57,6 +63,7 @@ func (x *Index) FirstAttempt(key Key, value histories.Datum) *histories.Operatio
 	if n := slices.IndexFunc(writes, func(write Entry) bool { return write.Datum == value }); n >= 0 {
 		first = writes[n].Operation
 	}
+	// Look for a failed write that came even earlier.
 	for i := range x.h.Operations {
 		op := &x.h.Operations[i]
 		if op == first {
@@ -79,7 +86,11 @@ func (x *Index) FirstAttempt(key Key, value histories.Datum) *histories.Operatio
 // either of the two might then have taken effect.
 func (s *set) firstProofOf(add Entry) *histories.Operation {
 	e := s.elements[s.h.Data.Unpack(add.Datum)]
-	if e == nil || e.shownBy == nil || e.adds[0] != add || invokedBefore(e.adds, e.shownBy.Completed) != 1 {
+	if e == nil || e.shownBy == nil {
+		return nil
+	}
+	isOnlyAddSoFar := e.adds[0] == add && invokedBefore(e.adds, e.shownBy.Completed) == 1
+	if !isOnlyAddSoFar {
 		return nil
 	}
 	return e.shownBy
@@ -89,10 +100,18 @@ func (s *set) firstProofOf(add Entry) *histories.Operation {
 // far do not reach, or nil. Such a read proves that the increment took effect.
 func (c *counter) firstReadThatNeeds(add Entry) *histories.Operation {
 	amount := c.intOf(add.Datum)
-	for _, known := range c.up.known {
-		isDuringAdd := add.Invoked < known.Completed && known.Completed < add.Completed
-		if isDuringAdd && known.F == histories.Read && amount > 0 && known.sum > c.up.begunBefore(known.Completed)-amount {
-			return known.Operation
+	if amount <= 0 {
+		return nil
+	}
+	// c.up.known has each operation that proved a new highest sum of increments.
+	for _, proof := range c.up.known {
+		isDuringAdd := add.Invoked < proof.Completed && proof.Completed < add.Completed
+		if !isDuringAdd || proof.F != histories.Read {
+			continue
+		}
+		otherIncrements := c.up.begunBefore(proof.Completed) - amount
+		if proof.sum > otherIncrements {
+			return proof.Operation
 		}
 	}
 	return nil
@@ -102,7 +121,7 @@ func (c *counter) firstReadThatNeeds(add Entry) *histories.Operation {
 // It returns nil if there is none, or if another append of that element had begun by then.
 func (x *Index) firstReadOfListWith(key Key, write Entry) (first *histories.Operation) {
 	minLengths := map[uint32]uint32{} // by list: how long a prefix must be to have the element
-	for _, list := range x.h.Data.StepLists(int32(^key)) {
+	for _, list := range x.h.Data.StepLists(key.stepIndex()) {
 		x.h.Data.EachOfList(list, func(element histories.Datum, known bool, length uint32) {
 			if known && element == write.Datum && minLengths[list] == 0 {
 				minLengths[list] = length
@@ -110,6 +129,7 @@ func (x *Index) firstReadOfListWith(key Key, write Entry) (first *histories.Oper
 		})
 	}
 	for _, read := range x.Reads(key) {
+		// Stop once no further read can complete before the acknowledgement or the best read so far.
 		if read.Invoked > write.Completed || (first != nil && read.Invoked > first.Completed) {
 			break
 		}
@@ -120,7 +140,8 @@ func (x *Index) firstReadOfListWith(key Key, write Entry) (first *histories.Oper
 			}
 		}
 	}
-	if first == nil || !slices.Equal(x.Sources(key, Entry{first, write.Datum}, 2), []Entry{write}) {
+	const limit = 2 // enough to notice a second append of the element
+	if first == nil || !slices.Equal(x.Sources(key, Entry{first, write.Datum}, limit), []Entry{write}) {
 		return nil
 	}
 	return first

@@ -9,6 +9,16 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// This file decides which write a read of a register missed. It uses these terms:
+//
+//   - A position is the index of an event in the history, as in Operation.Invoked and Completed.
+//   - An Entry is an operation together with the value (Datum) that it wrote or read.
+//   - The candidates of a read are the writes that it may have returned: the writes of its value
+//     that were sent before the read completed.
+//   - An early read returned while the first write of its value was still unacknowledged.
+//   - The proof of a write is the first operation to show that the write took effect: an early read
+//     or its acknowledgement.
+
 // Register is a key whose writes replace each other. A delete writes nil. A read misses a write that
 // began after every write of the read's value had taken effect:
 //
@@ -18,13 +28,13 @@ import (
 //	read 1                 |---|    missed the delete, whichever write it saw
 //
 // If one write of 1 had an unknown outcome, it might have taken effect after the delete, and the read
-// would not count as stale. So a read may have missed more than is found, and for longer.
+// would not count as stale. So the results are lower bounds: a read may be staler than they say.
 type Register struct {
 	initial histories.Datum
 	writes  []Entry
 	reads   func() []Entry
-	// numberOf returns one more than the index of the first write of a value. It returns 0 for the
-	// initial value, and -1 for a value that nobody wrote.
+	// numberOf returns the number of the first write of a value, counting from 1, so that the write
+	// is writes[number-1]. It returns 0 for the initial value, and -1 for a value that nobody wrote.
 	numberOf func(histories.Datum) int32
 	// repeated has the indexes of the writes of each value that has several. The initial value counts
 	// as one write.
@@ -58,7 +68,6 @@ type writeEffect struct {
 }
 
 // newRegister indexes the writes of a key. reads and earlyReads are called only when they are needed.
-// An early read is one that returned while the first write of its value was still unacknowledged.
 func newRegister(initial histories.Datum, writes []Entry, reads, earlyReads func() []Entry) *Register {
 	r := &Register{initial: initial, writes: writes, reads: reads, indexes: make([]int32, len(writes))}
 	data := make([]histories.Datum, len(writes)+1)
@@ -177,9 +186,11 @@ func (r *Register) findEffects() []writeEffect {
 		all[n] = r.ownEffect(n)
 		all[n].firstProofFromHere = FirstToComplete(all[n].firstProofFromHere, all[n+1].firstProofFromHere)
 	}
+	// A read of a repeated value may have returned any of its writes so far, so each write inherits
+	// from the previous write of its value.
 	for _, list := range r.repeated {
 		for i, n := range list[1:] {
-			before := all[list[i]]
+			before := all[list[i]] // list[i] precedes n, since the loop skips list[0]
 			all[n].knownBy = max(all[n].knownBy, before.knownBy)
 			all[n].mayComeLate = all[n].mayComeLate || before.mayComeLate
 		}
@@ -195,7 +206,8 @@ func (r *Register) findFirstMisses() []*histories.Operation {
 	all := make([]*histories.Operation, len(r.writes))
 	for n := range all {
 		if !effects[n].mayComeLate {
-			all[n] = effects[n+invokedBeforeNearStart(r.writes[n:], effects[n].knownBy)].firstProofFromHere
+			firstNewerWrite := n + invokedBeforeNearStart(r.writes[n:], effects[n].knownBy)
+			all[n] = effects[firstNewerWrite].firstProofFromHere
 		}
 	}
 	return all
@@ -211,7 +223,7 @@ func (r *Register) effectOfLast(list []int32) writeEffect {
 	switch len(list) {
 	case 0:
 		return writeEffect{}
-	case 1:
+	case 1: // the common case, which does not need the table of all effects
 		return r.ownEffect(list[0])
 	default:
 		return r.effects()[list[len(list)-1]]
@@ -227,10 +239,11 @@ func (r *Register) source(read Entry) *histories.Operation {
 	return nil
 }
 
-// Missed is like Index.Missed.
+// Missed returns the first operation to show a newer value than a read returned, or nil. The read is
+// stale only if that operation precedes it.
 func (r *Register) Missed(read Entry) *histories.Operation {
 	list := r.candidates(read)
-	if len(list) == 0 {
+	if len(list) == 0 { // as for the initial value, every write is newer
 		return r.effects()[0].firstProofFromHere
 	}
 	return r.firstMisses()[list[len(list)-1]]
@@ -252,20 +265,25 @@ func (r *Register) MissedAcknowledgement(read Entry) *histories.Operation {
 }
 
 // mayHideMiss reports whether another value was written or read between a read and the write that it
-// returned. The read may then be stale although Missed finds nothing. A late write of unknown outcome
-// may also explain it, but only a search could tell.
+// returned. The read may then be stale although Missed finds nothing:
+//
+//	write 1; write 1 again, which times out; write 2; read 1
+//
+// The second write of 1 may have taken effect late, or else the read is stale. Only a search through
+// the possible orders could tell.
 func (r *Register) mayHideMiss(read Entry) bool {
-	since := r.effectSeenBy(read).knownBy
-	differs := func(e Entry) bool { return e.Precedes(read.Operation) && e.Datum != read.Datum }
-	mayBeNewer := func(e Entry) bool {
-		list := r.candidates(e)
-		return differs(e) && len(list) > 0 && r.writes[list[len(list)-1]].Invoked >= since
-	}
-	writes := invokedBetween(r.writes, since, read.Invoked)
+	valueKnownAt := r.effectSeenBy(read).knownBy
+	writes := invokedBetween(r.writes, valueKnownAt, read.Invoked)
 	if len(writes) == 0 {
 		return false
 	}
-	return slices.ContainsFunc(writes, differs) || slices.ContainsFunc(invokedBetween(r.reads(), since, read.Invoked), mayBeNewer)
+	showedOtherValue := func(e Entry) bool { return e.Precedes(read.Operation) && e.Datum != read.Datum }
+	// Another read counts only if it may have returned one of these writes.
+	readNewerValue := func(other Entry) bool {
+		list := r.candidates(other)
+		return showedOtherValue(other) && len(list) > 0 && r.writes[list[len(list)-1]].Invoked >= valueKnownAt
+	}
+	return slices.ContainsFunc(writes, showedOtherValue) || slices.ContainsFunc(invokedBetween(r.reads(), valueKnownAt, read.Invoked), readNewerValue)
 }
 
 // invokedBetween returns the entries that were sent at or after the position from, and before the

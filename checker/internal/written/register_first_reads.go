@@ -9,6 +9,10 @@ import (
 // This file finds the first reads of a register: the reads that returned a write before it was
 // acknowledged. That is simple if the write has a new value. If the key has had the value before, the
 // read may also have returned the older write, and the first read is ambiguous.
+//
+// Writes are given as indexes into Register.writes. The candidates of a read are the writes of its
+// value that were sent before it completed. Several candidates may be attempts of one client that
+// retried. An early read is one that returned a write's value while that write was unacknowledged.
 
 func (r *Register) firstReads() []FirstRead {
 	return append(r.firstReadsOfNewValues(), r.firstReadsOfRepeatedValues()...)
@@ -43,11 +47,12 @@ func (r *Register) firstReadsOfRepeatedValues() (all []FirstRead) {
 	}
 	for n, read := range r.earlyReadOfEachWrite() {
 		value := r.writes[n].Datum
-		isFirstOfValue := r.numberOf(value) == int32(n+1)
+		isFirstOfValue := r.numberOf(value) == int32(n+1) // numberOf counts the writes from 1
 		if read == nil || isFirstOfValue || value == r.valueWrittenBefore(n) {
 			continue
 		}
 		candidates := r.candidates(Entry{read, value})
+		// The attempts are this write and the later candidates.
 		first, _ := slices.BinarySearch(candidates, int32(n))
 		attempts := candidates[first:min(len(candidates), first+maxAttemptsOfFirstRead)]
 		all = append(all, FirstRead{Read: read, Writes: r.entriesOf(attempts), IsAmbiguous: true})
@@ -56,8 +61,8 @@ func (r *Register) firstReadsOfRepeatedValues() (all []FirstRead) {
 }
 
 // maxAttemptsOfFirstRead limits the Writes of an ambiguous FirstRead. That keeps the work linear
-// during an outage in which thousands of writes of a few values time out. Each later write that
-// follows another value has a FirstRead of its own.
+// during an outage in which thousands of writes of a few values time out. A write beyond the limit
+// still gets a FirstRead of its own, unless it directly follows a write of the same value.
 const maxAttemptsOfFirstRead = 64
 
 // earlyReadOfEachWrite returns, for each write, the first read that returned its value while the
@@ -68,7 +73,8 @@ func (r *Register) earlyReadOfEachWrite() []*histories.Operation {
 	for _, read := range r.reads() {
 		for _, n := range slices.Backward(r.candidates(read)) {
 			wasAcknowledged := r.writes[n].Completed < read.Completed
-			if wasAcknowledged || FirstToComplete(first[n], read.Operation) != read.Operation {
+			hasEarlierRead := FirstToComplete(first[n], read.Operation) != read.Operation
+			if wasAcknowledged || hasEarlierRead {
 				break
 			}
 			first[n] = read.Operation

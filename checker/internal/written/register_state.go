@@ -4,7 +4,8 @@ import "github.com/stalemate-io/stalemate/histories"
 
 // The checks often ask how new the value of a read was. If values repeat, several writes may explain
 // a read: its candidates. A State sums up the candidates in two positions, so that callers can
-// compare reads without looking at each candidate.
+// compare reads without looking at each candidate. A position is the index of an event in the
+// history. Register.table has the initial value at index 0, followed by one entry for each write.
 
 // State is what is certain about the contents of a register that an operation wrote or returned.
 type State struct {
@@ -42,7 +43,8 @@ func (r *Register) StateOfRead(i int) State {
 	return r.table()[r.newestCandidates()[i]].State()
 }
 
-// MissedBy is like Missed, for a read whose State the caller already has.
+// MissedBy returns the first operation to show a newer value than the state s, or nil. It is like
+// Missed, for a read whose State the caller already has.
 func (r *Register) MissedBy(s State) *histories.Operation {
 	if s.IsInitial() {
 		return r.effects()[0].firstProofFromHere
@@ -50,8 +52,8 @@ func (r *Register) MissedBy(s State) *histories.Operation {
 	return r.firstMisses()[s.index]
 }
 
-// findNewestCandidates computes newestCandidates. A read without a candidate gets 0, which stands for
-// the initial value.
+// findNewestCandidates returns, for each read, the index in Register.table of its newest candidate.
+// A read without a candidate gets 0, which stands for the initial value.
 func (r *Register) findNewestCandidates() []int32 {
 	reads := r.reads()
 	newest := make([]int32, len(reads))

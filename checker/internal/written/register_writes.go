@@ -8,7 +8,9 @@ import (
 )
 
 // This file identifies the writes of a register by operation, and not by value. It has a table with
-// an entry for each write, and gives each read the writes that it may have returned.
+// an entry for each write, and gives each read the writes that it may have returned. The
+// table begins with the initial value, so Register.writes[n] is at table[n+1]. A position is the
+// index of an event in the history, and histories.Open is later than every position.
 
 // Write is what became of one write of a register. Two writes of the same value are two Writes, and a
 // delete is a write of nil. The initial value has a Write too, which has no operation. All numbers
@@ -129,7 +131,7 @@ func (r *Register) WriteOf(op *histories.Operation) *Write {
 
 // indexOfWrite is like WriteOf, but returns an index into writes, or -1. It does not need the table.
 func (r *Register) indexOfWrite(op *histories.Operation) int32 {
-	n := invokedBefore(r.writes, op.Invoked+1) - 1
+	n := invokedBefore(r.writes, op.Invoked+1) - 1 // the last write that began no later than op
 	if n < 0 || r.writes[n].Invoked != op.Invoked {
 		return -1
 	}
@@ -168,6 +170,7 @@ func (r *Register) noteLastReads(table []Write) {
 			last[newest[i]-1].add(read.Invoked, read.Node)
 		}
 	}
+	// r.repeated lists the writes of each value that has several. Pass the reads backwards along it.
 	for _, list := range r.repeated {
 		for i, n := range slices.Backward(list[:len(list)-1]) {
 			last[n].addAll(last[list[i+1]])

@@ -11,6 +11,9 @@ import (
 // element that it lacks:
 //
 //	add 1; add 2; read {2}    missed the addition of 1
+//
+// The type implements the interface object for an Index. An Entry is an operation together with the
+// value (Datum) that it added or read.
 type set struct {
 	h        *histories.History
 	elements map[histories.Value]*element
@@ -82,12 +85,14 @@ func (s *set) Missed(read Entry) *histories.Operation {
 	return nil
 }
 
+// mayHideMiss is always false, since a read of a set shows exactly which additions it has seen.
 func (*set) mayHideMiss(Entry) bool { return false }
 
 // firstReads returns the reads that showed an element before any addition of it was acknowledged.
 func (s *set) firstReads() (all []FirstRead) {
 	for _, e := range s.shown {
-		if adds := e.adds[:invokedBefore(e.adds, e.shownBy.Completed)]; e.shownBy.F == histories.Read && len(adds) > 0 {
+		adds := e.adds[:invokedBefore(e.adds, e.shownBy.Completed)] // the additions sent by then
+		if e.shownBy.F == histories.Read && len(adds) > 0 {
 			all = append(all, FirstRead{Read: e.shownBy, Writes: adds})
 		}
 	}
