@@ -7,30 +7,29 @@ package leaders
 // Missing is what a history lacks to decide whether an operation was a deposed leader's.
 type Missing = string
 
-// checker.OpenRead explains the exported values. The unexported values only select a remedy.
+// The exported values appear in verdicts. The unexported values only select a remedy.
 const (
-	MissingRole      Missing = "role"
-	MissingTakeover  Missing = "takeover"
-	MissingEpoch     Missing = "epoch"
-	MissingLeader    Missing = "leader"
-	MissingShard     Missing = "shard"
-	MissingNode      Missing = "node"
-	MissingWrite     Missing = "write"
-	MissingStaleness Missing = "staleness"
+	MissingRole      Missing = "role"      // whether the node still took itself for the leader
+	MissingTakeover  Missing = "takeover"  // when the successor took over
+	MissingEpoch     Missing = "epoch"     // which of two leaders was elected last
+	MissingLeader    Missing = "leader"    // a whole term of some leader
+	MissingShard     Missing = "shard"     // which leader's data the operation used
+	MissingNode      Missing = "node"      // to which node the operation was sent
+	MissingWrite     Missing = "write"     // a write under a later leader, to measure from
+	MissingStaleness Missing = "staleness" // whether the read was stale
 
-	missingTimes Missing = "times"
-	missingNames Missing = "names"
+	missingTimes Missing = "times" // the times of events
+	missingNames Missing = "names" // names of nodes that match between operations and events
 )
 
 // Recorder says who recorded a history, and so what the user can do to get a better one.
 type Recorder string
 
-// The constants of checker.Recorder explain these values. UsersRecorder is a program of the user's own.
 const (
-	UsersRecorder  Recorder = ""
-	ExperimentFile Recorder = "experiment-file"
-	GoTest         Recorder = "go-test"
-	BuiltInSystem  Recorder = "built-in"
+	UsersRecorder  Recorder = ""                // a program of the user's own
+	ExperimentFile Recorder = "experiment-file" // a run of an experiment file
+	GoTest         Recorder = "go-test"         // a run from a Go test
+	BuiltInSystem  Recorder = "built-in"        // a run of a built-in system, such as ZooKeeper
 )
 
 // Each remedy that asks for an event also asks for its field earliest. Without that field, the late

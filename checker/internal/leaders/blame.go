@@ -2,6 +2,17 @@ package leaders
 
 import "github.com/stalemate-io/stalemate/histories"
 
+// This file decides whether a deposed leader served an operation. It uses these words:
+//
+//   - A term runs from one recorded takeover to the next. A term is missing if the recorder did not
+//     notice its takeover, and a gap is a part of the history in which that may have happened.
+//   - A node has the role while it takes itself for the leader, and a tenure is an unbroken time in which
+//     it does. A tenure is resumed if no recorded takeover began it.
+//   - A node with the role is rightful until another node takes over, and deposed from then on.
+//   - A proof is the set of Assumptions under which a statement is true. It is fact if the statement
+//     needs none, and unproven if nothing shows the statement. p|q proves two statements together. The
+//     prover accepts a proof unless the history contradicts one of its assumptions.
+
 // Blame is the answer to the question whether a deposed leader served an operation. The answer is yes
 // if Deposed is set, open (undecided) if Doubt is set, and otherwise no. An operation whose answer is
 // no is "cleared".
@@ -40,15 +51,14 @@ func openFor(missing Missing, t *Term) Blame { return Blame{Doubt: Doubt{missing
 // Blamer decides whether a deposed leader served an operation. That takes two proofs: the node had
 // been replaced when the answer arrived, and it still had the leader's role when it served the
 // operation. If either proof fails, the Blamer tries to prove the opposite, and otherwise leaves the
-// question open.
-//
-// A method whose name begins with "prove" returns the Assumptions under which its statement is true:
-// see prover.
+// question open. A method whose name begins with "prove" returns a proof.
 type Blamer struct {
 	*indexedHistory
 	// prover accepts only the assumptions that the history does not contradict.
 	prover prover
 
+	// These are the results of the earlier stages of NewTimeline. takeovers bounds when each leader was
+	// replaced, and ends when it gave up the role.
 	tenures     *tenureTable
 	gaps        *gapTable
 	takeovers   *takeoverTable
@@ -56,8 +66,8 @@ type Blamer struct {
 	leaderOnly  *leaderOnlyTable
 	laterWrites *laterWriteFinder
 	misses      *missFinder
-	// oldClaims says for each term whether its event may be only a deposed leader's claim to an older
-	// term.
+	// oldClaims says for each term whether its event "leads" may be no takeover, but only a deposed
+	// leader repeating that it leads. Such a term is not known to have replaced anybody.
 	oldClaims []bool
 }
 
@@ -156,9 +166,15 @@ func (b *Blamer) proveReplacedByAnswer(t *tenure, op *histories.Operation) Assum
 // or the node's next recorded term, if the bounds of that term are wrong.
 func (b *Blamer) mayBeNewTerm(t *tenure) bool {
 	current := lastOf(recordedBy(t.node.leadership.terms, t.begun))
-	runsIntoOwnTerm := t.resigned == endOfTime && current.next != nil && current.next.node == t.node
-	isClaimed := len(t.reports) > 0 && t.reports[0].Kind == histories.ClaimReport
-	return runsIntoOwnTerm || (!isClaimed && b.gaps.proveNoMissingTerm(t.node, t.resumedAfter.position, t.resumedBy) != fact)
+	// The node never resigns, and is the next leader to be recorded.
+	if t.resigned == endOfTime && current.next != nil && current.next.node == t.node {
+		return true
+	}
+	// The event "claims" refers to the node's last recorded term by definition, and not to a missing one.
+	if len(t.reports) > 0 && t.reports[0].Kind == histories.ClaimReport {
+		return false
+	}
+	return b.gaps.proveNoMissingTerm(t.node, t.resumedAfter.position, t.resumedBy) != fact
 }
 
 // proveServedInRole proves that a node served an operation within a replaced tenure. Either the tenure
@@ -172,7 +188,8 @@ func (b *Blamer) proveServedInRole(t *tenure, op *histories.Operation) (Assumpti
 	// Only a declaration that the operation is leader-only rules that out. An assumption is not
 	// enough.
 	needsRole, needsRoleEvidence := b.leaderOnly.proveNeedsRole(t, op)
-	if needsRole == fact || (b.prover.accepts(needsRole) && b.returned(op).before(t.resigned)) {
+	answeredBeforeResigning := b.returned(op).before(t.resigned)
+	if needsRole == fact || (b.prover.accepts(needsRole) && answeredBeforeResigning) {
 		inThisTenure := needsRole | b.ends.proveSameTenure(t, op)
 		if b.prover.isBetter(inThisTenure, proof) {
 			return inThisTenure, needsRoleEvidence
@@ -188,6 +205,7 @@ func (b *Blamer) proveServedInRole(t *tenure, op *histories.Operation) (Assumpti
 // tenure. Each of these must either be ruled out or be rightful, which means that the node had not
 // been replaced.
 func (b *Blamer) tryToClear(n *node, t *tenure, op *histories.Operation) Blame {
+	// First, the tenure t: either the node was still rightful, or it had given up the role.
 	proof := fact
 	if t != nil {
 		proof = b.proveRightful(t, op)
@@ -199,11 +217,13 @@ func (b *Blamer) tryToClear(n *node, t *tenure, op *histories.Operation) Blame {
 		return Blame{Doubt: b.doubtAbout(t, op)}
 	}
 
+	// Second, a term that the recorder missed.
 	proof |= b.gaps.proveNoRoleFromMissingTerm(b.prover, n, t, &b.ends.followed[n.index], op)
 	if !b.prover.accepts(proof) {
 		return openFor(MissingLeader, nil)
 	}
 
+	// Third, each later tenure that may have begun before the answer arrived.
 	for next := b.tenures.after(n, t); ; next = next.next {
 		notBegun := b.takeovers.proveNotBegun(next, b.returned(op))
 		if notBegun == fact { // also if next is nil
@@ -227,7 +247,8 @@ func (b *Blamer) proveServedAfterTenure(t *tenure, op *histories.Operation) Assu
 		return unproven
 	case t.term == nil && (!b.prover.accepts(proof) || t.resigned != endOfTime):
 		// The node's term is missing, and may have begun at any time before the node resigned. So
-		// earlier signs that it followed do not count, and only this answer can clear it.
+		// earlier signs that it followed do not count. Only this answer can clear it, by containing a
+		// write of the current leader.
 		return provenIf(b.laterWrites.hasHeardOfLeader(t.node, op), upToDateFollows)
 	case b.prover.accepts(proof):
 		return proof
@@ -245,8 +266,12 @@ func (b *Blamer) seemsToLead(t *tenure, op *histories.Operation) bool {
 		return false
 	}
 	returned := b.returned(op)
-	return !b.ends.of(t).gaveUp.lastNotYet().before(returned) ||
-		(b.isDeclaredLeaderOnly(op) && b.takeovers.proveNotBegun(t.next, returned) != unproven)
+	lastSeenWithRole := b.ends.of(t).gaveUp.lastNotYet()
+	if !lastSeenWithRole.before(returned) {
+		return true
+	}
+	// The operation needed the role, and the node's next tenure does not explain it.
+	return b.isDeclaredLeaderOnly(op) && b.takeovers.proveNotBegun(t.next, returned) != unproven
 }
 
 // proveRightful proves that the term of a tenure was not over when an operation returned.
@@ -261,16 +286,16 @@ func (b *Blamer) proveRightful(t *tenure, op *histories.Operation) Assumptions {
 // after the tenure's term was over.
 func (b *Blamer) doubtAbout(t *tenure, op *histories.Operation) Doubt {
 	switch term := t.term; {
-	case term == nil:
+	case term == nil: // the node had the role, but no term of it is recorded
 		return Doubt{MissingLeader, nil}
-	case !b.WasReplaced(term, op) && b.oldClaims[term.index]:
+	case !b.WasReplaced(term, op) && b.oldClaims[term.index]: // the node may never have won this term
 		return Doubt{MissingEpoch, nil}
-	case !b.WasReplaced(term, op):
+	case !b.WasReplaced(term, op): // a successor may have taken over before that was recorded
 		return Doubt{MissingTakeover, term}
-	case b.oldClaims[term.ReplacedBy.index]:
+	case b.oldClaims[term.ReplacedBy.index]: // the successor may never have taken over
 		return Doubt{MissingEpoch, term}
-	case b.gaps.hasGap(t.node, term.ReplacedBy.Began.Position, op.Completed) || (t.isResumed && b.mayBeNewTerm(t)):
-		return Doubt{MissingLeader, term}
+	case b.gaps.hasGap(t.node, term.ReplacedBy.Began.Position, op.Completed), t.isResumed && b.mayBeNewTerm(t):
+		return Doubt{MissingLeader, term} // the node may have been elected again unnoticed
 	}
-	return Doubt{MissingRole, t.term}
+	return Doubt{MissingRole, t.term} // the node was replaced, but may have been a follower by then
 }

@@ -7,8 +7,14 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// blame.go decides any operation by the roles of its node alone. This file adds what is special about a
-// read that is known to be wrong: the write that it missed is evidence too.
+// This file decides whether a deposed leader served a read that is known to be wrong. A leader is deposed
+// if it has been replaced, but still takes itself for the leader, that is, still has the role. The answer
+// is yes, no ("cleared"), or undecided ("open"). blameOperation decides that for any operation, from the
+// roles of its node alone. For a wrong read, the write that it missed is evidence too.
+//
+// A term runs from one recorded takeover to the next, and a tenure is the time in which a node has the
+// role. A leadership is the lead of the cluster, of a key or of a shard. A function whose name begins
+// with "prove" returns the Assumptions under which its statement is true, or unproven.
 
 // Blame decides whether a deposed leader served a wrong read. missed is the operation that had shown a
 // newer value than the read returned.
@@ -19,7 +25,7 @@ func (b *Blamer) Blame(read, missed *histories.Operation) (worst Blame) {
 	if len(b.terms.all) == 0 {
 		return Blame{}
 	}
-	var buffer [4]histories.Value
+	var buffer [4]histories.Value // saves an allocation, since few reads concern more leaderships
 	keys := b.scopes.appendLedKeys(buffer[:0], read)
 	for _, key := range keys {
 		blame := b.blameUnderLeadership(key, read, missed)
@@ -62,13 +68,13 @@ func (b *Blamer) narrowToLeadership(blame Blame, key histories.Value, txn, misse
 func (b *Blamer) blameUnderLeadership(key histories.Value, read, missed *histories.Operation) Blame {
 	l := b.terms.leaderships[key]
 	switch {
-	case key.IsNil() && b.scopes.ledAreShards:
+	case key.IsNil() && b.scopes.ledAreShards: // shards have leaders, but the read names no shard
 		return openFor(MissingShard, nil)
-	case l == nil && b.scopes.valuesAreLeaders:
+	case l == nil && b.scopes.valuesAreLeaders: // the model Leadership requires a record of every leader
 		return Blame{}
 	case l == nil:
 		return openFor(MissingLeader, nil)
-	case read.Node == 0:
+	case read.Node == 0: // the read names no node
 		return blameAtEveryNode(l, func(n *node) Blame { return b.blameOutdatedRead(n, read, missed) })
 	}
 	return b.blameOutdatedRead(b.nodeIn(l, read), read, missed)
@@ -79,7 +85,7 @@ func (b *Blamer) blameUnderLeadership(key histories.Value, read, missed *histori
 //
 //   - A leader that lacks another node's write may have been replaced without anybody noticing. That
 //     turns a no into open.
-//   - An old answer to a request that waited at a leader turns open into yes, under held-request.
+//   - An old answer to a request that waited at a leader turns open into yes: see proveHeldInRole.
 func (b *Blamer) blameOutdatedRead(n *node, read, missed *histories.Operation) Blame {
 	blame := b.blameOperation(n, read)
 	t := b.tenures.at(n, read.Invoked)
@@ -102,6 +108,7 @@ func (b *Blamer) blameOutdatedRead(n *node, read, missed *histories.Operation) B
 // node got during the node's term.
 func (b *Blamer) isTraceOfTakeover(t *tenure, read, missed *histories.Operation) bool {
 	term := t.term
+	// The node must be rightful only by the assumption that no takeover went unnoticed.
 	if b.proveRightful(t, read) != allTakeovers {
 		return false
 	}
@@ -118,13 +125,15 @@ func (b *Blamer) isTraceOfTakeover(t *tenure, read, missed *histories.Operation)
 	if other != nil && b.WasServedIn(other, missed) {
 		return false // a rightful leader does lack the writes that a deposed leader accepted
 	}
+	// Either the recorder may have missed a term, or the recorded successor may have begun already.
 	return !b.gaps.coverageOf(term).seemsComplete || b.tenures.mayHaveBegun(term.ReplacedBy, read)
 }
 
 // proveHeldInRole proves that a node served a read that had waited there in the role which the node
-// had when the request arrived, or when the node was paused. The proof always includes held-request,
-// by which a leader answers waiting requests before it gives up the lead.
+// had when the request arrived, or when the node was paused. The proof always includes heldRequest, the
+// assumption that a leader answers waiting requests before it gives up the lead.
 func (b *Blamer) proveHeldInRole(t *tenure, read *histories.Operation) (Assumptions, Evidence) {
+	// The node answered as a follower if it had resigned, or if the answer has a later leader's write.
 	if t.resigned.before(b.returned(read)) || b.laterWrites.laterTermShownBy(t.node, read) != nil {
 		return unproven, ""
 	}

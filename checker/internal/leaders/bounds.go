@@ -3,11 +3,11 @@ package leaders
 // A change is something that happens at most once, at an instant that is not known exactly. There
 // are two kinds: a node gives up the leader's role, or a leader is replaced. Each piece of evidence
 // says either that the change had not happened yet at some instant, or that it was done by then.
-// For example, these events bound the instant at which a gave up its role:
+// For example, these events bound the instant at which n1 gave up its role:
 //
-//	a claims      not yet, as a fact
-//	a is killed   done, assuming that a killed leader comes back as a follower
-//	a resigns     done, as a fact
+//	n1 claims       not yet, as a fact
+//	n1 is killed    done, assuming that a killed leader comes back as a follower
+//	n1 resigns      done, as a fact
 //
 // A change keeps the tightest bounds for each set of assumptions, because only the last stage finds
 // out which assumptions the history contradicts.
@@ -16,7 +16,8 @@ type change struct{ notYet, done []bound }
 // bound is a lower or an upper bound on the instant of a change.
 type bound struct {
 	at instant
-	// proof has the assumptions under which the bound holds.
+	// proof has the assumptions under which the bound holds. It is fact if the bound needs none. The
+	// proof unproven stands for a statement that nothing shows.
 	proof Assumptions
 	// evidence is set only for a lower bound on giving up the role.
 	evidence Evidence
@@ -25,12 +26,11 @@ type bound struct {
 // Evidence is what shows that a deposed leader still had the role when it served a read.
 type Evidence string
 
-// The constants of checker.Evidence explain these values.
 const (
-	Claimed    Evidence = "claimed"
-	LeaderOnly Evidence = "leader-only"
-	CutOff     Evidence = "cut-off"
-	Paused     Evidence = "paused"
+	Claimed    Evidence = "claimed"     // it claimed to lead after the read, or resigned only after it
+	LeaderOnly Evidence = "leader-only" // it served what only leaders serve, then or afterwards
+	CutOff     Evidence = "cut-off"     // it was partitioned, and had never stopped serving
+	Paused     Evidence = "paused"      // the read waited at the node for the end of a pause
 )
 
 func (c *change) addNotYet(b bound) { c.notYet = tightenBounds(c.notYet, b, later) }
@@ -76,7 +76,8 @@ func (c *change) lastNotYet() instant {
 func (p prover) proveNotYet(c *change, at instant) (proof Assumptions, evidence Evidence) {
 	proof = unproven
 	for _, b := range c.notYet {
-		if !b.at.before(at) && p.choose(proof, b.proof) != proof {
+		coversInstant := !b.at.before(at)
+		if coversInstant && p.choose(proof, b.proof) != proof {
 			proof = b.proof
 			evidence = b.evidence
 		}

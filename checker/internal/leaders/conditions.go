@@ -17,6 +17,10 @@ import (
 // operation that is known to be a deposed leader's, and holds only if no open operation could violate
 // it.
 //
+// A leader is deposed if it has been replaced, but still acts as leader. Its overlap runs from the first
+// write under a later leader to its own last answer as leader. An episode is a group of related wrong
+// reads. An answer may rest on Assumptions, and is a fact if it needs none.
+//
 // The conditions read a verdict and not a Timeline, since a stored verdict may have lost its history.
 
 // Basis is what a verdict keeps for the conditions, besides its episodes and failovers.
@@ -44,16 +48,20 @@ type Findings struct {
 	Open    []*OpenRead
 
 	// Worst is the failover with the longest overlap, or nil if none was measured.
-	Worst      *Failover
-	Failovers  []Failover
+	Worst     *Failover
+	Failovers []Failover
+	// LateAnswer is the open operation with the longest possible overlap outside these failovers, or nil.
 	LateAnswer *OpenRead
 
+	// These say whether the history records any leader, whether its operations have times, and whether
+	// it is known to have no stale read at all.
 	NamesLeaders, HasTimes, NothingStale bool
 	// MissingLeader says which leader the history fails to record, and Untested why no read could have
 	// caught a deposed leader. Incomplete says why the episodes may lack some stale reads. Each may be
-	// empty. IsDamaged is set if the failovers may be incomplete too.
+	// empty.
 	MissingLeader, Untested, Incomplete string
-	IsDamaged                           bool
+	// IsDamaged is set if the analysis failed in part, so that the failovers may be incomplete too.
+	IsDamaged bool
 }
 
 // Answer says whether a condition holds, why, and under which assumptions.
@@ -171,11 +179,12 @@ func (f *Findings) Tested() Answer {
 
 // OverlapWithin checks that every old leader stopped acting as leader within a limit after the first
 // write under a later leader. It holds only if each old leader that went on was also seen to stop by
-// itself: see cut_short.go.
+// itself, before a heal, a kill, a pause or the end of the history could stop it.
 func (f *Findings) OverlapWithin(limit time.Duration) Answer {
 	limitMS := words.MS(int64(limit))
 	worst := f.Worst
 	open := f.openBeyond(limitMS)
+	hasLastAnswer := func(failover Failover) bool { return failover.LastAnswerMS != nil }
 	switch {
 	case !f.HasTimes:
 		return f.undecidedForLackOf(missingTimes, "overlaps were not measured, which needs a time for every operation")
@@ -191,12 +200,15 @@ func (f *Findings) OverlapWithin(limit time.Duration) Answer {
 		return f.undecidedForLackOf(MissingLeader, f.MissingLeader)
 	case f.IsDamaged:
 		return undecided("not every read could be related to the leaders", reportBug)
-	case len(f.Deposed) > 0 && !slices.ContainsFunc(f.Failovers, func(c Failover) bool { return c.LastAnswerMS != nil }):
+	case len(f.Deposed) > 0 && !slices.ContainsFunc(f.Failovers, hasLastAnswer):
 		return f.undecidedForLackOf(MissingWrite, f.Deposed[0].Why+", but its overlap was not measured")
 	}
 	for i := range f.Failovers {
-		if c := &f.Failovers[i]; c.CutBy != "" || c.UntilHealed { // earlier releases recorded only UntilHealed
-			return undecidedByCut(c.overlapOrOpenText(), cmp.Or(c.CutBy, CutByHeal), faultLengthToExceed(limitMS, c.FaultAgeMS))
+		failover := &f.Failovers[i]
+		wasCutShort := failover.CutBy != "" || failover.UntilHealed // old verdicts have only UntilHealed
+		if wasCutShort {
+			neededFaultMS := faultLengthToExceed(limitMS, failover.FaultAgeMS)
+			return undecidedByCut(failover.overlapOrOpenText(), cmp.Or(failover.CutBy, CutByHeal), neededFaultMS)
 		}
 	}
 	return holds(f.whyWithin(worst), f.neededToKeep(limitMS))
@@ -238,8 +250,8 @@ func overlapText(f *Failover) string {
 // AllOpen returns the open operations of all failovers and episodes, followed by LateAnswer and
 // Unmeasured.
 func (f *Findings) AllOpen() (all []*OpenRead) {
-	for _, c := range f.Failovers {
-		all = append(all, c.Open)
+	for _, failover := range f.Failovers {
+		all = append(all, failover.Open)
 	}
 	all = slices.Concat(all, f.Open, []*OpenRead{f.LateAnswer, f.Unmeasured})
 	return slices.DeleteFunc(all, func(open *OpenRead) bool { return open == nil })

@@ -12,8 +12,17 @@ import (
 // counterexample. An assumption describes a system or a recorder, so one counterexample discredits it
 // for the whole history:
 //
-//	a is killed, restarts, and claims the lead        contradicts returns-following
-//	b is killed, restarts, and serves a stale read    undecided: b may have come back as leader too
+//	n1 is killed, restarts, and claims the lead        contradicts returns-following
+//	n2 is killed, restarts, and serves a stale read    undecided: n2 may have come back as leader too
+//
+// A tenure is a time in which a node has the role, that is, takes itself for the leader. The bounds are
+// on when it gave the role up: a "not yet" bound says that it still had the role, and a "done" bound that
+// it no longer did. This stage tests four assumptions:
+//
+//   - returns-following: a leader that was down comes back as a follower.
+//   - up-to-date-follows: an old leader that returns a later leader's write has given up the role.
+//   - timely-resignation: resignations were recorded without delay.
+//   - rightful-writes: a write at a node of unknown role went to the rightful leader.
 
 // promptNoticeDelay is how late even a prompt recorder may notice a resignation. So an up-to-date
 // answer this shortly before the event does not show that deposed leaders can be up to date, as they
@@ -60,7 +69,8 @@ func (f *contradictionFinder) checkAssumedFollowers(replaced []*tenure) {
 	}
 	// A restarted leader acknowledged a write, and nothing suggests that it forwarded the write.
 	writes := &profiles[writeService]
-	f.prover.contradictIf(writes.servedAfterRestart && !writes.followers.served && !writes.servedWhenUpToDate, returnsFollowing)
+	mayForwardWrites := writes.followers.served || writes.servedWhenUpToDate
+	f.prover.contradictIf(writes.servedAfterRestart && !mayForwardWrites, returnsFollowing)
 }
 
 // weighUndatedResignations decides what an event "resigns" without the field earliest shows, and adds
@@ -69,12 +79,15 @@ func (f *contradictionFinder) checkAssumedFollowers(replaced []*tenure) {
 // late by maxNoticeDelay. If even that delay is too short to explain it, the assumption is dropped.
 func (f *contradictionFinder) weighUndatedResignations(replaced []*tenure) {
 	tenures := slices.DeleteFunc(slices.Clone(replaced), func(t *tenure) bool { return f.ends.of(t).undatedResignation == nil })
+	// upToDateAt returns when the node first returned a later leader's write, if that shows anything.
 	upToDateAt := func(t *tenure) instant {
 		if !f.prover.accepts(upToDateFollows) {
 			return endOfTime
 		}
 		return f.ends.of(t).gaveUp.doneUnder(upToDateFollows)
 	}
+	// isAnyLateBy reports whether any node behaved like a follower more than delay before its event:
+	// it was up to date, or it refused a request that only leaders serve.
 	isAnyLateBy := func(delay int64) bool {
 		return slices.ContainsFunc(tenures, func(t *tenure) bool {
 			hadRoleUntil := f.beforeResignation(t, delay)
@@ -82,7 +95,7 @@ func (f *contradictionFinder) weighUndatedResignations(replaced []*tenure) {
 			return upToDateAt(t).before(hadRoleUntil) || (refusal != nil && f.returned(refusal).before(hadRoleUntil))
 		})
 	}
-	isLate := isAnyLateBy(0)
+	isRecorderLate := isAnyLateBy(0)
 	f.prover.contradictIf(isAnyLateBy(maxNoticeDelay), timelyResignation)
 	for _, t := range tenures {
 		// The resignation says that the node still had the role. If another assumption says that it
@@ -91,7 +104,8 @@ func (f *contradictionFinder) weighUndatedResignations(replaced []*tenure) {
 		servedAfterRestart := end.gaveUp.doneUnder(returnsFollowing).before(f.answers.byTenure[t.index].lastServed)
 		f.prover.contradictIf(servedAfterRestart && end.kill != nil, returnsFollowing)
 		f.prover.contradictIf(upToDateAt(t).before(f.beforeResignation(t, promptNoticeDelay)), upToDateFollows)
-		if !isLate && !servedAfterRestart {
+		// The node had the role up to its event, or up to maxNoticeDelay before it if it may be late.
+		if !isRecorderLate && !servedAfterRestart {
 			end.gaveUp.addNotYet(bound{f.beforeResignation(t, 0), timelyResignation, Claimed})
 		} else if f.hasTimes {
 			end.gaveUp.addNotYet(bound{f.beforeResignation(t, maxNoticeDelay), timelyResignation, Claimed})
@@ -109,9 +123,9 @@ func (f *contradictionFinder) beforeResignation(t *tenure, by int64) instant {
 // findOldClaims says for each term whether its event "leads" may be no takeover at all, but a deposed
 // leader's claim to its old term:
 //
-//	a leads
-//	b leads
-//	a leads    either a has replaced b, or a has never heard of b
+//	n1 leads
+//	n2 leads
+//	n1 leads    either n1 has replaced n2, or n1 has never heard of n2
 func (f *contradictionFinder) findOldClaims() []bool {
 	mayBeOldClaim := make([]bool, len(f.terms.all))
 	for _, old := range f.terms.replaced() {
@@ -120,19 +134,27 @@ func (f *contradictionFinder) findOldClaims() []bool {
 	return mayBeOldClaim
 }
 
-// mayBeOldClaim decides findOldClaims for one term that replaces another. In that example, epochs show
-// that a has really replaced b. So does a field earliest after the event of b, a sign that a had given
-// up its first role, or a sign that b had lost its own.
+// mayBeOldClaim decides findOldClaims for one term that replaces another. In the example above, any of
+// these shows that n1 has really replaced n2:
+//
+//   - Both terms have epochs.
+//   - n1 had given up its first role.
+//   - The field earliest of n1's second event is later than the event of n2.
+//   - n2 had resigned, or had been hit by a fault.
+//
+// The last two do not count if the event of n2 may itself be an old claim.
 func (f *contradictionFinder) mayBeOldClaim(t *Term, previousMayBeOldClaim bool) bool {
-	ownLast := f.ends.tenures.at(t.node, t.Began.Position-1)
+	earlierTenure := f.ends.tenures.at(t.node, t.Began.Position-1)
 	old := t.previous
 	hasEpochs := t.Epoch != histories.Version{} && old.Epoch != histories.Version{}
-	if !ownLast.isReplaced() || hasEpochs {
+	if !earlierTenure.isReplaced() || hasEpochs {
 		return false
 	}
-	end := f.ends.of(ownLast)
+	end := f.ends.of(earlierTenure)
 	gaveUp := f.prover.proveDone(&end.gaveUp, f.latest(t.Began))
-	onlyRefused := gaveUp == returnsFollowing && end.kill == nil // see tenureWatcher.handleFailure
+	// A node that refused all requests is taken to have restarted, even without a recorded kill. That is
+	// too weak a sign here.
+	onlyRefused := gaveUp == returnsFollowing && end.kill == nil
 	switch {
 	case f.prover.accepts(gaveUp) && !onlyRefused:
 		return false

@@ -9,27 +9,29 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// An overlap is a time in which two nodes act as leader. A short overlap shows that a system keeps a
-// limit only if the system itself ended the overlap. If the test ended it, its length says more about
-// the test than about the system, and the answer is undecided. We call that a cutoff. Each example
-// follows "2 s a is cut off; 4 s b leads":
+// An overlap is a time in which two nodes act as leader. A short overlap shows that a system stays
+// within a limit on overlaps only if the system itself ended the overlap. If the test ended it, its
+// length says more about the test than about the system. We then say that the overlap was cut short,
+// and the answer is undecided. In each example, n1 is partitioned at 2 s, and n2 takes over at 4 s:
 //
-//	4.6 s a resigns; 8 s the fault ends      a stopped by itself, after 600 ms
-//	4.5 s the fault ends; 4.6 s a resigns    a longer fault might have given a longer overlap
-//	4.5 s a is killed                        a might have gone on
-//	4.5 s the history ends                   likewise
+//	n1 resigns at 4.6 s, and the partition heals at 8 s      n1 stopped by itself, after 600 ms
+//	the partition heals at 4.5 s, and n1 resigns at 4.6 s    cut short: the heal may have stopped n1
+//	n1 is killed at 4.5 s                                    cut short: n1 might have gone on
+//	the history ends at 4.5 s                                cut short: n1 might have gone on
 //
-// Stores and elections share this rule. They differ only in what shows that a leader has stopped: see
-// failover_end.go and election_jobs.go.
+// The checks of stores and of elections share this rule. Each describes the end of an overlap in an
+// overlapEnd, and calls findTruncation. A time that never comes is histories.OpenTime.
 
-// Cut is what the test did that ended an overlap before the leaders ended it.
+// Cut is what the test did that cut an overlap short.
 type Cut string
 
-// The constants of checker.Cut explain these values.
 const (
-	CutByHeal  Cut = "heal"
+	// CutByHeal is the end of a fault that may have kept one leader from noticing the other.
+	CutByHeal Cut = "heal"
+	// CutByFault is a kill or a pause of one of the leaders.
 	CutByFault Cut = "fault"
-	CutByEnd   Cut = "end"
+	// CutByEnd is the end of the history.
+	CutByEnd Cut = "end"
 )
 
 // overlapEnd is what a history shows about the end of an overlap.
@@ -45,30 +47,37 @@ type overlapEnd struct {
 	recordEnd int64
 }
 
-// cutoff says how the test ended an overlap. It is the zero value if the system did.
-type cutoff struct {
+// truncation says how and when the test cut an overlap short. It is the zero value if the system ended
+// the overlap.
+type truncation struct {
 	by Cut
 	at int64
 	// fault is the fault that would have had to last longer, or nil.
 	fault *recorded.Fault
 }
 
-// findCutoff returns the first thing that the test did which may have ended the overlap. It returns the
-// zero value if a leader was seen to stop before that.
-func (e overlapEnd) findCutoff() cutoff {
-	first := cutoff{by: CutByEnd, at: e.recordEnd + 1}
+// findTruncation returns the first thing that the test did which may have ended the overlap. It returns
+// the zero value if a leader was seen to stop before that.
+func (e overlapEnd) findTruncation() truncation {
+	// The 1 is added so that a leader which stops at the very last event has stopped in time.
+	first := truncation{by: CutByEnd, at: e.recordEnd + 1}
 	for _, f := range e.sustaining {
-		if mayEndOverlapByHeal(f) && healingFrom(f) < first.at {
-			first = cutoff{by: CutByHeal, at: healingFrom(f), fault: f}
-		} else if first.fault == nil && !stopsProcess(f) && f.To == histories.OpenTime {
+		isEarlierHeal := mayEndOverlapByHeal(f) && healingFrom(f) < first.at
+		lastsToEnd := !stopsProcess(f) && f.To == histories.OpenTime
+		switch {
+		case isEarlierHeal:
+			first = truncation{by: CutByHeal, at: healingFrom(f), fault: f}
+		case lastsToEnd && first.fault == nil:
+			// The fault was never healed, so the end of the history remains the cause. The fault is
+			// noted only so that the advice can say how long it has to last.
 			first.fault = f
 		}
 	}
 	if e.interruptedAt < first.at {
-		first = cutoff{by: CutByFault, at: e.interruptedAt}
+		first = truncation{by: CutByFault, at: e.interruptedAt}
 	}
 	if e.stoppedBy < first.at {
-		return cutoff{}
+		return truncation{}
 	}
 	return first
 }
@@ -80,7 +89,7 @@ func mayEndOverlapByHeal(f *recorded.Fault) bool {
 }
 
 // faultAgeMS returns for how long the fault had lasted at a time, or nil if there is no fault.
-func (c cutoff) faultAgeMS(at int64) *float64 {
+func (c truncation) faultAgeMS(at int64) *float64 {
 	if c.fault == nil {
 		return nil
 	}
@@ -115,11 +124,11 @@ func undecidedByCut(overlap string, by Cut, neededFaultMS float64) Answer {
 		}
 		return undecided(overlap+". The overlap was not seen to end before the history ended, so it may have lasted longer", remedy+", and watch the old leader until it stops")
 	}
-	return undecided(overlap+". That went on until the fault or the run ended", remedy) // earlier releases did not record which
+	return undecided(overlap+". That went on until the fault or the run ended", remedy) // old verdicts do not record the Cut
 }
 
 // longerFaultRemedy advises a fault that lasts longer than neededMS, which is 0 if it is not known. The
-// advice adds LongestElection, because the election in the next run may take longer than this one did.
+// advice adds LongestElection (1 s), because the election in the next run may take longer than this one did.
 func longerFaultRemedy(neededMS float64) string {
 	if neededMS == 0 {
 		return "let the fault last longer, with --fault-for"

@@ -20,7 +20,7 @@
 //   - The overlap of a term runs from when the first write under any later leader is known, to the last
 //     read or write that is the deposed leader's. It ends at the latest when the node resigns. An answer
 //     after the resignation counts, up to the resignation, only if nobody but a leader gives it.
-//   - An overlap keeps a limit only if the leader was seen to stop by itself, before a heal, a kill, a
+//   - An overlap is within a limit only if the leader was seen to stop by itself, before a heal, a kill, a
 //     pause or the end of the history could stop it. cut_short.go has that rule.
 //
 // The answer is yes or no if all courses of events that fit the facts agree. Otherwise assumptions may
@@ -37,14 +37,14 @@
 //
 // # Facts
 //
-// Each example follows "a leads; write 1 at a; b leads; write 2 at b", and asks whether the read of 1
+// Each example follows "n1 leads; write 1 at n1; n2 leads; write 2 at n2", and asks whether the read of 1
 // is a deposed leader's.
 //
-//	a's own report      read 1 at a; a claims                yes: a cannot have lost the role and got it back
-//	                    a resigns; read 1 at a               no
-//	a leader's answer   read 1 at a, on a leader-only path   yes, whatever a returned before
-//	a refusal           a refuses that path; read 1 at a     open, even if an undated "a resigns" follows
-//	a's death           a is killed                          no overlap; a restart may bring the role back
+//	n1's own report    read 1 at n1; n1 claims              yes: n1 cannot have lost the role and got it back
+//	                   n1 resigns; read 1 at n1             no
+//	a leader's answer  read 1 at n1, on a leader-only path  yes, whatever n1 returned before
+//	a refusal          n1 refuses that path; read 1 at n1   open, even if an undated "n1 resigns" follows
+//	n1's death         n1 is killed                         no overlap; a restart may bring the role back
 //
 // The event "leads" bounds a takeover: it came after earliest, or else after the previous "leads" and
 // the node's last report. The events "claims" and "resigns" refer to the node's last recorded term.
@@ -60,14 +60,14 @@
 //
 // assumptions.go states each assumption in a sentence. These examples continue the same history:
 //
-//	all-takeovers       read 1 at c                                        no: nothing suggests that c ever led
-//	timely-resignation  read 1 at a; a resigns, without earliest           yes
-//	returns-following   a is killed and restarts; read 1 at a              no
-//	up-to-date-follows  read 2 at a; read 1 at a                           no
-//	leader-only         c refuses the path, or a is cut off; read 1 at a   yes, unless a follower serves the path
-//	held-request        a is paused; the read waits, and returns 1         yes
-//	isolation           a is cut off; b's write comes before "b leads"     b had taken over by then
-//	rightful-writes     the write of 2 names no node                       it went to b
+//	all-takeovers       read 1 at n3                                         no: nothing suggests that n3 ever led
+//	timely-resignation  read 1 at n1; n1 resigns, without earliest           yes
+//	returns-following   n1 is killed and restarts; read 1 at n1              no
+//	up-to-date-follows  read 2 at n1; read 1 at n1                           no
+//	leader-only         n3 refuses the path, or n1 is cut off; read 1 at n1  yes, unless a follower serves the path
+//	held-request        n1 is paused; the read waits, and returns 1          yes
+//	isolation           n1 is cut off; n2's write comes before "n2 leads"    n2 had taken over by then
+//	rightful-writes     the write of 2 names no node                         it went to n2
 //
 // A fact always wins. An assumption that the history contradicts anywhere is used nowhere in it. An
 // assumption that the history guarantees for its system is used like any other, but is not named.

@@ -5,6 +5,9 @@ package leaders
 // lead, and may record work, which is anything that only the leader should do. Work may carry a
 // fencing token. MeasureElection fills in these types, and ElectionFindings answers the conditions
 // from them.
+//
+// An overlap is a time in which two instances both act as leader. Events are noticed late, so an overlap
+// has a lower and an upper bound. "The store" is the service in which the instances elect their leader.
 
 // Election says when the instances of an application acted as leader. Its times are milliseconds
 // since the start of the run.

@@ -6,6 +6,10 @@ import (
 	"sort"
 )
 
+// In the check of an application's leader election, an instance is a process of the application, and a
+// tenure is a time in which one instance takes itself for the leader. The check often asks whether some
+// other instance was active at a time. This file has the index that answers that.
+
 // activityIndex has the spans in which the tenures of an election were active in some sense, such as
 // surely leading, or working without the role. The spans are sorted by their beginnings. The index
 // answers in logarithmic time whether any other instance than a given one was active at some time.

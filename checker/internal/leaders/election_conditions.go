@@ -9,8 +9,13 @@ import (
 
 // This file answers the conditions on an application's election, such as "at most one leader", from
 // the takeovers that a verdict stores. Each takeover has a lower and an upper bound on its overlap. A
-// condition is violated only by a lower bound, holds only if all upper bounds keep it, and is
+// condition is violated only by a lower bound, holds only if all upper bounds satisfy it, and is
 // otherwise undecided.
+//
+// An overlap is a time in which two instances (processes) of the application both act as leader. In a
+// Takeover, Overlapped says that there surely was one, and OverlapMS and MostOverlapMS are the two
+// bounds. CutShort says that the test ended the overlap, by a heal for example, so that it has no upper
+// bound. Double work means that the old leader also went on doing a leader's jobs.
 
 // maxUnseenOverlapMS is the longest overlap that may hide between two polls of the instances, in a
 // history that passes. Without some such limit, no clean handover could pass, because one poll
@@ -101,6 +106,7 @@ func (t Takeover) mayExceed(limitMS float64) bool { return t.CutShort || t.MostO
 // takeover is excused, or leaves no room for an overlap above a limit. Otherwise it is undecided.
 // excuse is a clause that is appended to the description of an excused overlap.
 func (f ElectionFindings) holdsUnlessOpen(limitMS float64, isExcused func(Takeover) bool, excuse string) Answer {
+	// With ByWork, an overlap of roles cannot be dismissed unless the work of both leaders is recorded.
 	lacksWork := func(t Takeover) bool { return t.Overlapped && t.DoubleWork == nil && !isExcused(t) }
 	if t := f.byRole().longest(lacksWork); t != nil && f.ByWork {
 		return undecided(t.Summary()+", and work was not seen from each of them", "show a leader's work with works, and "+workAtOnce)
@@ -137,17 +143,19 @@ func (f ElectionFindings) Tested() Answer {
 // breaking it. excuse is as in holdsUnlessOpen.
 func (f ElectionFindings) holds(excuse string) Answer {
 	changes := " in " + words.Plural(f.Changes, "change") + " of leader"
+	// t is the longest sure or possible overlap of the kind that counts. With ByWork, the roles may
+	// have overlapped although the work did not.
 	t := f.longest(func(t Takeover) bool { return t.Overlapped || t.mayExceed(0) })
-	ofRoles := f.byRole().longest(func(t Takeover) bool { return t.Overlapped })
+	roleOverlap := f.byRole().longest(func(t Takeover) bool { return t.Overlapped })
 	switch {
 	case t != nil && t.Overlapped:
 		return holds(f.summary(t)+excuse, f.Assumes)
 	case t != nil && t.mayExceed(maxUnseenOverlapMS):
 		return holds(t.possibleOverlapText()+excuse, f.Assumes)
-	case ofRoles != nil && ofRoles.IsKeptRole():
-		return holds(ofRoles.Summary(), f.Assumes)
-	case ofRoles != nil:
-		return holds(ofRoles.Summary()+", but no double work was seen", f.Assumes)
+	case roleOverlap != nil && roleOverlap.IsKeptRole():
+		return holds(roleOverlap.Summary(), f.Assumes)
+	case roleOverlap != nil:
+		return holds(roleOverlap.Summary()+", but no double work was seen", f.Assumes)
 	case t != nil:
 		return holds(fmt.Sprintf("no overlap was seen%s, and none can have lasted over %s", changes, lengthText(t.MostOverlapMS)), f.Assumes)
 	case f.ByWork:

@@ -7,9 +7,13 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file relates the faults of an election to its changes of leader: which faults caused a
-// takeover, and which kept an overlap going. "The store" is the service in which the instances elect
-// their leader, such as ZooKeeper or etcd.
+// This file relates faults to the changes of leader in an application's election: which faults caused a
+// takeover, and which kept an overlap of two leaders going. The processes of the application are its
+// instances, and "the store" is the service in which they elect their leader, such as ZooKeeper.
+//
+// A tenure is a time in which one instance takes itself for the leader. It starts between began.Earliest
+// and began.Latest, its start is recorded at noticedAt, and it is over at endedBy. A leaderPair has an
+// old tenure and the next one, and its field sure is nil unless the two surely overlapped.
 
 // electionFaults has the faults of an election that took effect.
 type electionFaults struct {
@@ -40,18 +44,21 @@ func newElectionFaults(faults faultList, instances []string) electionFaults {
 }
 
 // findCauses sets pair.faults to the faults that hit the old leader around the time at which it lost
-// the lead. If there are none, the cause is the network partition during which the next leader took
-// the lead. Failing that, the causes are the faults that hit no instance.
+// the lead. If there are none, and the two surely overlapped, the cause may be a network partition
+// during which the next leader took the lead. Failing that, the causes are the faults of the store.
 func (all electionFaults) findCauses(pair *leaderPair) {
-	lost := min(pair.old.endedBy, pair.next.began.Latest)
-	losing := span{max(pair.old.began.Latest, min(lost, pair.next.began.Earliest)-LongestElection), lost}
+	// The old leader lost the lead when its role ended or its successor began, whichever came first. A
+	// fault that ended up to LongestElection before that may still be the cause.
+	lostBy := min(pair.old.endedBy, pair.next.began.Latest)
+	lostFrom := min(lostBy, pair.next.began.Earliest)
+	losing := span{max(pair.old.began.Latest, lostFrom-LongestElection), lostBy}
 	killedEarlierProcess := func(f *recorded.Fault) bool { return f.Kills() && f.From < pair.old.noticedAt }
 	pair.faults = slices.DeleteFunc(pair.old.faultIndex.inForceDuring(losing), killedEarlierProcess)
 	if len(pair.faults) > 0 {
 		return
 	}
-	if cut := pair.next.cutAtElection(); cut != nil && pair.sure != nil {
-		pair.faults = []*recorded.Fault{cut}
+	if partition := pair.next.partitionAtElection(); partition != nil && pair.sure != nil {
+		pair.faults = []*recorded.Fault{partition}
 		pair.nextWasCutOff = true
 		return
 	}
@@ -60,11 +67,13 @@ func (all electionFaults) findCauses(pair *leaderPair) {
 
 func cutsOff(f *recorded.Fault) bool { return f.Traits.Any(histories.Cuts) }
 
-// cutAtElection returns the fault that had cut the instance off for all the time in which it may have
+// partitionAtElection returns the fault that had cut the instance off for all the time in which it may have
 // taken the lead, or nil.
-func (t *instanceTenure) cutAtElection() *recorded.Fault {
+func (t *instanceTenure) partitionAtElection() *recorded.Fault {
 	for _, f := range t.faultIndex.inForceDuring(span{t.noticedAt, t.noticedAt}) {
-		if cutsOff(f) && !f.Leaked && feltAt(f) < t.began.Earliest && t.noticedAt < healingFrom(f) {
+		isTightPartition := cutsOff(f) && !f.Leaked
+		coversElection := feltAt(f) < t.began.Earliest && t.noticedAt < healingFrom(f)
+		if isTightPartition && coversElection {
 			return f
 		}
 	}
@@ -89,10 +98,11 @@ func (all electionFaults) findSustaining(pair *leaderPair, overlap span) []*reco
 func (pair *leaderPair) replacesLivingLeader() bool {
 	old := pair.old
 	pause, wasPaused := old.surelyPaused.around(span{pair.next.began.Latest, pair.next.began.Latest})
+	neverWoke := wasPaused && pause.to == histories.OpenTime
 	switch {
 	case pair.sure != nil:
 		return true
-	case old.wasKilled, wasPaused && pause.to == histories.OpenTime:
+	case old.wasKilled, neverWoke:
 		return false
 	case len(pair.faults) == 0:
 		return !old.hasExited
@@ -110,7 +120,10 @@ func (t *instanceTenure) faultWhileWaiting() *recorded.Fault {
 		return nil
 	}
 	f := before[len(before)-1]
-	if f.Kills() || f.Effect() == "" || f.To > t.began.Latest || (t.earlier != nil && t.earlier.endedBy > f.From) {
+	cutOffOrPaused := !f.Kills() && f.Effect() != ""
+	endedBeforeTenure := f.To <= t.began.Latest
+	hitEarlierTenure := t.earlier != nil && t.earlier.endedBy > f.From
+	if !cutOffOrPaused || !endedBeforeTenure || hitEarlierTenure {
 		return nil
 	}
 	return f

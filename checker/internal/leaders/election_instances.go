@@ -11,6 +11,9 @@ import (
 
 // This file is the first step of MeasureElection. It sorts the events and faults of an election by
 // instance, that is, by process of the application, and finds when each instance was dead or paused.
+//
+// A fault lasts from the time From to the time To, which is histories.OpenTime if its end is not
+// recorded. Injecting it takes the duration Beginning, and undoing it starts at healingFrom.
 
 // instance is a node of an election, with all that the history says about it.
 type instance struct {
@@ -20,7 +23,8 @@ type instance struct {
 	faults     []*recorded.Fault
 	faultIndex faultIndex
 	// deaths has a span for each kill, in order. The process died at some moment of that span.
-	deaths                    []span
+	deaths []span
+	// These say when the instance may have been paused, and when it surely was.
 	maybePaused, surelyPaused spans
 }
 
@@ -67,7 +71,11 @@ func collectInstances(h *histories.History, faults faultList, hasResignations bo
 		s.at.Latest += int64(h.ClockError)
 		all[name].events = append(all[name].events, s)
 	}
-	kinds := map[histories.RoleReportKind]instanceEventKind{histories.ElectionReport: electionEvent, histories.ClaimReport: claimEvent, histories.ResignationReport: resignationEvent}
+	kinds := map[histories.RoleReportKind]instanceEventKind{
+		histories.ElectionReport:    electionEvent,
+		histories.ClaimReport:       claimEvent,
+		histories.ResignationReport: resignationEvent,
+	}
 	for _, r := range h.RoleReports() {
 		// A second "leads" without a resignation in between begins a new term only if it has an
 		// epoch, or if the recorder never notes resignations. Otherwise it merely repeats the first.
@@ -135,15 +143,18 @@ func (in *instance) findDeathsAndPauses(clockError int64) {
 // was paused. Either the end of the pause is not recorded then, or the pause missed a process.
 // inForce is the time by which the pause had taken effect.
 func (in *instance) signOfLifeIn(pause *recorded.Fault, inForce int64) (_ instanceEvent, found bool) {
-	for _, s := range in.events[sort.Search(len(in.events), func(i int) bool { return in.events[i].at.Latest > inForce }):] {
-		if s.at.Latest >= healingFrom(pause)-recorded.Reaction {
+	first := sort.Search(len(in.events), func(i int) bool { return in.events[i].at.Latest > inForce })
+	for _, event := range in.events[first:] {
+		// A pause may take effect a little late and end a little early, so events within
+		// recorded.Reaction of either end do not count.
+		if event.at.Latest >= healingFrom(pause)-recorded.Reaction {
 			break
 		}
 		// A recorder may report the role of an instance that does not answer, but it does not invent
 		// work. So an event about the role counts only if the end of the pause is not recorded.
-		isOwn := s.kind == workEvent || pause.To == histories.OpenTime
-		if isOwn && s.at.Earliest > inForce+recorded.Reaction {
-			return s, true
+		cameFromInstance := event.kind == workEvent || pause.To == histories.OpenTime
+		if cameFromInstance && event.at.Earliest > inForce+recorded.Reaction {
+			return event, true
 		}
 	}
 	return instanceEvent{}, false
@@ -152,7 +163,8 @@ func (in *instance) signOfLifeIn(pause *recorded.Fault, inForce int64) (_ instan
 // firstStopIn returns when the first kill or pause of the instance during a span began, or
 // histories.OpenTime.
 func (in *instance) firstStopIn(s span) int64 {
-	for _, f := range in.faults[sort.Search(len(in.faults), func(i int) bool { return in.faults[i].From+in.faults[i].Beginning >= s.from }):] {
+	first := sort.Search(len(in.faults), func(i int) bool { return in.faults[i].From+in.faults[i].Beginning >= s.from })
+	for _, f := range in.faults[first:] {
 		if f.From > s.to {
 			break
 		}

@@ -9,77 +9,105 @@ import (
 	"github.com/stalemate-io/stalemate/internal/jobinterval"
 )
 
-// A piece of work, or job, is an event by which an instance shows that it acts as leader. When an old
-// leader records no more jobs, it may have stopped, or its next job may just not be due yet. For
-// example, ten silent seconds prove nothing if the leader works once a minute. This file estimates
-// how often a leader works, and from that the quiet time: how long an instance must be silent before
-// it counts as having stopped.
-
-// measureQuietTimes sets quietTime for all tenures, which are in order of rank. storeFaults are the
-// faults that hit no instance.
+// This file is part of the check of an application's leader election. The processes of the application
+// are its instances, and a tenure is a time in which one instance takes itself for the leader. A job is
+// a recorded piece of work that only the leader should do.
 //
-// While leaders are rightful, they all work at the application's usual interval, so they share one
-// estimate. A leader that is losing the lead may work more slowly, for example if each of its jobs
-// first waits for a timeout. These longer intervals count only toward its own estimate.
+// When an old leader records no more jobs, it may have stopped, or its next job may just not be due
+// yet. For example, ten seconds without a job prove nothing if the leader works once a minute. So this
+// file estimates each tenure's quiet time: how long the instance must go without a job before it counts
+// as having stopped. A jobinterval.Estimator computes that, as about twice the longest gap, from these
+// measurements:
+//
+//   - The first wait is the time from an election to the first job.
+//   - A gap is the time between two consecutive jobs.
+//   - A delayed gap is a gap that a fault may have lengthened. It is used only if the other gaps are
+//     missing, or too short to explain the idle times.
+//   - An idle time is a time in which a healthy leader did no job. It is a lower bound on the interval.
+
+// measureQuietTimes sets quietTime for all tenures. They must be in the order in which they began, so
+// that the rank of each is its index. storeFaults are the faults that hit no instance, and recordEnd is
+// when the history ends.
+//
+// All instances run the same code, so until they are replaced they work at the same interval, and share
+// one estimate. But a leader that is losing the lead may work more slowly, for example if each of its
+// jobs first waits for a timeout. These longer gaps count only toward its own estimate.
 func measureQuietTimes(tenures []*instanceTenure, storeFaults []*recorded.Fault, recordEnd int64) {
 	var shared jobinterval.Estimator
-	replacedAt := func(t *instanceTenure) int64 {
-		if t.rank+1 < len(tenures) {
-			return tenures[t.rank+1].noticedAt
-		}
-		return histories.OpenTime
-	}
-	// ownFrom has, by rank, the time from which a tenure may have worked at an interval of its own.
-	ownFrom := make([]int64, len(tenures))
-	for _, t := range tenures {
-		if t.isUnelected {
+	losingFrom := make([]int64, len(tenures)) // for each tenure, when it began to lose the lead
+	for i, t := range tenures {
+		if t.isUnelected { // it has no recorded election, so nothing shows that it was ever rightful
 			continue
 		}
-		hindered, nextFaultAt := t.findHindrances(storeFaults)
-		rightfulUntil := min(replacedAt(t), t.endedBy, recordEnd)
-		ownFrom[t.rank] = rightfulUntil
-		if last := hindered.endingAfter(rightfulUntil - LongestElection); len(last) > 0 {
-			ownFrom[t.rank] = min(rightfulUntil, last[0].from)
+		replacedAt := histories.OpenTime
+		var successor *instanceTenure
+		if i+1 < len(tenures) {
+			successor = tenures[i+1]
+			replacedAt = successor.noticedAt
 		}
-		undisturbed := between(t.noticedAt, rightfulUntil).without(hindered)
-		t.addGaps(&shared, undisturbed)
-		// If the leader lost the lead without a recorded fault, an unrecorded fault may have blocked
-		// its work. Its silence after the last job then says nothing about the usual interval.
-		isExplained := t.rank+1 == len(tenures) || nextFaultAt < replacedAt(t) || tenures[t.rank+1].cutAtElection() != nil
-		if isExplained {
-			addIdle(&shared, undisturbed.longestWithin(span{t.lastJobAt(), nextFaultAt}))
+		// The instance is the rightful leader from its recorded election (noticedAt) until it is
+		// replaced, or its role ends (endedBy).
+		rightfulUntil := min(replacedAt, t.endedBy, recordEnd)
+		underFault, nextFaultAt := t.findTimesUnderFault(storeFaults)
+		healthy := between(t.noticedAt, rightfulUntil).without(underFault)
+		losingFrom[i] = beganToLoseLeadAt(rightfulUntil, underFault)
+		t.addRightfulGaps(&shared, healthy)
+
+		// The time after the last job is an idle time only if the leader was healthy then. If it was
+		// replaced for no recorded reason, an unrecorded fault may have blocked its work. A recorded
+		// reason is a fault after its last job, or a successor that took the lead while cut off.
+		mayHaveHadUnrecordedFault := successor != nil && nextFaultAt >= replacedAt && successor.partitionAtElection() == nil
+		if !mayHaveHadUnrecordedFault {
+			addIdleTime(&shared, healthy.longestWithin(span{t.lastJobAt(), nextFaultAt}))
 		}
 	}
-	for _, t := range tenures {
-		own := shared
-		for i, wait := range t.waitsBeforeJobs() {
-			length := t.awakeTimeIn(wait)
-			switch {
-			case wait.to <= ownFrom[t.rank]: // the shared estimate has this wait already
-			case i == 0:
-				own.AddFirstWait(length)
-			default:
-				own.AddGap(length)
-			}
-		}
-		quiet, isKnown := own.QuietTime()
-		t.quietTime = histories.OpenTime
-		if isKnown {
-			t.quietTime = int64(quiet)
-		}
+	for i, t := range tenures {
+		t.quietTime = t.estimateQuietTime(shared, losingFrom[i])
 	}
 }
 
-// waitsBeforeJobs returns, for each job, the time since the previous job. The wait for the first job
-// begins with the election.
-func (t *instanceTenure) waitsBeforeJobs() []span {
-	waits := make([]span, len(t.work))
-	since := t.noticedAt
-	for i, job := range t.work {
-		waits[i] = span{since, job.noticed}
-		since = job.noticed
+// beganToLoseLeadAt returns the time from which a leader's jobs may have been slower than usual.
+//
+// A fault that was in force during the leader's last LongestElection (1 s) as rightful leader probably
+// cost it the lead, so the result is the start of that fault. Without such a fault, it is rightfulUntil.
+// For example, n1 works every 100 ms, is cut off at 5 s, then works only every 3 s, and is replaced at
+// 12 s. The result is 5 s, so n1 must be without a job for 6 s, and not 200 ms, to count as stopped.
+func beganToLoseLeadAt(rightfulUntil int64, underFault spans) int64 {
+	if lastFaults := underFault.endingAfter(rightfulUntil - LongestElection); len(lastFaults) > 0 {
+		return min(rightfulUntil, lastFaults[0].from)
 	}
-	return waits
+	return rightfulUntil
+}
+
+// estimateQuietTime adds the tenure's gaps that ended after losingFrom to a copy of the shared estimate,
+// and returns the quiet time. The result is histories.OpenTime if the jobs show no interval.
+func (t *instanceTenure) estimateQuietTime(estimator jobinterval.Estimator, losingFrom int64) int64 {
+	for i, gap := range t.timesBeforeJobs() {
+		length := t.awakeTimeIn(gap)
+		switch {
+		case gap.to <= losingFrom: // the shared estimate has this gap already
+		case i == 0:
+			estimator.AddFirstWait(length)
+		default:
+			estimator.AddGap(length)
+		}
+	}
+	quietTime, isKnown := estimator.QuietTime()
+	if !isKnown {
+		return histories.OpenTime
+	}
+	return int64(quietTime)
+}
+
+// timesBeforeJobs returns one span for each job: the first wait, followed by the gaps.
+func (t *instanceTenure) timesBeforeJobs() []span {
+	all := make([]span, len(t.work))
+	previous := t.noticedAt
+	for i, job := range t.work {
+		all[i] = span{previous, job.noticed}
+		previous = job.noticed
+	}
+	return all
 }
 
 // awakeTimeIn returns for how much of a span the instance was surely not paused.
@@ -87,7 +115,7 @@ func (t *instanceTenure) awakeTimeIn(s span) time.Duration {
 	return time.Duration(between(s.from, s.to).without(t.maybePaused).length())
 }
 
-// lastJobAt returns the time of the last work, or else of the election.
+// lastJobAt returns when the last job was recorded, or the election if there was no job.
 func (t *instanceTenure) lastJobAt() int64 {
 	if len(t.work) == 0 {
 		return t.noticedAt
@@ -95,38 +123,40 @@ func (t *instanceTenure) lastJobAt() int64 {
 	return t.work[len(t.work)-1].noticed
 }
 
-// addGaps tells an estimator how long the tenure waited before each job. undisturbed is when it was
-// the rightful leader, and no fault hindered it.
-func (t *instanceTenure) addGaps(e *jobinterval.Estimator, undisturbed spans) {
-	for i, wait := range t.waitsBeforeJobs() {
-		switch idle := undisturbed.longestWithin(wait); {
+// addRightfulGaps adds the tenure's first wait and its gaps to the shared estimate. healthy is when the
+// instance was the rightful leader, and under no fault. A gap that was not healthy throughout is a
+// delayed gap, and its longest healthy part is an idle time.
+func (t *instanceTenure) addRightfulGaps(shared *jobinterval.Estimator, healthy spans) {
+	for i, gap := range t.timesBeforeJobs() {
+		healthyPart := healthy.longestWithin(gap)
+		switch {
 		case i == 0:
-			e.AddFirstWait(time.Duration(idle))
-		case idle == wait.to-wait.from:
-			e.AddGap(time.Duration(idle))
+			shared.AddFirstWait(time.Duration(healthyPart))
+		case healthyPart == gap.to-gap.from:
+			shared.AddGap(time.Duration(healthyPart))
 		default:
-			e.AddDelayedGap(t.awakeTimeIn(wait))
-			addIdle(e, idle)
+			shared.AddDelayedGap(t.awakeTimeIn(gap))
+			addIdleTime(shared, healthyPart)
 		}
 	}
 }
 
-// addIdle tells an estimator that a healthy leader went without a job for some nanoseconds. It
-// subtracts maxHealthySilence, since a healthy leader may stall briefly, or wind down before it
-// resigns.
-func addIdle(e *jobinterval.Estimator, idle int64) {
+// addIdleTime adds an idle time, in nanoseconds, to an estimate. It subtracts maxHealthySilence (1 s),
+// since a healthy leader may stall briefly, or wind down before it resigns.
+func addIdleTime(e *jobinterval.Estimator, idle int64) {
 	e.AddIdle(time.Duration(idle - maxHealthySilence))
 }
 
-// findHindrances returns the times of the faults that began between the election and the last job,
-// and hit the instance or its store. nextFaultAt is when the next such fault began, or
+// findTimesUnderFault returns when the instance or its store was under a fault that began between the
+// election and the last job. nextFaultAt is when the first fault after the last job began, or
 // histories.OpenTime. A fault from before the election does not count, since the instance could reach
 // its store in spite of it.
-func (t *instanceTenure) findHindrances(storeFaults []*recorded.Fault) (hindered spans, nextFaultAt int64) {
+func (t *instanceTenure) findTimesUnderFault(storeFaults []*recorded.Fault) (underFault spans, nextFaultAt int64) {
 	nextFaultAt = histories.OpenTime
 	var all []span
 	for _, faults := range [][]*recorded.Fault{t.faults, storeFaults} {
-		for _, f := range faults[sort.Search(len(faults), func(i int) bool { return faults[i].From >= t.noticedAt }):] {
+		firstAfterElection := sort.Search(len(faults), func(i int) bool { return faults[i].From >= t.noticedAt })
+		for _, f := range faults[firstAfterElection:] {
 			if f.From > t.lastJobAt() {
 				nextFaultAt = min(nextFaultAt, f.From)
 				break

@@ -12,7 +12,9 @@ import (
 // This file has the entry point of the check of an application's leader election. MeasureElection
 // finds the tenures of each instance, which are the times in which it took itself for the leader. It
 // then compares them, to find the times with two leaders (overlaps) and the times with none
-// (vacancies).
+// (vacancies). An instance is a process of the application, and work is a job that only the leader
+// should do. Times are in nanoseconds. Events are noticed late, so most results have a sure and a
+// possible version.
 
 // Overlap is a time in which instances surely acted as leader at once. If it spans several takeovers,
 // Takeover is the worst of them.
@@ -20,10 +22,13 @@ type Overlap struct {
 	Takeover
 	From, To int64
 	// OldElectedAt is when the election of Old was recorded.
-	OldElectedAt          int64
+	OldElectedAt int64
+	// FirstEvent and LastEvent are the positions in the history of the new leader's election and of the
+	// old leader's last act.
 	FirstEvent, LastEvent int32
-	Faults                []*recorded.Fault
-	Text                  string
+	// Faults are the causes of the takeover, and Text tells the story of the overlap.
+	Faults []*recorded.Fault
+	Text   string
 }
 
 // Vacancy is a time in which surely no instance acted as leader.
@@ -32,7 +37,8 @@ type Vacancy struct {
 	Faults   []*recorded.Fault
 }
 
-// MeasuredElection is an election, with what its episodes and outages are made from.
+// MeasuredElection has the Election that a verdict stores, and the overlaps and vacancies from which the
+// checker makes the verdict's episodes and outages.
 type MeasuredElection struct {
 	Election
 	// Overlaps has the worst overlap first. OverlapsAssume has the assumptions that their proofs need.
@@ -109,6 +115,7 @@ func (m *MeasuredElection) addTenure(t *instanceTenure) {
 	if t.isUnelected {
 		return
 	}
+	// The 1 keeps a tenure in the list even if no event shows that it lasted beyond its election.
 	for _, s := range between(t.began.Latest, max(t.began.Latest+1, t.heldUntil)).without(t.surelyPaused) {
 		m.Tenures = append(m.Tenures, Tenure{t.name, words.MS(s.from), words.MS(s.to)})
 	}
@@ -127,7 +134,7 @@ func (m *MeasuredElection) addTakeovers(tenures []*instanceTenure, faults electi
 		if pair.isChange {
 			electedAfter[pair.next] = pair.faults
 		}
-		pair.cutoff = pair.findCutoff(faults, end)
+		pair.truncation = pair.findTruncation(faults, end)
 		t := pair.measureTakeover(end, hasTokens)
 		if pair.isChange {
 			m.Changes++

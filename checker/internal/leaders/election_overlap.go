@@ -10,9 +10,14 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file measures the overlap of two tenures in an application's election. Events are noticed
-// late, so each overlap is measured twice. The times in which both instances surely acted as leader
-// give a lower bound, and the times in which both may have acted give an upper bound.
+// This file measures for how long two instances (processes) of an application both acted as leader. A
+// tenure is a time in which one instance takes itself for the leader, and work is a recorded job that
+// only the leader should do. Double work is work of the old leader after the next one has begun.
+//
+// Events are noticed late, so each has an Earliest and a Latest time, and each overlap is measured
+// twice. The times in which both instances surely acted as leader give a lower bound, and the times in
+// which both may have acted give an upper bound. Likewise, a tenure surely lasted up to lastedUntil, and
+// was seen to be over from seenToStopAt. A time that never comes is histories.OpenTime.
 
 // leaderPair is two tenures that a verdict lists as a Takeover: either one followed the other, or
 // they may have overlapped.
@@ -26,9 +31,11 @@ type leaderPair struct {
 	// faults are the faults that may have ended the older tenure, and earlierFaults the faults that
 	// may have ended the tenure before it.
 	faults, earlierFaults []*recorded.Fault
-	// nextWasCutOff becomes Takeover.NewWasCutOff.
+	// nextWasCutOff is set if the next leader took the lead while it was partitioned, and no fault had
+	// hit the old leader.
 	nextWasCutOff bool
-	cutoff        cutoff
+	// truncation says how the test cut the overlap short, if it did.
+	truncation truncation
 }
 
 // findLeaderPairs returns the pairs in the order of their takeovers. It sweeps over the history
@@ -42,23 +49,28 @@ func findLeaderPairs(tenures []*instanceTenure, end int64) []*leaderPair {
 		}
 		return all[p]
 	}
-	sure, briefOverlaps := newActivityIndex(tenures, (*instanceTenure).surelyActed).findOverlaps(newActivityIndex(tenures, (*instanceTenure).loneActs))
-	for _, c := range sure {
-		for _, p := range c.pairs {
-			ensurePair(p).sure = appendOnce(ensurePair(p).sure, c)
+	surelyActive := newActivityIndex(tenures, (*instanceTenure).surelyActed)
+	loneActs := newActivityIndex(tenures, (*instanceTenure).loneActs)
+	sure, briefOverlaps := surelyActive.findOverlaps(loneActs)
+	for _, period := range sure {
+		for _, p := range period.pairs {
+			ensurePair(p).sure = appendOnce(ensurePair(p).sure, period)
 		}
 	}
-	for _, c := range briefOverlaps {
-		if m := ensurePair(c.pairs[0]); m.sure == nil {
-			m.sure = []*overlapPeriod{c}
+	// A single act beside another leader, such as one job after a pause, is an overlap of length 0. It
+	// matters only for a pair that has no longer one.
+	for _, period := range briefOverlaps {
+		if pair := ensurePair(period.pairs[0]); pair.sure == nil {
+			pair.sure = []*overlapPeriod{period}
 		}
 	}
 	possible, _ := newActivityIndex(tenures, func(t *instanceTenure) spans { return t.mayHaveActed(end) }).findOverlaps(nil)
-	for _, c := range possible {
-		for _, p := range c.pairs {
-			ensurePair(p).possible = appendOnce(ensurePair(p).possible, c)
+	for _, period := range possible {
+		for _, p := range period.pairs {
+			ensurePair(p).possible = appendOnce(ensurePair(p).possible, period)
 		}
 	}
+	// Each change of leader is a pair too, even without an overlap.
 	var previous *instanceTenure
 	for _, t := range tenures {
 		if t.isUnelected {
@@ -109,20 +121,22 @@ func (pair *leaderPair) measureTakeover(end int64, hasTokens bool) Takeover {
 		t.NewWasCutOff = pair.nextWasCutOff
 		_, t.AfterPause = pair.pauseAtTakeover()
 	}
-	if pair.cutoff.by != "" {
+	if pair.truncation.by != "" {
 		t.CutShort = true
-		t.CutBy = pair.cutoff.by
-		t.FaultAgeMS = pair.cutoff.faultAgeMS(pair.knownSpan().from)
-		for _, stray := range []*instanceTenure{old, next} {
-			if stray.mayHaveDisturbed > 0 {
-				t.NextJobMS = max(t.NextJobMS, pair.faultLengthUntilOverdue(stray, stray.mayHaveDisturbed))
+		t.CutBy = pair.truncation.by
+		t.FaultAgeMS = pair.truncation.faultAgeMS(pair.knownSpan().from)
+		// An instance that worked without the role is seen to stop only when its next job is overdue.
+		for _, leader := range []*instanceTenure{old, next} {
+			if lastStrayJob := leader.mayHaveDisturbed; lastStrayJob > 0 {
+				t.NextJobMS = max(t.NextJobMS, pair.faultLengthUntilOverdue(leader, lastStrayJob))
 			}
 		}
 	}
-	// If maxRivals kept some tenures from being compared, this pair can still show double work. But
-	// it cannot show that there was none, or that tokens fenced all of it.
+	// With very many leaders at once, the sweep leaves out some pairs. This pair can then still show
+	// double work. But it cannot show that there was none, or that fencing tokens made it harmless.
 	lacksPairs := slices.ContainsFunc(pair.possible, func(c *overlapPeriod) bool { return c.lacksPairs })
-	if len(old.work) > 0 && len(next.work) > 0 && (!lacksPairs || t.Work > 0) {
+	bothWorked := len(old.work) > 0 && len(next.work) > 0
+	if bothWorked && (!lacksPairs || t.Work > 0) {
 		t.DoubleWork = pair.measureDoubleWork(&t)
 	}
 	if hasTokens {
@@ -154,47 +168,53 @@ func (pair *leaderPair) knownSpan() span {
 	return span{pair.possible[0].from, pair.possible[len(pair.possible)-1].to}
 }
 
-// findCutoff says whether the test ended the overlap before either leader was seen to stop: see
-// cut_short.go. recordEnd is when the history ends.
-func (pair *leaderPair) findCutoff(faults electionFaults, recordEnd int64) cutoff {
+// findTruncation says whether the test cut the overlap short, by a heal, a kill, a pause or the end of
+// the history, before either leader was seen to stop. recordEnd is when the history ends.
+func (pair *leaderPair) findTruncation(faults electionFaults, recordEnd int64) truncation {
 	if pair.sure == nil && pair.possible == nil {
-		return cutoff{}
+		return truncation{}
 	}
 	seenToEnd := min(pair.old.seenToStopAt(), pair.next.seenToStopAt())
-	isOpenEnded := len(pair.possible) > 0 && pair.possible[len(pair.possible)-1].to == histories.OpenTime && (pair.sure != nil || seenToEnd > recordEnd)
+	// A possible period may owe its open end to other instances. That does not count against two
+	// instances that never surely overlapped, and of which one was seen to stop.
+	hasEndlessPeriod := len(pair.possible) > 0 && pair.possible[len(pair.possible)-1].to == histories.OpenTime
+	isOpenEnded := hasEndlessPeriod && (pair.sure != nil || seenToEnd > recordEnd)
 	switch {
-	case pair.sure != nil:
+	case pair.sure != nil: // a sure overlap always needs the full rule below
 	case isOpenEnded:
-		return cutoff{by: CutByEnd, at: recordEnd}
+		return truncation{by: CutByEnd, at: recordEnd}
 	case lengthUntil(pair.possible, recordEnd) <= maxUnseenOverlapMS:
 		// A clean handover leaves room for a brief overlap too, and may well coincide with a heal.
-		return cutoff{}
+		return truncation{}
 	}
 	overlap := pair.knownSpan()
 	end := overlapEnd{stoppedBy: min(seenToEnd, recordEnd), interruptedAt: histories.OpenTime, recordEnd: recordEnd}
 	end.sustaining = faults.findSustaining(pair, span{overlap.from, end.stoppedBy})
 	if pair.sure != nil {
-		// The event of a heal may come a little after its first effects.
+		// A heal may be recorded up to recorded.Reaction after its first effects. So a leader that
+		// stopped just before the event does not count as having stopped by itself.
 		lastedUntil := max(overlap.from, min(pair.old.lastedUntil(), pair.next.lastedUntil()))
 		end.stoppedBy = min(recordEnd, max(seenToEnd, lastedUntil+recorded.Reaction))
+		// A kill or a pause ended the overlap if it came after the sure part, and before a leader was
+		// seen to stop.
 		unseen := span{overlap.to, seenToEnd}
 		end.interruptedAt = min(pair.old.firstStopIn(unseen), pair.next.firstStopIn(unseen))
 	}
 	if isOpenEnded {
 		end.stoppedBy = histories.OpenTime
 	}
-	return end.findCutoff()
+	return end.findTruncation()
 }
 
-// faultLengthUntilOverdue returns for how many milliseconds the fault of the cutoff would have had to
+// faultLengthUntilOverdue returns for how many milliseconds the truncation's fault would have had to
 // last, so that the next job of t after lastJob would have been overdue. It returns 0 if that is not
 // known.
 func (pair *leaderPair) faultLengthUntilOverdue(t *instanceTenure, lastJob int64) float64 {
 	overdue := t.overdueAt(lastJob)
-	if overdue == histories.OpenTime || pair.cutoff.fault == nil {
+	if overdue == histories.OpenTime || pair.truncation.fault == nil {
 		return 0
 	}
-	return *pair.cutoff.faultAgeMS(overdue)
+	return *pair.truncation.faultAgeMS(overdue)
 }
 
 // pauseAtTakeover returns the pause that the old leader may have been in when the next leader took
@@ -234,21 +254,25 @@ func (pair *leaderPair) measureDoubleWork(t *Takeover) *DoubleWork {
 	if pair.next.isUnelected { // the later instance was never elected, so its own work is the double work
 		return &DoubleWork{Seen: t.Overlapped, LengthMS: t.OverlapMS, MostMS: t.MostOverlapMS, CutShort: t.CutShort}
 	}
-	last := pair.old.awakePartOf(pair.old.work[len(pair.old.work)-1].window())
-	d := &DoubleWork{Seen: t.Overlapped && (t.Work > 0 || last.from > pair.next.work[0].at.Latest)}
+	lastJob := pair.old.awakePartOf(pair.old.work[len(pair.old.work)-1].window())
+	workedAfterNextsFirstJob := lastJob.from > pair.next.work[0].at.Latest
+	d := &DoubleWork{Seen: t.Overlapped && (t.Work > 0 || workedAfterNextsFirstJob)}
 	if d.Seen {
-		d.LengthMS = lengthUntil(pair.sure, last.from)
+		d.LengthMS = lengthUntil(pair.sure, lastJob.from)
 	}
-	if last.to > pair.next.began.Earliest {
-		d.MostMS = max(d.LengthMS, lengthUntil(pair.possible, last.to))
+	if lastJob.to > pair.next.began.Earliest {
+		d.MostMS = max(d.LengthMS, lengthUntil(pair.possible, lastJob.to))
 	}
-	// An old leader that works once a minute proves nothing by being idle for ten seconds.
-	idle := pair.old.awakeTimeIn(span{last.to, pair.cutoff.at})
+	// If the test cut the overlap short, the double work is over only if the old leader had been idle
+	// for its quietTime. A leader that works once a minute proves nothing by being idle for ten seconds.
+	idle := pair.old.awakeTimeIn(span{lastJob.to, pair.truncation.at})
 	if t.CutShort && int64(idle) < pair.old.quietTime {
 		d.CutShort = true
-		d.NextJobMS = pair.faultLengthUntilOverdue(pair.old, last.to)
+		d.NextJobMS = pair.faultLengthUntilOverdue(pair.old, lastJob.to)
 	}
-	if pair.hasLowerSuccessor() { // the later instance may in truth be the one that was replaced
+	// If the next leader has only lower fencing tokens, it may in truth be the one that was replaced. Its
+	// work then counts too, and the whole overlap may be double work.
+	if pair.hasLowerSuccessor() {
 		d.Seen = d.Seen || (t.Overlapped && pair.reversed().countOldWorkBesideNext() > 0)
 		d.MostMS = t.MostOverlapMS
 		d.CutShort = t.CutShort

@@ -8,7 +8,8 @@ import (
 
 // This file finds the times in which two or more instances of an election acted as leader. It is a
 // sweep-line algorithm: it goes through the starts and ends of all spans in order, and keeps the set
-// of active tenures.
+// of active tenures. An instance is a process of the application, and a tenure is a time in which one
+// instance takes itself for the leader. Pauses may split a tenure into several active spans.
 
 // maxRivals is the number of other tenures with which a tenure is paired when it becomes active.
 // Without a limit, a history in which no leader ever resigns would take quadratic time. It also
@@ -33,7 +34,7 @@ type overlapPeriod struct {
 type tenurePair struct{ old, next *instanceTenure }
 
 func pairOf(a, b *instanceTenure) tenurePair {
-	if a.rank > b.rank {
+	if a.rank > b.rank { // rank numbers the tenures in the order in which they were seen to begin
 		return tenurePair{b, a}
 	}
 	return tenurePair{a, b}
@@ -131,13 +132,13 @@ func (s *sweeper) extendPeriod(part span, newPairs []tenurePair) {
 	if len(s.periods) == 0 || s.periods[len(s.periods)-1].to < part.from {
 		s.periods = append(s.periods, &overlapPeriod{span: part})
 	}
-	c := s.periods[len(s.periods)-1]
-	c.to = part.to
-	c.pairs = append(c.pairs, newPairs...)
-	c.lacksPairs = c.lacksPairs || s.active.Len() > maxRivals+1
-	c.atOnce = max(c.atOnce, len(s.counts))
+	period := s.periods[len(s.periods)-1]
+	period.to = part.to
+	period.pairs = append(period.pairs, newPairs...)
+	period.lacksPairs = period.lacksPairs || s.active.Len() > maxRivals+1
+	period.atOnce = max(period.atOnce, len(s.counts))
 	for _, p := range newPairs {
-		c.names = appendNewNames(c.names, p.old.name, p.next.name)
+		period.names = appendNewNames(period.names, p.old.name, p.next.name)
 	}
 }
 

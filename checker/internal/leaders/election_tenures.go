@@ -13,6 +13,14 @@ import (
 // which the instance took itself for the leader. Real histories are untidy: a leader may die without
 // resigning, begin to work before it says that it leads, or work after it has resigned. Each such
 // case has a rule here.
+//
+// An instance is a node of the application, which may run as several processes, one after another. Its
+// events are elections ("leads"), claims ("I still lead"), resignations, and pieces of work that only a
+// leader should do. An event happened between at.Earliest and at.Latest, and was recorded at the time
+// noticed. It is dated if the recorder polled, and so gave it an earliest time.
+//
+// Two assumptions may be needed, and the verdict names them: allTakeovers, that no election went
+// unrecorded, and timelyResignation, that resignations were recorded without delay.
 
 // maxWakeDelay is how long a leader that wakes from a pause may take to resign, without that counting
 // as an overlap. Even the most careful leader has to be scheduled first. Any work that it does counts
@@ -23,14 +31,14 @@ const maxWakeDelay = int64(100 * time.Millisecond)
 // operation has to be explained, and no role outlasts its process.
 type instanceTenure struct {
 	*instance
-	// rank is the place of the tenure among all tenures, by when they were seen to begin. earlier is
-	// the previous tenure of the same instance, or nil.
+	// rank is the index of the tenure among all tenures, sorted by when they were seen to begin. earlier
+	// is the previous tenure of the same instance, or nil.
 	rank    int
 	earlier *instanceTenure
 	// began bounds the start of the tenure. noticedAt is began.Latest without the error of the clocks.
 	began     histories.Moment
 	noticedAt int64
-	// The instance surely had the role from began.Latest to heldUntil, and no longer at endedBy. That
+	// The instance surely had the role from began.Latest to heldUntil, and no longer at endedBy, which
 	// is histories.OpenTime if nothing ends the role.
 	heldUntil, endedBy int64
 	// acts has a span for each event. The instance acted as leader at some moment of each span.
@@ -74,7 +82,8 @@ type instanceTenureFinder struct {
 	// before it.
 	current        *instanceTenure
 	endedProcesses int
-	hasShownRole   bool
+	// hasShownRole is set once the instance has had an election, a claim or a resignation.
+	hasShownRole bool
 	// isAnnouncing is set while the current tenure has begun with work, and its election is still to
 	// come.
 	isAnnouncing bool
@@ -83,18 +92,19 @@ type instanceTenureFinder struct {
 // findAll returns the tenures of the instance in order.
 func (f *instanceTenureFinder) findAll() []*instanceTenure {
 	announced := findAnnouncements(f.events)
-	for i, s := range f.events {
-		f.endProcessesBefore(s)
-		switch s.kind {
+	for i, event := range f.events {
+		f.endProcessesBefore(event)
+		switch event.kind {
 		case electionEvent, claimEvent:
-			f.handleRole(s)
+			f.handleRole(event)
 		case resignationEvent:
-			f.handleResignation(s)
+			f.handleResignation(event)
 		case workEvent:
-			f.handleWork(s, announced[i])
+			f.handleWork(event, announced[i])
 		}
-		f.hasShownRole = f.hasShownRole || s.kind != workEvent
+		f.hasShownRole = f.hasShownRole || event.kind != workEvent
 	}
+	// An imaginary event at the end of time handles the kills after the last real event.
 	f.endProcessesBefore(instanceEvent{at: histories.Moment{Earliest: histories.OpenTime}})
 	if f.current != nil {
 		f.current.isLast = true
@@ -117,16 +127,16 @@ func findAnnouncements(events []instanceEvent) []*announcement {
 	all := make([]*announcement, len(events))
 	var next *announcement
 	var nextToken histories.Version
-	for i, s := range slices.Backward(events) {
-		switch s.kind {
+	for i, event := range slices.Backward(events) {
+		switch event.kind {
 		case resignationEvent:
 			next = nil
 			nextToken = histories.Version{}
 		case electionEvent, claimEvent:
-			next = &announcement{s, nextToken}
+			next = &announcement{event, nextToken}
 		case workEvent:
-			nextToken = cmp.Or(s.token, nextToken)
-			if next != nil && next.at.Earliest <= s.noticed+recorded.Reaction {
+			nextToken = cmp.Or(event.token, nextToken)
+			if next != nil && next.at.Earliest <= event.noticed+recorded.Reaction {
 				all[i] = next
 			}
 		}
@@ -134,12 +144,16 @@ func findAnnouncements(events []instanceEvent) []*announcement {
 	return all
 }
 
-// excludesWork reports whether a piece of work belongs to the previous tenure, before, although it
-// came just ahead of the announcement. That is so if the work has the last token of that tenure, and
-// the work after the announcement has another token. before may be nil.
-func (a *announcement) excludesWork(work instanceEvent, before *instanceTenure) bool {
-	hasOtherToken := !lacksToken(work) && a.nextToken != histories.Version{} && a.nextToken != work.token
-	return hasOtherToken && before != nil && len(before.work) > 0 && before.work[len(before.work)-1].token == work.token
+// excludesWork reports whether a piece of work belongs to the previous tenure, which may be nil, although
+// it came just ahead of the announcement. That is so if the work has the last fencing token of that
+// tenure, and the work after the announcement has another token.
+func (a *announcement) excludesWork(work instanceEvent, previous *instanceTenure) bool {
+	if previous == nil || len(previous.work) == 0 {
+		return false
+	}
+	hasPreviousToken := !lacksToken(work) && work.token == previous.work[len(previous.work)-1].token
+	tokenChanges := a.nextToken != histories.Version{} && a.nextToken != work.token
+	return hasPreviousToken && tokenChanges
 }
 
 // endProcessesBefore handles the kills that had surely ended a process before an event. An election
@@ -149,10 +163,13 @@ func (f *instanceTenureFinder) endProcessesBefore(s instanceEvent) {
 	for ; f.endedProcesses < len(f.deaths); f.endedProcesses++ {
 		death := f.deaths[f.endedProcesses]
 		t := f.current
+		// The process died at some moment of the span death. A tenure that was recorded after the kill
+		// began may belong to the killed process or to the next one.
 		mayBeOfNextProcess := t != nil && t.noticedAt > death.from
 		isElectedAgain := s.kind == electionEvent && s.noticed > death.from && t.isOngoing() && !mayBeOfNextProcess
+		diedBeforeEvent := death.to < s.at.Earliest || isElectedAgain
 		switch {
-		case death.to >= s.at.Earliest && !isElectedAgain:
+		case !diedBeforeEvent:
 			return
 		case mayBeOfNextProcess:
 			t.isPolled = true // it may have died, so its silence shows nothing
@@ -190,6 +207,7 @@ func (f *instanceTenureFinder) beginTenure(s instanceEvent) *instanceTenure {
 
 // handleRole handles an election or a claim. Either shows that the instance has the role.
 func (f *instanceTenureFinder) handleRole(s instanceEvent) {
+	// A new election ends the current tenure, unless that tenure began with work ahead of this very event.
 	if s.isNewTerm && !f.isAnnouncing {
 		f.endWithoutResignation(s.window())
 	}
@@ -219,7 +237,9 @@ func (f *instanceTenureFinder) handleWork(s instanceEvent, announced *announceme
 		t = f.beginTenure(s)
 		t.isUnelected = true
 		t.endedBy = s.at.Earliest
-		if s.at.Earliest == s.noticed { // a recorder that dates its events keeps looking, and would have seen an election
+		// A recorder that dates its events keeps looking, and would have seen an election. Any other
+		// recorder may have missed one.
+		if isUndated := s.at.Earliest == s.noticed; isUndated {
 			t.assumes |= allTakeovers
 		}
 	}
@@ -233,10 +253,8 @@ func (f *instanceTenureFinder) handleResignation(s instanceEvent) {
 		f.handleResignationWithoutRole(s)
 		return
 	}
-	// A leader that resigns as soon as it wakes is known to have acted only until its pause. The span
-	// is reversed, so that it finds a pause which began before the resignation, and ended less than
-	// maxWakeDelay before it or later.
-	pause, hasJustWoken := t.maybePaused.around(span{s.noticed, s.noticed - maxWakeDelay})
+	// A leader that resigns as soon as it wakes is known to have acted only until its pause.
+	pause, hasJustWoken := t.pauseJustBefore(s.noticed)
 	if hasJustWoken && !s.isDated {
 		t.heldUntil = max(t.heldUntil, pause.from)
 	} else {
@@ -249,10 +267,18 @@ func (f *instanceTenureFinder) handleResignation(s instanceEvent) {
 	t.hasExited = s.isExit
 	t.endedBy = s.at.Latest
 	// A resignation may be noticed after a kill, but the role cannot have outlasted the process.
-	if later := f.deaths[f.endedProcesses:]; len(later) > 0 && t.noticedAt <= later[0].from {
-		t.endedBy = min(t.endedBy, later[0].to)
-		t.wasKilled = later[0].from <= s.at.Latest
+	if remaining := f.deaths[f.endedProcesses:]; len(remaining) > 0 && t.noticedAt <= remaining[0].from {
+		death := remaining[0]
+		t.endedBy = min(t.endedBy, death.to)
+		t.wasKilled = death.from <= s.at.Latest
 	}
+}
+
+// pauseJustBefore returns a pause that began before a time, and had not been over for maxWakeDelay by
+// then.
+func (in *instance) pauseJustBefore(at int64) (pause span, found bool) {
+	// around looks for a span that begins before the first time, and ends after the second.
+	return in.maybePaused.around(span{at, at - maxWakeDelay})
 }
 
 // handleResignationWithoutRole handles a resignation that follows no election. If it is the
@@ -262,8 +288,8 @@ func (f *instanceTenureFinder) handleResignation(s instanceEvent) {
 // But many applications print the same line when they begin to wait, or are shut down. So if the
 // history begins with a leader, and the instance has not worked, it is assumed never to have led:
 //
-//	0 s the history begins; 9 s b leads; 40 s a resigns    b may have replaced a, which went on for 31 s
-//	0 s b leads; 2 s a resigns                             a says that it waits
+//	n2 leads at 9 s, and n1 resigns at 40 s    n2 may have replaced n1, which went on for 31 s
+//	n2 leads at 0 s, and n1 resigns at 2 s     n1 only says that it is waiting
 func (f *instanceTenureFinder) handleResignationWithoutRole(s instanceEvent) {
 	t := f.current
 	if f.hasShownRole || f.endedProcesses > 0 {

@@ -12,6 +12,10 @@ import (
 
 // This file puts the overlaps of an application's election into words: the story that a report tells
 // about one overlap, and the clauses that the answers to conditions use.
+//
+// An overlap is a time in which two instances (processes) of the application both acted as leader. A
+// leaderPair has their two tenures, old and next, and the faults that caused the takeover. Work is a job
+// that only the leader should do. It is fenced if its fencing token lets a resource refuse it.
 
 // maxFaultsInStory limits the faults that the story of an overlap names as its causes. The latest are
 // kept.
@@ -45,8 +49,8 @@ func (pair *leaderPair) describeCauses() (sentences []string) {
 	for _, f := range pair.faults[max(0, len(pair.faults)-maxFaultsInStory):] {
 		sentences = append(sentences, faultSentence(f))
 	}
-	if cut := pair.next.cutAtElection(); cut != nil && !slices.Contains(pair.faults, cut) {
-		sentences = append(sentences, faultSentence(cut))
+	if partition := pair.next.partitionAtElection(); partition != nil && !slices.Contains(pair.faults, partition) {
+		sentences = append(sentences, faultSentence(partition))
 	}
 	if len(pair.faults) > 0 {
 		return sentences
@@ -56,7 +60,7 @@ func (pair *leaderPair) describeCauses() (sentences []string) {
 			sentences = append(sentences, fmt.Sprintf("While it waited, %s %s between %s and %s.", words.Node(t.name), f.Effect(), timeText(f.From), timeText(f.To)))
 		}
 	}
-	// If both had been cut off or paused while they waited, the overlap began with the previous
+	// If both had been partition off or paused while they waited, the overlap began with the previous
 	// change of leader.
 	if pair.old.faultWhileWaiting() != nil && pair.next.faultWhileWaiting() != nil {
 		sentences = append(sentences, "Both leases may have expired in that time.")
@@ -96,10 +100,10 @@ func (pair *leaderPair) endOfPair(o *Overlap) int64 {
 // healClause says when the fault ended, if that may have ended an overlap that lasted until end.
 // Otherwise it is empty.
 func (pair *leaderPair) healClause(end int64) string {
-	if pair.cutoff.by != CutByHeal || pair.cutoff.at > end+recorded.Reaction {
+	if pair.truncation.by != CutByHeal || pair.truncation.at > end+recorded.Reaction {
 		return ""
 	}
-	return ", after the fault had ended at " + timeText(min(pair.cutoff.at, end))
+	return ", after the fault had ended at " + timeText(min(pair.truncation.at, end))
 }
 
 func workedClause(node string, pieces int) string {
@@ -134,13 +138,13 @@ func (pair *leaderPair) oldLeaderClause(o *Overlap) string {
 	switch {
 	case old.isUnelected:
 		return "worked as leader at " + timeText(end) + ", without having said that it leads"
-	case old.endedBy < end:
+	case old.endedBy < end: // only work without the role made the overlap last until end
 		return fmt.Sprintf("had given up at %s, but still worked as leader at %s", timeText(old.endedBy), timeText(max(end, old.surelyDisturbed)))
 	case old.isOngoing() && pair.next.isOngoing() && !pair.next.keepsEarlierToken():
 		return woke + "never gave up the lead"
-	case old.heldUntil > end+recorded.Reaction:
+	case old.heldUntil > end+recorded.Reaction: // the old leader outlasted the overlap
 		return woke + "went on as leader beside it until " + timeText(end)
-	case timeText(o.From) == timeText(end):
+	case timeText(o.From) == timeText(end): // the overlap is too short to print its end
 		return woke + "still acted as leader"
 	}
 	return woke + "went on as leader until " + timeText(end) + pair.healClause(end)
@@ -154,10 +158,12 @@ func (t *Takeover) workSentence() string {
 		did = workedClause(old, t.Work)
 	}
 	hasBoth := t.OldToken != nil && t.NewToken != nil
+	newTokenIsLower := hasBoth && *t.NewToken < *t.OldToken
 	switch {
-	case t.Fencing == Fenced && hasBoth && *t.NewToken < *t.OldToken:
+	case t.Fencing == Fenced && newTokenIsLower:
 		return fmt.Sprintf("%s had token %d, and %s had %d. So %[1]s was the old leader, and a resource could refuse it.", next, *t.NewToken, old, *t.OldToken)
-	case t.Fencing == Unfenced && hasBoth && *t.NewToken < *t.OldToken && t.Work == 0 && t.IsDoubleWork():
+	case t.Fencing == Unfenced && newTokenIsLower && t.Work == 0 && t.IsDoubleWork():
+		// The old leader has no work in the overlap to describe, so describe the new leader's.
 		return fmt.Sprintf("%s worked with token %d, although %s had shown %d.", next, *t.NewToken, old, *t.OldToken)
 	case t.Fencing == Fenced && hasBoth:
 		return fmt.Sprintf("%s with token %d, and %s had %d, so a resource could refuse the old leader.", did, *t.OldToken, next, *t.NewToken)
@@ -214,10 +220,12 @@ func (t *Takeover) bothNames() string { return words.Node(t.Old) + " and " + wor
 // lengthText says how long the overlap lasted. It says "at least" if the overlap may have been
 // clearly longer.
 func (t *Takeover) lengthText() string {
+	const tolerance = 1.1 // an upper bound within 10 %, plus the nodes' reaction time, is close enough
+	mayBeClearlyLonger := t.MostOverlapMS > tolerance*t.OverlapMS+words.MS(recorded.Reaction)
 	switch {
 	case t.OverlapMS < 1:
 		return "for a moment"
-	case t.CutShort || t.MostOverlapMS > 1.1*t.OverlapMS+words.MS(recorded.Reaction):
+	case t.CutShort || mayBeClearlyLonger:
 		return "for at least " + lengthText(t.OverlapMS)
 	}
 	return "for " + lengthText(t.OverlapMS)

@@ -10,19 +10,23 @@ import (
 // resource that refuses tokens below the highest that it has seen shuts out the old leader as soon as
 // the new one has worked:
 //
-//	a works with token 5; b works with token 6; a works with token 5    fenced: the resource can refuse a
-//	a works with token 5; b works with token 5; a works with token 5    unfenced
+//	n1 works with token 5, n2 with 6, and n1 again with 5    fenced: the resource can refuse n1
+//	n1 works with token 5, n2 with 5, and n1 again with 5    unfenced
 //
-// This file decides for two overlapping tenures whether their tokens would have protected such a
-// resource.
+// This file decides for two overlapping tenures whether their tokens would have protected that resource.
+// A tenure is a time in which one instance of an application takes itself for the leader. In a
+// tenurePair, old was seen to begin before next. Events are noticed late, so a tenure began between
+// began.Earliest and began.Latest, surely went on up to lastedUntil, and was surely over from idleFrom.
 
 // Fencing says whether a resource could have refused the old leader's work by its tokens.
 type Fencing string
 
-// The constants of checker.Fencing explain these values.
 const (
-	Fenced      Fencing = "fenced"
-	Unfenced    Fencing = "unfenced"
+	// Fenced means that all the old leader's work had a lower token than the new leader's.
+	Fenced Fencing = "fenced"
+	// Unfenced means that some work had no token, or that the old leader's token was not lower.
+	Unfenced Fencing = "unfenced"
+	// MaybeFenced means that the history does not decide it.
 	MaybeFenced Fencing = "unknown"
 )
 
@@ -55,9 +59,9 @@ func (t *tenureTokens) add(version histories.Version) {
 	t.highestAt = append(t.highestAt, t.highest)
 }
 
-// highestOfFirst returns the highest token among the first pieces of work. If these have no token, it
-// returns the tenure's first token, because it was only luck that the leader did not use that token
-// earlier.
+// highestOfFirst returns the highest token among the given number of first pieces of work. If these have
+// no token, it returns the tenure's first token, because it was only luck that the leader did not use
+// that token earlier.
 func (t *tenureTokens) highestOfFirst(pieces int) *int64 {
 	if pieces == 0 || t.highestAt[pieces-1] == nil {
 		return t.first
@@ -79,29 +83,30 @@ func setLowestLaterTokens(tenures []*instanceTenure) (hasTokens bool) {
 
 func lacksToken(s instanceEvent) bool { return s.token == histories.Version{} }
 
-// compareTokens sets OldToken, NewToken and Fencing of a takeover.
+// compareTokens sets OldToken, NewToken and Fencing of a takeover. OldToken is the highest token that the
+// old leader may have used by the end of the next tenure, and NewToken is the next leader's lowest.
 func (p tenurePair) compareTokens(t *Takeover) {
 	old, next := p.old, p.next
-	beside := p.oldWorkBesideNext()
-	t.OldToken = old.tokens.highestOfFirst(old.countNoticedBefore(next.began.Earliest) + len(beside))
+	concurrentWork := p.oldWorkBesideNext() // the old leader's work that may lie within the next tenure
+	t.OldToken = old.tokens.highestOfFirst(old.countNoticedBefore(next.began.Earliest) + len(concurrentWork))
 	t.NewToken = next.tokens.lowest
-	hasBoth := t.OldToken != nil && t.NewToken != nil
-	// OldToken includes work that may have come after the new leader's tenure. Only work that surely
-	// came before the end of that tenure can prove a violation.
-	surelyBefore := max(next.began.Earliest, next.lastedUntil())
+	// OldToken includes work that may have come after the next tenure. Only work that surely came before
+	// the end of that tenure can prove a violation.
+	sureOldToken := old.tokens.highestOfFirst(old.countNoticedBefore(max(next.began.Earliest, next.lastedUntil())))
+	isSurelyWithoutToken := func(work instanceEvent) bool { return lacksToken(work) && p.isSurelyBesideNext(work) }
 	switch {
 	case p.hasLowerSuccessor():
 		t.Fencing = p.fencingOfLowerSuccessor()
-	case slices.ContainsFunc(beside, func(s instanceEvent) bool { return lacksToken(s) && p.isSurelyBesideNext(s) }):
+	case slices.ContainsFunc(concurrentWork, isSurelyWithoutToken):
 		t.Fencing = Unfenced
 	case t.NewToken == nil && len(next.work) > 0: // the resource saw no token by which to refuse the old leader
 		t.Fencing = Unfenced
-	case !hasBoth:
+	case t.OldToken == nil || t.NewToken == nil:
 		t.Fencing = MaybeFenced
-	case *old.tokens.highestOfFirst(old.countNoticedBefore(surelyBefore)) >= *t.NewToken:
+	case *sureOldToken >= *t.NewToken:
 		t.Fencing = Unfenced
-	case *t.OldToken >= *t.NewToken || slices.ContainsFunc(beside, lacksToken): // but that work may lie outside the overlap
-		t.Fencing = MaybeFenced
+	case *t.OldToken >= *t.NewToken || slices.ContainsFunc(concurrentWork, lacksToken):
+		t.Fencing = MaybeFenced // some work was unfenced, but it may lie outside the overlap
 	default:
 		t.Fencing = Fenced
 	}
@@ -116,17 +121,23 @@ func (p tenurePair) hasLowerSuccessor() bool {
 // fencingOfLowerSuccessor judges a pair whose later tenure has only lower tokens. There are two
 // explanations:
 //
-//   - The later instance was elected first, and learned of it only when it had been replaced. Then it is the one that
-//     gives up, and the leaders after it have higher tokens again. Its work is fenced.
+//   - The later instance was in truth elected first, and learned of that only when it had been replaced.
+//     Then it is the one that gives up, and the leaders after it have higher tokens again. Its work is
+//     fenced.
 //   - The tokens do not grow. Then the later instance outlasts the earlier one, whose work is unfenced.
+//
+// A kill does not show which of the two would have given up.
 func (p tenurePair) fencingOfLowerSuccessor() Fencing {
 	old, next := p.old, p.next
-	staysLow := next.tokens.lowestLater != nil && *next.tokens.lowestLater < *old.tokens.lowest
-	switch {
-	case next.idleFrom() < old.heldUntil && (next.hasResigned || next.isUnelected) && !next.wasKilled && !staysLow:
+	nextStoppedByItself := (next.hasResigned || next.isUnelected) && !next.wasKilled
+	nextStoppedFirst := next.idleFrom() < old.heldUntil
+	laterTokensStayLow := next.tokens.lowestLater != nil && *next.tokens.lowestLater < *old.tokens.lowest
+	if nextStoppedByItself && nextStoppedFirst && !laterTokensStayLow {
 		return Fenced
-	case next.began.Earliest < old.began.Latest: // the later tenure may in truth have begun first
-	case !old.wasKilled && (next.isOngoing() || old.endedBy <= next.lastedUntil()):
+	}
+	nextSurelyBeganLater := next.began.Earliest >= old.began.Latest
+	nextOutlastedOld := next.isOngoing() || old.endedBy <= next.lastedUntil()
+	if nextSurelyBeganLater && nextOutlastedOld && !old.wasKilled {
 		return Unfenced
 	}
 	return MaybeFenced

@@ -7,14 +7,17 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file takes the work of an instance into account when it decides for how long the instance
-// acted as leader in an election. Work is stray if the instance does it without having the role. Each
-// stray piece counts as acting as leader at that moment. If the piece disturbs another instance, the
-// whole tenure is also taken to have lasted until then:
+// This file decides for how long an instance (a process) of an application acted as leader, given its
+// work, that is, the recorded jobs that only a leader should do. A tenure is a time in which the
+// instance has the leader's role. It surely had the role up to heldUntil, and no longer at endedBy.
 //
-//	1 s a resigns; 2 s b leads; 5 s a works                   two leaders from 2 s to 5 s
-//	1 s a resigns; 2 s b leads; 4 s b resigns; 5 s a works    no overlap
-//	1 s a resigns; 2 s a works; 3 s b works; 4 s a works      an overlap, although neither has the role
+// Work is stray if the instance does it without having the role. Each stray piece counts as acting as
+// leader at that moment. If another instance is active then, we say that the piece disturbs it, and the
+// whole tenure is taken to have lasted until that piece. In each example, n1 resigns at 1 s:
+//
+//	n2 leads from 2 s on; n1 works at 5 s              two leaders from 2 s to 5 s
+//	n2 leads from 2 s to 4 s; n1 works at 5 s          no overlap
+//	n1 works at 2 s, n2 at 3 s, and n1 again at 4 s    an overlap, although neither has the role
 
 // tenureWork is the work of a tenure.
 type tenureWork struct {
@@ -73,10 +76,17 @@ func findDisturbances(tenures []*instanceTenure) {
 			isSure := surelyLed.hasOtherThroughout(t, at)
 			isPossible := mayHaveLed.hasOtherDuring(t, at)
 			if i > 0 {
-				before := t.strayWork()[i-1].window()
-				inner, outer := span{before.to, at.from}, span{before.from, at.to}
-				isSure = isSure || (strayed.hasOtherWithin(t, inner) && !mayHaveLed.hasOtherDuring(t, outer))
-				isPossible = isPossible || (strayed.hasOtherDuring(t, outer) && !surelyLed.hasOtherDuring(t, inner))
+				// The times of both pieces are uncertain. inner surely lies between them, and outer
+				// covers all that may.
+				previous := t.strayWork()[i-1].window()
+				inner := span{previous.to, at.from}
+				outer := span{previous.from, at.to}
+				if !isSure { // did the two surely take turns?
+					isSure = strayed.hasOtherWithin(t, inner) && !mayHaveLed.hasOtherDuring(t, outer)
+				}
+				if !isPossible { // may they have taken turns?
+					isPossible = strayed.hasOtherDuring(t, outer) && !surelyLed.hasOtherDuring(t, inner)
+				}
 			}
 			if isSure {
 				t.surelyDisturbed = max(t.surelyDisturbed, at.from)
@@ -91,8 +101,8 @@ func findDisturbances(tenures []*instanceTenure) {
 // lastedUntil returns a time up to which the tenure surely lasted.
 func (t *instanceTenure) lastedUntil() int64 { return max(t.heldUntil, t.surelyDisturbed) }
 
-// surelyActed returns when the instance surely acted as leader. It also did at some moment of each of
-// its acts.
+// surelyActed returns when the instance surely acted as leader. That leaves out its acts (its
+// elections, claims, resignations and work), whose exact moments are not known: see loneActs.
 func (t *instanceTenure) surelyActed() spans {
 	return between(t.began.Latest, t.lastedUntil()).without(t.maybePaused)
 }

@@ -18,16 +18,36 @@ import (
 // the old leader's last answer. A positive result is an overlap. Any other result is a margin: the
 // old leader stopped that long before the write. A margin is given only if clients went on sending
 // requests, since a node that gets no requests is silent too.
+//
+// A leader is deposed if it has been replaced, but still acts as leader. An answer is open if a deposed
+// leader may have given it, but the history does not decide that. The first write under a later leader
+// is often uncertain too, so there are three candidates, from the earliest to the latest:
+//
+//   - The possible write is the first that the facts allow.
+//   - The likely write is the first that remains if no takeover went unnoticed.
+//   - A proven write is known to be under a later leader, given some assumptions.
+//
+// A row's overlap counts from the first proven write. If the likely write or an open answer would make
+// it longer, the row's field Open says so.
 
-// Failover is one row. It has the fields of checker.Failover, which explains them.
+// Failover is one row, about the change of leader from Old to New. It converts to the public type
+// checker.Failover, so the two must have the same fields.
 type Failover struct {
-	Old, New, Key, Path, FirstWriteUnder  string
+	// FirstWriteUnder is the leader under which the first write was acknowledged, unless that is New.
+	Old, New, Key, Path, FirstWriteUnder string
+	// OverlapMS is the time from the first write to the last answer. It is negative for a margin.
 	FirstWriteMS, LastAnswerMS, OverlapMS *float64
-	UntilHealed, OfWrites                 bool
-	Reads, Answered, StaleReads, Writes   int
-	Open                                  *OpenRead
-	CutBy                                 Cut
-	FaultAgeMS                            *float64
+	// UntilHealed is set if Old still answered when its fault was healed. OfWrites marks the row of writes.
+	UntilHealed, OfWrites bool
+	// Reads counts the reads that tested Old after the first write, and Answered the successful ones.
+	// StaleReads and Writes count what Old served as deposed leader.
+	Reads, Answered, StaleReads, Writes int
+	// Open is set if the overlap may have been longer than OverlapMS.
+	Open *OpenRead
+	// CutBy says what the test did that ended the overlap before Old was seen to stop. FaultAgeMS is
+	// then for how long the fault had lasted at the first write.
+	CutBy      Cut
+	FaultAgeMS *float64
 }
 
 const (
@@ -41,7 +61,7 @@ const (
 // failoverTally collects the answers that the node of one term gave after it may have been replaced.
 type failoverTally struct {
 	term *Term
-	// These say where the overlap begins: see firstWriteFinder. Each may be missing.
+	// These are the candidates for the first write under a later leader. Each may be missing.
 	possibleWrite *histories.Operation
 	likelyWrite   provenWrite
 	provenWrites  []provenWrite
@@ -65,7 +85,7 @@ type rowTally struct {
 	open  *histories.Operation
 	doubt Doubt
 	// stopped is set if the node did not answer a later read as leader, and that read was sent right
-	// after last or before the first write. Only then is there a margin.
+	// after the operation last, or before the first write. Only then is there a margin.
 	stopped bool
 	// staleReads counts the stale reads that the node served as deposed leader, and overlapping all
 	// that it answered as deposed leader after the first write.
@@ -94,6 +114,8 @@ func (m *FailoverMeter) newTally(t *Term) *failoverTally {
 		}
 		tally.marginReadsFrom = failoverBegan - marginWindow
 	}
+	// No overlap begins while the leader is known not to have been replaced, or before the possible
+	// write. Use whichever comes first.
 	tally.noOverlapBefore = m.blamer.takeovers.boundsOf(t).replaced.lastNotYet().time
 	if tally.possibleWrite != nil {
 		tally.noOverlapBefore = min(tally.noOverlapBefore, tally.possibleWrite.Return)
@@ -143,15 +165,21 @@ func (m *FailoverMeter) addOpenAnswer(tally *failoverTally, op *histories.Operat
 func (m *FailoverMeter) addReadForMargin(tally *failoverTally, t *tenure, read *histories.Operation) {
 	write := tally.provenOrLikelyWrite()
 	isBeforeWrite := read.Invoked < write.Completed
+	// A path gets no row for a read that came too late to test the old leader.
 	if !isBeforeWrite && tally.readsByPath[read.Path] == nil && !m.couldCatchOldLeader(tally.term, read) {
 		return
 	}
 	row := m.rowFor(tally, read)
 	isAnswered := read.Outcome == histories.Happened
+	isAnsweredBeforeWrite := isAnswered && read.Completed < write.Completed
+	followsLastAnswer := row.last != nil && read.Call < row.lastAt+busyRequestInterval
 	switch {
-	case isAnswered && read.Completed < write.Completed && !m.blamer.prover.accepts(m.blamer.proveGaveUp(t, m.returned(read))):
+	case isAnsweredBeforeWrite && !m.blamer.prover.accepts(m.blamer.proveGaveUp(t, m.returned(read))):
+		// The node may still have answered this read as leader.
 		row.updateLast(read, read.Return)
-	case isBeforeWrite || (row.last != nil && read.Call < row.lastAt+busyRequestInterval):
+	case isBeforeWrite || followsLastAnswer:
+		// Clients were still sending reads. The node had stopped if it failed this one, made it wait,
+		// or answered only after it had resigned.
 		hadToWait := read.Return-read.Call > recorded.Reaction
 		row.stopped = row.stopped || !isAnswered || hadToWait || t.resigned.before(m.returned(read))
 	}
@@ -191,8 +219,9 @@ func (m *FailoverMeter) failoverRows(tally *failoverTally) (rows []Failover) {
 	return rows
 }
 
-// completeRow adds the overlap or the margin to a row, and says whether the test cut the overlap short.
-// A row gets no margin if there may have been an overlap.
+// completeRow adds the overlap or the margin to a row, and says whether the test cut the overlap short,
+// by a heal, a kill, a pause or the end of the history. A row gets no margin if there may have been an
+// overlap.
 func (m *FailoverMeter) completeRow(row Failover, tally *failoverTally, answers *rowTally) Failover {
 	row.StaleReads = answers.staleReads
 	row.Open = m.describeOpenOverlap(tally, answers)
@@ -206,15 +235,18 @@ func (m *FailoverMeter) completeRow(row Failover, tally *failoverTally, answers 
 		}
 	}
 	overlapped := row.OverlapMS != nil && *row.OverlapMS > 0
-	begin := tally.provenOrLikelyWrite()
-	if begin == nil || (!overlapped && row.Open == nil) {
+	firstWrite := tally.provenOrLikelyWrite()
+	mayHaveOverlapped := overlapped || row.Open != nil
+	if firstWrite == nil || !mayHaveOverlapped {
 		return row
 	}
-	cut := m.findCutoff(tally.term, begin, lastToReturn(answers.last, answers.open))
+	cut := m.findTruncation(tally.term, firstWrite, lastToReturn(answers.last, answers.open))
 	row.CutBy = cut.by
-	row.FaultAgeMS = cut.faultAgeMS(begin.Return)
-	row.UntilHealed = overlapped && cut.by == CutByHeal && answers.lastAt >= cut.at-busyRequestInterval &&
-		cut.at > tally.term.ReplacedBy.Began.Earliest
+	row.FaultAgeMS = cut.faultAgeMS(firstWrite.Return)
+	// UntilHealed says that the old leader was still answering when its fault was healed.
+	answeredUntilCut := answers.lastAt >= cut.at-busyRequestInterval
+	isCutAfterTakeover := cut.at > tally.term.ReplacedBy.Began.Earliest
+	row.UntilHealed = overlapped && cut.by == CutByHeal && answeredUntilCut && isCutAfterTakeover
 	return row
 }
 
@@ -239,11 +271,13 @@ func (m *FailoverMeter) describeOpenOverlap(tally *failoverTally, answers *rowTa
 		// its own.
 		return describe(answers.last, Doubt{MissingWrite, tally.term}, answers.staleFor)
 	case likely == nil || op.Completed < likely.Completed:
+		// The node's last answer came before any write that could begin an overlap.
 		return nil
 	case op == answers.open:
 		// The overlap may end later than is known.
 		return describe(op, answers.doubt, op.Return-likely.Return)
 	case likely != proven && m.firstReads.isAmbiguous[likely]:
+		// Only a read suggests the likely write, and that read may have returned an older one.
 		open := describe(op, Doubt{MissingWrite, tally.term}, answers.lastAt-likely.Return)
 		open.Why = "the first write under a later leader was not acknowledged, and the read that may show it could also have returned an older write of the same value"
 		open.Remedy = "after each takeover, write a new value, or repeat a write until it is acknowledged"

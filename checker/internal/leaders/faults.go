@@ -11,6 +11,12 @@ import (
 // This file answers questions about the faults of a history: which fault cost a leader the lead, and
 // whether a node was dead, paused or cut off during an operation. A fault "takes out" a node if it
 // kills it, pauses it or cuts it off from the cluster.
+//
+// A position is the index of an event in the history. A fault lasts from the position Start to the
+// position Stop, and from the time From to the time To. Stop is histories.Open if its end is not recorded.
+// Injecting it takes the duration Beginning, and undoing it the duration Healing. A fault has Acted if it
+// did anything at all, and a partition has Leaked if it let some traffic through. Likewise, an operation
+// lasts from the position Invoked to Completed, and from the time Call to Return.
 
 // LongestElection is how long an election may take. A fault that was healed this long before a takeover
 // may still have caused it.
@@ -22,6 +28,7 @@ type faultList []recorded.Fault
 // around narrows the list by binary search. The result has all faults that were in force between two
 // positions, and possibly some others.
 func (all faultList) around(from, to int32) faultList {
+	// Reach is the last Stop among a fault and all earlier ones, so it is sorted.
 	faults := all[sort.Search(len(all), func(i int) bool { return all[i].Reach > from }):]
 	return faults[:sort.Search(len(faults), func(i int) bool { return faults[i].Start >= to })]
 }
@@ -42,7 +49,7 @@ func (all faultList) findFirst(n *node, from, to int32, matches func(*recorded.F
 // have done so.
 func (all faultList) findCauseOfTakeover(t *Term) *recorded.Fault {
 	takeover := t.ReplacedBy.Began
-	election := window{t.Began.Position, takeover.Position, takeover.Earliest - LongestElection, takeover.Latest}
+	election := window{from: t.Began.Position, to: takeover.Position, since: takeover.Earliest - LongestElection, until: takeover.Latest}
 	return mostDisruptiveFault(all.around(election.from, election.to), t.Node, election, func(f *recorded.Fault) bool {
 		return f.MayHit(t.Node) && f.Overlaps(election.from, election.to) && f.To >= election.since
 	})
@@ -82,13 +89,17 @@ func (all faultList) findInterruption(n *node, op *histories.Operation) *recorde
 // was in force when the pause began, since that fault may already have made the node step down.
 func (all faultList) waitedOutPause(t *Term, op *histories.Operation) bool {
 	f := t.Fault
-	if !t.LostToFault() || !f.Traits.Any(histories.Pauses) || f.Stop == histories.Open || op.Invoked > f.Stop {
+	if !t.LostToFault() || !f.Traits.Any(histories.Pauses) {
+		return false
+	}
+	if f.Stop == histories.Open || op.Invoked > f.Stop { // the pause never ended, or was over already
 		return false
 	}
 	woke := healingFrom(f)
 	// The end of a pause may be recorded a little late, so an answer just before it counts too. But if
 	// that answer was quick, it came from the client's cache.
-	cameAtEnd := op.Completed > f.Stop || op.Return > min(woke, max(woke-recorded.Reaction, op.Call+recorded.Reaction))
+	isSlowAndNearEnd := op.Return > woke-recorded.Reaction && op.Return > op.Call+recorded.Reaction
+	cameAtEnd := op.Completed > f.Stop || op.Return > woke || isSlowAndNearEnd
 	hitsNode := func(other *recorded.Fault) bool { return other.Hits(t.Node) }
 	return op.Call <= woke && cameAtEnd && all.findFirst(t.node, f.Start, f.Start, hitsNode) == nil
 }
@@ -101,7 +112,8 @@ func (x *indexedHistory) succeededWithoutTargets(f *recorded.Fault, write *histo
 	return isInForce && takesOut(f) && !f.Hits(x.nodeName(write))
 }
 
-// takesOut reports whether a fault really killed, paused or cut off its targets.
+// takesOut reports whether a fault really killed, paused or cut off its targets. Only faults of these
+// kinds have a Verb.
 func takesOut(f *recorded.Fault) bool { return f.Acted() && !f.Leaked && f.Verb() != "" }
 
 // stopsProcess reports whether a fault kills or pauses its targets.

@@ -9,6 +9,11 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// A read at an old leader is stale once a write under a later leader is known to have taken effect, and
+// the overlap of the two leaders counts from then. Usually the write's acknowledgement shows that. This
+// file indexes the cases in which a read showed it first. A leadership is the lead of the cluster, of a
+// key or of a shard, and a position is the index of an event in the history.
+
 // FirstReadIndex has the reads that returned a write before the write was acknowledged. If a write
 // times out, or its response is slow, the first read that returns its value is the first proof that it
 // took effect. That read stands in for the acknowledgement, with three differences:
@@ -21,10 +26,10 @@ import (
 //
 // Here is an example of the last difference:
 //
-//	a leads
-//	write 2 at c    times out, but c forwards it to a
-//	b leads
-//	read 2 at b     the first read of 2, which shows no write under b
+//	n1 leads
+//	write 2 at n3    times out, but n3 forwards it to n1
+//	n2 leads
+//	read 2 at n2     the first read of 2, which shows no write under n2
 type FirstReadIndex struct {
 	history *indexedHistory
 	// byLeadership has the first reads of each leadership, in order of completion.

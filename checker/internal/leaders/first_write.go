@@ -9,22 +9,33 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// A term runs from one recorded takeover to the next. A leader that goes on acting after its term is
+// deposed, and the time for which it does so is its overlap. This file finds when that time begins.
+//
+// A function whose name begins with "prove" returns a proof: the set of Assumptions under which its
+// statement is true. A proof is fact if it needs none, and unproven if nothing shows the statement. The
+// prover accepts it unless the history contradicts an assumption. This file adds three assumptions:
+//
+//   - allTakeovers: no node took over without a trace.
+//   - isolation: a node that is cut off, paused or dead commits nothing for others.
+//   - rightfulWrites: a write at a node of unknown role went to the rightful leader.
+
 // firstWriteFinder finds where the overlap of a replaced leader begins, which is at the first write
 // under any later leader. That is the first write which another node acknowledges after the takeover,
 // unless that node acts on an even older term:
 //
-//	a leads
-//	b leads
-//	c leads
-//	write 1 at a    under no later leader
-//	write 2 at c    the overlaps of both a and b begin
+//	n1 leads
+//	n2 leads
+//	n3 leads
+//	write 1 at n1    under no later leader
+//	write 2 at n3    the overlaps of both n1 and n2 begin
 //
-// If a read returns a write before any acknowledgement, the write counts from that read: see
-// FirstReadIndex.
+// If a read returns a write before any acknowledgement, the write counts from that read, which is
+// called its first read.
 //
 // The history often does not show exactly which write came first, so there are three answers. From the
 // earliest to the latest, they are possibleWrite, likelyWrite and provenWrites. To show that an overlap
-// exceeds a limit, measure from a proven write. To show that it keeps a limit, measure from the others.
+// exceeds a limit, measure from a proven write. To show that it stays within one, measure from the others.
 type firstWriteFinder struct {
 	*indexedHistory
 	blamer     *Blamer
@@ -52,6 +63,7 @@ func (f *firstWriteFinder) provenWrites(t *Term) (found []provenWrite) {
 	if t.ReplacedBy == nil {
 		return nil
 	}
+	// The successor may have committed writes before its takeover was recorded, so begin with these.
 	from := t.ReplacedBy.Began.Position
 	if likely := f.takeovers.boundsOf(t).likelyFirstWrite; likely != nil {
 		from = min(from, likely.Completed-1)
@@ -59,16 +71,19 @@ func (f *firstWriteFinder) provenWrites(t *Term) (found []provenWrite) {
 	until := t.nextOfNode.recordedAt()
 	best := unproven
 	for _, write := range t.node.leadership.acksBetween(from, until) {
-		if proof := f.proveUnderLaterLeader(t, write, f.takeovers.proveReplaced(t, f.returned(write))); f.prover.isBetter(proof, best) {
+		replaced := f.takeovers.proveReplaced(t, f.returned(write))
+		if proof := f.proveUnderLaterLeader(t, write, replaced); f.prover.isBetter(proof, best) {
 			best = proof
 			found = append(found, provenWrite{write, proof})
 		}
 		// No proof is better than a fact. And once there is any proof, the search ends with the
 		// successor's term.
-		if f.prover.withoutGuaranteed(best) == fact || (f.prover.accepts(best) && write.Completed > t.ReplacedBy.next.recordedAt()) {
+		isAfterSuccessorsTerm := write.Completed > t.ReplacedBy.next.recordedAt()
+		if f.prover.withoutGuaranteed(best) == fact || (f.prover.accepts(best) && isAfterSuccessorsTerm) {
 			break
 		}
 	}
+	// A read may have shown a write even before the first of these acknowledgements.
 	if len(found) > 0 {
 		until = found[0].Completed
 	}
@@ -93,15 +108,15 @@ func (f *firstWriteFinder) proveUnderLaterLeader(t *Term, write *histories.Opera
 	switch {
 	case n == t.node || !f.prover.accepts(replaced):
 		return unproven
-	case f.isSystemWrite(write):
+	case f.isSystemWrite(write): // the system itself committed it, so no old leader accepted it
 		return replaced
 	case write.Node == 0:
 		// The write names no node, so the old leader may have accepted it. Each example follows
-		// "a leads; b leads; write 2":
+		// "n1 leads; n2 leads; write 2":
 		//
-		//	read 2 at a                 unproven: only a is seen to have the write
-		//	read 2 at a; read 2 at b    rightful-writes
-		//	read 1 at a                 rightful-writes
+		//	read 2 at n1                  unproven: only n1 is seen to have the write
+		//	read 2 at n1; read 2 at n2    rightful-writes
+		//	read 1 at n1                  rightful-writes
 		seemsAtOldLeader := f.returnsAtNextRead(t, write) && !f.returnsAtNextRead(t.ReplacedBy, write)
 		return provenIf(!seemsAtOldLeader, replaced|rightfulWrites)
 	case lastOf(recordedBy(n.terms, write.Invoked)).isAfter(t):
@@ -122,11 +137,16 @@ func (f *firstWriteFinder) proveUnderLaterLeader(t *Term, write *histories.Opera
 // key, without having resigned.
 func (f *firstWriteFinder) returnsAtNextRead(t *Term, write *histories.Operation) bool {
 	for _, op := range t.operationsAfter(write.Completed) {
+		if op.Outcome != histories.Happened {
+			continue
+		}
 		for read := range written.Accesses(f.h, op) {
 			for change := range written.Accesses(f.h, write) {
-				if op.Outcome == histories.Happened && !read.Changes() && read.Key == change.Key {
+				if !read.Changes() && read.Key == change.Key {
+					// write may be a copy, so compare positions and not pointers.
 					source := f.values.Source(op, read)
-					return source != nil && source.Invoked == write.Invoked && !f.blamer.tenures.hadResigned(t.node, op)
+					returnsWrite := source != nil && source.Invoked == write.Invoked
+					return returnsWrite && !f.blamer.tenures.hadResigned(t.node, op)
 				}
 			}
 		}
@@ -141,6 +161,7 @@ func (f *firstWriteFinder) provenFirstRead(t *Term, until int32) provenWrite {
 		if first.IsAmbiguous {
 			continue
 		}
+		// The client may have sent the write several times, and any attempt may be the one that was read.
 		proof := fact
 		for _, attempt := range first.Writes {
 			write := asAcknowledgedAt(first.Read, attempt.Operation)
@@ -161,7 +182,8 @@ func (f *firstWriteFinder) proveTookEffectAfter(t *Term, write *histories.Operat
 		// The write could not reach the old leader, so it must have waited for the election.
 		proof = f.prover.choose(proof, isolation)
 	}
-	if successor := t.ReplacedBy; f.nodeName(write) == successor.Node && !f.sent(write).before(f.takeovers.boundsOf(successor).likelyStart) {
+	electionBegan := f.takeovers.boundsOf(t.ReplacedBy).likelyStart
+	if f.nodeName(write) == t.ReplacedBy.Node && !f.sent(write).before(electionBegan) {
 		// The successor got the write while it was being elected.
 		proof = f.prover.choose(proof, f.takeovers.proveReplaced(t, f.returned(write))|rightfulWrites)
 	}
@@ -179,12 +201,14 @@ func (f *firstWriteFinder) possibleWrite(t *Term) *histories.Operation {
 // is nil if there is no such write.
 func (f *firstWriteFinder) likelyWrite(t *Term) provenWrite {
 	possible := f.possibleWrite(t)
+	// The assumption adds nothing if no term can be missing, and the successor's event says when the
+	// takeover happened at the earliest.
 	isBoundedByFacts := f.blamer.gaps.coverageOf(t).isComplete && t.ReplacedBy != nil && t.ReplacedBy.isDated
 	if isBoundedByFacts || !f.prover.accepts(allTakeovers) {
 		return provenWrite{possible, fact}
 	}
 	bounds := f.takeovers.boundsOf(t)
-	from := bounds.replaced.lastNotYet()
+	from := bounds.replaced.lastNotYet() // up to here, the assumption shows that t was not replaced
 	likely := cmp.Or(bounds.likelyFirstWrite, f.firstWriteElsewhere(t.node, t, from))
 	likely = cmp.Or(f.firstReadElsewhere(t.node, t, from, likely), likely)
 	if likely != possible {

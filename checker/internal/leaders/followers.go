@@ -19,7 +19,7 @@ type followerResponses struct{ served, refused bool }
 func (s followerSurvey) forwardsWrites() bool { return s[writeService].served }
 
 // surveyFollowers looks at each operation that was sent to a node before its first tenure, or after
-// it had resigned.
+// it had resigned. A tenure is a time in which a node takes itself for the leader.
 func surveyFollowers(history *indexedHistory, tenures *tenureTable) followerSurvey {
 	survey := make(followerSurvey, serviceCount(history.h))
 	for n := range history.namedNodes {
@@ -29,6 +29,7 @@ func surveyFollowers(history *indexedHistory, tenures *tenureTable) followerSurv
 			}
 			switch s := history.serviceOf(op); {
 			case s == noService || survey[s].served || history.isDeclared[s]:
+				// There is nothing to learn about this service.
 			case op.Outcome != histories.Happened:
 				survey[s].refused = survey[s].refused || history.isRefusal(n, op)
 			default:
@@ -46,11 +47,14 @@ func returnedBeforeTenure(tenures *tenureTable, op *histories.Operation, s servi
 	switch {
 	case next == nil:
 		return true
-	case next.isResumed:
+	case next.isResumed: // the node got the role back without a takeover, at some time after resumedAfter
 		return returned.before(next.resumedAfter)
 	}
 	from, isBounded := tenures.plausibleStart(next.term)
+	if returned.before(from) {
+		return true
+	}
 	// If nothing bounds the takeover, a read before its event counts as a follower's. A write does not,
 	// because a write is more often a sign that the node has already taken over.
-	return returned.before(from) || (!isBounded && s != writeService && op.Completed < next.begun)
+	return !isBounded && s != writeService && op.Completed < next.begun
 }

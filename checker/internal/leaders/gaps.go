@@ -8,15 +8,19 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// A term runs from one recorded takeover to the next, and a position is the index of an event in the
+// history. A function whose name begins with "prove" returns the Assumptions under which its statement
+// is true. The result is fact if it needs none, and unproven if nothing shows the statement.
+
 // A gap is a part of the history in which a term may be missing, because the recorder did not notice
 // a takeover. Missing terms matter because their leader may later be deposed, and would then pass for
 // a lagging follower:
 //
-//	write 1 at a
-//	a is cut off
-//	b leads          the first leader that is recorded
-//	write 2 at b
-//	read 1 at a      a deposed leader's stale read, although a is not known to have led
+//	write 1 at n1
+//	n1 is cut off
+//	n2 leads        the first leader that is recorded
+//	write 2 at n2
+//	read 1 at n1    a deposed leader's stale read, although n1 is not known to have led
 //
 // The assumption all-takeovers says that a missing term leaves a trace: writes that go on without the
 // recorded leader. A gap runs from the position of such a trace to the position of the next recorded
@@ -87,11 +91,12 @@ func (table *gapTable) proveNoMissingTerm(n *node, since int32, until instant) A
 		return unproven
 	}
 	// Nothing suggests a missing term. But it is a fact that none is missing only if all terms in
-	// between are complete. There is always a last term, since the first term may have begun at
-	// startOfTime.
+	// between are complete. last is the last term that may have begun by until. It always exists, since
+	// the first term may have begun at startOfTime.
 	terms := n.leadership.terms
-	begun := sort.Search(len(terms), func(i int) bool { return until.before(table.tenures.startOf(terms[i]).earliest) })
-	last := table.coverageOf(terms[begun-1])
+	begunCount := sort.Search(len(terms), func(i int) bool { return until.before(table.tenures.startOf(terms[i]).earliest) })
+	last := table.coverageOf(terms[begunCount-1])
+	// incompleteBefore is a running total, so a difference counts the terms in between.
 	incomplete := last.incompleteBefore
 	if first := lastOf(recordedBy(terms, since)); first != nil {
 		incomplete -= table.coverageOf(first).incompleteBefore
@@ -105,12 +110,13 @@ func (table *gapTable) proveNoMissingTerm(n *node, since int32, until instant) A
 // followerPositions has the positions at which a node was a follower, by the kind of evidence. At
 // these positions the node had no role from any term, recorded or missing.
 type followerPositions struct {
-	// resignations are facts, kills assume returns-following, and upToDateAnswers assume
-	// up-to-date-follows.
+	// resignations are facts. kills assume that a leader which was down comes back as a follower
+	// (returnsFollowing). upToDateAnswers assume that a node which returns the current leader's write
+	// is a follower (upToDateFollows).
 	resignations, kills, upToDateAnswers []int32
 }
 
-// under returns the positions that need exactly one proof.
+// under returns the list that rests on a given assumption, or the resignations if proof is fact.
 func (f *followerPositions) under(proof Assumptions) []int32 {
 	switch proof {
 	case returnsFollowing:
@@ -122,8 +128,8 @@ func (f *followerPositions) under(proof Assumptions) []int32 {
 }
 
 // proveNoRoleFromMissingTerm proves that a node did not serve an operation in a term that is missing.
-// t is the node's tenure when the operation was sent, or nil. No term may be missing since that tenure
-// began, or else since the node was last known to be a follower.
+// t is the node's tenure (its last time as leader) when the operation was sent, or nil. No term may be
+// missing since that tenure began, or else since the node was last known to be a follower.
 func (table *gapTable) proveNoRoleFromMissingTerm(p prover, n *node, t *tenure, followed *followerPositions, op *histories.Operation) Assumptions {
 	since := int32(-1)
 	if t != nil {
@@ -138,13 +144,22 @@ func (table *gapTable) proveNoRoleFromMissingTerm(p prover, n *node, t *tenure, 
 			continue
 		}
 		positions := followed.under(wasFollower)
-		past, _ := slices.BinarySearch(positions, op.Invoked)
-		if own, isOwn := slices.BinarySearch(positions, op.Completed); isOwn {
-			past = own + 1 // the operation's own answer showed that the node followed
-		}
-		if past > 0 && positions[past-1] > since {
-			proof = p.choose(proof, wasFollower|table.proveNoMissingTerm(n, positions[past-1], returned))
+		if at, found := lastPositionFor(positions, op); found && at > since {
+			proof = p.choose(proof, wasFollower|table.proveNoMissingTerm(n, at, returned))
 		}
 	}
 	return proof
+}
+
+// lastPositionFor returns the position of an operation's answer if a sorted list has it, because that
+// answer itself showed that the node followed. Otherwise it returns the last position before the request.
+func lastPositionFor(positions []int32, op *histories.Operation) (at int32, found bool) {
+	if _, hasAnswer := slices.BinarySearch(positions, op.Completed); hasAnswer {
+		return op.Completed, true
+	}
+	earlierCount, _ := slices.BinarySearch(positions, op.Invoked)
+	if earlierCount == 0 {
+		return 0, false
+	}
+	return positions[earlierCount-1], true
 }

@@ -12,9 +12,16 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file looks for traces of terms that the recorder missed. A trace is an acknowledged write that
-// the recorded leaders do not explain well. Each trace makes a gap, in which a term may be missing:
-// see gaps.go.
+// A term runs from one recorded takeover (the event "leads") to the next. The recorder, which is the
+// program that wrote the history, may miss a takeover. This file looks for traces of such missing terms.
+// A trace is an acknowledged write (an "ack") that the recorded leaders do not explain well. Each trace
+// opens a gap, which lasts until the next recorded term. A stale read at a node that may have led in a
+// gap stays undecided, and is not taken for a lagging follower's.
+//
+// How readily a write counts as a trace depends on the term's coverage. The term is complete if it is a
+// fact that no other term hides between it and the next. It seems complete if the recorder at least kept
+// asking the nodes. A term is dated if its event has the field earliest, which says when the node had not
+// taken over yet. A claim is an event in which a leader says that it still leads.
 
 const (
 	// maxNoticeDelay is how late a recorder usually notices a change of roles. Few recorders poll less
@@ -36,6 +43,7 @@ type gapFinder struct {
 	missingLeaders []string
 }
 
+// findGaps assesses the coverage of each term, and then looks for traces before and after it.
 func findGaps(history *indexedHistory, tenures *tenureTable, followers followerSurvey) *gapTable {
 	terms := history.terms.all
 	table := &gapTable{
@@ -84,6 +92,7 @@ func (f *gapFinder) assessCoverage(t *Term) {
 	coverage.isComplete = (isWatched && (!f.isPolled || isLastEpoch)) || t.epochsUntilNext() == 1
 	coverage.seemsComplete = coverage.isComplete || isWatched || claimsCoverTerm(t)
 
+	// Keep the running total of incomplete terms. The time before the first term counts like a term.
 	isCompleteBefore := isWatched
 	if t.previous != nil {
 		previous := f.table.coverageOf(t.previous)
@@ -108,6 +117,7 @@ func claimsCoverTerm(t *Term) bool {
 	// This is the last term. If its node still claimed it after the last write, no write needs a
 	// later leader.
 	last := t.claims[len(t.claims)-1]
+	// A lone claim might be about a later term of the same node, unless its epoch rules that out.
 	isSameTerm := wasPolled || (t.Epoch != histories.Version{} && last.Epoch == t.Epoch)
 	return isSameTerm && len(t.node.leadership.acksBetween(last.At.Position, histories.Open)) == 0
 }
@@ -151,6 +161,7 @@ func (f *gapFinder) findGapBeforeFirstTerm(first *Term) {
 	if len(acks) == 0 {
 		return
 	}
+	// isElsewhere matches a write at another node, acknowledged before the first leader can have begun.
 	isElsewhere := func(write *histories.Operation) bool {
 		return f.nodeName(write) != first.Node && (!f.hasTimes || write.Return < first.Began.Earliest)
 	}
@@ -160,7 +171,8 @@ func (f *gapFinder) findGapBeforeFirstTerm(first *Term) {
 	suggestsFailover := func(fault recorded.Fault) bool {
 		return takesOut(&fault) && !fault.Hits(first.Node) && acks[0].Completed < fault.Start
 	}
-	isLeaderMissing := (f.hasTimes && acks[0].Return < first.Began.Earliest-maxNoticeDelay) ||
+	hasEarlyWrite := f.hasTimes && acks[0].Return < first.Began.Earliest-maxNoticeDelay
+	isLeaderMissing := hasEarlyWrite ||
 		slices.ContainsFunc(acks, isAtOtherLeader) ||
 		slices.ContainsFunc(f.faults.around(-1, first.Began.Position), suggestsFailover)
 	if isLeaderMissing {
@@ -195,6 +207,7 @@ func (f *gapFinder) findWritesWithoutLeader(t *Term) {
 	}
 	lastExplained := t.Began.Position
 	for _, write := range t.acks() {
+		// A write that names no node counts as another node's only if the coverage is poor.
 		isElsewhere := f.nodeName(write) != t.Node && (write.Node != 0 || mayMissTerms)
 		if isElsewhere && f.needsUnrecordedLeader(t, write) {
 			f.addTrace(t, gaps, write)
@@ -205,13 +218,15 @@ func (f *gapFinder) findWritesWithoutLeader(t *Term) {
 			return
 		}
 		lastExplained = write.Completed
-		// A recorded leader may have committed this write, so it contradicts nothing. It is still a
-		// trace if an epoch is skipped, or if the leader may have been out and it is too early for
-		// the successor.
+		// A recorded leader may have committed this write, so it contradicts nothing. If the coverage is
+		// poor, it is still a trace in two cases. In the first, the epochs show that there were more
+		// elections than are recorded.
 		mayBeForOtherLeader := isElsewhere || f.followers.forwardsWrites()
 		skipsEpoch := t.epochsUntilNext() > 1 && (mayBeForOtherLeader || t.ReplacedBy == nil)
+		// In the second, the leader may have been out of action, and it is too early for the successor.
 		isTooEarly := t.next == nil || write.Return < t.next.Began.Earliest-maxNoticeDelay
-		if mayMissTerms && (skipsEpoch || (write.Invoked > mayBeOutFrom && mayBeForOtherLeader && isTooEarly)) {
+		fallsBetweenLeaders := write.Invoked > mayBeOutFrom && mayBeForOtherLeader && isTooEarly
+		if mayMissTerms && (skipsEpoch || fallsBetweenLeaders) {
 			f.addTrace(t, gaps, write)
 		}
 	}
@@ -223,6 +238,7 @@ func (f *gapFinder) needsUnrecordedLeader(t *Term, write *histories.Operation) b
 	if write.Invoked < t.Began.Position || f.tenures.mayHaveBegun(t.next, write) {
 		return false
 	}
+	// The fault had killed, paused or cut off the leader for the whole duration of the write.
 	keptLeaderOut := func(fault *recorded.Fault) bool {
 		return fault.Start > t.Began.Position && fault.Hits(t.Node) && f.succeededWithoutTargets(fault, write)
 	}
@@ -259,8 +275,8 @@ func (f *gapFinder) firstSignOfOutage(t *Term) int32 {
 // findMovedWrites looks for other nodes that took over the writes during a term, and gives each such
 // node a gap of its own. A single write at another node may just have been forwarded to the leader:
 //
-//	a leads; write 2 at c; write 3 at a; b leads    no trace
-//	a leads; write 2 at c; b leads                  c may have led between a and b
+//	n1 leads; write 2 at n3; write 3 at n1; n2 leads    no trace
+//	n1 leads; write 2 at n3; n2 leads                   n3 may have led between n1 and n2
 //
 // So the writes at a node are a trace only if
 //
@@ -280,7 +296,8 @@ func (f *gapFinder) findMovedWrites(t *Term) {
 		if name != "" && (runStart == nil || runStart.Node != write.Node) {
 			runStart = write
 		}
-		if name == "" || !f.isAtNoRecordedLeader(t, write) || f.isExplainedByOldTerm(t.previous, write, i < afterLeadersLast) {
+		leaderWritesLater := i < afterLeadersLast
+		if name == "" || !f.isAtNoRecordedLeader(t, write) || f.isExplainedByOldTerm(t.previous, write, leaderWritesLater) {
 			continue
 		}
 		if _, seen := firstAt[name]; !seen {
@@ -301,7 +318,9 @@ func (f *gapFinder) isExplainedByOldTerm(old *Term, write *histories.Operation, 
 	if old == nil || old.Node != f.nodeName(write) || f.tenures.hadResigned(old.node, write) {
 		return false
 	}
-	return successorWritesLater || (old.LostToFault() && old.Fault.Stop != histories.Open && write.Call-LongestElection < old.Fault.To)
+	hasEndedFault := old.LostToFault() && old.Fault.Stop != histories.Open
+	leftNoTimeForElection := hasEndedFault && write.Call-LongestElection < old.Fault.To
+	return successorWritesLater || leftNoTimeForElection
 }
 
 // firstMissingLeader returns the clause for Timeline.MissingLeader.

@@ -11,10 +11,14 @@ import (
 
 // Unless a history declares what a fault does, that is guessed from the fault's name. But a fault
 // named "kill-token" may revoke a token, and kill no process. A kill ends a leader's role, so a wrong
-// guess would hide all that the node does next. The node's own answers therefore outrank the guess:
+// guess would hide all that the node does next. The node's own answers therefore outrank the guess.
 //
-//	2 s start-kill-token a; 5 s read at a; 9 s stop-kill-token                          a was not killed
-//	2 s start-kill-token a; 3 s a read at a fails; 5 s read at a; 9 s stop-kill-token   a supervisor restarted a
+// Suppose that "kill-token" hits n1 from 2 s to 9 s, and a read at n1 succeeds at 5 s. Then n1 was not
+// killed. But if an earlier read at n1 failed at 3 s, the guess stands, since a supervisor may have
+// restarted n1.
+//
+// A fault lasts from the time From to the start of its healing. Start and Stop are the positions of its
+// two events in the history, and its Traits say what it does.
 
 // faultsOf returns the faults of a history. A guessed kill that its target has disproved stays in the
 // list, but as a fault about which nothing is known.
@@ -34,45 +38,51 @@ func faultsOf(h *histories.History, reports []histories.RoleReport) faultList {
 
 // isDisproved reports whether a target of a kill showed a sign of life while it should have been
 // dead, and before any sign of its death. Signs of life are a report about its role, a successful
-// operation, and work.
+// operation, and a leader's recorded work.
 func isDisproved(kill *recorded.Fault, h *histories.History, reports []histories.RoleReport, work []histories.Work) bool {
-	// The kill may take effect a little after its event, and the restart a little before.
+	// The kill may take effect a little after its event, and the restart a little before. So leave out
+	// maxNoticeDelay (1 s) at each end.
 	deadFrom := kill.From + kill.Beginning + maxNoticeDelay + int64(h.ClockError)
 	isWhileDead := func(from, to int64) bool { return from > deadFrom && to < healingFrom(kill)-maxNoticeDelay }
 
-	// An election or an exit shows that the process was replaced, so later signs of life do not count.
+	// First, the reports about roles. An election or an exit shows that the process was replaced, so
+	// signs of life after that position, restartedBy, do not count.
 	restartedBy := kill.Stop
 	showedRole := false
-	for _, r := range reports[sort.Search(len(reports), func(i int) bool { return reports[i].At.Position > kill.Start }):] {
+	firstReport := sort.Search(len(reports), func(i int) bool { return reports[i].At.Position > kill.Start })
+	for _, r := range reports[firstReport:] {
 		if r.At.Position > restartedBy {
 			break
 		}
 		// Jepsen's "kill" is known to end a process, so a resignation then only says that the
 		// recorder found it dead.
-		isOwnWord := r.Kind == histories.ClaimReport || kill.Name != "kill"
+		cameFromNode := r.Kind == histories.ClaimReport || kill.Name != "kill"
 		switch {
 		case !kill.Hits(r.Node):
 		case r.Kind == histories.ElectionReport || r.Exited:
 			restartedBy = r.At.Position
-		case isOwnWord && isWhileDead(r.At.Earliest, r.At.Latest):
+		case cameFromNode && isWhileDead(r.At.Earliest, r.At.Latest):
 			showedRole = true
 		}
 	}
 
-	// After a failure, a success of the same function may come from a restarted process.
-	var failed []histories.Func
+	// Second, the operations. After a failure, a success of the same function, such as read or write,
+	// may come from a restarted process.
+	var failedFuncs []histories.Func
 	ops := h.Operations[sort.Search(len(h.Operations), func(i int) bool { return h.Operations[i].Invoked > kill.Start }):]
 	for i := 0; i < len(ops) && ops[i].Invoked < restartedBy; i++ {
 		switch op := &ops[i]; {
-		case !kill.Hits(h.Nodes[op.Node]) || slices.Contains(failed, op.F):
+		case !kill.Hits(h.Nodes[op.Node]) || slices.Contains(failedFuncs, op.F):
 		case op.Outcome != histories.Happened:
-			failed = append(failed, op.F)
+			failedFuncs = append(failedFuncs, op.F)
 		case isWhileDead(op.Call, op.Return):
 			return true
 		}
 	}
 
-	for _, w := range work[sort.Search(len(work), func(i int) bool { return work[i].At.Position > kill.Start }):] {
+	// Third, the work.
+	firstWork := sort.Search(len(work), func(i int) bool { return work[i].At.Position > kill.Start })
+	for _, w := range work[firstWork:] {
 		if w.At.Position > restartedBy {
 			break
 		}
@@ -80,5 +90,6 @@ func isDisproved(kill *recorded.Fault, h *histories.History, reports []histories
 			return true
 		}
 	}
-	return showedRole && len(failed) == 0
+	// A report about the role counts only if no operation failed at a target.
+	return showedRole && len(failedFuncs) == 0
 }

@@ -14,7 +14,8 @@ import (
 // indexedHistory is the input of all stages of NewTimeline. It has the events and operations of a
 // history, sorted by leadership and by node. It only rearranges what was recorded, and no stage
 // changes it. Each stage keeps its conclusions in a table of its own, and finds the entry for a
-// leadership, a node or a term by the field index.
+// leadership, a node or a term by the field index. A term runs from one recorded takeover to the next.
+// The recorder is the program that wrote the history, and a position is the index of an event in it.
 type indexedHistory struct {
 	clock
 	h      *histories.History
@@ -25,7 +26,8 @@ type indexedHistory struct {
 	terms  *Terms
 	// nodes has the nodes of all leaderships.
 	nodes []*node
-	// isDeclared says for each service whether the history declares that only leaders serve it.
+	// isDeclared says for each service (the writes, or the reads of one path) whether the history
+	// declares that only leaders serve it.
 	isDeclared []bool
 
 	// knowsMembers is set if the recorder knew all nodes of the cluster.
@@ -55,7 +57,8 @@ type node struct {
 	index      int
 	name       string
 	leadership *leadership
-	// Each list is in the order of the history.
+	// Each list is in the order of the history. reports are the node's elections, claims to lead, and
+	// resignations.
 	operations []*histories.Operation
 	reports    []histories.RoleReport
 	terms      []*Term
@@ -108,7 +111,9 @@ func (x *indexedHistory) addOperations() {
 				last = x.ensureNode(key, x.nodeName(op))
 			}
 			if last != nil {
-				last.addOperation(op, x.roles.Writes(op) && (len(keys) == 1 || x.scopes.writesUnder(op, key)))
+				// A transaction may write under one leader, and only read under another.
+				isWrite := x.roles.Writes(op) && (len(keys) == 1 || x.scopes.writesUnder(op, key))
+				last.addOperation(op, isWrite)
 			}
 		}
 	}

@@ -8,12 +8,16 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// A term runs from one recorded takeover to the next, and a leadership is the lead of the cluster, of a
+// key or of a shard. An old leader that still takes itself for the leader is deposed. This file has one
+// way to tell a deposed leader from a node that has become a follower: by the writes that it returns.
+
 // laterWriteFinder tells whether a node returned a write that a later leader committed. Such a node
 // has heard of that leader, so under the assumption up-to-date-follows it has given up its own role:
 //
-//	a leads; write 1 at a; b leads; write 2 at b
-//	read 2 at a    a is assumed to be a follower from here on
-//	read 1 at a    stale, but not a deposed leader's
+//	n1 leads; write 1 at n1; n2 leads; write 2 at n2
+//	read 2 at n1    n1 is assumed to be a follower from here on
+//	read 1 at n1    stale, but not a deposed leader's
 type laterWriteFinder struct {
 	*indexedHistory
 	followers followerSurvey
@@ -31,13 +35,15 @@ func (f *laterWriteFinder) laterTermShownBy(n *node, op *histories.Operation) (l
 	own := lastOf(recordedBy(n.terms, op.Completed))
 	for read := range written.Accesses(f.h, op) {
 		write := f.values.Source(op, read)
-		if write == nil || write.Invoked > op.Completed || write.Node == op.Node || !f.scopes.isKeyUnder(n.leadership.key, read.Key) {
+		// Only a write that was sent to another node, before the answer, can have brought news.
+		isFromOtherNode := write != nil && write.Invoked <= op.Completed && write.Node != op.Node
+		if !isFromOtherNode || !f.scopes.isKeyUnder(n.leadership.key, read.Key) {
 			continue
 		}
 		t := f.termOfWrite(n.leadership, write)
-		// In a gap, n may have committed the write itself, in a term that is missing.
-		isLater := t.isAfter(latest) && t.isAfter(own) && t.node != n && !f.gaps.hasGap(n, write.Invoked, write.Completed)
-		if isLater && !f.mayCountOwnIncrement(n, op, read, write) {
+		isLater := t.isAfter(latest) && t.isAfter(own) && t.node != n
+		// In a gap, the recorder may have missed a term of n, in which n committed the write itself.
+		if isLater && !f.gaps.hasGap(n, write.Invoked, write.Completed) && !f.mayCountOwnIncrement(n, op, read, write) {
 			latest = t
 		}
 	}
@@ -47,7 +53,7 @@ func (f *laterWriteFinder) laterTermShownBy(n *node, op *histories.Operation) (l
 // mayCountOwnIncrement reports whether a read of a counter may lack the increment that it seems to
 // show, because the read's node accepted a later increment itself:
 //
-//	a leads; b leads; add 1 at b; add 1 at a; read 1 at a    a need not have heard of b
+//	n1 leads; n2 leads; add 1 at n2; add 1 at n1; read 1 at n1    n1 need not have heard of n2
 func (f *laterWriteFinder) mayCountOwnIncrement(n *node, op *histories.Operation, read written.Access, increment *histories.Operation) bool {
 	if _, isNumber := f.h.Data.Unpack(read.Value).AsInt(); !isNumber || increment.F != histories.Add {
 		return false
@@ -69,6 +75,7 @@ func (f *laterWriteFinder) termOfWrite(l *leadership, write *histories.Operation
 	takesNodeOut := func(fault *recorded.Fault) bool { return takesOut(fault) && fault.Hits(n.name) }
 	switch {
 	case t == nil || n == t.node || f.isSystemWrite(write):
+		// There is no term, or the write went straight to its leader, or no client sent the write.
 		return t
 	case write.Node == 0 || n == nil || !f.followers.forwardsWrites():
 		return nil // nothing shows that the write was forwarded to the leader

@@ -9,6 +9,12 @@ import (
 // This file bounds the end of each replaced leader's tenure by its responses to operations that only
 // leaders serve. A success shows that the node still had the role. A failure shows less, since a leader
 // may fail a request too.
+//
+// A node has the role while it takes itself for the leader, and a tenure is an unbroken time in which it
+// does. The bounds go into the tenure's gaveUp: addNotYet says that the node still had the role at an
+// instant, and addDone that it no longer did. Each bound has a proof, which is the set of Assumptions that
+// it rests on. A service is a kind of operation: the writes, or the reads of one path. A refusal is a
+// failure that neither a fault nor a conflict between clients explains.
 
 // leaderAnswers is the result of watchLeaderAnswers.
 type leaderAnswers struct {
@@ -52,15 +58,17 @@ type tenureWatcher struct {
 	lastResponses
 	// serving has the services whose last operation succeeded.
 	serving []service
-	// shutdown is the first refusal to show that the node no longer served anything, or nil.
+	// shutdown is the first refusal to show that the node no longer served anything, or nil. It counts
+	// like a kill, after which a node is assumed to come back as a follower (returnsFollowing).
 	shutdown *histories.Operation
 }
 
 func (w *tenureWatcher) watchOperations(firstReads *FirstReadIndex) {
 	t := w.tenure
 	for _, op := range sentBetween(t.operations(), 0, t.resigned.position) {
+		// A leader-only write that timed out has still succeeded if a read returned its value.
 		if op.Outcome == histories.Unknown && w.isDeclaredLeaderOnly(op) && firstReads.ofWrite[op] != nil {
-			op = asAcknowledgedAt(firstReads.ofWrite[op], op) // the write took effect, so the node had the role
+			op = asAcknowledgedAt(firstReads.ofWrite[op], op)
 		}
 		switch s := w.serviceOf(op); {
 		case s == noService:
@@ -87,6 +95,7 @@ func (w *tenureWatcher) handleSuccess(op *histories.Operation, s service) {
 	if proof == unproven {
 		return
 	}
+	// Up to confirmedUntil, the node's own claims show that it was not elected again.
 	if w.refusal != nil && op.Invoked > w.ends.of(t).confirmedUntil {
 		w.addGapIfElectedAgain(op)
 	}
@@ -102,7 +111,8 @@ func (w *tenureWatcher) handleSuccess(op *histories.Operation, s service) {
 
 // addGapIfElectedAgain handles a leader-only operation that the node served after it had refused one.
 // The node may have stepped down and been elected again, unnoticed by the recorder. So the operation
-// begins a gap, unless the node's next recorded term explains it, or no term can have been missed.
+// begins a gap, in which a term may be missing, unless the node's next recorded term explains the
+// operation, or no term can have been missed.
 func (w *tenureWatcher) addGapIfElectedAgain(op *histories.Operation) {
 	n := w.tenure.node
 	at := w.returned(op)
@@ -127,18 +137,16 @@ func (w *tenureWatcher) isLongBeforeNextTerm(op *histories.Operation) bool {
 
 // handleFailure notes an operation that failed, or whose outcome is unknown. A node may restart by
 // itself, and then no kill is recorded. Refusing everything stands in for the kill. Each example
-// follows a takeover from a:
+// follows a takeover from n1:
 //
-//	a refuses a leader-only path; stale read at a                       undecided
-//	a refuses that path and all else that it served; stale read at a    a follower's, by returns-following
+//	n1 refuses a leader-only path; stale read at n1                       undecided
+//	n1 refuses that path and all else that it served; stale read at n1    a follower's, by returns-following
 func (w *tenureWatcher) handleFailure(op *histories.Operation, s service) {
 	t := w.tenure
 	fault := t.term.Fault
 	w.serving = slices.DeleteFunc(w.serving, func(other service) bool { return other == s })
 	if op.Outcome == histories.Failed && fault != nil && op.Invoked > fault.Start {
-		if _, hasFailed := w.leaderOnly.firstFailures[tenureService{t, s}]; !hasFailed {
-			w.leaderOnly.firstFailures[tenureService{t, s}] = op.Invoked
-		}
+		w.leaderOnly.addFailure(t, s, op)
 	}
 	if !w.ends.takeovers.wasReplacedAt(t.term, w.sent(op)) || !w.isRefusal(t.node, op) {
 		return
@@ -150,15 +158,24 @@ func (w *tenureWatcher) handleFailure(op *histories.Operation, s service) {
 	if w.refusal == nil && isLeaderOnly && (s != writeService || fault != nil) {
 		w.refusal = op
 	}
-	// One refusal does not show that the node is a follower. It must have refused everything, as when
-	// it restarts by itself. Or it served nothing for long, and had resigned when the recorder next
-	// reached it.
-	resigned := t.term.Resigned
-	fellSilent := resigned != nil && op.Call-maxHealthySilence > max(w.lastServed.time, resigned.Earliest)
-	refusedEverything := isLeaderOnly && len(w.serving) == 0
-	hadRole, _ := w.ends.takeovers.prover.proveNotYet(&w.ends.of(t).gaveUp, w.returned(op))
-	isIdle := hadRole == unproven && w.lastServed.before(w.sent(op))
-	if w.shutdown == nil && isIdle && (refusedEverything || fellSilent) {
+	if w.shutdown == nil && w.showsShutdown(op, isLeaderOnly) {
 		w.shutdown = op
 	}
+}
+
+// showsShutdown reports whether a refusal shows that the node had stopped serving altogether. One refusal
+// is not enough for that. The node must have refused everything that it served before, as when it
+// restarts by itself. Or it served nothing for maxHealthySilence (1 s), and had resigned when the
+// recorder next reached it.
+func (w *tenureWatcher) showsShutdown(refusal *histories.Operation, isLeaderOnly bool) bool {
+	t := w.tenure
+	hadRole, _ := w.ends.takeovers.prover.proveNotYet(&w.ends.of(t).gaveUp, w.returned(refusal))
+	servedMeanwhile := !w.lastServed.before(w.sent(refusal))
+	if hadRole != unproven || servedMeanwhile {
+		return false
+	}
+	refusedEverything := isLeaderOnly && len(w.serving) == 0
+	resigned := t.term.Resigned
+	fellSilent := resigned != nil && refusal.Call-maxHealthySilence > max(w.lastServed.time, resigned.Earliest)
+	return refusedEverything || fellSilent
 }

@@ -41,12 +41,17 @@ const (
 	DeathUnknown                  // the logs would not show whether it died
 )
 
-// Ending returns the explanation that fits a term.
+// Ending returns the explanation that fits a term. It is WasDeposed only if no harmless one does.
 func (t LoggedTerm) Ending() Ending {
+	hasLongOverlap := t.HasOverlap && t.Overlap >= OrdinaryOverlap
+	maxHandover := OrdinaryOverlap
+	if t.LostContact {
+		maxHandover = ShortestOverlap
+	}
 	switch {
-	case t.Restarted && (!t.HasOverlap || t.Overlap < OrdinaryOverlap):
+	case t.Restarted && !hasLongOverlap:
 		return Died
-	case t.HasOverlap && (t.Overlap < ShortestOverlap || (t.Overlap < OrdinaryOverlap && !t.LostContact)):
+	case t.HasOverlap && t.Overlap < maxHandover:
 		return HandedOver
 	case !t.LostContact && !t.HasOverlap && !t.LostFollowers:
 		return TakeoverUnknown

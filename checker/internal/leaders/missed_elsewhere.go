@@ -43,6 +43,7 @@ func newMissFinder(history *indexedHistory) *missFinder {
 // read did not miss, but such a mistake accuses no node.
 func (f *missFinder) firstMissedElsewhere(read *histories.Operation) (first *histories.Operation) {
 	for access := range written.Accesses(f.history.h, read) {
+		// missed is the first operation to show a newer value of the key. Node 0 means "no node".
 		missed := f.history.values.Missed(read, access)
 		if missed != nil && missed.Node == read.Node && read.Node != 0 {
 			missed = firstShownElsewhere(f.shownWrites()[access.Key], missed)

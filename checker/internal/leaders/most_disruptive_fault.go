@@ -10,8 +10,9 @@ import (
 // Several faults may be in force when a leader loses the lead. This file picks the one that most likely
 // kept the leader away from the cluster.
 
-// A window is a part of a history. from and to are its first and last position, and since and until
-// are times.
+// A window is a part of a history. from and to are the indexes of its first and last event, called
+// positions, and since and until are times. Likewise, a fault has the positions Start and Stop, and the
+// times From and To.
 type window struct {
 	from, to     int32
 	since, until int64
@@ -28,11 +29,11 @@ func (s window) shareOf(f *recorded.Fault) float64 {
 		from, to, start, stop = int64(s.from), int64(s.to), int64(f.Start), int64(f.Stop)
 	}
 	switch {
-	case !f.Lasts():
+	case !f.Lasts(): // such as the loss of one message
 		return 0
 	case from < to:
 		return float64(max(0, min(to, stop)-max(from, start))) / float64(to-from)
-	case f.Overlaps(s.to, s.to):
+	case f.Overlaps(s.to, s.to): // the window has no length
 		return 1
 	}
 	return 0
@@ -46,24 +47,29 @@ func (s window) shareOf(f *recorded.Fault) float64 {
 // The result only says for how long a deposed leader may have been away. Reports never name it as a
 // cause.
 func mostDisruptiveFault(faults []recorded.Fault, node string, s window, fits func(*recorded.Fault) bool) (found *recorded.Fault) {
-	// Unlike takesOut, this includes restarts, and partitions that leaked.
+	// A severe fault kills, restarts, pauses or partitions a node, even if the partition leaked.
 	isSevere := func(f *recorded.Fault) bool { return f.Kills() || f.Verb() != "" }
-	toTheEnd := func(f *recorded.Fault) bool { return isSevere(f) && f.Overlaps(s.to, s.to) }
-	mostly := func(f *recorded.Fault) bool { return isSevere(f) && s.shareOf(f) >= minMajorityShare }
+	isSevereAtEnd := func(f *recorded.Fault) bool { return isSevere(f) && f.Overlaps(s.to, s.to) }
+	isSevereForMost := func(f *recorded.Fault) bool { return isSevere(f) && s.shareOf(f) >= minMajorityShare }
+	// The first criterion on which the two faults differ decides.
+	isMoreDisruptive := func(f, best *recorded.Fault) bool {
+		bestHealedBefore := best.Stop < f.Start
+		return cmp.Or(
+			recorded.TrueFirst(f.MayHit(node), best.MayHit(node)), // it hit the node, or names no targets
+			recorded.TrueFirst(f.Lasts(), best.Lasts()),
+			recorded.TrueFirst(isSevereAtEnd(f), isSevereAtEnd(best)),
+			recorded.TrueFirst(isSevereForMost(f), isSevereForMost(best)),
+			cmp.Compare(s.shareOf(best), s.shareOf(f)),
+			recorded.TrueFirst(bestHealedBefore, false), // a fault that had healed gives way to a later one
+			recorded.TrueFirst(f.Hits(node), best.Hits(node)),
+		) < 0
+	}
 	for i := range faults {
 		f := &faults[i]
 		if !f.Acted() || !fits(f) {
 			continue
 		}
-		if found == nil || cmp.Or(
-			recorded.TrueFirst(f.MayHit(node), found.MayHit(node)),
-			recorded.TrueFirst(f.Lasts(), found.Lasts()),
-			recorded.TrueFirst(toTheEnd(f), toTheEnd(found)),
-			recorded.TrueFirst(mostly(f), mostly(found)),
-			cmp.Compare(s.shareOf(found), s.shareOf(f)),
-			recorded.TrueFirst(found.Stop < f.Start, false), // a fault that had healed gives way to a later one
-			recorded.TrueFirst(f.Hits(node), found.Hits(node)),
-		) < 0 {
+		if found == nil || isMoreDisruptive(f, found) {
 			found = f
 		}
 	}

@@ -9,10 +9,14 @@ import (
 // This file looks at what old leaders did between their replacement and their resignation, when no
 // event says which role they had. It learns two things:
 //
-//   - From when each old leader is assumed to be a follower, because it returned a later leader's write
-//     (later_writes.go).
+//   - From when each old leader is assumed to be a follower, because it is up to date: it returned a
+//     later leader's write. That assumption is upToDateFollows. A node that has restarted is assumed to
+//     be a follower too, by returnsFollowing.
 //   - Which services, that is, writes or reads of a path, old leaders still served once they are assumed
 //     to be followers. Such a service may not need the leader's role.
+//
+// A term runs from one recorded takeover to the next. A tenure is the time in which a node takes itself
+// for the leader, and its gaveUp has the bounds on the end of that time, each under some assumption.
 
 // serviceProfile is all that is known about who serves one service.
 type serviceProfile struct {
@@ -59,8 +63,8 @@ func (s *oldLeaderSurvey) surveyNode(n *node) {
 	mayMissTerms := s.ends.gaps.hasAnyGap(n) || !takeovers.prover.accepts(allTakeovers)
 	var newest *Term // the newest term that the node has heard of
 	for t, op := range s.ends.tenures.operationsWithTenures(n) {
-		isRoleUnknown := mayMissTerms || (t.isReplaced() && op.Invoked < t.resigned.position && takeovers.wasReplacedAt(t.term, s.returned(op)))
-		if isRoleUnknown {
+		isBeforeResignation := t.isReplaced() && op.Invoked < t.resigned.position
+		if mayMissTerms || (isBeforeResignation && takeovers.wasReplacedAt(t.term, s.returned(op))) {
 			newest = s.addUpToDateAnswer(n, t, op, newest)
 			s.addToProfile(t, op)
 		}
@@ -73,12 +77,13 @@ func (s *oldLeaderSurvey) surveyNode(n *node) {
 // has heard of now.
 func (s *oldLeaderSurvey) addUpToDateAnswer(n *node, t *tenure, op *histories.Operation, newest *Term) *Term {
 	next := s.ends.tenures.after(n, t)
-	if op.Outcome != histories.Happened || (next != nil && op.Completed >= next.begun) {
+	leadsAgain := next != nil && op.Completed >= next.begun
+	if op.Outcome != histories.Happened || leadsAgain {
 		return newest
 	}
 	at := s.returned(op)
 	current := s.ends.takeovers.termAt(n.leadership, at)
-	if current == newest {
+	if current == newest { // the node has nothing more to hear of
 		return newest
 	}
 	shown := s.laterWrites.laterTermShownBy(n, op)
@@ -101,16 +106,18 @@ func (s *oldLeaderSurvey) addUpToDateAnswer(n *node, t *tenure, op *histories.Op
 // tenure t by then. t may be nil.
 func (s *oldLeaderSurvey) addToProfile(t *tenure, op *histories.Operation) {
 	service := s.serviceOf(op)
+	// The response says nothing about followers if the node may have been elected again.
 	if service == noService || !t.isReplaced() || !hasEvidence(s.ends.proveSameTenure(t, op)) {
 		return
 	}
 	profile := &s.profiles[service]
 	gaveUp := &s.ends.of(t).gaveUp
 	hadRestarted := gaveUp.doneUnder(returnsFollowing).before(s.sent(op))
+	wasUpToDate := !s.returned(op).before(gaveUp.doneUnder(upToDateFollows))
 	switch {
 	case op.Outcome != histories.Happened:
 		profile.refusedAfterRestart = profile.refusedAfterRestart || (hadRestarted && s.isRefusal(t.node, op))
-	case !s.returned(op).before(gaveUp.doneUnder(upToDateFollows)):
+	case wasUpToDate:
 		profile.servedWhenUpToDate = true
 	case hadRestarted:
 		profile.servedAfterRestart = true

@@ -8,18 +8,26 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// A leader is deposed if it has been replaced, but still takes itself for the leader. Its overlap runs
+// from the first write under a later leader to its own last answer as leader. Often a history does not
+// decide whether a deposed leader served an operation. A Doubt then says what the history lacks, and
+// which term the node may have acted on. This file turns a Doubt into an explanation for the user.
+
 // OpenRead describes an operation that is open: a deposed leader may have served it, but the history
-// does not decide that. It converts to checker.OpenRead, which explains its fields.
+// does not decide that. It converts to the public type checker.OpenRead.
 type OpenRead struct {
-	Node      string   `json:"node,omitempty"`
-	Path      string   `json:"path,omitempty"`
-	Event     int      `json:"event"`
-	AtMS      *float64 `json:"at_ms,omitempty"`
+	Node string `json:"node,omitempty"`
+	Path string `json:"path,omitempty"`
+	// Event is the index of the event at which the operation returned, and AtMS is its time.
+	Event int      `json:"event"`
+	AtMS  *float64 `json:"at_ms,omitempty"`
+	// OverlapMS is the longest overlap that the operation would imply.
 	OverlapMS *float64 `json:"overlap_ms,omitempty"`
-	Missing   string   `json:"missing"`
-	Why       string   `json:"why"`
-	Remedy    string   `json:"remedy"`
-	IsWrite   bool     `json:"is_write,omitempty"`
+	// Missing names what the history lacks, Why says that in a clause, and Remedy says what to do.
+	Missing string `json:"missing"`
+	Why     string `json:"why"`
+	Remedy  string `json:"remedy"`
+	IsWrite bool   `json:"is_write,omitempty"`
 }
 
 // OpenReads explains to the user why an operation is open, and what to record in order to decide it.
@@ -38,19 +46,21 @@ func newOpenReads(b *Blamer, firstReads *FirstReadIndex, firstWrites *firstWrite
 // the overlap would be if a deposed leader had served the read. If the doubt names no term, that
 // overlap may have begun with the history.
 func (o *OpenReads) Describe(read *histories.Operation, d Doubt) *OpenRead {
-	since := o.h.Operations[0].Call
+	overlapFrom := o.h.Operations[0].Call
 	if d.term != nil {
 		t := o.blamer.tenures.at(d.term.node, read.Invoked)
 		returned := o.returned(read)
-		if t != nil && t.term == d.term && t.resigned.before(returned) && o.blamer.takeovers.proveNotBegun(t.next, returned) != unproven {
-			return o.describeWithOverlap(read, d, nil) // an answer after the resignation is no overlap
+		// An answer after the resignation is no overlap, unless the node may have had the role again.
+		hadResigned := t != nil && t.term == d.term && t.resigned.before(returned)
+		if hadResigned && o.blamer.takeovers.proveNotBegun(t.next, returned) != unproven {
+			return o.describeWithOverlap(read, d, nil)
 		}
-		since = cmp.Or(o.firstWrites.likelyWrite(d.term).Operation, read).Return
+		overlapFrom = cmp.Or(o.firstWrites.likelyWrite(d.term).Operation, read).Return
 	}
 	if read.Return == histories.UnknownTime {
 		return o.describeWithOverlap(read, d, nil)
 	}
-	return o.describeWithOverlap(read, d, new(words.MS(read.Return-since)))
+	return o.describeWithOverlap(read, d, new(words.MS(read.Return-overlapFrom)))
 }
 
 // describeWithOverlap explains any open operation. overlapMS is the overlap that the operation would
@@ -67,6 +77,7 @@ func (o *OpenReads) describeWithOverlap(op *histories.Operation, d Doubt, overla
 		Remedy:    Remedy(d.Missing, UsersRecorder),
 		IsWrite:   o.roles.Writes(op),
 	}
+	// An event is dated if it has the field earliest, which a recorder that polls adds.
 	hasDatedSuccessor := d.term != nil && d.term.ReplacedBy != nil && d.term.ReplacedBy.isDated
 	switch {
 	case d.Missing == MissingRole:
@@ -104,7 +115,9 @@ func (o *OpenReads) explainMissingRole(open *OpenRead, term *Term, op *histories
 	name := words.Node(open.Node)
 	open.Why = words.Node(term.ReplacedBy.Node) + " had taken over" + words.Prefixed(" ", term.KeyName())
 	t := o.blamer.tenures.at(term.node, op.Invoked)
-	if t == nil || t.resigned == endOfTime || len(t.reports) == 0 || t.resigned.before(o.sent(op)) {
+	// A resignation from before the request says nothing about a role that the node got back since.
+	hasResignation := t != nil && t.resigned != endOfTime && len(t.reports) > 0
+	if !hasResignation || t.resigned.before(o.sent(op)) {
 		open.Why += ", and nothing shows when " + name + " gave up the lead"
 		if t != nil && o.blamer.ends.of(t).kill != nil {
 			open.Remedy += afterRestart
@@ -115,6 +128,8 @@ func (o *OpenReads) explainMissingRole(open *OpenRead, term *Term, op *histories
 	open.Why += fmt.Sprintf(", and %s was seen to resign only at %s", name, words.Moment(resignation.At.Latest, resignation.At.Position))
 	switch {
 	case o.clockError > 0 && op.Call > resignation.At.Earliest-2*o.clockError:
+		// The operation came so close to the node's last claim that the error of the clocks may be all
+		// that leaves it open.
 		open.Remedy = "record roles and operations with one clock, or " + declareLeaderOnly
 	case !resignation.Dated:
 		open.Remedy = "give each event resigns the field earliest, for when the node last said that it leads"

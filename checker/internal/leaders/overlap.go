@@ -8,6 +8,15 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// This file goes through all operations of a store to measure the overlaps of its leaders. It adds each
+// answer to the failoverTally of the term that the node may have acted on. A term runs from one recorded
+// takeover to the next, and a tenure is the time in which a node takes itself for the leader.
+//
+// A leader is deposed if it has been replaced, but its tenure goes on. The Blame of an answer says that a
+// deposed leader gave it, or that none did (it is "cleared"), or that this is undecided ("open"). A Blame
+// may rest on Assumptions. The start of an overlap is uncertain too, so a tally has three candidates: the
+// first write that is possibly under a later leader, the first that likely is, and the proven ones.
+
 // FailoverMeter measures what each old leader did after it was replaced. The main figure is the
 // overlap: the time from the first write under a later leader to the last read or write that the old
 // leader answered as leader.
@@ -106,6 +115,7 @@ func (m *overlapMeasurement) measureNode(n *node) {
 		}
 		var blame Blame
 		mayOverlap := op.Outcome == histories.Happened && m.hasTimes && op.Return >= tally.noOverlapBefore
+		// Only a client's read or write counts.
 		if mayOverlap && m.serviceOf(op) != noService && !m.isSystemWrite(op) {
 			blame = m.blameAnswer(n, t, op)
 			m.addAnswer(n, t, op, blame, tally.possibleWrite)
@@ -149,6 +159,7 @@ func (m *overlapMeasurement) addDeposedAnswer(tally *failoverTally, op *historie
 	row.updateLast(op, at)
 	if episode := m.episodes[op.Completed]; episode.StaleAsLeader > 0 && episode.Key == tally.term.KeyName() {
 		row.staleReads += episode.StaleAsLeader
+		// Only the staleness since the takeover counts.
 		row.staleFor = max(row.staleFor, min(episode.StaleFor, at-tally.term.ReplacedBy.Began.Earliest))
 	}
 	if first := firstOf(tally.provenWrites); first != nil && first.Completed < op.Completed {
@@ -160,21 +171,21 @@ func (m *overlapMeasurement) addDeposedAnswer(tally *failoverTally, op *historie
 }
 
 // addLateAnswer handles an open operation that belongs to no recorded failover. Only the operation with
-// the longest possible overlap is kept. since is the write from which that overlap would count, or nil.
-func (m *overlapMeasurement) addLateAnswer(n *node, op, since *histories.Operation, d Doubt) {
+// the longest possible overlap is kept. firstWrite is the write from which it would count, or nil.
+func (m *overlapMeasurement) addLateAnswer(n *node, op, firstWrite *histories.Operation, d Doubt) {
 	if d.term != nil {
-		since = m.tallies[d.term.index].likelyWrite.Operation
+		firstWrite = m.tallies[d.term.index].likelyWrite.Operation
 	}
-	if since == nil {
+	if firstWrite == nil {
 		return
 	}
 	// A read that was fresh when it was sent shows no trace of a takeover before the write that
-	// outdated it. So under all-takeovers, its overlap counts only from that write.
+	// outdated it. So if no takeover went without a trace, its overlap counts only from that write.
 	if missed := m.outdatedBy(n, op); missed != nil && !m.values.FirstMissed(op).Precedes(op) {
-		m.result.Excluded = keepLongest(m.result.Excluded, allTakeovers, op.Return-since.Return)
-		since = missed
+		m.result.Excluded = keepLongest(m.result.Excluded, allTakeovers, op.Return-firstWrite.Return)
+		firstWrite = missed
 	}
-	overlap := words.MS(op.Return - since.Return)
+	overlap := words.MS(op.Return - firstWrite.Return)
 	longest := 0.0
 	if m.result.LateAnswer != nil {
 		longest = *m.result.LateAnswer.OverlapMS

@@ -2,6 +2,11 @@ package leaders
 
 import "github.com/stalemate-io/stalemate/histories"
 
+// A history rarely shows exactly when each node was the leader. So a statement such as "n1 had given up
+// the lead when it served this read" may be true only under an assumption, such as "a leader that was
+// killed comes back as a follower". The user is told which assumptions an answer rests on. This file has
+// the rules for combining such statements, and for choosing the one that assumes least.
+
 // prover compares proofs for one history. A proof is the set of Assumptions under which a statement
 // is true. The proof fact needs no assumption, and the proof unproven means that nothing shows the
 // statement. p|q proves that two statements are both true.

@@ -12,11 +12,11 @@ import (
 // "led key": the key, the shard, or Nil for the cluster. The cluster's leader is not responsible for
 // a key that has leaders of its own:
 //
-//	b1 leads the cluster, and b2 leads the key t-0
-//	b3 takes over the cluster
-//	a read of t-0 at b1 returns an old value
+//	n1 leads the cluster, and n2 leads the key x
+//	n3 takes over the cluster
+//	a read of x at n1 returns an old value
 //
-// b1 is a deposed leader, but not of t-0. So the read is no stale read at a deposed leader, and does
+// n1 is a deposed leader, but not of x. So the read is no stale read at a deposed leader, and does
 // not count as a test for one either.
 
 // Scopes says which leadership is responsible for an operation.
@@ -52,6 +52,7 @@ func ScopesOfTerms(h *histories.History, all []histories.Term, valuesAreLeaders 
 	if len(s.led) == 0 {
 		return s
 	}
+	// ledAreShards stays set only if registerKey finds none of the led keys among the history's keys.
 	for _, key := range h.Keys {
 		s.ofKey = append(s.ofKey, s.registerKey(key))
 	}
@@ -73,8 +74,9 @@ func (s *Scopes) assignKeysToShard(op *histories.Operation) {
 	}
 }
 
-// ledEntryOf returns the entry of ofKey or ofStepKey for a key. A written.Key of a step is the
-// complement of its index.
+// ledEntryOf returns the entry of ofKey or ofStepKey for a key. A history has one table of keys for plain
+// operations, and one for the steps of transactions. A negative written.Key is the bitwise complement of
+// an index into the second table.
 func (s *Scopes) ledEntryOf(key written.Key) *histories.Value {
 	if key < 0 {
 		return &s.ofStepKey[^key]

@@ -8,6 +8,19 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// A term runs from one takeover to the next, and the event "leads" records its start. The event is dated
+// if it has the field earliest, which says when the node had not taken over yet. A node has the role
+// while it takes itself for the leader, and a tenure is an unbroken time in which it does.
+//
+// A function whose name begins with "prove" returns a proof: the set of Assumptions under which its
+// statement is true. A proof is fact if it needs none, and unproven if nothing shows the statement. This
+// file adds three assumptions:
+//
+//   - allTakeovers: no node took over without a trace, that is, without a write that the recorded
+//     leaders do not explain.
+//   - isolation: a node that is cut off, paused or dead commits nothing for others.
+//   - leaderOnly: only leaders serve what no follower is seen to serve.
+
 // takeoverTable says when each leader was replaced. It is the result of boundTakeovers.
 //
 // A recorder notices a takeover late, so the event "leads" is only an upper bound. The successor may
@@ -25,7 +38,8 @@ type takeoverTable struct {
 // termBounds has the bounds on the end of one term, and the likely bound on its start. "Likely" means
 // true under the assumption all-takeovers, by which no node took over without leaving a trace.
 type termBounds struct {
-	// replaced bounds the first takeover of another node.
+	// replaced bounds the first takeover of another node. It has lower bounds ("not yet") and upper
+	// bounds ("done"), each with its proof.
 	replaced change
 	// rightfulUntil is the lower bound on that takeover that is a fact.
 	rightfulUntil instant
@@ -69,7 +83,7 @@ func (table *takeoverTable) proveNotBegun(t *tenure, at instant) Assumptions {
 	switch {
 	case t == nil:
 		return fact
-	case t.isResumed:
+	case t.isResumed: // the node got the role back without a takeover
 		return provenIf(at.before(t.resumedAfter), fact)
 	case at.before(table.tenures.startOf(t.term).earliest):
 		return fact
@@ -142,24 +156,26 @@ func (b *takeoverBounder) addLowerBounds(t *Term) {
 
 // firstWriteBeforeSuccessorsEvent returns the first write that the successor of t may have committed
 // before its takeover was recorded, or nil. The search goes backward from the event to the plausible
-// start of the successor's term. If nothing bounds that start, it stops where the old leader alone had
-// been getting the writes for maxHealthySilence.
+// start of the successor's term, which is its field earliest, or else the start of the fault. If there
+// is neither, it stops where the old leader alone had been getting the writes for maxHealthySilence (1 s).
 func (b *takeoverBounder) firstWriteBeforeSuccessorsEvent(t *Term) (first *histories.Operation) {
 	successor := t.ReplacedBy
 	from, isBounded := b.tenures.plausibleStart(successor)
 	seenInRole := b.tenures.startOf(successor).seenInRole
-	since := successor.Began.Latest
+	oldLeaderAloneUntil := successor.Began.Latest // the next write at another node, or else the event
 	for _, write := range slices.Backward(t.acks()) {
+		isBeforeStart := b.returned(write).before(from)
+		// Once the successor has been seen with the role, no heuristic may end the search.
 		precedesRole := b.returned(write).before(seenInRole)
 		// The old leader may have committed a write just before it felt the fault.
 		wasInFlight := b.hasTimes && t.wasTakenOut() && write.Return <= t.Fault.From+recorded.Reaction
 		switch {
-		case b.returned(write).before(from) || (precedesRole && wasInFlight):
+		case isBeforeStart || (precedesRole && wasInFlight):
 			return first
 		case b.nodeName(write) != t.Node:
 			first = write
-			since = write.Return
-		case precedesRole && !isBounded && write.Return < since-maxHealthySilence:
+			oldLeaderAloneUntil = write.Return
+		case precedesRole && !isBounded && write.Return < oldLeaderAloneUntil-maxHealthySilence:
 			return first
 		}
 	}
@@ -186,11 +202,11 @@ func (b *takeoverBounder) addUpperBounds(t *Term) {
 // the successor was not yet recorded.
 //
 // Something must rule out that the write was forwarded to the old leader. Each example follows
-// "a leads", and the write lies between the field earliest of "b leads" and that event:
+// "n1 leads", and the write lies between the field earliest of "n2 leads" and that event:
 //
-//	a is cut off; write 2 at b                  isolation
-//	write 2 at b                                leader-only
-//	c has forwarded a write; write 2 at b       unproven: b may have done the same
+//	n1 is cut off; write 2 at n2                isolation
+//	write 2 at n2                               leader-only
+//	n3 has forwarded a write; write 2 at n2     unproven: n2 may have done the same
 func (b *takeoverBounder) proveTakeoverByWrite(t *Term, write *histories.Operation) Assumptions {
 	successor := t.ReplacedBy
 	isAtSuccessor := b.nodeName(write) == successor.Node

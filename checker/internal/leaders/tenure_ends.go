@@ -7,6 +7,15 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// A node has the role while it takes itself for the leader, and a tenure is an unbroken time in which it
+// does. A term runs from one recorded takeover to the next. A node whose tenure outlasts its term is
+// deposed. A report is an event about the role: a claim ("I still lead") or a resignation. It is dated if
+// it has the field earliest, as the reports of a recorder that polls do.
+//
+// Each bound on the end of a tenure has a proof: the set of Assumptions under which it holds. A proof is
+// fact if it needs none, and unproven if nothing shows it. A function whose name begins with "prove"
+// returns such a proof.
+
 // tenureEndTable says when each node gave up the leader's role. Together with the time at which the
 // node was replaced, that decides for how long it was a deposed leader.
 //
@@ -20,13 +29,14 @@ type tenureEndTable struct {
 	takeovers *takeoverTable
 
 	byTenure []tenureEnd
-	// followed has an entry for each node.
+	// followed has, for each node, the positions in the history at which it was a follower.
 	followed []followerPositions
 }
 
 // tenureEnd is what is known about the end of one tenure.
 type tenureEnd struct {
-	// gaveUp bounds the instant at which the node gave up the role.
+	// gaveUp has the lower bounds ("not yet") and the upper bounds ("done") on the instant at which the
+	// node gave up the role.
 	gaveUp change
 	// confirmedUntil is the position of the last claim or resignation that surely refers to this
 	// tenure, or 0. The node had no other tenure in between.
@@ -75,7 +85,8 @@ func (table *tenureEndTable) addReports(t *tenure) {
 		if proof == fact {
 			end.confirmedUntil = r.At.Position
 		}
-		if r.Kind == histories.ClaimReport || (r.Dated && r.At.Latest != histories.UnknownTime) {
+		hasEarliestTime := r.Dated && r.At.Latest != histories.UnknownTime
+		if r.Kind == histories.ClaimReport || hasEarliestTime {
 			end.gaveUp.addNotYet(bound{table.history.earliest(r.At), proof, Claimed})
 		} else if proof == fact && len(t.reports) == 1 { // a claim would show that the recorder polls
 			end.undatedResignation = &r.At
@@ -87,6 +98,7 @@ func (table *tenureEndTable) addReports(t *tenure) {
 // later tenure of the same node.
 func (table *tenureEndTable) proveReportRefersTo(t *tenure, r histories.RoleReport) Assumptions {
 	hasEpoch := r.Epoch != histories.Version{}
+	runsIntoNextTerm := t.resigned == endOfTime && t.next != nil
 	switch {
 	case t.term == nil:
 		// A claim shows the role in any case. A resignation does not show since when a node without a
@@ -94,9 +106,9 @@ func (table *tenureEndTable) proveReportRefersTo(t *tenure, r histories.RoleRepo
 		return provenIf(r.Kind == histories.ClaimReport, fact)
 	case hasEpoch && r.Epoch == t.term.Epoch:
 		return fact
-	case t.resigned == endOfTime && t.next != nil && table.tenures.startOf(t.next.term).earliest.before(table.history.earliest(r.At)):
+	case runsIntoNextTerm && table.tenures.startOf(t.next.term).earliest.before(table.history.earliest(r.At)):
 		return unproven // the node may be claiming its next term, whose election is not yet recorded
-	case r.Kind == histories.ClaimReport && !r.Repeated:
+	case r.Kind == histories.ClaimReport && !r.Repeated: // Repeated marks a second "leads" that is read as a claim
 		return fact // the event "claims" refers to the node's last recorded term by definition
 	case t.isReplaced() && table.gaps.hasGap(t.node, t.term.ReplacedBy.Began.Position, r.At.Position):
 		return unproven // the report may be about a term that is missing
@@ -106,12 +118,16 @@ func (table *tenureEndTable) proveReportRefersTo(t *tenure, r histories.RoleRepo
 	return fact
 }
 
-// addKill notes that a kill ended a node's role, under the assumption returns-following. A leader that
-// restarts before it is replaced may simply go on leading, so such a kill is ignored.
+// addKill notes that a kill ended a node's role, assuming that a killed leader comes back as a follower.
+// A leader that restarts before it is replaced may simply go on leading. So such a kill is ignored, unless
+// it is the fault that cost the node the lead.
 func (table *tenureEndTable) addKill(n *node, kill *recorded.Fault) {
-	if term := lastOf(recordedBy(n.terms, kill.Start)); term != nil && kill != term.Fault && kill.Stop <= term.next.recordedAt() {
+	term := lastOf(recordedBy(n.terms, kill.Start))
+	restartedWithinTerm := term != nil && kill.Stop <= term.next.recordedAt()
+	if restartedWithinTerm && kill != term.Fault {
 		return
 	}
+	// The node was dead once the kill had surely taken effect, or else when its restart began.
 	dead := table.history.instant(min(feltAt(kill), healingFrom(kill)), kill.DeadFrom())
 	followed := &table.followed[n.index]
 	followed.kills = append(followed.kills, dead.position)
@@ -136,7 +152,8 @@ func (table *tenureEndTable) proveSameTenure(t *tenure, op *histories.Operation)
 	// A node wins no election while it is cut off or paused. That decides a request which was sent
 	// during the fault, even if the bounds of the node's next term reach back before the answer.
 	fault := t.term.Fault
-	wasIsolated := t.term.wasTakenOut() && !fault.Kills() && op.Invoked < fault.Stop &&
-		max(fault.Stop, op.Completed) <= t.term.nextOfNode.recordedAt()
-	return table.takeovers.prover.choose(proof|noneMissing, provenIf(wasIsolated && noneMissing != unproven, isolation))
+	sentWhileIsolated := t.term.wasTakenOut() && !fault.Kills() && op.Invoked < fault.Stop
+	isBeforeNextTerm := sentWhileIsolated && max(fault.Stop, op.Completed) <= t.term.nextOfNode.recordedAt()
+	byIsolation := provenIf(isBeforeNextTerm && noneMissing != unproven, isolation)
+	return table.takeovers.prover.choose(proof|noneMissing, byIsolation)
 }

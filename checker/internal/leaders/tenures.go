@@ -8,15 +8,19 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// This file has the types that say when each node of a store took itself for the leader. A term runs from
+// one recorded takeover (the event "leads") to the next. A position is the index of an event in the
+// history, and an instant is a time together with a position.
+
 // A tenure is a time in which a node has the leader's role without a break, that is, takes itself for
 // the leader. Each term begins a tenure, but the tenure may outlast the term. A tenure also begins
 // when a fact shows that a node has the role although it has no term, or has resigned:
 //
-//	a leads       the first tenure of a begins
-//	b leads       the term of a ends, but its tenure goes on: a is deposed
-//	a resigns     the tenure ends
-//	a restarts
-//	a claims      a second tenure: a has resumed the role, as Redis does with its old configuration
+//	n1 leads      the first tenure of n1 begins
+//	n2 leads      the term of n1 ends, but its tenure goes on: n1 is deposed
+//	n1 resigns    the tenure ends
+//	n1 restarts
+//	n1 claims     a second tenure: n1 has resumed the role, as Redis does with its old configuration
 type tenure struct {
 	// index is the place of the tenure in the tables of later stages.
 	index int
@@ -32,7 +36,7 @@ type tenure struct {
 	isResumed               bool
 	resumedAfter, resumedBy instant
 	// resigned is when the node's resignation was recorded, or endOfTime. The node may have given up
-	// the role earlier: see tenureEnd.
+	// the role earlier.
 	resigned instant
 	// reports are the node's claims during the tenure, followed by its resignation.
 	reports []histories.RoleReport

@@ -5,6 +5,12 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// This file has the stage of NewTimeline that finds when each node had the role, that is, took itself
+// for the leader. A term runs from one recorded takeover (the event "leads") to the next, and normally
+// begins a tenure. But a node may also show the role without a takeover, as Redis does when it restarts
+// with its old configuration. We call that a resumed tenure. An event is dated if it has the field
+// earliest, which says when the change had not happened yet.
+
 // tenureBuilder divides the history of each node into tenures, which are the times in which the node
 // took itself for the leader. Two kinds of facts show that a node has the role: its events "leads"
 // and "claims", and its success at an operation that the history declares to be leader-only.
@@ -31,13 +37,13 @@ func findTenures(history *indexedHistory) *tenureTable {
 
 // addTenuresOf goes through a node's events, and the operations between them, in order.
 func (b tenureBuilder) addTenuresOf(n *node) {
-	since := int32(0)
+	position := int32(0)
 	for _, r := range n.reports {
-		b.explainLeaderOnlyAnswers(n, since, r.At.Position)
-		since = r.At.Position
+		b.explainLeaderOnlyAnswers(n, position, r.At.Position)
+		position = r.At.Position
 		switch r.Kind {
 		case histories.ElectionReport:
-			b.addTenure(n, &tenure{begun: since})
+			b.addTenure(n, &tenure{begun: position})
 		case histories.ClaimReport:
 			if !b.hasRole(n) {
 				b.explainRole(n, b.earliest(r.At), b.latest(r.At))
@@ -47,7 +53,7 @@ func (b tenureBuilder) addTenuresOf(n *node) {
 			b.addResignation(n, r)
 		}
 	}
-	b.explainLeaderOnlyAnswers(n, since, histories.Open)
+	b.explainLeaderOnlyAnswers(n, position, histories.Open)
 }
 
 // lastTenure returns the node's last tenure so far, or nil.
@@ -117,8 +123,8 @@ func (b tenureBuilder) explainLeaderOnlyAnswers(n *node, from, to int32) {
 // has no current tenure. The simplest explanation is that its next term had already begun, and was
 // recorded late. If that does not fit, the node gets a resumed tenure.
 func (b tenureBuilder) explainRole(n *node, from, to instant) {
-	if past := len(recordedBy(n.terms, from.position)); past < len(n.terms) {
-		next := n.terms[past]
+	if nextIndex := len(recordedBy(n.terms, from.position)); nextIndex < len(n.terms) {
+		next := n.terms[nextIndex]
 		start := b.table.startOf(next)
 		if start.earliest.before(to) {
 			start.seenInRole = earlier(start.seenInRole, from)
@@ -126,9 +132,10 @@ func (b tenureBuilder) explainRole(n *node, from, to instant) {
 		}
 		// A node may know of its election before the nodes that the recorder asks do. So if the
 		// recorder watched all nodes, the next term also explains a role shortly before its field
-		// earliest.
+		// earliest. The term must still begin after the term before it.
 		isWatched := b.hasTimes && b.knowsMembers && next.isDated
-		if isWatched && start.earliest.time-to.time < LongestElection && b.table.startOf(next.previous).earliest.before(from) {
+		isShortlyBefore := start.earliest.time-to.time < LongestElection
+		if isWatched && isShortlyBefore && b.table.startOf(next.previous).earliest.before(from) {
 			start.earliest = from
 			return
 		}

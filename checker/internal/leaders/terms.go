@@ -8,6 +8,11 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// This file builds the recorded terms of a history, and looks them up. A report is an event about a
+// node's role: an election ("leads"), a claim ("I still lead") or a resignation. A position is the index
+// of an event in the history. The recorder may notice a takeover late, so the takeover happened between
+// the times Began.Earliest and Began.Latest, and its event is at Began.Position.
+
 // Term is the time from one recorded takeover (the event "leads") to the next takeover of the same
 // leadership, that is, of the same cluster, key or shard. A Term has only what the events say. The
 // stages of NewTimeline keep their conclusions about it in tables of their own.
@@ -106,9 +111,11 @@ func (x *indexedHistory) earliestTakeoverByEvents(t *Term) instant {
 	}
 	// The takeover also came after the node's own last event. If the takeover is dated, only a
 	// resignation narrows the bound, because a claim after earliest may already be about this term.
-	if own := t.node.reports; len(own) > 0 && (!isDated || own[len(own)-1].Kind == histories.ResignationReport) {
-		last := own[len(own)-1].At
-		earliest = later(earliest, x.instant(last.Latest, last.Position))
+	if reports := t.node.reports; len(reports) > 0 {
+		last := reports[len(reports)-1]
+		if !isDated || last.Kind == histories.ResignationReport {
+			earliest = later(earliest, x.instant(last.At.Latest, last.At.Position))
+		}
 	}
 	return earliest
 }
@@ -202,11 +209,11 @@ func (terms *Terms) LastTerm(node string, key histories.Value, position int32) *
 // takeover was recorded within recorded.Reaction of the time, and may have happened by then.
 func (terms *Terms) TookOverAt(node string, key histories.Value, at int64) bool {
 	own := terms.ofNode(node, key)
-	n := sort.Search(len(own), func(i int) bool { return own[i].Began.Latest >= at-recorded.Reaction })
-	if at == histories.UnknownTime || n == len(own) {
+	first := sort.Search(len(own), func(i int) bool { return own[i].Began.Latest >= at-recorded.Reaction })
+	if at == histories.UnknownTime || first == len(own) {
 		return false
 	}
-	return own[n].replacesAnother() && own[n].Began.Earliest <= at && own[n].Began.Latest <= at+recorded.Reaction
+	return own[first].replacesAnother() && own[first].Began.Earliest <= at && own[first].Began.Latest <= at+recorded.Reaction
 }
 
 // ChangedBetween reports whether some leader was replaced between two positions. It returns nil if

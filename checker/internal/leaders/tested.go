@@ -9,13 +9,21 @@ import (
 // A pass means little if no read could have caught a deposed leader. This file counts, for each change
 // of leader, the reads that tested the old leader: they were sent to it after the first write under a
 // later leader, and before it can be expected to know of its successor.
+//
+// A leader is deposed if it has been replaced, but still has the role, that is, takes itself for the
+// leader. A term runs from one recorded takeover to the next, and a tenure is an unbroken time in which a
+// node has the role. A function whose name begins with "prove" returns the assumptions under which its
+// statement is true, or unproven. The prover accepts these unless the history contradicts them.
 
-// LeaderChange converts to checker.LeaderChange, which explains its fields.
+// LeaderChange is one change of leader, from Old to New. It converts to checker.LeaderChange.
 type LeaderChange struct {
-	Old, New, Key   string
-	AtMS            *float64
+	Old, New, Key string
+	// AtMS is when New had taken over at the latest.
+	AtMS *float64
+	// These say when the first write under a later leader was known. They are nil if there was none.
 	FirstWriteEvent *int
 	FirstWriteMS    *float64
+	// Reads counts the reads that tested Old, and Answered how many of them returned a result.
 	Reads, Answered int
 }
 
@@ -83,17 +91,25 @@ func (m *FailoverMeter) couldCatchOldLeader(term *Term, read *histories.Operatio
 	hadRole, _ := b.proveStillHadRole(t, m.sent(read))
 	switch {
 	case !isAnswered && m.faults.findKillAt(term.node, read.Invoked) != nil:
-		return false
+		return false // the node was dead
 	case b.prover.accepts(hadRole):
 		return true
-	case isAnswered && !hasEvidence(b.ends.proveSameTenure(t, read)) && b.takeovers.proveNotBegun(t.next, m.returned(read)) == unproven:
-		return false // the node may have answered in its next tenure
+	case isAnswered && m.mayBeInNextTenure(t, read):
+		return false
 	case kill != nil && kill.DeadFrom() < read.Invoked && b.prover.accepts(b.proveGaveUp(t, m.sent(read))):
-		return false // the node had come back as a follower
+		return false // the node had been killed, and had come back as a follower
 	case term.Fault != nil && wasSentBy(term.Fault.Stop, term.Fault.To):
 		return true // the fault may have kept the news of the takeover from the node
 	case term.Resigned != nil:
 		return read.Invoked < term.Resigned.Position
 	}
+	// Nothing says when the node learned of the takeover, so take it that it did so at once.
 	return wasSentBy(term.ReplacedBy.Began.Position, term.ReplacedBy.Began.Latest)
+}
+
+// mayBeInNextTenure reports whether the node of a replaced tenure may have become leader again by the
+// time that it answered a read.
+func (m *FailoverMeter) mayBeInNextTenure(t *tenure, read *histories.Operation) bool {
+	b := m.blamer
+	return !hasEvidence(b.ends.proveSameTenure(t, read)) && b.takeovers.proveNotBegun(t.next, m.returned(read)) == unproven
 }

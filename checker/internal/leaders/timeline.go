@@ -6,9 +6,12 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Timeline is what a history shows about who acted as leader when. Episodes, failovers and the
-// counts of what was tested all use the same Timeline, so they cannot disagree. A Timeline does not
-// change after NewTimeline returns, and is safe for concurrent use.
+// Timeline is what a history shows about who acted as leader when. All parts of a verdict that speak of
+// leaders use the same Timeline, so they cannot disagree. A Timeline does not change after NewTimeline
+// returns, and is safe for concurrent use.
+//
+// A term runs from one recorded takeover to the next. A tenure is the time in which a node takes itself
+// for the leader, and may outlast the node's term. The node is then a deposed leader.
 //
 // Each field answers one kind of question.
 type Timeline struct {
@@ -31,23 +34,36 @@ type Timeline struct {
 	history *indexedHistory
 }
 
-// NewTimeline analyzes a history. valuesAreLeaders is set for the model Leadership, in which the
-// value of each register is the name of a leader.
+// NewTimeline analyzes a history. roles says which operations read and which write, and values says
+// which write each read returned. valuesAreLeaders is set for the model Leadership, in which the value
+// of each register is the name of a leader.
 //
-// Each stage takes the results that it depends on, so the stages cannot run in a wrong order. The
-// package comment describes them.
+// Each stage takes the results that it depends on, so the stages cannot run in a wrong order.
 func NewTimeline(h *histories.History, roles *recorded.Roles, values *written.Index, valuesAreLeaders bool) *Timeline {
+	// Sort the events and operations by node and by what is led: the cluster, a key or a shard.
 	history := indexHistory(h, roles, values, valuesAreLeaders)
+	// Find the writes that were read before they were acknowledged.
 	firstReads := indexFirstReads(history)
 
+	// Find when each node took itself for the leader.
 	tenures := findTenures(history)
+	// Find which kinds of operation followers serve, and which they refuse.
 	followers := surveyFollowers(history, tenures)
+	// Find the parts of the history in which the recorder may have missed a term.
 	gaps := findGaps(history, tenures, followers)
+	// Bound when each leader was replaced.
 	takeovers := boundTakeovers(history, tenures, followers, gaps)
+	// Bound when each leader gave up its role, by its claims, its resignation and its death.
 	ends := boundTenureEnds(history, tenures, gaps, takeovers)
+
+	// The next two stages tighten the bounds in ends. An old leader that returns a later leader's write
+	// is assumed to have given up the role. The profiles say who serves each kind of operation.
 	laterWrites := newLaterWriteFinder(history, followers, gaps, takeovers)
-	services := surveyOldLeaders(ends, followers, laterWrites)
-	answers := watchLeaderAnswers(ends, services, firstReads)
+	serviceProfiles := surveyOldLeaders(ends, followers, laterWrites)
+	// An old leader that serves what only leaders serve still has the role.
+	answers := watchLeaderAnswers(ends, serviceProfiles, firstReads)
+	// Many bounds rest on assumptions. Drop the assumptions that the history contradicts, and build the
+	// Blamer, which uses only the remaining bounds.
 	blamer := settleAssumptions(ends, laterWrites, answers)
 
 	firstWrites := newFirstWriteFinder(blamer, firstReads)
@@ -69,7 +85,8 @@ func (t *Timeline) NamesLeaders() bool { return len(t.Terms.all) > 0 }
 
 // HasUnknownNodes reports whether the history names leaders, but no operation was sent to a node
 // that an event names. The usual cause is that operations and events spell the nodes differently,
-// such as "10.0.0.1:2181" and "zk1".
+// such as "10.0.0.1:2181" and "zk1". The result is always false if NewTimeline was called with
+// valuesAreLeaders.
 func (t *Timeline) HasUnknownNodes() bool {
 	isNamedByEvent := map[string]bool{}
 	for _, term := range t.Terms.all {

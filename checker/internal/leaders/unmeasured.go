@@ -10,11 +10,11 @@ import "github.com/stalemate-io/stalemate/histories"
 // overlooked its staleness. An unmeasured read is harmless if no deposed leader served it, or if its
 // value shows that it was fresh:
 //
-//	a leads; write 1 at a; b leads; write 2 at b; then one of these unmeasured reads:
+//	n1 leads; write 1 at n1; n2 leads; write 2 at n2; then one of these unmeasured reads:
 //
-//	read 1 at c    harmless, assuming that c never led unnoticed
-//	read 2 at a    harmless, since it is fresh
-//	read 1 at a    not harmless: it may be stale, and a may still have had the role
+//	read 1 at n3    harmless, assuming that n3 never led unnoticed
+//	read 2 at n1    harmless, since it is fresh
+//	read 1 at n1    not harmless: it may be stale, and n1 may still have had the role
 //
 // isPathMeasured says for each path whether the checks found all its stale reads. open describes the
 // last unmeasured read that is not harmless, and is nil if there is none. cleared has the assumptions
