@@ -160,11 +160,11 @@ func countTermsBegunBy(terms []histories.Term, at int32) int {
 
 // wasCutOff reports whether a partition separated an operation's node from the others while it ran.
 func wasCutOff(h *histories.History, faults []recorded.Fault, op *histories.Operation) bool {
-	return len(cutsOfNode(h, faults, op)) > 0
+	return len(partitionsDuring(h, faults, op)) > 0
 }
 
-// cutsOfNode returns the partitions that separated an operation's node from the others while it ran.
-func cutsOfNode(h *histories.History, faults []recorded.Fault, op *histories.Operation) []*recorded.Fault {
+// partitionsDuring returns the partitions that separated an operation's node from the others while it ran.
+func partitionsDuring(h *histories.History, faults []recorded.Fault, op *histories.Operation) []*recorded.Fault {
 	at := OnsetBetween(op.Invoked, op.Completed, h.Nodes[op.Node])
 	return slices.DeleteFunc(at.Candidates(faults), func(f *recorded.Fault) bool {
 		return !f.Traits.Any(histories.Cuts) || !f.Hits(h.Nodes[op.Node])
@@ -179,7 +179,7 @@ func CutsDuring(h *histories.History, faults []recorded.Fault, ops []int32) (cut
 		if op.F == histories.Read || op.Outcome != histories.Happened {
 			continue
 		}
-		for _, cut := range cutsOfNode(h, faults, op) {
+		for _, cut := range partitionsDuring(h, faults, op) {
 			if !slices.Contains(cuts, cut) {
 				cuts = append(cuts, cut)
 			}

@@ -84,7 +84,7 @@ func (f *lossFinder) classifyWrites(l *possibleLoss) (isExplained bool) {
 	}
 	last := doubts[len(doubts)-1]
 	// A sum may lack just one addition, so only the most doubtful one is reported.
-	if l.isOfSum {
+	if l.isCounter {
 		doubts = []writeDoubt{slices.MaxFunc(doubts, func(a, b writeDoubt) int { return int(a.level - b.level) })}
 	}
 	// Two kinds of evidence can still remove or weaken the doubts: a later linearizable read, and versions.
@@ -111,19 +111,19 @@ func (f *lossFinder) classifyWrites(l *possibleLoss) (isExplained bool) {
 func (f *lossFinder) addApparentlyLost(l *possibleLoss, d writeDoubt) {
 	f.result.Writes[d.write] = true
 	if known := f.result.FirstLacked; known == nil || d.write.Invoked < known.Write.Invoked {
-		f.result.FirstLacked = &LackedWrite{Write: d.write, Read: l.read, IsOfSum: l.isOfSum}
+		f.result.FirstLacked = &LackedWrite{Write: d.write, Read: l.read, IsOfSum: l.isCounter}
 	}
 }
 
 func (f *lossFinder) addUnconfirmed(l *possibleLoss, d writeDoubt) {
 	if known := f.result.Unconfirmed; known == nil || d.write.Invoked < known.Write.Invoked {
-		f.result.Unconfirmed = &LackedWrite{Write: d.write, Read: l.read, IsOfSum: l.isOfSum}
+		f.result.Unconfirmed = &LackedWrite{Write: d.write, Read: l.read, IsOfSum: l.isCounter}
 	}
 }
 
 // doubtAbout rates one missing write, by the role of the node that lacks it.
 func (f *lossFinder) doubtAbout(l *possibleLoss, write *histories.Operation) writeDoubt {
-	if term := f.termAt(l.read); term >= 0 && f.keyTerms[term].Node == f.nodeOf(l.read) && f.isOfEarlierLeader(l, write, term) {
+	if term := f.termAt(l.read); term >= 0 && f.keyTerms[term].Node == f.nodeOf(l.read) && f.wasAcceptedByEarlierLeader(l, write, term) {
 		return f.doubtAtNewLeader(l, write, term)
 	}
 	if l.nextWrite != nil && l.nextWrite.Node == l.read.Node && write.Precedes(l.nextWrite) && f.mayLead(l.nextWrite) {
@@ -132,9 +132,9 @@ func (f *lossFinder) doubtAbout(l *possibleLoss, write *histories.Operation) wri
 	return f.doubtAtFollower(l, write)
 }
 
-// isOfEarlierLeader reports whether a write was accepted by a predecessor of the term's leader:
+// wasAcceptedByEarlierLeader reports whether a write was accepted by a predecessor of the term's leader:
 // either before the term began, or by the deposed leader afterwards.
-func (f *lossFinder) isOfEarlierLeader(l *possibleLoss, write *histories.Operation, term int) bool {
+func (f *lossFinder) wasAcceptedByEarlierLeader(l *possibleLoss, write *histories.Operation, term int) bool {
 	began := f.keyTerms[term].Began
 	if write.Invoked < began.Position {
 		// The node already led, but that was recorded late.
@@ -177,7 +177,7 @@ func (f *lossFinder) oldLeaderFollowsFrom(term int) int32 {
 
 // doubtAtNewLeader rates a write of an earlier leader that the leader of a term lacks.
 func (f *lossFinder) doubtAtNewLeader(l *possibleLoss, write *histories.Operation, term int) writeDoubt {
-	if next := term + 1; next < len(f.keyTerms) && f.keyTerms[next].Node == f.nodeOf(write) && !f.takesWrite(l.read.Node, write.Completed, f.keyTerms[next].Began.Position) {
+	if next := term + 1; next < len(f.keyTerms) && f.keyTerms[next].Node == f.nodeOf(write) && !f.acknowledgedWriteBetween(l.read.Node, write.Completed, f.keyTerms[next].Began.Position) {
 		return writeDoubt{} // the write's node became leader again before anything replaced the write
 	}
 	began := f.keyTerms[term].Began
@@ -208,13 +208,13 @@ func (f *lossFinder) doubtAtNextWriter(l *possibleLoss, write *histories.Operati
 		}
 		hitsOnlyWriter := d.fault != nil && d.fault.Hits(f.nodeOf(write)) && !d.fault.Hits(f.nodeOf(l.read))
 		d.isAtSuccessor = hitsOnlyWriter && d.missingFor >= noticeableLag
-		if d.isAtSuccessor && (d.missingFor >= longLag || wasAcknowledgedInCut(write, d.fault)) {
+		if d.isAtSuccessor && (d.missingFor >= longLag || wasAcknowledgedWhileCutOff(write, d.fault)) {
 			d.level = appearsLost
 		}
 		return d
 	case total < noticeableLag, isSameNode && total < longLag:
 		return writeDoubt{}
-	case f.faultOn(f.nodeOf(l.read), write, l.read.Completed) != nil, !f.takesAllWritesFrom(l.nextWrite):
+	case f.firstFaultOn(f.nodeOf(l.read), write, l.read.Completed) != nil, !f.acknowledgedNextWritesToo(l.nextWrite):
 		return writeDoubt{} // a fault explains the lag, or the node only forwards writes
 	}
 	return writeDoubt{level: unconfirmed, riskFrom: write.Invoked, missingFor: total, isAtSuccessor: total >= longLag}
@@ -228,16 +228,16 @@ func (f *lossFinder) doubtAtFollower(l *possibleLoss, write *histories.Operation
 		return writeDoubt{}
 	}
 	// A node that is cut off cannot replicate its writes, so even a brief absence counts.
-	isStranded := d.fault != nil && d.fault.Hits(f.nodeOf(write)) && wasAcknowledgedInCut(write, d.fault)
+	isStranded := d.fault != nil && d.fault.Hits(f.nodeOf(write)) && wasAcknowledgedWhileCutOff(write, d.fault)
 	if d.missingFor < noticeableLag && !isStranded {
 		return writeDoubt{}
 	}
 	// A fault of the follower itself explains why it lags.
-	if own := f.faultOn(f.nodeOf(l.read), write, l.read.Completed); own != nil && own.Hits(f.nodeOf(l.read)) {
+	if own := f.firstFaultOn(f.nodeOf(l.read), write, l.read.Completed); own != nil && own.Hits(f.nodeOf(l.read)) {
 		return writeDoubt{}
 	}
 	if l.nextWrite != nil && write.Node != 0 && l.nextWrite.Node == write.Node && d.fault != nil {
-		mayHaveDroppedIt := d.fault.MayKill() || (wasAcknowledgedInCut(write, d.fault) && d.fault.Stop < l.nextWrite.Completed)
+		mayHaveDroppedIt := d.fault.MayKill() || (wasAcknowledgedWhileCutOff(write, d.fault) && d.fault.Stop < l.nextWrite.Completed)
 		if !mayHaveDroppedIt && f.termAt(write) == f.termAt(l.nextWrite) {
 			return writeDoubt{} // the write's node kept its state, and accepted the next write
 		}
@@ -250,7 +250,7 @@ func (f *lossFinder) doubtAtFollower(l *possibleLoss, write *histories.Operation
 // lost: a fault of the leader that held it, or else that leader's replacement. isAtRisk says
 // whether there was one. The caller sets the level of the doubt.
 func (f *lossFinder) findRisk(l *possibleLoss, write *histories.Operation, until int32) (d writeDoubt, isAtRisk bool) {
-	if fault := f.faultOn(f.nodeHoldingWrite(write), write, until); fault != nil {
+	if fault := f.firstFaultOn(f.nodeHoldingWrite(write), write, until); fault != nil {
 		return writeDoubt{riskFrom: max(fault.Start, write.Invoked), missingFor: timeUntilRead(max(fault.From, write.Return), l.read), fault: fault}, true
 	}
 	next := f.termAt(write) + 1
@@ -334,9 +334,9 @@ func (f *lossFinder) findCaches() []bool {
 	return caches
 }
 
-// faultOn returns the first fault that may have killed, paused or cut off a node between the start
+// firstFaultOn returns the first fault that may have killed, paused or cut off a node between the start
 // of a write and the position until, or nil. The empty name stands for any node.
-func (f *lossFinder) faultOn(node string, write *histories.Operation, until int32) *recorded.Fault {
+func (f *lossFinder) firstFaultOn(node string, write *histories.Operation, until int32) *recorded.Fault {
 	first := sort.Search(len(f.faults), func(i int) bool { return f.faults[i].Reach > write.Invoked })
 	for i := first; i < len(f.faults) && f.faults[i].Start < until; i++ {
 		fault := &f.faults[i]
@@ -390,15 +390,15 @@ func (f *lossFinder) mayLead(write *histories.Operation) bool {
 	return slices.ContainsFunc(f.keyTerms[term:min(term+2, len(f.keyTerms))], func(t histories.Term) bool { return t.Node == f.nodeOf(write) })
 }
 
-// takesWrite reports whether a node acknowledged a write to the key that began between two positions.
-func (f *lossFinder) takesWrite(node int16, from, to int32) bool {
+// acknowledgedWriteBetween reports whether a node acknowledged a write to the key that began between two positions.
+func (f *lossFinder) acknowledgedWriteBetween(node int16, from, to int32) bool {
 	between := f.writes[f.countWritesBefore(min(from, to)):f.countWritesBefore(to)]
 	return slices.ContainsFunc(between, func(write written.Entry) bool { return write.Node == node && write.Outcome == histories.Happened })
 }
 
-// takesAllWritesFrom reports whether the node of a write also acknowledged the next few writes.
+// acknowledgedNextWritesToo reports whether the node of a write also acknowledged the next few writes.
 // That suggests a leader, and not one of several nodes that forward writes.
-func (f *lossFinder) takesAllWritesFrom(first *histories.Operation) bool {
+func (f *lossFinder) acknowledgedNextWritesToo(first *histories.Operation) bool {
 	const maxWritesChecked = 10
 	later := f.writes[f.countWritesBefore(first.Invoked):]
 	return !slices.ContainsFunc(later[:min(maxWritesChecked, len(later))], func(write written.Entry) bool {
@@ -408,8 +408,8 @@ func (f *lossFinder) takesAllWritesFrom(first *histories.Operation) bool {
 
 func (f *lossFinder) nodeOf(op *histories.Operation) string { return f.History.Nodes[op.Node] }
 
-// wasAcknowledgedInCut reports whether a write began and ended while a fault had cut off its targets.
-func wasAcknowledgedInCut(write *histories.Operation, fault *recorded.Fault) bool {
+// wasAcknowledgedWhileCutOff reports whether a write began and ended while a fault had cut off its targets.
+func wasAcknowledgedWhileCutOff(write *histories.Operation, fault *recorded.Fault) bool {
 	return fault.Traits.Any(histories.Cuts) && write.Invoked > fault.Start && write.Call >= fault.From+fault.Beginning && write.Completed < fault.Stop
 }
 

@@ -256,7 +256,7 @@ func (finder *originFinder) causesOfSetback(r *WrongRead, from *histories.Operat
 	if old := finder.terms.unresignedPreviousTerm(read, good); old != nil && old.Resigned != nil {
 		o.Sources = append(o.Sources, old.Node) // the old leader had not resigned yet
 	}
-	if old, takeover := finder.terms.previousLeader(read, good); old != "" && finder.writeOf(from, r.Op, takeover) == nil {
+	if old, takeover := finder.terms.previousLeader(read, good); old != "" && finder.writeReturnedBy(from, r.Op, takeover) == nil {
 		o.Sources = append(o.Sources, old) // the vanished value was written under the old leader
 	}
 	o.messagesFrom = min(good, finder.earliestLateMessage(r))
@@ -271,7 +271,7 @@ func (finder *originFinder) earliestLateMessage(r *WrongRead) int32 {
 	if !finder.hasMessageFaults || !finder.hasRegisters {
 		return histories.Open
 	}
-	if write := finder.writeOf(&finder.h.Operations[r.Op], r.Missed, -1); write != nil {
+	if write := finder.writeReturnedBy(&finder.h.Operations[r.Op], r.Missed, -1); write != nil {
 		return write.Invoked
 	}
 	return -1
@@ -307,7 +307,7 @@ func (finder *originFinder) causesOfLag(r *WrongRead, last observedRead, node *n
 		o.Sources = append(o.Sources, old)
 	}
 	if finder.hasRegisters && len(finder.faults) > 0 && finder.faults[0].Start < missed.Invoked {
-		if write := finder.writeOf(read, r.Missed, o.lastGood); write != nil {
+		if write := finder.writeReturnedBy(read, r.Missed, o.lastGood); write != nil {
 			o.lastGood = write.Invoked
 		}
 	}
@@ -322,7 +322,7 @@ func (finder *originFinder) hasHealedUnrecorded(f *recorded.Fault, r *WrongRead)
 	if !finder.hasRegisters || f.Stop != histories.Open || !f.Traits.Any(histories.Cuts) || !f.Hits(finder.h.Nodes[read.Node]) {
 		return false
 	}
-	write := finder.writeOf(read, r.Missed, f.Start)
+	write := finder.writeReturnedBy(read, r.Missed, f.Start)
 	return write != nil && write.Node != 0 && !f.Hits(finder.h.Nodes[write.Node]) && write.Call > f.From+f.Beginning+episodeGap
 }
 
@@ -336,7 +336,7 @@ func (finder *originFinder) sourcesOfWrite(r *WrongRead) []string {
 	old := finder.terms.unresignedPreviousTerm(read, write.Invoked)
 	if write.F == histories.Read && finder.hasRegisters && r.stale && len(nodes) == 0 {
 		// A read saw the newer value before its write was acknowledged.
-		write = finder.writeOf(write, r.Missed, -1)
+		write = finder.writeReturnedBy(write, r.Missed, -1)
 	}
 	if write == nil || write.F == histories.Read {
 		return nodes
@@ -352,15 +352,15 @@ func (finder *originFinder) sourcesOfWrite(r *WrongRead) []string {
 func (finder *originFinder) formerLeaderStillFollowed(r *WrongRead, node *nodeReads) string {
 	read := &finder.h.Operations[r.Op]
 	old, takeover := finder.terms.previousLeader(read, finder.h.Operations[r.Missed].Invoked)
-	if old == "" || !finder.hasRegisters || node.receivedAfter > takeover || finder.writeOf(read, r.Missed, takeover) != nil {
+	if old == "" || !finder.hasRegisters || node.receivedAfter > takeover || finder.writeReturnedBy(read, r.Missed, takeover) != nil {
 		return ""
 	}
 	return old
 }
 
-// writeOf returns the last write of the value that a read returned, or nil. It searches backwards
+// writeReturnedBy returns the last write of the value that a read returned, or nil. It searches backwards
 // from the operation with the index fromOp, and ignores writes that began at or before afterPosition.
-func (finder *originFinder) writeOf(read *histories.Operation, fromOp, afterPosition int32) *histories.Operation {
+func (finder *originFinder) writeReturnedBy(read *histories.Operation, fromOp, afterPosition int32) *histories.Operation {
 	write := finder.index.Register(written.Key(read.Key)).LastWriteOf(read.Result, finder.h.Operations[fromOp].Invoked)
 	if write == nil || write.Invoked <= afterPosition {
 		return nil

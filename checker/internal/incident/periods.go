@@ -39,10 +39,10 @@ type Period struct {
 	// is when its successor took over.
 	lostTerm *leaders.Term
 	takeover histories.Moment
-	// lastOpen is the last read for which the history cannot decide whether a deposed leader served
+	// lastUndecidedRead is the last read for which the history cannot decide whether a deposed leader served
 	// it, or nil. doubt says which evidence is missing.
-	lastOpen *histories.Operation
-	doubt    leaders.Doubt
+	lastUndecidedRead *histories.Operation
+	doubt             leaders.Doubt
 	// origin is the origin of the first read. setbacks has an origin for each time that the node
 	// went back to an older value.
 	origin   *origin
@@ -78,7 +78,7 @@ type periodGrouper struct {
 	*Cluster
 	timeline *leaders.Timeline
 	stranded *strandedFinder // nil unless the history is one of registers
-	open     map[periodKey]*Period
+	latest   map[periodKey]*Period
 	periods  []*Period
 }
 
@@ -89,7 +89,7 @@ func (c *Cluster) Periods(reads []WrongRead) []*Period {
 	}
 	c.opsOfRegister = cachedRegisterOps(c.Index)
 	timeline := c.Timeline()
-	g := &periodGrouper{Cluster: c, timeline: timeline, open: map[periodKey]*Period{}}
+	g := &periodGrouper{Cluster: c, timeline: timeline, latest: map[periodKey]*Period{}}
 	if c.OfRegisters && timeline.NamesLeaders() && !c.ValuesAreLeaders {
 		g.stranded = newStrandedFinder(c.History, timeline, c.opsOfRegister, c.HasVersions)
 	}
@@ -122,8 +122,8 @@ func (c *Cluster) Periods(reads []WrongRead) []*Period {
 		p.takeover = takeovers[p.lostTerm]
 		p.staysWrong = lastUnrecovered[nodeAndPath{p.Node, p.Path}] >= p.FirstEvent
 		p.classify()
-		if p.lastOpen != nil {
-			p.Open = timeline.OpenReads.Describe(p.lastOpen, p.doubt)
+		if p.lastUndecidedRead != nil {
+			p.Open = timeline.OpenReads.Describe(p.lastUndecidedRead, p.doubt)
 		}
 	}
 	slices.SortStableFunc(g.periods, func(a, b *Period) int { return WorseFirst(&a.Episode, &b.Episode) })
@@ -136,7 +136,7 @@ func (g *periodGrouper) beginPeriod(key periodKey, node string, first *histories
 		Episode: Episode{Node: node, Path: g.History.Paths[key.path], FirstEvent: int(first.Completed)},
 		from:    first.Return, to: first.Return, Stalest: r.StaleRead, origin: r.origin,
 	}
-	g.open[key] = p
+	g.latest[key] = p
 	g.periods = append(g.periods, p)
 	return p
 }
@@ -154,7 +154,7 @@ func (g *periodGrouper) addStranded(r WrongRead, blame leaders.Blame) (added boo
 		return false
 	}
 	key := periodKey{path: read.Path, strandedTerm: s.term}
-	p := g.open[key]
+	p := g.latest[key]
 	if p == nil {
 		p = g.beginPeriod(key, s.term.Node, s.first, r)
 		p.lostTerm = s.term
@@ -197,7 +197,7 @@ func (g *periodGrouper) addRead(r WrongRead, blame leaders.Blame) {
 			key.lastCandidate = candidates[len(candidates)-1]
 		}
 	}
-	p := g.open[key]
+	p := g.latest[key]
 	if p == nil || !p.isContinuedBy(since, outdated, lostTerm, candidates) {
 		p = g.beginPeriod(key, node, read, r)
 		p.lostTerm = lostTerm
@@ -225,7 +225,7 @@ func (g *periodGrouper) addRead(r WrongRead, blame leaders.Blame) {
 		p.Assumes = blame.Assumes
 	}
 	if blame.Doubt.Missing != "" && int(read.Completed) > p.LastEvent {
-		p.lastOpen = read
+		p.lastUndecidedRead = read
 		p.doubt = blame.Doubt
 	}
 	if r.origin.wentBackFrom != nil && r.origin.firstBadRead == read {

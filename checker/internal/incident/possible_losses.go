@@ -36,8 +36,8 @@ type possibleLoss struct {
 	nextWrite *histories.Operation
 	// readsWith returns the reads, at any node, which show that their node had lacked[n].
 	readsWith func(n int) []*histories.Operation
-	// isOfSum is set for a counter. Its read lacks only some of the writes, and does not show which.
-	isOfSum bool
+	// isCounter is set for a counter. Its read lacks only some of the writes, and does not show which.
+	isCounter bool
 }
 
 // lossFinder searches a history for possible losses, one key at a time, and collects the result.
@@ -244,7 +244,7 @@ func (f *lossFinder) searchCounter() {
 		}
 		if lastShort != nil {
 			lacked := f.writes[first:f.countWritesBefore(firstShort.Invoked)]
-			lapses = append(lapses, possibleLoss{read: lastShort, lacked: lacked, nextWrite: f.lastWriteIfAt(lastShort.Node), isOfSum: true})
+			lapses = append(lapses, possibleLoss{read: lastShort, lacked: lacked, nextWrite: f.lastWriteIfAt(lastShort.Node), isCounter: true})
 		}
 	}
 	for _, l := range lapses {
@@ -255,10 +255,10 @@ func (f *lossFinder) searchCounter() {
 	}
 }
 
-// minFreshSums is how many reads in a row must return a large enough sum to count as complete, if
+// minSufficientSums is how many reads in a row must return a large enough sum to count as complete, if
 // they overlap with additions. One read is not enough, because an addition that is still under way
 // can make up for one that is lost.
-const minFreshSums = 16
+const minSufficientSums = 16
 
 // findShortSums takes the reads of a counter at one node and path. It returns the last read that had
 // every addition, and the first and the last stale read after that. Each is nil if there is none.
@@ -274,7 +274,7 @@ func (f *lossFinder) findShortSums(reads []written.Entry) (complete, firstShort,
 			continue
 		}
 		fresh++
-		if fresh == minFreshSums || !f.overlapsAcknowledgedWrite(read.Operation) {
+		if fresh == minSufficientSums || !f.overlapsAcknowledgedWrite(read.Operation) {
 			return read.Operation, firstShort, lastShort
 		}
 	}

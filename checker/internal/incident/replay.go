@@ -28,9 +28,9 @@ import (
 // where its write began, and its Known is where that write was known to have taken effect. So x is
 // older than y if x.Known < y.Begun.
 
-// restartBefore returns the last fault that killed the node of a read between the position since
+// lastKillBefore returns the last fault that killed the node of a read between the position since
 // and the end of the read, or nil.
-func restartBefore(h *histories.History, faults []recorded.Fault, since int32, read *histories.Operation) *recorded.Fault {
+func lastKillBefore(h *histories.History, faults []recorded.Fault, since int32, read *histories.Operation) *recorded.Fault {
 	node := h.Nodes[read.Node]
 	o := OnsetBetween(since, read.Completed, node)
 	for _, f := range slices.Backward(o.Candidates(faults)) {
@@ -45,7 +45,7 @@ func restartBefore(h *histories.History, faults []recorded.Fault, since int32, r
 // It returns "" if there was no restart, or no node is known to have had them.
 func (k *registerOps) nodeThatKeptWrites(h *histories.History, faults []recorded.Fault, terms termsByKey, read *histories.Operation) string {
 	old := k.stateOf(read)
-	restart := restartBefore(h, faults, old.Begun, read)
+	restart := lastKillBefore(h, faults, old.Begun, read)
 	if restart == nil {
 		return ""
 	}
@@ -81,7 +81,7 @@ func (k *registerOps) nodeThatKeptWrites(h *histories.History, faults []recorded
 				continue
 			}
 			since := OnsetBetween(s.Invoked, read.Completed, h.Nodes[node])
-			if !slices.ContainsFunc(since.Candidates(faults), mayCostWrites) {
+			if !slices.ContainsFunc(since.Candidates(faults), mayLoseWrites) {
 				return h.Nodes[node]
 			}
 		}
@@ -89,8 +89,8 @@ func (k *registerOps) nodeThatKeptWrites(h *histories.History, faults []recorded
 	return ""
 }
 
-// mayCostWrites reports whether a fault may make one of its targets lose writes.
-func mayCostWrites(f *recorded.Fault) bool { return f.MayKill() || f.Traits.Any(histories.Cuts) }
+// mayLoseWrites reports whether a fault may make one of its targets lose writes.
+func mayLoseWrites(f *recorded.Fault) bool { return f.MayKill() || f.Traits.Any(histories.Cuts) }
 
 // countInvokedBefore counts the operations that began before a position.
 func countInvokedBefore(ops []opWithValue, position int32) int {
@@ -125,7 +125,7 @@ func (c *Cluster) replayText(p *Period) string {
 	}
 	from := p.setbacks[0].wentBackFrom
 	read := p.setbacks[0].firstBadRead
-	if restartBefore(c.History, c.Faults, from.Invoked, read) == nil {
+	if lastKillBefore(c.History, c.Faults, from.Invoked, read) == nil {
 		return ""
 	}
 	const text = "It had restarted, and went back only until it had caught up, as a replica does that replays its log."

@@ -121,7 +121,7 @@ func (f *strandedFinder) strandedIn(term *leaders.Term, key int32) *strandedWrit
 	}
 	reads := s.ops.reads[countInvokedBefore(s.ops.reads, term.Began.Position):countInvokedBefore(s.ops.reads, end)]
 	atSuccessor := slices.DeleteFunc(slices.Clone(reads), func(read opWithValue) bool { return f.h.Nodes[read.Node] != term.ReplacedBy.Node })
-	shown := s.shownOnlyOnItsSide(f, reads, end)
+	shown := s.shownOnlyByOldSide(f, reads, end)
 	takeover := term.ReplacedBy.Began
 	// Find the first write that meets one of the two conditions at the top of this file.
 	first := slices.IndexFunc(shown, func(op opWithValue) bool {
@@ -144,10 +144,10 @@ func (f *strandedFinder) strandedIn(term *leaders.Term, key int32) *strandedWrit
 	return s
 }
 
-// shownOnlyOnItsSide returns the operations in which the old leader's side showed writes that no
+// shownOnlyByOldSide returns the operations in which the old leader's side showed writes that no
 // other node is known to have received, in order of completion. reads has the register's reads from
 // the beginning of the term up to the position end.
-func (s *strandedWrites) shownOnlyOnItsSide(f *strandedFinder, reads []opWithValue, end int32) []opWithValue {
+func (s *strandedWrites) shownOnlyByOldSide(f *strandedFinder, reads []opWithValue, end int32) []opWithValue {
 	h := f.h
 	term := s.term
 	isOwn := func(v written.State) bool {

@@ -51,14 +51,14 @@ type semantics interface {
 }
 
 // has reports whether the read a certainly includes a write, which may be nil or of another key.
-func (a *access) has(write *access) bool { return a.mayShow(write) && a.key.has(a, write) }
+func (a *access) has(write *access) bool { return a.isEvidenceAbout(write) && a.key.has(a, write) }
 
 // lacks reports whether the read a certainly lacks a write, which may be nil or of another key.
-func (a *access) lacks(write *access) bool { return a.mayShow(write) && a.key.lacks(a, write) }
+func (a *access) lacks(write *access) bool { return a.isEvidenceAbout(write) && a.key.lacks(a, write) }
 
-// mayShow reports whether the read a can say anything about a write. It cannot about a write of its
+// isEvidenceAbout reports whether the read a can say anything about a write. It cannot about a write of its
 // own transaction, because a transaction sees its own writes before they take effect.
-func (a *access) mayShow(write *access) bool {
+func (a *access) isEvidenceAbout(write *access) bool {
 	return write != nil && write.key == a.key && write.Operation != a.Operation && write.Outcome != histories.Failed
 }
 

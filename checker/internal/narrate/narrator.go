@@ -103,8 +103,8 @@ func (n *Narrator) prepareLookups() {
 	}
 }
 
-// isOfController reports whether a read asks a controller who leads a partition.
-func (n *Narrator) isOfController(read *access) bool {
+// isControllerRead reports whether a read asks a controller who leads a partition.
+func (n *Narrator) isControllerRead(read *access) bool {
 	_, _, namesLeader := read.leaderAndEpoch()
 	return namesLeader && n.History.Paths[read.Path] != "" && !n.AsksBroker(read.Operation)
 }

@@ -23,8 +23,8 @@ import (
 // staleRead is a read of one key that missed a change, which was known from the position missedAt on.
 type staleRead struct {
 	written.Entry
-	key      written.Key
-	missedAt int32
+	key               written.Key
+	newerStateKnownAt int32
 }
 
 // staleReadsOf returns the stale reads of one copy, in order of invocation.
@@ -35,7 +35,7 @@ func (n *Narrator) staleReadsOf(o order.Observer) []staleRead {
 	}
 	isOfCopy := func(op *histories.Operation) bool { return order.ObserverOf(n.History, op) == o }
 	for op, read := range n.Index.PossiblyStaleReads(isOfCopy) {
-		if missedAt := n.missedAt(op, read); missedAt < op.Invoked {
+		if missedAt := n.newerStateKnownAt(op, read); missedAt < op.Invoked {
 			all = append(all, staleRead{written.Entry{Operation: op, Datum: read.Value}, read.Key, missedAt})
 		}
 	}
@@ -43,9 +43,9 @@ func (n *Narrator) staleReadsOf(o order.Observer) []staleRead {
 	return all
 }
 
-// missedAt returns the position from which a newer state was known than a read returned, according
+// newerStateKnownAt returns the position from which a newer state was known than a read returned, according
 // to the index of package written, or histories.Open.
-func (n *Narrator) missedAt(op *histories.Operation, read written.Access) int32 {
+func (n *Narrator) newerStateKnownAt(op *histories.Operation, read written.Access) int32 {
 	if missed := n.Index.Missed(op, read); missed != nil {
 		return missed.Completed
 	}
@@ -75,7 +75,7 @@ func (s *storyFinder) recoveryOfOtherKeys(healed *access, wrongReads ...*access)
 			if stale.Invoked < wrong.Invoked {
 				break
 			}
-			if isDone[stale.key] || stale.missedAt >= s.deadlineForChanges(stale.Operation, wrong) {
+			if isDone[stale.key] || stale.newerStateKnownAt >= s.deadlineForChanges(stale.Operation, wrong) {
 				continue
 			}
 			isDone[stale.key] = true
@@ -111,7 +111,7 @@ func (s *storyFinder) deadlineForChanges(read *histories.Operation, wrong *acces
 func (s *storyFinder) recoveryOfOtherKey(stale, wrong *access) recovery {
 	missed := s.writeMissedBy(stale)
 	isWrong := func(read *access) bool {
-		return min(s.missedAt(read.Operation, read.rawStep), read.firstLackedAt()) < s.deadlineForChanges(read.Operation, wrong)
+		return min(s.newerStateKnownAt(read.Operation, read.rawStep), read.firstLackedAt()) < s.deadlineForChanges(read.Operation, wrong)
 	}
 	isRight := func(read *access) bool { return !isWrong(read) && (s.Data == Counters || read.has(missed)) }
 	return findRecovery(stale, isRight, isWrong)

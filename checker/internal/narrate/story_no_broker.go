@@ -46,7 +46,7 @@ func (s *storyFinder) finalReadsIfNoBrokerHad(missed *access) (finals []*access)
 	for _, o := range k.observers() {
 		all := k.readsOf(o)
 		last := k.readAccess(all[len(all)-1])
-		if s.isOfController(last) {
+		if s.isControllerRead(last) {
 			continue
 		}
 		if last.Node == 0 || !last.isFinal() || !last.lacks(missed) || missed.knownAt() > last.Invoked {
@@ -72,7 +72,7 @@ func (s *storyFinder) noBrokerHadBefore(missed, later *access) bool {
 	for _, o := range k.observers() {
 		all := k.readsOf(o)
 		first := k.readAccess(all[0])
-		if s.isOfController(first) {
+		if s.isControllerRead(first) {
 			continue
 		}
 		next := countInvokedBefore(all, later.Completed)

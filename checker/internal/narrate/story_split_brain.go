@@ -18,7 +18,7 @@ import (
 func (s *storyFinder) buildSplitBrain(split *Split, missed, victim, later, ahead *access) *StoryBuilder {
 	sb := s.newStoryBuilder(divergence.SplitBrain, missed, missed.proofOfEffect(), victim, later, ahead)
 	sb.cite(divergence.MissedWrite, missed, "only on the side of "+missed.node())
-	sb.setSummary("%s %s %s %s, and the other nodes went on without it", words.Node(missed.node()), missed.tookVerb(), sb.changeName(missed), split.shortReason())
+	sb.setSummary("%s %s %s %s, and the other nodes went on without it", words.Node(missed.node()), missed.acceptanceVerb(), sb.changeName(missed), split.shortReason())
 	sb.addSentence("There was a split brain.")
 	sb.blameSplit(split, missed)
 	sb.addSentence("The other nodes went on without that change.")
@@ -61,8 +61,8 @@ func (sb *StoryBuilder) blameSplit(split *Split, write *access) {
 // the other nodes, it blames the node that accepted that write, and returns true. Otherwise it
 // changes nothing. The write of a side, its field had, may be nil.
 func (sb *StoryBuilder) blameEitherSide(a, b conflictSide) bool {
-	splitOfA := findSplit(a.had, b.behind)
-	splitOfB := findSplit(b.had, a.behind)
+	splitOfA := findSplit(a.includedWrite, b.secondRead)
+	splitOfB := findSplit(b.includedWrite, a.secondRead)
 	if splitOfA != nil && splitOfB != nil {
 		if splitOfA.Fault != splitOfB.Fault || splitOfA.wasCutOff == splitOfB.wasCutOff {
 			return false
@@ -81,19 +81,19 @@ func (sb *StoryBuilder) blameEitherSide(a, b conflictSide) bool {
 	if split == nil {
 		return false
 	}
-	sb.blamedAccess = a.behind
-	sb.cite(divergence.OtherWrite, a.had, "")
+	sb.blamedAccess = a.secondRead
+	sb.cite(divergence.OtherWrite, a.includedWrite, "")
 	sb.addSentence("The cause was a split brain.")
-	sb.blameSplit(split, a.had)
+	sb.blameSplit(split, a.includedWrite)
 	return true
 }
 
 // sideOf pairs an access to a register with the write whose value it has, for blameEitherSide.
 func sideOf(a *access) conflictSide {
 	if a.key.Data == Logs {
-		return conflictSide{behind: a}
+		return conflictSide{secondRead: a}
 	}
-	return conflictSide{behind: a, had: a.key.newestWriteIn(a)}
+	return conflictSide{secondRead: a, includedWrite: a.key.newestWriteIn(a)}
 }
 
 // shortReason returns a clause that says why the node should not have accepted the write.
@@ -112,9 +112,9 @@ func (s *Split) fullReason() string {
 	return s.shortReason()
 }
 
-// tookVerb returns the verb for what a node did with a write that is known to have taken effect. Without
+// acceptanceVerb returns the verb for what a node did with a write that is known to have taken effect. Without
 // an acknowledgement, the history shows only that the node held the write, not when it applied it.
-func (a *access) tookVerb() string {
+func (a *access) acceptanceVerb() string {
 	if a.Outcome == histories.Happened {
 		return "acknowledged"
 	}

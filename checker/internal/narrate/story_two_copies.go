@@ -48,7 +48,7 @@ func (s *storyFinder) findOppositeValues() *StoryBuilder {
 
 // conflictSide is one of two conflicting copies. Its read ahead included the write had, and its
 // read behind, which is the same or a later read, lacked the write lacked.
-type conflictSide struct{ ahead, behind, had, lacked *access }
+type conflictSide struct{ firstRead, secondRead, includedWrite, missedWrite *access }
 
 // findOppositeChanges looks for two copies that each had a write which the other still lacked:
 //
@@ -88,22 +88,22 @@ func (s *storyFinder) findOppositeChanges() *StoryBuilder {
 
 // buildOppositeChanges builds the story of two copies that applied two writes in opposite orders.
 func (s *storyFinder) buildOppositeChanges(a, b conflictSide) *StoryBuilder {
-	sb := s.newStoryBuilder(divergence.OppositeOrders, a.ahead, a.behind, b.ahead, b.behind)
-	sb.highlightElement(a.had.key, a.had.value())
-	sb.highlightElement(b.had.key, b.had.value())
-	sb.setSummary("%s saw %s and %s in opposite orders", sb.bothCopyNames(a.ahead, b.ahead), sb.changeName(a.had), sb.changeName(b.had))
-	sb.addSentence("Two changes were applied in opposite orders: %s, and %s.", sb.changeName(a.had), sb.changeName(b.had))
+	sb := s.newStoryBuilder(divergence.OppositeOrders, a.firstRead, a.secondRead, b.firstRead, b.secondRead)
+	sb.highlightElement(a.includedWrite.key, a.includedWrite.value())
+	sb.highlightElement(b.includedWrite.key, b.includedWrite.value())
+	sb.setSummary("%s saw %s and %s in opposite orders", sb.bothCopyNames(a.firstRead, b.firstRead), sb.changeName(a.includedWrite), sb.changeName(b.includedWrite))
+	sb.addSentence("Two changes were applied in opposite orders: %s, and %s.", sb.changeName(a.includedWrite), sb.changeName(b.includedWrite))
 	var healed []*access
 	for _, side := range []conflictSide{a, b} {
-		sb.cite(divergence.OtherWrite, side.had, "")
-		sb.cite(divergence.Conflicting, side.behind, "opposite order")
-		sb.cite(divergence.EarlierRead, side.ahead, "")
-		if side.ahead == side.behind {
-			sb.addSentence("At %s %s %s, so it got %s before %s.", sb.timeText(side.ahead), sb.copyName(side.ahead), sb.readPhrase(side.ahead), sb.valueText(side.had), sb.valueText(side.lacked))
+		sb.cite(divergence.OtherWrite, side.includedWrite, "")
+		sb.cite(divergence.Conflicting, side.secondRead, "opposite order")
+		sb.cite(divergence.EarlierRead, side.firstRead, "")
+		if side.firstRead == side.secondRead {
+			sb.addSentence("At %s %s %s, so it got %s before %s.", sb.timeText(side.firstRead), sb.copyName(side.firstRead), sb.readPhrase(side.firstRead), sb.valueText(side.includedWrite), sb.valueText(side.missedWrite))
 		} else {
-			sb.addSentence("At %s %s %s, and at %s it still %s.", sb.timeText(side.ahead), sb.copyName(side.ahead), sb.readPhrase(side.ahead), sb.timeText(side.behind), sb.readPhrase(side.behind))
+			sb.addSentence("At %s %s %s, and at %s it still %s.", sb.timeText(side.firstRead), sb.copyName(side.firstRead), sb.readPhrase(side.firstRead), sb.timeText(side.secondRead), sb.readPhrase(side.secondRead))
 		}
-		switch r := findRecoveryOfWrite(side.behind, side.lacked); {
+		switch r := findRecoveryOfWrite(side.secondRead, side.missedWrite); {
 		case r.isHealed:
 			healed = append(healed, r.read)
 		case r.read != nil && r.read.isFinal():
@@ -114,7 +114,7 @@ func (s *storyFinder) buildOppositeChanges(a, b conflictSide) *StoryBuilder {
 	sb.blameWrongOrder(a, b)
 	switch {
 	case len(healed) == 2:
-		sb.describeBothHealed([]*access{a.behind, b.behind}, healed, "By %s each had got the other change too.")
+		sb.describeBothHealed([]*access{a.secondRead, b.secondRead}, healed, "By %s each had got the other change too.")
 	case sb.Story.Outcome == divergence.Lasted:
 		sb.addSentence("This never healed: a change was still missing after the system had settled.")
 	default:
@@ -132,10 +132,10 @@ func (sb *StoryBuilder) blameWrongOrder(a, b conflictSide) {
 		return
 	}
 	for _, side := range []conflictSide{a, b} {
-		if side.had != nil && side.lacked != nil && side.lacked.comesBefore(side.had) {
-			sb.blamedAccess = side.behind
-			sb.Story.Blamed = side.behind.node()
-			sb.addSentence("%s is wrong, since %s came first.", sb.copyAsSubject(side.behind), sb.changeName(side.lacked))
+		if side.includedWrite != nil && side.missedWrite != nil && side.missedWrite.comesBefore(side.includedWrite) {
+			sb.blamedAccess = side.secondRead
+			sb.Story.Blamed = side.secondRead.node()
+			sb.addSentence("%s is wrong, since %s came first.", sb.copyAsSubject(side.secondRead), sb.changeName(side.missedWrite))
 			return
 		}
 	}
@@ -178,12 +178,12 @@ func (s *storyFinder) buildForkedLists(a, b *access, x, y histories.Value, place
 		sb.addSentence("One list went on in two ways.")
 	}
 	first := conflictSide{a, a, lists.additionOf(x, a), lists.additionOf(y, b)}
-	second := conflictSide{b, b, first.lacked, first.had}
+	second := conflictSide{b, b, first.missedWrite, first.includedWrite}
 	for _, side := range []conflictSide{first, second} {
-		sb.cite(divergence.Conflicting, side.ahead, note)
-		sb.addSentence("At %s %s %s.", sb.timeText(side.ahead), sb.copyName(side.ahead), sb.readPhrase(side.ahead))
-		if side.had != nil {
-			sb.cite(divergence.OtherWrite, side.had, "")
+		sb.cite(divergence.Conflicting, side.firstRead, note)
+		sb.addSentence("At %s %s %s.", sb.timeText(side.firstRead), sb.copyName(side.firstRead), sb.readPhrase(side.firstRead))
+		if side.includedWrite != nil {
+			sb.cite(divergence.OtherWrite, side.includedWrite, "")
 		}
 	}
 	sb.blameWrongOrder(first, second)

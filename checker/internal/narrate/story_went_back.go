@@ -108,7 +108,7 @@ func (sb *StoryBuilder) setWentBackSummary(from, to *access) {
 func (sb *StoryBuilder) restartClause(first, second *access) string {
 	for _, f := range sb.faults {
 		isBetween := first.Invoked < f.Start && f.Stop < second.Completed
-		if isBetween && f.Hits(second.node()) && stateUnder(&f) == divergence.Dead {
+		if isBetween && f.Hits(second.node()) && stateCausedBy(&f) == divergence.Dead {
 			return ", after its restart,"
 		}
 	}

@@ -152,20 +152,20 @@ func (b *tableBuilder) chooseCopies() {
 		_, _, namesLeader := read.leaderAndEpoch()
 		switch {
 		case b.hasCopyOf(read):
-		case b.isOfController(read):
+		case b.isControllerRead(read):
 			if controllers < maxControllers && !slices.ContainsFunc(b.copyReads, hasNode) {
 				b.copyReads = append(b.copyReads, read)
 				controllers++
 			}
 		case namesLeader && slices.ContainsFunc(own, hasNode) && len(own) <= maxCopies: // show the broker's other read paths too
 			b.copyReads = append(b.copyReads, read)
-		case hasRoom && (len(own) == 0 || slices.ContainsFunc(own, hasPath) || b.isOfController(own[0])):
+		case hasRoom && (len(own) == 0 || slices.ContainsFunc(own, hasPath) || b.isControllerRead(own[0])):
 			b.copyReads = append(b.copyReads, read)
 		}
 	}
 	slices.SortStableFunc(b.copyReads, func(x, y *access) int {
-		if b.isOfController(x) || b.isOfController(y) {
-			return recorded.TrueFirst(b.isOfController(x), b.isOfController(y))
+		if b.isControllerRead(x) || b.isControllerRead(y) {
+			return recorded.TrueFirst(b.isControllerRead(x), b.isControllerRead(y))
 		}
 		// Shorter names come first, so that n2 comes before n10.
 		return cmp.Or(cmp.Compare(len(x.node()), len(y.node())), strings.Compare(x.node(), y.node()))
@@ -186,7 +186,7 @@ func (b *tableBuilder) readsOfOtherCopies() (reads []*access) {
 	for _, k := range b.shownKeys {
 		for _, o := range k.observers() {
 			isInTable := func(read *access) bool { return read.Completed >= from && b.hasEndedBy(read, len(b.columns)-1) }
-			isOfDead := func(read *access) bool { return b.isOfController(read) && b.diesInTable(read.node()) }
+			isOfDead := func(read *access) bool { return b.isControllerRead(read) && b.diesInTable(read.node()) }
 			if read := cmp.Or(k.readAround(o, from, isInTable), k.readAround(o, from, isOfDead)); read != nil && read.Node != 0 {
 				reads = append(reads, read)
 			}

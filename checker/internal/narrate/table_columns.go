@@ -65,12 +65,12 @@ func (b *tableBuilder) addEventColumns(causes []histories.FaultSpan) {
 		f := &b.faults[i]
 		isCause := slices.ContainsFunc(causes, func(cause histories.FaultSpan) bool { return cause.Start == f.Start })
 		isHit := func(a *access) bool { return f.Hits(a.node()) }
-		kills := stateUnder(f) == divergence.Dead
+		kills := stateCausedBy(f) == divergence.Dead
 		matters := kills && slices.ContainsFunc(b.shown, isHit)
 		if len(causes) == 0 {
 			matters = slices.ContainsFunc(b.shown, isHit) || (kills && slices.ContainsFunc(b.copyReads, isHit))
 		}
-		if matters && !isCause && stateUnder(f) != "" && f.Overlaps(from, to) {
+		if matters && !isCause && stateCausedBy(f) != "" && f.Overlaps(from, to) {
 			faults = append(faults, f)
 		}
 	}
@@ -122,8 +122,8 @@ func (b *tableBuilder) hasEndedBy(a *access, n int) bool {
 	return a.Completed <= b.columns[n].position || (isBeforeNext && readsTheSame && !hasWrite)
 }
 
-// stateUnder returns the state of a fault's targets while it lasts, or "" if the table shows none.
-func stateUnder(f *recorded.Fault) divergence.State {
+// stateCausedBy returns the state of a fault's targets while it lasts, or "" if the table shows none.
+func stateCausedBy(f *recorded.Fault) divergence.State {
 	switch {
 	case !f.Acted():
 		return ""
@@ -141,7 +141,7 @@ func stateUnder(f *recorded.Fault) divergence.State {
 func (b *tableBuilder) stateAt(node string, position int32) (state divergence.State) {
 	for i := range b.faults {
 		if f := &b.faults[i]; f.Start <= position && position < f.Stop && f.Hits(node) && state != divergence.Dead {
-			state = cmp.Or(stateUnder(f), state)
+			state = cmp.Or(stateCausedBy(f), state)
 		}
 	}
 	return state
@@ -150,6 +150,6 @@ func (b *tableBuilder) stateAt(node string, position int32) (state divergence.St
 // diesInTable reports whether a node was killed during the time that the table covers.
 func (b *tableBuilder) diesInTable(node string) bool {
 	return slices.ContainsFunc(b.faults, func(f recorded.Fault) bool {
-		return f.Hits(node) && stateUnder(&f) == divergence.Dead && b.columns[0].from < f.Start && f.Start < b.columns[len(b.columns)-1].position
+		return f.Hits(node) && stateCausedBy(&f) == divergence.Dead && b.columns[0].from < f.Start && f.Start < b.columns[len(b.columns)-1].position
 	})
 }
