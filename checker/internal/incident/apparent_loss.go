@@ -51,20 +51,26 @@ type LackedWrite struct {
 	IsOfSum bool
 }
 
-// Run searches all keys that are not covered by the system's own record.
+// Run searches all keys that are not covered by the system's own record, for both patterns.
 func (s LossSearch) Run() ApparentLoss {
 	h := s.History
 	f := &lossFinder{
-		LossSearch: s, faults: recorded.Faults(h), terms: newTermsByKey(h), scopes: leaders.ScopesOf(h, s.ValuesAreLeaders),
-		onlyLeadersWrite: h.LeaderOnly().Writes, followsFrom: map[int]int32{}, result: ApparentLoss{Writes: map[*histories.Operation]bool{}},
+		LossSearch:       s,
+		faults:           recorded.Faults(h),
+		terms:            newTermsByKey(h),
+		scopes:           leaders.ScopesOf(h, s.ValuesAreLeaders),
+		onlyLeadersWrite: h.LeaderOnly().Writes,
+		followsFrom:      map[int]int32{},
+		result:           ApparentLoss{Writes: map[*histories.Operation]bool{}},
 	}
-	// Negative keys are the keys inside transactions.
+	// First, find writes that a node never showed. Negative keys are the keys inside transactions.
 	for key := written.Key(-len(h.Data.StepKeys())); key < written.Key(len(h.Keys)); key++ {
 		if !s.IsCovered(key) {
 			f.searchKey(key)
 		}
 	}
 	loss := f.result
+	// Second, add the writes that were undone when reads went back to an older value.
 	for _, setback := range lastingSetbacks(h, s.Index, f.faults, s.BrokePromise) {
 		if s.IsCovered(written.Key(setback.Read.Key)) {
 			continue

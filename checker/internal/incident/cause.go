@@ -13,15 +13,15 @@ import (
 // Every text that names a cause follows one rule: a fault is a candidate only if it affected the
 // nodes concerned, between the last good observation and the first bad one.
 //
-//	a leads
-//	b is paused and resumed     no candidate: b returns the right value afterwards
-//	read 1 at b                 the last good observation
-//	write 2 at a
-//	c is cut off                no candidate: b does not depend on c
-//	b loses power               the candidate
-//	read 1 at b                 the first bad observation
-//	b is killed                 no candidate: b was already wrong
-//	read 1 at b
+//	n1 is the leader
+//	n2 is paused and resumed     not a candidate: n2 returns the right value afterwards
+//	read 1 at n2                 the last good observation
+//	write 2 at n1
+//	n3 is cut off                not a candidate: n2 does not depend on n3
+//	n2 loses power               the candidate
+//	read 1 at n2                 the first bad observation
+//	n2 is killed                 not a candidate: n2 was already wrong
+//	read 1 at n2
 //
 // If several faults remain, the history cannot tell them apart, and all are listed. origins.go
 // finds the two observations for wrong reads, and cause_proof.go finds them for other anomalies.
@@ -46,7 +46,8 @@ func OnsetBetween(lastGood, firstBad int32, nodes ...string) Onset {
 	return Onset{nodes: nodes, lastGood: lastGood, firstBad: firstBad, sourcesFrom: lastGood, messagesFrom: lastGood}
 }
 
-// Candidates returns the faults that may be the cause, in the order in which they began.
+// Candidates returns the faults that may be the cause, in the order in which they began. It skips
+// faults that did nothing to their targets.
 func (o *Onset) Candidates(faults []recorded.Fault) (found []*recorded.Fault) {
 	from := min(o.lastGood, o.sourcesFrom, o.messagesFrom)
 	// Skip the faults that had ended before the window. Reach is the latest end so far.
@@ -59,24 +60,31 @@ func (o *Onset) Candidates(faults []recorded.Fault) (found []*recorded.Fault) {
 	return found
 }
 
+// faultsAffecting returns the faults that may have affected a node between two positions, in the
+// order in which they began.
+func faultsAffecting(node string, faults []recorded.Fault, from, to int32) []*recorded.Fault {
+	window := OnsetBetween(from, to, node)
+	return window.Candidates(faults)
+}
+
 // isAffectedBy reports whether a fault hit one of the nodes or sources within the window. A fault that
 // names no targets, as many of Jepsen's do, may have hit any node. The targets of a partition are the
 // nodes that it cuts off, so any other node is affected only if one of its sources is a target.
 func (o *Onset) isAffectedBy(f *recorded.Fault) bool {
-	good := o.lastGood
-	if f.OfMessage() {
-		good = o.messagesFrom
+	windowStart := o.lastGood
+	if f.OfMessage() { // the fault hit one message, from Targets[0] to Targets[1]
+		windowStart = o.messagesFrom
 	} else if !f.Lasts() {
 		// An instantaneous fault may have its effect later, on the write that the node missed.
-		good = min(good, o.sourcesFrom)
+		windowStart = min(windowStart, o.sourcesFrom)
 	}
 	switch {
 	case len(f.Targets) == 0 || slices.Contains(o.nodes, ""):
-		return f.Overlaps(good, o.firstBad)
+		return f.Overlaps(windowStart, o.firstBad)
 	case f.OfMessage():
-		return f.Overlaps(good, o.firstBad) && o.dependsOnLink(f.Targets[0], f.Targets[1])
+		return f.Overlaps(windowStart, o.firstBad) && o.dependsOnLink(f.Targets[0], f.Targets[1])
 	case slices.ContainsFunc(o.nodes, f.Hits):
-		return f.Overlaps(good, o.firstBad)
+		return f.Overlaps(windowStart, o.firstBad)
 	}
 	return f.Overlaps(o.sourcesFrom, o.firstBad) && slices.ContainsFunc(o.Sources, f.Hits)
 }
@@ -102,8 +110,8 @@ func newTermsByKey(h *histories.History) termsByKey {
 	for _, t := range all {
 		terms[t.Key] = append(terms[t.Key], t)
 	}
-	// The last argument says whether values are leaders, which does not affect who leads a key.
-	return termsByKey{scopes: leaders.ScopesOfTerms(h, all, false), terms: terms}
+	const valuesAreLeaders = false // what the values mean does not affect who leads a key
+	return termsByKey{scopes: leaders.ScopesOfTerms(h, all, valuesAreLeaders), terms: terms}
 }
 
 // terms returns the terms of the history, grouped by key. It caches the result.
@@ -127,28 +135,32 @@ func (l termsByKey) leadersDuring(op *histories.Operation, from, to int32) (node
 // resigned by then and so may still have acted as leader. Otherwise it returns nil.
 func (l termsByKey) unresignedPreviousTerm(op *histories.Operation, at int32) *histories.Term {
 	terms := l.termsOf(op)
-	n := countTermsBegunBy(terms, at) - 2
-	if n < 0 || (terms[n].Resigned != nil && terms[n].Resigned.Position < at) {
+	current := countTermsBegunBy(terms, at) - 1
+	if current < 1 {
 		return nil
 	}
-	return &terms[n]
+	previous := &terms[current-1]
+	if previous.Resigned != nil && previous.Resigned.Position < at {
+		return nil
+	}
+	return previous
 }
 
 // previousLeader returns the predecessor of the node that led an operation's key at a position, and
 // the position at which the predecessor was replaced. node is empty if there was no predecessor.
 func (l termsByKey) previousLeader(op *histories.Operation, at int32) (node string, takeover int32) {
 	terms := l.termsOf(op)
-	n := countTermsBegunBy(terms, at) - 1
-	if n < 1 {
+	current := countTermsBegunBy(terms, at) - 1
+	if current < 1 {
 		return "", 0
 	}
-	return terms[n-1].Node, terms[n].Began.Position
+	return terms[current-1].Node, terms[current].Began.Position
 }
 
 // termsOf returns the terms of an operation's shard or key. If that has no leaders of its own, it
 // returns the terms of the cluster's leader.
 func (l termsByKey) termsOf(op *histories.Operation) []histories.Term {
-	if terms, led := l.terms[l.scopes.LedKeyOf(op)]; led {
+	if terms, hasOwnLeaders := l.terms[l.scopes.LedKeyOf(op)]; hasOwnLeaders {
 		return terms
 	}
 	return l.terms[histories.Nil]
@@ -165,8 +177,7 @@ func wasCutOff(h *histories.History, faults []recorded.Fault, op *histories.Oper
 
 // partitionsDuring returns the partitions that separated an operation's node from the others while it ran.
 func partitionsDuring(h *histories.History, faults []recorded.Fault, op *histories.Operation) []*recorded.Fault {
-	at := OnsetBetween(op.Invoked, op.Completed, h.Nodes[op.Node])
-	return slices.DeleteFunc(at.Candidates(faults), func(f *recorded.Fault) bool {
+	return slices.DeleteFunc(faultsAffecting(h.Nodes[op.Node], faults, op.Invoked, op.Completed), func(f *recorded.Fault) bool {
 		return !f.Traits.Any(histories.Cuts) || !f.Hits(h.Nodes[op.Node])
 	})
 }

@@ -14,20 +14,26 @@ import (
 // the last good observation to the first bad one. Onset.Candidates then picks the faults (see
 // cause.go). Operations are identified by their indexes into History.Operations.
 
-// CausesOfRead looks up an operation in the result of Cluster.WrongReads, and returns its
-// candidates. known is false if the operation is not among the reads, or if it is neither stale nor
-// a return to an older value. The read alone then does not show when the problem began.
+// CausesOfRead looks up an operation in the result of Cluster.WrongReads, and returns its candidates.
+// known is false if the operation is not among the reads. It is also false if the read is neither
+// stale nor older than the previous read of its node, because the read alone then does not show when
+// the problem began.
 func CausesOfRead(reads []WrongRead, op int32) (candidates []*recorded.Fault, known bool) {
 	n, found := slices.BinarySearchFunc(reads, op, func(r WrongRead, i int32) int { return cmp.Compare(r.Op, i) })
-	if !found || (!reads[n].stale && reads[n].origin.wentBackFrom == nil) {
+	if !found {
+		return nil, false
+	}
+	wentBack := reads[n].origin.wentBackFrom != nil
+	if !reads[n].stale && !wentBack {
 		return nil, false
 	}
 	return reads[n].origin.candidates, true
 }
 
 // OnsetOfProof returns the onset of an anomaly that several operations prove together. The window
-// runs from the start of the first operation to the end of the last. The nodes concerned are the
-// nodes of all these operations, and their sources are the leaders during the window.
+// normally runs from the start of the first operation to the end of the last; the switch below has
+// two exceptions. The nodes concerned are the nodes of all these operations. The leaders during the
+// window are their sources, that is, the nodes that they get their data from.
 func OnsetOfProof(h *histories.History, proof []int32) Onset {
 	ops := h.Operations
 	proof = slices.Compact(slices.Sorted(slices.Values(proof)))
@@ -40,17 +46,18 @@ func OnsetOfProof(h *histories.History, proof []int32) Onset {
 		proof = proof[1:]
 		first = &ops[proof[0]]
 	}
-	o := OnsetBetween(-1, 0)
+	lastGood := int32(-1) // before the first event of the history
 	if first != nil {
-		o = OnsetBetween(first.Invoked, 0)
+		lastGood = first.Invoked
 	}
+	o := OnsetBetween(lastGood, 0) // the loop sets the end of the window, and the nodes
 	for _, i := range proof {
 		op := &ops[i]
 		o.firstBad = max(o.firstBad, op.Invoked)
 		if op.Completed != histories.Open {
 			o.firstBad = max(o.firstBad, op.Completed)
 		}
-		if op.Node != 0 {
+		if op.Node != 0 { // 0 means that the history does not name the node
 			o.nodes = append(o.nodes, h.Nodes[op.Node])
 		}
 	}
@@ -89,32 +96,33 @@ type LostElement struct {
 // that the other nodes have already lost.
 //
 // The first bad observation is the next read at a node that had the element, or at the leader. Any
-// other node may only be lagging, so its read counts only if it comes more than episodeGap later.
+// other node may only be lagging, so its read counts only if it comes more than a second later.
 func OnsetOfLoss(h *histories.History, faults []recorded.Fault, e LostElement) Onset {
 	ops := h.Operations
-	seen := max(e.Known, e.LastPresent)
-	had := []string{h.Nodes[ops[seen].Node]}
-	good := &ops[seen]
-	if e.Add != noOp && (e.LastPresent == noOp || wasCutOff(h, faults, good)) {
-		good = &ops[e.Add]
-		had = append(had, h.Nodes[good.Node])
+	lastSeen := max(e.Known, e.LastPresent)
+	nodesWithElement := []string{h.Nodes[ops[lastSeen].Node]}
+	lastGood := &ops[lastSeen]
+	if e.Add != noOp && (e.LastPresent == noOp || wasCutOff(h, faults, lastGood)) {
+		lastGood = &ops[e.Add]
+		nodesWithElement = append(nodesWithElement, h.Nodes[lastGood.Node])
 	}
 	terms := newTermsByKey(h)
-	bad := &ops[e.LastAbsent]
-	for i := seen; i < e.LastAbsent; i++ {
+	firstBad := &ops[e.LastAbsent]
+	for i := lastSeen; i < e.LastAbsent; i++ {
 		op := &ops[i]
-		if op.F != histories.Read || op.Outcome != histories.Happened || op.Key != good.Key || !ops[seen].Precedes(op) {
+		isReadOfSet := op.F == histories.Read && op.Outcome == histories.Happened && op.Key == lastGood.Key
+		if !isReadOfSet || !ops[lastSeen].Precedes(op) {
 			continue
 		}
 		node := h.Nodes[op.Node]
-		hadElement := node != "" && slices.Contains(had, node)
-		isLeader := slices.Contains(terms.leadersDuring(good, op.Invoked, op.Invoked), node)
-		if hadElement || isLeader || order.Lag(h, seen, i) > episodeGap {
-			bad = op
+		hadElement := node != "" && slices.Contains(nodesWithElement, node)
+		isLeader := slices.Contains(terms.leadersDuring(lastGood, op.Invoked, op.Invoked), node)
+		if hadElement || isLeader || order.Lag(h, lastSeen, i) > episodeGap {
+			firstBad = op
 			break
 		}
 	}
-	o := OnsetBetween(good.Invoked, bad.Completed, append(had, h.Nodes[bad.Node])...)
-	o.Sources = terms.leadersDuring(good, o.lastGood, o.firstBad)
+	o := OnsetBetween(lastGood.Invoked, firstBad.Completed, append(nodesWithElement, h.Nodes[firstBad.Node])...)
+	o.Sources = terms.leadersDuring(lastGood, o.lastGood, o.firstBad)
 	return o
 }

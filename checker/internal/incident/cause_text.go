@@ -37,8 +37,9 @@ func severalCausesText(candidates []*recorded.Fault) string {
 	return fmt.Sprintf("any of %d faults may be the cause: %s", len(candidates), FaultList(candidates))
 }
 
-// FaultList describes up to MaxNamed faults: "pause a (1.000 s - 2.000 s), kill b (3.000 s)". Faults with the
-// same description, such as two messages that were lost at the same time, are listed once, with their number.
+// FaultList describes up to MaxNamed faults: "pause n1 (1.000 s - 2.000 s), kill n2 (3.000 s)".
+// Faults with the same description, such as two messages that were lost at the same time, are listed
+// once, with their number.
 func FaultList(faults []*recorded.Fault) string {
 	named := faults[:min(len(faults), MaxNamed)]
 	var names []string

@@ -15,9 +15,9 @@
 //     Completed. Its Call and Return are the times of these events in nanoseconds.
 //
 // Episodes are built in three steps. [Cluster.WrongReads] finds out when each node began to be
-// wrong (origins.go). [Cluster.Periods] groups the reads. It asks package leaders whether a deposed
-// leader served them, and looks for writes that the next leader never received (stranded.go).
-// [Cluster.Describe] adds the causes (cause.go) and the text.
+// wrong (origins.go). [Cluster.Periods] groups the reads into episodes. It asks package
+// leaders whether a deposed leader served them, and looks for writes that the next leader never
+// received (stranded.go). [Cluster.Describe] adds the causes (cause.go) and the text.
 //
 // Separately, [LossSearch] looks for writes that appear to be lost.
 package incident
@@ -55,13 +55,13 @@ type Cluster struct {
 // Kind says why the reads of an episode were wrong.
 type Kind string
 
-// These kinds are documented at checker.EpisodeKind, which has the same values.
+// These are the values of checker.EpisodeKind, which documents them in full.
 const (
-	DeposedLeader Kind = "deposed-leader"
-	Contradiction Kind = "contradiction"
-	RolledBack    Kind = "rolled-back"
-	FormerLeader  Kind = "former-leader"
-	Lag           Kind = "lag"
+	DeposedLeader Kind = "deposed-leader" // a leader still answered after it had been replaced
+	Contradiction Kind = "contradiction"  // lag cannot explain the reads
+	RolledBack    Kind = "rolled-back"    // an old leader's writes never reached its successor
+	FormerLeader  Kind = "former-leader"  // the reads named a former leader of a partition
+	Lag           Kind = "lag"            // the node was behind
 )
 
 // Episode has the fields of checker.Episode that say which node did what when. They are documented
@@ -71,8 +71,8 @@ type Episode struct {
 	Kind                           Kind
 	StaleReads, ContradictoryReads int
 	FromMS, ToMS, StalenessMS      *float64
-	LowerBounds                    bool
-	Open                           *leaders.OpenRead
+	LowerBounds                    bool              // set if the true staleness may be greater
+	Open                           *leaders.OpenRead // set if it is undecided whether the node was a deposed leader
 	FirstEvent, LastEvent          int
 }
 
@@ -86,9 +86,13 @@ const noOp = int32(-1)
 // writes that were rolled back, then nodes that may have been deposed leaders. Ties are broken by
 // the greater staleness, and then by the greater number of stale reads.
 func WorseFirst(a, b *Episode) int {
-	var none float64
+	var zero float64 // stands in for an unknown staleness
 	return cmp.Or(
-		recorded.TrueFirst(a.ContradictoryReads > 0, b.ContradictoryReads > 0), recorded.TrueFirst(a.Kind == DeposedLeader, b.Kind == DeposedLeader),
-		recorded.TrueFirst(a.Kind == RolledBack, b.Kind == RolledBack), recorded.TrueFirst(a.Open != nil, b.Open != nil),
-		cmp.Compare(*cmp.Or(b.StalenessMS, &none), *cmp.Or(a.StalenessMS, &none)), cmp.Compare(b.StaleReads, a.StaleReads))
+		recorded.TrueFirst(a.ContradictoryReads > 0, b.ContradictoryReads > 0),
+		recorded.TrueFirst(a.Kind == DeposedLeader, b.Kind == DeposedLeader),
+		recorded.TrueFirst(a.Kind == RolledBack, b.Kind == RolledBack),
+		recorded.TrueFirst(a.Open != nil, b.Open != nil),
+		cmp.Compare(*cmp.Or(b.StalenessMS, &zero), *cmp.Or(a.StalenessMS, &zero)),
+		cmp.Compare(b.StaleReads, a.StaleReads),
+	)
 }

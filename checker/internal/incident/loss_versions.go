@@ -6,43 +6,61 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file uses versions to show that a write was not lost, although some node never returned it.
-// classifyWrites (loss_doubts.go) calls it before it reports such a write.
+// This file uses versions to show that an acknowledged write was not lost, although some node never
+// returned it. classifyWrites calls it before it reports such a write. Its input is a possibleLoss,
+// which has the read that lacked the write, and a writeDoubt, which has the write itself.
 
 // nextVersionFollows reports whether the first acknowledged write after the read of a possible loss
 // continued the version numbers of the doubted write. That shows that the doubted write was kept,
 // in systems whose versions count writes, as offsets and revisions do:
 //
-//	write 1 at a, version 7
-//	write 2 at b, version 8
+//	write 1 at n1, version 7
+//	write 2 at n2, version 8
 //
-// If b had lacked the first write, it would have given version 7 to the second. If the second had
+// If n2 had lacked the first write, it would have given version 7 to the second. If the second had
 // version 300, the versions might be timestamps, which show nothing. So a gap between the two
 // versions is accepted only if enough other writes could have used the versions in between.
 func (f *lossFinder) nextVersionFollows(l *possibleLoss, d writeDoubt) bool {
 	write := d.write
-	if write.Version == histories.UnknownVersion || f.Kind != written.Registers || f.HasLists {
+	isRegister := f.Kind == written.Registers && !f.HasLists
+	if write.Version == histories.UnknownVersion || !isRegister {
 		return false
 	}
-	var next *histories.Operation
-	for _, later := range f.writes[f.countWritesBefore(l.read.Invoked):] {
-		// A deposed leader continues its own numbers, which does not show that its successor has the write.
-		mayBeDeposed := later.Node == write.Node && later.Node != l.read.Node && (d.isAtSuccessor || wasCutOff(f.History, f.faults, later.Operation))
-		if later.Outcome == histories.Happened && !mayBeDeposed {
-			next = later.Operation
-			break
-		}
-	}
+	next := f.nextTrustedWrite(l, d)
 	if next == nil || next.Version == histories.UnknownVersion || next.Version <= write.Version {
 		return false
 	}
+	return f.areVersionsBetweenUsed(write, next)
+}
+
+// nextTrustedWrite returns the first acknowledged write that began after the read of a possible
+// loss, or nil. It skips the writes of a node that may be a deposed leader. A deposed leader
+// continues its own version numbers, which does not show that its successor has the doubted write.
+func (f *lossFinder) nextTrustedWrite(l *possibleLoss, d writeDoubt) *histories.Operation {
+	for _, later := range f.writes[f.countWritesBefore(l.read.Invoked):] {
+		isAtOldWriter := later.Node == d.write.Node && later.Node != l.read.Node
+		// The old writer may be deposed if the read's node appears to lead, or if it is cut off.
+		mayBeDeposed := isAtOldWriter && (d.isAtSuccessor || wasCutOff(f.History, f.faults, later.Operation))
+		if later.Outcome == histories.Happened && !mayBeDeposed {
+			return later.Operation
+		}
+	}
+	return nil
+}
+
+// areVersionsBetweenUsed reports whether other writes account for every version between the
+// versions of two writes. A write of unknown outcome may have used any one of them.
+func (f *lossFinder) areVersionsBetweenUsed(write, next *histories.Operation) bool {
 	gap := next.Version - write.Version - 1
 	operations := f.History.Operations
 	first := max(0, int(recorded.IndexOf(f.History, write))-maxConcurrentOperations)
 	for i := first; gap > 0 && i < len(operations) && operations[i].Invoked < next.Completed; i++ {
 		op := &operations[i]
-		if op.F == histories.Read || op.Outcome == histories.Failed || (op.Key != write.Key && !f.hasGlobalVersions()) {
+		if op.F == histories.Read || op.Outcome == histories.Failed {
 			continue
+		}
+		if op.Key != write.Key && !f.hasGlobalVersions() {
+			continue // the other key has a version counter of its own
 		}
 		isInGap := op.Version != histories.UnknownVersion && write.Version < op.Version && op.Version < next.Version
 		if isInGap || op.Outcome == histories.Unknown {
@@ -65,6 +83,7 @@ func (f *lossFinder) hasGlobalVersions() bool {
 	return *f.versionsAreGlobal
 }
 
+// keysShareVersion reports whether acknowledged writes to two different keys got the same version.
 func keysShareVersion(h *histories.History) bool {
 	keys := map[int64]int32{}
 	for i := range h.Operations {

@@ -15,6 +15,12 @@ import (
 //
 // A position is the index of an event in the history. WrongRead.Op and WrongRead.Missed are indexes
 // of operations: the read, and the operation that first showed the newer value which it missed.
+// WrongRead.Lag is how many nanoseconds the read came after that operation, or -1 if that is unknown.
+// A wrong read is stale (it missed a write), contradictory (lag cannot explain it), or both.
+//
+// An Onset describes which faults to look for: the faults of the wrong node after the position
+// lastGood, the faults of its Sources (the nodes that replicate to it) after sourcesFrom, and lost
+// or delayed messages after messagesFrom. Onset.Candidates returns them.
 
 // An origin is the point at which a node went wrong. All wrong reads that follow from it share it.
 type origin struct {
@@ -28,7 +34,8 @@ type origin struct {
 	// isContradiction is set if lag is no explanation: the node went back, never caught up, or
 	// returned values that fit no order of the writes.
 	isContradiction bool
-	hasCaughtUp     bool
+	// hasCaughtUp is set if the node later returned a right value, or at least a newer one.
+	hasCaughtUp bool
 }
 
 // registerReads has the latest reads of one register at one node and path.
@@ -75,6 +82,7 @@ type originFinder struct {
 // traceOrigins sets the origin of each wrong read. The reads must be in order of invocation.
 func (c *Cluster) traceOrigins(wrong []WrongRead) {
 	if len(c.Faults) == 0 && !slices.ContainsFunc(wrong, func(r WrongRead) bool { return r.contradictory }) {
+		// There is no fault to blame and no contradiction to trace, so all reads share an empty origin.
 		plainLag := &origin{}
 		for n := range wrong {
 			wrong[n].origin = plainLag
@@ -132,19 +140,21 @@ func (reads *registerReads) lastReadBefore(read *histories.Operation) observedRe
 
 // addRead records a read as the latest one. It ignores a read that overlaps the latest one, because
 // it is not known which of the two was served first.
-func (reads *registerReads) addRead(s observedRead, node *nodeReads) {
-	if reads.last.Operation != nil && !reads.last.Precedes(s.Operation) {
+func (reads *registerReads) addRead(read observedRead, node *nodeReads) {
+	if reads.last.Operation != nil && !reads.last.Precedes(read.Operation) {
 		return
 	}
-	if reads.last.Operation != nil && reads.last.Result != s.Result {
+	if reads.last.Operation != nil && reads.last.Result != read.Result {
+		// The value has changed, so the node has received a write, and its lag on this register is over.
 		node.receivedAfter = max(node.receivedAfter, reads.last.Invoked)
 		node.usualLag = max(node.usualLag, reads.lag)
 		reads.lag = 0
 	}
 	reads.older = reads.last
-	reads.last = s
+	reads.last = read
 }
 
+// addRightRead records a read that was right. If the previous read was wrong, the node has caught up.
 func (finder *originFinder) addRightRead(read *histories.Operation) {
 	node := finder.readsByNode[finder.nodeAndPathIndex(read)]
 	node.goodReads = append(node.goodReads, read.Invoked)
@@ -158,13 +168,7 @@ func (finder *originFinder) addRightRead(read *histories.Operation) {
 	reads.addRead(observedRead{Operation: read}, node)
 }
 
-// addWrongRead sets the origin of a wrong read. If the node's previous read showed the same
-// problem, the two share an origin, because a fault that began after the node was wrong cannot be
-// the cause. But healthy followers lag a little, so slight lag does not rule out a later fault.
-// Each example follows "write 1 at a; write 2 at a":
-//
-//	read 1 at b, 500 ms later; b is paused; read 1 at b    one origin, without a candidate
-//	read 1 at b, 50 ms later; b is paused; read 1 at b     the pause is a candidate for the second read
+// addWrongRead sets the origin of a wrong read, and records the read for the reads that follow.
 func (finder *originFinder) addWrongRead(r *WrongRead) {
 	read := &finder.h.Operations[r.Op]
 	missed := &finder.h.Operations[r.Missed]
@@ -176,51 +180,80 @@ func (finder *originFinder) addWrongRead(r *WrongRead) {
 	}
 	reads := node.readsOfRegister(read, key)
 	last := reads.lastReadBefore(read)
-	slight := !r.contradictory && r.Lag >= 0 && r.Lag <= max(recorded.Reaction, 2*node.usualLag)
-	sameWrongValue := last.origin != nil && last.Result == read.Result
-	switch {
-	case !r.stale && last.origin != nil && last.origin.wentBackFrom != nil && !sameWrongValue:
+	lastWentBack := last.origin != nil && last.origin.wentBackFrom != nil
+	if lastWentBack && !r.stale && last.Result != read.Result {
 		// The node went back, and now returns a newer value again. This read is listed as wrong
 		// only because it is the last operation in the proof of the contradiction.
 		r.origin = last.origin
 		finder.addRightRead(read)
 		return
-	case finder.wentBack(last, r):
-		r.origin = &origin{firstBadRead: read, wentBackFrom: last.Operation, candidates: finder.causesOfSetback(r, last.Operation)}
-	case last.origin != nil && !last.origin.isSlight && (sameWrongValue || (!slight && missed.Precedes(last.Operation))):
-		r.origin = last.origin // the previous read already lacked this write
-		if r.contradictory && finder.hasMessageFaults && len(r.origin.candidates) == 0 {
-			r.origin.candidates = finder.messageFaultsSince(missed, read)
-		}
-	default:
-		// Slight lag does not count as a bad observation, so a fault that began after it is a candidate.
-		candidates := finder.causesOfLag(r, last, node, !slight && !sameWrongValue)
-		r.origin = last.origin
-		if !sameWrongValue || !slices.Equal(candidates, last.origin.candidates) {
-			r.origin = &origin{firstBadRead: read, candidates: candidates}
-		}
-		r.origin.isSlight = slight
-		if last.origin != nil && !sameWrongValue {
-			last.origin.hasCaughtUp = true
-		}
 	}
+	finder.assignOrigin(r, last, node)
 	r.origin.isContradiction = r.origin.isContradiction || r.contradictory || r.origin.wentBackFrom != nil
 	if r.origin.isSlight {
 		node.goodReads = append(node.goodReads, read.Invoked)
 	}
-	// Up to twice the usual lag counts as slight, so this limit keeps slight lag within episodeGap.
-	if len(r.origin.candidates) == 0 && r.Lag <= episodeGap/2 {
+	// Lag that no fault explains teaches us what is usual for this node.
+	if len(r.origin.candidates) == 0 && r.Lag <= maxUsualLag {
 		reads.lag = max(reads.lag, r.Lag)
 	}
 	reads.addRead(observedRead{read, missed, r.origin}, node)
+}
+
+const (
+	// Lag is slight if it is at most slightLagFactor times the node's usual lag.
+	slightLagFactor = 2
+	// maxUsualLag ensures that lag of more than episodeGap, a second, never counts as slight.
+	maxUsualLag = episodeGap / slightLagFactor
+)
+
+// assignOrigin sets r.origin. last is the node's previous read of the register. If that read showed
+// the same problem, the two share an origin, because a fault that began after the node was wrong
+// cannot be the cause. But healthy followers lag a little, so slight lag does not rule out a later
+// fault. For example, n1 acknowledges a write, n2 misses it, n2 is paused, and n2 misses it again:
+//
+//   - If the first read came 500 ms after the write, both reads have one origin, without a candidate.
+//   - If the first read came 50 ms after the write, the pause is a candidate for the second read.
+func (finder *originFinder) assignOrigin(r *WrongRead, last observedRead, node *nodeReads) {
+	read := &finder.h.Operations[r.Op]
+	missed := &finder.h.Operations[r.Missed]
+	if finder.wentBack(last, r) {
+		r.origin = &origin{firstBadRead: read, wentBackFrom: last.Operation, candidates: finder.causesOfSetback(r, last.Operation)}
+		return
+	}
+
+	maxSlightLag := max(recorded.Reaction, slightLagFactor*node.usualLag)
+	isSlight := !r.contradictory && r.Lag >= 0 && r.Lag <= maxSlightLag
+	sameWrongValue := last.origin != nil && last.Result == read.Result
+	wasAlreadyWrong := last.origin != nil && !last.origin.isSlight
+	// The problem is the same if the value is, or if the previous read already lacked this write.
+	if wasAlreadyWrong && (sameWrongValue || (!isSlight && missed.Precedes(last.Operation))) {
+		r.origin = last.origin
+		if r.contradictory && finder.hasMessageFaults && len(r.origin.candidates) == 0 {
+			r.origin.candidates = finder.messageFaultsSince(missed, read)
+		}
+		return
+	}
+
+	// The node has newly fallen behind, or its lag was only slight so far. Look for the causes afresh.
+	mayHaveGoneBack := !isSlight && !sameWrongValue
+	candidates := finder.causesOfLag(r, last, node, mayHaveGoneBack)
+	r.origin = last.origin
+	if !sameWrongValue || !slices.Equal(candidates, last.origin.candidates) {
+		r.origin = &origin{firstBadRead: read, candidates: candidates}
+	}
+	r.origin.isSlight = isSlight
+	if last.origin != nil && !sameWrongValue {
+		last.origin.hasCaughtUp = true
+	}
 }
 
 // messageFaultsSince returns the faults that lost or delayed a message to the node of a read, since the
 // write that the read missed. A write may at first be merely late, and the lag turns into a
 // contradiction only when the message that carries it is lost. Equal faults at the same time count once.
 func (finder *originFinder) messageFaultsSince(missed, read *histories.Operation) []*recorded.Fault {
-	since := OnsetBetween(missed.Invoked, read.Completed, finder.h.Nodes[read.Node])
-	faults := slices.DeleteFunc(since.Candidates(finder.faults), func(f *recorded.Fault) bool { return !f.OfMessage() })
+	faults := faultsAffecting(finder.h.Nodes[read.Node], finder.faults, missed.Invoked, read.Completed)
+	faults = slices.DeleteFunc(faults, func(f *recorded.Fault) bool { return !f.OfMessage() })
 	return slices.CompactFunc(faults, func(a, b *recorded.Fault) bool { return a.From == b.From && a.Title() == b.Title() })
 }
 
@@ -236,8 +269,10 @@ func (finder *originFinder) wentBack(last observedRead, r *WrongRead) bool {
 	case last.origin != nil: // both reads are wrong, and the one that missed the earlier write has the older value
 		return missed.Completed < last.missed.Completed && last.missed != last.Operation
 	}
-	// The last read was right, so it had whatever was known before it.
-	return missed.Precedes(last.Operation) || missed == last.Operation || (r.contradictory && missed.Completed < last.Completed)
+	// The last read was right, so it had the missed value if that was known before it began, or if
+	// it returned that value itself. For a contradictory read, known before it ended is enough.
+	lastHadMissedValue := missed.Precedes(last.Operation) || missed == last.Operation
+	return lastHadMissedValue || (r.contradictory && missed.Completed < last.Completed)
 }
 
 // causesOfSetback returns the candidates for a read that returned an older value than the same node
@@ -245,21 +280,21 @@ func (finder *originFinder) wentBack(last observedRead, r *WrongRead) bool {
 func (finder *originFinder) causesOfSetback(r *WrongRead, from *histories.Operation) []*recorded.Fault {
 	read := &finder.h.Operations[r.Op]
 	missed := &finder.h.Operations[r.Missed]
-	good := from.Invoked
+	lastGood := from.Invoked
 	if r.stale && missed.Node == read.Node && wasCutOff(finder.h, finder.faults, missed) {
 		// A write that the node acknowledged while it was cut off was bound to be rolled back,
 		// however long the node went on returning it. So the window begins at that write.
-		good = min(good, missed.Invoked)
+		lastGood = min(lastGood, missed.Invoked)
 	}
-	o := OnsetBetween(good, read.Completed, finder.h.Nodes[read.Node])
-	o.Sources = finder.terms.leadersDuring(read, good, o.firstBad)
-	if old := finder.terms.unresignedPreviousTerm(read, good); old != nil && old.Resigned != nil {
+	o := OnsetBetween(lastGood, read.Completed, finder.h.Nodes[read.Node])
+	o.Sources = finder.terms.leadersDuring(read, lastGood, o.firstBad)
+	if old := finder.terms.unresignedPreviousTerm(read, lastGood); old != nil && old.Resigned != nil {
 		o.Sources = append(o.Sources, old.Node) // the old leader had not resigned yet
 	}
-	if old, takeover := finder.terms.previousLeader(read, good); old != "" && finder.writeReturnedBy(from, r.Op, takeover) == nil {
+	if old, takeover := finder.terms.previousLeader(read, lastGood); old != "" && finder.writeReturnedBy(from, r.Op, takeover) == nil {
 		o.Sources = append(o.Sources, old) // the vanished value was written under the old leader
 	}
-	o.messagesFrom = min(good, finder.earliestLateMessage(r))
+	o.messagesFrom = min(lastGood, finder.earliestLateMessage(r))
 	return o.Candidates(finder.faults)
 }
 
@@ -278,8 +313,8 @@ func (finder *originFinder) earliestLateMessage(r *WrongRead) int32 {
 }
 
 // causesOfLag returns the candidates for a node that has just been seen to miss a write. last is
-// the node's previous read of that register. mayHaveGoneBack is set if the node has not been read
-// for a while, so that it may have had the write and dropped it again unobserved.
+// the node's previous read of that register. mayHaveGoneBack is set if the node may have had the
+// write and dropped it again unobserved, in which case older delayed messages are candidates too.
 //
 // The last good observation is the latest of these:
 //
@@ -306,7 +341,9 @@ func (finder *originFinder) causesOfLag(r *WrongRead, last observedRead, node *n
 	if old := finder.formerLeaderStillFollowed(r, node); old != "" {
 		o.Sources = append(o.Sources, old)
 	}
-	if finder.hasRegisters && len(finder.faults) > 0 && finder.faults[0].Start < missed.Invoked {
+	// The third kind of observation can only rule out faults that began before the missed write.
+	hasEarlierFault := len(finder.faults) > 0 && finder.faults[0].Start < missed.Invoked
+	if finder.hasRegisters && hasEarlierFault {
 		if write := finder.writeReturnedBy(read, r.Missed, o.lastGood); write != nil {
 			o.lastGood = write.Invoked
 		}
@@ -319,11 +356,14 @@ func (finder *originFinder) causesOfLag(r *WrongRead, last observedRead, node *n
 // long after the partition began.
 func (finder *originFinder) hasHealedUnrecorded(f *recorded.Fault, r *WrongRead) bool {
 	read := &finder.h.Operations[r.Op]
-	if !finder.hasRegisters || f.Stop != histories.Open || !f.Traits.Any(histories.Cuts) || !f.Hits(finder.h.Nodes[read.Node]) {
+	isEndlessPartition := f.Stop == histories.Open && f.Traits.Any(histories.Cuts)
+	if !finder.hasRegisters || !isEndlessPartition || !f.Hits(finder.h.Nodes[read.Node]) {
 		return false
 	}
 	write := finder.writeReturnedBy(read, r.Missed, f.Start)
-	return write != nil && write.Node != 0 && !f.Hits(finder.h.Nodes[write.Node]) && write.Call > f.From+f.Beginning+episodeGap
+	isFromOtherSide := write != nil && write.Node != 0 && !f.Hits(finder.h.Nodes[write.Node])
+	inForceFrom := f.From + f.Beginning // Beginning is how long it took to inject the fault
+	return isFromOtherSide && write.Call > inForceFrom+episodeGap
 }
 
 // sourcesOfWrite returns the nodes that should have replicated the missed write to the node of a read.
@@ -335,7 +375,8 @@ func (finder *originFinder) sourcesOfWrite(r *WrongRead) []string {
 	nodes := finder.terms.leadersDuring(read, write.Invoked, read.Completed)
 	old := finder.terms.unresignedPreviousTerm(read, write.Invoked)
 	if write.F == histories.Read && finder.hasRegisters && r.stale && len(nodes) == 0 {
-		// A read saw the newer value before its write was acknowledged.
+		// The missed operation is a read that saw the newer value before its write was acknowledged.
+		// No leader is known, so find that write.
 		write = finder.writeReturnedBy(write, r.Missed, -1)
 	}
 	if write == nil || write.F == histories.Read {
@@ -352,14 +393,19 @@ func (finder *originFinder) sourcesOfWrite(r *WrongRead) []string {
 func (finder *originFinder) formerLeaderStillFollowed(r *WrongRead, node *nodeReads) string {
 	read := &finder.h.Operations[r.Op]
 	old, takeover := finder.terms.previousLeader(read, finder.h.Operations[r.Missed].Invoked)
-	if old == "" || !finder.hasRegisters || node.receivedAfter > takeover || finder.writeReturnedBy(read, r.Missed, takeover) != nil {
+	if old == "" || !finder.hasRegisters {
+		return ""
+	}
+	followsNewLeader := node.receivedAfter > takeover || finder.writeReturnedBy(read, r.Missed, takeover) != nil
+	if followsNewLeader {
 		return ""
 	}
 	return old
 }
 
-// writeReturnedBy returns the last write of the value that a read returned, or nil. It searches backwards
-// from the operation with the index fromOp, and ignores writes that began at or before afterPosition.
+// writeReturnedBy returns the last write of the value that a read returned, or nil. It searches
+// backwards from the operation with the index fromOp, and ignores writes that began at or before
+// afterPosition. If afterPosition is -1, it ignores none.
 func (finder *originFinder) writeReturnedBy(read *histories.Operation, fromOp, afterPosition int32) *histories.Operation {
 	write := finder.index.Register(written.Key(read.Key)).LastWriteOf(read.Result, finder.h.Operations[fromOp].Invoked)
 	if write == nil || write.Invoked <= afterPosition {

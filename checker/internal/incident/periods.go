@@ -10,16 +10,19 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file groups wrong reads into episodes, so that a report can say "from 8 s to 10 s, b served
+// This file groups wrong reads into episodes, so that a report can say "from 8 s to 10 s, n2 served
 // 500 stale reads" in place of listing them. Reads belong together if they are at the same node and
 // read path, are wrong in the same way, and are close in time or share a possible cause.
 //
 // The candidates of a read are the injected faults that may be its cause, and its origin is the
 // point at which its node went wrong (origins.go). A term is the time during which one node led.
 // Stranded writes are writes that a leader accepted and its successor never received (stranded.go).
-// A leaders.Blame says whether a deposed leader served a read.
+// A leaders.Blame says whether a deposed leader served a read: yes (Deposed), undecided (Doubt), or
+// no (IsCleared). A wrong read is stale if it missed a write, and contradictory if lag cannot explain
+// it. A position, or event number, is the index of an event in the history.
 
-// Period is an episode together with the details that are needed to build and describe it.
+// Period is the working form of an episode: the Episode that is reported, plus the details that are
+// needed to build and describe it.
 type Period struct {
 	Episode
 	VersionsBehind  int
@@ -47,19 +50,19 @@ type Period struct {
 	// went back to an older value.
 	origin   *origin
 	setbacks []*origin
-	// lackingNodes is set if the period is about stranded writes. It has the nodes that lacked them.
+	// lackingNodes is set if the episode is about stranded writes. It has the nodes that lacked them.
 	lackingNodes []string
 	// namedFormerLeader is for the model Leadership, whose values name leaders. It is set if a
 	// stale value named a different leader from the newer value, and not just an older epoch.
 	namedFormerLeader bool
 	// staysWrong is set if the node never recovered from some contradiction on this path, in this
-	// period or a later one.
+	// episode or a later one.
 	staysWrong bool
-	// wasJustElected is set if the node became leader at about the time when the period began.
+	// wasJustElected is set if the node became leader at about the time when the episode began.
 	wasJustElected bool
 }
 
-// periodKey is what all reads of a period have in common.
+// periodKey is what all reads of an episode have in common.
 type periodKey struct {
 	node, path          int16
 	deposed, hasNoCause bool
@@ -73,7 +76,8 @@ type periodKey struct {
 
 type nodeAndPath struct{ node, path string }
 
-// periodGrouper puts the wrong reads of a history into periods. open has the latest period of each key.
+// periodGrouper puts the wrong reads of a history into episodes. latest has the most recent episode
+// for each periodKey, which is the only one that a further read can join.
 type periodGrouper struct {
 	*Cluster
 	timeline *leaders.Timeline
@@ -82,7 +86,7 @@ type periodGrouper struct {
 	periods  []*Period
 }
 
-// Periods groups the result of WrongReads into periods, and returns the worst period first.
+// Periods groups the result of WrongReads into episodes, and returns the worst episode first.
 func (c *Cluster) Periods(reads []WrongRead) []*Period {
 	if len(reads) == 0 {
 		return nil
@@ -95,29 +99,16 @@ func (c *Cluster) Periods(reads []WrongRead) []*Period {
 	}
 	for _, r := range reads {
 		blame := timeline.Blamer.Blame(&c.History.Operations[r.Op], &c.History.Operations[r.Missed])
-		// The doubt MissingTakeover may mean only that another node knew more than the leader.
-		// Stranded writes explain that too, so they are tried first.
+		// A read that a deposed leader may have served is never explained by stranded writes, with
+		// one exception. MissingTakeover means that an unrecorded takeover is suspected, perhaps only
+		// because another node knew more than the leader. Stranded writes explain that too.
 		mayBeDeposed := !blame.IsCleared() && blame.Doubt.Missing != leaders.MissingTakeover
 		if mayBeDeposed || !g.addStranded(r, blame) {
 			g.addRead(r, blame)
 		}
 	}
-	// For each node and path, find the position of the last contradictory read after which a key stayed wrong.
-	lastUnrecovered := map[nodeAndPath]int{}
-	for _, r := range reads {
-		if r.contradictory && r.stale && !r.origin.hasCaughtUp {
-			read := &c.History.Operations[r.Op]
-			lastUnrecovered[nodeAndPath{c.History.Nodes[read.Node], c.History.Paths[read.Path]}] = int(read.Completed)
-		}
-	}
-	// Periods on different paths may be about the same takeover. All get the earliest bound that
-	// any has found.
-	takeovers := map[*leaders.Term]histories.Moment{}
-	for _, p := range g.periods {
-		if known, ok := takeovers[p.lostTerm]; !ok || p.takeover.Position < known.Position {
-			takeovers[p.lostTerm] = p.takeover
-		}
-	}
+	lastUnrecovered := c.lastUnrecoveredReads(reads)
+	takeovers := earliestTakeovers(g.periods)
 	for _, p := range g.periods {
 		p.takeover = takeovers[p.lostTerm]
 		p.staysWrong = lastUnrecovered[nodeAndPath{p.Node, p.Path}] >= p.FirstEvent
@@ -130,7 +121,32 @@ func (c *Cluster) Periods(reads []WrongRead) []*Period {
 	return g.periods
 }
 
-// beginPeriod opens a new period of a node. first is the operation with which the period begins.
+// lastUnrecoveredReads returns, for each node and path, the position of the last read that was both
+// stale and contradictory, and after which the node never caught up on that key.
+func (c *Cluster) lastUnrecoveredReads(reads []WrongRead) map[nodeAndPath]int {
+	positions := map[nodeAndPath]int{}
+	for _, r := range reads {
+		if r.contradictory && r.stale && !r.origin.hasCaughtUp {
+			read := &c.History.Operations[r.Op]
+			positions[nodeAndPath{c.History.Nodes[read.Node], c.History.Paths[read.Path]}] = int(read.Completed)
+		}
+	}
+	return positions
+}
+
+// earliestTakeovers returns, for each lost term, the earliest bound on its takeover that any episode
+// has found. Episodes on different paths may be about the same takeover, and should give one time.
+func earliestTakeovers(periods []*Period) map[*leaders.Term]histories.Moment {
+	takeovers := map[*leaders.Term]histories.Moment{}
+	for _, p := range periods {
+		if earliest, ok := takeovers[p.lostTerm]; !ok || p.takeover.Position < earliest.Position {
+			takeovers[p.lostTerm] = p.takeover
+		}
+	}
+	return takeovers
+}
+
+// beginPeriod opens a new episode of a node. first is the operation with which the episode begins.
 func (g *periodGrouper) beginPeriod(key periodKey, node string, first *histories.Operation, r WrongRead) *Period {
 	p := &Period{
 		Episode: Episode{Node: node, Path: g.History.Paths[key.path], FirstEvent: int(first.Completed)},
@@ -142,7 +158,7 @@ func (g *periodGrouper) beginPeriod(key periodKey, node string, first *histories
 }
 
 // addStranded handles a read that is stale only because it lacks an old leader's stranded writes.
-// The old leader is to blame for that, so the read is added to the old leader's period. The read
+// The old leader is to blame for that, so the read is added to the old leader's episode. The read
 // may also be contradictory, since the successor goes on to show newer writes to other keys.
 func (g *periodGrouper) addStranded(r WrongRead, blame leaders.Blame) (added bool) {
 	if g.stranded == nil || !r.stale {
@@ -170,17 +186,18 @@ func (g *periodGrouper) addStranded(r WrongRead, blame leaders.Blame) (added boo
 	return true
 }
 
-// addRead adds a read to a period of the node that served it, and opens a new period if necessary.
-func (g *periodGrouper) addRead(r WrongRead, blame leaders.Blame) {
+// periodFor returns the episode to which a read belongs, and begins a new one if necessary.
+func (g *periodGrouper) periodFor(r WrongRead, blame leaders.Blame) *Period {
 	h := g.History
 	read := &h.Operations[r.Op]
 	missed := &h.Operations[r.Missed]
 	node := h.Nodes[read.Node]
 	scopes := g.timeline.Scopes
 	lostTerm := blame.Deposed
-	// The read's value was out of date from the time since, which is at the position outdated.
-	since := min(missed.Return, read.Call)
-	outdated := min(missed.Completed, read.Invoked)
+	// The read's value has been out of date since the missed operation ended. For a node that went
+	// back, the switch uses the start of its last good read instead.
+	outdatedTime := min(missed.Return, read.Call)
+	outdatedPosition := min(missed.Completed, read.Invoked)
 	candidates := r.origin.candidates
 	key := periodKey{node: read.Node, path: read.Path, deposed: lostTerm != nil, doubt: blame.Doubt, hasNoCause: lostTerm == nil && len(candidates) == 0}
 	switch {
@@ -189,8 +206,8 @@ func (g *periodGrouper) addRead(r WrongRead, blame leaders.Blame) {
 	case r.origin.isContradiction:
 		key.contradicts = true
 		if good := r.origin.wentBackFrom; good != nil {
-			since = good.Call
-			outdated = good.Invoked
+			outdatedTime = good.Call
+			outdatedPosition = good.Invoked
 		}
 		if !key.hasNoCause {
 			key.firstCandidate = candidates[0]
@@ -198,21 +215,32 @@ func (g *periodGrouper) addRead(r WrongRead, blame leaders.Blame) {
 		}
 	}
 	p := g.latest[key]
-	if p == nil || !p.isContinuedBy(since, outdated, lostTerm, candidates) {
+	if p == nil || !p.isContinuedBy(outdatedTime, outdatedPosition, lostTerm, candidates) {
 		p = g.beginPeriod(key, node, read, r)
 		p.lostTerm = lostTerm
 		p.Assumes = blame.Assumes
 		if lostTerm != nil {
 			p.takeover = lostTerm.ReplacedBy.Began
-		} else if !scopes.AsBroker(read) {
+		} else if !scopes.AsBroker(read) { // any Kafka broker serves metadata, so elections do not matter
 			p.wasJustElected = g.timeline.Terms.TookOverAt(node, scopes.LedKeyOf(read), read.Return)
 		}
 	}
+	return p
+}
+
+// addRead adds a read to an episode of the node that served it.
+func (g *periodGrouper) addRead(r WrongRead, blame leaders.Blame) {
+	h := g.History
+	read := &h.Operations[r.Op]
+	missed := &h.Operations[r.Missed]
+	lostTerm := blame.Deposed
+	p := g.periodFor(r, blame)
 	if lostTerm != nil {
 		// A takeover is recorded late. It must have come before the stale read, and before the
 		// successor's write.
 		p.boundTakeoverBy(read)
-		if h.Nodes[missed.Node] == lostTerm.ReplacedBy.Node && g.Roles.Writes(missed) && g.timeline.Blamer.WasReplaced(lostTerm, missed) {
+		isSuccessorsWrite := h.Nodes[missed.Node] == lostTerm.ReplacedBy.Node && g.Roles.Writes(missed)
+		if isSuccessorsWrite && g.timeline.Blamer.WasReplaced(lostTerm, missed) {
 			p.boundTakeoverBy(missed)
 		}
 	}
@@ -224,7 +252,8 @@ func (g *periodGrouper) addRead(r WrongRead, blame leaders.Blame) {
 	} else if leaders.Fewer(blame.Assumes, p.Assumes) {
 		p.Assumes = blame.Assumes
 	}
-	if blame.Doubt.Missing != "" && int(read.Completed) > p.LastEvent {
+	isUndecided := blame.Doubt.Missing != ""
+	if isUndecided && int(read.Completed) > p.LastEvent {
 		p.lastUndecidedRead = read
 		p.doubt = blame.Doubt
 	}
@@ -236,27 +265,29 @@ func (g *periodGrouper) addRead(r WrongRead, blame leaders.Blame) {
 	}
 	p.countRead(r, h)
 	p.extendTo(read)
-	p.namedFormerLeader = p.namedFormerLeader || (g.ValuesAreLeaders && r.stale && namedLeader(h, read) != namedLeader(h, missed))
+	if g.ValuesAreLeaders && r.stale && !p.namedFormerLeader {
+		p.namedFormerLeader = namedLeader(h, read) != namedLeader(h, missed)
+	}
 }
 
-// isContinuedBy reports whether a read belongs to the period. since and outdated are the time and
-// the position from which the read's value was out of date. lost is the term in which the node was
-// deposed, or nil. candidates are the faults that may have caused the read.
-func (p *Period) isContinuedBy(since int64, outdated int32, lostTerm *leaders.Term, candidates []*recorded.Fault) bool {
-	hits := func(f *recorded.Fault) bool { return f.Hits(p.Node) }
-	shared := func(f *recorded.Fault) bool { return slices.Contains(p.origin.candidates, f) }
+// isContinuedBy reports whether a read belongs to the episode. The first two arguments say since when
+// the read's value was out of date. lostTerm is the term in which the node was deposed, or nil.
+// candidates are the faults that may have caused the read.
+func (p *Period) isContinuedBy(outdatedTime int64, outdatedPosition int32, lostTerm *leaders.Term, candidates []*recorded.Fault) bool {
+	hitsNode := func(f *recorded.Fault) bool { return f.Hits(p.Node) }
+	isShared := func(f *recorded.Fault) bool { return slices.Contains(p.origin.candidates, f) }
 	switch {
 	case lostTerm != nil:
 		return lostTerm == p.lostTerm
-	case slices.ContainsFunc(candidates, func(f *recorded.Fault) bool { return hits(f) && shared(f) }):
+	case slices.ContainsFunc(candidates, func(f *recorded.Fault) bool { return hitsNode(f) && isShared(f) }):
 		return true // one fault of the node makes one episode, however seldom the node is read
-	case len(candidates) == 0 || slices.ContainsFunc(candidates, shared):
-		return since <= p.to+episodeGap
+	case len(candidates) == 0 || slices.ContainsFunc(candidates, isShared):
+		return outdatedTime <= p.to+episodeGap // no new fault, so only a break in the lag ends the episode
 	}
 	// One fault has followed another. They make one episode if the node had not caught up in
 	// between, and if both faults hit the node or neither did.
-	hitAlike := slices.ContainsFunc(candidates, hits) == slices.ContainsFunc(p.origin.candidates, hits)
-	return hitAlike && int(outdated) < p.LastEvent
+	hitAlike := slices.ContainsFunc(candidates, hitsNode) == slices.ContainsFunc(p.origin.candidates, hitsNode)
+	return hitAlike && int(outdatedPosition) < p.LastEvent
 }
 
 // caughtUpAgain reports whether the node recovered from each of its setbacks, and stayed wrong on no key.
@@ -270,7 +301,7 @@ func (p *Period) boundTakeoverBy(op *histories.Operation) {
 	p.takeover.Position = min(p.takeover.Position, op.Completed)
 }
 
-// countRead adds a read to the counts and the maxima of the period.
+// countRead adds a read to the counts and the maxima of the episode.
 func (p *Period) countRead(r WrongRead, h *histories.History) {
 	if r.contradictory {
 		p.ContradictoryReads++
@@ -291,7 +322,7 @@ func (p *Period) countRead(r WrongRead, h *histories.History) {
 	}
 }
 
-// extendTo makes a period include the return of an operation.
+// extendTo makes an episode include the return of an operation.
 func (p *Period) extendTo(op *histories.Operation) {
 	p.from = min(p.from, op.Return)
 	p.FirstEvent = min(p.FirstEvent, int(op.Completed))
@@ -305,7 +336,7 @@ func (p *Period) classify() {
 	p.ToMS = words.KnownMS(p.to)
 	p.StalenessMS = words.KnownMS(p.Stalest.Lag)
 	// Staleness is measured up to the start of a read. The time up to its response is reported only
-	// if it is much longer.
+	// if it is much longer: by more than half, and by more than 200 ms.
 	if lag := p.Stalest.Lag; p.answeredAfter > lag+max(2*recorded.Reaction, lag/2) {
 		p.AnsweredAfterMS = words.KnownMS(p.answeredAfter)
 	}

@@ -12,21 +12,23 @@ import (
 )
 
 // A possibleLoss is a read that lacks acknowledged writes, after which its node never shows that it
-// received them. Here b never shows the 2:
+// received them. Here n2 never shows the 2:
 //
-//	write 1 at a
-//	write 2 at a
-//	read 1 at b
+//	write 1 at n1
+//	write 2 at n1
+//	read 1 at n2
 //	write 3
-//	read 3 at b
+//	read 3 at n2
 //
-// Usually that is harmless: b is a follower that lags, and 2 was overwritten before b was read
-// again. But if a was killed and b accepted the write of 3, then 2 may never have left a. This file
-// finds such reads of registers, sets, lists and counters for LossSearch. classifyWrites, in
-// loss_doubts.go, then tells lag from loss.
+// Usually that is harmless: n2 is a follower that lags, and the value 2 was overwritten before n2 was
+// read again. But if n1 was killed and n2 accepted the write of 3, then the 2 may never have left n1.
+// This file finds these reads of registers, sets, lists and counters for LossSearch. classifyWrites
+// then tells lag from loss, and records the result.
 //
-// A path is a way to read, such as a local read or a quorum read. A term is the time during which
-// one node led. A position is the index of an event in the history.
+// A path is a way to read, such as a local read or a quorum read. A term is the time during which one
+// node led. A position is the index of an event in the history. A written.Entry is an operation with
+// the value (Datum) that it read or wrote. A written.State identifies a register's value by its
+// Write, which was known to have taken effect at the position Known.
 type possibleLoss struct {
 	read *histories.Operation
 	// lacked are the writes that the read lacks, in order of invocation. The list may include
@@ -60,6 +62,7 @@ type lossFinder struct {
 	followsFrom   map[int]int32 // caches oldLeaderFollowsFrom
 }
 
+// searchKey looks for possible losses in one key, with the method that suits its data type.
 func (f *lossFinder) searchKey(key written.Key) {
 	f.key = key
 	clear(f.followsFrom)
@@ -68,6 +71,7 @@ func (f *lossFinder) searchKey(key written.Key) {
 	f.keyTerms = f.terms.terms[f.scopes.LedKeyFor(key)]
 	switch {
 	case len(f.reads) == 0 || len(f.writes) == 0:
+		// There is nothing to compare.
 	case f.Kind == written.Counters:
 		f.searchCounter()
 	case f.Kind == written.Sets || f.HasLists:
@@ -81,8 +85,9 @@ func (f *lossFinder) searchKey(key written.Key) {
 // healthy histories. Without a fault or a change of leader, a missing write is suspicious only at a
 // node that may be the leader. So it is enough to check that no such node served a stale read.
 func (f *lossFinder) isOnlyLagOfFollowers(register *written.Register) bool {
-	hasOneTerm := f.termAt(f.writes[0].Operation) == len(f.keyTerms)-1 && len(f.keyTerms) <= 1
-	if len(f.faults) > 0 || !hasOneTerm {
+	firstWriteIsInLastTerm := f.termAt(f.writes[0].Operation) == len(f.keyTerms)-1
+	leaderNeverChanged := len(f.keyTerms) <= 1 && firstWriteIsInLastTerm
+	if len(f.faults) > 0 || !leaderNeverChanged {
 		return false
 	}
 	mayLead := make([]bool, len(f.History.Nodes))
@@ -113,6 +118,7 @@ type lastRead struct {
 // and its last such read lacks the most writes. So for each node and path, only the last read of
 // each value is examined, once in each term.
 func (f *lossFinder) searchRegister(register *written.Register) {
+	// readsByWrite maps each write to the reads that returned it. Most searches never need it.
 	readsByWrite := sync.OnceValue(func() map[*written.Write][]*histories.Operation {
 		all := map[*written.Write][]*histories.Operation{}
 		for i, read := range f.reads {
@@ -129,13 +135,17 @@ func (f *lossFinder) searchRegister(register *written.Register) {
 		write *written.Write
 	}
 	explained := map[stateAtNode]bool{}
-	// next is the write of the next value that the same node returned on the same path, or nil.
+	// examine passes a last read to classifyWrites if it is stale. next is the write of the next
+	// value that the same node returned on the same path, or nil.
 	examine := func(last lastRead, next *written.Write) {
 		read := last.Entry
 		old := last.state
-		if missed := register.MissedBy(old); missed == nil || !missed.Precedes(read.Operation) || !register.Explains(read) {
+		missed := register.MissedBy(old)
+		isStale := missed != nil && missed.Precedes(read.Operation)
+		if !isStale || !register.Explains(read) { // a value that nobody wrote is a different anomaly
 			return
 		}
+		// The read lacks the writes that began after its value was known, and before the read began.
 		first := f.countWritesBefore(old.Known)
 		end := f.countWritesBefore(read.Invoked)
 		state := stateAtNode{read.Node, f.termAt(read.Operation), old.Write}
@@ -163,10 +173,10 @@ func (f *lossFinder) searchRegister(register *written.Register) {
 		last := &lastReads[int(read.Node)*paths+int(read.Path)]
 		state := register.StateOfRead(i)
 		switch {
-		case last.Operation == nil:
-		case last.Datum != read.Datum || last.state.Write != state.Write:
+		case last.Operation == nil: // this is the first read at its node and path
+		case last.Datum != read.Datum || last.state.Write != state.Write: // the value has changed
 			examine(*last, state.Write)
-		case last.Invoked < termBegan:
+		case last.Invoked < termBegan: // a new term has begun
 			examine(*last, nil)
 		}
 		*last = lastRead{read, state}
@@ -220,6 +230,7 @@ func (f *lossFinder) elementsOf(read written.Entry) map[histories.Value]bool {
 		if step.Key != f.key || step.Kind != histories.StepList || step.Length == 0 {
 			continue
 		}
+		// Reads that extend each other share one stored list, and this read has its first step.Length elements.
 		data.EachOfList(step.List, func(element histories.Datum, isKnown bool, length uint32) {
 			if isKnown && length <= step.Length {
 				elements[data.Unpack(element)] = true
@@ -229,11 +240,12 @@ func (f *lossFinder) elementsOf(read written.Entry) map[histories.Value]bool {
 	return elements
 }
 
-// searchCounter looks for possible losses in a counter. It examines each node and path whose sum
-// falls short at some point and is never complete again. Any addition between its last complete sum
-// and its first short sum may be the one that it lacks.
+// searchCounter looks for possible losses in a counter. A sum is complete if it has every
+// acknowledged addition, and short if it certainly lacks one. The search examines each node and path
+// whose sum falls short at some point and is never complete again. Any addition between its last
+// complete sum and its first short sum may be the one that it lacks.
 func (f *lossFinder) searchCounter() {
-	var lapses []possibleLoss
+	var losses []possibleLoss
 	var completeReads []*histories.Operation
 	for _, reads := range f.readsByCopy() {
 		complete, firstShort, lastShort := f.findShortSums(reads)
@@ -244,10 +256,10 @@ func (f *lossFinder) searchCounter() {
 		}
 		if lastShort != nil {
 			lacked := f.writes[first:f.countWritesBefore(firstShort.Invoked)]
-			lapses = append(lapses, possibleLoss{read: lastShort, lacked: lacked, nextWrite: f.lastWriteIfAt(lastShort.Node), isCounter: true})
+			losses = append(losses, possibleLoss{read: lastShort, lacked: lacked, nextWrite: f.lastWriteIfAt(lastShort.Node), isCounter: true})
 		}
 	}
-	for _, l := range lapses {
+	for _, l := range losses {
 		l.readsWith = func(n int) []*histories.Operation {
 			return slices.DeleteFunc(slices.Clone(completeReads), func(read *histories.Operation) bool { return !l.lacked[n].Precedes(read) })
 		}
@@ -255,32 +267,34 @@ func (f *lossFinder) searchCounter() {
 	}
 }
 
-// minSufficientSums is how many reads in a row must return a large enough sum to count as complete, if
-// they overlap with additions. One read is not enough, because an addition that is still under way
+// minSufficientSums is how many reads in a row must return a large enough sum to count as complete,
+// if they overlap with additions. One read is not enough, because an addition that is still under way
 // can make up for one that is lost.
 const minSufficientSums = 16
 
-// findShortSums takes the reads of a counter at one node and path. It returns the last read that had
-// every addition, and the first and the last stale read after that. Each is nil if there is none.
+// findShortSums takes the reads of a counter at one node and path. It returns the last read with a
+// complete sum, and the first and the last read with a short sum after that. Each is nil if there is
+// none.
 func (f *lossFinder) findShortSums(reads []written.Entry) (complete, firstShort, lastShort *histories.Operation) {
-	fresh := 0
+	sufficientInARow := 0
 	for _, read := range slices.Backward(reads) {
 		if missed := f.Index.FirstMissed(read.Operation); missed != nil && missed.Precedes(read.Operation) {
 			firstShort = read.Operation
 			if lastShort == nil {
 				lastShort = read.Operation
 			}
-			fresh = 0
+			sufficientInARow = 0
 			continue
 		}
-		fresh++
-		if fresh == minSufficientSums || !f.overlapsAcknowledgedWrite(read.Operation) {
+		sufficientInARow++
+		if sufficientInARow == minSufficientSums || !f.overlapsAcknowledgedWrite(read.Operation) {
 			return read.Operation, firstShort, lastShort
 		}
 	}
 	return nil, firstShort, lastShort
 }
 
+// overlapsAcknowledgedWrite reports whether an acknowledged write ran at the same time as a read.
 func (f *lossFinder) overlapsAcknowledgedWrite(read *histories.Operation) bool {
 	begun := f.writes[:f.countWritesBefore(read.Completed)]
 	return slices.ContainsFunc(begun[max(0, len(begun)-maxOpsSearched):], func(write written.Entry) bool {

@@ -50,11 +50,11 @@ func (k *registerOps) stateOf(op *histories.Operation) written.State {
 
 // cachedRegisterOps returns a function that builds the registerOps of a key on first use.
 func cachedRegisterOps(index *written.Index) func(key int32) *registerOps {
-	stories := map[int32]*registerOps{}
+	cache := map[int32]*registerOps{}
 	return func(key int32) *registerOps {
-		if stories[key] == nil {
-			stories[key] = newRegisterOps(index, written.Key(key))
+		if cache[key] == nil {
+			cache[key] = newRegisterOps(index, written.Key(key))
 		}
-		return stories[key]
+		return cache[key]
 	}
 }

@@ -10,30 +10,31 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A replica that replays its log after a restart briefly returns old values, although nothing is lost:
+// This file recognizes a replica that only seems to have lost writes. A replica that replays its log
+// after a restart briefly returns old values:
 //
-//	write 1 at a
-//	write 2 at a
-//	read 2 at b
-//	b is killed, and starts again
-//	read 1 at b
-//	write 3 at a
-//	read 3 at b
+//	write 1 at n1
+//	write 2 at n1
+//	read 2 at n2
+//	n2 is killed, and restarts
+//	read 1 at n2
+//	write 3 at n1
+//	read 3 at n2
 //
-// The 2 is never read again, so it looks lost. But a had it, no fault took it from a, and a never
-// went back. This file finds such a node. That suppresses the warning about lost writes
-// (setbacks.go) and adds a sentence to the episode. It never changes whether a promise was kept.
+// The value 2 is never read again, so it looks lost. But n1 had it, and no fault hit n1. If such a
+// node exists, the report does not warn of lost writes, and says that the replica was replaying its
+// log. The verdict is the same either way.
 //
-// Values are compared by positions, which are indexes of events in the history. A value's Begun is
-// where its write began, and its Known is where that write was known to have taken effect. So x is
-// older than y if x.Known < y.Begun.
+// A position is the index of an event in the history. An operation runs from the position Invoked to
+// the position Completed. The write of a value began at the value's Begun, and was known to have
+// taken effect at its Known. So the value x is older than the value y if x.Known < y.Begun. The node
+// number 0 means that the history does not name the node.
 
-// lastKillBefore returns the last fault that killed the node of a read between the position since
-// and the end of the read, or nil.
-func lastKillBefore(h *histories.History, faults []recorded.Fault, since int32, read *histories.Operation) *recorded.Fault {
+// lastKillBefore returns the last fault that killed the node of a read between the position from and
+// the end of the read, or nil. The node must have restarted after that kill, since it answered.
+func lastKillBefore(h *histories.History, faults []recorded.Fault, from int32, read *histories.Operation) *recorded.Fault {
 	node := h.Nodes[read.Node]
-	o := OnsetBetween(since, read.Completed, node)
-	for _, f := range slices.Backward(o.Candidates(faults)) {
+	for _, f := range slices.Backward(faultsAffecting(node, faults, from, read.Completed)) {
 		if f.Kills() && f.Hits(node) {
 			return f
 		}
@@ -41,47 +42,50 @@ func lastKillBefore(h *histories.History, faults []recorded.Fault, since int32, 
 	return nil
 }
 
-// nodeThatKeptWrites returns a node that still had the writes which a read missed after a restart of its own node.
-// It returns "" if there was no restart, or no node is known to have had them.
+// nodeThatKeptWrites takes a stale read whose node may have restarted since the stale value was
+// written. It returns another node that still had the writes which the read missed. It returns "" if
+// there was no restart, or if no other node is known to have had these writes. terms says which node
+// was the leader when.
 func (k *registerOps) nodeThatKeptWrites(h *histories.History, faults []recorded.Fault, terms termsByKey, read *histories.Operation) string {
-	old := k.stateOf(read)
-	restart := lastKillBefore(h, faults, old.Begun, read)
-	if restart == nil {
+	staleValue := k.stateOf(read)
+	kill := lastKillBefore(h, faults, staleValue.Begun, read)
+	if kill == nil {
 		return ""
 	}
-	// A node has kept the writes if its value is newer than the stale value, and not older than the
-	// last write that was acknowledged before the restart.
-	newest := int32(-1)
-	for _, write := range slices.Backward(k.writes[:countInvokedBefore(k.writes, restart.Start)]) {
-		if write.Completed < restart.Start {
-			newest = write.Invoked
-			break
-		}
+	lastWriteStart := k.startOfLastWriteBefore(kill.Start)
+	hasMissedWrites := func(v written.State) bool {
+		isNewerThanStaleValue := v.Begun > staleValue.Known
+		includesWritesBeforeKill := v.Known > lastWriteStart
+		// A value that was written after the stale read would overwrite a loss, and so hide it.
+		predatesStaleRead := v.Begun < read.Invoked
+		return isNewerThanStaleValue && includesWritesBeforeKill && predatesStaleRead
 	}
-	kept := func(v written.State) bool { return v.Begun > old.Known && v.Known > newest && v.Begun < read.Invoked }
-	// The best evidence is another node whose next read still returns such a value.
-	later := k.reads[countInvokedBefore(k.reads, read.Completed):]
-	next := firstAtEachNode(slices.All(later), len(h.Nodes))
-	for node, s := range next {
-		if s != nil && int16(node) != read.Node && kept(s.value) {
+
+	// The best evidence is another node whose next read still has the missed writes.
+	laterReads := k.reads[countInvokedBefore(k.reads, read.Completed):]
+	nextReads := firstAtEachNode(slices.All(laterReads), len(h.Nodes))
+	for node, next := range nextReads {
+		if next != nil && int16(node) != read.Node && hasMissedWrites(next.value) {
 			return h.Nodes[node]
 		}
 	}
 	if slices.Contains(terms.leadersDuring(read, read.Invoked, read.Completed), h.Nodes[read.Node]) {
-		return "" // the restarted node leads, so the other nodes will adopt its state
+		return "" // the restarted node is the leader, so the other nodes will adopt its state
 	}
-	// Otherwise, look for a node whose last read or write showed such a value. It counts if it did
-	// not go back at its next read, and no fault can have taken the value from it.
+
+	// Otherwise, look for a node that had the missed writes in its last read or write. That node
+	// counts unless its next read returned an older value, or a fault may have made it lose writes.
 	for _, ops := range [][]opWithValue{k.reads, k.writes} {
-		for node, s := range firstAtEachNode(slices.Backward(ops[:countInvokedBefore(ops, read.Completed)]), len(h.Nodes)) {
-			if s == nil || int16(node) == read.Node || !kept(s.value) {
+		earlierOps := ops[:countInvokedBefore(ops, read.Completed)]
+		for node, last := range firstAtEachNode(slices.Backward(earlierOps), len(h.Nodes)) {
+			if last == nil || int16(node) == read.Node || !hasMissedWrites(last.value) {
 				continue
 			}
-			if wentBack := next[node] != nil && next[node].value.Known < s.value.Begun; wentBack {
+			wentBack := nextReads[node] != nil && nextReads[node].value.Known < last.value.Begun
+			if wentBack {
 				continue
 			}
-			since := OnsetBetween(s.Invoked, read.Completed, h.Nodes[node])
-			if !slices.ContainsFunc(since.Candidates(faults), mayLoseWrites) {
+			if !slices.ContainsFunc(faultsAffecting(h.Nodes[node], faults, last.Invoked, read.Completed), mayLoseWrites) {
 				return h.Nodes[node]
 			}
 		}
@@ -89,7 +93,19 @@ func (k *registerOps) nodeThatKeptWrites(h *histories.History, faults []recorded
 	return ""
 }
 
-// mayLoseWrites reports whether a fault may make one of its targets lose writes.
+// startOfLastWriteBefore finds the last write that was acknowledged before a position, and returns
+// the position at which that write began. It returns -1 if there is no such write.
+func (k *registerOps) startOfLastWriteBefore(position int32) int32 {
+	for _, write := range slices.Backward(k.writes[:countInvokedBefore(k.writes, position)]) {
+		if write.Completed < position {
+			return write.Invoked
+		}
+	}
+	return -1
+}
+
+// mayLoseWrites reports whether a fault may make a node lose writes. A kill may drop unsynced writes,
+// and a node that a partition has cut off may have to roll writes back.
 func mayLoseWrites(f *recorded.Fault) bool { return f.MayKill() || f.Traits.Any(histories.Cuts) }
 
 // countInvokedBefore counts the operations that began before a position.
@@ -104,37 +120,15 @@ const maxOpsSearched = 1000
 // entry is nil for a node that has none among the first maxOpsSearched.
 func firstAtEachNode(ops iter.Seq2[int, opWithValue], nodes int) []*opWithValue {
 	first := make([]*opWithValue, nodes)
-	seen := 0
-	for _, s := range ops {
-		if s.Node != 0 && first[s.Node] == nil {
-			first[s.Node] = new(s)
+	count := 0
+	for _, op := range ops {
+		if op.Node != 0 && first[op.Node] == nil {
+			first[op.Node] = new(op)
 		}
-		seen++
-		if seen == maxOpsSearched {
+		count++
+		if count == maxOpsSearched {
 			break
 		}
 	}
 	return first
-}
-
-// replayText returns a sentence that says that the node of a period went back only because it
-// replayed its log. It returns "" if the history does not suggest that.
-func (c *Cluster) replayText(p *Period) string {
-	if len(p.setbacks) == 0 || p.Kind != Contradiction || c.ValuesAreLeaders || !p.caughtUpAgain() {
-		return ""
-	}
-	from := p.setbacks[0].wentBackFrom
-	read := p.setbacks[0].firstBadRead
-	if lastKillBefore(c.History, c.Faults, from.Invoked, read) == nil {
-		return ""
-	}
-	const text = "It had restarted, and went back only until it had caught up, as a replica does that replays its log."
-	ops := c.opsOfRegister(read.Key)
-	if keeper := ops.nodeThatKeptWrites(c.History, c.Faults, c.terms(), read); keeper != "" {
-		return text + " " + nodeAsSubject(keeper) + " still had the newer writes."
-	}
-	if ops.stateOf(from).LastRead > read.Completed {
-		return text // the newer value came back
-	}
-	return ""
 }

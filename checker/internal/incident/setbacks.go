@@ -23,26 +23,25 @@ import (
 //
 // Here the writes of 2 and 3 appear to be lost:
 //
-//	write 1 at a
-//	a fault hits a
-//	write 2 at a
-//	write 3 at a
-//	read 3 at b
-//	read 1 at b
-//	write 4 at a
-//	read 4 at b
+//	write 1 at n1
+//	a fault hits n1
+//	write 2 at n1
+//	write 3 at n1
+//	read 3 at n2
+//	read 1 at n2
+//	write 4 at n1
+//	read 4 at n2
 //
-// That is no proof, since a may have held 3 until the write of 4. So LossSearch reports these writes
+// That is no proof, since n1 may have held 3 until the write of 4. So LossSearch reports these writes
 // only as an apparent loss, which never changes whether the required consistency level was met.
 //
 // Values are compared by positions, which are indexes of events in the history. A value's Begun is
 // where its write began, Known is where that write was known to have taken effect, and LastRead is
-// where its last read began.
+// where its last read began. The node number 0 means that the history does not name the node. A path
+// is a way to read, such as a local read or a quorum read.
 
-// lastingSetbacks returns the setbacks that look like losses. brokePromise says whether a read path,
-// such as local reads, violated its required consistency level. On a path that did not, clients may be
-// allowed to go back whenever they change nodes. There a setback counts only if one node went back, or
-// if a cut-off node had accepted the newer value and the node without it accepted the next write.
+// lastingSetbacks returns the setbacks that look like losses. brokePromise says whether a path
+// violated its required consistency level. If it is nil, nothing is searched.
 func lastingSetbacks(h *histories.History, index *written.Index, faults []recorded.Fault, brokePromise func(path string) bool) (all []Setback) {
 	if brokePromise == nil || len(faults) == 0 {
 		return nil
@@ -53,15 +52,22 @@ func lastingSetbacks(h *histories.History, index *written.Index, faults []record
 			continue
 		}
 		ops := newRegisterOps(index, key)
+		// isEligible reports whether the setback from one read to another may be a sign of a loss.
 		isEligible := func(from, read *opWithValue) bool {
 			switch {
 			case read.Completed <= faults[0].Start:
-				return false
-			case brokePromise(h.Paths[read.Path]), read.Node != 0 && from.Node == read.Node && from.Path == read.Path:
+				return false // no fault has begun yet
+			case brokePromise(h.Paths[read.Path]):
 				return true
+			case read.Node != 0 && from.Node == read.Node && from.Path == read.Path:
+				return true // one node went back
 			}
+			// A client changed nodes, and its path may allow it to go back then. That counts only if it
+			// looks like a failover: a node that was cut off had accepted the newer value, and the
+			// read's node, which was not cut off, accepted the next write.
 			later := ops.writes[countInvokedBefore(ops.writes, read.Completed):]
-			return len(later) > 0 && later[0].Node == read.Node && !wasCutOff(h, faults, later[0].Operation) && wasCutOff(h, faults, from.value.Operation)
+			acceptedNextWrite := len(later) > 0 && later[0].Node == read.Node
+			return acceptedNextWrite && !wasCutOff(h, faults, later[0].Operation) && wasCutOff(h, faults, from.value.Operation)
 		}
 		for _, s := range ops.firstSetbacks(h, isEligible) {
 			if ops.nodeThatKeptWrites(h, faults, terms, s.Read) == "" && !ops.writerKeptWrites(h, faults, terms, s) {
@@ -74,7 +80,8 @@ func lastingSetbacks(h *histories.History, index *written.Index, faults []record
 
 // writerKeptWrites reports whether a setback concerns only a replica. That is the case if another node
 // acknowledged both the last undone write and a later write, and never went back. Between these two
-// writes, no fault may have hit that node or killed any node, and the leader must not have changed.
+// writes, no fault may have hit that node or killed any node, the leader must not have changed, and
+// the node that went back must not have been the leader.
 func (k *registerOps) writerKeptWrites(h *histories.History, faults []recorded.Fault, terms termsByKey, s Setback) bool {
 	last := s.writes[len(s.writes)-1]
 	writer := last.Node
@@ -86,17 +93,17 @@ func (k *registerOps) writerKeptWrites(h *histories.History, faults []recorded.F
 	if next == nil {
 		return false
 	}
-	led := terms.leadersDuring(last, last.Invoked, next.Completed)
-	if len(led) > 1 || slices.Contains(led, h.Nodes[s.Read.Node]) {
+	leaderNodes := terms.leadersDuring(last, last.Invoked, next.Completed)
+	if len(leaderNodes) > 1 || slices.Contains(leaderNodes, h.Nodes[s.Read.Node]) {
 		return false
 	}
-	mayHaveCostIt := func(f recorded.Fault) bool {
+	mayHaveLostWrite := func(f recorded.Fault) bool {
 		return f.Overlaps(last.Invoked, next.Completed) && (f.MayKill() || f.MayHit(h.Nodes[writer]))
 	}
 	old := k.stateOf(s.Read)
 	wentBack := func(read opWithValue) bool { return read.value.Write == old.Write && read.Node == writer }
-	sinceLast := k.reads[countInvokedBefore(k.reads, last.Completed):countInvokedBefore(k.reads, old.LastRead+1)]
-	return !slices.ContainsFunc(faults, mayHaveCostIt) && !slices.ContainsFunc(sinceLast, wentBack)
+	readsSinceLastWrite := k.reads[countInvokedBefore(k.reads, last.Completed):countInvokedBefore(k.reads, old.LastRead+1)]
+	return !slices.ContainsFunc(faults, mayHaveLostWrite) && !slices.ContainsFunc(readsSinceLastWrite, wentBack)
 }
 
 // Setback is a read that returned an older value than the earlier read From. writes are the
@@ -129,17 +136,19 @@ func (l *lastReadTable) swap(n int32, read *opWithValue) (last *opWithValue) {
 	return last
 }
 
-// firstSetbacks considers the first eligible setback to each value, and returns the ones that undo
-// writes for good. It compares each read with the previous read at its node, and by its client.
+// firstSetbacks returns the setbacks that undo writes for good. It compares each read with the
+// previous read at the same node and path, and with the previous read by the same client. If several
+// eligible setbacks go back to the same value, it examines only the first.
 func (k *registerOps) firstSetbacks(h *histories.History, isEligible func(from, read *opWithValue) bool) (all []Setback) {
 	tried := map[*written.Write]bool{}
-	var atNode, ofClient lastReadTable
+	var lastAtNode, lastByClient lastReadTable
 	for i := range k.reads {
 		read := &k.reads[i]
 		old := read.value
 		nodeAndPathID := int32(read.Node-1)*int32(len(h.Paths)) + int32(read.Path) // negative without a node
-		for _, from := range [...]*opWithValue{atNode.swap(nodeAndPathID, read), ofClient.swap(read.Process, read)} {
-			// One value is older than another if it was known before the write of the other began.
+		for _, from := range [...]*opWithValue{lastAtNode.swap(nodeAndPathID, read), lastByClient.swap(read.Process, read)} {
+			// This is a setback only if the read's value was known before the write of the previous
+			// read's value began. A return to the initial value is not examined here.
 			if from == nil || old.IsInitial() || old.Known >= from.value.Begun {
 				continue
 			}
@@ -167,7 +176,7 @@ func (k *registerOps) undoneWrites(old, read *histories.Operation) (writes []*hi
 		switch {
 		case write.Invoked > read.Invoked:
 			return writes
-		case !write.Precedes(read):
+		case !write.Precedes(read): // the write overlaps the read, which may rightly lack it
 		case write.value.LastRead > read.Completed:
 			return nil
 		default:
@@ -183,6 +192,7 @@ func (k *registerOps) looksLikeReplay(from *opWithValue, old written.State) bool
 	if k.oldestValues == nil {
 		k.computeOldestValues()
 	}
+	// Of the two oldest values that were read after from, take the oldest that differs from old.
 	oldest := k.oldestValues[sort.Search(len(k.reads), func(i int) bool { return from.Precedes(k.reads[i].Operation) })]
 	other := oldest[0]
 	if other.Write == old.Write {
@@ -191,6 +201,8 @@ func (k *registerOps) looksLikeReplay(from *opWithValue, old written.State) bool
 	return other.Write != nil && other.Known < from.value.Begun
 }
 
+// computeOldestValues sets k.oldestValues[i] to the two oldest distinct values among k.reads[i:], the
+// oldest first. With two, looksLikeReplay can exclude any one value and needs no scan.
 func (k *registerOps) computeOldestValues() {
 	k.oldestValues = make([][2]written.State, len(k.reads)+1)
 	for i, read := range slices.Backward(k.reads) {
@@ -210,7 +222,7 @@ func (k *registerOps) computeOldestValues() {
 // had been read. Then some node stays at the old value while the system goes on.
 func (k *registerOps) looksStuck(i int) bool {
 	read := k.reads[i]
-	last := read.value.LastRead
+	last := read.value.LastRead // where the last read of the old value began
 	for _, later := range k.reads[i:] {
 		if later.Invoked >= last {
 			break

@@ -1,49 +1,49 @@
 package incident
 
 import (
-	"fmt"
 	"slices"
 	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/english"
 )
 
-// A leader that is being replaced may accept writes that its successor never receives. This file calls them
-// stranded. They make the reads of all other nodes stale, although these nodes have the value that survives:
+// A leader that is being replaced may accept writes that its successor never receives. This file
+// finds these writes, and calls them stranded. They make the reads of all other nodes stale, although
+// the other nodes have the value that survives:
 //
-//	a leads, and is cut off
-//	write 2 at a    acknowledged, or of unknown outcome
-//	read 2 at a
-//	b leads
-//	read 1 at b     stale, but a is to blame
-//	write 3 at b
+//	n1 is the leader, and a partition cuts it off
+//	write 2 at n1    acknowledged, or of unknown outcome
+//	read 2 at n1
+//	n2 becomes the leader
+//	read 1 at n2     stale, but n1 is to blame
+//	write 3 at n2
 //
-// A node shows a write if it acknowledges the write or returns it in a read. A write is stranded if
-// no node outside the old leader's side of the partition ever returned it or a later write of that
-// leader, and one of these conditions holds:
+// The old side is the old leader and the nodes that were cut off with it. A node shows a write if it
+// acknowledges the write or returns it in a read. A write is stranded if no node outside the old side
+// ever returned it or a later write of the old leader, and one of these conditions holds:
 //
-//   - The leader showed the write while it was cut off, and was replaced before the partition
-//     healed.
-//   - The successor still lacked the write recorded.Reaction after it was seen to lead. Before
-//     that, it may still be applying its log. This condition is not used if the history has
-//     versions: a real loss then shows up as two values with one version.
+//   - The old side showed the write during a partition that lasted until the leader was replaced.
+//   - The successor still lacked the write 100 ms (recorded.Reaction) after it was seen to lead.
+//     Before that, it may still be applying its log. This condition is not used if the history has
+//     versions, because a real loss then shows up as two values with one version.
 //
 // That is no proof, since the write may have arrived and been overwritten unobserved. So it changes
-// which node an episode blames, and never a verdict.
+// which node the report blames for the stale reads, and never a verdict.
 //
-// A term is the time during which one node led. Positions are indexes of events in the history. A
-// value's Begun and Known are the positions where its write began and was known to have taken effect.
+// A term is the time during which one node led, and term.Fault is the fault that ended it. A position
+// is the index of an event in the history. Invoked and Completed of an operation, and Start and Stop
+// of a fault, are positions; Call, Return, From and To are the matching times. The write of a value
+// began at the position Begun, and was known to have taken effect at Known. The node number 0 means
+// that the history does not name the node.
 
 // strandedWrites are the stranded writes of one term to one register.
 type strandedWrites struct {
 	term *leaders.Term
 	ops  *registerOps
-	// side are the nodes that were cut off together with the leader, and the leader itself.
+	// side has the nodes of the old side, and values has the stranded writes.
 	side   []string
 	values map[*written.Write]bool
 	// first and last are the operations in which that side first and last showed one of the values.
@@ -89,10 +89,11 @@ func (f *strandedFinder) strandedWritesMissedBy(read, missed *histories.Operatio
 		return nil
 	}
 	// If the read also missed a write that is not stranded, its own node was behind.
-	old := s.ops.stateOf(read)
-	newer := s.ops.writes[countInvokedBefore(s.ops.writes, old.Known):]
+	staleValue := s.ops.stateOf(read)
+	newer := s.ops.writes[countInvokedBefore(s.ops.writes, staleValue.Known):]
 	for _, write := range newer[:min(maxOpsSearched, countInvokedBefore(newer, read.Invoked))] {
-		if write.Precedes(read) && !s.values[write.value.Write] && write.value.Write != old.Write {
+		wasMissed := write.Precedes(read) && write.value.Write != staleValue.Write
+		if wasMissed && !s.values[write.value.Write] {
 			return nil
 		}
 	}
@@ -120,23 +121,28 @@ func (f *strandedFinder) strandedIn(term *leaders.Term, key int32) *strandedWrit
 		end = next.ReplacedBy.Began.Position
 	}
 	reads := s.ops.reads[countInvokedBefore(s.ops.reads, term.Began.Position):countInvokedBefore(s.ops.reads, end)]
-	atSuccessor := slices.DeleteFunc(slices.Clone(reads), func(read opWithValue) bool { return f.h.Nodes[read.Node] != term.ReplacedBy.Node })
+	successorReads := slices.DeleteFunc(slices.Clone(reads), func(read opWithValue) bool { return f.h.Nodes[read.Node] != term.ReplacedBy.Node })
 	shown := s.shownOnlyByOldSide(f, reads, end)
-	takeover := term.ReplacedBy.Began
+	takeover := term.ReplacedBy.Began // it happened between the times Earliest and Latest
 	// Find the first write that meets one of the two conditions at the top of this file.
 	first := slices.IndexFunc(shown, func(op opWithValue) bool {
-		return showedWhileCutOff(term, op) || (!f.hasVersions && lackedAfter(max(op.Return, takeover.Latest)+recorded.Reaction, op, atSuccessor))
+		if showedWhileCutOff(term, op) {
+			return true
+		}
+		dueAtSuccessor := max(op.Return, takeover.Latest) + recorded.Reaction
+		return !f.hasVersions && lackedAfter(dueAtSuccessor, op, successorReads)
 	})
 	if first < 0 {
 		return s
 	}
 	// The preceding writes are stranded too, if the successor took over without them.
-	for first > 0 && lackedAfter(takeover.Earliest, shown[first-1], atSuccessor) {
+	for first > 0 && lackedAfter(takeover.Earliest, shown[first-1], successorReads) {
 		first--
 	}
 	s.first = shown[first].Operation
 	for _, op := range shown[first:] {
-		if op.value.Known > shown[first].value.Begun {
+		isOlderThanFirst := op.value.Known <= shown[first].value.Begun
+		if !isOlderThanFirst {
 			s.values[op.value.Write] = true
 			s.last = op.Operation
 		}
@@ -150,18 +156,22 @@ func (f *strandedFinder) strandedIn(term *leaders.Term, key int32) *strandedWrit
 func (s *strandedWrites) shownOnlyByOldSide(f *strandedFinder, reads []opWithValue, end int32) []opWithValue {
 	h := f.h
 	term := s.term
-	isOwn := func(v written.State) bool {
+	// isFromOldLeader reports whether the old leader accepted the write of a value. It did if the old
+	// side got the write in this term, before the fault was over or while the node still acted as leader.
+	isFromOldLeader := func(v written.State) bool {
 		w := v.Operation
 		if w == nil || (w.Node != 0 && !s.isOnOldLeadersSide(h, w)) || w.Invoked < term.Began.Position {
 			return false
 		}
-		inFault := w.Invoked < term.Fault.Stop || (w.Call != histories.UnknownTime && w.Call-recorded.Reaction < term.Fault.To)
-		return inFault || f.Blamer.WasServedIn(term, w)
+		isBeforeFaultEnded := w.Invoked < term.Fault.Stop || (w.Call != histories.UnknownTime && w.Call-recorded.Reaction < term.Fault.To)
+		return isBeforeFaultEnded || f.Blamer.WasServedIn(term, w)
 	}
+	// Find the old leader's writes that arrived outside the old side. Replication keeps their order,
+	// so the writes that began before the position arrivedUpTo have arrived too.
 	arrived := map[*written.Write]bool{}
-	arrivedUpTo := int32(-1) // a node that has a write also has the leader's earlier ones
+	arrivedUpTo := int32(-1)
 	for _, read := range reads {
-		if s.isOnOldLeadersSide(h, read.Operation) || !isOwn(read.value) {
+		if s.isOnOldLeadersSide(h, read.Operation) || !isFromOldLeader(read.value) {
 			continue
 		}
 		arrived[read.value.Write] = true
@@ -172,11 +182,15 @@ func (s *strandedWrites) shownOnlyByOldSide(f *strandedFinder, reads []opWithVal
 	writes := s.ops.writes[countInvokedBefore(s.ops.writes, term.Began.Position):countInvokedBefore(s.ops.writes, end)]
 	shown := slices.DeleteFunc(slices.Concat(writes, reads), func(op opWithValue) bool {
 		v := op.value
-		if !s.isOnOldLeadersSide(h, op.Operation) || !isOwn(v) || v.IsAmbiguous() {
+		if !s.isOnOldLeadersSide(h, op.Operation) || !isFromOldLeader(v) {
 			return true
 		}
-		// A value that is still read after the successor's term has survived too.
-		return arrived[v.Write] || v.Begun < arrivedUpTo || v.LastRead > end
+		if v.IsAmbiguous() { // the read may have returned an older write of the same value
+			return true
+		}
+		hasArrived := arrived[v.Write] || v.Begun < arrivedUpTo
+		outlivedSuccessor := v.LastRead > end
+		return hasArrived || outlivedSuccessor
 	})
 	sort.SliceStable(shown, func(i, j int) bool { return shown[i].Completed < shown[j].Completed })
 	return shown
@@ -187,7 +201,8 @@ func (s *strandedWrites) shownOnlyByOldSide(f *strandedFinder, reads []opWithVal
 func showedWhileCutOff(term *leaders.Term, shown opWithValue) bool {
 	f := term.Fault
 	write := shown.value.Operation
-	return term.CutOffUntilReplaced() && write.Invoked > f.Start && write.Call >= f.From+f.Beginning && shown.Completed < f.Stop
+	inForceFrom := f.From + f.Beginning // Beginning is how long it took to inject the fault
+	return term.CutOffUntilReplaced() && write.Invoked > f.Start && write.Call >= inForceFrom && shown.Completed < f.Stop
 }
 
 // lackedAfter reports whether the first of the reads that began after the time at returned an older
@@ -195,10 +210,4 @@ func showedWhileCutOff(term *leaders.Term, shown opWithValue) bool {
 func lackedAfter(at int64, shown opWithValue, reads []opWithValue) bool {
 	n := sort.Search(len(reads), func(i int) bool { return reads[i].Call > at })
 	return shown.Return != histories.UnknownTime && n < len(reads) && reads[n].value.Known < shown.value.Begun
-}
-
-// strandedText describes an episode of stranded writes. key names what the node had led, or is empty.
-func (p *Period) strandedText(key string) string {
-	return fmt.Sprintf("%s %s showed writes%s that appear to have been rolled back: the other nodes never returned them. That left %s at %s.",
-		english.Capitalized(p.When()), words.Node(p.Node), words.Prefixed(" to ", key), english.Count(p.StaleReads, "stale read")+words.Prefixed(" on path ", p.Path), words.Nodes(p.lackingNodes))
 }

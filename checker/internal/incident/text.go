@@ -14,8 +14,15 @@ import (
 	"github.com/stalemate-io/stalemate/internal/english"
 )
 
-// This file writes the text of an episode, a group of wrong reads that periods.go has formed. For example: "a
-// was cut off at 4.0 s. b took over at 6.0 s. From 8.0 s to 10.0 s a still answered as leader: 2 stale reads."
+// This file writes the text of an episode, a group of wrong reads. For example:
+//
+//	n1 was cut off at 4.0 s. n2 took over at 6.0 s.
+//	From 8.0 s to 10.0 s n1 still answered as leader: 2 stale reads.
+//
+// The input is a Period, which is the Episode plus the details that were collected while its reads
+// were grouped. The candidates of an episode are the injected faults that may be its cause. A term is
+// the time during which one node led. A position is the index of an event in the history.
+// words.Moment prints a time, or the position if the history has no times.
 
 // Description is the text of an episode, and the facts that were found for it.
 type Description struct {
@@ -32,33 +39,29 @@ type Description struct {
 // FitsNoOrder describes a node whose contradictory reads have no more specific explanation.
 const FitsNoOrder = "gave answers that no single order explains"
 
-// Describe finds the possible causes of a period that Periods has returned, and writes its text.
+// Describe finds the possible causes of an episode, and writes its text. The sentences come in this
+// order: the cause if there is only one, the takeover by another node, what the node did wrong, and
+// then remarks.
 func (c *Cluster) Describe(p *Period) Description {
 	var successor *histories.Term
 	var sentences []string
 	candidates := p.origin.candidates
-	if p.lostTerm != nil {
+	if p.lostTerm != nil { // the node was replaced as leader, so what matters is why it was replaced
 		candidates = c.causesOfTakeover(p.lostTerm, p.takeover)
 	}
 	if len(candidates) == 1 {
 		sentences = append(sentences, FaultSentence(candidates[0], p.Node))
 	}
 	if p.lostTerm != nil {
-		next := *p.lostTerm.ReplacedBy.Term
-		next.Began = p.takeover
-		if len(candidates) > 0 { // the takeover came after its cause
-			next.Began.Earliest = max(next.Began.Earliest, candidates[0].From)
-		}
-		next.Began.Earliest = min(next.Began.Earliest, next.Began.Latest)
-		successor = &next
-		sentences = append(sentences, c.takeoverText(&next))
+		successor = p.successorTerm(candidates)
+		sentences = append(sentences, c.takeoverText(successor))
 	}
 	behaviourIndex := len(sentences)
 	sentences = append(sentences, p.behaviourText(cmp.Or(c.KeyNames[p.Key], p.Key)))
 	if p.AnsweredAfterMS != nil && p.Kind != RolledBack {
 		sentences = append(sentences, fmt.Sprintf("Reads had to wait, so an answer came %s after the write that it missed.", words.Moment(p.answeredAfter, 0)))
 	}
-	if p.Open != nil {
+	if p.Open != nil { // the history cannot decide whether the node was a deposed leader
 		sentences = append(sentences, "It may have been a deposed leader: "+p.Open.Why+".")
 	} else if p.wasJustElected {
 		sentences = append(sentences, "It had just been elected.")
@@ -72,6 +75,7 @@ func (c *Cluster) Describe(p *Period) Description {
 	description := Description{Candidates: candidates, Successor: successor, Text: strings.Join(sentences, " ")}
 	description.Before = description.Text
 	if p.Kind == Contradiction {
+		// The detailed explanation goes between Before and After, so only the counts remain of this sentence.
 		sentences[behaviourIndex] = fmt.Sprintf("%s %s served %s.", english.Capitalized(p.When()), words.Node(p.Node), p.countsText())
 		description.Before = strings.Join(sentences[:behaviourIndex], " ")
 		description.After = strings.Join(sentences[behaviourIndex:], " ")
@@ -79,26 +83,69 @@ func (c *Cluster) Describe(p *Period) Description {
 	return description
 }
 
-// behaviourText returns the sentence that says what the node of a period did, and when. key names
+// successorTerm returns a copy of the term that replaced the episode's node. The history gives only
+// bounds for the time of the takeover, which the episode's reads and its candidates narrow down.
+func (p *Period) successorTerm(candidates []*recorded.Fault) *histories.Term {
+	next := *p.lostTerm.ReplacedBy.Term
+	next.Began = p.takeover
+	if len(candidates) > 0 { // the takeover came after its cause
+		next.Began.Earliest = max(next.Began.Earliest, candidates[0].From)
+	}
+	next.Began.Earliest = min(next.Began.Earliest, next.Began.Latest)
+	return &next
+}
+
+// behaviourText returns the sentence that says what the episode's node did, and when. key names
 // what the node had led, or is empty.
 func (p *Period) behaviourText(key string) string {
-	did := "was behind"
+	behaviour := "was behind"
 	switch p.Kind {
 	case RolledBack:
 		return p.strandedText(key)
 	case DeposedLeader:
-		switch {
-		case p.Evidence != leaders.CutOff:
-			did = "still answered as leader" + words.Prefixed(" of ", key)
-		default:
-			did = "still answered" + words.Prefixed(" for ", key)
+		if p.Evidence == leaders.CutOff { // the node was cut off, but is not known to have claimed the lead
+			behaviour = "still answered" + words.Prefixed(" for ", key)
+		} else {
+			behaviour = "still answered as leader" + words.Prefixed(" of ", key)
 		}
 	case Contradiction:
-		did = FitsNoOrder
+		behaviour = FitsNoOrder
 	case FormerLeader:
-		did = "named former leaders"
+		behaviour = "named former leaders"
 	}
-	return fmt.Sprintf("%s %s %s: %s.", english.Capitalized(p.When()), words.Node(p.Node), did, p.countsText())
+	return fmt.Sprintf("%s %s %s: %s.", english.Capitalized(p.When()), words.Node(p.Node), behaviour, p.countsText())
+}
+
+// strandedText describes an old leader whose last writes never reached its successor.
+// key names what the node had led, or is empty.
+func (p *Period) strandedText(key string) string {
+	return fmt.Sprintf("%s %s showed writes%s that appear to have been rolled back: the other nodes never returned them. That left %s at %s.",
+		english.Capitalized(p.When()), words.Node(p.Node), words.Prefixed(" to ", key), english.Count(p.StaleReads, "stale read")+words.Prefixed(" on path ", p.Path), words.Nodes(p.lackingNodes))
+}
+
+// replayText returns a sentence that says that the episode's node returned older values only because
+// it replayed its log after a restart. It returns "" if the history does not suggest that.
+func (c *Cluster) replayText(p *Period) string {
+	// A replay looks like this: the node goes back to an older value, and later catches up. Episodes
+	// of other kinds already have an explanation, and Kafka's leader metadata is not examined.
+	wentBack := len(p.setbacks) > 0 && p.Kind == Contradiction
+	if !wentBack || c.ValuesAreLeaders || !p.caughtUpAgain() {
+		return ""
+	}
+	newerRead := p.setbacks[0].wentBackFrom
+	olderRead := p.setbacks[0].firstBadRead
+	if lastKillBefore(c.History, c.Faults, newerRead.Invoked, olderRead) == nil {
+		return ""
+	}
+	const text = "It had restarted, and went back only until it had caught up, as a replica does that replays its log."
+	ops := c.opsOfRegister(olderRead.Key)
+	if keeper := ops.nodeThatKeptWrites(c.History, c.Faults, c.terms(), olderRead); keeper != "" {
+		return text + " " + nodeAsSubject(keeper) + " still had the newer writes."
+	}
+	if ops.stateOf(newerRead).LastRead > olderRead.Completed {
+		return text // the newer value was read again
+	}
+	return ""
 }
 
 // takeoverText returns the sentence that says which node took over as leader, and when.
@@ -110,9 +157,12 @@ func (c *Cluster) takeoverText(t *histories.Term) string {
 	return text + " " + boundsText(t.Began.Earliest, t.Began.Latest, words.Moment(t.Began.Latest, t.Began.Position)) + "."
 }
 
+// maxSpanOfMoment is how many nanoseconds apart two bounds may be and still be printed as one time.
+const maxSpanOfMoment = episodeGap / 4
+
 // boundsText returns "between 4.0 s and 5.0 s", or "at " and the given moment if the times are close.
 func boundsText(earliest, latest int64, moment string) string {
-	if latest-earliest > episodeGap/4 {
+	if latest-earliest > maxSpanOfMoment {
 		return "between " + words.Moment(earliest, 0) + " and " + words.Moment(latest, 0)
 	}
 	return "at " + moment
@@ -135,7 +185,7 @@ func (p *Period) countsText() string {
 }
 
 // Age returns a clause about the staleness of the reads, such as ", up to 1.2 s old". It is empty
-// if the staleness is zero or unknown.
+// if the staleness is zero or unknown. If e.LowerBounds is set, the true staleness may be greater.
 func (e *Episode) Age() string {
 	if e.StalenessMS == nil || *e.StalenessMS == 0 {
 		return ""
@@ -180,8 +230,8 @@ func nodeAsSubject(node string) string {
 	return node
 }
 
-// FaultSentence returns a sentence about the beginning of a fault, such as "a was cut off at 4.0
-// s." If the fault hit several nodes, the sentence prefers the given node as its subject.
+// FaultSentence returns a sentence about the beginning of a fault, such as "n1 was cut off at 4.0 s."
+// If the fault hit several nodes, the sentence prefers the given node as its subject.
 func FaultSentence(f *recorded.Fault, node string) string {
 	when := boundsText(f.From, f.From+f.Beginning, words.Moment(f.From, f.Start))
 	switch verb := f.PlainVerb(); {

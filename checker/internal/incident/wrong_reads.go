@@ -14,7 +14,9 @@ import (
 // known before the read began. A contradictory read cannot be explained by lag alone. origin says
 // when its node began to be wrong, and which faults may be the cause.
 type WrongRead struct {
-	order.StaleRead      // if it is not stale, Missed is the read itself
+	// StaleRead has the operation indexes of the read (Op) and of the operation that showed a newer
+	// value (Missed). If the read is not stale, Missed is the read itself, and Lag is -1.
+	order.StaleRead
 	stale, contradictory bool
 	origin               *origin
 }
@@ -25,13 +27,14 @@ type WrongRead struct {
 func (c *Cluster) WrongReads(stale []order.StaleRead, contradictory []int32) []WrongRead {
 	h := c.History
 	all := make([]WrongRead, 0, len(stale)+len(contradictory))
-	final := recorded.FinalReads(h)
+	final := recorded.FinalReads(h) // the position at which the final reads begin
 	for _, s := range stale {
 		all = append(all, WrongRead{StaleRead: s, stale: true, contradictory: h.Operations[s.Op].Invoked > final})
 	}
 	for _, op := range contradictory {
 		all = append(all, WrongRead{StaleRead: order.StaleRead{Op: op, Missed: op, Lag: -1}, contradictory: true})
 	}
+	// A read may be listed several times. Sort its stalest entry first, and merge the others into it.
 	slices.SortFunc(all, func(a, b WrongRead) int {
 		return cmp.Or(cmp.Compare(a.Op, b.Op), recorded.TrueFirst(a.stale, b.stale), cmp.Compare(b.Lag, a.Lag))
 	})

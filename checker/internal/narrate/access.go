@@ -9,9 +9,10 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file defines the unit that stories are made of: one read or write of one key. A simple
-// operation is one access, and a transaction has one for each step. Positions, such as Invoked and
-// Completed, are indexes of events in the history.
+// A story explains an anomaly in a few sentences. This file defines the unit that stories are made
+// of, the access: one read or write of one key. A simple operation is one access, and a transaction
+// has one for each step. Positions, such as Invoked and Completed, are indexes of events in the
+// history. The outcome Happened means that an operation succeeded.
 
 // access is a read of one key, or a write to one. keyView.accessAt creates each access only once,
 // so accesses can be compared as pointers.
@@ -37,10 +38,10 @@ type semantics interface {
 	has(read, write *access) bool
 	// lacks reports whether the state that a read returned does not include a write.
 	lacks(read, write *access) bool
-	// isOlder reports whether the read a lacks something that the read b has.
-	isOlder(a, b *access) bool
-	// covers reports whether the read a has everything that the read b has.
-	covers(a, b *access) bool
+	// isOlder reports whether read lacks something that the other read has.
+	isOlder(read, other *access) bool
+	// covers reports whether read has everything that the other read has.
+	covers(read, other *access) bool
 	// firstLackedWrite returns the first write that took effect, that a read lacks, and for which
 	// fits returns true.
 	firstLackedWrite(read *access, fits func(write *access) bool) *access
@@ -50,14 +51,15 @@ type semantics interface {
 	findUnwrittenValue(read *access) (_ histories.Value, found bool)
 }
 
-// has reports whether the read a certainly includes a write, which may be nil or of another key.
+// has reports whether this read certainly includes a write, which may be nil or of another key.
 func (a *access) has(write *access) bool { return a.isEvidenceAbout(write) && a.key.has(a, write) }
 
-// lacks reports whether the read a certainly lacks a write, which may be nil or of another key.
+// lacks reports whether this read certainly lacks a write, which may be nil or of another key.
 func (a *access) lacks(write *access) bool { return a.isEvidenceAbout(write) && a.key.lacks(a, write) }
 
-// isEvidenceAbout reports whether the read a can say anything about a write. It cannot about a write of its
-// own transaction, because a transaction sees its own writes before they take effect.
+// isEvidenceAbout reports whether this read can say anything about a write. The write must be to the
+// same key, and must not have failed. It must also be from another operation, because a transaction
+// sees its own writes before they take effect.
 func (a *access) isEvidenceAbout(write *access) bool {
 	return write != nil && write.key == a.key && write.Operation != a.Operation && write.Outcome != histories.Failed
 }
@@ -88,11 +90,12 @@ func (a *access) value() histories.Value {
 	if a.key.Data != Lists || a.isWrite {
 		return data.Unpack(a.datum)
 	}
+	// datum does not have the whole list, so it is taken from the result of the transaction.
 	steps, _ := data.Unpack(a.Result).AsTransaction()
 	return steps[a.step].Value
 }
 
-// proofOfEffect returns the first access to show that the write a took effect. That is a read that
+// proofOfEffect returns the first access to show that this write took effect. That is a read that
 // returned the write, or the write itself if it was acknowledged first. It returns nil if there is none.
 func (a *access) proofOfEffect() *access {
 	if a.isProofCached {
@@ -116,21 +119,21 @@ func (a *access) proofOfEffect() *access {
 	return a.cachedProof
 }
 
-// knownAt returns the position from which the write a was known to have taken effect, or histories.Open.
+// knownAt returns the position from which this write was known to have taken effect, or histories.Open.
 func (a *access) knownAt() int32 {
-	if shown := a.proofOfEffect(); shown != nil {
-		return shown.Completed
+	if proof := a.proofOfEffect(); proof != nil {
+		return proof.Completed
 	}
 	return histories.Open
 }
 
-// comesBefore reports whether the write a certainly took effect before the write b. They may be of
+// comesBefore reports whether this write certainly took effect before another. They may be of
 // different keys, so their versions are compared only if these are revisions, which all keys share.
-func (a *access) comesBefore(b *access) bool {
-	if a.key.History.Revisions && a.hasVersion() && b.hasVersion() {
-		return a.version < b.version
+func (a *access) comesBefore(other *access) bool {
+	if a.key.History.Revisions && a.hasVersion() && other.hasVersion() {
+		return a.version < other.version
 	}
-	return a.knownAt() < b.Invoked
+	return a.knownAt() < other.Invoked
 }
 
 func byCompletion(a, b *access) int { return cmp.Compare(a.Completed, b.Completed) }

@@ -11,9 +11,10 @@ import (
 	"github.com/stalemate-io/stalemate/internal/timetext"
 )
 
-// StoryBuilder builds the explanation of one divergence. A pattern (story_*.go) creates it, adds
-// sentences, and cites the accesses that the sentences mention. An access is one read or write of
-// one key. The caller then takes Story, and calls BuildTable for the table that goes with it.
+// StoryBuilder builds the explanation of one divergence, an anomaly that lag cannot account for. The
+// function that has recognized the kind of anomaly (story_*.go) creates it, adds sentences, and cites
+// the accesses that the sentences mention. An access is one read or write of one key. The caller then
+// takes Story, and calls BuildTable for the table that goes with it.
 type StoryBuilder struct {
 	Story divergence.Story
 	// Split is set if the story blames a node for a split brain.
@@ -40,6 +41,7 @@ type citation struct {
 	note string
 }
 
+// element is a member of the set or list that a key holds.
 type element struct {
 	key   *keyView
 	value histories.Value
@@ -55,13 +57,20 @@ func (s *storyFinder) newStoryBuilder(kind divergence.Kind, mainAccesses ...*acc
 			sb.highlightElement(a.key, a.value())
 		}
 	}
-	sb.usesMilliseconds = !slices.ContainsFunc(sb.mainAccesses, func(a *access) bool { return sb.instantOf(a).time >= 1e8 })
-	for _, sb.timeDecimals = range []int{1, 3, 4, 6} {
+	sb.chooseTimeFormat()
+	return sb
+}
+
+// chooseTimeFormat picks the unit, and the fewest decimals that tell the main accesses apart.
+func (sb *StoryBuilder) chooseTimeFormat() {
+	needsSeconds := func(a *access) bool { return sb.instantOf(a).time >= int64(100*time.Millisecond) }
+	sb.usesMilliseconds = !slices.ContainsFunc(sb.mainAccesses, needsSeconds)
+	for _, decimals := range []int{1, 3, 4, 6} {
+		sb.timeDecimals = decimals
 		if sb.timesDiffer() {
 			break
 		}
 	}
-	return sb
 }
 
 // timesDiffer reports whether timeDecimals is enough to tell the times of the main accesses apart.
@@ -129,6 +138,7 @@ func (sb *StoryBuilder) cite(role divergence.Role, a *access, note string) {
 	}
 	sb.cited = append(sb.cited, citation{a, role, note})
 	fact := divergence.Fact{Role: role, Index: int(a.Invoked), Node: a.node(), Key: a.key.value, AtMS: words.KnownMS(sb.instantOf(a).time)}
+	// A read of a set or list may be huge, so its value is left out.
 	if _, isCollection := a.key.semantics.(*collection); a.isWrite || !isCollection {
 		fact.Value = a.value()
 	}

@@ -7,7 +7,8 @@ import (
 )
 
 // collection implements semantics for a set or a list: it says which writes a read of the key
-// includes or lacks. Each write adds one element, and nothing removes an element.
+// includes or lacks. Each write adds one element, and nothing removes an element. An access is one
+// read or write of the key, and a written.Entry is the same in the compact form of the index.
 type collection struct {
 	key *keyView
 	// recentReads caches the elements of the reads that were examined last. It is emptied when it
@@ -28,7 +29,8 @@ func (c *collection) elementsOf(read *access) elementSet {
 	if all, ok := c.recentReads[read]; ok {
 		return all
 	}
-	if c.recentReads == nil || len(c.recentReads) > 2*maxAccesses {
+	const maxCachedReads = 2 * maxAccesses // twice the reads that are examined of one proof
+	if c.recentReads == nil || len(c.recentReads) > maxCachedReads {
 		c.recentReads = map[*access]elementSet{}
 	}
 	c.recentReads[read] = newElementSet(read.value())
@@ -42,7 +44,8 @@ func (c *collection) isInitialElement(element histories.Value) bool {
 	return c.initialElements[element]
 }
 
-// has requires that no other write, and not the initial value, can have supplied the write's element.
+// has reports whether a read certainly includes a write. The read must have the write's element, and
+// neither another write nor the initial value can have supplied that element.
 func (c *collection) has(read, write *access) bool {
 	if !c.elementsOf(read)[write.value()] || c.isInitialElement(write.value()) {
 		return false
@@ -52,48 +55,57 @@ func (c *collection) has(read, write *access) bool {
 
 func (c *collection) lacks(read, write *access) bool { return !c.elementsOf(read)[write.value()] }
 
-// firstMissingElement returns the first element of the read b that the read a lacks.
-func (c *collection) firstMissingElement(a, b *access) (_ histories.Value, found bool) {
-	has := c.elementsOf(a)
-	elements, _ := b.value().Elements()
+// firstMissingElement returns the first element that read lacks and the other read has.
+func (c *collection) firstMissingElement(read, other *access) (_ histories.Value, found bool) {
+	present := c.elementsOf(read)
+	elements, _ := other.value().Elements()
 	for _, e := range elements {
-		if !has[e] {
+		if !present[e] {
 			return e, true
 		}
 	}
 	return histories.Nil, false
 }
 
-func (c *collection) isOlder(a, b *access) bool {
-	_, found := c.firstMissingElement(a, b)
+// isOlder reports whether read lacks an element that the other read has. Two reads that have diverged
+// are each older than the other.
+func (c *collection) isOlder(read, other *access) bool {
+	_, found := c.firstMissingElement(read, other)
 	return found
 }
 
-func (c *collection) covers(a, b *access) bool { return !c.isOlder(a, b) }
+// covers reports whether read has every element of the other read.
+func (c *collection) covers(read, other *access) bool { return !c.isOlder(read, other) }
 
+// firstLackedWrite returns the first acknowledged write of another operation whose element a read
+// lacks, and for which fits returns true. It returns nil if there is none.
 func (c *collection) firstLackedWrite(read *access, fits func(*access) bool) *access {
 	k := c.key
-	has := c.elementsOf(read)
+	present := c.elementsOf(read)
 	for _, entry := range k.writes {
 		isAcknowledged := entry.Outcome == histories.Happened
-		if isAcknowledged && entry.Operation != read.Operation && !has[k.History.Data.Unpack(entry.Datum)] && fits(k.writeAccess(entry)) {
+		if isAcknowledged && entry.Operation != read.Operation && !present[k.History.Data.Unpack(entry.Datum)] && fits(k.writeAccess(entry)) {
 			return k.writeAccess(entry)
 		}
 	}
 	return nil
 }
 
+// newestWriteIn returns the last write, in order of invocation, that a read certainly includes, or
+// nil.
 func (c *collection) newestWriteIn(read *access) *access {
 	k := c.key
-	has := c.elementsOf(read)
+	present := c.elementsOf(read)
 	for _, entry := range slices.Backward(invokedBetween(k.writes, 0, read.Completed)) {
-		if has[k.History.Data.Unpack(entry.Datum)] && read.has(k.writeAccess(entry)) {
+		if present[k.History.Data.Unpack(entry.Datum)] && read.has(k.writeAccess(entry)) {
 			return k.writeAccess(entry)
 		}
 	}
 	return nil
 }
 
+// findUnwrittenValue returns an element of a read that was not there initially, and that no write had
+// begun to add when the read ended.
 func (c *collection) findUnwrittenValue(read *access) (histories.Value, bool) {
 	k := c.key
 	added := elementSet{}

@@ -12,7 +12,8 @@ import (
 // includes or lacks. A sum does not name its additions, but if there are few, they can often be
 // deduced. After additions of 1, 10 and 100, the sum 101 must lack the 10.
 //
-// Positions are indexes of events in the history.
+// An access is one read or addition, and a written.Entry is the same in the compact form of the
+// index. Positions are indexes of events in the history.
 type counter struct {
 	key       *keyView
 	additions []written.Entry
@@ -56,13 +57,16 @@ func (c *counter) toInt(x histories.Datum) int64 {
 // explainSum tries every combination of the additions that began before a read ended. It returns
 // the zero value if there are too many.
 func (c *counter) explainSum(read *access) sumExplanation {
-	found, isKnown := c.explanations[read]
+	explanation, isCached := c.explanations[read]
 	begun := invokedBetween(c.additions, 0, read.Completed)
-	if isKnown || len(begun) > maxCombinedAdditions {
-		return found
+	if isCached || len(begun) > maxCombinedAdditions {
+		return explanation
 	}
-	found = sumExplanation{inAll: ^uint(0), isTried: true}
-	sums := []int64{c.toInt(c.key.initial)} // indexed by the bits of a combination
+	const allAdditions = ^uint(0)
+	explanation = sumExplanation{inAll: allAdditions, isTried: true}
+	// sums is indexed by the bits of a combination. Each addition doubles it: first come the sums
+	// without that addition, and then the same sums with it.
+	sums := []int64{c.toInt(c.key.initial)}
 	for _, entry := range begun {
 		for _, sum := range sums {
 			sums = append(sums, sum+c.toInt(entry.Datum))
@@ -70,13 +74,13 @@ func (c *counter) explainSum(read *access) sumExplanation {
 	}
 	for combination, sum := range sums {
 		if sum == c.toInt(read.datum) {
-			found.isPossible = true
-			found.inAll &= uint(combination)
-			found.inSome |= uint(combination)
+			explanation.isPossible = true
+			explanation.inAll &= uint(combination)
+			explanation.inSome |= uint(combination)
 		}
 	}
-	c.explanations[read] = found
-	return found
+	c.explanations[read] = explanation
+	return explanation
 }
 
 // bitOf returns the bit that stands for an addition in a sumExplanation.
@@ -84,22 +88,29 @@ func (c *counter) bitOf(write *access) uint {
 	return 1 << countInvokedBefore(c.additions, write.Invoked)
 }
 
+// has reports whether every combination that makes a read's sum includes an addition.
 func (c *counter) has(read, write *access) bool {
-	found := c.explainSum(read)
-	return found.isPossible && found.inAll&c.bitOf(write) != 0
+	explanation := c.explainSum(read)
+	return explanation.isPossible && explanation.inAll&c.bitOf(write) != 0
 }
 
+// lacks reports whether some combination makes a read's sum, but none that includes an addition.
 func (c *counter) lacks(read, write *access) bool {
-	found := c.explainSum(read)
-	return found.isPossible && found.inSome&c.bitOf(write) == 0
+	explanation := c.explainSum(read)
+	return explanation.isPossible && explanation.inSome&c.bitOf(write) == 0
 }
 
-func (c *counter) isOlder(a, b *access) bool {
-	return c.onlyGrows && c.toInt(a.datum) < c.toInt(b.datum)
+// isOlder reports whether read lacks an addition that the other read has. A lower sum shows that only
+// if the counter never goes down.
+func (c *counter) isOlder(read, other *access) bool {
+	return c.onlyGrows && c.toInt(read.datum) < c.toInt(other.datum)
 }
 
-func (c *counter) covers(a, b *access) bool { return c.onlyGrows && !c.isOlder(a, b) }
+// covers reports whether read is at least as new as the other read.
+func (c *counter) covers(read, other *access) bool { return c.onlyGrows && !c.isOlder(read, other) }
 
+// firstLackedWrite returns the first addition that took effect, that a read lacks, and for which fits
+// returns true, or nil. It examines only the additions that explainSum can combine.
 func (c *counter) firstLackedWrite(read *access, fits func(*access) bool) *access {
 	for _, entry := range c.additions[:min(len(c.additions), maxCombinedAdditions)] {
 		if write := c.key.writeAccess(entry); read.lacks(write) && write.proofOfEffect() != nil && fits(write) {
@@ -109,16 +120,19 @@ func (c *counter) firstLackedWrite(read *access, fits func(*access) bool) *acces
 	return nil
 }
 
+// newestWriteIn returns the last addition that a read certainly includes, or nil.
 func (c *counter) newestWriteIn(read *access) *access {
-	if found := c.explainSum(read); found.isPossible && found.inAll != 0 {
-		return c.key.writeAccess(c.additions[bits.Len(found.inAll)-1])
+	if explanation := c.explainSum(read); explanation.isPossible && explanation.inAll != 0 {
+		return c.key.writeAccess(c.additions[bits.Len(explanation.inAll)-1])
 	}
 	return nil
 }
 
+// findUnwrittenValue returns a read's sum, and whether no combination of additions makes that sum. If
+// there are too many combinations to try, it checks only that the sum is within their range.
 func (c *counter) findUnwrittenValue(read *access) (histories.Value, bool) {
-	if found := c.explainSum(read); found.isTried {
-		return read.value(), !found.isPossible
+	if explanation := c.explainSum(read); explanation.isTried {
+		return read.value(), !explanation.isPossible
 	}
 	sum := c.toInt(read.datum)
 	return read.value(), c.onlyGrows && (sum < c.toInt(c.key.initial) || sum > c.sumSentBy(read.Completed))

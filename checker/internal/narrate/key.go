@@ -19,7 +19,8 @@ import (
 // converted to an access only on demand, by readAccess or writeAccess.
 //
 // Positions are indexes of events in the history. A copy, identified by an order.Observer, is one
-// node as seen through one read path.
+// node as seen through one read path. An access is one read or write of one key, and a Datum is a
+// value in packed form.
 type keyView struct {
 	*Narrator
 	semantics
@@ -49,13 +50,15 @@ func (n *Narrator) keyOf(id written.Key) *keyView {
 	h := n.History
 	k := &keyView{Narrator: n, id: id, reads: n.Index.Reads(id), writes: n.Index.Writes(id), accesses: map[accessID]*access{}}
 	if id < 0 {
-		k.value = h.Data.Unpack(h.Data.StepKeys()[^id])
-		k.initial = n.Spec.InitialOfSteps[int32(^id)]
+		stepKey := int32(^id) // the ids -1, -2, ... stand for the indexes 0, 1, ...
+		k.value = h.Data.Unpack(h.Data.StepKeys()[stepKey])
+		k.initial = n.Spec.InitialOfSteps[stepKey]
 	} else {
 		k.value = h.Keys[id]
 		k.initial = n.Spec.Start(int32(id))
 	}
 	if id < 0 && n.Data == Registers {
+		// A transaction that reads its own write says nothing about the state of a copy.
 		k.reads = slices.DeleteFunc(slices.Clone(k.reads), k.isReadOfOwnWrite)
 	}
 	switch n.Data {
@@ -78,21 +81,26 @@ func (k *keyView) stepsOf(op *histories.Operation) iter.Seq2[int32, written.Acce
 		hasWritten := false
 		for a := range written.Accesses(k.History, op) {
 			step++
-			counts := false
+			isIncluded := false
 			switch {
 			case a.Key != k.id, a.Kind == histories.StepMoved:
+				// The step is about another key, or only records that a log was assigned or revoked.
 			case a.Changes():
 				if k.isDelete(op) {
 					a.Value = model.NilDatum
 				}
-				counts = true
+				isIncluded = true
 				hasWritten = true
 			case op.Outcome != histories.Happened && k.Data != Logs:
-			case hasWritten && k.Data == Registers: // the transaction reads its own write, not a copy
+				// Only a successful operation has read anything. But the messages that a consumer
+				// polled were delivered even if its transaction aborted.
+			case hasWritten && k.Data == Registers:
+				// The transaction reads its own write, not a copy.
 			default:
-				counts = op.F != histories.Read || k.Index.IsInformative(op)
+				// A plain read of nil is not informative if the user has asked to skip such reads.
+				isIncluded = op.F != histories.Read || k.Index.IsInformative(op)
 			}
-			if counts && !yield(step, a) {
+			if isIncluded && !yield(step, a) {
 				return
 			}
 		}
@@ -112,7 +120,7 @@ func (k *keyView) isReadOfOwnWrite(read written.Entry) bool {
 // accessesOf returns the reads and writes of one operation of a proof. For Logs, it returns only
 // the accesses to the message that the part names.
 func (n *Narrator) accessesOf(part Part) (all []*access) {
-	op := &recorded.InvokedAfter(n.History, int32(part.Index-1))[0]
+	op := &recorded.InvokedAfter(n.History, int32(part.Index-1))[0] // the operation invoked at part.Index
 	var keys []*keyView
 	for a := range written.Accesses(n.History, op) {
 		if k := n.keyOf(a.Key); !slices.Contains(keys, k) {
@@ -129,7 +137,8 @@ func (n *Narrator) accessesOf(part Part) (all []*access) {
 	}
 	return slices.DeleteFunc(all, func(a *access) bool {
 		isAtOffset := part.Offset == nil || *part.Offset == a.version
-		return !isAtOffset || a.isWrite != part.IsSend || a.value() != part.Message || n.History.KeyLabel(a.key.value) != part.Log
+		isNamed := isAtOffset && a.isWrite == part.IsSend && a.value() == part.Message && n.History.KeyLabel(a.key.value) == part.Log
+		return !isNamed
 	})
 }
 
@@ -161,6 +170,7 @@ func (k *keyView) accessAt(op *histories.Operation, step int32, source written.A
 		return a
 	}
 	a := &access{Operation: op, key: k, step: step, rawStep: source, datum: source.Value, isWrite: source.Changes(), version: histories.UnknownVersion}
+	// In a log, each step has a version of its own, the message's offset. A register has one per operation.
 	if first, _, hasSteps := k.History.Data.Steps(cmp.Or(op.Result, op.Argument)); hasSteps && k.Data == Logs {
 		if offset, ok := k.History.Data.StepVersion(first + uint32(step)).Get(); ok {
 			a.version = offset

@@ -103,7 +103,8 @@ func (n *Narrator) prepareLookups() {
 	}
 }
 
-// isControllerRead reports whether a read asks a controller who leads a partition.
+// isControllerRead reports whether a read asks a Kafka controller who leads a partition. A read
+// without a path is assumed to ask a broker.
 func (n *Narrator) isControllerRead(read *access) bool {
 	_, _, namesLeader := read.leaderAndEpoch()
 	return namesLeader && n.History.Paths[read.Path] != "" && !n.AsksBroker(read.Operation)
@@ -130,7 +131,8 @@ type Proof struct {
 	ShowsLoss bool
 }
 
-// With returns a copy of the proof that also has the operation which was invoked at the position index.
+// With returns a copy of the proof that also has the operation which was invoked at the position
+// index. If that operation is new, the copy is no longer restricted to Keys.
 func (p Proof) With(index int) Proof {
 	if !slices.ContainsFunc(p.Parts, func(part Part) bool { return part.Index == index }) {
 		p.Parts = append(slices.Clone(p.Parts), Part{Index: index})
@@ -157,8 +159,9 @@ func (n *Narrator) FindStory(p Proof) *StoryBuilder {
 	// Several patterns may match, and the first wins. For example, a node that went back for good
 	// has also never caught up, but "went back" says more.
 	patterns := []func() *StoryBuilder{
-		s.findLostWrite, s.findVersionConflict, s.findNeverWritten, s.findWentBack, s.findValueCameBack, s.findMissedByAllBrokers, s.findSkippedChange,
-		s.findForkedLists, s.findOppositeValues, s.findOppositeChanges, s.findWentBackInHistory, s.findValueCameBackInHistory,
+		s.findLostWrite, s.findVersionConflict, s.findNeverWritten, s.findWentBack, s.findValueCameBack,
+		s.findMissedByAllBrokers, s.findSkippedChange, s.findForkedLists, s.findOppositeValues,
+		s.findOppositeChanges, s.findWentBackInHistory, s.findValueCameBackInHistory,
 		s.findNeverCaughtUp, s.findLowFinalSum, s.findDifferentFinalValues, s.findVersionConflictInHistory,
 	}
 	if n.Data == Logs {
@@ -167,6 +170,7 @@ func (n *Narrator) FindStory(p Proof) *StoryBuilder {
 	return firstStory(patterns...)
 }
 
+// firstStory tries the patterns in order, and returns the story of the first that matches, or nil.
 func firstStory(patterns ...func() *StoryBuilder) *StoryBuilder {
 	for _, pattern := range patterns {
 		if sb := pattern(); sb != nil {
@@ -198,7 +202,7 @@ func (n *Narrator) BuildForStaleRead(p Proof) *StoryBuilder {
 		if missed == nil {
 			continue
 		}
-		r := findRecoveryOfWrite(read, missed)
+		r := findRecoveryOfWrite(read, missed) // whether a later read of this copy had the write
 		sb := s.newStoryBuilder(divergence.Other, missed, read, r.read)
 		sb.cite(divergence.MissedWrite, missed, "")
 		sb.cite(divergence.EarlierRead, read, "stale")
@@ -210,7 +214,8 @@ func (n *Narrator) BuildForStaleRead(p Proof) *StoryBuilder {
 	return nil
 }
 
-// storyFinder searches one proof for the patterns. It has the reads and writes of the proof.
+// storyFinder searches one proof for the patterns. It has the reads and writes of the proof as
+// accesses. An access is one read or write of one key, so a transaction has several.
 type storyFinder struct {
 	*Narrator
 	Proof
@@ -224,15 +229,16 @@ const maxAccesses = 24
 func (n *Narrator) newStoryFinder(p Proof) *storyFinder {
 	n.prepareLookups()
 	s := &storyFinder{Narrator: n, Proof: p}
-	matters := func(a *access) bool { return slices.Contains(p.Keys, a.key.value) }
+	isOnProofKey := func(a *access) bool { return slices.Contains(p.Keys, a.key.value) }
 	for _, part := range p.Parts {
 		all := n.accessesOf(part)
 		// A transaction that has none of p.Keys is kept whole. It may be in a dependency cycle only
 		// because of the order of its client's operations.
-		hasKey := slices.ContainsFunc(all, matters)
+		hasProofKey := slices.ContainsFunc(all, isOnProofKey)
 		for _, a := range all {
 			switch {
-			case hasKey && !matters(a):
+			case hasProofKey && !isOnProofKey(a):
+				// Skip the keys of a transaction that the proof is not about.
 			case a.isWrite:
 				s.writes = append(s.writes, a)
 			default:
@@ -245,6 +251,7 @@ func (n *Narrator) newStoryFinder(p Proof) *storyFinder {
 	return s
 }
 
+// isOnPath reports whether a read is on the read path that the proof is about.
 func (s *storyFinder) isOnPath(read *access) bool { return s.Path < 0 || read.Path == s.Path }
 
 // readPairs yields each pair of different reads, in both orders.

@@ -7,8 +7,10 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file is the fallback for a proof whose own operations match none of the patterns in
-// story_*.go. It searches the reads that surround the proof in the history.
+// A proof is the operations that show an anomaly, and a story explains them in a few sentences. The
+// functions in story_*.go each recognize one pattern, such as a node that skipped a change. This file
+// is the fallback for a proof whose own operations match no pattern. It searches the reads that
+// surround the proof in the history.
 
 const (
 	// maxNearbyOperations is how far from a proof FindStoryNearby looks for reads, in each direction.
@@ -31,9 +33,14 @@ func (n *Narrator) FindStoryNearby(p Proof) *StoryBuilder {
 	n.prepareLookups()
 	// A storyFinder takes at most maxAccesses reads, so the reads are searched in windows. The
 	// windows overlap by half, so that any two neighbouring reads are together in one of them.
-	for reads := n.readsNear(p); len(reads) > 0; reads = reads[min(len(reads), maxAccesses/2):] {
-		s := &storyFinder{Narrator: n, Proof: Proof{Path: p.Path}, reads: reads[:min(len(reads), maxAccesses)]}
-		sb := firstStory(s.findNeverWritten, s.findWentBack, s.findMissedByAllBrokers, s.findSkippedChange, s.findForkedLists, s.findNeverCaughtUp, s.findLowFinalSum, s.findDifferentFinalValues)
+	reads := n.readsNear(p)
+	for start := 0; start < len(reads); start += maxAccesses / 2 {
+		window := reads[start:min(len(reads), start+maxAccesses)]
+		s := &storyFinder{Narrator: n, Proof: Proof{Path: p.Path}, reads: window}
+		sb := firstStory(
+			s.findNeverWritten, s.findWentBack, s.findMissedByAllBrokers, s.findSkippedChange,
+			s.findForkedLists, s.findNeverCaughtUp, s.findLowFinalSum, s.findDifferentFinalValues,
+		)
 		if sb != nil {
 			// These reads are not a proof, so the table should show only the ones that the story cites.
 			s.reads = nil
@@ -47,16 +54,20 @@ func (n *Narrator) FindStoryNearby(p Proof) *StoryBuilder {
 func (n *Narrator) readsNear(p Proof) (reads []*access) {
 	all := n.History.Operations
 	last := slices.MaxFunc(p.Parts, func(a, b Part) int { return a.Index - b.Index })
+	// end is the index just after the last operation of the proof.
 	end := len(all) - len(recorded.InvokedAfter(n.History, int32(last.Index)))
 	for _, op := range all[max(0, end-maxNearbyOperations):min(len(all), end+maxNearbyOperations)] {
-		if op.Path != p.Path || (op.F != histories.Read && !op.F.HasSteps()) {
+		mayRead := op.F == histories.Read || op.F.HasSteps() // a transaction has steps
+		if op.Path != p.Path || !mayRead {
 			continue
 		}
 		for _, a := range n.accessesOf(Part{Index: int(op.Invoked)}) {
-			if !a.isWrite && (n.holdsOneValue() || len(a.key.writes) <= maxAdditions) {
+			isCheapToExamine := n.holdsOneValue() || len(a.key.writes) <= maxAdditions
+			if !a.isWrite && isCheapToExamine {
 				reads = append(reads, a)
 			}
 		}
 	}
+	// A transaction may read many keys, so the number of reads needs a limit too.
 	return reads[:min(len(reads), 2*maxNearbyOperations)]
 }

@@ -16,7 +16,9 @@ func findPeerRead(wrong *access, fits func(*access) bool) (nearest *access) {
 	distance := func(read *access) int32 { return max(read.Completed-wrong.Completed, wrong.Completed-read.Completed) }
 	k := wrong.key
 	for _, o := range k.observers() {
-		if first := k.readAccess(k.readsOf(o)[0]); first.Node == 0 || first.Node == wrong.Node || first.Path != wrong.Path {
+		sample := k.readAccess(k.readsOf(o)[0]) // all reads of a copy have the same node and path
+		isOtherNamedNode := sample.Node != 0 && sample.Node != wrong.Node
+		if !isOtherNamedNode || sample.Path != wrong.Path {
 			continue
 		}
 		if read := k.readAround(o, wrong.Invoked, fits); read != nil && (nearest == nil || distance(read) < distance(nearest)) {

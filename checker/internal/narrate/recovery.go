@@ -12,13 +12,18 @@ import (
 // This file writes the end of a story: whether the divergence healed, lasted, or has an unknown
 // outcome. A copy is one node as seen through one read path. A final read is made at the end of the
 // run, after the system has had time to settle, so a copy that is wrong in a final read has not healed.
+// An access is one read or write of one key, and observer() identifies the copy that served it. A
+// position is the index of an event in the history. sb.cite records an access as evidence, with a
+// note for its cell in the story's table.
 
-// recovery is what became of a copy after the read wrong.
+// recovery is what became of a copy after it had served a wrong read.
 type recovery struct {
 	wrong *access
-	// If isHealed is set, read is a later read that was right again. Otherwise it is the copy's
-	// last read if that was still wrong, or the same read as wrong if there is no later one. It is
-	// nil if the later reads are inconclusive.
+	// read is the read that shows the outcome:
+	//   - if isHealed is set, a later read that was right again;
+	//   - the copy's last read, if that was still wrong;
+	//   - the wrong read itself, if the copy was not read again;
+	//   - nil, if the later reads are inconclusive.
 	read     *access
 	isHealed bool
 }
@@ -51,7 +56,7 @@ func findRecoveryOfWrite(wrong, missed *access) recovery {
 // set is costly. So it is sure to find the first such index only if all later indexes fit too.
 func gallopingSearch(n int, fits func(int) bool) int {
 	for from := 0; from < n; {
-		to := min(from+from/8, n-1)
+		to := min(from+from/8, n-1) // each step covers an eighth of the distance so far
 		if fits(to) {
 			return from + sort.Search(to-from, func(i int) bool { return fits(from + i) })
 		}
@@ -68,13 +73,13 @@ func (sb *StoryBuilder) describeRecovery(r recovery) {
 	case r.isHealed:
 		sb.cite(divergence.HealedRead, r.read, "healed")
 		others := sb.recoveryOfOtherKeys(r.read, r.wrong)
-		if others == nil {
+		if others == nil { // the copy was right about all other keys too
 			sb.addSentence("This had healed by %s, when %s %s.", sb.timeText(r.read), sb.copyName(r.read), sb.readPhrase(r.read))
 		} else {
 			sb.addSentence("By %s %s was right about %s again: it %s.", sb.timeText(r.read), sb.copyName(r.read), r.read.key.name(), sb.readPhrase(r.read))
 		}
 		sb.describeOtherKeys(others)
-	case r.read == r.wrong && r.read.isFinal():
+	case r.read == r.wrong && r.read.isFinal(): // the wrong read itself was a final read
 		sb.Story.Outcome = divergence.Lasted
 		sb.addSentence("This never healed: the system had settled by then.")
 	case r.read == nil, r.read == r.wrong:
@@ -92,16 +97,17 @@ func (sb *StoryBuilder) describeRecovery(r recovery) {
 // describeAgreement adds whether the copies of two conflicting reads returned the same value
 // afterwards, and sets the outcome of the story if it is known.
 func (sb *StoryBuilder) describeAgreement(a, b *access) {
-	if a.isWrite || b.isWrite || a.observer() == b.observer() {
+	areReadsOfTwoCopies := !a.isWrite && !b.isWrite && a.observer() != b.observer()
+	if !areReadsOfTwoCopies {
 		sb.addSentence(unknownOutcomeText)
 		return
 	}
 	k := a.key
 	// Each list begins with the conflicting read, since one copy may keep its value and the other adopt it.
-	ofA := k.readsAfter(a.observer(), a.Invoked)
-	ofB := k.readsAfter(b.observer(), b.Invoked)
-	lastA := k.readAccess(ofA[len(ofA)-1])
-	lastB := k.readAccess(ofB[len(ofB)-1])
+	readsOfA := k.readsAfter(a.observer(), a.Invoked)
+	readsOfB := k.readsAfter(b.observer(), b.Invoked)
+	lastA := k.readAccess(readsOfA[len(readsOfA)-1])
+	lastB := k.readAccess(readsOfB[len(readsOfB)-1])
 	if lastA.isFinal() && lastB.isFinal() && lastA.value() != lastB.value() {
 		sb.Story.Outcome = divergence.Lasted
 		sb.cite(divergence.LastRead, lastA, "still differs")
@@ -109,33 +115,45 @@ func (sb *StoryBuilder) describeAgreement(a, b *access) {
 		sb.addSentence("They still differed after the system had settled.")
 		return
 	}
-	later := k.reads[countInvokedBefore(k.reads, max(a.Completed, b.Completed)):]
+	agreeing := k.findAgreeingReads(readsOfA, readsOfB, max(a.Completed, b.Completed))
+	if agreeing == nil {
+		sb.addSentence(unknownOutcomeText)
+		return
+	}
+	format := "They agreed again by %s: both %s."
+	if sb.Split != nil { // the previous sentence was about a split brain, so "they" would be unclear
+		format = "The two copies agreed again by %s: both %s."
+	}
+	sb.describeBothHealed([]*access{a, b}, agreeing, format, sb.readPhrase(agreeing[0]))
+}
+
+// findAgreeingReads looks for a moment after a conflict at which the latest reads of two copies had
+// the same value. It returns these two reads, or nil. Each list has the reads of one copy, and
+// begins with its conflicting read. conflictEnd is the position by which both of these had ended.
+func (k *keyView) findAgreeingReads(readsOfA, readsOfB []written.Entry, conflictEnd int32) []*access {
 	latestBefore := func(reads []written.Entry, position int32) *access {
 		conflicting := k.readAccess(reads[0])
-		if read := k.readAccess(reads[countInvokedBefore(reads, position)-1]); conflicting.Precedes(read.Operation) {
-			return read
+		latest := k.readAccess(reads[countInvokedBefore(reads, position)-1])
+		if conflicting.Precedes(latest.Operation) {
+			return latest
 		}
 		return conflicting // a read that overlaps the conflicting one may show an earlier state
 	}
 	agreeBefore := func(position int32) bool {
-		return latestBefore(ofA, position).value() == latestBefore(ofB, position).value()
+		return latestBefore(readsOfA, position).value() == latestBefore(readsOfB, position).value()
 	}
-	// One copy's last read may have begun before the other's conflicting read ended, and is then not
-	// in later. So if the search finds nothing, the copies are compared at the end of the history.
+	// Compare the copies just after the start of each read that follows the conflict. One copy's last
+	// read may have begun before the conflict ended. So if the search finds nothing, the copies are
+	// compared at the end of the history, which is the position histories.Open.
+	later := k.reads[countInvokedBefore(k.reads, conflictEnd):]
 	position := histories.Open
 	if n := gallopingSearch(len(later), func(n int) bool { return agreeBefore(later[n].Invoked + 1) }); n >= 0 {
 		position = later[n].Invoked + 1
 	}
 	if !agreeBefore(position) {
-		sb.addSentence(unknownOutcomeText)
-		return
+		return nil
 	}
-	agreeing := []*access{latestBefore(ofA, position), latestBefore(ofB, position)}
-	format := "They agreed again by %s: both %s."
-	if sb.Split != nil { // the last sentence was about the split
-		format = "The two copies agreed again by %s: both %s."
-	}
-	sb.describeBothHealed([]*access{a, b}, agreeing, format, sb.readPhrase(agreeing[0]))
+	return []*access{latestBefore(readsOfA, position), latestBefore(readsOfB, position)}
 }
 
 // describeFinalAgreement ends the story of a conflicting read. The conflict has healed if the final
@@ -144,7 +162,9 @@ func (sb *StoryBuilder) describeFinalAgreement(conflicting *access) {
 	finals := conflicting.key.finalReads()
 	own := slices.IndexFunc(finals, func(read *access) bool { return read.observer() == conflicting.observer() })
 	differs := func(read *access) bool { return read.datum != finals[own].datum || read.version != finals[own].version }
-	if sb.Data == Logs || own < 0 || len(finals) < 2 || slices.ContainsFunc(finals, differs) {
+	// The last polls of a log return single messages, and not the state of a copy.
+	canCompare := sb.Data != Logs && own >= 0 && len(finals) >= 2
+	if !canCompare || slices.ContainsFunc(finals, differs) {
 		sb.addSentence(unknownOutcomeText)
 		return
 	}

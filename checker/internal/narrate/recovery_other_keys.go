@@ -20,7 +20,8 @@ import (
 // This file checks the other keys before a story says that a divergence has healed. A position is
 // the index of an event in the history, and histories.Open stands for "never".
 
-// staleRead is a read of one key that missed a change, which was known from the position missedAt on.
+// staleRead is a read of one key that missed a change. The change was known from the position
+// newerStateKnownAt on.
 type staleRead struct {
 	written.Entry
 	key               written.Key
@@ -29,22 +30,22 @@ type staleRead struct {
 
 // staleReadsOf returns the stale reads of one copy, in order of invocation.
 func (n *Narrator) staleReadsOf(o order.Observer) []staleRead {
-	all, isKnown := n.staleReads[o]
-	if isKnown {
+	all, isCached := n.staleReads[o]
+	if isCached {
 		return all
 	}
 	isOfCopy := func(op *histories.Operation) bool { return order.ObserverOf(n.History, op) == o }
 	for op, read := range n.Index.PossiblyStaleReads(isOfCopy) {
-		if missedAt := n.newerStateKnownAt(op, read); missedAt < op.Invoked {
-			all = append(all, staleRead{written.Entry{Operation: op, Datum: read.Value}, read.Key, missedAt})
+		if knownAt := n.newerStateKnownAt(op, read); knownAt < op.Invoked {
+			all = append(all, staleRead{written.Entry{Operation: op, Datum: read.Value}, read.Key, knownAt})
 		}
 	}
 	n.staleReads[o] = all
 	return all
 }
 
-// newerStateKnownAt returns the position from which a newer state was known than a read returned, according
-// to the index of package written, or histories.Open.
+// newerStateKnownAt returns the position from which a newer state of the key was known than the state
+// that a read returned, or histories.Open. The read is stale if it began after that position.
 func (n *Narrator) newerStateKnownAt(op *histories.Operation, read written.Access) int32 {
 	if missed := n.Index.Missed(op, read); missed != nil {
 		return missed.Completed
@@ -52,7 +53,7 @@ func (n *Narrator) newerStateKnownAt(op *histories.Operation, read written.Acces
 	return histories.Open
 }
 
-// firstLackedAt returns the position from which the first write that the read a lacks was known, or
+// firstLackedAt returns the position from which the first write that this read lacks was known, or
 // histories.Open.
 func (a *access) firstLackedAt() int32 {
 	if write := a.key.firstLackedWrite(a, anyWrite); write != nil {
@@ -66,8 +67,9 @@ func (a *access) firstLackedAt() int32 {
 // is the recovery of a key that is not known to have healed, or else of the key that healed last.
 func (s *storyFinder) recoveryOfOtherKeys(healed *access, wrongReads ...*access) (worst *recovery) {
 	if len(s.History.Keys)+len(s.History.Data.StepKeys()) < 2 {
-		return nil
+		return nil // there are no other keys, inside or outside of transactions
 	}
+	lastHealed := healed
 	for _, wrong := range wrongReads {
 		// Walk backwards, to examine only the last stale read of each key.
 		isDone := map[written.Key]bool{wrong.key.id: true}
@@ -75,7 +77,8 @@ func (s *storyFinder) recoveryOfOtherKeys(healed *access, wrongReads ...*access)
 			if stale.Invoked < wrong.Invoked {
 				break
 			}
-			if isDone[stale.key] || stale.newerStateKnownAt >= s.deadlineForChanges(stale.Operation, wrong) {
+			mayBeOrdinaryLag := stale.newerStateKnownAt >= s.deadlineForChanges(stale.Operation, wrong)
+			if isDone[stale.key] || mayBeOrdinaryLag {
 				continue
 			}
 			isDone[stale.key] = true
@@ -87,8 +90,8 @@ func (s *storyFinder) recoveryOfOtherKeys(healed *access, wrongReads ...*access)
 			if !r.isHealed {
 				return &r
 			}
-			if r.read.Completed > healed.Completed {
-				healed = r.read
+			if r.read.Completed > lastHealed.Completed {
+				lastHealed = r.read
 				worst = &r
 			}
 		}
@@ -111,8 +114,11 @@ func (s *storyFinder) deadlineForChanges(read *histories.Operation, wrong *acces
 func (s *storyFinder) recoveryOfOtherKey(stale, wrong *access) recovery {
 	missed := s.writeMissedBy(stale)
 	isWrong := func(read *access) bool {
-		return min(s.newerStateKnownAt(read.Operation, read.rawStep), read.firstLackedAt()) < s.deadlineForChanges(read.Operation, wrong)
+		// The index and the key's semantics may each find a missed change that the other does not.
+		outdatedAt := min(s.newerStateKnownAt(read.Operation, read.rawStep), read.firstLackedAt())
+		return outdatedAt < s.deadlineForChanges(read.Operation, wrong)
 	}
+	// A sum may not show which additions it has, so for a counter it is enough not to be wrong.
 	isRight := func(read *access) bool { return !isWrong(read) && (s.Data == Counters || read.has(missed)) }
 	return findRecovery(stale, isRight, isWrong)
 }
@@ -133,7 +139,7 @@ func (sb *StoryBuilder) describeOtherKeys(r *recovery) {
 	switch {
 	case r == nil:
 		sb.Story.Outcome = divergence.Healed
-	case r.read == nil:
+	case r.read == nil: // the later reads of the other key are inconclusive
 		sb.addSentence(unknownOutcomeText)
 	case r.isHealed:
 		sb.Story.Outcome = divergence.Healed

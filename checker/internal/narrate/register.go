@@ -10,9 +10,10 @@ import (
 // read includes or lacks, and returns false or nil when in doubt. A read includes a write if it
 // returned that write's value or a later one.
 //
-// The state of an access is the value that it read or wrote. Versions order the states. Without
-// versions, a state is older than another if every write that may have produced the first comes
-// before every write that may have produced the second.
+// An access is one read or write, and its state is the value (datum) that it read or wrote. Versions
+// order the states. Without versions, a state is older than another if every write that may have
+// produced the first comes before every write that may have produced the second. knownAt is the point
+// in the history from which a write was known to have taken effect.
 type register struct{ key *keyView }
 
 // possibleWrites returns the writes that may have produced the state of an access, and whether that
@@ -25,13 +26,16 @@ func (r register) possibleWrites(a *access) (writes []*access, mayBeInitial bool
 	if a.hasVersion() && slices.ContainsFunc(writes, func(w *access) bool { return w.version == a.version }) {
 		return slices.DeleteFunc(writes, func(w *access) bool { return w.version != a.version }), false
 	}
-	// A list of maxSources writes may be incomplete. It is left at that length so that callers can tell.
+	// If the read has a version, no write has that version here, so only writes without a version remain.
+	// But a list of maxSources writes may be incomplete, and is left at that length so that callers can tell.
 	if len(writes) < maxSources {
 		writes = slices.DeleteFunc(writes, func(w *access) bool { return a.hasVersion() && w.hasVersion() })
 	}
 	return writes, a.datum == r.key.initial
 }
 
+// isOlder reports whether the state of the access a is certainly older than the state of the access
+// b.
 func (r register) isOlder(a, b *access) bool {
 	if r.haveComparableVersions(a, b) {
 		return a.version < b.version
@@ -42,7 +46,8 @@ func (r register) isOlder(a, b *access) bool {
 	older, olderMayBeInitial := r.possibleWrites(a)
 	newer, newerMayBeInitial := r.possibleWrites(b)
 	isExplained := len(newer) > 0 && (len(older) > 0 || olderMayBeInitial)
-	if !isExplained || newerMayBeInitial || max(len(older), len(newer)) == maxSources {
+	mayBeIncomplete := max(len(older), len(newer)) == maxSources
+	if !isExplained || newerMayBeInitial || mayBeIncomplete {
 		return false
 	}
 	for _, first := range older {
@@ -56,8 +61,8 @@ func (r register) isOlder(a, b *access) bool {
 // haveComparableVersions reports whether versions say which of two states is older. They do not if
 // the states are from two sides of a split brain, each of which numbered its own writes:
 //
-//	r1 is cut off, and writes a as version 9
-//	r2 takes over, and writes b as version 6    b is newer
+//	n1 is cut off, and writes "red" as version 9
+//	n2 takes over, and writes "blue" as version 6    "blue" is newer
 //
 // The signs of a split are that only one of the writes is lost, or that the higher version was
 // known before the write of the lower one began.
@@ -71,9 +76,10 @@ func (r register) haveComparableVersions(a, b *access) bool {
 	lower := r.newestWriteIn(a)
 	higher := r.newestWriteIn(b)
 	if lower == nil || higher == nil {
-		return true
+		return true // without both writes, there is no sign of a split
 	}
-	return lower.isListedAsLost() == higher.isListedAsLost() && higher.knownAt() > lower.Invoked
+	onlyOneIsLost := lower.isListedAsLost() != higher.isListedAsLost()
+	return !onlyOneIsLost && higher.knownAt() > lower.Invoked
 }
 
 // isReplacedBy reports whether the write first certainly took effect before the write second. Versions
@@ -82,13 +88,16 @@ func (r register) isReplacedBy(first, second *access) bool {
 	if r.haveComparableVersions(first, second) {
 		return first.version < second.version
 	}
-	swapsIt := second.F == histories.CAS && second.Argument == first.datum
-	if swapsIt && first.datum != r.key.initial && slices.Equal(r.key.sourcesOf(first.datum, second), []*access{first}) {
+	// A compare-and-set shows the order only if the value that it expected has no other source.
+	expectsFirst := second.F == histories.CAS && second.Argument == first.datum
+	if expectsFirst && first.datum != r.key.initial && slices.Equal(r.key.sourcesOf(first.datum, second), []*access{first}) {
 		return true
 	}
 	return first.Precedes(second.Operation) || first.knownAt() < second.Invoked
 }
 
+// covers reports whether the state of the access a includes the state of the access b: it is the same
+// state, or a newer one that built on it.
 func (r register) covers(a, b *access) bool {
 	// After a split brain, version 6 may be newer than version 9, but it does not include version 9.
 	if a.hasVersion() && b.hasVersion() && a.version <= b.version {
@@ -97,13 +106,17 @@ func (r register) covers(a, b *access) bool {
 	return r.isOlder(b, a) || (a.datum == b.datum && !r.isOlder(a, b))
 }
 
+// has reports whether a read returned the value of a write, or a later value that built on it.
 func (r register) has(read, write *access) bool {
 	// A later value includes a write only if that took effect at all.
 	return r.newestWriteIn(read) == write || (write.proofOfEffect() != nil && r.isOlder(write, read) && r.covers(read, write))
 }
 
+// lacks reports whether a read returned a value from before a write.
 func (r register) lacks(read, write *access) bool { return r.isOlder(read, write) }
 
+// newestWriteIn returns the write whose value a read returned. It returns nil unless exactly one
+// write, and not the initial value, explains the read.
 func (r register) newestWriteIn(read *access) *access {
 	writes, mayBeInitial := r.possibleWrites(read)
 	if len(writes) != 1 || mayBeInitial {
@@ -115,6 +128,8 @@ func (r register) newestWriteIn(read *access) *access {
 // maxWritesSearched limits how many writes firstLackedWrite examines after the write that a read returned.
 const maxWritesSearched = 500
 
+// firstLackedWrite returns the first write that took effect, that a read lacks, and for which fits
+// returns true, or nil. The search begins at the write that the read returned.
 func (r register) firstLackedWrite(read *access, fits func(*access) bool) *access {
 	k := r.key
 	from := int32(0)
@@ -130,6 +145,8 @@ func (r register) firstLackedWrite(read *access, fits func(*access) bool) *acces
 	return nil
 }
 
+// findUnwrittenValue returns a read's value, and whether neither a write nor the initial value
+// explains it.
 func (r register) findUnwrittenValue(read *access) (histories.Value, bool) {
 	return read.value(), read.datum != r.key.initial && len(r.key.sourcesOf(read.datum, read)) == 0
 }

@@ -11,6 +11,8 @@ import (
 // This file has the stories of an acknowledged write, or message, that the system lost. The find
 // functions are patterns that Narrator.FindStory tries on the reads and writes of a proof. Each returns
 // nil if it does not match. Final reads are made at the end of the run, after the system has settled.
+// An access is one read or write of one key. s.Losses has the writes that the checks have proven to be
+// lost. sb.cite records an access as evidence, with a note for its cell in the story's table.
 
 // findLostWrite looks for a lost write that a read of the proof returned or missed, or that is
 // itself part of the proof.
@@ -46,10 +48,11 @@ func (s *storyFinder) isLost(write *access) bool {
 	return (write.isListedAsLost() && !write.F.HasSteps()) || write.isInNoFinalRead()
 }
 
-// isInNoFinalRead reports whether the write a ended before the final reads, and all of them lack it.
+// isInNoFinalRead reports whether this write ended before the final reads, and all of them lack it.
 func (a *access) isInNoFinalRead() bool {
 	k := a.key
-	return a.Completed <= k.finalReadsFrom && len(k.finalReads()) > 0 && !k.anyFinalRead(func(read *access) bool { return !read.lacks(a) })
+	mayHaveWrite := func(read *access) bool { return !read.lacks(a) }
+	return a.Completed <= k.finalReadsFrom && len(k.finalReads()) > 0 && !k.anyFinalRead(mayHaveWrite)
 }
 
 // firstLostInSeries returns the first of the consecutive lost writes to a register, by one node,
@@ -74,29 +77,31 @@ func firstLostInSeries(write *access) *access {
 
 // buildLostWrite builds the story of a lost write: who acknowledged it, who returned it, and who lacked it.
 func (s *storyFinder) buildLostWrite(write *access) *StoryBuilder {
-	if seen, _ := s.readsShowingLoss(firstLostInSeries(write)); seen != nil {
-		write = firstLostInSeries(write)
+	firstLost := firstLostInSeries(write)
+	if readWith, _ := s.readsShowingLoss(firstLost); readWith != nil {
+		write = firstLost
 	}
-	seen, wrong := s.readsShowingLoss(write)
-	sb := s.newStoryBuilder(divergence.Lost, write, seen, wrong)
+	readWith, readWithout := s.readsShowingLoss(write)
+	sb := s.newStoryBuilder(divergence.Lost, write, readWith, readWithout)
 	sb.describeLoss(write)
-	if seen != nil {
-		sb.cite(divergence.EarlierRead, seen, "has the lost write")
-		sb.addSentence("At %s %s %s.", sb.timeText(seen), sb.copyName(seen), sb.readPhrase(seen))
+	if readWith != nil {
+		sb.cite(divergence.EarlierRead, readWith, "has the lost write")
+		sb.addSentence("At %s %s %s.", sb.timeText(readWith), sb.copyName(readWith), sb.readPhrase(readWith))
 	}
-	if wrong != nil {
+	if readWithout != nil {
 		role := divergence.PeerRead // before the final reads, the node may only be lagging
-		if wrong.isFinal() {
+		if readWithout.isFinal() {
 			role = divergence.WrongRead
 		}
-		sb.cite(role, wrong, "lacks the lost write")
+		sb.cite(role, readWithout, "lacks the lost write")
 		older := ""
 		if sb.holdsOneValue() {
 			older = ", which is older"
 		}
-		sb.addSentence("At %s %s %s%s.", sb.timeText(wrong), sb.copyName(wrong), sb.readPhrase(wrong), older)
-	} else if seen != nil && s.holdsOneValue() {
-		sb.describePeer(findPeerRead(seen, func(read *access) bool { return read.datum != write.datum && !s.holdsLostValue(read) }))
+		sb.addSentence("At %s %s %s%s.", sb.timeText(readWithout), sb.copyName(readWithout), sb.readPhrase(readWithout), older)
+	} else if readWith != nil && s.holdsOneValue() {
+		// No read certainly lacks the write. Show at least that another node had a value that survived.
+		sb.describePeer(findPeerRead(readWith, func(read *access) bool { return read.datum != write.datum && !s.holdsLostValue(read) }))
 	}
 	switch {
 	case write.isInNoFinalRead():
@@ -111,28 +116,33 @@ func (s *storyFinder) buildLostWrite(write *access) *StoryBuilder {
 
 // readsShowingLoss returns a read that returned a lost write, and a late read that lacked it. Either
 // may be nil. It looks at the reads soon after the write, the final reads and the reads of the proof.
-func (s *storyFinder) readsShowingLoss(write *access) (seen, wrong *access) {
+func (s *storyFinder) readsShowingLoss(write *access) (readWith, readWithout *access) {
 	k := write.key
 	later := invokedBetween(k.reads, write.Completed, histories.Open)
-	nearby := 10 // reads of sets are costly, and their final reads show the loss anyway
+	maxReads := 10 // reads of sets are costly, and their final reads show the loss anyway
 	if s.holdsOneValue() {
-		nearby = 1000
+		maxReads = 1000
 	}
 	var reads []*access
-	for _, entry := range later[:min(len(later), nearby)] {
+	for _, entry := range later[:min(len(later), maxReads)] {
 		reads = append(reads, k.readAccess(entry))
 	}
 	for _, read := range slices.Concat(reads, k.finalReads(), s.reads) {
-		switch {
-		case read.key != k, !s.isOnPath(read):
-		case k.returnsWrite(read, write):
-			seen = read
-		case !write.Precedes(read.Operation), !read.lacks(write), s.holdsLostValue(read):
-		case wrong == nil, read.isFinal(), read.Invoked > wrong.Invoked:
-			wrong = read
+		if read.key != k || !s.isOnPath(read) {
+			continue
+		}
+		if k.returnsWrite(read, write) {
+			readWith = read
+			continue
+		}
+		// A read of another lost value does not show what the system went on with.
+		showsLoss := write.Precedes(read.Operation) && read.lacks(write) && !s.holdsLostValue(read)
+		// The later the read, the less lag can explain it.
+		if showsLoss && (readWithout == nil || read.isFinal() || read.Invoked > readWithout.Invoked) {
+			readWithout = read
 		}
 	}
-	return seen, wrong
+	return readWith, readWithout
 }
 
 // holdsLostValue reports whether a read of a register returned the value of a lost write.
@@ -166,7 +176,7 @@ func (sb *StoryBuilder) acknowledgementText(write *access) string {
 }
 
 // findLostMessage looks for an acknowledged message of a log that no consumer received, although a
-// consumer reached its offset.
+// consumer reached its offset. The version of a send or a poll is the offset of its message.
 func (s *storyFinder) findLostMessage() *StoryBuilder {
 	for _, send := range s.writes {
 		k := send.key

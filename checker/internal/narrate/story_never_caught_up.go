@@ -14,6 +14,8 @@ import (
 // as seen through one read path. Final reads are made at the end of the run, after the faults have
 // ended and the system has had time to settle. The find functions are patterns that
 // Narrator.FindStory tries on the reads of a proof. Each returns nil if it does not match.
+// An access is one read or write of one key. sb.cite records an access as evidence, with a note for
+// its cell in the story's table.
 
 // These sentences tell the reader why a story is more than lag.
 const (
@@ -29,9 +31,11 @@ func (s *storyFinder) findNeverCaughtUp() *StoryBuilder {
 			continue
 		}
 		missed := s.writeMissedBy(wrong)
-		if missed == nil || wrong.earlierRead(func(read *access) bool { return read.has(missed) }) != nil {
+		hasMissedWrite := func(read *access) bool { return read.has(missed) }
+		if missed == nil || wrong.earlierRead(hasMissedWrite) != nil {
 			continue
 		}
+		// If a split brain kept the write from this copy, the node that accepted the write is to blame.
 		if split := findSplit(missed, wrong); split != nil {
 			return s.buildSplitBrain(split, missed, wrong, nil, nil)
 		}
@@ -41,7 +45,7 @@ func (s *storyFinder) findNeverCaughtUp() *StoryBuilder {
 		r := findRecoveryOfWrite(wrong, missed)
 		sb.describeStuckCopy(r, sb.changeName(missed), sb.readPhraseWithout(wrong, missed), lacks)
 		sb.describeHowKnown(missed, wrong)
-		sb.describePeer(findPeerRead(wrong, func(read *access) bool { return read.has(missed) }))
+		sb.describePeer(findPeerRead(wrong, hasMissedWrite))
 		return sb
 	}
 	return nil
@@ -50,26 +54,27 @@ func (s *storyFinder) findNeverCaughtUp() *StoryBuilder {
 // maxOtherStuckNodes is how many further nodes a story names.
 const maxOtherStuckNodes = 4
 
-// describeStuckCopy blames the copy whose final read r.wrong lacked something. missed names what it
-// lacked, and had is the phrase for what it returned. lacks reports whether a read of another node
-// lacks the same thing.
-func (sb *StoryBuilder) describeStuckCopy(r recovery, missed, had string, lacks func(*access) bool) {
+// describeStuckCopy blames the copy whose final read r.wrong lacked something. r also says what the
+// copy's later reads returned. missedText names what the copy lacked, and returnedText says what it
+// returned. lacksSame reports whether a read of another node lacks the same thing.
+func (sb *StoryBuilder) describeStuckCopy(r recovery, missedText, returnedText string, lacksSame func(*access) bool) {
 	wrong := r.wrong
-	did := "never caught up"
-	if r.isHealed || r.read == nil {
-		did = "did not catch up in time"
+	mayHaveRecovered := r.isHealed || r.read == nil // r.read is nil if the later reads are inconclusive
+	failure := "never caught up"
+	if mayHaveRecovered {
+		failure = "did not catch up in time"
 	}
-	sb.blameRead(wrong, did)
-	sb.setSummary("%s %s with %s", sb.copyName(wrong), did, missed)
-	sb.addSentence("%s %s.", sb.copyAsSubject(wrong), did)
-	sb.addSentence("At %s, after the system had settled, it %s.", sb.timeText(wrong), had)
+	sb.blameRead(wrong, failure)
+	sb.setSummary("%s %s with %s", sb.copyName(wrong), failure, missedText)
+	sb.addSentence("%s %s.", sb.copyAsSubject(wrong), failure)
+	sb.addSentence("At %s, after the system had settled, it %s.", sb.timeText(wrong), returnedText)
 	sb.Story.WhyNotLag = lagEndsText
-	if r.isHealed || r.read == nil {
+	if mayHaveRecovered {
 		sb.describeRecovery(r)
 		return
 	}
 	sb.Story.Outcome = divergence.Lasted
-	sb.describeOtherStuckNodes(wrong, lacks)
+	sb.describeOtherStuckNodes(wrong, lacksSame)
 }
 
 // describeOtherStuckNodes names the other nodes on the wrong read's path whose final reads lacked
@@ -77,7 +82,8 @@ func (sb *StoryBuilder) describeStuckCopy(r recovery, missed, had string, lacks 
 func (sb *StoryBuilder) describeOtherStuckNodes(wrong *access, lacks func(*access) bool) {
 	var others []string
 	for _, read := range wrong.key.finalReads() {
-		if read.Path == wrong.Path && read.Node != wrong.Node && read.Node != 0 && lacks(read) && len(others) < maxOtherStuckNodes {
+		isOtherNamedNode := read.Node != wrong.Node && read.Node != 0
+		if isOtherNamedNode && read.Path == wrong.Path && lacks(read) && len(others) < maxOtherStuckNodes {
 			sb.cite(divergence.WrongRead, read, "lacks the change too")
 			others = append(others, sb.copyName(read))
 		}
@@ -94,21 +100,22 @@ func (sb *StoryBuilder) describeOtherStuckNodes(wrong *access, lacks func(*acces
 func (s *storyFinder) findLowFinalSum() *StoryBuilder {
 	for _, wrong := range slices.Backward(s.reads) {
 		c, isCounter := wrong.key.semantics.(*counter)
+		// A low sum proves nothing if a subtraction may still have been under way.
 		if !isCounter || !wrong.isFinal() || c.mayFallAfter(s.finalReadsFrom) {
 			continue
 		}
-		sum, last := c.sumAcknowledgedBy(s.finalReadsFrom)
+		sum, lastAddition := c.sumAcknowledgedBy(s.finalReadsFrom)
 		isShort := func(read *access) bool { return c.toInt(read.datum) < sum }
 		isRight := func(read *access) bool { return !isShort(read) }
-		if last == nil || isRight(wrong) {
+		if lastAddition == nil || isRight(wrong) {
 			continue
 		}
 		total := strconv.FormatInt(sum, 10)
-		sb := s.newStoryBuilder(divergence.NeverCaughtUp, last, wrong)
-		sb.cite(divergence.OtherWrite, last, "")
-		had := sb.readPhrase(wrong) + ", although the additions acknowledged by " + sb.timeText(last) + " make " + total
+		sb := s.newStoryBuilder(divergence.NeverCaughtUp, lastAddition, wrong)
+		sb.cite(divergence.OtherWrite, lastAddition, "")
+		returnedText := sb.readPhrase(wrong) + ", although the additions acknowledged by " + sb.timeText(lastAddition) + " make " + total
 		if !s.Losses.Any || wrong.key.anyFinalRead(isRight) {
-			sb.describeStuckCopy(findRecovery(wrong, isRight, isShort), "the sum "+total+" of "+wrong.key.name(), had, isShort)
+			sb.describeStuckCopy(findRecovery(wrong, isRight, isShort), "the sum "+total+" of "+wrong.key.name(), returnedText, isShort)
 			sb.describePeer(findPeerRead(wrong, isRight))
 			return sb
 		}
@@ -118,13 +125,14 @@ func (s *storyFinder) findLowFinalSum() *StoryBuilder {
 		sb.cite(divergence.WrongRead, wrong, "lacks additions")
 		sb.setSummary("%s ended at %s instead of %s", wrong.key.name(), sb.valueText(wrong), total)
 		sb.addSentence("Acknowledged additions were lost.")
-		sb.addSentence("At %s, after the system had settled, %s %s.", sb.timeText(wrong), sb.copyName(wrong), had)
+		sb.addSentence("At %s, after the system had settled, %s %s.", sb.timeText(wrong), sb.copyName(wrong), returnedText)
 		sb.addSentence("No final read had them all.")
 		return sb
 	}
 	return nil
 }
 
+// anyFinalRead reports whether fits returns true for some final read of the key.
 func (k *keyView) anyFinalRead(fits func(*access) bool) bool {
 	return slices.ContainsFunc(invokedBetween(k.reads, k.finalReadsFrom+1, histories.Open), func(entry written.Entry) bool { return fits(k.readAccess(entry)) })
 }

@@ -10,9 +10,11 @@ import (
 
 // This file has the story of a read that returned a value, or an element, that no write explains.
 // The value was never written, or its write failed, or its write began only after the read.
+// An access is one read or write of one key. sb.cite records an access as evidence, with a note for
+// its cell in the story's table.
 
-// findNeverWritten is a pattern that Narrator.FindStory tries on the reads of a proof. It returns
-// the story of the last such read, or nil.
+// findNeverWritten is a pattern that Narrator.FindStory tries on the reads of a proof. It returns the
+// story of the last read that no write explains, or nil.
 func (s *storyFinder) findNeverWritten() *StoryBuilder {
 	for _, read := range slices.Backward(s.reads) {
 		if value, found := read.key.findUnwrittenValue(read); found {
@@ -22,8 +24,8 @@ func (s *storyFinder) findNeverWritten() *StoryBuilder {
 	return nil
 }
 
-// buildNeverWritten builds the story of the read wrong, which returned the unexplained value. The
-// story ends with whether the node recovered, and with what another node returned.
+// buildNeverWritten builds the story of a wrong read, which returned the unexplained value. The story
+// ends with whether the node recovered, and with what another node returned.
 func (s *storyFinder) buildNeverWritten(wrong *access, value histories.Value) *StoryBuilder {
 	k := wrong.key
 	// If a client did try to write the value, that attempt failed or came too late.
@@ -36,20 +38,20 @@ func (s *storyFinder) buildNeverWritten(wrong *access, value histories.Value) *S
 	sb := s.newStoryBuilder(divergence.NeverWritten, wrong, attempt)
 	sb.highlightElement(k, value)
 	sb.blameRead(wrong, "never written")
-	which := "which nobody wrote"
+	reason := "which nobody wrote"
 	switch {
 	case s.Data == Counters:
-		which = "which no choice of the additions so far adds up to"
-	case attempt == nil:
+		reason = "which no choice of the additions so far adds up to"
+	case attempt == nil: // nobody even tried to write the value
 	case attempt.Outcome == histories.Failed && attempt.Invoked < wrong.Completed:
-		which = "whose write failed"
+		reason = "whose write failed"
 	default:
-		which = "which nobody had written yet"
+		reason = "which nobody had written yet"
 	}
 	if _, isCollection := k.semantics.(*collection); isCollection {
-		sb.setSummary("%s had the element %s in %s, %s", sb.copyName(wrong), sb.History.Label(value), k.name(), which)
+		sb.setSummary("%s had the element %s in %s, %s", sb.copyName(wrong), sb.History.Label(value), k.name(), reason)
 	} else {
-		sb.setSummary("%s %s, %s", sb.copyName(wrong), sb.readPhrase(wrong), which)
+		sb.setSummary("%s %s, %s", sb.copyName(wrong), sb.readPhrase(wrong), reason)
 	}
 	sb.addSentence("At %s %s.", sb.timeText(wrong), sb.Story.Summary)
 	if attempt != nil {
@@ -64,14 +66,16 @@ func (s *storyFinder) buildNeverWritten(wrong *access, value histories.Value) *S
 		sb.describeIrreversibleDelivery()
 		return sb
 	}
+	// A later read is still wrong if it has the same unexplained value. An error in a counter moves
+	// with each addition, so there any unexplained sum counts.
 	isWrong := func(read *access) bool {
 		other, found := k.findUnwrittenValue(read)
 		return found && (other == value || s.Data == Counters)
 	}
 	isRight := func(read *access) bool {
 		if c, isCounter := k.semantics.(*counter); isCounter && !c.countsByOne {
-			// A sum between the lowest and the highest possible one may still match no combination
-			// of additions.
+			// With many additions, findUnwrittenValue checks only the range of a sum. Unless every
+			// addition is 1, a sum in that range may still be impossible, so require a combination.
 			return c.explainSum(read).isPossible
 		}
 		_, found := k.findUnwrittenValue(read)

@@ -13,6 +13,9 @@ import (
 // partition, and the version of a write is its leader epoch. A controller commits each change and
 // sends it to the brokers. If it dies in between, the change may reach no broker at all. Final
 // reads are made at the end of the run, after the system has settled.
+//
+// An access is one read or write of one partition. An observer is one node as seen through one read
+// path. The node number 0 means that the history does not name the node.
 
 // findMissedByAllBrokers is a pattern that Narrator.FindStory tries on the reads of a proof. It looks
 // for a change of leader that reached none of several brokers, and returns nil if there is none. The
@@ -27,9 +30,10 @@ func (s *storyFinder) findMissedByAllBrokers() *StoryBuilder {
 			continue
 		}
 		finals := s.finalReadsIfNoBrokerHad(missed)
+		// The broker of this read must be among them, and there must be at least one other broker.
 		own := slices.IndexFunc(finals, func(final *access) bool { return final.observer() == read.observer() })
-		isOfOtherNode := func(final *access) bool { return final.Node != read.Node && final.Path == read.Path }
-		if own >= 0 && slices.ContainsFunc(finals, isOfOtherNode) {
+		isOtherBroker := func(final *access) bool { return final.Node != read.Node && final.Path == read.Path }
+		if own >= 0 && slices.ContainsFunc(finals, isOtherBroker) {
 			return s.buildMissedByAllBrokers(missed, finals[own])
 		}
 	}
@@ -49,10 +53,9 @@ func (s *storyFinder) finalReadsIfNoBrokerHad(missed *access) (finals []*access)
 		if s.isControllerRead(last) {
 			continue
 		}
-		if last.Node == 0 || !last.isFinal() || !last.lacks(missed) || missed.knownAt() > last.Invoked {
-			return nil
-		}
-		if k.anyMayHave(all, missed) {
+		isFinalReadOfBroker := last.Node != 0 && last.isFinal()
+		endedStale := isFinalReadOfBroker && last.lacks(missed) && missed.knownAt() <= last.Invoked
+		if !endedStale || k.anyMayHave(all, missed) {
 			return nil
 		}
 		finals = append(finals, last)
@@ -60,9 +63,10 @@ func (s *storyFinder) finalReadsIfNoBrokerHad(missed *access) (finals []*access)
 	return finals
 }
 
-// noBrokerHadBefore reports whether there are several brokers, and each still lacked the change
-// missed in its first read after the change later had been acknowledged. Unlike
-// finalReadsIfNoBrokerHad, it allows that a newer epoch repaired the brokers afterwards.
+// noBrokerHadBefore reports whether all of several brokers skipped a change of leader (missed). Each
+// broker must have lacked that change up to and including its first read after another change (later)
+// was acknowledged. Unlike finalReadsIfNoBrokerHad, it allows that a newer epoch repaired the brokers
+// afterwards.
 func (s *storyFinder) noBrokerHadBefore(missed, later *access) bool {
 	if _, _, namesLeader := missed.leaderAndEpoch(); !namesLeader || later.Outcome != histories.Happened {
 		return false
@@ -76,7 +80,8 @@ func (s *storyFinder) noBrokerHadBefore(missed, later *access) bool {
 			continue
 		}
 		next := countInvokedBefore(all, later.Completed)
-		if first.Node == 0 || next == len(all) || k.anyMayHave(all[:next+1], missed) {
+		wasReadAfterwards := next < len(all)
+		if first.Node == 0 || !wasReadAfterwards || k.anyMayHave(all[:next+1], missed) {
 			return false
 		}
 		brokers[first.Node] = true
@@ -93,8 +98,9 @@ func (k *keyView) anyMayHave(reads []written.Entry, change *access) bool {
 	})
 }
 
-// buildMissedByAllBrokers builds the story of the change missed. wrong is the final read of the
-// broker that the proof names.
+// buildMissedByAllBrokers builds the story of a missed change. wrong is the final read of the broker
+// that the proof names. If a split brain kept the change from the brokers, the story is about that
+// instead.
 func (s *storyFinder) buildMissedByAllBrokers(missed, wrong *access) *StoryBuilder {
 	if split := findSplit(missed, wrong); split != nil {
 		return s.buildSplitBrain(split, missed, wrong, nil, nil)

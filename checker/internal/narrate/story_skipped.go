@@ -13,10 +13,12 @@ import (
 //
 //	write x 1         missed
 //	write y 2         later
-//	n2 reads y 2      ahead
+//	n2 reads y 2      readOfLater
 //	n2 reads x 0      wrong
 //
-// The words on the right are the names that the code uses for these four accesses.
+// The words on the right are the names that the code uses for these four accesses. An access is one
+// read or write of one key, so a transaction has one for each step. sb.cite records an access as
+// evidence, with a note for its cell in the story's table.
 
 // orderedReads yields pairs of reads of one copy in which the second should include every write
 // that the first includes. They are reads of different keys, either one after the other or in one
@@ -29,9 +31,11 @@ func (s *storyFinder) orderedReads(yield func(first, second *access) bool) {
 		}
 	}
 	for a, b := range s.readPairs {
-		isLater := (a.Operation == b.Operation && !b.isReadAgain()) || (a.observer() == b.observer() && a.Precedes(b.Operation))
-		maySkew := a.F == histories.Read && s.isPerKey[a.Path]
-		if isLater && a.key != b.key && !maySkew && !yield(a, b) {
+		areInOneTransaction := a.Operation == b.Operation && !b.isReadAgain()
+		areSuccessive := a.observer() == b.observer() && a.Precedes(b.Operation)
+		pathOrdersOnlyPerKey := a.F == histories.Read && s.isPerKey[a.Path]
+		isOrdered := (areInOneTransaction || areSuccessive) && !pathOrdersOnlyPerKey
+		if isOrdered && a.key != b.key && !yield(a, b) {
 			return
 		}
 	}
@@ -51,16 +55,16 @@ func (a *access) isReadAgain() bool {
 // findSkippedChange is a pattern that Narrator.FindStory tries on the reads of a proof. It returns
 // nil if no copy skipped a write.
 func (s *storyFinder) findSkippedChange() *StoryBuilder {
-	for ahead, wrong := range s.orderedReads {
+	for readOfLater, wrong := range s.orderedReads {
 		// A transaction need not read from one snapshot. If it read the old value first, both
 		// writes may have happened between its two reads.
 		mayComeBetween := func(missed *access) bool {
-			return ahead.Operation == wrong.Operation && wrong.step < ahead.step && missed.knownAt() > wrong.Invoked
+			return readOfLater.Operation == wrong.Operation && wrong.step < readOfLater.step && missed.knownAt() > wrong.Invoked
 		}
 		lacked := slices.DeleteFunc(s.writesLackedBy(wrong), mayComeBetween)
-		for _, later := range s.writesIncludedIn(ahead) {
+		for _, later := range s.writesIncludedIn(readOfLater) {
 			if n := slices.IndexFunc(lacked, func(missed *access) bool { return missed.comesBefore(later) }); n >= 0 {
-				return s.buildSkippedChange(lacked[n], later, ahead, wrong)
+				return s.buildSkippedChange(lacked[n], later, readOfLater, wrong)
 			}
 		}
 	}
@@ -68,22 +72,24 @@ func (s *storyFinder) findSkippedChange() *StoryBuilder {
 }
 
 // buildSkippedChange builds the story. Its parameters are explained at the top of this file.
-func (s *storyFinder) buildSkippedChange(missed, later, ahead, wrong *access) *StoryBuilder {
+func (s *storyFinder) buildSkippedChange(missed, later, readOfLater, wrong *access) *StoryBuilder {
+	// If a split brain kept the write from this copy, the node that accepted the write is to blame.
 	if split := findSplit(missed, wrong); split != nil {
-		return s.buildSplitBrain(split, missed, wrong, later, ahead)
+		return s.buildSplitBrain(split, missed, wrong, later, readOfLater)
 	}
 	r := findRecoveryOfWrite(wrong, missed)
-	sb := s.newStoryBuilder(divergence.Skipped, missed, later, ahead, wrong, r.read)
+	sb := s.newStoryBuilder(divergence.Skipped, missed, later, readOfLater, wrong, r.read)
 	sb.cite(divergence.MissedWrite, missed, "earlier change")
 	sb.cite(divergence.OtherWrite, later, "later change")
 	sb.blameRead(wrong, "skipped the earlier change")
-	sb.cite(divergence.EarlierRead, ahead, "has the later change")
-	if ahead.Operation == wrong.Operation && ahead != wrong {
+	sb.cite(divergence.EarlierRead, readOfLater, "has the later change")
+	if readOfLater.Operation == wrong.Operation && readOfLater != wrong {
 		// Under read committed, the node may be right: it may have applied both writes between the two reads.
 		sb.Story.Blamed = ""
 		sb.setSummary("a transaction of %s skipped %s", sb.copyName(wrong), sb.changeName(missed))
 		sb.addSentence("A transaction of %s skipped a change.", sb.copyName(wrong))
 	} else if s.noBrokerHadBefore(missed, later) {
+		// No Kafka broker got the change, so this one is no more wrong than the others.
 		sb.Story.Blamed = ""
 		sb.setSummary("no broker had got %s by %s", sb.changeName(missed), sb.timeText(later))
 		sb.addSentence("%s.", english.Capitalized(sb.Story.Summary))
@@ -92,15 +98,15 @@ func (s *storyFinder) buildSkippedChange(missed, later, ahead, wrong *access) *S
 		sb.setSummary("%s skipped %s", sb.copyName(wrong), sb.changeName(missed))
 		sb.addSentence("%s skipped a change.", sb.copyAsSubject(wrong))
 	}
-	sb.addSentence("At %s it %s.", sb.timeText(ahead), sb.readPhraseWith(ahead, later))
-	if ahead == wrong {
+	sb.addSentence("At %s it %s.", sb.timeText(readOfLater), sb.readPhraseWith(readOfLater, later))
+	if readOfLater == wrong { // one read of a set, list or counter shows both facts
 		sb.addSentence("But it lacked the %s %s.", sb.valueText(missed), sb.whenWritten(missed))
 	} else {
 		sb.addSentence("At %s it %s.", sb.timeText(wrong), sb.readPhraseWithout(wrong, missed))
 	}
 	sb.describeHowKnown(missed, later)
 	sb.describeRecovery(r)
-	if ahead.Operation != wrong.Operation {
+	if readOfLater.Operation != wrong.Operation {
 		sb.describeClientAssumption(wrong)
 	}
 	sb.describePeerWithBothWrites(wrong, missed, later)

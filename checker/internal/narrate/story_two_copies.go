@@ -13,6 +13,9 @@ import (
 // one. A copy, identified by observer(), is one node as seen through one read path. The find
 // functions are patterns that Narrator.FindStory tries on the reads and writes of a proof. Each
 // returns nil if it does not match. The build functions write the sentences for a match.
+//
+// An access is one read or write of one key. sb.cite records an access as evidence, with a note for
+// its cell in the story's table. A final read is made at the end of the run, after the system has settled.
 
 const (
 	blamesNeitherText = "The history does not show which of them is wrong."
@@ -24,7 +27,11 @@ const (
 func (s *storyFinder) findOppositeValues() *StoryBuilder {
 	for a1, a2 := range s.successiveReads {
 		for b1, b2 := range s.successiveReads {
-			if a1.observer() >= b1.observer() || !returnDifferentWrites(a1, a2) || !returnSameWrite(a1, b2) || !returnSameWrite(a2, b1) {
+			if a1.observer() >= b1.observer() { // examine each pair of different copies only once
+				continue
+			}
+			areOpposite := returnDifferentWrites(a1, a2) && returnSameWrite(a1, b2) && returnSameWrite(a2, b1)
+			if !areOpposite {
 				continue
 			}
 			k := a1.key
@@ -46,8 +53,9 @@ func (s *storyFinder) findOppositeValues() *StoryBuilder {
 	return nil
 }
 
-// conflictSide is one of two conflicting copies. Its read ahead included the write had, and its
-// read behind, which is the same or a later read, lacked the write lacked.
+// conflictSide is one of two conflicting copies. Its firstRead included includedWrite. Its
+// secondRead, which is the same or a later read, still lacked missedWrite. On the other side, the two
+// writes swap roles.
 type conflictSide struct{ firstRead, secondRead, includedWrite, missedWrite *access }
 
 // findOppositeChanges looks for two copies that each had a write which the other still lacked:
@@ -55,15 +63,16 @@ type conflictSide struct{ firstRead, secondRead, includedWrite, missedWrite *acc
 //	n1 reads x 1, and then y 0
 //	n2 reads y 1, and then x 0
 func (s *storyFinder) findOppositeChanges() *StoryBuilder {
-	held := map[*access][]*access{}
+	includedWrites := map[*access][]*access{}
 	for _, read := range s.reads {
-		held[read] = s.writesIncludedIn(read)
+		includedWrites[read] = s.writesIncludedIn(read)
 	}
 	// onlyIn returns a write that read includes and other lacks, or nil.
 	onlyIn := func(read, other *access) *access {
-		if n := slices.IndexFunc(held[read], other.lacks); n >= 0 {
-			return held[read][n]
+		if n := slices.IndexFunc(includedWrites[read], other.lacks); n >= 0 {
+			return includedWrites[read][n]
 		}
+		// includedWrites has only a few writes of each read. Sets and lists can be compared in full.
 		if c, isCollection := read.key.semantics.(*collection); isCollection && read.key == other.key {
 			if e, found := c.firstMissingElement(other, read); found && read.has(c.additionOf(e, read)) {
 				return c.additionOf(e, read)
@@ -71,15 +80,17 @@ func (s *storyFinder) findOppositeChanges() *StoryBuilder {
 		}
 		return nil
 	}
+	// orderedReads yields two reads of one copy, of which the second should include all that the first does.
 	for a1, a2 := range s.orderedReads {
 		for b1, b2 := range s.orderedReads {
 			if a1.observer() > b1.observer() || a1.Operation == b1.Operation {
-				continue
+				continue // skip the mirror image of a pair, and an operation paired with itself
 			}
-			x := onlyIn(a1, b2)
-			y := onlyIn(b1, a2)
-			if b2.lacks(x) && a2.lacks(y) && x.Operation != y.Operation {
-				return s.buildOppositeChanges(conflictSide{a1, a2, x, y}, conflictSide{b1, b2, y, x})
+			onlyAtA := onlyIn(a1, b2)
+			onlyAtB := onlyIn(b1, a2)
+			// lacks is false for nil. Two writes of one transaction have no order to disagree about.
+			if b2.lacks(onlyAtA) && a2.lacks(onlyAtB) && onlyAtA.Operation != onlyAtB.Operation {
+				return s.buildOppositeChanges(conflictSide{a1, a2, onlyAtA, onlyAtB}, conflictSide{b1, b2, onlyAtB, onlyAtA})
 			}
 		}
 	}
@@ -214,19 +225,20 @@ func (s *storyFinder) findVersionConflictInHistory() *StoryBuilder {
 			continue
 		}
 		k := read.key
-		isRival := func(e written.Entry) bool { return e.Version == read.version && e.Datum != read.datum }
-		if n := slices.IndexFunc(k.writes, isRival); n >= 0 {
+		conflicts := func(e written.Entry) bool { return e.Version == read.version && e.Datum != read.datum }
+		if n := slices.IndexFunc(k.writes, conflicts); n >= 0 {
 			return s.buildVersionConflict(s.firstReadOfVersion(k.writeAccess(k.writes[n])), read)
 		}
-		if n := slices.IndexFunc(k.reads, isRival); n >= 0 {
+		if n := slices.IndexFunc(k.reads, conflicts); n >= 0 {
 			return s.buildVersionConflict(k.readAccess(k.reads[n]), read)
 		}
 	}
 	return nil
 }
 
-// firstReadOfVersion returns the first read that returned the value and version of the write a, since
-// a read shows which copy held them. If there is no such read, or a is a read, it returns a itself.
+// firstReadOfVersion replaces a write by the first read that returned its value and version, since a
+// read shows which copy held them. If there is no such read, or the access is a read, it returns the
+// access itself.
 func (s *storyFinder) firstReadOfVersion(a *access) *access {
 	if !a.isWrite {
 		return a
@@ -243,6 +255,7 @@ func (s *storyFinder) firstReadOfVersion(a *access) *access {
 }
 
 // buildVersionConflict builds the story of two accesses that have different values for one version.
+// In a log, the version is called an offset. If the values name Kafka's leaders, it is an epoch.
 func (s *storyFinder) buildVersionConflict(a, b *access) *StoryBuilder {
 	if b.Completed < a.Completed {
 		a, b = b, a
@@ -250,22 +263,22 @@ func (s *storyFinder) buildVersionConflict(a, b *access) *StoryBuilder {
 	sb := s.newStoryBuilder(divergence.TwoValues, a, b)
 	number := strconv.FormatInt(a.version, 10)
 	unit := "version"
-	things := "values"
-	x := sb.History.Label(a.value())
-	y := sb.History.Label(b.value())
+	pluralNoun := "values"
+	textOfA := sb.History.Label(a.value())
+	textOfB := sb.History.Label(b.value())
 	leaderOfA, _, _ := a.leaderAndEpoch()
 	leaderOfB, _, _ := b.leaderAndEpoch()
 	if s.Data == Logs {
 		unit = "offset"
-		things = "messages"
+		pluralNoun = "messages"
 	} else if leaderOfA != leaderOfB && leaderOfA != "" && leaderOfB != "" {
 		unit = "epoch"
-		things = "leaders"
-		x = leaderOfA
-		y = leaderOfB
+		pluralNoun = "leaders"
+		textOfA = leaderOfA
+		textOfB = leaderOfB
 	}
-	sb.setSummary("%s %s of %s had two %s, %s and %s", unit, number, a.key.name(), things, x, y)
-	sb.addSentence("There were two %s for %s %s of %s.", things, unit, number, a.key.name())
+	sb.setSummary("%s %s of %s had two %s, %s and %s", unit, number, a.key.name(), pluralNoun, textOfA, textOfB)
+	sb.addSentence("There were two %s for %s %s of %s.", pluralNoun, unit, number, a.key.name())
 	for _, side := range []*access{a, b} {
 		sb.cite(divergence.Conflicting, side, "as "+unit+" "+number)
 		if side.isWrite {
@@ -277,9 +290,11 @@ func (s *storyFinder) buildVersionConflict(a, b *access) *StoryBuilder {
 	if !sb.blameEitherSide(sideOf(a), sideOf(b)) {
 		sb.addSentence("Only one of them can be right.")
 	}
-	if s.Data == Logs && !a.isWrite && !b.isWrite {
+	areBothReads := !a.isWrite && !b.isWrite
+	hasReadsOfOneCopy := a.isWrite != b.isWrite || (areBothReads && a.observer() == b.observer())
+	if s.Data == Logs && areBothReads {
 		sb.describeIrreversibleDelivery()
-	} else if a.isWrite != b.isWrite || (!a.isWrite && a.observer() == b.observer()) {
+	} else if hasReadsOfOneCopy {
 		sb.describeNewerVersion(a, b)
 	} else {
 		sb.describeAgreement(a, b)
@@ -290,20 +305,21 @@ func (s *storyFinder) buildVersionConflict(a, b *access) *StoryBuilder {
 
 // describeNewerVersion ends the story of a version conflict that involves the reads of only one
 // copy. The conflict has healed once that copy returns a newer version, whichever value was right.
+// The access b is the one that ended later.
 func (sb *StoryBuilder) describeNewerVersion(a, b *access) {
-	last := b
+	lastRead := b
 	if b.isWrite {
-		last = a
+		lastRead = a
 	}
-	isNewer := func(read *access) bool { return b.Precedes(read.Operation) && read.version > last.version }
-	r := findRecovery(last, isNewer, func(read *access) bool { return !isNewer(read) })
+	isNewer := func(read *access) bool { return b.Precedes(read.Operation) && read.version > lastRead.version }
+	r := findRecovery(lastRead, isNewer, func(read *access) bool { return !isNewer(read) })
 	if sb.Data == Logs || !r.isHealed {
-		sb.describeFinalAgreement(last)
+		sb.describeFinalAgreement(lastRead)
 		return
 	}
 	sb.cite(divergence.HealedRead, r.read, "healed")
 	sb.addSentence("By %s %s had moved on: it %s.", sb.timeText(r.read), sb.copyName(r.read), sb.readPhrase(r.read))
-	sb.describeOtherKeys(sb.recoveryOfOtherKeys(r.read, last))
+	sb.describeOtherKeys(sb.recoveryOfOtherKeys(r.read, lastRead))
 }
 
 // findDifferentFinalValues looks for two reads of a register, after the system had settled, that returned
@@ -315,7 +331,7 @@ func (s *storyFinder) findDifferentFinalValues() *StoryBuilder {
 			continue
 		}
 		if max(k.newestWriteIn(a).knownAt(), k.newestWriteIn(b).knownAt()) > min(a.Invoked, b.Invoked) {
-			continue
+			continue // a write may still have been under way during the reads
 		}
 		sb := s.newStoryBuilder(divergence.TwoValues, a, b)
 		sb.setSummary("%s ended with different values of %s, %s and %s", sb.bothCopyNames(a, b), k.name(), sb.valueText(a), sb.valueText(b))

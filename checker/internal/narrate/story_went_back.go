@@ -10,6 +10,10 @@ import (
 // identified by observer(), is one node as seen through one read path. The find functions are
 // patterns that Narrator.FindStory tries on the reads of a proof. Each returns nil if it does not
 // match. The build functions write the sentences for a match.
+//
+// An access is one read or write of one key. One read is older than another (isOlder) if it lacks
+// something that the other has, and covers another if it has everything that the other has. sb.cite
+// records an access as evidence, with a note for its cell in the story's table.
 
 const lagNeverGoesBackText = "A copy that only lags never goes back."
 
@@ -32,8 +36,10 @@ func (s *storyFinder) findWentBackInHistory() *StoryBuilder {
 		if newer == nil {
 			continue
 		}
-		// Prefer the read right after the newer one, since it shows when the copy went back.
-		if next := k.readAccess(k.readsAfter(wrong.observer(), newer.Completed)[0]); k.isOlder(next, newer) && k.covers(wrong, next) {
+		// Prefer the read right after the newer one, since it shows when the copy went back. It must
+		// have gone back at least as far as the read of the proof, or it would tell a different story.
+		next := k.readAccess(k.readsAfter(wrong.observer(), newer.Completed)[0])
+		if k.isOlder(next, newer) && k.covers(wrong, next) {
 			wrong = next
 		}
 		return s.buildWentBack(newer, wrong)
@@ -41,22 +47,23 @@ func (s *storyFinder) findWentBackInHistory() *StoryBuilder {
 	return nil
 }
 
-// earlierRead returns a recent read of the same copy and key, before the read a, for which fits
+// earlierRead returns a recent read of the same copy and key, before this read, for which fits
 // returns true. It returns nil if it finds none. It does not examine every read (see gallopingSearch).
 func (a *access) earlierRead(fits func(*access) bool) *access {
 	k := a.key
 	earlier := invokedBetween(k.readsOf(a.observer()), 0, a.Invoked)
-	back := gallopingSearch(len(earlier), func(i int) bool {
+	stepsBack := gallopingSearch(len(earlier), func(i int) bool {
 		read := k.readAccess(earlier[len(earlier)-1-i])
 		return read.Precedes(a.Operation) && fits(read)
 	})
-	if back < 0 {
+	if stepsBack < 0 {
 		return nil
 	}
-	return k.readAccess(earlier[len(earlier)-1-back])
+	return k.readAccess(earlier[len(earlier)-1-stepsBack])
 }
 
-// buildWentBack builds the story of a copy that served the read newer, and then the read older.
+// buildWentBack builds the story of a copy that served a newer read and then an older one. The
+// wording depends on whether the key is a set or list, a counter, or a register.
 func (s *storyFinder) buildWentBack(newer, older *access) *StoryBuilder {
 	k := older.key
 	isRight := func(read *access) bool { return k.covers(read, newer) }
@@ -66,10 +73,10 @@ func (s *storyFinder) buildWentBack(newer, older *access) *StoryBuilder {
 	sb.blameRead(older, "went back")
 	sb.addSentence("%s went back.", sb.copyAsSubject(older))
 	var missed *access
-	switch object := k.semantics.(type) {
+	switch dataType := k.semantics.(type) {
 	case *collection:
-		gone, _ := object.firstMissingElement(older, newer)
-		missed = object.additionOf(gone, newer)
+		gone, _ := dataType.firstMissingElement(older, newer)
+		missed = dataType.additionOf(gone, newer)
 		sb.highlightElement(k, gone)
 		sb.setSummary("%s went back, and dropped %s from %s", sb.copyName(older), sb.History.Label(gone), k.name())
 		sb.addSentence("At %s it %s.", sb.timeText(newer), sb.readPhrase(newer))
@@ -96,6 +103,8 @@ func (s *storyFinder) buildWentBack(newer, older *access) *StoryBuilder {
 	return sb
 }
 
+// setWentBackSummary summarizes that a register went back from the value of one read to the value of
+// another. If the values name leaders of partitions, the summary gives only the older one.
 func (sb *StoryBuilder) setWentBackSummary(from, to *access) {
 	if _, _, ok := from.leaderAndEpoch(); ok {
 		sb.setSummary("%s went back, and %s", sb.copyName(to), sb.readPhrase(to))
@@ -119,8 +128,8 @@ func (sb *StoryBuilder) restartClause(first, second *access) string {
 // only once. The copy went back whichever write came first, so this works for concurrent writes too.
 func (s *storyFinder) findValueCameBack() *StoryBuilder {
 	for first, middle := range s.successiveReads {
-		for other, last := range s.successiveReads {
-			if other == middle && returnsToWrite(first, middle, last) {
+		for beforeLast, last := range s.successiveReads {
+			if beforeLast == middle && returnsToWrite(first, middle, last) {
 				return s.buildValueCameBack(first, middle, last)
 			}
 		}

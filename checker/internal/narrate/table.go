@@ -21,6 +21,11 @@ import (
 //
 // This file chooses the accesses (reads and writes of one key) and the copies to show.
 // table_columns.go makes the columns, and table_lanes.go fills in the cells.
+//
+// A story explains one anomaly, and its proof is the operations that show the anomaly. The story
+// cites the accesses that its sentences mention. If the proof matches no known pattern, the story
+// has no sentences, and Story.IsTold is false. In histories of Kafka's metadata, the values name
+// the leaders of partitions, and the nodes are controllers and brokers.
 
 // tableBuilder builds the table of one story.
 type tableBuilder struct {
@@ -35,9 +40,9 @@ type tableBuilder struct {
 
 // Copies that neither the story nor its proof needs are shown for comparison, up to these limits.
 const (
-	maxCopies      = 3
-	maxLanes       = 4
-	maxBrokers     = 7
+	maxCopies      = 3 // not counting controllers
+	maxLanes       = 4 // a copy has one lane for each key
+	maxBrokers     = 7 // replaces both limits in a table that shows how far each broker is behind
 	maxControllers = 2
 )
 
@@ -53,31 +58,42 @@ func (sb *StoryBuilder) BuildTable(causes []histories.FaultSpan) *divergence.Cop
 	b.chooseCopies()
 	b.addEventColumns(causes)
 
-	c := &divergence.Copies{}
+	return &divergence.Copies{Moments: b.buildMoments(), Lanes: b.buildLanes()}
+}
+
+// buildMoments returns the headings of the columns. A column is optional, so that a report may omit
+// it, if it has neither an event nor an access that the story needs.
+func (b *tableBuilder) buildMoments() (moments []divergence.Moment) {
 	for i, col := range b.columns {
-		isNeeded := col.event != "" || !sb.Story.IsTold() || slices.ContainsFunc(col.accesses, b.isNeeded)
-		if sb.IsSettled && col.from > sb.finalReadsFrom && (i == 0 || b.columns[i-1].from <= sb.finalReadsFrom) {
+		isNeeded := col.event != "" || !b.Story.IsTold() || slices.ContainsFunc(col.accesses, b.isNeeded)
+		// The final reads are made at the end of the run, after the system has had time to settle.
+		beginsFinalReads := col.from > b.finalReadsFrom && (i == 0 || b.columns[i-1].from <= b.finalReadsFrom)
+		if b.IsSettled && beginsFinalReads {
 			col.event = cmp.Or(col.event, "the system had settled")
 		}
-		c.Moments = append(c.Moments, divergence.Moment{Label: sb.instantText(col.instant), Event: col.event, IsOptional: !isNeeded})
+		moments = append(moments, divergence.Moment{Label: b.instantText(col.instant), Event: col.event, IsOptional: !isNeeded})
 	}
+	return moments
+}
+
+// buildLanes returns the rows: the writes of each key, then the lost writes, and then the copies. It
+// omits the lane of a copy if that shows neither a value nor that the node was dead.
+func (b *tableBuilder) buildLanes() (lanes []divergence.Lane) {
 	for _, k := range b.shownKeys {
-		c.Lanes = append(c.Lanes, b.laneOfWrites(k))
+		lanes = append(lanes, b.laneOfWrites(k))
 	}
 	for _, k := range b.shownKeys {
 		if slices.ContainsFunc(b.shown, func(a *access) bool { return a.key == k && a.isMissingFromLog() }) {
-			c.Lanes = append(c.Lanes, b.laneOfLosses(k))
+			lanes = append(lanes, b.laneOfLosses(k))
 		}
 	}
 	for _, read := range b.copyReads {
 		for _, k := range b.shownKeys {
-			c.Lanes = append(c.Lanes, b.laneOfCopy(read, k))
+			lanes = append(lanes, b.laneOfCopy(read, k))
 		}
 	}
-	c.Lanes = slices.DeleteFunc(c.Lanes, func(l divergence.Lane) bool {
-		return !l.OfWrites && !slices.ContainsFunc(l.Cells, func(c divergence.Cell) bool { return c.Text != "" || c.State == divergence.Dead })
-	})
-	return c
+	hasContent := func(c divergence.Cell) bool { return c.Text != "" || c.State == divergence.Dead }
+	return slices.DeleteFunc(lanes, func(l divergence.Lane) bool { return !l.OfWrites && !slices.ContainsFunc(l.Cells, hasContent) })
 }
 
 // AddProofToTable makes BuildTable show the operations of another proof too.
@@ -102,7 +118,8 @@ func (b *tableBuilder) citationOf(a *access) citation {
 	return citation{}
 }
 
-// chooseAccesses sets shown and shownKeys.
+// chooseAccesses sets shown and shownKeys: first the accesses that the story cites, and then the
+// accesses of the proof.
 func (b *tableBuilder) chooseAccesses() {
 	show := func(a *access) {
 		if !slices.Contains(b.shown, a) {
@@ -116,9 +133,10 @@ func (b *tableBuilder) chooseAccesses() {
 		show(c.access)
 	}
 	for _, a := range slices.Concat(b.writes, b.reads) {
-		// A transaction also touches keys that have nothing to do with the story.
-		isBystander := a.F == histories.Txn && b.Story.IsTold() && len(b.Keys) == 0 && !slices.Contains(b.shownKeys, a.key)
-		if !isBystander {
+		// A transaction also touches keys that have nothing to do with the story. If the proof names
+		// its keys (b.Keys), the others are already gone. Otherwise the story's own keys decide.
+		mayBeUnrelated := a.F == histories.Txn && b.Story.IsTold() && len(b.Keys) == 0
+		if !mayBeUnrelated || slices.Contains(b.shownKeys, a.key) {
 			show(a)
 		}
 	}
@@ -139,30 +157,7 @@ func (b *tableBuilder) chooseCopies() {
 			b.copyReads = append(b.copyReads, a)
 		}
 	}
-	own := slices.Clone(b.copyReads)
-	controllers := 0
-	for _, read := range b.readsOfOtherCopies() {
-		hasNode := func(other *access) bool { return other.Node == read.Node }
-		hasPath := func(other *access) bool { return other.Path == read.Path }
-		others := len(b.copyReads) - controllers
-		hasRoom := others < maxCopies && (others+1)*len(b.shownKeys) <= maxLanes
-		if b.LogLag != nil && !b.Story.IsTold() { // each broker shows how far it is behind
-			hasRoom = others < maxBrokers
-		}
-		_, _, namesLeader := read.leaderAndEpoch()
-		switch {
-		case b.hasCopyOf(read):
-		case b.isControllerRead(read):
-			if controllers < maxControllers && !slices.ContainsFunc(b.copyReads, hasNode) {
-				b.copyReads = append(b.copyReads, read)
-				controllers++
-			}
-		case namesLeader && slices.ContainsFunc(own, hasNode) && len(own) <= maxCopies: // show the broker's other read paths too
-			b.copyReads = append(b.copyReads, read)
-		case hasRoom && (len(own) == 0 || slices.ContainsFunc(own, hasPath) || b.isControllerRead(own[0])):
-			b.copyReads = append(b.copyReads, read)
-		}
-	}
+	b.addCopiesForComparison()
 	slices.SortStableFunc(b.copyReads, func(x, y *access) int {
 		if b.isControllerRead(x) || b.isControllerRead(y) {
 			return recorded.TrueFirst(b.isControllerRead(x), b.isControllerRead(y))
@@ -172,22 +167,59 @@ func (b *tableBuilder) chooseCopies() {
 	})
 }
 
+// addCopiesForComparison adds further copies to copyReads, which so far has only the copies that
+// the story or its proof needs.
+func (b *tableBuilder) addCopiesForComparison() {
+	needed := slices.Clone(b.copyReads)
+	controllers := 0
+	for _, read := range b.readsOfOtherCopies() {
+		isAtSameNode := func(other *access) bool { return other.Node == read.Node }
+		isOnSamePath := func(other *access) bool { return other.Path == read.Path }
+		_, _, namesLeader := read.leaderAndEpoch()
+		// A Kafka broker may give different answers on its read paths, so all of them are shown.
+		isOtherPathOfBroker := namesLeader && slices.ContainsFunc(needed, isAtSameNode) && len(needed) <= maxCopies
+		// Other nodes are compared on the same path. A controller is compared with brokers on any path.
+		isComparable := len(needed) == 0 || slices.ContainsFunc(needed, isOnSamePath) || b.isControllerRead(needed[0])
+		switch {
+		case b.hasCopyOf(read):
+			// The copy is in the table already.
+		case b.isControllerRead(read):
+			if controllers < maxControllers && !slices.ContainsFunc(b.copyReads, isAtSameNode) {
+				b.copyReads = append(b.copyReads, read)
+				controllers++
+			}
+		case isOtherPathOfBroker, isComparable && b.hasRoomForCopy(len(b.copyReads)-controllers):
+			b.copyReads = append(b.copyReads, read)
+		}
+	}
+}
+
+// hasRoomForCopy reports whether a table with the given number of copies has room for one more.
+func (b *tableBuilder) hasRoomForCopy(copies int) bool {
+	if b.LogLag != nil && !b.Story.IsTold() { // the table shows how far each broker is behind
+		return copies < maxBrokers
+	}
+	return copies < maxCopies && (copies+1)*len(b.shownKeys) <= maxLanes
+}
+
+// hasCopyOf reports whether the copy that served a read is in the table.
 func (b *tableBuilder) hasCopyOf(read *access) bool {
 	return slices.ContainsFunc(b.copyReads, func(other *access) bool { return other.observer() == read.observer() })
 }
 
 // readsOfOtherCopies returns, for each shown key and each copy, a read from the beginning of the time that
 // the table covers. For a controller that died before it could answer, it returns the last earlier read.
+// It skips reads that name no node (Node is 0).
 func (b *tableBuilder) readsOfOtherCopies() (reads []*access) {
 	if b.Data == Logs { // other consumers are at other offsets
 		return nil
 	}
 	from := b.columns[0].from
 	for _, k := range b.shownKeys {
-		for _, o := range k.observers() {
+		for _, observer := range k.observers() {
 			isInTable := func(read *access) bool { return read.Completed >= from && b.hasEndedBy(read, len(b.columns)-1) }
-			isOfDead := func(read *access) bool { return b.isControllerRead(read) && b.diesInTable(read.node()) }
-			if read := cmp.Or(k.readAround(o, from, isInTable), k.readAround(o, from, isOfDead)); read != nil && read.Node != 0 {
+			isAtDyingController := func(read *access) bool { return b.isControllerRead(read) && b.diesInTable(read.node()) }
+			if read := cmp.Or(k.readAround(observer, from, isInTable), k.readAround(observer, from, isAtDyingController)); read != nil && read.Node != 0 {
 				reads = append(reads, read)
 			}
 		}

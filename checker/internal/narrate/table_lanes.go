@@ -15,6 +15,11 @@ import (
 // This file fills in the rows of a story's table, which are called lanes (see table.go). Each key has a lane
 // with what was written, and a lane for each copy with what that copy returned. A copy is one node as seen
 // through one read path. An access is one read or write of one key, and n is always the index of a column.
+//
+// A story explains one anomaly. b.shown has the accesses that have a cell of their own, and the story
+// cites some of them in a role, such as the wrong read or the missed write. A position is the index of
+// an event in the history. A final read is made at the end of the run, after the system has settled.
+// Losses.ByLog is set if lost writes were found by comparing the history with the system's own log.
 
 func (b *tableBuilder) newLane(name string, k *keyView) divergence.Lane {
 	lane := divergence.Lane{Name: name, Cells: make([]divergence.Cell, len(b.columns))}
@@ -33,6 +38,7 @@ func (b *tableBuilder) laneOfWrites(k *keyView) divergence.Lane {
 		_, _, ok := a.leaderAndEpoch()
 		return ok && a.key == k
 	}
+	// Kafka's changes of leader are committed to a metadata store, so the lane gets that store's name.
 	if b.Names.Store != "" && slices.ContainsFunc(b.shown, namesLeader) {
 		lane.Name = b.Names.Store
 		lane.Part = "committed"
@@ -67,6 +73,8 @@ func (b *tableBuilder) laneOfLosses(k *keyView) divergence.Lane {
 	return lane
 }
 
+// cellOfWrite returns the cell of a write. Its note says if the write failed, was not acknowledged,
+// or overlapped another write in the table.
 func (b *tableBuilder) cellOfWrite(write *access) divergence.Cell {
 	cell := b.cellOf(write)
 	switch b.Data {
@@ -75,6 +83,7 @@ func (b *tableBuilder) cellOfWrite(write *access) divergence.Cell {
 	case Counters:
 		cell.Text = "add " + cell.Text
 		if !b.isDatedBySending(write) {
+			// The cell is at the time of the acknowledgement, so the sum so far includes this write.
 			sum, _ := write.key.semantics.(*counter).sumAcknowledgedBy(write.Completed)
 			cell.Text += fmt.Sprint(", sum ", sum)
 		}
@@ -83,8 +92,8 @@ func (b *tableBuilder) cellOfWrite(write *access) divergence.Cell {
 	case Registers, Leaderships, Logs:
 	}
 	overlaps := func(other *access) bool {
-		isOther := other.isWrite && other.Operation != write.Operation && other.Outcome == histories.Happened
-		return isOther && !other.Precedes(write.Operation) && !write.Precedes(other.Operation)
+		isOtherAcknowledgedWrite := other.isWrite && other.Operation != write.Operation && other.Outcome == histories.Happened
+		return isOtherAcknowledgedWrite && !other.Precedes(write.Operation) && !write.Precedes(other.Operation)
 	}
 	switch {
 	case write.Outcome == histories.Failed:
@@ -117,7 +126,8 @@ func (b *tableBuilder) cellOfWrittenState(k *keyView, n int) divergence.Cell {
 			newest = write
 		}
 	}
-	if slices.ContainsFunc(candidates, func(other *access) bool { return other != newest && !k.isOlder(other, newest) }) {
+	mayBeNewer := func(other *access) bool { return other != newest && !k.isOlder(other, newest) }
+	if slices.ContainsFunc(candidates, mayBeNewer) {
 		return divergence.Cell{}
 	}
 	return b.plainCell(newest)
@@ -130,10 +140,11 @@ func (b *tableBuilder) lastWritesBy(k *keyView, n int) (writes []*access) {
 	const minWrites = 8
 	for i, entry := range slices.Backward(k.writes[:b.countBegunBy(k.writes, n)]) {
 		if len(writes) >= minWrites {
-			if k.lastAcknowledgedUpTo(i) < writes[0].Invoked {
-				break
+			lastBegun := writes[0]
+			if k.lastAcknowledgedUpTo(i) < lastBegun.Invoked {
+				break // this write and all earlier ones had ended before the last one began
 			}
-			if entry.Precedes(writes[0].Operation) {
+			if entry.Precedes(lastBegun.Operation) {
 				continue
 			}
 		}
@@ -142,14 +153,16 @@ func (b *tableBuilder) lastWritesBy(k *keyView, n int) (writes []*access) {
 			continue
 		}
 		// A shown write may be placed at the time of its request, before it ended (see isDatedBySending).
-		if b.hasEndedBy(write, n) || (slices.Contains(b.shown, write) && b.instantOf(write).position <= b.columns[n].position) {
+		isAlreadyInTable := slices.Contains(b.shown, write) && b.instantOf(write).position <= b.columns[n].position
+		if isAlreadyInTable || b.hasEndedBy(write, n) {
 			writes = append(writes, write)
 		}
 	}
 	return writes
 }
 
-// countBegunBy counts the entries that began early enough that they may have ended by column n.
+// countBegunBy counts the entries that began early enough that they may have ended by column n. Like
+// hasEndedBy, it includes an entry from just after the column if its time prints the same.
 func (b *tableBuilder) countBegunBy(all []written.Entry, n int) int {
 	col := &b.columns[n]
 	return sort.Search(len(all), func(i int) bool {
@@ -159,22 +172,25 @@ func (b *tableBuilder) countBegunBy(all []written.Entry, n int) int {
 	})
 }
 
-// laneOfCopy returns the lane of a key for the copy that served copyRead.
+// laneOfCopy returns the lane of a key for the copy that served copyRead. Each cell has the copy's
+// shown read in that column, or else its last read since the previous column. The cell also says
+// whether the node was dead, paused or cut off.
 func (b *tableBuilder) laneOfCopy(copyRead *access, k *keyView) divergence.Lane {
 	lane := b.newLane(words.Node(copyRead.observer().Name(b.History)), k)
 	path := b.History.Paths[copyRead.Path]
 	lane.Part = cmp.Or(b.Names.Paths[path], words.Prefixed("path ", path))
 	for n, col := range b.columns {
 		state := b.stateAt(copyRead.node(), col.position)
-		own := slices.IndexFunc(col.accesses, func(a *access) bool { return !a.isWrite && a.key == k && a.observer() == copyRead.observer() })
+		shownAt := slices.IndexFunc(col.accesses, func(a *access) bool { return !a.isWrite && a.key == k && a.observer() == copyRead.observer() })
 		read := b.lastReadInColumn(copyRead, k, n)
-		if own >= 0 {
-			read = col.accesses[own]
+		hasShownRead := shownAt >= 0
+		if hasShownRead {
+			read = col.accesses[shownAt]
 		}
 		// A fault is recorded from before the kill until after the restart, so a node may answer
 		// during it. The node is then not shown as dead.
 		answersInFault := read != nil && col.event == "" && b.stateAt(copyRead.node(), read.Invoked) == divergence.Dead
-		if state == divergence.Dead && (own >= 0 || answersInFault) {
+		if state == divergence.Dead && (hasShownRead || answersInFault) {
 			state = ""
 		}
 		if read != nil && state != divergence.Dead {
@@ -207,7 +223,7 @@ func (b *tableBuilder) lastReadInColumn(copyRead *access, k *keyView, n int) (la
 		}
 	}
 	if last == nil || b.hasEndedBy(last, n-1) || last.Completed < b.columns[0].from {
-		return nil
+		return nil // there is no read, or it belongs to an earlier column, or it came before the table
 	}
 	return last
 }
@@ -227,7 +243,8 @@ func (b *tableBuilder) plainCell(a *access) divergence.Cell {
 	return cell
 }
 
-// cellOf returns the cell of an access, marked as wrong, behind or evidence by its role in the story.
+// cellOf returns the cell of an access with a note and a mark. The mark is Wrong if the access is
+// part of the anomaly, Behind if it may only lag, and Evidence for any other shown access.
 func (b *tableBuilder) cellOf(a *access) divergence.Cell {
 	cell := b.plainCell(a)
 	c := b.citationOf(a)
@@ -235,11 +252,12 @@ func (b *tableBuilder) cellOf(a *access) divergence.Cell {
 	if !a.isWrite && b.Losses.Any && b.holdsLostValue(a) {
 		cell.Note = cmp.Or(cell.Note, "this value was lost")
 	}
-	isMissed := func(c citation) bool {
-		return c.role == divergence.MissedWrite && c.knownAt() < a.Invoked && a.lacks(c.access)
+	isKnownAndLacked := func(cited citation) bool {
+		return cited.role == divergence.MissedWrite && cited.knownAt() < a.Invoked && a.lacks(cited.access)
 	}
-	// If the story blames one of two conflicting reads, the other is not marked as wrong.
-	mayBeWrong := b.blamedAccess == nil || b.blamedAccess == a || (c.role == divergence.LastRead && b.blamedAccess.observer() == a.observer())
+	// lacksMissedWrite is set for a read that lacks the same write as the story's wrong read.
+	lacksMissedWrite := !a.isWrite && slices.ContainsFunc(b.cited, isKnownAndLacked)
+	isLostWrite := c.role == divergence.MissedWrite && b.Story.Kind == divergence.Lost
 	switch {
 	case b.Story.Kind == divergence.SplitBrain: // the nodes that lack the write are right
 		if c.role == divergence.MissedWrite {
@@ -247,20 +265,36 @@ func (b *tableBuilder) cellOf(a *access) divergence.Cell {
 		} else if slices.Contains(b.shown, a) {
 			cell.Mark = divergence.Evidence
 		}
-	case c.role == divergence.WrongRead, c.role == divergence.MissedWrite && b.Story.Kind == divergence.Lost:
+	case c.role == divergence.WrongRead, isLostWrite, b.isWrongInConflict(a, c.role):
 		cell.Mark = divergence.Wrong
-	case mayBeWrong && (c.role == divergence.Conflicting || c.role == divergence.LastRead):
-		cell.Mark = divergence.Wrong
-	case !a.isWrite && a.isFinal() && slices.ContainsFunc(b.cited, isMissed):
+	case lacksMissedWrite && a.isFinal():
 		cell.Mark = divergence.Wrong
 		cell.Note = cmp.Or(cell.Note, "lacks the change too")
-	case !a.isWrite && a.isFinal() && b.holdsOneValue() && !b.Losses.ByLog && c.access == nil && b.lacksWriteItShouldHave(a):
+	case c.access == nil && b.isStaleFinalRead(a): // the story does not mention it, but it is wrong too
 		cell.Mark = divergence.Wrong
 		cell.Note = "stale in the end"
-	case !a.isWrite && slices.ContainsFunc(b.cited, isMissed):
+	case lacksMissedWrite: // before the final reads, that may be only lag
 		cell.Mark = divergence.Behind
 	case slices.Contains(b.shown, a):
 		cell.Mark = divergence.Evidence
 	}
 	return cell
+}
+
+// isWrongInConflict reports whether an access has the role of a conflicting access, or of a copy's
+// last read that was still wrong. If the story blames one of two conflicting copies, the accesses of
+// the other copy do not count.
+func (b *tableBuilder) isWrongInConflict(a *access, role divergence.Role) bool {
+	blamed := b.blamedAccess
+	if role == divergence.LastRead {
+		return blamed == nil || blamed.observer() == a.observer()
+	}
+	return role == divergence.Conflicting && (blamed == nil || blamed == a)
+}
+
+// isStaleFinalRead reports whether an access is a final read of a register that lacks a write which
+// its copy should have. It is false if losses were found in the system's own log.
+func (b *tableBuilder) isStaleFinalRead(a *access) bool {
+	isFinalReadOfRegister := !a.isWrite && a.isFinal() && b.holdsOneValue()
+	return isFinalReadOfRegister && !b.Losses.ByLog && b.lacksWriteItShouldHave(a)
 }

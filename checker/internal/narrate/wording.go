@@ -14,6 +14,7 @@ import (
 // This file has the phrases from which the stories build their sentences. Most functions describe
 // an access, which is one read or write of one key. A copy is one node as seen through one read
 // path, such as local reads. If reads name no node, each client counts as a copy.
+// Their Node is then 0. sb.mainAccesses are the few accesses that the story is about.
 
 // copyName names the copy that served an access. It adds the read path if the story involves several.
 func (sb *StoryBuilder) copyName(a *access) string {
@@ -21,7 +22,8 @@ func (sb *StoryBuilder) copyName(a *access) string {
 	if a.Node == 0 && sb.Data != Logs { // the client itself did nothing wrong
 		name += "'s view"
 	}
-	if slices.ContainsFunc(sb.mainAccesses, func(b *access) bool { return !a.isWrite && !b.isWrite && b.Path != a.Path }) {
+	isReadOnOtherPath := func(other *access) bool { return !other.isWrite && other.Path != a.Path }
+	if !a.isWrite && slices.ContainsFunc(sb.mainAccesses, isReadOnOtherPath) {
 		name += words.Prefixed(" on path ", sb.History.Paths[a.Path])
 	}
 	return name
@@ -30,7 +32,8 @@ func (sb *StoryBuilder) copyName(a *access) string {
 // copyAsSubject is like copyName, for the beginning of a sentence. It does not capitalize a node's
 // own name, such as "b2".
 func (sb *StoryBuilder) copyAsSubject(a *access) string {
-	if words.Node(a.node()) == a.node() {
+	hasOwnName := words.Node(a.node()) == a.node() // words.Node turns "1" into "node 1"
+	if hasOwnName {
 		return sb.copyName(a)
 	}
 	return english.Capitalized(sb.copyName(a))
@@ -58,7 +61,7 @@ func (k *keyView) name() string {
 		return "the " + keyNouns[k.Data]
 	case k.Names.Keys[name] != "":
 		return k.Names.Keys[name]
-	case strings.Trim(name, "0123456789") == "":
+	case strings.Trim(name, "0123456789") == "": // the name has only digits
 		return keyNouns[k.Data] + " " + name
 	}
 	return name
@@ -84,13 +87,13 @@ func (sb *StoryBuilder) valueText(a *access) string {
 	}
 	text := sb.History.Label(a.value())
 	_, isCollection := a.key.semantics.(*collection)
-	isTwin := func(b *access) bool {
+	differsOnlyInVersion := func(b *access) bool {
 		return b.key == a.key && b.datum == a.datum && b.hasVersion() && b.version != a.version
 	}
 	switch {
 	case a.key.Data == Logs && a.hasVersion():
 		return fmt.Sprintf("%s at offset %d", text, a.version)
-	case a.hasVersion() && slices.ContainsFunc(sb.mainAccesses, isTwin):
+	case a.hasVersion() && slices.ContainsFunc(sb.mainAccesses, differsOnlyInVersion):
 		return fmt.Sprintf("%s (version %d)", text, a.version)
 	case !isCollection || a.isWrite:
 		return text
@@ -114,16 +117,16 @@ func epochSuffix(epoch string) string {
 // since that may be the whole anomaly: ["0" …] without 0.
 func (sb *StoryBuilder) collectionExcerpt(read *access) string {
 	all, _ := read.value().Elements()
-	watched := map[histories.Value]bool{}
+	highlighted := map[histories.Value]bool{}
 	for _, e := range sb.highlighted {
 		if e.key == read.key {
-			watched[words.WithoutType(e.value)] = true
+			highlighted[words.WithoutType(e.value)] = true
 		}
 	}
 	var shown, missing []string
-	isInGap := false
+	isInGap := false // each run of omitted elements becomes one ellipsis
 	for i, e := range all {
-		isShown := watched[words.WithoutType(e)] || (len(watched) == 0 && i == len(all)-1)
+		isShown := highlighted[words.WithoutType(e)] || (len(highlighted) == 0 && i == len(all)-1)
 		if isShown {
 			shown = append(shown, sb.History.Label(e))
 		} else if !isInGap {
@@ -201,11 +204,11 @@ func (sb *StoryBuilder) changeName(write *access) string {
 // reads name. A new epoch may also keep the same leader, or have no leader.
 func (sb *StoryBuilder) isMove(write *access) bool {
 	leader, _, ok := write.leaderAndEpoch()
-	namesIt := func(read *access) bool {
+	hadSameLeaderBefore := func(read *access) bool {
 		other, _, _ := read.leaderAndEpoch()
 		return !read.isWrite && other == leader && read.lacks(write)
 	}
-	return ok && leader != words.NoLeader && !slices.ContainsFunc(sb.mainAccesses, namesIt)
+	return ok && leader != words.NoLeader && !slices.ContainsFunc(sb.mainAccesses, hadSameLeaderBefore)
 }
 
 var writeVerbs = map[Data]string{Sets: "added", Counters: "added", Lists: "appended", Logs: "acknowledged"}
@@ -251,11 +254,12 @@ func (sb *StoryBuilder) readPhraseWithout(read, write *access) string {
 // that had already returned it, or its revision. None is needed if the write was acknowledged in time.
 func (sb *StoryBuilder) describeHowKnown(write, later *access) {
 	isAcknowledged := write.Outcome == histories.Happened && write.Precedes(later.Operation)
-	switch shown := write.proofOfEffect(); {
+	switch proof := write.proofOfEffect(); {
 	case isAcknowledged:
+		// The order is obvious from the times.
 	case write.knownAt() < later.Invoked:
-		sb.addPeerSentence(shown, "%s already %s at %s.", sb.copyAsSubject(shown), sb.readPhrase(shown), sb.timeText(shown))
-	default:
+		sb.addPeerSentence(proof, "%s already %s at %s.", sb.copyAsSubject(proof), sb.readPhrase(proof), sb.timeText(proof))
+	default: // neither time nor a read shows the order, so the caller has found it from revisions
 		sb.addSentence("That change has the lower revision.")
 	}
 }
