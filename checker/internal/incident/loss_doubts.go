@@ -249,7 +249,7 @@ func (f *lossFinder) doubtAfterRisk(l *possibleLoss, write *histories.Operation,
 	// If the writer failed and the healthy reader carried on without the write, that was a failover.
 	hitsOnlyWriter := d.fault != nil && d.fault.Hits(f.nodeOf(write)) && !d.fault.Hits(f.nodeOf(l.read))
 	d.isAtSuccessor = hitsOnlyWriter && d.missingFor >= noticeableLag
-	if d.isAtSuccessor && (d.missingFor >= longLag || wasAcknowledgedWhileCutOff(write, d.fault)) {
+	if d.isAtSuccessor && (d.missingFor >= longLag || ranDuringPartition(write, d.fault)) {
 		d.level = appearsLost
 	}
 	return d
@@ -282,7 +282,7 @@ func (f *lossFinder) doubtAtFollower(l *possibleLoss, write *histories.Operation
 		return writeDoubt{}
 	}
 	// A node that is cut off cannot replicate its writes, so even a brief absence counts.
-	writerWasCutOff := d.fault != nil && d.fault.Hits(f.nodeOf(write)) && wasAcknowledgedWhileCutOff(write, d.fault)
+	writerWasCutOff := d.fault != nil && d.fault.Hits(f.nodeOf(write)) && ranDuringPartition(write, d.fault)
 	if d.missingFor < noticeableLag && !writerWasCutOff {
 		return writeDoubt{}
 	}
@@ -293,7 +293,7 @@ func (f *lossFinder) doubtAtFollower(l *possibleLoss, write *histories.Operation
 	writerAcceptedNextWrite := l.nextWrite != nil && write.Node != 0 && l.nextWrite.Node == write.Node
 	if writerAcceptedNextWrite && d.fault != nil {
 		// A writer can drop its write when it is killed, or roll it back when its partition heals.
-		mayHaveDroppedIt := d.fault.MayKill() || (wasAcknowledgedWhileCutOff(write, d.fault) && d.fault.Stop < l.nextWrite.Completed)
+		mayHaveDroppedIt := d.fault.MayKill() || (ranDuringPartition(write, d.fault) && d.fault.Stop < l.nextWrite.Completed)
 		if !mayHaveDroppedIt && f.termAt(write) == f.termAt(l.nextWrite) {
 			return writeDoubt{} // the writer kept its state, so the next write built on this one
 		}
@@ -481,9 +481,9 @@ func (f *lossFinder) acknowledgedNextWritesToo(first *histories.Operation) bool 
 
 func (f *lossFinder) nodeOf(op *histories.Operation) string { return f.History.Nodes[op.Node] }
 
-// wasAcknowledgedWhileCutOff reports whether a fault is a partition that was in force during the
+// ranDuringPartition reports whether a fault is a partition that was in force during the
 // whole of a write. It does not check which nodes the partition cut off.
-func wasAcknowledgedWhileCutOff(write *histories.Operation, fault *recorded.Fault) bool {
+func ranDuringPartition(write *histories.Operation, fault *recorded.Fault) bool {
 	inForceFrom := fault.From + fault.Beginning // Beginning is how long it took to inject the fault
 	return fault.Traits.Any(histories.Cuts) && write.Invoked > fault.Start && write.Call >= inForceFrom && write.Completed < fault.Stop
 }
