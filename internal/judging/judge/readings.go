@@ -2,6 +2,7 @@ package judge
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
@@ -18,6 +19,7 @@ import (
 // give another answer.
 func Files(ctx context.Context, s Subject, read formats.Result, o Options) Result {
 	_, _, s.hasUnixTimes = read.UnixTimes()
+	o.Check = read.CheckOptions(o.Check)
 	judgeReading := func(reading formats.Reading) Result {
 		s.History = reading.History
 		s.Input = reading.Notes
@@ -35,6 +37,9 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 	})
 	if err != nil {
 		return Failed(s.Name, err)
+	}
+	if r.Err != nil && read.FunctionAdvice != "" && o.Check.Model == (checker.Model{}) {
+		return Failed(s.Name, fmt.Errorf("%w; %s", r.Err, read.FunctionAdvice))
 	}
 	if r.Err != nil {
 		return r

@@ -156,7 +156,7 @@ func isOwnEvent(rec record) bool {
 func (f *file) refuseForeignEvents() error {
 	all := slices.Concat(f.raw, f.input.late[f.number])
 	at := slices.IndexFunc(all, isOwnEvent)
-	if at < 0 {
+	if at < 0 || f.isTranslated {
 		return nil
 	}
 	event := all[at]
@@ -173,13 +173,13 @@ func (f *file) refuseIfForeign(event record, operations []record) error {
 	if len(operations) == 0 {
 		return nil
 	}
-	l, _, err := detectLayout(f.found.With(f.Mapping), operations, nil)
+	l, _, err := detectLayout(f.layoutMapping(), operations, nil)
 	if err != nil || l.untimed {
 		return nil
 	}
 	clock := timeRole
 	if l.intervals {
-		clock = cmp.Or(l.stampRole, callRole)
+		clock = l.clockRole()
 	}
 	isMissing := func(role string) bool {
 		return len(l.of[role]) > 0 && !slices.ContainsFunc(event.fields, func(field histories.Field) bool { return hasRelation(l.of[role], field.Name, same) })
@@ -188,9 +188,6 @@ func (f *file) refuseIfForeign(event record, operations []record) error {
 		return nil
 	}
 	f.changed = true // package histories alone would complain about the first operation
-	if len(l.of["process"]) == 0 {
-		return f.newItemAt(event).errorf("this event needs a file whose operations name their client; add a field such as client to each")
-	}
 	line := f.formatRecord(translateEvent(l, event, clock))
 	return f.newItemAt(event).errorf("this event has other field names than the operations; write it like them, with its time on their clock:\n  %s", line)
 }
@@ -205,7 +202,7 @@ func translateEvent(l *layout, event record, clock role) (fields []histories.Fie
 		if field.Name == "time" || field.Name == earliestField {
 			field.Value = inUnit(field.Value, l.units[clock])
 		}
-		if role == "type" && l.intervals {
+		if l.intervals && (role == "type" || (role == "process" && len(l.of[role]) == 0)) {
 			continue
 		}
 		field.Name = cmp.Or(l.firstField(role), field.Name)

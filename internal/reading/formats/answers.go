@@ -3,6 +3,7 @@ package formats
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
@@ -53,6 +54,7 @@ func (o Options) ForCheck(check checker.Options) Options {
 	o.BySession = check.Promise != "" && !check.Promise.Implies(checker.Linearizable)
 	o.AllowsUntimed = checker.Sequential.Implies(check.Promise)
 	o.Tokens = check.Model == checker.FencedLock
+	o.KeepsFunctions = check.Model != (checker.Model{}) && !slices.Contains(checker.Models(), check.Model)
 	return o
 }
 

@@ -49,7 +49,10 @@ func (r *reading) findTable(head []byte) (t table, ok bool) {
 			}
 			names, _ := t.newCSVReader(bytes.NewReader(line)).Read()
 			has := func(role string) bool { return r.bestNameForRole(role, names) != "" }
-			if (has("call") && has("return")) || (has("duration") && has("f")) || (has("process") && (has("type") || has("f"))) {
+			hasTime := has("time") || has("call") || has("return") || slices.ContainsFunc(names, func(name string) bool { return isCalled(name, otherTimeNames...) })
+			hasWords := slices.ContainsFunc(names, func(name string) bool { return isCalled(name, otherFunctionNames...) })
+			isScriptLog := t.line <= maxTitleLines && hasTime && len(names) > 2 && (has("duration") || has("f") || has("leader") || hasWords)
+			if isScriptLog || (has("call") && has("return")) || (has("duration") && has("f")) || (has("process") && (has("type") || has("f"))) {
 				return t, true
 			}
 		}

@@ -19,6 +19,9 @@ type namedFunction struct {
 	bit  uint64 // see shapes
 	// use is called when an operation has the function. It notes how the word is read.
 	use func()
+	// These are set if the word stands for an event that is no operation; see markerOf.
+	marker        string
+	markerProcess histories.Process
 }
 
 // nameFunction returns what a word for a function means.
@@ -28,12 +31,14 @@ func (f *file) nameFunction(v histories.Value) *namedFunction {
 	f.usedFunctions[name] = true
 	f.usedFunctions[meant] = true
 	named := &namedFunction{name: meant, bit: f.cols.shapes.returnBit(meant)}
+	named.marker, named.markerProcess = markerOf(meant)
 	switch _, asked := f.layout.Functions[name]; {
 	case asked || meant == name || name == "get" || name == "put": // the builder knows these
 	case meant == foldName(name) || foldName(name) == "get" || foldName(name) == "put":
 		named.use = func() { f.changed = true }
 	default:
-		named.use = func() { f.noteChange("%s is read as %s", foldName(name), meant) }
+		verb, _, _ := strings.Cut(name, " ")
+		named.use = func() { f.noteChange("%s is read as %s", foldName(verb), meant) }
 	}
 	return named
 }

@@ -84,6 +84,10 @@ func (in *input) explain(o Options) (*Explanation, error) {
 	if len(r.observer.fields) == 0 {
 		return nil, err
 	}
+	if r.flatKind != notFlat { // a mapping is about the file's own fields, and not those of the translation
+		clear(r.observer.roles)
+		clear(r.observer.functions)
+	}
 	e := r.explanation()
 	if err == nil {
 		e.Operations = len(got.History.Operations)

@@ -22,6 +22,13 @@ type file struct {
 	number int      // among the sources
 	raw    []record // the first ones
 	found  Mapping  // what their values showed, beyond their names
+	// inferred is what their values showed before the layout was detected; see inferRegisterWords.
+	inferred Mapping
+	// logKind is set while raw collects all lines of a flat log, and isTranslated once their translation is converted.
+	logKind      logKind
+	isTranslated bool
+	onlySamples  bool // only raw is wanted
+
 	layout *layout
 	cols   *columns
 	trial  *trial // set while the first records are tried out
@@ -48,6 +55,11 @@ type file struct {
 	result *column
 	isEcho bool
 
+	// See placeFinalReads.
+	awaitsFinalReads bool
+	finalReadsEvent  item
+	latestCall       int64
+
 	understood int   // events of the first records, up to the first error
 	failed     error // about the content of a record
 }
@@ -68,12 +80,18 @@ func (f *file) addRecord(rec record) error {
 	if f.layout != nil && f.input.records != wholeFiles && f.converted >= f.input.records {
 		return errEnough
 	}
+	if f.layout != nil && f.layout.intervals && isUntimedFinalReads(rec) {
+		rec = renameFinalReads(f.layout, rec)
+	}
 	if f.layout != nil {
 		return f.convertOrDeferError(rec)
 	}
 	f.raw = append(f.raw, record{rec.line, slices.Clone(rec.fields)})
-	if len(f.raw) < sampleSize {
+	if len(f.raw) < sampleSize || f.logKind != notFlat {
 		return nil
+	}
+	if f.onlySamples {
+		return errEnough
 	}
 	f.failed = f.startConverting(false)
 	return f.failed
@@ -101,9 +119,12 @@ func (f *file) finishFile() error {
 		return &histories.InputError{File: f.name, Message: "expected a history, found no event"}
 	}
 	if f.layout == nil {
-		if err := f.startConverting(true); err != nil {
+		if err := f.startConverting(true); err != nil || f.logKind != notFlat {
 			return err
 		}
+	}
+	if f.awaitsFinalReads {
+		return f.finalReadsEvent.errorf("expected the final reads after this line, found none; put it before them, or give it a time in the field %s", f.layout.firstField(roleNames[f.layout.clockRole()]))
 	}
 	f.names = append(f.names, slices.Collect(maps.Keys(f.cols.byName))...)
 	if f.observer != nil {
@@ -132,9 +153,17 @@ func (f *file) newItemAt(rec record) *item { return &item{file: f.name, line: re
 
 // startConverting detects how the file is spelt, and converts the records so far. They may be all.
 func (f *file) startConverting(all bool) error {
-	if len(f.raw) == 0 {
+	if len(f.raw) == 0 || f.logKind != notFlat {
 		return nil
 	}
+	f.logKind = f.recognizeFlatLog()
+	if f.logKind != notFlat {
+		f.changed = true
+		f.understood = len(f.raw)
+		return nil
+	}
+	f.inferRegisterWords()
+	f.adoptFinalReads()
 	if err := f.refuseForeignEvents(); err != nil {
 		return err
 	}
@@ -143,14 +172,14 @@ func (f *file) startConverting(all bool) error {
 	f.changed = f.changed || l.changed
 	f.untimed = f.untimed || l.untimed
 	f.intervals = f.intervals || l.intervals
-	if (all && !f.merging) || err != nil {
+	if (all && !f.merging && !f.isTranslated) || err != nil {
 		if err := f.checkAsked(f.newItemAt(f.raw[0]), s.names); err != nil {
 			return err
 		}
 	}
 	if err != nil {
 		f.explainNames(s)
-		return f.newItemAt(f.raw[0]).withLocation(err)
+		return f.withMissingParts(f.newItemAt(f.raw[0]).withLocation(err))
 	}
 	hasTimes := l.intervals && !l.untimed
 	if hasTimes && f.Order == ByFile {
@@ -179,7 +208,15 @@ func (f *file) startConverting(all bool) error {
 
 // detectFileLayout returns the layout that the first records and the late ones give.
 func (f *file) detectFileLayout() (*layout, *sample, error) {
-	return detectLayout(f.found.With(f.Mapping), f.raw, f.input.late[f.number])
+	return detectLayout(f.layoutMapping(), f.raw, f.input.late[f.number])
+}
+
+// layoutMapping returns the user's mapping, completed by what the values of the file have shown.
+func (f *file) layoutMapping() Mapping {
+	if f.isTranslated {
+		return f.inferred.With(f.forTranslatedRecords())
+	}
+	return f.inferred.With(f.found).With(f.Mapping)
 }
 
 func (f *file) adoptLayout(l *layout, s *sample) {
@@ -206,7 +243,7 @@ func (f *file) adoptLayout(l *layout, s *sample) {
 	for _, role := range roleNames[stateRole:] {
 		f.roleFields = append(slices.Clip(f.roleFields), l.of[role]...)
 	}
-	if f.roleAdvice == "" {
+	if f.roleAdvice == "" && !f.isTranslated {
 		f.roleAdvice = f.adviseOnRoles(s)
 		f.resignation = f.exampleOfResignation(s)
 	}
@@ -251,6 +288,11 @@ func (f *file) convertRecord(rec record) error {
 	}
 	if f.observer != nil {
 		f.observer.sawRecord(f, f.now[:n])
+	}
+	if n == 2 && f.trial == nil {
+		if err := f.placeFinalReads(); err != nil {
+			return err
+		}
 	}
 	if err := f.passAll(n); err != nil || n != 2 || !f.cols.hasRole(eachRole) {
 		return err

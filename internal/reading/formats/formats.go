@@ -11,6 +11,8 @@
 //   - Events in the order of the file go straight to the builder. Events that are ordered by
 //     time wait in a timeline, as compact operations.
 //
+// A flat log of messages, of polled leaders or of a lock is first translated to such records; see flat_logs.go.
+//
 // Two rules keep an answer from resting on a guess.
 //
 // All records decide. A survey counts what each function has in each field. If a later record
@@ -48,6 +50,8 @@ type Options struct {
 	BySession bool
 	// Tokens is set if the model needs the token that an acquire returns, even if it looks like a flag.
 	Tokens bool
+	// KeepsFunctions is set if the model is the user's own, so that words such as insert may be its functions.
+	KeepsFunctions bool
 	// Strict refuses whatever has no standard name, unless the mapping explains it.
 	Strict bool
 	// Initial is the initial value of the keys. It is a value, even if it looks like none.
@@ -73,7 +77,10 @@ type Result struct {
 	RoleAdvice string
 	// Resignation is an example of the event "resigns" in that format, if the files record only takeovers.
 	Resignation string
+	// FunctionAdvice says how to explain the functions that no built-in model has. It may be empty.
+	FunctionAdvice string
 
+	flatKind  logKind
 	initial   histories.Value
 	origin    int64 // the time in the files that is time 0 of the history
 	isStrict  bool  // no pass may rest on an assumption

@@ -18,6 +18,8 @@ type input struct {
 	survey *survey
 	// late has the records of each source that brought a new field after the sample.
 	late [][]record
+	// samples has the first records of each source, if there are several.
+	samples [][]record
 	// signals has the signals of all sources together. One client's file may lack a flag that is
 	// omitted if false.
 	signals []roleOfField
@@ -128,6 +130,7 @@ func (in *input) buildResult(o Options, h *histories.History, r *reading, direct
 	got := Result{
 		History: h, Notes: r.notes, Direct: direct, ClientNames: r.clients, Anonymous: r.anonymous,
 		initial: o.Initial, origin: r.clock.origin, isStrict: o.Strict && !r.isJepsen(), questions: r.questions,
+		flatKind: r.flatKind, FunctionAdvice: r.adviseOnFunctions(h),
 	}
 	switch {
 	case r.format == histories.Text.String(): // its lines have no named fields
@@ -146,7 +149,7 @@ func (in *input) buildResult(o Options, h *histories.History, r *reading, direct
 			other.Keyed = cmp.Or(choices.keyed, o.Keyed)
 			other.Order = cmp.Or(choices.order, o.Order)
 			other.ClockError = cmp.Or(choices.clockError, o.ClockError)
-			again := &input{sources: in.sources, survey: in.survey, late: in.late, records: records}
+			again := &input{sources: in.sources, survey: in.survey, late: in.late, samples: in.samples, records: records}
 			if records == wholeFiles {
 				again.head = in.head
 			}
@@ -189,6 +192,7 @@ const maxPasses = 5
 
 // untilSettled makes passes over the files until one has relied on nothing that all records contradict.
 func (in *input) untilSettled(o Options, pass func(*reading) error) (r *reading, err error) {
+	in.sampleSources(o)
 	for range maxPasses {
 		r = in.newReading(o)
 		err = pass(r)
@@ -232,11 +236,24 @@ func (r *reading) readDirect(s *Source) (h *histories.History, err error) {
 	if err != nil {
 		return nil, err
 	}
+	if !r.indexed && r.format == histories.JSONL.String() {
+		explainClosingLine(h)
+	}
 	for _, e := range h.Faults {
 		r.findIdleParts(&item{Event: e, file: s.Name})
 	}
 	r.noteIdleFields()
 	return h, nil
+}
+
+// explainClosingLine adds to the warning about a file that may be cut off how a complete file ends.
+func explainClosingLine(h *histories.History) {
+	for i, note := range h.Notes {
+		if note.Code == histories.CodeCutOff {
+			h.Notes[i].Text += `. If your own script wrote all of it, ignore this, or end it with the line {"end":true,"events":N}, where N counts its events`
+		}
+	}
+	h.Warnings = histories.Texts(h.Notes)
 }
 
 func (in *input) directEvents(o Options, take func(*histories.Event) error) (notes, warnings []string, err error) {

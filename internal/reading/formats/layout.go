@@ -292,6 +292,9 @@ func (l *layout) placeOrKey(role string) string {
 // hasDurations reports whether each record has one time and a duration.
 func (l *layout) hasDurations() bool { return l.intervals && !l.untimed && len(l.of["duration"]) > 0 }
 
+// clockRole returns the role of the time that every whole operation has.
+func (l *layout) clockRole() role { return cmp.Or(l.stampRole, callRole) }
+
 // isRoleGiven reports whether the mapping says which field has a role.
 func (l *layout) isRoleGiven(role string) bool {
 	_, given := l.Fields[role]

@@ -58,24 +58,29 @@ func (f *file) eventInRow(from, to stamp) (n int, err error) {
 	first := &f.now[0]
 	last := &f.now[1]
 	first.Type = histories.Info
-	first.Extra = nil
+	first.Extra = f.markerFields()
 	*last = *first
 	if err := cmp.Or(f.setTime(first, from), f.setTime(last, to)); err != nil {
 		return 0, err
 	}
-	for _, col := range f.cols.inTurn[:f.cols.filled] {
-		if _, isRead := namedEvents[first.F][foldName(col.name)]; isRead && !col.value.IsNil() {
-			first.Extra = append(first.Extra, histories.Field{Name: foldName(col.name), Value: col.value})
-		} else if col.idle && !col.value.IsNil() {
-			f.idleField(col.name)
-		}
-	}
-	f.convertEarliest(first, cmp.Or(f.layout.stampRole, callRole))
+	f.convertEarliest(first, f.layout.clockRole())
 	if first.F != "leads" || last.Time-first.Time < minTermLength {
 		return 1, nil
 	}
 	last.Extra = first.Extra
 	return 2, nil
+}
+
+// markerFields returns the additional fields that checks read in the present record, which is no operation.
+func (f *file) markerFields() (fields []histories.Field) {
+	for _, col := range f.cols.inTurn[:f.cols.filled] {
+		if _, isRead := fieldsOfEvent(f.now[0].F)[foldName(col.name)]; isRead && !col.value.IsNil() {
+			fields = append(fields, histories.Field{Name: foldName(col.name), Value: col.value})
+		} else if col.idle && !col.value.IsNil() {
+			f.idleField(col.name)
+		}
+	}
+	return fields
 }
 
 // namesAssumptions reports whether an event "guarantees" names some assumptions, and nothing else.

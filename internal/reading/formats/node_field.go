@@ -2,6 +2,7 @@ package formats
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -50,12 +51,25 @@ func (l *layout) findHostOfServer(operations []record, candidates []string) stri
 	for _, usual := range hostNames {
 		for _, name := range candidates {
 			mayBeKey := len(l.of["key"]) == 0 && !isCalled(name, "host", "hostname") // as an address or a target may
-			if isCalled(name, usual) && !mayBeKey && l.someClientChanges(operations, name) {
+			if isCalled(name, usual) && ((!mayBeKey && l.someClientChanges(operations, name)) || areListeningAddresses(valuesIn(operations, name))) {
 				return name
 			}
 		}
 	}
 	return ""
+}
+
+// areListeningAddresses reports whether there are several values, and each is like 10.0.0.1:6379. The port of a
+// client's own end would be a high one that the kernel chose.
+func areListeningAddresses(values []histories.Value) bool {
+	const firstEphemeralPort = 32768
+	isOther := func(v histories.Value) bool {
+		text := wordOf(v)
+		colon := strings.LastIndexByte(text, ':')
+		port, err := strconv.Atoi(text[colon+1:])
+		return colon <= 0 || err != nil || port < 80 || port >= firstEphemeralPort
+	}
+	return !slices.ContainsFunc(values, isOther) && len(slices.Compact(values)) > 1
 }
 
 // someClientChanges reports whether a field has several values for one client, and some value comes up again.

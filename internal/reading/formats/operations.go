@@ -20,6 +20,9 @@ func (f *file) convertOperation() (n int, err error) {
 	if isWanted, err := f.beginOperation(); !isWanted || err != nil {
 		return 0, err
 	}
+	if f.isMarker() {
+		return f.convertMarker()
+	}
 	if c.hasDurations {
 		return f.operationWithDuration()
 	}

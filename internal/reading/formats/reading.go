@@ -19,6 +19,7 @@ type reading struct {
 
 	// What the files are like.
 	format    string
+	flatKind  logKind
 	changed   bool     // package histories alone would read something else
 	keyed     bool     // values are [key value]
 	hasKeys   bool     // a field has the key
@@ -90,6 +91,7 @@ type reading struct {
 	// both cases the remaining records are only surveyed. sawAll is set once all are.
 	outdated, sawAll bool
 	failure          error
+	lastFile         *file // for advice on what the files lack
 
 	steps     memo[string, string]
 	absences  memo[histories.Value, bool]
@@ -154,6 +156,7 @@ func (r *reading) noteChange(format string, a ...any) {
 
 // readEvents passes the normalized events of all sources to r.take.
 func (r *reading) readEvents(sources []Source) error {
+	var flatLogs []*file
 	for i := range sources {
 		f := &file{reading: r, name: sources[i].Name, number: i}
 		err := sources[i].withText(func(t text) error { return r.readRecords(t, f) })
@@ -161,6 +164,15 @@ func (r *reading) readEvents(sources []Source) error {
 			err = f.finishFile()
 		}
 		if err != nil {
+			return cmp.Or(r.failure, err)
+		}
+		if f.logKind != notFlat {
+			flatLogs = append(flatLogs, f)
+		}
+		r.lastFile = f
+	}
+	if len(flatLogs) > 0 {
+		if err := r.convertFlatLogs(flatLogs); err != nil {
 			return cmp.Or(r.failure, err)
 		}
 	}
@@ -219,7 +231,7 @@ func (r *reading) buildHistory(read func() error) (*histories.History, error) {
 		return nil, err
 	}
 	if write.F != "" && !valued {
-		return nil, write.errorf("expected a value, but no write has one; name its field with --field value=NAME")
+		return nil, r.lastFile.withMissingParts(write.errorf("expected a value, but no write has one; name its field with --field value=NAME"))
 	}
 	h, err := b.History()
 	if err != nil {

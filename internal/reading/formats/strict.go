@@ -40,6 +40,9 @@ func isStandardName(name string) bool {
 
 // explainFields collects the fields of a layout whose roles were guessed.
 func (f *file) explainFields(l *layout, s *sample) {
+	if f.isTranslated {
+		return
+	}
 	for role, patterns := range l.of {
 		isGuessed := func(name string) bool {
 			return hasRelation(patterns, name, same) && !isStandardName(name) && !f.assignsRoleTo(name) && !f.hasWordsFor(name)

@@ -201,8 +201,14 @@ func (m *Mapping) modelFunction(v histories.Value) string {
 	if asked, ok := m.Functions[name]; ok {
 		return synonymOf(asked)
 	}
+	if m.knowsVerbs && foldName(name) == "create" { // of a znode or a row
+		return "write"
+	}
 	if known := functions.Named(synonymOf(foldName(name))); known.Known() {
 		return known.Name()
+	}
+	if m.knowsVerbs {
+		return cmp.Or(registerFunction(name), name)
 	}
 	return name
 }

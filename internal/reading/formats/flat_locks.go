@@ -1,0 +1,211 @@
+package formats
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// This file translates a log in which instances say when they got and lost a lock, or the lead, to an election.
+
+// A lockEvent is what a line says about its instance.
+type lockEvent uint8
+
+const (
+	takesLead lockEvent = iota + 1
+	givesUpLead
+	// endsOrFollows gives up the lead if the instance has it. Otherwise it says nothing.
+	endsOrFollows
+	worksAsLeader
+)
+
+// lockEvents has the meanings of folded words.
+var lockEvents = func() map[string]lockEvent {
+	all := map[string]lockEvent{}
+	for event, words := range map[lockEvent]string{
+		takesLead: `leads acquire acquired lock locked lockacquired acquiredlock gotlock granted lockgranted obtained leaseacquired acquiredlease
+			elected electedleader leaderelected becameleader becomeleader isleader leader leading startedleading onstartedleading promoted won
+			wonelection takeleadership tookleadership gainedleadership leadershipgained leadershipacquired acquiredleadership becameprimary becamemaster`,
+		givesUpLead: `resigns release released unlock unlocked lockreleased releasedlock leasereleased releasedlease resign resigned
+			lostleadership leadershiplost lostlock locklost lostlease leaselost stoppedleading onstoppedleading stepdown steppeddown demoted
+			revoked leadershiprevoked relinquished leadershipreleased releasedleadership`,
+		endsOrFollows: `lost expired leaseexpired lockexpired sessionexpired sessionlost follower becamefollower notleader standby
+			crash crashed killed died exit exited shutdown stopped`,
+		worksAsLeader: "works work worked working didwork",
+	} {
+		for word := range strings.FieldsSeq(words) {
+			all[word] = event
+		}
+	}
+	return all
+}()
+
+var (
+	instanceNames = slices.Concat(
+		strings.Fields("instance instanceid holder owner candidate identity member participant"), roles["process"],
+		strings.Fields("node nodeid nodename pod podname host hostname server serverid replica app service who name pid id"),
+	)
+	lockNames = strings.Fields("lock lockname lockpath lockid lockkey lease leasename election resource key path znode")
+)
+
+func isLockWord(word string) bool { return lockEvents[word] != 0 && lockEvents[word] != worksAsLeader }
+
+func (g *flatLog) isLockLog() bool {
+	word := g.findWordField(isLockWord)
+	takes := false
+	for _, line := range g.lines {
+		function := g.foldedFunction(line.get(word))
+		isTimedRequest := function == "acquire" && len(g.times) > 1 // which is an operation of the model mutex
+		if isTimedRequest || (isOwnEvent(line.record) && line.get("f") == line.get(word)) {
+			return false
+		}
+		takes = takes || lockEvents[function] == takesLead || lockEvents[function] == givesUpLead
+	}
+	// Operations on registers, and polls of leaders, may have a role such as "leader" on each answer.
+	hasOtherSubject := isCalled(word, "role", "state", "status") &&
+		(g.findField("f", slices.Concat(roles["f"], otherFunctionNames)...) != "" || g.findField("leader", roles["leader"]...) != "" || g.findField("value", roles["value"]...) != "")
+	return takes && !hasOtherSubject && g.findWordField(func(w string) bool { return synonymOf(w) == "read" }) == ""
+}
+
+// A lockChange is a line that says who has a lock.
+type lockChange struct {
+	flatLine
+	event          lockEvent
+	instance, lock string
+	wasHolder      bool
+}
+
+func (g *flatLog) translateLocks() error {
+	word := g.findWordField(isLockWord)
+	g.used[word] = true
+	g.useOneTime(g.times[0])
+	if err := g.sortLines(word); err != nil {
+		return err
+	}
+	instance := cmp.Or(g.findField("process"), g.findField("node", instanceNames...))
+	g.used[instance] = true
+	locks := g.takeKeyFields(lockNames...)
+	changes, instances := g.parseLockChanges(word, instance, locks)
+	if len(instances) < 2 || len(changes) == 0 {
+		return g.lines[0].errorf("expected lines of several instances in this log of a lock or an election, found %d; "+
+			"if each instance has its own log, give them all with --merge; if a field names them, set --field node=NAME", len(instances))
+	}
+	if slices.ContainsFunc(changes, func(c lockChange) bool { return c.lock != changes[0].lock }) {
+		g.addNote("a log of several locks: each %s is a mutex, and %s says when an instance got it and gave it up", strings.Join(locks, " and "), word)
+		g.addMutexOperations(changes)
+		return nil
+	}
+	g.addNote("a log of a lock or an election: %s names the instance, and %s says when it took and gave up the lead", instance, word)
+	g.addElectionEvents(changes, instances)
+	return nil
+}
+
+// parseLockChanges returns the lines that matter, and the names of all instances.
+func (g *flatLog) parseLockChanges(word, instance string, locks []string) (changes []lockChange, instances []string) {
+	type holder struct{ instance, lock string }
+	holds := map[holder]bool{}
+	// unexplained has the unknown words of each instance since its last change. They are in doubt only if a change
+	// seems to be missing there, as in "acquired, evicted, acquired".
+	unexplained := map[string][]string{}
+	possible := map[string][]string{}
+	suspect := func(instance, function string) {
+		for _, w := range unexplained[instance] {
+			if !slices.Contains(possible[w], function) {
+				possible[w] = append(possible[w], function)
+			}
+		}
+	}
+	var unknown []string
+	lastLock := map[string]string{}
+	failed := 0
+	for _, line := range g.lines {
+		c := lockChange{flatLine: line, event: lockEvents[g.foldedFunction(line.get(word))], instance: wordOf(line.get(instance))}
+		if c.instance == "" {
+			c.instance = line.file.name
+		}
+		c.lock = cmp.Or(joinKey(line.record, locks), lastLock[c.instance])
+		lastLock[c.instance] = c.lock
+		c.wasHolder = holds[holder{c.instance, c.lock}]
+		switch {
+		case c.event == 0:
+			unknown = append(unknown, wordOf(line.get(word)))
+			unexplained[c.instance] = append(unexplained[c.instance], wordOf(line.get(word)))
+		case c.event == takesLead && g.reportsFailure(line):
+			failed++
+		case c.event == endsOrFollows && !c.wasHolder:
+		case c.event == worksAsLeader:
+			changes = append(changes, c)
+		default:
+			if c.event == takesLead && c.wasHolder {
+				suspect(c.instance, "resigns")
+			}
+			if c.event != takesLead && !c.wasHolder {
+				suspect(c.instance, "leads")
+			}
+			delete(unexplained, c.instance)
+			holds[holder{c.instance, c.lock}] = c.event == takesLead
+			changes = append(changes, c)
+		}
+	}
+	instances = slices.Sorted(maps.Keys(lastLock))
+	for _, name := range instances {
+		if holds[holder{name, lastLock[name]}] {
+			suspect(name, "resigns")
+		}
+	}
+	g.askAboutWords(word, unknown, func(w string) []string { return possible[w] })
+	if failed > 0 {
+		g.addNote("attempts that are left out, because their line reports a failure: %d", failed)
+	}
+	return changes, instances
+}
+
+func (g *flatLog) addElectionEvents(changes []lockChange, instances []string) {
+	var members []histories.Value
+	for _, name := range instances {
+		members = append(members, histories.String(name))
+	}
+	markers := g.translated
+	g.translated = nil
+	g.addRecord(g.lines[0], append(eventRecord(histories.Cluster, membersEvent, histories.List(members...)), textField("role", "instance"))...)
+	g.translated = append(g.translated, markers...)
+	token := g.takeField("", "token", "fencingtoken", "fence")
+	for _, c := range changes {
+		function := "resigns"
+		switch {
+		case c.event == worksAsLeader:
+			function = "works"
+		case c.event == takesLead && c.wasHolder:
+			function = "claims"
+		case c.event == takesLead:
+			function = "leads"
+		}
+		fields := append(eventRecord(histories.Cluster, function, histories.Nil), textField("node", c.instance))
+		if c.event == worksAsLeader {
+			fields = append(fields, histories.Field{Name: "token", Value: c.get(token)})
+		}
+		g.addRecord(c.flatLine, fields...)
+	}
+	// These records are events, which have one time and a type.
+	g.timeRoles = map[string]string{"time": g.times[0]}
+	for i := range g.translated {
+		g.translated[i].fields = append(g.translated[i].fields, textField("type", "info"))
+	}
+	g.isOrderedByTime = true
+}
+
+// addMutexOperations is for a log of several locks, since an election has only one leader.
+func (g *flatLog) addMutexOperations(changes []lockChange) {
+	for _, c := range changes {
+		function := "release"
+		if c.event == takesLead {
+			function = "acquire"
+		}
+		if c.event != worksAsLeader && c.wasHolder == (function == "release") {
+			g.addRecord(c.flatLine, textField("process", "instance "+c.instance), textField("f", function), textField("key", c.lock))
+		}
+	}
+}

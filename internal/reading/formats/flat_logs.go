@@ -1,0 +1,362 @@
+package formats
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
+)
+
+// A flat log has one line for each thing that a script saw: a message, a broker's answer, or a lock that changed
+// hands. Its lines are not yet the operations of a model. This file recognizes such logs, and holds their lines until
+// all files of the history are read. One function for each kind then translates them to ordinary records.
+
+// A logKind is a kind of flat log.
+type logKind uint8
+
+const (
+	notFlat logKind = iota
+	messageLog
+	leaderPolls
+	lockLog
+)
+
+// flatLog has the lines of all files of a history.
+type flatLog struct {
+	Mapping
+	lines []flatLine
+	names []string // of all fields
+	// times has the fields that say when a line happened. The first one orders the lines.
+	times []string
+	// used has the fields that the translation reads. The others are listed as ignored.
+	used map[string]bool
+	// timeRoles gives the fields in times the roles that they have in the translated records.
+	timeRoles map[string]string
+	// isOrderedByTime is set if the translated records are events, which would otherwise keep their order.
+	isOrderedByTime bool
+
+	translated []flatLine
+	notes      []string
+	questions  []*question
+}
+
+type flatLine struct {
+	record
+	file *file
+	at   stamp
+}
+
+func (line flatLine) errorf(format string, a ...any) error {
+	return line.file.newItemAt(line.record).errorf(format, a...)
+}
+
+// otherTimeNames are the folded names of times that only flat logs may use.
+var otherTimeNames = []string{"t", "at", "when", "date", "datetime", "asctime", "polledat", "polltime", "loggedat", "observedat", "eventtime", "epochms"}
+
+func newFlatLog(m Mapping, lines []flatLine) *flatLog {
+	records := make([]record, len(lines))
+	for i, line := range lines {
+		records[i] = line.record
+	}
+	g := &flatLog{Mapping: m, lines: lines, used: map[string]bool{}}
+	g.names = fieldNames(slices.DeleteFunc(records, isOwnEvent))
+	call := m.bestNameForRole("call", g.names)
+	end := m.bestNameForRole("return", g.names)
+	duration := m.bestNameForRole("duration", g.names)
+	only := cmp.Or(call, end, m.bestNameForRole("time", g.names))
+	switch {
+	case call != "" && end != "" && call != end:
+		g.times = []string{call, end}
+	case only != "" && duration != "":
+		g.times = []string{only, duration}
+	default:
+		g.useOneTime(cmp.Or(only, g.findField("", otherTimeNames...)))
+	}
+	return g
+}
+
+// useOneTime makes each operation begin and end at the time in one field. An empty name changes nothing.
+func (g *flatLog) useOneTime(name string) {
+	if name != "" {
+		g.times = []string{name}
+		g.timeRoles = map[string]string{"call": name, "return": name}
+	}
+}
+
+// recognizeFlatLog returns the kind of a file, given its first records.
+func (f *file) recognizeFlatLog() logKind {
+	if f.isTranslated || hasCallsOrRequests(f.Mapping, f.raw) {
+		return notFlat
+	}
+	g := newFlatLog(f.Mapping, f.flatLines())
+	switch {
+	case len(g.times) == 0:
+		return notFlat
+	case g.isMessageLog():
+		return messageLog
+	case g.isLockLog():
+		return lockLog
+	case g.isLeaderPolls():
+		return leaderPolls
+	}
+	return notFlat
+}
+
+// hasCallsOrRequests reports whether some records are events with invokes, or keep their requests in objects.
+func hasCallsOrRequests(m Mapping, records []record) bool {
+	names := fieldNames(records)
+	kinds := slices.Concat(m.findAll("type", names), filterNames(names, func(name string) bool { return isCalled(name, "phase", "stage", "ev", "eventkind") }))
+	for _, name := range kinds {
+		values := valuesIn(records, name)
+		hasCalls := slices.ContainsFunc(values, func(v histories.Value) bool { return m.meaningOf(v) == called })
+		// In a lock log, "start" may be a line about the process, and "request" one about waiting.
+		if hasCalls && !slices.ContainsFunc(values, func(v histories.Value) bool { return lockEvents[foldName(wordOf(v))] == takesLead }) {
+			return true
+		}
+	}
+	requests := slices.Concat(m.findAll("input", names), m.findAll("f", names))
+	return slices.ContainsFunc(requests, func(name string) bool { return slices.ContainsFunc(valuesIn(records, name), isMap) })
+}
+
+func (f *file) flatLines() []flatLine {
+	lines := make([]flatLine, len(f.raw))
+	for i, rec := range f.raw {
+		lines[i] = flatLine{record: rec, file: f}
+	}
+	return lines
+}
+
+// findField returns the field to which the mapping gives a role, or else the first that has one of some folded
+// names. It returns "" if there is none.
+func (g *flatLog) findField(role string, usual ...string) string {
+	if _, given := g.Fields[role]; given {
+		return g.bestNameForRole(role, g.names)
+	}
+	return cmp.Or(g.findFields(usual...)...)
+}
+
+// findFields returns the fields that have one of some folded names, and about which the mapping says nothing.
+func (g *flatLog) findFields(usual ...string) (found []string) {
+	for _, folded := range usual {
+		for _, name := range g.names {
+			if foldName(name) == folded && !g.used[name] && !g.assignsRoleTo(name) && !hasRelation(g.Ignore, name, same) {
+				found = append(found, name)
+			}
+		}
+	}
+	return found
+}
+
+// takeField is like findField, and marks the field as used.
+func (g *flatLog) takeField(role string, usual ...string) string {
+	name := g.findField(role, usual...)
+	g.used[name] = true
+	return name
+}
+
+// takeKeyFields returns the fields that together name a partition or a lock, and marks them as used.
+func (g *flatLog) takeKeyFields(usual ...string) []string {
+	found := g.findFields(usual...)
+	if _, given := g.Fields["key"]; given {
+		found = slices.Concat(g.findAll("scope", g.names), g.findAll("key", g.names))
+	}
+	for _, name := range found {
+		g.used[name] = true
+	}
+	return found
+}
+
+// joinKey returns a name such as orders-0 for the values of some fields.
+func joinKey(rec record, fields []string) string {
+	var parts []string
+	for _, v := range fields {
+		if part := wordOf(rec.get(v)); part != "" {
+			parts = append(parts, part)
+		}
+	}
+	return strings.Join(parts, "-")
+}
+
+// findWordField returns the field that says what happened: the one in which most lines have a word that isKnown accepts.
+func (g *flatLog) findWordField(isKnown func(word string) bool) (best string) {
+	candidates := g.findFields(slices.Concat(roles["f"], otherFunctionNames, []string{"state", "status", "role", "transition", "direction"})...)
+	if _, given := g.Fields["f"]; given {
+		candidates = g.findAll("f", g.names)
+	}
+	bestCount := 0
+	for _, name := range candidates {
+		count := 0
+		for _, line := range g.lines {
+			if isKnown(g.foldedFunction(line.get(name))) {
+				count++
+			}
+		}
+		if count > bestCount {
+			best = name
+			bestCount = count
+		}
+	}
+	return best
+}
+
+// foldedFunction returns the folded word for what happened, after the mapping has renamed it.
+func (g *flatLog) foldedFunction(v histories.Value) string {
+	return foldName(cmp.Or(g.Functions[wordOf(v)], wordOf(v)))
+}
+
+// sortLines orders the lines by time. Markers are translated at once, and leave the list. wordField may be "".
+func (g *flatLog) sortLines(wordField string) error {
+	var kept []flatLine
+	var previous flatLine
+	for _, line := range g.lines {
+		word := line.get(wordField)
+		line.file.usedFunctions[wordOf(word)] = true
+		if isOwnEvent(line.record) {
+			word = line.get("f")
+		}
+		at, err := parseStamp(line.get(g.times[0]), 0)
+		if err != nil {
+			return line.errorf("%v", err)
+		}
+		line.at = at
+		function, process := markerOf(cmp.Or(g.Functions[wordOf(word)], wordOf(word)))
+		switch {
+		case g.Functions[wordOf(word)] == none:
+		case !at.known && (function != finalReads || previous.file == nil):
+			return line.errorf("expected a time in the field %s of this record, found none", g.times[0])
+		case isOwnEvent(line.record) || process == histories.Nemesis:
+			g.addMarker(line, previous, cmp.Or(function, wordOf(word)), cmp.Or(process, histories.Nemesis))
+		default:
+			kept = append(kept, line)
+			previous = line
+		}
+	}
+	slices.SortStableFunc(kept, func(a, b flatLine) int {
+		return cmp.Or(cmp.Compare(a.at.whole, b.at.whole), cmp.Compare(a.at.part, b.at.part))
+	})
+	if len(kept) == 0 {
+		return g.lines[0].errorf("expected a history, found no event")
+	}
+	g.lines = kept
+	return nil
+}
+
+// addMarker adds an event about a fault or the final reads. Without a time it gets the time of the previous line.
+func (g *flatLog) addMarker(line, previous flatLine, function string, process histories.Process) {
+	fields := eventRecord(process, function, line.get("value"))
+	node := line.get(g.findField("node", slices.Concat(instanceNames, roles["node"])...))
+	fields = append(fields, histories.Field{Name: "node", Value: node})
+	if !line.at.known {
+		previous.line = line.line
+		line = previous
+	}
+	g.addRecord(line, fields...)
+}
+
+// eventRecord returns the fields of an event that is no operation.
+func eventRecord(process histories.Process, function string, value histories.Value) []histories.Field {
+	return []histories.Field{textField("process", process.Name), textField("f", function), {Name: "value", Value: value}}
+}
+
+func textField(name, text string) histories.Field {
+	return histories.Field{Name: name, Value: histories.String(text)}
+}
+
+// addRecord adds a translated record, which has the place and the times of a line.
+func (g *flatLog) addRecord(line flatLine, fields ...histories.Field) {
+	line.fields = slices.Concat(g.timesOf(line), fields)
+	g.translated = append(g.translated, line)
+}
+
+func (g *flatLog) timesOf(line flatLine) (fields []histories.Field) {
+	for _, name := range g.times {
+		fields = append(fields, histories.Field{Name: name, Value: line.get(name)})
+	}
+	return fields
+}
+
+func (g *flatLog) addNote(format string, a ...any) {
+	g.notes = append(g.notes, fmt.Sprintf(format, a...))
+}
+
+// reportsFailure reports whether some field of a line, apart from the used ones, says that its request failed.
+func (g *flatLog) reportsFailure(line flatLine) bool {
+	return slices.ContainsFunc(line.fields, func(f histories.Field) bool {
+		if g.used[f.Name] || f.Value.IsNil() || hasRelation(g.Ignore, f.Name, same) {
+			return false
+		}
+		return lexicon.SaysFailure(f.Name, wordOf(f.Value)) || (f.Value == no && lexicon.HintOf(f.Name) == lexicon.Result)
+	})
+}
+
+// convertFlatLogs translates the lines of some files, and converts the resulting records.
+func (r *reading) convertFlatLogs(files []*file) error {
+	var lines []flatLine
+	for _, f := range files {
+		if f.logKind != files[0].logKind {
+			return f.newItemAt(f.raw[0]).errorf("expected the same kind of log as in %s; check the files one by one", files[0].name)
+		}
+		lines = append(lines, f.flatLines()...)
+	}
+	g := newFlatLog(r.Mapping, lines)
+	r.flatKind = files[0].logKind
+	translate := map[logKind]func() error{messageLog: g.translateMessages, leaderPolls: g.translatePolls, lockLog: g.translateLocks}[r.flatKind]
+	if err := translate(); err != nil {
+		return err
+	}
+	for _, text := range g.notes {
+		r.addNote("%s", text)
+	}
+	for _, q := range g.questions {
+		r.addQuestion(q)
+	}
+	if g.isOrderedByTime {
+		r.Order = ByTime
+	}
+	r.names = append(r.names, g.names...)
+	for _, name := range g.names {
+		if !g.used[name] && !slices.Contains(g.times, name) {
+			r.idleField(name)
+		}
+	}
+	for _, f := range files {
+		if err := f.convertTranslated(g); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// convertTranslated converts the translated records that come from this file.
+func (f *file) convertTranslated(g *flatLog) error {
+	f.raw = nil
+	f.logKind = notFlat
+	f.isTranslated = true
+	f.inferred = Mapping{Fields: g.timeRoles}
+	for _, line := range g.translated {
+		if line.file != f {
+			continue
+		}
+		if err := f.addRecord(line.record); err != nil {
+			return err
+		}
+	}
+	if len(f.raw) == 0 {
+		return nil
+	}
+	return f.finishFile()
+}
+
+// forTranslatedRecords returns the part of a mapping that the translation of a flat log has not already applied.
+func (m Mapping) forTranslatedRecords() Mapping {
+	m = m.With(Mapping{})
+	m.Functions = nil
+	maps.DeleteFunc(m.Fields, func(role, _ string) bool {
+		return !slices.Contains([]string{"call", "return", "time", "duration", "outcome", "error", "failed", "unknown"}, role)
+	})
+	return m
+}

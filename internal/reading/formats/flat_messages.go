@@ -1,0 +1,328 @@
+package formats
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/english"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
+)
+
+// This file translates a log with one line for each produced or consumed message to the sends and polls of the model log.
+
+var (
+	sendWords    = strings.Fields("send sent produce produced producer publish published pub write append ack acked")
+	receiveWords = strings.Fields("poll polled consume consumed consumer fetch fetched receive received recv read")
+	messageNames = strings.Fields("value val v message payload msg data body messageid msgid id seq sequence key")
+	logNames     = strings.Fields("topic topicname stream topicpartition tp partition partitionid part shard")
+)
+
+func isMessageWord(word string) bool {
+	return slices.Contains(sendWords, word) || slices.Contains(receiveWords, word)
+}
+
+func (g *flatLog) isMessageLog() bool {
+	word := g.findWordField(isMessageWord)
+	// A register that is read and written at an offset has neither topics nor producers.
+	isAboutMessages := len(g.findFields(logNames[:len(logNames)-1]...)) > 0 || g.findWordField(func(w string) bool {
+		return isMessageWord(w) && !slices.Contains([]string{"read", "write", "append", "fetch", "ack"}, w)
+	}) != ""
+	hasSteps := slices.ContainsFunc(g.lines, func(line flatLine) bool { return line.get("value").Kind() == histories.ListKind })
+	return word != "" && isAboutMessages && !hasSteps && g.findField("version", "offset") != ""
+}
+
+// A loggedMessage is one line of such a log.
+type loggedMessage struct {
+	flatLine
+	isSend             bool
+	client, group, log string
+	offset, value      histories.Value // offset is Nil if it is not known
+}
+
+func (g *flatLog) translateMessages() error {
+	messages, err := g.parseMessages()
+	if err != nil {
+		return err
+	}
+	messages = g.dropOlderMessages(g.dropRetriedSends(messages))
+	if !slices.ContainsFunc(messages, func(m loggedMessage) bool { return m.isSend }) {
+		return g.lines[0].errorf("expected produced messages too, found only consumed ones; if the producer has its own log, give both files with --merge")
+	}
+	outcomes := g.takeOutcomeFields()
+	g.assignSessions(messages)
+	for len(messages) > 0 {
+		n := 1
+		for n < len(messages) && g.areInOnePoll(messages[0], messages[n], outcomes) {
+			n++
+		}
+		g.addMessageOperation(messages[:n], outcomes)
+		messages = messages[n:]
+	}
+	return nil
+}
+
+func (g *flatLog) parseMessages() (messages []loggedMessage, err error) {
+	word := g.findWordField(isMessageWord)
+	g.used[word] = true
+	if err := g.sortLines(word); err != nil {
+		return nil, err
+	}
+	offset := g.takeField("version", "offset")
+	value := g.takeField("value", messageNames...)
+	if value == "" {
+		return nil, g.lines[0].errorf("expected a field that identifies each message, such as value, found %s; name it with --field value=NAME", listFirstNames(g.names))
+	}
+	logs := g.takeKeyFields(logNames...)
+	group := g.takeField("", "group", "groupid", "consumergroup")
+	clients := g.findAll("process", g.names)
+	if _, given := g.Fields["process"]; !given {
+		clients = append(clients, g.findFields("producer", "producerid", "consumer", "consumerid", "member", "memberid", "instance")...)
+	}
+	var unknown []string
+	for _, line := range g.lines {
+		function := g.foldedFunction(line.get(word))
+		m := loggedMessage{
+			flatLine: line, isSend: slices.Contains(sendWords, function), client: joinKey(line.record, clients), group: wordOf(line.get(group)),
+			log: cmp.Or(joinKey(line.record, logs), "log"), value: line.get(value),
+		}
+		if n, ok := parseCount(line.get(offset)); ok {
+			m.offset = histories.Int(n)
+		}
+		switch {
+		case !isMessageWord(function):
+			unknown = append(unknown, wordOf(line.get(word)))
+		case !m.isSend && m.offset.IsNil() && wordOf(m.value) == "": // an empty or failed poll
+		case m.value.IsNil():
+			return nil, line.errorf("expected a message in the field %s, found none; if another field identifies it, set --field value=NAME", value)
+		default:
+			messages = append(messages, m)
+		}
+	}
+	for _, name := range clients {
+		g.used[name] = true
+	}
+	g.addNote("a log of messages: %s tells sends from polls, and %s identifies a message; for another field, set --field value=NAME", word, value)
+	if len(logs) > 0 {
+		g.addNote("each %s is one log", strings.Join(logs, " and "))
+	}
+	g.askAboutWords(word, unknown, func(w string) []string {
+		if slices.ContainsFunc(g.lines, func(line flatLine) bool { return wordOf(line.get(word)) == w && !line.get(value).IsNil() }) {
+			return []string{"send", "poll"}
+		}
+		return nil
+	})
+	return messages, nil
+}
+
+// parseCount returns an offset or an epoch. ok is false for Kafka's -1, and for anything but a number.
+func parseCount(v histories.Value) (n int64, ok bool) {
+	if text, isText := v.Name(); isText && text != "" {
+		v = parseCell(text)
+	}
+	n, ok = v.AsInt()
+	return n, ok && n >= 0
+}
+
+// askAboutWords lists the words of the lines that are left out, and asks about each one for which possible returns functions.
+func (g *flatLog) askAboutWords(field string, words []string, possible func(word string) []string) {
+	slices.Sort(words)
+	words = slices.Compact(words)
+	if len(words) > 0 {
+		g.addNote("lines are left out if %s is %s; --function gives such a word a meaning", field, listFirstNames(words))
+	}
+	for _, word := range words[:min(len(words), maxQuestions)] {
+		q := &question{id: "word " + word, text: fmt.Sprintf("it is not clear what %.60q means in the field %s", word, field), example: example{file: g.lines[0].file.name}}
+		q.choices = []choice{{text: "it does not matter", Mapping: Mapping{Functions: map[string]string{word: none}}}}
+		for _, function := range possible(word) {
+			q.choices = append(q.choices, choice{text: "it means " + function, mayNotFit: true, Mapping: Mapping{Functions: map[string]string{word: function}}})
+		}
+		if len(q.choices) > 1 {
+			g.questions = append(g.questions, q)
+		}
+	}
+}
+
+// dropRetriedSends keeps one send of a message that was sent again after an attempt without an offset, because the
+// model allows only one. If both attempts took effect, the polls still show the message twice. A send without an
+// offset may also lack its partition, so it gets the one in which its message turned up.
+func (g *flatLog) dropRetriedSends(messages []loggedMessage) (kept []loggedMessage) {
+	type sent struct {
+		log   string
+		value histories.Value
+	}
+	placed := map[sent]bool{}
+	logOf := map[histories.Value]string{}
+	for _, m := range messages {
+		if !m.offset.IsNil() {
+			placed[sent{m.log, m.value}] = true
+			logOf[m.value] = m.log
+		}
+	}
+	lastSend := map[sent]int{}
+	for i := range messages {
+		m := &messages[i]
+		if m.isSend && m.offset.IsNil() && !placed[sent{m.log, m.value}] && strings.HasPrefix(logOf[m.value], strings.TrimSuffix(m.log, "--1")+"-") {
+			m.log = logOf[m.value]
+		}
+		if earlier, ok := lastSend[sent{m.log, m.value}]; m.isSend && (!ok || messages[earlier].offset.IsNil()) {
+			lastSend[sent{m.log, m.value}] = i
+		}
+	}
+	for i, m := range messages {
+		if !m.isSend || !m.offset.IsNil() || lastSend[sent{m.log, m.value}] == i {
+			kept = append(kept, m)
+		}
+	}
+	if len(kept) < len(messages) {
+		g.addNote("sends without an offset that are left out, because their message has another send: %d", len(messages)-len(kept))
+	}
+	return kept
+}
+
+// dropOlderMessages leaves out the consumed messages that were in a log before the first send.
+func (g *flatLog) dropOlderMessages(messages []loggedMessage) []loggedMessage {
+	firstOffset := map[string]int64{}
+	wasSent := map[histories.Value]bool{}
+	for _, m := range messages {
+		if !m.isSend {
+			continue
+		}
+		wasSent[m.value] = true
+		offset, ok := m.offset.AsInt()
+		if first, seen := firstOffset[m.log]; ok && (!seen || offset < first) {
+			firstOffset[m.log] = offset
+		}
+	}
+	before := len(messages)
+	messages = slices.DeleteFunc(messages, func(m loggedMessage) bool {
+		offset, ok := m.offset.AsInt()
+		return ok && offset < firstOffset[m.log] && !wasSent[m.value]
+	})
+	if len(messages) < before {
+		g.addNote("consumed messages that are left out, because they precede the first produced offset: %d", before-len(messages))
+	}
+	return messages
+}
+
+// takeOutcomeFields returns the fields that may say how a send ended. They stay in the translated records, where the
+// usual rules interpret them.
+func (g *flatLog) takeOutcomeFields() (found []string) {
+	for _, name := range g.names {
+		if g.used[name] || slices.Contains(g.times, name) {
+			continue
+		}
+		hint := lexicon.HintOf(name)
+		hasOutcomes := slices.ContainsFunc(g.lines, func(line flatLine) bool { return !isNumber(line.get(name)) && looksLikeOutcome(line.get(name)) })
+		if hint == lexicon.Success || hint == lexicon.Failure || hint == lexicon.Code || g.assignsRoleTo(name) || (hasOutcomes && !isCalled(name, roles["key"]...)) {
+			found = append(found, name)
+			g.used[name] = true
+		}
+	}
+	return found
+}
+
+// assignSessions sets the client of each message. A flat log does not record rebalances, so a consumer that gets a
+// partition back would seem to skip what others consumed in between:
+//
+//	c1 consumes offset 0; c2 consumes offset 1; c1 consumes offset 2
+//
+// Such a consumer continues as a new client. A message that nobody consumed is still found as lost.
+func (g *flatLog) assignSessions(messages []loggedMessage) {
+	type position struct{ reader, log string }
+	offsets := map[position]int64{}
+	lastReader := map[position]string{} // by group and log
+	generations := map[string]int{}
+	rebalances := 0
+	redeliveries := 0
+	for i := range messages {
+		m := &messages[i]
+		isUnnamed := m.client == ""
+		name := "consumer " + m.group + m.client
+		if m.isSend {
+			name = "producer " + m.client
+		}
+		offset, hasOffset := m.offset.AsInt()
+		previous, hasPrevious := offsets[position{name, m.log}]
+		switch {
+		case !hasOffset || !hasPrevious:
+		case m.isSend && isUnnamed && offset <= previous: // there may be several producers
+			generations[name]++
+		case m.isSend:
+		case offset <= previous:
+			redeliveries++
+		case offset > previous+1 && lastReader[position{m.group, m.log}] != name:
+			generations[name]++
+			rebalances++
+		}
+		if hasOffset {
+			offsets[position{name, m.log}] = offset
+		}
+		if !m.isSend {
+			lastReader[position{m.group, m.log}] = name
+		}
+		if isUnnamed && !m.isSend && !hasPrevious && len(generations) == 0 {
+			g.addNote("consumers have no names, so they count as one; if there are several, set --field process=NAME")
+		}
+		m.client = strings.TrimSpace(name)
+		if generations[name] > 0 {
+			m.client += fmt.Sprintf(" (%d)", generations[name]+1)
+		}
+	}
+	if rebalances > 0 {
+		g.addNote("%s in which a consumer went on after another one had read its partition; these count as rebalances, not as skips", english.Count(rebalances, "case"))
+	}
+	if redeliveries > 0 {
+		g.addNote("a consumer went back to an earlier offset; if redelivery is allowed, set --require at-least-once")
+	}
+}
+
+// areInOnePoll reports whether two lines are messages that one poll returned.
+func (g *flatLog) areInOnePoll(a, b loggedMessage, outcomes []string) bool {
+	differs := func(name string) bool { return a.get(name) != b.get(name) }
+	return !a.isSend && a.client == b.client && a.file == b.file && !slices.ContainsFunc(g.times, differs) && !slices.ContainsFunc(outcomes, differs)
+}
+
+// addMessageOperation adds the send of one message, or the poll of several.
+func (g *flatLog) addMessageOperation(messages []loggedMessage, outcomes []string) {
+	first := messages[0]
+	function := "poll"
+	request := histories.List(histories.String(function))
+	response := histories.List(histories.String(function), messagesByLog(messages))
+	if first.isSend {
+		function = "send"
+		request = histories.List(histories.String(function), histories.String(first.log), first.value)
+		response = histories.List(histories.String(function), histories.String(first.log), histories.List(first.offset, first.value))
+	}
+	fields := []histories.Field{
+		textField("process", first.client), textField("f", function),
+		{Name: "value", Value: histories.List(request)}, {Name: "output", Value: histories.List(response)},
+	}
+	for _, name := range outcomes {
+		outcome := histories.Field{Name: name, Value: first.get(name)}
+		if isCalled(name, roles["output"]...) {
+			outcome.Name += "_status" // the response has taken its role
+		}
+		fields = append(fields, outcome)
+	}
+	g.addRecord(first.flatLine, fields...)
+}
+
+// messagesByLog returns the result of a poll, such as {"orders-0": [[17, "m17"]]}.
+func messagesByLog(messages []loggedMessage) histories.Value {
+	var logs []string
+	byLog := map[string][]histories.Value{}
+	for _, m := range messages {
+		if byLog[m.log] == nil {
+			logs = append(logs, m.log)
+		}
+		byLog[m.log] = append(byLog[m.log], histories.List(m.offset, m.value))
+	}
+	var pairs []histories.Pair
+	for _, log := range logs {
+		pairs = append(pairs, histories.Pair{Key: histories.String(log), Value: histories.List(byLog[log]...)})
+	}
+	return histories.Map(pairs...)
+}

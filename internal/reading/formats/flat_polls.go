@@ -1,0 +1,115 @@
+package formats
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// This file translates a table of what each node said about leaders to the model leadership. Each line is a read.
+// The table has no writes, but somebody must have elected each leader in it, at an unknown time. So each pair of a
+// leader and an epoch becomes a write of unknown outcome, which begins with the first poll.
+
+var (
+	polledKeyNames = slices.Concat([]string{"cluster", "group", "key", "range", "resource"}, logNames)
+	askedNodeNames = slices.Concat(roles["node"], []string{"askedbroker", "queriedbroker", "asked", "observer", "reporter", "source", "member", "bootstrap"}, hostNames)
+)
+
+func (g *flatLog) isLeaderPolls() bool {
+	leader := g.findField("leader", roles["leader"]...)
+	if leader == "" || g.findField("node", askedNodeNames...) == "" || g.findField("value", roles["value"]...) != "" {
+		return false
+	}
+	function := g.findField("f", slices.Concat(roles["f"], otherFunctionNames)...)
+	isOther := func(line flatLine) bool {
+		marker, _ := markerOf(wordOf(line.get(function)))
+		if marker != "" || isOwnEvent(line.record) {
+			return false
+		}
+		word := g.foldedFunction(line.get(function))
+		isFlagOfLeader := isFlag(line.get(leader)) && !isNumber(line.get(leader))
+		return isFlagOfLeader || !slices.Contains([]string{"", "poll", "metadata", "describe", "status", "leader"}, word)
+	}
+	return !slices.ContainsFunc(g.lines, isOther)
+}
+
+func (g *flatLog) translatePolls() error {
+	if err := g.sortLines(g.takeField("f", slices.Concat(roles["f"], otherFunctionNames)...)); err != nil {
+		return err
+	}
+	leader := g.takeField("leader", roles["leader"]...)
+	node := g.takeField("node", askedNodeNames...)
+	epoch := g.takeField("epoch", roles["epoch"]...)
+	keys := g.takeKeyFields(polledKeyNames...)
+	if epoch == "" {
+		return g.lines[0].errorf("this table says whom each %s took for the leader, but without epochs a node that lags looks like one that disagrees; "+
+			"record the epoch or term of each answer in a field such as leader_epoch, or name its field with --field epoch=NAME", node)
+	}
+	// A poller may ask for the keys one after another, and log them with one time. So the order across keys is not checked.
+	g.addRecord(g.lines[0], eventRecord(histories.Cluster, "ordered-per-key", histories.List(histories.String("")))...)
+	isWritten := map[[2]string]bool{}
+	var reads []flatLine
+	for _, line := range g.lines {
+		number, hasEpoch := parseCount(line.get(epoch))
+		name := nodeName(line.get(leader), node)
+		if !hasEpoch || name == "" {
+			continue
+		}
+		key := cmp.Or(joinKey(line.record, keys), "leader")
+		value := fmt.Sprintf("%s/%d", name, number)
+		answer := []histories.Field{textField("key", key), textField("value", value), {Name: "version", Value: histories.Int(number)}}
+		if !isWritten[[2]string{key, value}] {
+			isWritten[[2]string{key, value}] = true
+			writer := fmt.Sprintf("election %d", len(isWritten))
+			g.addRecord(g.lines[0], append(answer, textField("process", writer), textField("f", "write"), textField("outcome", "unknown"))...)
+		}
+		asked := nodeName(line.get(node), node)
+		if asked == "" {
+			return line.errorf("expected the node that answered in the field %s, found none", node)
+		}
+		line.fields = append(g.timesOf(line), append(answer, textField("process", "poller of "+asked), textField("f", "read"), textField("outcome", "ok"), textField("node", asked))...)
+		reads = append(reads, line)
+	}
+	if len(reads) == 0 {
+		return g.lines[0].errorf("expected a leader in the field %s and a number in %s, found no line with both", leader, epoch)
+	}
+	g.translated = append(g.translated, reads...)
+	g.addNote("polls of leaders: each line is what one %s said about %s and %s; each election counts as a write of unknown outcome", node, leader, epoch)
+	if len(keys) > 0 {
+		g.addNote("each %s has its own leader, and the order across them is not checked", strings.Join(keys, " and "))
+	}
+	if len(reads) < len(g.lines) {
+		g.addNote("polls that are left out, because they have no leader or no epoch: %d", len(g.lines)-len(reads))
+	}
+	return nil
+}
+
+// nodeName returns the name of a node, or "" for the ways to say that there is none. Brokers that have only a
+// number are called b1 and so on, as in runs. field is the field with the nodes that were asked.
+func nodeName(v histories.Value, field string) string {
+	name := wordOf(v)
+	switch {
+	case name == "-1" || isAbsence(name):
+		return ""
+	case isDigits(name) && strings.Contains(foldName(field), "broker"):
+		return "b" + name
+	}
+	return name
+}
+
+// CheckOptions completes the options of a check with what the kind of the files implies. Nodes learn of a new
+// leader one after another, so polls of leaders promise only ordered lag.
+func (r Result) CheckOptions(o checker.Options) checker.Options {
+	if r.flatKind != leaderPolls {
+		return o
+	}
+	o.Model = cmp.Or(o.Model, checker.Leadership)
+	if o.Promise == "" && o.Promises == nil {
+		o.Promises = map[string]checker.Level{"": checker.OrderedLag}
+	}
+	return o
+}
