@@ -84,7 +84,7 @@ func (in *input) explain(o Options) (*Explanation, error) {
 	if len(r.observer.fields) == 0 {
 		return nil, err
 	}
-	if r.flatKind != notFlat { // a mapping is about the file's own fields, and not those of the translation
+	if r.flatKind != notFlat { // a mapping is about the file's own fields, and not about the fields of the translation
 		clear(r.observer.roles)
 		clear(r.observer.functions)
 	}

@@ -173,6 +173,7 @@ func (g *flatLog) addElectionEvents(changes []lockChange, instances []string) {
 	g.addRecord(g.lines[0], append(eventRecord(histories.Cluster, membersEvent, histories.List(members...)), textField("role", "instance"))...)
 	g.translated = append(g.translated, markers...)
 	token := g.takeField("", "token", "fencingtoken", "fence")
+	lastClaim := map[string]histories.Value{}
 	for _, c := range changes {
 		function := "resigns"
 		switch {
@@ -184,8 +185,16 @@ func (g *flatLog) addElectionEvents(changes []lockChange, instances []string) {
 			function = "leads"
 		}
 		fields := append(eventRecord(histories.Cluster, function, histories.Nil), textField("node", c.instance))
-		if c.event == worksAsLeader {
+		switch {
+		case function == "works":
 			fields = append(fields, histories.Field{Name: "token", Value: c.get(token)})
+		case function == "claims":
+			lastClaim[c.instance] = c.get(g.times[0])
+		case function == "leads":
+			delete(lastClaim, c.instance)
+		case c.event == endsOrFollows && !lastClaim[c.instance].IsNil():
+			// "leader, leader, follower" comes from a poller, which sees the change late.
+			fields = append(fields, histories.Field{Name: earliestField, Value: lastClaim[c.instance]})
 		}
 		g.addRecord(c.flatLine, fields...)
 	}

@@ -53,6 +53,9 @@ func (g *flatLog) translateMessages() error {
 	}
 	outcomes := g.takeOutcomeFields()
 	g.assignSessions(messages)
+	if len(g.times) == 1 {
+		g.backdateSends(messages)
+	}
 	for len(messages) > 0 {
 		n := 1
 		for n < len(messages) && g.areInOnePoll(messages[0], messages[n], outcomes) {
@@ -276,6 +279,23 @@ func (g *flatLog) assignSessions(messages []loggedMessage) {
 	}
 	if redeliveries > 0 {
 		g.addNote("a consumer went back to an earlier offset; if redelivery is allowed, set --require at-least-once")
+	}
+}
+
+// backdateSends is for lines with one time. A producer logs a message when it is acknowledged, and a consumer may
+// have it sooner. The send then gets the time of that poll.
+func (g *flatLog) backdateSends(messages []loggedMessage) {
+	polled := map[[2]histories.Value]record{}
+	for i, m := range messages {
+		id := [2]histories.Value{histories.String(m.log), m.value}
+		poll, wasPolled := polled[id]
+		switch {
+		case m.isSend && wasPolled:
+			// record.get finds the first field with a name.
+			messages[i].fields = slices.Concat(g.timesOf(flatLine{record: poll}), m.fields)
+		case !m.isSend && !wasPolled:
+			polled[id] = m.record
+		}
 	}
 }
 

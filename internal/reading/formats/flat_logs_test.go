@@ -1,0 +1,94 @@
+package formats
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+)
+
+// rows puts each word of a text on its own line.
+func rows(text string) string { return strings.Join(strings.Fields(text), "\n") + "\n" }
+
+func TestLogsOfScripts(t *testing.T) {
+	const (
+		database = "ts_ms,took_ms,worker,query,row_id,balance 0,1,w,UPDATE,a,5 10,1,w,UPDATE,a,6 20,1,w,INSERT,b,7 "
+		messages = "ts_ms,event,client,topic,partition,offset,value,acked 0,produce,p,t,0,0,a,true 1,produce,p,t,0,1,b,true 2,produce,p,t,0,2,c,true "
+		polls    = "ts_ms,broker,topic,partition,leader,leader_epoch 0,1,t,0,1,4 0,2,t,0,1,4 10,1,t,0,2,5 "
+		lock     = "ts_ms,instance,event,lock 0,a,acquired,x "
+		markers  = "start_ms,end_ms,op,key,value,server 0,1,write,k,1,a 2,3,write,k,2,a "
+	)
+	for _, test := range []struct {
+		name    string
+		files   []string
+		promise checker.Level
+		want    Answer
+		shows   string // a part of the verdict's JSON
+	}{
+		{"words of SQL", []string{database + "30,1,r,SELECT,a,6"}, "", passes, ""},
+		{"a stale SELECT", []string{database + "30,1,r,SELECT,a,5"}, "", fails, `"ordered-lag"`},
+		{"two fields for values", []string{"start_ms,end_ms,verb,id,payload,data 0,1,POST,a,5, 2,3,POST,a,6, 4,5,GET,a,,5"}, "", fails, `"ordered-lag"`},
+		{"the id of a request is no key", []string{"start_ms,end_ms,op,id,value 0,1,insert,r1,5 2,3,select,r2,5 4,5,select,r3,"}, "", fails, ""},
+		{"writer and reader", []string{"start_ms,end_ms,op,id,amount 0,1,insert,a,5 2,3,insert,b,6", "start_ms,end_ms,op,id,amount 4,5,select,a,5"}, "", passes, ""},
+
+		{"all consumed", []string{messages + "5,consume,c,t,0,0,a, 5,consume,c,t,0,1,b, 6,consume,c,t,0,2,c,"}, "", passes, ""},
+		{"a lost message", []string{messages + "5,consume,c,t,0,0,a, 6,consume,c,t,0,2,c,"}, checker.AtLeastOnce, fails, "lost-write"},
+		{"redelivery", []string{messages + "5,consume,c,t,0,0,a, 6,consume,c,t,0,1,b, 7,consume,c,t,0,1,b, 8,consume,c,t,0,2,c,"}, checker.AtLeastOnce, passes, ""},
+		{"a rebalance", []string{messages + "5,consume,c,t,0,0,a, 6,consume,d,t,0,1,b, 7,consume,c,t,0,2,c,"}, "", passes, ""},
+		{"retries and timeouts", []string{messages + "3,produce,p,t,,,d,false 4,produce,p,t,0,3,d,true 4,produce,p,t,0,-1,e,false " +
+			"5,consume,c,t,0,0,a, 5,consume,c,t,0,1,b, 6,consume,c,t,0,2,c, 7,consume,c,t,0,3,d,"}, "", passes, ""},
+		{"consumed before the acknowledgment is logged", []string{"ts_ms,op,topic,offset,value 1,receive,t,7,old 2,receive,t,8,a 3,publish,t,8,a"}, "", passes, ""},
+
+		{"a broker lags", []string{polls + "11,2,t,0,1,4 20,2,t,0,2,5"}, "", passes, `"leadership"`},
+		{"two leaders in one epoch", []string{polls + "11,2,t,0,3,5"}, "", fails, "dual-leader"},
+		{"a broker goes back", []string{polls + "20,1,t,0,1,4"}, "", fails, `"divergent"`},
+		{"no leader for a moment", []string{polls + "11,2,t,0,-1,5 20,2,t,0,2,5"}, "", passes, ""},
+		{"partitions are polled one by one", []string{polls + "10,1,t,1,1,4 10,2,t,1,2,5 10,2,t,0,1,4"}, "", passes, ""},
+
+		{"one holder", []string{lock + "1000,a,released,x 1000,b,acquired,x 1500,b,heartbeat,x 2000,b,released,x"}, "", passes, ""},
+		{"two holders", []string{lock + "1000,b,acquired,x 3000,a,released,x 4000,b,released,x"}, "", fails, ""},
+		{"a file for each instance", []string{"ts_ms,event 0,became_leader 3000,lost_leadership", "ts_ms,event 1000,became_leader 4000,lost_leadership"}, "", fails, ""},
+		{"two locks", []string{lock + "1000,b,acquired,y 3000,a,released,x 4000,b,released,y"}, "", passes, ""},
+		{"two holders of one of two locks", []string{lock + "1000,b,acquired,y 2000,b,acquired,x 3000,a,released,x"}, "", fails, ""},
+
+		{"lag without a marker", []string{markers + "6,7,read,k,1,b"}, checker.OrderedLag, passes, ""},
+		{"final reads", []string{markers + "4,,start-kill,,,a 5,,stop-kill,,,a 6,,final-reads,,, 7,8,read,k,1,b"}, checker.OrderedLag, fails, "stuck"},
+		{"final reads without a time", []string{markers + ",,final_reads,,, 7,8,read,k,1,b"}, checker.OrderedLag, fails, "stuck"},
+		{"a stale read before the final reads", []string{markers + "4,5,read,k,1,b ,,final-reads,,, 7,8,read,k,2,b"}, checker.OrderedLag, passes, ""},
+		{"the manual's marker", []string{`{"op":"write","value":1,"start":0,"end":1} {"process":"nemesis","type":"info","f":"final-reads"} {"op":"read","start":2,"end":3}`},
+			checker.OrderedLag, fails, "stuck"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			var texts []string
+			for _, file := range test.files {
+				texts = append(texts, rows(file))
+			}
+			got := mustRead(t, Options{}, texts...)
+			o := got.CheckOptions(checker.Options{Promise: test.promise})
+			judged, err := Checking(t.Context(), o)(got.History, o.Default)
+			if err != nil || judged.Answer != test.want {
+				t.Errorf("got %q and %v, want %q", judged.Answer, err, test.want)
+			}
+			verdict, err := checker.CheckWithLog(t.Context(), got.History, nil, o)
+			text, _ := json.Marshal(verdict)
+			if err != nil || !strings.Contains(string(text), test.shows) {
+				t.Errorf("want %s in %s, error %v", test.shows, text, err)
+			}
+		})
+	}
+}
+
+func TestAdviceOnLogsOfScripts(t *testing.T) {
+	for text, want := range map[string]string{
+		"ts,broker,partition,leader 0,1,0,1 1,2,0,1":                        "record the epoch",
+		"ts,instance,event 0,a,elected 1,a,resigned":                        "--merge",
+		"ts,event,topic,offset,value 0,consume,t,0,a":                       "only consumed",
+		"start,end,query,sku,qty,tag 0,1,bump,a,1,x 2,3,peek,a,1,y":         "--field f=query,value=NAME --function bump=FUNCTION,peek=FUNCTION",
+		"start,end,op,sku,qty 0,1,update,a,1 2,3,update,b,2 4,5,select,a,9": "--field value=NAME",
+	} {
+		if _, err := read(Options{}, rows(text)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %s", text, err, want)
+		}
+	}
+}
