@@ -51,7 +51,7 @@ func (r *reading) findTable(head []byte) (t table, ok bool) {
 			has := func(role string) bool { return r.bestNameForRole(role, names) != "" }
 			hasTime := has("time") || has("call") || has("return") || slices.ContainsFunc(names, func(name string) bool { return isCalled(name, otherTimeNames...) })
 			hasWords := slices.ContainsFunc(names, func(name string) bool { return isCalled(name, otherFunctionNames...) })
-			isScriptLog := t.line <= maxTitleLines && hasTime && (has("duration") || has("f") || has("leader") || hasWords)
+			isScriptLog := t.line <= maxTitleLines && hasTime && (has("duration") || has("f") || has("role") || has("leader") || hasWords)
 			if isScriptLog || (has("call") && has("return")) || (has("duration") && has("f")) || (has("process") && (has("type") || has("f"))) {
 				return t, true
 			}

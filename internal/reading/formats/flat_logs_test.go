@@ -49,6 +49,7 @@ func TestLogsOfScripts(t *testing.T) {
 		{"one holder", []string{lock + "1000,a,released,x 1000,b,acquired,x 1500,b,heartbeat,x 2000,b,released,x"}, "", passes, ""},
 		{"two holders", []string{lock + "1000,b,acquired,x 3000,a,released,x 4000,b,released,x"}, "", fails, ""},
 		{"a file for each instance", []string{"ts_ms,event 0,became_leader 3000,lost_leadership", "ts_ms,event 1000,became_leader 4000,lost_leadership"}, "", fails, ""},
+		{"polled roles", []string{"ts_ms,node,role 0,a,leader 0,b,follower 1000,a,leader 1000,b,follower 2000,b,leader 2500,a,follower 3000,b,leader"}, "", passes, ""},
 		{"two locks", []string{lock + "1000,b,acquired,y 3000,a,released,x 4000,b,released,y"}, "", passes, ""},
 		{"two holders of one of two locks", []string{lock + "1000,b,acquired,y 2000,b,acquired,x 3000,a,released,x"}, "", fails, ""},
 
