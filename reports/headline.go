@@ -507,5 +507,9 @@ func (j *Judged) keptClause() string {
 
 // finalStatement returns the statement that begins with the final class.
 func (j *Judged) finalStatement(rest, finding string) resultStatement {
-	return statementOf(j.ClassWord(), j.Final().Class, rest, finding)
+	class := j.ClassWord()
+	if j.Final().Class == checker.ClassOrderedLag && subjectOf(j.Verdict) == checker.OfMessages {
+		class = "one order of messages" // consumers always come later than producers, so "lag" would mislead
+	}
+	return statementOf(class, j.Final().Class, rest, finding)
 }

@@ -331,7 +331,7 @@ func (m *markdown) anomaly(t told) {
 // table.
 func strong(cell string) string {
 	switch cell {
-	case "BROKEN", "undecided", "FAIL", Crashed, "UNDECIDED":
+	case "BROKEN", tooStaleWord, "undecided", "FAIL", Crashed, "UNDECIDED":
 		return "**" + cell + "**"
 	}
 	return inline(cell)

@@ -24,9 +24,14 @@ func (j *Judged) PathTable() *Table {
 	return t
 }
 
+// tooStaleWord marks a path that keeps its consistency level, but breaks a limit on staleness.
+const tooStaleWord = "TOO STALE"
+
 // keptWord says what became of a path's promise.
 func keptWord(p PathAnswer) string {
 	switch {
+	case p.Answer == checker.Violated && p.Verdict.Levels[p.Required] == checker.Holds:
+		return tooStaleWord
 	case p.Answer != checker.Holds:
 	case p.Required == checker.None:
 		return "-"

@@ -49,7 +49,7 @@ func harmlessFailuresText(o checker.Outcomes) string {
 	for _, failures := range []struct {
 		count int
 		did   string
-	}{{o.Conflicts, "lost a race with another client"}, {o.Declined, "asked for a needless or impossible move of a leader"}} {
+	}{{o.Conflicts, "lost a race with another client"}, {o.Declined, "were leader changes that the controller rightly refused"}} {
 		if failures.count > 0 {
 			why = append(why, fmt.Sprint(failures.count, " ", failures.did))
 		}

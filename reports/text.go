@@ -158,7 +158,7 @@ func wordColor(word string) string {
 	switch word {
 	case "PASS", "held", ClassWord(checker.ClassLinearizable):
 		return green
-	case "FAIL", Crashed, "BROKEN", ClassWord(checker.ClassDivergent):
+	case "FAIL", Crashed, "BROKEN", tooStaleWord, ClassWord(checker.ClassDivergent):
 		return red
 	case "UNDECIDED", "undecided", notLinearizable, notClassified, ClassWord(checker.ClassOrderedLag):
 		return yellow
