@@ -29,6 +29,8 @@ type endCheck struct {
 	writes *written.Index
 	keys   []keyAccesses
 	work   int // see maxEndCheckWork
+	// writeSpans caches the result of findWriteSpans. It is nil until first needed.
+	writeSpans []writeSpan
 }
 
 // keyAccesses has the successful reads of a key, and its changes that did not fail, in order of invocation.

@@ -33,6 +33,9 @@ import (
 //   - Only one read is stale, and it was not at the holder.
 //   - The reads were stale only briefly, so the history may just have ended too soon.
 //
+// A script's log often names no leaders. A failover then shows only in where the writes went, and
+// that counts as a replacement too: see writesMovedToReader.
+//
 // An endCheck has the reads and changes of each key, in order of invocation. Operations are given
 // as indexes into History.Operations, and noOp stands for none.
 
@@ -150,6 +153,8 @@ func (e *endCheck) isOrdinaryLag(k *keyAccesses, tail staleTail, terms []histori
 	switch {
 	case slices.ContainsFunc(e.faults, mayHaveHitHolder), slices.ContainsFunc(terms, replacesHolder):
 		return false
+	case len(terms) == 0 && e.writesMovedToReader(missed, last):
+		return false
 	case wasReturned, len(tail.reads) == 1 && last.Node != holder.Node:
 		return true
 	}
@@ -162,4 +167,50 @@ func (e *endCheck) isOrdinaryLag(k *keyAccesses, tail staleTail, terms []histori
 	}
 	historyLength := last.Call - e.h.Operations[0].Call
 	return lag >= 0 && lag < min(maxOrdinaryLag, historyLength/ordinaryLagDivisor)
+}
+
+// writesMovedToReader reports whether the node of a stale read had taken over all writes from the
+// node that acknowledged the missed write:
+//
+//	write x=1 at n1
+//	write y=1 at n2    n2 acknowledged no write before, and n1 acknowledges none after
+//	read x=nil at n2
+//
+// Here n2 is probably the new primary, and not a replica that will catch up. If clients write at
+// both nodes in turn, as they may in ZooKeeper, the writes have not moved.
+func (e *endCheck) writesMovedToReader(missed, read *histories.Operation) bool {
+	const unknownNode = 0
+	if missed.Node == unknownNode || read.Node == unknownNode {
+		return false
+	}
+	if e.writeSpans == nil {
+		e.writeSpans = e.findWriteSpans()
+	}
+	atWriter := e.writeSpans[missed.Node]
+	atReader := e.writeSpans[read.Node]
+	return atWriter.last != nil && atReader.first != nil && atWriter.last.Precedes(atReader.first) && atReader.first.Precedes(read)
+}
+
+// writeSpan has the first and the last write that one node acknowledged. Both are nil if there is none.
+type writeSpan struct{ first, last *histories.Operation }
+
+// findWriteSpans returns the writeSpan of each node in History.Nodes, over all keys.
+func (e *endCheck) findWriteSpans() []writeSpan {
+	spans := make([]writeSpan, len(e.h.Nodes))
+	for n := range e.keys {
+		for _, change := range e.keys[n].changes {
+			write := e.operation(change)
+			if write.Outcome != histories.Happened {
+				continue
+			}
+			span := &spans[write.Node]
+			if span.first == nil || write.Invoked < span.first.Invoked {
+				span.first = write
+			}
+			if span.last == nil || write.Completed > span.last.Completed {
+				span.last = write
+			}
+		}
+	}
+	return spans
 }

@@ -117,6 +117,10 @@ func TestDecisionsAboutLostWrites(t *testing.T) {
 		"unless the path is only a cache": {
 			plain + "4.1s b write y 1; 4.2s b read y 1 path=sync; 4.3s b read y nil path=local; 4.4s b read y 1 path=local; 5s b read x 1 path=local; 6s b write x 3; 7s b read x 3 path=sync; 8s b read y 1 path=sync", checker.LossNone,
 		},
+		"the writes move to a node that lacks it": {"1s a write x 1; 2s b write y 1; 2.1s b read x nil", checker.LossSuspected},
+		"also if the old primary had returned it": {"1s a write x 1; 1.5s a read x 1; 2s b write y 1; 3s b read x nil", checker.LossSuspected},
+		"but not if both nodes take writes":       {"1s a write x 1; 2s b write y 1; 2.1s b read x nil; 3s a write z 1", checker.LossNone},
+		"nor if the reader takes no write":        {"1s a write x 1; 2s a write y 1; 2.1s b read x nil", checker.LossNone},
 		"a follower that has it does not help the new leader": {
 			"0s a leads; 1s a write x 1; 2s a write x 2; 2.1s start-kill a; 3s c read x 2; 3.9s b read x 1; 4s b leads; 5s b read x 1; 6s b write x 3; 7s b read x 3", checker.LossSuspected,
 		},
