@@ -178,7 +178,8 @@ func (f *initialValueHints) tryIgnoringNilReads(ctx context.Context) string {
 	if again, err := f.recheck(ctx, o); err != nil || again.Verdict != ClassLinearizable {
 		return ""
 	}
-	return "a read of nil counts as having found no value, where Knossos lets it match any; if nil means that the result is unknown, the verdict is linearizable; try --initial 0"
+	return "a read of nil counts as having found no value. Without these reads, the verdict is linearizable. " +
+		"Only if your log has nil for a result that is unknown, as Jepsen's logs for Knossos do, try --initial 0, which ignores them"
 }
 
 // mayGuessZero reports whether 0 is worth trying as the default: the history is not linearizable,

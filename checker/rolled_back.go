@@ -85,8 +85,8 @@ func (r *rollbackFinder) describeFirstLoss(namesLeaders func(ops []int32) bool) 
 			h.Data.Unpack(model.Written(write)), write.Completed, write.Version, read.Completed, h.Data.Unpack(model.Written(read)))
 	}
 	return fmt.Sprintf(
-		"the first lost write is that of %s, acknowledged in event %d; the read in event %d shows that it was rolled back to %s. More may be lost: without the system's own log, a write that was overwritten leaves no trace",
-		h.Data.Unpack(model.Written(write)), write.Completed, read.Completed, h.Data.Unpack(read.Result))
+		"the first lost write has the value %s, and began in event %d; the read that began in event %d shows that it was rolled back to %s. More may be lost: without the system's own log, a write that was overwritten leaves no trace",
+		h.Data.Unpack(model.Written(write)), write.Invoked, read.Invoked, h.Data.Unpack(read.Result))
 }
 
 // rollbackFinder finds writes to registers that were rolled back. A read of an old value is no
