@@ -161,11 +161,15 @@ func (c *Cluster) takeoverText(t *histories.Term) string {
 const maxSpanOfMoment = episodeGap / 4
 
 // boundsText returns "between 4.0 s and 5.0 s", or "at " and the given moment if the times are close.
+// It returns "by 5.0 s" if the only lower bound is the start of the history.
 func boundsText(earliest, latest int64, moment string) string {
-	if latest-earliest > maxSpanOfMoment {
-		return "between " + words.Moment(earliest, 0) + " and " + words.Moment(latest, 0)
+	switch {
+	case latest-earliest <= maxSpanOfMoment:
+		return "at " + moment
+	case earliest <= 0:
+		return "by " + words.Moment(latest, 0)
 	}
-	return "at " + moment
+	return "between " + words.Moment(earliest, 0) + " and " + words.Moment(latest, 0)
 }
 
 // countsText returns a text such as "3 stale reads on path local, up to 1.2 s old".
