@@ -18,25 +18,26 @@ import (
 // excused, and so counts as met, only if every kind of anomaly that caused the violation is
 // allowed.
 //
-// The methods belong to judge, which holds the state while Policy.Rule collects the findings. Where
-// they take names, these are the read paths (ways to read) whose allowances apply.
+// The methods belong to judge, which holds the state while Policy.Rule collects the findings. An
+// allowance may be limited to one read path (a way to read from the system), so most methods take
+// readPaths: the paths whose allowances apply.
 
 var errNoHistory = errors.New("that takes the history, and only its verdict is at hand")
 
 // applyAllowances sets f.Excused if f is violated and all its kinds of anomalies are allowed, on
-// f's own path or on one of the named paths.
-func (j *judge) applyAllowances(f *Finding, names ...string) {
+// f's own path or on one of readPaths.
+func (j *judge) applyAllowances(f *Finding, readPaths ...string) {
 	if f.Answer == checker.Violated {
-		f.Excused = j.allowanceReasons(f.Kinds, append(slices.Clip(names), f.Path))
+		f.Excused = j.allowanceReasons(f.Kinds, append(slices.Clip(readPaths), f.Path))
 	}
 }
 
 // allowanceReasons returns the policy's reasons for allowing the kinds, or "" unless all of them
 // are allowed. It adds a note to the ruling for each expired allowance.
-func (j *judge) allowanceReasons(kinds []checker.Kind, names []string) string {
+func (j *judge) allowanceReasons(kinds []checker.Kind, readPaths []string) string {
 	var reasons []string
 	for _, kind := range kinds {
-		switch a := j.findAllowance(kind, names); {
+		switch a := j.findAllowance(kind, readPaths); {
 		case a == nil: // this kind is not allowed
 		case a.Expired(j.Now):
 			j.note(fmt.Sprintf("%s: %s was allowed until %s (%s), and no longer is", j.policy.location(a.Line), kind, a.Expires.Format(time.DateOnly), a.Reason))
@@ -52,24 +53,24 @@ func (j *judge) allowanceReasons(kinds []checker.Kind, names []string) string {
 
 // findAllowance returns the allowance for a kind of anomaly that expires last, or nil if there is
 // none. The result may already have expired.
-func (j *judge) findAllowance(kind checker.Kind, names []string) (last *Allowance) {
+func (j *judge) findAllowance(kind checker.Kind, readPaths []string) (latest *Allowance) {
 	if j.policy == nil {
 		return nil
 	}
 	for i := range j.policy.Allow {
 		a := &j.policy.Allow[i]
 		covers := func(path string) bool { return a.covers(kind, j.System, path) }
-		if slices.ContainsFunc(names, covers) && (last == nil || a.Expires.After(last.Expires)) {
-			last = a
+		if slices.ContainsFunc(readPaths, covers) && (latest == nil || a.Expires.After(latest.Expires)) {
+			latest = a
 		}
 	}
-	return last
+	return latest
 }
 
 // allowedKinds lists the kinds that are allowed today.
-func (j *judge) allowedKinds(names []string) []checker.Kind {
+func (j *judge) allowedKinds(readPaths []string) []checker.Kind {
 	return slices.DeleteFunc(checker.Kinds(), func(k checker.Kind) bool {
-		a := j.findAllowance(k, names)
+		a := j.findAllowance(k, readPaths)
 		return a == nil || a.Expired(j.Now)
 	})
 }
@@ -83,81 +84,115 @@ var narrowerKinds = map[checker.Kind][]checker.Kind{
 	checker.Kind(isolation.WriteSkew): {checker.Kind(isolation.LostUpdate)},
 }
 
-// applyAllowancesToLevel is like applyAllowances for a finding about a consistency level on a set
-// of reads. It needs more care, because an allowed anomaly may hide one that is not allowed
-// (Verdict.MayHide). In that case the history is checked again without the allowed anomalies. The
-// finding is excused only if the level then holds. Otherwise it stays violated or becomes
-// undecided, with a reason that mentions the allowance.
+// applyAllowancesToLevel is like applyAllowances for a finding about a consistency level. set has
+// the reads that the finding is about.
+//
+// A level needs more care, because the checker may stop at an allowed anomaly, and never find a
+// second one that is not allowed. So the finding is excused only if the level holds apart from the
+// allowed anomalies. Otherwise it stays violated or becomes undecided, with a reason that mentions
+// the allowance. If none of its causes is allowed, the finding is left as it is.
 func (j *judge) applyAllowancesToLevel(f *Finding, set *readSet) {
 	if f.Answer != checker.Violated {
 		return
 	}
-	v, allowed := f.Verdict, j.allowedKinds(set.allowancePaths)
-	allows := func(k checker.Kind) bool { return slices.Contains(allowed, k) }
-	// Collect the kinds that caused the violation. If only a special case of a kind is allowed,
-	// assume that case for now. The second check below shows whether the assumption was right.
-	var kinds []checker.Kind
-	for _, k := range f.Kinds {
-		if n := slices.IndexFunc(narrowerKinds[k], allows); n >= 0 && !allows(k) && v.MayHide && j.Recheck != nil {
-			k = narrowerKinds[k][n]
-		}
-		if !slices.Contains(kinds, k) {
-			kinds = append(kinds, k)
-		}
-	}
-	reasons := j.allowanceReasons(kinds, set.allowancePaths)
-	if kinds = slices.DeleteFunc(kinds, func(k checker.Kind) bool { return !allows(k) }); len(kinds) == 0 {
+	allowed := j.allowedKinds(set.allowancePaths)
+	isAllowed := func(k checker.Kind) bool { return slices.Contains(allowed, k) }
+	causes := j.narrowCauses(f, isAllowed)
+	excuse := j.allowanceReasons(causes, set.allowancePaths) // empty unless all causes are allowed
+	allowedCauses := slices.DeleteFunc(causes, func(k checker.Kind) bool { return !isAllowed(k) })
+	if len(allowedCauses) == 0 {
 		return
 	}
-	// Decide whether the level holds apart from the allowed anomalies.
-	remaining, answer, why := v, checker.Holds, ""
-	if reasons == "" { // some kind is not allowed
-		answer = checker.Violated
-	} else if v.MayHide {
-		if found, err := j.recheckPaths(set.paths, f.Level, allowed); err != nil {
-			answer, why = checker.Undecided, err.Error()
-		} else {
-			remaining = found.clientVerdict
-			if v == set.logVerdict {
-				remaining = cmp.Or(found.logVerdict, remaining)
-			}
-			answer, why = remaining.Kept, remaining.Reason
-		}
+
+	remaining, answer, why := f.Verdict, checker.Violated, ""
+	if excuse != "" {
+		remaining, answer, why = j.checkLevelApartFrom(allowed, f, set)
 	}
-	if doubt := whyOtherAnomaliesPossible(remaining, f.Level, allows); answer == checker.Holds && doubt != "" {
-		answer, why = checker.Undecided, doubt
-	}
-	// Unless the finding is excused, give it a copy of the verdict that explains what remains.
-	reported := *v
-	switch others := slices.DeleteFunc(Breaking(f.Level, remaining), allows); {
-	case answer == checker.Holds:
-		f.Excused = reasons
+	if answer == checker.Holds {
+		f.Excused = excuse
 		return
+	}
+
+	// The finding is not excused. Give it a copy of the verdict that explains what remains.
+	reported := *f.Verdict
+	forbidden := slices.DeleteFunc(Breaking(f.Level, remaining), isAllowed)
+	switch {
 	case answer != checker.Violated:
 		why = "whether the level holds apart from that is not decided: " + why
-	case len(others) > 0:
-		f.Kinds, why = others, "not "+Names(others, ", ")
-		reported.Anomalies = slices.DeleteFunc(slices.Clone(remaining.Anomalies), func(a checker.Anomaly) bool { return !slices.Contains(others, a.Kind) })
-		reported.AnomalyCounts = maps.Clone(v.AnomalyCounts)
-		for _, k := range others {
+	case len(forbidden) > 0:
+		f.Kinds = forbidden
+		why = "not " + Names(forbidden, ", ")
+		reported.Anomalies = slices.DeleteFunc(slices.Clone(remaining.Anomalies), func(a checker.Anomaly) bool { return !slices.Contains(forbidden, a.Kind) })
+		reported.AnomalyCounts = maps.Clone(f.Verdict.AnomalyCounts)
+		for _, k := range forbidden {
 			reported.AnomalyCounts[k] = remaining.AnomalyCounts[k]
 		}
 	}
-	reported.Reason = "the policy allows " + Names(kinds, ", ") + ", but " + why
+	reported.Reason = "the policy allows " + Names(allowedCauses, ", ") + ", but " + why
 	reported.ReasonBesidesLoss = reported.Reason
-	f.Answer, f.Why, f.Verdict = answer, reported.Reason, &reported
+	f.Answer = answer
+	f.Why = reported.Reason
+	f.Verdict = &reported
+}
+
+// narrowCauses returns the kinds of anomalies that violated f, without duplicates. If a kind is not
+// allowed but one of its special cases is, the special case takes its place. That is only a guess,
+// so it is made only if checkLevelApartFrom can test it by checking the history again.
+func (j *judge) narrowCauses(f *Finding, isAllowed func(checker.Kind) bool) (causes []checker.Kind) {
+	canRecheck := f.Verdict.MayHide && j.Recheck != nil
+	for _, k := range f.Kinds {
+		specialCase := slices.IndexFunc(narrowerKinds[k], isAllowed)
+		if canRecheck && !isAllowed(k) && specialCase >= 0 {
+			k = narrowerKinds[k][specialCase]
+		}
+		if !slices.Contains(causes, k) {
+			causes = append(causes, k)
+		}
+	}
+	return causes
+}
+
+// checkLevelApartFrom answers whether f's level holds if the allowed anomalies are ignored. All
+// known causes of f must be allowed. remaining is the verdict that the answer rests on. The history
+// is checked again only if f's verdict says that its anomalies may hide others (MayHide).
+func (j *judge) checkLevelApartFrom(allowed []checker.Kind, f *Finding, set *readSet) (remaining *checker.Verdict, answer checker.Answer, why string) {
+	remaining = f.Verdict
+	answer = checker.Holds
+	if f.Verdict.MayHide {
+		rechecked, err := j.recheckPaths(set.paths, f.Level, allowed)
+		if err != nil {
+			return remaining, checker.Undecided, err.Error()
+		}
+		// A set has a verdict on what the clients saw, and may have one that also uses the system's
+		// own log. Take the same one as f did.
+		remaining = rechecked.clientVerdict
+		if f.Verdict == set.logVerdict {
+			remaining = cmp.Or(rechecked.logVerdict, remaining)
+		}
+		answer = remaining.Kept // the answer for the level that was checked
+		why = remaining.Reason
+	}
+	if doubt := whyOtherAnomaliesPossible(remaining, f.Level, allowed); answer == checker.Holds && doubt != "" {
+		return remaining, checker.Undecided, doubt
+	}
+	return remaining, answer, why
 }
 
 // whyOtherAnomaliesPossible explains why a verdict that shows only allowed anomalies still does not
 // prove the level. It returns "" if nothing speaks against the level.
-func whyOtherAnomaliesPossible(v *checker.Verdict, level checker.Level, allows func(checker.Kind) bool) string {
+func whyOtherAnomaliesPossible(v *checker.Verdict, level checker.Level, allowed []checker.Kind) string {
 	// The level None requires nothing. It is undecided only if the run itself is in doubt.
 	if v.Levels[checker.None] == checker.Undecided {
 		return "the run did not go as it should; see the warnings"
 	}
-	for _, l := range []checker.Level{checker.MonotonicReads, checker.ReadYourWrites} {
-		if v.Levels[l] == checker.Undecided && v.Levels[checker.OrderedLag] == checker.Holds && level.Implies(l) && !allows(checker.Kind(l)) {
-			return string(l) + " may be broken too"
+	// If reads only lag behind one order of the writes, allowing stale reads is not enough. A client
+	// might also have gone back to an older value, or missed its own write. Each of these two
+	// guarantees has a kind of anomaly with the same name.
+	onlyLags := v.Levels[checker.OrderedLag] == checker.Holds
+	for _, guarantee := range []checker.Level{checker.MonotonicReads, checker.ReadYourWrites} {
+		isRequired := level.Implies(guarantee) && !slices.Contains(allowed, checker.Kind(guarantee))
+		if onlyLags && isRequired && v.Levels[guarantee] == checker.Undecided {
+			return string(guarantee) + " may be broken too"
 		}
 	}
 	return ""

@@ -14,6 +14,9 @@ import (
 // levels, such as "no lost writes". Users select most of them with fail-on. A condition can be
 // checked on three kinds of input: the reads and writes of a store, a test of an application's
 // leader election, and servers' log files. The table conditions has the rules for all three.
+//
+// A deposed leader is a node that still acts as the leader after another has taken over. An overlap
+// is the time in which both act. A Finding is one requirement together with its answer.
 
 // Condition is one entry under fail-on in a policy. It fails a history regardless of what the
 // system promised and of what the policy allows.
@@ -61,6 +64,9 @@ type conditionRules struct {
 	defaultForLogs       func(*forensics.Report) (_ checker.Answer, why string)
 }
 
+// conditions has the rules for each value of Conditions. It also has three requirements that are
+// checked in the same way, but selected otherwise: the limit on overlaps, an election's default of
+// one leader at a time, and the agreement of Kafka's metadata that some faults demand.
 var conditions = map[checker.About]conditionRules{
 	checker.AboutStaleLeader: {
 		text:              "no stale-leader reads",
@@ -123,7 +129,9 @@ func isMoreThanLag(e *checker.Episode, _ checker.Answer) bool {
 }
 
 // exceeds reports whether a duration in milliseconds is known and longer than limit.
-func exceeds(ms *float64, limit time.Duration) bool { return ms != nil && *ms > float64(limit)/1e6 }
+func exceeds(ms *float64, limit time.Duration) bool {
+	return ms != nil && *ms > float64(limit)/float64(time.Millisecond)
+}
 
 // undecidedBecause returns a defaultForLogs function for a condition that logs can violate but
 // never prove.
@@ -131,8 +139,8 @@ func undecidedBecause(why string) func(*forensics.Report) (checker.Answer, strin
 	return func(*forensics.Report) (checker.Answer, string) { return checker.Undecided, why }
 }
 
-// checkCondition checks the condition f.About on f.Verdict, and stores the answer in f. byWork is
-// as in Flags.
+// checkCondition checks the condition f.About on f.Verdict, and stores the answer in f. If byWork is
+// set, an overlap in an election counts only for the time in which both leaders did work.
 func (f *Finding) checkCondition(byWork bool) {
 	switch c := conditions[f.About]; {
 	case c.checkData != nil:
@@ -140,6 +148,7 @@ func (f *Finding) checkCondition(byWork bool) {
 	case f.Verdict.Election != nil:
 		f.checkElection(byWork)
 	case f.About == checker.AboutUntested && missedTrouble(f.Verdict) != "":
+		// The run was meant to produce a certain failure scenario, and did not.
 		f.setAnswer(checker.Violated, missedTrouble(f.Verdict))
 	default:
 		f.Answer, f.Why, f.Assumes = f.Verdict.JudgeLeaders(f.About, f.Limit)

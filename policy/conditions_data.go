@@ -6,29 +6,39 @@ import "github.com/stalemate-io/stalemate/checker"
 // Each check reads a finished verdict, and returns its answer with a reason for the user.
 
 // checkNoDivergenceInHistory checks that one order of the writes explains all reads. Stale reads
-// are acceptable, but a lost write is not. It looks at the verdict on what the clients saw, and
-// also at the verdict in which the system's own log has filled in unknown outcomes
-// (CompletedByLog).
+// are acceptable, but a lost write is not.
+//
+// Some systems have a log of their own, which reveals the outcomes that clients never learned. So
+// there are two verdicts to look at: v is about what the clients saw, and withLog also uses that
+// log. Each may have a separate verdict for every read path (way to read from the system).
 func checkNoDivergenceInHistory(v *checker.Verdict) (checker.Answer, string) {
-	for _, verdict := range []*checker.Verdict{v, v.CompletedByLog()} {
+	withLog := v.CompletedByLog() // v itself if there is no log
+	for _, verdict := range []*checker.Verdict{v, withLog} {
 		for _, name := range paths(verdict) {
 			if path := verdict.Paths[name]; path != nil && path.Verdict == checker.ClassDivergent {
 				return checker.Violated, "path " + name + ": " + path.Reason
 			}
 		}
-		if verdict.Verdict == checker.ClassDivergent || verdict.LostText() != "" {
+		hasLostWrites := verdict.LostText() != ""
+		if verdict.Verdict == checker.ClassDivergent || hasLostWrites {
 			return checker.Violated, verdict.Reason
 		}
 	}
 	lossAnswer, why := checkNoLostWrites(v)
-	switch logged := v.CompletedByLog(); {
-	case v.WithLog != nil && len(v.WithLog.AnomalyCounts) > 0:
+	logContradictsClients := v.WithLog != nil && len(v.WithLog.AnomalyCounts) > 0
+	// The level OrderedLag means that one order explains all reads. If it holds, it does not matter
+	// that the verdict is undecided about something else.
+	isOrderUndecided := withLog.Verdict == checker.ClassUndecided && withLog.Levels[checker.OrderedLag] != checker.Holds
+	switch {
+	case logContradictsClients:
 		return checker.Violated, logContradicts
-	case lossAnswer == checker.Violated, lossAnswer == checker.Undecided && isLossSuspected(v):
-		return lossAnswer, why
-	case logged.Verdict == checker.ClassUndecided && logged.Levels[checker.OrderedLag] != checker.Holds:
+	case lossAnswer == checker.Violated:
+		return checker.Violated, why
+	case lossAnswer == checker.Undecided && isLossSuspected(v): // without a sign of a loss, an open answer is no obstacle
+		return checker.Undecided, why
+	case isOrderUndecided:
 		return checker.Undecided, "the history does not show whether one order explains it"
-	case len(v.LookStuck) > 0:
+	case len(v.LookStuck) > 0: // a node that never catches up has diverged, and is not just lagging
 		return checker.Undecided, v.LookStuck[0] + " looks stuck: its last read had been stale for seconds with no fault in force; record the event final-reads, and read from every node after it"
 	}
 	return checker.Holds, "one order explains all reads"

@@ -8,6 +8,11 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
+// Early reports knew nothing of policies. They only looked at a verdict's Promise (the consistency
+// level that the system claims), and at Kept (the answer to whether it kept that level). This file
+// lets such reports show a Ruling, which has one Finding for each requirement of a policy. A verdict
+// may contain a further verdict for each read path (way to read from the system).
+
 // Applied returns a copy of v that looks as if the system had promised what the policy requires. It
 // is for reports that only compare a verdict's promises with its results. Without a policy it
 // returns v itself.
@@ -18,64 +23,88 @@ func (r *Ruling) Applied(v *checker.Verdict) *checker.Verdict {
 	if r == nil || r.Policy == "" {
 		return v
 	}
-	if limit := r.OutageLimit(); limit != nil { // an outage breaks no promise of a path
-		whole := r.WithoutAdded().Applied(v)
-		whole.OutageLimit = limit
-		return whole
+	// An outage breaks no promise of a path. So apply only the promises and the levels that replace
+	// them, and report the limit on outages separately.
+	if limit := r.OutageLimit(); limit != nil {
+		applied := r.WithoutAdded().Applied(v)
+		applied.OutageLimit = limit
+		return applied
 	}
-	whole := *v
-	whole.Kept = r.Answer
+	applied := *v
+	applied.Kept = r.Answer
+	applied.Holds = r.Answer // Holds is the deprecated name for Kept
 	if v.WithLog != nil {
-		log := *v.WithLog
-		log.Kept = r.Answer
-		if log.Judgement != nil {
-			log.Judgement = r.Applied(log.Judgement)
+		// The result that also uses the system's own log gets the same treatment.
+		withLog := *v.WithLog
+		withLog.Kept = r.Answer
+		withLog.Holds = r.Answer
+		if withLog.Judgement != nil {
+			withLog.Judgement = r.Applied(withLog.Judgement)
 		}
-		log.Holds = log.Kept
-		whole.WithLog = &log
+		applied.WithLog = &withLog
 	}
-	// Build a verdict for each read path from its worst finding. Promise becomes the required
-	// level, and Kept the answer to it.
-	paths := map[string]*checker.Verdict{}
+	byPath := r.verdictsByPath(v)
+	// If the reads have no paths, the only verdict has the empty name, and belongs at the top level.
+	if only := byPath[""]; only != nil && len(byPath) == 1 {
+		applied.Promise, applied.Verdict, applied.Reason, applied.Levels = only.Promise, only.Verdict, only.Reason, only.Levels
+		applied.StrongestHeld, applied.WeakestBroken = only.StrongestHeld, only.WeakestBroken
+		applied.Anomalies, applied.AnomalyCounts, applied.Doubts = only.Anomalies, only.AnomalyCounts, only.Doubts
+	} else {
+		applied.Paths = byPath
+	}
+	adoptDecidingPaths(&applied, v.Verdict)
+	// A path on which no read succeeded has no verdict, so its reason must come from the finding.
+	if f := r.Deciding(v); f != nil && f.About == checker.AboutReads {
+		applied.Reason = f.Why
+		applied.Doubts = []checker.Note{{Code: checker.CodePromiseUntested, Text: f.Why}}
+		if applied.Verdict != checker.ClassDivergent { // a divergence stays proven
+			applied.Verdict = checker.ClassUndecided
+		}
+	}
+	return &applied
+}
+
+// verdictsByPath builds a verdict for each read path from its worst finding about a level. Promise
+// becomes the required level, and Kept the answer to it after allowances (Finding.Counts). A later
+// finding about something else, such as staleness, can only make Kept worse.
+func (r *Ruling) verdictsByPath(v *checker.Verdict) map[string]*checker.Verdict {
+	byPath := map[string]*checker.Verdict{}
 	for i := range r.Findings {
 		f := &r.Findings[i]
-		pathVerdict := paths[f.Path]
-		if f.Level != "" && (pathVerdict == nil || Worse(f.Counts(), pathVerdict.Kept)) {
-			found := *cmp.Or(f.Verdict, of(v, f.Path), v)
-			found.Promise, found.Kept, found.Reason = f.Level, f.Counts(), f.Why
-			paths[f.Path] = &found
-		} else if pathVerdict != nil && Worse(f.Counts(), pathVerdict.Kept) {
-			pathVerdict.Kept = f.Counts()
+		current := byPath[f.Path]
+		isWorse := current != nil && Worse(f.Counts(), current.Kept)
+		if f.Level != "" && (current == nil || isWorse) {
+			replacement := *cmp.Or(f.Verdict, of(v, f.Path), v) // the most specific verdict that exists
+			replacement.Promise = f.Level
+			replacement.Kept = f.Counts()
+			replacement.Reason = f.Why
+			byPath[f.Path] = &replacement
+		} else if isWorse {
+			current.Kept = f.Counts()
 		}
 	}
-	if only := paths[""]; only != nil && len(paths) == 1 {
-		whole.Promise, whole.Verdict, whole.Reason, whole.Levels = only.Promise, only.Verdict, only.Reason, only.Levels
-		whole.StrongestHeld, whole.WeakestBroken = only.StrongestHeld, only.WeakestBroken
-		whole.Anomalies, whole.AnomalyCounts, whole.Doubts = only.Anomalies, only.AnomalyCounts, only.Doubts
-	} else {
-		whole.Paths = paths
+	for _, p := range byPath {
+		p.Holds = p.Kept
 	}
-	// Take the overall class and reason from the paths that decided the answer.
-	for _, name := range slices.Sorted(maps.Keys(whole.Paths)) {
-		if p := whole.Paths[name]; p.Kept == r.Answer && p.Kept != checker.Holds {
-			if p.Verdict == checker.ClassDivergent || whole.Verdict == checker.ClassLinearizable {
-				whole.Verdict = p.Verdict
-			}
-			if p.Kept == checker.Undecided || whole.Verdict != v.Verdict {
-				whole.Reason, whole.Doubts = "path "+name+": "+p.Reason, p.Doubts
-			}
+	return byPath
+}
+
+// adoptDecidingPaths updates the class (the field Verdict) and the reason of applied from the paths
+// that kept it from passing. The original reason stays if it still fits: the class is still
+// originalClass, and the path is violated.
+func adoptDecidingPaths(applied *checker.Verdict, originalClass checker.Class) {
+	for _, name := range slices.Sorted(maps.Keys(applied.Paths)) {
+		p := applied.Paths[name]
+		if p.Kept != applied.Kept || p.Kept == checker.Holds {
+			continue
+		}
+		// Divergent is the worst class and linearizable the best, so the class never improves.
+		if p.Verdict == checker.ClassDivergent || applied.Verdict == checker.ClassLinearizable {
+			applied.Verdict = p.Verdict
+		}
+		if p.Kept == checker.Undecided || applied.Verdict != originalClass {
+			applied.Reason = "path " + name + ": " + p.Reason
+			applied.Doubts = p.Doubts
 		}
 	}
-	for _, p := range paths {
-		p.Holds = p.Kept // Holds is the deprecated name for Kept
-	}
-	if f := r.Deciding(v); f != nil && f.About == checker.AboutReads { // no read on its path succeeded, so the path has no verdict
-		whole.Reason = f.Why
-		whole.Doubts = []checker.Note{{Code: checker.CodePromiseUntested, Text: f.Why}}
-		if whole.Verdict != checker.ClassDivergent { // a divergence stays proven
-			whole.Verdict = checker.ClassUndecided
-		}
-	}
-	whole.Holds = whole.Kept
-	return &whole
 }

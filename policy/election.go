@@ -10,6 +10,9 @@ import (
 // This file has the requirements for a test of an application's leader election. Such a history has
 // no reads or writes. It only records which instance led when, and when each did work as the
 // leader. An overlap is a period in which two instances both acted as the leader.
+//
+// A requirement's source says who asked for it. The source Promise marks a default, which applies
+// without a flag or a policy. judge holds the state while Policy.Rule collects the findings.
 
 // noReadsReason explains why a requirement about reads does not apply to an election.
 const noReadsReason = "an election has no reads or writes"
@@ -35,23 +38,23 @@ func (j *judge) checkElectionDefaults(v *checker.Verdict, given []requirement) {
 // isByWork reports whether overlaps count only for the time in which both leaders did work.
 func (j *judge) isByWork() bool { return j.Flags.ByWork || (j.policy != nil && j.policy.ByWork) }
 
-// checkElection checks a requirement about leaders on an election, and stores the answer in f.
+// checkElection checks a requirement about leaders on an election, and stores the answer in f. It
+// also rewords f.Asked, the requirement's text in reports, for an election.
 func (f *Finding) checkElection(byWork bool) {
 	v := f.Verdict
 	f.Asked = cmp.Or(conditions[f.About].electionText, f.Asked)
-	judge := v.JudgeLeaders
+	check := v.JudgeLeaders
 	if byWork && f.About != checker.AboutUntested {
 		f.ByWork = true
 		f.Asked += ", by work"
-		judge = v.JudgeWork
+		check = v.JudgeWork
 	}
-	f.Answer, f.Why, f.Assumes = judge(f.About, f.Limit)
+	f.Answer, f.Why, f.Assumes = check(f.About, f.Limit)
 	if f.About != checker.AboutUntested || f.From != Promise {
 		return
 	}
-	// The default requirement, whose source is Promise, is weaker than --fail-on untested, which
-	// needs a living leader to be replaced. Any change of leader is enough, so that a run which
-	// only kills leaders can pass.
+	// --fail-on untested demands that a leader was replaced while it was still alive. The default
+	// is weaker: any change of leader is enough, so that a run which only kills leaders can pass.
 	f.Asked = "a change of leader"
 	if v.Election.Changes > 0 {
 		f.setAnswer(checker.Holds, english.Count(v.Election.Changes, "change")+" of leader")

@@ -14,7 +14,9 @@ import (
 //
 // An episode is a period in which a node returned wrong values, or in which two leaders overlapped.
 // The incident is the one episode that a report explains in detail. A class is a verdict's summary,
-// such as linearizable, ordered lag or divergent. A path is a way to read from the system.
+// such as linearizable, ordered lag or divergent. A path is a way to read from the system. A
+// finding's Level is set only if it is about a consistency level, and its Verdict is the verdict on
+// the reads that it was checked on.
 
 // Final returns the overall result for v, which must be the verdict that r was made from. All
 // reports show this result, and the exit code follows from it.
@@ -24,19 +26,24 @@ func (r *Ruling) Final(v *checker.Verdict) checker.Final {
 	if basis != v {
 		final.Reason = byLogPrefix + basis.Reason
 	}
-	// Each of the next three cases replaces the reason with a more relevant one.
-	if limit := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.About == checker.AboutOverlap || f.ByWork }); limit >= 0 && v.Election != nil {
-		final.Reason = r.Findings[limit].Why
+	// Each of the next three cases replaces the reason with a more relevant one. First, if the user
+	// has said which overlaps count in an election, that finding explains the result best.
+	definesOverlap := func(f Finding) bool { return f.About == checker.AboutOverlap || f.ByWork }
+	if i := slices.IndexFunc(r.Findings, definesOverlap); i >= 0 && v.Election != nil {
+		final.Reason = r.Findings[i].Why
 	}
+	// Second, the copies of Kafka's metadata still differed at the end of the run.
 	if v.Metadata.Differs() {
 		final.Reason = v.Metadata.Finding()
 	}
+	// Third, some requirement was not met.
 	if f := r.Deciding(v); f != nil {
 		final.Requirement = f.Name()
 		final.Class = f.adjustClass(final.Class)
 		final.Reason = r.explainAnswer(f, v)
 	}
-	if v.Verdict == checker.ClassDivergent || v.Metadata.Differs() || v.LostText() != "" { // a lost write is a divergence, and never just lag
+	hasLostWrites := v.LostText() != "" // a lost write is a divergence, and never just lag
+	if v.Verdict == checker.ClassDivergent || v.Metadata.Differs() || hasLostWrites {
 		final.Class = checker.ClassDivergent
 	}
 	final.Assumptions = v.Explain(r.collectAssumptions(v))
@@ -110,37 +117,54 @@ func (r *Ruling) Deciding(v *checker.Verdict) (deciding *Finding) {
 	return deciding
 }
 
-// adjustClass returns the class to report if f is the deciding finding. class is the verdict's own.
+// adjustClass returns the class to report if f is the deciding finding. class is the class of the
+// whole history's verdict.
 func (f *Finding) adjustClass(class checker.Class) checker.Class {
 	switch {
-	case f.About == checker.AboutLog:
+	case f.About == checker.AboutLog: // the system's own log contradicts the clients
 		return checker.ClassDivergent
-	case f.About == checker.AboutRun || f.About == checker.AboutReads:
+	case f.About == checker.AboutRun || f.About == checker.AboutReads: // the run went wrong, or no read on a path succeeded
 		return checker.ClassUndecided
-	case f.Level != "" && (class == checker.ClassLinearizable || f.Verdict.Verdict == checker.ClassDivergent):
-		return f.Verdict.Verdict // paths that were checked together may show more
+	case f.Level == "":
+		return class
+	}
+	// The policy may have had several paths checked together, which can show more than the whole
+	// history's verdict. Use f's class if it cannot be the milder of the two.
+	if class == checker.ClassLinearizable || f.Verdict.Verdict == checker.ClassDivergent {
+		return f.Verdict.Verdict
 	}
 	return class
 }
 
-// explainAnswer returns the reason to report if f is the deciding finding. It names f's path if
-// levels were checked on several paths, and mentions lost writes that f's own verdict does not
-// show.
+// explainAnswer returns the reason to report if f is the deciding finding.
 func (r *Ruling) explainAnswer(f *Finding, v *checker.Verdict) string {
-	reason := f.Why
-	switch {
-	case f.About == checker.AboutLog && v.Kept == checker.Violated && v.Verdict == checker.ClassDivergent:
-		return v.Reason
-	case f.About == checker.AboutLog:
+	if f.About == checker.AboutLog { // the system's own log contradicts the clients
+		clientsSawDivergence := v.Kept == checker.Violated && v.Verdict == checker.ClassDivergent
+		if clientsSawDivergence {
+			return v.Reason
+		}
 		return cmp.Or(v.LostText(), logContradicts)
-	case f.About.IsStaleness() && f.Answer == checker.Violated:
-		reason = f.Verdict.Reason
-	case !f.About.IsStaleness() && f.Level == "":
-		return reason
-	case f.Answer == checker.Undecided && r.Policy == "" && v.Kept == checker.Undecided, reason == v.Reason:
-		return v.Reason // the overall reason also says what the other paths proved
 	}
-	if slices.ContainsFunc(r.Findings, func(g Finding) bool { return g.Level != "" && g.Path != f.Path }) {
+	isAboutReads := f.Level != "" || f.About.IsStaleness()
+	if !isAboutReads {
+		return f.Why
+	}
+	if f.About.IsStaleness() && f.Answer == checker.Violated {
+		return r.addContext(f.Verdict.Reason, f, v) // f.Why has only the measured staleness
+	}
+	// Without a policy, an undecided verdict (Kept is its own answer) already explains itself, and
+	// also says what the other paths proved.
+	isUndecidedLikeVerdict := r.Policy == "" && f.Answer == checker.Undecided && v.Kept == checker.Undecided
+	if isUndecidedLikeVerdict || f.Why == v.Reason {
+		return v.Reason
+	}
+	return r.addContext(f.Why, f, v)
+}
+
+// addContext puts f's path before a reason if levels were checked on other paths too. It also
+// mentions lost writes that the whole history shows, but f's own verdict does not.
+func (r *Ruling) addContext(reason string, f *Finding, v *checker.Verdict) string {
+	if slices.ContainsFunc(r.Findings, func(other Finding) bool { return other.Level != "" && other.Path != f.Path }) {
 		reason = "path " + f.Path + ": " + reason
 	}
 	if lost := v.LostText(); lost != "" && f.Verdict.LostText() == "" {
@@ -158,8 +182,11 @@ func (r *Ruling) worstAnswerOnPath(path string) checker.Answer {
 		if f.Level == "" && !f.About.IsStaleness() {
 			continue
 		}
-		mergesPath := f.Verdict != nil && path != checker.Together && f.Path != checker.Together && slices.Contains(f.Verdict.ReadPaths, path)
-		covers := f.Path == "" || f.Path == path || mergesPath
+		// A finding may cover several paths that were judged as one history. The combination of all
+		// paths (checker.Together) does not count here, because it is ranked as a path of its own.
+		involvesTogether := path == checker.Together || f.Path == checker.Together
+		isInGroup := !involvesTogether && f.Verdict != nil && slices.Contains(f.Verdict.ReadPaths, path)
+		covers := f.Path == "" || f.Path == path || isInGroup
 		if covers && Worse(f.Counts(), answer) {
 			answer = f.Counts()
 		}
@@ -178,7 +205,7 @@ func (r *Ruling) Incident(v *checker.Verdict) *checker.Incident {
 	deciding := r.Deciding(v)
 	i := slices.IndexFunc(v.Episodes, func(e checker.Episode) bool { return deciding.Concerns(&e) })
 	switch {
-	case i <= 0:
+	case i <= 0: // no episode concerns the requirement, or the first one does anyway
 		return incident
 	case v.Incident != nil && v.Incident.Node == v.Episodes[i].Node && v.Incident.FirstEvent == v.Episodes[i].FirstEvent:
 		return v.Incident // the same episode, but it may have quotes from logs
@@ -186,13 +213,16 @@ func (r *Ruling) Incident(v *checker.Verdict) *checker.Incident {
 	return &checker.Incident{Episode: v.Episodes[i]}
 }
 
-// IncidentRank returns the answer by which a path is ranked when the incident is chosen. That is
-// the worst answer to the levels and staleness limits on the path. A path also ranks as violated if
-// its reads show the violation of a condition, such as fail-on divergence, provided that no promise
-// or required level is violated.
+// IncidentRank says how badly the reads over a path did, so that the incident can be taken from the
+// worst path. That is normally the worst answer to the levels and staleness limits on the path.
+//
+// But a ruling may fail only because of a condition, such as fail-on divergence, while every path
+// keeps its level. A path whose reads violate that condition then counts as violated, so that the
+// incident explains the failure.
 func (r *Ruling) IncidentRank(path string) checker.Answer {
-	blames := func(f Finding) bool { return f.Answer == checker.Violated && f.isShownByPath(path) }
-	if slices.ContainsFunc(r.Findings, blames) && r.WithoutAdded().Answer != checker.Violated {
+	isViolatedOnPath := func(f Finding) bool { return f.Answer == checker.Violated && f.isShownByPath(path) }
+	// WithoutAdded is the ruling without the conditions and limits on the whole history.
+	if slices.ContainsFunc(r.Findings, isViolatedOnPath) && r.WithoutAdded().Answer != checker.Violated {
 		return checker.Violated
 	}
 	return r.worstAnswerOnPath(path)
@@ -213,13 +243,13 @@ func (f *Finding) isShownByPath(path string) bool {
 
 // Concerns reports whether an episode is relevant to the finding's requirement.
 func (f *Finding) Concerns(e *checker.Episode) bool {
-	if e.Takeover != nil && f.Answer == checker.Violated {
+	if e.Takeover != nil && f.Answer == checker.Violated { // the episode is an overlap in an election
 		return f.isBrokenBy(*e.Takeover)
 	}
 	if c, isCondition := conditions[f.About]; isCondition {
 		return c.concernsEpisode != nil && c.concernsEpisode(e, f.Answer)
 	}
-	if f.About == checker.AboutOutages || f.About == checker.AboutEntry {
+	if f.About == checker.AboutOutages || f.About == checker.AboutEntry { // neither an outage nor an unchecked policy entry is about wrong values
 		return false
 	}
 	return f.Path == "" || e.Path == f.Path

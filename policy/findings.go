@@ -36,32 +36,42 @@ func (j *judge) checkWithAndWithoutLog(set *readSet, check func(*readSet, *check
 	return findings
 }
 
-// mergeLogFindings merges the findings on what clients saw (seen) with the findings that use the
-// system's log (logged). Neither may hide a violation that the other shows. So a finding from the
-// log is used if it shows a new violation, if it decides what was undecided, or if it shows
-// anomalies where the clients' finding counts as met.
-func mergeLogFindings(seen, logged []Finding) []Finding {
-	indexOfSame := func(all []Finding, f Finding) int {
+// mergeLogFindings merges the findings on what clients saw with the findings that also use the
+// system's log. The result has at most one finding for each requirement. Neither source may hide a
+// violation that the other shows.
+func mergeLogFindings(fromClients, fromLog []Finding) []Finding {
+	indexOfRequirement := func(all []Finding, f Finding) int {
 		return slices.IndexFunc(all, func(g Finding) bool { return g.Asked == f.Asked && g.From == f.From })
 	}
-	// A limit that was undecided, and has no finding with the log, was kept. See
-	// checkStalenessBound.
-	seen = slices.DeleteFunc(seen, func(f Finding) bool {
-		return f.Level == "" && f.Answer == checker.Undecided && indexOfSame(logged, f) < 0
+	// checkStalenessBound may give no finding for a limit that was kept. So if a limit was undecided
+	// for the clients, and has no finding with the log, the log has shown that it was kept.
+	merged := slices.DeleteFunc(fromClients, func(f Finding) bool {
+		isUndecidedLimit := f.Level == "" && f.Answer == checker.Undecided
+		return isUndecidedLimit && indexOfRequirement(fromLog, f) < 0
 	})
-	for _, f := range logged {
+	for _, f := range fromLog {
 		f.Why = byLogPrefix + f.Why
 		f.byLog = true
-		switch n := indexOfSame(seen, f); {
-		case n < 0 && f.Answer == checker.Violated:
-			seen = append(seen, f)
-		case n < 0: // only the log has this finding, and it is no violation
-		case f.Counts() == checker.Violated && seen[n].Counts() != checker.Violated, f.Counts() == checker.Holds && seen[n].Answer == checker.Undecided,
-			len(f.Kinds) > 0 && seen[n].Counts() == checker.Holds && (seen[n].Excused == "" || f.Excused == ""):
-			seen[n] = f
+		i := indexOfRequirement(merged, f)
+		if i < 0 && f.Answer == checker.Violated {
+			merged = append(merged, f)
+		} else if i >= 0 && logSaysMore(&f, &merged[i]) {
+			merged[i] = f
 		}
 	}
-	return seen
+	return merged
+}
+
+// logSaysMore reports whether the finding that uses the system's log should replace the clients'
+// finding on the same requirement.
+func logSaysMore(fromLog, fromClients *Finding) bool {
+	showsNewViolation := fromLog.Counts() == checker.Violated && fromClients.Counts() != checker.Violated
+	settlesUndecided := fromLog.Counts() == checker.Holds && fromClients.Answer == checker.Undecided
+	// Anomalies in the log's finding must be reported even if an allowance excuses them. But if
+	// both findings are excused, the log adds nothing.
+	bothExcused := fromClients.Excused != "" && fromLog.Excused != ""
+	addsAnomalies := len(fromLog.Kinds) > 0 && fromClients.Counts() == checker.Holds && !bothExcused
+	return showsNewViolation || settlesUndecided || addsAnomalies
 }
 
 // checkRequirements returns the findings on v, which is one of the set's verdicts. The finding for
@@ -74,9 +84,9 @@ func (j *judge) checkRequirements(set *readSet, v *checker.Verdict) []Finding {
 	return slices.Concat(out, j.checkLimits(set, v), j.checkStalenessBound(set, v))
 }
 
-// checkLevel checks a consistency level on v, or v's promise if level is empty. from says where the
-// requirement comes from. Some levels are computed only on request, so the history is checked again
-// if v has no answer for such a level.
+// checkLevel checks a consistency level on v, or v's promise (the level that the system claims) if
+// level is empty. from says where the requirement comes from. Some levels are computed only on
+// request, so the history is checked again if v has no answer for such a level.
 func (j *judge) checkLevel(set *readSet, v *checker.Verdict, level checker.Level, from string) Finding {
 	f := levelFinding(set.name, cmp.Or(level, v.Promise), from, v)
 	if level.IsOnRequest() && v.Levels[level] == "" {
@@ -90,8 +100,8 @@ func (j *judge) checkLevel(set *readSet, v *checker.Verdict, level checker.Level
 	return f
 }
 
-// checkLimits checks the policy's limits on staleness. If v cannot decide a limit, KeepsStaleness
-// may still show that it was kept.
+// checkLimits checks the policy's limits on staleness. If v cannot decide a limit, the caller's
+// function KeepsStaleness, which has the history, may still show that the limit was kept.
 func (j *judge) checkLimits(set *readSet, v *checker.Verdict) (out []Finding) {
 	for _, req := range set.required.limits {
 		f := req.check(set.name, v)
@@ -106,7 +116,8 @@ func (j *judge) checkLimits(set *readSet, v *checker.Verdict) (out []Finding) {
 
 // checkStalenessBound returns the finding, if any, for the limit on staleness that was passed to
 // the checker itself. The verdict records only whether that limit was violated, and not its value.
-// So a limit that was kept gets a finding only if the flags give its value.
+// So a limit that was kept gets a finding only if the flags give its value, and only for a set of
+// at most one path.
 func (j *judge) checkStalenessBound(set *readSet, v *checker.Verdict) []Finding {
 	f := Finding{Path: set.name, Asked: "the bound on staleness", About: checker.AboutStaleness, From: Promise, Verdict: v}
 	if req := (requirement{about: checker.AboutStaleness, limit: j.Flags.MaxStaleness}); req.limit > 0 {
@@ -114,11 +125,13 @@ func (j *judge) checkStalenessBound(set *readSet, v *checker.Verdict) []Finding 
 		f.Limit = req.limit
 		f.From = "--max-staleness"
 	}
+	// If the promised level holds and the verdict is still undecided, the limit must be the cause.
+	isUndecided := v.BoundUndecided || (v.Kept == checker.Undecided && v.Levels[v.Promise] == checker.Holds)
 	switch n := v.AnomalyCounts[checker.KindTooStale]; {
 	case n > 0:
 		f.setAnswer(checker.Violated, fmt.Sprintf("%s staler than allowed, by as much as %s", reads(n), ms(v.StalenessMS.Max)))
 		f.Kinds = []checker.Kind{checker.KindTooStale}
-	case v.BoundUndecided || (v.Kept == checker.Undecided && v.Levels[v.Promise] == checker.Holds):
+	case isUndecided:
 		f.setAnswer(checker.Undecided, "staleness could not be measured of every read")
 	case f.Limit > 0 && len(set.paths) < 2:
 		f.setAnswer(checker.Holds, "it was "+ms(v.StalenessMS.Max))

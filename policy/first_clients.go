@@ -44,18 +44,18 @@ func findAccessPatterns(h *histories.History, path string) *accessPatterns {
 	return patterns
 }
 
-// couldBreak reports whether reads with these patterns could have violated a level. If c is nil,
+// couldBreak reports whether reads with these patterns could have violated a level. If p is nil,
 // the patterns are unknown, and it returns true.
-func (c *accessPatterns) couldBreak(level checker.Level) bool {
+func (p *accessPatterns) couldBreak(level checker.Level) bool {
 	switch {
-	case c == nil:
+	case p == nil:
 		return true
 	case level == checker.MonotonicReads:
-		return c.readsAgain
+		return p.readsAgain
 	case level == checker.ReadYourWrites:
-		return c.readsAfterWrite
+		return p.readsAfterWrite
 	case level == checker.WritesFollowReads:
-		return c.writesAfterRead
+		return p.writesAfterRead
 	}
 	return level != checker.MonotonicWrites // this level is about writes, so no read path can break it
 }

@@ -10,7 +10,8 @@ import (
 
 // This file checks the requirements that need only a finished verdict, and no second check of the
 // history: limits on staleness, outages and overlaps of leaders, and the fail-on conditions. Each
-// check stores its answer in a Finding.
+// check stores its answer in a Finding. A read path is a way to read from the system, and a verdict
+// may contain a separate verdict for each.
 
 // Limit is a maximum duration from a policy file.
 type Limit struct {
@@ -45,10 +46,14 @@ func OutageRequirement(limit time.Duration) checker.Requirement {
 // paths show.
 func Measure(r checker.Requirement, v *checker.Verdict) checker.Answer {
 	req := requirement{about: r.About, limit: r.Limit, source: r.From, byWork: r.ByWork}
-	if r.About.IsStaleness() && r.Path != "" && r.Path != checker.Together && !slices.Equal(v.ReadPaths, []string{r.Path}) {
+	// A limit on one path's staleness needs that path's verdict, unless v is about that path alone.
+	isAboutOnePath := r.About.IsStaleness() && r.Path != "" && r.Path != checker.Together
+	if isAboutOnePath && !slices.Equal(v.ReadPaths, []string{r.Path}) {
 		v = v.Paths[r.Path]
 	}
-	if v == nil || req.text() == "" || (r.About.IsStaleness() && r.Limit == 0) {
+	isLimitOrCondition := req.text() != ""
+	isLimitUnknown := r.About.IsStaleness() && r.Limit == 0 // it was given to the checker, and not recorded
+	if v == nil || !isLimitOrCondition || isLimitUnknown {
 		return ""
 	}
 	return req.check("", v).Answer
@@ -84,13 +89,14 @@ func (f *Finding) setAnswer(answer checker.Answer, why string) {
 	f.Assumes = 0
 }
 
-// downgradeIfRunInDoubt makes a finding undecided if something went wrong with the run itself. (The
-// level None requires nothing, and is undecided only in that case.) An answer of Holds rests on not
-// having seen a violation, and such a run may have missed one. A violation of fail-on untested is
-// downgraded too, since the run's own failure may be why nothing was tested.
+// downgradeIfRunInDoubt makes a finding undecided if something went wrong with the run itself. An
+// answer of Holds rests on not having seen a violation, and such a run may have missed one. A
+// violation of fail-on untested is downgraded too, since the run's own failure may be why nothing
+// was tested. Other violations are proven, and stay.
 func (f *Finding) downgradeIfRunInDoubt() {
-	v := f.Verdict.CompletedByLog()
-	if v.Levels[checker.None] == checker.Undecided && (f.Answer == checker.Holds || f.About == checker.AboutUntested) {
+	// The level None requires nothing, so it is undecided only if the run went wrong.
+	isRunInDoubt := f.Verdict.CompletedByLog().Levels[checker.None] == checker.Undecided
+	if isRunInDoubt && (f.Answer == checker.Holds || f.About == checker.AboutUntested) {
 		f.setAnswer(checker.Undecided, "the run did not go as it should; see the warnings")
 	}
 }
@@ -101,7 +107,7 @@ func (f *Finding) downgradeIfRunInDoubt() {
 // the staleness of some reads could not be measured.
 func (f *Finding) checkStaleness(quantile func(checker.Spread) float64) {
 	v := f.Verdict
-	limit := float64(f.Limit) / 1e6
+	limit := float64(f.Limit) / float64(time.Millisecond)
 	lowerBound := quantile(v.StalenessMS)
 	upperBound := lowerBound
 	if v.StalenessMostMS != nil {

@@ -56,6 +56,6 @@ func checkNoDivergence(v *checker.Verdict) (checker.Answer, string) {
 // IsBrokenByMetadata reports whether the finding is violated because of a difference in Kafka's
 // metadata.
 func (f *Finding) IsBrokenByMetadata() bool {
-	isAboutIt := slices.Contains([]checker.About{checker.AboutDivergence, checker.AboutMetadata}, f.About)
-	return isAboutIt && f.Answer == checker.Violated && f.Verdict != nil && f.Verdict.Metadata.Differs()
+	coversMetadata := slices.Contains([]checker.About{checker.AboutDivergence, checker.AboutMetadata}, f.About)
+	return coversMetadata && f.Answer == checker.Violated && f.Verdict != nil && f.Verdict.Metadata.Differs()
 }

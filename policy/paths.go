@@ -17,6 +17,9 @@ import (
 // because two paths can each be consistent and still contradict each other. So paths are also
 // judged together, as one history. A policy can state requirements for all reads under the special
 // path name "together" (checker.Together).
+//
+// A policy can also allow a kind of anomaly, for example a known bug. A violation that has only
+// allowed causes is called excused, and counts as met.
 
 // Recheck checks a verdict's history again, with these values for Paths, Promise and Allowed in its
 // checker.Options. It is needed when a policy asks something that the verdict does not answer:
@@ -47,18 +50,22 @@ func (set *readSet) level() checker.Level {
 // readSetsOf returns the sets that v has verdicts for: one for each path alone, and one for several
 // paths together. together is nil if v has no such verdict.
 func readSetsOf(v *checker.Verdict) (alone []*readSet, together *readSet) {
-	// logged is the verdict that also uses the system's own log. It is empty if there is none.
-	logged := &checker.Verdict{}
-	if v.WithLog != nil && v.WithLog.Judgement != nil {
-		logged = v.WithLog.Judgement
+	// withLog is the verdict that also uses the system's own log. It is empty if there is none.
+	withLog := &checker.Verdict{}
+	if hasLogVerdict(v) {
+		withLog = v.WithLog.Judgement
 	}
+	// A verdict has a verdict for each path in Paths, unless the checker took all reads as one
+	// history. Then there is only one name, and ReadPaths lists the paths.
+	isOneHistory := len(v.Paths) < 2
 	for _, name := range paths(v) {
-		set := &readSet{name: name, clientVerdict: of(v, name), logVerdict: logged.Paths[name]}
+		set := &readSet{name: name, clientVerdict: of(v, name), logVerdict: withLog.Paths[name]}
 		set.paths = set.clientVerdict.ReadPaths
 		switch {
-		case len(v.Paths) < 2 && len(logged.Paths) == 0 && logged.Levels != nil:
-			set.logVerdict = logged
-		case len(v.Paths) < 2: // a single verdict, whose ReadPaths are already in set.paths
+		case isOneHistory:
+			if len(withLog.Paths) == 0 && withLog.Levels != nil { // with the log, it is one history too
+				set.logVerdict = withLog
+			}
 		case name == checker.Together:
 			together = set
 			continue
@@ -68,7 +75,7 @@ func readSetsOf(v *checker.Verdict) (alone []*readSet, together *readSet) {
 		alone = append(alone, set)
 	}
 	// The paths may contradict each other only once the system's log is taken into account.
-	if t := logged.Paths[checker.Together]; together == nil && t != nil && t.Kept == checker.Violated {
+	if t := withLog.Paths[checker.Together]; together == nil && t != nil && t.Kept == checker.Violated {
 		together = &readSet{name: checker.Together, paths: t.ReadPaths, clientVerdict: t, logVerdict: t}
 	}
 	if together != nil && together.paths == nil {
@@ -76,6 +83,9 @@ func readSetsOf(v *checker.Verdict) (alone []*readSet, together *readSet) {
 	}
 	return alone, together
 }
+
+// hasLogVerdict reports whether the system's own log has led to a second verdict beside v.
+func hasLogVerdict(v *checker.Verdict) bool { return v.WithLog != nil && v.WithLog.Judgement != nil }
 
 // pathsIn returns the paths of all the sets, sorted.
 func pathsIn(sets []*readSet) (all []string) {
@@ -99,15 +109,15 @@ func (j *judge) judgeAllPaths(v *checker.Verdict) {
 	alone, together := readSetsOf(v)
 	// A single verdict may cover several paths, of which the policy requires different things.
 	if len(alone) == 1 {
-		if classes := j.splitByRequirements(alone[0]); len(classes) > 1 {
-			alone, together = classes, alone[0]
+		if groups := j.splitByRequirements(alone[0]); len(groups) > 1 {
+			alone, together = groups, alone[0]
 			together.name = checker.Together
 		}
 	}
 	for _, set := range alone {
 		name := set.name
 		if len(set.paths) > 0 {
-			name = set.paths[0]
+			name = set.paths[0] // the policy treats all paths of the set alike
 		}
 		set.required = j.readRequirementsFor(set.clientVerdict.Promise, name, Every)
 		set.allowancePaths = []string{name}
@@ -137,32 +147,49 @@ func (j *judge) judgeAllPaths(v *checker.Verdict) {
 
 // judgePassingGroups checks that paths which keep a level separately also keep it together. The
 // checker has already done that for the system's own promises, so this is needed only if the policy
-// has set a level or excused a violation. Each group is judged with and without its excused paths.
-// together may be nil.
+// has set a level or excused a violation. together may be nil.
+//
+// For each path's level, the group consists of all paths that have passed at least that level. It
+// is judged a second time without its excused paths. Otherwise an allowance for one path could also
+// excuse a contradiction between two others.
 func (j *judge) judgePassingGroups(v *checker.Verdict, alone []*readSet, together *readSet) {
-	changed := slices.ContainsFunc(alone, func(other *readSet) bool { return other.excused || other.required.level != "" })
-	if !changed && (together == nil || !together.excused) {
+	isChangedByPolicy := func(set *readSet) bool { return set.excused || set.required.level != "" }
+	isTogetherExcused := together != nil && together.excused
+	if !slices.ContainsFunc(alone, isChangedByPolicy) && !isTogetherExcused {
 		return
 	}
 	for _, set := range alone {
-		passing := slices.DeleteFunc(slices.Clone(alone), func(other *readSet) bool { return other.answer != checker.Holds || !other.level().Implies(set.level()) })
+		passing := slices.DeleteFunc(slices.Clone(alone), func(other *readSet) bool {
+			return other.answer != checker.Holds || !other.level().Implies(set.level())
+		})
 		required := readRequirements{level: set.level(), source: set.required.source}
 		j.judgeGroup(v, passing, required)
-		j.judgeGroup(v, slices.DeleteFunc(passing, func(other *readSet) bool { return other.excused }), required)
+		unexcused := slices.DeleteFunc(passing, func(other *readSet) bool { return other.excused })
+		j.judgeGroup(v, unexcused, required)
 	}
+}
+
+// keepsLevel reports whether the level holds in each of the set's verdicts.
+func (set *readSet) keepsLevel(level checker.Level) bool {
+	holdsIn := func(v *checker.Verdict) bool { return v.Levels[level] == checker.Holds }
+	return holdsIn(set.clientVerdict) && (set.logVerdict == nil || holdsIn(set.logVerdict))
 }
 
 // judgeTogetherLevel checks the level in the policy's entry "together" on the reads of all paths.
 // The entry gets a finding even if there is only one path.
 func (j *judge) judgeTogetherLevel(v *checker.Verdict, alone []*readSet, together *readSet, togetherEntry readRequirements) {
 	required := readRequirements{level: togetherEntry.level, source: togetherEntry.source}
-	before := len(j.ruling.Findings)
+	findingsBefore := len(j.ruling.Findings)
 	if len(alone) > 1 {
 		j.judgeGroup(v, alone, required)
-	} else if set := alone[0]; set.clientVerdict.Levels[togetherEntry.level] != checker.Holds || (set.logVerdict != nil && set.logVerdict.Levels[togetherEntry.level] != checker.Holds) {
-		j.judgeReadSet(&readSet{name: checker.Together, paths: set.paths, clientVerdict: set.clientVerdict, logVerdict: set.logVerdict, required: required, allowancePaths: groupAllowancePaths(alone)})
+	} else if only := alone[0]; !only.keepsLevel(required.level) {
+		j.judgeReadSet(&readSet{
+			name: checker.Together, paths: only.paths, clientVerdict: only.clientVerdict, logVerdict: only.logVerdict,
+			required: required, allowancePaths: groupAllowancePaths(alone),
+		})
 	}
-	if together == nil && len(j.ruling.Findings) == before {
+	// If nothing had to be judged, the level holds. Say so, unless the caller has judged together.
+	if together == nil && len(j.ruling.Findings) == findingsBefore {
 		j.add(Finding{
 			Path: checker.Together, Asked: string(togetherEntry.level), About: checker.AboutLevel, From: togetherEntry.source, Answer: checker.Holds,
 			Why: "all reads keep it", Verdict: v,
@@ -174,16 +201,9 @@ func (j *judge) judgeTogetherLevel(v *checker.Verdict, alone []*readSet, togethe
 // the single paths are not enough. A read can be staler among all reads than on its own path,
 // because a read on another path may have shown the newer value earlier.
 func (j *judge) judgeTogetherLimits(v *checker.Verdict, alone []*readSet, limits []requirement) {
-	var all readSet
-	var err error
-	paths := pathsIn(alone)
-	if i := slices.IndexFunc(j.judged, func(set *readSet) bool { return slices.Equal(set.paths, paths) }); i >= 0 {
-		all = *j.judged[i]
-	} else if found, recheckErr := j.recheckPaths(paths, checker.None, nil); recheckErr == nil {
-		all = *found
-	} else {
-		all.clientVerdict = v
-		err = recheckErr
+	all, err := j.combinedReadSet(pathsIn(alone))
+	if err != nil {
+		all.clientVerdict = v // only to obtain the findings, whose answers are replaced below
 	}
 	all.name = checker.Together
 	all.required = readRequirements{limits: limits}
@@ -198,13 +218,26 @@ func (j *judge) judgeTogetherLimits(v *checker.Verdict, alone []*readSet, limits
 	}
 }
 
+// combinedReadSet returns a copy of a set with the reads of all the given paths. It runs the checker
+// again if no such set has been judged yet.
+func (j *judge) combinedReadSet(readPaths []string) (readSet, error) {
+	if i := slices.IndexFunc(j.judged, func(set *readSet) bool { return slices.Equal(set.paths, readPaths) }); i >= 0 {
+		return *j.judged[i], nil
+	}
+	set, err := j.recheckPaths(readPaths, checker.None, nil)
+	if err != nil {
+		return readSet{}, err
+	}
+	return *set, nil
+}
+
 const notTogetherPrefix = "these paths were not checked together: "
 
 // splitByRequirements handles paths that the checker treated as one history, although the policy
 // treats them differently. It returns one set for each group of paths with the same levels, limits
 // and allowances, or nil if there is only one group. Each group is checked again. If that is not
 // possible, it keeps the verdict on the whole history.
-func (j *judge) splitByRequirements(whole *readSet) (classes []*readSet) {
+func (j *judge) splitByRequirements(whole *readSet) (groups []*readSet) {
 	if j.policy == nil {
 		return nil
 	}
@@ -217,39 +250,46 @@ func (j *judge) splitByRequirements(whole *readSet) (classes []*readSet) {
 		}
 		if bySignature[signature] == nil {
 			bySignature[signature] = &readSet{clientVerdict: whole.clientVerdict, logVerdict: whole.logVerdict}
-			classes = append(classes, bySignature[signature])
+			groups = append(groups, bySignature[signature])
 		}
 		bySignature[signature].paths = append(bySignature[signature].paths, path)
 	}
-	if len(classes) < 2 {
+	if len(groups) < 2 {
 		return nil
 	}
-	for _, set := range classes {
+	for _, set := range groups {
 		set.name = strings.Join(set.paths, "+")
 		if found, err := j.recheckPaths(set.paths, whole.clientVerdict.Promise, nil); err == nil {
 			set.clientVerdict, set.logVerdict = found.clientVerdict, found.logVerdict
 		}
 	}
-	return classes
+	return groups
 }
 
 // commonRequirement returns the strongest level that is implied by what each member must keep. It
 // returns the zero value if the policy sets no member's level, so that the promise applies.
 func commonRequirement(members []*readSet) readRequirements {
-	n := slices.IndexFunc(members, func(set *readSet) bool { return set.required.level != "" })
-	if n < 0 {
+	i := slices.IndexFunc(members, func(set *readSet) bool { return set.required.level != "" })
+	if i < 0 {
 		return readRequirements{}
 	}
-	r := readRequirements{level: checker.None, source: members[n].required.source}
-	isRequiredOnRequest := func(l checker.Level) bool {
-		return l.IsOnRequest() && slices.ContainsFunc(members, func(set *readSet) bool { return set.level() == l })
+	first := members[i] // the first member whose level the policy sets
+	// A level is a candidate if the verdict has an answer for it. Some levels are computed only on
+	// request, and these are candidates too if a member must keep exactly that level.
+	isCandidate := func(level checker.Level) bool {
+		isMembersLevel := func(set *readSet) bool { return set.level() == level }
+		return first.clientVerdict.Levels[level] != "" || (level.IsOnRequest() && slices.ContainsFunc(members, isMembersLevel))
 	}
-	for _, l := range checker.Levels() {
-		if (members[n].clientVerdict.Levels[l] != "" || isRequiredOnRequest(l)) && l.Implies(r.level) && !slices.ContainsFunc(members, func(set *readSet) bool { return !set.level().Implies(l) }) {
-			r.level = l
+	isRequiredOfAll := func(level checker.Level) bool {
+		return !slices.ContainsFunc(members, func(set *readSet) bool { return !set.level().Implies(level) })
+	}
+	strongest := checker.None
+	for _, level := range checker.Levels() {
+		if isCandidate(level) && level.Implies(strongest) && isRequiredOfAll(level) {
+			strongest = level
 		}
 	}
-	return r
+	return readRequirements{level: strongest, source: first.required.source}
 }
 
 // groupAllowancePaths returns the paths whose allowances apply when the members are judged
@@ -268,42 +308,53 @@ func groupAllowancePaths(members []*readSet) []string {
 // judgeGroup checks the members' reads as one history, and adds the findings. It does nothing if
 // that has been done already, or if v shows that the level holds for them.
 func (j *judge) judgeGroup(v *checker.Verdict, members []*readSet, required readRequirements) {
-	paths, level := pathsIn(members), required.level
-	judged := func(set *readSet) bool { return slices.Equal(set.paths, paths) && set.level().Implies(level) }
-	if len(paths) < 2 || level == checker.None || slices.ContainsFunc(j.judged, judged) {
+	readPaths := pathsIn(members)
+	level := required.level
+	coversGroup := func(set *readSet) bool { return slices.Equal(set.paths, readPaths) && set.level().Implies(level) }
+	if len(readPaths) < 2 || level == checker.None || slices.ContainsFunc(j.judged, coversGroup) {
 		return
 	}
-	if showsLevelTogether(v, paths, level) && (v.WithLog == nil || v.WithLog.Judgement == nil || showsLevelTogether(v.WithLog.Judgement, paths, level)) {
+	showsLevel := func(v *checker.Verdict) bool { return showsLevelTogether(v, readPaths, level) }
+	if showsLevel(v) && (!hasLogVerdict(v) || showsLevel(v.WithLog.Judgement)) {
 		return
 	}
-	set, err := j.recheckPaths(paths, level, nil)
+	set, err := j.recheckPaths(readPaths, level, nil)
 	if err != nil {
 		set = &readSet{clientVerdict: &checker.Verdict{Verdict: checker.ClassUndecided, Promise: level, Reason: notTogetherPrefix + err.Error()}}
 	}
-	set.name, set.paths, set.required, set.allowancePaths = strings.Join(paths, "+"), paths, required, groupAllowancePaths(members)
+	set.name = strings.Join(readPaths, "+")
+	set.paths = readPaths
+	set.required = required
+	set.allowancePaths = groupAllowancePaths(members)
 	j.judgeReadSet(set)
 }
 
 // showsLevelTogether reports whether v already shows that the paths keep a level together.
-func showsLevelTogether(v *checker.Verdict, paths []string, level checker.Level) bool {
-	if len(v.Paths) == 0 {
+func showsLevelTogether(v *checker.Verdict, readPaths []string, level checker.Level) bool {
+	if len(v.Paths) == 0 { // all reads were checked as one history
 		return v.Levels[level] == checker.Holds
 	}
 	if t := v.Paths[checker.Together]; t != nil {
-		return t.Levels[level] == checker.Holds && (t.ReadPaths == nil || containsAll(t.ReadPaths, paths))
+		coversPaths := t.ReadPaths == nil || containsAll(t.ReadPaths, readPaths) // nil means all paths
+		return t.Levels[level] == checker.Holds && coversPaths
 	}
-	// For each of these promises, the checker has checked together all paths that promise at least
-	// as much. If each of them keeps linearizability or ordered lag, but together they break it, v
-	// would have a verdict for Together. It has none, so they keep the level together.
+	// The checker adds a verdict for Together if paths keep linearizability or ordered lag alone,
+	// but break it together. So for these two levels, the lack of that verdict is evidence too. It
+	// applies only to the groups that the checker has tried: for each of the promises below, all
+	// paths that promise at least as much.
+	if level != checker.Linearizable && level != checker.OrderedLag {
+		return false
+	}
 	for _, promise := range []checker.Level{checker.Linearizable, checker.OrderedLag, checker.None} {
 		var group []string
-		holds := level == checker.Linearizable || level == checker.OrderedLag
+		eachKeepsLevel := true
 		for name, pathVerdict := range v.Paths {
 			if pathVerdict.Promise.Implies(promise) {
-				group, holds = append(group, name), holds && pathVerdict.Levels[level] == checker.Holds
+				group = append(group, name)
+				eachKeepsLevel = eachKeepsLevel && pathVerdict.Levels[level] == checker.Holds
 			}
 		}
-		if holds && containsAll(group, paths) {
+		if eachKeepsLevel && containsAll(group, readPaths) {
 			return true
 		}
 	}
@@ -312,11 +363,11 @@ func showsLevelTogether(v *checker.Verdict, paths []string, level checker.Level)
 
 // recheckPaths runs the checker again on the reads of the paths as one history, ignoring the
 // allowed kinds of anomalies. It fails if the caller has given no Recheck function.
-func (j *judge) recheckPaths(paths []string, level checker.Level, allowed []checker.Kind) (*readSet, error) {
+func (j *judge) recheckPaths(readPaths []string, level checker.Level, allowed []checker.Kind) (*readSet, error) {
 	if j.Recheck == nil {
 		return nil, errNoHistory
 	}
-	v, err := j.Recheck(paths, level, allowed)
+	v, err := j.Recheck(readPaths, level, allowed)
 	if err != nil {
 		return nil, err
 	}

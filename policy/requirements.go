@@ -20,7 +20,7 @@ import (
 // give several, such as a level and a limit on staleness.
 type requirement struct {
 	// system is empty if a flag made the requirement, and path is empty if it concerns the whole
-	// history. Both may be Every.
+	// history. Both may be Every, the wildcard "*".
 	system, path string
 	about        checker.About // the kind of requirement
 	level        checker.Level
@@ -108,8 +108,8 @@ func (p *Policy) entryRequirements(system, path string) (all []requirement) {
 // Every other entry adds the kinds of requirements that are still missing:
 //
 //	"*": {level: linearizable, max-staleness: 1s}
-//	a: ordered-lag             a needs ordered lag, and has no limit
-//	b: {max-staleness: 5s}     b must be linearizable, with its own limit
+//	get: ordered-lag            # "get" needs only ordered lag, and has no limit
+//	sync: {max-staleness: 5s}   # "sync" must be linearizable, with its own limit of 5s
 func (p *Policy) pathRequirements(system string, names ...string) (all []requirement) {
 	if p == nil {
 		return nil
@@ -193,16 +193,19 @@ type readRequirements struct {
 // promise still applies, in addition to any level from a less specific entry.
 func (j *judge) readRequirementsFor(promise checker.Level, names ...string) (required readRequirements) {
 	for i, req := range j.policy.pathRequirements(j.System, names...) {
+		// An entry's level comes before its limits, so a level at a later index is from a less
+		// specific entry.
+		isLessSpecific := i > 0
 		switch {
 		case req.about != checker.AboutLevel:
 			required.limits = append(required.limits, req)
 		case j.Flags.Level != "": // --require has replaced the promise, and overrides the policy's levels
-		case i > 0 && promise.Implies(req.level): // the first entry has only limits, and so keeps the promise
+		case isLessSpecific && promise.Implies(req.level): // the promise is at least as strong, and stays the main level
 			required.extraLevel = req
 		default:
 			required.level = req.level
 			required.source = req.source
-			if i > 0 && promise != "" && !req.level.Implies(promise) {
+			if isLessSpecific && promise != "" && !req.level.Implies(promise) { // neither implies the other, so check both
 				required.extraLevel = requirement{level: promise, source: Promise}
 			}
 		}

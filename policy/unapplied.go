@@ -16,23 +16,23 @@ import (
 // simply listed in Ruling.Unapplied, and do not affect the answer. But a requirement that was
 // probably meant for this history, such as one with a misspelt path, makes the answer undecided.
 // Otherwise a typo could turn a failure into a pass.
+//
+// A read path is a way to read from the system. In a policy, Every ("*") stands for each system or
+// each path, and checker.Together for the reads of all paths as one history. A requirement with an
+// empty path is about the whole history. judge holds the state while Policy.Rule runs.
 
 // accountForUnapplied gives a status to every requirement of the policy that has no finding. It
 // must run after all other requirements have been checked.
 func (j *judge) accountForUnapplied(v *checker.Verdict) {
 	readPaths := slices.Compact(slices.Sorted(slices.Values(slices.Concat(paths(v), pathsIn(j.judged)))))
 	readPaths = slices.DeleteFunc(readPaths, func(path string) bool { return path == checker.Together })
-	applied := slices.Concat(j.policy.historyRequirements(j.System), j.policy.pathRequirements(j.System, checker.Together))
-	for _, path := range readPaths {
-		if path != "" || len(readPaths) == 1 { // beside real paths, "" is only the name of their combined verdict
-			applied = append(applied, j.policy.pathRequirements(j.System, path, Every)...)
-		}
-	}
-	unanswered := slices.Concat(v.SilentPaths, v.HardlyTriedPaths)
+	applied := j.appliedRequirements(readPaths)
+	unanswered := slices.Concat(v.SilentPaths, v.HardlyTriedPaths) // the paths on which no read succeeded
 	for _, path := range unanswered {
 		j.accountForUnansweredPath(v, path)
 	}
 	for _, req := range j.policy.requirements() {
+		matchesHistory := req.path == "" || req.path == Every || req.path == checker.Together || slices.Contains(readPaths, req.path)
 		switch {
 		case req.system != j.System && req.system != Every:
 			j.accountForOtherSystem(req, v)
@@ -43,12 +43,24 @@ func (j *judge) accountForUnapplied(v *checker.Verdict) {
 		case slices.Contains(applied, req): // it has a finding already
 		case slices.Contains(unanswered, req.path):
 			j.addUnapplied(req, checker.StatusNotChecked, "no read on the path "+req.path+" succeeded")
-		case req.path == "" || req.path == Every || req.path == checker.Together || slices.Contains(readPaths, req.path):
+		case matchesHistory:
 			j.addUnapplied(req, checker.StatusNotChecked, "more specific entries replace it")
 		default:
 			j.accountForOtherPath(req, v, slices.Concat(readPaths, unanswered))
 		}
 	}
+}
+
+// appliedRequirements returns the policy's requirements that are in effect for a history with these
+// read paths. If its reads have no paths, readPaths has just the empty name.
+func (j *judge) appliedRequirements(readPaths []string) []requirement {
+	applied := slices.Concat(j.policy.historyRequirements(j.System), j.policy.pathRequirements(j.System, checker.Together))
+	for _, path := range readPaths {
+		if path != "" || len(readPaths) == 1 { // beside real paths, "" is only the name of their combined verdict
+			applied = append(applied, j.policy.pathRequirements(j.System, path, Every)...)
+		}
+	}
+	return applied
 }
 
 // addUnapplied lists a requirement that does not affect the answer.
@@ -73,7 +85,7 @@ func (j *judge) addUndecidedEntry(req requirement, v *checker.Verdict, why strin
 // policy names the path explicitly.
 func (j *judge) accountForUnansweredPath(v *checker.Verdict, path string) {
 	// Find a requirement that needed these reads: the policy's if it has one, and otherwise the
-	// system's own promise. req.system is set only if it is the policy's.
+	// level that the system itself promises. The level None needs no reads.
 	req := requirement{path: path, source: j.promiseSource()}
 	candidates := slices.Concat(j.policy.pathRequirements(j.System, path, Every), j.policy.pathRequirements(j.System, checker.Together))
 	if i := slices.IndexFunc(candidates, func(req requirement) bool { return req.level != checker.None }); i >= 0 {
@@ -82,8 +94,11 @@ func (j *judge) accountForUnansweredPath(v *checker.Verdict, path string) {
 	const asked = "a read that succeeds"
 	why := "the requirement of path " + path + " could not be checked"
 	isSilent := slices.Contains(v.SilentPaths, path)
+	isFromPolicy := req.system != ""
+	isNamedInPolicy := isFromPolicy && req.path == path
+	isRequired := isFromPolicy || v.Warns(checker.CodePromiseUntested)
 	switch {
-	case req.system != "" && (isSilent || req.path == path), isSilent && v.Warns(checker.CodePromiseUntested):
+	case isNamedInPolicy || (isSilent && isRequired):
 		j.add(Finding{Path: path, Asked: asked, About: checker.AboutReads, From: req.source, Answer: checker.Undecided, Why: why, Verdict: v})
 	case !isSilent:
 		j.ruling.Unapplied = append(j.ruling.Unapplied, checker.Requirement{
@@ -97,21 +112,21 @@ func (j *judge) accountForUnansweredPath(v *checker.Verdict, path string) {
 // them, or if the entry is for a built-in system that has no such path.
 func (j *judge) accountForOtherPath(req requirement, v *checker.Verdict, tried []string) {
 	why := "there were no reads on the path " + req.path + ", so its requirement was not checked"
-	known := j.KnownPaths[req.system]
+	builtInPaths := j.KnownPaths[req.system] // nil unless the system is built in
 	if req.system == Every {
-		known = slices.Concat(slices.Collect(maps.Values(j.KnownPaths))...)
+		builtInPaths = slices.Concat(slices.Collect(maps.Values(j.KnownPaths))...)
 	}
 	// A similar path that has this kind of requirement itself is no candidate for a typo. The
 	// policy then really means two different paths.
-	lacking := slices.DeleteFunc(tried, func(path string) bool { return hasRequirement(j.policy.entryRequirements(req.system, path), req.about) })
-	meant := likelyIntendedName(req.path, append(lacking, checker.Together))
+	candidates := slices.DeleteFunc(tried, func(path string) bool { return hasRequirement(j.policy.entryRequirements(req.system, path), req.about) })
+	intended := likelyIntendedName(req.path, append(candidates, checker.Together))
 	switch {
-	case slices.Contains(known, req.path): // a real path, which this run did not use
-	case meant != "":
-		j.addUndecidedEntry(req, v, why+"; "+suggest.Question(meant))
+	case slices.Contains(builtInPaths, req.path): // a real path, which this run did not use
+	case intended != "":
+		j.addUndecidedEntry(req, v, why+"; "+suggest.Question(intended))
 		return
-	case req.system != Every && known != nil:
-		j.addUndecidedEntry(req, v, fmt.Sprintf("%s has no path %s; %s", req.system, req.path, suggest.Among(req.path, known)))
+	case req.system != Every && builtInPaths != nil:
+		j.addUndecidedEntry(req, v, fmt.Sprintf("%s has no path %s; %s", req.system, req.path, suggest.Among(req.path, builtInPaths)))
 		return
 	}
 	j.addUnapplied(req, checker.StatusNotChecked, why)
@@ -123,14 +138,9 @@ func (j *judge) accountForOtherPath(req requirement, v *checker.Verdict, tried [
 // no system and would violate the requirement. Neither applies to the name of a built-in system.
 func (j *judge) accountForOtherSystem(req requirement, v *checker.Verdict) {
 	_, builtIn := j.KnownPaths[req.system]
-	// sameKey reports whether the policy has the same kind of entry for the history's own system.
-	// If so, it really means two different systems.
-	sameKey := func(other requirement) bool {
-		return other.system == j.System && (other.path == "") == (req.path == "") && (req.path != "" || other.about == req.about)
-	}
 	switch {
-	case builtIn || req.system == Logs: // a real name, so it is no typo
-	case likelyIntendedName(req.system, []string{j.System}) != "" && !slices.ContainsFunc(j.policy.requirements(), sameKey):
+	case builtIn || req.system == Logs: // a real name (Logs stands for servers' log files), so it is no typo
+	case likelyIntendedName(req.system, []string{j.System}) != "" && !j.hasOwnCounterpart(req):
 		j.addUndecidedEntry(req, v, "the requirements of the system "+req.system+" were not checked; "+suggest.Question(j.System))
 		return
 	case j.System == "" && j.wouldBreak(req, v):
@@ -138,6 +148,21 @@ func (j *judge) accountForOtherSystem(req requirement, v *checker.Verdict) {
 		return
 	}
 	j.addUnapplied(req, checker.StatusOtherSystem, "this history is not one of "+req.system)
+}
+
+// hasOwnCounterpart reports whether the policy has a requirement like req for the history's own
+// system. If so, it really means two different systems, however similar their names are. Any two
+// requirements on paths are alike, and two on the whole history are alike if their kind is the same.
+func (j *judge) hasOwnCounterpart(req requirement) bool {
+	return slices.ContainsFunc(j.policy.requirements(), func(other requirement) bool {
+		if other.system != j.System {
+			return false
+		}
+		if req.path != "" {
+			return other.path != ""
+		}
+		return other.path == "" && other.about == req.about
+	})
 }
 
 // wouldBreak reports whether the history would violate req if it came from req's system. It caches

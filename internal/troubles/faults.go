@@ -65,9 +65,12 @@ func FaultsIn(events []histories.Event) (faults []Fault) {
 		if i < 0 || span.NoEffect != "" {
 			continue
 		}
+		// A span includes the time to inject and to heal the fault, in which its effect is uncertain.
+		from := time.Duration(span.From + span.Beginning)
+		to := time.Duration(span.To - span.Healing)
 		for _, effect := range effectsOfActions[catalog[i].Action()] {
 			for _, node := range span.Targets {
-				faults = append(faults, Fault{effect, node, time.Duration(span.From + span.Beginning), time.Duration(span.To - span.Healing)})
+				faults = append(faults, Fault{Effect: effect, Node: node, From: from, To: to})
 			}
 		}
 	}

@@ -19,7 +19,11 @@ import (
 // Each trouble has a find… method on timeline, which is the history reduced to changes of partition
 // leaders, reads from brokers, and the controllers' terms. A method looks for the moment around the
 // fault f. It returns a sentence that describes the moment, or "" if it finds none. An update is a
-// change on its way from the controller to a broker.
+// change on its way from the controller to a broker. Each change raises its partition's leader
+// epoch, so the epoch that a broker returns shows which changes it has.
+//
+// A term's start is known only within bounds: Began.Earliest and Began.Latest. The time never is
+// later than all others, and is the end of a fault that was not healed.
 
 // Confirm searches a complete history for the trouble's moment. faults has the effects of the
 // history's faults. In the result's text, partitions of the given topic are called "partition N".
@@ -63,10 +67,13 @@ func (tl *timeline) findCrashAfterWrite(f Fault) string {
 		whom = "no other broker"
 	}
 	for _, c := range slices.Backward(tl.changesBetween(0, f.From)) {
+		// A broker certainly lacked c only if it had not returned c before the kill, and a read
+		// after the kill still shows it without c.
 		mayHaveHad := func(broker string) bool {
 			return tl.hadChange(broker, c, f.From) || !tl.lackedChange(broker, c, f.From, never)
 		}
-		if len(brokers) > 0 && tl.controllerAt(c.knownAt) == f.Node && !slices.ContainsFunc(brokers, mayHaveHad) {
+		isOwnChange := tl.controllerAt(c.knownAt) == f.Node
+		if len(brokers) > 0 && isOwnChange && !slices.ContainsFunc(brokers, mayHaveHad) {
 			return fmt.Sprintf("the controller %s died at %s, and %s had %s, which it had committed", f.Node, timetext.Time(f.From), whom, tl.describeChange(c))
 		}
 	}
@@ -113,16 +120,18 @@ func (tl *timeline) findCacheRegression() string {
 	byName := func(a, b brokerPartition) int {
 		return cmp.Or(cmp.Compare(a.broker, b.broker), cmp.Compare(a.partition, b.partition))
 	}
-	for _, at := range slices.SortedFunc(maps.Keys(tl.reads), byName) {
+	for _, source := range slices.SortedFunc(maps.Keys(tl.reads), byName) {
 		var newest brokerRead
-		for _, read := range tl.reads[at] {
+		for _, read := range tl.reads[source] {
+			// Concurrent reads may be served in either order, so they show no regression.
+			wentBack := read.epoch < newest.epoch && newest.answered < read.sent
 			switch {
 			case !read.fromCache: // held updates only affect the cache
 			case read.epoch > newest.epoch:
 				newest = read
-			case read.epoch < newest.epoch && newest.answered < read.sent && tl.hadOnlyUpdatesHeld(at.broker, read.answered):
+			case wentBack && tl.hadOnlyUpdatesHeld(source.broker, read.answered):
 				return fmt.Sprintf("an update for %s was held, and it went back from epoch %d to epoch %d of %s at %s",
-					at.broker, newest.epoch, read.epoch, tl.displayName(at.partition), timetext.Time(read.answered))
+					source.broker, newest.epoch, read.epoch, tl.displayName(source.partition), timetext.Time(read.answered))
 			}
 		}
 	}
@@ -146,7 +155,8 @@ func (tl *timeline) hadOnlyUpdatesHeld(broker string, by time.Duration) (release
 
 // findReplacementDuringChange finds the moment of failover-skew: a request to elect another leader
 // is still waiting at the controller when that controller is replaced. Only the oldest waiting
-// request counts, since a controller works on one request at a time.
+// request counts, since a controller works on one request at a time. The fault must also end, so
+// that the old controller comes back and can try to finish that request.
 func (tl *timeline) findReplacementDuringChange(f Fault) string {
 	next, replaced := tl.successorDuring(f)
 	if f.Effect != CannotCommit || !replaced || f.To == never {
@@ -155,17 +165,21 @@ func (tl *timeline) findReplacementDuringChange(f Fault) string {
 	takeover := time.Duration(next.Began.Earliest)
 	oldest := moveRequest{requestTimes: requestTimes{sent: never}}
 	for _, m := range tl.moves {
-		waitedUntilTakeover := f.From-maxRequestAgeAtFault <= m.sent && m.sent < takeover && m.answered >= takeover
-		if waitedUntilTakeover && m.sent < oldest.sent {
+		isRecent := m.sent >= f.From-maxRequestAgeAtFault
+		waitedUntilTakeover := m.sent < takeover && m.answered >= takeover
+		if isRecent && waitedUntilTakeover && m.sent < oldest.sent {
 			oldest = m
 		}
 	}
+	// target is 0 for a reassignment, and if no request was waiting. Electing the current leader
+	// again would change nothing.
 	electsAnother := oldest.target != 0 && oldest.target != tl.leaderAt(oldest.partition, oldest.sent)
 	// Once the successor has moved the partition itself, the old controller can no longer finish its change.
-	outdates := func(m moveRequest) bool {
-		return m.granted && m.partition == oldest.partition && m.sent > takeover && m.answered < f.To
+	supersedesOldest := func(m moveRequest) bool {
+		isBeforeComeback := m.sent > takeover && m.answered < f.To
+		return m.granted && m.partition == oldest.partition && isBeforeComeback
 	}
-	if !electsAnother || slices.ContainsFunc(tl.moves, outdates) {
+	if !electsAnother || slices.ContainsFunc(tl.moves, supersedesOldest) {
 		return ""
 	}
 	return fmt.Sprintf("a request to move the leader of %s was waiting when %s replaced %s at %s, and %[3]s came back at %[5]s",
@@ -185,17 +199,19 @@ func (tl *timeline) findZombieController(f Fault) string {
 	if f.Effect != CannotCommit || !replaced {
 		return ""
 	}
-	for _, lost := range tl.faults {
-		if lost.Effect != UpdatesLost || tl.controllerAt(lost.From) != f.Node {
+	for _, blocked := range tl.faults { // the second fault, whose Node is the broker
+		if blocked.Effect != UpdatesLost || tl.controllerAt(blocked.From) != f.Node {
 			continue
 		}
-		// Once it can commit again, the old controller learns that it was replaced.
-		knowsItIsReplaced := lost.To > f.To
-		if knowsItIsReplaced || tl.isKilledOrCutOff(f.Node, lost.To) {
+		// Once it can commit again, the old controller learns that it was replaced, and stops
+		// sending updates. So the second fault must end first.
+		knowsItIsReplaced := blocked.To > f.To
+		if knowsItIsReplaced || tl.isKilledOrCutOff(f.Node, blocked.To) {
 			continue
 		}
-		if c, ok := tl.lastChangeReceived(lost.Node, time.Duration(next.Began.Latest), lost.To); ok {
-			return fmt.Sprintf("the replaced controller %s could reach %s again at %s, which had %s from %s by then", f.Node, lost.Node, timetext.Time(lost.To), tl.describeChange(c), tl.controllerAt(c.knownAt))
+		if c, ok := tl.lastChangeReceived(blocked.Node, time.Duration(next.Began.Latest), blocked.To); ok {
+			return fmt.Sprintf("the replaced controller %s could reach %s again at %s, which had %s from %s by then",
+				f.Node, blocked.Node, timetext.Time(blocked.To), tl.describeChange(c), tl.controllerAt(c.knownAt))
 		}
 	}
 	return ""

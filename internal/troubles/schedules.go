@@ -30,7 +30,14 @@ const loseQuorum = "lose-quorum"
 const ms = time.Millisecond
 
 // One round of each trouble. While a schedule waits for a state, its clock stops and its faults
-// stay in force.
+// stay in force. The states are:
+//
+//	Written     a client's write has succeeded
+//	Elected     another node has become the controller
+//	FailedOver  another node has become the controller, and has acknowledged a write
+//	Recovered   all faults have healed, and a write has succeeded since
+//
+// In the names of faults, "leader" means the controller.
 var (
 	// A commit and its push may be less than a millisecond apart, and no kill could be timed that
 	// well. So the pushes are dropped first, and the controller is killed afterwards.
@@ -92,12 +99,13 @@ func (t Trouble) Schedule(shape systems.Shape, failoverTimeout, length time.Dura
 	if err := t.validateCluster(shape); err != nil {
 		return "", err
 	}
-	var period time.Duration
+	var roundLength time.Duration
 	for _, s := range t.round {
-		period = max(period, quietTime+s.at+s.length+quietTime)
+		roundLength = max(roundLength, quietTime+s.at+s.length+quietTime)
 	}
 	var text strings.Builder
-	write := func(from time.Duration, s step) {
+	// writeStep adds a line for a step of the round that starts at from.
+	writeStep := func(from time.Duration, s step) {
 		switch {
 		case s.awaits != "":
 			s.fault = s.awaits.Await()
@@ -109,13 +117,14 @@ func (t Trouble) Schedule(shape systems.Shape, failoverTimeout, length time.Dura
 		}
 		fmt.Fprintf(&text, "at %v for %v %s\n", from+s.at, s.length, s.fault)
 	}
-	write(quietTime, step{awaits: nemesis.Written}) // a JVM that has just started may take seconds for its first write
-	for round := range min(maxRounds, max(1, (length-2*quietTime)/period)) {
-		from := quietTime + round*period
+	writeStep(quietTime, step{awaits: nemesis.Written})   // a JVM that has just started may take seconds for its first write
+	roundsThatFit := (length - 2*quietTime) / roundLength // the run begins and ends with quietTime too
+	for round := range min(maxRounds, max(1, roundsThatFit)) {
+		from := quietTime + round*roundLength
 		for _, s := range t.round {
-			write(from+quietTime, s)
+			writeStep(from+quietTime, s)
 		}
-		write(from+period, step{awaits: nemesis.Recovered})
+		writeStep(from+roundLength, step{awaits: nemesis.Recovered})
 	}
 	return text.String(), nil
 }
@@ -123,7 +132,8 @@ func (t Trouble) Schedule(shape systems.Shape, failoverTimeout, length time.Dura
 // validateCluster returns an error that says why a cluster of this shape cannot have the trouble,
 // or nil if it can.
 func (t Trouble) validateCluster(shape systems.Shape) error {
-	isKRaft := shape.Updates.By == systems.ByFetch
+	isKRaft := shape.Updates.By == systems.ByFetch // with ZooKeeper, updates are pushed instead
+	hasCombinedRoles := shape.Roles.Controllers+shape.Roles.Brokers > shape.Nodes
 	minControllers := 2
 	if isKRaft {
 		minControllers = 3 // so that the other two are still a majority
@@ -135,7 +145,7 @@ func (t Trouble) validateCluster(shape systems.Shape) error {
 		return errors.New("the cluster is a single broker, which has no other broker to disagree with and cannot have a stale leader")
 	case t.needsFailover && roles.Controllers < minControllers:
 		return fmt.Errorf("the controller can be replaced only if at least %d nodes can be the controller, and the cluster has %d", minControllers, roles.Controllers)
-	case isKRaft && t.needsSeparateRoles != "" && roles.Controllers+roles.Brokers > shape.Nodes:
+	case isKRaft && t.needsSeparateRoles != "" && hasCombinedRoles:
 		return fmt.Errorf("the controllers are brokers too, so %s; the trouble needs one role for each node in process.roles", t.needsSeparateRoles)
 	}
 	return nil

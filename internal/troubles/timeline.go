@@ -45,10 +45,10 @@ type moveRequest struct {
 	requestTimes
 	partition string
 	target    int32 // the broker that it asks to elect; 0 for a reassignment
-	granted   bool
+	granted   bool  // the controller reported success
 }
 
-// brokerPartition is where answers about a partition come from.
+// brokerPartition identifies one broker's view of one partition.
 type brokerPartition struct{ broker, partition string }
 
 // brokerRead is a broker's answer about a partition. A broker has two copies of a partition's
@@ -65,21 +65,24 @@ type pendingOp struct {
 	knownEpoch int64 // the partition's newest epoch that was known at the invocation
 }
 
+// newTimeline pairs the clients' invocations with their completions, and collects the controllers'
+// terms. The caller sets the fields faults and displayName.
 func newTimeline(events []histories.Event) *timeline {
 	tl := &timeline{reads: map[brokerPartition][]brokerRead{}}
 	var controllerEvents []histories.Event
 	open := map[histories.Process]pendingOp{}
-	newest := map[histories.Value]int64{}
+	newestEpoch := map[histories.Value]int64{} // by partition
 	for i := range events {
 		switch e := &events[i]; {
-		case e.Process == histories.Cluster && e.Key.IsNil():
+		case e.Process == histories.Cluster && e.Key.IsNil(): // with a key, it would be about a partition's leader
 			controllerEvents = append(controllerEvents, *e)
 		case !e.Process.IsClient(): // faults are passed to Confirm separately
 		case e.Type == histories.Invoke:
-			open[e.Process] = pendingOp{e, newest[e.Key]}
+			open[e.Process] = pendingOp{e, newestEpoch[e.Key]}
 		case open[e.Process].invoke != nil:
 			op := open[e.Process]
-			newest[op.invoke.Key] = max(newest[op.invoke.Key], tl.addOperation(op, e))
+			committed := tl.addOperation(op, e)
+			newestEpoch[op.invoke.Key] = max(newestEpoch[op.invoke.Key], committed)
 		}
 	}
 	tl.terms = histories.Terms(controllerEvents)
@@ -95,9 +98,9 @@ func (tl *timeline) addOperation(op pendingOp, end *histories.Event) (committed 
 	leader, epoch, hasEpoch := leadership.ParseText(text)
 	hasEpoch = hasEpoch && end.Type == histories.OK
 	target, isMove := leadership.Elects(op.invoke)
-	accepted := end.Error == leadership.Accepted
+	accepted := end.Error == leadership.Accepted // it succeeded, but the response has no result
 	if isMove {
-		tl.moves = append(tl.moves, moveRequest{times, partition, target, hasEpoch || accepted})
+		tl.moves = append(tl.moves, moveRequest{requestTimes: times, partition: partition, target: target, granted: hasEpoch || accepted})
 	}
 	committed = -1
 	switch path := protocol.ReadPath(op.invoke.Path); {
@@ -109,13 +112,13 @@ func (tl *timeline) addOperation(op pendingOp, end *histories.Event) (committed 
 		// trace of a change that no broker has.
 		committed = op.knownEpoch + 1
 		leader = target
-	case op.invoke.F == "read" && path.OfBroker():
-		at := brokerPartition{op.invoke.Node, partition}
-		if !slices.Contains(tl.brokers, at.broker) {
-			tl.brokers = append(tl.brokers, at.broker)
+	case op.invoke.F == "read" && path.OfBroker(): // a broker answered, and not the controller or ZooKeeper
+		source := brokerPartition{op.invoke.Node, partition}
+		if !slices.Contains(tl.brokers, source.broker) {
+			tl.brokers = append(tl.brokers, source.broker)
 		}
 		if hasEpoch {
-			tl.reads[at] = append(tl.reads[at], brokerRead{times, int64(epoch), path == protocol.ReadBroker})
+			tl.reads[source] = append(tl.reads[source], brokerRead{requestTimes: times, epoch: int64(epoch), fromCache: path == protocol.ReadBroker})
 		}
 	}
 	if committed >= 0 {
