@@ -37,9 +37,15 @@ func (hints fieldHints) checkExtraFields(e *Event, line int) error {
 			hint = lexicon.HintOf(f.Name)
 			hints[f.Name] = hint
 		}
+		// An extra field cannot contradict the event if it is empty, repeats the event's value, or
+		// is a measurement. The field "error" is part of our own format.
+		isHarmless := f.Value.IsNil() || f.Value == e.Value || hint == lexicon.Measure || f.Name == "error"
+		// A field named like a result matters if a read's value is empty, or if the field is false,
+		// as for a compare-and-set that did not match.
+		holdsRealResult := hint == lexicon.Result && ((isRead && e.Value.IsNil()) || f.Value == Bool(false))
 		switch {
-		case f.Value.IsNil() || f.Value == e.Value || f.Name == "error" || hint == lexicon.Measure: // harmless
-		case hint == lexicon.Result && ((isRead && e.Value.IsNil()) || f.Value == Bool(false)):
+		case isHarmless:
+		case holdsRealResult:
 			return &InputError{Line: line, Message: fmt.Sprintf("expected the result in the field value, found %s in %s%s", shown(f.Value), quoteShort(f.Name), literalAdvice)}
 		case saysFailure(f, hint):
 			return &InputError{Line: line, Message: fmt.Sprintf("expected an ok to have succeeded, found %s in %s%s", shown(f.Value), quoteShort(f.Name), literalAdvice)}
@@ -69,7 +75,7 @@ func headLooksKeyed(head []byte, format Format) (keyed bool) {
 	errNoPair := errors.New("no pair")
 	invokedKey := map[int]Value{} // the key of each client's last call
 	_, err := ReadEvents(bytes.NewReader(head), ReadOptions{Format: format}, func(e *Event) error {
-		if !e.Process.IsClient() || e.Type > OK {
+		if !e.Process.IsClient() || e.Type == Fail || e.Type == Info {
 			return nil
 		}
 		split := *e
@@ -80,7 +86,8 @@ func headLooksKeyed(head []byte, format Format) (keyed bool) {
 			return errNoPair
 		}
 		invokedKey[e.Process.Client] = split.Key
-		keyed = keyed || (e.Type == Invoke && commonName(e.F) == knownFunctions[Read] && split.Value.IsNil())
+		invokesRead := e.Type == Invoke && commonName(e.F) == knownFunctions[Read]
+		keyed = keyed || (invokesRead && split.Value.IsNil())
 		return nil
 	})
 	return keyed && !errors.Is(err, errNoPair) // ignore other errors, since head may end within an event
@@ -106,46 +113,59 @@ func validateAndConvertTimes(h *History, indexed bool) error {
 // only if the numbers are plausible dates in one of these units, and the operations would otherwise
 // be implausibly fast.
 func convertUnixTimes(h *History) {
-	forEachTime := func(each func(*int64)) {
-		for i := range h.Operations {
-			each(&h.Operations[i].Call)
-			each(&h.Operations[i].Return)
-		}
-		for i := range h.Faults {
-			each(&h.Faults[i].Time)
-		}
-	}
-	if len(h.Operations) == 0 || lexicon.UnixUnit(h.Operations[0].Call, h.Operations[0].Call, 1) <= time.Nanosecond {
+	if len(h.Operations) == 0 {
 		return
 	}
-	first := h.Operations[0].Call
-	last := h.Operations[0].Call
-	n := 0
-	forEachTime(func(t *int64) {
-		if *t != UnknownTime && *t != OpenTime {
-			first, last = min(first, *t), max(last, *t)
-			n++
-		}
+	// One time is enough to rule out most histories, without a pass over all operations. UnixUnit
+	// returns the unit in which a range of numbers would be recent dates, or 0.
+	sample := h.Operations[0].Call
+	if lexicon.UnixUnit(sample, sample, 1) <= time.Nanosecond {
+		return
+	}
+	first := sample
+	last := sample
+	numTimes := 0
+	forEachKnownTime(h, func(t *int64) {
+		first = min(first, *t)
+		last = max(last, *t)
+		numTimes++
 	})
-	unit := lexicon.UnixUnit(first, last, n)
+	unit := lexicon.UnixUnit(first, last, numTimes)
 	if unit <= time.Nanosecond || !hasImplausiblyFastOperations(h) {
 		return
 	}
+	convert := func(t int64) int64 { return (t - first) * int64(unit) }
+	// An event about a leader, which h.Faults holds too, may have a second time in its field
+	// "earliest". Convert it only if it seems to be on the same clock: of the same magnitude as the
+	// other times, and not after the event.
 	for _, e := range h.Faults {
 		for i, f := range e.Extra {
 			if t, ok := integer(f.Value); ok && f.Name == fieldEarliest && t > first/2 && t <= e.Time {
-				e.Extra[i].Value = Int((t - first) * int64(unit))
+				e.Extra[i].Value = Int(convert(t))
 			}
 		}
 	}
-	for invoked := range h.waits {
+	for invoked := range h.waits { // durations, which are scaled but not shifted
 		h.waits[invoked] *= int64(unit)
 	}
-	forEachTime(func(t *int64) {
+	forEachKnownTime(h, func(t *int64) { *t = convert(*t) })
+}
+
+// forEachKnownTime calls visit with the start and end of each operation, and with the time of each
+// other event. It skips times that are unknown, and the ends of operations that never ended.
+func forEachKnownTime(h *History, visit func(*int64)) {
+	visitIfKnown := func(t *int64) {
 		if *t != UnknownTime && *t != OpenTime {
-			*t = (*t - first) * int64(unit)
+			visit(t)
 		}
-	})
+	}
+	for i := range h.Operations {
+		visitIfKnown(&h.Operations[i].Call)
+		visitIfKnown(&h.Operations[i].Return)
+	}
+	for i := range h.Faults {
+		visitIfKnown(&h.Faults[i].Time)
+	}
 }
 
 // hasImplausiblyFastOperations reports whether most successful operations took less than 10 µs,

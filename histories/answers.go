@@ -20,20 +20,26 @@ var valueWritingFunctions = []string{"append", "transfer", "ack"}
 // request may omit a written value, or omit all steps, and leave them to the answer. If the
 // transaction writes nothing, its reads may come in any order.
 func (d *Data) matchesRequest(request, answer Datum) bool {
-	if request == d.Asked(answer) || !isTransaction(answer) {
-		return true // the model rejects an answer that has no steps
+	// Usually the request is stored as a reference to the answer's steps, without the values read.
+	if request == d.Asked(answer) {
+		return true
+	}
+	if !isTransaction(answer) {
+		return true // the checker will reject an answer that has no steps
 	}
 	requested := d.comparableSteps(request)
 	answered := d.comparableSteps(answer)
-	return len(requested) == 0 || slices.EqualFunc(requested, answered, func(a, b Step) bool {
-		return a.Kind == b.Kind && a.Key == b.Key && (a.Value == nilDatum || a.Value == b.Value)
+	return len(requested) == 0 || slices.EqualFunc(requested, answered, func(asked, got Step) bool {
+		valueMatches := asked.Value == nilDatum || asked.Value == got.Value
+		return asked.Kind == got.Kind && asked.Key == got.Key && valueMatches
 	})
 }
 
 // comparableSteps returns the steps of the transaction x without the values that were read. It
 // sorts the steps of a read-only transaction by key, because their order does not matter.
 func (d *Data) comparableSteps(x Datum) (steps []Step) {
-	for n, to, _ := d.Steps(x); n < to; n++ {
+	first, end, _ := d.Steps(x)
+	for n := first; n < end; n++ {
 		s := d.Step(n)
 		if !s.Changes() {
 			s = Step{Kind: StepRead, Key: s.Key}
@@ -46,7 +52,8 @@ func (d *Data) comparableSteps(x Datum) (steps []Step) {
 	return steps
 }
 
-// countSends counts the steps that send a message, starting at the step with index from.
+// countSends counts the steps that send a message, starting at the step with index from. In a
+// history of messages, these are the steps that are marked as changing their key (changeBit).
 func (t *transactions) countSends(from int) (n int) {
 	for _, s := range t.steps[from:] {
 		if s.head&changeBit != 0 {

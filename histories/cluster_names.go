@@ -9,8 +9,11 @@ import (
 
 // Events about faults and leaders are often recorded by another program than the operations, and
 // may spell the same node or key differently: n2 instead of n2:2379, or "7" instead of 7. The
-// methods in this file read such events from History.Faults, which holds all events that are not
-// from clients, and translate their names into the spelling that the operations use.
+// methods in this file read such events, and translate their names into the spelling that the
+// operations use.
+//
+// Despite its name, History.Faults holds every event that is not from a client: faults, changes of
+// leader, lists of members, and markers such as "final-reads".
 
 // FaultSpans returns the faults of the history, as the function [FaultSpans] does for h.Faults. A
 // target that names only a host is replaced by all nodes on that host.
@@ -40,7 +43,7 @@ func (h *History) Terms() []Term { return buildTerms(h.RoleReports()) }
 // election begins one of the [History.Terms].
 func (h *History) RoleReports() (reports []RoleReport) {
 	nodes := newNodeSpellings(h)
-	var keys map[Value]Value
+	var keys map[Value]Value // computed only if some report has a key
 	for i := range h.Faults {
 		e := &h.Faults[i]
 		r, ok := parseRoleReport(e)
@@ -56,7 +59,7 @@ func (h *History) RoleReports() (reports []RoleReport) {
 		if key, used := keys[LogKey(r.Key)]; used {
 			r.Key = key
 		}
-		if r.Key.IsNil() {
+		if r.Key.IsNil() { // the event may name a shard (a group of keys) instead
 			r.Key = shardKey(e.extraField(fieldShard))
 		}
 		reports = append(reports, r)

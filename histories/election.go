@@ -4,10 +4,13 @@ package histories
 // reads or writes. The history only records which instances (running copies of the application)
 // took or lost the leadership, and when they did work as the leader. Events are recorded when a
 // change is noticed, so each can also carry bounds on when it really happened.
+//
+// Despite its name, History.Faults holds every event that is not from a client, including these.
 
 // InstanceRole is the Role of the Group that lists the application's instances.
 const InstanceRole = "instance"
 
+// The name (Event.F) of the event for work, and the names of fields in Event.Extra.
 const (
 	fWorks      = "works"
 	fieldToken  = "token"
@@ -40,12 +43,13 @@ func Exits(node string, earliest int64) Event {
 	return e
 }
 
-// NoticedLate returns e with a field which says that the change happened at least by nanoseconds
-// before the event was recorded. This tightens the upper bound, Moment.Latest. The field counts
-// only in an event that also has a lower bound (the parameter earliest of Leads).
-func NoticedLate(e Event, by int64) Event {
-	if by > 0 {
-		e.Extra = append(e.Extra, Field{fieldLateNS, Int(by)})
+// NoticedLate returns e with a field which says that the change was noticed late: it happened at
+// least delayNS nanoseconds before the event was recorded. This tightens the upper bound,
+// Moment.Latest. The field counts only in an event that also has a lower bound (the parameter
+// earliest of Leads).
+func NoticedLate(e Event, delayNS int64) Event {
+	if delayNS > 0 {
+		e.Extra = append(e.Extra, Field{fieldLateNS, Int(delayNS)})
 	}
 	return e
 }

@@ -127,14 +127,16 @@ func parseFault(name string, e *Event, guessed traitGuessCache) Fault {
 	f.CutFrom, _ = e.extraField(fieldCutFrom).AsString()
 	f.ShutsDown = e.extraField(fieldShutsDown) == Bool(true)
 	f.Disks = decodeDiskLosses(e.extraField(fieldDisks))
-	if f.Traits, f.Declared = parseTraits(e.extraField(fieldTraits)); !f.Declared {
+	f.Traits, f.Declared = parseTraits(e.extraField(fieldTraits))
+	if !f.Declared {
 		f.Traits = guessed.guess(name)
 	}
 	// Jepsen describes a partition by a grudge, which says which nodes cannot hear which others.
-	if f.Targets = isolatedNodes(parseGrudge(e.Value)); f.Targets == nil {
+	f.Targets = isolatedNodes(parseGrudge(e.Value))
+	if f.Targets == nil {
 		f.Targets = parseTargets(e.Value)
 	} else if !f.Declared {
-		f.Traits |= Cuts
+		f.Traits |= Cuts // the targets are cut off from the majority
 	}
 	if len(f.Targets) == 0 && e.Node != "" {
 		f.Targets = []string{e.Node}

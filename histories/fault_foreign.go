@@ -51,6 +51,7 @@ var killWithoutProcess = regexp.MustCompile(`-(session|connection|lease)s?-`)
 
 // guessTraits returns the traits that the name of a fault suggests.
 func guessTraits(name string) (t Traits) {
+	// killNode becomes "-kill-node-", so that every word has a hyphen on both sides.
 	name = "-" + strings.ToLower(strings.Join(wordInName.FindAllString(name, -1), "-")) + "-"
 	for _, entry := range traitsByWord {
 		for word := range strings.FieldsSeq(entry.words) {
@@ -62,7 +63,9 @@ func guessTraits(name string) (t Traits) {
 	if t == Restarts|Kills && killWithoutProcess.MatchString(name) {
 		t = 0
 	}
-	if name != "-cut-" && name != "-power-cut-" && strings.HasSuffix(name, "-cut-") { // as in broker-cut
+	// A name such as broker-cut says what is disconnected. "cut" alone is too vague, and a power cut
+	// is no network fault.
+	if strings.HasSuffix(name, "-cut-") && name != "-cut-" && name != "-power-cut-" {
 		t |= Cuts
 	}
 	return t
@@ -90,7 +93,8 @@ func nodeName(v Value) (string, bool) {
 func nodeNames(values []Value) (names []string) {
 	for _, v := range values {
 		name, ok := nodeName(v)
-		if !ok || (v.kind == KeywordKind) != (values[0].kind == KeywordKind) {
+		isMixed := (v.kind == KeywordKind) != (values[0].kind == KeywordKind)
+		if !ok || isMixed {
 			return nil
 		}
 		names = append(names, name)

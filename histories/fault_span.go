@@ -10,6 +10,9 @@ import (
 // This file pairs the events that start and stop faults into spans. Our own runs record each start
 // and each stop twice, before and after the action (see Fault). Other tools may record them once,
 // and often do not say which fault a stop belongs to.
+//
+// Normally only our own events have a description (Fault.What). So the code uses an empty What to
+// recognize the events of other tools, for which it has to guess more.
 
 // FaultSpan is a fault together with its duration: from the first event that reports its start to
 // the last event that reports its end. The fault was certainly not in force outside this span.
@@ -35,14 +38,16 @@ type FaultSpan struct {
 }
 
 // FaultSpans pairs the events that start and stop faults, and returns the faults in the order in
-// which they began. events is usually History.Faults.
+// which they began. events is usually History.Faults, which despite its name holds every event that
+// is not from a client, such as changes of leader and the marker for final reads.
 //
 // Besides the events that Fault describes, it understands Jepsen's pairs: start and stop, kill and
 // start, pause and resume, and bump-clock or strobe-clock and reset-clock. Each may be recorded
 // once or twice. A general event such as "heal", which names no active fault, may end several
 // faults.
 func FaultSpans(events []Event) []FaultSpan {
-	// "start" begins a fault in Jepsen's simple tests, and restarts nodes in the others.
+	// A bare "start" is ambiguous. In Jepsen's simple tests it begins a fault, which a bare "stop"
+	// ends. In tests whose faults have names, it restarts killed nodes. The other events tell which.
 	var hasStart, hasStop, hasNamedFault bool
 	for i := range events {
 		name, _ := lexicon.FaultMoment(events[i].F)
@@ -50,16 +55,18 @@ func FaultSpans(events []Event) []FaultSpan {
 		hasStop = hasStop || events[i].F == "stop"
 		hasNamedFault = hasNamedFault || (name != "" && name != lexicon.UnnamedFault && !lexicon.HealsAny(events[i].F))
 	}
+	startMeansRestart := hasNamedFault && !hasStop
 	p := spanPairing{pending: map[string][]*pendingSpan{}, electedAt: map[string]int32{}, guesses: traitGuessCache{}}
 	for i := range events {
 		e := &events[i]
-		name, ends := lexicon.FaultMoment(e.F)
-		if e.F == "start" && ((hasNamedFault && !hasStop) || len(p.pending["kill"]) > 0) {
+		name, ends := lexicon.FaultMoment(e.F) // the fault that the event begins or ends, or ""
+		if e.F == "start" && (startMeansRestart || len(p.pending["kill"]) > 0) {
 			name = "kill"
 			ends = true
 		}
+		isLoneStop := e.F == "stop" && !hasStart
 		switch {
-		case len(p.pending[name]) == 0 && (lexicon.HealsAny(e.F) || (e.F == "stop" && !hasStart)):
+		case len(p.pending[name]) == 0 && (isLoneStop || lexicon.HealsAny(e.F)): // it heals, but names no active fault
 			p.healUnnamed(e)
 		case e.F == fLeads:
 			p.electedAt[e.Node] = int32(e.Index)
@@ -104,8 +111,13 @@ type pendingSpan struct {
 // matches reports whether f, which was parsed from an event, can be the same fault as s. Their
 // descriptions and targets must be equal, as far as both have them.
 func (s *pendingSpan) matches(f Fault) bool {
-	return (s.What == "" || f.What == "" || s.What == f.What) &&
-		(len(s.Targets) == 0 || len(f.Targets) == 0 || (len(s.Targets) == len(f.Targets) && s.targetsWithin(f.Targets)))
+	if s.What != "" && f.What != "" && s.What != f.What {
+		return false
+	}
+	if len(s.Targets) == 0 || len(f.Targets) == 0 {
+		return true
+	}
+	return len(s.Targets) == len(f.Targets) && s.targetsWithin(f.Targets)
 }
 
 func (s *pendingSpan) hasTarget(node string) bool { return slices.Contains(s.Targets, node) }
@@ -122,12 +134,15 @@ const maxPendingSpans = 64
 // startFault handles a start event e, which describes the fault f. The event either is the second
 // start event of a pending span, or begins a new span.
 func (p *spanPairing) startFault(f Fault, e *Event) {
-	older := max(0, len(p.pending[f.Name])-maxPendingSpans)
+	numOlder := max(0, len(p.pending[f.Name])-maxPendingSpans)
 	// If a fault starts again after one stop event, no second stop event will come. So that span is
 	// complete, and is no longer pending.
-	recent := slices.DeleteFunc(p.pending[f.Name][older:], func(s *pendingSpan) bool { return s.stopEvents > 0 && s.matches(f) })
+	recent := slices.DeleteFunc(p.pending[f.Name][numOlder:], func(s *pendingSpan) bool { return s.stopEvents > 0 && s.matches(f) })
 	i := slices.IndexFunc(recent, func(s *pendingSpan) bool {
-		return s.matches(f) && (s.startEvents == 1 || (f.What == "" && len(s.Targets) == 0)) && !p.wasElectedSince(s)
+		awaitsSecondStart := s.startEvents == 1
+		// Without a description or targets, nothing tells a further start from the fault in force.
+		isIndistinct := f.What == "" && len(s.Targets) == 0
+		return (awaitsSecondStart || isIndistinct) && s.matches(f) && !p.wasElectedSince(s)
 	})
 	if i < 0 {
 		s := &pendingSpan{FaultSpan: FaultSpan{Fault: f, From: e.Time, To: OpenTime, Start: int32(e.Index), Stop: Open}}
@@ -136,16 +151,32 @@ func (p *spanPairing) startFault(f Fault, e *Event) {
 		p.all = append(p.all, s)
 	}
 	s := recent[i]
-	if s.startEvents == 1 && s.From != UnknownTime && e.Time != UnknownTime {
+	s.addStartEvent(f, e)
+	// If one of our faults fails without a target, there is nothing to heal, so the span ends here.
+	failedWithoutTarget := e.Error != "" && f.What != "" && len(f.Targets) == 0
+	if failedWithoutTarget {
+		s.To = e.Time
+		s.Stop = int32(e.Index)
+		recent = slices.Delete(recent, i, i+1)
+	}
+	p.pending[f.Name] = append(p.pending[f.Name][:numOlder], recent...)
+}
+
+// addStartEvent updates s with its start event e, which describes the fault f. A later start event
+// may add what the first did not know yet: the targets, the traits, and an error.
+func (s *pendingSpan) addStartEvent(f Fault, e *Event) {
+	isSecond := s.startEvents == 1
+	if isSecond && s.From != UnknownTime && e.Time != UnknownTime {
 		s.Beginning = max(0, e.Time-s.From)
 	}
-	if s.startEvents == 1 && s.ShutsDown {
+	if isSecond && s.ShutsDown {
 		s.Exited = int32(e.Index)
 	}
 	s.startEvents++
 	if len(s.Targets) == 0 {
 		s.Targets = f.Targets
 	}
+	// Traits that an event states replace the guessed ones. Guesses add up.
 	if f.Declared && !s.Declared {
 		s.Traits = f.Traits
 		s.Declared = true
@@ -154,11 +185,6 @@ func (p *spanPairing) startFault(f Fault, e *Event) {
 	}
 	s.NoEffect = cmp.Or(s.NoEffect, e.Error)
 	s.Failed = s.Failed || e.Error != ""
-	if e.Error != "" && f.What != "" && len(f.Targets) == 0 { // there was no target, and nothing to heal
-		s.To, s.Stop = e.Time, int32(e.Index)
-		recent = slices.Delete(recent, i, i+1)
-	}
-	p.pending[f.Name] = append(p.pending[f.Name][:older], recent...)
 }
 
 // stopFault handles a stop event e, which describes the fault f. A span whose start was recorded
@@ -194,7 +220,8 @@ func (p *spanPairing) healUnnamed(e *Event) {
 		}
 	}
 	names := otherFaults
-	if (len(otherFaults) == 0 && e.F == "heal") || e.F == "heal-all" || e.F == "stop-all" || e.F == "stop" {
+	endsEverything := e.F == "heal-all" || e.F == "stop-all" || e.F == "stop"
+	if endsEverything || (e.F == "heal" && len(otherFaults) == 0) {
 		names = append(names, processFaults...)
 	}
 	for _, name := range names {
@@ -203,17 +230,19 @@ func (p *spanPairing) healUnnamed(e *Event) {
 }
 
 // spansEndedBy returns the pending spans that a stop event for f ends. An event with a description
-// (What) ends only the first span that matches. Any other event heals the nodes that it names, or
-// all nodes if it names none, and a span ends once all its targets are healed.
+// (What) ends only the first span that matches, if one does. Otherwise the event heals the nodes that
+// it names, or all nodes if it names none, and a span ends once all its targets are healed.
 func spansEndedBy(f Fault, pending []*pendingSpan) (ended []*pendingSpan) {
 	if i := slices.IndexFunc(pending, func(s *pendingSpan) bool { return f.What != "" && s.matches(f) }); i >= 0 {
 		return pending[i : i+1]
 	}
 	for _, s := range pending {
-		if s.stopEvents > 0 && len(f.Targets) > 0 && len(s.Targets) > 0 && !slices.ContainsFunc(f.Targets, s.hasTarget) {
+		bothHaveTargets := len(f.Targets) > 0 && len(s.Targets) > 0
+		if s.stopEvents > 0 && bothHaveTargets && !slices.ContainsFunc(f.Targets, s.hasTarget) {
 			continue // the event is about other nodes, so it is not the second stop event of s
 		}
-		if s.healedNodes = append(s.healedNodes, f.Targets...); len(f.Targets) == 0 || s.targetsWithin(s.healedNodes) {
+		s.healedNodes = append(s.healedNodes, f.Targets...)
+		if len(f.Targets) == 0 || s.targetsWithin(s.healedNodes) {
 			ended = append(ended, s)
 		}
 	}

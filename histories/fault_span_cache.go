@@ -9,8 +9,9 @@ import (
 // History.Fork. A check needs the spans in about twenty places, and pairing thousands of events
 // each time would take a tenth of its time.
 //
-// History.Faults is a public field, which the caller may change at any time. So the cache keeps a
-// copy of the events, and recomputes the spans if they differ.
+// The spans (faults with their start and end) are computed from History.Faults, which holds every
+// event that is not from a client. That is a public field, which the caller may change at any time.
+// So the cache keeps a copy of the events, and recomputes the spans if they differ.
 type spanCache struct {
 	mu     sync.Mutex
 	events []Event

@@ -10,6 +10,9 @@ import (
 // Final reads are made at the end of a test, after all faults are healed, and must show the final
 // state. Our runs record one event, "final-reads", before them. Jepsen instead marks each such read
 // with :final? true. This file lets the Builder translate Jepsen's marks into our event.
+//
+// Despite its name, History.Faults holds every event that is not from a client, so the event
+// belongs there. A position is the index of an event in the whole history.
 
 // finalMark is the field with which Jepsen marks a final read.
 var finalMark = Field{Name: "final?", Value: Bool(true)}
@@ -53,7 +56,7 @@ func (marked finalReads) insertMarkerEvent(h *History) (warnings []Note) {
 			numMarked++
 			numTrailing++
 		case op.Outcome == Happened && functions.Named(h.Functions[op.F]).Reads():
-			numTrailing = 0
+			numTrailing = 0 // the marked reads so far were not at the end
 		}
 	}
 	if numMarked > numTrailing {
@@ -62,6 +65,7 @@ func (marked finalReads) insertMarkerEvent(h *History) (warnings []Note) {
 	}
 	if numTrailing > 0 {
 		e := Event{Index: int(firstTrailing.Invoked) - 1, Time: firstTrailing.Call, Process: Nemesis, Type: Info, F: finalReadsEvent, Extra: []Field{finalMark}}
+		// h.Faults is sorted by position. Insert e after all events that precede the read.
 		at, _ := slices.BinarySearchFunc(h.Faults, e.Index+1, func(f Event, index int) int { return f.Index - index })
 		h.Faults = slices.Insert(h.Faults, at, e)
 	}

@@ -27,7 +27,7 @@ func (l LeaderOnly) Event() Event {
 
 // LeaderOnly returns the union of all "leader-only" events in the history.
 func (h *History) LeaderOnly() (l LeaderOnly) {
-	for i := range h.Faults {
+	for i := range h.Faults { // all events that are not from clients, not only faults
 		e := &h.Faults[i]
 		if e.F != fLeaderOnly {
 			continue

@@ -23,7 +23,7 @@ func (g Group) Event() Event {
 }
 
 // Groups returns the groups that the "members" events record, in order. events is usually
-// History.Faults.
+// History.Faults, which despite its name holds every event that is not from a client.
 func Groups(events []Event) (groups []Group) {
 	for i := range events {
 		e := &events[i]

@@ -6,9 +6,10 @@ import (
 )
 
 // Clients are identified by numbers. A process with a name, such as "nemesis", is not a client, so
-// its events go to History.Faults and are not checked for consistency. If a recorder gives its
-// clients names by mistake, their operations would be skipped silently, including any that shows a
-// violation. The Builder uses this file to reject such a history.
+// its events are not checked for consistency. They all go to History.Faults, whether they are about
+// faults or not. If a recorder gives its clients names by mistake, their operations would be skipped
+// silently, including any that shows a violation. The Builder uses this file to reject such a
+// history.
 
 // namedClientFormat is the error message. Its arguments are the process's name and the operation's.
 const namedClientFormat = "expected a client's process to be a number, found the name %s, which would leave its %s out"
@@ -22,9 +23,12 @@ func isBuiltInOperation(e *Event) bool {
 	if e.Process == Nemesis {
 		return e.Type == OK && f == knownFunctions[Read]
 	}
-	otherFunctions := []string{"delete", "drain", "assign", "subscribe"}
-	return slices.Contains(knownFunctions, f) || (f == "" && isSteps(e.Value)) ||
-		(e.Type == OK && (slices.Contains(valueWritingFunctions, f) || slices.Contains(otherFunctions, f)))
+	isUnnamedTransaction := f == "" && isSteps(e.Value)
+	if slices.Contains(knownFunctions, f) || isUnnamedTransaction {
+		return true
+	}
+	mayAlsoNameFault := slices.Contains(valueWritingFunctions, f) || slices.Contains([]string{"delete", "drain", "assign", "subscribe"}, f)
+	return mayAlsoNameFault && e.Type == OK
 }
 
 // errIfNamedClient catches the operations that isBuiltInOperation does not know. It returns an

@@ -16,7 +16,7 @@ func OrderedPerKey(paths ...string) Event {
 }
 
 // PathsOrderedPerKey returns all paths that the "ordered-per-key" events declare. events is usually
-// History.Faults.
+// History.Faults, which despite its name holds every event that is not from a client.
 func PathsOrderedPerKey(events []Event) (paths []string) {
 	for i := range events {
 		if e := &events[i]; e.F == fOrderedPerKey && !e.Process.IsClient() {

@@ -7,14 +7,19 @@ package histories
 // uses the general parser, which can also report errors.
 //
 // The interner avoids allocating repeated strings. If d is not nil, the steps of a transaction may
-// be left in d as unparsed text (see draft), and e.Value is then an empty list.
+// be left in d as unparsed text, and e.Value is then an empty list. The Builder later parses the
+// steps of a request and of its answer in one pass, which is faster.
+//
+// The scanner consumes the line from the front. Its field ok becomes false at the first unexpected
+// byte, and stays false, so it is enough to check it once for each field.
 func parseUsualEvent(line []byte, in *interner, e *Event, d *draft) (ok bool) {
-	s := scanner{line, true}
+	s := scanner{rest: line, ok: true}
 	*e = Event{Index: unknownIndex, Time: UnknownTime}
 	s.literal("{")
 	for seen := fieldSet(0); s.ok && len(s.rest) > 2; {
 		var field fieldSet
-		// Comparing the first letter of the field's name is cheaper than comparing the whole name.
+		// s.rest begins with the quote before a field's name. Comparing the name's first letter is
+		// cheaper than comparing the whole name.
 		switch c := s.rest[1]; {
 		case c == 'i' && s.skipWithSpace(`"index":`):
 			field = seenIndex
@@ -34,7 +39,10 @@ func parseUsualEvent(line []byte, in *interner, e *Event, d *draft) (ok bool) {
 		case c == 'v' && s.skipWithSpace(`"value":`):
 			field = seenValue
 			e.Value = Value{kind: ListKind, text: "[]"}
-			if d == nil || seen&seenType == 0 || !mayBeDraft(e) || !s.draft(line, d) {
+			// Whether the value may stay unparsed depends on the event's type and function.
+			mayDefer := d != nil && seen&seenType != 0 && mayBeDraft(e)
+			isDeferred := mayDefer && s.draft(line, d)
+			if !isDeferred {
 				e.Value = s.value(in)
 			}
 		case s.skipWithSpace(`"key":`):
@@ -48,11 +56,11 @@ func parseUsualEvent(line []byte, in *interner, e *Event, d *draft) (ok bool) {
 			e.Path = in.string(s.text())
 		case s.skipWithSpace(`"version":`):
 			field = seenVersion
-			e.Version = At(s.integer())
+			e.Version = At(s.integer()) // At makes a known Version
 		default:
 			return false
 		}
-		s.ok = s.ok && seen&field == 0
+		s.ok = s.ok && seen&field == 0 // reject a repeated field
 		seen |= field
 		if !s.skipWithSpace(",") {
 			const needed = seenProcess | seenType

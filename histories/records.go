@@ -10,7 +10,8 @@ import "io"
 // record is a JSON object, an EDN map or a line of text. Of the options, only Format and Name
 // apply. The closing line with which our JSONL files end is passed on like any other record.
 func ReadRecords(r io.Reader, o ReadOptions, take func(line int, fields []Field) error) (Summary, error) {
-	return readRecords(r, o, false, take)
+	const reuseFields = false // take may keep the slice
+	return readRecords(r, o, reuseFields, take)
 }
 
 // readRecords implements ReadRecords. reuseFields avoids allocations for ScanRecords: take must
@@ -23,12 +24,13 @@ func readRecords(r io.Reader, o ReadOptions, reuseFields bool, take func(line in
 		return s, err
 	}
 	defer src.Close()
-	if s.Format = o.Format; s.Format == Auto {
+	s.Format = o.Format
+	if s.Format == Auto {
 		if s.Format, err = detect(src); err != nil {
 			return s, err
 		}
 	}
-	w := newWindow(src)
+	w := newWindow(src) // the parsers' input buffer
 	// In raw mode, the JSON and EDN parsers interpret no field, and put all of them into d.Extra.
 	w.raw = true
 	w.lent = reuseFields
@@ -42,7 +44,7 @@ func readRecords(r io.Reader, o ReadOptions, reuseFields bool, take func(line in
 		process := Int(int64(d.Process.Client))
 		if !reuseFields || !d.Process.IsClient() {
 			process = String(d.Process.String())
-			fields = nil
+			fields = nil // allocate a new slice
 		}
 		fields = append(fields[:0], Field{"process", process}, Field{"type", String(d.Type.String())}, Field{"f", String(d.F)}, Field{"value", d.Value})
 		if d.Error != "" {
@@ -50,7 +52,7 @@ func readRecords(r io.Reader, o ReadOptions, reuseFields bool, take func(line in
 		}
 		return take(d.line, fields)
 	})
-	end.of(src)
+	end.of(src) // adds a warning if the compressed data was cut off
 	s.Whole, s.Warnings, s.Notes = end.whole, Texts(end.notes), end.notes
 	return s, err
 }

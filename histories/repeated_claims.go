@@ -17,6 +17,11 @@ import (
 //	3 s  n2 leads, n1 leads    n1 has claimed the role at every poll
 //
 // If nothing shows that an event is a repeated claim, it counts as an election.
+//
+// A RoleReport is one parsed event. At.Latest and At.Earliest bound the time of the change that it
+// reports, and At.Position is the event's index in the history. The two bounds are equal unless the
+// report is Dated, which means that the event states its own lower bound. An epoch is a Version: an
+// optional number, whose zero value means unknown.
 
 // markRepeatedClaims changes the Kind of each repeated claim from ElectionReport to ClaimReport.
 // faults returns the history's faults. It is called at most once, and only if they are needed.
@@ -65,53 +70,65 @@ func (c *claimTracker) processReport(r *RoleReport, later []*RoleReport) {
 		r.Repeated = true
 		r.At.Earliest = r.At.Latest // Earliest was a bound on the supposed election, not on the claim
 	}
-	switch known := c.unresigned[r.Node]; {
+	switch holder := c.unresigned[r.Node]; {
 	case r.Kind == ResignationReport:
 		delete(c.unresigned, r.Node)
 	case r.Kind == ElectionReport:
-		c.unresigned[r.Node] = &claimant{r.Epoch, r.At}
+		c.unresigned[r.Node] = &claimant{epoch: r.Epoch, lastClaim: r.At}
 		c.lastElection = r
 		c.highestEpoch = cmp.Or(r.Epoch, c.highestEpoch)
-	case known != nil:
-		known.lastClaim = r.At
-		known.epoch = cmp.Or(known.epoch, r.Epoch)
+	case holder != nil: // a claim, which may reveal the epoch of an election that was recorded without one
+		holder.lastClaim = r.At
+		holder.epoch = cmp.Or(holder.epoch, r.Epoch)
 		if r.Node == c.lastElection.Node {
-			c.highestEpoch = cmp.Or(known.epoch, c.highestEpoch)
+			c.highestEpoch = cmp.Or(holder.epoch, c.highestEpoch)
 		}
 	}
 }
 
 // isRepeated reports whether the "leads" event r is known to be a repeated claim, and not an
-// election.
+// election. It goes by epochs where it can, and otherwise by timing.
 func (c *claimTracker) isRepeated(r *RoleReport, later []*RoleReport) bool {
-	known := c.unresigned[r.Node]
-	// With epochs, r is a repeat if its epoch is outdated, or is the one in which the node was
-	// elected.
-	if epoch, hasEpoch := r.Epoch.Get(); hasEpoch {
-		highest, hadEpoch := c.highestEpoch.Get()
-		if isOld := hadEpoch && epoch < highest; isOld || known == nil || known.epoch != (Version{}) {
-			return isOld || (known != nil && known.epoch == r.Epoch)
-		}
+	epoch, hasEpoch := r.Epoch.Get()
+	highest, hasHighest := c.highestEpoch.Get()
+	if hasEpoch && hasHighest && epoch < highest {
+		return true // nobody is elected in an outdated epoch
 	}
-	switch {
-	case known == nil:
-		return false
-	case c.isNextPoll(known.lastClaim.Latest, r):
-		return true
-	case r.Node == c.lastElection.Node:
+	holder := c.unresigned[r.Node]
+	if holder == nil {
+		return false // the node has no term whose claim it could repeat
+	}
+	if hasEpoch && holder.epoch != (Version{}) {
+		return holder.epoch == r.Epoch
+	}
+	if c.isNextPoll(holder.lastClaim.Latest, r) {
+		return true // the node has claimed the role without a break
+	}
+	if r.Node == c.lastElection.Node {
 		// The node is already the newest leader. It was elected again only if the event says that
 		// the change happened after the node's last claim.
-		return !r.Dated || r.At.Earliest <= known.lastClaim.Latest
+		isElectedAgain := r.Dated && r.At.Earliest > holder.lastClaim.Latest
+		return !isElectedAgain
 	}
-	// An old leader claims the role again. Suppose that it was cut off or paused when its successor
-	// took over, that the successor has not resigned, and that no fault has begun since. A claim
-	// during the old leader's fault, or at the first poll after it, then only means that the node
-	// has not noticed that it was deposed.
+	return c.isUnawareOfSuccessor(r, later)
+}
+
+// isUnawareOfSuccessor reports whether r, a "leads" event of an old leader, only shows that the node
+// has not noticed that it was deposed. For example, n1 is cut off at 1 s, and n2 is elected at 2 s.
+// The network is healed at 5 s, and the next poll finds that n1 leads. Nothing has happened to n2, so
+// n1 has hardly won a new election.
+func (c *claimTracker) isUnawareOfSuccessor(r *RoleReport, later []*RoleReport) bool {
 	fault := c.faultAtTakeover(r.Node)
-	if fault == nil || c.unresigned[c.lastElection.Node] == nil || c.faultBeganBetween(c.lastElection, r) {
+	if fault == nil {
+		return false // nothing kept the old leader from noticing its successor
+	}
+	// If the successor has resigned, or another fault has begun, a new election is plausible.
+	successorResigned := c.unresigned[c.lastElection.Node] == nil
+	if successorResigned || c.faultBeganBetween(c.lastElection, r) {
 		return false
 	}
-	return r.At.Position < fault.Stop || c.isNextPoll(fault.To, r) || c.isRecorderWavering(r, later)
+	isDuringFault := r.At.Position < fault.Stop
+	return isDuringFault || c.isNextPoll(fault.To, r) || c.isRecorderWavering(r, later)
 }
 
 // isNextPoll reports whether r comes from the recorder's first poll after the given time. It allows
@@ -125,9 +142,17 @@ func (c *claimTracker) isNextPoll(after int64, r *RoleReport) bool {
 // things. The bounds of r allow it to have happened before n2's election. And the next report about
 // another node names n2 as the leader again, with no fault in between.
 func (c *claimTracker) isRecorderWavering(r *RoleReport, later []*RoleReport) bool {
-	next := slices.IndexFunc(later, func(l *RoleReport) bool { return l.Node != r.Node })
-	return r.Dated && r.At.Earliest <= c.lastElection.At.Latest &&
-		next >= 0 && later[next].Node == c.lastElection.Node && later[next].Kind == ElectionReport && !c.faultBeganBetween(r, later[next])
+	mayPrecedeElection := r.Dated && r.At.Earliest <= c.lastElection.At.Latest
+	if !mayPrecedeElection {
+		return false
+	}
+	i := slices.IndexFunc(later, func(other *RoleReport) bool { return other.Node != r.Node })
+	if i < 0 {
+		return false
+	}
+	next := later[i]
+	namesSuccessorAgain := next.Kind == ElectionReport && next.Node == c.lastElection.Node
+	return namesSuccessorAgain && !c.faultBeganBetween(r, next)
 }
 
 // faultAtTakeover returns the fault that had cut off or paused node when the last election was
@@ -135,8 +160,9 @@ func (c *claimTracker) isRecorderWavering(r *RoleReport, later []*RoleReport) bo
 func (c *claimTracker) faultAtTakeover(node string) *FaultSpan {
 	at := c.lastElection.At.Position
 	for _, f := range c.faultsInForce(at) {
-		wasInForce := f.From+f.Beginning <= c.lastElection.At.Latest
-		if wasInForce && f.NoEffect == "" && f.Traits.Any(Cuts|Pauses) && slices.Contains(f.Targets, node) {
+		wasInjected := f.From+f.Beginning <= c.lastElection.At.Latest // Beginning is how long injecting took
+		silencesTargets := f.NoEffect == "" && f.Traits.Any(Cuts|Pauses)
+		if wasInjected && silencesTargets && slices.Contains(f.Targets, node) {
 			return f
 		}
 	}
@@ -166,7 +192,8 @@ func estimatePollInterval(reports []*RoleReport) int64 {
 	var intervals []int64
 	for i, r := range reports[1:] {
 		before := reports[i]
-		if r.Kind == ElectionReport && before.Kind == ElectionReport && r.Node == before.Node && r.Epoch == before.Epoch {
+		bothAreLeads := r.Kind == ElectionReport && before.Kind == ElectionReport
+		if bothAreLeads && r.Node == before.Node && r.Epoch == before.Epoch {
 			intervals = append(intervals, r.At.Latest-before.At.Latest)
 		}
 	}

@@ -10,8 +10,8 @@ import (
 // read. So each read gets the revision of the last write to its key, up to the revision it
 // reported.
 //
-// For example, a is written at revision 11, and b at 12. A read of a that reports revision 12 gets
-// version 11.
+// For example, key k1 is written at revision 11, and key k2 at revision 12. A read of k1 that
+// reports revision 12 gets version 11.
 func (h *History) UseRevisions() {
 	h.Revisions = true
 	type write struct {
@@ -26,31 +26,31 @@ func (h *History) UseRevisions() {
 		case (op.F != Write && op.F != CAS) || op.Outcome == Failed: // nothing was written
 		case op.Version != UnknownVersion:
 			revisions[op.Key] = append(revisions[op.Key], op.Version)
-		case op.F == CAS:
+		case op.F == CAS: // a compare-and-set has its new value in Result
 			lacksRevision[write{op.Key, op.Result}] = true
 		default:
 			lacksRevision[write{op.Key, op.Argument}] = true
 		}
 	}
-	for _, ofKey := range revisions {
-		slices.Sort(ofKey)
+	for _, keyRevisions := range revisions {
+		slices.Sort(keyRevisions)
 	}
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		if op.F != Read || op.Version == UnknownVersion {
 			continue
 		}
-		ofKey := revisions[op.Key]
-		after, isExact := slices.BinarySearch(ofKey, op.Version)
+		keyRevisions := revisions[op.Key]
+		numEarlier, isExact := slices.BinarySearch(keyRevisions, op.Version)
 		switch {
-		case len(ofKey) == 0 || lacksRevision[write{op.Key, op.Result}]:
+		case len(keyRevisions) == 0 || lacksRevision[write{op.Key, op.Result}]:
 			// The read may have returned a write whose revision is unknown.
 			op.Version = UnknownVersion
 		case isExact: // a write to this key has exactly that revision
-		case after == 0:
+		case numEarlier == 0:
 			op.Version = 0 // no write came before, so the read returned the initial value
 		default:
-			op.Version = ofKey[after-1]
+			op.Version = keyRevisions[numEarlier-1]
 		}
 	}
 }

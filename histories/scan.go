@@ -1,12 +1,13 @@
 package histories
 
 import (
+	"bytes"
 	"io"
-	"strings"
 )
 
 // This file has ScanRecords, the fast way to read the raw records (lists of named fields) of a
-// large file whose fields may have any names.
+// large file whose fields may have any names. Two of its fast paths use a scanner, which consumes
+// text from the front, and whose field ok becomes false at the first unexpected byte.
 
 // ScanOptions say how ScanRecords reads a source. Of the ReadOptions, only Format and Name apply.
 type ScanOptions struct {
@@ -35,13 +36,15 @@ func ScanRecords(r io.Reader, o ScanOptions, take func(line int, fields []Field)
 		return s, nameInput(err, o.Name)
 	}
 	if o.Format != JSON && o.Format != JSONL {
-		return readRecords(src, o.ReadOptions, true, take)
+		const reuseFields = true
+		return readRecords(src, o.ReadOptions, reuseFields, take)
 	}
 	defer src.Close()
 	records := &jsonRecords{ScanOptions: o, take: take}
 	end, err := readObjects(newWindow(src), o, records.readRecord)
-	end.of(src)
-	return Summary{o.Format, records.numRecords, end.whole, Texts(end.notes), end.notes}, nameInput(err, o.Name)
+	end.of(src) // adds a warning if the compressed data was cut off
+	s = Summary{Format: o.Format, Events: records.numRecords, Whole: end.whole, Warnings: Texts(end.notes), Notes: end.notes}
+	return s, nameInput(err, o.Name)
 }
 
 // jsonRecords reads JSON objects as records. Most records in a file have the same fields in the
@@ -72,10 +75,13 @@ type fieldPrediction struct {
 	field *fieldNode
 }
 
+// maxFieldNodes is the size at which the tree of field names is discarded. It bounds the memory for
+// files in which every record has new names. mostFields is the limit for a single record.
+const maxFieldNodes = 16 * mostFields
+
 // readRecord parses one object, and passes its fields to take.
 func (r *jsonRecords) readRecord(p *jsonParser, line int) error {
-	// Bound the memory for files in which every record has new field names.
-	if r.numNodes > 16*mostFields {
+	if r.numNodes > maxFieldNodes {
 		r.root = fieldNode{}
 		r.numNodes = 0
 	}
@@ -91,48 +97,58 @@ func (r *jsonRecords) readRecord(p *jsonParser, line int) error {
 // readObject appends the fields of the next JSON object to r.fields. outer is the field that holds
 // the object, or &r.root for the record itself.
 func (r *jsonRecords) readObject(p *jsonParser, outer *fieldNode) error {
-	for guess := &outer.first; ; {
-		if end := p.pos + len(guess.text); guess.field != nil && end <= len(p.buf) && string(p.buf[p.pos:end]) == guess.text {
+	for prediction := &outer.first; ; {
+		end := p.pos + len(prediction.text)
+		if prediction.field != nil && end <= len(p.buf) && string(p.buf[p.pos:end]) == prediction.text {
 			p.pos = end
 		} else {
-			from := p.pos
-			name, more, err := p.field(guess == &outer.first)
-			if err != nil || !more {
+			// The prediction is missing or wrong. Parse the name, and remember it for next time.
+			start := p.pos
+			isFirst := prediction == &outer.first
+			name, hasField, err := p.field(isFirst)
+			if err != nil || !hasField { // without a further field, the object has ended
 				return err
 			}
-			*guess = fieldPrediction{string(p.buf[from:p.pos]), r.findOrAddField(outer, name)}
+			*prediction = fieldPrediction{text: string(p.buf[start:p.pos]), field: r.findOrAddField(outer, name)}
 		}
-		n := guess.field
-		c, _ := p.skip()
+		field := prediction.field
+		firstByte, _ := p.skip() // skips white space
 		switch {
-		case n.lastAttempt == r.attempt:
-			return p.fail("expected every field once, found %s twice", quoteShort(n.path))
+		case field.lastAttempt == r.attempt:
+			return p.fail("expected every field once, found %s twice", quoteShort(field.path))
 		case len(r.fields) >= mostFields:
 			return p.fail("expected a record with at most %d fields, found more", mostFields)
-		case c == '{' && r.Opens != nil && r.Opens(n.path) && !strings.HasPrefix(string(p.buf[p.pos:min(p.pos+3, len(p.buf))]), `{"#`):
-			r.fields = append(r.fields, Field{n.path, Value{kind: MapKind, text: "{}"}})
-			if err := r.readObject(p, n); err != nil {
+		case firstByte == '{' && r.shouldFlatten(p, field):
+			r.fields = append(r.fields, Field{field.path, Value{kind: MapKind, text: "{}"}})
+			if err := r.readObject(p, field); err != nil {
 				return err
 			}
 		default:
-			v, err := p.parseValueFast(c)
+			v, err := p.parseValueFast(firstByte)
 			if err != nil {
 				return err
 			}
-			r.fields = append(r.fields, Field{n.path, v})
+			r.fields = append(r.fields, Field{field.path, v})
 		}
-		n.lastAttempt = r.attempt
-		guess = &n.next
+		field.lastAttempt = r.attempt
+		prediction = &field.next
 	}
+}
+
+// shouldFlatten reports whether the entries of the object at p's position become fields of the
+// record. An object such as {"#edn": ":timeout"} is never flattened. It is how our JSON encodes a
+// single value that JSON has no type for.
+func (r *jsonRecords) shouldFlatten(p *jsonParser, field *fieldNode) bool {
+	return r.Opens != nil && r.Opens(field.path) && !bytes.HasPrefix(p.buf[p.pos:], []byte(`{"#`))
 }
 
 // parseValueFast parses the next value, whose first byte is c. It has a fast path for integers and
 // for strings without escapes, and leaves everything else to p.value.
 func (p *jsonParser) parseValueFast(c byte) (Value, error) {
-	s := scanner{p.buf[p.pos:], true}
+	s := scanner{rest: p.buf[p.pos:], ok: true}
 	v := Nil
 	switch {
-	case c-'0' <= 9:
+	case '0' <= c && c <= '9':
 		v = Int(s.integer())
 	case c == '"':
 		v = Value{kind: StringKind, text: p.intern.string(s.text())}
@@ -150,7 +166,7 @@ func (p *jsonParser) parseValueFast(c byte) (Value, error) {
 func (r *jsonRecords) findOrAddField(outer *fieldNode, name []byte) *fieldNode {
 	n := outer.children[string(name)]
 	if n == nil {
-		n = (&fieldNode{path: string(name)})
+		n = &fieldNode{path: string(name)}
 		if outer != &r.root {
 			n.path = outer.path + "." + n.path
 		}
@@ -163,14 +179,15 @@ func (r *jsonRecords) findOrAddField(outer *fieldNode, name []byte) *fieldNode {
 	return n
 }
 
-// parsePlainEDNRecord is the fast path for a record in EDN, as plainEDN is for an event. It puts
+// parsePlainEDNRecord is the fast path for a record in EDN, such as {:f :read, :value 1}. It puts
 // all fields of the map at the start of text into e.Extra, reusing that slice, and returns the
 // map's length in bytes. If ok is false, the caller must use the general parser.
 func parsePlainEDNRecord(text []byte, in *interner, e *Event) (n int, ok bool) {
-	s := scanner{text, true}
+	s := scanner{rest: text, ok: true}
 	s.literal("{")
 	*e = Event{Extra: e.Extra[:0]}
-	for s.ok && len(e.Extra) < 32 {
+	const maxPlainFields = 32 // the search for a duplicate name takes quadratic time
+	for s.ok && len(e.Extra) < maxPlainFields {
 		f := Field{Name: in.string(s.keyword())}
 		s.literal(" ")
 		if len(s.rest) > 0 && s.rest[0] == ':' {

@@ -8,7 +8,8 @@ import (
 
 // A shard is a group of keys that share one leader. An operation names its shard in the field
 // "shard". An event about a leader names the shard in the same field, or in its field "key". This
-// file connects the two, so that the checker knows whose leadership matters for an operation.
+// file connects the two, so that the checker knows whose leadership matters for an operation. A
+// Term is one node's period as a leader, and Term.Key says what the node led.
 
 const fieldShard = "shard"
 
@@ -34,6 +35,7 @@ func (t *shardTable) recordEvent(e *Event, position int32) {
 		t.names = append(t.names, name)
 		t.index[name] = int32(len(t.names))
 	}
+	// Pad with zeros for the events since the last one that had a shard.
 	t.byPosition = append(t.byPosition, make([]int32, int(position)-len(t.byPosition))...)
 	t.byPosition = append(t.byPosition, t.index[name])
 }
@@ -48,20 +50,23 @@ func (t *shardTable) withTermKeys(h *History) *shardTable {
 	if len(t.names) == 0 {
 		return nil
 	}
-	keys := h.keySpellings()
+	operationKeys := h.keySpellings()
+	// termKeys maps each shard that has a leader to its Term.Key. Its keys are normalized by LogKey,
+	// so that "7" and 7 name the same shard.
 	termKeys := map[Value]Value{}
-	for i := range h.Faults {
+	for i := range h.Faults { // all events that are not from clients, not only faults
 		e := &h.Faults[i]
 		if _, isReport := parseRoleReport(e); !isReport {
 			continue
 		}
-		if _, isKey := keys[LogKey(e.Key)]; isKey && !e.Key.IsNil() {
+		if _, isKey := operationKeys[LogKey(e.Key)]; isKey && !e.Key.IsNil() {
 			return nil
 		}
 		name := cmp.Or(e.Key, e.extraField(fieldShard))
 		termKeys[LogKey(name)] = cmp.Or(e.Key, shardKey(name))
 	}
-	if !slices.ContainsFunc(t.names, func(name Value) bool { return !termKeys[LogKey(name)].IsNil() }) {
+	hasLeader := func(name Value) bool { return !termKeys[LogKey(name)].IsNil() }
+	if !slices.ContainsFunc(t.names, hasLeader) {
 		return nil
 	}
 	renamed := &shardTable{byPosition: t.byPosition}

@@ -33,7 +33,7 @@ func (s StoreHas) Event() Event {
 // its field "except" is malformed. Ignoring only that field would claim that the store has the very
 // writes that the event meant to report as missing.
 func (h *History) StoreHas() (s StoreHas) {
-	for i := range h.Faults {
+	for i := range h.Faults { // all events that are not from clients, not only faults
 		e := &h.Faults[i]
 		if e.F != fStoreHas {
 			continue

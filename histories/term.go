@@ -30,6 +30,7 @@ type Moment struct {
 	Position int32
 }
 
+// The names (Event.F) of the events about leaders, and the names of their fields in Event.Extra.
 const (
 	fLeads        = "leads"
 	fClaims       = "claims"
@@ -65,7 +66,7 @@ func termEvent(f, node string, earliest int64) Event {
 }
 
 // Terms returns the terms that the events record, in the order in which they began. events is
-// usually History.Faults.
+// usually History.Faults, which despite its name holds every event that is not from a client.
 //
 // A "leads" event begins no new term if its epoch is older than the newest one, or is the epoch
 // that the node already has:

@@ -14,25 +14,30 @@ import (
 // Small inversions are normal when clients race to append to a shared file, and are ignored. Such
 // races cannot cause either of the two contradictions that count:
 //
-//   - Operation a ends before b begins in the file, but by the timestamps b ended before a began.
-//   - No operations overlap in the file, but by the timestamps two of different clients do.
+//   - In the file, operation A ends before B begins. By the timestamps, B ended before A began.
+//   - In the file, no operations overlap. By the timestamps, two of different clients do.
 func (h *History) TimeContradiction() string {
 	if !slices.ContainsFunc(h.Notes, func(n Note) bool { return n.Code == CodeTimeBackwards }) {
-		return ""
+		return "" // the timestamps never decrease
 	}
+	// An operation's Invoked and Completed are positions in the file. Call and Return are its times.
 	completedAt := make([]*Operation, h.Events)
 	// Among the operations that completed before op in the file, lastStarted has the latest start
 	// time, and lastEnded completed last in the file.
 	var lastStarted, lastEnded *Operation
 	var reversed, overlap string // the first example of each contradiction
-	sequential := true
+	sequential := true           // no operations overlap in the file
 	position := int32(0)
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		for ; position < op.Invoked; position++ {
-			lastEnded = cmp.Or(completedAt[position], lastEnded)
-			if completedAt[position] != nil && (lastStarted == nil || completedAt[position].Call > lastStarted.Call) {
-				lastStarted = completedAt[position]
+			ended := completedAt[position]
+			if ended == nil {
+				continue
+			}
+			lastEnded = ended
+			if lastStarted == nil || ended.Call > lastStarted.Call {
+				lastStarted = ended
 			}
 		}
 		if op.Call == UnknownTime || op.Return == UnknownTime {
@@ -40,7 +45,8 @@ func (h *History) TimeContradiction() string {
 		}
 		if op.Completed != Open {
 			completedAt[op.Completed] = op
-			sequential = sequential && (i+1 == len(h.Operations) || op.Precedes(&h.Operations[i+1]))
+			isLast := i+1 == len(h.Operations)
+			sequential = sequential && (isLast || op.Precedes(&h.Operations[i+1]))
 		}
 		if reversed == "" && lastStarted != nil && op.Return < lastStarted.Call {
 			reversed = fmt.Sprintf("the operation at event %d ended %v before the one at event %d began", op.Invoked, time.Duration(lastStarted.Call-op.Return), lastStarted.Invoked)

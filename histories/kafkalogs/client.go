@@ -13,12 +13,12 @@ import (
 // Client is what could be learned from the log of a producer or consumer.
 type Client struct {
 	// Topics are the first few topics named in errors about leadership. If there is no such error,
-	// it has the first topic that any line names.
+	// it has the first topic found in a line with the word "partition", or is empty.
 	Topics []string
 	// Bootstrap is the host:port of a broker, or empty.
 	Bootstrap string
 
-	fromErrors bool // Topics comes from errors, and not from the fallback
+	fromErrors bool // Topics comes from errors, and is not just the fallback of one topic
 }
 
 // maxClientTopics is the maximum length of Client.Topics.
@@ -35,17 +35,31 @@ var (
 	// "consumer/broker/1 abandoned subscription to orders/2".
 	partitionMention = lazyRegexp(`[pP]artition(?:\(s\))?:? \[?([\w.-]+)-\d+\b|record\(s\) for ([\w.-]+)-\d+:|([\w.-]+) \[\d+\]|` +
 		`(?:producer/leader/|consumer/| to | on |consuming )([\w.-]+)/\d+\b`)
-	clientError      = lazyRegexp(`NOT_LEADER|LEADER_EPOCH|LEADER_NOT_AVAILABLE|NotLeader|[nN]ot (the )?leader|[lL]eader epoch (in the request )?is (older|newer)|Leader not available|leadership election|Expiring \d+ record`)
+	// clientError matches the errors that a client gets when it has the wrong leader, or none.
+	clientError = lazyRegexp(`NOT_LEADER|LEADER_EPOCH|LEADER_NOT_AVAILABLE|NotLeader|[nN]ot (the )?leader|[lL]eader epoch (in the request )?is (older|newer)|Leader not available|leadership election|Expiring \d+ record`)
+	// bootstrapServers captures the first address in the configuration that the Java client logs.
 	bootstrapServers = lazyRegexp(`bootstrap\.servers = \[(?:\w+://)?([\w.-]+:\d+)`)
 )
 
-// OfClient reports whether head, the beginning of a file, looks like the log of a Kafka producer or
-// consumer.
+// OfClient reports whether a file is the log of a client, that is, of a Kafka producer or consumer.
+// It goes by head, the beginning of the file.
 func OfClient(head []byte) bool {
-	// The cheap searches come first. They omit the first letter, which may be in either case.
-	mentionsClient := slices.ContainsFunc([]string{"roducer", "onsumer", "arama"}, func(word string) bool { return bytes.Contains(head, []byte(word)) })
-	isJepsenLog := bytes.Contains(head, []byte("jepsen.")) // such a log may contain a history further on
-	return mentionsClient && !isJepsenLog && !bytes.Contains(head, []byte("(kafka.")) && clientLine().Match(head) && !brokerLine().Match(head)
+	contains := func(word string) bool { return bytes.Contains(head, []byte(word)) }
+	// Rule out most files with substring searches, which are cheaper than the regular expressions.
+	// These words omit their first letter, which may be in either case.
+	if !slices.ContainsFunc([]string{"roducer", "onsumer", "arama"}, contains) {
+		return false
+	}
+	// Jepsen's log has the lines of its Kafka clients, but may contain a history further on.
+	if contains("jepsen.") {
+		return false
+	}
+	// A logger such as "(kafka.server.KafkaServer)" is from Kafka's server code. The Java client's
+	// loggers begin with "org.apache.kafka" instead.
+	if contains("(kafka.") {
+		return false
+	}
+	return clientLine().Match(head) && !brokerLine().Match(head)
 }
 
 // readLine updates c with the bootstrap server and the topic that a line of the log names.
@@ -56,19 +70,20 @@ func (c *Client) readLine(text string) {
 		}
 	}
 	isError := mayBeError(text) && clientError().MatchString(text)
-	wantsAnyTopic := len(c.Topics) == 0 && strings.Contains(text, "artition")
-	if len(c.Topics) == maxClientTopics || (!isError && !wantsAnyTopic) {
+	mayGiveFallback := len(c.Topics) == 0 && strings.Contains(text, "artition") // "partition" or "Partition"
+	if len(c.Topics) == maxClientTopics || (!isError && !mayGiveFallback) {
 		return
 	}
 	m := partitionMention().FindStringSubmatch(strings.ReplaceAll(text, "consumer/broker/", "")) // Sarama's prefix would look like a topic "broker"
 	if m == nil {
 		return
 	}
-	if isError && !c.fromErrors {
+	if isError && !c.fromErrors { // the first error replaces the fallback
 		c.fromErrors = true
 		c.Topics = nil
 	}
-	if topic := strings.Join(m[1:], ""); !slices.Contains(c.Topics, topic) {
+	topic := strings.Join(m[1:], "") // only one of the expression's groups has matched
+	if !slices.Contains(c.Topics, topic) {
 		c.Topics = append(c.Topics, topic)
 	}
 }

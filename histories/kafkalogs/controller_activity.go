@@ -17,10 +17,14 @@ import (
 // networkMessages are the beginnings of the messages that Raft's network client logs.
 var networkMessages = []string{"node ", "connection to node ", "disconnecting from node ", "cancelled in-flight ", "error connecting to node "}
 
-// noteControllerActivity remembers the line as the controller's latest sign of life. It accepts
-// only lines that a controller cannot write early in a restart. Raft logs other lines before its
-// first state transition, and they would make a controller that had been down look active.
+// noteControllerActivity remembers a line as the controller's latest sign of life. text is the whole
+// line, message is the part after the speaker s, and f has the line's number and time.
+//
+// Only lines of the controller itself and of Raft's network client count. Raft's other lines also
+// appear early in a restart, before the message about the former leadership. They would make a
+// controller that had been down look as if it had led until then.
 func (r *reader) noteControllerActivity(s speaker, message, text string, f *Fact) {
+	// Some versions of KRaft call the speaker "Controller". With an epoch, it is ZooKeeper mode's.
 	isOfController := s.role == "QuorumController" || (s.role == "Controller" && s.epoch == Unknown)
 	isOfNetwork := s.role == "RaftManager" && slices.ContainsFunc(networkMessages, func(start string) bool { return strings.HasPrefix(message, start) })
 	if (isOfController || isOfNetwork) && s.id != Unknown {
@@ -32,12 +36,15 @@ func (r *reader) noteControllerActivity(s speaker, message, text string, f *Fact
 // term has ended. It also notes whether this version of Kafka makes a leader resign when it loses
 // its majority.
 func (r *reader) addControllerDetail(s speaker, message string, f *Fact) {
-	if (f.Kind != Resigned && f.Kind != Following && f.Kind != logfact.FormerLeader) || f.PreviousEpoch < 0 {
+	isAboutNotLeading := f.Kind == Resigned || f.Kind == Following || f.Kind == logfact.FormerLeader
+	hasLed := f.PreviousEpoch >= 0 // the epoch in which the node led until this line
+	if !isAboutNotLeading || !hasLed {
 		return
 	}
-	// The words below appear since Kafka 3.9. Leaders resign without a majority in some earlier
-	// versions too, but the messages of 3.7 cannot be told from the messages of 3.6.
-	f.Detail = &logfact.Detail{ResignsWithoutMajority: strings.Contains(message, "ReplicaKey(") || strings.Contains(message, "leaderEndpoints=")}
+	// Leaders resign without a majority in some versions before 3.9 too. But the messages of 3.7
+	// cannot be told from the messages of 3.6, so only 3.9 and later are recognized.
+	isAtLeast39 := strings.Contains(message, "ReplicaKey(") || strings.Contains(message, "leaderEndpoints=")
+	f.Detail = &logfact.Detail{ResignsWithoutMajority: isAtLeast39}
 	last, found := r.activity[s.id]
 	if found && last.Time <= f.Time {
 		last.Text = shortened(last.Text)
@@ -46,8 +53,9 @@ func (r *reader) addControllerDetail(s speaker, message string, f *Fact) {
 }
 
 // parseFormerLeader parses a transition to the Raft state Resigned that does not come from the
-// state Leader, as a restarted former leader logs it. v[0] has the fields of the new state. It
-// fills in f, and reports whether the line had the node's id and the epoch.
+// state Leader, as a restarted former leader logs it. v[0], the first text that the message's pattern
+// captured, has the fields of the new state. The function fills in f, and reports whether the line
+// had the node's id and the epoch.
 func parseFormerLeader(s speaker, v []string, f *Fact) bool {
 	epoch, _ := field(v[0], "epoch")
 	f.Kind = logfact.FormerLeader

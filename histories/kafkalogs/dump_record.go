@@ -30,6 +30,7 @@ type recordData struct {
 	Replicas       []int32 `json:"replicas"`
 	ISR            []int32 `json:"isr"`
 
+	// Records that fence or unfence a broker call its id "id", and the others "brokerId".
 	BrokerID  int32 `json:"brokerId"`
 	ID        int32 `json:"id"`
 	EndPoints []struct {

@@ -36,7 +36,7 @@ func (d *dumpedStates) endDump(dump *logfact.Dump) {
 }
 
 // applyRecord applies one record, and reports whether it results in a known state of a partition.
-// If so, it fills in f as a Decided fact with that state.
+// If so, it fills in f as a Decided fact, which says that the controller chose that state.
 func (d *dumpedStates) applyRecord(dump *logfact.Dump, record logfact.Record, f *Fact) bool {
 	change := record.Change
 	if record.Type == logfact.TopicRecord {
@@ -50,7 +50,7 @@ func (d *dumpedStates) applyRecord(dump *logfact.Dump, record logfact.Record, f 
 	}
 	p := change.Partition
 	id := partitionID{change.TopicID, p.Index}
-	state := State{p.Leader, p.LeaderEpoch, record.Epoch, p.PartitionEpoch, p.ISR}
+	state := State{Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, ControllerEpoch: record.Epoch, PartitionEpoch: p.PartitionEpoch, ISR: p.ISR}
 	if record.Type == logfact.PartitionChangeRecord {
 		earlier, isKnown := d.stateBefore(dump, record.Offset, id)
 		if !isKnown {
@@ -80,8 +80,13 @@ func (d *dumpedStates) applyRecord(dump *logfact.Dump, record logfact.Record, f 
 // log segment often begins earlier, and its first changes would otherwise be applied twice.
 func (d *dumpedStates) stateBefore(dump *logfact.Dump, offset int64, id partitionID) (state State, isKnown bool) {
 	state, isKnown = d.states[id]
-	if isKnown || d.snapshot == nil || offset < d.snapshot.EndOffset || dump.FirstOffset() > d.snapshot.EndOffset {
+	if isKnown || d.snapshot == nil {
 		return state, isKnown
+	}
+	isInSnapshot := offset < d.snapshot.EndOffset
+	hasGap := dump.FirstOffset() > d.snapshot.EndOffset
+	if isInSnapshot || hasGap {
+		return State{}, false
 	}
 	state, isKnown = d.snapshotStates[id]
 	return state, isKnown

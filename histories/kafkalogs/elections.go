@@ -22,7 +22,7 @@ func fillElected(id int32, epoch string, f *Fact) bool {
 // parseQuorumElection handles the election of a KRaft controller. s is the node that logged the
 // message, and v[0] is the part of the message that begins with the epoch.
 func parseQuorumElection(s speaker, v []string, f *Fact) bool {
-	f.OfQuorum = true
+	f.OfQuorum = true // elected by KRaft's quorum, and not through ZooKeeper
 	epoch, _, _ := strings.Cut(v[0], ",")
 	return fillElected(s.id, epoch, f)
 }
@@ -42,15 +42,19 @@ func fillUncleanElection(name string, leader int32, f *Fact) bool {
 // end of a reassignment, the election of an eligible leader replica (ELR), and any change while the
 // new leader recovers.
 func uncleanElectionIn(message string, change *Fact) (Fact, bool) {
-	if !strings.HasPrefix(message, "uNCLEAN ") { // splitSpeaker has lowered the first letter
+	if !strings.HasPrefix(message, "uNCLEAN ") { // the reader puts each message's first letter into lower case
 		return Fact{}, false
 	}
 	_, reassigns := field(message, "replicas")
 	_, usesEligible := field(message, "elr")
-	isUnclean := strings.Contains(message, "-> RECOVERING") || (!reassigns && !usesEligible && len(change.State.ISR) <= 1)
+	// Only an unclean election puts a leader into the state RECOVERING, but not every version logs
+	// that state. An unclean election also leaves the new leader alone in the ISR (in-sync replicas).
+	startsRecovery := strings.Contains(message, "-> RECOVERING")
+	isAloneInISR := len(change.State.ISR) <= 1
+	isUnclean := startsRecovery || (isAloneInISR && !reassigns && !usesEligible)
 	f := *change
-	f.Part++
-	f.To = parseStateInChange(message, false).ISR // the ISR before the election
+	f.Part++                                             // the index of the fact within its line
+	f.To = parseStateInChange(message, beforeChange).ISR // in this kind of fact, To is the old ISR
 	ok := fillUncleanElection(f.Partition, f.State.Leader, &f)
 	return f, ok && isUnclean
 }

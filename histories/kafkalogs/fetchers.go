@@ -8,6 +8,10 @@ import (
 // follower copies a partition from its leader. These messages matter because they are in
 // server.log, which users usually have. By default, a broker logs its roles (leader or follower)
 // only in state-change.log.
+//
+// A Fact is one piece of information from one line. A speaker is the component named in brackets
+// before a message, such as "[ReplicaFetcher replicaId=2, leaderId=1]". The helper match returns the
+// texts that match the stars of a pattern.
 
 // The values of speaker.role, the component named in brackets before a message, for these messages.
 const (
@@ -26,8 +30,8 @@ func parseOffset(s string) int64 {
 }
 
 // fillFetchRefused makes f say that the leader refused a fetch of the named partition. k is
-// LeaderBehind or FollowerBehind. The result is false if the message is not from a fetcher or is
-// incomplete.
+// LeaderBehind or FollowerBehind, depending on which of the two had the older leader epoch. The
+// result is false if the message is not from a fetcher or is incomplete.
 func fillFetchRefused(k Kind, s speaker, name string, f *Fact) bool {
 	f.Kind = k
 	f.Partition = partition(name)
@@ -38,12 +42,13 @@ func fillFetchRefused(k Kind, s speaker, name string, f *Fact) bool {
 // fetchers parses the lines in which a broker adds or removes fetchers. One line may name thousands
 // of partitions, so it returns only the facts that add something to the rest of the file.
 type fetchers struct {
-	// hasRoles holds the brokers whose roles the file logs directly. Their added fetchers say
-	// nothing new.
+	// hasRoles holds the brokers for which the file has messages about becoming a follower. That
+	// such a broker adds a fetcher says nothing new.
 	hasRoles map[int32]bool
-	// removed holds the replicas whose removal has been reported, and which have not been refused a
-	// fetch since. Further removals are skipped for them. The first removal in a file is always
-	// reported, because the refusal before it may be in the previous file.
+	// removed holds the replicas whose fetcher's removal has been reported since their last refused
+	// fetch. A removal matters because it ends a series of refused fetches, so further removals
+	// are skipped for them. The first removal in a file is always reported, because the refusal
+	// before it may be in the previous file.
 	removed map[replica]bool
 }
 
@@ -58,7 +63,7 @@ type replica struct {
 func (fs *fetchers) observeFact(f *Fact) {
 	switch f.Kind {
 	case Role:
-		fs.hasRoles[f.Node] = !f.LeadersOnly
+		fs.hasRoles[f.Node] = !f.LeadersOnly // old versions log only the role of leader
 	case LeaderBehind, FollowerBehind:
 		delete(fs.removed, replica{f.Node, f.Partition})
 	}
@@ -78,11 +83,13 @@ func (fs *fetchers) parseMessage(s speaker, message string, blank *Fact) (all []
 	if fs.hasRoles[s.id] {
 		return nil
 	}
+	// Since Kafka 2.1, the message names the leader (v[0]), and has a map of the partitions (v[2]).
 	if v, ok := match(message, "added fetcher to broker * for partitions *Map(*"); ok {
 		f.State.Leader = parseBrokerID(v[0])
 		for entry := range strings.SplitSeq(v[2], "), ") {
-			if g := f; parseFetchState(entry, &g) || parseOffsetAndEpoch(entry, &g) {
-				all = append(all, g)
+			entryFact := f
+			if parseFetchState(entry, &entryFact) || parseOffsetAndEpoch(entry, &entryFact) {
+				all = append(all, entryFact)
 			}
 		}
 		return all
@@ -98,15 +105,23 @@ func (fs *fetchers) parseMessage(s speaker, message string, blank *Fact) (all []
 }
 
 // initOffset matches the entry for one added fetcher up to Kafka 2.0, which logs no leader epoch.
+// It captures the partition, the offset and the leader.
 var initOffset = lazyRegexp(`([\w.-]+-\d+|\[[\w.-]+,\d+\]), initOffset (\d+) to broker \D*(\d+)`)
 
-// parseBrokerID returns the id in a text such as "3" or "BrokerEndPoint(id=3, host=b3:9092)".
-func parseBrokerID(text string) int32 { return append(numbers(text), Unknown)[0] }
+// parseBrokerID returns the id in a text such as "3" or "BrokerEndPoint(id=3, host=b3:9092)",
+// or Unknown.
+func parseBrokerID(text string) int32 {
+	if all := numbers(text); len(all) > 0 {
+		return all[0]
+	}
+	return Unknown
+}
 
 // parseRemovals returns a FetcherRemoved fact, based on f, for each partition in a list such as
 // "Set(t-0, t-1)". It skips the partitions whose removal has already been reported.
 func (fs *fetchers) parseRemovals(names string, f Fact) (all []Fact) {
-	for name := range strings.SplitSeq(strings.TrimSuffix(names[strings.IndexByte(names, '(')+1:], ")"), ",") {
+	inParentheses := strings.TrimSuffix(names[strings.IndexByte(names, '(')+1:], ")")
+	for name := range strings.SplitSeq(inParentheses, ",") {
 		f.Kind = FetcherRemoved
 		f.Partition = partition(name)
 		if k := (replica{f.Node, f.Partition}); f.Partition != "" && !fs.removed[k] {

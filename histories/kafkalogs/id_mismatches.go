@@ -14,14 +14,15 @@ const inconsistentClusterID = "INCONSISTENT_CLUSTER_ID"
 // mismatchWordings lists these errors. Each * in a pattern matches any text (see match). Most
 // errors are the texts of exceptions, so they may appear anywhere in a line. own, other and
 // partition say which star, counting from 1, matches the node's own id, the other id and the
-// partition. They are 0 if the message does not have that part.
+// partition. They are 0 if the message does not have that part. kind says where the other id
+// comes from: the controller, the partition's leader, or another node of the cluster.
 var mismatchWordings = []struct {
 	pattern               string
 	kind                  logfact.MismatchKind
 	own, other, partition int
 }{
 	{"*Topic ID in memory: * does not match the topic ID for partition * received: *", logfact.TopicOfController, 2, 4, 3},
-	{"*Topic Id in memory: * does not match the topic Id for partition * provided in the request: *", logfact.TopicOfController, 2, 4, 3}, // 2.8
+	{"*Topic Id in memory: * does not match the topic Id for partition * provided in the request: *", logfact.TopicOfController, 2, 4, 3}, // Kafka 2.8
 	{"*Tried to assign topic ID * to log for topic partition *,*but log already contained topic ID *", logfact.TopicOfController, 5, 2, 3},
 	{"*Topic * exists, but its ID is *, not * as expected*", logfact.TopicOfController, 3, 4, 2},
 	{"*Received INCONSISTENT_TOPIC_ID from the leader for partition *", logfact.TopicOfLeader, 0, 0, 2},
@@ -40,6 +41,7 @@ var (
 // parseIDMismatch reports whether a line contains one of the mismatchWordings. If so, it fills in
 // f.
 func parseIDMismatch(text string, f *Fact) bool {
+	// Every wording contains one of these two texts, so most lines can be skipped quickly.
 	if !strings.Contains(text, "ID") && !strings.Contains(text, "Id in memory") {
 		return false
 	}
@@ -84,7 +86,7 @@ func mismatchDetail(kind logfact.MismatchKind, own, other string) *logfact.Detai
 func storedClusterMismatch(text, stored string) *logfact.Detail {
 	expected := ""
 	if m := expectedCluster().FindStringSubmatch(text); m != nil {
-		expected = m[1] + m[2]
+		expected = m[1] + m[2] // only one of the two groups has matched
 	}
 	return mismatchDetail(logfact.ClusterOnDisk, stored, expected)
 }

@@ -22,6 +22,8 @@ import (
 // A file may hold several answers, and users often filter it with head or grep, so any line may be
 // missing. Lines may also have a prefix that names a host, as pdsh and Docker Compose add. Each
 // answer is collected in a logfact.Detail, whose field Copy is that broker's copy of the metadata.
+// Copy.Lines keeps, for each subject such as a topic, the line that reports quote as evidence. A Fact
+// is one piece of information from one line, and points to the Detail of its answer.
 
 var (
 	kcatHead      = lazyRegexp(`Metadata for (.+) \(from broker (-?\d+): ([^\s)]*)`)
@@ -41,7 +43,7 @@ type kcatText struct {
 // only if they are as long as the lines "N brokers:" and "N topics:" announced.
 type kcatTextAnswer struct {
 	*logfact.Detail
-	topic                             string
+	topic                             string // the topic that the next partitions belong to, or "" if it is unknown
 	isOfAllTopics                     bool
 	announcedBrokers, announcedTopics int
 	listedTopics                      int
@@ -51,24 +53,25 @@ type kcatTextAnswer struct {
 // is not from kcat. Each of the read…Line methods that it calls gets the line's prefix, and the
 // submatches m of the line's regular expression.
 func (k *kcatText) readLine(text string, f *Fact) lineResult {
+	// Choose the regular expression with cheap substring searches, since most lines are not kcat's.
 	var expected *regexp.Regexp
-	var read func(prefix string, m []string, f *Fact) lineResult
+	var handle func(prefix string, m []string, f *Fact) lineResult
 	var resultIfNoMatch lineResult
 	switch {
 	case strings.Contains(text, ", leader ") && (strings.HasPrefix(text, "partition ") || strings.Contains(text, ", replicas:")):
-		expected, read = kcatPartition(), k.readPartitionLine
+		expected, handle = kcatPartition(), k.readPartitionLine
 		resultIfNoMatch = damagedResult
 	case strings.Contains(text, " partitions:"):
-		expected, read = kcatTopic(), k.readTopicLine
+		expected, handle = kcatTopic(), k.readTopicLine
 		if k.answers.last != nil && !expected.MatchString(text) {
 			k.answers.last.topic = "" // the line is damaged, so the topic of the next partitions is unknown
 		}
 	case strings.Contains(text, " (from broker "):
-		expected, read = kcatHead(), k.readHeadLine
+		expected, handle = kcatHead(), k.readHeadLine
 	case strings.HasSuffix(text, " brokers:") || strings.HasSuffix(text, " topics:"):
-		expected, read = kcatCount(), k.readCountLine
+		expected, handle = kcatCount(), k.readCountLine
 	case k.answers.last != nil && strings.Contains(text, "broker "):
-		expected, read = kcatBroker(), k.readBrokerLine
+		expected, handle = kcatBroker(), k.readBrokerLine
 	default:
 		return lineResult{}
 	}
@@ -78,7 +81,7 @@ func (k *kcatText) readLine(text string, f *Fact) lineResult {
 	}
 	prefix, _, _ := strings.Cut(text, m[0])
 	m[0] = text // reports quote the whole line as evidence
-	return read(withoutTimes(prefix), m, f)
+	return handle(withoutTimes(prefix), m, f)
 }
 
 // newKcatAnswer returns an empty answer from the given broker. If kcat asked the address given with
@@ -103,6 +106,7 @@ func (k *kcatText) findAnswer(prefix string) *kcatTextAnswer {
 	return cmp.Or(k.answers.findByPrefix(prefix), k.answers.last)
 }
 
+// readHeadLine begins an answer. m has the topics that were requested, and the broker's id and name.
 func (k *kcatText) readHeadLine(prefix string, m []string, f *Fact) lineResult {
 	answer := k.answers.begin(prefix, &kcatTextAnswer{Detail: newKcatAnswer(number(m[2]), m[3], f), isOfAllTopics: m[1] == "all topics"})
 	answer.fillFact(f)
@@ -113,12 +117,14 @@ func (k *kcatText) readHeadLine(prefix string, m []string, f *Fact) lineResult {
 	return factResult
 }
 
+// readCountLine handles "2 brokers:" and "1 topics:". m has the number and the noun.
 func (k *kcatText) readCountLine(prefix string, m []string, f *Fact) lineResult {
 	answer := k.findAnswer(prefix)
 	isOfBrokers := m[2] == "brokers"
 	if answer == nil && !isOfBrokers {
 		return lineResult{}
 	}
+	// Both counts come once, and before the topics. Otherwise the next answer has begun.
 	if answer == nil || answer.listedTopics > 0 || (isOfBrokers && answer.announcedBrokers > 0) {
 		answer = k.beginWithoutHead(prefix, f)
 	}
@@ -132,16 +138,19 @@ func (k *kcatText) readCountLine(prefix string, m []string, f *Fact) lineResult 
 	return lineResult{kind: "kcat: numbers of brokers and topics"}
 }
 
+// readBrokerLine adds a broker to an answer. m has the broker's id and address.
 func (k *kcatText) readBrokerLine(prefix string, m []string, f *Fact) lineResult {
 	answer := k.findAnswer(prefix)
-	if answer.listedTopics > 0 {
+	if answer.listedTopics > 0 { // brokers come before topics, so the next answer has begun
 		answer = k.beginWithoutHead(prefix, f)
 	}
-	answer.Copy.SetBroker(number(m[1]), map[string]string{"": m[2]}, quoteLine(f, m[0]))
+	answer.Copy.SetBroker(number(m[1]), map[string]string{"": m[2]}, quoteLine(f, m[0])) // kcat does not name the listener
 	answer.fillFact(f)
 	return factResult
 }
 
+// readTopicLine adds a topic to an answer, or begins the next answer if the topic is repeated. m has
+// the topic's name, its number of partitions, and the broker's error, if any.
 func (k *kcatText) readTopicLine(prefix string, m []string, f *Fact) lineResult {
 	answer := k.findAnswer(prefix)
 	if answer == nil || hasEntry(answer.Copy, m[1]) {
@@ -154,6 +163,8 @@ func (k *kcatText) readTopicLine(prefix string, m []string, f *Fact) lineResult 
 	return factResult
 }
 
+// readPartitionLine adds a partition to the current topic, or begins the next answer if the partition
+// is repeated. m has the partition's index, leader, replicas and in-sync replicas.
 func (k *kcatText) readPartitionLine(prefix string, m []string, f *Fact) lineResult {
 	answer := k.findAnswer(prefix)
 	p := kafkameta.NewPartition(number(m[1]))

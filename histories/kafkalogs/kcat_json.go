@@ -11,7 +11,9 @@ import (
 )
 
 // This file parses the JSON that kcat -L -J prints. Each object is one broker's answer to a request
-// for the cluster's metadata. It yields the same facts as the text form in kcat.go.
+// for the cluster's metadata. It yields the same facts as the text form in kcat.go: one Fact
+// for each topic and each partition. All facts of an answer point to one logfact.Detail, whose field
+// Copy collects that broker's copy of the metadata, with the lines to quote as evidence.
 
 // kcatMark is the JSON key by which that output is recognized.
 const kcatMark = `"originating_broker"`
@@ -29,13 +31,15 @@ type kcatJSON struct {
 func (k *kcatJSON) addLine(text string, line int) bool {
 	if k.first == 0 {
 		start := strings.IndexByte(text, '{')
-		if text != "{" && (start < 0 || !strings.Contains(text, kcatMark)) {
+		isFromKcat := start >= 0 && strings.Contains(text, kcatMark)
+		mayBeFromJQ := text == "{" // takeFacts looks for kcatMark once the object is complete
+		if !isFromKcat && !mayBeFromJQ {
 			return false
 		}
 		text = text[start:]
 		k.first = line
 	}
-	if k.text.Len() <= longestAnswer {
+	if k.text.Len() <= longestAnswer { // bound the memory; the truncated text will fail to parse
 		k.text.WriteString(text)
 	}
 	k.depth += strings.Count(text, "{") - strings.Count(text, "}")
@@ -64,7 +68,7 @@ type kcatAnswer struct {
 
 type kcatReplicas []struct{ ID int32 }
 
-// ids returns nil if the answer lacks the list.
+// ids returns the brokers' ids, or nil if the answer lacks the list.
 func (list kcatReplicas) ids() []int32 {
 	if list == nil {
 		return nil
@@ -78,8 +82,8 @@ func (list kcatReplicas) ids() []int32 {
 
 // takeFacts parses the collected text, and resets k. The text may hold several answers, because
 // kcat does not end its output with a newline. Each fact starts as a copy of blank. If an answer is
-// damaged, unread is the number of the text's first line; otherwise it is 0.
-func (k *kcatJSON) takeFacts(blank Fact) (facts []Fact, unread int) {
+// damaged, damagedLine is the number of the text's first line; otherwise it is 0.
+func (k *kcatJSON) takeFacts(blank Fact) (facts []Fact, damagedLine int) {
 	text := strings.TrimRight(k.text.String(), ",]") // left over from an array, as jq -s prints it
 	blank.Line = k.first
 	*k = kcatJSON{}

@@ -20,6 +20,7 @@ func parseReplayedPartition(s speaker, v []string, f *Fact) bool {
 	f.Controller = s.id
 	f.TopicID = id
 	ok := fillPartitionState(v[1], name, f)
+	// The first state of partition 0 marks the creation of a topic.
 	f.New = f.State.PartitionEpoch == 0 && strings.HasSuffix(name, "-0")
 	return ok
 }
@@ -29,23 +30,37 @@ func parseReplayedPartition(s speaker, v []string, f *Fact) bool {
 // change without a new leader epoch says nothing about leaders, and gives no fact.
 func parseReplayedChange(s speaker, v []string, f *Fact) bool {
 	f.Kind, f.Controller, f.Partition, f.TopicID = Replayed, s.id, partition(v[0]), v[1]
-	f.State = parseStateInChange(v[2], true)
+	f.State = parseStateInChange(v[2], afterChange)
 	return f.Partition != "" && f.State.LeaderEpoch != Unknown
 }
 
-// parseStateInChange returns one side of a text such as "leader: 1 -> 2, leaderEpoch: 4 -> 5": the
-// new state if after is true, and otherwise the old state. Omitted fields are Unknown.
-func parseStateInChange(change string, after bool) State {
-	side := func(key string) string {
+// changeSide selects the old or the new value in a text such as "leader: 1 -> 2".
+type changeSide int
+
+const (
+	beforeChange changeSide = iota
+	afterChange
+)
+
+// parseStateInChange returns one side of a text such as "leader: 1 -> 2, leaderEpoch: 4 -> 5".
+// Fields that are omitted or have no arrow are Unknown.
+func parseStateInChange(change string, side changeSide) State {
+	valueOf := func(key string) string {
 		value, _ := field(change, key)
-		from, to, arrow := strings.Cut(value, " -> ")
-		if after || !arrow {
-			return to
+		oldValue, newValue, hasArrow := strings.Cut(value, " -> ")
+		switch {
+		case !hasArrow:
+			return ""
+		case side == beforeChange:
+			return oldValue
 		}
-		return from
+		return newValue
 	}
-	st := State{number(side("leader")), number(side("leaderEpoch")), Unknown, number(side("partitionEpoch")), nil}
-	if isr := side("isr"); isr != "" {
+	st := unknownState()
+	st.Leader = number(valueOf("leader"))
+	st.LeaderEpoch = number(valueOf("leaderEpoch"))
+	st.PartitionEpoch = number(valueOf("partitionEpoch"))
+	if isr := valueOf("isr"); isr != "" {
 		st.ISR = replicas(isr)
 	}
 	return st
@@ -58,10 +73,13 @@ func parseReplayedChangeRecord(s speaker, v []string, f *Fact) bool {
 	index, _ := field(v[0], "partitionId")
 	leader, _ := field(v[0], "leader")
 	epoch, _ := field(v[2], "leaderEpoch")
-	version, _ := field(v[2], "partitionEpoch")
+	partitionEpoch, _ := field(v[2], "partitionEpoch")
 	f.Kind, f.Controller, f.Partition = Replayed, s.id, partition(v[1]+"-"+index)
 	f.TopicID, _ = field(v[0], "topicId")
-	f.State = State{number(leader), number(epoch), Unknown, number(version), parseStateInChange(v[2], true).ISR}
+	f.State = State{
+		Leader: number(leader), LeaderEpoch: number(epoch), ControllerEpoch: Unknown, PartitionEpoch: number(partitionEpoch),
+		ISR: parseStateInChange(v[2], afterChange).ISR,
+	}
 	if f.State.Leader < NoLeader { // -2 means that the leader stays
 		f.State.Leader = Unknown
 	}
@@ -84,7 +102,8 @@ func parseEpochLed(message string) int32 {
 		return number(epoch)
 	}
 	// " at epoch " occurs in the message about a failed controller event. It names the epoch that
-	// the controller had claimed.
+	// the controller had claimed. The first phrase omits the "W" of "We", which may be in either
+	// case.
 	for _, words := range []string{"e were the leader at epoch ", "at oldEpoch ", " at epoch "} {
 		if _, rest, found := strings.Cut(message, words); found {
 			return number(leadingDigits(rest))

@@ -60,17 +60,27 @@ func cleanLine(s string) string {
 // parseAnyLayout parses a log line that cleanLine has cleaned. layout describes the line's layout
 // for the user, and is empty for Kafka's default. ok is false if s is not a log line.
 func parseAnyLayout(s string) (l line, layout string, ok bool) {
-	if l, ok = splitLine(s); ok && l.logger != "" && len(l.time) == len(timeLayout) && l.time[10] == ' ' && indexOfSpeaker(l.message) <= 0 {
+	l, ok = splitLine(s) // expects "[time] LEVEL message (logger)"
+	if ok && hasDefaultLayout(l) {
 		return l, "", true
 	}
 	if wrapped, ok := parseJSONLine(s); ok {
 		return wrapped, "JSON", true
 	}
 	other, found := parseCustomLayout(s)
-	if !found || other == l {
+	if !found || other == l { // splitLine's result is as good as any
 		return l, "", ok
 	}
 	return other, "lines with a prefix or another pattern than Kafka's own", true
+}
+
+// hasDefaultLayout reports whether a line that splitLine has accepted is exactly in Kafka's default
+// layout, so that no other layout needs to be tried.
+func hasDefaultLayout(l line) bool {
+	const afterDate = len("2006-01-02")
+	hasDefaultTime := len(l.time) == len(timeLayout) && l.time[afterDate] == ' ' // ISO 8601 has a T there
+	// A speaker in the middle of the message suggests that log4j's pattern has further fields.
+	return l.logger != "" && hasDefaultTime && indexOfSpeaker(l.message) <= 0
 }
 
 // indexOfSpeaker returns the index in s of the first of the speakers, or -1.
@@ -90,31 +100,44 @@ const maxPrefixLength = 400
 // the speaker. A line without a speaker needs a time and a level, and its message begins after the
 // level.
 func parseCustomLayout(s string) (l line, ok bool) {
-	at := indexOfSpeaker(s)
-	if ok = at >= 0; !ok && (strings.Count(s, "-") < 2 || strings.Count(s, ":") < 2) {
-		return l, false // it has no time, like the many lines of stack traces
+	messageStart := indexOfSpeaker(s)
+	hasSpeaker := messageStart >= 0
+	if !hasSpeaker && !mayContainTime(s) {
+		return l, false // this quickly skips the many lines of stack traces
 	}
 	if level := levels().FindStringSubmatchIndex(s[:min(len(s), maxPrefixLength)]); level != nil {
 		l.level = s[level[2]:level[3]]
-		if !ok {
-			at = level[1]
+		if !hasSpeaker {
+			messageStart = level[1] // the end of the match
 		}
 	}
-	if at < 0 {
+	if messageStart < 0 {
 		return l, false
 	}
-	l.time = lastTime(s[:min(at, maxPrefixLength)])
-	l.source = sourceIn(s[:min(at, maxPrefixLength)])
-	l.message = strings.TrimSpace(s[at:])
-	// Split off a logger such as "(kafka.server.KafkaServer)", unless a relevant message follows
-	// it.
-	if i := strings.LastIndex(l.message, " ("); i >= 0 {
-		if logger, rest, closed := strings.Cut(l.message[i+2:], ")"); closed && countRelevantMessages(rest) == 0 && strings.Contains(logger, ".") && !strings.Contains(logger, " ") {
-			l.logger = logger
-			l.message = l.message[:i]
-		}
+	prefix := s[:min(messageStart, maxPrefixLength)]
+	l.time = lastTime(prefix)
+	l.source = sourceIn(prefix) // the host or container that a collector has added
+	l.message, l.logger = splitOffLogger(strings.TrimSpace(s[messageStart:]))
+	return l, hasSpeaker || l.time != ""
+}
+
+// mayContainTime reports whether s has enough dashes and colons for a date and a time of day.
+func mayContainTime(s string) bool { return strings.Count(s, "-") >= 2 && strings.Count(s, ":") >= 2 }
+
+// splitOffLogger splits a text such as "started (kafka.server.KafkaServer)" into the message and the
+// logger. Anything after the logger is dropped. If that would drop a relevant message, or if there
+// is no logger, the whole text is the message.
+func splitOffLogger(text string) (message, logger string) {
+	i := strings.LastIndex(text, " (")
+	if i < 0 {
+		return text, ""
 	}
-	return l, ok || l.time != ""
+	logger, rest, isClosed := strings.Cut(text[i+len(" ("):], ")")
+	isClassName := strings.Contains(logger, ".") && !strings.Contains(logger, " ")
+	if !isClosed || !isClassName || countRelevantMessages(rest) > 0 {
+		return text, ""
+	}
+	return text[:i], logger
 }
 
 // lastTime returns the last timestamp in s, in UTC and in timeLayout, or "". The last one is
@@ -141,7 +164,8 @@ func parseJSONLine(s string) (l line, ok bool) {
 	if start < 0 || !strings.HasSuffix(s, "}") || json.Unmarshal([]byte(s[start:]), &fields) != nil {
 		return l, false
 	}
-	text := func(names ...string) (found string) {
+	// firstString returns the first of the named fields that exists and holds a string.
+	firstString := func(names ...string) (found string) {
 		for _, name := range names {
 			if raw := fields[name]; raw != nil && json.Unmarshal(raw, &found) == nil {
 				break
@@ -149,12 +173,12 @@ func parseJSONLine(s string) (l line, ok bool) {
 		}
 		return found
 	}
-	message := cleanLine(text("message", "MESSAGE", "msg", "log", "line", "textPayload"))
+	message := cleanLine(firstString("message", "MESSAGE", "msg", "log", "line", "textPayload"))
 	if l, _, ok = parseAnyLayout(message); !ok {
 		l = line{message: message}
 	}
-	l.logger = cmp.Or(l.logger, text("logger_name", "loggerName", "logger", "log.logger"))
-	l.time = cmp.Or(l.time, lastTime(text("@timestamp", "timestamp", "time", "ts")), parseUnixTime(fields))
+	l.logger = cmp.Or(l.logger, firstString("logger_name", "loggerName", "logger", "log.logger"))
+	l.time = cmp.Or(l.time, lastTime(firstString("@timestamp", "timestamp", "time", "ts")), parseUnixTime(fields))
 	l.source = cmp.Or(l.source, withoutTimes(s[:start]), sourceInFields(fields))
 	return l, message != ""
 }
@@ -178,7 +202,8 @@ func parseUnixTime(fields map[string]json.RawMessage) string {
 // parse, so that the line is not dropped silently.
 func countRelevantMessages(s string) (n int) {
 	// For speed, each group of phrases is searched only if the line contains a part that they
-	// share.
+	// share, such as "poch" for "epoch" and "Epoch". Some phrases omit their first letter, as in
+	// "ached" for "Cached", because its case varies.
 	if strings.Contains(s, "poch") {
 		for _, words := range []string{"starts at leader epoch", "starts at Leader Epoch", "as the controller. Epoch", "the active controller at epoch", "Partition with state LeaderAndIsr("} {
 			n += strings.Count(s, words)

@@ -67,7 +67,7 @@ func fillDecided(s speaker, name, stateText string, f *Fact) bool {
 }
 
 // fillSent makes f say that the controller s sent a partition's state to the brokers listed in to.
-// k is SentRole or SentCache.
+// k is SentRole for a LeaderAndIsr request, or SentCache for an UpdateMetadata request.
 func fillSent(k Kind, s speaker, stateText, to, name string, f *Fact) bool {
 	f.Kind, f.Controller, f.ControllerEpoch, f.To = k, s.id, s.epoch, numbers(to)
 	return fillPartitionState(stateText, name, f)
@@ -88,7 +88,7 @@ func fillRole(leader int32, name, epoch, fromOffsetText string, f *Fact) bool {
 // parseLegacyLeaderRole handles the message that Kafka 0.11 to 2.5 write to server.log when a
 // broker becomes a leader. v[1] is the leader epoch, and v[2] the text after "from offset ".
 func parseLegacyLeaderRole(s speaker, v []string, f *Fact) bool {
-	f.LeadersOnly = true
+	f.LeadersOnly = true // these versions log no such message for a follower
 	return s.role == "Partition" && fillRole(s.id, s.partition, v[1], v[2], f)
 }
 
@@ -126,10 +126,10 @@ func fillFenced(controller, epoch, correlation, why string, f *Fact) bool {
 // epoch.
 func parseRefusal(_ speaker, v []string, f *Fact) bool {
 	f.Kind, f.Controller, f.Correlation, f.ControllerEpoch, f.Partition = Refused, number(v[0]), number(v[1]), number(v[2]), partition(v[3])
-	epoch, how, _ := strings.Cut(v[4], " ")
+	epoch, comparison, _ := strings.Cut(v[4], " ")
 	f.State = unknownState()
 	f.State.LeaderEpoch = number(epoch)
-	f.Why = "leader epoch " + epoch + " " + how + " current " + strings.TrimRight(v[5], ".")
+	f.Why = "leader epoch " + epoch + " " + comparison + " current " + strings.TrimRight(v[5], ".")
 	return f.Partition != ""
 }
 
@@ -150,10 +150,11 @@ func factBeforeChange(message string, f Fact) (Fact, bool) {
 	if f.Kind != Replayed {
 		return f, false
 	}
+	// The star replaces the pattern's first letter, whose case varies, and any words before it.
 	v, ok := match(message, "*"+changeMessage[1:])
 	if !ok {
 		return f, false
 	}
-	f.State = parseStateInChange(v[3], false)
+	f.State = parseStateInChange(v[3], beforeChange)
 	return f, f.State.Leader != Unknown
 }

@@ -57,8 +57,8 @@ func parseRoleGivenUp(s speaker, v []string, f *Fact) bool {
 // parsePreviousEpoch returns the previous leader epoch that a message about a new role names, or
 // Unknown.
 func parsePreviousEpoch(message string) int32 {
-	_, after, named := strings.Cut(message, "poch was")
-	if !named {
+	_, after, found := strings.Cut(message, "poch was") // "epoch was" or "Epoch was"
+	if !found {
 		return Unknown
 	}
 	epoch, _, _ := strings.Cut(strings.TrimLeft(after, ": "), " ")
@@ -69,7 +69,7 @@ func parsePreviousEpoch(message string) int32 {
 // listed in a message of the partition's leader.
 func parseRemovingReplicas(message string) []int32 {
 	if v, ok := match(message, "*removing*[*]*"); ok {
-		return numbers(v[2])
+		return numbers(v[2]) // the text between the brackets
 	}
 	return nil
 }

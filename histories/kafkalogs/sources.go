@@ -81,7 +81,9 @@ func (r *reader) noteWriter(s speaker, f *Fact) {
 	if s.name != "" && slices.Contains(rolesWithWriterID, s.role) {
 		w.Node = s.id
 	}
-	if last, known := r.lastTimes[w]; f.Time > last && (known || len(r.lastTimes) < maxWriters) {
+	last, isTracked := r.lastTimes[w]
+	hasRoom := isTracked || len(r.lastTimes) < maxWriters
+	if hasRoom && f.Time > last { // times are strings in a layout that sorts chronologically
 		r.lastTimes[w] = f.Time
 	}
 }

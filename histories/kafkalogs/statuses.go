@@ -19,7 +19,11 @@ import (
 //	Node count: 5              zk2: Mode: leader
 //
 // A server that did not answer is reported too, since it might be a second leader. Package
-// fourletter parses the single lines.
+// fourletter parses the single lines into a field, such as Mode, and its value.
+//
+// The results are values of type Fact, each tied to one line of the file. Every answer, and every
+// missing answer, gives a fact of the kind Asked when the file ends. Two fields also give a fact at
+// once: the number of znodes (Counted), and a count of digest mismatches (Mismatched).
 
 // statusReader groups the lines of one file into answers.
 type statusReader struct {
@@ -44,9 +48,11 @@ type statusReader struct {
 
 // statusAnswer is one server's answer, while it is being read.
 type statusAnswer struct {
+	// server is the name from the prefix or the heading, or "". localhostName is the fallback from a
+	// heading such as localhost:2181.
 	server, localhostName string
 	status                fourletter.Status
-	fields                []fourletter.Field
+	fields                []fourletter.Field // the fields read so far
 	// fact has the line to quote for the answer: the line with the mode, or else the last line.
 	fact Fact
 	// countedServer is set once the answer's number of znodes has been read.
@@ -72,6 +78,8 @@ func splitStatusLine(text string) (prefix string, field fourletter.Field, value 
 	if field, value = fourletter.Split(text); field != fourletter.None {
 		return "", field, value
 	}
+	// The prefix is one word, but may contain colons, as in "zk1:2181: Mode: leader". So try each
+	// colon in turn, and give up at the first space or tab.
 	for i, c := range text {
 		if c != ':' && c != ' ' && c != '\t' {
 			continue
@@ -84,9 +92,9 @@ func splitStatusLine(text string) (prefix string, field fourletter.Field, value 
 	return "", fourletter.None, ""
 }
 
-// readLine parses one line. isFact reports that it has filled in f. That happens at the number of
-// znodes, because the mode and the zxid come before it, and at a count of digest mismatches.
-// isDamaged reports that the line is part of an answer but cannot be parsed.
+// readLine parses one line. isFact reports that it has filled in f as a Counted or Mismatched fact.
+// A Counted fact also has the mode and the zxid, which come earlier in the answer. isDamaged reports
+// that the line is part of an answer but cannot be parsed.
 func (r *statusReader) readLine(text string, f *Fact) (isFact, isDamaged bool) {
 	prefix, field, value := splitStatusLine(text)
 	if field == fourletter.None {
@@ -107,7 +115,9 @@ func (r *statusReader) readLine(text string, f *Fact) (isFact, isDamaged bool) {
 func (r *statusReader) setField(prefix string, field fourletter.Field, value, text string, f *Fact) (isFact, isDamaged bool) {
 	value = withoutRemark(value)
 	if field == fourletter.Mode && !fourletter.IsMode(value) {
-		return false, r.open[prefix] != nil || r.heading != nil // other programs print "Mode:" too
+		// Other programs print "Mode:" too, so the line is damaged only where an answer is expected.
+		expectsAnswer := r.open[prefix] != nil || r.heading != nil
+		return false, expectsAnswer
 	}
 	a := r.answerFor(prefix, field, value)
 	if err := a.status.Set(field, value); err != nil {
@@ -147,35 +157,51 @@ func withoutRemark(value string) string {
 // answerFor returns the answer that a field belongs to. If the field cannot continue the open
 // answer with this prefix, it ends that answer and begins a new one.
 func (r *statusReader) answerFor(prefix string, field fourletter.Field, value string) *statusAnswer {
-	begun := r.open[r.lastPrefix]
-	onlyFirstLineHadPrefix := prefix == "" && r.lastPrefix != "" && len(begun.fields) == 1
-	if onlyFirstLineHadPrefix && !begun.endsBefore(field) {
-		r.endAnswer("") // echo -n puts the host only before the first line
-		r.open[""] = begun
+	// A script that prints the host with "echo -n" puts it only before the first line of an answer.
+	// The other lines have no prefix, so move the answer to the empty prefix.
+	previous := r.open[r.lastPrefix]
+	onlyFirstLineHadPrefix := prefix == "" && r.lastPrefix != "" && len(previous.fields) == 1
+	if onlyFirstLineHadPrefix && !previous.endsBefore(field) {
+		r.endAnswer("")
+		r.open[""] = previous
 		delete(r.open, r.lastPrefix)
 	}
 	r.lastPrefix = prefix
 	a := r.open[prefix]
-	if a == nil || r.heading != nil || a.endsBefore(field) || value == fourletter.NotServing {
+	followsHeading := r.heading != nil
+	isWholeAnswer := value == fourletter.NotServing // a server without a quorum answers in one line
+	if a == nil || followsHeading || isWholeAnswer || a.endsBefore(field) {
 		r.endAnswer(prefix)
-		// An answer with the prefix zk2 below the heading zk1 means that zk1 gave none.
-		if r.heading != nil && r.heading.Server.Name != prefix && withoutDigits(r.heading.Server.Name) == withoutDigits(prefix) {
-			r.leaveHeadingUnanswered()
-		}
-		a = &statusAnswer{server: cmp.Or(prefix, r.takeHeading()), localhostName: r.localhostHeading, status: fourletter.NewStatus()}
-		r.localhostHeading = ""
-		r.open[prefix] = a
+		a = r.beginAnswer(prefix)
 	}
 	a.fields = append(a.fields, field)
 	return a
 }
 
-// endsBefore reports whether field must belong to the next answer, for example because a already
-// has it, or because it is the version, which always comes first.
+// beginAnswer opens a new answer for the lines with this prefix. It consumes the pending heading.
+func (r *statusReader) beginAnswer(prefix string) *statusAnswer {
+	// An answer with the prefix zk2 below the heading zk1 means that zk1 gave none.
+	if r.heading != nil && r.heading.Server.Name != prefix && areNamedAlike(r.heading.Server.Name, prefix) {
+		r.leaveHeadingUnanswered()
+	}
+	a := &statusAnswer{server: cmp.Or(prefix, r.takeHeading()), localhostName: r.localhostHeading, status: fourletter.NewStatus()}
+	r.localhostHeading = ""
+	r.open[prefix] = a
+	return a
+}
+
+// endsBefore reports whether field cannot be part of a, and so must belong to the next answer.
 func (a *statusAnswer) endsBefore(field fourletter.Field) bool {
-	comesBeforeCount := field == fourletter.Mode || field == fourletter.Zxid
-	return field == fourletter.Version || slices.Contains(a.fields, field) || a.status.Mode == fourletter.NotServing ||
-		(comesBeforeCount && a.countedServer != nil)
+	switch {
+	case field == fourletter.Version: // it always comes first
+		return true
+	case slices.Contains(a.fields, field):
+		return true
+	case a.status.Mode == fourletter.NotServing: // this answer has only one line
+		return true
+	}
+	precedesZnodeCount := field == fourletter.Mode || field == fourletter.Zxid
+	return precedesZnodeCount && a.countedServer != nil
 }
 
 // endAnswer finishes the open answer with this prefix, if there is one. It adds a fact to r.ended,
@@ -203,8 +229,10 @@ func (r *statusReader) takeHeading() string {
 	return name
 }
 
-// withoutDigits removes the digits from a name. The result is the same for the hosts of most
-// ensembles, such as zk1 and zk2.
+// areNamedAlike reports whether two names are equal apart from their digits. That is true for the
+// hosts of most ensembles, such as zk1 and zk2.
+func areNamedAlike(a, b string) bool { return withoutDigits(a) == withoutDigits(b) }
+
 func withoutDigits(name string) string {
 	return strings.Join(strings.FieldsFunc(name, func(r rune) bool { return '0' <= r && r <= '9' }), "")
 }
@@ -218,12 +246,14 @@ const (
 
 // readLineWithoutField is the part of readLine for a line that does not begin with a field.
 func (r *statusReader) readLineWithoutField(text string, f *Fact) (isFact, isDamaged bool) {
-	if len(text) > maxHeadingLength || (len(r.open) == 0 && f.Line > maxLinesBeforeAnswers) || strings.HasPrefix(text, "zk_") {
+	isOtherKindOfFile := len(r.open) == 0 && f.Line > maxLinesBeforeAnswers
+	isOtherMetric := strings.HasPrefix(text, "zk_") // a line of mntr that we do not need
+	if len(text) > maxHeadingLength || isOtherKindOfFile || isOtherMetric {
 		return false, false
 	}
 	// If a script prints each host with echo -n and one host does not answer, the next host follows
 	// on the same line: "zk1 zk2 Mode: leader".
-	if words := strings.Fields(text); len(words) > 1 && hostPattern().MatchString(words[0]) && withoutDigits(words[0]) == withoutDigits(words[1]) {
+	if words := strings.Fields(text); len(words) > 1 && hostPattern().MatchString(words[0]) && areNamedAlike(words[0], words[1]) {
 		r.readHeadingOrFailure(words[0], f)
 		r.leaveHeadingUnanswered()
 		return r.readLine(strings.Join(words[1:], " "), f)
@@ -249,7 +279,7 @@ func (r *statusReader) readHeadingOrFailure(text string, blank *Fact) {
 	}
 	if strings.Contains(text, "not in the whitelist") {
 		f := noAnswerFact(r.takeHeading())
-		f.Server.Mode = ""
+		f.Server.Mode = "" // the server is not silent, but has disabled the command
 		r.failures = append(r.failures, f)
 		return
 	}
@@ -257,7 +287,7 @@ func (r *statusReader) readHeadingOrFailure(text string, blank *Fact) {
 	if m == nil {
 		return
 	}
-	name := m[1] + strings.ReplaceAll(m[2], " ", ":")
+	name := m[1] + strings.ReplaceAll(m[2], " ", ":") // either a plain heading, or the host and port after nc
 	if name == "localhost:2181" || name == "127.0.0.1:2181" {
 		r.localhostHeading = name
 		return
@@ -293,7 +323,7 @@ func (r *statusReader) finish(lines int) []Fact {
 	}
 	facts := r.ended
 	for _, f := range r.unanswered {
-		namedAlike := func(g Fact) bool { return withoutDigits(g.Server.Name) == withoutDigits(f.Server.Name) }
+		namedAlike := func(g Fact) bool { return areNamedAlike(g.Server.Name, f.Server.Name) }
 		if slices.ContainsFunc(r.ended, namedAlike) {
 			facts = append(facts, f)
 		}

@@ -33,13 +33,14 @@ var (
 
 // readToolOutput parses a line that is not a log line, by trying each tool's parser in turn.
 func (r *reader) readToolOutput(text string, f *Fact) lineResult {
-	isCounted, isGarbled := r.statuses.readLine(text, f)
-	if isCounted {
-		return lineResult{isFact: true, isDamaged: isGarbled}
+	isStatusFact, isDamagedStatus := r.statuses.readLine(text, f)
+	if isStatusFact {
+		return lineResult{isFact: true, isDamaged: isDamagedStatus}
 	}
+	// A damaged line of a ZooKeeper status may still be a valid line of another tool.
 	result := r.kcat.readLine(text, f)
 	if result == (lineResult{}) {
-		result = r.topics.line(text, f)
+		result = r.topics.line(text, f) // kafka-topics
 	}
 	if result == (lineResult{}) {
 		result = r.shell.readLine(text, f)
@@ -47,7 +48,7 @@ func (r *reader) readToolOutput(text string, f *Fact) lineResult {
 	if result == (lineResult{}) {
 		result.kind = r.kindOfOtherLine(text)
 	}
-	result.isDamaged = result.isDamaged || isGarbled
+	result.isDamaged = result.isDamaged || isDamagedStatus
 	return result
 }
 
@@ -55,7 +56,7 @@ func (r *reader) readToolOutput(text string, f *Fact) lineResult {
 // passes the headings of kafka-dump-log to r.log, and notes the output of unsupported tools.
 func (r *reader) kindOfOtherLine(text string) string {
 	switch {
-	case r.log.batch(text):
+	case r.log.batch(text): // r.log is the parser for kafka-dump-log
 		return logBatches
 	case r.log.heading(text):
 		return "metadata log: headings"
@@ -75,7 +76,7 @@ func (r *reader) kindOfOtherLine(text string) string {
 	case strings.Contains(text, "kcat ") || strings.Contains(text, "kafkacat "):
 		return commandLines
 	}
-	return general(text)
+	return general(text) // its first words, without numbers
 }
 
 // commandLines is the category for lines that start a tool. Their words are not shown, because
@@ -97,7 +98,8 @@ func quoteLine(f *Fact, text string) logfact.Line {
 
 func partitionName(topic string, index int32) string { return topic + "-" + strconv.Itoa(int(index)) }
 
-// addShownPartition adds a partition to a broker's answer, and makes f a Shown fact for it.
+// addShownPartition adds a partition to a broker's answer, and makes f a Shown fact, which says
+// who leads the partition according to that broker.
 func addShownPartition(answer *logfact.Detail, topic string, p kafkameta.Partition, text string, f *Fact) {
 	answer.Copy.SetPartition(topic, p, quoteLine(f, text))
 	f.Kind = Shown

@@ -46,7 +46,8 @@ func parseLogTruncation(s speaker, v []string, f *Fact) bool {
 func parseTruncationBelowWatermark(s speaker, v []string, f *Fact) bool {
 	f.State.Leader = s.leader
 	f.HighWatermark = parseOffset(v[2])
-	return !strings.Contains(v[0], " ") && f.HighWatermark >= 0 && fillTruncated(v[0], v[1], f)
+	isPlainName := !strings.Contains(v[0], " ") // otherwise the star has matched words of another message
+	return isPlainName && f.HighWatermark >= 0 && fillTruncated(v[0], v[1], f)
 }
 
 // isAboutAnotherLog reports whether a message is about a truncation that removes no records from a
@@ -105,12 +106,16 @@ func parseTruncationRefused(s speaker, rest []string, f *Fact) bool {
 	if !ok {
 		return false
 	}
+	name, leader, leaderEnd, follower, followerEnd := v[1], v[3], v[4], v[5], v[6]
 	f.Kind = logfact.TruncationRefused
-	f.Partition = cmp.Or(partition(v[1]), v[1])
-	f.State.Leader = max(s.leader, number(v[3]))
-	f.Node = max(s.id, number(v[5]))
-	f.LogOffset = parseOffset(v[4])
-	f.HighWatermark = parseOffset(v[6])
+	f.Partition = cmp.Or(partition(name), name)
+	// Each broker's id is either in s or in the text. Unknown is the lowest int32, so max picks the
+	// one that is known.
+	f.State.Leader = max(s.leader, number(leader))
+	f.Node = max(s.id, number(follower))
+	// In this kind of fact, the two offsets enclose the records that the follower refused to drop.
+	f.LogOffset = parseOffset(leaderEnd)
+	f.HighWatermark = parseOffset(followerEnd)
 	return f.LogOffset >= 0 && f.HighWatermark > f.LogOffset
 }
 
@@ -126,6 +131,8 @@ func parseHighWatermark(message string) int64 {
 // hasUnreadableNumber reports whether a message about a broker's new role has an offset, high
 // watermark or leader that could not be parsed into the fact role.
 func hasUnreadableNumber(message string, role *Fact) bool {
-	return role.LogOffset < 0 || (role.HighWatermark < 0 && strings.Contains(message, "high watermark ")) ||
-		(role.State.Leader == Unknown && strings.Contains(message, "Current leader is "))
+	// Every such message has an offset, but only some name the high watermark or the leader.
+	missedWatermark := role.HighWatermark < 0 && strings.Contains(message, "high watermark ")
+	missedLeader := role.State.Leader == Unknown && strings.Contains(message, "Current leader is ")
+	return role.LogOffset < 0 || missedWatermark || missedLeader
 }

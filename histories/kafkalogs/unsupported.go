@@ -6,10 +6,10 @@ import "strings"
 // parse. Skipping it silently could hide that there are two leaders. So the reader marks the file
 // as not fully read, and advises the user what to collect instead.
 var unsupportedAnswers = []struct {
-	// A line of the output starts with begins, possibly after a host's prefix, and later contains
-	// has.
-	begins, has string
-	advice      string
+	// start is the text with which a line of the output begins, possibly after a host's prefix.
+	// marker, if not empty, must occur later in the same line.
+	start, marker string
+	advice        string
 }{
 	{"LeaderId:", "", insteadOfQuorum},
 	{"NodeId", "LogEndOffset", insteadOfQuorum},
@@ -31,8 +31,8 @@ const (
 // line.
 func adviceOnUnsupported(text string) string {
 	for _, u := range unsupportedAnswers {
-		prefix, rest, found := strings.Cut(text, u.begins)
-		if found && isHostPrefix(prefix) && strings.Contains(rest, u.has) {
+		prefix, rest, found := strings.Cut(text, u.start)
+		if found && isHostPrefix(prefix) && strings.Contains(rest, u.marker) {
 			return u.advice
 		}
 	}

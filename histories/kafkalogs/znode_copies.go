@@ -21,7 +21,8 @@ import (
 // session, a repeated znode begins a new copy, because the two answers may come from different
 // servers that are both called localhost.
 //
-// Each record… method also fills in f, the Fact for the current line.
+// Each record… method also fills in f, the Fact for the current line. A znode value is a parsed
+// path. Its number is a partition's index or a broker's id, depending on its kind.
 type znodeCopies struct {
 	server string // of the current session
 	// session is the number of the current session. It is 0 until a banner or prompt has shown one.
@@ -50,8 +51,9 @@ func (z *znodeCopies) copyFor(node znode, f *Fact) *logfact.SavedCopy {
 	if current == nil {
 		current = z.beginCopy(f)
 	}
-	session, isRepeated := current.sessions[node]
-	if isRepeated && (session == 0 || session != z.session) {
+	earlierSession, isRepeated := current.sessions[node]
+	isKnownSameSession := earlierSession != 0 && earlierSession == z.session
+	if isRepeated && !isKnownSameSession {
 		current = z.beginCopy(f)
 	}
 	current.sessions[node] = z.session
@@ -65,9 +67,9 @@ func (z *znodeCopies) copyFor(node znode, f *Fact) *logfact.SavedCopy {
 func (z *znodeCopies) beginCopy(f *Fact) *serverCopy {
 	next := &serverCopy{newCopyDetail(kafkameta.ZooKeeper, cmp.Or(f.Source, z.server), f), map[znode]int{}}
 	switch previous := z.byServer[z.server]; {
-	case previous != nil && previous.Copy.Host == next.Copy.Host:
+	case previous != nil && previous.Copy.Host == next.Copy.Host: // a further copy of the same server
 		next.Place = previous.Place
-	case z.byServer == nil:
+	case z.byServer == nil: // the first copy in the file
 		next.Place = f.File
 		z.byServer = map[string]*serverCopy{}
 	default:
@@ -81,7 +83,7 @@ func (z *znodeCopies) beginCopy(f *Fact) *serverCopy {
 // "set" command, which writes the content.
 func (z *znodeCopies) recordData(node znode, text string, isSet bool, f *Fact) lineResult {
 	z.lastState = nil
-	if node.kind == otherZnode || node.kind != kindOfData(text) {
+	if node.kind == otherZnode || node.kind != kindOfData(text) { // not Kafka's metadata, or not this znode's
 		return lineResult{kind: shellCommands}
 	}
 	var data znodeData
@@ -104,7 +106,7 @@ func (z *znodeCopies) recordData(node znode, text string, isSet bool, f *Fact) l
 	case brokerZnode:
 		z.copyFor(node, f).SetBroker(node.number, data.addresses(), line)
 	case controllerZnode:
-		z.copyFor(node, f).IsMigrating = data.KRaftControllerEpoch > 0
+		z.copyFor(node, f).IsMigrating = data.KRaftControllerEpoch > 0 // from ZooKeeper to KRaft
 	}
 	return lineResult{isFact: true, quote: quote}
 }
@@ -124,7 +126,7 @@ func (z *znodeCopies) recordState(node znode, data znodeData, isSet bool, line l
 
 	f.Kind = Decided
 	f.Partition = partitionName(node.topic, node.number)
-	f.State = State{p.Leader, p.LeaderEpoch, data.ControllerEpoch, Unknown, p.ISR}
+	f.State = State{Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, ControllerEpoch: data.ControllerEpoch, PartitionEpoch: Unknown, ISR: p.ISR}
 	f.ControllerEpoch = data.ControllerEpoch
 }
 
@@ -207,7 +209,9 @@ func (z *znodeCopies) recordChildren(node znode, names []string, text string, f 
 		saved.DeletingTopics = names
 	case partitionsZnode:
 		topic := saved.AddTopic(node.topic)
-		if topic.ID == "" { // otherwise keep the count from the topic's znode, where new partitions appear first
+		// Prefer the count from the topic's znode, where new partitions appear first.
+		hasReadTopicZnode := topic.ID != ""
+		if !hasReadTopicZnode {
 			topic.PartitionCount = len(names)
 			saved.Lines[logfact.TopicSubject(node.topic)] = line
 		}
@@ -215,6 +219,7 @@ func (z *znodeCopies) recordChildren(node znode, names []string, text string, f 
 	return factResult
 }
 
+// setTopicList makes names the complete list of topics. It keeps what is known about each of them.
 func setTopicList(saved *logfact.SavedCopy, names []string, line logfact.Line) {
 	earlier := saved.Topics
 	saved.Topics = map[string]*kafkameta.Topic{}
@@ -226,6 +231,7 @@ func setTopicList(saved *logfact.SavedCopy, names []string, line logfact.Line) {
 	saved.Lines[logfact.AllTopics] = line
 }
 
+// setBrokerList is like setTopicList for the registered brokers.
 func setBrokerList(saved *logfact.SavedCopy, ids []int32, line logfact.Line) {
 	earlier := saved.Brokers
 	saved.Brokers = map[int32]kafkameta.Registration{}
@@ -258,8 +264,10 @@ func (z *znodeCopies) recordMissing(node znode, text string, f *Fact) lineResult
 // exists, so a topic that is not known otherwise is marked as assumed.
 func removeState(saved *logfact.SavedCopy, node znode, line logfact.Line) {
 	topic, isKnown := saved.Topics[node.topic]
-	if topic == nil && (isKnown || saved.HasAllTopics) {
-		return // the whole topic is missing
+	// A nil entry means that the topic does not exist. So does no entry in a complete list.
+	isTopicMissing := topic == nil && (isKnown || saved.HasAllTopics)
+	if isTopicMissing {
+		return
 	}
 	isAssumed := topic == nil || saved.AssumedTopics[node.topic]
 	p := partitionWithReplicas(saved, node)

@@ -50,10 +50,10 @@ var (
 // parseZooKeeperLogLine returns the kind of fact in a line of any layout, and what the line says
 // about the server. The server is nil if the line has no fact.
 func parseZooKeeperLogLine(text string) (Kind, *Server) {
-	if strings.Contains(text, "igest") {
+	if strings.Contains(text, "igest") { // a fast filter for "Digest" and "digest"
 		if m := digestMismatch().FindStringSubmatch(text); m != nil {
 			s := newServer("", fourletter.NewStatus())
-			s.Zxid = parseInt64(m[1]+m[2], 10)
+			s.Zxid = parseInt64(m[1]+m[2], 10) // at most one of the two groups has matched
 			return Mismatched, s
 		}
 	}
@@ -78,8 +78,8 @@ var zooKeeperWords = []string{
 	"[myid:", "org.apache.zookeeper", ":o.a.z.s.", "QuorumPeer", "ZooKeeperServer", "FastLeaderElection", "NIOServerCnxn", "PrepRequestProcessor",
 }
 
-// OfZooKeeper reports whether head, the beginning of a file, looks like the log of a ZooKeeper
-// server. Such a log does not show the stored data, so it usually gives no facts.
+// OfZooKeeper reports whether a file is the log of a ZooKeeper server. It goes by head, the beginning
+// of the file. Such a log does not show the stored data, so it usually gives no facts.
 func OfZooKeeper(head []byte) bool {
 	has := func(word string) bool { return bytes.Contains(head, []byte(word)) }
 	return slices.ContainsFunc(zooKeeperWords, has) && zooKeeperLine().Match(head)

@@ -14,6 +14,9 @@ import (
 // An answer does not name its znode, so it has to be paired with its command. The read… methods
 // fill in the Fact f if a line gives one, and return a zero lineResult if the line is not from the
 // shell.
+//
+// A znode value is a parsed path. Its kind says which part of Kafka's metadata it holds, such as a
+// partition's state, and is otherZnode for any other path.
 
 var (
 	shellPrompt = lazyRegexp(`\[zk: ([^\s(]+)\(\w+\) (\d+)\] *`)
@@ -68,7 +71,8 @@ func withoutPrompt(text string) string {
 	return shellPrompt().ReplaceAllString(text, "")
 }
 
-// readLine parses one line of the file.
+// readLine parses one line of the file. The line may be the shell's banner ("Connecting to …"), a
+// prompt with a command, an error, or a part of an answer.
 func (s *zooKeeperShell) readLine(text string, f *Fact) lineResult {
 	if strings.HasPrefix(text, "addauth ") {
 		s.isDetected = true
@@ -133,19 +137,32 @@ func (s *zooKeeperShell) readLineWithPath(text string, f *Fact) lineResult {
 	s.isDetected = s.isDetected || verb != ""
 	s.copies.lastState = nil
 	node := parseZnode(path)
+	// A plain "delete" fails for a znode with children, so it is trusted only for a partition's
+	// state.
+	isDeletion := verb == "deleteall" || verb == "rmr" || (verb == "delete" && node.kind == stateZnode)
 	switch {
 	case hasData:
-		return s.copies.recordData(node, text, verb == "set", f)
-	case verb == "deleteall" || verb == "rmr" || (verb == "delete" && node.kind == stateZnode):
+		isSet := verb == "set"
+		return s.copies.recordData(node, text, isSet, f)
+	case isDeletion:
 		return s.copies.recordMissing(node, text, f)
 	case verb == "" || verb == "get" || strings.HasPrefix(verb, "ls"):
-		if s.isBatch || verb == "" {
-			s.pending = nil
-		}
-		s.isBatch = false
-		s.pending = append(s.pending, shellRequest{strings.HasPrefix(verb, "ls") || (verb == "" && node.isFolder()), node})
+		s.addRequest(verb, node)
 	}
 	return lineResult{kind: shellCommands}
+}
+
+// addRequest adds a command that reads a znode to the pending ones. verb is empty for a bare path.
+func (s *zooKeeperShell) addRequest(verb string, node znode) {
+	isBarePath := verb == ""
+	// A command after the banner ends a batch. A bare path is only a heading for the next answer,
+	// and so never forms a batch with earlier commands.
+	if s.isBatch || isBarePath {
+		s.pending = nil
+	}
+	s.isBatch = false
+	isList := strings.HasPrefix(verb, "ls") || (isBarePath && node.isFolder())
+	s.pending = append(s.pending, shellRequest{isList: isList, znode: node})
 }
 
 // parseShellCommand returns the command in text. verb is empty for a bare path, and both results
@@ -184,8 +201,9 @@ func (s *zooKeeperShell) readAnswer(text string, f *Fact) lineResult {
 	if len(s.pending) == 0 {
 		return lineResult{}
 	}
-	isAboutBrokers := s.isBatch || s.pending[len(s.pending)-1].znode.kind != otherZnode
-	if isAboutBrokers && bracketBalance(text) > 0 && (text[0] == '{' || text[0] == '[') {
+	// Collect an answer of several lines only if it may be about Kafka's metadata.
+	mayBeMetadata := s.isBatch || s.pending[len(s.pending)-1].znode.kind != otherZnode
+	if mayBeMetadata && beginsLongAnswer(text) {
 		s.unfinishedLine = f.Line
 		return s.continueAnswer(text, f)
 	}
@@ -198,12 +216,13 @@ func (s *zooKeeperShell) readAnswer(text string, f *Fact) lineResult {
 	if !strings.Contains(text, "{") {
 		return lineResult{}
 	}
-	kind := kindOfData(text)
+	kind := kindOfData(text) // guessed from the keys of the JSON
 	node, found := s.takeRequest(func(r shellRequest) bool { return !r.isList && r.znode.kind == kind })
 	if !found || kind == otherZnode {
 		return lineResult{}
 	}
-	return s.copies.recordData(node, text, false, f)
+	const isSet = false // this is the answer to a "get"
+	return s.copies.recordData(node, text, isSet, f)
 }
 
 // takeRequest removes the pending command that an answer belongs to, and returns its znode. fits
@@ -221,27 +240,32 @@ func (s *zooKeeperShell) takeRequest(fits func(shellRequest) bool) (node znode, 
 	return node, true
 }
 
+// beginsLongAnswer reports whether text begins a JSON object or a list that continues in later lines.
+func beginsLongAnswer(text string) bool {
+	return bracketBalance(text) > 0 && (text[0] == '{' || text[0] == '[')
+}
+
 // bracketBalance returns how many more brackets and braces text opens than it closes.
 func bracketBalance(text string) int {
 	return strings.Count(text, "{") + strings.Count(text, "[") - strings.Count(text, "}") - strings.Count(text, "]")
 }
 
 // continueAnswer adds a line to an answer that spans several lines, and parses the answer once its
-// brackets are closed. If a new command comes first, the answer was cut off, and is reported as
-// damaged.
+// brackets are closed. If a new command comes first, or the answer exceeds maxAnswerLines, it is
+// reported as damaged.
 func (s *zooKeeperShell) continueAnswer(text string, f *Fact) lineResult {
 	verb, _ := parseShellCommand(text)
-	wasCut := verb != "" || len(s.unfinished) > maxAnswerLines
+	isTruncated := verb != "" || len(s.unfinished) > maxAnswerLines
 	s.unfinished = append(s.unfinished, text)
 	s.openBrackets += bracketBalance(text)
-	if s.openBrackets > 0 && !wasCut {
+	if s.openBrackets > 0 && !isTruncated {
 		return lineResult{kind: "ZooKeeper: parts of answers"}
 	}
 	whole := strings.Join(s.unfinished, "")
 	s.unfinished = nil
 	s.unfinishedLine = 0
 	s.openBrackets = 0
-	if wasCut {
+	if isTruncated {
 		result := s.readLineWithPath(text, f)
 		result.kind = shellCommands
 		result.isDamaged = true
