@@ -27,7 +27,8 @@ type file struct {
 	// logKind is set while raw collects all lines of a flat log, and isTranslated once their translation is converted.
 	logKind      logKind
 	isTranslated bool
-	onlySamples  bool // only raw is wanted
+	// samples is set if records are only collected in raw. It chooses them.
+	samples func(record) bool
 
 	layout *layout
 	cols   *columns
@@ -77,6 +78,9 @@ func (f *file) opensField(name string) bool {
 var errEnough = errors.New("enough records")
 
 func (f *file) addRecord(rec record) error {
+	if f.samples != nil && !f.samples(rec) {
+		return nil
+	}
 	if f.layout != nil && f.input.records != wholeFiles && f.converted >= f.input.records {
 		return errEnough
 	}
@@ -90,7 +94,7 @@ func (f *file) addRecord(rec record) error {
 	if len(f.raw) < sampleSize || f.logKind != notFlat {
 		return nil
 	}
-	if f.onlySamples {
+	if f.samples != nil {
 		return errEnough
 	}
 	f.failed = f.startConverting(false)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/functions"
 )
 
 // This file translates a log in which instances say when they got and lost a lock, or the lead, to an election.
@@ -58,8 +59,9 @@ func (g *flatLog) isLockLog() bool {
 	takes := false
 	for _, line := range g.lines {
 		function := g.foldedFunction(line.get(word))
-		isTimedRequest := function == "acquire" && len(g.times) > 1 // which is an operation of the model mutex
-		if isTimedRequest || (isOwnEvent(line.record) && line.get("f") == line.get(word)) {
+		// A request for a lock begins while another client still holds it. Such operations need the model mutex.
+		isRequest := len(g.times) > 1 && (function == "acquire" || function == "lock" || g.times[1] != g.bestNameForRole("duration", g.names))
+		if isRequest || (isOwnEvent(line.record) && line.get("f") == line.get(word)) {
 			return false
 		}
 		takes = takes || lockEvents[function] == takesLead || lockEvents[function] == givesUpLead
@@ -67,7 +69,8 @@ func (g *flatLog) isLockLog() bool {
 	// Operations on registers, and polls of leaders, may have a role such as "leader" on each answer.
 	hasOtherSubject := isCalled(word, "role", "state", "status") &&
 		(g.findField("f", slices.Concat(roles["f"], otherFunctionNames)...) != "" || g.findField("leader", roles["leader"]...) != "" || g.findField("value", roles["value"]...) != "")
-	return takes && !hasOtherSubject && g.findWordField(func(w string) bool { return synonymOf(w) == "read" }) == ""
+	isQuery := func(w string) bool { return registerFunction(w) == "read" || functions.Named(w).Reads() }
+	return takes && !hasOtherSubject && g.findWordField(isQuery) == ""
 }
 
 // A lockChange is a line that says who has a lock.

@@ -208,31 +208,33 @@ func (g *flatLog) foldedFunction(v histories.Value) string {
 	return foldName(cmp.Or(g.Functions[wordOf(v)], wordOf(v)))
 }
 
-// sortLines orders the lines by time. Markers are translated at once, and leave the list. wordField may be "".
+// sortLines orders the lines by time. Markers are translated at once, and leave the list. The marker of
+// the final reads may take its time from the next line. wordField may be "".
 func (g *flatLog) sortLines(wordField string) error {
 	var kept []flatLine
-	var previous flatLine
-	for _, line := range g.lines {
+	for i, line := range g.lines {
 		word := line.get(wordField)
 		line.file.usedFunctions[wordOf(word)] = true
 		if isOwnEvent(line.record) {
 			word = line.get("f")
+		}
+		function, process := markerOf(cmp.Or(g.Functions[wordOf(word)], wordOf(word)))
+		if function == finalReads && line.get(g.times[0]).IsNil() && i+1 < len(g.lines) {
+			line.fields = slices.Concat(g.timesOf(g.lines[i+1]), line.fields)
 		}
 		at, err := parseStamp(line.get(g.times[0]), 0)
 		if err != nil {
 			return line.errorf("%v", err)
 		}
 		line.at = at
-		function, process := markerOf(cmp.Or(g.Functions[wordOf(word)], wordOf(word)))
 		switch {
 		case g.Functions[wordOf(word)] == none:
-		case !at.known && (function != finalReads || previous.file == nil):
+		case !at.known:
 			return line.errorf("expected a time in the field %s of this record, found none", g.times[0])
 		case isOwnEvent(line.record) || process == histories.Nemesis:
-			g.addMarker(line, previous, cmp.Or(function, wordOf(word)), cmp.Or(process, histories.Nemesis))
+			g.addMarker(line, cmp.Or(function, wordOf(word)), cmp.Or(process, histories.Nemesis))
 		default:
 			kept = append(kept, line)
-			previous = line
 		}
 	}
 	slices.SortStableFunc(kept, func(a, b flatLine) int {
@@ -245,15 +247,11 @@ func (g *flatLog) sortLines(wordField string) error {
 	return nil
 }
 
-// addMarker adds an event about a fault or the final reads. Without a time it gets the time of the previous line.
-func (g *flatLog) addMarker(line, previous flatLine, function string, process histories.Process) {
+// addMarker adds an event about a fault or the final reads.
+func (g *flatLog) addMarker(line flatLine, function string, process histories.Process) {
 	fields := eventRecord(process, function, line.get("value"))
 	node := line.get(g.findField("node", slices.Concat(instanceNames, roles["node"])...))
 	fields = append(fields, histories.Field{Name: "node", Value: node})
-	if !line.at.known {
-		previous.line = line.line
-		line = previous
-	}
 	g.addRecord(line, fields...)
 }
 

@@ -2,6 +2,7 @@ package formats
 
 import (
 	"encoding/json"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -40,9 +41,13 @@ func TestLogsOfScripts(t *testing.T) {
 			"5,consume,c,t,0,0,a, 5,consume,c,t,0,1,b, 6,consume,c,t,0,2,c, 7,consume,c,t,0,3,d,"}, "", passes, ""},
 		{"consumed before the acknowledgment is logged", []string{"ts_ms,op,topic,offset,value 1,receive,t,7,old 2,receive,t,8,a 3,publish,t,8,a"}, "", passes, ""},
 
+		{"a send without its acknowledgment", []string{"ts_ms,op,topic,offset,value 1,send,t,,a 2,ack,t,0,a 3,send,t,,b 4,poll,t,0,a"}, "", passes, ""},
+
 		{"a broker lags", []string{polls + "11,2,t,0,1,4 20,2,t,0,2,5"}, "", passes, `"leadership"`},
 		{"two leaders in one epoch", []string{polls + "11,2,t,0,3,5"}, "", fails, "dual-leader"},
 		{"a broker goes back", []string{polls + "20,1,t,0,1,4"}, "", fails, `"divergent"`},
+		{"final polls", []string{`{"ts_ms":0,"node":"a","leader":"a","term":1} {"ts_ms":5,"node":"b","leader":"b","term":2} ` +
+			`{"process":"nemesis","type":"info","f":"final-reads"} {"ts_ms":9,"node":"a","leader":"a","term":1}`}, "", fails, "stuck"},
 		{"no leader for a moment", []string{polls + "11,2,t,0,-1,5 20,2,t,0,2,5"}, "", passes, ""},
 		{"partitions are polled one by one", []string{polls + "10,1,t,1,1,4 10,2,t,1,2,5 10,2,t,0,1,4"}, "", passes, ""},
 
@@ -53,6 +58,7 @@ func TestLogsOfScripts(t *testing.T) {
 		{"two locks", []string{lock + "1000,b,acquired,y 3000,a,released,x 4000,b,released,y"}, "", passes, ""},
 		{"two holders of one of two locks", []string{lock + "1000,b,acquired,y 2000,b,acquired,x 3000,a,released,x"}, "", fails, ""},
 
+		{"leaders among operations", []string{"start_ms,end_ms,op,value,server 0,0,leads,,a 1,2,update,1,a 3,4,update,2,a 5,6,select,1,b"}, "", fails, `"register"`},
 		{"lag without a marker", []string{markers + "6,7,read,k,1,b"}, checker.OrderedLag, passes, ""},
 		{"final reads", []string{markers + "4,,start-kill,,,a 5,,stop-kill,,,a 6,,final-reads,,, 7,8,read,k,1,b"}, checker.OrderedLag, fails, "stuck"},
 		{"final reads without a time", []string{markers + ",,final_reads,,, 7,8,read,k,1,b"}, checker.OrderedLag, fails, "stuck"},
@@ -77,6 +83,18 @@ func TestLogsOfScripts(t *testing.T) {
 				t.Errorf("want %s in %s, error %v", test.shows, text, err)
 			}
 		})
+	}
+}
+
+func TestReadsThatBeginAfterTheSample(t *testing.T) {
+	text := "start,end,query,id,data\n"
+	for _, verb := range []string{"INSERT", "SELECT"} {
+		for i := range sampleSize + 1 {
+			text += fmt.Sprintf("%d,%[1]d,%s,r%d,%[3]d\n", len(text), verb, i)
+		}
+	}
+	if h := mustRead(t, Options{}, text).History; len(h.Keys) <= sampleSize {
+		t.Errorf("got %d keys", len(h.Keys))
 	}
 }
 

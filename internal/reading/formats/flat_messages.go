@@ -49,7 +49,8 @@ func (g *flatLog) translateMessages() error {
 	}
 	messages = g.dropOlderMessages(g.dropRetriedSends(messages))
 	if !slices.ContainsFunc(messages, func(m loggedMessage) bool { return m.isSend }) {
-		return g.lines[0].errorf("expected produced messages too, found only consumed ones; if the producer has its own log, give both files with --merge")
+		return g.lines[0].errorf("expected produced messages too, found only consumed ones; " +
+			"if the producer has its own log, give both files with --merge; if it uses another word, set --function WORD=send")
 	}
 	outcomes := g.takeOutcomeFields()
 	g.assignSessions(messages)
@@ -320,6 +321,9 @@ func (g *flatLog) addMessageOperation(messages []loggedMessage, outcomes []strin
 		textField("process", first.client), textField("f", function),
 		{Name: "value", Value: histories.List(request)}, {Name: "output", Value: histories.List(response)},
 	}
+	if len(outcomes) == 0 {
+		fields = append(fields, textField("outcome", outcomeByOffset(first)))
+	}
 	for _, name := range outcomes {
 		outcome := histories.Field{Name: name, Value: first.get(name)}
 		if isCalled(name, roles["output"]...) {
@@ -328,6 +332,14 @@ func (g *flatLog) addMessageOperation(messages []loggedMessage, outcomes []strin
 		fields = append(fields, outcome)
 	}
 	g.addRecord(first.flatLine, fields...)
+}
+
+// outcomeByOffset is for logs without a field for outcomes. There only its offset shows that a send was acknowledged.
+func outcomeByOffset(m loggedMessage) string {
+	if m.isSend && m.offset.IsNil() {
+		return "unknown"
+	}
+	return "ok"
 }
 
 // messagesByLog returns the result of a poll, such as {"orders-0": [[17, "m17"]]}.

@@ -82,6 +82,7 @@ func (g *flatLog) translatePolls() error {
 	if len(keys) > 0 {
 		g.addNote("each %s has its own leader, and the order across them is not checked", strings.Join(keys, " and "))
 	}
+	g.addNote("to fail on a node that stays behind, set a limit such as --max-staleness 10s")
 	if len(reads) < len(g.lines) {
 		g.addNote("polls that are left out, because they have no leader or no epoch: %d", len(g.lines)-len(reads))
 	}

@@ -77,6 +77,10 @@ func (f *file) inferRegisterWords() {
 			s.addOperations(other, f.findFunctionField(other))
 		}
 	}
+	mayHaveOtherKey := f.bestNameForRole("key", names) == "" && slices.ContainsFunc(names, func(name string) bool { return isCalled(name, otherKeyNames...) })
+	if len(s.reads) == 0 && len(f.raw) == sampleSize && (mayHaveOtherKey || f.bestNameForRole("value", names) == "") {
+		s.reads = f.sampleLaterReads(function)
+	}
 	s.names = fieldNames(slices.Concat(s.writes, s.reads))
 	f.inferred = Mapping{Fields: map[string]string{}}
 	if f.bestNameForRole("f", names) == "" {
@@ -255,10 +259,23 @@ func (in *input) sampleSources(o Options) {
 		return
 	}
 	for i := range in.sources {
-		f := &file{reading: in.newReading(o), onlySamples: true}
-		_ = in.sources[i].withText(func(t text) error { return f.readRecords(t, f) }) // the real reading reports errors
-		in.samples = append(in.samples, f.raw)
+		in.samples = append(in.samples, in.sampleSource(o, i, func(record) bool { return true }))
 	}
+}
+
+// sampleSource returns the first records of a source that isWanted accepts.
+func (in *input) sampleSource(o Options, number int, isWanted func(record) bool) []record {
+	f := &file{reading: in.newReading(o), samples: isWanted}
+	_ = in.sources[number].withText(func(t text) error { return f.readRecords(t, f) }) // the real reading reports errors
+	return f.raw
+}
+
+// sampleLaterReads returns the first reads of a file that begins with many writes, if it can be read again.
+func (f *file) sampleLaterReads(function string) []record {
+	if f.number >= len(f.input.sources) || f.input.sources[f.number].Reopen == nil {
+		return nil
+	}
+	return f.input.sampleSource(f.Options, f.number, func(rec record) bool { return f.registerFunctionOf(rec.get(function)) == "read" })
 }
 
 // missingParts is what a file with one record per operation lacks, and the flags that would supply it.
@@ -356,5 +373,5 @@ func (r *reading) adviseOnFunctions(h *histories.History) string {
 	if len(flags.Functions) == 0 || r.ownNames {
 		return ""
 	}
-	return "say what each unknown function means, with read, write, delete, cas or none in place of FUNCTION: " + flags.formatFlags()
+	return "say what each unknown function means, with a function such as read, write or acquire in place of FUNCTION, or none to leave it out: " + flags.formatFlags()
 }
