@@ -16,23 +16,25 @@ import (
 	"github.com/stalemate-io/stalemate/internal/english"
 )
 
-// This file adds to a verdict the stories of its divergences, such as "n2 skipped the change of x
-// to 2", and tables of what each node held. Package narrate derives both from the operations of a
-// proof (an Anomaly). This file chooses the proofs, and attaches each result to an Episode, which
-// is a period in which one node served wrong reads on one read path.
+// This file explains the divergences of a verdict to the user. Suppose that the checks have found
+// reads at n2 that no order of the writes explains. The verdict then has an Episode, which is a
+// period in which one node served wrong reads on one read path. So far, the episode has only a
+// placeholder text, which says that a read fits no order. This file replaces the placeholder by a
+// story, such as "n2 skipped the change of x to 2", and adds a table of what each node held.
+//
+// Package narrate does the writing. It takes a proof, which is the few operations that show an
+// anomaly, and returns a StoryBuilder with the story and the means to build the table. This file
+// chooses the proofs, and stores the results in the verdict.
 //
 // Stories only explain a verdict and never change it. They are added last, since a story must know
 // which writes are lost.
-//
-// When this file runs, the episodes are sorted with the worst first. Each episode with
-// contradictory reads has a placeholder story in Divergence, and only the worst episode of each
-// path has a Proof. A narrate.StoryBuilder holds a story, and can build its table (Episode.Copies).
-// Story.IsTold is false for a placeholder. Operations are identified by the position at which they
-// were invoked.
 
 // maxStories is how many of the worst episodes get a story, besides the worst episode of each path.
-// No report lists more. Once a split brain has been found, every further episode gets a story,
-// since any of them may blame a healthy node until its story is known.
+// No report lists more.
+//
+// The limit is lifted once a split brain has been found. A split brain causes episodes at healthy
+// nodes, which lack the writes of the node that was cut off. Only the story of such an episode
+// moves the blame to the right node.
 const maxStories = 50
 
 // kindsWithStories are the kinds of anomalies that a story may explain. Other kinds, such as a
@@ -72,6 +74,8 @@ func (s storyWriter) addAllStories() {
 	var merged []int
 	for i := range v.Episodes {
 		e := &v.Episodes[i]
+		// The episodes are sorted with the worst first. Only the worst episode of each path has a
+		// Proof, and only an episode with contradictory reads has a placeholder in Divergence.
 		isWorstOfPath := e.Proof != nil
 		deservesStory := isWorstOfPath || i < maxStories || len(splits) > 0
 		switch {
@@ -110,11 +114,13 @@ func (s storyWriter) addEpisodeStory(e *Episode, splits splitEpisodes) (isMerged
 	if builder == nil && isReadNew && slices.Contains(kindsWithStories, proof.Kind) {
 		builder = s.FindStory(proofWithRead)
 	}
-	// After a split brain, the episode must move to the node that was cut off. That does not apply to
-	// deposed leaders and rolled-back writes, whose episodes already name the right node. Nor does it
-	// if the node that answered has a defect of its own.
+	// If the story is a split brain, the episode moves from the node that answered to the node that
+	// was cut off. Episodes of other kinds, about deposed leaders or rolled-back writes, already
+	// name the right node.
 	isSplitBrain := func() bool { return builder != nil && builder.Split != nil && e.Kind == EpisodeContradiction }
 	if isSplitBrain() {
+		// The node that answered may also have a defect of its own, such as being stuck. A story about
+		// that defect takes precedence, and the episode then stays with its node.
 		builder = cmp.Or(s.findUnrelatedStory(e), builder)
 	}
 	switch {
@@ -235,7 +241,8 @@ func (s storyWriter) addStoryOfPath(name string, verdict *Verdict) {
 	if !slices.Contains(s.History.Paths, name) && name != Together {
 		path = "" // name is only a label for reads that have no path
 	}
-	// withTables has the divergences of this path for which reports already show a table.
+	// withTables has the divergences of this path for which reports already show a table. The path
+	// needs nothing more if one of them has a real story (IsTold), and not just a placeholder.
 	withTables := slices.DeleteFunc(slices.Concat(s.v.Episodes, s.v.OtherDivergences), func(e Episode) bool {
 		isOnPath := e.Path == path || verdict == s.v
 		return e.Divergence == nil || e.Copies == nil || !isOnPath
@@ -243,9 +250,11 @@ func (s storyWriter) addStoryOfPath(name string, verdict *Verdict) {
 	if slices.ContainsFunc(withTables, func(e Episode) bool { return e.Divergence.IsTold() }) {
 		return
 	}
-	// A required level (Promise) such as read committed allows divergence. If it is violated all the
-	// same, a story about some node that went back would not explain the failure.
-	isDivergenceRelevant := verdict.Kept != Violated || verdict.Promise.Implies(OrderedLag)
+	// Suppose that the user requires only read committed, and the history violates it. That level
+	// allows divergence, so a story such as "n2 went back to an older value" would not explain the
+	// failure. A divergence is relevant only if the required level forbids it, or was not violated.
+	requiredLevel := verdict.Promise
+	isDivergenceRelevant := verdict.Kept != Violated || requiredLevel.Implies(OrderedLag)
 	if len(withTables) > 0 && !isDivergenceRelevant {
 		return
 	}

@@ -11,14 +11,19 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// endCheck examines the last reads of each key, on all read paths, for any model of objects or
-// transactions. A stale read in the middle of a history is only lag, because later reads show that
-// the node caught up. If the last read is stale, nothing shows that: the node may be stuck
-// (ending_unread.go), or the write may be lost (ending_unseen.go).
+// endCheck examines how a history ends, by looking at the last reads of each key on all read paths.
+// Compare these two histories:
 //
-// This file groups the operations by key, and finds the change that a given read has missed. A
-// change is any operation, or step of a transaction, that modifies a key. Operations are given as
-// indexes into History.Operations, and noOp stands for none.
+//	write 1; write 2; read 1 at n2; read 2 at n2
+//	write 1; write 2; read 1 at n2
+//
+// In the first, n2 lagged and then caught up. The second ends with the stale read, so n2 may be
+// stuck (ending_unread.go), or the write of 2 may be lost (ending_unseen.go).
+//
+// This file has what both of those files need. It groups the operations by key, and finds the
+// change that a read has missed (findMissedChange). A change is any operation, or step of a
+// transaction, that modifies a key. An int32 that stands for an operation is an index into
+// History.Operations.
 type endCheck struct {
 	*check
 	// final is the position of the event "final-reads", which says that the system has settled. It
@@ -62,6 +67,7 @@ func newEndCheck(h *histories.History, d *descriptor, o Options, state checkStat
 		return e
 	}
 	o.Model = Model{d}
+	// Work on a fork, because this check adds values to the history's table of values.
 	e.h = h.Fork()
 	var err error
 	if e.model, e.spec, err = newSpec(e.h, &o); err != nil {
@@ -150,12 +156,16 @@ func (e *endCheck) wasAcknowledgedBefore(change, read keyAccess) bool {
 	return e.operation(change).Outcome == histories.Happened && e.operation(change).Precedes(e.operation(read))
 }
 
-// findMissedChange returns the index of the first change that was acknowledged before a read began
-// and that the read lacks, or noOp if the read may be fresh.
+// findMissedChange returns a change that a read lacks, although the change was acknowledged before
+// the read began. It returns noOp if the read may be fresh.
 //
-// Some reads, such as the sum of a counter, do not show which change they lack. A search then
-// decides whether the read is stale, and missed is the last change acknowledged before the read. If
-// that search gives up, missed is the same change, and decided is false.
+// For a register, a set or a list, the value shows what is missing. After "add 1; add 2", a read of
+// the set {1} lacks the addition of 2. missed is the first such change, and decided is true.
+//
+// For other objects, such as a counter, the value does not show that. After "add 1; add 1", a read
+// of 1 may lack either addition. So a search decides whether the read is stale, and the last change
+// that was acknowledged before the read stands in as missed. If the search gives up, that change is
+// returned too, but decided is false.
 func (e *endCheck) findMissedChange(ctx context.Context, k *keyAccesses, read keyAccess) (missed int32, decided bool) {
 	switch {
 	case e.model.collectsElements:
@@ -224,8 +234,9 @@ func (e *endCheck) checkReadAgainstChanges(ctx context.Context, k *keyAccesses, 
 	}
 	e.work += len(k.changes)
 	ops := []int32{read.op}
-	// Also include the first read if no change was acknowledged before it, since it may be all that
-	// shows the initial state.
+	// The initial state may be unknown. In "read 10; add 1; read 10", only the first read shows that
+	// the counter began at 10, and so that the last read is stale. So include the key's first read,
+	// unless a change was acknowledged before it.
 	first := k.reads[0]
 	if first != read && !slices.ContainsFunc(k.changes, func(change keyAccess) bool { return e.wasAcknowledgedBefore(change, first) }) {
 		ops = append(ops, first.op)
@@ -234,13 +245,14 @@ func (e *endCheck) checkReadAgainstChanges(ctx context.Context, k *keyAccesses, 
 		ops = append(ops, change.op)
 	}
 	slices.Sort(ops)
-	found := linear.CheckKey(ctx, e.h, k.index, ops, e.searched(), e.searchOptions())
+	spec := e.searched()
+	found := linear.CheckKey(ctx, e.h, k.index, ops, spec, e.searchOptions())
 	switch {
 	case found.Answer == linear.Undecided:
 		return Undecided
 	case len(found.Failures) > 0 && slices.Contains(found.Failures[0].Witness, read.op):
-		// The read is stale only if it is part of the proof. The changes may also contradict each
-		// other.
+		// A violation may also consist of changes that contradict each other. So the read counts as
+		// stale only if it is among the operations that prove the violation.
 		return Violated
 	}
 	return Holds

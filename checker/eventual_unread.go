@@ -9,26 +9,25 @@ import (
 )
 
 // needsFinalReadOfEveryNode reports whether eventual consistency must stay undecided if some node
-// has no final read, which is a read after the system has settled. judgeEventual calls it.
+// has no final read. A final read is a successful read after the system has settled.
 //
-// Usually it must, because the unread node may hold a different value. But in many systems only the
-// leader serves reads, and such a system could then never pass:
+// Usually the answer is yes, because the unread node may hold a different value. But in many
+// systems only the leader serves reads, and such a system could then never pass:
 //
 //	write 1 at n1, the leader
 //	n2 takes over, and the system settles
 //	a read at n1 is refused, since n1 is a follower now
 //	read 1 at n2
 //
-// So the missing read is excused if all of the following are true:
+// So a missing final read is excused, unless there is one of three reasons to distrust the node:
 //
-//   - The history keeps ordered lag, which is stronger than eventual consistency.
-//   - No node's last read was possibly stale and came before the final reads. Such a node may be
-//     stuck.
-//   - Only leaders serve the reads, or else every node was sent a final read, even if it refused. A
-//     node that was not tried may hold a state of its own.
-//
-// The second rule does not apply to read paths that only leaders serve, or to a linearizable
-// history.
+//   - The history is not known to keep ordered lag, a level that is stronger than eventual
+//     consistency.
+//   - A node may be stuck: its last read of a key may have been stale, and it has no final read of
+//     that key. This does not apply to paths that only leaders serve, or to a linearizable history.
+//   - Followers serve reads, and some node was not even sent a final read. That node may hold a
+//     state of its own. A node that was sent a final read and refused it, like n1 above, is
+//     excused.
 func (j *judgement) needsFinalReadOfEveryNode() bool {
 	// History.Nodes always begins with the unnamed node, so fewer than two means that no node is
 	// named.
@@ -51,7 +50,7 @@ func (j *judgement) needsFinalReadOfEveryNode() bool {
 	}
 	for _, read := range lastReads {
 		if read.Invoked < final && j.answers[Linearizable] != Holds && j.pathIndex.AnyMayBeStale(read) {
-			return true
+			return true // the node may be stuck
 		}
 	}
 	hasUntriedNode := slices.Contains(slices.Collect(maps.Values(gotFinalRequest)), false)

@@ -10,11 +10,17 @@ import (
 )
 
 // Failover measures one change of leader, from the node Old to the node New. It shows whether Old
-// went on answering as leader after the first write under New was acknowledged. That time is called
-// the overlap, and reads in it can be stale.
+// went on answering as leader after New had begun to accept writes:
 //
-// There is one Failover for each read path, and there may be another for writes. Its times are
-// milliseconds since the start of the run. In the fields, "the first write" is always that first
+//	1000 ms    Old is cut off
+//	3000 ms    the first write under New is acknowledged    FirstWriteMS
+//	3400 ms    Old answers a read for the last time         LastAnswerMS
+//
+// The 400 ms between the first write and the last answer are the overlap. Reads that Old answers
+// during the overlap can be stale.
+//
+// A change of leader has one Failover for each read path, and may have another for writes. Times
+// are milliseconds since the start of the run. In the fields, "the first write" is always the first
 // write under New.
 type Failover struct {
 	Old string `json:"old"`
@@ -93,8 +99,9 @@ func (v *Verdict) setFailovers(h *histories.History, d *descriptor, timeline *le
 	for _, path := range h.Paths {
 		measured = append(measured, cmp.Or(v.Paths[pathName(path)], v).hasAllStaleReads(d))
 	}
-	// wrongReads has the episodes of deposed leaders, by the position of their last read. An episode
-	// whose node only may have been a deposed leader (Open) gets an empty entry.
+	// wrongReads has the episodes of deposed leaders, by the position of their last read. If the
+	// history does not decide whether the node was a deposed leader, e.Open is set. Such an episode
+	// is listed too, but its entry is empty, since its reads must not count as a deposed leader's.
 	wrongReads := map[int32]leaders.WrongReads{}
 	for _, e := range v.Episodes {
 		if e.DeposedLeader {
@@ -105,8 +112,9 @@ func (v *Verdict) setFailovers(h *histories.History, d *descriptor, timeline *le
 		}
 	}
 	overlaps := timeline.Failovers.MeasureOverlaps(wrongReads)
-	// On a path whose stale reads are not all known, a read at an old leader may have been stale
-	// unnoticed. Ruling that out may need assumptions, which the verdict must name.
+	// On a path that is not fully measured, a deposed leader may have served a stale read that is in
+	// no episode. FindUnmeasured looks for such a read, to prevent a false pass. Ruling one out may
+	// need assumptions (clearingAssumptions), which the verdict must name.
 	unmeasured, clearingAssumptions := timeline.OpenReads.FindUnmeasured(measured)
 	v.MissingLeader = timeline.MissingLeader
 	v.LateAnswer = (*OpenRead)(overlaps.LateAnswer)
@@ -120,18 +128,22 @@ func (v *Verdict) setFailovers(h *histories.History, d *descriptor, timeline *le
 	}
 }
 
-// hasAllStaleReads reports whether the measurement of staleness cannot have overlooked a stale
-// read. That measurement follows one order of versions or elements. In a split brain there are two
-// such orders, and reads on the old leader's branch lie outside the order that was followed.
+// hasAllStaleReads reports whether the verdict is sure to know every stale read.
+//
+// Staleness is measured along one order of the writes. In a split brain, a key has two branches of
+// writes, one under each leader. The measurement follows one branch, and so may overlook stale
+// reads on the other.
 func (v *Verdict) hasAllStaleReads(d *descriptor) bool {
 	switch {
-	case v.Levels[Linearizable] == Holds:
+	case v.Levels[Linearizable] == Holds: // no read was stale
 		return true
-	case !v.Measured:
+	case !v.Measured: // staleness was not measured at all
 		return false
-	case v.Levels[OrderedLag] != Violated:
+	case v.Levels[OrderedLag] != Violated: // nothing shows a second branch
 		return true
 	}
+	// The history diverges. For registers, the kinds of its anomalies can still rule out a second
+	// branch.
 	return d.hasRegistersAsKeys() && !slices.ContainsFunc(slices.Collect(maps.Keys(v.AnomalyCounts)), mayShowTwoBranches)
 }
 
@@ -167,7 +179,8 @@ func (v *Verdict) WhyUntested() string {
 		}
 		return ""
 	}
-	// v.Tested knows more, but not every verdict has it. v.Failovers is the fallback.
+	// Take the changes of leader from v.Tested, which knows more about them, or else from
+	// v.Failovers.
 	changes := len(v.Failovers)
 	wasOldLeaderRead := slices.ContainsFunc(v.Failovers, func(f Failover) bool { return f.Reads > 0 })
 	onlyClusterLeaderChanged := false
@@ -177,6 +190,7 @@ func (v *Verdict) WhyUntested() string {
 		onlyClusterLeaderChanged = t.LedKeys > 0 && !slices.ContainsFunc(t.LeaderChanges, func(c LeaderChange) bool { return c.Key != "" })
 	}
 	switch {
+	// A deposed leader was caught, so the history was clearly able to show one.
 	case slices.ContainsFunc(v.Episodes, func(e Episode) bool { return e.DeposedLeader }):
 		return ""
 	case v.Warns(CodeLeaderSilenced):

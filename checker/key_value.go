@@ -9,13 +9,14 @@ import (
 	"github.com/stalemate-io/stalemate/internal/functions"
 )
 
-// A key that is only read, written and deleted is a register in which a delete writes nil. This file prepares such
-// histories for the checks of registers.
+// In the model key-value, clients read, write, delete and append. If a history has no appends, each
+// key is a register, and a delete is a write of nil. This file prepares such a history for the
+// checks of registers.
 //
-// A version is the number that a store returns with a read or write, such as a revision. The checks
-// of registers take it for the place of a write in the order of its key's writes. A descriptor says
-// how the histories of one model are checked. A keyedDatum is a key together with a value, and
-// nilDatum is the value nil.
+// The difficulty is in the versions, the numbers that a store returns with reads and writes. The
+// checks of registers expect each write of a key to get a higher version than the write before, and
+// each read to return the version of the write that it saw. Many correct key-value stores number
+// differently. Their versions must be dropped, or the checks would report false anomalies.
 
 // variantFor returns the descriptor with which a history of the model d is checked. For the model
 // key-value, that is its register variant if the history has no appends. Otherwise it is d itself,
@@ -42,13 +43,17 @@ func isDelete(h *histories.History, op *histories.Operation) bool {
 	return model.FunctionName(h, op.F) == functions.Delete.Name()
 }
 
-// withDeletesAsWrites returns a history in which each delete has the argument nil, and each version means what it means
-// for a register. It returns h itself if nothing needs to change, as for every other model.
+// withDeletesAsWrites prepares a key-value history for the checks of registers. It makes three
+// changes, in a copy of h:
 //
-// A read of a missing key loses its version, since stores variously return 0, the version of the
-// delete or their current revision for it. A key loses all its versions if they do not identify its
-// writes. withIgnoredVersions is a copy of h with only the versions of such keys, so that the
-// caller can report them. It is nil if there are no such keys.
+//   - Each delete gets the argument nil, so that it acts as a write of nil.
+//   - A read of a missing key loses its version. Stores variously return 0, the version of the
+//     delete or their current revision for such a read.
+//   - A key loses all its versions if they are unusable (see keysWithUnusableVersions).
+//
+// prepared is h itself if h is of another model, or has neither versions nor a delete with an
+// argument. withIgnoredVersions is nil unless some key has unusable versions. It is then a copy of
+// h in which only those keys have versions, so that the caller can report them.
 func withDeletesAsWrites(h *histories.History, spec *model.Spec) (prepared, withIgnoredVersions *histories.History) {
 	if spec.Model != model.KeyValueRegister {
 		return h, nil
@@ -93,9 +98,13 @@ func keysWithUnusableVersions(h *histories.History, spec *model.Spec) []bool {
 	return isUnusable
 }
 
-// findKeysWithUnwrittenVersions reports for each key whether some read returned a version that no
-// write of the read's value can have received. Reads of the initial value are exempt. readVersions
-// has the version that reads returned for each value whose write returned none.
+// findKeysWithUnwrittenVersions reports for each key whether some read returned a version that does
+// not match any write of the value that it read:
+//
+//	write "a" (version 5); read "a" (version 9)        9 belongs to no write, so the key is unusable
+//	write "a" (no version); read "a" (version 9)       the write may have got version 9
+//
+// In the second case, readVersions records 9 as the version of "a".
 func findKeysWithUnwrittenVersions(h *histories.History, spec *model.Spec) (isUnusable []bool, readVersions map[keyedDatum]int64) {
 	type versionedValue struct {
 		keyedDatum
@@ -126,10 +135,10 @@ func findKeysWithUnwrittenVersions(h *histories.History, spec *model.Spec) (isUn
 		}
 		value := keyedDatum{op.Key, op.Result}
 		switch {
-		case isAcknowledged[versionedValue{value, op.Version}]:
+		case isAcknowledged[versionedValue{value, op.Version}]: // the read matches a write
 		case hasWriteWithoutVersion[value]:
 			readVersions[value] = op.Version
-		case op.Result != spec.Start(op.Key):
+		case op.Result != spec.Start(op.Key): // the initial value needs no write
 			isUnusable[op.Key] = true
 		}
 	}
@@ -157,15 +166,19 @@ func markKeysWithRestartedVersions(h *histories.History, readVersions map[keyedD
 		}
 		last := newest[op.Key]
 		switch {
-		case version == histories.UnknownVersion:
+		case version == histories.UnknownVersion: // nothing to compare
 		case last == nil || version > last.Version:
-			if op.Version != histories.UnknownVersion { // later writes are compared with this field
+			// The version has increased, as it should. Later writes are compared with last.Version, so a
+			// write whose version is known only from a read cannot become the newest.
+			if op.Version != histories.UnknownVersion {
 				newest[op.Key] = op
 			}
 		case version == last.Version && op.Argument == nilDatum && model.Written(last) == nilDatum:
 			// A second delete changes nothing, so it may keep the version of the first.
 		case version == last.Version || last.Precedes(op):
-			// A lower version is normal only if the two writes were concurrent.
+			// The version is repeated, or is lower although this write began after the newest had
+			// ended. Concurrent writes may take effect in either order, so a lower version is normal
+			// for them.
 			isUnusable[op.Key] = true
 		}
 	}

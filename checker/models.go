@@ -128,7 +128,8 @@ type descriptor struct {
 	judge func(*check, context.Context) (*Verdict, error)
 	// collectsElements is set if each change adds an element, and a read returns them all.
 	collectsElements bool
-	// values says what reads return. It is not used for registers and transactions.
+	// values tells written.Index how to relate reads to writes: as the values of a register, the
+	// elements of a set, or the sums of a counter. It is not used for registers and transactions.
 	values written.Kind
 
 	// The next fields are for objects, and all are optional.
@@ -141,7 +142,8 @@ type descriptor struct {
 	valuesAreLeaders bool
 	// hasStaleValues is set if the object is no register, but its values show how stale a read was.
 	hasStaleValues bool
-	// growth is set if an object may only grow, which decides its weaker levels without a search.
+	// growth has the rules for sets and counters. As long as such an object only grows, these rules
+	// decide the levels below Linearizable without a search.
 	growth growth
 	// hasCausalLevels lets the model be checked against Sequential and the causal levels.
 	hasCausalLevels bool

@@ -129,8 +129,11 @@ func (v *Verdict) warnOfHistory(h *histories.History) {
 }
 
 // addCodes fills in Notes and Doubts of a verdict that was stored by a release without codes. v may
-// be nil. Such releases kept the doubts of a run only among the warnings of the whole verdict, so
-// outer passes them down to its paths and to its verdict with the log.
+// be nil.
+//
+// Such releases kept the doubts of a run only among the warnings of the whole verdict. The doubts
+// also apply to the nested verdicts, in Paths and WithLog. So outer has the doubts of the verdict
+// that contains v.
 func (v *Verdict) addCodes(outer []Note) {
 	if v == nil {
 		return

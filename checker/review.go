@@ -26,7 +26,8 @@ func (v *Verdict) reviewWholeHistory(ctx context.Context, h *histories.History, 
 		return
 	}
 	d := o.modelOf(h, v)
-	// end examines the last reads of each key. apparent has the writes that look lost without a proof.
+	// Look for lost writes. The check "end" examines the last reads of each key. findApparentLoss
+	// finds writes that look lost, although the history does not prove it.
 	end := newEndCheck(h, d, o, state, v)
 	apparent := findApparentLoss(h, d, &o, state, v)
 	v.reviewLoss(ctx, end, apparent)
@@ -60,12 +61,13 @@ func (v *Verdict) reviewWholeHistory(ctx context.Context, h *histories.History, 
 	end.reviewUnreadNodes(ctx, v)
 }
 
-// nodesWithoutFinalAnswer returns one message for each node and path that answered reads about
-// leaders before the position final, but not after it, although other nodes did on that path. It
-// has to compare the two periods because unanswered reads may not be recorded.
+// nodesWithoutFinalAnswer returns one message for each node and path that fell silent at the end.
+// final is the position at which the final reads begin. A node fell silent if it answered reads
+// about leaders before final, and none afterwards, while other nodes still answered on that path.
+// The function compares the two periods because a history may not record unanswered reads.
 //
-// Keys with data, and paths that only controllers serve, are left out. Only the leader answers
-// there, and by the end that may be another node. final is where the final reads begin.
+// Keys that hold data, and paths that only controllers serve, are left out. Only the leader answers
+// such reads, and by the end the leader may be another node.
 func nodesWithoutFinalAnswer(h *histories.History, final int32) (why []string) {
 	const valuesAreLeaders = true
 	scopes := leaders.ScopesOf(h, valuesAreLeaders)

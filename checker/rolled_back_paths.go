@@ -2,10 +2,6 @@ package checker
 
 // This file helps rollbackFinder (rolled_back.go) to tell a lost write from a stale cache. A node
 // may serve several read paths, and only some of them may show its real state.
-//
-// Reads are given as indexes into History.Operations. rollbackFinder.values has the value of each
-// read, with two positions in the history: its write was sent at Begun, and had certainly taken
-// effect by Known.
 
 // nodeAndKey is a register as one node shows it, on any path.
 type nodeAndKey struct {
@@ -24,7 +20,8 @@ func (r *rollbackFinder) findCachedPaths() []bool {
 	if len(readPaths(r.h)) < 2 {
 		return isCache
 	}
-	// newest has, for each node and key, the first read of the newest value.
+	// newest has, for each node and key, the first read of the newest value. Reads are indexes into
+	// History.Operations, and r.values has what each read returned.
 	newest := map[nodeAndKey]int32{}
 	for _, i := range r.reads {
 		op := &r.h.Operations[i]
@@ -36,6 +33,8 @@ func (r *rollbackFinder) findCachedPaths() []bool {
 			continue
 		}
 		earlierRead := &r.h.Operations[earlier]
+		// The value is older if its write had taken effect (Known) before the write of the earlier
+		// read's value was sent (Begun).
 		isOlderValue := r.values[i].Known < r.values[earlier].Begun
 		if isOlderValue && earlierRead.Path != op.Path && earlierRead.Precedes(op) {
 			isCache[op.Path] = true

@@ -2,24 +2,23 @@
 // when, and which faults may be the cause. Package checker calls it to explain a verdict. A mistake here
 // never changes whether a promise, the consistency level that a system must meet, was kept.
 //
-// The package uses these terms:
+// A read is wrong if it is stale or contradictory. A stale read missed a write that was known
+// before the read began. A contradictory read shows more than lag: no single order of the writes
+// explains it, or it is still stale after the system has had time to settle.
 //
-//   - A read is wrong if it is stale or contradictory. A stale read missed a write that was known
-//     before the read began. A contradictory read shows more than lag: no single order of the
-//     writes explains it, or it is still stale after the system has had time to settle.
-//   - In a setback, a node or a client goes back from a newer value to an older one.
-//   - An episode is a group of wrong reads that a report describes together.
-//   - The candidates of an episode or an anomaly are the injected faults that may be its cause.
-//   - A path is a way to read from the system, such as a local read or a quorum read.
-//   - A position is the index of an event in the history. An operation has two, Invoked and
-//     Completed. Its Call and Return are the times of these events in nanoseconds.
+// Reports do not list wrong reads one by one, but in groups called episodes, such as "n2 served 40
+// stale reads from 3 s to 5 s". Episodes are built in three steps:
 //
-// Episodes are built in three steps. [Cluster.WrongReads] finds out when each node began to be
-// wrong (origins.go). [Cluster.Periods] groups the reads into episodes. It asks package
-// leaders whether a deposed leader served them, and looks for writes that the next leader never
-// received (stranded.go). [Cluster.Describe] adds the causes (cause.go) and the text.
+//   - [Cluster.WrongReads] finds out when each node began to be wrong (origins.go).
+//   - [Cluster.Periods] groups the reads into episodes. It asks package leaders whether a deposed
+//     leader served them, and looks for writes that the next leader never received (stranded.go).
+//   - [Cluster.Describe] adds the text, and the candidates: the injected faults that may be the
+//     cause (cause.go).
 //
-// Separately, [LossSearch] looks for writes that appear to be lost.
+// Separately, [LossSearch] looks for writes that appear to be lost (setbacks.go).
+//
+// Throughout the package, a position is the index of an event in the history. An operation has two,
+// Invoked and Completed. Its Call and Return are the times of these events in nanoseconds.
 package incident
 
 import (

@@ -9,39 +9,35 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A write to a register counts as lost only if the history proves that. Often it cannot, since the
-// next write replaces the value before every node has been read. This file finds setbacks, reads
-// that go back to an older value, which look like a loss. All of these must hold:
-//
-//   - after a fault has begun, a node or a client goes back from a newer value to an older one;
-//   - none of the writes that were acknowledged in between is ever read again;
-//   - no other old value appears, as it would on a node that replays its log;
-//   - the node that acknowledged the writes has not simply carried on, as it would if only a
-//     replica had gone back;
-//   - if the node had restarted, no other node is known to have kept the writes (see replay.go);
-//   - once a later write has been read, the older value is gone too, which rules out a stuck node.
-//
-// Here the writes of 2 and 3 appear to be lost:
+// This file finds writes to a register that appear to be lost. A loss is often impossible to prove,
+// since the next write replaces the value before every node has been read:
 //
 //	write 1 at n1
 //	a fault hits n1
 //	write 2 at n1
 //	write 3 at n1
 //	read 3 at n2
-//	read 1 at n2
+//	read 1 at n2     a setback: n2 goes back to an older value
 //	write 4 at n1
 //	read 4 at n2
 //
-// That is no proof, since n1 may have held 3 until the write of 4. So LossSearch reports these writes
-// only as an apparent loss, which never changes whether the required consistency level was met.
+// The setback undid the writes of 2 and 3, and neither is read again, so both look lost. That is no
+// proof, since n1 may have held 3 until the write of 4. So LossSearch reports only an apparent
+// loss, which never changes whether the required consistency level was met.
 //
-// Values are compared by positions, which are indexes of events in the history. A value's Begun is
-// where its write began, Known is where that write was known to have taken effect, and LastRead is
-// where its last read began. The node number 0 means that the history does not name the node. A path
-// is a way to read, such as a local read or a quorum read.
+// A setback, by a node or by a client, is reported only if it came after a fault had begun, and
+// none of these other explanations fits:
+//
+//   - The writes still exist, since one of them is read again (undoneWrites).
+//   - The node is replaying its log, and so returns several old values (looksLikeReplay).
+//   - The node is stuck at the old value while the system goes on (looksStuck).
+//   - Only a replica went back, and the node that acknowledged the writes has carried on
+//     (writerKeptWrites).
+//   - The node has restarted, and another node has kept the writes (nodeThatKeptWrites in
+//     replay.go).
 
-// lastingSetbacks returns the setbacks that look like losses. brokePromise says whether a path
-// violated its required consistency level. If it is nil, nothing is searched.
+// lastingSetbacks returns the setbacks that look like losses. brokePromise says whether a read path
+// violated its required consistency level. If brokePromise is nil, nothing is searched.
 func lastingSetbacks(h *histories.History, index *written.Index, faults []recorded.Fault, brokePromise func(path string) bool) (all []Setback) {
 	if brokePromise == nil || len(faults) == 0 {
 		return nil
@@ -58,13 +54,14 @@ func lastingSetbacks(h *histories.History, index *written.Index, faults []record
 			case read.Completed <= faults[0].Start:
 				return false // no fault has begun yet
 			case brokePromise(h.Paths[read.Path]):
-				return true
+				return true // the path has failed anyway, so any setback on it is suspect
 			case read.Node != 0 && from.Node == read.Node && from.Path == read.Path:
 				return true // one node went back
 			}
-			// A client changed nodes, and its path may allow it to go back then. That counts only if it
-			// looks like a failover: a node that was cut off had accepted the newer value, and the
-			// read's node, which was not cut off, accepted the next write.
+			// A client went back when it changed nodes. That is normal if the second node lags, so it
+			// counts only if it looks like a failover. For example, n1 is cut off and accepts the
+			// write of 2, the client then reads 1 at n2, and n2 accepts the next write without being
+			// cut off.
 			later := ops.writes[countInvokedBefore(ops.writes, read.Completed):]
 			acceptedNextWrite := len(later) > 0 && later[0].Node == read.Node
 			return acceptedNextWrite && !wasCutOff(h, faults, later[0].Operation) && wasCutOff(h, faults, from.value.Operation)
@@ -78,14 +75,21 @@ func lastingSetbacks(h *histories.History, index *written.Index, faults []record
 	return all
 }
 
-// writerKeptWrites reports whether a setback concerns only a replica. That is the case if another node
-// acknowledged both the last undone write and a later write, and never went back. Between these two
-// writes, no fault may have hit that node or killed any node, the leader must not have changed, and
-// the node that went back must not have been the leader.
+// writerKeptWrites reports whether a setback concerns only a replica, while the writer kept its
+// state. The writer is the node that acknowledged the last of the undone writes:
+//
+//	write 1 at n1; write 2 at n1
+//	read 2 at n2; read 1 at n2    the replica n2 goes back
+//	write 3 at n1                 the writer n1 carries on
+//
+// The writer must have acknowledged a later write, and must never have returned the old value
+// again. Between its two writes, nothing may have happened that could have cost it its state: no
+// fault at the writer, no kill of any node, and no change of leader. Also, the node that went back
+// must not have been the leader.
 func (k *registerOps) writerKeptWrites(h *histories.History, faults []recorded.Fault, terms termsByKey, s Setback) bool {
 	last := s.writes[len(s.writes)-1]
 	writer := last.Node
-	if writer == 0 || s.Read.Node == 0 || writer == s.Read.Node {
+	if writer == 0 || s.Read.Node == 0 || writer == s.Read.Node { // 0 is the unnamed node
 		return false
 	}
 	laterWrites := k.writes[countInvokedBefore(k.writes, s.Read.Invoked):]
@@ -147,8 +151,9 @@ func (k *registerOps) firstSetbacks(h *histories.History, isEligible func(from, 
 		old := read.value
 		nodeAndPathID := int32(read.Node-1)*int32(len(h.Paths)) + int32(read.Path) // negative without a node
 		for _, from := range [...]*opWithValue{lastAtNode.swap(nodeAndPathID, read), lastByClient.swap(read.Process, read)} {
-			// This is a setback only if the read's value was known before the write of the previous
-			// read's value began. A return to the initial value is not examined here.
+			// This is a setback only if the value is surely older than the previous read's: it had
+			// taken effect (Known) before the write of the previous read's value was sent (Begun). A
+			// return to the initial value is not examined here.
 			if from == nil || old.IsInitial() || old.Known >= from.value.Begun {
 				continue
 			}
@@ -156,7 +161,8 @@ func (k *registerOps) firstSetbacks(h *histories.History, isEligible func(from, 
 				continue
 			}
 			tried[old.Write] = true
-			// Nothing seems lost if the newer value is read again.
+			// Nothing seems lost if the newer value is read again. LastRead is the position in the
+			// history at which the last read of a value began.
 			if from.value.LastRead >= read.Completed || k.looksLikeReplay(from, old) {
 				continue
 			}
@@ -218,8 +224,8 @@ func (k *registerOps) computeOldestValues() {
 	}
 }
 
-// looksStuck reports whether the value of the read at index i was returned again after a later write
-// had been read. Then some node stays at the old value while the system goes on.
+// looksStuck reports whether the old value that k.reads[i] returned outlives a later write. In
+// "read 1; write 4; read 4; read 1", some node stays at 1 while the system goes on.
 func (k *registerOps) looksStuck(i int) bool {
 	read := k.reads[i]
 	last := read.value.LastRead // where the last read of the old value began

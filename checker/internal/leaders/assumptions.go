@@ -39,8 +39,8 @@ type Assumption struct {
 	Name string `json:"name"`
 	// Text states the assumption in a clause.
 	Text string `json:"text"`
-	// Event is the event that would replace it, and Remedy says how to get that. Remedy is empty if
-	// the user can do nothing.
+	// Event names the kind of event that the history would need to make the assumption unnecessary.
+	// Remedy says how to record that event, and is empty if the user can do nothing.
 	Event  string `json:"event"`
 	Remedy string `json:"remedy,omitempty"`
 }

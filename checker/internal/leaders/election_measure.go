@@ -57,6 +57,7 @@ type MeasuredElection struct {
 func MeasureElection(h *histories.History) *MeasuredElection {
 	m := &MeasuredElection{Election: Election{Instances: h.Instances(), Tenures: []Tenure{}, Takeovers: []Takeover{}, Tests: new(0)}}
 	historySpan := span{histories.OpenTime, 0}
+	// Despite its name, h.Faults has all events that are not from clients, including those about roles.
 	for i := range h.Faults {
 		historySpan.from = min(historySpan.from, h.Faults[i].Time)
 		historySpan.to = max(historySpan.to, h.Faults[i].Time)
@@ -115,14 +116,16 @@ func (m *MeasuredElection) addTenure(t *instanceTenure) {
 	if t.isUnelected {
 		return
 	}
-	// The 1 keeps a tenure in the list even if no event shows that it lasted beyond its election.
+	// List the tenure as lasting at least 1 ns. An empty span would be dropped, and with it a tenure
+	// whose only event is its election.
 	for _, s := range between(t.began.Latest, max(t.began.Latest+1, t.heldUntil)).without(t.surelyPaused) {
 		m.Tenures = append(m.Tenures, Tenure{t.name, words.MS(s.from), words.MS(s.to)})
 	}
 }
 
-// addTakeovers adds a Takeover for each leaderPair, and an Overlap for the pairs that surely
-// overlapped. end is when the history ends.
+// addTakeovers adds a Takeover for each pair of tenures that followed each other or may have
+// overlapped. It adds an Overlap for the pairs that surely overlapped. end is when the history
+// ends.
 func (m *MeasuredElection) addTakeovers(tenures []*instanceTenure, faults electionFaults, end int64) {
 	hasTokens := setLowestLaterTokens(tenures)
 	worst := worstOverlaps{indexByEnd: map[int64]int{}}

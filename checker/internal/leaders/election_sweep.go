@@ -54,10 +54,13 @@ type sweeper struct {
 
 // findOverlaps returns the periods in which two or more instances were active.
 //
-// acts are single events that show an instance acting as leader at some moment of their span. For
-// each act, and each other instance that was active throughout the act, briefOverlaps has a period of
-// length 0. For example, a leader that wakes from a pause, works once and resigns overlaps with its
-// successor only in this way.
+// For example, if a is active from 1 s to 5 s, and b from 3 s to 8 s, the period is from 3 s to 5
+// s.
+//
+// An overlap may also have no measurable length. A leader may wake from a pause, work once and
+// resign, all while its successor is active. acts has such single events, each with the span in
+// which it happened. briefOverlaps has a period of length 0 for each act and each other instance
+// that was active throughout the act's span.
 func (all activityIndex) findOverlaps(acts activityIndex) (periods, briefOverlaps []*overlapPeriod) {
 	s := sweeper{elements: map[*instanceTenure]*list.Element{}, counts: map[*instance]int{}}
 	starts, ends := all, slices.Clone(all)

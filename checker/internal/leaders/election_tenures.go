@@ -9,26 +9,32 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file turns the events of one instance of an election into tenures, which are the times in
-// which the instance took itself for the leader. Real histories are untidy: a leader may die without
-// resigning, begin to work before it says that it leads, or work after it has resigned. Each such
-// case has a rule here.
+// In a leader election, the nodes of an application, called instances, compete for the leader's
+// role. This file turns the events of one instance into tenures, the times in which the instance
+// took itself for the leader. A tidy tenure has these events:
 //
-// An instance is a node of the application, which may run as several processes, one after another. Its
-// events are elections ("leads"), claims ("I still lead"), resignations, and pieces of work that only a
-// leader should do. An event happened between at.Earliest and at.Latest, and was recorded at the time
-// noticed. It is dated if the recorder polled, and so gave it an earliest time.
+//	1 s    election       "I lead now"
+//	2 s    work           a job that only the leader should do
+//	3 s    claim          "I still lead"
+//	4 s    resignation    "I no longer lead"
 //
-// Two assumptions may be needed, and the verdict names them: allTakeovers, that no election went
-// unrecorded, and timelyResignation, that resignations were recorded without delay.
+// Real histories are untidy, and most of this file deals with that. A leader may be killed before
+// it can resign (endProcessesBefore). It may work before its election is recorded, or after its
+// resignation (handleWork). Or it may resign without a recorded election
+// (handleResignationWithoutRole).
+//
+// The times of events are uncertain too. A recorder that polls learns only that an event happened
+// between two polls. It then dates the event, that is, records the earliest possible time as well.
+// So each tenure has bounds for its start and its end. Where a bound rests on an assumption, the
+// tenure notes that, and the verdict names the assumption.
 
 // maxWakeDelay is how long a leader that wakes from a pause may take to resign, without that counting
 // as an overlap. Even the most careful leader has to be scheduled first. Any work that it does counts
 // at once.
 const maxWakeDelay = int64(100 * time.Millisecond)
 
-// instanceTenure is a tenure in an election. It is simpler than a tenure in a store, since no
-// operation has to be explained, and no role outlasts its process.
+// instanceTenure is a time in which one instance took itself for the leader. An instance may run as
+// several processes, one after another, and a tenure ends with its process at the latest.
 type instanceTenure struct {
 	*instance
 	// rank is the index of the tenure among all tenures, sorted by when they were seen to begin. earlier
@@ -54,12 +60,15 @@ type instanceTenure struct {
 	hasResigned          bool
 	// isLast is set if its process lives, and is not elected again, until the history ends.
 	isLast bool
-	// isPolled is set if only events show how long the tenure has lasted, and the lack of a
-	// resignation does not.
+	// isPolled is set if the tenure is known to have lasted only until its last event. Suppose that
+	// a leader last claims the role at 3 s, and is killed at 9 s. If isPolled is set, it surely led
+	// until 3 s. Otherwise the lack of a resignation may show that it led until 9 s.
 	isPolled bool
 	// lastPosition is the position of the event of the last act.
 	lastPosition int32
-	assumes      Assumptions
+	// assumes has allTakeovers if the bounds assume that no election went unrecorded, and
+	// timelyResignation if they assume that resignations were recorded without delay.
+	assumes Assumptions
 }
 
 // isOngoing reports whether nothing has ended the role. It is false if t is nil.
@@ -144,9 +153,12 @@ func findAnnouncements(events []instanceEvent) []*announcement {
 	return all
 }
 
-// excludesWork reports whether a piece of work belongs to the previous tenure, which may be nil, although
-// it came just ahead of the announcement. That is so if the work has the last fencing token of that
-// tenure, and the work after the announcement has another token.
+// excludesWork reports whether a piece of work belongs to the previous tenure, although it came
+// just ahead of the announcement. previous may be nil. The fencing tokens decide:
+//
+//	work with token 7; resigns; work with token 7; leads; work with token 8
+//
+// The second piece of work still has the token of the previous tenure, while the new tenure uses 8.
 func (a *announcement) excludesWork(work instanceEvent, previous *instanceTenure) bool {
 	if previous == nil || len(previous.work) == 0 {
 		return false
@@ -156,15 +168,18 @@ func (a *announcement) excludesWork(work instanceEvent, previous *instanceTenure
 	return hasPreviousToken && tokenChanges
 }
 
-// endProcessesBefore handles the kills that had surely ended a process before an event. An election
-// during a kill is taken to belong to the next process, since Kubernetes may start one before the
-// kill is known to be complete.
+// endProcessesBefore ends the current tenure if a kill had ended its process before the event s.
+//
+// A kill takes time, so the process died at some moment of a span, say from 5 s to 7 s. An event
+// after 7 s surely comes from the next process. An event at 6 s may still come from the old
+// process. The exception is an election at 6 s of an instance that already leads. That election is
+// taken to come from the next process, since Kubernetes may start one before the kill is known to
+// be complete.
 func (f *instanceTenureFinder) endProcessesBefore(s instanceEvent) {
 	for ; f.endedProcesses < len(f.deaths); f.endedProcesses++ {
 		death := f.deaths[f.endedProcesses]
 		t := f.current
-		// The process died at some moment of the span death. A tenure that was recorded after the kill
-		// began may belong to the killed process or to the next one.
+		// If the current tenure was recorded after the kill began, either process may own it.
 		mayBeOfNextProcess := t != nil && t.noticedAt > death.from
 		isElectedAgain := s.kind == electionEvent && s.noticed > death.from && t.isOngoing() && !mayBeOfNextProcess
 		diedBeforeEvent := death.to < s.at.Earliest || isElectedAgain
@@ -172,7 +187,9 @@ func (f *instanceTenureFinder) endProcessesBefore(s instanceEvent) {
 		case !diedBeforeEvent:
 			return
 		case mayBeOfNextProcess:
-			t.isPolled = true // it may have died, so its silence shows nothing
+			// The kill may or may not have ended the tenure. Keep the tenure, but no longer take the
+			// lack of a resignation as a sign that it goes on.
+			t.isPolled = true
 		case t != nil:
 			t.wasKilled = t.wasKilled || t.isOngoing()
 			f.endWithoutResignation(death)
@@ -222,9 +239,14 @@ func (f *instanceTenureFinder) handleRole(s instanceEvent) {
 	f.current.addAct(s)
 }
 
-// handleWork adds a piece of work to a tenure. If the instance has no role, the work belongs to the
-// election that is about to be announced. If none is, it is stray work of the process's last tenure,
-// that is, work without the role. If the process has had no tenure, the work begins an unelected one.
+// handleWork adds a piece of work to a tenure. announced is the election or claim that followed
+// right after the work, or nil. There are four cases:
+//
+//   - The instance has the role. The work belongs to the current tenure.
+//   - The instance is about to announce that it leads. The work begins the new tenure.
+//   - The process has never had a tenure. The work begins an unelected one.
+//   - The process has given up the role. The work is added to its last tenure, as work without the
+//     role.
 func (f *instanceTenureFinder) handleWork(s instanceEvent, announced *announcement) {
 	t := f.current
 	switch {
@@ -277,7 +299,8 @@ func (f *instanceTenureFinder) handleResignation(s instanceEvent) {
 // pauseJustBefore returns a pause that began before a time, and had not been over for maxWakeDelay by
 // then.
 func (in *instance) pauseJustBefore(at int64) (pause span, found bool) {
-	// around looks for a span that begins before the first time, and ends after the second.
+	// The bounds are reversed on purpose. around finds a pause that begins before the first bound,
+	// at, and ends after the second, at - maxWakeDelay.
 	return in.maybePaused.around(span{at, at - maxWakeDelay})
 }
 

@@ -2,12 +2,13 @@ package leaders
 
 import "github.com/stalemate-io/stalemate/histories"
 
-// followerSurvey says, for each service (the writes, or the reads of one path), how nodes responded
-// while the events show that they were followers. Later stages use it to tell which operations need
-// the leader's role. For example, if followers always refuse the path "linearizable", then an old
-// leader that serves this path probably still has the role.
+// followerSurvey records what followers do with requests. Later stages use it to tell which
+// operations need the leader's role. For example, if followers always refuse reads on the path
+// "linearizable", then an old leader that serves this path probably still has the role.
 //
-// Services that the history declares to be leader-only are not surveyed.
+// The survey has one entry for each service, which is a class of requests: all writes are one
+// service, and the reads of each path are another. Services that the history declares to be
+// leader-only are not surveyed.
 type followerSurvey []followerResponses
 
 // followerResponses says whether any follower served an operation of one service, and whether any
@@ -18,14 +19,15 @@ type followerResponses struct{ served, refused bool }
 // the leader. In such a system, a write at a node does not show that the node leads.
 func (s followerSurvey) forwardsWrites() bool { return s[writeService].served }
 
-// surveyFollowers looks at each operation that was sent to a node before its first tenure, or after
-// it had resigned. A tenure is a time in which a node takes itself for the leader.
+// surveyFollowers looks at each operation that was sent to a follower. A node counts as a follower
+// outside its tenures, which are the times in which it takes itself for the leader: that is, before
+// its first tenure, and after it has resigned.
 func surveyFollowers(history *indexedHistory, tenures *tenureTable) followerSurvey {
 	survey := make(followerSurvey, serviceCount(history.h))
 	for n := range history.namedNodes {
 		for t, op := range tenures.operationsWithTenures(n) {
 			if t != nil && t.resigned.position >= op.Invoked {
-				continue
+				continue // the node had been leader, and had not resigned yet
 			}
 			switch s := history.serviceOf(op); {
 			case s == noService || survey[s].served || history.isDeclared[s]:
@@ -50,11 +52,15 @@ func returnedBeforeTenure(tenures *tenureTable, op *histories.Operation, s servi
 	case next.isResumed: // the node got the role back without a takeover, at some time after resumedAfter
 		return returned.before(next.resumedAfter)
 	}
+	// A takeover is recorded some time after it happens. from is the earliest plausible time of the
+	// takeover. isBounded is false if the history gives no useful hint at that time.
 	from, isBounded := tenures.plausibleStart(next.term)
 	if returned.before(from) {
 		return true
 	}
-	// If nothing bounds the takeover, a read before its event counts as a follower's. A write does not,
+	// The operation returned after from, so the node may already have led. But without a hint, from
+	// may be as early as the previous takeover, which would exclude far too much. In that case, a
+	// read that returned before the takeover was recorded counts as a follower's. A write does not,
 	// because a write is more often a sign that the node has already taken over.
 	return !isBounded && s != writeService && op.Completed < next.begun
 }

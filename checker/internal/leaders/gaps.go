@@ -8,13 +8,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A term runs from one recorded takeover to the next, and a position is the index of an event in the
-// history. A function whose name begins with "prove" returns the Assumptions under which its statement
-// is true. The result is fact if it needs none, and unproven if nothing shows the statement.
-
-// A gap is a part of the history in which a term may be missing, because the recorder did not notice
-// a takeover. Missing terms matter because their leader may later be deposed, and would then pass for
-// a lagging follower:
+// A recorder can miss a takeover, and the history then lacks that leader's term. Missing terms
+// matter because their leader may later be deposed, and would then pass for a lagging follower:
 //
 //	write 1 at n1
 //	n1 is cut off
@@ -22,9 +17,17 @@ import (
 //	write 2 at n2
 //	read 1 at n1    a deposed leader's stale read, although n1 is not known to have led
 //
-// The assumption all-takeovers says that a missing term leaves a trace: writes that go on without the
-// recorded leader. A gap runs from the position of such a trace to the position of the next recorded
-// term. A gap only makes operations undecided, so a needless gap causes no wrong answer.
+// gaps_find.go looks for traces of missing terms, such as writes that go on without the recorded
+// leader. This file stores the result, and answers whether a node may have led in a missing term.
+// There are three answers, given as Assumptions:
+//
+//   - unproven: a trace suggests that a term is missing.
+//   - allTakeovers: no term is missing, assuming that a missing term would have left a trace.
+//   - fact: the recorder cannot have missed a term.
+
+// A gap is a part of the history in which a term may be missing. It runs from a trace of that term
+// to the next recorded term. Both ends are positions, that is, indexes of events in the history. A
+// gap only makes operations undecided, so a needless gap causes no wrong answer.
 type gap struct{ from, to int32 }
 
 // gapList is sorted by position. It has at most one gap before each recorded term.
@@ -61,10 +64,13 @@ type gapTable struct {
 
 // termCoverage says how well the recorder covered the time between a term and the next recorded term.
 type termCoverage struct {
-	// isComplete is set if it is a fact that no term is missing in that time.
+	// isComplete is set if it is a fact that no term is missing in that time, for example because
+	// the two terms have consecutive epochs.
 	isComplete bool
-	// seemsComplete is also set if the recorder kept asking the nodes. A term may then still be
-	// missing, but only a write that no recorded leader can have committed counts as its trace.
+	// seemsComplete is set if isComplete is, and also if the recorder kept asking the nodes for
+	// their roles. A short term may then still be missing between two polls. But that is unlikely,
+	// so the search for gaps demands stronger evidence: a write that no recorded leader can have
+	// committed.
 	seemsComplete bool
 	// incompleteBefore counts the earlier terms of the leadership that are not complete. The time
 	// before the first term counts like a term.
@@ -90,9 +96,9 @@ func (table *gapTable) proveNoMissingTerm(n *node, since int32, until instant) A
 	if table.hasGap(n, since, until.position) {
 		return unproven
 	}
-	// Nothing suggests a missing term. But it is a fact that none is missing only if all terms in
-	// between are complete. last is the last term that may have begun by until. It always exists, since
-	// the first term may have begun at startOfTime.
+	// There is no gap, so the answer is either fact or allTakeovers. It is fact only if every term
+	// from since to until is complete. Find the last term that may have begun by until. There always
+	// is one, since the first term may have begun at startOfTime.
 	terms := n.leadership.terms
 	begunCount := sort.Search(len(terms), func(i int) bool { return until.before(table.tenures.startOf(terms[i]).earliest) })
 	last := table.coverageOf(terms[begunCount-1])
@@ -107,12 +113,14 @@ func (table *gapTable) proveNoMissingTerm(n *node, since int32, until instant) A
 	return fact
 }
 
-// followerPositions has the positions at which a node was a follower, by the kind of evidence. At
-// these positions the node had no role from any term, recorded or missing.
+// followerPositions has the positions at which a node was known to be a follower. A missing term
+// before such a position no longer matters, since the node has given up that role.
 type followerPositions struct {
-	// resignations are facts. kills assume that a leader which was down comes back as a follower
-	// (returnsFollowing). upToDateAnswers assume that a node which returns the current leader's write
-	// is a follower (upToDateFollows).
+	// There is one list for each kind of evidence, since each needs a different assumption:
+	//   - resignations need none.
+	//   - kills assume that a leader which was down comes back as a follower (returnsFollowing).
+	//   - upToDateAnswers assume that a node which returns the current leader's write is a follower
+	//     (upToDateFollows).
 	resignations, kills, upToDateAnswers []int32
 }
 
@@ -127,9 +135,17 @@ func (f *followerPositions) under(proof Assumptions) []int32 {
 	return f.resignations
 }
 
-// proveNoRoleFromMissingTerm proves that a node did not serve an operation in a term that is missing.
-// t is the node's tenure (its last time as leader) when the operation was sent, or nil. No term may be
-// missing since that tenure began, or else since the node was last known to be a follower.
+// proveNoRoleFromMissingTerm proves that a node did not serve an operation as the leader of a
+// missing term. t is the node's last known time as leader when the operation was sent, or nil.
+//
+// The first attempt is to prove that no term is missing since t began, or in the whole history so
+// far if t is nil. A later starting point may give a better proof:
+//
+//	a gap
+//	n1 resigns    n1 is a follower here, whatever happened in the gap
+//	read at n1
+//
+// So further attempts start from the last position at which the node was a follower.
 func (table *gapTable) proveNoRoleFromMissingTerm(p prover, n *node, t *tenure, followed *followerPositions, op *histories.Operation) Assumptions {
 	since := int32(-1)
 	if t != nil {
@@ -137,8 +153,8 @@ func (table *gapTable) proveNoRoleFromMissingTerm(p prover, n *node, t *tenure, 
 	}
 	returned := table.history.returned(op)
 	proof := table.proveNoMissingTerm(n, since, returned)
-	// Try again from the last position at which the node followed, for each kind of evidence that could
-	// give a better proof.
+	// Each kind of evidence adds its own assumption, wasFollower, to the proof. Skip a kind if that
+	// assumption alone is no better than the proof so far.
 	for _, wasFollower := range [...]Assumptions{fact, returnsFollowing, upToDateFollows} {
 		if !p.isBetter(wasFollower, proof) {
 			continue

@@ -8,10 +8,16 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A leader is deposed if it has been replaced, but still takes itself for the leader. Its overlap runs
-// from the first write under a later leader to its own last answer as leader. Often a history does not
-// decide whether a deposed leader served an operation. A Doubt then says what the history lacks, and
-// which term the node may have acted on. This file turns a Doubt into an explanation for the user.
+// Often a history does not decide whether a deposed leader served an operation:
+//
+//	n1 leads
+//	n2 leads
+//	write 2 at n2
+//	read 1 at n1    stale, but did n1 still take itself for the leader, or was it a lagging follower?
+//
+// Such an operation is called open. Blamer gives it a Doubt, which says what the history lacks:
+// here, the role of n1. This file turns the Doubt into an explanation for the user, such as "n2 had
+// taken over, and nothing shows when n1 gave up the lead", and adds what to record next time.
 
 // OpenRead describes an operation that is open: a deposed leader may have served it, but the history
 // does not decide that. It converts to the public type checker.OpenRead.
@@ -42,15 +48,19 @@ func newOpenReads(b *Blamer, firstReads *FirstReadIndex, firstWrites *firstWrite
 	return &OpenReads{b.indexedHistory, b, firstReads, firstWrites}
 }
 
-// Describe explains a wrong read that Blamer.Blame has left open. The description includes how long
-// the overlap would be if a deposed leader had served the read. If the doubt names no term, that
-// overlap may have begun with the history.
+// Describe explains a wrong read that Blamer.Blame has left open. It also computes the overlap that
+// the read would prove if a deposed leader had served it. That is the time from the first write
+// under a later leader to the read's return.
+//
+// d.term is the term in which the node may have believed itself to be. If no such term is recorded,
+// d.term is nil, and the overlap is measured from the start of the history.
 func (o *OpenReads) Describe(read *histories.Operation, d Doubt) *OpenRead {
 	overlapFrom := o.h.Operations[0].Call
 	if d.term != nil {
 		t := o.blamer.tenures.at(d.term.node, read.Invoked)
 		returned := o.returned(read)
-		// An answer after the resignation is no overlap, unless the node may have had the role again.
+		// If the node had resigned before it answered, the read proves no overlap. The exception is a
+		// node whose next time as leader (t.next) may have begun by then.
 		hadResigned := t != nil && t.term == d.term && t.resigned.before(returned)
 		if hadResigned && o.blamer.takeovers.proveNotBegun(t.next, returned) != unproven {
 			return o.describeWithOverlap(read, d, nil)
@@ -77,12 +87,15 @@ func (o *OpenReads) describeWithOverlap(op *histories.Operation, d Doubt, overla
 		Remedy:    Remedy(d.Missing, UsersRecorder),
 		IsWrite:   o.roles.Writes(op),
 	}
-	// An event is dated if it has the field earliest, which a recorder that polls adds.
+	// A recorder that polls "dates" a takeover: in the history file, the event leads gets the field
+	// earliest, which says when the takeover happened at the earliest.
 	hasDatedSuccessor := d.term != nil && d.term.ReplacedBy != nil && d.term.ReplacedBy.isDated
 	switch {
 	case d.Missing == MissingRole:
 		o.explainMissingRole(open, d.term, op)
 	case d.Missing == MissingTakeover && hasDatedSuccessor && o.blamer.gaps.coverageOf(d.term).firstTrace == nil:
+		// No write hints at an unrecorded leader. So the doubt is only about when, between two polls,
+		// the recorded successor took over.
 		open.Why = "its successor was noticed too late to tell"
 		open.Remedy = "ask each node for its own role, and more often, so that the field earliest of the event leads is closer to its time"
 	}
@@ -128,8 +141,8 @@ func (o *OpenReads) explainMissingRole(open *OpenRead, term *Term, op *histories
 	open.Why += fmt.Sprintf(", and %s was seen to resign only at %s", name, words.Moment(resignation.At.Latest, resignation.At.Position))
 	switch {
 	case o.clockError > 0 && op.Call > resignation.At.Earliest-2*o.clockError:
-		// The operation came so close to the node's last claim that the error of the clocks may be all
-		// that leaves it open.
+		// The operation came so close to the node's last claim that the error of the clocks may be
+		// all that leaves it open. The error counts twice, since each of the two times may be off.
 		open.Remedy = "record roles and operations with one clock, or " + declareLeaderOnly
 	case !resignation.Dated:
 		open.Remedy = "give each event resigns the field earliest, for when the node last said that it leads"

@@ -14,19 +14,18 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// keyView gives the stories access to the reads and writes of one key. These are entries in the
-// index of package written. A story needs a few dozen of perhaps a million entries, so an entry is
-// converted to an access only on demand, by readAccess or writeAccess.
+// keyView gives the stories the reads and writes of one key.
 //
-// Positions are indexes of events in the history. A copy, identified by an order.Observer, is one
-// node as seen through one read path. An access is one read or write of one key, and a Datum is a
-// value in packed form.
+// It has them in two forms. A written.Entry is the compact form in the index: an operation, and the
+// value that it read or wrote. An access is the form that stories work with, and has methods such
+// as has and lacks. A story needs a few dozen of perhaps a million entries, so readAccess and
+// writeAccess convert an entry only on demand.
 type keyView struct {
 	*Narrator
 	semantics
 	id      written.Key
-	value   histories.Value
-	initial histories.Datum
+	value   histories.Value // the key itself, such as "x"
+	initial histories.Datum // what the key held at first
 	// Both lists are in order of invocation, and have no failed operations. They may be shared with
 	// the index, so they must not be changed.
 	reads, writes []written.Entry
@@ -73,8 +72,9 @@ func (n *Narrator) keyOf(id written.Key) *keyView {
 	return k
 }
 
-// stepsOf yields the steps in which an operation wrote the key or read it from a copy. Each comes
-// with its index among all steps of the operation.
+// stepsOf yields the reads and writes of the key within one operation, each with its index among
+// all steps of the operation. A plain read or write is a single step, and a transaction has
+// several. Reads that say nothing about a node's state are left out.
 func (k *keyView) stepsOf(op *histories.Operation) iter.Seq2[int32, written.Access] {
 	return func(yield func(int32, written.Access) bool) {
 		step := int32(-1)
@@ -86,7 +86,7 @@ func (k *keyView) stepsOf(op *histories.Operation) iter.Seq2[int32, written.Acce
 			case a.Key != k.id, a.Kind == histories.StepMoved:
 				// The step is about another key, or only records that a log was assigned or revoked.
 			case a.Changes():
-				if k.isDelete(op) {
+				if k.isDelete(op) { // a delete counts as a write of nil
 					a.Value = model.NilDatum
 				}
 				isIncluded = true
@@ -117,8 +117,9 @@ func (k *keyView) isReadOfOwnWrite(read written.Entry) bool {
 	return true
 }
 
-// accessesOf returns the reads and writes of one operation of a proof. For Logs, it returns only
-// the accesses to the message that the part names.
+// accessesOf returns the reads and writes of the operation that one part of a proof refers to. In a
+// history of message logs, a single poll may return many messages. There it returns only the
+// accesses to the message that the part names.
 func (n *Narrator) accessesOf(part Part) (all []*access) {
 	op := &recorded.InvokedAfter(n.History, int32(part.Index-1))[0] // the operation invoked at part.Index
 	var keys []*keyView
@@ -193,7 +194,8 @@ func invokedBetween(all []written.Entry, from, to int32) []written.Entry {
 	return all[:countInvokedBefore(all, to)]
 }
 
-// readsOf returns the reads of one copy.
+// readsOf returns the reads of one copy of the key. A copy, or order.Observer, is one node as seen
+// through one read path.
 func (k *keyView) readsOf(o order.Observer) []written.Entry { return k.readsByObserver()[o] }
 
 // observers returns the copies from which the key was read.
@@ -242,8 +244,9 @@ func (k *keyView) sourcesOf(value histories.Datum, a *access) (sources []*access
 	return sources
 }
 
-// returnsWrite reports whether a read returned the write's own value or element. Unlike has, it is
-// false if a register returned a later value.
+// returnsWrite reports whether a read returned the write's own value or element. That is stricter
+// than read.has(write). After "write 1; write 2", a read of 2 has both writes, but returns only the
+// second.
 func (k *keyView) returnsWrite(read, write *access) bool {
 	if k.holdsOneValue() {
 		return read.datum == write.datum && read.Operation != write.Operation && k.newestWriteIn(read) == write

@@ -17,11 +17,9 @@ import (
 //	read y 5 at n2
 //	read x 1 at n2      n2 seems to have skipped a change
 //
-// But n2 never had a chance to receive that change. This file finds such writes, so that stories blame
-// the node that accepted them. An access is one read or write of one key. Positions, such as a fault's
-// Start and Stop, are indexes of events in the history. A term is the time during which one node led.
-// The other side is the nodes that the fault did not hit. A write's knownAt is the position from which
-// it was known to have taken effect.
+// But n2 never had a chance to receive that change. The write of x stayed on the side of n1, and
+// never reached the other side, that is, the nodes that the fault did not hit. This file recognizes
+// such writes, so that stories blame n1, which accepted the write, and not n2.
 
 // Split says why a node should not have accepted a write.
 type Split struct {
@@ -33,9 +31,14 @@ type Split struct {
 	successor string
 }
 
-// findSplit returns the split that kept a write from the other nodes, or nil if there is none. The
-// write may be nil. victim is the access that lacks the write or conflicts with it, or nil if the
-// write is known to be lost.
+// findSplit returns the split that kept a write from the other side, or nil if there is none. write
+// may be nil. victim is the read or write that suffered from the split, by lacking the write or
+// conflicting with it. In the example above, it is the read of x at n2. victim is nil if the write
+// is known to be lost.
+//
+// A fault explains the write if three things are true: the fault had isolated the write's node, no
+// read on the other side may have returned the write, and something shows that the other side went
+// on without the write.
 func findSplit(write, victim *access) *Split {
 	if write == nil || write.Node == 0 { // 0 means that the history does not name the node
 		return nil
@@ -55,14 +58,16 @@ func findSplit(write, victim *access) *Split {
 		if split == nil {
 			continue
 		}
-		// The write must not have reached the other side. But if the victim ended during the
-		// partition, it does not matter whether the write arrived after the partition had healed.
+		// Search the reads of the other side up to the position end, which is usually the end of the
+		// history. But if the victim completed during the partition, search only until the partition
+		// healed. A write that arrived later came too late for the victim.
 		end := histories.Open
 		if victim != nil && split.wasCutOff && victim.Completed < fault.Stop {
 			end = fault.Stop
 		}
-		// There must be evidence that the other side went on without the write: the loss itself, a
-		// read on that side, or another value with the same version.
+		// A read on the other side that lacks the write shows that this side went on without it. So
+		// does the victim, in three cases: the write is known to be lost, the victim is itself on the
+		// other side, or the victim has the same version as the write.
 		victimIsEvidence := victim == nil || !fault.Hits(victim.node()) || (write.hasVersion() && victim.version == write.version)
 		otherSideWasRead, otherSideMayHaveWrite := write.searchOtherSide(fault, end)
 		if !otherSideMayHaveWrite && (otherSideWasRead || victimIsEvidence) {
@@ -84,6 +89,7 @@ func (a *access) splitCausedBy(fault *recorded.Fault) *Split {
 	if isTooLate || a.proofOfEffect() == nil {
 		return nil // the node had rejoined the others, or the write may never have taken effect
 	}
+	// knownAt is the position in the history from which the write was known to have taken effect.
 	split := &Split{
 		Fault:     fault,
 		wasCutOff: fault.Traits.Any(histories.Cuts) && a.knownAt() < fault.Stop,
@@ -156,12 +162,19 @@ func (k *keyView) terms() []histories.Term {
 	return k.termsByKey[histories.LogKey(histories.Nil)]
 }
 
-// withSplitWritesLast reorders the writes that a read lacks. Writes that should have reached the
-// read's node come first, and writes that a split kept from it come last. Stories use the first
-// write, so a node that is stuck is blamed even if there was also a split brain.
+// withSplitWritesLast reorders the writes that a read lacks, so that the story, which uses the
+// first write, blames the right node. Suppose that a read at n2 lacks two writes:
 //
-// If there is a split, the function also adds the first write of the whole history that should have
-// arrived. And it drops writes from before the fault that the other side may never have received.
+//	write 2 at n1, which is cut off    a split kept this write from n2
+//	write 3 at n3, which is healthy    this write should have reached n2
+//
+// The write of 3 shows that n2 is stuck, whatever n1 did. So the writes that should have arrived
+// come first, and the writes that a split kept away come last.
+//
+// If no write is affected by a split, lacked is returned as it is. Otherwise the list changes in
+// two more ways. lacked may have no write that should have arrived, so the function searches the
+// key's other writes for one, and adds it. And it drops a write that the isolated side accepted
+// before the fault, unless the other side may have returned that write.
 func withSplitWritesLast(lacked []*access, read *access) []*access {
 	n := slices.IndexFunc(lacked, func(write *access) bool { return findSplit(write, read) != nil })
 	if n < 0 {

@@ -10,12 +10,16 @@ import (
 	"github.com/stalemate-io/stalemate/internal/english"
 )
 
-// This file has the stories of a copy that still lacks a write in a final read. A copy is one node
-// as seen through one read path. Final reads are made at the end of the run, after the faults have
-// ended and the system has had time to settle. The find functions are patterns that
-// Narrator.FindStory tries on the reads of a proof. Each returns nil if it does not match.
-// An access is one read or write of one key. sb.cite records an access as evidence, with a note for
-// its cell in the story's table.
+// This file has the stories of a copy that never caught up. A copy is one node as seen through one
+// read path.
+//
+//	write 1; write 2
+//	the faults end, and the system has time to settle
+//	read 1 at n2    a final read, which still lacks the write of 2
+//
+// findNeverCaughtUp handles reads that show which write they lack, as here. findLowFinalSum handles
+// counters, whose sums often do not show that. Narrator.FindStory tries both on the reads of a
+// proof, and each returns nil if its pattern does not match.
 
 // These sentences tell the reader why a story is more than lag.
 const (
@@ -40,6 +44,7 @@ func (s *storyFinder) findNeverCaughtUp() *StoryBuilder {
 			return s.buildSplitBrain(split, missed, wrong, nil, nil)
 		}
 		sb := s.newStoryBuilder(divergence.NeverCaughtUp, missed, wrong)
+		// cite lists a read or write as evidence. Its last argument is a note for the story's table.
 		sb.cite(divergence.MissedWrite, missed, "")
 		lacks := func(read *access) bool { return read.lacks(missed) }
 		r := findRecoveryOfWrite(wrong, missed)
@@ -54,8 +59,11 @@ func (s *storyFinder) findNeverCaughtUp() *StoryBuilder {
 // maxOtherStuckNodes is how many further nodes a story names.
 const maxOtherStuckNodes = 4
 
-// describeStuckCopy blames the copy whose final read r.wrong lacked something. r also says what the
-// copy's later reads returned. missedText names what the copy lacked, and returnedText says what it
+// describeStuckCopy writes a story such as "n2 never caught up. At 9 s, after the system had
+// settled, it returned 1."
+//
+// r.wrong is the final read that lacked something, and the rest of r says whether the copy
+// recovered afterwards. missedText names what the copy lacked, and returnedText says what it
 // returned. lacksSame reports whether a read of another node lacks the same thing.
 func (sb *StoryBuilder) describeStuckCopy(r recovery, missedText, returnedText string, lacksSame func(*access) bool) {
 	wrong := r.wrong
@@ -95,8 +103,11 @@ func (sb *StoryBuilder) describeOtherStuckNodes(wrong *access, lacks func(*acces
 }
 
 // findLowFinalSum looks for a final read of a counter that is below the sum of the acknowledged
-// additions. It is needed because a sum often does not show which additions it lacks. The story is a
-// loss if the checks found one and every final read is too low. Otherwise the copy never caught up.
+// additions. After "add 1; add 1; add 1", a final read of 2 lacks an addition, although nobody can
+// say which.
+//
+// There are two stories. If the checks found lost writes, and every final read of the counter is
+// too low, the additions were lost. Otherwise this one copy never caught up.
 func (s *storyFinder) findLowFinalSum() *StoryBuilder {
 	for _, wrong := range slices.Backward(s.reads) {
 		c, isCounter := wrong.key.semantics.(*counter)

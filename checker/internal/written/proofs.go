@@ -6,16 +6,18 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file answers questions about one write, for every kind of object: when it was first proven to
-// have taken effect, and whether a read may have returned it. Reports use the answers to tell the
-// story of an anomaly.
+// This file answers questions about one write, for every kind of object: which operation first
+// proved that the write took effect (FirstProof), which writes a read may have returned (Sources),
+// and who first tried to write a value (FirstAttempt). Reports use the answers to tell the story of
+// an anomaly.
 //
-// An Entry is an operation together with the value (Datum) that it wrote to a key or read there.
-// Invoked and Completed are positions, that is, indexes of events in the history. A transaction's
-// read of a list is stored as a prefix of a longer list that many reads share.
+// Reads and writes are passed as an Entry, which is an operation together with the value (Datum)
+// that it read or wrote.
 
-// FirstProof returns the first operation to show that a write took effect: its acknowledgement, or a
-// read that no other write explains. It returns nil if there is no such operation.
+// FirstProof returns the first operation to show that a write took effect, or nil if none does.
+// That is usually the write's own acknowledgement. But it may be a read that completes earlier, if
+// no other write explains what the read returned. Each kind of object has its own way to find such
+// a read.
 func (x *Index) FirstProof(key Key, write Entry) *histories.Operation {
 	if write.Outcome == histories.Failed {
 		return nil
@@ -31,7 +33,8 @@ func (x *Index) FirstProof(key Key, write Entry) *histories.Operation {
 		if isList {
 			read = x.firstReadOfListWith(key, write)
 		} else if n := object.indexOfWrite(write.Operation); n >= 0 && object.writes[n].Datum == write.Datum {
-			// The values differ if a transaction overwrote this write with a later one.
+			// A transaction may write a key twice, and the index has only its last value. The
+			// comparison above excludes the earlier write, which no other operation can read.
 			read = object.firstProofOf(n)
 		}
 	}
@@ -96,14 +99,18 @@ func (s *set) firstProofOf(add Entry) *histories.Operation {
 	return e.shownBy
 }
 
-// firstReadThatNeeds returns the first read during an increment whose value all other increments so
-// far do not reach, or nil. Such a read proves that the increment took effect.
+// firstReadThatNeeds returns the first read that proves that an increment took effect, or nil.
+// Suppose that a counter starts at 0, "add 2" and "add 5" are under way, and a read returns 5.
+// Without "add 5", the sum could be at most 2. So the read needs that increment.
+//
+// Only reads that complete during the increment are considered.
 func (c *counter) firstReadThatNeeds(add Entry) *histories.Operation {
 	amount := c.intOf(add.Datum)
 	if amount <= 0 {
 		return nil
 	}
-	// c.up.known has each operation that proved a new highest sum of increments.
+	// c.up tracks the increments. Its list known has each operation that showed their sum to be
+	// higher than was known before.
 	for _, proof := range c.up.known {
 		isDuringAdd := add.Invoked < proof.Completed && proof.Completed < add.Completed
 		if !isDuringAdd || proof.F != histories.Read {
@@ -120,7 +127,9 @@ func (c *counter) firstReadThatNeeds(add Entry) *histories.Operation {
 // firstReadOfListWith returns the first read that has the element of an append anywhere in its list.
 // It returns nil if there is none, or if another append of that element had begun by then.
 func (x *Index) firstReadOfListWith(key Key, write Entry) (first *histories.Operation) {
-	minLengths := map[uint32]uint32{} // by list: how long a prefix must be to have the element
+	// To save memory, the reads [1], [1 2] and [1 2 3] are stored as prefixes of one shared list.
+	// minLengths says for each shared list how long a prefix must be to include the element.
+	minLengths := map[uint32]uint32{}
 	for _, list := range x.h.Data.StepLists(key.stepIndex()) {
 		x.h.Data.EachOfList(list, func(element histories.Datum, known bool, length uint32) {
 			if known && element == write.Datum && minLengths[list] == 0 {
