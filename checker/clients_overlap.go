@@ -12,29 +12,30 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file handles histories whose clocks are coarse or may differ. Two operations of one client
-// can then seem to overlap, although their order is certain. Two consecutive operations of a client
-// are called a turn. The linearizability engines know only the positions at which operations begin
-// and end, and positions cannot express every set of turns:
+// This file handles histories whose clocks are coarse or may differ. Two consecutive operations of
+// one client can then seem to overlap, although their order is certain. Such a pair is a
+// recorded.Turn.
+//
+// The linearizability search cannot be given these pairs directly. It knows only when each operation
+// begins and ends, and intervals cannot express every order:
 //
 //	client 1: A1, then A2
 //	client 2: B1, then B2     all four within the clock error
 //
-// However the four operations are placed, if A1 ends before A2 begins and B1 ends before B2 begins,
-// then A1 also ends before B2 begins, or B1 ends before A2 begins. Neither is known to be true.
+// Suppose that we shorten A1 to end before A2 begins, and B1 to end before B2 begins. Then A1 also
+// ends before B2 begins, or B1 ends before A2 begins. Neither is known to be true.
 //
-// So such a history is checked twice. First, each operation is made to end before its client's next
-// one. That is stricter than the truth, so only a pass counts. If it does not pass, the history is
-// checked as recorded. That is more lenient than the truth, so the checks that follow each client
-// add the violations that it misses.
+// So such a history is checked in up to three steps:
 //
-// A judgement has the results of all checks on one read path, with the answer for each level in
-// answers. Its view.Keys lists the operations of each key, as indexes into History.Operations. The
-// session guarantees are monotonic reads, read your writes, monotonic writes and writes follow
-// reads.
+//   - searchInClientOrder shortens the operations anyway. That is stricter than the truth, so a pass
+//     counts, but a failure does not.
+//   - If that search does not pass, the caller searches the history as it was recorded. That is more
+//     lenient than the truth, so a failure counts, but a pass may be wrong.
+//   - addClientOrderViolations and addSequentialOrder then look for violations that were missed. The
+//     flag lacksClientOrder says that this step is needed.
 
-// searchInClientOrder is the first, strict check. If it finds a linearization, it stores the result
-// in j and returns true.
+// searchInClientOrder is the strict search. If it finds a linearization, it stores the result in j
+// and returns true.
 func (j *judgement) searchInClientOrder(ctx context.Context) (found bool) {
 	result := linear.Check(ctx, withClientOrderEnforced(j.h, recorded.ClientOrderOf(j.h).Overlaps), j.view.Keys, j.searched(), j.searchOptions())
 	if result.Err != nil || result.Answer != linear.Holds {
@@ -77,11 +78,14 @@ func withClientOrderEnforced(h *histories.History, turns []recorded.Turn) *histo
 	return &ordered
 }
 
-// undisturbedTurns returns the overlapping turns that can be enforced without ordering anything
-// else: both operations are on one key, and no other client begins an operation on that key during
-// the overlap. A violation that is found with only these turns enforced is real.
+// undisturbedTurns returns the overlapping turns whose earlier operation can safely be shortened.
+// Suppose that A1 and A2 are on one key, and that A1 is shortened to end just before A2 begins. That
+// also puts A1 before any operation that begins in the part that was cut off. If no other client
+// begins an operation on the key in that part, no false order is added. So a violation that is found
+// with only these turns enforced is real.
 func (j *judgement) undisturbedTurns() (turns []recorded.Turn) {
 	ops := j.h.Operations
+	// onKey lists the operations of one key in order of invocation, as indexes into ops.
 	for _, onKey := range j.view.Keys {
 		// The loop runs backwards. nextOfClient has, for each client, the index in onKey of its next
 		// operation.
@@ -112,8 +116,9 @@ func (j *judgement) undisturbedTurns() (turns []recorded.Turn) {
 	return turns
 }
 
-// addClientOrderViolations adds the violations that depend on each client's order. It runs after
-// the second, lenient check, and also after a strict check that did not look at versions.
+// addClientOrderViolations adds the violations that depend on each client's order. It runs after the
+// lenient search. For registers with versions it also runs after the strict search, which ignores
+// versions.
 func (j *judgement) addClientOrderViolations(ctx context.Context) {
 	// A client that goes back to an older value breaks monotonic reads. If both reads have the same
 	// observer (their node, or the client if nodes are not named), that breaks ordered lag too.
@@ -125,22 +130,25 @@ func (j *judgement) addClientOrderViolations(ctx context.Context) {
 		}
 	}
 	if j.spec.Model.Register && (j.answers[MonotonicWrites] == Undecided || j.answers[WritesFollowReads] == Undecided) {
-		// These two are undecided if the order of writes that the check chose contradicts some client.
-		// No session guarantee can then be said to hold by that order.
+		// The check of registers chooses one order of the writes, and judges the session guarantees by
+		// it. Monotonic writes or writes follow reads is undecided if the chosen order contradicts the
+		// order of some client. The chosen order may then be wrong, so it cannot show that any session
+		// guarantee holds.
 		for _, l := range sessionGuarantees {
 			j.answers[l] = worseAnswer(j.answers[l], Undecided)
 		}
 	}
-	// For sets and counters (growth), the session guarantees no longer follow from a pass of the
-	// search, so check them directly.
+	// Normally a linearizable history keeps all session guarantees. The lenient search does not prove
+	// that, so check them directly. Only sets and counters have the rules for this (growth).
 	if j.linear.Answer == linear.Holds && j.model.growth != nil {
 		j.model.growth.judgeSessions(j)
 	}
 	j.applyImplications()
-	if j.answers[Linearizable] != Holds || j.valuesFitTurns {
-		return // there is no pass to refute, or it came from the strict check
+	passedOnlyLenientSearch := j.answers[Linearizable] == Holds && !j.valuesFitTurns
+	if !passedOnlyLenientSearch {
+		return
 	}
-	// The lenient search passed. Search once more with the turns that can be enforced exactly.
+	// That pass may be wrong. Search once more, with the turns that can safely be enforced.
 	if turns := j.undisturbedTurns(); len(turns) > 0 {
 		for _, f := range linear.Check(ctx, withClientOrderEnforced(j.h, turns), j.view.Keys, j.searched(), j.searchOptions()).Failures {
 			if len(f.Witness) > 0 {
@@ -160,8 +168,8 @@ func (j *judgement) addClientOrderViolations(ctx context.Context) {
 // the session guarantees. reason is "" unless the search decides the promised level.
 func (j *judgement) addSequentialOrder(ctx context.Context, v *Verdict) (reason string) {
 	isUndecided := func(l Level) bool { return v.Levels[l] == Undecided }
-	// A pass may still be wrong if it came from the lenient check, or if versions order the writes
-	// across keys (Revisions), which the strict check does not consider.
+	// A pass may still be wrong in two cases. The strict search did not pass (valuesFitTurns is false).
+	// Or versions order the writes across keys (Revisions), which the strict search ignores.
 	mayRefutePass := v.Levels[Linearizable] == Holds && (!j.valuesFitTurns || j.h.Revisions)
 	mayDecideGuarantee := slices.ContainsFunc(sessionGuarantees, isUndecided)
 	if !j.spec.Model.Register || (!mayRefutePass && !mayDecideGuarantee) {
@@ -181,9 +189,11 @@ func (j *judgement) addSequentialOrder(ctx context.Context, v *Verdict) (reason 
 	return j.addFlawOfOtherLevel(v, result.Flaw, j.applyImplications)
 }
 
-// applyImplications propagates answers between stronger and weaker levels, like the function of the
-// same name. The exception is a search that ignored the order of overlapping operations: a pass of
-// a real-time level then proves nothing about the levels that follow each client.
+// applyImplications propagates answers between levels: if a level holds, so do all weaker ones, and
+// if it is violated, so are all stronger ones.
+//
+// There is one exception. If the search ignored the order within clients, then a pass of
+// linearizability, for example, does not show that read-your-writes holds.
 func (j *judgement) applyImplications() {
 	implication.Apply(j.answers, func(stronger, weaker Level) bool {
 		isFromRealTimeToClients := j.lacksClientOrder && weaker.needsClients() && !stronger.needsClients()

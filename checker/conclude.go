@@ -11,27 +11,28 @@ import (
 	"github.com/stalemate-io/stalemate/internal/timetext"
 )
 
-// This is the only file that sets the class, the answer, the reason and the doubts of a verdict.
-// All other files collect evidence, so no new check can turn a failure into a pass by mistake.
+// This is the only file that sets the result of a verdict. All other files collect evidence, so no
+// new check can turn a failure into a pass by mistake.
 //
-// The class (Verdict.Verdict) is linearizable, ordered lag, divergent or undecided. The answer
-// (Verdict.Kept) says whether the promise held, which is the level that the system must keep. A
-// doubt is a reason why the answer is undecided. A verdict is concluded in these steps, of which
-// only the first is always taken:
+// Suppose that a system promises linearizability, and that some of its reads were stale but in order.
+// The result then has these parts:
 //
-//	conclude         the findings on one read path
-//	concludePaths    several read paths
-//	concludeLoss     acknowledged writes that are lost
-//	concludeLog      the system's own log of committed writes
-//	Doubt            reasons why the history shows less than it seems to
+//	Levels    the answer for each consistency level: linearizable is violated, ordered lag holds
+//	Verdict   the class, which describes what the system did: ordered lag
+//	Kept      the answer to whether the promised level held: violated
+//	Reason    a sentence that explains the answer
+//	Doubts    why the answer is undecided; here there are none
 //
-// No step after the first improves an answer. Only Verdict.Answer does, if the log decides what the
-// history leaves undecided. Withdrawn makes a new verdict that decides nothing. Package policy then
-// compares the verdict with what the user requires, which gives the Final answer.
+// The function conclude derives these parts for one read path, which is a way to read, such as a
+// local or a quorum read. Further steps follow if they apply:
 //
-// Verdict.Levels has an answer for each consistency level. Whenever it changes, the function edges
-// recomputes the strongest levels that hold and the weakest that are broken. A read path is a way
-// to read, such as a local or a quorum read, and Verdict.Paths has a verdict for each.
+//	concludePaths    combines the verdicts of several read paths
+//	concludeLoss     adds the acknowledged writes that are lost
+//	concludeLog      adds a second result, which trusts the system's own log of committed writes
+//	Doubt            turns a pass into undecided, for example because the run did not finish
+//
+// None of these steps improves Kept. Package policy finally compares the verdict with what the user
+// requires.
 
 // classRank orders classes from best to worst.
 var classRank = map[Class]int{ClassLinearizable: 0, ClassOrderedLag: 1, ClassUndecided: 2, ClassDivergent: 3}
@@ -92,7 +93,8 @@ func (v *Verdict) concludeElection() {
 	v.setHolds()
 }
 
-// concludeWithoutClients gives the reason for a promise that withholdClientLevels has left undecided.
+// concludeWithoutClients handles a history in which no client has two operations. A promise about the
+// order within each client cannot be tested then, and the reason says so.
 func (v *Verdict) concludeWithoutClients() {
 	if v.Promise.needsClients() && v.Levels[v.Promise] == Undecided && v.Kept != Violated {
 		v.Kept = Undecided
@@ -101,8 +103,8 @@ func (v *Verdict) concludeWithoutClients() {
 	}
 }
 
-// concludeLevels sets the class, the answer, and the strongest held and weakest broken levels from
-// v.Levels.
+// concludeLevels derives the class and the answer from v.Levels. It also sums up the levels with
+// edges, which returns the strongest levels that hold and the weakest that are broken.
 func (v *Verdict) concludeLevels() {
 	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
 	v.Verdict = classOf(v.Levels)
@@ -120,7 +122,8 @@ func (v *Verdict) concludeUnclassified(why string) {
 	}
 }
 
-// classOf returns the class that follows from the levels. Messages have no level above ordered lag.
+// classOf returns the class that follows from the levels. Histories of messages have no level
+// Linearizable, so their best class is ordered lag.
 func classOf(answers map[Level]Answer) Class {
 	linearizable, hasLevel := answers[Linearizable]
 	switch {
@@ -154,8 +157,9 @@ func (v *Verdict) concludePaths() {
 			v.Levels[l] = worseAnswer(a, v.Levels[l])
 		}
 	}
-	// The sequential and causal levels are checked only on the paths that promise them. If one seems
-	// to hold, drop it unless every path shows that it holds.
+	// The sequential and causal levels are checked only on the paths that promise them. So the loop
+	// above may have copied "holds" from one path, although another path was never checked. Remove such
+	// a level, unless every path shows that it holds.
 	maps.DeleteFunc(v.Levels, func(l Level, a Answer) bool {
 		isUnchecked := func(name string) bool { return !v.Paths[name].impliesLevel(l) }
 		return l.IsAboutSessions() && a == Holds && slices.ContainsFunc(names, isUnchecked)
@@ -178,9 +182,12 @@ func (v *Verdict) isWorseThan(other *Verdict) bool {
 	return classRank[v.Verdict] > classRank[other.Verdict]
 }
 
-// concludeBesidesLost is for a verdict v that was checked as if the lost writes had failed. That
-// may remove violations, so it makes the levels, the class and the answer of v at least as bad as
-// in seen, the verdict on the history as the clients saw it.
+// concludeBesidesLost combines two verdicts on a history with lost writes. seen is the verdict on the
+// history as the clients saw it. v comes from a second check, which treated the lost writes as
+// failed.
+//
+// The second check may miss violations that the clients saw. So the levels, the class and the answer
+// of v are made at least as bad as in seen.
 func (v *Verdict) concludeBesidesLost(seen *Verdict) {
 	// Clone the levels, because the verdict of a single path shares the map.
 	v.Levels = maps.Clone(v.Levels)
@@ -210,6 +217,7 @@ func (v *Verdict) concludeWithoutRealTime(timed *Verdict) {
 	case v.Kept == Violated && firstViolation >= 0:
 		v.Reason = v.Anomalies[firstViolation].Text
 	case v.Kept == Holds && len(v.Anomalies) > 0:
+		// The promise holds, but an anomaly is still worth reporting.
 		v.Reason = v.Anomalies[0].Text
 	case v.Kept == Holds:
 		v.Reason = string(v.Promise) + " holds; without invokes, nothing shows whether reads were stale"
@@ -217,6 +225,7 @@ func (v *Verdict) concludeWithoutRealTime(timed *Verdict) {
 		v.Reason = fmt.Sprintf("%s needs real time, and the history has no invokes; require a level such as %s", v.Promise, Causal)
 		v.setDoubtIfUndecided(histories.CodeNoRealTime)
 	default:
+		// The promise needs no real time, so the answer came from timed. Use its explanation too.
 		v.Reason = timed.Reason
 		v.Doubts = timed.Doubts
 	}
@@ -231,9 +240,9 @@ func (v *Verdict) concludeLoss(lost Lost) {
 	}
 }
 
-// concludeProvenLoss marks every level as violated. It is for a committed append that the final
-// reads of its list lack. Clients saw those lists, so unlike a system's own log they leave no doubt
-// that the write is lost, and no isolation level allows that.
+// concludeProvenLoss marks every level as violated. It is called if a transaction committed an append
+// to a list, and the final reads of that list lack the element. Clients themselves saw this loss, so
+// the proof does not depend on the system's own log. No isolation level allows such a loss.
 func (v *Verdict) concludeProvenLoss() {
 	for l := range v.Levels {
 		if l != None {
@@ -247,9 +256,10 @@ func (v *Verdict) concludeProvenLoss() {
 	v.setHolds()
 }
 
-// concludeLog fills in the result in v.WithLog, which trusts the system's own log. It copies the
-// verdict of the check with the log's outcomes, or v itself if the log revealed no outcome. If the
-// log contradicts what clients were told, the promise is violated.
+// concludeLog fills in v.WithLog, the result that trusts the system's own log. If the log revealed
+// the outcomes of some writes, the history has been checked again with these outcomes, and the result
+// is copied from that check (Judgement). Otherwise it is copied from v. In both cases, the promise is
+// violated if the log contradicts what clients were told.
 func (v *Verdict) concludeLog() {
 	w := v.WithLog
 	trusted := cmp.Or(w.Judgement, v)
@@ -382,7 +392,8 @@ func (v *Verdict) markUndecided(why Note) {
 		}
 	}
 	v.StrongestHeld = []Level{}
-	// The first doubt must always be the one in Reason.
+	// If v is undecided already, Reason keeps the earlier explanation. Record that explanation as a
+	// doubt before adding why, because the first doubt must match Reason.
 	if len(v.Doubts) == 0 {
 		v.setDoubtIfUndecided(CodeNotDecided)
 	}
@@ -426,10 +437,14 @@ func (v *Verdict) setDoubtIfUndecided(code Code) {
 	}
 }
 
-// alignDoubts makes sure that a verdict, each of its paths and its verdict with the log have one
-// doubt if their promise is undecided, and none otherwise. The doubt has Reason as its text, and
-// keeps the code of the first existing doubt. A verdict without any takes a code from its paths:
-// CodeNoClients if one has that, else CodeSearchLimit, else CodeNotDecided.
+// alignDoubts makes Doubts agree with Kept and Reason, in v, in its paths and in its verdict with the
+// log. A decided verdict gets no doubt. An undecided verdict gets exactly one, whose text is Reason.
+// The code of that doubt is the first of these that exists:
+//
+//   - the code of the verdict's first doubt so far
+//   - CodeNoClients, if the doubt of a path has that code
+//   - CodeSearchLimit, if the doubt of a path has that code
+//   - CodeNotDecided
 func (v *Verdict) alignDoubts() {
 	if v.Kept != Undecided {
 		v.Doubts = nil

@@ -37,8 +37,9 @@ func (c *check) validateOptions() error {
 // validateLevel returns an error if the history cannot be checked against a level.
 func (c *check) validateLevel(l Level) error {
 	err := Model{c.model}.Ask(l) // fails if the model does not have the level
-	// The model key-value has the levels that are checked only on request, such as Causal, only if no
-	// client appends. Without appends it has already been replaced by its variant withoutAppends.
+	// In the model key-value, levels such as Causal can be checked only if no client appends. For a
+	// history without appends, c.model has already been replaced by the variant withoutAppends. So a
+	// model that still has such a variant means that the history has appends.
 	if hasAppends := c.model.withoutAppends != nil; err == nil && hasAppends && l.IsOnRequest() {
 		return fmt.Errorf("%s is not checked in a %s history with appends; its levels are %s", l, c.model.name, names(objectLevels))
 	}
@@ -52,8 +53,8 @@ func (c *check) validateLevel(l Level) error {
 // initial one. The writes are then probably missing from the recording. isModelGiven turns that
 // rule off, since a user who names the model wants the check anyway.
 func validateOperations(h *histories.History, s *model.Spec, isModelGiven bool) error {
-	// Try each key that has an initial value of its own, and also the first key, which otherwise has
-	// the default.
+	// Validate the initial values by building the model for each key that has one. Key 0 is added to
+	// validate the default value.
 	for _, key := range append(sortedKeys(s.Initial), 0) {
 		if _, err := model.NewProgram(h, nil, s, key); err != nil {
 			return err // the model cannot have this initial value
@@ -95,11 +96,13 @@ func validateOperations(h *histories.History, s *model.Spec, isModelGiven bool) 
 	return nil
 }
 
-// evidenceFrom returns how much a successful operation reveals about the state of its key. A plain
-// write reveals nothing. A write to a register that returned a version is half evidence, since it
-// takes a second version to contradict it. If there is a log of the system's own, that can
-// contradict it, so it is full evidence. Other operations are full evidence, unless the model has
-// its own rule.
+// evidenceFrom returns how far a successful operation could expose a faulty store:
+//
+//	a read that the user wants skipped    no evidence
+//	a plain write                         no evidence, since its response says nothing about the state
+//	a register write with a version       half, since it takes two versions to make a contradiction
+//	the same, with the system's own log   full, since the log can contradict a single version
+//	any other operation                   full, unless the model has a rule of its own
 func (c *check) evidenceFrom(op *histories.Operation, act model.Action) model.Evidence {
 	s := &c.spec
 	switch {
@@ -136,14 +139,37 @@ func (c *check) errIfNothingChecked() error {
 	return fmt.Errorf("%w: %s", ErrNothingChecked, why)
 }
 
-// reportIgnoredInput reports versions and initial values that the model did not use. Usually that
-// is a warning in v. It is an error if v could wrongly pass: the ignored versions look like a
-// violation, or the model was only detected and another plausible model would fail.
+// reportIgnoredInput tells the user about versions and initial values that the model did not use.
+// Usually it adds a warning to v. It returns an error if v could be a false pass.
 func (c *check) reportIgnoredInput(v *Verdict) error {
 	s := &c.spec
-	// Versions are checked for registers, and in models that order whole transactions by them.
-	// historyWithUnused is a history with the versions that were not checked, or nil. Even for
-	// registers there may be some, on keys whose versions do not identify their writes.
+	if err := c.reportIgnoredVersions(v); err != nil {
+		return err
+	}
+	// Own is set for a user-defined model, which uses initial values only through its Start.
+	ignoresInitial := s.Model.Own != nil && !s.Model.Own.Starts()
+	hasInitial := s.Fallback != nilDatum || len(s.Initial) > 0
+	if ignoresInitial && hasInitial {
+		v.Warn(CodeInitialUnused, fmt.Sprintf("the model %s has no Start, so it does not use the initial value", s.Model))
+	}
+	// If the user named no model, the history may pass with the detected model and fail with another
+	// plausible one. The user then has to choose.
+	wasModelDetected := c.options.Model == (Model{})
+	if c.model.errIfAmbiguous != nil && wasModelDetected && v.Levels[Linearizable] != Violated {
+		return c.model.errIfAmbiguous(c.h)
+	}
+	return nil
+}
+
+// reportIgnoredVersions warns if the history has versions that the model does not check. If these
+// versions look like a violation, it returns an error instead, unless v fails anyway.
+func (c *check) reportIgnoredVersions(v *Verdict) error {
+	s := &c.spec
+	// Two kinds of models check versions: registers, and models that order whole transactions by
+	// version. All others ignore every version. Registers ignore only the versions of keys on which
+	// versions do not identify writes, and c.withIgnoredVersions has those.
+	//
+	// historyWithUnused is a history that has the ignored versions, or nil if there are none.
 	ordersTransactions := c.model.ordersByVersion && !c.h.Data.HasStepVersions()
 	historyWithUnused := c.withIgnoredVersions
 	if c.versions && !s.Model.Register && !ordersTransactions {
@@ -163,16 +189,6 @@ func (c *check) reportIgnoredInput(v *Verdict) error {
 			}
 		}
 		v.Warn(CodeVersionsUnused, fmt.Sprintf("the model %s does not check versions", s.Model))
-	}
-	// Own is set for a user-defined model, which uses initial values only through its Start.
-	ignoresInitial := s.Model.Own != nil && !s.Model.Own.Starts()
-	hasInitial := s.Fallback != nilDatum || len(s.Initial) > 0
-	if ignoresInitial && hasInitial {
-		v.Warn(CodeInitialUnused, fmt.Sprintf("the model %s has no Start, so it does not use the initial value", s.Model))
-	}
-	wasModelDetected := c.options.Model == (Model{})
-	if c.model.errIfAmbiguous != nil && wasModelDetected && v.Levels[Linearizable] != Violated {
-		return c.model.errIfAmbiguous(c.h)
 	}
 	return nil
 }
@@ -203,9 +219,10 @@ func (c *check) findSuspiciousVersion(h *histories.History) int32 {
 	return noOp
 }
 
-// errIfTokensFall returns an error if it matters whether a lock is a mutex or a fenced lock. If
-// acquires return different integers, these may be fencing tokens, which must increase. If they do
-// not, the history could pass as a mutex and fail as a fenced lock, so the user has to choose.
+// errIfTokensFall returns an error if a history of locks may pass as a mutex, but fail as a fenced
+// lock. For example, one acquire returns 7, and a later one returns 5. If these numbers are fencing
+// tokens, that is a violation, since tokens must increase. If they mean something else, it is
+// harmless. Only the user knows which. A number that is always the same is not taken for a token.
 func errIfTokensFall(h *histories.History) error {
 	last := make([]*histories.Operation, len(h.Keys))
 	firstNotIncreasing := noOp
@@ -232,9 +249,14 @@ func errIfTokensFall(h *histories.History) error {
 	return model.Malformed(h, firstNotIncreasing, "returned a number that is not above the one before; set --model fenced-lock if these are tokens, or else --model mutex")
 }
 
-// errIfStepKeysAreShared returns an error if two operations differ in their field key, but have
-// steps on the same key. The field key says that they belong to separate objects. Transactions and
-// logs are checked as one object, however, which would mix up their steps.
+// errIfStepKeysAreShared rejects transactions or logs whose keys are ambiguous. In a history file, an
+// operation may have a field "key", and each of its steps names a key too:
+//
+//	key: a    append 1 to x
+//	key: b    append 2 to x
+//
+// The field says that the two operations belong to separate objects, each with its own x. But
+// transactions and logs are checked as one object, which would take both for the same x.
 func errIfStepKeysAreShared(h *histories.History) error {
 	if len(h.Keys) < 2 {
 		return nil

@@ -18,14 +18,11 @@ import (
 
 // Package coordination checks a history of a service like ZooKeeper, with its tree of znodes,
 // sessions, watches and elections. This file turns the findings of that package into a verdict. As
-// elsewhere in this package, a node is a server.
-//
-// Final reads are the reads that clients make after the system has settled. An explainer puts
-// operations into words, and takes them as indexes into History.Operations.
+// elsewhere in this package, a node is a server, not a znode.
 
-// checkCoordination returns the verdict on a history of the model Coordination. Both levels,
-// linearizable and ordered lag, start as holding. Whatever the search left open then makes them
-// undecided, and anomalies make them violated.
+// checkCoordination returns the verdict on a history of the model Coordination. The model has two
+// levels, linearizable and ordered lag. A level is violated if an anomaly breaks it, undecided if the
+// search could not settle it, and otherwise holds.
 func (c *check) checkCoordination(_ context.Context, promise Level) (*Verdict, error) {
 	if paths := readPaths(c.h); len(paths) > 1 {
 		return nil, fmt.Errorf("model %s: expected one read path, found %d", c.model.name, len(paths))
@@ -43,19 +40,13 @@ func (c *check) checkCoordination(_ context.Context, promise Level) (*Verdict, e
 	if len(found.Anomalies) == 0 && (v.Reads == 0 || found.Changes == 0) {
 		return nil, fmt.Errorf("%w: %s acknowledged and %s answered, so there is nothing to compare", ErrNothingChecked, were(found.Changes, "change"), plural(v.Reads, "read"))
 	}
+	// x puts operations into words. It takes them as indexes into History.Operations.
 	x := &explainer{h: c.h, faults: c.faults}
 	x.describe = func(i int32) string { return found.Describe(i, x.key(c.h.Operations[i].Key)) }
 	whyUndecided := c.markUndecidedCoordination(v, x, found)
 	contradictory := c.addCoordinationAnomalies(v, x, found.Anomalies)
-	// Measure the stale reads, and group the wrong reads into episodes.
-	var stale []order.StaleRead
-	for _, s := range found.Stale {
-		stale = append(stale, order.StaleRead{Op: s.Read, Missed: s.Missed, Lag: order.Lag(c.h, s.Missed, s.Read), Behind: s.Behind})
-	}
-	v.Measured = true
-	v.StaleReads = len(stale)
-	v.measure(stale)
-	v.Nodes, v.Keys = byNode(&all, stale), byKey(&all, stale)
+	stale := c.measureCoordinationStaleness(v, &all, found)
+	// Group the stale and the contradictory reads into episodes.
 	x.wrong = sync.OnceValue(func() []incident.WrongRead { return c.cluster().WrongReads(stale, contradictory) })
 	c.setEpisodes(v, x)
 	slices.SortStableFunc(v.Anomalies, func(a, b Anomaly) int { return a.Kind.Graver(b.Kind) })
@@ -68,6 +59,8 @@ func (c *check) checkCoordination(_ context.Context, promise Level) (*Verdict, e
 		return cmp.Or(whyUndecided, fmt.Sprintf("one order explains %s, %s among clients, the ends of %s and %s that fired",
 			plural(found.Changes, "change"), plural(found.Elections, "election"), plural(found.Ended, "session"), english.Count(found.Watches, "watch")))
 	}
+	// Final reads are made after the system has settled. Without them, a node that is stuck looks like
+	// a node that is only late.
 	if recorded.FinalReads(c.h) == histories.Open {
 		v.Warn(CodeNoFinalReads, "without final reads, an ephemeral node that never goes is found only if other answers show that its session has ended")
 	} else if c.hasStaleNodeWithoutFinalRead(stale) {
@@ -76,24 +69,37 @@ func (c *check) checkCoordination(_ context.Context, promise Level) (*Verdict, e
 	return conclude(findings{evidence: v, describe: describe}), nil
 }
 
-// markUndecidedCoordination marks the levels that the search left open as undecided, and returns
-// why. It returns "" if no level is left open.
+// measureCoordinationStaleness returns the stale reads, and adds their statistics to v.
+func (c *check) measureCoordinationStaleness(v *Verdict, all *order.View, found *coordination.Result) (stale []order.StaleRead) {
+	for _, s := range found.Stale {
+		stale = append(stale, order.StaleRead{Op: s.Read, Missed: s.Missed, Lag: order.Lag(c.h, s.Missed, s.Read), Behind: s.Behind})
+	}
+	v.Measured = true
+	v.StaleReads = len(stale)
+	v.measure(stale)
+	v.Nodes, v.Keys = byNode(all, stale), byKey(all, stale)
+	return stale
+}
+
+// markUndecidedCoordination marks the levels that the search could not settle as undecided, and
+// returns why. It returns "" if there is no such level.
 //
-// The search has to choose an outcome for each change whose outcome is unknown. found.Unexplained
-// is a response that no choice was found to explain, which leaves both levels open.
-// found.MaybeStale is a response that was explained only by allowing stale reads, which leaves only
-// linearizability open. Each is -1 if there is none. found.Unread has the final reads that failed.
+// If a change timed out, the search has to choose whether it took effect. When the search finds no
+// choices that explain some response, that proves no violation, since it may have missed the right
+// ones.
 func (c *check) markUndecidedCoordination(v *Verdict, x *explainer, found *coordination.Result) (whyUndecided string) {
-	if len(found.Unread) > 0 {
+	if len(found.Unread) > 0 { // a final read failed
 		whyUndecided = "the final " + x.text(found.Unread[0]) + ", was not repeated with success"
 	}
-	if found.Unexplained >= 0 {
+	if found.Unexplained >= 0 { // no choices were found that explain this operation, even with stale reads
 		whyUndecided = "found no outcomes for the unknown changes that together explain the " + x.text(found.Unexplained)
 	}
 	if whyUndecided != "" {
 		v.Levels[OrderedLag] = Undecided
 		v.Levels[Linearizable] = Undecided
 	} else if found.MaybeStale != -1 && !c.allows(KindStale) {
+		// The operation MaybeStale was explained only by letting a read be stale. That is enough for
+		// ordered lag, but not for linearizability.
 		whyUndecided = "one order explains all answers, but a read may be stale: if none is, no outcomes were found for the unknown changes that explain the " + x.text(found.MaybeStale)
 		v.Levels[Linearizable] = Undecided
 	}

@@ -96,9 +96,11 @@ func (e *Episode) mergeReads(other *Episode) {
 	}
 }
 
-// findUnrelatedStory returns the story of an episode's last read, if that read is wrong for a
-// reason other than a split brain, and otherwise nil. For example, a node may first lack a write of
-// a leader that was cut off, and then get stuck. That node deserves the blame for its episode.
+// findUnrelatedStory returns the story of an episode's last read if that story blames the episode's
+// own node, and is not about a split brain. Otherwise it returns nil.
+//
+// For example, n2 first lacks a write that the cut-off leader n1 acknowledged, which is the fault of
+// n1. Later in the same episode n2 gets stuck. The episode should then still blame n2.
 func (s storyWriter) findUnrelatedStory(e *Episode) *narrate.StoryBuilder {
 	last := operationCompletedAt(s.History, int32(e.LastEvent))
 	// With only one contradictory read, the split brain is all that there is to explain.

@@ -116,7 +116,8 @@ func (v *Verdict) warnOfElection(h *histories.History, measured *leaders.Measure
 	// vacancy at the end counts only if it is the longest one, and too long for an ordinary
 	// election.
 	isLeftVacant := measured.FinalVacancy == measured.LongestVacancy && measured.FinalVacancy > leaders.LongestElection
-	// A run records whether a leader emerged while it waited at the end.
+	// A run waits for a leader after it has healed all faults. settled is false if the run recorded
+	// that it waited in vain.
 	if !settled(h) {
 		v.Doubt(CodeUnsettled, "no instance led at the end, although all faults were healed; look in their logs for why")
 	} else if isLeftVacant {
@@ -219,7 +220,7 @@ func (v *Verdict) judgeElection(about About, limit time.Duration, byWork bool) l
 	case AboutOneLeader:
 	case AboutLevel, AboutStaleness, AboutP99Staleness, AboutOutages, AboutDivergence, AboutLostWrites,
 		AboutMetadata, AboutLog, AboutRun, AboutInvariant, AboutReads, AboutEntry:
-		// These are not about leaders.
+		// These are not about leaders. They are listed so that the switch is exhaustive.
 	}
 	return found.OneLeader()
 }

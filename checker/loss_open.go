@@ -12,22 +12,25 @@ import (
 // a write, the linearizable path can show that the write is not lost, but only if it was read late
 // enough. This file checks that for loss_decision.go.
 
-// leavesLossOpen reports whether some path is linearizable, and yet does not show that the writes
-// which other paths lack still exist. It returns false if the history keeps ordered lag (reads
-// are only old, and agree on one order of the writes), which already rules out a loss.
+// leavesLossOpen reports whether a write may be lost although one read path is linearizable. A
+// linearizable path usually rules out a loss, but not in this history:
 //
 //	write 1
-//	read 1 on the path sync    shows nothing about the write of 2
+//	read 1 on the linearizable path
 //	write 2
-//	read 2 at n1
-//	read 1 at n1
+//	read 2 from the cache of n1
+//	read 1 from the cache of n1
 //
-// Here n1 went back to 1 on another path, and no later read on the path sync shows that the write
-// of 2 still exists, so the result is true.
+// Either the cache went back, or the write of 2 is lost. The linearizable path was read too early to
+// tell, so the result is true. Had it been read once more at the end, it would have shown that the 2
+// still exists.
 //
-// A linearizable read reflects every write that was acknowledged before it began. So a key is
-// confirmed if such a read begins after the last time that any node returned a new stale value for
-// it. A node that only repeats its stale value needs no further confirmation.
+// So each possibly stale read on another path needs a confirmation: a linearizable read of the same
+// key that begins afterwards. If a node only repeats the same stale value, the first of these reads
+// is the one that counts.
+//
+// The result is false if no path is linearizable, since there is then nothing to confirm with. It is
+// also false if the history keeps ordered lag, which already rules out a loss.
 func leavesLossOpen(h *histories.History, index *written.Index, v *Verdict) bool {
 	isLinearizable := linearizablePaths(h, v)
 	if v.Levels[OrderedLag] == Holds || !slices.Contains(isLinearizable, true) {
@@ -39,10 +42,10 @@ func leavesLossOpen(h *histories.History, index *written.Index, v *Verdict) bool
 		recorded.NodeAndPath
 		key written.Key
 	}
-	lastRead := map[copyOfKey]histories.Step{}
+	lastResult := map[copyOfKey]histories.Step{}
 	wasStale := map[copyOfKey]bool{}
-	// For each key, lackedAt is when a node last returned a new stale value, and confirmedAt is
-	// when the last linearizable read began.
+	// For each key, lackedAt is the end of the last read that needs a confirmation, and confirmedAt is
+	// the start of the last linearizable read. Both are positions in the history.
 	lackedAt := map[written.Key]int32{}
 	confirmedAt := map[written.Key]int32{}
 	for i := range h.Operations {
@@ -56,11 +59,11 @@ func leavesLossOpen(h *histories.History, index *written.Index, v *Verdict) bool
 				continue
 			}
 			at := copyOfKey{recorded.NodeAndPath{Node: op.Node, Path: op.Path}, read.Key}
-			repeatsStaleValue := wasStale[at] && lastRead[at] == read.Step
+			repeatsStaleValue := wasStale[at] && lastResult[at] == read.Step
 			if repeatsStaleValue {
 				continue
 			}
-			lastRead[at] = read.Step
+			lastResult[at] = read.Step
 			wasStale[at] = index.MayBeStale(op, read)
 			if wasStale[at] {
 				// Once the system has settled, a linearizable read confirms the key whether it

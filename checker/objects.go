@@ -12,13 +12,13 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Objects other than registers, such as sets, counters and banks, have no order of written values
-// that reads could be compared with. If such a history is not linearizable, this file finds out
-// which weaker levels hold. The main one is ordered lag: reads may be old, but one order of the
-// changes explains them all. A judgement (check.go) collects the results for one read path.
+// This file judges objects other than registers, such as sets, counters and banks. If their history
+// is not linearizable, it finds out which weaker levels hold. The main one is ordered lag: reads may
+// be old, but one order of the changes explains them all. For example, after "add 1, add 2" to a set:
 //
-// A change is an operation that modifies an object. A flaw is an anomaly that has been found but not
-// yet described. Final reads are the reads after the system has settled, and must not be old.
+//	read {1}              ordered lag: the read is only old
+//	read {1}, read {2}    violated: no order of the additions passes through both states
+//	read {3}              violated: that state never existed
 
 // judgeObject sets the answers for the levels below linearizability, after the linearizability
 // search has run. It also checks the model's invariant.
@@ -44,23 +44,24 @@ func (j *judgement) judgeObject(ctx context.Context) {
 
 // judgeOrderedLag decides whether lag explains a history that is not linearizable.
 func (j *judgement) judgeOrderedLag(ctx context.Context) {
-	switch {
-	case j.hasReads():
-		j.answers[OrderedLag] = Violated
-		if !j.recordInventedReads() {
-			// First let every read be old, including the final reads.
-			j.answers[OrderedLag] = j.lagOfObjects(ctx, histories.Open)
+	if !j.hasReads() {
+		// Only reads may be old, so lag explains nothing in a model without reads. But in a model with
+		// HiddenReads, an operation that is listed as a change may in fact only read. There, only a
+		// state that never existed proves a violation.
+		if !j.spec.Model.HiddenReads || j.recordInventedReads() {
+			j.answers[OrderedLag] = Violated
 		}
-		j.checkFinalReads(ctx)
-		if j.model.growth != nil { // sets and counters also have rules for the levels about sessions
-			j.model.growth.judgeSessions(j)
-		}
-	case !j.spec.Model.HiddenReads:
-		j.answers[OrderedLag] = Violated // all operations are changes, so none may be old
-	case j.recordInventedReads():
-		// Some operations that the model lists as changes may only read, and so may be old. Then
-		// only a state that never existed proves a violation.
-		j.answers[OrderedLag] = Violated
+		return
+	}
+	j.answers[OrderedLag] = Violated // this stands if a read returned a state that never existed
+	if !j.recordInventedReads() {
+		// Search for an order in which any read may be old. histories.Open exempts no read from that.
+		j.answers[OrderedLag] = j.lagOfObjects(ctx, histories.Open)
+	}
+	// The final reads, which clients make after the system has settled, must also be fresh.
+	j.checkFinalReads(ctx)
+	if j.model.growth != nil { // sets and counters also have rules for the levels about sessions
+		j.model.growth.judgeSessions(j)
 	}
 }
 
@@ -70,7 +71,8 @@ func (j *judgement) judgeOrderedLag(ctx context.Context) {
 func (j *judgement) recordInventedReads() (found bool) {
 	for _, f := range j.linear.Failures {
 		found = found || f.Invented
-		// Witness has the operations of the proof, and Final says that a rule chose exactly these.
+		// f.Witness has the operations of the proof. f.Final says that a rule gave exactly these
+		// operations. It has nothing to do with final reads.
 		isProvenByReadAlone := f.Final && len(f.Witness) == 1
 		if f.Invented && isProvenByReadAlone {
 			j.addFlaw(KindPhantom, noSuchState, f.Witness[0])

@@ -22,8 +22,8 @@ const (
 	// EvidenceLeaderOnly means that the node served something that only leaders serve, then or
 	// afterwards.
 	EvidenceLeaderOnly = Evidence(leaders.LeaderOnly)
-	// EvidenceCutOff means that the node had been cut off since it led and never stopped serving,
-	// on a path on which no follower is seen to answer.
+	// EvidenceCutOff means that the node was cut off while it led, and has served requests ever since.
+	// It counts only on a read path on which no follower is seen to answer.
 	EvidenceCutOff = Evidence(leaders.CutOff)
 	// EvidencePaused means that the node had been paused since it led.
 	EvidencePaused = Evidence(leaders.Paused)
@@ -40,8 +40,16 @@ type OpenRead struct {
 	// OverlapMS is the longest overlap of two leaders that the operation would imply. AtMS and
 	// OverlapMS are absent if the history has no times.
 	OverlapMS *float64 `json:"overlap_ms,omitempty"`
-	// Missing is what the history lacks: the node's "role", the time of the "takeover", an "epoch", a whole term of a
-	// "leader", a "write" under a later leader, or the read's "shard", "node" or "staleness".
+	// Missing names what the history would have to show to decide the question:
+	//
+	//	"role"        the node's role
+	//	"takeover"    the time of the takeover
+	//	"epoch"       an epoch
+	//	"leader"      a whole term of some leader
+	//	"write"       a write under a later leader
+	//	"shard"       the shard of the read
+	//	"node"        the node that served the read
+	//	"staleness"   whether the read was stale
 	Missing string `json:"missing"`
 	// Why says in a clause what is missing, and Remedy says what to do about it.
 	Why    string `json:"why"`
@@ -51,9 +59,9 @@ type OpenRead struct {
 	IsWrite bool `json:"is_write,omitempty"`
 }
 
-// addsBlame reports whether the episode e says more about deposed leaders than all the other
-// episodes do. An episode is a period in which one node served wrong reads. A proven deposed leader
-// says more than a possible one (Open), and a possible one says more than none.
+// addsBlame reports whether the episode e is stronger evidence of a deposed leader than any of the
+// other episodes. A proven deposed leader is the strongest evidence, followed by a possible one
+// (Open).
 func (e *Episode) addsBlame(others []Episode) bool {
 	saysAsMuch := func(other Episode) bool { return other.DeposedLeader || (other.Open != nil && !e.DeposedLeader) }
 	return (e.DeposedLeader || e.Open != nil) && !slices.ContainsFunc(others, saysAsMuch)

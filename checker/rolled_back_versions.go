@@ -9,10 +9,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file has one of the rules by which rollbackFinder (rolled_back.go) proves that an
-// acknowledged write is lost. Writes are given as indexes into History.Operations. A term is the
-// period in which one node leads. rollbackFinder.values has the value of each write (Datum), and the
-// position in the history at which that value was last read (LastRead).
+// This file has one of the rules by which rollbackFinder (rolled_back.go) proves that an acknowledged
+// write is lost. Writes are given as indexes into History.Operations.
 
 // findLostAtReusedVersions finds the writes whose version a later leader gave to another write, as Kafka does with
 // offsets after an unclean election:
@@ -22,9 +20,10 @@ import (
 //	n2 leads
 //	write 2 at n2, version 7
 //
-// A version is a place in the order of a key's writes, and only one write can keep it. This proof needs no read, so it
-// also finds the writes that were overwritten at once.
+// A version is a place in the order of a key's writes, and only one write can keep it. So the write
+// of 1 is lost. This proof needs no read, so it also finds the writes that were overwritten at once.
 func (r *rollbackFinder) findLostAtReusedVersions() {
+	// A term is the period in which one node leads. Group the terms by what was led.
 	terms := map[histories.Value][]histories.Term{}
 	all := r.h.Terms()
 	for _, t := range all {
@@ -34,31 +33,35 @@ func (r *rollbackFinder) findLostAtReusedVersions() {
 		return
 	}
 	// A key follows either a leader of its own, as a partition does, or the leader of the cluster.
-	const valuesAreLeaders = false
+	// scopes knows which.
+	const valuesAreLeaders = false // the values are users' data, not Kafka's metadata about leaders
 	scopes := leaders.ScopesOfTerms(r.h, all, valuesAreLeaders)
 	for key, writes := range r.writes {
 		termsOfKey := terms[scopes.LedKeyFor(written.Key(key))]
-		holders := map[int64]int32{} // the write that has each version
+		writeByVersion := map[int64]int32{}
 		for _, i := range writes {
 			write := &r.h.Operations[i]
-			holder, isReused := holders[write.Version]
+			earlier, isReused := writeByVersion[write.Version]
 			switch {
 			case r.values[i].Datum == nilDatum: // versions may start again after a delete
-				clear(holders)
-			case write.Version == histories.UnknownVersion:
+				clear(writeByVersion)
+			case write.Version == histories.UnknownVersion: // nothing to compare
 			case isReused:
-				holders[write.Version] = r.markLoserOfVersion(termsOfKey, holder, i)
+				writeByVersion[write.Version] = r.markLoserOfVersion(termsOfKey, earlier, i)
 			default:
-				holders[write.Version] = i
+				writeByVersion[write.Version] = i
 			}
 		}
 	}
 }
 
 // markLoserOfVersion takes two writes that received the same version, and the terms of their key's
-// leaders. It records the write of the earlier leader as lost, and returns the other write. It
-// records nothing unless the writes belong to consecutive terms and have different values, since
-// equal values may be one write that was retried.
+// leaders. The write from the later term is the winner, which is returned. The other write is
+// recorded as lost, but only if all of this is true:
+//
+//   - The winner's term directly follows the loser's, as in the example above.
+//   - The values differ. Equal values may be one write that was retried.
+//   - The loser's value did not come back after yet another takeover.
 func (r *rollbackFinder) markLoserOfVersion(terms []histories.Term, first, second int32) (winner int32) {
 	loser := first
 	winner = second
@@ -71,7 +74,8 @@ func (r *rollbackFinder) markLoserOfVersion(terms []histories.Term, first, secon
 	if !areConsecutive || r.values[loser].Datum == r.values[winner].Datum {
 		return winner
 	}
-	// The old leader may have won in the end, if its write is still read under a third leader.
+	// The loser may have survived after all, if a read returned its value after the winner's term had
+	// ended. LastRead is the position of the last read of the value.
 	cameBack := newTerm+1 < len(terms) && r.values[loser].LastRead > terms[newTerm+1].Began.Position
 	if _, isMarked := r.lost[loser]; !isMarked && !cameBack {
 		r.lost[loser] = winner
@@ -84,7 +88,8 @@ func (r *rollbackFinder) markLoserOfVersion(terms []histories.Term, first, secon
 func (r *rollbackFinder) termOfWriter(terms []histories.Term, write int32) int {
 	op := &r.h.Operations[write]
 	begun := sort.Search(len(terms), func(i int) bool { return terms[i].Began.Position > op.Completed })
-	// The next takeover was recorded after the acknowledgement, but may have happened before it.
+	// begun counts the terms that were recorded before the acknowledgement. The next term counts too if
+	// it may really have begun by then, and was only noticed late.
 	if begun < len(terms) && terms[begun].Began.Earliest < op.Return {
 		begun++
 	}

@@ -11,19 +11,23 @@ import (
 	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
-// This file handles the requirements of a policy that were not checked on a history, so that none
-// is dropped silently. One policy may cover many systems and read paths, so most of these are
-// simply listed in Ruling.Unapplied, and do not affect the answer. But a requirement that was
-// probably meant for this history, such as one with a misspelt path, makes the answer undecided.
-// Otherwise a typo could turn a failure into a pass.
+// This file handles the requirements of a policy that were not checked on a history, so that none is
+// dropped silently. One policy may cover many systems and read paths. Suppose that a history of
+// ZooKeeper has reads on the path "local" only:
 //
-// A read path is a way to read from the system. In a policy, Every ("*") stands for each system or
-// each path, and checker.Together for the reads of all paths as one history. A requirement with an
-// empty path is about the whole history. judge holds the state while Policy.Rule runs.
+//	a requirement for Kafka             is listed in Ruling.Unapplied, and does not affect the answer
+//	a requirement for the path "sync"   likewise, since another run may use that path
+//	a requirement for the path "locl"   makes the answer undecided
+//
+// The last requirement was probably meant for this history. If it were only listed, a typo could turn
+// a failure into a pass.
 
 // accountForUnapplied gives a status to every requirement of the policy that has no finding. It
 // must run after all other requirements have been checked.
 func (j *judge) accountForUnapplied(v *checker.Verdict) {
+	// First find the requirements that were applied. Besides real paths, a policy may name Every ("*"),
+	// which stands for each path, and checker.Together, which stands for all paths checked as one
+	// history.
 	readPaths := slices.Compact(slices.Sorted(slices.Values(slices.Concat(paths(v), pathsIn(j.judged)))))
 	readPaths = slices.DeleteFunc(readPaths, func(path string) bool { return path == checker.Together })
 	applied := j.appliedRequirements(readPaths)
@@ -32,6 +36,7 @@ func (j *judge) accountForUnapplied(v *checker.Verdict) {
 		j.accountForUnansweredPath(v, path)
 	}
 	for _, req := range j.policy.requirements() {
+		// A requirement with an empty path is about the whole history.
 		matchesHistory := req.path == "" || req.path == Every || req.path == checker.Together || slices.Contains(readPaths, req.path)
 		switch {
 		case req.system != j.System && req.system != Every:
@@ -79,10 +84,12 @@ func (j *judge) addUndecidedEntry(req requirement, v *checker.Verdict, why strin
 	j.note(req.source + ": " + why)
 }
 
-// accountForUnansweredPath handles a path on which reads were tried, but none succeeded. If ten or
-// more were tried (a silent path) and something is required of the path, the answer is undecided.
-// Fewer reads may all have fallen into one election, so they make the answer undecided only if the
-// policy names the path explicitly.
+// accountForUnansweredPath handles a path on which reads were tried, but none succeeded.
+//
+// If ten or more reads were tried, the path is called silent. The answer is then undecided if the
+// policy or the system's promise requires anything of the path. Fewer reads may all have failed by
+// bad luck, for example during one election. They make the answer undecided only if the policy names
+// the path explicitly.
 func (j *judge) accountForUnansweredPath(v *checker.Verdict, path string) {
 	// Find a requirement that needed these reads: the policy's if it has one, and otherwise the
 	// level that the system itself promises. The level None needs no reads.

@@ -6,20 +6,23 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file uses versions to show that an acknowledged write was not lost, although some node never
-// returned it. classifyWrites calls it before it reports such a write. Its input is a possibleLoss,
-// which has the read that lacked the write, and a writeDoubt, which has the write itself.
-
-// nextVersionFollows reports whether the first acknowledged write after the read of a possible loss
-// continued the version numbers of the doubted write. That shows that the doubted write was kept,
-// in systems whose versions count writes, as offsets and revisions do:
+// This file uses versions to show that a write was not lost. Suppose that a read at n2 lacks an
+// acknowledged write, and that n2 never returns that write later. classifyWrites then suspects a
+// loss. But if versions count writes, as offsets and revisions do, the next write can clear the
+// suspicion:
 //
-//	write 1 at n1, version 7
+//	write 1 at n1, version 7    the suspected write
+//	read 0 at n2                lacks it
 //	write 2 at n2, version 8
 //
-// If n2 had lacked the first write, it would have given version 7 to the second. If the second had
-// version 300, the versions might be timestamps, which show nothing. So a gap between the two
-// versions is accepted only if enough other writes could have used the versions in between.
+// If n2 had still lacked the first write, it would have given version 7 to the second. So n2 was only
+// lagging.
+//
+// If the second write had version 300, the versions might be timestamps, which show nothing. So a gap
+// between the two versions is accepted only if other writes can have used all versions in between.
+
+// nextVersionFollows reports whether versions show that the suspected write, d.write, was kept.
+// l.read is the read that lacked it.
 func (f *lossFinder) nextVersionFollows(l *possibleLoss, d writeDoubt) bool {
 	write := d.write
 	isRegister := f.Kind == written.Registers && !f.HasLists
@@ -33,13 +36,14 @@ func (f *lossFinder) nextVersionFollows(l *possibleLoss, d writeDoubt) bool {
 	return f.areVersionsBetweenUsed(write, next)
 }
 
-// nextTrustedWrite returns the first acknowledged write that began after the read of a possible
-// loss, or nil. It skips the writes of a node that may be a deposed leader. A deposed leader
-// continues its own version numbers, which does not show that its successor has the doubted write.
+// nextTrustedWrite returns the first acknowledged write that began after l.read, or nil. It skips the
+// writes at the node that acknowledged d.write, if that node may be a deposed leader. A deposed
+// leader continues its own version numbers, which does not show that its successor has d.write.
 func (f *lossFinder) nextTrustedWrite(l *possibleLoss, d writeDoubt) *histories.Operation {
 	for _, later := range f.writes[f.countWritesBefore(l.read.Invoked):] {
 		isAtOldWriter := later.Node == d.write.Node && later.Node != l.read.Node
-		// The old writer may be deposed if the read's node appears to lead, or if it is cut off.
+		// The old writer may be deposed if the node of l.read appears to have succeeded it as leader
+		// (isAtSuccessor), or if the old writer is cut off.
 		mayBeDeposed := isAtOldWriter && (d.isAtSuccessor || wasCutOff(f.History, f.faults, later.Operation))
 		if later.Outcome == histories.Happened && !mayBeDeposed {
 			return later.Operation
@@ -70,8 +74,10 @@ func (f *lossFinder) areVersionsBetweenUsed(write, next *histories.Operation) bo
 	return gap == 0
 }
 
-// maxConcurrentOperations is how far back the search for writes in a gap begins. A write that was
-// invoked up to this many operations before the doubted write may still have taken effect after it.
+// maxConcurrentOperations is how many operations before the suspected write the search for the
+// versions in a gap begins. A write that was invoked earlier may still have got a higher version. The
+// limit keeps the search short, and its value is a judgement. If it is too low, a gap stays
+// unexplained, and the write stays suspected.
 const maxConcurrentOperations = 100
 
 // hasGlobalVersions reports whether all keys appear to share one version counter, as in etcd. That

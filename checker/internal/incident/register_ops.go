@@ -11,13 +11,14 @@ import (
 type registerOps struct {
 	*written.Register
 	reads, writes []opWithValue
-	// oldestValues has, for each read, the two oldest values that this read or a later one
-	// returned. It is nil until computeOldestValues is called.
+	// oldestValues[i] has the two oldest distinct values that reads[i:] returned. looksLikeReplay needs
+	// the oldest value other than a given one, and one of the two is always that. The field is nil
+	// until computeOldestValues is called.
 	oldestValues [][2]written.State
 }
 
-// opWithValue is an operation, and the value that it wrote or returned. A written.State identifies
-// a value by the write that produced it, and says when that write began and when it was known.
+// opWithValue is an operation, and the value that it wrote or returned. The value is a written.State,
+// which says when the value was written, so that callers can tell which of two values is older.
 type opWithValue struct {
 	*histories.Operation
 	value written.State

@@ -20,9 +20,7 @@ import (
 //	From 8.0 s to 10.0 s n1 still answered as leader: 2 stale reads.
 //
 // The input is a Period, which is the Episode plus the details that were collected while its reads
-// were grouped. The candidates of an episode are the injected faults that may be its cause. A term is
-// the time during which one node led. A position is the index of an event in the history.
-// words.Moment prints a time, or the position if the history has no times.
+// were grouped.
 
 // Description is the text of an episode, and the facts that were found for it.
 type Description struct {
@@ -31,8 +29,9 @@ type Description struct {
 	// Successor is the term of the leader that had replaced the episode's node, or nil.
 	Successor *histories.Term
 	Text      string
-	// Package narrate may later explain a contradiction in detail. Its sentences then replace
-	// FitsNoOrder, and Before and After are the parts of the text that surround them.
+	// Before and After are the parts of the text to keep if package narrate later explains a
+	// contradiction in detail. That explanation goes between them, in place of the vague phrase
+	// FitsNoOrder. For other kinds of episodes, Before is the whole text.
 	Before, After string
 }
 
@@ -75,7 +74,8 @@ func (c *Cluster) Describe(p *Period) Description {
 	description := Description{Candidates: candidates, Successor: successor, Text: strings.Join(sentences, " ")}
 	description.Before = description.Text
 	if p.Kind == Contradiction {
-		// The detailed explanation goes between Before and After, so only the counts remain of this sentence.
+		// The detailed explanation will say what the node did wrong. So After begins with a shorter form
+		// of that sentence, which gives only the times and the numbers of reads.
 		sentences[behaviourIndex] = fmt.Sprintf("%s %s served %s.", english.Capitalized(p.When()), words.Node(p.Node), p.countsText())
 		description.Before = strings.Join(sentences[:behaviourIndex], " ")
 		description.After = strings.Join(sentences[behaviourIndex:], " ")
@@ -83,8 +83,10 @@ func (c *Cluster) Describe(p *Period) Description {
 	return description
 }
 
-// successorTerm returns a copy of the term that replaced the episode's node. The history gives only
-// bounds for the time of the takeover, which the episode's reads and its candidates narrow down.
+// successorTerm returns a copy of the term of the leader that replaced the episode's node. The
+// history gives only bounds for the time of the takeover. The copy has tighter bounds, which follow
+// from the episode's reads (p.takeover) and from the faults that may have caused the takeover
+// (candidates).
 func (p *Period) successorTerm(candidates []*recorded.Fault) *histories.Term {
 	next := *p.lostTerm.ReplacedBy.Term
 	next.Began = p.takeover
@@ -134,16 +136,19 @@ func (c *Cluster) replayText(p *Period) string {
 	}
 	newerRead := p.setbacks[0].wentBackFrom
 	olderRead := p.setbacks[0].firstBadRead
+	// The node must have been killed between these two reads.
 	if lastKillBefore(c.History, c.Faults, newerRead.Invoked, olderRead) == nil {
 		return ""
 	}
 	const text = "It had restarted, and went back only until it had caught up, as a replica does that replays its log."
 	ops := c.opsOfRegister(olderRead.Key)
+	// A node that lost the newer writes for good would look the same. So call it a replay only if these
+	// writes survived: another node had them, or they were read again.
 	if keeper := ops.nodeThatKeptWrites(c.History, c.Faults, c.terms(), olderRead); keeper != "" {
 		return text + " " + nodeAsSubject(keeper) + " still had the newer writes."
 	}
 	if ops.stateOf(newerRead).LastRead > olderRead.Completed {
-		return text // the newer value was read again
+		return text
 	}
 	return ""
 }
@@ -158,6 +163,7 @@ func (c *Cluster) takeoverText(t *histories.Term) string {
 }
 
 // maxSpanOfMoment is how many nanoseconds apart two bounds may be and still be printed as one time.
+// The value is a judgement: "at 4.0 s" is easier to read than a range, but less exact.
 const maxSpanOfMoment = episodeGap / 4
 
 // boundsText returns "between 4.0 s and 5.0 s", or "at " and the given moment if the times are close.
@@ -212,6 +218,7 @@ func (e *Episode) Age() string {
 
 // When returns "from 8.0 s to 10.0 s", or "at 8.0 s". It uses event numbers if the history has no times.
 func (e *Episode) When() string {
+	// words.Moment prints a time, or else the index of the event.
 	at := func(ms *float64, position int) string {
 		if ms == nil {
 			return words.Moment(histories.UnknownTime, int32(position))

@@ -9,15 +9,14 @@ package leaders
 //	n1 is killed    done, assuming that a killed leader comes back as a follower
 //	n1 resigns      done, as a fact
 //
-// A change keeps the tightest bounds for each set of assumptions, because only the last stage finds
-// out which assumptions the history contradicts.
+// A change keeps the tightest bounds separately for each set of assumptions. The history may later
+// turn out to contradict an assumption, and the bounds that do not need it must then still be there.
 type change struct{ notYet, done []bound }
 
 // bound is a lower or an upper bound on the instant of a change.
 type bound struct {
 	at instant
-	// proof has the assumptions under which the bound holds. It is fact if the bound needs none. The
-	// proof unproven stands for a statement that nothing shows.
+	// proof is the set of assumptions under which the bound holds. The constant fact is the empty set.
 	proof Assumptions
 	// evidence is set only for a lower bound on giving up the role.
 	evidence Evidence
@@ -71,8 +70,8 @@ func (c *change) lastNotYet() instant {
 	return last
 }
 
-// proveNotYet returns the best proof that a change had not happened at an instant, and the evidence
-// behind that proof.
+// proveNotYet returns the best set of assumptions under which a change had not happened at an
+// instant, and the evidence for that. It returns the constant unproven if no bound shows it.
 func (p prover) proveNotYet(c *change, at instant) (proof Assumptions, evidence Evidence) {
 	proof = unproven
 	for _, b := range c.notYet {
@@ -85,7 +84,8 @@ func (p prover) proveNotYet(c *change, at instant) (proof Assumptions, evidence 
 	return proof, evidence
 }
 
-// proveDone returns the best proof that a change had happened at an instant.
+// proveDone returns the best set of assumptions under which a change had happened at an instant, or
+// unproven.
 func (p prover) proveDone(c *change, at instant) Assumptions {
 	proof := unproven
 	for _, b := range c.done {

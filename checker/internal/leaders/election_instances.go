@@ -11,9 +11,6 @@ import (
 
 // This file is the first step of MeasureElection. It sorts the events and faults of an election by
 // instance, that is, by process of the application, and finds when each instance was dead or paused.
-//
-// A fault lasts from the time From to the time To, which is histories.OpenTime if its end is not
-// recorded. Injecting it takes the duration Beginning, and undoing it starts at healingFrom.
 
 // instance is a node of an election, with all that the history says about it.
 type instance struct {
@@ -45,10 +42,11 @@ type instanceEvent struct {
 	// recorded time.
 	at      histories.Moment
 	noticed int64
-	// isDated is set if the event has the field earliest.
+	// isDated is set if the recorder also gave the earliest time at which the event may have happened,
+	// in the optional field "earliest" of the history file.
 	isDated bool
-	// isNewTerm is set for an election that ends the instance's last tenure, even if no resignation
-	// did.
+	// isNewTerm is set for a "leads" that begins a new period of leadership even if the instance has
+	// not resigned since its last one. See collectInstances.
 	isNewTerm bool
 	// isExit is set for a resignation that records the end of the process.
 	isExit bool
@@ -92,14 +90,15 @@ func collectInstances(h *histories.History, faults faultList, hasResignations bo
 			}
 		}
 	}
-	// Events keep the order in which they were recorded, however late each of them was noticed.
-	times := make(map[int32]int64, len(h.Faults))
+	// Sort each instance's events by their timestamps in the history, not by the bounds in at. The
+	// timestamps are in h.Faults, which has all events that are not operations.
+	timeByPosition := make(map[int32]int64, len(h.Faults))
 	for i := range h.Faults {
-		times[int32(h.Faults[i].Index)] = h.Faults[i].Time
+		timeByPosition[int32(h.Faults[i].Index)] = h.Faults[i].Time
 	}
 	for _, in := range all {
 		slices.SortFunc(in.events, func(a, b instanceEvent) int {
-			return cmp.Or(cmp.Compare(times[a.at.Position], times[b.at.Position]), cmp.Compare(a.at.Position, b.at.Position))
+			return cmp.Or(cmp.Compare(timeByPosition[a.at.Position], timeByPosition[b.at.Position]), cmp.Compare(a.at.Position, b.at.Position))
 		})
 		in.faultIndex = newFaultIndex(in.faults)
 		in.findDeathsAndPauses(int64(h.ClockError))
@@ -112,12 +111,14 @@ func noticedFirst(a, b histories.Moment) int {
 	return cmp.Or(cmp.Compare(a.Latest, b.Latest), cmp.Compare(a.Position, b.Position))
 }
 
-// findDeathsAndPauses sets deaths, maybePaused and surelyPaused. A fault takes time to begin and to
-// heal, and the clocks may differ, so the time in which it was surely in force is shorter than the
-// time in which it may have been.
+// findDeathsAndPauses sets deaths, maybePaused and surelyPaused. A fault takes time to inject and to
+// heal, so its ends are uncertain. For example, a pause is injected from 1.0 s to 1.1 s, and healed
+// from 5.0 s to 5.1 s. The instance may have been paused from 1.0 s to 5.1 s, and surely was from 1.1
+// s to 5.0 s.
 func (in *instance) findDeathsAndPauses(clockError int64) {
 	var maybePaused, surelyPaused []span
 	for _, f := range in.faults {
+		// The injection began at f.From, and took the duration f.Beginning.
 		inForce := f.From + f.Beginning + clockError
 		if f.Kills() {
 			in.deaths = append(in.deaths, span{f.From, inForce})
@@ -126,8 +127,11 @@ func (in *instance) findDeathsAndPauses(clockError int64) {
 		if !f.Traits.Any(histories.Pauses) {
 			continue
 		}
+		// This is f.To + clockError, without an overflow. f.To is histories.OpenTime if the end of the
+		// fault is not recorded.
 		end := min(f.To, histories.OpenTime-clockError) + clockError
-		if awake, found := in.signOfLifeIn(f, inForce); found { // it may have woken at any time before that
+		if awake, found := in.signOfLifeIn(f, inForce); found {
+			// The instance may have woken at any time before that event, so no part of the pause is sure.
 			end = min(end, awake.at.Latest)
 		} else {
 			surelyPaused = append(surelyPaused, span{inForce, healingFrom(f)})
@@ -139,9 +143,9 @@ func (in *instance) findDeathsAndPauses(clockError int64) {
 	in.surelyPaused = union(surelyPaused)
 }
 
-// signOfLifeIn returns the first event of an instance from a time in which the history says that it
-// was paused. Either the end of the pause is not recorded then, or the pause missed a process.
-// inForce is the time by which the pause had taken effect.
+// signOfLifeIn returns the first event that shows an instance running during a recorded pause. That
+// can happen if the end of the pause was not recorded, or if the pause missed a process. inForce is
+// the time by which the pause had taken effect.
 func (in *instance) signOfLifeIn(pause *recorded.Fault, inForce int64) (_ instanceEvent, found bool) {
 	first := sort.Search(len(in.events), func(i int) bool { return in.events[i].at.Latest > inForce })
 	for _, event := range in.events[first:] {
@@ -150,8 +154,9 @@ func (in *instance) signOfLifeIn(pause *recorded.Fault, inForce int64) (_ instan
 		if event.at.Latest >= healingFrom(pause)-recorded.Reaction {
 			break
 		}
-		// A recorder may report the role of an instance that does not answer, but it does not invent
-		// work. So an event about the role counts only if the end of the pause is not recorded.
+		// Work always comes from the instance itself. An event about its role may come from a recorder
+		// that watches from outside, even while the instance is paused. So such an event is taken as a
+		// sign of life only if the history has no end for the pause.
 		cameFromInstance := event.kind == workEvent || pause.To == histories.OpenTime
 		if cameFromInstance && event.at.Earliest > inForce+recorded.Reaction {
 			return event, true

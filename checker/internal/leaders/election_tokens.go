@@ -13,10 +13,9 @@ import (
 //	n1 works with token 5, n2 with 6, and n1 again with 5    fenced: the resource can refuse n1
 //	n1 works with token 5, n2 with 5, and n1 again with 5    unfenced
 //
-// This file decides for two overlapping tenures whether their tokens would have protected that resource.
-// A tenure is a time in which one instance of an application takes itself for the leader. In a
-// tenurePair, old was seen to begin before next. Events are noticed late, so a tenure began between
-// began.Earliest and began.Latest, surely went on up to lastedUntil, and was surely over from idleFrom.
+// This file decides whether tokens would have protected that resource while two instances of an
+// application both took themselves for the leader. Each such period of one instance is a tenure. In a
+// tenurePair, the tenure old was seen to begin before the tenure next.
 
 // Fencing says whether a resource could have refused the old leader's work by its tokens.
 type Fencing string
@@ -59,14 +58,15 @@ func (t *tenureTokens) add(version histories.Version) {
 	t.highestAt = append(t.highestAt, t.highest)
 }
 
-// highestOfFirst returns the highest token among the given number of first pieces of work. If these have
-// no token, it returns the tenure's first token, because it was only luck that the leader did not use
-// that token earlier.
-func (t *tenureTokens) highestOfFirst(pieces int) *int64 {
-	if pieces == 0 || t.highestAt[pieces-1] == nil {
+// highestOfFirst returns the highest token in the first n pieces of work of the tenure.
+//
+// If these pieces have no token, or n is 0, it returns the first token that the tenure used later. A
+// leader gets its token with its election, so it could have used that token earlier too.
+func (t *tenureTokens) highestOfFirst(n int) *int64 {
+	if n == 0 || t.highestAt[n-1] == nil {
 		return t.first
 	}
-	return t.highestAt[pieces-1]
+	return t.highestAt[n-1]
 }
 
 // setLowestLaterTokens sets lowestLater, and reports whether any tenure has a token.
@@ -90,20 +90,28 @@ func (p tenurePair) compareTokens(t *Takeover) {
 	concurrentWork := p.oldWorkBesideNext() // the old leader's work that may lie within the next tenure
 	t.OldToken = old.tokens.highestOfFirst(old.countNoticedBefore(next.began.Earliest) + len(concurrentWork))
 	t.NewToken = next.tokens.lowest
-	// OldToken includes work that may have come after the next tenure. Only work that surely came before
-	// the end of that tenure can prove a violation.
+	// Events are noticed late, so the end of the next tenure is uncertain, and OldToken may come from
+	// work after that end. Such work proves no violation. sureOldToken counts only the work up to
+	// lastedUntil, a time at which the next tenure surely still lasted.
 	sureOldToken := old.tokens.highestOfFirst(old.countNoticedBefore(max(next.began.Earliest, next.lastedUntil())))
 	isSurelyWithoutToken := func(work instanceEvent) bool { return lacksToken(work) && p.isSurelyBesideNext(work) }
 	switch {
 	case p.hasLowerSuccessor():
+		// The tokens suggest that the two were elected in the opposite order.
 		t.Fencing = p.fencingOfLowerSuccessor()
 	case slices.ContainsFunc(concurrentWork, isSurelyWithoutToken):
+		// The old leader worked without a token during the overlap, so the resource could not judge that
+		// work.
 		t.Fencing = Unfenced
-	case t.NewToken == nil && len(next.work) > 0: // the resource saw no token by which to refuse the old leader
+	case t.NewToken == nil && len(next.work) > 0:
+		// The new leader worked, but never with a token, so the resource had no reason to refuse the old
+		// one.
 		t.Fencing = Unfenced
 	case t.OldToken == nil || t.NewToken == nil:
+		// One of the two showed no token, so there is nothing to compare.
 		t.Fencing = MaybeFenced
 	case *sureOldToken >= *t.NewToken:
+		// The resource refuses only lower tokens, so it would have accepted the old leader.
 		t.Fencing = Unfenced
 	case *t.OldToken >= *t.NewToken || slices.ContainsFunc(concurrentWork, lacksToken):
 		t.Fencing = MaybeFenced // some work was unfenced, but it may lie outside the overlap
@@ -118,18 +126,23 @@ func (p tenurePair) hasLowerSuccessor() bool {
 	return old.lowest != nil && next.highest != nil && !next.lacksSome && *next.highest < *old.lowest
 }
 
-// fencingOfLowerSuccessor judges a pair whose later tenure has only lower tokens. There are two
-// explanations:
+// fencingOfLowerSuccessor judges a pair in which next has only lower tokens than old. Suppose that
+// old works with token 6, and next is then seen to lead with token 5. There are two explanations:
 //
-//   - The later instance was in truth elected first, and learned of that only when it had been replaced.
-//     Then it is the one that gives up, and the leaders after it have higher tokens again. Its work is
-//     fenced.
-//   - The tokens do not grow. Then the later instance outlasts the earlier one, whose work is unfenced.
+//   - next was really elected first, and learned of its election late. Then next soon gives up, and
+//     later leaders have tokens of at least 6. The resource can refuse token 5, so the result is
+//     Fenced.
+//   - The tokens do not grow. Then next really is the new leader, and outlasts old. The resource
+//     cannot refuse token 6, so the result is Unfenced.
 //
-// A kill does not show which of the two would have given up.
+// So the answer depends on which of the two stopped first. A tenure that was ended by a kill does not
+// show which of them would have given up.
 func (p tenurePair) fencingOfLowerSuccessor() Fencing {
 	old, next := p.old, p.next
+	// A tenure without a recorded election (isUnelected) may consist only of work, so it needs no
+	// resignation to end.
 	nextStoppedByItself := (next.hasResigned || next.isUnelected) && !next.wasKilled
+	// next was surely over at a time when old surely still had the role.
 	nextStoppedFirst := next.idleFrom() < old.heldUntil
 	laterTokensStayLow := next.tokens.lowestLater != nil && *next.tokens.lowestLater < *old.tokens.lowest
 	if nextStoppedByItself && nextStoppedFirst && !laterTokensStayLow {

@@ -13,22 +13,22 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file turns what an old leader answered into the table of failovers. Each failover has a row
-// for each read path, and one for writes. A row measures from the first write under a later leader to
-// the old leader's last answer. A positive result is an overlap. Any other result is a margin: the
-// old leader stopped that long before the write. A margin is given only if clients went on sending
-// requests, since a node that gets no requests is silent too.
+// This file builds the table of failovers, which says for how long each old leader went on after it
+// was replaced. A failover has a row for each read path, and one for writes. For example:
 //
-// A leader is deposed if it has been replaced, but still acts as leader. An answer is open if a deposed
-// leader may have given it, but the history does not decide that. The first write under a later leader
-// is often uncertain too, so there are three candidates, from the earliest to the latest:
+//	4.0 s    n1 is cut off
+//	6.0 s    n2 takes over
+//	6.5 s    n2 acknowledges a write     the first write under a later leader
+//	8.0 s    n1 answers as leader        the old leader's last answer
 //
-//   - The possible write is the first that the facts allow.
-//   - The likely write is the first that remains if no takeover went unnoticed.
-//   - A proven write is known to be under a later leader, given some assumptions.
+// The row measures from the first write to the last answer, so it shows an overlap of 1.5 s. Had n1
+// last answered at 6.0 s, it would have stopped with a margin of 0.5 s. A margin is given only if
+// clients went on sending requests to n1, since a node that gets no requests is silent too.
 //
-// A row's overlap counts from the first proven write. If the likely write or an open answer would make
-// it longer, the row's field Open says so.
+// Both ends of an overlap may be uncertain. A write at 5.8 s may already have been under n2. And n1
+// may have given a further answer at 9.0 s either as leader or as follower, in which case that answer
+// is called open. A row reports the overlap that is proven, and its field Open says if the overlap
+// may have been longer.
 
 // Failover is one row, about the change of leader from Old to New. It converts to the public type
 // checker.Failover, so the two must have the same fields.
@@ -61,10 +61,16 @@ const (
 // failoverTally collects the answers that the node of one term gave after it may have been replaced.
 type failoverTally struct {
 	term *Term
-	// These are the candidates for the first write under a later leader. Each may be missing.
+	// These are the candidates for the first write under a later leader, from the earliest to the
+	// latest. Each may be missing.
+	//
+	// possibleWrite is the first write that the recorded facts allow to be under a later leader.
 	possibleWrite *histories.Operation
-	likelyWrite   provenWrite
-	provenWrites  []provenWrite
+	// likelyWrite is the first write that may be under a later leader if no takeover went unnoticed.
+	likelyWrite provenWrite
+	// provenWrites are shown to be under a later leader. The overlap counts from the first of them.
+	// Each further one needs fewer assumptions.
+	provenWrites []provenWrite
 	// marginReadsFrom is the time from which reads count for a margin.
 	marginReadsFrom int64
 	// noOverlapBefore is the time before which no answer can be part of an overlap.
@@ -76,16 +82,17 @@ type failoverTally struct {
 
 // rowTally collects the answers for one row: the reads of one path, or the writes.
 type rowTally struct {
-	// last is the last operation that the node answered as deposed leader, or before the first write
-	// under a later leader. It may be nil. lastAt is the time at which it counts.
+	// last is the answer up to which the row measures, or nil. For an overlap, it is the node's last
+	// answer as deposed leader. For a margin, it is the node's last answer before the first write.
+	// lastAt is when last returned, or when the deposed leader resigned if that was earlier.
 	last   *histories.Operation
 	lastAt int64
 	// open is the last operation that the node may have answered as deposed leader, or nil. doubt
 	// says why that is open.
 	open  *histories.Operation
 	doubt Doubt
-	// stopped is set if the node did not answer a later read as leader, and that read was sent right
-	// after the operation last, or before the first write. Only then is there a margin.
+	// stopped is set if the node was seen to stop serving as leader after the operation last. Only then
+	// is there a margin. addReadForMargin has the rule.
 	stopped bool
 	// staleReads counts the stale reads that the node served as deposed leader, and overlapping all
 	// that it answered as deposed leader after the first write.
@@ -103,7 +110,8 @@ func (m *FailoverMeter) newTally(t *Term) *failoverTally {
 		marginReadsFrom: math.MaxInt64,
 		readsByPath:     map[int16]*rowTally{},
 	}
-	// The first read of an unacknowledged write may prove a takeover before any other trace of it.
+	// The possible and the likely write must not come after the proven one. That could happen if the
+	// proof is a read of an unacknowledged write, which may precede every other trace of the takeover.
 	proven := firstOf(tally.provenWrites)
 	tally.likelyWrite.Operation = written.FirstToComplete(tally.likelyWrite.Operation, proven)
 	tally.possibleWrite = written.FirstToComplete(tally.possibleWrite, proven)
@@ -151,6 +159,7 @@ func (row *rowTally) updateLast(op *histories.Operation, at int64) {
 
 // addOpenAnswer adds an operation that the node may have answered as deposed leader.
 func (m *FailoverMeter) addOpenAnswer(tally *failoverTally, op *histories.Operation, d Doubt) {
+	// An answer before the first write cannot be part of an overlap.
 	if tally.likelyWrite.Operation == nil || op.Completed < tally.likelyWrite.Completed {
 		return
 	}
@@ -160,8 +169,9 @@ func (m *FailoverMeter) addOpenAnswer(tally *failoverTally, op *histories.Operat
 	}
 }
 
-// addReadForMargin adds a read that no deposed leader is known to have answered. Such reads show by
-// what margin a leader stopped in time. The margin is only reported, and decides no condition.
+// addReadForMargin adds a read at an old leader that is not known to have been answered by a deposed
+// leader. Such reads show by what margin the node stopped in time. t is the period in which the node
+// took itself for the leader. The margin is only reported, and decides no condition.
 func (m *FailoverMeter) addReadForMargin(tally *failoverTally, t *tenure, read *histories.Operation) {
 	write := tally.provenOrLikelyWrite()
 	isBeforeWrite := read.Invoked < write.Completed
@@ -173,9 +183,9 @@ func (m *FailoverMeter) addReadForMargin(tally *failoverTally, t *tenure, read *
 	isAnswered := read.Outcome == histories.Happened
 	isAnsweredBeforeWrite := isAnswered && read.Completed < write.Completed
 	followsLastAnswer := row.last != nil && read.Call < row.lastAt+busyRequestInterval
+	mayBeLeadersAnswer := isAnsweredBeforeWrite && !m.blamer.prover.accepts(m.blamer.proveGaveUp(t, m.returned(read)))
 	switch {
-	case isAnsweredBeforeWrite && !m.blamer.prover.accepts(m.blamer.proveGaveUp(t, m.returned(read))):
-		// The node may still have answered this read as leader.
+	case mayBeLeadersAnswer:
 		row.updateLast(read, read.Return)
 	case isBeforeWrite || followsLastAnswer:
 		// Clients were still sending reads. The node had stopped if it failed this one, made it wait,
@@ -250,8 +260,9 @@ func (m *FailoverMeter) completeRow(row Failover, tally *failoverTally, answers 
 	return row
 }
 
-// describeOpenOverlap describes the operation that may make a row's overlap longer than it is known to
-// be. It returns nil if there is none. Either end of the overlap may be uncertain.
+// describeOpenOverlap returns the value for a row's field Open: the operation that may make the
+// overlap longer than is proven, with the length that the overlap may then have. It returns nil if
+// there is no such operation.
 func (m *FailoverMeter) describeOpenOverlap(tally *failoverTally, answers *rowTally) *OpenRead {
 	op := lastToReturn(answers.last, answers.open)
 	likely := tally.likelyWrite.Operation
@@ -263,27 +274,30 @@ func (m *FailoverMeter) describeOpenOverlap(tally *failoverTally, answers *rowTa
 	case op == nil || !m.hasTimes:
 		return nil
 	case proven == nil && answers.staleReads > 0:
-		// The node was a stale leader, but there is no write to measure from.
+		// The node served stale reads as deposed leader, but no write is proven to be under a later
+		// leader. The overlap may then have begun as early as the takeover.
 		takeover := min(tally.term.ReplacedBy.Began.Earliest, tally.noOverlapBefore)
 		return describe(op, Doubt{MissingWrite, tally.term}, op.Return-takeover)
 	case answers.staleFor > 0 && answers.staleFor > op.Return-likely.Return:
-		// Its reads missed a write from before the first write under a later leader, such as one of
-		// its own.
+		// The node's reads were outdated for longer than the time since the likely write. So they missed
+		// an earlier write, such as one of the node's own. Report the staleness as the possible overlap.
 		return describe(answers.last, Doubt{MissingWrite, tally.term}, answers.staleFor)
 	case likely == nil || op.Completed < likely.Completed:
 		// The node's last answer came before any write that could begin an overlap.
 		return nil
 	case op == answers.open:
-		// The overlap may end later than is known.
+		// The node's last answer is open, so the overlap may end later than is proven.
 		return describe(op, answers.doubt, op.Return-likely.Return)
 	case likely != proven && m.firstReads.isAmbiguous[likely]:
-		// Only a read suggests the likely write, and that read may have returned an older one.
+		// The overlap may begin earlier than is proven. The likely write was not acknowledged, and only a
+		// read suggests that it took effect. That read may have returned an older write of the same
+		// value.
 		open := describe(op, Doubt{MissingWrite, tally.term}, answers.lastAt-likely.Return)
 		open.Why = "the first write under a later leader was not acknowledged, and the read that may show it could also have returned an older write of the same value"
 		open.Remedy = "after each takeover, write a new value, or repeat a write until it is acknowledged"
 		return open
 	case likely != proven:
-		// The end of the overlap is known, but an earlier write may have begun it.
+		// The overlap may begin earlier than is proven, because the time of the takeover is uncertain.
 		return describe(op, Doubt{MissingTakeover, tally.term}, answers.lastAt-likely.Return)
 	}
 	return nil

@@ -12,11 +12,12 @@ import (
 // whether a node was dead, paused or cut off during an operation. A fault "takes out" a node if it
 // kills it, pauses it or cuts it off from the cluster.
 //
-// A position is the index of an event in the history. A fault lasts from the position Start to the
-// position Stop, and from the time From to the time To. Stop is histories.Open if its end is not recorded.
-// Injecting it takes the duration Beginning, and undoing it the duration Healing. A fault has Acted if it
-// did anything at all, and a partition has Leaked if it let some traffic through. Likewise, an operation
-// lasts from the position Invoked to Completed, and from the time Call to Return.
+// Faults and operations have both times and positions. A position is the index of an event in the
+// history, and is known even if the history has no times.
+//
+//	               positions              times
+//	a fault        Start to Stop          From to To
+//	an operation   Invoked to Completed   Call to Return
 
 // LongestElection is how long an election may take. A fault that was healed this long before a takeover
 // may still have caused it.
@@ -49,6 +50,8 @@ func (all faultList) findFirst(n *node, from, to int32, matches func(*recorded.F
 // have done so.
 func (all faultList) findCauseOfTakeover(t *Term) *recorded.Fault {
 	takeover := t.ReplacedBy.Began
+	// The fault must have been in force between the start of the term and the takeover. It must also
+	// have lasted until election.since, the earliest time at which the election may have begun.
 	election := window{from: t.Began.Position, to: takeover.Position, since: takeover.Earliest - LongestElection, until: takeover.Latest}
 	return mostDisruptiveFault(all.around(election.from, election.to), t.Node, election, func(f *recorded.Fault) bool {
 		return f.MayHit(t.Node) && f.Overlaps(election.from, election.to) && f.To >= election.since
@@ -79,14 +82,22 @@ func (all faultList) killsByTarget() map[string][]*recorded.Fault {
 // nil. The node may then have served the operation long before the answer arrived.
 func (all faultList) findInterruption(n *node, op *histories.Operation) *recorded.Fault {
 	return all.findFirst(n, op.Invoked, op.Completed, func(f *recorded.Fault) bool {
+		// The request may have reached the node until the injection of the fault was complete.
 		wasSentBefore := op.Invoked < f.Start || op.Call < f.From+f.Beginning
 		return wasSentBefore && f.DeadFrom() < op.Completed && f.Hits(n.name) && stopsProcess(f)
 	})
 }
 
-// waitedOutPause reports whether an operation waited for the end of the pause that ended a term. A
-// paused node cannot give up its role, so it wakes up as leader. The result is false if another fault
-// was in force when the pause began, since that fault may already have made the node step down.
+// waitedOutPause reports whether an operation was answered by a leader that had just woken from a
+// pause:
+//
+//	n1 leads, and is paused
+//	n2 takes over
+//	a read is sent to n1, and waits
+//	the pause ends, and n1 answers
+//
+// A paused node cannot give up its role, so n1 wakes up as leader. The result is false if another
+// fault was already acting on n1 when the pause began, since that fault may have made n1 step down.
 func (all faultList) waitedOutPause(t *Term, op *histories.Operation) bool {
 	f := t.Fault
 	if !t.LostToFault() || !f.Traits.Any(histories.Pauses) {
@@ -96,30 +107,35 @@ func (all faultList) waitedOutPause(t *Term, op *histories.Operation) bool {
 		return false
 	}
 	woke := healingFrom(f)
-	// The end of a pause may be recorded a little late, so an answer just before it counts too. But if
-	// that answer was quick, it came from the client's cache.
+	// The answer must have come when the pause ended, or later. That end may be recorded a little late,
+	// so an answer just before it counts too, but only a slow one. A quick answer did not wait for the
+	// node, and came from the client's cache.
 	isSlowAndNearEnd := op.Return > woke-recorded.Reaction && op.Return > op.Call+recorded.Reaction
 	cameAtEnd := op.Completed > f.Stop || op.Return > woke || isSlowAndNearEnd
 	hitsNode := func(other *recorded.Fault) bool { return other.Hits(t.Node) }
-	return op.Call <= woke && cameAtEnd && all.findFirst(t.node, f.Start, f.Start, hitsNode) == nil
+	wasSentBeforeWaking := op.Call <= woke
+	return wasSentBeforeWaking && cameAtEnd && all.findFirst(t.node, f.Start, f.Start, hitsNode) == nil
 }
 
-// succeededWithoutTargets reports whether an acknowledged write ran entirely while a fault had taken
-// out other nodes than the write's. Those nodes cannot have committed the write.
+// succeededWithoutTargets reports whether a write succeeded without the help of a fault's targets.
+// That is so if the fault had taken them out for the whole duration of the write, and the write went
+// to another node. The targets cannot have committed such a write.
 func (x *indexedHistory) succeededWithoutTargets(f *recorded.Fault, write *histories.Operation) bool {
 	isInForce := write.Invoked > f.Start && write.Completed < f.Stop &&
 		(!x.hasTimes || (write.Call > feltAt(f) && write.Return < healingFrom(f)))
 	return isInForce && takesOut(f) && !f.Hits(x.nodeName(write))
 }
 
-// takesOut reports whether a fault really killed, paused or cut off its targets. Only faults of these
-// kinds have a Verb.
+// takesOut reports whether a fault really killed, paused or cut off its targets. A fault that did
+// nothing (not Acted) does not count, and nor does a partition that let traffic through (Leaked).
+// Verb is the word for the fault in reports, and is empty for all other kinds of faults.
 func takesOut(f *recorded.Fault) bool { return f.Acted() && !f.Leaked && f.Verb() != "" }
 
 // stopsProcess reports whether a fault kills or pauses its targets.
 func stopsProcess(f *recorded.Fault) bool { return f.Kills() || f.Traits.Any(histories.Pauses) }
 
-// feltAt returns the time from which a fault surely affected its targets.
+// feltAt returns the time from which a fault surely affected its targets. It allows for the duration
+// of the injection (Beginning), and for a short delay after that.
 func feltAt(f *recorded.Fault) int64 { return f.From + f.Beginning + recorded.Reaction }
 
 // healingFrom returns when the healing of a fault began. Up to then, the fault was surely in force.

@@ -2,17 +2,22 @@ package leaders
 
 import "time"
 
-// This file helps package forensics to explain why a Kafka leader dropped records from its log.
-// Servers' logs have no client operations, but they have the same facts as a history: a leader's own
-// statement that it leads or follows, its successor's statement, and its restart. The dropped records
-// stand for the writes that it accepted after it had been replaced.
+// This file helps package forensics to explain why a former Kafka leader dropped records from its
+// log. A broker does that when it becomes a follower, and finds that the new leader lacks its last
+// records. The serious explanation is that it was deposed: it went on accepting writes after it had
+// been replaced. But it may also just have died, or handed over, before its followers had fetched
+// these records. The servers' logs tell these cases apart by when each broker said that it leads or
+// follows, and by when it restarted.
 
 // Even in an ordinary change of leader, two nodes briefly have the role, since the news reaches one
-// before the other. The records that are in flight then are dropped. An overlap counts as ordinary if
-// it is shorter than OrdinaryOverlap. If the old leader had just lost contact with the controller, it
-// must be shorter than ShortestOverlap.
+// before the other. The records that are in flight then are dropped. These limits say how long such
+// an ordinary overlap may be. Their values are a judgement: lower limits would blame slow handovers,
+// and higher ones would miss deposed leaders.
 const (
+	// OrdinaryOverlap is the usual limit.
 	OrdinaryOverlap = time.Second
+	// ShortestOverlap is the limit if the old leader had lost contact with the controller. It is
+	// stricter, since such a leader may well have missed the news of the takeover.
 	ShortestOverlap = 200 * time.Millisecond
 )
 
@@ -24,8 +29,9 @@ type LoggedTerm struct {
 	// Restarted is set if a restart ended the term. MayHaveRestarted is set if the logs would not
 	// show one.
 	Restarted, MayHaveRestarted bool
-	// LostContact is set if the leader logged that it could not reach the controller, and
-	// LostFollowers if its last attempt to shrink the ISR is not known to have succeeded.
+	// LostContact is set if the leader logged that it could not reach the controller. LostFollowers is
+	// set if it tried to remove followers from its in-sync replicas (ISR), and its last attempt is not
+	// known to have succeeded. Both suggest that it was cut off.
 	LostContact, LostFollowers bool
 }
 
@@ -50,12 +56,17 @@ func (t LoggedTerm) Ending() Ending {
 	}
 	switch {
 	case t.Restarted && !hasLongOverlap:
+		// The restart explains the dropped records, unless the leader also went on long after the
+		// takeover.
 		return Died
 	case t.HasOverlap && t.Overlap < maxHandover:
 		return HandedOver
 	case !t.LostContact && !t.HasOverlap && !t.LostFollowers:
+		// No overlap was measured, and nothing suggests that the leader was cut off.
 		return TakeoverUnknown
 	case !t.LostContact && t.MayHaveRestarted:
+		// The leader did not log that it was cut off, and it may have been dead during the apparent
+		// overlap.
 		return DeathUnknown
 	}
 	return WasDeposed

@@ -6,17 +6,21 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file looks at what old leaders did between their replacement and their resignation, when no
-// event says which role they had. It learns two things:
+// This file looks at what an old leader answered after it was replaced, while no event says whether
+// it still had the leader's role:
 //
-//   - From when each old leader is assumed to be a follower, because it is up to date: it returned a
-//     later leader's write. That assumption is upToDateFollows. A node that has restarted is assumed to
-//     be a follower too, by returnsFollowing.
-//   - Which services, that is, writes or reads of a path, old leaders still served once they are assumed
-//     to be followers. Such a service may not need the leader's role.
+//	n1 leads
+//	n2 leads
+//	write 2 at n2
+//	read 2 at n1, on the path local
 //
-// A term runs from one recorded takeover to the next. A tenure is the time in which a node takes itself
-// for the leader, and its gaveUp has the bounds on the end of that time, each under some assumption.
+// n1 returned a write of its successor, so it has heard of the successor. From then on, n1 is assumed
+// to be a follower. That assumption is called upToDateFollows, and this file records from when it
+// applies.
+//
+// The example also suggests that followers serve the path local, so an answer on that path is no sign
+// of a leader. This file collects such evidence for each service. A service is either the writes, or
+// the reads of one path.
 
 // serviceProfile is all that is known about who serves one service.
 type serviceProfile struct {
@@ -36,6 +40,7 @@ func (s *serviceProfile) seemsLeaderOnly() bool {
 	return !s.followers.served && (s.followers.refused || restartedLeadersRefused)
 }
 
+// oldLeaderSurvey is the state of one call of surveyOldLeaders.
 type oldLeaderSurvey struct {
 	*indexedHistory
 	ends        *tenureEndTable
@@ -43,8 +48,8 @@ type oldLeaderSurvey struct {
 	profiles    []serviceProfile
 }
 
-// surveyOldLeaders returns the profile of each service. It also adds the bounds under
-// up-to-date-follows to ends.
+// surveyOldLeaders returns the profile of each service. It also records in ends by when each old
+// leader had given up its role, under the assumption upToDateFollows.
 func surveyOldLeaders(ends *tenureEndTable, followers followerSurvey, laterWrites *laterWriteFinder) []serviceProfile {
 	s := &oldLeaderSurvey{indexedHistory: ends.history, ends: ends, laterWrites: laterWrites}
 	for i, responses := range followers {
@@ -56,12 +61,15 @@ func surveyOldLeaders(ends *tenureEndTable, followers followerSurvey, laterWrite
 	return s.profiles
 }
 
-// surveyNode goes through the operations that a node got while its role was unknown. If terms may be
-// missing, its role is never known.
+// surveyNode goes through the operations that a node got while its role was unknown. Usually that is
+// the time between its replacement and its resignation. But if the history may have missed a
+// takeover, the node may have led at any time, so all its operations count.
 func (s *oldLeaderSurvey) surveyNode(n *node) {
 	takeovers := s.ends.takeovers
 	mayMissTerms := s.ends.gaps.hasAnyGap(n) || !takeovers.prover.accepts(allTakeovers)
 	var newest *Term // the newest term that the node has heard of
+	// t is the node's latest tenure at the time of op, or nil. A tenure is a period in which the node
+	// takes itself for the leader.
 	for t, op := range s.ends.tenures.operationsWithTenures(n) {
 		isBeforeResignation := t.isReplaced() && op.Invoked < t.resigned.position
 		if mayMissTerms || (isBeforeResignation && takeovers.wasReplacedAt(t.term, s.returned(op))) {
@@ -72,9 +80,9 @@ func (s *oldLeaderSurvey) surveyNode(n *node) {
 	slices.Sort(s.ends.followed[n.index].upToDateAnswers)
 }
 
-// addUpToDateAnswer notes that a node was a follower, if an operation shows that the node has heard of
-// a later term than newest. t is the node's tenure, or nil. The result is the newest term that the node
-// has heard of now.
+// addUpToDateAnswer checks whether op returned a write from a later leader than the node n was known
+// to have heard of. If so, it records that n was a follower by then. newest is the latest term that n
+// had heard of before op, and the result is the latest term after op.
 func (s *oldLeaderSurvey) addUpToDateAnswer(n *node, t *tenure, op *histories.Operation, newest *Term) *Term {
 	next := s.ends.tenures.after(n, t)
 	leadsAgain := next != nil && op.Completed >= next.begun
@@ -90,8 +98,14 @@ func (s *oldLeaderSurvey) addUpToDateAnswer(n *node, t *tenure, op *histories.Op
 	if !shown.isAfter(newest) {
 		return newest
 	}
-	// Only a write of the current leader also rules out a role from a missing term. A write of an older
-	// leader ends just the recorded tenure.
+	// Suppose that n1, n2 and n3 led in that order, and that the node is n1.
+	//
+	// If n1 returns a write of the current leader n3, then n1 is a follower now. That is true even if
+	// n1 had another term in between that the history missed, so it is recorded for the node as a
+	// whole.
+	//
+	// If n1 returns only a write of n2, then n1 has given up its recorded tenure t. But n1 may have led
+	// again after n2, so only the end of t is recorded.
 	if shown == current {
 		followed := &s.ends.followed[n.index]
 		followed.upToDateAnswers = append(followed.upToDateAnswers, at.position)
@@ -102,8 +116,9 @@ func (s *oldLeaderSurvey) addUpToDateAnswer(n *node, t *tenure, op *histories.Op
 	return shown
 }
 
-// addToProfile notes how a node responded to an operation, if the node is assumed to have given up the
-// tenure t by then. t may be nil.
+// addToProfile notes how an old leader responded to an operation, if the node is assumed to be a
+// follower by then. There are two reasons to assume that: the node was up to date (upToDateFollows),
+// or it had restarted (returnsFollowing). t is the node's latest tenure, or nil.
 func (s *oldLeaderSurvey) addToProfile(t *tenure, op *histories.Operation) {
 	service := s.serviceOf(op)
 	// The response says nothing about followers if the node may have been elected again.

@@ -8,14 +8,18 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file goes through all operations of a store to measure the overlaps of its leaders. It adds each
-// answer to the failoverTally of the term that the node may have acted on. A term runs from one recorded
-// takeover to the next, and a tenure is the time in which a node takes itself for the leader.
+// This file goes through all operations of a store to measure the overlaps of its leaders.
+// failover.go has an example of an overlap, and turns the results into rows.
 //
-// A leader is deposed if it has been replaced, but its tenure goes on. The Blame of an answer says that a
-// deposed leader gave it, or that none did (it is "cleared"), or that this is undecided ("open"). A Blame
-// may rest on Assumptions. The start of an overlap is uncertain too, so a tally has three candidates: the
-// first write that is possibly under a later leader, the first that likely is, and the proven ones.
+// For each answer of a node, the Blamer says whether a deposed leader gave it. A deposed leader is a
+// node that has been replaced, but still acts as leader. There are three cases:
+//
+//	yes          the answer extends the overlap of the node's term    addDeposedAnswer
+//	undecided    the answer is "open", and may extend that overlap    addOpenAnswer
+//	no           the answer is "cleared", and extends no overlap
+//
+// An open answer may also come from a node that is not recorded as replaced, since the history may
+// have missed a takeover. addLateAnswer handles these.
 
 // FailoverMeter measures what each old leader did after it was replaced. The main figure is the
 // overlap: the time from the first write under a later leader to the last read or write that the old
@@ -51,9 +55,14 @@ type Overlaps struct {
 	// LateAnswer is the open operation with the longest possible overlap among the operations that
 	// belong to no recorded failover, or nil.
 	LateAnswer *OpenRead
-	// Reached has the longest overlap that each set of assumptions proves, and Excluded the longest
-	// that each set rules out. They tell which assumptions an answer must name once the limit is
-	// known.
+	// Reached and Excluded say which assumptions a result must name. That depends on the user's limit
+	// for overlaps, which is not known yet. Each list has one entry for each set of assumptions.
+	//
+	// Reached has the longest overlap that the assumptions prove. If they prove 3 s, they can support a
+	// failure against a limit of 2 s.
+	//
+	// Excluded has the longest overlap that the assumptions rule out. If the overlap could be 3 s
+	// without them, a pass against a limit of 2 s depends on them, but a pass against 5 s does not.
 	Reached, Excluded []OverlapBound
 }
 
@@ -86,8 +95,10 @@ type overlapMeasurement struct {
 }
 
 // MeasureOverlaps asks about every answer whether a deposed leader gave it, and returns the failovers
-// in order. They have overlaps only if the history has times. episodes has the episodes that are open
-// or a deposed leader's, by the position at which their last read returned.
+// in order. They have overlaps only if the history has times.
+//
+// episodes has the groups of wrong reads that a deposed leader served or may have served. Its key is
+// the position at which the last read of the group returned.
 func (m *FailoverMeter) MeasureOverlaps(episodes map[int32]WrongReads) Overlaps {
 	measurement := &overlapMeasurement{FailoverMeter: m, episodes: episodes}
 	for _, t := range m.terms.all {
@@ -109,6 +120,8 @@ func (m *FailoverMeter) MeasureOverlaps(episodes map[int32]WrongReads) Overlaps 
 func (m *overlapMeasurement) measureNode(n *node) {
 	// This tally stands for the time before the node's first term.
 	tally := &failoverTally{possibleWrite: m.firstWrites.firstWriteElsewhere(n, nil, startOfTime)}
+	// t is the node's latest tenure at the time of op, or nil. A tenure is a period in which the node
+	// takes itself for the leader.
 	for t, op := range m.blamer.tenures.operationsWithTenures(n) {
 		if t != nil && t.term != tally.term {
 			tally = m.tallies[t.term.index]
@@ -126,8 +139,8 @@ func (m *overlapMeasurement) measureNode(n *node) {
 	}
 }
 
-// addAnswer adds what the blame of an operation says about the overlaps. possibleWrite is the first
-// write from which the facts would let the operation count as overlap, or nil.
+// addAnswer adds an answer of the node n to the tallies. possibleWrite is the earliest write at which
+// an overlap with that answer could begin, or nil.
 func (m *overlapMeasurement) addAnswer(n *node, t *tenure, op *histories.Operation, blame Blame, possibleWrite *histories.Operation) {
 	switch {
 	case blame.Deposed != nil:
@@ -137,9 +150,17 @@ func (m *overlapMeasurement) addAnswer(n *node, t *tenure, op *histories.Operati
 	case blame.Doubt.Missing != "":
 		m.addLateAnswer(n, op, possibleWrite, blame.Doubt)
 	}
-	// Some assumptions cleared this answer, or moved the start of its overlap to a later write.
-	// Without them, the overlap might run from possibleWrite to this answer, so they are what
-	// excludes that overlap.
+	m.addExcludedOverlap(op, blame, possibleWrite)
+}
+
+// addExcludedOverlap records which assumptions rule out an overlap from possibleWrite to the answer
+// op. Assumptions can do that in two ways:
+//
+//   - They show that the node did not answer as deposed leader (blame.Assumes).
+//   - They show that the overlap began only at a later write (likelyWrite.proof).
+//
+// Only the second way applies to a deposed leader's answer. Both may apply to an open answer.
+func (m *overlapMeasurement) addExcludedOverlap(op *histories.Operation, blame Blame, possibleWrite *histories.Operation) {
 	assumes := blame.Assumes
 	if blame.Deposed != nil {
 		assumes = m.tallies[blame.Deposed.index].likelyWrite.proof
@@ -147,7 +168,8 @@ func (m *overlapMeasurement) addAnswer(n *node, t *tenure, op *histories.Operati
 		assumes |= m.tallies[blame.Doubt.term.index].likelyWrite.proof
 	}
 	assumes = m.blamer.prover.withoutGuaranteed(assumes)
-	if assumes != fact && possibleWrite != nil {
+	needsAssumptions := assumes != fact
+	if needsAssumptions && possibleWrite != nil {
 		m.result.Excluded = keepLongest(m.result.Excluded, assumes, op.Return-possibleWrite.Return)
 	}
 }
@@ -157,6 +179,7 @@ func (m *overlapMeasurement) addAnswer(n *node, t *tenure, op *histories.Operati
 func (m *overlapMeasurement) addDeposedAnswer(tally *failoverTally, op *histories.Operation, at int64, assumes Assumptions) {
 	row := m.rowFor(tally, op)
 	row.updateLast(op, at)
+	// If op is the last read of an episode, count all stale reads of that episode now.
 	if episode := m.episodes[op.Completed]; episode.StaleAsLeader > 0 && episode.Key == tally.term.KeyName() {
 		row.staleReads += episode.StaleAsLeader
 		// Only the staleness since the takeover counts.
@@ -179,8 +202,10 @@ func (m *overlapMeasurement) addLateAnswer(n *node, op, firstWrite *histories.Op
 	if firstWrite == nil {
 		return
 	}
-	// A read that was fresh when it was sent shows no trace of a takeover before the write that
-	// outdated it. So if no takeover went without a trace, its overlap counts only from that write.
+	// Suppose that firstWrite returned at 1 s. A read is sent at 2 s, and is fresh at that time.
+	// Another node shows a newer write at 5 s, and the read returns the old value at 6 s. Nothing
+	// before 5 s suggests a takeover. So under the assumption that every takeover leaves a trace
+	// (allTakeovers), the overlap is at most 1 s, and the overlap of 5 s is excluded.
 	if missed := m.outdatedBy(n, op); missed != nil && !m.values.FirstMissed(op).Precedes(op) {
 		m.result.Excluded = keepLongest(m.result.Excluded, allTakeovers, op.Return-firstWrite.Return)
 		firstWrite = missed

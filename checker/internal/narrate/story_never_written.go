@@ -74,8 +74,9 @@ func (s *storyFinder) buildNeverWritten(wrong *access, value histories.Value) *S
 	}
 	isRight := func(read *access) bool {
 		if c, isCounter := k.semantics.(*counter); isCounter && !c.countsByOne {
-			// With many additions, findUnwrittenValue checks only the range of a sum. Unless every
-			// addition is 1, a sum in that range may still be impossible, so require a combination.
+			// If there are many additions, findUnwrittenValue checks only that a sum lies between the least
+			// and the greatest possible one. That is not enough unless every addition is 1: additions of 2
+			// never give the sum 3. So require additions that really add up to the sum.
 			return c.explainSum(read).isPossible
 		}
 		_, found := k.findUnwrittenValue(read)

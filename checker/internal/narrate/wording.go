@@ -11,10 +11,13 @@ import (
 	"github.com/stalemate-io/stalemate/internal/english"
 )
 
-// This file has the phrases from which the stories build their sentences. Most functions describe
-// an access, which is one read or write of one key. A copy is one node as seen through one read
-// path, such as local reads. If reads name no node, each client counts as a copy.
-// Their Node is then 0. sb.mainAccesses are the few accesses that the story is about.
+// This file has the phrases from which the stories build their sentences. Most functions describe an
+// access, which is one read or write of one key. Some phrases depend on sb.mainAccesses, the few
+// accesses that the story is about.
+//
+// Stories say which copy of the data served a read. A copy is one node as seen through one read path,
+// such as local reads. If the history names no node for a read, its field Node is 0, and its client
+// stands in for the copy.
 
 // copyName names the copy that served an access. It adds the read path if the story involves several.
 func (sb *StoryBuilder) copyName(a *access) string {
@@ -200,8 +203,9 @@ func (sb *StoryBuilder) changeName(write *access) string {
 	}
 }
 
-// isMove reports whether a write moved a partition to a different leader than the story's older
-// reads name. A new epoch may also keep the same leader, or have no leader.
+// isMove reports whether a write gave a partition a different leader. Not every new epoch does: from
+// "b2/5", the write "b3/6" is a move, but "b2/6" is not, and nor is an epoch without a leader. The
+// previous leader is taken from the story's reads that lack the write.
 func (sb *StoryBuilder) isMove(write *access) bool {
 	leader, _, ok := write.leaderAndEpoch()
 	hadSameLeaderBefore := func(read *access) bool {

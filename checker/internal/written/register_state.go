@@ -3,9 +3,16 @@ package written
 import "github.com/stalemate-io/stalemate/histories"
 
 // The checks often ask how new the value of a read was. If values repeat, several writes may explain
-// a read: its candidates. A State sums up the candidates in two positions, so that callers can
-// compare reads without looking at each candidate. A position is the index of an event in the
-// history. Register.table has the initial value at index 0, followed by one entry for each write.
+// a read. These writes are its candidates. In this example, the numbers on the left are positions,
+// that is, indexes of events in the history:
+//
+//	0 to 1    write a
+//	2 to 5    write b
+//	3 to 6    write a
+//	4 to 7    read a     may have returned either write of a
+//
+// Whichever write the read returned, its value was sent at 0 or later, and had taken effect by 6. A
+// State keeps these two bounds, so that callers can compare reads without looking at each candidate.
 
 // State is what is certain about the contents of a register that an operation wrote or returned.
 type State struct {
@@ -27,7 +34,7 @@ func (r *Register) StateReadBy(read Entry) State {
 	c := r.Candidates(read)
 	switch c.Len() {
 	case 0:
-		return r.table()[0].State()
+		return r.table()[0].State() // the table has the initial value first, and then the writes
 	case 1:
 		return c.At(0).State()
 	}
@@ -37,16 +44,18 @@ func (r *Register) StateReadBy(read Entry) State {
 // StateOfRead is StateReadBy for the ith entry of Index.Reads. It is faster, because it looks up the
 // value of each read only once, however many passes ask for it.
 func (r *Register) StateOfRead(i int) State {
+	// Only a value that was written more than once can have several candidates.
 	if read := r.reads()[i]; r.repeated != nil && r.repeated[read.Datum] != nil {
 		return r.StateReadBy(read)
 	}
 	return r.table()[r.newestCandidates()[i]].State()
 }
 
-// MissedBy returns the first operation to show a newer value than the state s, or nil. It is like
+// MissedBy returns the first operation that showed a newer value than the state s, or nil. It is like
 // Missed, for a read whose State the caller already has.
 func (r *Register) MissedBy(s State) *histories.Operation {
 	if s.IsInitial() {
+		// Every write is newer than the initial value, so take the first proof of any write.
 		return r.effects()[0].firstProofFromHere
 	}
 	return r.firstMisses()[s.index]
@@ -59,7 +68,7 @@ func (r *Register) findNewestCandidates() []int32 {
 	newest := make([]int32, len(reads))
 	for i, read := range reads {
 		if list := r.candidates(read); len(list) > 0 {
-			newest[i] = list[len(list)-1] + 1
+			newest[i] = list[len(list)-1] + 1 // skip the initial value, which comes first in the table
 		}
 	}
 	return newest
