@@ -8,39 +8,48 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// setGrowth implements the interface growth for sets. Elements are never removed, so a set with
-// fewer distinct elements is an older state. growing.go uses that to decide without a search
-// whether reads were only old: it lets each read begin earlier, and checks for linearizability.
+// setGrowth has the rules with which growing.go decides ordered lag for a set: were its reads merely
+// old, or does no order of the additions explain them? Elements are never removed, so the size of a
+// read shows how old it is. For example, a node that returns {1, 2} and later {1} has gone back.
 //
 // Operations are given as indexes into History.Operations, and noOp stands for none.
 type setGrowth struct{}
 
-func (setGrowth) grows(*judgement, int32, []int32) bool                   { return true }
-func (setGrowth) shrinks(histories.Value) bool                            { return false }
+// grows is always true. Unlike a counter, a set has no operation that makes it smaller.
+func (setGrowth) grows(*judgement, int32, []int32) bool { return true }
+
+// shrinks is always false, for the same reason.
+func (setGrowth) shrinks(histories.Value) bool { return false }
+
+// callsNear would suggest a few operations from which to build a small proof. Sets offer no such shortcut.
 func (setGrowth) callsNear([]model.Call, uint64, model.Call) []model.Call { return nil }
 
 // sizes returns a function that counts the distinct elements of a read.
 func (setGrowth) sizes(j *judgement, ops []int32) func(read int32) int64 {
-	s := j.newLastReadOfElements(ops)
+	s := j.newReadComparer(ops)
 	return func(read int32) int64 {
 		size, _ := s.recordRead(read, noOp)
 		return int64(size)
 	}
 }
 
-// earliestStarts moves every read of a set to the start of the history.
+// earliestStarts tells growing.go how far back to move the start of each read, so that an old result
+// becomes linearizable. Moving a read further than necessary does no harm, so every read of a set
+// moves to the position -1, before the first event.
 func (setGrowth) earliestStarts(*judgement, int32, []int32) func(*histories.Operation) int32 {
 	return func(*histories.Operation) int32 { return -1 }
 }
 
-// recordShrinkingReads reports the first pair of reads as a violation of linearizability, and not as
-// KindRegress. A set may shrink because elements were lost, which a policy can allow.
+// recordShrinkingReads gets pairs of reads by one node or client, in which the later read has fewer
+// elements. It reports the first pair as a violation of linearizability. It does not use KindRegress
+// (a node went back), because the elements may have been lost, and a policy can allow lost writes.
 func (e setGrowth) recordShrinkingReads(j *judgement, key int32, pairs [][]int32) {
 	e.recordDivergence(j, linear.Failure{Key: key, Kind: "element missing from a later read of the same node or client", Witness: pairs[0], Anchor: noOp})
 }
 
-// recordDivergence replaces the key's proof against linearizability by f, and lists it first. f
-// refutes linearizability too, and says more than a proof that only shows lag.
+// recordDivergence records f, which proves that lag cannot explain the reads of a key. The key
+// already has a proof that it is not linearizable, but that proof may show only a stale read. f says
+// more, so it replaces the old proof, and moves to the front of the list.
 func (setGrowth) recordDivergence(j *judgement, f linear.Failure) {
 	if n := slices.IndexFunc(j.linear.Failures, func(other linear.Failure) bool { return other.Key == f.Key }); n >= 0 {
 		j.linear.Failures = slices.Insert(slices.Delete(j.linear.Failures, n, n+1), 0, f)
@@ -57,16 +66,17 @@ func (setGrowth) judgeSessions(j *judgement) {
 	}
 }
 
-// lastReadOfElements records which read of a set last returned each element.
-type lastReadOfElements struct {
+// readComparer compares each read of a set with the previous read, without building a set for
+// either. For each element, it remembers the most recent read that returned the element.
+type readComparer struct {
 	h *histories.History
 	// index gives each element a number, and lastRead is indexed by that number.
 	index    *model.ElementIndex
 	lastRead []int32
 }
 
-// newLastReadOfElements returns an empty record for the operations of one key.
-func (j *judgement) newLastReadOfElements(ops []int32) *lastReadOfElements {
+// newReadComparer returns a readComparer for the operations of one key.
+func (j *judgement) newReadComparer(ops []int32) *readComparer {
 	var added []histories.Datum
 	for _, i := range ops {
 		if op := &j.h.Operations[i]; op.F == histories.Add {
@@ -74,13 +84,15 @@ func (j *judgement) newLastReadOfElements(ops []int32) *lastReadOfElements {
 		}
 	}
 	index, _ := model.NewElementIndex(j.h, added)
-	return &lastReadOfElements{j.h, index, slices.Repeat([]int32{noOp}, len(added))}
+	return &readComparer{j.h, index, slices.Repeat([]int32{noOp}, len(added))}
 }
 
 // recordRead notes the elements of a read. It returns how many distinct elements the read has, and
 // how many it shares with previous, which must be the read that was recorded last. shared means
 // nothing if previous is noOp.
-func (s *lastReadOfElements) recordRead(read, previous int32) (size, shared int) {
+//
+// For example, after the read {1, 2}, the read {2, 3, 4} has the size 3 and shares one element.
+func (s *readComparer) recordRead(read, previous int32) (size, shared int) {
 	s.h.Data.Unpack(s.h.Operations[read].Result).EachElement(func(v histories.Value) {
 		n := s.index.Number(v)
 		// An element that nobody added gets a new number.
@@ -90,7 +102,7 @@ func (s *lastReadOfElements) recordRead(read, previous int32) (size, shared int)
 		if s.lastRead[n] == previous {
 			shared++
 		}
-		if s.lastRead[n] != read {
+		if s.lastRead[n] != read { // count a repeated element once
 			s.lastRead[n] = read
 			size++
 		}
@@ -100,7 +112,7 @@ func (s *lastReadOfElements) recordRead(read, previous int32) (size, shared int)
 
 // checkSetSessions records each client that missed an element which it had read or added earlier.
 func (j *judgement) checkSetSessions(ops []int32) {
-	elements := j.newLastReadOfElements(ops)
+	elements := j.newReadComparer(ops)
 	for _, session := range j.groupByClient(ops) {
 		var adds []int32
 		previousRead := noOp
@@ -111,7 +123,7 @@ func (j *judgement) checkSetSessions(ops []int32) {
 				continue
 			}
 			size, shared := elements.recordRead(i, previousRead)
-			if shared < previousSize {
+			if shared < previousSize { // an element of the previous read is gone
 				j.addFlaw(Kind(MonotonicReads), "a client missed an element that it had read before", previousRead, i)
 			}
 			isMissingFromRead := func(add int32) bool {

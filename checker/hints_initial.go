@@ -18,18 +18,17 @@ import (
 // key starts as nil, so "read 0" before any write looks like a value that nobody wrote, although
 // the test may simply have set all keys to 0 before it began to record.
 //
-// The initial values are in two options. Options.Initial has the values of particular keys, and
-// Options.Default is the value of all other keys. Default also decides what a read of nil means. If
-// Default is nil, the read found the key empty. Otherwise no key can be empty, so the check takes
-// nil to mean that the client learned nothing, and ignores the read.
+// So the history is checked again with guessed initial values. If the verdict improves, the user
+// gets a hint. There are four guesses, which are tried in this order:
 //
-// A verdict has two results that a guess may improve. Its class (Verdict.Verdict) is, from best to
-// worst, linearizable, ordered lag, undecided or divergent. Its answer (Verdict.Kept) says whether
-// the required consistency level holds, is undecided or is violated. classRank and answerRank
-// number them in these orders, so a lower rank is better.
+//	history            guess                                   method
+//	read 7             the key began as 7                      tryUnwrittenValues
+//	read 0, write 0    all keys began as 0                     tryZero
+//	read 3, write 3    all keys began as 3                     tryValueWrittenLater
+//	write 1, read nil  nil stands for an unknown result        tryIgnoringNilReads
 //
-// Operation.Invoked and Operation.Completed are positions in the history, and histories.Open is
-// later than every position. A compare-and-set has the expected value in its Argument.
+// A guess changes Options.Default, which is the initial value of all keys, or Options.Initial, which
+// overrides it for particular keys.
 
 // initialValueHints makes the hints for one verdict. Each try method guesses initial values and
 // checks the history again. If the verdict gets better, it returns a hint that names the flag
@@ -67,10 +66,8 @@ func (f *initialValueHints) index() *written.Index {
 // tryUnwrittenValues guesses that values which were read, or expected by a compare-and-set,
 // although no client wrote them, were there from the start.
 //
-// If the model treats all keys as one object, and the user gave no default, the only guess is the
-// model's own (descriptor.firstState). Otherwise the guesses come from FirstValues. If those values
-// are all equal, that value is tried for all keys first, since it makes the simpler hint. Then each
-// key is tried with its own value.
+// FirstValues finds such a value for each key. If it finds x=7 and y=7, the first guess is that all
+// keys began as 7, since that makes the simplest hint. The next guess gives each key its own value.
 func (f *initialValueHints) tryUnwrittenValues(ctx context.Context) string {
 	h := f.h
 	v := f.verdict
@@ -79,7 +76,8 @@ func (f *initialValueHints) tryUnwrittenValues(ctx context.Context) string {
 	if !hasViolation || !hasPhantomValue(v) {
 		return ""
 	}
-	// improvedClass returns the class with the guessed options, if it is better than before.
+	// improvedClass checks again with the guessed options, and returns the verdict's class if it has
+	// improved. From best to worst, classRank orders linearizable, ordered lag, undecided and divergent.
 	improvedClass := func(o Options) (Class, bool) {
 		again, err := f.recheck(ctx, o)
 		if err != nil || ctx.Err() != nil || classRank[again.Verdict] >= classRank[v.Verdict] {
@@ -87,6 +85,8 @@ func (f *initialValueHints) tryUnwrittenValues(ctx context.Context) string {
 		}
 		return again.Verdict, true
 	}
+	// A model that treats all keys as one object has one initial state, such as a map, and makes its
+	// own guess for that state.
 	if f.model.firstState != nil && o.Default.IsNil() {
 		o.Default = f.model.firstState(h)
 		if class, ok := improvedClass(o); ok {
@@ -139,10 +139,12 @@ func guessInitialMapOfRegisters(h *histories.History) histories.Value {
 	return histories.Map(pairs...)
 }
 
-// tryIgnoringNilReads explains why Jepsen's checker Knossos passes a history that fails here. In
-// "write 1, read nil", this package takes nil to mean that the key was empty, which is a violation.
-// Knossos takes it to mean that the result is unknown. So this guess sets Options.Default to 0,
-// only because any default other than nil makes the check ignore reads of nil.
+// tryIgnoringNilReads guesses that the log uses nil for an unknown result. In "write 1, read nil", we
+// take nil to mean that the key was empty, which is a violation. Jepsen's checker Knossos ignores the
+// read, and passes the history.
+//
+// To ignore reads of nil, the guess sets Options.Default to 0. Any default other than nil would do:
+// no key can then be empty, so the check takes a read of nil to mean that the client learned nothing.
 func (f *initialValueHints) tryIgnoringNilReads(ctx context.Context) string {
 	h := f.h
 	v := f.verdict
@@ -163,14 +165,15 @@ func (f *initialValueHints) tryIgnoringNilReads(ctx context.Context) string {
 		return "" // ignoring the reads of nil would not help
 	}
 	o.Default = histories.Int(0)
-	// The first check was fast. But if clients wrote 0, an initial 0 would repeat that value, and the
-	// second check would need a search that takes many times as long as the first.
+	// If a client wrote 0, an initial 0 repeats that value, so a read of 0 no longer identifies its write.
+	// The second check would then need a search. That is too slow for a hint if the history is long, and
+	// the first check needed no search.
 	isLongAndWasFast := v.Engine == EngineFast && len(h.Operations) >= longHistoryOps
 	if isLongAndWasFast && isWritten(h, o.Default) {
 		return ""
 	}
-	// Skip the second check if it would only find another stale read again. That is certain only if
-	// the user has neither restricted the check to some read paths nor accepted any anomalies.
+	// Ignoring nil cannot help if another read is stale too, as in "write 1, write 2, read 1". But such a
+	// read may be harmless if the user checks only some read paths, or allows some anomalies.
 	doesEveryReadCount := len(o.Paths) == 0 && len(o.Allowed) == 0
 	if doesEveryReadCount && hasStaleReadOfWrittenValue(h, f.index()) {
 		return ""
@@ -257,8 +260,8 @@ func (f *initialValueHints) tryZero(ctx context.Context) string {
 	if err != nil || ctx.Err() != nil {
 		return ""
 	}
-	// The answer can improve while the class stays the same, if the user requires a level that is
-	// weaker than linearizability.
+	// Kept says whether the level that the user requires holds. If that level is weaker than
+	// linearizability, the guess may improve Kept and leave the class as it is.
 	isAnswerBetter := answerRank[again.Kept] < answerRank[v.Kept]
 	if !hasBetterDecidedClass(again, v) && !isAnswerBetter {
 		return ""
@@ -276,6 +279,7 @@ func hasSignOfInitialZero(h *histories.History) bool {
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		returnedZero := op.F == histories.Read && op.Result == zero
+		// The Argument of a compare-and-set is the value that it expects.
 		expectedZero := op.F == histories.CAS && op.Argument == zero && op.Outcome != histories.Failed
 		if (returnedZero || expectedZero) && (isShort || op.Invoked < zeroAcknowledgedAt[op.Key]) {
 			return true
@@ -327,6 +331,7 @@ func (f *initialValueHints) tryValueWrittenLater(ctx context.Context) string {
 // firstReadBeforeItsWrite returns a value that one of the first operations read before anybody wrote it, and before any write
 // of its key was acknowledged. It returns Nil if there is none.
 func firstReadBeforeItsWrite(h *histories.History, index *written.Index) histories.Value {
+	// Initial values show early in a history, and the limit keeps the guess cheap. The number is a judgement.
 	const firstOperations = 100
 	for i := range min(len(h.Operations), firstOperations) {
 		op := &h.Operations[i]

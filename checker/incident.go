@@ -2,22 +2,19 @@ package checker
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 )
 
-// This file ranks the episodes of a verdict for reports, and finds the proof of each. An Episode is
-// a period in which one node served wrong reads on one read path (a way to read, such as from a
-// cache). A wrong read is either stale, or contradictory: no order of the writes explains it,
-// however old it is.
+// This file decides which episode a report begins with, and in which order the others follow. An
+// Episode is a period in which one node served wrong reads, such as "from 8 s to 10 s, n2 served 500
+// stale reads". Each episode is on one read path, which is a way to read, such as from a cache.
 //
-// A path's promise is the level that it must keep, and Verdict.Kept says whether it did. A deposed
-// leader is a node that still acts as leader after another has taken over. A story
-// (Episode.Divergence) explains step by step how nodes came to disagree. Verdict.OtherDivergences
-// has the stories that belong to no episode, in the form of episodes without counts of reads.
+// A verdict has two lists of episodes. Verdict.Episodes has the ordinary ones. Verdict.OtherDivergences
+// has the explanations of how nodes came to disagree that belong to no ordinary episode. Its entries
+// have the type Episode too, so that they can be ranked with the others, but they count no reads.
 
 // Incident is the episode that all reports begin with, together with what a run knows about it. Like
 // every episode, it explains a verdict and never changes it.
@@ -32,12 +29,19 @@ type Incident struct {
 }
 
 // RankedEpisodes returns v.Episodes and v.OtherDivergences in the order in which reports show them.
-// Episodes on the paths with the worst answer come first, and the worst episode of each path and
-// kind comes before any second one. answerOf gives the answer of a path. If it is nil, the answer
-// is whether the path kept its promise.
 //
-// Among the paths that hold, a path with a promise and a deposed leader comes first. So a brief
-// contradiction that is allowed on another path does not push the stale leader aside.
+// First the episodes are sorted by the answer of their read path:
+//
+//  1. paths that are violated
+//  2. paths that are undecided
+//  3. paths that hold, but promise some level and had a deposed leader
+//  4. all other paths that hold
+//
+// Then the worst episode of each path and kind moves to the front, so that ten similar episodes do
+// not bury a different one.
+//
+// answerOf gives the answer of a path. If answerOf is nil, the answer is whether the path kept the
+// level that it promises.
 func (v *Verdict) RankedEpisodes(answerOf func(path string) Answer) []Episode {
 	if answerOf == nil {
 		answerOf = func(path string) Answer { return v.verdictOfPath(path).Kept }
@@ -71,7 +75,8 @@ func (v *Verdict) RankedEpisodes(answerOf func(path string) Answer) []Episode {
 // rankPaths returns a number for the path of each episode. A higher number is shown earlier.
 func (v *Verdict) rankPaths(episodes []Episode, answerOf func(path string) Answer) map[string]int {
 	// answerRank orders Holds, Undecided and Violated. Doubling it leaves room for one more rank
-	// just above Holds.
+	// just above Holds. That rank keeps a deposed leader ahead of a brief contradiction on another
+	// path, where contradictions are allowed.
 	rankOf := func(answer Answer) int { return 2 * answerRank[answer] }
 	holdsWithDeposedLeader := rankOf(Holds) + 1
 	ranks := map[string]int{}
@@ -119,32 +124,32 @@ func (v *Verdict) IncidentBy(answerOf func(path string) Answer) *Incident {
 	return &Incident{Episode: e}
 }
 
-// withReadCounts completes an entry of OtherDivergences, which counts no reads itself, with the
-// counts and times of the worst episode on its path. If the story blames a node, only episodes of
-// that node are used. An ordinary episode is returned unchanged.
-func (v *Verdict) withReadCounts(story Episode) Episode {
-	n := slices.IndexFunc(v.Episodes, func(e Episode) bool { return e.Path == story.Path && (story.Node == "" || e.Node == story.Node) })
-	if !story.IsOnlyStory() || n < 0 {
-		return story
+// withReadCounts completes an entry of OtherDivergences, which counts no reads itself. It copies the
+// counts and times from the worst ordinary episode on the same path. If the entry names a node, that
+// episode must be at the same node. An ordinary episode is returned unchanged.
+func (v *Verdict) withReadCounts(entry Episode) Episode {
+	n := slices.IndexFunc(v.Episodes, func(e Episode) bool { return e.Path == entry.Path && (entry.Node == "" || e.Node == entry.Node) })
+	if !entry.IsOnlyStory() || n < 0 {
+		return entry
 	}
 	e := v.Episodes[n]
-	story.Node = e.Node
-	story.StaleReads = e.StaleReads
-	story.ContradictoryReads = e.ContradictoryReads
-	story.StalenessMS = e.StalenessMS
-	story.AnsweredAfterMS = e.AnsweredAfterMS
-	story.VersionsBehind = e.VersionsBehind
-	story.LowerBounds = e.LowerBounds
-	story.FromMS = e.FromMS
-	story.ToMS = e.ToMS
-	story.FirstEvent = e.FirstEvent
-	story.LastEvent = e.LastEvent
-	story.Proof = cmp.Or(story.Proof, e.Proof)
-	if story.Fault == nil {
-		story.Fault = e.Fault
-		story.Candidates = e.Candidates
+	entry.Node = e.Node
+	entry.StaleReads = e.StaleReads
+	entry.ContradictoryReads = e.ContradictoryReads
+	entry.StalenessMS = e.StalenessMS
+	entry.AnsweredAfterMS = e.AnsweredAfterMS
+	entry.VersionsBehind = e.VersionsBehind
+	entry.LowerBounds = e.LowerBounds
+	entry.FromMS = e.FromMS
+	entry.ToMS = e.ToMS
+	entry.FirstEvent = e.FirstEvent
+	entry.LastEvent = e.LastEvent
+	entry.Proof = cmp.Or(entry.Proof, e.Proof)
+	if entry.Fault == nil {
+		entry.Fault = e.Fault
+		entry.Candidates = e.Candidates
 	}
-	return story
+	return entry
 }
 
 // Summary says in one clause what the node did, such as "the deposed leader b2 served stale reads
@@ -176,57 +181,4 @@ func (e *Episode) Summary() string {
 		return node + " served stale reads, and may have been a deposed leader"
 	}
 	return node + " served stale reads"
-}
-
-// proofOf returns an anomaly that consists of the reads of an episode. p is the episode in its
-// internal form, which still has those reads. proofOf prefers a contradiction, and otherwise uses
-// the stalest read. It returns nil if there is neither. A contradiction that v does not list yet is
-// added to v.Anomalies.
-func (x *explainer) proofOf(p *incident.Period, v *Verdict) *Anomaly {
-	// A Witness is one operation of a proof, and is identified by the position of its invocation.
-	isOfEpisode := func(w Witness) bool {
-		return slices.ContainsFunc(p.Contradictory, func(read int32) bool { return int(x.h.Operations[read].Invoked) == w.Index })
-	}
-	for _, a := range v.Anomalies {
-		if a.Kind.Divergent() && slices.ContainsFunc(a.Witness, isOfEpisode) {
-			return &a
-		}
-	}
-	if x.contradiction != nil && len(p.Contradictory) > 0 {
-		if a := x.contradiction(p.Contradictory[0]); a != nil {
-			// List the anomaly, because a run looks for the causes only of listed anomalies.
-			v.Anomalies = append(v.Anomalies, *a)
-			slices.SortStableFunc(v.Anomalies, func(a, b Anomaly) int { return a.Kind.Graver(b.Kind) })
-			return a
-		}
-	}
-	s := p.Stalest
-	switch {
-	case p.StaleReads == 0:
-		return nil
-	case x.order != nil: // the order of the writes is known, which allows a fuller description
-		return new(x.stale(&s, KindStale))
-	}
-	read := &x.h.Operations[s.Op]
-	return &Anomaly{
-		Kind: KindStale, Key: x.key(read.Key), Node: x.h.Nodes[read.Node], Witness: x.witness(s.Op, s.Missed),
-		Text: fmt.Sprintf("%s, missed what was known from the %s", x.text(s.Op), x.text(s.Missed)),
-	}
-}
-
-// contradictionOf returns the anomaly that makes a read of a register contradictory, or nil. It
-// looks for a flaw in the order of the writes that ends with this read, and then for a proof that
-// the read was still stale after the system had settled.
-func (j *judgement) contradictionOf(x *explainer, read int32) *Anomaly {
-	for i := range j.order.Flaws {
-		if f := &j.order.Flaws[i]; slices.Contains(incident.LastRead(j.h, f.Ops), read) {
-			return new(x.flaw(f, j.kindOf(f)))
-		}
-	}
-	for i := range j.stuck {
-		if s := &j.stuck[i]; s.Op == read {
-			return new(x.stale(&s.StaleRead, KindStuck, s.Proof...))
-		}
-	}
-	return nil
 }

@@ -11,15 +11,14 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file counts the lost writes to registers in a history that comes without the system's own
-// log. A history may have the event "store-has", which says that the store behind the nodes has all
-// writes to some keys, apart from listed exceptions. That event decides for the keys that it names.
-// For other keys, the reads have to prove that a write was rolled back (rolled_back.go).
+// This file counts the acknowledged writes to registers that were lost, if the system's own log is not
+// available. There are two sources of evidence:
 //
-// Operations are given as indexes into History.Operations. A path is a way to read, such as from a
-// cache. Ordered lag is the level at which reads may be old, but all agree on one order of the
-// writes. In the model Leadership, a key is a partition, a write changes its leader, and the
-// controller is the leader of the whole cluster.
+//   - The history may have the event "store-has". It names some keys, and lists the writes to them
+//     that the store behind the nodes lacks. The store has all other writes to these keys.
+//   - For all other keys, reads must prove that a write was rolled back (rolled_back.go).
+//
+// Operations are given as indexes into History.Operations.
 
 // storeRecord is what the events "store-has" say about the operations of a history.
 type storeRecord struct {
@@ -79,42 +78,45 @@ func (c *check) countLostWrites(v *Verdict) {
 			v.Warn(CodeRolledBack, r.describeFirstLoss(c.namesLeaders))
 		}
 		lost = append(lost, sortedKeys(r.lost)...)
-		// One of the two counts may be 0, since each is made only if it is needed.
+		// Both sources count the same acknowledged writes. But a source leaves its count at 0 if it had
+		// no need to count, so take the larger.
 		acknowledged = max(acknowledged, r.acknowledged)
 	}
 	if len(lost) == 0 {
-		// Report a count of zero only where it adds something. Ordered lag rules out a loss by
-		// itself. Otherwise the store can, provided that the keys it does not cover merely lag.
+		// No loss was found. Report "0 lost" only if the store confirms it, and the reads leave room for
+		// doubt. If ordered lag holds, the reads were at worst old, and there is no doubt to remove.
 		if hasStoreRecord && v.Levels[OrderedLag] != Holds && c.uncoveredKeysOnlyLag(v, store) {
 			v.concludeLoss(Lost{Acknowledged: acknowledged})
 		}
 		return
 	}
-	// Pass the lost writes on to the later steps of the check. ByLog says that the system's own
-	// record, and not the reads, shows all of them.
+	// Pass the lost writes on, so that the explanation of a divergence can mention them.
 	if losses := c.state.losses; losses != nil {
 		losses.Writes = slices.Sorted(slices.Values(lost))
-		losses.ByLog = len(lost) == len(store.lost)
+		losses.ByLog = len(lost) == len(store.lost) // the store showed every loss, without help from reads
 	}
 	// Reads cannot show every loss, so a count that relies on them is only a lower bound.
 	v.LostAtLeast = len(lost) < acknowledged && !storeCoversAll
 	v.concludeLoss(Lost{Writes: len(lost), Acknowledged: acknowledged})
 }
 
-// keepProvenRollbacks removes from r.lost the writes that may be missing only from caches. There
-// are two cases:
+// keepProvenRollbacks filters r.lost, which maps each write that seems lost to a read that lacks it.
+// The read may have come from an outdated cache while the store still has the write. So a write is
+// removed in two cases:
 //
-//   - The event "store-has" names the key, and so overrules the reads.
-//   - The write is a change of leader, and the read that lacks it is on a path that does not
-//     promise linearizability. The store may still have the change, so it only gets a warning. But
-//     it stays lost if a controller acknowledged it after that controller had been replaced.
+//   - The event "store-has" names its key. The store then overrules the reads.
+//   - The write changes the leader of a Kafka partition, and the read used a path that does not
+//     promise linearizability, such as a broker's cache. Such a write only causes a warning.
+//
+// The second case has an exception. A write that a replaced controller acknowledged stays lost.
 func (c *check) keepProvenRollbacks(v *Verdict, r *rollbackFinder, store storeRecord) {
 	var unproven *histories.Operation
 	terms := c.h.Terms()
 	for _, i := range sortedKeys(r.lost) {
 		write := &c.h.Operations[i]
 		path := c.h.Paths[c.h.Operations[r.lost[i]].Path]
-		_, _, isLeader := words.Leadership(c.h.Data.Unpack(model.Written(write))) // a run may have keys with data too
+		// One history may have both keys that hold a partition's leader and keys that hold data.
+		_, _, isLeader := words.Leadership(c.h.Data.Unpack(model.Written(write)))
 		isLeaderChange := c.model.valuesAreLeaders && isLeader
 		switch {
 		case store.covers != nil && store.covers[write.Key]:
@@ -130,8 +132,8 @@ func (c *check) keepProvenRollbacks(v *Verdict, r *rollbackFinder, store storeRe
 	}
 }
 
-// wentToReplacedController reports whether a write was sent to a former leader of the cluster,
-// after another node had taken over.
+// wentToReplacedController reports whether a write was sent to a former controller (the leader of the
+// whole cluster) after another node had taken over.
 func (c *check) wentToReplacedController(write *histories.Operation, terms []histories.Term) bool {
 	node := c.h.Nodes[write.Node]
 	hasLed := false
@@ -146,8 +148,11 @@ func (c *check) wentToReplacedController(write *histories.Operation, terms []his
 	return hasLed && !leads
 }
 
-// uncoveredKeysOnlyLag reports whether the keys that the store does not cover were read only on paths that keep ordered
-// lag. So in a run that moves leaders and produces data, a divergence about the leaders does not cast doubt on the data.
+// uncoveredKeysOnlyLag reports whether the keys that "store-has" does not name show no sign of a loss.
+// That is so if every read of these keys used a path on which ordered lag holds.
+//
+// For example, the event names the keys that hold Kafka's leaders, and brokers diverge on those keys.
+// If the data keys merely lag, the result is still that no write was lost.
 func (c *check) uncoveredKeysOnlyLag(v *Verdict, store storeRecord) bool {
 	onlyLags := make([]bool, len(c.h.Paths))
 	for path, name := range c.h.Paths {

@@ -16,19 +16,25 @@ import (
 // after that event are called final reads, and a stale final read is an anomaly of KindStuck.
 // stuck_transactions.go does the same for transactions.
 //
-// A judgement collects the results for one read path. recorded.FinalReads returns the position of
-// the event "final-reads" in the history, or histories.Open if there is no such event.
+// There are two ways to find such reads:
+//
+//   - For registers, earlier steps of the check have ordered the writes and listed the stale reads.
+//     findStuck picks the final reads from those lists.
+//   - For other objects, such as counters, there are no such lists, so checkFinalReads searches.
+//
+// refuteFinalReads does that search. findStuck falls back on it if the order of the writes is unknown.
 
 // findStuck collects the stale final reads of registers. Any such read violates ordered lag: there
 // may be one order of the writes, but a node that never reaches its end has diverged.
 func (j *judgement) findStuck(ctx context.Context) {
-	final := recorded.FinalReads(j.h)
+	final := recorded.FinalReads(j.h) // the position of the event "final-reads", or histories.Open
 	for _, s := range j.stale.Stale {
 		if j.h.Operations[s.Op].Invoked > final {
 			j.stuck = append(j.stuck, order.Stuck{StaleRead: s})
 		}
 	}
-	j.stuck = append(j.stuck, j.order.Stuck...) // found while ordering the writes
+	// Add the stale final reads that were found while the writes were being ordered.
+	j.stuck = append(j.stuck, j.order.Stuck...)
 	// If the order of the writes is not known, a search may still show that a final read is stale.
 	mayHideStuckRead := j.answers[OrderedLag] == Undecided && j.answers[Linearizable] == Violated
 	hasFinalReads := final != histories.Open
@@ -47,22 +53,27 @@ func (j *judgement) checkFinalReads(ctx context.Context) {
 		return
 	}
 	j.refuteFinalReads(ctx)
-	// Search again with all reads, since an earlier read may prove that a write of unknown outcome
-	// happened.
+	// refuteFinalReads leaves out the reads before the system settled, and so misses this case:
+	//
+	//	add 1, which times out; read 1; the system settles; read 0
+	//
+	// Only the first read proves that the addition happened. So check ordered lag again with all
+	// reads, and require the final reads to be fresh.
 	if j.answers[OrderedLag] == Holds {
 		j.answers[OrderedLag] = j.lagOfObjects(ctx, final)
 	}
 }
 
-// refuteFinalReads looks for a violation of linearizability without the reads that may be old.
+// refuteFinalReads removes the reads that are allowed to be stale, and checks whether the rest of
+// the history is linearizable. For a counter:
 //
 //	add 1
-//	read 0  left out, since it may lag
+//	read 0    removed, since it may lag
 //	the system settles
-//	read 0  a violation
+//	read 0    not linearizable
 //
-// Ordered lag requires the changes and the final reads to agree with real time. Leaving out the
-// other reads only allows more orders, so a violation among the rest also violates ordered lag.
+// Ordered lag requires the changes and the final reads to agree with real time. Removing reads cannot
+// create a violation. So if the rest is not linearizable, ordered lag is violated.
 func (j *judgement) refuteFinalReads(ctx context.Context) {
 	final := recorded.FinalReads(j.h)
 	actions := j.spec.Actions(j.h)
@@ -81,8 +92,10 @@ func (j *judgement) refuteFinalReads(ctx context.Context) {
 			return isRead(i) && op.Invoked < final && mayMissChange
 		})
 	}
-	for _, f := range linear.Check(ctx, j.h, fresh, j.searched(), j.searchOptions()).Failures {
+	spec := j.searched() // the model to check against
+	for _, f := range linear.Check(ctx, j.h, fresh, spec, j.searchOptions()).Failures {
 		j.answers[OrderedLag] = Violated
+		// Witness has the operations that prove the failure. It shows a stuck node only if one is a final read.
 		if n := slices.IndexFunc(f.Witness, func(i int32) bool { return isRead(i) && j.h.Operations[i].Invoked > final }); n >= 0 {
 			// The read is repeated at the end, since an anomaly is about its last operation.
 			j.addFlaw(KindStuck, "after the system had settled, a read did not return the newest state", append(f.Witness, f.Witness[n])...)

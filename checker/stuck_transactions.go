@@ -12,13 +12,14 @@ import (
 // are healed and the system has settled are called final reads, and must be fresh. stuck.go does
 // the same for single objects.
 //
-// Transactions are given as indexes into History.Operations, and noOp stands for none. A
-// transaction consists of steps, each of which reads or writes one key. A keyedDatum is a key
-// together with one of its values. An isolation.Stale describes a stale read: the transaction Op
-// read an old state of Key, although the transaction Missed had already shown a newer one.
+// A transaction consists of steps, each of which reads or writes one key. Transactions are given as
+// indexes into History.Operations, and noOp stands for none.
 
 // addStuck adds a stale final read to v as an anomaly. It violates ordered lag and every stronger
 // level, because lag that never ends is a divergence. Nothing is added if the user allows KindStuck.
+//
+// In s, the transaction Op read an old state of Key, although the transaction Missed had already
+// shown a newer state.
 func (c *check) addStuck(x *explainer, v *Verdict, s isolation.Stale) {
 	if c.allows(KindStuck) {
 		return
@@ -28,14 +29,17 @@ func (c *check) addStuck(x *explainer, v *Verdict, s isolation.Stale) {
 			v.Levels[l] = Violated
 		}
 	}
-	if v.AnomalyCounts[KindStuck]++; v.AnomalyCounts[KindStuck] > maxAnomalies {
+	v.AnomalyCounts[KindStuck]++
+	if v.AnomalyCounts[KindStuck] > maxAnomalies {
 		return
 	}
 	read := &c.h.Operations[s.Op]
 	missed := &c.h.Operations[s.Missed]
 	key := c.h.KeyLabel(c.h.Data.Unpack(c.h.Data.StepKeys()[s.Key]))
 	text := fmt.Sprintf("%s, and read an old state of %s: a newer one had been known%s to client %d", x.text(s.Op), key, x.at(" since ", missed.Return, missed.Completed), missed.Process)
-	if s.Behind == 0 { // either of two reads may be the stale one
+	// Behind counts the writes that the read is known to have missed. It is 0 if Op and Missed are two
+	// final reads that differ, and either may be the stale one.
+	if s.Behind == 0 {
 		text = fmt.Sprintf("%s, and %s: they read different states of %s, both of which had long been known, so one of them is old", x.text(s.Missed), x.text(s.Op), key)
 	}
 	v.Anomalies = append(v.Anomalies, Anomaly{Kind: KindStuck, Key: key, Node: c.h.Nodes[read.Node], Witness: x.witness(s.Op, s.Missed), Text: text})
@@ -67,9 +71,8 @@ type valueSeen struct {
 	step   uint32 // an index for History.Data.Step
 }
 
-// writesLater reports whether a transaction writes value in the step from, or in any of its later
-// steps. That is how a transaction can overwrite a value without replacing it: "read 1, write 2,
-// write 1" leaves the value 1 in place.
+// writesLater reports whether a transaction writes value in the step from, or in a later step. Such a
+// transaction may have restored the value: after "read 1, write 2, write 1", a read of 1 is fresh.
 func (c *check) writesLater(from valueSeen, value keyedDatum) bool {
 	_, to := stepsOf(c.h, &c.h.Operations[from.op])
 	for n := from.step; n < to; n++ {
@@ -80,8 +83,7 @@ func (c *check) writesLater(from valueSeen, value keyedDatum) bool {
 	return false
 }
 
-// oldFinalRead is a stale final read of a register. Its field Behind is 0 if it is only known that
-// either this read or the read Missed is stale.
+// oldFinalRead is a stale final read of a register. addStuck describes the fields of Stale.
 type oldFinalRead struct {
 	isolation.Stale
 	// writer is the transaction that wrote the missed value, or noOp.
@@ -93,20 +95,20 @@ type oldFinalRead struct {
 // read identifies the write that it saw. There are three cases. In each, both writes complete
 // before the system settles.
 //
-// A value was known before the write of another began. Real time puts that write later:
+// Case 1: the write of 2 began after 1 had been acknowledged or read, so 2 is newer.
 //
 //	write x 1  |--|
 //	write x 2        |--|
 //	read x 1                |--|  final
 //
-// A transaction read the value and then wrote the key. That puts its write later, even if the two overlap:
+// Case 2: one transaction read 1 and then wrote 2. So 2 is newer, although the writes overlap.
 //
 //	write x 1            |------|
 //	read x 1, write x 2    |------|
 //	read x 1                         |--|  final
 //
-// Two final reads differ. Only one value can be the last, so one read is old, although it is not
-// known which:
+// Case 3: two final reads differ. Only one value can be the last, so one of the reads is stale,
+// although we cannot tell which.
 //
 //	write x 1  |------|
 //	write x 2    |------|
@@ -119,17 +121,17 @@ func (c *check) findOldFinalReads() (stuck []oldFinalRead) {
 		return nil
 	}
 	infos := c.collectValueInfos(final)
-	// newest has, for each key, the value whose write was invoked last among the values that were
-	// known before the system settled.
+	// newest has, for each key, the value whose write began last. Only values that were acknowledged
+	// or read before the system settled count. Case 1 needs to compare a read with this value alone.
 	newest := map[int32]keyedDatum{}
 	for s := range c.registerValuesSeen {
-		if s.writes && infos[s.value].knownFrom != noOp {
+		if s.writes && infos[s.value].firstShownBy != noOp {
 			newest[s.value.key] = s.value
 		}
 	}
 	// precedes reports whether a value is initial, or was known before the write of another began.
 	precedes := func(older, newer *valueInfo) bool {
-		return older.writer == noOp || (older.knownFrom != noOp && h.Operations[older.knownFrom].Completed < h.Operations[newer.writer].Invoked)
+		return older.writer == noOp || (older.firstShownBy != noOp && h.Operations[older.firstShownBy].Completed < h.Operations[newer.writer].Invoked)
 	}
 	// plausibleRead has, for each key, a final read that none of the cases shows to be stale.
 	plausibleRead := map[int32]valueSeen{}
@@ -144,13 +146,14 @@ func (c *check) findOldFinalReads() (stuck []oldFinalRead) {
 		last, hasWrite := newest[key]
 		other, hasOther := plausibleRead[key]
 		switch {
-		case hasWrite && last != s.value && precedes(info, infos[last]):
-			stuck = append(stuck, oldFinalRead{isolation.Stale{Op: s.op, Key: key, Missed: infos[last].knownFrom, Behind: 1}, infos[last].writer})
-		case info.replacer != noOp:
+		case hasWrite && last != s.value && precedes(info, infos[last]): // case 1
+			stuck = append(stuck, oldFinalRead{isolation.Stale{Op: s.op, Key: key, Missed: infos[last].firstShownBy, Behind: 1}, infos[last].writer})
+		case info.replacer != noOp: // case 2
 			stuck = append(stuck, oldFinalRead{isolation.Stale{Op: s.op, Key: key, Missed: info.replacer, Behind: 1}, info.replacer})
-		case info.knownFrom == noOp:
-			// The write may have taken effect during the final reads, so they may rightly differ.
-		case hasOther && other.value != s.value:
+		case info.firstShownBy == noOp:
+			// Nothing shows that this value was written before the system settled. Its write may have
+			// taken effect between two final reads, so case 3 does not apply.
+		case hasOther && other.value != s.value: // case 3
 			stuck = append(stuck, oldFinalRead{isolation.Stale{Op: s.op, Key: key, Missed: other.op}, noOp})
 		default:
 			plausibleRead[key] = s
@@ -163,11 +166,11 @@ func (c *check) findOldFinalReads() (stuck []oldFinalRead) {
 type valueInfo struct {
 	// writer wrote the value. It is noOp for an initial value.
 	writer int32
-	// knownFrom is the first transaction to complete that read or wrote the value. It is noOp if
+	// firstShownBy is the first transaction to complete that read or wrote the value. It is noOp if
 	// none did before the system settled.
-	knownFrom int32
-	// replacer read or wrote the value, then overwrote it, and completed before the system settled.
-	// It is noOp if there is no such transaction.
+	firstShownBy int32
+	// replacer is a transaction that read or wrote the value, and then wrote another value to the key.
+	// It is noOp unless such a transaction completed before the system settled.
 	replacer int32
 }
 
@@ -180,7 +183,7 @@ func (c *check) collectValueInfos(final int32) map[keyedDatum]*valueInfo {
 	for s := range c.registerValuesSeen {
 		info := infos[s.value]
 		if info == nil {
-			info = &valueInfo{writer: noOp, knownFrom: noOp, replacer: noOp}
+			info = &valueInfo{writer: noOp, firstShownBy: noOp, replacer: noOp}
 			infos[s.value] = info
 		}
 		op := &h.Operations[s.op]
@@ -194,8 +197,8 @@ func (c *check) collectValueInfos(final int32) map[keyedDatum]*valueInfo {
 			}
 		}
 		previousStep[s.value.key] = s
-		if isBeforeSettling && (info.knownFrom == noOp || op.Completed < h.Operations[info.knownFrom].Completed) {
-			info.knownFrom = s.op
+		if isBeforeSettling && (info.firstShownBy == noOp || op.Completed < h.Operations[info.firstShownBy].Completed) {
+			info.firstShownBy = s.op
 		}
 	}
 	return infos

@@ -60,6 +60,6 @@ func unexaminedVerdict(like *Verdict, promise Level, why string) *Verdict {
 	v.Levels[promise] = Undecided
 	v.Levels[None] = Holds
 	// The path is undecided even if it promised nothing, since its limit on staleness was not
-	// examined either.
+	// examined either. The field bound is the answer for that limit.
 	return conclude(findings{evidence: v, bound: Undecided, hitSearchLimit: true, describe: func(*Verdict) string { return why }})
 }

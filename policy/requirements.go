@@ -101,15 +101,16 @@ func (p *Policy) entryRequirements(system, path string) (all []requirement) {
 	return all
 }
 
-// pathRequirements returns what the policy requires of the reads over one path, starting with the
-// most specific entry. names has the path, followed by Every if the entries for "*" apply too.
-//
-// Once an entry has given a level, less specific entries that have a level are skipped entirely.
-// Every other entry adds the kinds of requirements that are still missing:
+// pathRequirements returns what the policy requires of the reads over one path. names has the path,
+// followed by Every if the entries for "*" apply too. Several entries may match:
 //
 //	"*": {level: linearizable, max-staleness: 1s}
 //	get: ordered-lag            # "get" needs only ordered lag, and has no limit
 //	sync: {max-staleness: 5s}   # "sync" must be linearizable, with its own limit of 5s
+//
+// The entries are applied from the most specific to the least specific, and the result has that order.
+// Each entry adds only the kinds of requirements that are still missing. Once there is a level, any
+// further entry with a level is skipped together with its limits. That is why "get" has no limit.
 func (p *Policy) pathRequirements(system string, names ...string) (all []requirement) {
 	if p == nil {
 		return nil
@@ -186,11 +187,17 @@ type readRequirements struct {
 	limits     []requirement
 }
 
-// readRequirementsFor combines the policy with a path's promise. names is as in pathRequirements.
-// The receiver holds the policy, the flags and the history's system while Policy.Rule runs.
+// readRequirementsFor combines the policy with the level that a path promises. names is as in
+// pathRequirements.
 //
-// A level in the most specific entry replaces the promise. If that entry has only limits, the
-// promise still applies, in addition to any level from a less specific entry.
+// An entry that sets a level for the path replaces the promise. An entry that only sets a limit does
+// not. Suppose that the path "sync" promises linearizability:
+//
+//	"*": ordered-lag
+//	sync: {max-staleness: 5s}
+//
+// "sync" inherits ordered lag from "*", but its own entry did not ask for less than the promise. So
+// both levels apply.
 func (j *judge) readRequirementsFor(promise checker.Level, names ...string) (required readRequirements) {
 	for i, req := range j.policy.pathRequirements(j.System, names...) {
 		// An entry's level comes before its limits, so a level at a later index is from a less

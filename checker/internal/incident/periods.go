@@ -11,15 +11,17 @@ import (
 )
 
 // This file groups wrong reads into episodes, so that a report can say "from 8 s to 10 s, n2 served
-// 500 stale reads" in place of listing them. Reads belong together if they are at the same node and
-// read path, are wrong in the same way, and are close in time or share a possible cause.
+// 500 stale reads" in place of listing them. A read is wrong if it is stale (it missed a write), or
+// contradictory (lag cannot explain it), or both.
 //
-// The candidates of a read are the injected faults that may be its cause, and its origin is the
-// point at which its node went wrong (origins.go). A term is the time during which one node led.
-// Stranded writes are writes that a leader accepted and its successor never received (stranded.go).
-// A leaders.Blame says whether a deposed leader served a read: yes (Deposed), undecided (Doubt), or
-// no (IsCleared). A wrong read is stale if it missed a write, and contradictory if lag cannot explain
-// it. A position, or event number, is the index of an event in the history.
+// Each read joins an episode in one of two ways:
+//
+//   - Usually it joins an episode of the node that served it (addRead). The reads of one episode use
+//     the same read path and are wrong in the same way (periodKey). They are also close in time, or
+//     share a possible cause (isContinuedBy).
+//   - Suppose that the leader n1 accepts a write, and n2 takes over without ever receiving it. We call
+//     that write stranded. Reads at n2 then look stale, but n1 is to blame. So they join an episode
+//     of n1 (addStranded).
 
 // Period is the working form of an episode: the Episode that is reported, plus the details that are
 // needed to build and describe it.
@@ -38,16 +40,16 @@ type Period struct {
 
 	// These are FromMS, ToMS and AnsweredAfterMS in nanoseconds.
 	from, to, answeredAfter int64
-	// lostTerm is the term in which the node was deposed or left stranded writes, or nil. takeover
-	// is when its successor took over.
+	// lostTerm is the node's term as leader, if the episode is about a deposed leader or stranded
+	// writes, and otherwise nil. takeover is when the node's successor took over.
 	lostTerm *leaders.Term
 	takeover histories.Moment
 	// lastUndecidedRead is the last read for which the history cannot decide whether a deposed leader served
 	// it, or nil. doubt says which evidence is missing.
 	lastUndecidedRead *histories.Operation
 	doubt             leaders.Doubt
-	// origin is the origin of the first read. setbacks has an origin for each time that the node
-	// went back to an older value.
+	// origin says where the node went wrong before the first read, and which faults may be the cause.
+	// setbacks says the same for each time that the node went back to an older value.
 	origin   *origin
 	setbacks []*origin
 	// lackingNodes is set if the episode is about stranded writes. It has the nodes that lacked them.
@@ -99,9 +101,10 @@ func (c *Cluster) Periods(reads []WrongRead) []*Period {
 	}
 	for _, r := range reads {
 		blame := timeline.Blamer.Blame(&c.History.Operations[r.Op], &c.History.Operations[r.Missed])
-		// A read that a deposed leader may have served is never explained by stranded writes, with
-		// one exception. MissingTakeover means that an unrecorded takeover is suspected, perhaps only
-		// because another node knew more than the leader. Stranded writes explain that too.
+		// A deposed leader is the preferred explanation, even if it is only suspected. So try stranded
+		// writes only if no deposed leader served the read. One suspicion is too weak for that rule:
+		// MissingTakeover may only mean that another node knew a write which the leader lacked, and a
+		// stranded write has the same effect.
 		mayBeDeposed := !blame.IsCleared() && blame.Doubt.Missing != leaders.MissingTakeover
 		if mayBeDeposed || !g.addStranded(r, blame) {
 			g.addRead(r, blame)
@@ -134,8 +137,9 @@ func (c *Cluster) lastUnrecoveredReads(reads []WrongRead) map[nodeAndPath]int {
 	return positions
 }
 
-// earliestTakeovers returns, for each lost term, the earliest bound on its takeover that any episode
-// has found. Episodes on different paths may be about the same takeover, and should give one time.
+// earliestTakeovers returns one time for the takeover that ended each lost term. Episodes on two paths
+// may be about the same takeover. If one shows that it had happened by 8.1 s, and the other by 8.3 s,
+// both should report 8.1 s.
 func earliestTakeovers(periods []*Period) map[*leaders.Term]histories.Moment {
 	takeovers := map[*leaders.Term]histories.Moment{}
 	for _, p := range periods {
@@ -157,9 +161,11 @@ func (g *periodGrouper) beginPeriod(key periodKey, node string, first *histories
 	return p
 }
 
-// addStranded handles a read that is stale only because it lacks an old leader's stranded writes.
-// The old leader is to blame for that, so the read is added to the old leader's episode. The read
-// may also be contradictory, since the successor goes on to show newer writes to other keys.
+// addStranded checks whether a read is stale only because it lacks an old leader's stranded writes.
+// If so, it adds the read to the old leader's episode, and returns true.
+//
+// The read may be contradictory as well as stale, since the successor lacks the stranded writes but
+// shows newer writes to other keys.
 func (g *periodGrouper) addStranded(r WrongRead, blame leaders.Blame) (added bool) {
 	if g.stranded == nil || !r.stale {
 		return false
@@ -194,11 +200,11 @@ func (g *periodGrouper) periodFor(r WrongRead, blame leaders.Blame) *Period {
 	node := h.Nodes[read.Node]
 	scopes := g.timeline.Scopes
 	lostTerm := blame.Deposed
-	// The read's value has been out of date since the missed operation ended. For a node that went
-	// back, the switch uses the start of its last good read instead.
+	// Find since when the read's value was out of date. Normally that is since the missed operation
+	// ended. If the node went back to an older value, it is since the start of its last good read.
 	outdatedTime := min(missed.Return, read.Call)
 	outdatedPosition := min(missed.Completed, read.Invoked)
-	candidates := r.origin.candidates
+	candidates := r.origin.candidates // the faults that may have caused the read
 	key := periodKey{node: read.Node, path: read.Path, deposed: lostTerm != nil, doubt: blame.Doubt, hasNoCause: lostTerm == nil && len(candidates) == 0}
 	switch {
 	case lostTerm != nil:
@@ -236,8 +242,8 @@ func (g *periodGrouper) addRead(r WrongRead, blame leaders.Blame) {
 	lostTerm := blame.Deposed
 	p := g.periodFor(r, blame)
 	if lostTerm != nil {
-		// A takeover is recorded late. It must have come before the stale read, and before the
-		// successor's write.
+		// The history records a takeover some time after it happened. Narrow that down: it came before
+		// this read returned, and before the successor acknowledged a write.
 		p.boundTakeoverBy(read)
 		isSuccessorsWrite := h.Nodes[missed.Node] == lostTerm.ReplacedBy.Node && g.Roles.Writes(missed)
 		if isSuccessorsWrite && g.timeline.Blamer.WasReplaced(lostTerm, missed) {
@@ -270,24 +276,28 @@ func (g *periodGrouper) addRead(r WrongRead, blame leaders.Blame) {
 	}
 }
 
-// isContinuedBy reports whether a read belongs to the episode. The first two arguments say since when
-// the read's value was out of date. lostTerm is the term in which the node was deposed, or nil.
-// candidates are the faults that may have caused the read.
+// isContinuedBy reports whether a further read belongs to the episode, or begins a new one.
+//
+// The read's value was out of date from outdatedTime on, and outdatedPosition is the index of the
+// event at that time. lostTerm is set if a deposed leader served the read. candidates are the faults
+// that may have caused the read.
 func (p *Period) isContinuedBy(outdatedTime int64, outdatedPosition int32, lostTerm *leaders.Term, candidates []*recorded.Fault) bool {
 	hitsNode := func(f *recorded.Fault) bool { return f.Hits(p.Node) }
 	isShared := func(f *recorded.Fault) bool { return slices.Contains(p.origin.candidates, f) }
 	switch {
 	case lostTerm != nil:
-		return lostTerm == p.lostTerm
+		return lostTerm == p.lostTerm // a deposed leader has one episode for each term that it lost
 	case slices.ContainsFunc(candidates, func(f *recorded.Fault) bool { return hitsNode(f) && isShared(f) }):
 		return true // one fault of the node makes one episode, however seldom the node is read
 	case len(candidates) == 0 || slices.ContainsFunc(candidates, isShared):
-		return outdatedTime <= p.to+episodeGap // no new fault, so only a break in the lag ends the episode
+		// No new fault explains the read. The episode goes on, unless the node showed no lag for a while.
+		return outdatedTime <= p.to+episodeGap
 	}
 	// One fault has followed another. They make one episode if the node had not caught up in
 	// between, and if both faults hit the node or neither did.
 	hitAlike := slices.ContainsFunc(candidates, hitsNode) == slices.ContainsFunc(p.origin.candidates, hitsNode)
-	return hitAlike && int(outdatedPosition) < p.LastEvent
+	neverCaughtUp := int(outdatedPosition) < p.LastEvent // the value was already outdated during the episode
+	return hitAlike && neverCaughtUp
 }
 
 // caughtUpAgain reports whether the node recovered from each of its setbacks, and stayed wrong on no key.

@@ -55,6 +55,7 @@ func (k *registerOps) nodeThatKeptWrites(h *histories.History, faults []recorded
 	lastWriteStart := k.startOfLastWriteBefore(kill.Start)
 	hasMissedWrites := func(v written.State) bool {
 		isNewerThanStaleValue := v.Begun > staleValue.Known
+		// The value is not older than the last write that was acknowledged before the kill.
 		includesWritesBeforeKill := v.Known > lastWriteStart
 		// A value that was written after the stale read would overwrite a loss, and so hide it.
 		predatesStaleRead := v.Begun < read.Invoked

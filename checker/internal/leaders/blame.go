@@ -2,16 +2,23 @@ package leaders
 
 import "github.com/stalemate-io/stalemate/histories"
 
-// This file decides whether a deposed leader served an operation. It uses these words:
+// This file decides whether a deposed leader served an operation. Take this history:
 //
-//   - A term runs from one recorded takeover to the next. A term is missing if the recorder did not
-//     notice its takeover, and a gap is a part of the history in which that may have happened.
-//   - A node has the role while it takes itself for the leader, and a tenure is an unbroken time in which
-//     it does. A tenure is resumed if no recorded takeover began it.
-//   - A node with the role is rightful until another node takes over, and deposed from then on.
-//   - A proof is the set of Assumptions under which a statement is true. It is fact if the statement
-//     needs none, and unproven if nothing shows the statement. p|q proves two statements together. The
-//     prover accepts a proof unless the history contradicts one of its assumptions.
+//	n1 leads; write 1 at n1; n2 leads; write 2 at n2; read 1 at n1
+//
+// The read is stale, but n1 may have been a deposed leader or just a lagging follower. If n1 says
+// afterwards that it still leads, the answer is yes. If n1 resigned before the read, the answer is no.
+// If the history shows neither, the question may stay open.
+//
+// So two periods matter. The term of n1 ends when n2 takes over. The tenure of n1 ends when n1 itself
+// gives up the leader's role. n1 is the rightful leader during its term, and a deposed leader from the
+// end of its term to the end of its tenure.
+//
+// Many conclusions need an assumption, such as "the history records every takeover". So a function
+// named prove... returns a proof, which is the set of Assumptions that its statement needs. The proof
+// is the constant fact if it needs none, and unproven if nothing shows the statement. p|q proves two
+// statements together. prover.accepts(p) is false if p is unproven, or needs an assumption that the
+// history contradicts.
 
 // Blame is the answer to the question whether a deposed leader served an operation. The answer is yes
 // if Deposed is set, open (undecided) if Doubt is set, and otherwise no. An operation whose answer is
@@ -20,8 +27,8 @@ type Blame struct {
 	// Deposed is the term that the node still acted on, and Evidence is what shows that it did.
 	Deposed  *Term
 	Evidence Evidence
-	// Assumes has the assumptions that a yes or a no rests on. With a Doubt, it has the assumptions
-	// that rule out the node's earlier tenures.
+	// Assumes has the assumptions that a yes or a no rests on. If the answer is open, it has the
+	// assumptions that were used before the doubt arose.
 	Assumes Assumptions
 	Doubt   Doubt
 }
@@ -38,6 +45,9 @@ func (b Blame) IsCleared() bool { return b.Deposed == nil && b.Doubt.Missing == 
 
 // AssumesIfExplained returns the assumptions that clear a stale read for which the caller has found an
 // explanation other than a takeover, such as lost writes.
+//
+// MissingTakeover suspects a takeover that the history does not record. With another explanation at
+// hand, it is enough to assume that all takeovers are recorded.
 func (b Blame) AssumesIfExplained() Assumptions {
 	if b.Doubt.Missing == MissingTakeover {
 		return allTakeovers
@@ -66,8 +76,8 @@ type Blamer struct {
 	leaderOnly  *leaderOnlyTable
 	laterWrites *laterWriteFinder
 	misses      *missFinder
-	// oldClaims says for each term whether its event "leads" may be no takeover, but only a deposed
-	// leader repeating that it leads. Such a term is not known to have replaced anybody.
+	// oldClaims marks the terms that may not be real. In "n1 leads; n2 leads; n1 leads", the last event
+	// may be no takeover, but the deposed n1 repeating its old claim. So n2 may not have been replaced.
 	oldClaims []bool
 }
 
@@ -162,31 +172,37 @@ func (b *Blamer) proveReplacedByAnswer(t *tenure, op *histories.Operation) Assum
 	return proof
 }
 
-// mayBeNewTerm reports whether a resumed tenure may in truth be a rightful term: one that is missing,
-// or the node's next recorded term, if the bounds of that term are wrong.
+// mayBeNewTerm is for a resumed tenure, in which a node has the role again without a recorded
+// takeover, as in "n1 leads; n2 leads; n1 resigns; n1 acts as leader". It reports whether the node may
+// have won a new election, and so was not deposed. The history may lack that election, or record it late.
 func (b *Blamer) mayBeNewTerm(t *tenure) bool {
 	current := lastOf(recordedBy(t.node.leadership.terms, t.begun))
-	// The node never resigns, and is the next leader to be recorded.
+	// The node keeps the role, and the next recorded takeover is its own. The tenure may simply be the
+	// start of that term.
 	if t.resigned == endOfTime && current.next != nil && current.next.node == t.node {
 		return true
 	}
-	// The event "claims" refers to the node's last recorded term by definition, and not to a missing one.
+	// The tenure begins with the event "claims". By definition, that event is about the node's last
+	// recorded term, and not about a new one.
 	if len(t.reports) > 0 && t.reports[0].Kind == histories.ClaimReport {
 		return false
 	}
 	return b.gaps.proveNoMissingTerm(t.node, t.resumedAfter.position, t.resumedBy) != fact
 }
 
-// proveServedInRole proves that a node served an operation within a replaced tenure. Either the tenure
-// outlasted the operation, or only leaders serve the operation.
+// proveServedInRole proves that a replaced leader still had the role of the tenure t when it served an
+// operation. There are two ways to show that, and the better proof is returned:
+//
+//   - The node still had the role after it answered.
+//   - Only leaders serve such an operation, and the node had not become leader again.
 func (b *Blamer) proveServedInRole(t *tenure, op *histories.Operation) (Assumptions, Evidence) {
 	proof, evidence := b.proveStillHadRole(t, b.returned(op))
 	if proof == fact || t.resigned.before(b.sent(op)) {
 		return proof, evidence
 	}
-	// If the node resigned before the answer arrived, it may have served the operation as a follower.
-	// Only a declaration that the operation is leader-only rules that out. An assumption is not
-	// enough.
+	// Try the second way. The history may declare that only leaders serve the operation, which is a fact.
+	// Or we may only have inferred it. An inference is too weak if the node resigned before the answer
+	// arrived, since the node may then have served the operation as a follower.
 	needsRole, needsRoleEvidence := b.leaderOnly.proveNeedsRole(t, op)
 	answeredBeforeResigning := b.returned(op).before(t.resigned)
 	if needsRole == fact || (b.prover.accepts(needsRole) && answeredBeforeResigning) {
@@ -201,9 +217,9 @@ func (b *Blamer) proveServedInRole(t *tenure, op *histories.Operation) (Assumpti
 // tryToClear tries to show that no deposed leader served an operation, and otherwise returns an open
 // Blame. t is the node's tenure when the operation was sent, or nil.
 //
-// The node may have served the operation in that tenure, in a term that is missing, or in a later
-// tenure. Each of these must either be ruled out or be rightful, which means that the node had not
-// been replaced.
+// The node may have had the role in three ways: from the tenure t, from a term that the history fails
+// to record, or from a later tenure. For each, we must show that the node did not have that role when
+// it served the operation, or that it had not been replaced yet.
 func (b *Blamer) tryToClear(n *node, t *tenure, op *histories.Operation) Blame {
 	// First, the tenure t: either the node was still rightful, or it had given up the role.
 	proof := fact
@@ -244,11 +260,11 @@ func (b *Blamer) proveServedAfterTenure(t *tenure, op *histories.Operation) Assu
 	case proof == fact:
 		return fact
 	case b.seemsToLead(t, op):
-		return unproven
+		return unproven // an assumption must not outweigh a sign that the node still led
 	case t.term == nil && (!b.prover.accepts(proof) || t.resigned != endOfTime):
-		// The node's term is missing, and may have begun at any time before the node resigned. So
-		// earlier signs that it followed do not count. Only this answer can clear it, by containing a
-		// write of the current leader.
+		// The node had the role, but its election is not recorded, and may have come at any time before
+		// it resigned. So earlier signs that it was a follower do not count. Only this very answer can
+		// clear the node, by containing a write of the current leader.
 		return provenIf(b.laterWrites.hasHeardOfLeader(t.node, op), upToDateFollows)
 	case b.prover.accepts(proof):
 		return proof
@@ -258,9 +274,9 @@ func (b *Blamer) proveServedAfterTenure(t *tenure, op *histories.Operation) Assu
 	return provenIf(b.laterWrites.laterTermShownBy(t.node, op) != nil, upToDateFollows)
 }
 
-// seemsToLead reports whether anything suggests that a node served an operation within a tenure,
-// which may be nil. That need not be enough to accuse the node. But no assumption may then take the
-// node for a follower.
+// seemsToLead reports whether there is any sign that a node still had the role of the tenure t when it
+// served an operation. A sign may be too weak to blame the node, but it is enough to stop us from
+// assuming that the node was a follower. t may be nil.
 func (b *Blamer) seemsToLead(t *tenure, op *histories.Operation) bool {
 	if t == nil || t.resigned.before(b.sent(op)) {
 		return false

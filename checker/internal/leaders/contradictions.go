@@ -7,26 +7,30 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file has the last stage of NewTimeline. The earlier stages have collected bounds under several
-// assumptions, and these bounds may conflict. This stage drops each assumption that has a
-// counterexample. An assumption describes a system or a recorder, so one counterexample discredits it
-// for the whole history:
+// This file finds out which assumptions the history contradicts. It is the last stage of NewTimeline.
 //
-//	n1 is killed, restarts, and claims the lead        contradicts returns-following
+// For example, we normally assume that a killed leader comes back as a follower. But an assumption
+// describes the whole system, so one counterexample discredits it for all nodes:
+//
+//	n1 is killed, restarts, and claims the lead        a counterexample
 //	n2 is killed, restarts, and serves a stale read    undecided: n2 may have come back as leader too
 //
-// A tenure is a time in which a node has the role, that is, takes itself for the leader. The bounds are
-// on when it gave the role up: a "not yet" bound says that it still had the role, and a "done" bound that
-// it no longer did. This stage tests four assumptions:
+// Four assumptions are tested here:
 //
-//   - returns-following: a leader that was down comes back as a follower.
-//   - up-to-date-follows: an old leader that returns a later leader's write has given up the role.
-//   - timely-resignation: resignations were recorded without delay.
-//   - rightful-writes: a write at a node of unknown role went to the rightful leader.
+//   - returnsFollowing: a leader that was down comes back as a follower.
+//   - upToDateFollows: an old leader that returns a later leader's write has become a follower.
+//   - timelyResignation: resignations were recorded without delay.
+//   - rightfulWrites: a write at a node of unknown role went to the rightful leader.
+//
+// Most counterexamples show as conflicting bounds on the end of a tenure, which is a period in which
+// a node takes itself for the leader, or "has the role". The earlier stages have collected these bounds
+// in tenureEnd.gaveUp. A "not yet" bound says that the node still had the role at some instant. A "done"
+// bound says that the node had given the role up by then.
 
-// promptNoticeDelay is how late even a prompt recorder may notice a resignation. So an up-to-date
-// answer this shortly before the event does not show that deposed leaders can be up to date, as they
-// are when nodes share their storage.
+// promptNoticeDelay is how late even a prompt recorder may notice a resignation. Suppose that an old
+// leader returns its successor's write, and its resignation is recorded later. If that is 100 ms later,
+// the node had probably resigned already. If it is 500 ms later, the node may have been up to date while
+// it still led, as when nodes share their storage. The value is a judgement.
 const promptNoticeDelay = int64(250 * time.Millisecond)
 
 // contradictionFinder looks for counterexamples to the assumptions.
@@ -46,14 +50,14 @@ func settleAssumptions(ends *tenureEndTable, laterWrites *laterWriteFinder, answ
 	f.checkAssumedFollowers(replaced)
 	f.weighUndatedResignations(replaced)
 	b := newBlamer(ends, laterWrites, answers.leaderOnly, f.prover, f.findOldClaims())
-	// This counterexample needs a Blamer. Blaming never uses rightful-writes itself, so that is not
+	// This counterexample needs a Blamer. Blaming never uses rightfulWrites itself, so that is not
 	// circular.
 	b.prover.contradictIf(slices.ContainsFunc(replaced, b.acceptedWriteWhileDeposed), rightfulWrites)
 	return b
 }
 
-// checkAssumedFollowers looks for old leaders that acted as leader although returns-following or
-// up-to-date-follows takes them for followers.
+// checkAssumedFollowers looks for old leaders that acted as leader although returnsFollowing or
+// upToDateFollows takes them for followers.
 func (f *contradictionFinder) checkAssumedFollowers(replaced []*tenure) {
 	for _, t := range replaced {
 		// The node seems to have had the role after it is assumed to have given the role up.
@@ -62,6 +66,7 @@ func (f *contradictionFinder) checkAssumedFollowers(replaced []*tenure) {
 			f.prover.contradictIf(gaveUp.doneUnder(assumption).before(gaveUp.lastNotYet()), assumption)
 		}
 	}
+	// A profile says who served one kind of operation: all writes, or the reads of one path.
 	profiles := f.answers.leaderOnly.profiles
 	for _, s := range profiles {
 		// An old leader was up to date, and yet served what only leaders serve.
@@ -73,13 +78,22 @@ func (f *contradictionFinder) checkAssumedFollowers(replaced []*tenure) {
 	f.prover.contradictIf(writes.servedAfterRestart && !mayForwardWrites, returnsFollowing)
 }
 
-// weighUndatedResignations decides what an event "resigns" without the field earliest shows, and adds
-// that as a lower bound. Under timely-resignation, the node had the role until the event. But many
-// recorders poll. So if any node seems to have followed before its event, all such events count as
-// late by maxNoticeDelay. If even that delay is too short to explain it, the assumption is dropped.
+// weighUndatedResignations decides how far to trust the time of an event "resigns". In the history's
+// file format, an event may have the field "earliest", which says how much earlier the change may have
+// happened. An undated resignation lacks that field, so we do not know how late it was recorded.
+//
+// Suppose that the resignation of n1 is recorded at 10 s. What n1 did before decides what that shows:
+//
+//	n1 first acts like a follower    conclusion
+//	not before 10 s                  n1 had the role until 10 s
+//	at 9.5 s                         the recorder polls; n1 had the role until 9 s (maxNoticeDelay)
+//	at 8 s                           timelyResignation is contradicted
+//
+// One recorder wrote all events. So if one undated resignation is late, all of them count as late.
 func (f *contradictionFinder) weighUndatedResignations(replaced []*tenure) {
 	tenures := slices.DeleteFunc(slices.Clone(replaced), func(t *tenure) bool { return f.ends.of(t).undatedResignation == nil })
-	// upToDateAt returns when the node first returned a later leader's write, if that shows anything.
+	// upToDateAt returns when the node first returned a later leader's write. It returns endOfTime if
+	// the node never did, or if upToDateFollows is already contradicted.
 	upToDateAt := func(t *tenure) instant {
 		if !f.prover.accepts(upToDateFollows) {
 			return endOfTime
@@ -98,13 +112,14 @@ func (f *contradictionFinder) weighUndatedResignations(replaced []*tenure) {
 	isRecorderLate := isAnyLateBy(0)
 	f.prover.contradictIf(isAnyLateBy(maxNoticeDelay), timelyResignation)
 	for _, t := range tenures {
-		// The resignation says that the node still had the role. If another assumption says that it
-		// did not, either may be wrong, so the other assumption is dropped.
+		// The resignation suggests that the node led until then. That contradicts returnsFollowing if the
+		// node was killed earlier, and served requests after its restart. It contradicts upToDateFollows
+		// if the node was up to date well before the resignation.
 		end := f.ends.of(t)
 		servedAfterRestart := end.gaveUp.doneUnder(returnsFollowing).before(f.answers.byTenure[t.index].lastServed)
 		f.prover.contradictIf(servedAfterRestart && end.kill != nil, returnsFollowing)
 		f.prover.contradictIf(upToDateAt(t).before(f.beforeResignation(t, promptNoticeDelay)), upToDateFollows)
-		// The node had the role up to its event, or up to maxNoticeDelay before it if it may be late.
+		// Add the bound: the node had the role until the event, or until maxNoticeDelay before a late event.
 		if !isRecorderLate && !servedAfterRestart {
 			end.gaveUp.addNotYet(bound{f.beforeResignation(t, 0), timelyResignation, Claimed})
 		} else if f.hasTimes {
@@ -134,15 +149,16 @@ func (f *contradictionFinder) findOldClaims() []bool {
 	return mayBeOldClaim
 }
 
-// mayBeOldClaim decides findOldClaims for one term that replaces another. In the example above, any of
-// these shows that n1 has really replaced n2:
+// mayBeOldClaim decides findOldClaims for one term t that replaces another. In the example above, t
+// begins with the third event. Each of these shows that n1 has really replaced n2:
 //
-//   - Both terms have epochs.
-//   - n1 had given up its first role.
-//   - The field earliest of n1's second event is later than the event of n2.
+//   - The second and the third event both have epochs.
+//   - n1 had given up the role of its first term.
+//   - The third event has the field "earliest", and that time is after the second event.
 //   - n2 had resigned, or had been hit by a fault.
 //
-// The last two do not count if the event of n2 may itself be an old claim.
+// The last two assume that n2 really led. So they do not count if the second event may itself be an old
+// claim (previousMayBeOldClaim).
 func (f *contradictionFinder) mayBeOldClaim(t *Term, previousMayBeOldClaim bool) bool {
 	earlierTenure := f.ends.tenures.at(t.node, t.Began.Position-1)
 	old := t.previous
@@ -152,8 +168,8 @@ func (f *contradictionFinder) mayBeOldClaim(t *Term, previousMayBeOldClaim bool)
 	}
 	end := f.ends.of(earlierTenure)
 	gaveUp := f.prover.proveDone(&end.gaveUp, f.latest(t.Began))
-	// A node that refused all requests is taken to have restarted, even without a recorded kill. That is
-	// too weak a sign here.
+	// Another stage takes a node that refused all requests to have restarted as a follower, even if no
+	// kill is recorded. That guess is too weak to show that a new term is real.
 	onlyRefused := gaveUp == returnsFollowing && end.kill == nil
 	switch {
 	case f.prover.accepts(gaveUp) && !onlyRefused:
@@ -168,7 +184,7 @@ func (f *contradictionFinder) mayBeOldClaim(t *Term, previousMayBeOldClaim bool)
 }
 
 // acceptedWriteWhileDeposed reports whether the node of a replaced tenure acknowledged a write as a
-// deposed leader. That is a counterexample to rightful-writes.
+// deposed leader. That is a counterexample to rightfulWrites.
 func (b *Blamer) acceptedWriteWhileDeposed(t *tenure) bool {
 	since := t.term.ReplacedBy.Began.Position
 	return slices.ContainsFunc(sentBetween(t.operations(), since, t.resigned.position), func(op *histories.Operation) bool {

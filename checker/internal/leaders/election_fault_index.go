@@ -14,8 +14,9 @@ const maxListedFaults = 16
 // faultIndex finds the faults that were in force during a span of time. The check of an election asks
 // that for each takeover, and a long history has thousands of both.
 type faultIndex struct {
-	// kills has the faults that end a process, and others has the rest. Both begin with the latest
-	// fault.
+	// The faults are in three trees, so that inForceDuring can take some of each kind even if it must
+	// cut its result short. kills has the faults that end a process, and others has the rest. Both
+	// are sorted with the latest fault first.
 	kills, others *faultTree
 	// heals has the faults whose end may end an overlap, in the order in which they were healed.
 	heals *faultTree

@@ -11,17 +11,16 @@ import (
 // takeover, and which kept an overlap of two leaders going. The processes of the application are its
 // instances, and "the store" is the service in which they elect their leader, such as ZooKeeper.
 //
-// A tenure is a time in which one instance takes itself for the leader. It starts between began.Earliest
-// and began.Latest, its start is recorded at noticedAt, and it is over at endedBy. A leaderPair has an
-// old tenure and the next one, and its field sure is nil unless the two surely overlapped.
+// A tenure is a period in which one instance takes itself for the leader. A leaderPair is a change of
+// leader: it has the old tenure and the next one.
 
 // electionFaults has the faults of an election that took effect.
 type electionFaults struct {
 	all faultIndex
-	// elsewhere has the faults that name no instance, such as the faults of the store. ofStore has
-	// the same faults as a list, in the order in which they began.
-	elsewhere faultIndex
-	ofStore   []*recorded.Fault
+	// ofStore has the faults that target no instance, in the order in which they began. We count all of
+	// them as faults of the store. storeIndex indexes that list.
+	storeIndex faultIndex
+	ofStore    []*recorded.Fault
 }
 
 func newElectionFaults(faults faultList, instances []string) electionFaults {
@@ -29,7 +28,7 @@ func newElectionFaults(faults faultList, instances []string) electionFaults {
 	for _, name := range instances {
 		isInstance[name] = true
 	}
-	var all, elsewhere []*recorded.Fault
+	var all, ofStore []*recorded.Fault
 	for i := range faults {
 		f := &faults[i]
 		if !f.Acted() {
@@ -37,38 +36,45 @@ func newElectionFaults(faults faultList, instances []string) electionFaults {
 		}
 		all = append(all, f)
 		if !slices.ContainsFunc(f.Targets, func(name string) bool { return isInstance[name] }) {
-			elsewhere = append(elsewhere, f)
+			ofStore = append(ofStore, f)
 		}
 	}
-	return electionFaults{all: newFaultIndex(all), elsewhere: newFaultIndex(elsewhere), ofStore: elsewhere}
+	return electionFaults{all: newFaultIndex(all), storeIndex: newFaultIndex(ofStore), ofStore: ofStore}
 }
 
-// findCauses sets pair.faults to the faults that hit the old leader around the time at which it lost
-// the lead. If there are none, and the two surely overlapped, the cause may be a network partition
-// during which the next leader took the lead. Failing that, the causes are the faults of the store.
+// findCauses sets pair.faults to the faults that may have caused a change of leader. It takes the first
+// of these that exists:
+//
+//  1. the faults that hit the old leader at about the time when it lost the lead
+//  2. a network partition during which the next leader took the lead, if the two leaders surely overlapped
+//  3. the faults of the store at about the time when the old leader lost the lead
 func (all electionFaults) findCauses(pair *leaderPair) {
-	// The old leader lost the lead when its role ended or its successor began, whichever came first. A
-	// fault that ended up to LongestElection before that may still be the cause.
+	// The old leader lost the lead when its tenure ended or the next one began, whichever came first.
+	// That was between lostFrom and lostBy. An election takes time, so a fault that ended up to
+	// LongestElection earlier may still be the cause.
 	lostBy := min(pair.old.endedBy, pair.next.began.Latest)
 	lostFrom := min(lostBy, pair.next.began.Earliest)
-	losing := span{max(pair.old.began.Latest, lostFrom-LongestElection), lostBy}
+	causeWindow := span{max(pair.old.began.Latest, lostFrom-LongestElection), lostBy}
+	// A kill from before the old tenure was recorded (noticedAt) hit an earlier process of that instance.
 	killedEarlierProcess := func(f *recorded.Fault) bool { return f.Kills() && f.From < pair.old.noticedAt }
-	pair.faults = slices.DeleteFunc(pair.old.faultIndex.inForceDuring(losing), killedEarlierProcess)
+	pair.faults = slices.DeleteFunc(pair.old.faultIndex.inForceDuring(causeWindow), killedEarlierProcess)
 	if len(pair.faults) > 0 {
 		return
 	}
-	if partition := pair.next.partitionAtElection(); partition != nil && pair.sure != nil {
+	surelyOverlapped := pair.sure != nil
+	if partition := pair.next.partitionAtElection(); partition != nil && surelyOverlapped {
 		pair.faults = []*recorded.Fault{partition}
 		pair.nextWasCutOff = true
 		return
 	}
-	pair.faults = all.elsewhere.inForceDuring(losing)
+	pair.faults = all.storeIndex.inForceDuring(causeWindow)
 }
 
 func cutsOff(f *recorded.Fault) bool { return f.Traits.Any(histories.Cuts) }
 
-// partitionAtElection returns the fault that had cut the instance off for all the time in which it may have
-// taken the lead, or nil.
+// partitionAtElection returns the network partition during which the instance took the lead, or nil. The
+// exact moment of the election is unknown, so the partition must cover all possible moments. A partition
+// that let some traffic through (Leaked) does not count.
 func (t *instanceTenure) partitionAtElection() *recorded.Fault {
 	for _, f := range t.faultIndex.inForceDuring(span{t.noticedAt, t.noticedAt}) {
 		isTightPartition := cutsOff(f) && !f.Leaked
@@ -80,12 +86,14 @@ func (t *instanceTenure) partitionAtElection() *recorded.Fault {
 	return nil
 }
 
-// findSustaining returns the faults that may have kept either leader from noticing the other during
-// an overlap. That includes the faults of the store. But if the old leader was itself cut off, it
-// includes only the faults that name no target, since healing a node of the store would not have let
-// the old leader notice.
+// findSustaining returns the faults that may have kept an overlap going, by keeping one leader from
+// noticing the other. These are the causes of the takeover, the faults of either leader, and the faults
+// of the store.
+//
+// There is one exception. If the old leader was cut off, faults at particular nodes of the store are
+// left out. Healing such a node would not have helped, since the old leader could not reach it anyway.
 func (all electionFaults) findSustaining(pair *leaderPair, overlap span) []*recorded.Fault {
-	ofStore := all.elsewhere.inForceDuring(overlap)
+	ofStore := all.storeIndex.inForceDuring(overlap)
 	if slices.ContainsFunc(pair.faults, cutsOff) {
 		ofStore = slices.DeleteFunc(ofStore, func(f *recorded.Fault) bool { return len(f.Targets) > 0 })
 	}
@@ -100,15 +108,16 @@ func (pair *leaderPair) replacesLivingLeader() bool {
 	pause, wasPaused := old.surelyPaused.around(span{pair.next.began.Latest, pair.next.began.Latest})
 	neverWoke := wasPaused && pause.to == histories.OpenTime
 	switch {
-	case pair.sure != nil:
+	case pair.sure != nil: // the two leaders surely overlapped
 		return true
 	case old.wasKilled, neverWoke:
 		return false
 	case len(pair.faults) == 0:
 		return !old.hasExited
 	}
-	// A leader that exits because of a partition or a pause was tested, and reacted correctly. But
-	// killing the store tests nothing: a dead store closes its connections, and elects nobody.
+	// A fault caused the takeover, and did not kill the old leader. A partition or a pause is a real test,
+	// even if the leader reacts by exiting. Killing the store is not: a dead store closes its connections,
+	// and elects nobody.
 	return slices.ContainsFunc(pair.faults, func(f *recorded.Fault) bool { return !f.Kills() })
 }
 

@@ -7,14 +7,20 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A node has the role while it takes itself for the leader, and a tenure is an unbroken time in which it
-// does. A term runs from one recorded takeover to the next. A node whose tenure outlasts its term is
-// deposed. A report is an event about the role: a claim ("I still lead") or a resignation. It is dated if
-// it has the field earliest, as the reports of a recorder that polls do.
+// This file finds out when each leader stopped taking itself for the leader, or "gave up the role". The
+// period in which a node has the role is its tenure. A history seldom shows the exact end of a tenure,
+// so we collect bounds:
 //
-// Each bound on the end of a tenure has a proof: the set of Assumptions under which it holds. A proof is
-// fact if it needs none, and unproven if nothing shows it. A function whose name begins with "prove"
-// returns such a proof.
+//	5 s  n1 claims to lead    a lower bound: n1 still had the role
+//	7 s  n1 is killed         an upper bound, if a killed leader comes back as a follower
+//	9 s  n1 resigns           an upper bound in any case
+//
+// Each bound comes with its proof, which is the set of Assumptions that it needs. The proof is the
+// constant fact if it needs none, and unproven if nothing shows the bound.
+//
+// Claims and resignations are called reports. In the history's file format, a report may have the field
+// "earliest", and is then called dated. A recorder that polls uses the field to say that the change
+// happened between that time and the time of the event.
 
 // tenureEndTable says when each node gave up the leader's role. Together with the time at which the
 // node was replaced, that decides for how long it was a deposed leader.
@@ -41,8 +47,8 @@ type tenureEnd struct {
 	// confirmedUntil is the position of the last claim or resignation that surely refers to this
 	// tenure, or 0. The node had no other tenure in between.
 	confirmedUntil int32
-	// undatedResignation is the resignation, if it lacks the field earliest and nothing shows that the
-	// recorder polled. It may then have been recorded without delay. Otherwise it is nil.
+	// undatedResignation is set if the tenure's only report is a resignation that is not dated. Such a
+	// resignation may or may not have been recorded late, which weighUndatedResignations decides.
 	undatedResignation *histories.Moment
 	// kill is the first kill that may have ended the tenure, or nil.
 	kill *recorded.Fault
@@ -72,9 +78,9 @@ func boundTenureEnds(history *indexedHistory, tenures *tenureTable, gaps *gapTab
 	return table
 }
 
-// addReports adds the bounds from a node's claims and its resignation. A claim shows that the node
-// still had the role. A resignation shows that it had given the role up, and the resignation's field
-// earliest shows until when it had not.
+// addReports adds the bounds from a node's claims and its resignation. A claim is a lower bound, and a
+// resignation is an upper bound. A dated resignation is also a lower bound, since the node still had
+// the role at the time "earliest".
 func (table *tenureEndTable) addReports(t *tenure) {
 	end := table.of(t)
 	if t.resigned != endOfTime {
@@ -94,24 +100,26 @@ func (table *tenureEndTable) addReports(t *tenure) {
 	}
 }
 
-// proveReportRefersTo proves that a claim or a resignation is about the tenure t, and not about a
-// later tenure of the same node.
+// proveReportRefersTo proves that a claim or a resignation is about the tenure t. The alternative is
+// that the node was elected again in between, and the history records that election late or not at all.
 func (table *tenureEndTable) proveReportRefersTo(t *tenure, r histories.RoleReport) Assumptions {
 	hasEpoch := r.Epoch != histories.Version{}
 	runsIntoNextTerm := t.resigned == endOfTime && t.next != nil
 	switch {
 	case t.term == nil:
-		// A claim shows the role in any case. A resignation does not show since when a node without a
-		// term had the role.
+		// The node's election is not recorded. A claim still shows that the node had the role at that
+		// time. A resignation does not, since the node may have been elected just before it.
 		return provenIf(r.Kind == histories.ClaimReport, fact)
 	case hasEpoch && r.Epoch == t.term.Epoch:
-		return fact
+		return fact // a new election would have a new epoch
 	case runsIntoNextTerm && table.tenures.startOf(t.next.term).earliest.before(table.history.earliest(r.At)):
 		return unproven // the node may be claiming its next term, whose election is not yet recorded
-	case r.Kind == histories.ClaimReport && !r.Repeated: // Repeated marks a second "leads" that is read as a claim
-		return fact // the event "claims" refers to the node's last recorded term by definition
+	case r.Kind == histories.ClaimReport && !r.Repeated:
+		// This is the event "claims", which by definition is about the node's last recorded term. A
+		// Repeated claim is weaker: it is a second event "leads" of the same node.
+		return fact
 	case t.isReplaced() && table.gaps.hasGap(t.node, t.term.ReplacedBy.Began.Position, r.At.Position):
-		return unproven // the report may be about a term that is missing
+		return unproven // the history may have missed an election of the node
 	case r.Repeated && !hasEpoch:
 		return allTakeovers // a second event "leads" might also report a new election
 	}
@@ -139,8 +147,10 @@ func (table *tenureEndTable) addKill(n *node, kill *recorded.Fault) {
 }
 
 // proveSameTenure proves that the node of a replaced tenure had not become leader again when it
-// answered an operation. If the node then acted as leader, it did so as the deposed leader of this
-// tenure.
+// answered an operation. If the node acted as leader, it therefore did so as a deposed leader.
+//
+// The proof has two parts: the node's next known tenure had not begun, and the history has not missed
+// an election of the node.
 func (table *tenureEndTable) proveSameTenure(t *tenure, op *histories.Operation) Assumptions {
 	at := table.history.returned(op)
 	proof := table.takeovers.proveNotBegun(t.next, at)
@@ -149,8 +159,9 @@ func (table *tenureEndTable) proveSameTenure(t *tenure, op *histories.Operation)
 		return proof
 	}
 	noneMissing := table.gaps.proveNoMissingTerm(t.node, max(confirmedUntil, t.term.ReplacedBy.Began.Position), at)
-	// A node wins no election while it is cut off or paused. That decides a request which was sent
-	// during the fault, even if the bounds of the node's next term reach back before the answer.
+	// There is a second proof, for a request that was sent while the node was still cut off or paused.
+	// A node wins no election in that state. This helps if the start of the node's next term is known so
+	// vaguely that it might lie before the answer.
 	fault := t.term.Fault
 	sentWhileIsolated := t.term.wasTakenOut() && !fault.Kills() && op.Invoked < fault.Stop
 	isBeforeNextTerm := sentWhileIsolated && max(fault.Stop, op.Completed) <= t.term.nextOfNode.recordedAt()

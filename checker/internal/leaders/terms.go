@@ -8,10 +8,12 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file builds the recorded terms of a history, and looks them up. A report is an event about a
-// node's role: an election ("leads"), a claim ("I still lead") or a resignation. A position is the index
-// of an event in the history. The recorder may notice a takeover late, so the takeover happened between
-// the times Began.Earliest and Began.Latest, and its event is at Began.Position.
+// This file builds the terms of a history from its events "leads", and looks them up.
+//
+// The program that records a history may notice a takeover late. For example, it polls n2 at 4 s and
+// at 5 s, and only the second poll finds that n2 leads. It then writes the event "leads" at 5 s, and may
+// add the field "earliest" with the value 4 s. A term's Began has these two times as Earliest and Latest.
+// Began.Position is the index of the event in the history.
 
 // Term is the time from one recorded takeover (the event "leads") to the next takeover of the same
 // leadership, that is, of the same cluster, key or shard. A Term has only what the events say. The
@@ -32,11 +34,10 @@ type Term struct {
 	// of the same node. Each may be nil.
 	previous, next, nextOfNode *Term
 
-	// isDated is set if the event has the field earliest, and so says when the recorder last saw that
-	// the node had not taken over yet.
+	// isDated is set if the event "leads" has the field "earliest".
 	isDated bool
-	// earliestByEvents is the lower bound on the takeover that the events alone give. The bound that
-	// the stages use also takes operations into account: see termStart.
+	// earliestByEvents is the earliest instant at which the takeover may have happened, judging by the
+	// events alone. termStart has a better bound, which also uses operations.
 	earliestByEvents instant
 	// claims are the events in which the node said that it still leads, up to its next term.
 	claims []histories.RoleReport
@@ -49,8 +50,9 @@ type Terms struct {
 	leaderships map[histories.Value]*leadership
 }
 
-// addTerms creates the leaderships and their terms, and adds each report about a role to its node.
-// The nth election among the reports begins the nth of the terms.
+// addTerms creates the leaderships and their terms, and adds each report to its node. A report is an
+// event about a node's role: an election ("leads"), a claim ("I still lead") or a resignation. The nth
+// election among the reports begins the nth of the terms.
 func (x *indexedHistory) addTerms(terms []histories.Term, reports []histories.RoleReport) {
 	leaderships := x.terms.leaderships
 	for _, t := range terms {
@@ -94,23 +96,24 @@ func (x *indexedHistory) addTerm(t *Term) {
 	x.terms.all = append(x.terms.all, t)
 }
 
-// earliestTakeoverByEvents computes Term.earliestByEvents, which is never less than the bound of
-// the previous term. The term's node must have only the reports that came before the term.
+// earliestTakeoverByEvents computes Term.earliestByEvents, which is never less than the bound of the
+// previous term. It must be called before any later report is added to the term's node.
 func (x *indexedHistory) earliestTakeoverByEvents(t *Term) instant {
 	previous := t.previous
 	if previous == nil {
 		return startOfTime
 	}
-	// Without the field earliest, we take it that each takeover was recorded before the next one
-	// happened. A dated takeover may have come before the previous event, since one poll may have
-	// noticed both takeovers.
+	// If the event has no field "earliest", assume that the takeover came after the previous event
+	// "leads". If it has the field, trust the field, even if it reaches back before the previous event:
+	// one round of polls may have noticed both takeovers.
 	isDated := t.isDated && x.hasTimes
 	earliest := x.instant(previous.Began.Latest, previous.Began.Position)
 	if isDated {
 		earliest = later(previous.earliestByEvents, x.earliest(t.Began))
 	}
-	// The takeover also came after the node's own last event. If the takeover is dated, only a
-	// resignation narrows the bound, because a claim after earliest may already be about this term.
+	// A node that resigns at 4.5 s and leads at 5 s took over after 4.5 s. The node's other reports give
+	// such a bound only if the term is not dated. With "earliest" at 4 s, a claim at 4.5 s may already be
+	// about the new term.
 	if reports := t.node.reports; len(reports) > 0 {
 		last := reports[len(reports)-1]
 		if !isDated || last.Kind == histories.ResignationReport {

@@ -9,16 +9,19 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A story follows one key, but a copy (a node, as seen through one read path) has healed only if it
-// is right about all keys:
+// This file keeps the explanation of a divergence (its story) from saying too early that a node has
+// recovered. A story follows one key, but the node may still be wrong about others:
 //
 //	n2 restarts, and has lost the last changes of x and y
+//	n2 reads x 1      the story's wrong read
 //	write x 3
 //	n2 reads x 3      right again, but only because of a new write
-//	n2 reads y 1      and still wrong about y
+//	n2 reads y 1      still wrong about y
 //
-// This file checks the other keys before a story says that a divergence has healed. A position is
-// the index of an event in the history, and histories.Open stands for "never".
+// So we look at the node's stale reads of other keys, from the story's wrong read on. Each read path of
+// a node is examined separately, and is called a copy.
+//
+// A position is the index of an event in the history, and histories.Open stands for "never".
 
 // staleRead is a read of one key that missed a change. The change was known from the position
 // newerStateKnownAt on.
@@ -62,9 +65,12 @@ func (a *access) firstLackedAt() int32 {
 	return histories.Open
 }
 
-// recoveryOfOtherKeys checks the other keys of the copies that served wrongReads. healed is the read in which
-// the story's own key was right again. The result is nil if all other keys were right by then. Otherwise it
-// is the recovery of a key that is not known to have healed, or else of the key that healed last.
+// recoveryOfOtherKeys finds out what became of the other keys, at the copies that served wrongReads.
+// healed is the read in which the story's own key was right again. There are three results:
+//
+//   - If some other key is not known to have healed, the recovery of that key.
+//   - If all other keys healed, but some later than the story's own key, the recovery of the last one.
+//   - Otherwise nil.
 func (s *storyFinder) recoveryOfOtherKeys(healed *access, wrongReads ...*access) (worst *recovery) {
 	if len(s.History.Keys)+len(s.History.Data.StepKeys()) < 2 {
 		return nil // there are no other keys, inside or outside of transactions
@@ -99,9 +105,13 @@ func (s *storyFinder) recoveryOfOtherKeys(healed *access, wrongReads ...*access)
 	return worst
 }
 
-// deadlineForChanges returns a position for a read of another key: the read counts as wrong only if it
-// lacks a change that was known before that position. A final read must have all changes. Any other read
-// needs only the changes from before the story's wrong read, since newer ones may still be on their way.
+// deadlineForChanges separates the damage that the story is about from ordinary lag. It returns a
+// position. A read of another key counts as wrong only if it lacks a change that was known before
+// that position.
+//
+// Suppose that the story's wrong read ended at 5 s, and the copy is asked for y at 8 s. The copy must
+// have a change of y from 4 s. A change from 7 s may still be on its way, so it is not required. After the
+// system has settled, lag is no excuse, and a read must have every change that was known when it began.
 func (s *storyFinder) deadlineForChanges(read *histories.Operation, wrong *access) int32 {
 	if s.isAfterSettling(read) {
 		return read.Invoked
@@ -114,11 +124,13 @@ func (s *storyFinder) deadlineForChanges(read *histories.Operation, wrong *acces
 func (s *storyFinder) recoveryOfOtherKey(stale, wrong *access) recovery {
 	missed := s.writeMissedBy(stale)
 	isWrong := func(read *access) bool {
-		// The index and the key's semantics may each find a missed change that the other does not.
+		// There are two ways to find a change that the read missed: package written, and this package's
+		// own rules for the kind of key. Each finds some that the other does not, so take the earlier.
 		outdatedAt := min(s.newerStateKnownAt(read.Operation, read.rawStep), read.firstLackedAt())
 		return outdatedAt < s.deadlineForChanges(read.Operation, wrong)
 	}
-	// A sum may not show which additions it has, so for a counter it is enough not to be wrong.
+	// A read is right if it has the missed write. A counter's sum may not show which additions it
+	// includes, so there it is enough that the read is not wrong.
 	isRight := func(read *access) bool { return !isWrong(read) && (s.Data == Counters || read.has(missed)) }
 	return findRecovery(stale, isRight, isWrong)
 }

@@ -6,22 +6,27 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file writes the sentences about a split brain, in which a node accepted a write although it
-// was cut off or had been replaced as leader. The other stories switch to them when findSplit
-// (split.go) says that such a write explains the anomaly. The node that accepted the write is then
-// blamed, and not the healthy nodes that lack it.
+// This file explains anomalies that a split brain caused:
 //
-// An access is one read or write of one key. sb.cite records an access as evidence, with a note for
-// its cell in the story's table. A write's proofOfEffect is the first access to show that it took
-// effect: a read of its value, or the write itself once it is acknowledged.
+//	n1 is cut off, and n2 takes over
+//	write x 1 at n1
+//	write y 2 at n2
+//	n2 reads y 2, and then x 0
+//
+// n2 seems to have skipped a change. But n1 should never have accepted that write, so the explanation
+// (the story) blames n1. findSplit in split.go recognizes such writes, and this file writes the sentences.
+//
+// An access is one read or write of one key. sb.cite records an access as evidence, with a note for its
+// cell in the story's table.
 
-// buildSplitBrain builds the story of a read (victim) that lacks a write (missed) because of a split.
+// buildSplitBrain builds the story of a write that the other nodes never got. In the example above,
+// missed is the write of x, and lackingRead is the read of x.
 //
-// A missing write alone could be lag. To rule that out, the story shows that the victim's node
-// already had a later write (later), which it returned in readOfLater. Both are nil if the victim was
-// read at the end of the run, after the system had settled, since that rules out lag too.
-func (s *storyFinder) buildSplitBrain(split *Split, missed, victim, later, readOfLater *access) *StoryBuilder {
-	sb := s.newStoryBuilder(divergence.SplitBrain, missed, missed.proofOfEffect(), victim, later, readOfLater)
+// A missing write alone could be lag. To rule that out, the story shows that the same node already had a
+// later write. In the example, later is the write of y, and readOfLater is the read of y. Both are nil
+// if lackingRead came after the system had settled, since that rules out lag too.
+func (s *storyFinder) buildSplitBrain(split *Split, missed, lackingRead, later, readOfLater *access) *StoryBuilder {
+	sb := s.newStoryBuilder(divergence.SplitBrain, missed, missed.proofOfEffect(), lackingRead, later, readOfLater)
 	sb.cite(divergence.MissedWrite, missed, "only on the side of "+missed.node())
 	sb.setSummary("%s %s %s %s, and the other nodes went on without it", words.Node(missed.node()), missed.acceptanceVerb(), sb.changeName(missed), split.shortReason())
 	sb.addSentence("There was a split brain.")
@@ -32,15 +37,15 @@ func (s *storyFinder) buildSplitBrain(split *Split, missed, victim, later, readO
 		sb.cite(divergence.EarlierRead, readOfLater, "has the later change")
 		sb.addSentence("At %s %s %s.", sb.timeText(readOfLater), sb.copyName(readOfLater), sb.readPhraseWith(readOfLater, later))
 	}
-	if victim != readOfLater {
-		sb.cite(divergence.EarlierRead, victim, "lacks the change")
-		sb.addSentence("At %s %s still %s.", sb.timeText(victim), sb.copyName(victim), sb.readPhrase(victim))
+	if lackingRead != readOfLater {
+		sb.cite(divergence.EarlierRead, lackingRead, "lacks the change")
+		sb.addSentence("At %s %s still %s.", sb.timeText(lackingRead), sb.copyName(lackingRead), sb.readPhrase(lackingRead))
 	}
-	switch r := findRecoveryOfWrite(victim, missed); {
+	switch r := findRecoveryOfWrite(lackingRead, missed); {
 	case missed.isInNoFinalRead():
 		sb.Story.Outcome = divergence.Lasted
 		sb.addSentence("No node had the change after the system had settled.")
-	case r.isHealed, r.read != nil && r.read.isFinal(): // the victim got the write, or lacked it to the end
+	case r.isHealed, r.read != nil && r.read.isFinal(): // the node got the write, or lacked it to the end
 		sb.describeRecovery(r)
 	default:
 		sb.addSentence(unknownOutcomeText)
@@ -57,15 +62,20 @@ func (sb *StoryBuilder) blameSplit(split *Split, write *access) {
 		sb.addSentence("%s %s.", sb.acknowledgementText(write), split.fullReason())
 		return
 	}
+	// The write was never acknowledged, so cite the first read that shows that it took effect.
 	proof := write.proofOfEffect()
 	sb.cite(divergence.EarlierRead, proof, "")
 	sb.addSentence("%s held %s %s: at %s %s %s.", sb.copyAsSubject(write), sb.changeName(write), split.fullReason(), sb.timeText(proof), sb.copyName(proof), sb.readPhrase(proof))
 }
 
-// blameEitherSide is for two copies that conflict. Each side has a write that its copy included (or
-// nil), and a read of that copy which conflicts with the other side's write. If a split kept just one
-// of the two writes from the other nodes, it blames the node that accepted that write, and returns
-// true. Otherwise it changes nothing.
+// blameEitherSide checks whether a split brain explains why two nodes disagree. For example, n1 returns
+// 1 and n2 returns 2 for the same version of a key, and n1 accepted the write of 1 while it was cut off.
+//
+// Each side describes one node. includedWrite is the write that the node had, or nil. secondRead is the
+// node's read that conflicts with the other side's write.
+//
+// If one of the two writes can be blamed on a split, blameEitherSide blames the node that accepted that
+// write, and returns true. Otherwise it changes nothing.
 func (sb *StoryBuilder) blameEitherSide(a, b conflictSide) bool {
 	splitOfA := findSplit(a.includedWrite, b.secondRead)
 	splitOfB := findSplit(b.includedWrite, a.secondRead)
@@ -73,8 +83,8 @@ func (sb *StoryBuilder) blameEitherSide(a, b conflictSide) bool {
 		if splitOfA.Fault != splitOfB.Fault || splitOfA.wasCutOff == splitOfB.wasCutOff {
 			return false // there is no reason to blame one write more than the other
 		}
-		// One write was accepted during the partition and one after it. The node may only have
-		// forwarded the second, so the first is blamed.
+		// Both writes are tied to the same partition. One was accepted while its node was cut off, and the
+		// other was not. The second write may only have been forwarded to the new leader, so blame the first.
 		if !splitOfA.wasCutOff {
 			splitOfA = nil
 		}

@@ -9,15 +9,18 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file decides which write a read of a register missed. It uses these terms:
+// This file decides which write a read of a register missed. That takes three steps:
 //
-//   - A position is the index of an event in the history, as in Operation.Invoked and Completed.
-//   - An Entry is an operation together with the value (Datum) that it wrote or read.
-//   - The candidates of a read are the writes that it may have returned: the writes of its value
-//     that were sent before the read completed.
-//   - An early read returned while the first write of its value was still unacknowledged.
-//   - The proof of a write is the first operation to show that the write took effect: an early read
-//     or its acknowledgement.
+//  1. Find the writes that the read may have returned, its candidates. These are the writes of the
+//     same value that were sent before the read completed. Usually there is just one.
+//  2. Find the moment by which all candidates had surely taken effect.
+//  3. Any write that was sent after that moment is newer than the read's value. The read missed it.
+//
+// A write has surely taken effect once it is acknowledged. A read may show that sooner, by returning the
+// value before the acknowledgement. We call that an early read.
+//
+// Moments are given as positions, which are indexes of events in the history. An Entry is an operation
+// together with the value (Datum) that it wrote or read.
 
 // Register is a key whose writes replace each other. A delete writes nil. A read misses a write that
 // began after every write of the read's value had taken effect:
@@ -55,15 +58,17 @@ type Register struct {
 	firstMisses func() []*histories.Operation
 }
 
-// writeEffect says when a write is known to have taken effect.
+// writeEffect has what steps 2 and 3 need to know about one write. A proof of a write is an operation
+// which shows that the write took effect: its acknowledgement, or an early read.
 type writeEffect struct {
-	// firstProofFromHere is the first operation to show that this write, or one that was sent later,
-	// took effect. It may be nil.
+	// firstProofFromHere is the earliest proof of this write or of any write that was sent later, or
+	// nil. If this is the first write that a read missed, the proof shows that the read's value is old.
 	firstProofFromHere *histories.Operation
-	// knownBy is the position by which this write and the earlier writes of its value had all taken
-	// effect. mayComeLate is set if that is never proven of one of them, which may then take effect
-	// at any time.
-	knownBy     int32
+	// knownBy is the position by which this write had surely taken effect. If its value was written
+	// before, it covers those earlier writes too.
+	knownBy int32
+	// mayComeLate is set if one of these writes has no proof, for example because it timed out. That
+	// write may take effect at any later time, so no read of the value is surely stale.
 	mayComeLate bool
 }
 
@@ -76,7 +81,7 @@ func newRegister(initial histories.Datum, writes []Entry, reads, earlyReads func
 		data[n+1] = write.Datum
 		r.indexes[n] = int32(n)
 	}
-	var repeats bool
+	var repeats bool // whether any value occurs twice in data
 	r.numberOf, repeats = model.FirstPlaces(data)
 	if repeats {
 		r.findRepeated()
@@ -198,9 +203,14 @@ func (r *Register) findEffects() []writeEffect {
 	return all
 }
 
-// findFirstMisses computes firstMisses. Once all candidates of a read are known to have taken effect,
-// any write that is sent later is newer than the read's value. So the read misses the first proof of
-// any such write.
+// findFirstMisses does steps 2 and 3 in advance, for each write that can be the last candidate of a read:
+//
+//	write 1  |---|
+//	write 2    |-----|          overlaps the write of 1, so it may be older
+//	write 3         |---|       sent after 1 had taken effect, so it is newer
+//
+// The entry for the write of 1 is the first proof of the write of 3, or of any write after that. The entry
+// is nil if there is no such proof.
 func (r *Register) findFirstMisses() []*histories.Operation {
 	effects := r.effects()
 	all := make([]*histories.Operation, len(r.writes))
@@ -243,7 +253,7 @@ func (r *Register) source(read Entry) *histories.Operation {
 // stale only if that operation precedes it.
 func (r *Register) Missed(read Entry) *histories.Operation {
 	list := r.candidates(read)
-	if len(list) == 0 { // as for the initial value, every write is newer
+	if len(list) == 0 { // the read returned no write, so every write counts as newer
 		return r.effects()[0].firstProofFromHere
 	}
 	return r.firstMisses()[list[len(list)-1]]
@@ -264,13 +274,13 @@ func (r *Register) MissedAcknowledgement(read Entry) *histories.Operation {
 	return nil
 }
 
-// mayHideMiss reports whether another value was written or read between a read and the write that it
-// returned. The read may then be stale although Missed finds nothing:
+// mayHideMiss reports whether a read may be stale although Missed finds nothing:
 //
 //	write 1; write 1 again, which times out; write 2; read 1
 //
-// The second write of 1 may have taken effect late, or else the read is stale. Only a search through
-// the possible orders could tell.
+// The second write of 1 may have taken effect after the write of 2. If it did not, the read is stale.
+// Only a search through the possible orders could tell. The sign of such a case is that another value
+// was written or read after the read's value had taken effect, and before the read began.
 func (r *Register) mayHideMiss(read Entry) bool {
 	valueKnownAt := r.effectSeenBy(read).knownBy
 	writes := invokedBetween(r.writes, valueKnownAt, read.Invoked)

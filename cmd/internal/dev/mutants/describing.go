@@ -11,6 +11,7 @@ import (
 // something, and are mutated like any other. So is every file that is not listed.
 var describing = map[string][]string{
 	"checker/episode.go":              {"setEpisodes", "gatherEpisodes"}, // turns the results of package incident into episodes
+	"checker/incident_proof.go":       nil,                               // chooses the anomaly that illustrates an episode
 	"checker/incident.go":             nil,                               // chooses the episode that reports begin with
 	"checker/divergences.go":          nil,                               // adds the stories of divergences
 	"checker/divergences_narrator.go": nil,                               // says what these need of a model
