@@ -15,19 +15,19 @@ import (
 // This file implements Options.Allowed, the kinds of anomalies that the user accepts, for models of
 // single objects. isolation.Apart does the same for transactions.
 //
-// It is not enough to ignore the allowed anomalies in the result. A check stops looking once a
-// level is violated, so an allowed anomaly can hide a forbidden one. Therefore the allowed
-// anomalies are removed from the history, and the rest is checked.
+// It is not enough to ignore the allowed anomalies in the result. Suppose that the user accepts a
+// lost element of a set, and the history also has an anomaly that the user does not accept. A check
+// stops looking once a level is violated, so it may report only the lost element. Therefore this file
+// takes three steps:
 //
-// For registers, an anomaly is an order.Flaw: a few operations that fit no order of the writes. The
-// levels that matter here are Linearizable and OrderedLag, which allows stale reads as long as one
-// order of the writes explains them all. A judgement has the results of all checks on one read
-// path.
+//   - It removes the allowed anomalies from a copy of the history. For a register, it makes the
+//     outcome of one operation of each anomaly unknown. For a set, it deletes the lost elements from
+//     all operations. Both changes only allow more orders, so they cannot create a violation.
+//   - It checks the copy.
+//   - It decides whether the system kept its promise, which is the level that it must keep. If
+//     allowed anomalies remain that could hide others, the answer is undecided.
 //
-// An anomaly is removed by treating the outcome of one of its operations as unknown, or by deleting
-// a lost element from all operations on a set. Both changes only allow more orders, so a violation
-// that remains is also a violation of the real history. If allowed anomalies remain that could hide
-// others, the promise (the level that the system must keep) is not reported to hold.
+// An anomaly of registers is an order.Flaw: a few operations that fit no order of the writes.
 
 // allows reports whether the user accepts a kind of anomaly.
 func (c *check) allows(kind Kind) bool { return slices.Contains(c.options.Allowed, kind) }
@@ -64,16 +64,20 @@ func (c *check) allowedForTransactions(promise Level) isolation.Apart {
 	return a
 }
 
-// mayHideOtherKinds reports whether the anomalies found so far may hide anomalies of other kinds.
-// They hide nothing if ordered lag holds, since they are then only stale reads or broken session
-// guarantees. Nor do they in a model with neither reads nor an invariant, such as a queue or a
-// lock, which has only one kind of anomaly.
+// mayHideOtherKinds reports whether the anomalies found on a read path may hide anomalies of other
+// kinds. That needs a violation of linearizability, and there are two exceptions:
+//
+//   - Ordered lag holds. One order of the writes then explains every read, so nothing worse than lag
+//     is left to find.
+//   - The model has neither reads nor an invariant, like a queue or a lock. It then has only one kind
+//     of anomaly.
 func (j *judgement) mayHideOtherKinds() bool {
 	mayBeWorseThanLag := j.answers[Linearizable] == Violated && j.answers[OrderedLag] != Holds
 	return mayBeWorseThanLag && (j.hasReads() || j.model.invariant != nil)
 }
 
-// maxRemovalRounds limits how often allowed anomalies are removed to uncover further anomalies.
+// maxRemovalRounds limits how often allowed anomalies are removed to uncover further anomalies. Each
+// round searches the whole history again. A lower limit would leave more answers undecided.
 const maxRemovalRounds = 200
 
 // checkPathWithoutAllowedAnomalies removes the allowed anomalies from a copy of the history, and
@@ -107,8 +111,11 @@ func (c *check) checkPathWithoutAllowedAnomalies(ctx context.Context, path int16
 	return conclude(f), nil
 }
 
-// judgePromiseIgnoringAllowed returns whether the promise holds if the allowed anomalies that could
-// not be removed are ignored. reason is "" if the verdict's ordinary reason explains the answer.
+// judgePromiseIgnoringAllowed decides the promise for a history from which the allowed anomalies have
+// been removed as far as possible. evidence has the anomalies that remain. The promise is violated if
+// one of them is forbidden. It holds if all of them are allowed, and none can hide a forbidden one.
+//
+// reason is "" if the verdict's ordinary reason explains the answer.
 func (j *judgement) judgePromiseIgnoringAllowed(evidence *Verdict) (_ Answer, reason string) {
 	promise := evidence.Promise
 	isForbiddenViolation := func(k Kind) bool { return evidence.AnomalyCounts[k] > 0 && k.Breaks(promise) && !j.allows(k) }
@@ -123,27 +130,31 @@ func (j *judgement) judgePromiseIgnoringAllowed(evidence *Verdict) (_ Answer, re
 		// nothing about whether the level would hold without it.
 		return Undecided, "the allowed anomaly may hide others"
 	case !promise.Implies(OrderedLag) || !j.mayHideOtherKinds():
-		// Either nothing is hidden, or the promise is too weak to forbid what may be hidden. So it
-		// holds, unless its own check gave up.
+		// Either the remaining anomalies hide nothing, or they may hide a violation of ordered lag,
+		// which this promise does not forbid. So the promise holds, unless its own check gave up.
 		if j.answers[promise] == Undecided {
 			return Undecided, ""
 		}
 	case j.order == nil:
-		// Only registers have a search for the order of writes. For other objects, the promise is no
-		// better than ordered lag in what remains of the history.
+		// The object is not a register, so no search for an order of the writes says what may be
+		// hidden. Use the answer for ordered lag, which is not "holds" here.
 		return j.answers[OrderedLag], ""
 	case j.order.Answer != linear.Holds && (j.order.Reason != "" || j.order.Flaws[0].Key != order.NoKey):
-		// The search for an order of the writes gave up (Reason), or stopped at an allowed flaw within
-		// one key, so other flaws may be hidden. A flaw across keys (NoKey) hides nothing, since the
-		// search looks for it last.
+		// The search for an order of the writes did not get to its end. Either it gave up, and has a
+		// Reason, or it stopped at an allowed flaw within one key. A flaw across keys (NoKey) does
+		// not count here: the search looks for such a flaw last, so nothing is left unexamined.
 		return Undecided, cmp.Or(j.order.Reason, "the allowed anomalies leave no order of the writes")
 	}
 	return Holds, ""
 }
 
-// forgetResultsOfAllowedFlaws makes the outcome of one operation of each flaw unknown, preferably a
-// read. It changes nothing if any flaw is forbidden or spans several keys. It reports whether it
-// changed the history, in which case another round may find more.
+// forgetResultsOfAllowedFlaws removes flaws from the history, by making the outcome of one operation
+// of each flaw unknown. It reports whether it changed the history, in which case another round may
+// find more.
+//
+// It changes nothing if there is no need to look further. That is so if a flaw is forbidden, which
+// already decides the answer. It is also so if a flaw spans several keys, since the search looks for
+// such flaws last.
 func (c *check) forgetResultsOfAllowedFlaws(flaws []order.Flaw) (isChanged bool) {
 	for _, f := range flaws {
 		if !c.allowsFlaw(&f) || f.Key == order.NoKey {

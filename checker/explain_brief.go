@@ -13,26 +13,23 @@ import (
 )
 
 // Some proofs of a violation have more operations than anybody can follow. This file shows only a
-// few of them, and says in words what the others establish. Such a shortened proof is called a
-// brief (linear.Failure.Brief).
+// few of them, and says in words what the others establish.
 //
-// Operations are given as indexes into History.Operations. An explainer describes single operations
-// (text), lists them in an anomaly (witness), and names the faults that may have caused it
-// (causeClause).
+// Operations are given as indexes into History.Operations.
 
-// abridgeProofs computes the briefs for the failures that the verdict will list. If that panics,
-// the failure just gets no brief.
+// abridgeProofs gives a shortened proof, called a brief, to each violation of linearizability that
+// the verdict will list. If that panics, the violation just gets no brief.
 func (j *judgement) abridgeProofs(ctx context.Context) {
-	spec := j.searched()
+	spec := j.searched() // the model with which the search found the violations
 	for n := range min(len(j.linear.Failures), maxAnomalies) {
 		f := &j.linear.Failures[n]
 		safely(func() { f.Abridge(ctx, j.h, j.view.Keys[f.Key], &spec, j.searchOptions()) })
 	}
 }
 
-// shortenProof returns the operations of a proof that should be shown. For a long proof, these are
-// the last few, with mustShow in place of the first of them if it is not among them. clause then
-// says how many were left out.
+// shortenProof chooses which operations of a proof to show. A short proof is shown whole. Of a long
+// proof, only the last few operations are shown, and clause says how many were left out. The
+// operation mustShow is never left out: if necessary, it replaces the earliest shown operation.
 func shortenProof(proof []int32, mustShow int32) (shown []int32, clause string) {
 	all := slices.Compact(slices.Sorted(slices.Values(proof)))
 	if len(all) <= model.MaxProofOpsShown {
@@ -51,9 +48,13 @@ func (x *explainer) describeLongFlaw(f *order.Flaw, kind Kind) Anomaly {
 	shown, _ := shortenProof(f.Ops, last)
 	text := fmt.Sprintf("no order of these %d operations and %d earlier ones agrees with what each observer saw", len(shown), len(f.Ops)-len(shown))
 	if l := f.Leap; l != nil {
-		// If values repeat, no single pair of reads may show that a node or client went back. A Leap
-		// shows it anyway. The observer's earlier reads prove that it had reached at least the write
-		// l.Floor. Then l.Read returned a value whose writes were all older than that, or too late.
+		// A Leap proves that an observer (a node or client) went back, although values repeat:
+		//
+		//	write 1; write 2; read 2; read 1; write 1
+		//
+		// The read of 2 shows that the observer had reached the write of 2 (l.Floor). The read of 1
+		// (l.Read) then fits neither write of 1. The first was over before the write of 2 began, and
+		// the second began too late.
 		text = fmt.Sprintf("%s went back: in every order, %s in a row had brought it to the %s, or to one that began later; "+
 			"each write of %s was over before these began, or came too late for its %s",
 			l.Observer.Name(x.h), plural(l.Reads, "read"), x.text(l.Floor), x.h.Label(x.h.Data.Unpack(x.h.Operations[l.Read].Result)), x.text(l.Read))
@@ -83,19 +84,21 @@ func (x *explainer) describeAbridgedFailure(f *linear.Failure) Anomaly {
 		these += " and " + plural(b.Omitted, "other")
 	}
 	last := b.Shown[len(b.Shown)-1]
-	// A brief has one of three forms. For a queue, Count compares how often one element went in and
-	// came out. States lists the states that the operations up to some event can leave, so that those
-	// operations need not be shown. Otherwise the brief is just a part of the proof.
+	// A brief has one of three forms: a count, a list of states, or just a part of the proof.
 	switch c := b.Count; {
 	case c != nil && c.PassedOver:
+		// A queue skipped an element: it had more enqueues than dequeues, so it was still in the
+		// queue.
 		last = c.Dequeue
 		a.Text = fmt.Sprintf("%s was passed over: it had entered %s before, and can have left only %s, so it was there during the %s",
 			x.h.Label(c.Element), plural(c.More, "time"), plural(c.Fewer, "time"), x.text(last))
 	case c != nil:
+		// A queue returned an element more often than it was enqueued.
 		last = c.Dequeue
 		a.Text = fmt.Sprintf("%s came out too often: it had left %s, and can have entered only %s, by the end of the %s",
 			x.h.Label(c.Element), plural(c.More, "time"), plural(c.Fewer, "time"), x.text(last))
 	case b.States != nil:
+		// The early operations are summed up by the states in which they can leave the object.
 		a.Text = fmt.Sprintf("once the %s that had ended by event %d have taken effect, every order is in %s; from there, no order of %s agrees with real time and with what each returned",
 			plural(b.Before, "operation"), b.After, describeStates(b.States), these)
 	default:

@@ -13,9 +13,8 @@ import (
 // leaders has the rules. A history rarely shows exactly who led when, so each answer comes with the
 // assumptions that it needs.
 //
-// A deposed leader is a node that still acts as leader after another has taken over, and an overlap
-// is the time for which both act as leader. An episode is a period in which one node served wrong
-// reads. A read is open if the history neither proves nor rules out that a deposed leader served it.
+// A deposed leader is a node that still acts as leader after another has taken over. An overlap is
+// the time for which both act as leader.
 
 // These describe what an answer about leaders rests on. docs/reference/verdict.md lists the assumptions, and verdict-json.md the fields.
 type (
@@ -65,8 +64,9 @@ func (v *Verdict) JudgeLeaders(about About, limit time.Duration) (_ Answer, why 
 	if Answer(answer.Result) == Undecided && v.roleAdvice != "" && !v.NamesLeaders() {
 		answer.Why = "nothing shows which node led; to decide it, " + v.roleAdvice
 	}
-	// Operations that were not checked may hide a violation. They cannot undo that stale-leader
-	// reads were tested.
+	// Operations that were not checked may hide a violation, so a pass becomes undecided.
+	// AboutUntested is exempt: it only asks whether some read reached an old leader, and further
+	// operations cannot change a yes.
 	if Answer(answer.Result) == Holds && about != AboutUntested && v.Warns(CodeUncheckedWork) {
 		return Undecided, uncheckedWorkText, 0
 	}
@@ -75,7 +75,8 @@ func (v *Verdict) JudgeLeaders(about About, limit time.Duration) (_ Answer, why 
 
 // leaderFindings collects the parts of v that package leaders needs to answer a requirement.
 func (v *Verdict) leaderFindings() *leaders.Findings {
-	// Outages are measured only if all operations have times.
+	// A verdict does not say whether all operations had times. But outages are measured only if they
+	// had.
 	operationsHaveTimes := v.LongestOutage != nil
 	termsHaveTimes := !slices.ContainsFunc(v.Leaders, func(t Term) bool { return t.FromMS == nil })
 	f := &leaders.Findings{
@@ -94,13 +95,15 @@ func (v *Verdict) leaderFindings() *leaders.Findings {
 	if worst := v.WorstFailover(); worst != nil {
 		f.Worst = new(worst.forConditions())
 	}
-	// The system's own log may show more, since it proves writes of unknown outcome.
+	// An episode is a period in which one node served wrong reads. The check against the system's own
+	// log may have found further episodes, since the log shows which writes of unknown outcome took
+	// effect.
 	logged := v.CompletedByLog()
 	f.Cleared |= logged.leaderBasis().Cleared // see addClearingAssumptions
 	for _, e := range slices.Concat(v.RankedEpisodes(nil), logged.Episodes) {
 		if e.DeposedLeader {
 			f.Deposed = append(f.Deposed, leaders.Violated(e.Summary()+prefixed(" on path ", e.Path), e.Assumes))
-		} else if e.Open != nil {
+		} else if e.Open != nil { // a deposed leader is neither proven nor ruled out
 			f.Open = append(f.Open, (*leaders.OpenRead)(e.Open))
 		}
 	}
@@ -120,8 +123,9 @@ func (v *Verdict) whyEpisodesAreIncomplete() string {
 	if v.LeaderBasis == nil && (!v.Measured || v.Warns(CodeUnknownNodes) || slices.ContainsFunc(v.Episodes, namesNoNode)) {
 		return "the release that made this verdict could not relate every stale read to the leaders"
 	}
-	// MoreEpisodes counts the episodes that did not fit into the list. Episodes of deposed leaders
-	// come right after contradictions, so some may be missing only if contradictions fill the list.
+	// A verdict lists only the worst episodes, and counts the rest in MoreEpisodes. Episodes with
+	// contradictory reads rank first, and episodes of deposed leaders second. So if the list is full
+	// of the first kind, all episodes of deposed leaders may have been left out.
 	hasNoContradiction := func(e Episode) bool { return e.ContradictoryReads == 0 }
 	if v.MoreEpisodes > 0 && !slices.ContainsFunc(v.Episodes, hasNoContradiction) {
 		return "the verdict has no room for all episodes"
@@ -132,8 +136,10 @@ func (v *Verdict) whyEpisodesAreIncomplete() string {
 // leaderBasis returns a copy of v.LeaderBasis, or the zero value if that is nil.
 func (v *Verdict) leaderBasis() LeaderBasis { return *cmp.Or(v.LeaderBasis, &LeaderBasis{}) }
 
-// addClearingAssumptions records assumptions that were needed to conclude that some wrong reads did
-// not come from a deposed leader. They are kept in LeaderBasis.Cleared, which is a bit set.
+// addClearingAssumptions records the assumptions that cleared a node of having been a deposed leader.
+// For example, a stale read at a restarted node counts as mere lag only if a killed leader comes back
+// as a follower. A pass must name such assumptions, so they are collected in the bit set
+// LeaderBasis.Cleared.
 func (v *Verdict) addClearingAssumptions(assumes Assumptions) {
 	if basis := v.leaderBasis(); assumes&^basis.Cleared != 0 {
 		basis.Cleared |= assumes

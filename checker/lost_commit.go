@@ -10,13 +10,11 @@ import (
 )
 
 // This file finds committed transactions whose writes are gone. The evidence is the final reads,
-// which clients make after the system has settled. lastReads returns them for each key that every
-// node answered. Operations are given as indexes into History.Operations, and keys as indexes into
-// the keys of transaction steps. A step is one read, write or append in a transaction, and a
-// keyedDatum is a key together with one value or list element.
+// which clients make after the system has settled. A key counts only if every node answered a final
+// read of it, since a silent node might still have the write.
 //
-// To save memory, a history stores each read of a list as a prefix of a longer list that many reads
-// share. Step.List is the number of that stored list, and Step.Length the length of the prefix.
+// Operations are given as indexes into History.Operations. A step is one read, write or append in a
+// transaction.
 
 // addLostCommits adds an anomaly for each register of which every node returned an old value in the
 // final reads. The newer value is lost, which no isolation level allows.
@@ -29,34 +27,35 @@ import (
 //
 // If n2 had returned 2, the write would not be lost, and n1 would only be stuck.
 func (c *check) addLostCommits(x *explainer, v *Verdict) {
-	last := lastReads(c.h)
+	finalReads := lastReads(c.h) // by key
 	type readOfKey struct{ key, read int32 }
 	// missedWriter has, for each stale final read, the transaction whose write it missed.
 	missedWriter := map[readOfKey]int32{}
 	for _, s := range c.findOldFinalReads() {
-		if s.Behind > 0 { // otherwise it is not certain that this read is the stale one
+		// Behind is 0 if two final reads merely differ, and it is not known which of them is stale.
+		if s.Behind > 0 {
 			missedWriter[readOfKey{s.Key, s.Op}] = s.writer
 		}
 	}
-	for _, key := range sortedKeys(last) {
+	for _, key := range sortedKeys(finalReads) {
 		mayBeFresh := func(read int32) bool {
 			_, isStale := missedWriter[readOfKey{key, read}]
 			return !isStale
 		}
-		if slices.ContainsFunc(last[key], mayBeFresh) {
+		if slices.ContainsFunc(finalReads[key], mayBeFresh) {
 			continue
 		}
-		// One node may have returned what another one missed, so take the write that began last.
-		read := slices.MaxFunc(last[key], func(a, b int32) int {
+		// Every final read is stale, but they may differ. After the writes of 1, 2 and 3, n1 may
+		// return 1 and n2 may return 2. The 2 is then not lost. So of all the missed writes, report
+		// the one that began last.
+		read := slices.MaxFunc(finalReads[key], func(a, b int32) int {
 			return cmp.Compare(missedWriter[readOfKey{key, a}], missedWriter[readOfKey{key, b}])
 		})
 		c.addLostCommit(x, v, key, missedWriter[readOfKey{key, read}], read)
 	}
 }
 
-// addLostAppends is addLostCommits for transactions of unknown outcome that append to lists. The loss
-// of an acknowledged transaction needs no rule here: the function LastLists turns the final reads
-// into a substitute for the system's log, and the check against that log finds the loss.
+// addLostAppends finds transactions of unknown outcome that lost some of their appends to lists:
 //
 //	append 1 to x, append 1 to y  unknown outcome
 //	read x [1]
@@ -64,15 +63,19 @@ func (c *check) addLostCommits(x *explainer, v *Verdict) {
 //	read x [1], read y []         at every node
 //
 // The first read shows that the transaction took effect, so it counts as committed. A committed
-// transaction keeps all its appends, so the one to y is lost.
+// transaction keeps all its appends, so the append to y is lost.
+//
+// Other losses of appends are found elsewhere. LastLists turns the final reads into a substitute for
+// the system's log, and the history is checked against that log. That check covers acknowledged
+// transactions, and transactions whose appends are all gone.
 func (c *check) addLostAppends(x *explainer, v *Verdict) {
 	if v.Unknown == 0 {
 		return
 	}
 	h := c.h
 	final := recorded.FinalReads(h)
-	last := lastReads(h)
-	if len(last) == 0 {
+	finalReads := lastReads(h)
+	if len(finalReads) == 0 {
 		return
 	}
 	readBefore, _ := elementsRead(h, func(op *histories.Operation) bool { return op.Completed < final })
@@ -82,8 +85,8 @@ func (c *check) addLostAppends(x *explainer, v *Verdict) {
 		if op.Outcome != histories.Unknown {
 			continue
 		}
-		committed := false
-		mayRemain := false // some append is in the final reads, or its key has none
+		committed := false           // some append was read before the final reads
+		someAppendMayRemain := false // some append is in the final reads, or its key lacks final reads
 		lostKey := int32(-1)
 		for n, to := stepsOf(h, op); n < to; n++ {
 			s := h.Data.Step(n)
@@ -92,15 +95,15 @@ func (c *check) addLostAppends(x *explainer, v *Verdict) {
 			}
 			appended := keyedDatum{s.Key, s.Value}
 			committed = committed || readBefore[appended]
-			if last[s.Key] != nil && !readAtEnd[appended] {
+			if finalReads[s.Key] != nil && !readAtEnd[appended] {
 				lostKey = s.Key
 			} else {
-				mayRemain = true
+				someAppendMayRemain = true
 			}
 		}
-		// If all its appends are gone, LastLists already shows that the transaction failed.
-		if committed && lostKey >= 0 && mayRemain {
-			c.addLostCommit(x, v, lostKey, int32(i), last[lostKey][0])
+		// A transaction whose appends are all gone is left to the check against LastLists.
+		if committed && lostKey >= 0 && someAppendMayRemain {
+			c.addLostCommit(x, v, lostKey, int32(i), finalReads[lostKey][0])
 		}
 	}
 }
@@ -108,7 +111,9 @@ func (c *check) addLostAppends(x *explainer, v *Verdict) {
 // elementsRead returns the list elements that were read by the transactions for which isIncluded is
 // true, both as a set and in a fixed order.
 func elementsRead(h *histories.History, isIncluded func(*histories.Operation) bool) (read map[keyedDatum]bool, inOrder []keyedDatum) {
-	// longest has the longest read of each stored list, which includes all shorter reads of it.
+	// To save memory, many reads share one stored list. A read has the number of that list
+	// (Step.List), and says how many of its first elements it returned (Step.Length). So it is enough
+	// to look at the longest read of each stored list.
 	longest := map[uint32]histories.Step{}
 	for i := range h.Operations {
 		op := &h.Operations[i]
@@ -144,8 +149,8 @@ func proofOfCommit(h *histories.History, writer int32) []int32 {
 			written[keyedDatum{s.Key, s.Value}] = true
 		}
 	}
-	// shortest has, for each list, the least length at which it contains a write of the
-	// transaction.
+	// shortest has, for each stored list, how many elements a read must have returned to include an
+	// append of the transaction.
 	shortest := map[uint32]uint32{}
 	for element := range written {
 		for _, list := range h.Data.StepLists(element.key) {

@@ -11,13 +11,19 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file checks Options.MaxStaleness if the staleness of reads cannot be measured exactly. A
-// read is stale by the time for which a newer value had been known when the read began. A
-// judgement collects the results for one read path, and calls that limit its bound.
+// This file checks the limit Options.MaxStaleness for key-value stores with appends. If x is set to 2
+// at 1 s, and a read that begins at 4 s still returns 1, that read is stale by 3 s. But if values
+// repeat or are built by appends, a read does not always show which write it saw, and its staleness
+// cannot be measured exactly. So there are two methods:
+//
+//   - measureStalenessByValue finds lower bounds, which can prove that the limit was exceeded.
+//   - searchWithinBound searches for an order of the operations, which can prove that the limit was
+//     kept.
+//
+// In names, "bound" means the limit on staleness.
 
-// measureStalenessByValue finds the stale reads in a key-value history with appends, on the keys
-// that have no appends. A read does not always show which write it saw. The measured ages are
-// therefore lower bounds, which can show that a limit was exceeded, but not that it was kept.
+// measureStalenessByValue finds the reads whose values alone show that they were stale, and compares
+// them with the limit. It can do so only for keys without appends. It then calls searchWithinBound.
 func (j *judgement) measureStalenessByValue(ctx context.Context) {
 	if j.linear.Answer != linear.Violated {
 		j.stale = order.Staleness{Measured: j.linear.Answer == linear.Holds, Exact: true}
@@ -52,13 +58,14 @@ func (j *judgement) searchWithinBound(ctx context.Context) {
 	}
 }
 
-// withEarlierReads returns a copy of h in which each read begins earlier by the duration by. If
-// that copy is linearizable, no read of h was stale for longer than by. No read moves past an event
-// whose time is unknown or goes backwards.
+// withEarlierReads returns a copy of h in which each read begins earlier by shift. With a shift of 3
+// s, a read that began at 4 s may return any value that the key had since 1 s. So if the copy is
+// linearizable, no read of h was stale for longer than shift. No read moves past an event whose time
+// is unknown or goes backwards.
 //
 // The checks order events by their positions in the history, and not by their times. So the copy
 // keeps the times, and gives the events new positions.
-func withEarlierReads(h *histories.History, by time.Duration) *histories.History {
+func withEarlierReads(h *histories.History, shift time.Duration) *histories.History {
 	type event struct {
 		position *int32
 		time     int64
@@ -77,7 +84,8 @@ func withEarlierReads(h *histories.History, by time.Duration) *histories.History
 		}
 	}
 	slices.SortFunc(events, func(a, b event) int { return cmp.Compare(*a.position, *b.position) })
-	// windowStart is the index of the first event within the duration by before the current event.
+	// windowStart is the index of the first event that is at most shift older than the current event.
+	// A read moves to just before that event.
 	windowStart := 0
 	for n := range events {
 		e := &events[n]
@@ -86,7 +94,7 @@ func withEarlierReads(h *histories.History, by time.Duration) *histories.History
 			windowStart = n + 1
 			continue
 		}
-		for events[windowStart].time < e.time-int64(by) {
+		for events[windowStart].time < e.time-int64(shift) {
 			windowStart++
 		}
 		if e.isRead {

@@ -13,10 +13,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/timetext"
 )
 
-// Package outage measures when a system did not serve its clients. This file has the public types
-// for its results, and puts them into words. A node is cut off while a network partition separates
-// it from the other nodes. A doubt is a reason why a history shows less than it seems to, and turns
-// a pass into undecided.
+// Package outage measures when a system did not serve its clients. This file has the public types for
+// its results, and puts them into words. A node is cut off while a network partition separates it
+// from the other nodes.
 
 // Outage is a period in which clients tried, and no write or no read succeeded on any node.
 //
@@ -103,8 +102,10 @@ func (m Majority) afterDoubt() Majority {
 const maxFaultsInText = 3
 
 // measureOutages sets v.Outages and v.LongestOutage, if all operations of h have times. cutOff has
-// the writes that a cut-off node acknowledged, and that do not end an outage if they are lost. If few requests succeeded even without faults,
-// v gets the doubt CodeStarved.
+// the writes that a cut-off node acknowledged. Such a write does not end an outage if it was lost.
+//
+// If few requests succeeded even without faults, the history shows little. v then gets the doubt
+// CodeStarved, which turns a pass into undecided.
 func (v *Verdict) measureOutages(h *histories.History, m Model, cutOff cutOffWrites) {
 	d := m.described()
 	cluster := outage.Cluster{History: h, Roles: m.rolesIn(h), ValuesAreLeaders: d.valuesAreLeaders, HasBrokers: d.valuesAreLeaders || d.subject == OfMessages}
@@ -140,7 +141,7 @@ func outageOf(p *outage.Period) Outage {
 }
 
 // Unexplained returns a fault that the system should have survived: no write succeeded for its
-// whole duration, although a majority was connected and clients sent requests to it. It returns nil
+// whole duration, although a majority was connected and clients asked that majority. It returns nil
 // if the outage has no such fault.
 func (o *Outage) Unexplained() *OutageFault {
 	for i := range o.Faults {

@@ -6,17 +6,20 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 )
 
-// withStaleAtOldLeaders returns the stale reads of one read path, extended by further stale reads
-// that a deposed leader may have served. A deposed leader is a node that still acts as leader after
-// another has taken over. The ordinary measurement of staleness can overlook these reads, and the
-// verdict must not then say that no deposed leader served a stale read.
+// withStaleAtOldLeaders returns the list stale, extended by further stale reads that a deposed leader
+// may have served. A deposed leader is a node that still acts as leader after another has taken over.
+// Without these reads, a verdict could wrongly say that no deposed leader served a stale read.
 //
-// A read is added if its value shows that it missed a write that had completed before the read
-// began, and the record of who led when does not rule out that its node was a deposed leader.
+// The ordinary measurement of staleness overlooks reads in two cases. First, it may be incomplete, as
+// after a split brain. isMeasured is then false, and every read of the path is examined. Second, it
+// looks at one read path at a time:
 //
-// path may be order.EveryPath. isMeasured says that staleness was already measured on this path.
-// That measurement ignored the other paths, so the only reads left to examine are the reads that
-// missed a write which a read on another path showed first.
+//	write 1; write 2, which times out; read 2 on path p; read 1 on path q
+//
+// Only the read on p shows that the 2 was written, so the measurement of q finds nothing stale. If
+// isMeasured is true, only reads like this read of 1 are examined.
+//
+// path is the read path to examine, or order.EveryPath.
 func (c *check) withStaleAtOldLeaders(stale []order.StaleRead, path int16, isMeasured bool) []order.StaleRead {
 	timeline := c.timeline()
 	if !timeline.NamesLeaders() {
@@ -40,6 +43,7 @@ func (c *check) withStaleAtOldLeaders(stale []order.StaleRead, path int16, isMea
 		}
 		missed := values.FirstMissed(read) // the first operation to show a newer value
 		isStale := missed != nil && missed.Precedes(read)
+		// A read is cleared if its node is known or assumed not to have been a deposed leader.
 		if isStale && !timeline.Blamer.Blame(read, missed).IsCleared() {
 			stale = append(stale, order.NewStaleRead(c.h, read, missed))
 		}

@@ -121,8 +121,8 @@ type TestedFault struct {
 	Disks []histories.DiskLoss `json:"disks,omitempty"`
 	// AimedAtLeader is true if it was meant to depose the leader.
 	AimedAtLeader bool `json:"aimed_at_leader"`
-	// LeaderChanged reports whether another node took over the cluster or a key before the fault had
-	// ended and the next one had begun. It is nil if the history names no leaders.
+	// LeaderChanged reports whether another node took over the cluster or a key during the fault, or
+	// in the pause before the next fault. It is nil if the history names no leaders.
 	LeaderChanged *bool `json:"leader_changed,omitempty"`
 	// WritesUnavailableMS and ReadsUnavailableMS are the longest times without a successful
 	// operation, on any node, that overlap the fault.

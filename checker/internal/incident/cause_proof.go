@@ -9,15 +9,18 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file finds the faults that may have caused an anomaly, its candidates, from the operations
-// that prove the anomaly. Most functions return an Onset: the nodes concerned, and the window from
-// the last good observation to the first bad one. Onset.Candidates then picks the faults (see
-// cause.go). Operations are identified by their indexes into History.Operations.
+// This file finds out when and where an anomaly began, so that a fault can be named as its cause. If
+// n2 was still right in event 40 and wrong in event 90, the cause is probably a fault that hit n2 or
+// its leader in between. The node and the window from 40 to 90 are the anomaly's Onset. The faults
+// that fit an onset are its candidates (see Onset.Candidates in cause.go).
+//
+// Operations are identified by their indexes into History.Operations.
 
-// CausesOfRead looks up an operation in the result of Cluster.WrongReads, and returns its candidates.
-// known is false if the operation is not among the reads. It is also false if the read is neither
-// stale nor older than the previous read of its node, because the read alone then does not show when
-// the problem began.
+// CausesOfRead returns the faults that may have caused the wrong read op. reads is the result of
+// Cluster.WrongReads, which has already found these faults.
+//
+// known is true only for a read that shows by itself when the problem began: a stale read, or a read
+// that is older than the previous read of its node. For any other operation, use OnsetOfProof.
 func CausesOfRead(reads []WrongRead, op int32) (candidates []*recorded.Fault, known bool) {
 	n, found := slices.BinarySearchFunc(reads, op, func(r WrongRead, i int32) int { return cmp.Compare(r.Op, i) })
 	if !found {
@@ -30,10 +33,9 @@ func CausesOfRead(reads []WrongRead, op int32) (candidates []*recorded.Fault, kn
 	return reads[n].origin.candidates, true
 }
 
-// OnsetOfProof returns the onset of an anomaly that several operations prove together. The window
-// normally runs from the start of the first operation to the end of the last; the switch below has
-// two exceptions. The nodes concerned are the nodes of all these operations. The leaders during the
-// window are their sources, that is, the nodes that they get their data from.
+// OnsetOfProof returns the onset of an anomaly that several operations prove together. Any of their
+// nodes may be the one that went wrong. The window normally runs from the start of the first
+// operation to the end of the last. The switch below has two exceptions.
 func OnsetOfProof(h *histories.History, proof []int32) Onset {
 	ops := h.Operations
 	proof = slices.Compact(slices.Sorted(slices.Values(proof)))
@@ -42,7 +44,9 @@ func OnsetOfProof(h *histories.History, proof []int32) Onset {
 	case len(proof) == 1: // the operation is wrong by itself, so the last good observation is the one before it
 		first = previousAtNode(h, proof[0])
 	case len(proof) > 2 && (first.F == histories.Write || first.F == histories.CAS) && first.Precedes(&ops[proof[1]]):
-		// The first write only set up the value that the other operations began with.
+		// The proof begins with a write that was over before the rest began, as in "write 1; write 2;
+		// read 2; read 1". That write only set up the old value, possibly long before anything went
+		// wrong. So the window begins with the second operation.
 		proof = proof[1:]
 		first = &ops[proof[0]]
 	}
@@ -64,6 +68,7 @@ func OnsetOfProof(h *histories.History, proof []int32) Onset {
 	// The last operation counts even if it names no node. Its empty name then makes a fault of any node a candidate.
 	last := &ops[proof[len(proof)-1]]
 	o.nodes = append(o.nodes, h.Nodes[last.Node])
+	// The nodes get their data from the leader, so a fault of the leader may be the cause too.
 	o.Sources = newTermsByKey(h).leadersDuring(last, o.lastGood, o.firstBad)
 	return o
 }
@@ -89,14 +94,19 @@ type LostElement struct {
 	LastPresent, LastAbsent int32
 }
 
-// OnsetOfLoss returns the onset of the loss of an element.
+// OnsetOfLoss returns the onset of the loss of an element:
 //
-// The last good observation is the last read that had the element. If there is no such read, or its
-// node was cut off, the add is used instead: a node that is cut off may go on showing an element
-// that the other nodes have already lost.
+//	add 7
+//	read {7} at n1    the window begins here
+//	read {} at n2     n2 may only be lagging
+//	read {} at n1     the window ends here
 //
-// The first bad observation is the next read at a node that had the element, or at the leader. Any
-// other node may only be lagging, so its read counts only if it comes more than a second later.
+// The window begins at the last read that had the element. It begins at the add instead if there is
+// no such read, or if that read's node was cut off. A node that is cut off may go on showing an
+// element that the other nodes have already lost.
+//
+// The window ends at the next read at a node that had the element, or at the leader. A read at any
+// other node ends it only if it comes more than episodeGap (1 s) after the element was last seen.
 func OnsetOfLoss(h *histories.History, faults []recorded.Fault, e LostElement) Onset {
 	ops := h.Operations
 	lastSeen := max(e.Known, e.LastPresent)

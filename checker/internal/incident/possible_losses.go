@@ -24,15 +24,10 @@ import (
 // read again. But if n1 was killed and n2 accepted the write of 3, then the 2 may never have left n1.
 // This file finds these reads of registers, sets, lists and counters for LossSearch. classifyWrites
 // then tells lag from loss, and records the result.
-//
-// A path is a way to read, such as a local read or a quorum read. A term is the time during which one
-// node led. A position is the index of an event in the history. A written.Entry is an operation with
-// the value (Datum) that it read or wrote. A written.State identifies a register's value by its
-// Write, which was known to have taken effect at the position Known.
 type possibleLoss struct {
 	read *histories.Operation
-	// lacked are the writes that the read lacks, in order of invocation. The list may include
-	// writes that had not been acknowledged when the read began.
+	// lacked are the writes that the read lacks, in order of invocation. The list may include writes
+	// that had not been acknowledged when the read began.
 	lacked []written.Entry
 	// nextWrite is the write that the key continued with (the write of 3 above), or nil.
 	nextWrite *histories.Operation
@@ -58,8 +53,8 @@ type lossFinder struct {
 	// The other fields are about the key that is being searched.
 	key           written.Key
 	reads, writes []written.Entry
-	keyTerms      []histories.Term
-	followsFrom   map[int]int32 // caches oldLeaderFollowsFrom
+	keyTerms      []histories.Term // who led the key when
+	followsFrom   map[int]int32    // caches oldLeaderFollowsFrom
 }
 
 // searchKey looks for possible losses in one key, with the method that suits its data type.
@@ -108,15 +103,21 @@ func (f *lossFinder) isOnlyLagOfFollowers(register *written.Register) bool {
 	})
 }
 
-// lastRead is the last read so far of a register at one node and path.
-type lastRead struct {
+// previousRead is the most recent read of a register at one node and read path. state says which
+// write it returned.
+type previousRead struct {
 	written.Entry
 	state written.State
 }
 
-// searchRegister looks for possible losses in a register. A node may return one value many times,
-// and its last such read lacks the most writes. So for each node and path, only the last read of
-// each value is examined, once in each term.
+// searchRegister looks for possible losses in a register. Suppose that one node returns these values
+// on one read path:
+//
+//	1 1 1 3 3
+//
+// Of the three reads of 1, the third lacks the most writes, so the first two need not be examined. In
+// general, a read is examined only if it ends a run of equal values, or is the node's last read
+// before a change of leader.
 func (f *lossFinder) searchRegister(register *written.Register) {
 	// readsByWrite maps each write to the reads that returned it. Most searches never need it.
 	readsByWrite := sync.OnceValue(func() map[*written.Write][]*histories.Operation {
@@ -127,17 +128,18 @@ func (f *lossFinder) searchRegister(register *written.Register) {
 		}
 		return all
 	})
-	// If the history names no nodes, the reads of one stuck replica alternate with fresh reads, so
-	// each of them looks like a last read. Once one has been explained as lag, the others are skipped.
+	// If the history names no nodes, all reads seem to come from one node. A stuck replica then gives
+	// the values 1 3 1 4 1 5, in which every read of 1 ends a run. So once a stale value has turned
+	// out to be only lag, it goes into isOnlyLag, and is not examined again in that term.
 	type stateAtNode struct {
 		node  int16
 		term  int
 		write *written.Write
 	}
-	explained := map[stateAtNode]bool{}
-	// examine passes a last read to classifyWrites if it is stale. next is the write of the next
-	// value that the same node returned on the same path, or nil.
-	examine := func(last lastRead, next *written.Write) {
+	isOnlyLag := map[stateAtNode]bool{}
+	// examine takes the read that ends a run, and passes it to classifyWrites if it is stale. next is
+	// the write of the next value that the same node returned on the same path, or nil.
+	examine := func(last previousRead, next *written.Write) {
 		read := last.Entry
 		old := last.state
 		missed := register.MissedBy(old)
@@ -149,7 +151,7 @@ func (f *lossFinder) searchRegister(register *written.Register) {
 		first := f.countWritesBefore(old.Known)
 		end := f.countWritesBefore(read.Invoked)
 		state := stateAtNode{read.Node, f.termAt(read.Operation), old.Write}
-		if first >= end || explained[state] {
+		if first >= end || isOnlyLag[state] {
 			return
 		}
 		l := possibleLoss{read: read.Operation, lacked: f.writes[first:end], nextWrite: firstAcknowledged(f.writes[end:])}
@@ -157,12 +159,12 @@ func (f *lossFinder) searchRegister(register *written.Register) {
 			l.nextWrite = next.Operation
 		}
 		l.readsWith = func(n int) []*histories.Operation { return readsByWrite()[&register.Writes()[first+n]] }
-		if f.classifyWrites(&l) {
-			explained[state] = true
+		if wereKept := f.classifyWrites(&l); wereKept {
+			isOnlyLag[state] = true
 		}
 	}
 	paths := len(f.History.Paths)
-	lastReads := make([]lastRead, len(f.History.Nodes)*paths)
+	previousReads := make([]previousRead, len(f.History.Nodes)*paths)
 	termBegan := int32(-1)
 	laterTerms := f.keyTerms
 	for i, read := range f.reads {
@@ -170,7 +172,7 @@ func (f *lossFinder) searchRegister(register *written.Register) {
 			termBegan = laterTerms[0].Began.Position
 			laterTerms = laterTerms[1:]
 		}
-		last := &lastReads[int(read.Node)*paths+int(read.Path)]
+		last := &previousReads[int(read.Node)*paths+int(read.Path)]
 		state := register.StateOfRead(i)
 		switch {
 		case last.Operation == nil: // this is the first read at its node and path
@@ -179,9 +181,9 @@ func (f *lossFinder) searchRegister(register *written.Register) {
 		case last.Invoked < termBegan: // a new term has begun
 			examine(*last, nil)
 		}
-		*last = lastRead{read, state}
+		*last = previousRead{read, state}
 	}
-	for _, last := range lastReads {
+	for _, last := range previousReads {
 		if last.Operation != nil {
 			examine(last, nil)
 		}
@@ -240,10 +242,16 @@ func (f *lossFinder) elementsOf(read written.Entry) map[histories.Value]bool {
 	return elements
 }
 
-// searchCounter looks for possible losses in a counter. A sum is complete if it has every
-// acknowledged addition, and short if it certainly lacks one. The search examines each node and path
-// whose sum falls short at some point and is never complete again. Any addition between its last
-// complete sum and its first short sum may be the one that it lacks.
+// searchCounter looks for possible losses in a counter:
+//
+//	add 1; read 1 at n2    a complete sum: it has every acknowledged addition
+//	add 1; add 1
+//	read 2 at n2           a short sum: it certainly lacks an addition
+//	add 1; read 3 at n2    still short
+//
+// If the sum of a node is never complete again, the node may have lost an addition. A sum does not
+// show which one. So every addition between the last complete sum and the first short sum is
+// suspected, here the second and the third. Each node and read path is examined separately.
 func (f *lossFinder) searchCounter() {
 	var losses []possibleLoss
 	var completeReads []*histories.Operation
@@ -269,7 +277,8 @@ func (f *lossFinder) searchCounter() {
 
 // minSufficientSums is how many reads in a row must return a large enough sum to count as complete,
 // if they overlap with additions. One read is not enough, because an addition that is still under way
-// can make up for one that is lost.
+// can make up for one that is lost. The number is a judgement: a higher one overlooks fewer losses, but
+// suspects more nodes that have in fact caught up.
 const minSufficientSums = 16
 
 // findShortSums takes the reads of a counter at one node and path. It returns the last read with a
@@ -337,8 +346,9 @@ func firstAcknowledged(writes []written.Entry) *histories.Operation {
 	return nil
 }
 
-// lastWriteIfAt returns the last acknowledged write of the key if it was sent to the given node,
-// and otherwise nil.
+// lastWriteIfAt returns the last acknowledged write of the key if it was sent to the given node, and
+// otherwise nil. It is the nextWrite for sets, lists and counters. A node that still accepts writes
+// at the end is probably the leader, so lag would not explain what it lacks.
 func (f *lossFinder) lastWriteIfAt(node int16) *histories.Operation {
 	for _, write := range slices.Backward(f.writes) {
 		switch {

@@ -7,25 +7,26 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file decides whether a deposed leader served a read that is known to be wrong. A leader is deposed
-// if it has been replaced, but still takes itself for the leader, that is, still has the role. The answer
-// is yes, no ("cleared"), or undecided ("open"). blameOperation decides that for any operation, from the
-// roles of its node alone. For a wrong read, the write that it missed is evidence too.
+// This file decides whether a deposed leader served a read that is known to be wrong. A leader is
+// deposed if it has been replaced, but still has the role, that is, still takes itself for the
+// leader. The answer is a Blame: yes, no ("cleared"), or undecided ("open").
 //
-// A term runs from one recorded takeover to the next, and a tenure is the time in which a node has the
-// role. A leadership is the lead of the cluster, of a key or of a shard. A function whose name begins
-// with "prove" returns the Assumptions under which its statement is true, or unproven.
+// blameOperation answers that for any operation, from the roles of its node alone. A wrong read gives
+// further evidence, and this file adds it. For example, if the recorded leader n1 lacks a write that
+// n2 acknowledged, then n2 may have taken over without the recorder noticing.
 
 // Blame decides whether a deposed leader served a wrong read. missed is the operation that had shown a
 // newer value than the read returned.
 //
 // A transaction may read keys with different leaders. The result is then yes if it is yes under any of
 // them, and otherwise open if it is open under any of them.
-func (b *Blamer) Blame(read, missed *histories.Operation) (worst Blame) {
+func (b *Blamer) Blame(read, missed *histories.Operation) (combined Blame) {
 	if len(b.terms.all) == 0 {
 		return Blame{}
 	}
 	var buffer [4]histories.Value // saves an allocation, since few reads concern more leaderships
+	// A leadership is the lead of the cluster, of a key or of a shard. keys has one entry for each
+	// leadership that the read concerns.
 	keys := b.scopes.appendLedKeys(buffer[:0], read)
 	for _, key := range keys {
 		blame := b.blameUnderLeadership(key, read, missed)
@@ -35,12 +36,13 @@ func (b *Blamer) Blame(read, missed *histories.Operation) (worst Blame) {
 		if blame.Deposed != nil {
 			return blame
 		}
-		if worst.IsCleared() {
-			blame.Assumes |= worst.Assumes
-			worst = blame
+		// Keep the first open answer. Until there is one, collect the assumptions of each no.
+		if combined.IsCleared() {
+			blame.Assumes |= combined.Assumes
+			combined = blame
 		}
 	}
-	return worst
+	return combined
 }
 
 // narrowToLeadership corrects the blame for a transaction whose keys have several leaders. Its node may
@@ -80,21 +82,23 @@ func (b *Blamer) blameUnderLeadership(key histories.Value, read, missed *histori
 	return b.blameOutdatedRead(b.nodeIn(l, read), read, missed)
 }
 
-// blameOutdatedRead is blameOperation for a read that missed an operation. The miss can change the
-// answer in two ways:
+// blameOutdatedRead decides whether the node n served a wrong read as a deposed leader. It starts
+// from the answer of blameOperation, and may change it in two ways:
 //
-//   - A leader that lacks another node's write may have been replaced without anybody noticing. That
-//     turns a no into open.
-//   - An old answer to a request that waited at a leader turns open into yes: see proveHeldInRole.
+//   - A no becomes open if the read suggests an unrecorded takeover (isTraceOfTakeover).
+//   - An open answer becomes yes if the request had waited at the node since a time when the node
+//     still had the role (proveHeldInRole).
 func (b *Blamer) blameOutdatedRead(n *node, read, missed *histories.Operation) Blame {
 	blame := b.blameOperation(n, read)
-	t := b.tenures.at(n, read.Invoked)
+	t := b.tenures.at(n, read.Invoked) // the period in which the node had the role
 	switch {
 	case t == nil || t.term == nil || b.prover.accepts(b.proveGaveUp(t, b.sent(read))):
-		// The node had no recorded term to act on, so the miss adds nothing.
+		// The node had not been recorded as leader, or had given up the role before the read was
+		// sent.
 	case blame.IsCleared() && b.isTraceOfTakeover(t, read, missed):
 		return openFor(MissingTakeover, nil)
 	case blame.Doubt == Doubt{MissingRole, t.term}:
+		// The read is open because nothing shows whether the node still had the role of this term.
 		inRole, evidence := b.proveHeldInRole(t, read)
 		if proof := inRole | b.proveReplacedByAnswer(t, read); b.prover.accepts(proof) {
 			return Blame{Deposed: t.term, Evidence: evidence, Assumes: b.prover.withoutGuaranteed(proof)}
@@ -103,21 +107,31 @@ func (b *Blamer) blameOutdatedRead(n *node, read, missed *histories.Operation) B
 	return blame
 }
 
-// isTraceOfTakeover reports whether a stale read suggests that its node had been replaced unnoticed.
-// That is so if the node is only assumed to be the rightful leader, and lacked a write that another
-// node got during the node's term.
+// isTraceOfTakeover reports whether a stale read suggests that its node had been replaced unnoticed:
+//
+//	n1 leads
+//	write 1 at n1
+//	write 2 at n2
+//	read 1 at n1
+//
+// By the record, n1 is still the rightful leader. But a rightful leader would have the write of 2. So
+// n2 may have taken over, and n1 may be deposed.
 func (b *Blamer) isTraceOfTakeover(t *tenure, read, missed *histories.Operation) bool {
 	term := t.term
-	// The node must be rightful only by the assumption that no takeover went unnoticed.
+	// The read can cast doubt only on the assumption that every takeover was recorded (allTakeovers).
+	// So that assumption must be the only reason to take the node for the rightful leader.
 	if b.proveRightful(t, read) != allTakeovers {
 		return false
 	}
-	if b.nodeName(missed) == term.Node { // the leader's own write is no trace, but the read may have missed more
+	// Missing its own write does not suggest another leader. But the read may also have missed a write
+	// at another node.
+	if b.nodeName(missed) == term.Node {
 		missed = b.misses.firstMissedElsewhere(read)
 		if missed == nil || !missed.Precedes(read) {
 			return false
 		}
 	}
+	// Only a write at another node, and only since the start of this term, suggests a later leader.
 	if b.nodeName(missed) == term.Node || missed.Completed < term.Began.Position {
 		return false
 	}
@@ -125,18 +139,28 @@ func (b *Blamer) isTraceOfTakeover(t *tenure, read, missed *histories.Operation)
 	if other != nil && b.WasServedIn(other, missed) {
 		return false // a rightful leader does lack the writes that a deposed leader accepted
 	}
-	// Either the recorder may have missed a term, or the recorded successor may have begun already.
+	// An unnoticed takeover must also be possible. Either the recorder may have missed a term, or the
+	// recorded successor may have taken over before it was noticed.
 	return !b.gaps.coverageOf(term).seemsComplete || b.tenures.mayHaveBegun(term.ReplacedBy, read)
 }
 
-// proveHeldInRole proves that a node served a read that had waited there in the role which the node
-// had when the request arrived, or when the node was paused. The proof always includes heldRequest, the
-// assumption that a leader answers waiting requests before it gives up the lead.
+// proveHeldInRole decides whether a node served a waiting read as leader:
+//
+//	a read is sent to n1, which has the role
+//	n2 takes over
+//	n1 answers the read with an old value
+//
+// Nothing shows whether n1 gave up the role before it answered. The assumption heldRequest says that
+// it did not: a leader answers waiting requests first. The same applies to a read that waited for a
+// paused leader to wake up.
+//
+// The result has the assumptions that the conclusion needs, or is unproven.
 func (b *Blamer) proveHeldInRole(t *tenure, read *histories.Operation) (Assumptions, Evidence) {
 	// The node answered as a follower if it had resigned, or if the answer has a later leader's write.
 	if t.resigned.before(b.returned(read)) || b.laterWrites.laterTermShownBy(t.node, read) != nil {
 		return unproven, ""
 	}
+	// The node must not have been elected again in the meantime.
 	sameTenure := b.ends.proveSameTenure(t, read)
 	arrived := b.instant(read.Call+b.clockError, read.Invoked)
 	if hadRole, evidence := b.proveStillHadRole(t, arrived); b.prover.accepts(hadRole) {

@@ -11,25 +11,35 @@ import (
 	"github.com/stalemate-io/stalemate/internal/timetext"
 )
 
-// This file answers the conditions on leaders that a user can require of a store: no stale leader, a
-// limit on overlaps, and that the run tested the matter at all. An operation is "open" if a deposed
-// leader may have served it, but the history does not decide that. A condition is violated only by an
-// operation that is known to be a deposed leader's, and holds only if no open operation could violate
-// it.
+// This file answers three conditions that a user can require of a store. Suppose that n2 replaces n1
+// and acknowledges its first write at 5 s, and that n1 still answers as leader at 7 s, with an old
+// value. n1 is then a deposed leader, and its overlap with n2 is 2 s.
 //
-// A leader is deposed if it has been replaced, but still acts as leader. Its overlap runs from the first
-// write under a later leader to its own last answer as leader. An episode is a group of related wrong
-// reads. An answer may rest on Assumptions, and is a fact if it needs none.
+//   - NoStaleLeader is violated, since a deposed leader served a stale read.
+//   - OverlapWithin is violated for any limit below 2 s.
+//   - Tested holds, since a read reached the old leader at a time when it could be stale.
+//
+// Often the history does not show whether n1 answered as leader or as a follower. Such an operation
+// is called open. An open operation never violates a condition. But if it would be a violation as an
+// answer of a deposed leader, the condition is undecided.
+//
+// An answer may rest on Assumptions. The constant fact is the empty set of assumptions.
 //
 // The conditions read a verdict and not a Timeline, since a stored verdict may have lost its history.
 
-// Basis is what a verdict keeps for the conditions, besides its episodes and failovers.
+// Basis is what a verdict keeps for the conditions, besides its failovers and its episodes (groups of
+// related wrong reads).
 type Basis struct {
 	Recorder Recorder `json:"recorder,omitempty"`
-	// Cleared has the assumptions under which no deposed leader served the other stale reads.
+	// Cleared has the assumptions that were needed to conclude that stale reads came from a node
+	// other than a deposed leader. A pass of NoStaleLeader names them.
 	Cleared Assumptions `json:"cleared,omitempty"`
-	// Reached has the longest overlap that each set of assumptions proves, and Excluded the longest
-	// that each set rules out.
+	// Reached and Excluded say which assumptions an answer about overlaps needs. That depends on the
+	// limit, which is not known when the verdict is made.
+	//
+	// An entry {A, 300 ms} in Reached says that the assumptions A prove an overlap of 300 ms. The
+	// same entry in Excluded says that an overlap of 300 ms would be possible without A, so a pass
+	// with a lower limit must name A.
 	Reached  []OverlapBound `json:"reached,omitempty"`
 	Excluded []OverlapBound `json:"excluded,omitempty"`
 	// Unmeasured is a read that may be both stale and a deposed leader's, although the checks found
@@ -42,8 +52,8 @@ type Basis struct {
 // Findings is the part of a verdict that the conditions read.
 type Findings struct {
 	Basis
-	// Deposed has a violation for each episode of a deposed leader, and Open a read of each episode
-	// that is open.
+	// Deposed has a violation for each episode of a deposed leader. Open has an open read of each
+	// episode that may be a deposed leader's.
 	Deposed []Answer
 	Open    []*OpenRead
 
@@ -104,7 +114,8 @@ func (f *Findings) undecidedForLackOfLeaders(why string) Answer {
 	return f.undecidedForLackOf(MissingLeader, why)
 }
 
-// NoStaleLeader checks that no deposed leader served a stale read.
+// NoStaleLeader checks that no deposed leader served a stale read. It looks for a proven or possible
+// violation first, and then for reasons why the verdict may have overlooked one.
 func (f *Findings) NoStaleLeader() Answer {
 	switch {
 	case len(f.Deposed) > 0:
@@ -120,6 +131,8 @@ func (f *Findings) NoStaleLeader() Answer {
 	case f.Unmeasured != nil:
 		return openAnswer(f.Unmeasured, ", and stale")
 	case len(f.Failovers) == 0 && f.HasTimes && f.MissingLeader == "":
+		// Nobody was deposed, so the two gaps in the evidence below do not matter. Without times, the
+		// failovers are not measured, and an empty list would prove nothing.
 		return holds(neverChanged, f.Cleared)
 	case f.UnknownNodes:
 		return f.undecidedForLackOf(missingNames, unknownNodes)
@@ -164,6 +177,8 @@ func (f *Findings) Tested() Answer {
 	case !f.NamesLeaders:
 		return Violated(noLeaders, fact)
 	case f.Untested == "":
+		// The verdict has no reason to call the run untested. In the remaining cases it has one, but
+		// that is a violation only if the history is complete enough to be sure.
 		return holds("reads reached an old leader after its successor's first write", fact)
 	case !f.HasTimes:
 		return f.undecidedForLackOf(missingTimes, "failovers were not measured, which needs a time for every operation")
@@ -178,8 +193,11 @@ func (f *Findings) Tested() Answer {
 }
 
 // OverlapWithin checks that every old leader stopped acting as leader within a limit after the first
-// write under a later leader. It holds only if each old leader that went on was also seen to stop by
-// itself, before a heal, a kill, a pause or the end of the history could stop it.
+// write under a later leader.
+//
+// A short overlap does not always pass. Suppose that the limit is 5 s, and the partition is healed
+// after 2 s of overlap. The old leader might have gone on for a minute, so the answer is undecided.
+// The same applies if a kill, a pause or the end of the history cut the overlap short.
 func (f *Findings) OverlapWithin(limit time.Duration) Answer {
 	limitMS := words.MS(int64(limit))
 	worst := f.Worst
@@ -201,6 +219,7 @@ func (f *Findings) OverlapWithin(limit time.Duration) Answer {
 	case f.IsDamaged:
 		return undecided("not every read could be related to the leaders", reportBug)
 	case len(f.Deposed) > 0 && !slices.ContainsFunc(f.Failovers, hasLastAnswer):
+		// A deposed leader served a read, so there was an overlap. But no failover has its length.
 		return f.undecidedForLackOf(MissingWrite, f.Deposed[0].Why+", but its overlap was not measured")
 	}
 	for i := range f.Failovers {
@@ -214,8 +233,8 @@ func (f *Findings) OverlapWithin(limit time.Duration) Answer {
 	return holds(f.whyWithin(worst), f.neededToKeep(limitMS))
 }
 
-// overlapOrOpenText describes the overlap of a failover. If none was measured, it describes the overlap
-// that the failover's open operation allows.
+// overlapOrOpenText describes the overlap of a failover. If none was measured, it says that there may
+// have been one.
 func (f *Failover) overlapOrOpenText() string {
 	if f.OverlapMS != nil && *f.OverlapMS > 0 {
 		return overlapText(f)

@@ -7,38 +7,55 @@
 //
 // # The question
 //
-// A leadership is the lead of the cluster, of a key or of a shard. A takeover begins a term, and
-// replaces the leader of the previous term. A node has the role while it takes itself for the leader,
-// and a tenure is an unbroken time in which it does. A node gets the role at its takeover, and may give
-// the role up at any time. A node that has been replaced and still has the role is deposed.
+// Here is the typical case:
+//
+//	n1 leads         n1's term begins, and n1 has the role: it takes itself for the leader
+//	write 1 at n1
+//	n1 is cut off
+//	n2 leads         a takeover: n2's term begins, and n1 is replaced
+//	write 2 at n2
+//	read 1 at n1     n1 is replaced but still has the role, so it is deposed
+//	n1 resigns       n1 gives up the role, which ends its tenure
+//
+// So a term is the time from one takeover to the next. A tenure is an unbroken time in which one node
+// has the role, and it can outlast the node's term. The cluster, a key or a shard may each have a
+// leader of its own. Each of these is a leadership, with its own terms.
 //
 // A node serves an operation at some moment between request and answer. The operation is a deposed
-// leader's if the node had the role at that moment, and had been replaced when the answer arrived. If a
-// pause delayed the answer, the start of the pause counts instead of the answer.
+// leader's if two things are true: the node had the role at that moment, and it had been replaced by
+// the time of the answer. If a pause delayed the answer, the node must have been replaced before the
+// pause. Otherwise it may have served the operation as the rightful leader.
 //
-//   - A stale-leader read is a stale read that is a deposed leader's.
-//   - The overlap of a term runs from when the first write under any later leader is known, to the last
-//     read or write that is the deposed leader's. It ends at the latest when the node resigns. An answer
-//     after the resignation counts, up to the resignation, only if nobody but a leader gives it.
-//   - An overlap is within a limit only if the leader was seen to stop by itself, before a heal, a kill, a
-//     pause or the end of the history could stop it. cut_short.go has that rule.
+//   - A stale-leader read is a stale read that is a deposed leader's, like the read of 1 above.
+//   - The overlap says for how long a deposed leader went on. Above, it runs from the write of 2 to
+//     the read of 1. In general it begins when the first write under any later leader is known, and
+//     ends with the deposed leader's last read or write.
+//   - An overlap ends at the latest when the node resigns. If an answer that only a leader gives
+//     arrives after the resignation, the overlap counts up to the resignation. Other late answers do
+//     not count.
+//   - An overlap is within a limit only if the leader was seen to stop by itself. If a heal, a kill,
+//     a pause or the end of the history stopped it, it might have gone on (cut_short.go).
 //
-// The answer is yes or no if all courses of events that fit the facts agree. Otherwise assumptions may
-// decide it, and the answer names the assumptions that it needs. If they do not decide it either, the
-// operation is open.
+// A history rarely records every change of role, so several courses of events may fit it. If they all
+// agree on whether an operation is a deposed leader's, the answer is yes or no. If they disagree,
+// assumptions may rule some of them out, and the answer then names these assumptions. If they still
+// disagree, the operation is called open.
 //
 // # Events
 //
-// The recorder is the program that wrote the history. It notes roles with three events: "leads" when a
-// node has taken over, "claims" when a node says that it still leads, and "resigns" when a node has
-// given up the role. A recorder that polls notices each change late, so an event may have the field
-// earliest: the change happened between earliest and the time of the event. Such an event is dated.
-// A position is the index of an event in the history.
+// The recorder is the program that wrote the history. It notes roles with three events: "leads" when
+// a node has taken over, "claims" when a node says that it still leads, and "resigns" when a node has
+// given up the role.
+//
+// A recorder that polls notices each change late. If it polls at 4 s and at 5 s, it can write an
+// event with the time 5 s, and with 4 s in the field "earliest" of the history file. The change
+// happened between the two. An event with that field is called dated.
 //
 // # Facts
 //
-// Each example follows "n1 leads; write 1 at n1; n2 leads; write 2 at n2", and asks whether the read of 1
-// is a deposed leader's.
+// Some answers need no assumption. Each row below continues the history "n1 leads; write 1 at n1; n2
+// leads; write 2 at n2". It gives the kind of evidence, the further events, and whether the read of 1
+// is a deposed leader's. A leader-only path is a way to read that followers refuse.
 //
 //	n1's own report    read 1 at n1; n1 claims              yes: n1 cannot have lost the role and got it back
 //	                   n1 resigns; read 1 at n1             no
@@ -46,19 +63,24 @@
 //	a refusal          n1 refuses that path; read 1 at n1   open, even if an undated "n1 resigns" follows
 //	n1's death         n1 is killed                         no overlap; a restart may bring the role back
 //
-// The event "leads" bounds a takeover: it came after earliest, or else after the previous "leads" and
-// the node's last report. The events "claims" and "resigns" refer to the node's last recorded term.
-// If a node is seen with the role after it resigned, it has resumed the role.
+// A takeover happened before its event "leads". If that event is dated, the takeover happened after
+// "earliest". Otherwise it is only known to be after the previous "leads", and after the node's last
+// report of its role.
 //
-// No term is missing between consecutive epochs. Nor is a term missing if the history lists its members
-// and dates each "leads", unless the recorder says that it polled.
+// The events "claims" and "resigns" refer to the node's last recorded term. If a node is seen with
+// the role after it resigned, it has resumed the role.
+//
+// A recorder may miss a whole term. That is ruled out between two terms with consecutive epochs, such
+// as 7 and 8. It is also ruled out if the history lists the cluster's members and dates each "leads",
+// unless the recorder says that it polled.
 //
 // A kill that is only guessed from the name of a fault does not count if its target goes on answering
 // (guessed_kills.go).
 //
 // # Assumptions
 //
-// assumptions.go states each assumption in a sentence. These examples continue the same history:
+// assumptions.go states each assumption in a sentence. Each row below names an assumption, continues
+// the same history, and gives the answer that the assumption leads to:
 //
 //	all-takeovers       read 1 at n3                                         no: nothing suggests that n3 ever led
 //	timely-resignation  read 1 at n1; n1 resigns, without earliest           yes
@@ -69,8 +91,9 @@
 //	isolation           n1 is cut off; n2's write comes before "n2 leads"    n2 had taken over by then
 //	rightful-writes     the write of 2 names no node                         it went to n2
 //
-// A fact always wins. An assumption that the history contradicts anywhere is used nowhere in it. An
-// assumption that the history guarantees for its system is used like any other, but is not named.
+// An assumption never overrides a fact. If the history contradicts an assumption anywhere, no answer
+// about that history uses it. A history may also declare that its system guarantees an assumption.
+// Answers then use that assumption without naming it.
 //
 // # Proofs
 //

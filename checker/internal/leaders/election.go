@@ -40,27 +40,34 @@ type Takeover struct {
 	New string `json:"new"`
 	// AtMS is when New was seen to lead.
 	AtMS float64 `json:"at_ms"`
-	// Fault names the fault that had hit Old, or else the fault that had cut off New or hit the
-	// store. It is empty unless there is exactly one such fault. FailoverMS is the time from its
-	// start to AtMS.
+	// Fault names the likely cause of the takeover. That is the fault that had hit Old, or else the
+	// fault that had cut off New or hit the store. Fault is empty unless there is exactly one such
+	// fault. FailoverMS is the time from the start of the fault to AtMS.
 	Fault      string   `json:"fault,omitempty"`
 	FailoverMS *float64 `json:"failover_ms,omitempty"`
-	// Overlapped is set if both surely acted as leader at some moment. That overlap, in which other
-	// instances may have taken part, lasted at least OverlapMS. MostOverlapMS is the longest overlap
-	// that the history allows up to its end, even if Overlapped is not set.
+	// Overlapped is set if Old and New surely both acted as leader at some moment. OverlapMS is the
+	// lower bound on the length of that overlap, in which other instances may have taken part.
+	// MostOverlapMS is the upper bound, counted to the end of the history at most. It can be positive
+	// without Overlapped, if an overlap is possible but not proven.
 	Overlapped    bool    `json:"overlapped"`
 	OverlapMS     float64 `json:"overlap_ms"`
 	MostOverlapMS float64 `json:"most_overlap_ms"`
 	// MarginMS is set if Old surely gave up before New took over, and is the least time between the
 	// two.
 	MarginMS *float64 `json:"margin_ms,omitempty"`
-	// CutShort is set if the overlap could have gone on, so that it has no upper bound. CutBy says
-	// what ended it.
+	// CutShort is set if the test ended the overlap, for example by healing a partition. The overlap
+	// could otherwise have gone on beyond MostOverlapMS. CutBy says what ended it.
 	CutShort bool `json:"cut_short,omitempty"`
 	CutBy    Cut  `json:"cut_by,omitempty"`
-	// FaultAgeMS is set with CutShort if a longer fault could decide the matter. It is for how long
-	// that fault had lasted when the overlap began. If an instance worked without the role, NextJobMS
-	// is for how long the fault would have had to last for that instance's next job to be overdue.
+	// FaultAgeMS and NextJobMS tell how long a fault has to last so that the overlap is not cut
+	// short. They are set only with CutShort.
+	//
+	// FaultAgeMS is the time from the start of the fault to the start of the overlap. If that is 6 s,
+	// testing a limit of 2 s takes a fault of over 8 s. It is nil if a longer fault would not help.
+	//
+	// NextJobMS is set if an instance worked without having the role. Such an instance is known to
+	// have stopped only once its next job is overdue. NextJobMS is the time from the start of the
+	// fault until then.
 	FaultAgeMS *float64 `json:"fault_age_ms,omitempty"`
 	NextJobMS  float64  `json:"next_job_ms,omitempty"`
 	// NewWasCutOff is set if New took the lead while it was cut off, and no fault had hit Old. Old
@@ -74,9 +81,9 @@ type Takeover struct {
 	DoubleWork *DoubleWork `json:"double_work,omitempty"`
 	// Work counts the pieces of work that Old surely did while New led.
 	Work int `json:"work,omitempty"`
-	// Fencing is empty unless the two may have overlapped, and work has tokens. OldToken is the
-	// highest token of Old's work up to the end of New's tenure. NewToken is the lowest token of
-	// New's work.
+	// Fencing says whether the tokens would let a resource refuse the work of Old. It is empty unless
+	// the two may have overlapped, and work has tokens. OldToken is the highest token of Old's work
+	// up to the end of New's tenure. NewToken is the lowest token of New's work.
 	Fencing  Fencing `json:"fencing,omitempty"`
 	OldToken *int64  `json:"old_token,omitempty"`
 	NewToken *int64  `json:"new_token,omitempty"`
@@ -114,8 +121,9 @@ func (t Takeover) IsKeptRole() bool {
 }
 
 // ByWork returns a copy in which the fields about the overlap describe the double work instead.
-// Unless both leaders have worked at some time, the whole overlap may have been double work, and none
-// of it surely was.
+//
+// If DoubleWork is nil, one of the leaders may have worked without recording it. The copy then has
+// the lower bound 0, and keeps the upper bound of the whole overlap.
 func (t Takeover) ByWork() Takeover {
 	t.Overlapped = t.IsDoubleWork()
 	t.OverlapMS = 0

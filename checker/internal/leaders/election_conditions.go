@@ -7,15 +7,15 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 )
 
-// This file answers the conditions on an application's election, such as "at most one leader", from
-// the takeovers that a verdict stores. Each takeover has a lower and an upper bound on its overlap. A
-// condition is violated only by a lower bound, holds only if all upper bounds satisfy it, and is
-// otherwise undecided.
+// This file answers the conditions on an application's election, such as "at most one leader". An
+// overlap is a time in which two instances (processes) of the application both act as leader.
 //
-// An overlap is a time in which two instances (processes) of the application both act as leader. In a
-// Takeover, Overlapped says that there surely was one, and OverlapMS and MostOverlapMS are the two
-// bounds. CutShort says that the test ended the overlap, by a heal for example, so that it has no upper
-// bound. Double work means that the old leader also went on doing a leader's jobs.
+// Changes of role are noticed late, so the length of an overlap is known only within bounds. Suppose
+// that a Takeover has an overlap of at least 200 ms (OverlapMS) and at most 700 ms (MostOverlapMS). A
+// limit of 100 ms is then violated, a limit of 1 s holds, and a limit of 500 ms is undecided.
+//
+// If the test itself ended the overlap, for example by healing a partition, the overlap is "cut
+// short". It could have gone on, so it meets no limit.
 
 // maxUnseenOverlapMS is the longest overlap that may hide between two polls of the instances, in a
 // history that passes. Without some such limit, no clean handover could pass, because one poll
@@ -26,12 +26,14 @@ const maxUnseenOverlapMS = 1000
 type ElectionFindings struct {
 	*Election
 	Recorder Recorder
-	// ByWork makes only double work count, and not a role that an instance merely keeps.
+	// ByWork is set if the user cares only about double work: the old leader goes on doing a leader's
+	// jobs after it has been replaced. An old leader that is idle, and merely still takes itself for
+	// the leader, then breaks no condition.
 	ByWork bool
 }
 
-// longest returns the matching takeover with the longest overlap, or nil. With ByWork, it matches and
-// returns the result of Takeover.ByWork.
+// longest returns the matching takeover with the longest overlap, or nil. With ByWork, each takeover
+// is first converted by Takeover.ByWork, so that its overlap is only the double work.
 func (f ElectionFindings) longest(matches func(Takeover) bool) (longest *Takeover) {
 	for _, t := range f.Takeovers {
 		if f.ByWork {
@@ -75,7 +77,7 @@ func (f ElectionFindings) OneLeader() Answer {
 	if t := f.longest(func(t Takeover) bool { return t.Overlapped && t.Fencing == MaybeFenced }); t != nil {
 		return undecided(f.summary(t)+", and their tokens do not show that the old one could be refused", t.tokenRemedy())
 	}
-	return f.holdsUnlessOpen(maxUnseenOverlapMS, func(t Takeover) bool { return t.Fencing == Fenced }, ", but all the old leader's work had a lower token")
+	return f.holdsOrUndecided(maxUnseenOverlapMS, func(t Takeover) bool { return t.Fencing == Fenced }, ", but all the old leader's work had a lower token")
 }
 
 // NoOverlap checks that no two instances acted as leader at once, whatever their tokens.
@@ -83,7 +85,7 @@ func (f ElectionFindings) NoOverlap() Answer {
 	if t := f.longest(func(t Takeover) bool { return t.Overlapped }); t != nil {
 		return f.violatedBy(t)
 	}
-	return f.holdsUnlessOpen(maxUnseenOverlapMS, func(Takeover) bool { return false }, "")
+	return f.holdsOrUndecided(maxUnseenOverlapMS, func(Takeover) bool { return false }, "")
 }
 
 // OverlapWithin checks that no overlap was longer than a limit, whatever the tokens.
@@ -92,7 +94,7 @@ func (f ElectionFindings) OverlapWithin(limit time.Duration) Answer {
 	if t := f.longest(func(t Takeover) bool { return t.OverlapMS > limitMS }); t != nil {
 		return f.violatedBy(t)
 	}
-	return f.holdsUnlessOpen(limitMS, func(t Takeover) bool { return !t.mayExceed(limitMS) }, ", which is within the limit")
+	return f.holdsOrUndecided(limitMS, func(t Takeover) bool { return !t.mayExceed(limitMS) }, ", which is within the limit")
 }
 
 // isOpenEnded reports whether the overlap may have outlasted the history. Earlier releases did not
@@ -102,11 +104,14 @@ func (t Takeover) isOpenEnded() bool { return t.CutShort && (t.CutBy == CutByEnd
 // mayExceed reports whether the overlap may have been longer than a limit, or could have become longer.
 func (t Takeover) mayExceed(limitMS float64) bool { return t.CutShort || t.MostOverlapMS > limitMS }
 
-// holdsUnlessOpen answers a condition that nothing is known to violate. The condition holds if each
-// takeover is excused, or leaves no room for an overlap above a limit. Otherwise it is undecided.
-// excuse is a clause that is appended to the description of an excused overlap.
-func (f ElectionFindings) holdsUnlessOpen(limitMS float64, isExcused func(Takeover) bool, excuse string) Answer {
-	// With ByWork, an overlap of roles cannot be dismissed unless the work of both leaders is recorded.
+// holdsOrUndecided answers a condition for which no violation was found. The answer is undecided if
+// some overlap may have been longer than limitMS, and otherwise the condition holds.
+//
+// isExcused says which overlaps the condition accepts at any length, such as the fenced ones. excuse
+// is the clause that tells the user why, such as ", which is within the limit".
+func (f ElectionFindings) holdsOrUndecided(limitMS float64, isExcused func(Takeover) bool, excuse string) Answer {
+	// With ByWork, two instances may have the role at once if only one of them works. But if an
+	// instance never recorded any work, its silence does not show that it was idle.
 	lacksWork := func(t Takeover) bool { return t.Overlapped && t.DoubleWork == nil && !isExcused(t) }
 	if t := f.byRole().longest(lacksWork); t != nil && f.ByWork {
 		return undecided(t.Summary()+", and work was not seen from each of them", "show a leader's work with works, and "+workAtOnce)
@@ -115,11 +120,14 @@ func (f ElectionFindings) holdsUnlessOpen(limitMS float64, isExcused func(Takeov
 	case t == nil:
 		return f.holds(excuse)
 	case t.CutShort && t.Overlapped:
+		// There was an overlap, and the test ended it. A longer fault would show how long it lasts.
 		return undecidedByCut(f.summary(t), t.CutBy, max(t.NextJobMS, faultLengthToExceed(limitMS, t.FaultAgeMS)))
 	case t.CutShort && f.ByWork && t.DoubleWork != nil:
+		// No double work was seen, but the test ended the overlap before the old leader's next job
+		// was overdue.
 		return undecided(words.Node(t.Old)+" was not watched for long enough to tell that its work had stopped", t.nextJobRemedy())
 	default:
-		return f.answerOpen(t)
+		return f.undecidedByUnseenOverlap(t)
 	}
 }
 
@@ -139,12 +147,14 @@ func (f ElectionFindings) Tested() Answer {
 	return holds(fmt.Sprintf("a living leader was replaced in %d of %s", *f.Tests, words.Plural(f.Changes, "change")), fact)
 }
 
-// holds returns the answer for a condition that holds, and says how close the instances came to
-// breaking it. excuse is as in holdsUnlessOpen.
+// holds returns the answer for a condition that holds. Its text says how close the instances came to
+// breaking the condition, so the cases go from the closest to the most harmless. excuse is as in
+// holdsOrUndecided.
 func (f ElectionFindings) holds(excuse string) Answer {
 	changes := " in " + words.Plural(f.Changes, "change") + " of leader"
-	// t is the longest sure or possible overlap of the kind that counts. With ByWork, the roles may
-	// have overlapped although the work did not.
+	// t is the longest overlap, sure or possible, that counts for the condition. roleOverlap is the
+	// longest sure overlap of roles. The cases that use roleOverlap are for ByWork, where the roles
+	// may have overlapped although the work did not.
 	t := f.longest(func(t Takeover) bool { return t.Overlapped || t.mayExceed(0) })
 	roleOverlap := f.byRole().longest(func(t Takeover) bool { return t.Overlapped })
 	switch {
@@ -164,8 +174,8 @@ func (f ElectionFindings) holds(excuse string) Answer {
 	return holds("no two instances acted as leader at once"+changes, f.Assumes)
 }
 
-// answerOpen returns the undecided answer for an overlap that was not seen, but may have been too long.
-func (f ElectionFindings) answerOpen(t *Takeover) Answer {
+// undecidedByUnseenOverlap returns the undecided answer for an overlap that was not seen, but may have been too long.
+func (f ElectionFindings) undecidedByUnseenOverlap(t *Takeover) Answer {
 	switch {
 	case f.Recorder == UsersRecorder && t.isOpenEnded():
 		return undecided(t.possibleOverlapText(), recordResignations+", and go on recording after the last takeover")

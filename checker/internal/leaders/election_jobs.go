@@ -9,25 +9,26 @@ import (
 	"github.com/stalemate-io/stalemate/internal/jobinterval"
 )
 
-// This file is part of the check of an application's leader election. The processes of the application
-// are its instances, and a tenure is a time in which one instance takes itself for the leader. A job is
-// a recorded piece of work that only the leader should do.
+// This file is part of the check of an application's leader election. It decides when an old leader
+// has stopped working. A job is a recorded piece of work that only the leader should do.
 //
-// When an old leader records no more jobs, it may have stopped, or its next job may just not be due
-// yet. For example, ten seconds without a job prove nothing if the leader works once a minute. So this
-// file estimates each tenure's quiet time: how long the instance must go without a job before it counts
-// as having stopped. A jobinterval.Estimator computes that, as about twice the longest gap, from these
-// measurements:
+// Ten seconds without a job prove nothing if the leader works once a minute. So each tenure (a time
+// in which one instance of the application takes itself for the leader) gets a quiet time: how long
+// the instance must go without a job before it counts as having stopped. The quiet time is about
+// twice the longest gap between two jobs. If a leader works at 1 s, 2 s and 4 s, its quiet time is 4
+// s.
 //
-//   - The first wait is the time from an election to the first job.
-//   - A gap is the time between two consecutive jobs.
-//   - A delayed gap is a gap that a fault may have lengthened. It is used only if the other gaps are
-//     missing, or too short to explain the idle times.
-//   - An idle time is a time in which a healthy leader did no job. It is a lower bound on the interval.
+// Faults complicate that. Suppose that a leader works at 1 s and 2 s, is cut off from 5 s to 20 s,
+// and works again at 21 s. The gap of 19 s may be due to the fault, so it is recorded separately, as
+// a delayed gap. But the leader was healthy from 2 s to 5 s, and did no job. That is an idle time,
+// which shows that jobs can be further apart than the gap of 1 s suggests.
+//
+// A jobinterval.Estimator takes these measurements. It uses the delayed gaps only if there are no
+// ordinary gaps, or if an idle time exceeds the quiet time that the ordinary gaps give.
 
-// measureQuietTimes sets quietTime for all tenures. They must be in the order in which they began, so
-// that the rank of each is its index. storeFaults are the faults that hit no instance, and recordEnd is
-// when the history ends.
+// measureQuietTimes sets quietTime for all tenures, which must be in the order in which they began.
+// storeFaults are the faults that hit no instance, and so may have hit the store that runs the
+// election. recordEnd is when the history ends.
 //
 // All instances run the same code, so until they are replaced they work at the same interval, and share
 // one estimate. But a leader that is losing the lead may work more slowly, for example if each of its
@@ -53,9 +54,12 @@ func measureQuietTimes(tenures []*instanceTenure, storeFaults []*recorded.Fault,
 		losingFrom[i] = beganToLoseLeadAt(rightfulUntil, underFault)
 		t.addRightfulGaps(&shared, healthy)
 
-		// The time after the last job is an idle time only if the leader was healthy then. If it was
-		// replaced for no recorded reason, an unrecorded fault may have blocked its work. A recorded
-		// reason is a fault after its last job, or a successor that took the lead while cut off.
+		// The time after the last job may be an idle time too, but only if the leader was healthy
+		// then. If a leader falls silent and is then replaced for no recorded reason, an unrecorded
+		// fault may have blocked its work. Two recorded reasons dispel that suspicion:
+		//
+		//   - A fault began between the last job and the replacement.
+		//   - The successor took the lead while it was cut off itself.
 		mayHaveHadUnrecordedFault := successor != nil && nextFaultAt >= replacedAt && successor.partitionAtElection() == nil
 		if !mayHaveHadUnrecordedFault {
 			addIdleTime(&shared, healthy.longestWithin(span{t.lastJobAt(), nextFaultAt}))
@@ -99,7 +103,8 @@ func (t *instanceTenure) estimateQuietTime(estimator jobinterval.Estimator, losi
 	return int64(quietTime)
 }
 
-// timesBeforeJobs returns one span for each job: the first wait, followed by the gaps.
+// timesBeforeJobs returns one span for each job. The first span runs from the election to the first
+// job (the first wait). The others are the gaps between jobs.
 func (t *instanceTenure) timesBeforeJobs() []span {
 	all := make([]span, len(t.work))
 	previous := t.noticedAt

@@ -8,9 +8,11 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// instant is a point in a history. Instants are ordered by time first, because a bound such as the
-// field earliest has a time but no event of its own. The position, which is the index of an event,
-// breaks ties. In a history without times, all times are 0, so the positions decide.
+// instant is a point in a history. It has a time and a position, which is the index of an event.
+//
+// Positions alone cannot order all instants. An event may say "n2 took over between 4 s and 5 s", and
+// the lower bound of 4 s has no event of its own. So instants are ordered by time, and the position
+// only breaks ties. In a history without times, all times are 0, so the positions decide.
 type instant struct {
 	time     int64
 	position int32
@@ -75,8 +77,11 @@ func (c *clock) sent(op *histories.Operation) instant { return c.instant(op.Call
 // returned returns when the client got the response to an operation.
 func (c *clock) returned(op *histories.Operation) instant { return c.instant(op.Return, op.Completed) }
 
-// earliest returns the lower bound on when an event really happened. If the history lacks times, the
-// field earliest cannot be compared with operations, so an event that has it may be arbitrarily old.
+// earliest returns the lower bound on when a change, such as a takeover, really happened.
+//
+// If the change was noticed late (m.Earliest < m.Latest), it happened some time before its event. A
+// clock without times cannot tell how many operations ran in between, so the bound is then
+// startOfTime.
 func (c *clock) earliest(m histories.Moment) instant {
 	if !c.hasTimes && m.Earliest < m.Latest {
 		return startOfTime
@@ -84,8 +89,9 @@ func (c *clock) earliest(m histories.Moment) instant {
 	return c.instant(m.Earliest, m.Position)
 }
 
-// latest returns the upper bound on when an event really happened. It adds the error of the clocks,
-// which the return time of each operation already includes.
+// latest returns the upper bound on when a change really happened. It adds clockError, since the
+// change and an operation may have been timed by different clocks. The method returned need not do
+// that, because Operation.Return already includes the error.
 func (c *clock) latest(m histories.Moment) instant {
 	return c.instant(m.Latest+c.clockError, m.Position)
 }

@@ -10,9 +10,15 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// missFinder finds the writes that a read lacks although another node had them. Only such a write
-// suggests that the read's node was cut off or deposed. A write at the read's own node does not,
-// because it can also overtake a slow read at a rightful leader.
+// missFinder finds the writes that a read lacks although another node had them:
+//
+//	write 1 at n1
+//	write 2 at n1
+//	write 3 at n2
+//	read 1 at n1
+//
+// The read lacks both the 2 and the 3. Only the 3 suggests that n1 was cut off or deposed. A write at
+// the read's own node does not, because it can also overtake a slow read at a rightful leader.
 type missFinder struct {
 	history *indexedHistory
 	// shownWrites has a list for each key, in order of completion. It is computed on first use, since
@@ -20,8 +26,8 @@ type missFinder struct {
 	shownWrites func() map[written.Key][]shownWrite
 }
 
-// shownWrite says that an operation showed a node to have a write. The operation is the acknowledged
-// write itself, or a read that returned the write before any acknowledgement.
+// shownWrite is evidence that a node had a write. The evidence is the operation in the field by: the
+// acknowledged write itself, or a read that returned the write before any acknowledgement.
 type shownWrite struct {
 	by   *histories.Operation
 	node int16
@@ -35,12 +41,14 @@ func newMissFinder(history *indexedHistory) *missFinder {
 	return f
 }
 
-// firstMissedElsewhere returns the first operation to show that another node had a write which a read
-// lacks, or nil.
+// firstMissedElsewhere returns the first operation to show that another node had a write which the
+// read lacks, or nil. In the example at missFinder, that is the write of 3.
 //
-// The values tell only which write a read missed first. If that write was at the read's own node,
-// every write of the key that is shown later counts as missed too. That may include a write which the
-// read did not miss, but such a mistake accuses no node.
+// The index of values gives only the first write that a read missed, the 2 in the example. If that
+// write was at the read's own node, this function takes the next write of the key at another node.
+// With concurrent writes, the read may not really have missed that one. Such a mistake alone cannot
+// make the node count as deposed, since that also takes evidence that it had been replaced and still
+// had the role.
 func (f *missFinder) firstMissedElsewhere(read *histories.Operation) (first *histories.Operation) {
 	for access := range written.Accesses(f.history.h, read) {
 		// missed is the first operation to show a newer value of the key. Node 0 means "no node".
@@ -53,8 +61,9 @@ func (f *missFinder) firstMissedElsewhere(read *histories.Operation) (first *his
 	return first
 }
 
-// firstShownElsewhere returns the first operation that shows a write at another node than the node of
-// own, and that did not complete before own. It returns nil if there is none.
+// firstShownElsewhere takes own, an operation at the read's own node. It searches all from the
+// completion of own onwards, and returns the first operation that shows a write at a different node,
+// or nil.
 func firstShownElsewhere(all []shownWrite, own *histories.Operation) *histories.Operation {
 	i := sort.Search(len(all), func(i int) bool { return all[i].by.Completed >= own.Completed })
 	switch {
@@ -80,7 +89,8 @@ func (f *missFinder) collectShownWrites() map[written.Key][]shownWrite {
 			}
 		}
 	}
-	// A first read shows the write at two nodes: the one that was read, and the one that got the write.
+	// FirstReads has the reads that returned a write before its acknowledgement. Such a read shows
+	// that two nodes had the write: the node that was read, and the node to which the write was sent.
 	for key, first := range f.history.values.FirstReads {
 		all[key] = append(all[key], shownWrite{by: first.Read, node: first.Read.Node}, shownWrite{by: first.Read, node: first.Writes[0].Node})
 	}

@@ -6,14 +6,15 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// register implements semantics for a key whose writes replace each other: it says which writes a
-// read includes or lacks, and returns false or nil when in doubt. A read includes a write if it
-// returned that write's value or a later one.
+// register implements the interface semantics for a key whose writes replace each other. It compares
+// the states of accesses. An access is one read or write, and its state is the value (datum) that it
+// read or wrote. After "write 1; write 2; write 3", for a read of 2:
 //
-// An access is one read or write, and its state is the value (datum) that it read or wrote. Versions
-// order the states. Without versions, a state is older than another if every write that may have
-// produced the first comes before every write that may have produced the second. knownAt is the point
-// in the history from which a write was known to have taken effect.
+//   - The read has the writes of 1 and 2, and lacks the write of 3.
+//   - The read is older than a read of 3, and covers a read of 1 or 2.
+//
+// Versions decide these questions if the system returns them. Otherwise the order of the writes in
+// time does. When in doubt, the methods return false or nil, so that a story claims nothing unproven.
 type register struct{ key *keyView }
 
 // possibleWrites returns the writes that may have produced the state of an access, and whether that
@@ -26,8 +27,11 @@ func (r register) possibleWrites(a *access) (writes []*access, mayBeInitial bool
 	if a.hasVersion() && slices.ContainsFunc(writes, func(w *access) bool { return w.version == a.version }) {
 		return slices.DeleteFunc(writes, func(w *access) bool { return w.version != a.version }), false
 	}
-	// If the read has a version, no write has that version here, so only writes without a version remain.
-	// But a list of maxSources writes may be incomplete, and is left at that length so that callers can tell.
+	// The read has no version, or no write is known to have its version. In the second case, a write
+	// with a different version cannot be the source, so only the writes without a version remain.
+	//
+	// sourcesOf stops at maxSources writes, and callers take a list of that length as incomplete. So
+	// such a list must not be shortened.
 	if len(writes) < maxSources {
 		writes = slices.DeleteFunc(writes, func(w *access) bool { return a.hasVersion() && w.hasVersion() })
 	}
@@ -35,7 +39,8 @@ func (r register) possibleWrites(a *access) (writes []*access, mayBeInitial bool
 }
 
 // isOlder reports whether the state of the access a is certainly older than the state of the access
-// b.
+// b. Without versions, every write that may have produced a must come before every write that may
+// have produced b.
 func (r register) isOlder(a, b *access) bool {
 	if r.haveComparableVersions(a, b) {
 		return a.version < b.version
@@ -45,9 +50,10 @@ func (r register) isOlder(a, b *access) bool {
 	}
 	older, olderMayBeInitial := r.possibleWrites(a)
 	newer, newerMayBeInitial := r.possibleWrites(b)
-	isExplained := len(newer) > 0 && (len(older) > 0 || olderMayBeInitial)
+	bothHaveSource := len(newer) > 0 && (len(older) > 0 || olderMayBeInitial)
 	mayBeIncomplete := max(len(older), len(newer)) == maxSources
-	if !isExplained || newerMayBeInitial || mayBeIncomplete {
+	// Nothing is older than the initial value. And a write beyond maxSources might be out of order.
+	if !bothHaveSource || newerMayBeInitial || mayBeIncomplete {
 		return false
 	}
 	for _, first := range older {
@@ -64,8 +70,9 @@ func (r register) isOlder(a, b *access) bool {
 //	n1 is cut off, and writes "red" as version 9
 //	n2 takes over, and writes "blue" as version 6    "blue" is newer
 //
-// The signs of a split are that only one of the writes is lost, or that the higher version was
-// known before the write of the lower one began.
+// There are two signs of a split. One is that exactly one of the two writes is lost. The other is
+// that the versions contradict real time: version 9 was known to have taken effect (knownAt) before
+// the write of version 6 began.
 func (r register) haveComparableVersions(a, b *access) bool {
 	if !a.hasVersion() || !b.hasVersion() {
 		return false

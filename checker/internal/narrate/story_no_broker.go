@@ -10,16 +10,22 @@ import (
 )
 
 // This file is for histories of Kafka's metadata, in which a write makes a broker the leader of a
-// partition, and the version of a write is its leader epoch. A controller commits each change and
-// sends it to the brokers. If it dies in between, the change may reach no broker at all. Final
-// reads are made at the end of the run, after the system has settled.
+// partition. A controller commits each change and then sends it to the brokers. If the controller
+// dies in between, the change may reach no broker at all:
 //
-// An access is one read or write of one partition. An observer is one node as seen through one read
-// path. The node number 0 means that the history does not name the node.
+//	write "b1 leads", epoch 5    committed, and then the controller is killed
+//	the system settles
+//	read "b2 leads", epoch 4     at every broker; these are the final reads
+//
+// The story should then say that no broker got the change, and not blame one of them. Reads at a
+// controller are ignored here, since the controller may well have the change.
+//
+// The version of a read or write is its leader epoch. An observer is one node as seen through one
+// read path. The node number 0 means that the history does not name the node.
 
-// findMissedByAllBrokers is a pattern that Narrator.FindStory tries on the reads of a proof. It looks
-// for a change of leader that reached none of several brokers, and returns nil if there is none. The
-// proof names one broker, but the story should not blame it, as it is no more wrong than the others.
+// findMissedByAllBrokers is a pattern that Narrator.FindStory tries on the reads that prove an
+// anomaly. It looks for a change of leader that reached none of several brokers, and returns nil if
+// there is none.
 func (s *storyFinder) findMissedByAllBrokers() *StoryBuilder {
 	if s.Data != Leaderships {
 		return nil
@@ -63,10 +69,12 @@ func (s *storyFinder) finalReadsIfNoBrokerHad(missed *access) (finals []*access)
 	return finals
 }
 
-// noBrokerHadBefore reports whether all of several brokers skipped a change of leader (missed). Each
-// broker must have lacked that change up to and including its first read after another change (later)
-// was acknowledged. Unlike finalReadsIfNoBrokerHad, it allows that a newer epoch repaired the brokers
-// afterwards.
+// noBrokerHadBefore is for the story of a broker that got the change later, but skipped the earlier
+// change missed. It reports whether there are several brokers, and none of them had missed either.
+//
+// For each broker, it looks at the reads up to and including the first read after later was
+// acknowledged. What the broker returned after that does not matter, since a newer epoch may have
+// repaired it. That is the difference from finalReadsIfNoBrokerHad.
 func (s *storyFinder) noBrokerHadBefore(missed, later *access) bool {
 	if _, _, namesLeader := missed.leaderAndEpoch(); !namesLeader || later.Outcome != histories.Happened {
 		return false
@@ -89,8 +97,10 @@ func (s *storyFinder) noBrokerHadBefore(missed, later *access) bool {
 	return len(brokers) > 1
 }
 
-// anyMayHave reports whether any of the reads may include a change of leader, judging only by
-// epochs. That is much cheaper than calling lacks for each read.
+// anyMayHave reports whether any of the reads may include a change of leader. It compares only
+// epochs, which is much cheaper than calling lacks for each read. A read certainly lacks the change
+// if it has a lower epoch, or the initial value. If the epoch of the change is unknown, the result is
+// true.
 func (k *keyView) anyMayHave(reads []written.Entry, change *access) bool {
 	return !change.hasVersion() || slices.ContainsFunc(reads, func(entry written.Entry) bool {
 		version := entry.Version

@@ -6,14 +6,16 @@ import (
 	"github.com/stalemate-io/stalemate/checker/divergence"
 )
 
-// This file has the stories of a copy that returned a newer state and then an older one. A copy,
-// identified by observer(), is one node as seen through one read path. The find functions are
-// patterns that Narrator.FindStory tries on the reads of a proof. Each returns nil if it does not
-// match. The build functions write the sentences for a match.
+// This file has the stories of a copy that returned a newer state and then an older one. A copy, also
+// called an observer, is one node as seen through one read path. There are two patterns:
 //
-// An access is one read or write of one key. One read is older than another (isOlder) if it lacks
-// something that the other has, and covers another if it has everything that the other has. sb.cite
-// records an access as evidence, with a note for its cell in the story's table.
+//	write 1; write 2; read 2; read 1           findWentBack: 1 is certainly older than 2
+//	read 1; read 2; read 1, with one write 1   findValueCameBack: whichever is older, the copy went back
+//
+// Narrator.FindStory tries these functions on the few reads that prove an anomaly. A proof may lack
+// the earlier reads, so each function has a variant that looks for them in the whole history. All
+// four return nil if the pattern does not match. The build functions write the sentences for a match,
+// and cite the reads and writes that the story's table should show.
 
 const lagNeverGoesBackText = "A copy that only lags never goes back."
 
@@ -36,8 +38,10 @@ func (s *storyFinder) findWentBackInHistory() *StoryBuilder {
 		if newer == nil {
 			continue
 		}
-		// Prefer the read right after the newer one, since it shows when the copy went back. It must
-		// have gone back at least as far as the read of the proof, or it would tell a different story.
+		// Suppose that the copy returned 5, 2, 2, 2, and the proof has the last 2. The first 2 is the
+		// better read to show, since it tells when the copy went back. But if the copy returned 5, 4,
+		// 2, the read of 4 would tell a different story. So the proof's read must have everything
+		// that next has (covers).
 		next := k.readAccess(k.readsAfter(wrong.observer(), newer.Completed)[0])
 		if k.isOlder(next, newer) && k.covers(wrong, next) {
 			wrong = next

@@ -12,14 +12,20 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file fills in the rows of a story's table, which are called lanes (see table.go). Each key has a lane
-// with what was written, and a lane for each copy with what that copy returned. A copy is one node as seen
-// through one read path. An access is one read or write of one key, and n is always the index of a column.
+// This file fills in the rows of the table that illustrates an anomaly (see table.go). The rows are
+// called lanes:
 //
-// A story explains one anomaly. b.shown has the accesses that have a cell of their own, and the story
-// cites some of them in a role, such as the wrong read or the missed write. A position is the index of
-// an event in the history. A final read is made at the end of the run, after the system has settled.
-// Losses.ByLog is set if lost writes were found by comparing the history with the system's own log.
+//	           1.0 s   2.0 s   3.0 s
+//	written    1       2       2        laneOfWrites
+//	n1                 2       2        laneOfCopy
+//	n2                 2       1        laneOfCopy
+//
+// A copy is one node as seen through one read path. An access is one read or write of one key. The
+// accesses in b.shown are the ones that the anomaly is about, and each has a cell of its own. The
+// other cells give context: what the key should have held at that time, or what the copy last
+// returned.
+//
+// In this file, n is always the index of a column.
 
 func (b *tableBuilder) newLane(name string, k *keyView) divergence.Lane {
 	lane := divergence.Lane{Name: name, Cells: make([]divergence.Cell, len(b.columns))}
@@ -133,9 +139,12 @@ func (b *tableBuilder) cellOfWrittenState(k *keyView, n int) divergence.Cell {
 	return b.plainCell(newest)
 }
 
-// lastWritesBy returns the acknowledged writes that may be the newest at column n. These are the
-// few that began last, and every earlier write that was still running when the last one began. A
-// slow write may take effect after any number of writes that began after it.
+// lastWritesBy returns the acknowledged writes that may be the newest at column n. It goes backwards
+// from the write that began last.
+//
+// It takes the first minWrites writes that it finds in any case. That number is a judgement: it saves
+// comparing all writes of the key. Beyond them, it takes only the writes that were still running when
+// the last write began. Such a slow write may have taken effect after all the others.
 func (b *tableBuilder) lastWritesBy(k *keyView, n int) (writes []*access) {
 	const minWrites = 8
 	for i, entry := range slices.Backward(k.writes[:b.countBegunBy(k.writes, n)]) {
@@ -161,8 +170,11 @@ func (b *tableBuilder) lastWritesBy(k *keyView, n int) (writes []*access) {
 	return writes
 }
 
-// countBegunBy counts the entries that began early enough that they may have ended by column n. Like
-// hasEndedBy, it includes an entry from just after the column if its time prints the same.
+// countBegunBy counts the entries that began by column n. all is in order of invocation, so only
+// these first entries can have ended by that column.
+//
+// The column "2.0 s" also shows an operation at 2.04 s, unless that comes after the start of the next
+// column (see hasEndedBy). So such an entry is counted too.
 func (b *tableBuilder) countBegunBy(all []written.Entry, n int) int {
 	col := &b.columns[n]
 	return sort.Search(len(all), func(i int) bool {
@@ -187,8 +199,9 @@ func (b *tableBuilder) laneOfCopy(copyRead *access, k *keyView) divergence.Lane 
 		if hasShownRead {
 			read = col.accesses[shownAt]
 		}
-		// A fault is recorded from before the kill until after the restart, so a node may answer
-		// during it. The node is then not shown as dead.
+		// A kill is recorded from before the node dies until after its restart, so a node may answer
+		// while it counts as dead. The cell then shows the answer. One exception is the column of an
+		// event, such as the kill itself, which still shows the node as dead.
 		answersInFault := read != nil && col.event == "" && b.stateAt(copyRead.node(), read.Invoked) == divergence.Dead
 		if state == divergence.Dead && (hasShownRead || answersInFault) {
 			state = ""
@@ -245,6 +258,9 @@ func (b *tableBuilder) plainCell(a *access) divergence.Cell {
 
 // cellOf returns the cell of an access with a note and a mark. The mark is Wrong if the access is
 // part of the anomaly, Behind if it may only lag, and Evidence for any other shown access.
+//
+// The mark depends mainly on the role in which the story (the text that explains the anomaly) cites
+// the access, such as the wrong read or the missed write.
 func (b *tableBuilder) cellOf(a *access) divergence.Cell {
 	cell := b.plainCell(a)
 	c := b.citationOf(a)
@@ -252,14 +268,15 @@ func (b *tableBuilder) cellOf(a *access) divergence.Cell {
 	if !a.isWrite && b.Losses.Any && b.holdsLostValue(a) {
 		cell.Note = cmp.Or(cell.Note, "this value was lost")
 	}
-	isKnownAndLacked := func(cited citation) bool {
+	isMissedWriteThatItLacks := func(cited citation) bool {
 		return cited.role == divergence.MissedWrite && cited.knownAt() < a.Invoked && a.lacks(cited.access)
 	}
 	// lacksMissedWrite is set for a read that lacks the same write as the story's wrong read.
-	lacksMissedWrite := !a.isWrite && slices.ContainsFunc(b.cited, isKnownAndLacked)
+	lacksMissedWrite := !a.isWrite && slices.ContainsFunc(b.cited, isMissedWriteThatItLacks)
 	isLostWrite := c.role == divergence.MissedWrite && b.Story.Kind == divergence.Lost
 	switch {
-	case b.Story.Kind == divergence.SplitBrain: // the nodes that lack the write are right
+	case b.Story.Kind == divergence.SplitBrain:
+		// One side should not have accepted the write. So the write is wrong, and the reads that lack it are right.
 		if c.role == divergence.MissedWrite {
 			cell.Mark = divergence.Wrong
 		} else if slices.Contains(b.shown, a) {
@@ -268,6 +285,7 @@ func (b *tableBuilder) cellOf(a *access) divergence.Cell {
 	case c.role == divergence.WrongRead, isLostWrite, b.isWrongInConflict(a, c.role):
 		cell.Mark = divergence.Wrong
 	case lacksMissedWrite && a.isFinal():
+		// A final read is made after the system has settled, so lag does not excuse it.
 		cell.Mark = divergence.Wrong
 		cell.Note = cmp.Or(cell.Note, "lacks the change too")
 	case c.access == nil && b.isStaleFinalRead(a): // the story does not mention it, but it is wrong too
@@ -281,9 +299,12 @@ func (b *tableBuilder) cellOf(a *access) divergence.Cell {
 	return cell
 }
 
-// isWrongInConflict reports whether an access has the role of a conflicting access, or of a copy's
-// last read that was still wrong. If the story blames one of two conflicting copies, the accesses of
-// the other copy do not count.
+// isWrongInConflict reports whether to mark an access as wrong because of one of these roles:
+//
+//   - Conflicting: the access contradicts another one. If the story blames one of the two, only that
+//     one is marked.
+//   - LastRead: the access is the last read in which a copy was still wrong. If the story blames one
+//     copy, only that copy's read is marked.
 func (b *tableBuilder) isWrongInConflict(a *access, role divergence.Role) bool {
 	blamed := b.blamedAccess
 	if role == divergence.LastRead {
@@ -293,7 +314,8 @@ func (b *tableBuilder) isWrongInConflict(a *access, role divergence.Role) bool {
 }
 
 // isStaleFinalRead reports whether an access is a final read of a register that lacks a write which
-// its copy should have. It is false if losses were found in the system's own log.
+// its copy should have. It is false if lost writes were determined from the system's own log
+// (Losses.ByLog).
 func (b *tableBuilder) isStaleFinalRead(a *access) bool {
 	isFinalReadOfRegister := !a.isWrite && a.isFinal() && b.holdsOneValue()
 	return isFinalReadOfRegister && !b.Losses.ByLog && b.lacksWriteItShouldHave(a)

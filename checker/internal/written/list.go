@@ -16,15 +16,20 @@ import (
 //	append 1 at n1; append 2 at n2; append 3 at n1
 //	read [1 3] at n1    ends with the newest element, but missed the append of 2
 //
-// This file finds such gaps. To save memory, a history stores a read as a prefix of a longer list of
-// the same key. So the gaps are computed once for each stored list, and a read looks up its own by
-// its length.
+// This file finds such gaps. To save memory, many reads share one stored list: the reads [1] and [1
+// 3] are both stored as the list [1 3], with the lengths 1 and 2. So the gaps are computed once for
+// each stored list, and a read looks up its gap by its length.
 
-// listGaps has the appends to a key in the order in which they became known, and says for each how
-// much of one stored list a read must have returned in order not to miss it. It ends with the first
-// append that the list lacks. For the list [1 3] above, if the appends became known in the order 1,
-// 2, 3, the minimum lengths are 1 and notInList. So the prefix [1] misses the append of 2, and so
-// does the whole list. An append is known from its acknowledgement, or from the first read of it.
+// listGaps tells which append a read of one stored list missed first. For the stored list [1 3]
+// above, it is:
+//
+//	append   minLength
+//	1        1            a read of length 0 misses this append
+//	2        notInList    every read of this list misses this append
+//
+// The appends are in the order in which they became known, by their acknowledgement or by the first
+// read of them. The table ends at the first append that the stored list lacks, since no read can get
+// past that entry.
 type listGaps []appendInList
 
 type appendInList struct {

@@ -7,10 +7,12 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file identifies the writes of a register by operation, and not by value. It has a table with
-// an entry for each write, and gives each read the writes that it may have returned. The
-// table begins with the initial value, so Register.writes[n] is at table[n+1]. A position is the
-// index of an event in the history, and histories.Open is later than every position.
+// A value does not always identify a write, since two writes may have the same value. So this file
+// keeps a table with an entry for each write of a register, and gives each read the entries that it
+// may have returned. The table begins with the initial value, so Register.writes[n] is at table[n+1].
+//
+// A position is the index of an event in the history, and histories.Open is later than every
+// position.
 
 // Write is what became of one write of a register. Two writes of the same value are two Writes, and a
 // delete is a write of nil. The initial value has a Write too, which has no operation. All numbers
@@ -109,7 +111,7 @@ func (c Candidates) Known() int32 {
 	if len(c.indexes) == 0 {
 		return -1
 	}
-	last := c.register.effectOfLast(c.indexes)
+	last := c.register.effectOfLast(c.indexes) // takes the earlier candidates into account
 	if last.mayComeLate {
 		return histories.Open
 	}
