@@ -20,9 +20,9 @@ import (
 // incident searches for both cases. This file sets up that search, and puts its result into words
 // for loss_decision.go.
 
-// hasRegistersAsKeys reports whether the model treats each key of an operation as a separate
-// register. That includes the model key-value, whose keys are registers unless clients append to
-// them.
+// hasRegistersAsKeys reports whether each operation of the model accesses one key, and each key is
+// a separate register. That is true of the model key-value, although its clients may also append.
+// It is not true of model.Registers, which treats several registers as one object.
 func (d *descriptor) hasRegistersAsKeys() bool {
 	return d.subject == OfObjects && d.valueKind() == written.Registers && d.object != model.Registers
 }
@@ -30,16 +30,18 @@ func (d *descriptor) hasRegistersAsKeys() bool {
 // findApparentLoss returns the acknowledged writes that appear to be lost. v is the verdict on h,
 // and d describes its model.
 func findApparentLoss(h *histories.History, d *descriptor, o *Options, state checkState, v *Verdict) incident.ApparentLoss {
-	// A linearizable history has lost nothing. The search also needs reads that show which writes
-	// they include. Reads of an Opaque model do not, and messages have their own check for losses.
+	// A linearizable history has lost nothing. Messages have their own check for losses. And the
+	// search needs reads that show which writes they include, which is not so for values of the
+	// kind Opaque.
 	isOfStoredData := d.subject == OfObjects || d.subject == OfTransactions
 	if v.Levels[Linearizable] == Holds || !isOfStoredData || d.valueKind() == written.Opaque {
 		return incident.ApparentLoss{}
 	}
-	// If a history diverges, and neither a count of lost writes, the system's own log nor a
-	// linearizable read path says what was kept, a loss cannot be ruled out anyway. For registers,
-	// skip the search then, unless there was a fault or a change of leader that could have caused a
-	// loss.
+	// Three things can show which writes the system kept: a count of the lost writes, the system's
+	// own log, and a linearizable read path. If a history diverges and has none of them, its losses
+	// count as unknown even without the search. The search could only raise that to a suspicion.
+	// For registers, we do that only if something happened that could have lost a write: a fault,
+	// or a change of leader.
 	hasEvidenceOfKeptWrites := v.Lost != nil || v.WithLog != nil || v.hasLinearizableReads()
 	isLossUnknown := v.Levels[OrderedLag] == Violated && !hasEvidenceOfKeptWrites
 	if isLossUnknown && d.hasRegistersAsKeys() && len(h.FaultSpans()) == 0 && len(h.Terms()) <= 1 {
@@ -49,13 +51,15 @@ func findApparentLoss(h *histories.History, d *descriptor, o *Options, state che
 		History: h.Fork(), Index: state.indexOf(h, Model{d}, o), Kind: d.valueKind(), HasLists: d.collectsElements && d.subject == OfTransactions,
 		ValuesAreLeaders: d.valuesAreLeaders, IsCovered: keysCoveredByStore(h, state, v), IsLinearizable: linearizablePaths(h, v),
 	}
-	// Setting BrokePromise turns on the search for reads that went back to an older value. It is
-	// needed only for registers with ordinary data, and only if the levels do not rule such reads
-	// out. A path without a verdict of its own is judged by v. Kept says whether its required level
-	// held.
+	// The search for the second case, reads that went back, runs only if BrokePromise is set. No
+	// read went back if both ordered lag and monotonic reads hold. The search applies only to
+	// registers that hold data, and not the names of leaders.
 	mayHaveGoneBack := v.Levels[OrderedLag] != Holds || v.Levels[MonotonicReads] != Holds
 	if mayHaveGoneBack && d.hasRegistersAsKeys() && !d.valuesAreLeaders {
-		search.BrokePromise = func(path string) bool { return cmp.Or(v.Paths[pathName(path)], v).Kept == Violated }
+		search.BrokePromise = func(path string) bool {
+			ofPath := cmp.Or(v.Paths[pathName(path)], v) // a path may have no verdict of its own
+			return ofPath.Kept == Violated
+		}
 	}
 	return search.Run()
 }

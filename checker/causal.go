@@ -9,14 +9,18 @@ import (
 	"github.com/stalemate-io/stalemate/checker/isolation"
 )
 
-// This file connects the verdict to package causal, which decides the levels that ignore real time:
-// sequential, causal and read-atomic consistency. That package is called if the promise (the level
-// that the system must keep) is such a level, or if a violation of such a level could refute a
-// stronger level that is still undecided. It reports a violation as a causal.Flaw.
+// Package causal decides the levels that ignore real time: sequential, causal and read-atomic
+// consistency. This file calls that package, and copies its results into a verdict. There are two
+// reasons to call it:
+//
+//   - The promise, which is the level that the system must keep, is one of these levels
+//     (addCausalLevels).
+//   - A stronger level is still undecided. A violation of a weaker level, which package causal
+//     calls a Flaw, would refute the stronger level too (addFlawOfOtherLevel).
 
-// Verdict.Levels has an answer for each level: Holds, Violated or Undecided. Several functions here
-// take a function imply, which spreads those answers: a level that holds makes all weaker levels
-// hold, and a violated level violates all stronger ones.
+// Several functions here take a parameter propagate, which they call after changing Verdict.Levels.
+// It fills in the answers that follow: if a level holds, all weaker levels hold, and if a level is
+// violated, all stronger levels are violated.
 
 // causalLevels maps each level of package causal to its Level, from weakest to strongest.
 var causalLevels = []Level{
@@ -36,13 +40,14 @@ type causalCheck func(causal.Level, causal.Stop) causal.Result
 //
 // reason replaces the verdict's ordinary reason, unless it is "". limited is set if the promise
 // stays undecided because the search reached a limit.
-func (c *check) addCausalLevels(ctx context.Context, v *Verdict, decide causalCheck, imply func()) (reason string, limited bool) {
+func (c *check) addCausalLevels(ctx context.Context, v *Verdict, decide causalCheck, propagate func()) (reason string, limited bool) {
 	promised := causal.Level(slices.Index(causalLevels, v.Promise))
-	// List the levels from Causal up to the promise, or only the promise if it is weaker than Causal.
+	// Add the levels that the verdict will show. For the promise Sequential, these are Causal,
+	// CausalConvergent and Sequential. A promise that is weaker than Causal is shown alone.
 	for _, l := range causalLevels[min(causal.Causal, promised) : promised+1] {
 		v.Levels[l] = Undecided
 	}
-	imply()
+	propagate()
 	if v.Levels[v.Promise] != Undecided {
 		return "", false
 	}
@@ -55,7 +60,7 @@ func (c *check) addCausalLevels(ctx context.Context, v *Verdict, decide causalCh
 	if result.Flaw != nil && result.Flaw.Breaks <= promised {
 		reason = c.addCausalFlaw(v, result.Flaw)
 	}
-	imply()
+	propagate()
 	if v.Levels[v.Promise] != Undecided {
 		return reason, false
 	}
@@ -84,15 +89,15 @@ func (c *check) addCausalFlaw(v *Verdict, flaw *causal.Flaw) string {
 }
 
 // addFlawOfOtherLevel adds a flaw that was found by checking a level other than the promise. flaw
-// may be nil. If the flaw changes the answer for the promise, reason is its text. Otherwise reason
-// is "", and the flaw is listed last.
-func (c *check) addFlawOfOtherLevel(v *Verdict, flaw *causal.Flaw, imply func()) (reason string) {
+// may be nil. If the flaw refutes the promise, the flaw becomes the first anomaly, and its text is
+// returned as the verdict's reason. Otherwise the flaw becomes the last anomaly, and reason is "".
+func (c *check) addFlawOfOtherLevel(v *Verdict, flaw *causal.Flaw, propagate func()) (reason string) {
 	if flaw == nil {
 		return ""
 	}
 	before := v.Levels[v.Promise]
 	text := c.addCausalFlaw(v, flaw)
-	imply()
+	propagate()
 	if v.Levels[v.Promise] != before {
 		return text
 	}
@@ -104,11 +109,12 @@ func (c *check) addFlawOfOtherLevel(v *Verdict, flaw *causal.Flaw, imply func())
 // addCausalLevelsOfTransactions adds the causal levels to a verdict on transactions. reason and
 // limited mean the same as for addCausalLevels.
 func (c *check) addCausalLevelsOfTransactions(ctx context.Context, v *Verdict) (reason string, limited bool) {
-	imply := func() { applyImplications(v.Levels) }
+	propagate := func() { applyImplications(v.Levels) }
 	decide := func(level causal.Level, stop causal.Stop) causal.Result {
 		result := causal.CheckTransactions(c.h, &c.spec, level, stop)
-		// Package causal assumes that plain read-atomic holds, so its pass counts only if that is
-		// known.
+		// causal.ReadAtomic stands for StrongSessionReadAtomic, which has two parts. Package causal
+		// checks only the part about the order of each client's transactions. The other part is the
+		// isolation level ReadAtomic, which package isolation has checked. A pass needs both parts.
 		if level == causal.ReadAtomic && v.Levels[ReadAtomic] != Holds {
 			result.Held = causal.None
 			result.Undecided = cmp.Or(result.Undecided, "the check of read-atomic reached its limit")
@@ -117,25 +123,33 @@ func (c *check) addCausalLevelsOfTransactions(ctx context.Context, v *Verdict) (
 	}
 	if v.Promise == Sequential {
 		// For transactions, sequential means strong session serializable. Package isolation has already
-		// checked that, and imply copies its answer.
+		// checked that, and propagate copies its answer.
 		v.Levels[Sequential] = Undecided
 	} else if v.Promise.IsAboutSessions() {
-		return c.addCausalLevels(ctx, v, decide, imply)
+		return c.addCausalLevels(ctx, v, decide, propagate)
 	}
-	imply()
-	// From here on, the causal check only tries to refute isolation levels that are still undecided.
-	// Every isolation level that implies causal consistency also implies strong session prefix
-	// consistency, so the check adds nothing if that level is decided. It is also skipped if the user
-	// accepts some anomalies, since it could find one of them again under another name.
+	propagate()
+	// What remains is to use the causal check to refute isolation levels that are still undecided.
+	// That is skipped in two cases:
+	//
+	//   - Strong session prefix consistency is decided. It is the weakest isolation level that
+	//     implies causal consistency. If it holds, there is no flaw to find. If it is violated, all
+	//     levels that a flaw could refute are already violated.
+	//   - The user accepts some anomalies. The causal check could report an accepted anomaly again
+	//     under another name.
 	if v.Levels[Level(isolation.StrongSessionPrefixConsistent)] != Undecided || len(c.options.Allowed) > 0 {
 		return "", false
 	}
 	result := c.runCausalCheck(ctx, causal.Causal, decide)
 	hitLimit := result.Held == causal.None && result.Flaw == nil && !result.IsBug
-	return c.addFlawOfOtherLevel(v, result.Flaw, imply), hitLimit && v.Promise.Implies(Causal)
+	reason = c.addFlawOfOtherLevel(v, result.Flaw, propagate)
+	// The limit matters only if a flaw could have refuted the promise.
+	return reason, hitLimit && v.Promise.Implies(Causal)
 }
 
-// decideCausal is the causalCheck for models of single objects.
+// decideCausal is the causalCheck for models of single objects. It can decide only registers. Its
+// message for other objects is meant for transactions that write a value twice, which are checked
+// as operations on a single object.
 func (j *judgement) decideCausal(level causal.Level, stop causal.Stop) causal.Result {
 	if !j.spec.Model.Register {
 		return causal.Result{Undecided: "transactions that write a value twice are checked only for linearizability; write each value once"}

@@ -14,15 +14,16 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file reports nodes whose last read was stale, and that were not read again after the system
-// had settled. Reads after that point are called final reads.
+// At the end of a run, the system is left to settle, and clients then make the final reads, which
+// must be fresh. A node that gets no final read escapes that check. This file reports such a node
+// if its last read was stale.
 //
-// An endCheck has the reads and changes of each key (keys), and the position at which the system
-// settled (final). That position is histories.Open if the history has no final reads. A read path
-// is a way to read, such as a local or a quorum read.
+// The methods belong to endCheck, whose field final is the position at which the system settled.
+// That position is histories.Open if the history has no final reads.
 
 // looksStuckAfter is for how long a node must have missed a write, with no fault in force, to look
-// stuck rather than slow.
+// stuck rather than slow. The value is a judgement: a lower one would cast doubt on slow followers,
+// and a higher one would overlook stuck nodes in short runs.
 const looksStuckAfter = int64(5 * time.Second)
 
 // maxNodesInWarning is how many nodes a warning names.
@@ -38,15 +39,20 @@ const maxNodesInWarning = 6
 // Nothing shows that n2 caught up, so v gets a warning. If n2 looks stuck (see looksStuckAfter), it
 // is also listed in Verdict.LookStuck.
 //
-// The warning becomes a doubt, which turns a pass into undecided, if n2 looks stuck, other nodes
-// have final reads, and the read path must keep at least ordered lag, which a stuck node violates.
+// The warning becomes a doubt, which turns a pass into undecided, if all of these are true:
+//
+//   - n2 looks stuck.
+//   - The history has final reads.
+//   - The read path must keep at least ordered lag, which a stuck node violates.
 func (e *endCheck) reviewUnreadNodes(ctx context.Context, v *Verdict) {
 	hasFinalReads := e.final != histories.Open
-	// Without any final reads, a stale last read is common. It then deserves a warning only in a pass
-	// that does not already warn of a lost write.
-	needsNoWarning := !hasFinalReads && (v.Kept != Holds || v.Warns(CodeMaybeLost))
-	// Unless the verdict is divergent anyway, go on even without a warning, to fill in LookStuck.
-	hasNothingToAdd := needsNoWarning && v.Verdict == ClassDivergent
+	// If a history has no final reads at all, it is common for a last read to be stale. A warning
+	// is then useful only if the history passes, and has no warning of a lost write yet.
+	passesQuietly := v.Kept == Holds && !v.Warns(CodeMaybeLost)
+	shouldWarn := hasFinalReads || passesQuietly
+	// The loop below also fills in LookStuck, which tells policies that the history may be
+	// divergent. That is needed even without a warning, unless the verdict is already divergent.
+	hasNothingToAdd := !shouldWarn && v.Verdict == ClassDivergent
 	isAlreadyReported := v.Warns(CodeNoFinalAnswer)
 	if hasNothingToAdd || len(e.keys) == 0 || isAlreadyReported {
 		return
@@ -70,7 +76,8 @@ func (e *endCheck) reviewUnreadNodes(ctx context.Context, v *Verdict) {
 			if missed == noOp {
 				continue
 			}
-			looksStuck := e.faultFreeTimeBetween(e.changeThatMadeStale(op, missed), op) >= looksStuckAfter && !e.allows(KindStuck)
+			staleFor := e.faultFreeTimeBetween(e.changeThatMadeStale(op, missed), op)
+			looksStuck := staleFor >= looksStuckAfter && !e.allows(KindStuck)
 			if looksStuck {
 				v.LookStuck = append(v.LookStuck, name)
 			}
@@ -85,7 +92,7 @@ func (e *endCheck) reviewUnreadNodes(ctx context.Context, v *Verdict) {
 	v.LookStuck = slices.Compact(v.LookStuck)
 	const text = "no final read shows whether %s caught up after %s"
 	switch {
-	case needsNoWarning:
+	case !shouldWarn:
 	case len(nodesToDoubt) > 0:
 		v.Doubt(CodeNoFinalAnswer, fmt.Sprintf(text, listSomeNodes(nodesToDoubt), "being "+staleWording+" for seconds with no fault in force"))
 	case len(nodesToWarnOf) > 0:
@@ -94,9 +101,15 @@ func (e *endCheck) reviewUnreadNodes(ctx context.Context, v *Verdict) {
 }
 
 // changeThatMadeStale returns the earliest change that a stale read is known to lack. missed is the
-// result of findMissedChange, which for registers, sets and lists is already that change. For a
-// counter it is only the last change before the read. Measured from there, a stuck node would
-// always seem to be just one change behind, so the index of writes is asked for an earlier one.
+// result of findMissedChange. For registers, sets and lists, missed is already the earliest such
+// change. For a counter it is not:
+//
+//	at 1 s   add 1
+//	at 9 s   add 1
+//	at 10 s  read 0 at n2
+//
+// Here missed is the addition at 9 s, the last one before the read. But n2 has been stale since 1
+// s. The index of writes is asked for that earlier addition.
 func (e *endCheck) changeThatMadeStale(read *histories.Operation, missed int32) *histories.Operation {
 	if e.readsIdentifyMissedWrite() {
 		return &e.h.Operations[missed]
@@ -125,7 +138,8 @@ func (e *endCheck) lastReadsBeforeFinal(k *keyAccesses, isLeaderOnly []bool) (re
 		if isLeaderOnly[at.Path] {
 			at.Node = 0
 		}
-		// Comparing with the previous read only saves a lookup in the map.
+		// Consecutive reads are often at the same node. Comparing with previous saves a lookup in
+		// the map then.
 		isRepeated := n < len(k.reads)-1 && at == previous
 		previous = at
 		if isRepeated || seen[at] {
@@ -139,8 +153,9 @@ func (e *endCheck) lastReadsBeforeFinal(k *keyAccesses, isLeaderOnly []bool) (re
 	return reads
 }
 
-// faultFreeTimeBetween returns for how many nanoseconds before a read both the write and all faults
-// had ended. The result is at most 0 if the history has no times.
+// faultFreeTimeBetween returns how many nanoseconds a node had to catch up with a write before a
+// read. The time runs from the write's response or from the end of the last fault, whichever is
+// later, to the start of the read. The result is 0 if the history has no times.
 func (e *endCheck) faultFreeTimeBetween(write, read *histories.Operation) int64 {
 	if write.Return == histories.UnknownTime || read.Call == histories.UnknownTime {
 		return 0
@@ -174,13 +189,14 @@ func leaderOnlyPaths(h *histories.History, onlyClusterLeaders bool) []bool {
 	}
 	final := recorded.FinalReads(h)
 	firstFault := recorded.NextFaultStart(recorded.Faults(h), -1) // -1 is before every position
-	type service struct {
+	// The final reads of a key and path are tracked apart from the earlier reads.
+	type readGroup struct {
 		key     int32
 		path    int16
 		isFinal bool
 	}
 	// servers lists the nodes that served each key and path, in the order in which they began to.
-	servers := map[service][]int16{}
+	servers := map[readGroup][]int16{}
 	roles := recorded.RolesIn(h, nil, nil)
 	isLeaderOnly := slices.Repeat([]bool{true}, len(h.Paths))
 	for i := range h.Operations {
@@ -189,9 +205,10 @@ func leaderOnlyPaths(h *histories.History, onlyClusterLeaders bool) []bool {
 			continue
 		}
 		isLeaderOnly[op.Path] = hasLed[op.Node]
-		// Only reads before the first fault and final reads count. In between, a deposed leader may
-		// still answer beside its successor.
-		s := service{op.Key, op.Path, op.Invoked > final}
+		// Between the first fault and the final reads, a deposed leader may answer beside its
+		// successor. Two serving nodes then do not show that one is a follower, so skip these
+		// reads.
+		s := readGroup{op.Key, op.Path, op.Invoked > final}
 		if op.Invoked > firstFault && !s.isFinal {
 			continue
 		}

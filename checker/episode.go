@@ -13,14 +13,13 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A failing history may have thousands of wrong reads. A read is wrong if it is stale (it missed an
-// acknowledged write) or contradictory (no single order of the writes explains it). Package
-// incident groups the wrong reads of each node, and finds the faults that may have caused each
-// group. It calls a group a Period. This file converts each Period to an Episode, which is the same
-// thing in the form that a verdict publishes.
+// A failing history may have thousands of wrong reads, too many to list. A read is wrong if it is
+// stale (it missed an acknowledged write) or contradictory (no single order of the writes explains
+// it). So a verdict lists episodes, such as "n2 served 40 stale reads between 5 s and 8 s".
 //
-// A path is a way to read, such as a local or a quorum read. A deposed leader is a node that still
-// acts as leader after another has taken over.
+// Package incident groups the wrong reads into values of the type incident.Period. setEpisodes
+// converts these to the public type Episode, for one read path (one way to read, such as a local
+// read). gatherEpisodes then merges the episodes of all paths into one list.
 
 // EpisodeKind says why the reads of an episode were wrong.
 type EpisodeKind string
@@ -43,10 +42,14 @@ const (
 	EpisodeTwoLeaders EpisodeKind = "two-leaders"
 )
 
-// Episode is a period in which one node served stale or contradictory reads over one path.
-// In an episode of the kind EpisodeRolledBack, the node made the reads of other nodes stale. Likewise, after a split brain
-// the node is the one that was cut off, and the reads may be at any node. Episodes explain a
-// verdict and never change it.
+// Episode is a period in which one node served stale or contradictory reads over one path. Episodes
+// explain a verdict and never change it.
+//
+// Node is the node to blame, which is usually the node that served the reads. There are two
+// exceptions, in which other nodes may have served them:
+//
+//   - For EpisodeRolledBack, Node is the leader whose writes the other nodes never got.
+//   - After a split brain, Node is the node that was cut off.
 type Episode struct {
 	Node string      `json:"node"`
 	Path string      `json:"path"`
@@ -55,7 +58,7 @@ type Episode struct {
 	DeposedLeader bool `json:"deposed_leader"`
 	// Evidence is set for a deposed leader. It says what shows that the node still acted as leader.
 	Evidence Evidence `json:"evidence,omitempty"`
-	// Open is set if the history leaves open whether the node was a deposed leader. It describes
+	// Open is set if the history does not show whether the node was a deposed leader. It describes
 	// the last of the episode's reads.
 	Open *OpenRead `json:"open,omitempty"`
 	// Key is the key or partition that a deposed leader had led. It is empty if it had led the cluster.
@@ -71,8 +74,9 @@ type Episode struct {
 	ToMS           *float64 `json:"to_ms,omitempty"`
 	StalenessMS    *float64 `json:"staleness_ms,omitempty"`
 	VersionsBehind int      `json:"versions_behind"`
-	// AnsweredAfterMS is set if a read waited for so long that its answer arrived much later than
-	// StalenessMS after the write that it missed, as at a paused node. It is the longest such time.
+	// AnsweredAfterMS is the longest time from a missed write to the response of a stale read. It
+	// is set only if that time is much longer than StalenessMS, as when a read waits at a paused
+	// node.
 	AnsweredAfterMS *float64 `json:"answered_after_ms,omitempty"`
 	// LowerBounds is set if the true staleness may be greater than these numbers. See
 	// Verdict.LowerBounds.
@@ -80,8 +84,9 @@ type Episode struct {
 	// FirstEvent and LastEvent are FromMS and ToMS as positions in the history.
 	FirstEvent int `json:"first_event"`
 	LastEvent  int `json:"last_event"`
-	// Fault is the cause, if just one fault can be: it touched the node or its leader between the
-	// last right answer and the first wrong one. If several did, it is nil and Candidates lists them.
+	// Fault is the only fault that can have caused the episode. A fault can be the cause if it hit
+	// the node or its leader between the last right answer and the first wrong one. If there are
+	// several such faults, Fault is nil, and Candidates lists them.
 	Fault *Fault `json:"fault"`
 	// Candidates lists the possible causes if there are several. It is a pointer so that episodes
 	// stay comparable. The method Faults is easier to use.
@@ -93,8 +98,8 @@ type Episode struct {
 	// Proof is an anomaly that consists of the episode's reads. Only the worst episode of each path
 	// has one.
 	Proof *Anomaly `json:"proof,omitempty"`
-	// Divergence explains what the contradictory reads show. Verdicts of earlier releases have
-	// none.
+	// Divergence is the story of the episode: a step-by-step explanation of how the nodes came to
+	// disagree. Verdicts of earlier releases have none.
 	Divergence *divergence.Story `json:"divergence,omitempty"`
 	// Copies is a table of what each node held meanwhile. Only the worst episode of a path has one,
 	// and only if that episode is a divergence or is about who leads a partition.
@@ -108,8 +113,9 @@ type Episode struct {
 // Diverges reports whether the episode shows more than lag.
 func (e *Episode) Diverges() bool { return e.ContradictoryReads > 0 || e.Divergence != nil }
 
-// IsOnlyStory reports whether the episode has a story but no contradictory reads, as the entries of
-// Verdict.OtherDivergences do. Its times then refer to a single operation.
+// IsOnlyStory reports whether the episode exists only to carry a story (Divergence), and counts no
+// contradictory reads. The entries of Verdict.OtherDivergences are like that. The times of such an
+// episode refer to a single operation.
 func (e *Episode) IsOnlyStory() bool { return e.Divergence != nil && e.ContradictoryReads == 0 }
 
 // Faults returns the faults that may have caused the episode, in the order in which they began.
@@ -134,16 +140,16 @@ func (c *check) cluster() *incident.Cluster {
 	}
 }
 
-// setEpisodes sets the episodes of a verdict on one read path. x.wrong, which returns the wrong
-// reads, must be set. A panic only adds a warning, since a bug in an explanation must not cost the
-// verdict.
+// setEpisodes sets the episodes of a verdict on one read path. The explainer supplies the wrong
+// reads and the proofs, so its function wrong must not be nil. A panic only adds a warning, since a
+// bug in an explanation must not cost the verdict.
 func (c *check) setEpisodes(v *Verdict, x *explainer) {
 	failed := safely(func() {
 		cluster := c.cluster()
 		periods := cluster.Periods(x.wrong())
 		v.MoreEpisodes = max(0, len(periods)-maxEpisodes)
-		// Concluding that a node was not a deposed leader may rest on assumptions. The verdict must
-		// name them, even for periods that it does not list.
+		// A claim such as "n2 was only a lagging follower" may rest on assumptions. The verdict
+		// must name these assumptions, even for the periods beyond maxEpisodes.
 		for _, p := range periods {
 			if p.Kind != incident.DeposedLeader {
 				v.addClearingAssumptions(p.Assumes)
@@ -235,9 +241,9 @@ func describeWorstStaleEpisode(v *Verdict) string {
 	return text
 }
 
-// contradictoryReads returns the reads that contradict one order of a register's writes, and the
-// reads that were still stale after the system had settled. They are indexes into
-// History.Operations.
+// contradictoryReads returns the reads of registers that lag cannot explain, as indexes into
+// History.Operations. These are the last read of each proof that no single order exists, and each
+// read that was still stale after the system had settled.
 func (j *judgement) contradictoryReads() (reads []int32) {
 	if j.order == nil {
 		return nil
@@ -254,9 +260,13 @@ func (j *judgement) contradictoryReads() (reads []int32) {
 // gatherEpisodes moves the episodes of all paths up to v, sorts them with the worst first, and sets
 // v.Leaders.
 //
-// v.Paths[Together] is the check of all paths together. It mostly finds the same reads again, so
-// its episodes are kept only if they show something that no single path does: any wrong read, a
-// contradiction, or a deposed leader.
+// v.Paths[Together] is the check of all paths together, which mostly finds the same reads again. So
+// an episode of that check is kept only in three cases:
+//
+//   - No single path has any episode.
+//   - The episode has contradictory reads, and no single path has any.
+//   - The episode shows a proven or possible deposed leader, and the episodes so far show less (see
+//     addsBlame).
 func gatherEpisodes(h *histories.History, v *Verdict) {
 	v.Leaders = clusterTerms(h)
 	if v.Episodes == nil {
@@ -271,6 +281,7 @@ func gatherEpisodes(h *histories.History, v *Verdict) {
 			v.Episodes = append(v.Episodes, p.Episodes...)
 			v.MoreEpisodes += p.MoreEpisodes
 		}
+		// The assumptions that setEpisodes recorded move up together with the episodes.
 		v.addClearingAssumptions(p.leaderBasis().Cleared)
 		p.LeaderBasis = nil
 		p.Episodes = nil

@@ -17,8 +17,8 @@ type findings struct {
 	describe func(*Verdict) string
 	// hitSearchLimit is set if a search ran out of steps, time or memory.
 	hitSearchLimit bool
-	// hasNoClients is set if no client has two operations, so that no check of a client's order
-	// could fail.
+	// hasNoClients is set if no client has two operations. A level about the order of each client's
+	// operations then cannot be violated, so a pass would mean nothing.
 	hasNoClients bool
 	// bound is whether reads stayed within Options.MaxStaleness. It is "" if there is no such limit.
 	bound Answer

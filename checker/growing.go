@@ -12,40 +12,41 @@ import (
 )
 
 // This file decides ordered lag for sets and counters that are not linearizable. Ordered lag means
-// that reads may be old, but one order of the updates explains them all, and no observer (a node,
-// or a client if nodes are not named) goes back in that order.
+// that reads may be old, but one order of the additions explains them all, and no observer goes
+// back in that order. An observer is a node, or a client if the history names no nodes.
 //
-// A set, or a counter without negative additions, only grows. So the size of what a read returned
-// shows its place in any order, and ordered lag needs no search of its own. It holds exactly if
-// both of these are true:
-//
-//  1. No observer read less than it had read before.
-//  2. The early history is linearizable. That is the real history with the start of each read moved
-//     back to where its result first became possible, or further.
-//
-// For example, with a set:
+// The idea is that an old read would have been linearizable if it had begun earlier:
 //
 //	add 1     |--|
 //	add 2           |--|
 //	read {1}              |--|  old, but linearizable had it begun before the addition of 2
 //	read {2}              |--|  a violation however early it begins: no state has 2 without 1
 //
-// Why the two conditions are sufficient: take a linearization of the early history. Its updates
-// agree with real time, since only reads were moved. Each read returned a state that was reached
-// before the read ended. Place each read at the first state of its size, which has the same
-// contents. By condition 1, no observer then goes back. That is ordered lag.
+// So we build an "early history". It is a copy of the history in which each read begins no later
+// than the moment at which its result became possible. If an object only grows, as a set or a
+// counter without negative additions does, it keeps ordered lag exactly if both of these are true:
 //
-// Why they are necessary: under ordered lag, sizes only rise along the order, which gives the first
-// condition. Now let each update take effect as early as the order allows, and each read just after the
-// updates that it saw. That is before the read ended. It is also after the read's early start,
-// since until then too few additions had begun. This gives the second condition.
+//  1. No observer read less than it had read before.
+//  2. The early history is linearizable.
+//
+// The two conditions are sufficient. Take a linearization of the early history. The order of its
+// additions agrees with real time, since only reads were moved. It explains the result of every
+// read. The object only grows, so an observer that went back in this order would have read less
+// than before, which condition 1 rules out.
+//
+// The two conditions are also necessary. Take an order of the additions that shows ordered lag. No
+// observer goes back in this order, and later states are never smaller, so condition 1 holds. For
+// condition 2, let each addition take effect as early as the order allows. Let each read take
+// effect just after the additions that it saw. This moment is before the end of the read, since a
+// read cannot see the future. This moment is also after the read's start in the early history,
+// since the result was impossible before that start. So we have a linearization of the early
+// history.
 //
 // Final reads, which come after the system has settled, must not be old, and so are not moved. The
-// early history is checked with the fast rules of package model. Keys that those leave undecided go
-// to the search in objects_lag.go.
+// early history is checked with the fast rules of package model. If these rules leave a key
+// undecided, the search in objects_lag.go takes over.
 //
-// Operations are given as indexes into History.Operations. A judgement has the results of the
-// checks on one read path, and its view.Keys lists the operations of each key.
+// In this file, an int32 that stands for an operation is an index into History.Operations.
 
 // growth has the rules that differ between sets (growing_set.go) and counters (growing_counter.go).
 type growth interface {
@@ -53,11 +54,11 @@ type growth interface {
 	grows(j *judgement, key int32, ops []int32) bool
 	// sizes returns a function that gives the size of a read among ops.
 	sizes(j *judgement, ops []int32) func(read int32) int64
-	// earliestStarts returns a function that gives the position from which the result of a read among ops
-	// was possible. It may be earlier than that, but not later.
+	// earliestStarts returns a function that gives the start of a read in the early history. Before
+	// that position, the read's result must have been impossible.
 	earliestStarts(j *judgement, key int32, ops []int32) func(read *histories.Operation) int32
-	// callsNear returns a small subset of calls that may already show why a search got stuck at a
-	// read, or nil.
+	// callsNear is for a search that found no order past a read. It returns a small subset of the
+	// calls that may be enough to prove a violation, or nil.
 	callsNear(calls []model.Call, initial uint64, read model.Call) []model.Call
 	// recordShrinkingReads adds anomalies for pairs of reads of one observer, of which the later
 	// returned less.
@@ -72,12 +73,15 @@ type growth interface {
 	countMissing(start histories.Value, adds, finals []histories.Value) int
 }
 
-// lagOfGrowing returns for each key whether it keeps ordered lag. The answer is empty for keys that
-// do not only grow, or that the fast rules cannot decide. It stops at the first key on which an
-// observer read less than before. Reads after the position final must not be old. final is
-// histories.Open if all reads may be.
+// lagOfGrowing returns for each key whether it keeps ordered lag. The answer is empty for a key
+// that can shrink, or that the fast rules cannot decide. The function stops at the first key on
+// which an observer read less than before.
+//
+// final is the position at which the final reads begin. If it is histories.Open, every read may be
+// old.
 func (j *judgement) lagOfGrowing(ctx context.Context, final int32) []Answer {
 	answers := make([]Answer, len(j.view.Keys))
+	// Check condition 1, and collect the keys for condition 2.
 	var early earlyHistory
 	for key, ops := range j.view.Keys {
 		if j.linear.Outcomes[key].Answer() == linear.Holds {
@@ -91,6 +95,7 @@ func (j *judgement) lagOfGrowing(ctx context.Context, final int32) []Answer {
 			early.addKey(j, int32(key), ops, final)
 		}
 	}
+	// Check condition 2.
 	o := j.searchOptions()
 	o.Engine = linear.EngineFast
 	h, keys := early.buildHistory(j.h)
@@ -100,8 +105,8 @@ func (j *judgement) lagOfGrowing(ctx context.Context, final int32) []Answer {
 			answers[key] = Answer(a)
 		}
 	}
-	// If final reads were not moved, a failure may only show that one of them was old. It proves a
-	// divergence among the reads only if all of them were moved.
+	// Record a proof of divergence only if every read was allowed to be old. Otherwise the failure
+	// may show no more than a stale final read.
 	if len(found.Failures) > 0 && final == histories.Open {
 		j.model.growth.recordDivergence(j, early.inOriginalHistory(found.Failures[0]))
 	}
@@ -170,16 +175,16 @@ type earlyEvent struct {
 	ends         bool
 }
 
-// addKey adds the operations of a key, and moves the start of each read before the position final
-// as far back as earliestStarts says.
+// addKey adds the operations of a key. It moves the start of each read back, except for the final
+// reads, which begin at the position final.
 func (e *earlyHistory) addKey(j *judgement, key int32, ops []int32, final int32) {
 	earliest := j.model.growth.earliestStarts(j, key, ops)
 	for _, i := range ops {
 		op := &j.h.Operations[i]
 		start := earlyEvent{position: op.Invoked, op: i}
 		if j.isRead(op) && op.Invoked < final {
-			// The sort is stable, so the read stays after an addition that begins at the same
-			// position.
+			// The read may now share its position with an addition. buildHistory sorts stably, so
+			// the read stays after that addition.
 			start.position = min(op.Invoked, earliest(op))
 		}
 		e.events = append(e.events, start)

@@ -13,20 +13,21 @@ import (
 )
 
 // This file decides ordered lag for objects other than registers. Ordered lag means that reads may
-// be old, but one order of the changes explains them all, and no node or client goes back in that
-// order. growing.go decides most sets and counters by a rule. Everything else needs the searches of
-// package order.
+// be old, but one order of the changes (the operations that modify an object) explains them all,
+// and no node or client goes back in that order. There are three steps, from cheap to costly:
 //
-// The parameter final is the position after which the system has settled, so that reads must be
-// fresh. If it is histories.Open, every read may be old.
+//  1. lagOfGrowing, in growing.go, decides most sets and counters by a rule.
+//  2. searchLag searches for an order of the changes to each remaining key.
+//  3. searchCommonOrder searches for one order for all keys together.
 //
-// A change is an operation that modifies an object. A model.Call is an operation in the form that a
-// search needs, and its field Op is the index into History.Operations. A search has a budget of
-// steps, and is undecided if that runs out. The anomalies are KindFork (reads that no single order
-// explains), KindPhantom (a read of a state that never existed) and KindStuck (an old final read).
+// A search has a budget of steps, and its answer is undecided if the budget runs out.
 
 // lagOfObjects returns whether ordered lag holds, and records the proof of a violation. It checks
 // each key alone before all keys together, since a proof on one key is easier to understand.
+//
+// It serves two questions. If final is histories.Open, every read may be old. Otherwise final is
+// the position at which the system had settled, and the reads after that position must be fresh.
+// stuck.go asks this second question, to find nodes that never caught up.
 func (j *judgement) lagOfObjects(ctx context.Context, final int32) Answer {
 	answers := j.lagOfGrowing(ctx, final) // by key, and empty where no rule decides
 	if slices.Contains(answers, Violated) {
@@ -70,12 +71,15 @@ func (j *judgement) searchCommonOrder(ctx context.Context, final int32) Answer {
 	return Violated
 }
 
-// searchLag searches for an order of the changes to one key. If final is histories.Open, it also
-// records a short proof of a violation.
+// searchLag searches for an order of the changes to one key. If every read may be old (final is
+// histories.Open), it also tries to record a short proof of a violation. That proof says that no
+// order explains the reads "however old they are", which need not be true if final reads had to be
+// fresh.
 func (j *judgement) searchLag(ctx context.Context, key, final int32) Answer {
 	if ctx.Err() != nil {
 		return Undecided
 	}
+	// Compile turns the operations into calls, which are the form that a search needs.
 	program, err := model.Compile(j.h, j.view.Keys[key], &j.spec, key)
 	if err != nil {
 		return Undecided
@@ -90,14 +94,17 @@ func (j *judgement) searchLag(ctx context.Context, key, final int32) Answer {
 	s.Final = final
 	answer := Answer(s.Run(order.Steps))
 	blocker, hasBlocker := s.StuckAt() // the first call that no order got past
-	if answer == Holds || final != histories.Open || !hasBlocker {
+	allReadsMayBeOld := final == histories.Open
+	if answer == Holds || !allReadsMayBeOld || !hasBlocker {
 		return answer
 	}
-	// For an object that only grows, a search of just the calls near the blocking read may find a
-	// violation, even if the full search gave up.
+	// The search found a violation or gave up. For an object that only grows, try again with only
+	// the calls near the blocking read. The smaller search gives a shorter proof, and may finish
+	// where the full search gave up.
 	calls := program.Calls
 	if j.grows(key, j.view.Keys[key]) && blocker.IsRead() {
-		if near := j.model.growth.callsNear(calls, program.Machine.Start(), blocker); near != nil && newSearch(near).Run(order.Steps) == linear.Violated {
+		near := j.model.growth.callsNear(calls, program.Machine.Start(), blocker)
+		if near != nil && newSearch(near).Run(order.Steps) == linear.Violated {
 			calls = near
 			answer = Violated
 		}
@@ -107,20 +114,20 @@ func (j *judgement) searchLag(ctx context.Context, key, final int32) Answer {
 	}
 	reads := minimizeReads(ctx, calls, newSearch)
 	changes := slices.DeleteFunc(slices.Clone(calls), func(c model.Call) bool { return c.IsRead() })
-	// Changes with results may contradict each other, as two increments that both return 2 do. Any
-	// read then fails, so minimizeReads is left with one arbitrary read, which must not be blamed.
-	// The proof against linearizability shows the real cause.
-	mayBeArbitraryRead := len(reads) == 1 && j.model.growth == nil
-	if mayBeArbitraryRead && newSearch(changes).Run(order.ProofSteps) == linear.Violated {
+	// The changes may have no valid order by themselves, as when two increments both return 2.
+	// minimizeReads always keeps one read, and that read is then innocent. Record nothing in this
+	// case, since the proof against linearizability already shows the real cause.
+	mayBeInnocentRead := len(reads) == 1 && j.model.growth == nil
+	if mayBeInnocentRead && newSearch(changes).Run(order.ProofSteps) == linear.Violated {
 		return answer
 	}
 	j.reportNoOrder(key, reads)
 	return answer
 }
 
-// minimizeReads takes calls that have no valid order, and returns a small subset of their reads
-// that still has none. It tries to drop ever smaller runs of reads, until its budget of steps is
-// used up.
+// minimizeReads takes calls that have no valid order, and returns a few of their reads that are
+// enough for the violation, as indexes into History.Operations. It tries to drop half of the reads
+// at a time, then a quarter, and so on, until its budget of steps is used up.
 func minimizeReads(ctx context.Context, calls []model.Call, newSearch func([]model.Call) *order.Search) (reads []int32) {
 	for i := range calls {
 		if calls[i].IsRead() {
@@ -148,9 +155,10 @@ func minimizeReads(ctx context.Context, calls []model.Call, newSearch func([]mod
 	return reads
 }
 
-// reportNoOrder records as an anomaly some reads of a key that no order of the changes explains,
-// however old they are. That is needed because the proof against linearizability may show only lag.
-// Nothing is recorded if that proof is short and already has these reads.
+// reportNoOrder records an anomaly for some reads of a key that no order of the changes explains,
+// however old the reads are. The verdict already has a proof that the key is not linearizable, but
+// that proof may show only a stale read. If that proof is short and contains all these reads, a
+// second one is not recorded.
 func (j *judgement) reportNoOrder(key int32, reads []int32) {
 	const maxShown = 20
 	showsAllReads := func(f linear.Failure) bool {
@@ -178,7 +186,7 @@ func (j *judgement) reportNoOrder(key int32, reads []int32) {
 	kind := KindFork
 	why := "no order of the " + plural(len(changes), "change") + " so far explains these reads, however old they are, up to"
 	if len(reads) == 1 {
-		kind = KindPhantom
+		kind = KindPhantom // a single read conflicts with no other, so its state never existed
 		why = noSuchState
 	}
 	if len(changes) > maxShown {

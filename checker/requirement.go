@@ -13,8 +13,8 @@ type Requirement struct {
 	About About  `json:"about"`
 	// Limit is set if the requirement limits a duration.
 	Limit time.Duration `json:"limit_ns,omitempty"`
-	// ByWork is set if an election's overlaps count only while the old leader still worked. See
-	// Verdict.JudgeWork.
+	// ByWork is for an application's leader election. If it is set, two leaders overlap only for as
+	// long as the old one still does a leader's work. See Verdict.JudgeWork.
 	ByWork bool `json:"by_work,omitempty"`
 	// From says where the requirement came from: the file and line of a policy, a flag, or
 	// "promise".

@@ -8,8 +8,9 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// minFailedReadsOfBrokenPath is how many reads must fail for a path to count as broken. Fewer may
-// all fall into one election of a very short run, which is much like not having tried the path.
+// minFailedReadsOfBrokenPath separates two reasons why no read on a path succeeded. With at least
+// this many failed reads, we take the path to be broken. With fewer, the path was hardly tried: in
+// a very short run, all its reads may have been sent during one leader election.
 const minFailedReadsOfBrokenPath = 10
 
 // reviewSilentPaths reports the silent read paths, on which clients sent reads but none succeeded.

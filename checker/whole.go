@@ -14,9 +14,18 @@ import (
 )
 
 // In histories of transactions, messages and coordination services, keys cannot be checked
-// separately. This file divides such a history by read path (a way to read, such as from a
-// replica), and passes each part to the model's judgeWhole function. Each path has a promise, which
-// is the level that it must keep.
+// separately, so the model's function judgeWhole checks all keys at once. But such a history may
+// use several read paths (ways to read), and each path has its own promise, the level that it must
+// keep. This file builds a history for each path, and checks it.
+//
+// Every path's history needs all writes, but only the path's own reads. For example, the history of
+// the path "replica" is built like this:
+//
+//	transaction        path      in the history of "replica"
+//	read x             replica   kept
+//	read x             primary   dropped
+//	read x, write y    primary   kept, but without the result of its read
+//	read x, write y    (none)    kept, so its read counts on every path
 
 // judgeAsWhole validates the options and the operations for such a model, and returns the verdict.
 func (c *check) judgeAsWhole(ctx context.Context) (*Verdict, error) {
@@ -49,16 +58,14 @@ func (c *check) checkWholeHistory(ctx context.Context, promise Level) (*Verdict,
 	return c.model.judgeWhole(c, ctx, promise)
 }
 
-// judgePathsAsWhole checks each path on which something was read, and then all paths together. As
-// for single objects, the history of a path has every transaction that changes something, but only
-// the path's own read-only transactions. The reads of a transaction that changes something count on
-// its own path, or on all paths if it names none.
+// judgePathsAsWhole checks each path on which something was read, and then all paths together.
 func (c *check) judgePathsAsWhole(ctx context.Context) (*Verdict, error) {
 	paths := c.pathsWithReads()
-	differs := func(p int16) bool { return c.promise(c.h.Paths[p]) != c.promise(c.h.Paths[paths[0]]) }
-	if c.model.subject == OfMessages && !slices.ContainsFunc(paths, differs) {
-		// Check messages as one history, since a message that was delivered on another path is not
-		// lost.
+	hasOtherPromise := func(p int16) bool { return c.promise(c.h.Paths[p]) != c.promise(c.h.Paths[paths[0]]) }
+	if c.model.subject == OfMessages && !slices.ContainsFunc(paths, hasOtherPromise) {
+		// A message that was delivered on another path is not lost. So if all paths have the same
+		// promise, act as if there were only one path. The switch below then checks the undivided
+		// history.
 		paths = paths[:min(1, len(paths))]
 	}
 	switch len(paths) {
@@ -67,6 +74,7 @@ func (c *check) judgePathsAsWhole(ctx context.Context) (*Verdict, error) {
 	case 1:
 		return c.checkWholeHistory(ctx, c.promise(c.h.Paths[paths[0]]))
 	}
+	// With very many paths that share one promise, a check of each would cost too much.
 	if c.checksPathsOnlyTogether(paths) {
 		v, err := c.checkWholeHistory(ctx, c.promise(c.h.Paths[paths[0]]))
 		v.warnOfManyPaths(paths)
@@ -79,7 +87,8 @@ func (c *check) judgePathsAsWhole(ctx context.Context) (*Verdict, error) {
 		return nil, err
 	}
 	// Paths that each keep their promise may still contradict each other, so check them together.
-	// Together is the name under which the user may require a level of that.
+	// The user may name the level for this check in Promises[Together]. The default is the
+	// strongest level that every path promises.
 	var promises []Level
 	for _, p := range paths {
 		promises = append(promises, c.promise(c.h.Paths[p]))
@@ -99,8 +108,8 @@ func (c *check) judgePathsAsWhole(ctx context.Context) (*Verdict, error) {
 }
 
 // pathsWithReads returns the sorted paths on which some read returned a result. It returns none if
-// the history names no path. The unnamed path counts only if it has a read-only operation, since
-// the reads of a writing transaction without a path count on all paths.
+// the history names no path. Operations that name no path form a path of their own only if one of
+// them is read-only. See the last row of the table above.
 func (c *check) pathsWithReads() []int16 {
 	if len(c.h.Paths) <= 1 { // History.Paths always begins with the unnamed path
 		return nil
@@ -116,18 +125,18 @@ func (c *check) pathsWithReads() []int16 {
 	return slices.Sorted(maps.Keys(hasReads))
 }
 
-// onlyReadsOver returns a copy of c whose history has only the reads on the given paths. On any other
-// path, a read-only transaction is dropped, and a writing transaction loses what it read. A writing
-// transaction that names no path keeps its reads.
+// onlyReadsOver returns a copy of c whose history has only the reads on the given paths, as in the
+// table above.
 func (c *check) onlyReadsOver(paths []int16) *check {
 	part := *c
 	h := *c.h
 	h.Operations = nil
 	isSelected := pathSet(c.h, paths)
 	for _, op := range c.h.Operations {
+		// Only transactions, which have steps, are ever dropped or changed.
 		isOnOtherPath := op.F.HasSteps() && !isSelected[op.Path]
 		if isOnOtherPath && recorded.OnlyReads(c.h, &op) {
-			part.partial = true
+			part.partial = true // later checks must know that some reads are missing
 			continue
 		}
 		if isOnOtherPath && c.h.Paths[op.Path] != "" {

@@ -23,7 +23,7 @@ import (
 //	n2 is killed                 not a candidate: n2 was already wrong
 //	read 1 at n2
 //
-// If several faults remain, the history cannot tell them apart, and all are listed. origins.go
+// If several faults remain, the history cannot tell them apart, and all are listed. origin_causes.go
 // finds the two observations for wrong reads, and cause_proof.go finds them for other anomalies.
 
 // Onset says at which nodes, and in which window, something began to go wrong. Its numbers are
@@ -67,9 +67,12 @@ func faultsAffecting(node string, faults []recorded.Fault, from, to int32) []*re
 	return window.Candidates(faults)
 }
 
-// isAffectedBy reports whether a fault hit one of the nodes or sources within the window. A fault that
-// names no targets, as many of Jepsen's do, may have hit any node. The targets of a partition are the
-// nodes that it cuts off, so any other node is affected only if one of its sources is a target.
+// isAffectedBy reports whether a fault hit one of the nodes or sources within the window. The
+// window always ends at firstBad, but its start depends on the fault: see the fields of Onset.
+//
+// A fault that names no targets, as many of Jepsen's do, may have hit any node. The targets of a
+// partition are the nodes that it cuts off, so any other node is affected only if one of its
+// sources is a target.
 func (o *Onset) isAffectedBy(f *recorded.Fault) bool {
 	windowStart := o.lastGood
 	if f.OfMessage() { // the fault hit one message, from Targets[0] to Targets[1]

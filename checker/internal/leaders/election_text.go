@@ -13,9 +13,10 @@ import (
 // This file puts the overlaps of an application's election into words: the story that a report tells
 // about one overlap, and the clauses that the answers to conditions use.
 //
-// An overlap is a time in which two instances (processes) of the application both acted as leader. A
-// leaderPair has their two tenures, old and next, and the faults that caused the takeover. Work is a job
-// that only the leader should do. It is fenced if its fencing token lets a resource refuse it.
+// An overlap is a time in which two instances (processes) of the application both acted as leader.
+// A typical story is: "n1 was cut off at 1 s. n2 took over at 3 s. n1 went on as leader until 5 s:
+// two leaders for 2 s." A last sentence says whether the old leader did a leader's work in that
+// time.
 
 // maxFaultsInStory limits the faults that the story of an overlap names as its causes. The latest are
 // kept.
@@ -55,13 +56,15 @@ func (pair *leaderPair) describeCauses() (sentences []string) {
 	if len(pair.faults) > 0 {
 		return sentences
 	}
+	// No fault hit the old leader while it led. But an instance may have been cut off or paused
+	// earlier, while it was waiting to be elected.
 	for _, t := range []*instanceTenure{pair.old, pair.next} {
 		if f := t.faultWhileWaiting(); f != nil {
 			sentences = append(sentences, fmt.Sprintf("While it waited, %s %s between %s and %s.", words.Node(t.name), f.Effect(), timeText(f.From), timeText(f.To)))
 		}
 	}
-	// If both had been partition off or paused while they waited, the overlap began with the previous
-	// change of leader.
+	// If that happened to both, the trouble began one change of leader earlier. So also tell how
+	// the old leader came to lead.
 	if pair.old.faultWhileWaiting() != nil && pair.next.faultWhileWaiting() != nil {
 		sentences = append(sentences, "Both leases may have expired in that time.")
 		for _, f := range pair.earlierFaults[max(0, len(pair.earlierFaults)-maxFaultsInStory):] {
@@ -91,14 +94,14 @@ func (pair *leaderPair) describeCutOffSuccessor(o *Overlap) []string {
 	return sentences
 }
 
-// endOfPair returns when these two instances stopped acting as leader together. Others may have
-// continued the overlap.
+// endOfPair returns when these two instances stopped acting as leader together. That may be before
+// o.To, if a third instance kept the overlap going.
 func (pair *leaderPair) endOfPair(o *Overlap) int64 {
 	return max(o.From, min(o.To, pair.old.lastedUntil(), pair.next.lastedUntil()))
 }
 
-// healClause says when the fault ended, if that may have ended an overlap that lasted until end.
-// Otherwise it is empty.
+// healClause returns a clause that says when the fault was healed, if the heal may have ended an
+// overlap that lasted until end. Otherwise it returns "".
 func (pair *leaderPair) healClause(end int64) string {
 	if pair.truncation.by != CutByHeal || pair.truncation.at > end+recorded.Reaction {
 		return ""
@@ -113,8 +116,9 @@ func workedClause(node string, pieces int) string {
 	return "In that time " + node + " worked " + words.Plural(pieces, "time")
 }
 
-// keepsEarlierToken reports whether the tenure began with the highest token of the same instance's
-// previous tenure, which suggests that the instance was not really elected again.
+// keepsEarlierToken reports whether an instance became leader again with the fencing token from its
+// previous tenure (its previous time as leader). A real election gives a new token, so the instance
+// was probably not elected again.
 func (t *instanceTenure) keepsEarlierToken() bool {
 	return t.earlier != nil && t.earlier.tokens.highest != nil && t.tokens.first != nil && *t.earlier.tokens.highest == *t.tokens.first
 }
@@ -141,6 +145,8 @@ func (pair *leaderPair) oldLeaderClause(o *Overlap) string {
 	case old.endedBy < end: // only work without the role made the overlap last until end
 		return fmt.Sprintf("had given up at %s, but still worked as leader at %s", timeText(old.endedBy), timeText(max(end, old.surelyDisturbed)))
 	case old.isOngoing() && pair.next.isOngoing() && !pair.next.keepsEarlierToken():
+		// Neither leader ever stopped. If the next leader only came back with an old token, the old
+		// leader had no reason to give up, so this wording is avoided.
 		return woke + "never gave up the lead"
 	case old.heldUntil > end+recorded.Reaction: // the old leader outlasted the overlap
 		return woke + "went on as leader beside it until " + timeText(end)
@@ -150,7 +156,11 @@ func (pair *leaderPair) oldLeaderClause(o *Overlap) string {
 	return woke + "went on as leader until " + timeText(end) + pair.healClause(end)
 }
 
-// workSentence says what work was done in the overlap, and whether tokens fenced it. It may be empty.
+// workSentence says what work was done in the overlap. It may return "".
+//
+// Work may carry a fencing token, a number that rises with each election. A resource can refuse
+// work whose token is lower than one it has seen, and the overlap is then Fenced. If the tokens do
+// not allow that, the overlap is Unfenced.
 func (t *Takeover) workSentence() string {
 	old, next := words.Node(t.Old), words.Node(t.New)
 	did := old + " last worked"
@@ -161,6 +171,8 @@ func (t *Takeover) workSentence() string {
 	newTokenIsLower := hasBoth && *t.NewToken < *t.OldToken
 	switch {
 	case t.Fencing == Fenced && newTokenIsLower:
+		// The tokens show that the two leaders were elected in the opposite order to the recorded
+		// one.
 		return fmt.Sprintf("%s had token %d, and %s had %d. So %[1]s was the old leader, and a resource could refuse it.", next, *t.NewToken, old, *t.OldToken)
 	case t.Fencing == Unfenced && newTokenIsLower && t.Work == 0 && t.IsDoubleWork():
 		// The old leader has no work in the overlap to describe, so describe the new leader's.
@@ -170,6 +182,7 @@ func (t *Takeover) workSentence() string {
 	case t.Fencing == Unfenced && hasBoth && *t.OldToken >= *t.NewToken:
 		return fmt.Sprintf("%s with token %d, and %s had %d, so no resource could refuse the old leader.", did, *t.OldToken, next, *t.NewToken)
 	case t.Fencing == Unfenced && t.NewToken == nil && t.DoubleWork != nil:
+		// In this case and the next, the overlap is Unfenced because tokens are missing.
 		return "The work of " + next + " had no token."
 	case t.Fencing == Unfenced:
 		return "Some of their work had no token."
@@ -181,7 +194,8 @@ func (t *Takeover) workSentence() string {
 	return ""
 }
 
-// Summary says in a clause what happened in an overlap.
+// Summary says in a clause what happened in an overlap. t.Crowd is set if more than two instances
+// took part.
 func (t *Takeover) Summary() string {
 	switch {
 	case t.Crowd != nil && t.Crowd.AtOnce > 2:

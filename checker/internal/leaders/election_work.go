@@ -7,17 +7,27 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file decides for how long an instance (a process) of an application acted as leader, given its
-// work, that is, the recorded jobs that only a leader should do. A tenure is a time in which the
-// instance has the leader's role. It surely had the role up to heldUntil, and no longer at endedBy.
+// An instance (a process) of an application may go on doing a leader's work after it has resigned.
+// We call such work stray. This file extends the instance's tenure, its time as leader, to cover
+// the stray work that matters.
 //
-// Work is stray if the instance does it without having the role. Each stray piece counts as acting as
-// leader at that moment. If another instance is active then, we say that the piece disturbs it, and the
-// whole tenure is taken to have lasted until that piece. In each example, n1 resigns at 1 s:
+// A stray piece of work matters if another instance is active at that moment. We then say that the
+// piece disturbs the other instance, and count the tenure as lasting until that piece. In each
+// example, n1 resigns at 1 s:
 //
 //	n2 leads from 2 s on; n1 works at 5 s              two leaders from 2 s to 5 s
 //	n2 leads from 2 s to 4 s; n1 works at 5 s          no overlap
 //	n1 works at 2 s, n2 at 3 s, and n1 again at 4 s    an overlap, although neither has the role
+//
+// So "led" in a name refers only to having the leader's role, and "acted" includes the extension by
+// stray work. The times of events are uncertain, so most results come as a lower and an upper
+// bound:
+//
+//	                              lower bound       upper bound
+//	the end of the role           heldUntil         endedBy
+//	the last disturbance          surelyDisturbed   mayHaveDisturbed
+//	the end of the whole tenure   lastedUntil       seenToStopAt
+//	the times of acting           surelyActed       mayHaveActed
 
 // tenureWork is the work of a tenure.
 type tenureWork struct {
@@ -54,10 +64,13 @@ func (w *tenureWork) workDuring(s span) []instanceEvent {
 	return work[:sort.Search(len(work), func(i int) bool { return work[i].at.Earliest > s.to })]
 }
 
-// findDisturbances sets surelyDisturbed and mayHaveDisturbed. A stray piece disturbs another instance
-// that leads at that moment. It also disturbs one whose own stray work came between this piece and
-// the stray piece before, unless another instance led in that time. The two instances then took
-// turns, as in the third example above.
+// findDisturbances sets surelyDisturbed and mayHaveDisturbed. A stray piece of n1 disturbs n2 in
+// two cases:
+//
+//   - n2 has the role at that moment, as in the first example above.
+//   - The two take turns, as in the third example: n2 did stray work between this piece and n1's
+//     previous stray piece. This case applies only if no other instance had the role between n1's
+//     two pieces.
 func findDisturbances(tenures []*instanceTenure) {
 	if !slices.ContainsFunc(tenures, func(t *instanceTenure) bool { return len(t.strayWork()) > 0 }) {
 		return
@@ -101,14 +114,14 @@ func findDisturbances(tenures []*instanceTenure) {
 // lastedUntil returns a time up to which the tenure surely lasted.
 func (t *instanceTenure) lastedUntil() int64 { return max(t.heldUntil, t.surelyDisturbed) }
 
-// surelyActed returns when the instance surely acted as leader. That leaves out its acts (its
-// elections, claims, resignations and work), whose exact moments are not known: see loneActs.
+// surelyActed returns the periods throughout which the instance surely acted as leader.
 func (t *instanceTenure) surelyActed() spans {
 	return between(t.began.Latest, t.lastedUntil()).without(t.maybePaused)
 }
 
-// loneActs returns the acts that surelyActed does not cover, such as a single piece of work just
-// after a pause.
+// loneActs returns the acts of the instance that lie outside surelyActed, such as a single piece of
+// work just after a pause. An act is an election, a claim to lead, a resignation or a piece of
+// work. The instance acted as leader at some unknown moment within each returned span.
 func (t *instanceTenure) loneActs() (lone spans) {
 	acted := t.surelyActed()
 	for _, act := range t.acts {
@@ -123,6 +136,7 @@ func (t *instanceTenure) loneActs() (lone spans) {
 // the instance was not seen to stop by then, the result reaches to histories.OpenTime.
 func (t *instanceTenure) mayHaveActed(end int64) spans {
 	until := max(t.endedBy, t.mayHaveDisturbed)
+	// isLast means that the process lives to the end of the history, and is not elected again.
 	if t.isLast && t.seenToStopAt() > end {
 		until = histories.OpenTime
 	}
@@ -134,8 +148,9 @@ func (t *instanceTenure) mayHaveActed(end int64) spans {
 	return union(all)
 }
 
-// seenToStopAt returns the time from which the history shows that the tenure is over. After stray
-// work that may have disturbed another instance, that is only when the next job is overdue.
+// seenToStopAt returns the time from which the history shows that the tenure is over. Normally that
+// is the end of the role. But an instance that may have disturbed another might do so again, so it
+// is seen to stop only when its next piece of work is overdue.
 func (t *instanceTenure) seenToStopAt() int64 {
 	if t.mayHaveDisturbed == 0 {
 		return t.endedBy

@@ -9,36 +9,43 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A read at an old leader is stale once a write under a later leader is known to have taken effect, and
-// the overlap of the two leaders counts from then. Usually the write's acknowledgement shows that. This
-// file indexes the cases in which a read showed it first. A leadership is the lead of the cluster, of a
-// key or of a shard, and a position is the index of an event in the history.
-
-// FirstReadIndex has the reads that returned a write before the write was acknowledged. If a write
-// times out, or its response is slow, the first read that returns its value is the first proof that it
-// took effect. That read stands in for the acknowledgement, with three differences:
+// Once a write under the new leader is known to have taken effect, the old leader's value is stale.
+// The overlap of the two leaders is measured from that moment. Usually the moment is the write's
+// acknowledgement. But the write may time out, or its response may be slow:
 //
-//   - The client may have sent the write several times, and the read does not show which attempt took
-//     effect. So a proof must hold for each attempt.
-//   - The key may have had the same value before, as it has after most deletes. The first read is then
-//     ambiguous. It proves no overlap, but an overlap may have begun with it.
+//	n2 takes over from n1
+//	write 2 at n2    times out
+//	read 2 at n2     shows that the write took effect
+//	read 1 at n1     stale
+//
+// We call the read of 2 the "first read" of the write. This file indexes such reads.
+
+// FirstReadIndex has the first reads of a history. A first read stands in for the write's
+// acknowledgement, but is weaker evidence in three ways:
+//
+//   - The client may have sent the write several times, and the read does not show which attempt
+//     took effect. So a proof must hold for each attempt.
+//   - The key may have had the same value before, as it has after most deletes. The first read is
+//     then ambiguous. It proves no overlap, but an overlap may have begun with it.
 //   - The write may have taken effect long before anybody read it.
 //
-// Here is an example of the last difference:
+// Here is an example of the last point:
 //
 //	n1 leads
 //	write 2 at n3    times out, but n3 forwards it to n1
 //	n2 leads
-//	read 2 at n2     the first read of 2, which shows no write under n2
+//	read 2 at n2     the first read of 2, although the write took effect under n1
 type FirstReadIndex struct {
 	history *indexedHistory
-	// byLeadership has the first reads of each leadership, in order of completion.
+	// byLeadership has the first reads of each leadership (the cluster, or a key or shard with
+	// leaders of its own), in order of completion.
 	byLeadership [][]written.FirstRead
 	// ofWrite maps a write to its first read, unless that read is ambiguous or the write was sent more
 	// than once.
 	ofWrite map[*histories.Operation]*histories.Operation
-	// unacknowledgedUntil maps an unambiguous first read to the position by which all values that it
-	// was the first to show had been acknowledged.
+	// unacknowledgedUntil maps an unambiguous first read to the position (the index of the event)
+	// at which its write was acknowledged, or to histories.Open. If a transaction was the first
+	// read of several writes, the last of their acknowledgements counts.
 	unacknowledgedUntil map[*histories.Operation]int32
 	isAmbiguous         map[*histories.Operation]bool
 }
@@ -61,6 +68,8 @@ func indexFirstReads(history *indexedHistory) *FirstReadIndex {
 		} else {
 			x.addUnambiguous(first)
 		}
+		// File the read under the write's leadership, if every attempt went to a node of that
+		// leadership.
 		l := history.terms.leaderships[cmp.Or(history.h.ShardOf(first.Writes[0].Operation), history.scopes.LedKeyFor(key))]
 		isOutsideLeadership := func(write written.Entry) bool { return history.nodeIn(l, write.Operation) == nil }
 		if l != nil && !slices.ContainsFunc(first.Writes, isOutsideLeadership) {
@@ -78,6 +87,7 @@ func (x *FirstReadIndex) addUnambiguous(first written.FirstRead) {
 		write := first.Writes[0].Operation
 		x.ofWrite[write] = written.FirstToComplete(x.ofWrite[write], first.Read)
 	}
+	// The write counts as acknowledged as soon as one of its attempts is.
 	acknowledged := histories.Open
 	for _, write := range first.Writes {
 		acknowledged = min(acknowledged, write.Completed)
@@ -119,11 +129,16 @@ func (x *FirstReadIndex) MayBeStaleByOtherPath(read *histories.Operation) bool {
 		if missed == nil || !missed.Precedes(read) {
 			continue
 		}
+		// This is the example above. missed is the read of 2, and the write of 2 was still
+		// unacknowledged when the read of 1 began.
 		if missed.Path != read.Path && x.unacknowledgedUntil[missed] > read.Invoked {
 			return true
 		}
-		// A first read on another path may also be all that shows the returned value to be the older
-		// one.
+		// The other path may also be needed to order the two writes:
+		//
+		//	write 1, which times out; read 1 on path p; write 2; read 1 on path q
+		//
+		// Without the read on p, the write of 1 may have taken effect after the write of 2.
 		source := values.Source(read, access)
 		if first := x.ofWrite[source]; first != nil && first.Path != read.Path && !source.Precedes(missed) {
 			return true

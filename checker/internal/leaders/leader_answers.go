@@ -6,20 +6,24 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file bounds the end of each replaced leader's tenure by its responses to operations that only
-// leaders serve. A success shows that the node still had the role. A failure shows less, since a leader
-// may fail a request too.
+// A replaced leader keeps "the role" for as long as it takes itself for the leader. Its unbroken
+// time in the role is a tenure. A history rarely records the exact end of a tenure, so this file
+// narrows it down from the node's responses to operations that only leaders serve:
 //
-// A node has the role while it takes itself for the leader, and a tenure is an unbroken time in which it
-// does. The bounds go into the tenure's gaveUp: addNotYet says that the node still had the role at an
-// instant, and addDone that it no longer did. Each bound has a proof, which is the set of Assumptions that
-// it rests on. A service is a kind of operation: the writes, or the reads of one path. A refusal is a
-// failure that neither a fault nor a conflict between clients explains.
+//	n2 takes over from n1
+//	at 5 s  n1 serves a leader-only read         n1 still had the role at 5 s
+//	at 6 s  n1 refuses a leader-only read        no proof, since a leader may fail a request too
+//	at 7 s  n1 refuses all else that it served   n1 is assumed to have lost the role by 7 s
+//
+// A refusal is a failure that neither a fault nor a conflict between clients explains. Responses
+// are tracked by service: the writes are one service, and the reads of each path are another.
+//
+// The results are stored in tenureEnd.gaveUp, each with the Assumptions that it rests on.
 
 // leaderAnswers is the result of watchLeaderAnswers.
 type leaderAnswers struct {
 	leaderOnly *leaderOnlyTable
-	// byTenure is needed only by settleAssumptions.
+	// byTenure has an entry for each tenure, by tenure.index. settleAssumptions reads it.
 	byTenure []lastResponses
 }
 
@@ -58,8 +62,9 @@ type tenureWatcher struct {
 	lastResponses
 	// serving has the services whose last operation succeeded.
 	serving []service
-	// shutdown is the first refusal to show that the node no longer served anything, or nil. It counts
-	// like a kill, after which a node is assumed to come back as a follower (returnsFollowing).
+	// shutdown is the first refusal to show that the node had stopped serving altogether, or nil.
+	// We treat that like a kill, and assume that the node comes back as a follower. The assumption
+	// is called returnsFollowing.
 	shutdown *histories.Operation
 }
 
@@ -91,11 +96,15 @@ func (w *tenureWatcher) handleSuccess(op *histories.Operation, s service) {
 		w.serving = append(w.serving, s)
 	}
 	w.lastServed = later(w.lastServed, w.returned(op))
+	// A proof is the set of assumptions under which a statement is true, or the value unproven. Two
+	// statements are needed: that the operation needed the role, and that the node had not been
+	// elected again. Joining two proofs with | gives the proof of both.
 	proof, evidence := w.leaderOnly.proveNeedsRole(t, op)
 	if proof == unproven {
 		return
 	}
-	// Up to confirmedUntil, the node's own claims show that it was not elected again.
+	// A success after a refusal may mean that the node was elected again. Before confirmedUntil it
+	// cannot mean that, since the node later reported that it was still in the same tenure.
 	if w.refusal != nil && op.Invoked > w.ends.of(t).confirmedUntil {
 		w.addGapIfElectedAgain(op)
 	}
@@ -104,43 +113,50 @@ func (w *tenureWatcher) handleSuccess(op *histories.Operation, s service) {
 		w.ends.of(t).gaveUp.addNotYet(bound{w.sent(op), proof, evidence})
 		w.refusal = nil // the failure had another cause, such as a timeout
 	}
+	// What looked like a shutdown was none if the node has now served as leader in the same tenure.
+	// We also drop the shutdown if the success came too early to belong to the node's next term.
 	if hasEvidence(proof) || w.isLongBeforeNextTerm(op) {
 		w.shutdown = nil
 	}
 }
 
-// addGapIfElectedAgain handles a leader-only operation that the node served after it had refused one.
-// The node may have stepped down and been elected again, unnoticed by the recorder. So the operation
-// begins a gap, in which a term may be missing, unless the node's next recorded term explains the
-// operation, or no term can have been missed.
+// addGapIfElectedAgain handles a leader-only operation that the node served after it had refused
+// one:
+//
+//	n2 takes over from n1
+//	n1 refuses a write
+//	n1 acknowledges a write
+//
+// n1 may have stepped down and then won an election that the history does not record. If so, the
+// function adds a gap, which marks a part of the history in which a term (one node's time as the
+// elected leader) may be missing. The gap runs from the operation to the next recorded term.
 func (w *tenureWatcher) addGapIfElectedAgain(op *histories.Operation) {
 	n := w.tenure.node
 	at := w.returned(op)
 	nextNotBegun := w.ends.takeovers.proveNotBegun(w.tenure.next, at)
 	if nextNotBegun == unproven {
-		return
+		return // the node's next recorded term may have begun, and explains the success
 	}
 	current := w.ends.takeovers.termAt(n.leadership, at)
 	coverage := w.ends.gaps.coverageOf(current)
+	// The recorder may have missed a term if it did not keep asking the nodes who leads. A recorder
+	// that polls may also miss a short term between two polls, unless completeness is proven.
 	mayMissTerm := !coverage.seemsComplete || (w.isPolled && !coverage.isComplete)
+	// The gap is also needed if it is only an assumption that the node's next term had not begun.
 	if mayMissTerm || nextNotBegun != fact {
 		w.ends.gaps.byNode[n.index].add(gap{op.Invoked, current.next.recordedAt()})
 	}
 }
 
-// isLongBeforeNextTerm reports whether an operation returned so early that the node's next term
-// explains it only if the recorder noticed that term very late.
+// isLongBeforeNextTerm reports whether the node has a later term, and an operation returned more
+// than maxNoticeDelay before the earliest start of that term.
 func (w *tenureWatcher) isLongBeforeNextTerm(op *histories.Operation) bool {
 	next := w.tenure.term.nextOfNode
 	return next != nil && op.Return < next.Began.Earliest-maxNoticeDelay
 }
 
-// handleFailure notes an operation that failed, or whose outcome is unknown. A node may restart by
-// itself, and then no kill is recorded. Refusing everything stands in for the kill. Each example
-// follows a takeover from n1:
-//
-//	n1 refuses a leader-only path; stale read at n1                       undecided
-//	n1 refuses that path and all else that it served; stale read at n1    a follower's, by returns-following
+// handleFailure notes an operation that failed, or whose outcome is unknown. If it is a refusal
+// after the takeover, it may become w.refusal or w.shutdown.
 func (w *tenureWatcher) handleFailure(op *histories.Operation, s service) {
 	t := w.tenure
 	fault := t.term.Fault
@@ -151,11 +167,12 @@ func (w *tenureWatcher) handleFailure(op *histories.Operation, s service) {
 	if !w.ends.takeovers.wasReplacedAt(t.term, w.sent(op)) || !w.isRefusal(t.node, op) {
 		return
 	}
-	// A leader without a majority refuses writes too. If no fault is recorded, an unrecorded one may
-	// still be in force, so a refused write then says nothing about the role.
 	profile := &w.leaderOnly.profiles[s]
 	isLeaderOnly := profile.isDeclared || (profile.seemsLeaderOnly() && !profile.servedWhenUpToDate)
-	if w.refusal == nil && isLeaderOnly && (s != writeService || fault != nil) {
+	// A leader without a majority refuses writes too. If no fault is recorded, an unrecorded one may
+	// still be in force, so a refused write then says nothing about the role.
+	mayLackMajority := s == writeService && fault == nil
+	if w.refusal == nil && isLeaderOnly && !mayLackMajority {
 		w.refusal = op
 	}
 	if w.shutdown == nil && w.showsShutdown(op, isLeaderOnly) {
@@ -163,14 +180,20 @@ func (w *tenureWatcher) handleFailure(op *histories.Operation, s service) {
 	}
 }
 
-// showsShutdown reports whether a refusal shows that the node had stopped serving altogether. One refusal
-// is not enough for that. The node must have refused everything that it served before, as when it
-// restarts by itself. Or it served nothing for maxHealthySilence (1 s), and had resigned when the
-// recorder next reached it.
+// showsShutdown reports whether a refusal shows that the node had stopped serving altogether. A
+// node may restart by itself, and the history then records no kill. There are two signs of a
+// shutdown:
+//
+//   - The refused operation is leader-only, and the node's last operation of every other service
+//     has failed too.
+//   - The node is known to have resigned. The refusal came more than maxHealthySilence after both
+//     its last success and the earliest time of the resignation.
 func (w *tenureWatcher) showsShutdown(refusal *histories.Operation, isLeaderOnly bool) bool {
 	t := w.tenure
 	hadRole, _ := w.ends.takeovers.prover.proveNotYet(&w.ends.of(t).gaveUp, w.returned(refusal))
 	servedMeanwhile := !w.lastServed.before(w.sent(refusal))
+	// Neither sign counts if the node still had the role afterwards, or has served something since
+	// the refused request was sent.
 	if hadRole != unproven || servedMeanwhile {
 		return false
 	}

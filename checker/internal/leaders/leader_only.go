@@ -2,10 +2,10 @@ package leaders
 
 import "github.com/stalemate-io/stalemate/histories"
 
-// A node has the role while it takes itself for the leader, and a tenure is an unbroken time in which it
-// does. A service is a kind of operation: the writes, or the reads of one path. Some services need the
-// role, such as the writes in Redis. The history may declare that, and otherwise this file infers it from
-// what followers and old leaders did.
+// Suppose that n2 has taken over from n1, and n1 then serves an operation. Does n1 still take
+// itself for the leader, or in short, does it still have the role? It does if only leaders serve
+// such operations, as is true of writes in Redis. This file decides that for each service. The
+// writes are one service, and the reads of each path are another.
 
 // leaderOnlyTable decides whether an old leader needed the leader's role to serve an operation. If it
 // did, the success of the operation shows that the node still had the role. watchLeaderAnswers builds
@@ -14,8 +14,9 @@ type leaderOnlyTable struct {
 	history *indexedHistory
 	// profiles has an entry for each service, that is, for the writes and for the reads of each path.
 	profiles []serviceProfile
-	// firstFailures has the position at which a replaced leader was first sent a request that failed,
-	// after the start of the fault that ended its term.
+	// firstFailures has, for each replaced leader and service, the position at which the first
+	// failed request was sent. Only requests count that were sent after the start of the fault
+	// which ended the leader's term.
 	firstFailures map[tenureService]int32
 }
 
@@ -36,9 +37,17 @@ func (table *leaderOnlyTable) forwardsWrites() bool {
 	return table.profiles[writeService].followers.served
 }
 
-// proveNeedsRole proves that the node of a replaced tenure needed the role to serve an operation, which
-// was sent during or after that tenure. The result is fact if the history declares it, the assumption
-// leaderOnly if it is inferred, and otherwise unproven. The evidence says how it is known.
+// proveNeedsRole decides whether a replaced leader needed the role to serve an operation. t is the
+// node's tenure (its unbroken time in the role), and the operation was sent during or after t.
+// There are three ways to know:
+//
+//  1. The history declares that only leaders serve the service. The result is fact.
+//  2. Followers were asked for the service, and always refused. The result is the assumption
+//     leaderOnly.
+//  3. The node was cut off, so it cannot have heard of its successor. The result is leaderOnly too,
+//     with the evidence CutOff.
+//
+// Otherwise the result is unproven.
 func (table *leaderOnlyTable) proveNeedsRole(t *tenure, op *histories.Operation) (Assumptions, Evidence) {
 	s := table.history.serviceOf(op)
 	if s == noService {
@@ -49,9 +58,11 @@ func (table *leaderOnlyTable) proveNeedsRole(t *tenure, op *histories.Operation)
 	case profile.isDeclared:
 		return fact, LeaderOnly
 	case profile.followers.served:
-		return unproven, ""
+		return unproven, "" // a follower served it, so it needs no role
 	}
-	// If the end of a partition is not recorded, a successful write more likely shows that it is over.
+	// A partition whose end is not recorded seems to last for ever. But if the node acknowledges a
+	// write, the partition has more likely healed. So the node does not count as cut off for such a
+	// write.
 	isCutOff := t.term.wasCutOffAt(op) && (s != writeService || t.term.Fault.Stop != histories.Open)
 	failedAt, hasFailed := table.firstFailures[tenureService{t, s}]
 	switch {
@@ -59,16 +70,18 @@ func (table *leaderOnlyTable) proveNeedsRole(t *tenure, op *histories.Operation)
 		// The node failed an earlier request, so it may have stepped down, and now serve as a follower.
 		return unproven, ""
 	case profile.seemsLeaderOnly() && !profile.servedWhenUpToDate:
-		// Followers refuse the service, and no old leader served it after hearing of its successor.
+		// The second way. It does not apply if an old leader served the service while it had a
+		// later leader's writes (servedWhenUpToDate), since that node was probably a follower by
+		// then.
 		return leaderOnly, LeaderOnly
 	}
-	// No follower's refusal shows that the service needs the role. But a node that is cut off cannot
-	// have heard of its successor, so we take it to be still leading. That is unsafe if old leaders also
-	// serve this after a restart, or when they have a later leader's writes. They may then have served
-	// it as followers all along, as in etcd.
+	// Only the third way remains. It is unsafe for a service that any node serves in any role, as
+	// some reads in etcd. We suspect such a service if an old leader served it after a restart, or
+	// while it had a later leader's writes.
 	//
-	// ZooKeeper's old leaders serve reads when they are up to date too, but stop serving while they are
-	// cut off. If this node did so, its answers up to then did need the role.
+	// The second of these signs has an exception. ZooKeeper's old leaders serve reads again once
+	// they have caught up. But they stop serving during the partition, when they give up the role.
+	// If this node stopped like that, its earlier answers did need the role.
 	stoppedWhileCutOff := isCutOff && hasFailed && failedAt < t.term.Fault.Stop
 	mayNeedNoRole := profile.servedAfterRestart || (profile.servedWhenUpToDate && !stoppedWhileCutOff)
 	return provenIf(isCutOff && !mayNeedNoRole, leaderOnly), CutOff

@@ -8,18 +8,21 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A leader leads the cluster, a key or a shard. We call that its leadership, and identify it by a
-// "led key": the key, the shard, or Nil for the cluster. The cluster's leader is not responsible for
-// a key that has leaders of its own:
+// This file says which leader is responsible for an operation. A leader leads the cluster, one key
+// or one shard. The cluster's leader is not responsible for a key that has leaders of its own:
 //
 //	n1 leads the cluster, and n2 leads the key x
 //	n3 takes over the cluster
 //	a read of x at n1 returns an old value
 //
-// n1 is a deposed leader, but not of x. So the read is no stale read at a deposed leader, and does
-// not count as a test for one either.
+// n1 is a deposed leader, but not of x. So the read neither counts as a deposed leader's stale
+// read, nor as a test of a deposed leader.
+//
+// The thing that a leader leads is identified by a histories.Value, which we call the "led key". It
+// is the name of the key or the shard, or Nil for the cluster. Above, the led key of x is x, and
+// the led key of any other key is Nil.
 
-// Scopes says which leadership is responsible for an operation.
+// Scopes maps operations and their keys to led keys.
 type Scopes struct {
 	h *histories.History
 	// led has the keys and shards that have leaders of their own.
@@ -27,8 +30,8 @@ type Scopes struct {
 	// ofKey has the led key for each key of an operation, and ofStepKey for each key of a step in a
 	// transaction. Both are empty if led is.
 	ofKey, ofStepKey []histories.Value
-	// ledAreShards is set if led is not empty, but no operation has one of its entries as its key. The
-	// entries must then be shards, and an operation that names no shard may belong to any of them.
+	// ledAreShards is set if the entries of led must be shards, because none of them is a key of
+	// any operation. An operation that names no shard may then belong to any of them.
 	ledAreShards bool
 	// valuesAreLeaders is set if the values of registers are the names of leaders, as in the model
 	// Leadership.
@@ -52,12 +55,13 @@ func ScopesOfTerms(h *histories.History, all []histories.Term, valuesAreLeaders 
 	if len(s.led) == 0 {
 		return s
 	}
-	// ledAreShards stays set only if registerKey finds none of the led keys among the history's keys.
+	// So far, ledAreShards is a guess. resolveLedKey clears it on finding an entry of led among the
+	// history's keys.
 	for _, key := range h.Keys {
-		s.ofKey = append(s.ofKey, s.registerKey(key))
+		s.ofKey = append(s.ofKey, s.resolveLedKey(key))
 	}
 	for _, key := range h.Data.StepKeys() {
-		s.ofStepKey = append(s.ofStepKey, s.registerKey(h.Data.Unpack(key)))
+		s.ofStepKey = append(s.ofStepKey, s.resolveLedKey(h.Data.Unpack(key)))
 	}
 	for i := 0; h.HasShards() && i < len(h.Operations); i++ {
 		s.assignKeysToShard(&h.Operations[i])
@@ -84,9 +88,9 @@ func (s *Scopes) ledEntryOf(key written.Key) *histories.Value {
 	return &s.ofKey[key]
 }
 
-// registerKey returns the led key for a key of the history: the key itself if it has leaders of its
+// resolveLedKey returns the led key for a key of the history: the key itself if it has leaders of its
 // own, and otherwise Nil. In the first case it also clears ledAreShards.
-func (s *Scopes) registerKey(key histories.Value) histories.Value {
+func (s *Scopes) resolveLedKey(key histories.Value) histories.Value {
 	if !s.led[key] {
 		return histories.Nil
 	}
@@ -99,7 +103,7 @@ func (s *Scopes) LedKeys() int { return len(s.led) }
 
 // AsBroker reports whether an operation asks a Kafka broker who leads a partition, in the model
 // Leadership. A controller that is also a broker answers that as any other broker does, so no
-// leadership is responsible.
+// leader is responsible.
 func (s *Scopes) AsBroker(op *histories.Operation) bool {
 	return s.valuesAreLeaders && (s.h.Paths[op.Path] == "broker" || s.h.Paths[op.Path] == "role")
 }
@@ -138,8 +142,8 @@ func (s *Scopes) appendLedKeys(led []histories.Value, op *histories.Operation) [
 	return led
 }
 
-// writesUnder reports whether a write changes a key of a leadership. A transaction may write under
-// one leader, and only read under another.
+// writesUnder reports whether a write changes a key whose led key is led. A transaction may write
+// under one leader, and only read under another.
 func (s *Scopes) writesUnder(write *histories.Operation, led histories.Value) bool {
 	for a := range written.Accesses(s.h, write) {
 		if a.Changes() && s.LedKeyFor(a.Key) == led {
@@ -149,14 +153,16 @@ func (s *Scopes) writesUnder(write *histories.Operation, led histories.Value) bo
 	return false
 }
 
-// NamesLeaders reports whether the values of an operation's key are leaders. The model Leadership also
-// allows keys with data, which then have leaders of their own.
+// NamesLeaders reports whether the values of an operation's key are the names of leaders. In the
+// model Leadership that is true of every key, except for keys that have leaders of their own. Such
+// keys hold ordinary data.
 func (s *Scopes) NamesLeaders(op *histories.Operation) bool {
 	return s.valuesAreLeaders && s.LedKeyOf(op).IsNil()
 }
 
-// isKeyUnder reports whether a key belongs to a leadership, given that an operation of the leadership
-// accessed the key. With shards that is always so, since an operation has only one shard.
+// isKeyUnder reports whether led is the led key of a key. The caller must have taken the key from
+// an operation that belongs to led. If the history has shards, the answer is then always yes, since
+// all keys of an operation are in one shard.
 func (s *Scopes) isKeyUnder(led histories.Value, key written.Key) bool {
 	return s.h.HasShards() || s.LedKeyFor(key) == led
 }

@@ -6,14 +6,18 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A pass means little if no read could have caught a deposed leader. This file counts, for each change
-// of leader, the reads that tested the old leader: they were sent to it after the first write under a
-// later leader, and before it can be expected to know of its successor.
+// A pass means little if no read could have caught a deposed leader, that is, a replaced leader
+// that still takes itself for the leader. This file counts the reads that could have, for each
+// change of leader:
 //
-// A leader is deposed if it has been replaced, but still has the role, that is, takes itself for the
-// leader. A term runs from one recorded takeover to the next, and a tenure is an unbroken time in which a
-// node has the role. A function whose name begins with "prove" returns the assumptions under which its
-// statement is true, or unproven. The prover accepts these unless the history contradicts them.
+//	n1 is cut off, and n2 takes over
+//	read at n1       does not count: there is no newer value to miss yet
+//	write 2 at n2
+//	read at n1       counts, whether n1 answers or refuses
+//	the partition heals, and n1 resigns
+//	read at n1       does not count: n1 is a follower now
+//
+// We say that such a read tested the old leader.
 
 // LeaderChange is one change of leader, from Old to New. It converts to checker.LeaderChange.
 type LeaderChange struct {
@@ -76,32 +80,38 @@ func (m *FailoverMeter) countTestingReads(t *Term, firstWrite *histories.Operati
 	return byPath
 }
 
-// couldCatchOldLeader reports whether a read tested the leader of a replaced term. It did if the node
-// still had the role, or had had no time to hear of its successor. A refused read counts too, since a
-// refusal is the right response then. A read that failed because the node was dead does not count.
+// couldCatchOldLeader reports whether a read tested the leader of a replaced term. The read did so
+// if the node still took itself for the leader, or had had no chance to hear of its successor. A
+// refused read counts too, since a refusal is the right response then. The first case that applies
+// decides.
 func (m *FailoverMeter) couldCatchOldLeader(term *Term, read *histories.Operation) bool {
-	// The node needs a moment to react to an event, so a read just after the event counts too.
+	// wasSentBy reports whether the read was sent before an event, or so soon after it that the
+	// node had no time to react. The event is given by its position and its time.
 	wasSentBy := func(position int32, at int64) bool {
 		return read.Invoked < position || (at != histories.UnknownTime && read.Call-recorded.Reaction < at)
 	}
 	b := m.blamer
+	// t is the node's tenure: its unbroken time of taking itself for the leader, which may outlast
+	// its term.
 	t := b.tenures.at(term.node, read.Invoked)
 	kill := b.ends.of(t).kill
 	isAnswered := read.Outcome == histories.Happened
+	// A prove function returns the assumptions under which its statement is true. The prover
+	// accepts them unless the history contradicts them.
 	hadRole, _ := b.proveStillHadRole(t, m.sent(read))
 	switch {
 	case !isAnswered && m.faults.findKillAt(term.node, read.Invoked) != nil:
 		return false // the node was dead
 	case b.prover.accepts(hadRole):
-		return true
+		return true // the node still took itself for the leader
 	case isAnswered && m.mayBeInNextTenure(t, read):
-		return false
+		return false // the node may have answered as the rightful leader
 	case kill != nil && kill.DeadFrom() < read.Invoked && b.prover.accepts(b.proveGaveUp(t, m.sent(read))):
 		return false // the node had been killed, and had come back as a follower
 	case term.Fault != nil && wasSentBy(term.Fault.Stop, term.Fault.To):
 		return true // the fault may have kept the news of the takeover from the node
 	case term.Resigned != nil:
-		return read.Invoked < term.Resigned.Position
+		return read.Invoked < term.Resigned.Position // the node knew of its successor once it had resigned
 	}
 	// Nothing says when the node learned of the takeover, so take it that it did so at once.
 	return wasSentBy(term.ReplacedBy.Began.Position, term.ReplacedBy.Began.Latest)

@@ -8,11 +8,14 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file has the stories of an acknowledged write, or message, that the system lost. The find
-// functions are patterns that Narrator.FindStory tries on the reads and writes of a proof. Each returns
-// nil if it does not match. Final reads are made at the end of the run, after the system has settled.
-// An access is one read or write of one key. s.Losses has the writes that the checks have proven to be
-// lost. sb.cite records an access as evidence, with a note for its cell in the story's table.
+// This file explains to the user how an acknowledged write, or message, was lost. It proves nothing
+// itself: the checks have already put the lost writes into s.Losses. Narrator.FindStory tries
+// findLostWrite and findLostMessage on the reads and writes of a proof, and each returns nil if it
+// does not match.
+//
+// A story consists of sentences and a table of evidence. sb.cite puts an access (one read or write
+// of one key) into that table, with a note for its cell. Final reads are the reads at the end of
+// the run, after the system has settled.
 
 // findLostWrite looks for a lost write that a read of the proof returned or missed, or that is
 // itself part of the proof.
@@ -56,8 +59,8 @@ func (a *access) isInNoFinalRead() bool {
 }
 
 // firstLostInSeries returns the first of the consecutive lost writes to a register, by one node,
-// that end with the given write. If a read returned that first write, it shows the loss best, since
-// the other nodes go on returning the value just before it.
+// that end with the given write. For example, n1 acknowledges 4, 5 and 6, all three are lost, and
+// the other nodes go on returning 3. The write of 4 then shows best where the nodes parted.
 func firstLostInSeries(write *access) *access {
 	k := write.key
 	if !k.holdsOneValue() || write.F.HasSteps() {
@@ -119,7 +122,9 @@ func (s *storyFinder) buildLostWrite(write *access) *StoryBuilder {
 func (s *storyFinder) readsShowingLoss(write *access) (readWith, readWithout *access) {
 	k := write.key
 	later := invokedBetween(k.reads, write.Completed, histories.Open)
-	maxReads := 10 // reads of sets are costly, and their final reads show the loss anyway
+	// The limit only bounds the cost. It is lower for sets, whose reads are costly to examine, and
+	// whose final reads show the loss anyway.
+	maxReads := 10
 	if s.holdsOneValue() {
 		maxReads = 1000
 	}

@@ -21,9 +21,14 @@ import (
 // evidence, with a note for its cell in the story's table.
 
 // orderedReads yields pairs of reads of one copy in which the second should include every write
-// that the first includes. They are reads of different keys, either one after the other or in one
-// transaction. Read paths that order writes only within each key are skipped. It also pairs a read
-// of a set, list or counter with itself, since one such read can have one write and lack another.
+// that the first includes. There are three kinds of pairs:
+//
+//   - A read of a set, list or counter with itself, since one such read can have one write and lack
+//     another.
+//   - Reads of two different keys, one after the other.
+//   - Reads of two different keys in one transaction.
+//
+// Reads of different keys are not paired on a read path that orders writes only within each key.
 func (s *storyFinder) orderedReads(yield func(first, second *access) bool) {
 	for _, a := range s.reads {
 		if !s.holdsOneValue() && !yield(a, a) {

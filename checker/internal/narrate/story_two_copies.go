@@ -9,13 +9,19 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file has the stories of two copies that contradict each other, where either may be the right
-// one. A copy, identified by observer(), is one node as seen through one read path. The find
-// functions are patterns that Narrator.FindStory tries on the reads and writes of a proof. Each
-// returns nil if it does not match. The build functions write the sentences for a match.
+// This file explains to the user how two copies of the data contradict each other, where either may
+// be the right one. A copy is one node as seen through one read path, and access.observer
+// identifies it. Narrator.FindStory tries these patterns on the reads and writes of a proof:
 //
-// An access is one read or write of one key. sb.cite records an access as evidence, with a note for
-// its cell in the story's table. A final read is made at the end of the run, after the system has settled.
+//	findOppositeValues        n1 reads 1 and then 2, but n2 reads 2 and then 1
+//	findOppositeChanges       n1 has write A without B, but n2 has B without A
+//	findForkedLists           n1 reads [1 2], but n2 reads [1 3]
+//	findVersionConflict       version 7 is "a" at n1, but "b" at n2
+//	findDifferentFinalValues  n1 reads 1 and n2 reads 2, after the system has settled
+//
+// Each returns nil if it does not match. Otherwise it returns a story, which consists of sentences
+// and a table of evidence. sb.cite puts an access (one read or write of one key) into that table,
+// with a note for its cell.
 
 const (
 	blamesNeitherText = "The history does not show which of them is wrong."
@@ -25,6 +31,7 @@ const (
 // findOppositeValues looks for one copy of a register that returned x and then y, and another copy
 // that returned y and then x.
 func (s *storyFinder) findOppositeValues() *StoryBuilder {
+	// a1 and a2 are two reads of one copy, in order. b1 and b2 are two reads of the other copy.
 	for a1, a2 := range s.successiveReads {
 		for b1, b2 := range s.successiveReads {
 			if a1.observer() >= b1.observer() { // examine each pair of different copies only once
@@ -53,9 +60,9 @@ func (s *storyFinder) findOppositeValues() *StoryBuilder {
 	return nil
 }
 
-// conflictSide is one of two conflicting copies. Its firstRead included includedWrite. Its
-// secondRead, which is the same or a later read, still lacked missedWrite. On the other side, the two
-// writes swap roles.
+// conflictSide is one of two copies that applied two writes in opposite orders. This copy applied
+// includedWrite first: firstRead included that write, and secondRead still lacked missedWrite. The
+// two reads may be the same read. For the other copy, the two writes swap roles.
 type conflictSide struct{ firstRead, secondRead, includedWrite, missedWrite *access }
 
 // findOppositeChanges looks for two copies that each had a write which the other still lacked:
@@ -72,7 +79,8 @@ func (s *storyFinder) findOppositeChanges() *StoryBuilder {
 		if n := slices.IndexFunc(includedWrites[read], other.lacks); n >= 0 {
 			return includedWrites[read][n]
 		}
-		// includedWrites has only a few writes of each read. Sets and lists can be compared in full.
+		// writesIncludedIn returns only a few writes of each read, so the search above may overlook
+		// one. Two reads of the same set or list can also be compared element by element.
 		if c, isCollection := read.key.semantics.(*collection); isCollection && read.key == other.key {
 			if e, found := c.firstMissingElement(other, read); found && read.has(c.additionOf(e, read)) {
 				return c.additionOf(e, read)
@@ -80,7 +88,8 @@ func (s *storyFinder) findOppositeChanges() *StoryBuilder {
 		}
 		return nil
 	}
-	// orderedReads yields two reads of one copy, of which the second should include all that the first does.
+	// a1 and a2 are reads of one copy, where a2 should include every write that a1 includes. b1 and
+	// b2 are such reads of the other copy.
 	for a1, a2 := range s.orderedReads {
 		for b1, b2 := range s.orderedReads {
 			if a1.observer() > b1.observer() || a1.Operation == b1.Operation {
@@ -135,9 +144,10 @@ func (s *storyFinder) buildOppositeChanges(a, b conflictSide) *StoryBuilder {
 	return sb
 }
 
-// blameWrongOrder says which of two copies is wrong. A split brain is the preferred explanation.
-// Otherwise, if the order of the two writes is known, it blames the copy that had the later write
-// first. The writes of a side may be nil.
+// blameWrongOrder adds a sentence on which of two copies is wrong. If a split brain explains the
+// conflict, blameEitherSide blames the node that was split off. Otherwise, if the true order of the
+// two writes is known, the copy that applied the later write first is wrong. The writes of a side
+// may be nil.
 func (sb *StoryBuilder) blameWrongOrder(a, b conflictSide) {
 	if sb.blameEitherSide(a, b) {
 		return
@@ -291,6 +301,8 @@ func (s *storyFinder) buildVersionConflict(a, b *access) *StoryBuilder {
 		sb.addSentence("Only one of them can be right.")
 	}
 	areBothReads := !a.isWrite && !b.isWrite
+	// Choose the ending. Two copies can come to agree again. But if one side is a write, or both
+	// reads are of the same copy, there is no second copy to compare with.
 	hasReadsOfOneCopy := a.isWrite != b.isWrite || (areBothReads && a.observer() == b.observer())
 	if s.Data == Logs && areBothReads {
 		sb.describeIrreversibleDelivery()
@@ -322,8 +334,9 @@ func (sb *StoryBuilder) describeNewerVersion(a, b *access) {
 	sb.describeOtherKeys(sb.recoveryOfOtherKeys(r.read, lastRead))
 }
 
-// findDifferentFinalValues looks for two reads of a register, after the system had settled, that returned
-// different writes. Neither write is known to be the older, and both were known before the reads.
+// findDifferentFinalValues looks for two reads of a register that returned different writes after
+// the system had settled. It skips a pair in which one value is known to be older, since that is a
+// stale copy and not a conflict.
 func (s *storyFinder) findDifferentFinalValues() *StoryBuilder {
 	for a, b := range s.readPairs {
 		k := a.key

@@ -12,13 +12,12 @@ import (
 	"github.com/stalemate-io/stalemate/internal/functions"
 )
 
-// This file has the Index, which passes each question on to the object for its key: a Register, a
-// set or a counter.
+// This file has the Index, which answers questions such as "which write did this read return?" and
+// "which newer write did it miss?". It passes each question on to the object for the key: a
+// Register, a set or a counter.
 //
-// A position is the index of an event in the history. An Access is what an operation did to one key,
-// and a step is one read or write within a transaction. A write is known from its acknowledgement or
-// from the first read that returns it. A read has missed a write that is newer than the value it
-// returned, and is stale if that write was known before the read began.
+// A transaction may touch several keys, one in each of its steps. So the questions take an
+// operation together with an Access, which is what the operation did to one key.
 
 // Kind says what type of object the keys of a history hold, and so what a read returns.
 type Kind uint8
@@ -38,8 +37,8 @@ type Index struct {
 	kind Kind
 	spec model.Spec
 
-	// These have a list for each key, at the index slotOf(key). earlyReads has the reads that
-	// returned while the first write of their value was still unacknowledged.
+	// These have a list for each key, at the index slotOf(key). earlyReads has only the reads that
+	// returned a value before the first write of that value was acknowledged.
 	writes, reads, earlyReads func() [][]Entry
 	// These two are for transactions that read lists. They give the last element of each list that
 	// was read, and the appends that each list lacks.
@@ -119,8 +118,10 @@ func (x *Index) Source(op *histories.Operation, read Access) *histories.Operatio
 }
 
 // Missed returns the first operation to show a newer state of the key than a read returned, or nil.
-// That operation is an acknowledged write or another read, and may come after the read. The read is
-// stale only if the operation precedes it.
+// That operation is an acknowledged write or another read. It may come after the read:
+//
+//	write 1; read 1; write 2    Missed is "write 2", but the read is fresh
+//	write 1; write 2; read 1    Missed is "write 2", which precedes the read, so the read is stale
 func (x *Index) Missed(op *histories.Operation, read Access) *histories.Operation {
 	e, ok := x.entryOfRead(op, read)
 	if !ok || read.Kind == histories.StepPoll { // a consumer of messages may lag, so a poll misses nothing

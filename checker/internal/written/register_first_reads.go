@@ -6,13 +6,18 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file finds the first reads of a register: the reads that returned a write before it was
-// acknowledged. That is simple if the write has a new value. If the key has had the value before, the
-// read may also have returned the older write, and the first read is ambiguous.
+// A read may prove that a write took effect before any acknowledgement does. The earliest such read
+// is the write's FirstRead. This file finds the first reads of a register. There are two cases:
 //
-// Writes are given as indexes into Register.writes. The candidates of a read are the writes of its
-// value that were sent before it completed. Several candidates may be attempts of one client that
-// retried. An early read is one that returned a write's value while that write was unacknowledged.
+//	write 1; write 2, which times out; read 2    a new value: the read proves the write of 2
+//	write 1; delete, which times out; read nil   a repeated value: the read is ambiguous
+//
+// In the second case the key was nil before. So the read shows either the delete, or a node that
+// never got the write of 1.
+//
+// A client may retry a write, so a FirstRead lists all attempts that the read may have returned.
+// They come from Register.candidates, which returns the writes of the read's value that were sent
+// before the read completed. Writes are given as indexes into Register.writes.
 
 func (r *Register) firstReads() []FirstRead {
 	return append(r.firstReadsOfNewValues(), r.firstReadsOfRepeatedValues()...)
@@ -21,6 +26,9 @@ func (r *Register) firstReads() []FirstRead {
 // firstReadsOfNewValues returns the first read of each value, if no write of the value had been
 // acknowledged by then.
 func (r *Register) firstReadsOfNewValues() (all []FirstRead) {
+	// n is the first write of a value, and read is the first read to return the value while write n
+	// was unacknowledged. A retry of the write may have been acknowledged by then, which is checked
+	// below.
 	for n, read := range r.firstEarlyReads() {
 		if read == nil {
 			continue
@@ -34,18 +42,14 @@ func (r *Register) firstReadsOfNewValues() (all []FirstRead) {
 	return all
 }
 
-// firstReadsOfRepeatedValues returns the reads that may be the first sign of a write whose value the
-// key has had before:
-//
-//	write 1; delete, which times out; read nil
-//
-// The read shows either the delete, or a node that never got the write of 1. A write that directly
-// follows another write of the same value is left out, because no read can tell the two apart.
+// firstReadsOfRepeatedValues returns the ambiguous first reads, for the writes of a value that the
+// key has had before. A write that directly follows another write of the same value is left out,
+// because no read can tell the two apart.
 func (r *Register) firstReadsOfRepeatedValues() (all []FirstRead) {
 	if len(r.repeated) == 0 {
 		return nil
 	}
-	for n, read := range r.earlyReadOfEachWrite() {
+	for n, read := range r.firstReadOfEachWrite() {
 		value := r.writes[n].Datum
 		isFirstOfValue := r.numberOf(value) == int32(n+1) // numberOf counts the writes from 1
 		if read == nil || isFirstOfValue || value == r.valueWrittenBefore(n) {
@@ -65,12 +69,15 @@ func (r *Register) firstReadsOfRepeatedValues() (all []FirstRead) {
 // still gets a FirstRead of its own, unless it directly follows a write of the same value.
 const maxAttemptsOfFirstRead = 64
 
-// earlyReadOfEachWrite returns, for each write, the first read that returned its value while the
-// write was unacknowledged. A read does not count if a later write of the value had been
-// acknowledged, since that write explains it.
-func (r *Register) earlyReadOfEachWrite() []*histories.Operation {
+// firstReadOfEachWrite returns, for each write, the first read that returned its value while the
+// write was unacknowledged, or nil. A read does not count if a later write of the same value had
+// been acknowledged, since that later write explains the read.
+func (r *Register) firstReadOfEachWrite() []*histories.Operation {
 	first := make([]*histories.Operation, len(r.writes))
 	for _, read := range r.reads() {
+		// Go from the newest write of the value to the oldest. An acknowledged write explains the
+		// read, so the older writes are skipped. They are also skipped if a write already has an
+		// earlier read, since the loop for that read went on to them.
 		for _, n := range slices.Backward(r.candidates(read)) {
 			wasAcknowledged := r.writes[n].Completed < read.Completed
 			hasEarlierRead := FirstToComplete(first[n], read.Operation) != read.Operation
