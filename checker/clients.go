@@ -31,9 +31,9 @@ const (
 	recordClientsAdvice = "record the client of each operation"
 )
 
-// withholdClientLevels is for a history in which no client has two operations. It makes the levels
-// undecided that hold only for that reason. A level that follows from a stronger one, such as
-// linearizability, still holds.
+// withholdClientLevels is for a history in which no client has two operations. A level such as read
+// your writes cannot fail there, so its answer is changed from Holds to Undecided. applyImplications
+// then restores each level that follows from a stronger one, such as linearizability.
 func withholdClientLevels(answers map[Level]Answer) {
 	for l, answer := range answers {
 		if answer == Holds && l.needsClients() {
@@ -43,32 +43,33 @@ func withholdClientLevels(answers map[Level]Answer) {
 	applyImplications(answers)
 }
 
-// warnOfMissingClientsAndNodes warns of the anomalies that the check could not have noticed because
-// clients or nodes are not named, or because a client's operations overlap in time. Names matter
-// only if some read path lags: it keeps ordered lag, but is not known to be linearizable. A
-// linearizable history has no such anomalies.
+// warnOfMissingClientsAndNodes warns of anomalies that the check could not have noticed. For example,
+// "read 2; read 1" is an anomaly if one client or one node saw both values in this order. Without
+// their names, it passes as lag. It also passes if clock error makes the two reads seem to overlap.
 //
-// c.clients.IsShown is set if some client has two operations. c.clients.Overlaps has the
-// consecutive operations of a client that seem to overlap because of clock error.
+// A linearizable history has no such anomalies. So most warnings are given only if some read path
+// lags: it keeps ordered lag, but is not known to be linearizable.
 func (c *check) warnOfMissingClientsAndNodes(v *Verdict) {
+	knowsClientOrder := c.clients.IsShown // some client has two operations
 	lags := false
 	for _, part := range append(slices.Collect(maps.Values(v.Paths)), v) {
 		lags = lags || (part.Levels[OrderedLag] == Holds && part.Levels[Linearizable] != Holds)
 	}
 	if c.model.subject == OfMessages {
-		// Of the models of messages, only logs have steps, and only their consumers have a position
-		// that could skip or go back.
-		if lags && c.h.Data.StepCount() > 0 && !c.clients.IsShown {
+		// Only the consumer of a log has an offset that could skip or go back. A log's operations consist
+		// of steps, such as sends and polls, whereas a queue's operations have none.
+		isLog := c.h.Data.StepCount() > 0
+		if lags && isLog && !knowsClientOrder {
 			v.Warn(CodeNoClients, noClientsText+", so a consumer that skips messages or goes back is not noticed; "+recordClientsAdvice)
 		}
 		return
 	}
-	if lags && !c.clients.IsShown {
+	if lags && !knowsClientOrder {
 		v.Warn(CodeNoClients, noClientsText+", so a client that goes back or misses its own write is not noticed; "+recordClientsAdvice)
 	}
-	// Models of single objects warn of overlaps for each path themselves. Isolation levels follow
-	// each client's order exactly, so for transactions only a result of ordered lag needs the
-	// warning.
+	// Overlaps lists the consecutive operations of a client that seem to overlap. For registers, sets and
+	// counters, the check of each read path has already warned of them. For transactions, overlaps do not
+	// affect the isolation levels, but only ordered lag.
 	needsOverlapWarning := c.model.subject == OfCoordination || (lags && c.model.subject == OfTransactions)
 	if len(c.clients.Overlaps) > 0 && needsOverlapWarning {
 		v.Warn(CodeClientsOverlap, clientsOverlapText)

@@ -35,8 +35,8 @@ func Resolve(h *histories.History, log *histories.Log) *Resolution {
 	return &Resolution{r.History, r.Happened, r.Never, r.Open}
 }
 
-// setHolds copies Kept to the deprecated field Holds, in v, its paths and its verdict with the log.
-// v may be nil.
+// setHolds fills in the deprecated field Holds, which is the old name of Kept. It does so in v and in
+// all verdicts nested in v. v may be nil.
 func (v *Verdict) setHolds() {
 	if v == nil {
 		return
@@ -51,45 +51,47 @@ func (v *Verdict) setHolds() {
 	}
 }
 
-// Decided returns the verdict whose class, reason and Kept agree with PromiseAnswer. It equals v
-// unless the system's own log decides.
+// Decided returns a copy of v that takes the system's own log into account. v itself describes what the
+// clients saw, and v.WithLog what the log adds. If the log changes the answer, the copy gets the class,
+// the levels and the reason that go with the new answer. Its field Kept is always v.PromiseAnswer().
 //
 // Deprecated: Use [Final], which policy.Ruling.Final returns.
 func (v *Verdict) Decided() *Verdict {
-	w := v.WithLog
-	d := *v
-	d.Kept = v.PromiseAnswer()
-	lost := v.Lost != nil && v.Lost.Writes > 0
+	withLog := v.WithLog
+	decided := *v
+	decided.Kept = v.PromiseAnswer()
+	hasLostWrites := v.Lost != nil && v.Lost.Writes > 0
 	switch {
-	case w == nil, v.Kept == Violated && v.breaksLevel():
+	case withLog == nil, v.Kept == Violated && v.breaksLevel():
 		// There is no log, or the clients alone saw a violation. Nothing needs to change.
-	case v.Kept == Violated && lost && v.Verdict == ClassDivergent:
-		// The loss breaks the promise of the whole history, not of its only path.
+	case v.Kept == Violated && hasLostWrites && v.Verdict == ClassDivergent:
+		// The violation is a lost write, and no read path broke its level. Drop the verdict of a single
+		// path, which would contradict the verdict on the whole history.
 		if len(v.Paths) == 1 {
-			d.Paths = nil
+			decided.Paths = nil
 		}
-	case d.Kept == Violated && len(w.Anomalies) > 0:
+	case decided.Kept == Violated && len(withLog.Anomalies) > 0:
 		// The log contradicts the clients, which no verdict on a path shows.
-		d.Verdict = ClassDivergent
-		d.Paths = nil
-		d.Levels = map[Level]Answer{v.Promise: Violated}
-		d.StrongestHeld, d.WeakestBroken = edges(d.Levels)
-		d.Reason = "the system's own log contradicts what clients were told"
-		if lost {
-			d.Reason = v.LostText()
+		decided.Verdict = ClassDivergent
+		decided.Paths = nil
+		decided.Levels = map[Level]Answer{v.Promise: Violated}
+		decided.StrongestHeld, decided.WeakestBroken = edges(decided.Levels)
+		decided.Reason = "the system's own log contradicts what clients were told"
+		if hasLostWrites {
+			decided.Reason = v.LostText()
 		}
-	case d.Kept != v.Kept && w.Judgement != nil:
+	case decided.Kept != v.Kept && withLog.Judgement != nil:
 		// The outcomes in the log changed the answer, so use the check that had them.
-		j := w.Judgement
-		d.Verdict = j.Verdict
-		d.Promise = j.Promise
-		d.Levels = j.Levels
-		d.Paths = j.Paths
-		d.StrongestHeld = j.StrongestHeld
-		d.WeakestBroken = j.WeakestBroken
-		d.Reason = "with the system's own log: " + j.Reason
+		rechecked := withLog.Judgement
+		decided.Verdict = rechecked.Verdict
+		decided.Promise = rechecked.Promise
+		decided.Levels = rechecked.Levels
+		decided.Paths = rechecked.Paths
+		decided.StrongestHeld = rechecked.StrongestHeld
+		decided.WeakestBroken = rechecked.WeakestBroken
+		decided.Reason = "with the system's own log: " + rechecked.Reason
 	}
-	return &d
+	return &decided
 }
 
 // breaksLevel reports whether some path broke the level that it promised.
@@ -118,7 +120,8 @@ func (v *Verdict) ReasonParts() (lost, found string) {
 	} else {
 		found = strings.TrimPrefix(rest, "; ")
 	}
-	// Remove the words about an undecided class, which would confuse next to a decided answer.
+	// A verdict can have a decided answer although its class (lag or divergence) is undecided. Earlier
+	// releases said so in the reason, which is confusing next to that answer. Remove those words.
 	if v.Kept == Violated {
 		found = strings.TrimSuffix(found, undecidedClassSuffix)
 	}

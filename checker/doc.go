@@ -25,7 +25,7 @@
 //     by a rule for those that only grow (growing*.go), else by a search (objects_lag.go).
 //   - One order of the writes to registers, their staleness and their sessions: package internal/order.
 //   - Sequential and causal consistency, if they are the promise (causal.go): package internal/causal.
-//   - Lag that never ends (stuck.go), eventual consistency (eventual.go), elements of sets (set.go),
+//   - Lag that never ends (stuck.go), eventual consistency (eventual*.go), elements of sets (set.go),
 //     and convergence after each heal (converge.go).
 //   - Transactions (transactions.go) are checked by package isolation, messages in logs
 //     (messages.go) by package logs, and messages in queues by message_queue.go. Nodes, sessions,

@@ -13,34 +13,22 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file looks for lost writes at the end of a history. A write that is lost before anybody
-// builds on it looks like lag that has not ended yet. For example, with a counter:
+// This file looks for lost writes at the end of a history. A write that is lost shortly before the
+// end looks like lag that has not ended yet. For example, with a counter:
 //
 //	add 1 at n1
 //	n1 is killed
 //	read 0 at n1
 //	read 0 at n2
 //
-// Without final reads (reads after the system has settled), lag explains this history. But the
-// verdict must not say that nothing was lost. So a loss is suspected if the last reads of a key are
-// stale, unless they look like ordinary lag.
+// The addition may still arrive, so the history is no violation. But the verdict must not claim that
+// nothing was lost. So findUnseenWrite suspects a loss if the last reads of a key are stale.
 //
-// The holder of a write is the last node known to have had it: the node that served the last fresh
-// read of it, or else the node that acknowledged it. Stale reads look like ordinary lag if the
-// holder was neither hit by a fault nor replaced as leader, and one of these is true:
-//
-//   - A read has returned the write.
-//   - Only one read is stale, and it was not at the holder.
-//   - The reads were stale only briefly, so the history may just have ended too soon.
-//
-// A script's log often names no leaders. A failover then shows only in where the writes went, and
-// that counts as a replacement too: see writesMovedToReader.
-//
-// An endCheck has the reads and changes of each key, in order of invocation. Operations are given
-// as indexes into History.Operations, and noOp stands for none.
+// Many healthy histories end with a stale read too. isOrdinaryLag tells those apart.
 
-// Reads were stale only briefly if that time is shorter than maxOrdinaryLag, and also shorter than
-// the history's length divided by ordinaryLagDivisor.
+// Reads were stale only briefly if they were stale for less than a second, and for less than a tenth of
+// the history. Both values are judgements: lower ones suspect more healthy runs, and higher ones
+// overlook more losses.
 const (
 	maxOrdinaryLag     = int64(time.Second)
 	ordinaryLagDivisor = 10
@@ -92,8 +80,9 @@ type staleTail struct {
 // false if a search gave up.
 func (e *endCheck) findStaleTail(ctx context.Context, k *keyAccesses) (tail staleTail, decided bool) {
 	tail = staleTail{missed: noOp, fresh: noOp}
-	// missedBy has the change that each result was found to lack. An earlier read with the same
-	// result lacks it too, if it began after that change was acknowledged. That saves a search.
+	// missedBy caches, for each result, the change that a read with this result lacked. An earlier read
+	// with the same result lacks the same change, provided that the change was acknowledged before that
+	// read began. That saves a search.
 	missedBy := map[keyState]int32{}
 	tries := 0
 	for n, read := range slices.Backward(k.reads) {
@@ -115,9 +104,12 @@ func (e *endCheck) findStaleTail(ctx context.Context, k *keyAccesses) (tail stal
 			break
 		}
 		tail.reads = k.reads[n:]
-		// Keep the change that the last read missed. For a counter, that is only the latest change
-		// before the read. An earlier stale read of the same sum shows that the sum is older than that.
-		repeatsLastSum := !e.readsIdentifyMissedWrite() && read.state == k.reads[len(k.reads)-1].state
+		// tail.missed normally comes from the last read, which this loop visits first. A counter is
+		// different. Take "add 1; read 0; add 2; read 0". For the last read, findMissedChange can
+		// only name the latest addition, 2. The first read returned the same sum, and shows that the
+		// addition of 1 is missing too. So prefer the change that the earlier read missed.
+		isCounter := !e.readsIdentifyMissedWrite()
+		repeatsLastSum := isCounter && read.state == k.reads[len(k.reads)-1].state
 		if tail.missed == noOp || repeatsLastSum {
 			tail.missed = missed
 		}
@@ -125,42 +117,53 @@ func (e *endCheck) findStaleTail(ctx context.Context, k *keyAccesses) (tail stal
 	return tail, true
 }
 
-// isOrdinaryLag applies the rule at the top of this file to a tail that has at least one read.
-// terms says who led when.
+// isOrdinaryLag reports whether the stale reads at the end of a key need no warning. The tail has at
+// least one read, and terms says who led when.
+//
+// The answer depends on the holder, which is the last node known to have had the missed write. If the
+// holder was hit by a fault or replaced as leader, the write may be gone, and the answer is no.
+// Otherwise the answer is yes in any of these cases:
+//
+//   - A read has returned the write.
+//   - Only one read is stale, and another node than the holder served it.
+//   - The reads were stale only briefly, so the history may just have ended too soon.
 func (e *endCheck) isOrdinaryLag(k *keyAccesses, tail staleTail, terms []histories.Term) bool {
-	if tail.mayBeLonger && !e.readsIdentifyMissedWrite() {
-		return false // for a counter, it is then unknown since when the reads were stale
+	isCounter := !e.readsIdentifyMissedWrite()
+	if tail.mayBeLonger && isCounter {
+		return false // it is unknown for how long the reads were stale
 	}
 	lastRead := tail.reads[len(tail.reads)-1]
 	last := e.operation(lastRead)
 	missed := e.changeThatMadeStale(last, tail.missed)
-	// holder is the operation that shows that the holder had the write.
-	holder := missed
-	wasReturned := tail.fresh != noOp && holder.Precedes(&e.h.Operations[tail.fresh])
+	// lastSeen is the last operation that had the write: the last fresh read, or else the write itself.
+	// Its node is the holder.
+	lastSeen := missed
+	wasReturned := tail.fresh != noOp && lastSeen.Precedes(&e.h.Operations[tail.fresh])
 	if wasReturned {
-		holder = &e.h.Operations[tail.fresh]
+		lastSeen = &e.h.Operations[tail.fresh]
 	}
-	holderNode := e.h.Nodes[holder.Node]
+	holderNode := e.h.Nodes[lastSeen.Node]
 	mayHaveHitHolder := func(f recorded.Fault) bool {
-		return f.Overlaps(holder.Invoked, last.Completed) && (holderNode == "" || f.MayHit(holderNode))
+		return f.Overlaps(lastSeen.Invoked, last.Completed) && (holderNode == "" || f.MayHit(holderNode))
 	}
-	shard := cmp.Or(e.h.ShardOf(holder), e.h.ShardOf(last))
+	shard := cmp.Or(e.h.ShardOf(lastSeen), e.h.ShardOf(last))
 	replacesHolder := func(t histories.Term) bool {
 		// A leader leads the whole cluster (no key), this key, or the key's shard.
 		leadsKey := t.Key.IsNil() || t.Key == k.name || t.Key == shard
-		return t.Began.Position > holder.Invoked && t.Node != holderNode && leadsKey
+		return t.Began.Position > lastSeen.Invoked && t.Node != holderNode && leadsKey
 	}
 	switch {
 	case slices.ContainsFunc(e.faults, mayHaveHitHolder), slices.ContainsFunc(terms, replacesHolder):
 		return false
 	case len(terms) == 0 && e.writesMovedToReader(missed, last):
+		// The history names no leaders, so a failover shows only in where the writes went.
 		return false
-	case wasReturned, len(tail.reads) == 1 && last.Node != holder.Node:
+	case wasReturned, len(tail.reads) == 1 && last.Node != lastSeen.Node:
 		return true
 	}
 	// lag is the time from the missed write to the last read. It is negative without timestamps.
 	lag := order.Lag(e.h, recorded.IndexOf(e.h, missed), lastRead.op)
-	if lag >= 0 && !e.readsIdentifyMissedWrite() {
+	if lag >= 0 && isCounter {
 		// A counter that has lost an old addition always seems to lack only the latest one. So count
 		// the whole time for which its reads were stale.
 		lag = max(lag, last.Call-e.operation(tail.reads[0]).Call)

@@ -2,8 +2,6 @@ package checker
 
 import (
 	"cmp"
-	"fmt"
-	"maps"
 	"slices"
 	"sync"
 
@@ -13,14 +11,15 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file checks eventual consistency. Earlier reads may return anything. Only the final reads
-// count, which clients make after the event "final-reads" has said that the system has settled.
-// They must agree, and return a state that the changes (writes or additions) explain.
+// This file checks eventual consistency. The event "final-reads" in a history says that the system has
+// settled, and the reads after that event are the final reads. Earlier reads may return anything. The
+// final reads of each key must pass three tests:
 //
-// A judgement has the results of the checks on one read path. Its view.Keys lists the operations of
-// each key, as indexes into History.Operations, and noOp stands for none. Invoked and Completed are
-// positions in the history, and histories.Open is later than every position. Node 0 means that an
-// operation names no node.
+//   - They are complete: no node was left out (eventual_reads.go).
+//   - Each returns a state that the key's writes or additions can produce (eventual_states.go).
+//   - They agree with each other (compareFinalReads).
+//
+// Operations are passed around as indexes into History.Operations.
 
 // judgeEventual sets the answer for the level Eventual, and returns the reason for it. Without the
 // event "final-reads", the last read of each node or client stands in. Such reads can show that the
@@ -31,10 +30,10 @@ func (j *judgement) judgeEventual() string {
 	// one is violated.
 	whyUndecided := ""
 	whyViolated := ""
-	readAt := j.lastReadsOfNodes()
+	replicaReadAt := j.lastReadsOfNodes()
 	needsEveryNode := sync.OnceValue(j.needsFinalReadOfEveryNode)
 	for key, ops := range j.view.Keys {
-		reads, changes, whyIncomplete := j.finalReadsAndChanges(ops, readAt)
+		reads, changes, whyIncomplete := j.finalReadsAndChanges(ops, replicaReadAt)
 		// If the key has some final reads, missing ones may be excused, for example because only the
 		// leader serves reads.
 		if whyIncomplete != "" && len(reads) > 0 && !needsEveryNode() {
@@ -47,9 +46,9 @@ func (j *judgement) judgeEventual() string {
 			answer, why, proof = j.compareFinalReads(int32(key), reads, changes, j.h.Operations[reads[0]].Invoked)
 		}
 		if answer == Holds && len(reads) > 0 {
-			// The comparison above requires only the changes that were acknowledged before the first
-			// final read began. Compare again with all acknowledged changes. If the reads lack a later
-			// one, that is no violation, but they do not show the final state either.
+			// A change may be acknowledged after the first final read began. The comparison above treats
+			// such a late change as optional, so reads without it are no violation. But these reads do not
+			// show the final state either. To notice that, compare again and require late changes too.
 			if withAllChanges, _, _ := j.compareFinalReads(int32(key), reads, changes, histories.Open); withAllChanges != Holds {
 				answer = Undecided
 				why = "the final reads lack a change that was acknowledged after the first of them began"
@@ -64,7 +63,7 @@ func (j *judgement) judgeEventual() string {
 		}
 	}
 	switch {
-	case whyViolated != "":
+	case whyViolated != "": // the stronger levels require convergence too
 		j.answers[Eventual] = Violated
 		j.answers[OrderedLag] = Violated
 		j.answers[Linearizable] = Violated
@@ -102,98 +101,6 @@ func (j *judgement) hasNoVisibleChange() bool {
 	return true
 }
 
-// replica is a key on a node.
-type replica struct {
-	key  int32
-	node int16
-}
-
-// lastReadsOfNodes returns the position at which the last successful read of each replica was
-// invoked, on any path.
-func (j *judgement) lastReadsOfNodes() map[replica]int32 {
-	at := map[replica]int32{}
-	for i := range j.h.Operations {
-		if op := &j.h.Operations[i]; op.Node > 0 && j.isRead(op) {
-			at[replica{op.Key, op.Node}] = op.Invoked
-		}
-	}
-	return at
-}
-
-// finalReadsAndChanges divides the operations of one key into its final reads and the changes that
-// may have happened. readAt is the result of lastReadsOfNodes. missing says why the final reads are
-// incomplete, and is "" if they are complete.
-func (j *judgement) finalReadsAndChanges(ops []int32, readAt map[replica]int32) (reads, changes []int32, missing string) {
-	h := j.h
-	settledAt := recorded.FinalReads(h)
-	hasFinalEvent := settledAt != histories.Open
-	lastAcknowledged := int32(-1)
-	// lastRead has the last successful read of each node, or of each client if nodes are not named.
-	// It is noOp if there is none, although a final read was tried.
-	lastRead := map[order.Observer]int32{}
-	for _, i := range ops {
-		op := &h.Operations[i]
-		observer := order.ObserverOf(h, op)
-		isFinal := op.Invoked > settledAt
-		switch {
-		case op.F == histories.Read && op.Outcome == histories.Happened && !model.SkipsRead(&j.spec, op, model.ActRead):
-			if isFinal {
-				reads = append(reads, i)
-			}
-			// A client, unlike a node, may have left before the final reads, so it is not expected
-			// to make one.
-			if op.Node > 0 || !hasFinalEvent || isFinal {
-				lastRead[observer] = i
-			}
-		case op.F == histories.Read: // a read without a usable result
-			if _, ok := lastRead[observer]; !ok && isFinal {
-				lastRead[observer] = noOp
-			}
-		case op.Outcome == histories.Happened:
-			changes = append(changes, i)
-			lastAcknowledged = max(lastAcknowledged, op.Completed)
-		case op.Outcome == histories.Unknown:
-			changes = append(changes, i)
-		}
-		if op.Outcome == histories.Unknown && op.Node == 0 && !hasFinalEvent {
-			// After an unknown outcome, a client continues under another number, so this one makes
-			// no more reads.
-			delete(lastRead, observer)
-		}
-	}
-	// Check that the last read of each node or client came late enough. Without the event
-	// "final-reads", these last reads become the final reads.
-	for _, i := range slices.Sorted(maps.Values(lastRead)) {
-		switch {
-		case i == noOp:
-			missing = "a final read got no answer"
-		case h.Operations[i].Invoked < lastAcknowledged, hasFinalEvent && h.Operations[i].Invoked <= settledAt:
-			// The read began before the last change was acknowledged, or before the system settled.
-			missing = "not every node or client was read at the end"
-		case !hasFinalEvent:
-			reads = append(reads, i)
-		}
-	}
-	// Every node that took part must be read at the end, since it may hold a state of its own. That
-	// includes a node which only accepted changes. A read on any path will do.
-	end := settledAt
-	if !hasFinalEvent {
-		end = lastAcknowledged
-	}
-	for _, i := range ops {
-		if op := &h.Operations[i]; op.Node > 0 && missing == "" {
-			if at, wasRead := readAt[replica{op.Key, op.Node}]; !wasRead || at < end {
-				missing = h.Nodes[op.Node] + " was not read at the end"
-			}
-		}
-	}
-	wasKeyUsed := len(changes) > 0 || len(lastRead) > 0
-	if len(reads) == 0 && wasKeyUsed {
-		missing = "there is no final read"
-	}
-	return reads, changes, missing
-}
-
 // compareFinalReads compares the final reads of a key with its changes and with each other. The
 // reads must include every change that was acknowledged before position. why explains any answer
 // but Holds, and proof has the operations that show a violation.
@@ -208,28 +115,28 @@ func (j *judgement) finalReadsAndChanges(ops []int32, readAt map[replica]int32) 
 // unknown outcome, it might still be on its way to n1, and the answer would be Undecided.
 func (j *judgement) compareFinalReads(key int32, reads, changes []int32, position int32) (answer Answer, why string, proof []int32) {
 	h := j.h
-	// The reads must include the acknowledged changes. They may or may not include the open ones,
-	// whose outcome is unknown or which were acknowledged too late.
-	var acknowledged, open []histories.Value
+	// The reads must include the acknowledged changes. A change is optional if its outcome is unknown,
+	// or if it was acknowledged too late.
+	var acknowledged, optional []histories.Value
 	for _, i := range changes {
 		op := &h.Operations[i]
 		value := op.Argument
-		if op.F == histories.CAS {
+		if op.F == histories.CAS { // Result has the value that a compare-and-set writes
 			value = op.Result
 		}
 		if op.Outcome == histories.Happened && op.Completed < position {
 			acknowledged = append(acknowledged, h.Data.Unpack(value))
 		} else {
-			open = append(open, h.Data.Unpack(value))
+			optional = append(optional, h.Data.Unpack(value))
 		}
 	}
-	checkRead := j.model.newFinalReadCheck(h, h.Data.Unpack(j.spec.Start(key)), acknowledged, open)
+	checkRead := j.model.newFinalReadCheck(h, h.Data.Unpack(j.spec.Start(key)), acknowledged, optional)
 	if checkRead == nil {
 		return Undecided, "additions of unknown outcome allow too many sums", nil
 	}
 	states := map[histories.Value]bool{}
-	// settledRead is a read of a register whose value comes from no open change.
-	settledRead := noOp
+	// stableRead is a read of a register whose value does not come from an optional change.
+	stableRead := noOp
 	for _, i := range reads {
 		state, wrong := checkRead(h.Data.Unpack(h.Operations[i].Result))
 		if wrong != "" {
@@ -237,11 +144,11 @@ func (j *judgement) compareFinalReads(key int32, reads, changes []int32, positio
 		}
 		// Two different values are a violation only if neither comes from a write that may still be
 		// under way.
-		if j.spec.Model.Register && !states[state] && !slices.Contains(open, state) {
-			if settledRead != noOp {
-				return Violated, "the final reads differ", []int32{settledRead, i}
+		if j.spec.Model.Register && !states[state] && !slices.Contains(optional, state) {
+			if stableRead != noOp {
+				return Violated, "the final reads differ", []int32{stableRead, i}
 			}
-			settledRead = i
+			stableRead = i
 		}
 		states[state] = true
 	}
@@ -266,80 +173,4 @@ func (j *judgement) missedChange(read int32, changes []int32, position int32) []
 		}
 	}
 	return nil
-}
-
-// finalReadCheck examines the result of one final read. It returns the state in a form that can be
-// compared with other reads, and a phrase that says what is wrong with it, or "".
-//
-// Each model builds one from the key's initial value, the changes that were acknowledged in time,
-// and the open changes, which may or may not have taken effect.
-type finalReadCheck func(read histories.Value) (state histories.Value, wrong string)
-
-// checkFinalRegister accepts any written value, since any write may win under "last write wins"
-// with clocks that differ. It accepts the initial value only if no write was acknowledged.
-func checkFinalRegister(_ *histories.History, initial histories.Value, acknowledged, open []histories.Value) finalReadCheck {
-	return func(read histories.Value) (histories.Value, string) {
-		if slices.Contains(acknowledged, read) || slices.Contains(open, read) || (read == initial && len(acknowledged) == 0) {
-			return read, ""
-		}
-		return read, "returned none of the written values"
-	}
-}
-
-// checkFinalSet accepts a set that has every acknowledged element, and no element that was never
-// added.
-func checkFinalSet(h *histories.History, initial histories.Value, acknowledged, open []histories.Value) finalReadCheck {
-	initial.EachElement(func(v histories.Value) { acknowledged = append(acknowledged, v) })
-	added := map[histories.Value]bool{}
-	for _, v := range slices.Concat(acknowledged, open) {
-		added[v] = true
-	}
-	return func(read histories.Value) (state histories.Value, wrong string) {
-		has := map[histories.Value]bool{}
-		read.EachElement(func(v histories.Value) {
-			has[v] = true
-			if !added[v] && wrong == "" {
-				wrong = "has the element " + h.Label(v) + ", which was not added"
-			}
-		})
-		if n := slices.IndexFunc(acknowledged, func(v histories.Value) bool { return !has[v] }); n >= 0 {
-			wrong = "lacks the element " + h.Label(acknowledged[n])
-		}
-		return histories.Set(slices.Collect(maps.Keys(has))...), wrong
-	}
-}
-
-// checkFinalCounter accepts the sum of all acknowledged additions and any subset of the open ones.
-// It returns nil if there are too many such sums to list.
-func checkFinalCounter(_ *histories.History, initial histories.Value, acknowledged, open []histories.Value) finalReadCheck {
-	const maxSums, maxSteps = 1 << 20, 1 << 26
-	number := func(v histories.Value) int64 { n, _ := v.AsInt(); return n }
-	sum := number(initial)
-	for _, v := range acknowledged {
-		sum += number(v)
-	}
-	sums := []int64{sum}
-	possible := map[int64]bool{sum: true}
-	steps := 0
-	for _, v := range open {
-		if steps += len(sums); steps > maxSteps || len(sums) > maxSums {
-			return nil
-		}
-		for _, s := range sums {
-			if s += number(v); !possible[s] {
-				sums = append(sums, s)
-				possible[s] = true
-			}
-		}
-	}
-	return func(read histories.Value) (histories.Value, string) {
-		if possible[number(read)] {
-			return histories.Int(number(read)), ""
-		}
-		wrong := fmt.Sprintf("returned %d, but the acknowledged additions make %d", number(read), sum)
-		if len(open) > 0 {
-			wrong += ", and no choice of the others makes up the difference"
-		}
-		return read, wrong
-	}
 }

@@ -12,8 +12,9 @@ import (
 )
 
 // counterGrowth implements the interface growth for counters. If no addition is negative, a counter
-// only grows, and a smaller sum is an older state. growing.go uses that to decide without a search
-// whether reads were only old: it lets each read begin earlier, and checks for linearizability.
+// only grows, so a smaller sum is an older state. Take "add 1; add 2; read 1". The read is old, but it
+// would be correct if it had begun before the addition of 2. growing.go uses this to decide ordered
+// lag: it moves the start of each read back in time, and checks the result for linearizability.
 //
 // Operations are given as indexes into History.Operations, and ops lists the operations on one key
 // in order of invocation. An addition has its amount in Argument, and a read has the sum in Result.
@@ -29,18 +30,21 @@ func (counterGrowth) grows(j *judgement, key int32, ops []int32) bool {
 	})
 }
 
+// shrinks reports whether an addition is negative.
 func (counterGrowth) shrinks(added histories.Value) bool {
 	n, _ := added.AsInt()
 	return n < 0
 }
 
+// sizes measures a read by the sum that it returned.
 func (counterGrowth) sizes(j *judgement, _ []int32) func(read int32) int64 {
 	return func(read int32) int64 { return j.integerOrZero(j.h.Operations[read].Result) }
 }
 
-// earliestStarts lets a read begin as soon as enough additions have begun to make up its sum.
-// Moving every read to the start of the history would also be correct, but would leave the model's
-// rule too many choices.
+// earliestStarts returns a function that says how far back the start of a read is moved: to the first
+// position at which enough additions had begun to make up its sum. After "add 1; add 2; add 4", a read
+// of 3 moves to the start of "add 2". Moving every read to the start of the history would also be
+// correct, but the check of linearizability would then have too many orders to consider.
 func (counterGrowth) earliestStarts(j *judgement, key int32, ops []int32) func(*histories.Operation) int32 {
 	// totals[n] is the sum of the first n additions, and begunAt[n] is the position at which the last
 	// of them began. Position -1 is before the start of the history.
@@ -58,12 +62,15 @@ func (counterGrowth) earliestStarts(j *judgement, key int32, ops []int32) func(*
 	}
 }
 
-// callsNear reduces the calls of a counter to a neighbourhood of one read, which is small enough to
-// search. It keeps the reads whose sums are closest to the sum of that read. The additions that all
-// these reads must have seen are merged into one, and additions that began after them are left out.
-// A model.Call is an operation as the search sees it, with the amount in Arg and the sum in Res.
+// callsNear is used when a search for an order got stuck at a read. It returns a much shorter list of
+// calls around that read, in which a second search may find the violation quickly. A model.Call is an
+// operation as the search sees it, with the amount added in Arg and the sum read in Res.
+//
+// Suppose that the search got stuck at a read of 500. The list keeps the reads with the nearest sums,
+// say from 480 to 520, and the additions around those reads. The additions that ended before the sum
+// could reach 480 are merged into one. Additions that began after the last kept read are left out.
 func (counterGrowth) callsNear(calls []model.Call, initial uint64, read model.Call) (near []model.Call) {
-	const maxReadsPerSide = 16
+	const maxReadsPerSide = 16 // a judgement: more reads show more violations, but slow the search
 	reads := slices.DeleteFunc(slices.Clone(calls), func(c model.Call) bool { return !c.IsRead() })
 	slices.SortStableFunc(reads, func(a, b model.Call) int { return cmp.Compare(int64(a.Res), int64(b.Res)) })
 	at := slices.Index(reads, read)
@@ -99,6 +106,7 @@ func (counterGrowth) callsNear(calls []model.Call, initial uint64, read model.Ca
 	return near
 }
 
+// recordShrinkingReads adds an anomaly for each pair of reads in which the sum went down.
 func (counterGrowth) recordShrinkingReads(j *judgement, _ int32, pairs [][]int32) {
 	for _, pair := range pairs {
 		j.addFlaw(KindRegress, "a node or client returned less than before, though nothing was subtracted", pair...)

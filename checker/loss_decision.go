@@ -18,10 +18,8 @@ import (
 //	ending_unseen.go            keys whose last reads were stale
 //	loss_open.go                whether a linearizable path rules out a loss on the other paths
 //
-// A path is a way to read, such as from a cache. Ordered lag is the level at which reads may be old,
-// but all agree on one order of the writes, so it rules out a loss. Final reads are the reads after
-// the system has settled. The event "store-has" is the system's statement of which writes the store
-// behind its nodes has. An endCheck has the reads and changes of each key, and examines the last.
+// reviewLoss is the entry point. It gathers the evidence with collectLossEvidence, and passes it to
+// decideLoss, which has the rules.
 
 // LossStatus says how much a history shows about lost writes.
 type LossStatus string
@@ -47,12 +45,12 @@ type LossDecision struct {
 	Remedy string `json:"remedy,omitempty"`
 }
 
-// JudgeLoss returns whether any acknowledged write was lost. For a verdict without a LossDecision, such as one that an
-// earlier release stored, it decides by the counts, warnings and levels.
+// JudgeLoss returns whether any acknowledged write was lost. That is normally v.LossDecision. A verdict that an earlier
+// release stored has no LossDecision, so the decision is then derived from its counts, warnings and levels.
 func (v *Verdict) JudgeLoss() LossDecision {
-	byFields := v.decideLoss(lossEvidence{})
-	if v.LossDecision == nil || byFields.Status == LossProven { // a caller may have added a proof after the check
-		return byFields
+	derived := v.decideLoss(lossEvidence{})
+	if v.LossDecision == nil || derived.Status == LossProven { // a caller may have added a proof after the check
+		return derived
 	}
 	return *v.LossDecision
 }
@@ -107,9 +105,11 @@ func (v *Verdict) collectLossEvidence(ctx context.Context, end *endCheck, appare
 		evidence.isSuspected = true
 		return evidence
 	}
-	// A key whose last reads were stale is a weaker sign. It deserves a warning only in a pass that
-	// says nothing about losses yet, and not if the values are leaders. In any other verdict it
-	// matters only if the decision would otherwise be that nothing was lost.
+	// A weaker sign is a key whose last reads were stale. Looking for one is costly, so do it only in
+	// the two cases in which it changes the result:
+	//   - The verdict is a pass that does not mention losses yet. The user then gets a warning. Histories
+	//     whose values name leaders, such as Kafka's metadata, do not get this warning.
+	//   - The decision would otherwise be that nothing was lost.
 	isPass := v.Kept == Holds
 	mentionsLoss := v.Lost != nil || v.Warns(CodeMaybeLost)
 	mayWarn := isPass && !mentionsLoss && !end.model.valuesAreLeaders
@@ -131,9 +131,10 @@ func (v *Verdict) collectLossEvidence(ctx context.Context, end *endCheck, appare
 func (v *Verdict) decideLoss(evidence lossEvidence) LossDecision {
 	// logged is the verdict in which the system's own log has resolved unknown outcomes, or else v.
 	logged := v.CompletedByLog()
-	// Below the cases for proven losses, v.Lost is a count of zero, from the log or from the event
-	// "store-has". If there is a sign of a loss anyway, it is about a key that the count omits.
-	isRuledOut := v.Lost != nil && evidence.sign == ""
+	// v.Lost is set if the lost writes were counted, in the system's own log or in its store (the event
+	// "store-has"). The first three cases below handle a count above zero. A count of zero rules out a
+	// loss, unless there is a sign of one, which must then be about a key that the count omits.
+	isRuledOutByCount := v.Lost != nil && evidence.sign == ""
 	switch lost := max(v.ProvenLosses(), logged.ProvenLosses()); {
 	case v.LostText() != "":
 		return LossDecision{Status: LossProven, Reason: v.LostText()}
@@ -141,9 +142,9 @@ func (v *Verdict) decideLoss(evidence lossEvidence) LossDecision {
 		return LossDecision{Status: LossProven, Reason: "an acknowledged write is lost"}
 	case lost > 1:
 		return LossDecision{Status: LossProven, Reason: fmt.Sprintf("at least %d acknowledged writes are lost", lost)}
-	case isRuledOut && v.WithLog == nil:
+	case isRuledOutByCount && v.WithLog == nil:
 		return v.decideNoLoss("the system's store has the writes, whatever its caches show")
-	case isRuledOut:
+	case isRuledOutByCount:
 		return v.decideNoLoss("the system's own log has every acknowledged write")
 	case evidence.isSuspected, v.Warns(CodeMaybeLost), v.hasPath(func(p *Verdict) bool { return p.Warns(CodeMaybeLost) }):
 		return LossDecision{Status: LossSuspected, Reason: "acknowledged writes appear to be lost, which the history does not prove", Remedy: evidence.remedy}
@@ -154,7 +155,9 @@ func (v *Verdict) decideLoss(evidence lossEvidence) LossDecision {
 	case logged.Levels[AtLeastOnce] != "": // a history of messages, for which only this level counts
 		return LossDecision{Status: LossUnknown, Reason: "not every acknowledged message is shown to have been delivered"}
 	case logged.Levels[OrderedLag] == Holds, logged.Verdict == ClassOrderedLag, logged.hasLinearizableReads() && !v.LossOpen:
-		// Linearizable reads count only if they came late enough. LossOpen is set if they did not.
+		// Under ordered lag, reads may be old, but one order of all writes explains them. Linearizable
+		// reads on just one read path are enough too, unless LossOpen is set: another path then lacks a
+		// write, and the linearizable path did not read that key afterwards.
 		return v.decideNoLoss("no read shows a loss")
 	case evidence.finalReadsHaveAll:
 		return v.decideNoLoss("the final reads include every acknowledged write")
@@ -174,10 +177,11 @@ func (v *Verdict) decideLoss(evidence lossEvidence) LossDecision {
 // Verdict.Doubt).
 var lossInDoubt = LossDecision{Status: LossUnknown, Reason: "the run did not go as it should; see the warnings"}
 
-// decideNoLoss returns the decision that nothing was lost, unless the verdict has a doubt. The
-// level None holds for every history, so it is undecided only after a doubt.
+// decideNoLoss returns the decision that nothing was lost, or lossInDoubt if the verdict has a doubt.
 func (v *Verdict) decideNoLoss(reason string) LossDecision {
-	if v.CompletedByLog().Levels[None] == Undecided {
+	// Every history keeps the level None. Only Verdict.Doubt makes that level undecided.
+	hasDoubt := v.CompletedByLog().Levels[None] == Undecided
+	if hasDoubt {
 		return lossInDoubt
 	}
 	return LossDecision{Status: LossNone, Reason: reason}
@@ -208,7 +212,7 @@ func (e *endCheck) lossRemedy() string {
 		return ""
 	case e.model.valuesAreLeaders:
 		return "to tell, record which changes the store has, with the event store-has"
-	case e.model.hasRegistersAsKeys():
+	case e.model.hasRegistersAsKeys(): // the next write of a register hides a loss
 		return setOrLogAdvice
 	case e.final == histories.Open: // the history has no final reads
 		return finalReadsAdvice

@@ -12,8 +12,9 @@ import (
 // number of operations.
 //
 // If that is too much and all paths promise the same level, they are checked only as one history.
-// That requires nothing new, since such paths have to keep their level together anyway. It misses
-// nothing either: a level that holds for all reads also holds for any subset of them.
+// This cannot cause a false failure, because paths with the same promise must also keep it together.
+// It cannot cause a false pass, because a level that holds for all reads holds for each path's reads.
+// The user only loses the verdicts on the single paths.
 
 const (
 	// maxPathsAlwaysSeparate is the number of paths up to which they are checked one by one,

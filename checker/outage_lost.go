@@ -11,19 +11,20 @@ import (
 )
 
 // An outage is a period in which no write succeeds. A leader that is cut off by a network partition
-// may go on acknowledging writes that never leave it. This file finds such writes, because they
-// must not end an outage:
+// may go on acknowledging writes that never leave it. Such writes hide an outage:
 //
 //	 1 s  n1 is cut off, and nobody takes over
 //	 2 s  write 2 at n1  ok
 //	30 s  write 9 at n1  ok
 //	31 s  the partition heals
-//	32 s  read           1; no write succeeded from 2 s to 30 s
+//	32 s  read           1, so the writes from 2 s to 30 s are lost
 //
-// If the read had returned a later write, nothing would show the loss. The outage is then only possible.
+// This file finds these writes, so that measureOutages does not count them as successes.
 //
-// A position is the number of an event in the history. The targets of a partition are the nodes that
-// it cuts off. A fault hits its targets, and may hit any node if the history does not name them.
+// Suppose that a client had overwritten the key just before the read. Nothing would then show whether
+// the writes of n1 survived. They count as maybe lost, and the outage is reported as only possible.
+//
+// The nodes that a partition cuts off are called its targets.
 
 // cutOffWrites are writes that a node acknowledged while a partition cut it off. Both sets hold the
 // positions at which the writes were invoked.
@@ -39,8 +40,8 @@ type cutOffWrites struct {
 func findCutOffWrites(h *histories.History, log *histories.Log, o Options, state checkState, v *Verdict, apparent map[*histories.Operation]bool) cutOffWrites {
 	found := cutOffWrites{lost: map[int32]bool{}, maybeLost: map[int32]bool{}}
 	var knownLost map[int32]bool
-	// If all lost writes are known, every other write has survived. That takes a count of lost
-	// writes, or a proof that every message was delivered.
+	// knowsAllLosses is set if every write outside knownLost has survived. The verdict shows that if it
+	// has counted the lost writes, or has proved that every message was delivered.
 	knowsAllLosses := v.Lost != nil || v.Levels[AtLeastOnce] == Holds
 	showsLoss := v.JudgeLoss().Status == LossProven || len(apparent) > 0
 	faults := recorded.Faults(h)
@@ -52,43 +53,67 @@ func findCutOffWrites(h *histories.History, log *histories.Log, o Options, state
 		}
 	}
 	roles := Model{o.modelOf(h, v)}.rolesIn(h)
-	// endless has the titles of the partitions that never healed.
-	endless := map[string]bool{}
+	// neverHealed has the partitions so far that lasted to the end of the history. The key is a fault's
+	// title, which is its name followed by its targets.
+	neverHealed := map[string]bool{}
 	for _, f := range faults {
 		if !isPartition(f) {
 			continue
 		}
-		// Without any sign of a loss, only a minority is suspected of having lost writes unnoticed.
+		// If the history shows no loss at all, examine only partitions that cut off a minority. The
+		// majority can keep its writes.
 		mayHideLoss := !knowsAllLosses && cutsOffMinority(&f, h)
 		if !showsLoss && !mayHideLoss {
 			continue
 		}
-		// An earlier partition with this title never healed, so its writes include all writes of
-		// this one.
-		if endless[f.Title()] {
+		// If the same targets were cut off earlier and never came back, the earlier partition has already
+		// covered the writes of this one.
+		if neverHealed[f.Title()] {
 			continue
 		}
-		endless[f.Title()] = f.Stop == histories.Open
+		neverHealed[f.Title()] = f.Stop == histories.Open
 		writes := acknowledgedWrites(&f, h, roles)
-		// Unless all losses are known, a write of a cut-off node may be lost if other writes are,
-		// or if nothing shows that the cluster kept it.
-		inDoubt := !knowsAllLosses && len(writes) > 0 && (showsLoss || !targetsKeptTheirWrites(&f, h, roles, writes))
-		// A target that lost a write cannot have passed on its later ones, so those count as lost
-		// too. That inference is needed only if not all losses are known.
-		losing := map[int16]bool{}
-		for _, op := range writes {
-			if knownLost[op.Invoked] && f.Hits(h.Nodes[op.Node]) && !knowsAllLosses {
-				losing[op.Node] = true
-			}
-			if knownLost[op.Invoked] || losing[op.Node] {
-				found.lost[op.Invoked] = true
-			}
-			if found.lost[op.Invoked] || inDoubt {
-				found.maybeLost[op.Invoked] = true
-			}
+		if knowsAllLosses {
+			found.addKnownLosses(writes, knownLost)
+			continue
 		}
+		// Even the writes that are not known to be lost are in doubt, unless the history shows no loss
+		// anywhere, and has evidence that the cluster kept these writes.
+		allInDoubt := len(writes) > 0 && (showsLoss || !targetsKeptTheirWrites(&f, h, roles, writes))
+		found.addInferredLosses(h, &f, writes, knownLost, allInDoubt)
 	}
 	return found
+}
+
+func (c cutOffWrites) addLost(write *histories.Operation) {
+	c.lost[write.Invoked] = true
+	c.maybeLost[write.Invoked] = true
+}
+
+// addKnownLosses marks the writes as lost that are in knownLost. It is enough if knownLost is complete.
+func (c cutOffWrites) addKnownLosses(writes []*histories.Operation, knownLost map[int32]bool) {
+	for _, op := range writes {
+		if knownLost[op.Invoked] {
+			c.addLost(op)
+		}
+	}
+}
+
+// addInferredLosses is for a knownLost that may be incomplete. If a target of the partition lost one
+// write, it cannot have passed on its later writes either. So these are marked as lost too. If
+// allInDoubt is set, the remaining writes are marked as maybe lost.
+func (c cutOffWrites) addInferredLosses(h *histories.History, partition *recorded.Fault, writes []*histories.Operation, knownLost map[int32]bool, allInDoubt bool) {
+	hasLostWrite := map[int16]bool{} // by node
+	for _, op := range writes {
+		if knownLost[op.Invoked] && partition.Hits(h.Nodes[op.Node]) {
+			hasLostWrite[op.Node] = true
+		}
+		if knownLost[op.Invoked] || hasLostWrite[op.Node] {
+			c.addLost(op)
+		} else if allInDoubt {
+			c.maybeLost[op.Invoked] = true
+		}
+	}
 }
 
 // cutsOffMinority reports whether the targets of a partition are known to be its smaller side.
@@ -101,7 +126,8 @@ func cutsOffMinority(f *recorded.Fault, h *histories.History) bool {
 	return tookEffect && isMinority
 }
 
-// acknowledgedWrites returns the writes that nodes which the fault may have hit acknowledged while it lasted.
+// acknowledgedWrites returns the writes that the targets of a fault acknowledged while the fault
+// lasted. If the history does not name the targets, the writes of all nodes count.
 func acknowledgedWrites(f *recorded.Fault, h *histories.History, roles *recorded.Roles) (writes []*histories.Operation) {
 	ops := recorded.InvokedAfter(h, f.Start)
 	for i := 0; i < len(ops) && ops[i].Invoked < f.Stop; i++ {

@@ -12,12 +12,12 @@ import (
 
 // This file counts and describes the lost additions to sets and counters, for rolled_back.go. These
 // objects only grow, so an acknowledged addition is lost if no final read includes it. Final reads
-// are the reads after the system has settled. A position is the number of an event in the history.
-// A growth has the arithmetic of one type of object, either sets or counters.
+// are the reads after the event "final-reads", which says that the system has settled.
 
 // countMissingAdds counts the acknowledged additions that no final read includes. For counters,
 // that is the smallest number of additions that explains the missing amount. The result is zero if
-// the history has no final reads, or if the system did not settle.
+// the history has no final reads, or if the system did not settle. g has the arithmetic of the
+// type of object, either sets or counters.
 func countMissingAdds(h *histories.History, s *model.Spec, g growth) (lost Lost) {
 	final := recorded.FinalReads(h)
 	if final == histories.Open || !settled(h) {
@@ -37,8 +37,9 @@ func countMissingAdds(h *histories.History, s *model.Spec, g growth) (lost Lost)
 		case op.F != histories.Read:
 			added := h.Data.Unpack(op.Argument)
 			o.shrinks = o.shrinks || op.F != histories.Add || g.shrinks(added)
-			// Equality counts, because an event "final-reads" that was added when the file was read
-			// shares the position of the event before it.
+			// Count the additions that were acknowledged before the final reads. The comparison is <=
+			// because the reader of a file may have inserted the event "final-reads", which then has the
+			// same position as the event before it.
 			if op.Completed <= final {
 				o.adds = append(o.adds, added)
 			}

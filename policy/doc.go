@@ -12,7 +12,7 @@
 // from a Ruling.
 //
 // The flags and the policy become one list (requirements.go). Levels are checked for each path and
-// for paths together (paths.go). Limits and the conditions of fail-on need only a verdict
+// for paths together (paths*.go). Limits and the conditions of fail-on need only a verdict
 // (limits.go, conditions.go). What is left over gets a status too (unapplied.go).
 //
 // Nothing is allowed implicitly: an allowance without a reason or an end date is an

@@ -10,7 +10,7 @@ import (
 )
 
 // This file checks the requirements on one readSet: the reads over one path (a way to read from the
-// system), or over several paths taken as one history. paths.go decides which sets are checked.
+// system), or over several paths taken as one history. The files paths*.go choose the sets.
 // Each requirement gives a Finding, and Finding.Counts is its answer after the policy's allowances
 // for known anomalies are applied. The receiver, judge, collects the findings for Policy.Rule.
 //

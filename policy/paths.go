@@ -15,8 +15,10 @@ import (
 // A path is a way to read from the system, such as ZooKeeper's "get" or "sync", and its promise is
 // the level that the system claims for it. Each path is judged alone first. That is not enough,
 // because two paths can each be consistent and still contradict each other. So paths are also
-// judged together, as one history. A policy can state requirements for all reads under the special
-// path name "together" (checker.Together).
+// judged together, as one history. paths_together.go has that part.
+//
+// The name "together" (checker.Together) appears in two places. In a verdict, it names the checker's
+// result for several paths. In a policy, it names the entry with the requirements on all reads.
 //
 // A policy can also allow a kind of anomaly, for example a known bug. A violation that has only
 // allowed causes is called excused, and counts as met.
@@ -107,7 +109,8 @@ func containsAll(all, some []string) bool {
 // judgeAllPaths adds the findings for each path alone, and then for the paths together.
 func (j *judge) judgeAllPaths(v *checker.Verdict) {
 	alone, together := readSetsOf(v)
-	// A single verdict may cover several paths, of which the policy requires different things.
+	// The checker may have given one verdict on several paths. If the policy requires different things
+	// of these paths, split the set. The original set then stands for the paths together.
 	if len(alone) == 1 {
 		if groups := j.splitByRequirements(alone[0]); len(groups) > 1 {
 			alone, together = groups, alone[0]
@@ -123,8 +126,8 @@ func (j *judge) judgeAllPaths(v *checker.Verdict) {
 		set.allowancePaths = []string{name}
 		j.judgeReadSet(set)
 	}
-	// Without a level in the entry "together", the paths must jointly keep the strongest level that
-	// is required of every one of them.
+	// The paths together must keep the level in the policy's entry "together". If that entry has no level,
+	// they must keep the strongest level that is required of every one of them.
 	togetherEntry := j.readRequirementsFor("", checker.Together)
 	if together != nil {
 		members := slices.DeleteFunc(slices.Clone(alone), func(set *readSet) bool { return !containsAll(together.paths, set.paths) })
@@ -144,94 +147,6 @@ func (j *judge) judgeAllPaths(v *checker.Verdict) {
 		j.judgeTogetherLimits(v, alone, togetherEntry.limits)
 	}
 }
-
-// judgePassingGroups checks that paths which keep a level separately also keep it together. The
-// checker has already done that for the system's own promises, so this is needed only if the policy
-// has set a level or excused a violation. together may be nil.
-//
-// For each path's level, the group consists of all paths that have passed at least that level. It
-// is judged a second time without its excused paths. Otherwise an allowance for one path could also
-// excuse a contradiction between two others.
-func (j *judge) judgePassingGroups(v *checker.Verdict, alone []*readSet, together *readSet) {
-	isChangedByPolicy := func(set *readSet) bool { return set.excused || set.required.level != "" }
-	isTogetherExcused := together != nil && together.excused
-	if !slices.ContainsFunc(alone, isChangedByPolicy) && !isTogetherExcused {
-		return
-	}
-	for _, set := range alone {
-		passing := slices.DeleteFunc(slices.Clone(alone), func(other *readSet) bool {
-			return other.answer != checker.Holds || !other.level().Implies(set.level())
-		})
-		required := readRequirements{level: set.level(), source: set.required.source}
-		j.judgeGroup(v, passing, required)
-		unexcused := slices.DeleteFunc(passing, func(other *readSet) bool { return other.excused })
-		j.judgeGroup(v, unexcused, required)
-	}
-}
-
-// keepsLevel reports whether the level holds in each of the set's verdicts.
-func (set *readSet) keepsLevel(level checker.Level) bool {
-	holdsIn := func(v *checker.Verdict) bool { return v.Levels[level] == checker.Holds }
-	return holdsIn(set.clientVerdict) && (set.logVerdict == nil || holdsIn(set.logVerdict))
-}
-
-// judgeTogetherLevel checks the level in the policy's entry "together" on the reads of all paths.
-// The entry gets a finding even if there is only one path.
-func (j *judge) judgeTogetherLevel(v *checker.Verdict, alone []*readSet, together *readSet, togetherEntry readRequirements) {
-	required := readRequirements{level: togetherEntry.level, source: togetherEntry.source}
-	findingsBefore := len(j.ruling.Findings)
-	if len(alone) > 1 {
-		j.judgeGroup(v, alone, required)
-	} else if only := alone[0]; !only.keepsLevel(required.level) {
-		j.judgeReadSet(&readSet{
-			name: checker.Together, paths: only.paths, clientVerdict: only.clientVerdict, logVerdict: only.logVerdict,
-			required: required, allowancePaths: groupAllowancePaths(alone),
-		})
-	}
-	// If nothing had to be judged, the level holds. Say so, unless the caller has judged together.
-	if together == nil && len(j.ruling.Findings) == findingsBefore {
-		j.add(Finding{
-			Path: checker.Together, Asked: string(togetherEntry.level), About: checker.AboutLevel, From: togetherEntry.source, Answer: checker.Holds,
-			Why: "all reads keep it", Verdict: v,
-		})
-	}
-}
-
-// judgeTogetherLimits checks the staleness limits in the policy's entry "together". The results of
-// the single paths are not enough. A read can be staler among all reads than on its own path,
-// because a read on another path may have shown the newer value earlier.
-func (j *judge) judgeTogetherLimits(v *checker.Verdict, alone []*readSet, limits []requirement) {
-	all, err := j.combinedReadSet(pathsIn(alone))
-	if err != nil {
-		all.clientVerdict = v // only to obtain the findings, whose answers are replaced below
-	}
-	all.name = checker.Together
-	all.required = readRequirements{limits: limits}
-	all.allowancePaths = groupAllowancePaths(alone)
-	for _, f := range j.checkWithAndWithoutLog(&all, j.checkLimits) {
-		if err != nil {
-			f.Kinds = nil
-			f.Excused = ""
-			f.setAnswer(checker.Undecided, notTogetherPrefix+err.Error())
-		}
-		j.add(f)
-	}
-}
-
-// combinedReadSet returns a copy of a set with the reads of all the given paths. It runs the checker
-// again if no such set has been judged yet.
-func (j *judge) combinedReadSet(readPaths []string) (readSet, error) {
-	if i := slices.IndexFunc(j.judged, func(set *readSet) bool { return slices.Equal(set.paths, readPaths) }); i >= 0 {
-		return *j.judged[i], nil
-	}
-	set, err := j.recheckPaths(readPaths, checker.None, nil)
-	if err != nil {
-		return readSet{}, err
-	}
-	return *set, nil
-}
-
-const notTogetherPrefix = "these paths were not checked together: "
 
 // splitByRequirements handles paths that the checker treated as one history, although the policy
 // treats them differently. It returns one set for each group of paths with the same levels, limits
@@ -264,101 +179,6 @@ func (j *judge) splitByRequirements(whole *readSet) (groups []*readSet) {
 		}
 	}
 	return groups
-}
-
-// commonRequirement returns the strongest level that is implied by what each member must keep. It
-// returns the zero value if the policy sets no member's level, so that the promise applies.
-func commonRequirement(members []*readSet) readRequirements {
-	i := slices.IndexFunc(members, func(set *readSet) bool { return set.required.level != "" })
-	if i < 0 {
-		return readRequirements{}
-	}
-	first := members[i] // the first member whose level the policy sets
-	// A level is a candidate if the verdict has an answer for it. Some levels are computed only on
-	// request, and these are candidates too if a member must keep exactly that level.
-	isCandidate := func(level checker.Level) bool {
-		isMembersLevel := func(set *readSet) bool { return set.level() == level }
-		return first.clientVerdict.Levels[level] != "" || (level.IsOnRequest() && slices.ContainsFunc(members, isMembersLevel))
-	}
-	isRequiredOfAll := func(level checker.Level) bool {
-		return !slices.ContainsFunc(members, func(set *readSet) bool { return !set.level().Implies(level) })
-	}
-	strongest := checker.None
-	for _, level := range checker.Levels() {
-		if isCandidate(level) && level.Implies(strongest) && isRequiredOfAll(level) {
-			strongest = level
-		}
-	}
-	return readRequirements{level: strongest, source: first.required.source}
-}
-
-// groupAllowancePaths returns the paths whose allowances apply when the members are judged
-// together. That includes each member that was excused alone, because its anomaly shows up in the
-// group too.
-func groupAllowancePaths(members []*readSet) []string {
-	names := []string{checker.Together}
-	for _, set := range members {
-		if set.excused {
-			names = append(names, set.allowancePaths...)
-		}
-	}
-	return names
-}
-
-// judgeGroup checks the members' reads as one history, and adds the findings. It does nothing if
-// that has been done already, or if v shows that the level holds for them.
-func (j *judge) judgeGroup(v *checker.Verdict, members []*readSet, required readRequirements) {
-	readPaths := pathsIn(members)
-	level := required.level
-	coversGroup := func(set *readSet) bool { return slices.Equal(set.paths, readPaths) && set.level().Implies(level) }
-	if len(readPaths) < 2 || level == checker.None || slices.ContainsFunc(j.judged, coversGroup) {
-		return
-	}
-	showsLevel := func(v *checker.Verdict) bool { return showsLevelTogether(v, readPaths, level) }
-	if showsLevel(v) && (!hasLogVerdict(v) || showsLevel(v.WithLog.Judgement)) {
-		return
-	}
-	set, err := j.recheckPaths(readPaths, level, nil)
-	if err != nil {
-		set = &readSet{clientVerdict: &checker.Verdict{Verdict: checker.ClassUndecided, Promise: level, Reason: notTogetherPrefix + err.Error()}}
-	}
-	set.name = strings.Join(readPaths, "+")
-	set.paths = readPaths
-	set.required = required
-	set.allowancePaths = groupAllowancePaths(members)
-	j.judgeReadSet(set)
-}
-
-// showsLevelTogether reports whether v already shows that the paths keep a level together.
-func showsLevelTogether(v *checker.Verdict, readPaths []string, level checker.Level) bool {
-	if len(v.Paths) == 0 { // all reads were checked as one history
-		return v.Levels[level] == checker.Holds
-	}
-	if t := v.Paths[checker.Together]; t != nil {
-		coversPaths := t.ReadPaths == nil || containsAll(t.ReadPaths, readPaths) // nil means all paths
-		return t.Levels[level] == checker.Holds && coversPaths
-	}
-	// The checker adds a verdict for Together if paths keep linearizability or ordered lag alone,
-	// but break it together. So for these two levels, the lack of that verdict is evidence too. It
-	// applies only to the groups that the checker has tried: for each of the promises below, all
-	// paths that promise at least as much.
-	if level != checker.Linearizable && level != checker.OrderedLag {
-		return false
-	}
-	for _, promise := range []checker.Level{checker.Linearizable, checker.OrderedLag, checker.None} {
-		var group []string
-		eachKeepsLevel := true
-		for name, pathVerdict := range v.Paths {
-			if pathVerdict.Promise.Implies(promise) {
-				group = append(group, name)
-				eachKeepsLevel = eachKeepsLevel && pathVerdict.Levels[level] == checker.Holds
-			}
-		}
-		if eachKeepsLevel && containsAll(group, readPaths) {
-			return true
-		}
-	}
-	return false
 }
 
 // recheckPaths runs the checker again on the reads of the paths as one history, ignoring the

@@ -13,12 +13,7 @@ import (
 // This file finds the injected faults that may have caused a takeover, in which one node replaces
 // another as leader. A fault qualifies if it hit the old leader after that node was last seen to
 // work, and before the takeover.
-//
-// A term is the time during which one node led. The history gives only bounds for a takeover:
-// term.ReplacedBy.Began.Earliest is the last time at which the old leader is known to have led. A
-// position is the index of an event in the history. A fault lasts from the position Start to Stop,
-// which is from the time From to To. Likewise, an operation has the positions Invoked and Completed,
-// and the times Call and Return.
+// A term is the time during which one node led.
 
 // causesOfTakeover returns the faults that may have ended a term.
 //
@@ -46,10 +41,10 @@ func (c *Cluster) faultsThatMayHaveEnded(term *leaders.Term, from, to int32) []*
 	})
 }
 
-// wasTooShort reports whether the fault f was too short to end a term. That is the case if a later
-// fault made the node unavailable for longer, and the node still led. For example, n1 is paused for
+// wasTooShort reports whether the fault f was too short to end a term. For example, n1 is paused for
 // 100 ms at 2.0 s, is cut off at 2.2 s, and still leads at 2.8 s. Its leadership survived 600 ms of
-// absence, so the pause cannot have ended it.
+// absence, so an absence of 100 ms cannot have ended it. In general, f was too short if the node still
+// led after a later fault had kept it unavailable for longer than f lasted.
 func wasTooShort(term *leaders.Term, f, later *recorded.Fault) bool {
 	// The effect of a kill, or of an instantaneous fault, does not depend on its length.
 	if !f.Lasts() || f.Kills() {
@@ -57,7 +52,8 @@ func wasTooShort(term *leaders.Term, f, later *recorded.Fault) bool {
 	}
 	// Only a fault that takes its targets out of the cluster at once has a Verb.
 	wasUnavailableLater := f.Stop < later.Start && later.Verb() != "" && later.Hits(term.Node)
-	survivedAbsence := min(later.To, term.ReplacedBy.Began.Earliest) - later.From
+	lastKnownToLead := term.ReplacedBy.Began.Earliest
+	survivedAbsence := min(later.To, lastKnownToLead) - later.From
 	return wasUnavailableLater && survivedAbsence > f.To-f.From
 }
 

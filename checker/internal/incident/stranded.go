@@ -21,23 +21,18 @@ import (
 //	read 1 at n2     stale, but n1 is to blame
 //	write 3 at n2
 //
-// The old side is the old leader and the nodes that were cut off with it. A node shows a write if it
-// acknowledges the write or returns it in a read. A write is stranded if no node outside the old side
-// ever returned it or a later write of the old leader, and one of these conditions holds:
+// The old side consists of the old leader and any nodes that were cut off with it. strandedIn works
+// in two steps. First it lists the old leader's writes that were seen only on the old side. Most of
+// these may simply have been overwritten before another node was read. So it then looks for evidence
+// that a write did not reach the successor. Either of these is enough:
 //
-//   - The old side showed the write during a partition that lasted until the leader was replaced.
-//   - The successor still lacked the write 100 ms (recorded.Reaction) after it was seen to lead.
-//     Before that, it may still be applying its log. This condition is not used if the history has
-//     versions, because a real loss then shows up as two values with one version.
+//   - The write was made and seen during a partition that lasted until the leader was replaced.
+//   - The successor still returned an older value 100 ms (recorded.Reaction) after both the write and
+//     its takeover. Before that, it may still be applying its log. This evidence is not used if the
+//     history has versions, because a real loss then shows up as two values with one version.
 //
-// That is no proof, since the write may have arrived and been overwritten unobserved. So it changes
-// which node the report blames for the stale reads, and never a verdict.
-//
-// A term is the time during which one node led, and term.Fault is the fault that ended it. A position
-// is the index of an event in the history. Invoked and Completed of an operation, and Start and Stop
-// of a fault, are positions; Call, Return, From and To are the matching times. The write of a value
-// began at the position Begun, and was known to have taken effect at Known. The node number 0 means
-// that the history does not name the node.
+// That is no proof. So the result changes which node the report blames for the stale reads, and never
+// a verdict.
 
 // strandedWrites are the stranded writes of one term to one register.
 type strandedWrites struct {
@@ -46,7 +41,7 @@ type strandedWrites struct {
 	// side has the nodes of the old side, and values has the stranded writes.
 	side   []string
 	values map[*written.Write]bool
-	// first and last are the operations in which that side first and last showed one of the values.
+	// first and last are the operations in which that side first and last wrote or returned one of the values.
 	first, last *histories.Operation
 }
 
@@ -71,7 +66,7 @@ func newStrandedFinder(h *histories.History, timeline *leaders.Timeline, opsOfRe
 // strandedWritesMissedBy returns the stranded writes that made a read stale. missed is the operation
 // that first showed a newer value. The result is nil if the read missed any write that is not stranded.
 func (f *strandedFinder) strandedWritesMissedBy(read, missed *histories.Operation) *strandedWrites {
-	if missed.Node == read.Node || missed.Node == 0 || read.Node == 0 {
+	if missed.Node == read.Node || missed.Node == 0 || read.Node == 0 { // node 0 is unnamed
 		return nil
 	}
 	term := f.Terms.LastTerm(f.h.Nodes[missed.Node], f.Scopes.LedKeyOf(read), missed.Completed)
@@ -85,11 +80,13 @@ func (f *strandedFinder) strandedWritesMissedBy(read, missed *histories.Operatio
 		return nil
 	}
 	s := f.strandedIn(term, read.Key)
+	// The missed write must be stranded, and the read must come from outside the old side.
 	if !s.values[s.ops.stateOf(missed).Write] || s.isOnOldLeadersSide(f.h, read) {
 		return nil
 	}
 	// If the read also missed a write that is not stranded, its own node was behind.
 	staleValue := s.ops.stateOf(read)
+	// A write is certainly newer if it was sent after the stale value was known to have taken effect.
 	newer := s.ops.writes[countInvokedBefore(s.ops.writes, staleValue.Known):]
 	for _, write := range newer[:min(maxOpsSearched, countInvokedBefore(newer, read.Invoked))] {
 		wasMissed := write.Precedes(read) && write.value.Write != staleValue.Write
@@ -122,11 +119,11 @@ func (f *strandedFinder) strandedIn(term *leaders.Term, key int32) *strandedWrit
 	}
 	reads := s.ops.reads[countInvokedBefore(s.ops.reads, term.Began.Position):countInvokedBefore(s.ops.reads, end)]
 	successorReads := slices.DeleteFunc(slices.Clone(reads), func(read opWithValue) bool { return f.h.Nodes[read.Node] != term.ReplacedBy.Node })
-	shown := s.shownOnlyByOldSide(f, reads, end)
+	candidates := s.seenOnlyOnOldSide(f, reads, end)
 	takeover := term.ReplacedBy.Began // it happened between the times Earliest and Latest
-	// Find the first write that meets one of the two conditions at the top of this file.
-	first := slices.IndexFunc(shown, func(op opWithValue) bool {
-		if showedWhileCutOff(term, op) {
+	// Find the first candidate with one of the two kinds of evidence at the top of this file.
+	first := slices.IndexFunc(candidates, func(op opWithValue) bool {
+		if wasSeenWhileCutOff(term, op) {
 			return true
 		}
 		dueAtSuccessor := max(op.Return, takeover.Latest) + recorded.Reaction
@@ -136,12 +133,14 @@ func (f *strandedFinder) strandedIn(term *leaders.Term, key int32) *strandedWrit
 		return s
 	}
 	// The preceding writes are stranded too, if the successor took over without them.
-	for first > 0 && lackedAfter(takeover.Earliest, shown[first-1], successorReads) {
+	for first > 0 && lackedAfter(takeover.Earliest, candidates[first-1], successorReads) {
 		first--
 	}
-	s.first = shown[first].Operation
-	for _, op := range shown[first:] {
-		isOlderThanFirst := op.value.Known <= shown[first].value.Begun
+	// Replication keeps the order of writes, so all later candidates are stranded too. The exception
+	// is a late read of an older value, which had taken effect before the first stranded write was sent.
+	s.first = candidates[first].Operation
+	for _, op := range candidates[first:] {
+		isOlderThanFirst := op.value.Known <= candidates[first].value.Begun
 		if !isOlderThanFirst {
 			s.values[op.value.Write] = true
 			s.last = op.Operation
@@ -150,14 +149,15 @@ func (f *strandedFinder) strandedIn(term *leaders.Term, key int32) *strandedWrit
 	return s
 }
 
-// shownOnlyByOldSide returns the operations in which the old leader's side showed writes that no
-// other node is known to have received, in order of completion. reads has the register's reads from
-// the beginning of the term up to the position end.
-func (s *strandedWrites) shownOnlyByOldSide(f *strandedFinder, reads []opWithValue, end int32) []opWithValue {
+// seenOnlyOnOldSide returns the old side's writes and reads of values that no other node is known to
+// have received, in order of completion. reads has the register's reads from the beginning of the
+// term up to the position end, at which the successor's term ends.
+func (s *strandedWrites) seenOnlyOnOldSide(f *strandedFinder, reads []opWithValue, end int32) []opWithValue {
 	h := f.h
 	term := s.term
-	// isFromOldLeader reports whether the old leader accepted the write of a value. It did if the old
-	// side got the write in this term, before the fault was over or while the node still acted as leader.
+	// isFromOldLeader reports whether the old leader accepted the write of a value. The write must have
+	// been sent to the old side, after the term began. After the fault, the old leader may be a follower
+	// that forwards writes. So a later write counts only if the node is known to have served it as leader.
 	isFromOldLeader := func(v written.State) bool {
 		w := v.Operation
 		if w == nil || (w.Node != 0 && !s.isOnOldLeadersSide(h, w)) || w.Invoked < term.Began.Position {
@@ -180,7 +180,7 @@ func (s *strandedWrites) shownOnlyByOldSide(f *strandedFinder, reads []opWithVal
 		}
 	}
 	writes := s.ops.writes[countInvokedBefore(s.ops.writes, term.Began.Position):countInvokedBefore(s.ops.writes, end)]
-	shown := slices.DeleteFunc(slices.Concat(writes, reads), func(op opWithValue) bool {
+	seen := slices.DeleteFunc(slices.Concat(writes, reads), func(op opWithValue) bool {
 		v := op.value
 		if !s.isOnOldLeadersSide(h, op.Operation) || !isFromOldLeader(v) {
 			return true
@@ -189,25 +189,26 @@ func (s *strandedWrites) shownOnlyByOldSide(f *strandedFinder, reads []opWithVal
 			return true
 		}
 		hasArrived := arrived[v.Write] || v.Begun < arrivedUpTo
+		// A value that may still have been read after the successor's term may have survived.
 		outlivedSuccessor := v.LastRead > end
 		return hasArrived || outlivedSuccessor
 	})
-	sort.SliceStable(shown, func(i, j int) bool { return shown[i].Completed < shown[j].Completed })
-	return shown
+	sort.SliceStable(seen, func(i, j int) bool { return seen[i].Completed < seen[j].Completed })
+	return seen
 }
 
-// showedWhileCutOff reports whether a value was both written and shown during a partition that
-// lasted until the leader was replaced.
-func showedWhileCutOff(term *leaders.Term, shown opWithValue) bool {
+// wasSeenWhileCutOff reports whether the value of op was written, and op ended, during a partition
+// that lasted until the leader was replaced.
+func wasSeenWhileCutOff(term *leaders.Term, op opWithValue) bool {
 	f := term.Fault
-	write := shown.value.Operation
+	write := op.value.Operation
 	inForceFrom := f.From + f.Beginning // Beginning is how long it took to inject the fault
-	return term.CutOffUntilReplaced() && write.Invoked > f.Start && write.Call >= inForceFrom && shown.Completed < f.Stop
+	return term.CutOffUntilReplaced() && write.Invoked > f.Start && write.Call >= inForceFrom && op.Completed < f.Stop
 }
 
-// lackedAfter reports whether the first of the reads that began after the time at returned an older
-// value than the operation shown.
-func lackedAfter(at int64, shown opWithValue, reads []opWithValue) bool {
+// lackedAfter takes the first of the reads that began after the time at. It reports whether that read
+// returned a value that is certainly older than the value of op.
+func lackedAfter(at int64, op opWithValue, reads []opWithValue) bool {
 	n := sort.Search(len(reads), func(i int) bool { return reads[i].Call > at })
-	return shown.Return != histories.UnknownTime && n < len(reads) && reads[n].value.Known < shown.value.Begun
+	return op.Return != histories.UnknownTime && n < len(reads) && reads[n].value.Known < op.value.Begun
 }

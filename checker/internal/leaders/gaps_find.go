@@ -12,16 +12,24 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A term runs from one recorded takeover (the event "leads") to the next. The recorder, which is the
-// program that wrote the history, may miss a takeover. This file looks for traces of such missing terms.
-// A trace is an acknowledged write (an "ack") that the recorded leaders do not explain well. Each trace
-// opens a gap, which lasts until the next recorded term. A stale read at a node that may have led in a
-// gap stays undecided, and is not taken for a lagging follower's.
+// The program that records a history may miss a takeover. For example:
 //
-// How readily a write counts as a trace depends on the term's coverage. The term is complete if it is a
-// fact that no other term hides between it and the next. It seems complete if the recorder at least kept
-// asking the nodes. A term is dated if its event has the field earliest, which says when the node had not
-// taken over yet. A claim is an event in which a leader says that it still leads.
+//	n1 leads
+//	n1 is killed
+//	write 2 at n3    acknowledged, so some node must have led
+//	n2 leads         recorded much later
+//
+// This file looks for writes like this one, which the recorded leaders do not explain well. We call such
+// a write a trace of a missing term. The time from a trace to the next recorded term is a gap. A stale
+// read at a node that may have led in a gap stays undecided, since the node may be a deposed leader.
+//
+// There are three searches:
+//
+//	findGapBeforeFirstTerm     writes came before any leader was recorded
+//	findWritesWithoutLeader    writes succeeded while the recorded leader was out of action
+//	findMovedWrites            the writes moved to another node, with no other sign of a failover
+//
+// The last two depend on how closely the recorder watched each term, which gaps_coverage.go decides.
 
 const (
 	// maxNoticeDelay is how late a recorder usually notices a change of roles. Few recorders poll less
@@ -30,8 +38,6 @@ const (
 	// maxHealthySilence is how long a healthy leader may go without a successful operation while
 	// clients are busy.
 	maxHealthySilence = int64(time.Second)
-	// minPolls is how many claims in one term show that the recorder kept asking the nodes.
-	minPolls = 3
 )
 
 type gapFinder struct {
@@ -76,55 +82,9 @@ func findGaps(history *indexedHistory, tenures *tenureTable, followers followerS
 	return table
 }
 
-// assessCoverage decides whether a term may be missing after t. It must have been called for the term
-// before t.
-func (f *gapFinder) assessCoverage(t *Term) {
-	// A term is watched if the recorder knew all nodes, and says when it last asked them before the
-	// takeover. The first leader is already in office when the recorder starts, so its event has no
-	// field earliest, and the second term's event decides.
-	isDated := t.isDated || (t.previous == nil && t.next != nil && t.next.isDated)
-	isWatched := f.knowsMembers && isDated
-	// Polling can miss a short term. But after the last term, a later poll would have seen a higher
-	// epoch.
-	isLastEpoch := t.next == nil && t.Epoch != histories.Version{}
-
-	coverage := f.table.coverageOf(t)
-	coverage.isComplete = (isWatched && (!f.isPolled || isLastEpoch)) || t.epochsUntilNext() == 1
-	coverage.seemsComplete = coverage.isComplete || isWatched || claimsCoverTerm(t)
-
-	// Keep the running total of incomplete terms. The time before the first term counts like a term.
-	isCompleteBefore := isWatched
-	if t.previous != nil {
-		previous := f.table.coverageOf(t.previous)
-		coverage.incompleteBefore = previous.incompleteBefore
-		isCompleteBefore = previous.isComplete
-	}
-	if !isCompleteBefore {
-		coverage.incompleteBefore++
-	}
-}
-
-// claimsCoverTerm reports whether the leader's claims suggest that the recorder would have noticed
-// another term after t.
-func claimsCoverTerm(t *Term) bool {
-	wasPolled := len(t.claims) >= minPolls
-	switch {
-	case len(t.claims) == 0:
-		return false
-	case t.next != nil:
-		return wasPolled && len(t.next.claims) >= minPolls
-	}
-	// This is the last term. If its node still claimed it after the last write, no write needs a
-	// later leader.
-	last := t.claims[len(t.claims)-1]
-	// A lone claim might be about a later term of the same node, unless its epoch rules that out.
-	isSameTerm := wasPolled || (t.Epoch != histories.Version{} && last.Epoch == t.Epoch)
-	return isSameTerm && len(t.node.leadership.acksBetween(last.At.Position, histories.Open)) == 0
-}
-
-// provesForwarding reports whether a follower acknowledged a write during a term that seems complete.
-// That is stronger than followerSurvey.forwardsWrites, whose follower may in truth have led in a
-// missing term.
+// provesForwarding reports whether the term t shows that followers forward writes to the leader.
+// followerSurvey.forwardsWrites is not enough here: the supposed follower may have led in a missing term.
+// So a follower must also have acknowledged a write during a term that seems complete.
 func (f *gapFinder) provesForwarding(t *Term) bool {
 	isAtFollower := func(write *histories.Operation) bool {
 		return write.Node != 0 && f.isAtNoRecordedLeader(t, write) && f.tenures.hadResigned(f.nodeIn(t.node.leadership, write), write)
@@ -132,9 +92,13 @@ func (f *gapFinder) provesForwarding(t *Term) bool {
 	return f.followers.forwardsWrites() && f.table.coverageOf(t).seemsComplete && slices.ContainsFunc(t.acks(), isAtFollower)
 }
 
-// isAtNoRecordedLeader reports whether a write during a term was sent to none of the recorded
-// leaders: the term's own, the next one, or a deposed one that claims or resigns its role afterwards.
-// If the next term is dated, it explains a write at any node from its field earliest on.
+// isAtNoRecordedLeader reports whether a write during the term t went to a node that no recorded term
+// accounts for. It is false in these cases:
+//
+//   - The node is the leader of t.
+//   - The next term may already have begun, and the node is its leader. If the history says when the
+//     next term began at the earliest (isDated), any node counts, since it may have forwarded the write.
+//   - The node is a deposed leader, which shows that it still had the role by claiming or resigning later.
 func (f *gapFinder) isAtNoRecordedLeader(t *Term, write *histories.Operation) bool {
 	name := f.nodeName(write)
 	if name == t.Node || (f.tenures.mayHaveBegun(t.next, write) && (name == t.next.Node || t.next.isDated)) {
@@ -195,8 +159,13 @@ func (f *gapFinder) addTrace(t *Term, list *gapList, write *histories.Operation)
 	coverage.firstTrace = written.FirstToComplete(coverage.firstTrace, write)
 }
 
-// findWritesWithoutLeader looks for writes that succeeded although the leader of a term was out of
-// action, or although the next term skips an epoch. Any node may have led in such a gap.
+// findWritesWithoutLeader looks for traces among the writes of a term. Any node may have led in the gaps
+// that it adds. A trace can be strong or weak:
+//
+//   - No recorded leader can have committed the write. That disproves the assumption that all
+//     takeovers are recorded, and the verdict says that a leader is missing.
+//   - A recorded leader may have committed the write, but the epochs or an outage suggest another
+//     leader. This only adds a gap, and only if the recorder may have missed terms.
 func (f *gapFinder) findWritesWithoutLeader(t *Term) {
 	l := t.node.leadership
 	gaps := &f.table.byLeadership[l.index]
@@ -207,7 +176,7 @@ func (f *gapFinder) findWritesWithoutLeader(t *Term) {
 	}
 	lastExplained := t.Began.Position
 	for _, write := range t.acks() {
-		// A write that names no node counts as another node's only if the coverage is poor.
+		// A write that names no node (Node is 0) may have gone elsewhere only if terms may be missing.
 		isElsewhere := f.nodeName(write) != t.Node && (write.Node != 0 || mayMissTerms)
 		if isElsewhere && f.needsUnrecordedLeader(t, write) {
 			f.addTrace(t, gaps, write)
@@ -218,14 +187,15 @@ func (f *gapFinder) findWritesWithoutLeader(t *Term) {
 			return
 		}
 		lastExplained = write.Completed
-		// A recorded leader may have committed this write, so it contradicts nothing. If the coverage is
-		// poor, it is still a trace in two cases. In the first, the epochs show that there were more
-		// elections than are recorded.
+		// The rest of the loop looks for weak traces. Even a write at the recorded leader may have been
+		// forwarded to another leader.
 		mayBeForOtherLeader := isElsewhere || f.followers.forwardsWrites()
+		// A skipped epoch shows an election that is not recorded. If no other node is recorded as the
+		// successor, even the leader's own writes count.
 		skipsEpoch := t.epochsUntilNext() > 1 && (mayBeForOtherLeader || t.ReplacedBy == nil)
-		// In the second, the leader may have been out of action, and it is too early for the successor.
-		isTooEarly := t.next == nil || write.Return < t.next.Began.Earliest-maxNoticeDelay
-		fallsBetweenLeaders := write.Invoked > mayBeOutFrom && mayBeForOtherLeader && isTooEarly
+		// The leader may have been out of action, and the write is too early for the next recorded one.
+		isTooEarlyForNext := t.next == nil || write.Return < t.next.Began.Earliest-maxNoticeDelay
+		fallsBetweenLeaders := write.Invoked > mayBeOutFrom && mayBeForOtherLeader && isTooEarlyForNext
 		if mayMissTerms && (skipsEpoch || fallsBetweenLeaders) {
 			f.addTrace(t, gaps, write)
 		}
@@ -311,9 +281,10 @@ func (f *gapFinder) findMovedWrites(t *Term) {
 	}
 }
 
-// isExplainedByOldTerm reports whether a write was at the leader of the previous term, which may be
-// nil, and does not suggest that this node was elected again. That is so if its successor acknowledges
-// more writes afterwards, or if the fault that ended the old term left no time for an election.
+// isExplainedByOldTerm reports whether a write went to the deposed leader of the term old, which may be
+// nil. The alternative is that this node was elected again in a missing term. That is unlikely if the
+// successor acknowledges more writes afterwards. It is also unlikely if the write came during the fault
+// that ended the old term, or too soon after it for an election.
 func (f *gapFinder) isExplainedByOldTerm(old *Term, write *histories.Operation, successorWritesLater bool) bool {
 	if old == nil || old.Node != f.nodeName(write) || f.tenures.hadResigned(old.node, write) {
 		return false

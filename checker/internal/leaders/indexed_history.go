@@ -12,10 +12,11 @@ import (
 )
 
 // indexedHistory is the input of all stages of NewTimeline. It has the events and operations of a
-// history, sorted by leadership and by node. It only rearranges what was recorded, and no stage
-// changes it. Each stage keeps its conclusions in a table of its own, and finds the entry for a
-// leadership, a node or a term by the field index. A term runs from one recorded takeover to the next.
-// The recorder is the program that wrote the history, and a position is the index of an event in it.
+// history, grouped by what is led (a leadership) and by node. It only rearranges what was recorded, and
+// no stage changes it.
+//
+// Each stage keeps its conclusions in slices of its own. For that, every leadership, node and term has a
+// field named index, which is its place in such a slice.
 type indexedHistory struct {
 	clock
 	h      *histories.History
@@ -30,7 +31,7 @@ type indexedHistory struct {
 	// declares that only leaders serve it.
 	isDeclared []bool
 
-	// knowsMembers is set if the recorder knew all nodes of the cluster.
+	// knowsMembers is set if the recorder, the program that wrote the history, knew all nodes.
 	knowsMembers bool
 	// hasResignations is set if the recorder saw any node resign.
 	hasResignations bool
@@ -85,7 +86,8 @@ func indexHistory(h *histories.History, roles *recorded.Roles, values *written.I
 	reports := h.RoleReports()
 	x.faults = faultsOf(h, reports)
 	x.clock = newClock(h, x.faults, reports)
-	x.knowsMembers = len(h.Groups()) > 0 || valuesAreLeaders
+	listsMembers := len(h.Groups()) > 0
+	x.knowsMembers = listsMembers || valuesAreLeaders
 	x.hasResignations = hasResignations(terms)
 	x.isPolled = slices.ContainsFunc(h.Faults, func(e histories.Event) bool { return recorded.HasFlag(&e, lexicon.Polled) })
 	x.addDeclarations()

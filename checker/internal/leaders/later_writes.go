@@ -8,12 +8,12 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A term runs from one recorded takeover to the next, and a leadership is the lead of the cluster, of a
-// key or of a shard. An old leader that still takes itself for the leader is deposed. This file has one
-// way to tell a deposed leader from a node that has become a follower: by the writes that it returns.
+// A stale read at an old leader may come from a deposed leader, which still takes itself for the leader,
+// or from a node that has become a lagging follower. This file tells the two apart by the writes that
+// the node has returned.
 
 // laterWriteFinder tells whether a node returned a write that a later leader committed. Such a node
-// has heard of that leader, so under the assumption up-to-date-follows it has given up its own role:
+// has heard of that leader, so we assume that it has stepped down (the assumption upToDateFollows):
 //
 //	n1 leads; write 1 at n1; n2 leads; write 2 at n2
 //	read 2 at n1    n1 is assumed to be a follower from here on
@@ -29,8 +29,10 @@ func newLaterWriteFinder(history *indexedHistory, followers followerSurvey, gaps
 	return &laterWriteFinder{history, followers, gaps, takeovers}
 }
 
-// laterTermShownBy returns the latest term of another node from which an operation at the node n
-// returned a write. It returns nil unless that term came after the last term of n.
+// laterTermShownBy looks at the values that an operation read at the node n, and finds the term in which
+// each value was written. It returns the latest of these terms, which is the term of n2 for "read 2 at n1"
+// above. Only terms of other nodes count, and only if they came after n last led. The result is nil if
+// there is no such term.
 func (f *laterWriteFinder) laterTermShownBy(n *node, op *histories.Operation) (latest *Term) {
 	own := lastOf(recordedBy(n.terms, op.Completed))
 	for read := range written.Accesses(f.h, op) {
@@ -42,7 +44,8 @@ func (f *laterWriteFinder) laterTermShownBy(n *node, op *histories.Operation) (l
 		}
 		t := f.termOfWrite(n.leadership, write)
 		isLater := t.isAfter(latest) && t.isAfter(own) && t.node != n
-		// In a gap, the recorder may have missed a term of n, in which n committed the write itself.
+		// If the recorder may have missed a term of n around the write (a gap), then n may have committed
+		// the write itself.
 		if isLater && !f.gaps.hasGap(n, write.Invoked, write.Completed) && !f.mayCountOwnIncrement(n, op, read, write) {
 			latest = t
 		}
@@ -85,10 +88,14 @@ func (f *laterWriteFinder) termOfWrite(l *leadership, write *histories.Operation
 	return t
 }
 
-// hasHeardOfLeader reports whether a read at a node returned a write of the current leader. That leader
-// must have replaced another node, and nothing may suggest an unrecorded leader after it.
+// hasHeardOfLeader reports whether a read at a node returned a write of the current leader, which must
+// have taken over from another node.
 func (f *laterWriteFinder) hasHeardOfLeader(n *node, read *histories.Operation) bool {
 	shown := f.laterTermShownBy(n, read)
-	return shown != nil && shown == f.takeovers.termAt(n.leadership, f.returned(read)) &&
-		shown.replacesAnother() && f.gaps.coverageOf(shown).firstTrace == nil
+	if shown == nil {
+		return false
+	}
+	isCurrent := shown == f.takeovers.termAt(n.leadership, f.returned(read))
+	// A trace is a write that suggests an unrecorded successor. The leader may then not be current.
+	return isCurrent && shown.replacesAnother() && f.gaps.coverageOf(shown).firstTrace == nil
 }

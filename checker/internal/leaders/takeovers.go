@@ -8,43 +8,42 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A term runs from one takeover to the next, and the event "leads" records its start. The event is dated
-// if it has the field earliest, which says when the node had not taken over yet. A node has the role
-// while it takes itself for the leader, and a tenure is an unbroken time in which it does.
+// This file works out when each leader was replaced. The event "leads" only says when a takeover was
+// noticed, and the operations before it can narrow that down:
 //
-// A function whose name begins with "prove" returns a proof: the set of Assumptions under which its
-// statement is true. A proof is fact if it needs none, and unproven if nothing shows the statement. This
-// file adds three assumptions:
+//	2.0 s  n1, the leader, is cut off
+//	3.0 s  write 2 at n2 is acknowledged
+//	4.0 s  "n2 leads" is recorded, with the note that n2 did not lead yet at 2.5 s
 //
-//   - allTakeovers: no node took over without a trace, that is, without a write that the recorded
-//     leaders do not explain.
-//   - isolation: a node that is cut off, paused or dead commits nothing for others.
-//   - leaderOnly: only leaders serve what no follower is seen to serve.
+// It is a fact that the takeover came between 2.5 s and 4.0 s. It had also happened by 3.0 s, if we
+// assume that a node which is cut off commits nothing for others. So each lower or upper bound on a
+// takeover is stored with its proof, which is the set of Assumptions that the bound needs. Functions
+// whose names begin with "prove" return such a set. It is fact if no assumption is needed, and unproven
+// if nothing shows the statement.
+//
+// The note in the example is the optional field "earliest" of the history's file format. A term whose
+// event has that field is called dated.
 
 // takeoverTable says when each leader was replaced. It is the result of boundTakeovers.
-//
-// A recorder notices a takeover late, so the event "leads" is only an upper bound. The successor may
-// have acknowledged writes before its event, which tightens that bound. But a node may also have
-// forwarded such writes to the old leader, so each bound comes with the assumptions that it needs.
 type takeoverTable struct {
 	history *indexedHistory
 	tenures *tenureTable
-	// prover knows the contradictions that the earlier stages found. Later stages find more, but only
-	// to assumptions that no bound in this table uses, so the answers of the table stay valid.
+	// prover rejects the assumptions that earlier stages of NewTimeline found to be false. Later stages
+	// reject more assumptions, but none that this table uses.
 	prover prover
 	byTerm []termBounds
 }
 
-// termBounds has the bounds on the end of one term, and the likely bound on its start. "Likely" means
-// true under the assumption all-takeovers, by which no node took over without leaving a trace.
+// termBounds says when one term ended and began. "Likely" means true under the assumption allTakeovers:
+// every unrecorded leader leaves a trace, which is a write that the recorded leaders do not explain.
 type termBounds struct {
 	// replaced bounds the first takeover of another node. It has lower bounds ("not yet") and upper
 	// bounds ("done"), each with its proof.
 	replaced change
-	// rightfulUntil is the lower bound on that takeover that is a fact.
+	// rightfulUntil is the instant until which the leader had certainly not been replaced.
 	rightfulUntil instant
-	// likelyFirstWrite is the first write that may have been acknowledged after that takeover but
-	// before its event, or nil.
+	// likelyFirstWrite is the first write that a later leader may have committed before its event
+	// "leads", or nil.
 	likelyFirstWrite *histories.Operation
 	// likelyStart is the likely lower bound on the takeover that began this term.
 	likelyStart instant
@@ -78,7 +77,8 @@ func (table *takeoverTable) termAt(l *leadership, at instant) *Term {
 	return t
 }
 
-// proveNotBegun proves that a tenure had not begun at an instant. If t is nil, that is a fact.
+// proveNotBegun proves that a tenure had not begun at an instant. A tenure is an unbroken time in which
+// a node takes itself for the leader. If t is nil, the statement is a fact.
 func (table *takeoverTable) proveNotBegun(t *tenure, at instant) Assumptions {
 	switch {
 	case t == nil:
@@ -122,9 +122,9 @@ func boundTakeovers(history *indexedHistory, tenures *tenureTable, followers fol
 	return table
 }
 
-// addLowerBounds notes until when the leader of a term had not been replaced. As a fact, that is until
-// the earliest possible start of the successor's term. Under all-takeovers, it is until the first sign
-// of any successor: its event, its role, or a write that may be its own.
+// addLowerBounds notes until when the leader of a term had not been replaced. There are two bounds. The
+// certain one is the earliest possible start of the successor's term. The likely one is the first sign
+// of any successor: its event "leads", its acting as leader, or a write that it may have committed.
 func (b *takeoverBounder) addLowerBounds(t *Term) {
 	bounds := b.table.boundsOf(t)
 	bounds.rightfulUntil = endOfTime
@@ -143,7 +143,7 @@ func (b *takeoverBounder) addLowerBounds(t *Term) {
 	if !coverage.isComplete { // a missing term may have replaced this one at once
 		bounds.rightfulUntil = b.tenures.startOf(t).earliest
 	}
-	if trace := coverage.firstTrace; trace != nil {
+	if trace := coverage.firstTrace; trace != nil { // an unrecorded leader may have committed this write
 		bounds.rightfulUntil = earlier(bounds.rightfulUntil, b.sent(trace))
 		bounds.likelyFirstWrite = written.FirstToComplete(bounds.likelyFirstWrite, trace)
 	}
@@ -155,9 +155,14 @@ func (b *takeoverBounder) addLowerBounds(t *Term) {
 }
 
 // firstWriteBeforeSuccessorsEvent returns the first write that the successor of t may have committed
-// before its takeover was recorded, or nil. The search goes backward from the event to the plausible
-// start of the successor's term, which is its field earliest, or else the start of the fault. If there
-// is neither, it stops where the old leader alone had been getting the writes for maxHealthySilence (1 s).
+// before its takeover was recorded, or nil. Any write at another node than the old leader qualifies.
+//
+// The search goes backward from the event "leads", and stops at the first of these:
+//
+//   - a write that ended before the takeover can plausibly have happened;
+//   - a write that ended just as a fault took the old leader out, and so is probably the old leader's;
+//   - a stretch of maxHealthySilence (1 s) in which only the old leader got writes. This is a last
+//     resort, for a takeover that neither a date nor a fault bounds.
 func (b *takeoverBounder) firstWriteBeforeSuccessorsEvent(t *Term) (first *histories.Operation) {
 	successor := t.ReplacedBy
 	from, isBounded := b.tenures.plausibleStart(successor)
@@ -165,7 +170,8 @@ func (b *takeoverBounder) firstWriteBeforeSuccessorsEvent(t *Term) (first *histo
 	oldLeaderAloneUntil := successor.Began.Latest // the next write at another node, or else the event
 	for _, write := range slices.Backward(t.acks()) {
 		isBeforeStart := b.returned(write).before(from)
-		// Once the successor has been seen with the role, no heuristic may end the search.
+		// The last two reasons to stop are guesses. They do not apply to a write that ended after the
+		// successor was first seen to act as leader.
 		precedesRole := b.returned(write).before(seenInRole)
 		// The old leader may have committed a write just before it felt the fault.
 		wasInFlight := b.hasTimes && t.wasTakenOut() && write.Return <= t.Fault.From+recorded.Reaction
@@ -202,11 +208,11 @@ func (b *takeoverBounder) addUpperBounds(t *Term) {
 // the successor was not yet recorded.
 //
 // Something must rule out that the write was forwarded to the old leader. Each example follows
-// "n1 leads", and the write lies between the field earliest of "n2 leads" and that event:
+// "n1 leads", and is followed by a dated "n2 leads":
 //
-//	n1 is cut off; write 2 at n2                isolation
-//	write 2 at n2                               leader-only
-//	n3 has forwarded a write; write 2 at n2     unproven: n2 may have done the same
+//	n1 is cut off; write 2 at n2                isolation: a node that is cut off commits nothing for others
+//	write 2 at n2                               leaderOnly: no follower was seen to take writes, so n2 led
+//	n3 has forwarded a write; write 2 at n2     unproven: n2 may have forwarded its write too
 func (b *takeoverBounder) proveTakeoverByWrite(t *Term, write *histories.Operation) Assumptions {
 	successor := t.ReplacedBy
 	isAtSuccessor := b.nodeName(write) == successor.Node
@@ -220,8 +226,9 @@ func (b *takeoverBounder) proveTakeoverByWrite(t *Term, write *histories.Operati
 	case isAtSuccessor && !b.followers.forwardsWrites():
 		proof = leaderOnly
 	}
-	// If only leaders take writes, the successor had the role. It had no role left from an earlier
-	// term, so the role is from this takeover, unless a term is missing.
+	// There may be a better proof if the history declares that only leaders take writes. The successor
+	// then acted as leader when it took this write. If it had resigned from all its earlier terms, it
+	// can only have led by this takeover, or in a term that is not recorded. So rule out such a term.
 	if n := successor.node; isAtSuccessor && b.isDeclared[writeService] && b.tenures.hadResigned(n, write) {
 		p := b.table.prover
 		followed := &followerPositions{resignations: b.tenures.resignations[n.index]}
@@ -230,9 +237,10 @@ func (b *takeoverBounder) proveTakeoverByWrite(t *Term, write *histories.Operati
 	return proof
 }
 
-// likelyStart computes termBounds.likelyStart. If neither the field earliest nor a fault bounds the
-// takeover, it came at most maxNoticeDelay before its event, unless the node was seen with the role, or
-// may have committed a write, before then.
+// likelyStart returns the instant before which a term had probably not begun. Usually the term's date or
+// the fault of the old leader gives that instant. Otherwise we take it that the recorder noticed the
+// takeover within maxNoticeDelay (1 s). The result is earlier than that if the node was seen to act as
+// leader earlier, or may have committed an earlier write.
 func (b *takeoverBounder) likelyStart(t *Term) instant {
 	from, isBounded := b.tenures.plausibleStart(t)
 	if isBounded {

@@ -14,7 +14,7 @@ import (
 
 // A tenure is a time in which a node has the leader's role without a break, that is, takes itself for
 // the leader. Each term begins a tenure, but the tenure may outlast the term. A tenure also begins
-// when a fact shows that a node has the role although it has no term, or has resigned:
+// when a node is seen with the role although it has no term, or has resigned:
 //
 //	n1 leads      the first tenure of n1 begins
 //	n2 leads      the term of n1 ends, but its tenure goes on: n1 is deposed
@@ -55,7 +55,7 @@ func (t *tenure) operations() []*histories.Operation {
 	return sentBetween(t.node.operations, t.begun, end)
 }
 
-// tenureTable has the tenures of all nodes. It is the result of findTenures, and rests on facts alone.
+// tenureTable has the tenures of all nodes. It is the result of findTenures, and needs no assumptions.
 type tenureTable struct {
 	history *indexedHistory
 	// byNode has the tenures of each node in order, and count is their total number.
@@ -126,10 +126,10 @@ func (table *tenureTable) hadResigned(n *node, op *histories.Operation) bool {
 	return t == nil || t.resigned.before(table.history.sent(op))
 }
 
-// plausibleStart returns the instant from which the takeover that began a term is plausible. That is
-// the field earliest of its event, or else the start of the fault that killed, paused or cut off the
-// old leader. isBounded is false if there is neither. from is then only termStart.earliest, which may
-// be as early as the previous takeover.
+// plausibleStart returns the instant from which the takeover that began a term is plausible. The event
+// "leads" may state that instant itself, and the term is then dated. Otherwise it is the start of the
+// fault that killed, paused or cut off the old leader. If there is no such fault either, isBounded is
+// false, and from may be as early as the previous takeover.
 func (table *tenureTable) plausibleStart(t *Term) (from instant, isBounded bool) {
 	start := table.startOf(t)
 	switch old := t.previous; {

@@ -5,15 +5,19 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file has the stage of NewTimeline that finds when each node had the role, that is, took itself
-// for the leader. A term runs from one recorded takeover (the event "leads") to the next, and normally
-// begins a tenure. But a node may also show the role without a takeover, as Redis does when it restarts
-// with its old configuration. We call that a resumed tenure. An event is dated if it has the field
-// earliest, which says when the change had not happened yet.
+// A node has the role while it takes itself for the leader, and a tenure is an unbroken time in which it
+// has the role. This file divides the history of each node into tenures.
+//
+// Normally a tenure begins with the node's event "leads", and ends with its event "resigns". But a node
+// may also be seen with the role outside these events. It may say that it leads (the event "claims"), or
+// serve an operation that only leaders serve. There are two explanations:
+//
+//	n1 claims; n1 leads                   the takeover was recorded late
+//	n1 resigns; n1 restarts; n1 claims    n1 got the role back without a takeover
+//
+// Redis does the second when it restarts with its old configuration. We call that a resumed tenure.
 
-// tenureBuilder divides the history of each node into tenures, which are the times in which the node
-// took itself for the leader. Two kinds of facts show that a node has the role: its events "leads"
-// and "claims", and its success at an operation that the history declares to be leader-only.
+// tenureBuilder fills a tenureTable.
 type tenureBuilder struct {
 	*indexedHistory
 	table *tenureTable
@@ -39,21 +43,21 @@ func findTenures(history *indexedHistory) *tenureTable {
 func (b tenureBuilder) addTenuresOf(n *node) {
 	position := int32(0)
 	for _, r := range n.reports {
-		b.explainLeaderOnlyAnswers(n, position, r.At.Position)
+		b.noteLeaderOnlyAnswers(n, position, r.At.Position)
 		position = r.At.Position
 		switch r.Kind {
 		case histories.ElectionReport:
 			b.addTenure(n, &tenure{begun: position})
 		case histories.ClaimReport:
 			if !b.hasRole(n) {
-				b.explainRole(n, b.earliest(r.At), b.latest(r.At))
+				b.noteRoleOutsideTenure(n, b.earliest(r.At), b.latest(r.At))
 			}
 			b.addReport(n, r)
-		default:
+		default: // a resignation
 			b.addResignation(n, r)
 		}
 	}
-	b.explainLeaderOnlyAnswers(n, position, histories.Open)
+	b.noteLeaderOnlyAnswers(n, position, histories.Open)
 }
 
 // lastTenure returns the node's last tenure so far, or nil.
@@ -89,8 +93,9 @@ func (b tenureBuilder) addResignation(n *node, r histories.RoleReport) {
 	kill := b.faults.findKillAt(n, r.At.Position)
 	isRestartRecorded := kill != nil && kill.Traits.Any(histories.Kills) && kill.Stop != histories.Open
 	if isRestartRecorded && r.At.Latest < healingFrom(kill) {
-		// A dead node cannot resign. The recorder has only found it dead, and it may come back with the
-		// role, so the tenure goes on. The field earliest still shows until when the node had the role.
+		// The node was dead at this time, so the recorder only failed to reach it. The node may restart
+		// with the role, and the tenure goes on. A dated event is kept, because it also says when the
+		// recorder last saw the node with the role.
 		if r.Dated {
 			b.addReport(n, r)
 		}
@@ -106,23 +111,23 @@ func (b tenureBuilder) addResignation(n *node, r histories.RoleReport) {
 	}
 }
 
-// explainLeaderOnlyAnswers looks between two positions for leader-only operations that a node served
+// noteLeaderOnlyAnswers looks between two positions for leader-only operations that a node served
 // although it had resigned, or had never led.
-func (b tenureBuilder) explainLeaderOnlyAnswers(n *node, from, to int32) {
+func (b tenureBuilder) noteLeaderOnlyAnswers(n *node, from, to int32) {
 	for _, op := range sentBetween(n.operations, from, to) {
 		if b.hasRole(n) {
 			return
 		}
 		if op.Outcome == histories.Happened && b.isDeclaredLeaderOnly(op) && b.table.hadResigned(n, op) {
-			b.explainRole(n, b.sent(op), b.returned(op))
+			b.noteRoleOutsideTenure(n, b.sent(op), b.returned(op))
 		}
 	}
 }
 
-// explainRole accounts for a node that had the role at some point between two instants, although it
-// has no current tenure. The simplest explanation is that its next term had already begun, and was
-// recorded late. If that does not fit, the node gets a resumed tenure.
-func (b tenureBuilder) explainRole(n *node, from, to instant) {
+// noteRoleOutsideTenure handles a node that had the role at some point between two instants, although
+// it has no current tenure. It prefers the explanation that the node's next term had already begun, and
+// adjusts the start of that term. If that does not fit, the node gets a resumed tenure.
+func (b tenureBuilder) noteRoleOutsideTenure(n *node, from, to instant) {
 	if nextIndex := len(recordedBy(n.terms, from.position)); nextIndex < len(n.terms) {
 		next := n.terms[nextIndex]
 		start := b.table.startOf(next)
@@ -130,9 +135,10 @@ func (b tenureBuilder) explainRole(n *node, from, to instant) {
 			start.seenInRole = earlier(start.seenInRole, from)
 			return
 		}
-		// A node may know of its election before the nodes that the recorder asks do. So if the
-		// recorder watched all nodes, the next term also explains a role shortly before its field
-		// earliest. The term must still begin after the term before it.
+		// The history says that the next term began only after the node was seen with the role. But the
+		// recorder may have asked other nodes, which learn of an election later than its winner does. So
+		// move the term's start back by up to one election, provided that the recorder watched all nodes,
+		// and that the term still begins after the previous one.
 		isWatched := b.hasTimes && b.knowsMembers && next.isDated
 		isShortlyBefore := start.earliest.time-to.time < LongestElection
 		if isWatched && isShortlyBefore && b.table.startOf(next.previous).earliest.before(from) {
@@ -147,14 +153,14 @@ func (b tenureBuilder) explainRole(n *node, from, to instant) {
 // between two instants.
 func (b tenureBuilder) addResumedTenure(n *node, from, to instant) {
 	t := &tenure{isResumed: true, resumedAfter: startOfTime, resumedBy: to, begun: to.position}
-	if from != startOfTime {
+	if from != startOfTime { // the lower bound is known
 		t.begun = from.position
 	}
 	if last := b.lastTenure(n); last != nil {
 		t.resumedAfter = last.resigned
-		// If the node was killed after it resigned, we take it that the restart brought the role
-		// back. So the node was a follower until the kill, and this system's nodes do not always
-		// restart as followers.
+		// If the node was killed after it resigned, we take it that the restart brought the role back.
+		// So the tenure began after the kill. This also disproves the assumption returnsFollowing, which
+		// says that a killed node restarts as a follower.
 		isLaterKill := func(f *recorded.Fault) bool { return f.Kills() && f.Hits(n.name) && f.Start > last.resigned.position }
 		if kill := b.faults.findFirst(n, last.resigned.position, t.begun, isLaterKill); kill != nil {
 			t.resumedAfter = b.instant(kill.From, kill.Start)

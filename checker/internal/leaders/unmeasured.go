@@ -16,39 +16,42 @@ import "github.com/stalemate-io/stalemate/histories"
 //	read 2 at n1    harmless, since it is fresh
 //	read 1 at n1    not harmless: it may be stale, and n1 may still have had the role
 //
-// isPathMeasured says for each path whether the checks found all its stale reads. open describes the
-// last unmeasured read that is not harmless, and is nil if there is none. cleared has the assumptions
-// that it took to call the other reads harmless.
-func (o *OpenReads) FindUnmeasured(isPathMeasured []bool) (open *OpenRead, cleared Assumptions) {
+// isPathMeasured says for each read path whether the checks found all its stale reads. undecided
+// describes the last unmeasured read that is not harmless, and is nil if there is none. assumed has
+// the assumptions that were needed to call the other reads harmless.
+func (o *OpenReads) FindUnmeasured(isPathMeasured []bool) (undecided *OpenRead, assumed Assumptions) {
 	var suspect *histories.Operation
 	var doubt Doubt
 	for i := range o.h.Operations {
 		op := &o.h.Operations[i]
+		// The check of one path also overlooks a read that only a read on another path shows to be stale.
 		isMeasured := isPathMeasured[op.Path] && !o.firstReads.MayBeStaleByOtherPath(op)
 		if isMeasured || op.Outcome != histories.Happened || !o.roles.Observes(op) {
 			continue
 		}
-		// Blame wants the operation that the read missed. That is not known here, so pass the read
-		// itself.
+		// Ask whether a deposed leader served the read. The second argument should be the operation that
+		// the read missed. That is not known here, so pass the read itself.
 		blame := o.blamer.Blame(op, op)
-		// A read that is cleared without any new assumption cannot change the result, so skip its
-		// values.
-		addsNothing := blame.IsCleared() && blame.Assumes&^cleared == fact
-		if addsNothing || !o.values.AnyMayBeStale(op) {
-			continue
+		isNotDeposed := blame.IsCleared()
+		needsNewAssumption := blame.Assumes&^assumed != fact
+		if isNotDeposed && !needsNewAssumption {
+			continue // harmless, whatever it returned
 		}
-		if blame.IsCleared() {
-			cleared |= blame.Assumes
+		if !o.values.AnyMayBeStale(op) {
+			continue // fresh, and so harmless without any assumption
+		}
+		if isNotDeposed {
+			assumed |= blame.Assumes
 			continue
 		}
 		suspect = op
 		doubt = blame.Doubt
 	}
 	if suspect == nil {
-		return nil, cleared
+		return nil, assumed
 	}
-	if doubt.Missing == "" { // a deposed leader did serve the read, and only its staleness is open
-		return o.describeWithOverlap(suspect, Doubt{Missing: MissingStaleness}, nil), cleared
+	if doubt.Missing == "" { // a deposed leader did serve the read, and only its staleness is unknown
+		return o.describeWithOverlap(suspect, Doubt{Missing: MissingStaleness}, nil), assumed
 	}
-	return o.Describe(suspect, doubt), cleared
+	return o.Describe(suspect, doubt), assumed
 }

@@ -140,7 +140,8 @@ func (b *tableBuilder) chooseAccesses() {
 			show(a)
 		}
 	}
-	// The proof may be about another key than the story. Each of its transactions still needs a cell.
+	// The loop above skips a whole transaction if it touches none of the story's keys. Every operation of
+	// the proof needs a cell, so show one access of such a transaction.
 	for _, a := range slices.Concat(b.reads, b.writes) {
 		if !slices.ContainsFunc(b.shown, func(other *access) bool { return other.Operation == a.Operation }) {
 			show(a)

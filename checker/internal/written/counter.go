@@ -8,30 +8,32 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// counter is a key to which numbers are added. At any time, its value is at least the start, plus the
-// increments that are known to have taken effect, minus all decrements that have begun. A read below
-// that bound has missed an increment:
+// counter finds the stale reads of a key to which numbers are added. A sum does not say which
+// additions it includes, so a read is compared with bounds instead. For example, starting from 0:
 //
-//	add 2; add -1, which times out; read 0    missed the increment, since the value was 1 or 2
+//	add 2     acknowledged
+//	add -1    times out
+//	read 0    stale: the value was 1 or 2, so the read missed the increment
 //
-// Likewise, a read above the opposite bound has missed a decrement.
-//
-// An addition is an increment or a decrement. An Entry is an operation with the amount that it added
-// or the value that it read. Invoked and Completed are positions: indexes of events in the history.
+// The lower bound is the start, plus the increments that are known to have taken effect, minus all
+// decrements that have been sent. A read below that bound has missed an increment. The upper bound is
+// the mirror image, and a read above it has missed a decrement.
 type counter struct {
 	h        *histories.History
 	start    int64
-	adds     []Entry
+	adds     []Entry // the increments and decrements, in order of invocation
 	up, down counterMovement
 }
 
 // counterMovement is how far a counter has moved in one direction, up or down. The totals in both
 // lists only grow.
 type counterMovement struct {
-	// begun has the additions in order of invocation, and gives an upper bound on the movement. known
-	// gives a lower bound. It has each acknowledgement or read that raised that bound, in order of
-	// completion.
-	begun, known []runningTotal
+	// begun has the running total of the additions, in order of invocation. The counter has moved at
+	// most this far.
+	begun []runningTotal
+	// known says how far the counter has moved at least. It has an entry for each acknowledgement or
+	// read that proved a greater distance than before, in order of completion.
+	known []runningTotal
 }
 
 // runningTotal is an operation, and the distance that the counter had moved including that operation.
@@ -100,8 +102,8 @@ func (m counterMovement) begunBefore(position int32) int64 {
 	return lastSum(m.begun[:sort.Search(len(m.begun), func(i int) bool { return m.begun[i].Invoked >= position })])
 }
 
-// source returns the newest increment that a read needs: the increments that were sent before it do
-// not add up to the value that was read. It returns nil if the counter had not grown.
+// source returns the newest increment that is needed to explain a read. After "add 1; add 2; add 4",
+// that is "add 2" for a read of 3. It returns nil if the read is not above the start.
 func (c *counter) source(read Entry) *histories.Operation {
 	if moved := c.intOf(read.Datum) - c.start; moved > 0 {
 		return firstAbove(c.up.begun, moved-1) // the first total that is at least moved
@@ -109,23 +111,26 @@ func (c *counter) source(read Entry) *histories.Operation {
 	return nil
 }
 
-// Missed returns the first operation to show that the counter had moved further, up or down, than a
-// read can have seen, or nil. A read can have seen increments up to its own distance from the start,
-// plus all decrements that had begun, since those may cancel increments. For example, a read of 0
-// during "add -1" can have seen increments of at most 1. The same holds in the other direction.
+// Missed returns the first operation that proves an addition which a read does not include, or nil. The
+// read is stale if that operation completed before the read began.
+//
+// For example, a read returns 5 more than the start, and decrements of 2 in all had been sent by then.
+// So the read includes increments of at most 7, and has missed the first operation that proves more
+// than 7. The same holds for decrements, with the directions swapped.
 func (c *counter) Missed(read Entry) *histories.Operation {
 	moved := c.intOf(read.Datum) - c.start
-	return FirstToComplete(
-		firstAbove(c.up.known, c.down.begunBefore(read.Completed)+moved),
-		firstAbove(c.down.known, c.up.begunBefore(read.Completed)-moved))
+	maxIncrementsSeen := c.down.begunBefore(read.Completed) + moved
+	maxDecrementsSeen := c.up.begunBefore(read.Completed) - moved
+	return FirstToComplete(firstAbove(c.up.known, maxIncrementsSeen), firstAbove(c.down.known, maxDecrementsSeen))
 }
 
 // mayHideMiss is always false: a read counts as fresh if its value is within the bounds.
 func (*counter) mayHideMiss(Entry) bool { return false }
 
-// firstReads returns the reads whose value the earlier increments do not reach, and that so show an
-// increment before its acknowledgement. A sum does not say which increment that was, so each later
-// one that had been sent is a candidate too.
+// firstReads returns the reads that prove an increment before it is acknowledged. For example, "add 1"
+// is acknowledged, "add 2" is under way, and a read returns 3. The earlier increments add up to only 1,
+// so the read includes a newer one. If yet another addition was sent before the read ended, the sum does
+// not say which of the two the read includes. Both are then listed as candidates.
 func (c *counter) firstReads() (all []FirstRead) {
 	for n, add := range c.adds {
 		// Find the first operation to show more than the earlier increments add up to.
