@@ -134,7 +134,7 @@ func Leaders(v *checker.Verdict) string {
 		text += fmt.Sprintf(" and %d more", n-maxTerms)
 	}
 	if doubt > 0 {
-		text += "; noticed at most " + Number(doubt) + " ms late"
+		text += "; a leader may have taken over up to " + Number(doubt) + " ms before the history shows it"
 	}
 	return text
 }

@@ -101,7 +101,7 @@ func (q *question) noticeFor(r *Result, stored *checker.Final) string {
 	case differs && q.isOwn:
 		return fmt.Sprintf("the stored answer remains %s", formatAnswer(stored))
 	case differs:
-		return fmt.Sprintf("this is not what was required of the run; its own answer remains %s", formatAnswer(stored))
+		return fmt.Sprintf("the run was made with other requirements, so its own answer remains %s", formatAnswer(stored))
 	case q.ignoresLocalPolicy:
 		return fmt.Sprintf("the run is judged by what was required of it; to apply today's %s instead, add --policy %[1]s", policy.File)
 	case q.isOwn && q.mustUseStoredAnswer:
