@@ -29,8 +29,8 @@ const (
 	// unproven is the proof of a statement that nothing shows. It acts as an assumption that every
 	// history contradicts, so p|unproven is unproven too.
 	unproven
-	// fact is the proof that needs no assumption.
-	fact Assumptions = 0
+	// noAssumptions is the proof that needs no assumption.
+	noAssumptions Assumptions = 0
 )
 
 // Assumption is something that an answer about leaders takes for granted, since the history does not

@@ -16,7 +16,7 @@ import "github.com/stalemate-io/stalemate/histories"
 //
 // Many conclusions need an assumption, such as "the history records every takeover". So a function
 // named prove... returns a proof, which is the set of Assumptions that its statement needs. The proof
-// is the constant fact if it needs none, and unproven if nothing shows the statement. p|q proves two
+// is the constant noAssumptions if it needs none, and unproven if nothing shows the statement. p|q proves two
 // statements together. prover.accepts(p) is false if p is unproven, or needs an assumption that the
 // history contradicts.
 
@@ -187,7 +187,7 @@ func (b *Blamer) mayBeNewTerm(t *tenure) bool {
 	if len(t.reports) > 0 && t.reports[0].Kind == histories.ClaimReport {
 		return false
 	}
-	return b.gaps.proveNoMissingTerm(t.node, t.resumedAfter.position, t.resumedBy) != fact
+	return b.gaps.proveNoMissingTerm(t.node, t.resumedAfter.position, t.resumedBy) != noAssumptions
 }
 
 // proveServedInRole proves that a replaced leader still had the role of the tenure t when it served an
@@ -197,7 +197,7 @@ func (b *Blamer) mayBeNewTerm(t *tenure) bool {
 //   - Only leaders serve such an operation, and the node had not become leader again.
 func (b *Blamer) proveServedInRole(t *tenure, op *histories.Operation) (Assumptions, Evidence) {
 	proof, evidence := b.proveStillHadRole(t, b.returned(op))
-	if proof == fact || t.resigned.before(b.sent(op)) {
+	if proof == noAssumptions || t.resigned.before(b.sent(op)) {
 		return proof, evidence
 	}
 	// Try the second way. The history may declare that only leaders serve the operation, which is a fact.
@@ -205,7 +205,7 @@ func (b *Blamer) proveServedInRole(t *tenure, op *histories.Operation) (Assumpti
 	// arrived, since the node may then have served the operation as a follower.
 	needsRole, needsRoleEvidence := b.leaderOnly.proveNeedsRole(t, op)
 	answeredBeforeResigning := b.returned(op).before(t.resigned)
-	if needsRole == fact || (b.prover.accepts(needsRole) && answeredBeforeResigning) {
+	if needsRole == noAssumptions || (b.prover.accepts(needsRole) && answeredBeforeResigning) {
 		inThisTenure := needsRole | b.ends.proveSameTenure(t, op)
 		if b.prover.isBetter(inThisTenure, proof) {
 			return inThisTenure, needsRoleEvidence
@@ -222,11 +222,11 @@ func (b *Blamer) proveServedInRole(t *tenure, op *histories.Operation) (Assumpti
 // it served the operation, or that it had not been replaced yet.
 func (b *Blamer) tryToClear(n *node, t *tenure, op *histories.Operation) Blame {
 	// First, the tenure t: either the node was still rightful, or it had given up the role.
-	proof := fact
+	proof := noAssumptions
 	if t != nil {
 		proof = b.proveRightful(t, op)
 	}
-	if proof != fact {
+	if proof != noAssumptions {
 		proof = b.prover.choose(proof, b.proveServedAfterTenure(t, op))
 	}
 	if !b.prover.accepts(proof) {
@@ -242,7 +242,7 @@ func (b *Blamer) tryToClear(n *node, t *tenure, op *histories.Operation) Blame {
 	// Third, each later tenure that may have begun before the answer arrived.
 	for next := b.tenures.after(n, t); ; next = next.next {
 		notBegun := b.takeovers.proveNotBegun(next, b.returned(op))
-		if notBegun == fact { // also if next is nil
+		if notBegun == noAssumptions { // also if next is nil
 			return Blame{Assumes: b.prover.withoutGuaranteed(proof)}
 		}
 		isHarmless := b.prover.choose(b.proveRightful(next, op), notBegun)
@@ -257,8 +257,8 @@ func (b *Blamer) tryToClear(n *node, t *tenure, op *histories.Operation) Blame {
 func (b *Blamer) proveServedAfterTenure(t *tenure, op *histories.Operation) Assumptions {
 	proof := b.proveGaveUp(t, b.sent(op))
 	switch {
-	case proof == fact:
-		return fact
+	case proof == noAssumptions:
+		return noAssumptions
 	case b.seemsToLead(t, op):
 		return unproven // an assumption must not outweigh a sign that the node still led
 	case t.term == nil && (!b.prover.accepts(proof) || t.resigned != endOfTime):

@@ -23,7 +23,7 @@ import (
 // is called open. An open operation never violates a condition. But if it would be a violation as an
 // answer of a deposed leader, the condition is undecided.
 //
-// An answer may rest on Assumptions. The constant fact is the empty set of assumptions.
+// An answer may rest on Assumptions. The constant noAssumptions is the empty set of assumptions.
 //
 // The conditions read a verdict and not a Timeline, since a stored verdict may have lost its history.
 
@@ -123,7 +123,7 @@ func (f *Findings) NoStaleLeader() Answer {
 	case len(f.Open) > 0:
 		return openAnswer(f.Open[0], "")
 	case f.NothingStale:
-		return holds("no read was stale", fact)
+		return holds("no read was stale", noAssumptions)
 	case !f.NamesLeaders:
 		return f.undecidedForLackOfLeaders(noLeaders + ", so stale reads may be a deposed leader's")
 	case f.IsDamaged:
@@ -175,11 +175,11 @@ func openAnswer(open *OpenRead, effect string) Answer {
 func (f *Findings) Tested() Answer {
 	switch {
 	case !f.NamesLeaders:
-		return Violated(noLeaders, fact)
+		return Violated(noLeaders, noAssumptions)
 	case f.Untested == "":
 		// The verdict has no reason to call the run untested. In the remaining cases it has one, but
 		// that is a violation only if the history is complete enough to be sure.
-		return holds("reads reached an old leader after its successor's first write", fact)
+		return holds("reads reached an old leader after its successor's first write", noAssumptions)
 	case !f.HasTimes:
 		return f.undecidedForLackOf(missingTimes, "failovers were not measured, which needs a time for every operation")
 	case f.UnknownNodes && len(f.Failovers) > 0:
@@ -189,7 +189,7 @@ func (f *Findings) Tested() Answer {
 	case f.MissingLeader != "":
 		return f.undecidedForLackOf(MissingLeader, f.Untested)
 	}
-	return Violated(f.Untested, fact)
+	return Violated(f.Untested, noAssumptions)
 }
 
 // OverlapWithin checks that every old leader stopped acting as leader within a limit after the first
@@ -295,7 +295,7 @@ func (f *Findings) neededToExceed(limitMS float64) Assumptions {
 		}
 	}
 	if len(proofs) == 0 { // the verdict is from an earlier release, which did not record Reached
-		return fact
+		return noAssumptions
 	}
 	return withFewestAssumptions(proofs).Assumes
 }

@@ -98,13 +98,13 @@
 // # Proofs
 //
 // A function whose name begins with "prove" returns the [Assumptions] under which its statement is
-// true. The result is fact if the statement needs none, and unproven if nothing shows the statement.
+// true. The result is noAssumptions if the statement needs none, and unproven if nothing shows the statement.
 // unproven does not mean that the statement is false.
 //
 //	p | q                 proves that two statements are both true
 //	prover.choose(p, q)   is the better of two proofs of one statement
 //	prover.accepts(p)     p needs nothing that the history contradicts, so an answer may rest on it
-//	hasEvidence(p)        there is some evidence, although its assumptions may be contradicted
+//	isProven(p)           there is some evidence, although its assumptions may be contradicted
 //
 // In names, "possible" is what the facts allow, and "likely" is what remains under all-takeovers.
 //

@@ -136,15 +136,15 @@ func (f ElectionFindings) holdsOrUndecided(limitMS float64, isExcused func(Takeo
 func (f ElectionFindings) Tested() Answer {
 	switch {
 	case len(f.Tenures) == 0:
-		return Violated("no instance ever led, so nothing was tested", fact)
+		return Violated("no instance ever led, so nothing was tested", noAssumptions)
 	case f.Changes == 0:
-		return Violated("the lead never moved, so nothing was tested", fact)
+		return Violated("the lead never moved, so nothing was tested", noAssumptions)
 	case f.Tests == nil:
 		return undecided("the release that made this verdict did not tell living leaders from dead ones", "check its history again")
 	case *f.Tests == 0:
-		return Violated("no living leader was replaced: the lead moved only when a leader or its store was dead, and a dead leader cannot overlap", fact)
+		return Violated("no living leader was replaced: the lead moved only when a leader or its store was dead, and a dead leader cannot overlap", noAssumptions)
 	}
-	return holds(fmt.Sprintf("a living leader was replaced in %d of %s", *f.Tests, words.Plural(f.Changes, "change")), fact)
+	return holds(fmt.Sprintf("a living leader was replaced in %d of %s", *f.Tests, words.Plural(f.Changes, "change")), noAssumptions)
 }
 
 // holds returns the answer for a condition that holds. Its text says how close the instances came to

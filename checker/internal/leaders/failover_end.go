@@ -68,7 +68,7 @@ func (m *FailoverMeter) seenToStopAt(n *node, firstWrite, lastAnswer *histories.
 	// Each entry says that the node had given up the role by some instant. An entry that rests on
 	// assumptions is ignored if the node still answered as leader after that instant.
 	for _, gaveUp := range m.blamer.ends.of(t).gaveUp.done {
-		if m.blamer.prover.accepts(gaveUp.proof) && (gaveUp.proof == fact || gaveUp.at.time >= lastAnswer.Return) {
+		if m.blamer.prover.accepts(gaveUp.proof) && (gaveUp.proof == noAssumptions || gaveUp.at.time >= lastAnswer.Return) {
 			stopped = min(stopped, gaveUp.at.time)
 		}
 	}

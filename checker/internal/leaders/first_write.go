@@ -50,7 +50,7 @@ func newFirstWriteFinder(b *Blamer, firstReads *FirstReadIndex) *firstWriteFinde
 }
 
 // provenWrite is a write under a later leader. Operation is the acknowledged write or its first
-// read. proof has the assumptions that the result needs, and is the constant fact if it needs none.
+// read. proof has the assumptions that the result needs, and is the constant noAssumptions if it needs none.
 type provenWrite struct {
 	*histories.Operation
 	proof Assumptions
@@ -65,7 +65,7 @@ func (f *firstWriteFinder) possibleWrite(t *Term) *histories.Operation {
 // node took over without a trace (allTakeovers). Without that assumption, any write through a
 // follower might be the first write of a leader that nobody recorded.
 //
-// If the result is the same as possibleWrite's, it needs no assumption, and its proof is fact. The
+// If the result is the same as possibleWrite's, it needs no assumption, and its proof is noAssumptions. The
 // result's Operation is nil if there is no such write.
 func (f *firstWriteFinder) likelyWrite(t *Term) provenWrite {
 	possible := f.possibleWrite(t)
@@ -73,7 +73,7 @@ func (f *firstWriteFinder) likelyWrite(t *Term) provenWrite {
 	// takeover happened at the earliest.
 	isBoundedByFacts := f.blamer.gaps.coverageOf(t).isComplete && t.ReplacedBy != nil && t.ReplacedBy.isDated
 	if isBoundedByFacts || !f.prover.accepts(allTakeovers) {
-		return provenWrite{possible, fact}
+		return provenWrite{possible, noAssumptions}
 	}
 	bounds := f.takeovers.boundsOf(t)
 	from := bounds.replaced.lastNotYet() // up to here, the assumption shows that t was not replaced
@@ -82,7 +82,7 @@ func (f *firstWriteFinder) likelyWrite(t *Term) provenWrite {
 	if likely != possible {
 		return provenWrite{likely, allTakeovers}
 	}
-	return provenWrite{possible, fact}
+	return provenWrite{possible, noAssumptions}
 }
 
 // firstWriteElsewhere returns the first acknowledgement or first read after an instant that may show a
@@ -124,5 +124,5 @@ func (f *firstWriteFinder) mayBeUnderLaterLeader(n *node, t *Term, write *histor
 		return false
 	}
 	blame := f.blamer.blameOperation(f.nodeIn(n.leadership, write), write)
-	return blame.Deposed == nil || blame.Deposed.isAfter(t) || blame.Assumes != fact
+	return blame.Deposed == nil || blame.Deposed.isAfter(t) || blame.Assumes != noAssumptions
 }

@@ -12,7 +12,7 @@ import (
 //
 // A proof has two parts: the old term was over when the write took effect, and no old leader accepted
 // the write. The methods named prove... return the set of Assumptions under which their statement is
-// true. The result is fact if no assumption is needed, and unproven if nothing shows the statement.
+// true. The result is noAssumptions if no assumption is needed, and unproven if nothing shows the statement.
 
 // provenWrites returns writes that are proven to be under a later leader than t, the earliest
 // first. Each needs fewer assumptions than the acknowledged write before it.
@@ -40,7 +40,7 @@ func (f *firstWriteFinder) provenWrites(t *Term) (found []provenWrite) {
 		// Stop at a fact, which cannot be improved. Otherwise, once there is some proof, look for a
 		// better one only until the end of the successor's term.
 		isAfterSuccessorsTerm := write.Completed > t.ReplacedBy.next.recordedAt()
-		if f.prover.withoutGuaranteed(best) == fact || (f.prover.accepts(best) && isAfterSuccessorsTerm) {
+		if f.prover.withoutGuaranteed(best) == noAssumptions || (f.prover.accepts(best) && isAfterSuccessorsTerm) {
 			break
 		}
 	}
@@ -127,7 +127,7 @@ func (f *firstWriteFinder) provenFirstRead(t *Term, until int32) provenWrite {
 			continue
 		}
 		// The client may have sent the write several times, and any attempt may be the one that was read.
-		proof := fact
+		proof := noAssumptions
 		for _, attempt := range first.Writes {
 			write := asAcknowledgedAt(first.Read, attempt.Operation)
 			proof |= f.proveUnderLaterLeader(t, write, f.proveTookEffectAfter(t, write))

@@ -23,7 +23,7 @@ import (
 //
 //   - unproven: a trace suggests that a term is missing.
 //   - allTakeovers: no term is missing, assuming that a missing term would have left a trace.
-//   - fact: the recorder cannot have missed a term.
+//   - noAssumptions: the recorder cannot have missed a term.
 
 // A gap is a part of the history in which a term may be missing. It runs from a trace of that term
 // to the next recorded term. Both ends are positions, that is, indexes of events in the history. A
@@ -96,7 +96,7 @@ func (table *gapTable) proveNoMissingTerm(n *node, since int32, until instant) A
 	if table.hasGap(n, since, until.position) {
 		return unproven
 	}
-	// There is no gap, so the answer is either fact or allTakeovers. It is fact only if every term
+	// There is no gap, so the answer is either noAssumptions or allTakeovers. It is noAssumptions only if every term
 	// from since to until is complete. Find the last term that may have begun by until. There always
 	// is one, since the first term may have begun at startOfTime.
 	terms := n.leadership.terms
@@ -110,7 +110,7 @@ func (table *gapTable) proveNoMissingTerm(n *node, since int32, until instant) A
 	if incomplete > 0 || !last.isComplete {
 		return allTakeovers
 	}
-	return fact
+	return noAssumptions
 }
 
 // followerPositions has the positions at which a node was known to be a follower. A missing term
@@ -124,7 +124,7 @@ type followerPositions struct {
 	resignations, kills, upToDateAnswers []int32
 }
 
-// under returns the list that rests on a given assumption, or the resignations if proof is fact.
+// under returns the list that rests on a given assumption, or the resignations if proof is noAssumptions.
 func (f *followerPositions) under(proof Assumptions) []int32 {
 	switch proof {
 	case returnsFollowing:
@@ -155,7 +155,7 @@ func (table *gapTable) proveNoRoleFromMissingTerm(p prover, n *node, t *tenure, 
 	proof := table.proveNoMissingTerm(n, since, returned)
 	// Each kind of evidence adds its own assumption, wasFollower, to the proof. Skip a kind if that
 	// assumption alone is no better than the proof so far.
-	for _, wasFollower := range [...]Assumptions{fact, returnsFollowing, upToDateFollows} {
+	for _, wasFollower := range [...]Assumptions{noAssumptions, returnsFollowing, upToDateFollows} {
 		if !p.isBetter(wasFollower, proof) {
 			continue
 		}

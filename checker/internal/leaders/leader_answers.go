@@ -109,13 +109,13 @@ func (w *tenureWatcher) handleSuccess(op *histories.Operation, s service) {
 		w.addGapIfElectedAgain(op)
 	}
 	proof |= w.ends.proveSameTenure(t, op)
-	if hasEvidence(proof) {
+	if isProven(proof) {
 		w.ends.of(t).gaveUp.addNotYet(bound{w.sent(op), proof, evidence})
 		w.refusal = nil // the failure had another cause, such as a timeout
 	}
 	// What looked like a shutdown was none if the node has now served as leader in the same tenure.
 	// We also drop the shutdown if the success came too early to belong to the node's next term.
-	if hasEvidence(proof) || w.isLongBeforeNextTerm(op) {
+	if isProven(proof) || w.isLongBeforeNextTerm(op) {
 		w.shutdown = nil
 	}
 }
@@ -143,7 +143,7 @@ func (w *tenureWatcher) addGapIfElectedAgain(op *histories.Operation) {
 	// that polls may also miss a short term between two polls, unless completeness is proven.
 	mayMissTerm := !coverage.seemsComplete || (w.isPolled && !coverage.isComplete)
 	// The gap is also needed if it is only an assumption that the node's next term had not begun.
-	if mayMissTerm || nextNotBegun != fact {
+	if mayMissTerm || nextNotBegun != noAssumptions {
 		w.ends.gaps.byNode[n.index].add(gap{op.Invoked, current.next.recordedAt()})
 	}
 }

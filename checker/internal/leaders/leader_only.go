@@ -41,7 +41,7 @@ func (table *leaderOnlyTable) forwardsWrites() bool {
 // node's tenure (its unbroken time in the role), and the operation was sent during or after t.
 // There are three ways to know:
 //
-//  1. The history declares that only leaders serve the service. The result is fact.
+//  1. The history declares that only leaders serve the service. The result is noAssumptions.
 //  2. Followers were asked for the service, and always refused. The result is the assumption
 //     leaderOnly.
 //  3. The node was cut off, so it cannot have heard of its successor. The result is leaderOnly too,
@@ -56,7 +56,7 @@ func (table *leaderOnlyTable) proveNeedsRole(t *tenure, op *histories.Operation)
 	profile := &table.profiles[s]
 	switch {
 	case profile.isDeclared:
-		return fact, LeaderOnly
+		return noAssumptions, LeaderOnly
 	case profile.followers.served:
 		return unproven, "" // a follower served it, so it needs no role
 	}

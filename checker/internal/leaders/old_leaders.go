@@ -122,7 +122,7 @@ func (s *oldLeaderSurvey) addUpToDateAnswer(n *node, t *tenure, op *histories.Op
 func (s *oldLeaderSurvey) addToProfile(t *tenure, op *histories.Operation) {
 	service := s.serviceOf(op)
 	// The response says nothing about followers if the node may have been elected again.
-	if service == noService || !t.isReplaced() || !hasEvidence(s.ends.proveSameTenure(t, op)) {
+	if service == noService || !t.isReplaced() || !isProven(s.ends.proveSameTenure(t, op)) {
 		return
 	}
 	profile := &s.profiles[service]

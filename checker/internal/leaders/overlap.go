@@ -168,7 +168,7 @@ func (m *overlapMeasurement) addExcludedOverlap(op *histories.Operation, blame B
 		assumes |= m.tallies[blame.Doubt.term.index].likelyWrite.proof
 	}
 	assumes = m.blamer.prover.withoutGuaranteed(assumes)
-	needsAssumptions := assumes != fact
+	needsAssumptions := assumes != noAssumptions
 	if needsAssumptions && possibleWrite != nil {
 		m.result.Excluded = keepLongest(m.result.Excluded, assumes, op.Return-possibleWrite.Return)
 	}

@@ -8,7 +8,7 @@ import "github.com/stalemate-io/stalemate/histories"
 // the rules for combining such statements, and for choosing the one that assumes least.
 
 // prover compares proofs for one history. A proof is the set of Assumptions under which a statement
-// is true. The proof fact needs no assumption, and the proof unproven means that nothing shows the
+// is true. The proof noAssumptions needs no assumption, and the proof unproven means that nothing shows the
 // statement. p|q proves that two statements are both true.
 type prover struct {
 	// contradicted has the assumptions to which the history has a counterexample. No answer may use
@@ -39,7 +39,7 @@ func (p prover) isBetter(a, b Assumptions) bool {
 // choose returns the better of two proofs of the same statement. If they are equally good it returns
 // a, except that a fact always wins, even over a proof whose assumptions are all guaranteed.
 func (p prover) choose(a, b Assumptions) Assumptions {
-	if b == fact || p.isBetter(b, a) {
+	if b == noAssumptions || p.isBetter(b, a) {
 		return b
 	}
 	return a
@@ -60,6 +60,6 @@ func provenIf(condition bool, proof Assumptions) Assumptions {
 	return unproven
 }
 
-// hasEvidence reports whether anything supports a statement. Unlike prover.accepts, it does not ask
+// isProven reports whether anything supports a statement. Unlike prover.accepts, it does not ask
 // whether the history contradicts the assumptions of the proof.
-func hasEvidence(proof Assumptions) bool { return proof&unproven == 0 }
+func isProven(proof Assumptions) bool { return proof&unproven == 0 }

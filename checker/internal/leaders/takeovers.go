@@ -18,7 +18,7 @@ import (
 // It is a fact that the takeover came between 2.5 s and 4.0 s. It had also happened by 3.0 s, if we
 // assume that a node which is cut off commits nothing for others. So each lower or upper bound on a
 // takeover is stored with its proof, which is the set of Assumptions that the bound needs. Functions
-// whose names begin with "prove" return such a set. It is fact if no assumption is needed, and unproven
+// whose names begin with "prove" return such a set. It is noAssumptions if no assumption is needed, and unproven
 // if nothing shows the statement.
 //
 // The note in the example is the optional field "earliest" of the history's file format. A term whose
@@ -82,11 +82,11 @@ func (table *takeoverTable) termAt(l *leadership, at instant) *Term {
 func (table *takeoverTable) proveNotBegun(t *tenure, at instant) Assumptions {
 	switch {
 	case t == nil:
-		return fact
+		return noAssumptions
 	case t.isResumed: // the node got the role back without a takeover
-		return provenIf(at.before(t.resumedAfter), fact)
+		return provenIf(at.before(t.resumedAfter), noAssumptions)
 	case at.before(table.tenures.startOf(t.term).earliest):
-		return fact
+		return noAssumptions
 	}
 	return provenIf(at.before(table.boundsOf(t.term).likelyStart), allTakeovers)
 }
@@ -150,7 +150,7 @@ func (b *takeoverBounder) addLowerBounds(t *Term) {
 	if bounds.likelyFirstWrite != nil {
 		likelyUntil = earlier(likelyUntil, b.sent(bounds.likelyFirstWrite))
 	}
-	bounds.replaced.addNotYet(bound{at: bounds.rightfulUntil, proof: fact})
+	bounds.replaced.addNotYet(bound{at: bounds.rightfulUntil, proof: noAssumptions})
 	bounds.replaced.addNotYet(bound{at: likelyUntil, proof: allTakeovers})
 }
 
@@ -193,7 +193,7 @@ func (b *takeoverBounder) firstWriteBeforeSuccessorsEvent(t *Term) (first *histo
 func (b *takeoverBounder) addUpperBounds(t *Term) {
 	successor := t.ReplacedBy
 	bounds := b.table.boundsOf(t)
-	bounds.replaced.addDone(b.latest(successor.Began), fact)
+	bounds.replaced.addDone(b.latest(successor.Began), noAssumptions)
 	if bounds.likelyFirstWrite == nil {
 		return
 	}

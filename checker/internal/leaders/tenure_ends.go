@@ -84,17 +84,17 @@ func boundTenureEnds(history *indexedHistory, tenures *tenureTable, gaps *gapTab
 func (table *tenureEndTable) addReports(t *tenure) {
 	end := table.of(t)
 	if t.resigned != endOfTime {
-		end.gaveUp.addDone(t.resigned, fact)
+		end.gaveUp.addDone(t.resigned, noAssumptions)
 	}
 	for _, r := range t.reports {
 		proof := table.proveReportRefersTo(t, r)
-		if proof == fact {
+		if proof == noAssumptions {
 			end.confirmedUntil = r.At.Position
 		}
 		hasEarliestTime := r.Dated && r.At.Latest != histories.UnknownTime
 		if r.Kind == histories.ClaimReport || hasEarliestTime {
 			end.gaveUp.addNotYet(bound{table.history.earliest(r.At), proof, Claimed})
-		} else if proof == fact && len(t.reports) == 1 { // a claim would show that the recorder polls
+		} else if proof == noAssumptions && len(t.reports) == 1 { // a claim would show that the recorder polls
 			end.undatedResignation = &r.At
 		}
 	}
@@ -109,21 +109,21 @@ func (table *tenureEndTable) proveReportRefersTo(t *tenure, r histories.RoleRepo
 	case t.term == nil:
 		// The node's election is not recorded. A claim still shows that the node had the role at that
 		// time. A resignation does not, since the node may have been elected just before it.
-		return provenIf(r.Kind == histories.ClaimReport, fact)
+		return provenIf(r.Kind == histories.ClaimReport, noAssumptions)
 	case hasEpoch && r.Epoch == t.term.Epoch:
-		return fact // a new election would have a new epoch
+		return noAssumptions // a new election would have a new epoch
 	case runsIntoNextTerm && table.tenures.startOf(t.next.term).earliest.before(table.history.earliest(r.At)):
 		return unproven // the node may be claiming its next term, whose election is not yet recorded
 	case r.Kind == histories.ClaimReport && !r.Repeated:
 		// This is the event "claims", which by definition is about the node's last recorded term. A
 		// Repeated claim is weaker: it is a second event "leads" of the same node.
-		return fact
+		return noAssumptions
 	case t.isReplaced() && table.gaps.hasGap(t.node, t.term.ReplacedBy.Began.Position, r.At.Position):
 		return unproven // the history may have missed an election of the node
 	case r.Repeated && !hasEpoch:
 		return allTakeovers // a second event "leads" might also report a new election
 	}
-	return fact
+	return noAssumptions
 }
 
 // addKill notes that a kill ended a node's role, assuming that a killed leader comes back as a follower.

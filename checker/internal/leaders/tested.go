@@ -121,5 +121,5 @@ func (m *FailoverMeter) couldCatchOldLeader(term *Term, read *histories.Operatio
 // time that it answered a read.
 func (m *FailoverMeter) mayBeInNextTenure(t *tenure, read *histories.Operation) bool {
 	b := m.blamer
-	return !hasEvidence(b.ends.proveSameTenure(t, read)) && b.takeovers.proveNotBegun(t.next, m.returned(read)) == unproven
+	return !isProven(b.ends.proveSameTenure(t, read)) && b.takeovers.proveNotBegun(t.next, m.returned(read)) == unproven
 }

@@ -33,7 +33,7 @@ func (o *OpenReads) FindUnmeasured(isPathMeasured []bool) (undecided *OpenRead, 
 		// the read missed. That is not known here, so pass the read itself.
 		blame := o.blamer.Blame(op, op)
 		isNotDeposed := blame.IsCleared()
-		needsNewAssumption := blame.Assumes&^assumed != fact
+		needsNewAssumption := blame.Assumes&^assumed != noAssumptions
 		if isNotDeposed && !needsNewAssumption {
 			continue // harmless, whatever it returned
 		}
