@@ -16,13 +16,16 @@ import (
 // This file keeps the reports in a run's folder consistent with the run's stored answer (pass, fail
 // or undecided). A run can be checked again with other requirements, such as --fail-on, and may
 // then get another answer. A report of that check must not replace the reports in the folder.
-//
-// The type reported embeds judge.Result. Its IsOwn is set if the run was judged by its original
-// requirements, and Agrees if the requirements, original or not, led to the stored answer.
 
 // writeToUsualPlace writes a report for which the user named no output file, and returns its path.
-// The report goes to the run's folder if it matches the stored answer, and otherwise to the working
-// directory. Only a result by the original requirements may replace the run's verdict.json.
+// The place depends on how the run was judged this time:
+//
+//	requirements             answer       verdict.json goes to    other reports go to
+//	the run's own (IsOwn)    any          the run's folder        the run's folder
+//	others (Agrees)          as stored    the working directory   the run's folder
+//	others                   different    the working directory   the working directory
+//
+// A history that is not from a run has no folder, and is treated like the last row.
 func (r *reported) writeToUsualPlace(file string, text []byte) (string, error) {
 	run := r.Subject.Run
 	switch {
@@ -55,17 +58,18 @@ func (r *reported) printNotice(c *cobra.Command) error {
 }
 
 // rewriteReports regenerates the reports that exist in a run's folder, after a check has changed
-// the run's stored answer.
+// the run's stored answer. That happens only if the run is checked again by its own requirements,
+// for example with a newer release that corrects the answer.
 func rewriteReports(c *cobra.Command, run *runs.Run) error {
 	r := reportedRun(judge.Stored(c.Context(), judge.OfRun(run), judge.Options{}))
 	var failed error
-	for _, f := range reportFormats {
-		if _, statErr := os.Stat(run.Path(f.file)); statErr != nil {
+	for _, format := range reportFormats {
+		if _, statErr := os.Stat(run.Path(format.file)); statErr != nil {
 			continue
 		}
-		text, err := f.of([]*reported{r})
+		text, err := format.of([]*reported{r})
 		if err == nil {
-			_, err = r.writeToUsualPlace(f.file, text)
+			_, err = r.writeToUsualPlace(format.file, text)
 		}
 		failed = errors.Join(failed, err)
 	}

@@ -67,7 +67,8 @@ var builtIn = BuiltIn{
 
 // Register is called when package experiment is initialized, as a driver registers with
 // database/sql. A program without that package can still check a stored run of a built-in system,
-// but the verdict then lacks the system's advice.
+// but the verdict then lacks the system's advice and the causes of anomalies. Nor can such a program
+// recover the history of a run that was killed before it wrote one.
 func Register(b BuiltIn) { builtIn = b }
 
 // Named returns the built-in system with the given name, or nil if there is none.
