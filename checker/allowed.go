@@ -40,8 +40,9 @@ func (c *check) allowsFlaw(f *order.Flaw) bool {
 	return c.allows(kind) || (kind == KindConflict && c.allows(KindDualLeader) && c.namesLeaders(f.Ops))
 }
 
-// allowedForTransactions translates the promise and the allowed kinds for package isolation, which
-// checks transactions. A level of single objects becomes the matching isolation level.
+// allowedForTransactions returns the options with which package isolation checks transactions apart
+// from the allowed anomalies. A promise that is a level of single objects becomes the matching
+// isolation level.
 func (c *check) allowedForTransactions(promise Level) isolation.Apart {
 	a := isolation.Apart{Level: isolation.Level(promise), Initial: c.spec.InitialOfSteps}
 	// Reads after the system has settled must not be stale, unless the user accepts stuck nodes.
@@ -112,8 +113,11 @@ func (c *check) checkPathWithoutAllowedAnomalies(ctx context.Context, path int16
 }
 
 // judgePromiseIgnoringAllowed decides the promise for a history from which the allowed anomalies have
-// been removed as far as possible. evidence has the anomalies that remain. The promise is violated if
-// one of them is forbidden. It holds if all of them are allowed, and none can hide a forbidden one.
+// been removed as far as possible. evidence has the anomalies that remain.
+//
+// The promise is violated if a remaining anomaly breaks it, and is not allowed. That is the first case
+// below. The other cases ask whether the checks have looked at everything. A check that stopped at an
+// allowed anomaly may have missed a forbidden one, so it cannot give a pass.
 //
 // reason is "" if the verdict's ordinary reason explains the answer.
 func (j *judgement) judgePromiseIgnoringAllowed(evidence *Verdict) (_ Answer, reason string) {
@@ -126,23 +130,28 @@ func (j *judgement) judgePromiseIgnoringAllowed(evidence *Verdict) (_ Answer, re
 		// After an internal error, some anomalies may not have been counted.
 		return Undecided, ""
 	case promise.IsAboutSessions() && j.answers[promise] == Violated && !j.allows(Kind(promise)):
-		// An allowed anomaly of another kind breaks the promised sequential or causal level. That says
-		// nothing about whether the level would hold without it.
+		// The promise is a sequential or causal level, and it is violated. The first case did not apply,
+		// so the cause is an allowed anomaly. We cannot tell whether the level would hold without that
+		// anomaly. This does not matter if the user accepts any violation of the level, by allowing the
+		// kind of anomaly that has the level's name.
 		return Undecided, "the allowed anomaly may hide others"
 	case !promise.Implies(OrderedLag) || !j.mayHideOtherKinds():
-		// Either the remaining anomalies hide nothing, or they may hide a violation of ordered lag,
-		// which this promise does not forbid. So the promise holds, unless its own check gave up.
+		// The remaining anomalies can at most hide a violation of ordered lag. Here that is harmless:
+		// either the promise does not require ordered lag, or nothing can be hidden. So the promise
+		// holds, unless its own check gave up.
 		if j.answers[promise] == Undecided {
 			return Undecided, ""
 		}
 	case j.order == nil:
-		// The object is not a register, so no search for an order of the writes says what may be
-		// hidden. Use the answer for ordered lag, which is not "holds" here.
+		// From here on, the promise requires ordered lag, and ordered lag is violated or undecided. Only
+		// registers have j.order, the result of the search for an order of the writes. For other objects
+		// we know no more, so the answer for ordered lag stands.
 		return j.answers[OrderedLag], ""
 	case j.order.Answer != linear.Holds && (j.order.Reason != "" || j.order.Flaws[0].Key != order.NoKey):
-		// The search for an order of the writes did not get to its end. Either it gave up, and has a
-		// Reason, or it stopped at an allowed flaw within one key. A flaw across keys (NoKey) does
-		// not count here: the search looks for such a flaw last, so nothing is left unexamined.
+		// The search for an order of the writes examines each key alone, and then the keys together. It
+		// stopped early if it gave up (Reason is set), or found a flaw within one key. A flaw across
+		// keys, whose Key is NoKey, comes from the last step. Nothing is then left unexamined, so the
+		// promise holds.
 		return Undecided, cmp.Or(j.order.Reason, "the allowed anomalies leave no order of the writes")
 	}
 	return Holds, ""
@@ -162,7 +171,9 @@ func (c *check) forgetResultsOfAllowedFlaws(flaws []order.Flaw) (isChanged bool)
 		}
 	}
 	for _, f := range flaws {
-		// Choose the last read of the flaw, or else its last successful operation.
+		// Choose the operation to forget: the last read of the flaw, or else its last successful
+		// operation. With an unknown outcome, a read constrains nothing, and a write may take effect at
+		// any later time or never.
 		var chosen *histories.Operation
 		for _, i := range f.Ops {
 			if i == noOp {

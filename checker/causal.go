@@ -52,8 +52,9 @@ func (c *check) addCausalLevels(ctx context.Context, v *Verdict, decide causalCh
 		return "", false
 	}
 	result := c.runCausalCheck(ctx, promised, decide)
-	// result.Held is the strongest level that was shown to hold, and Flaw.Breaks the level that the
-	// flaw violates. Levels above the promise are not reported.
+	// Copy the result into v. The check returns the strongest level that it has shown to hold
+	// (result.Held). If it found a flaw, result.Flaw.Breaks is the level that the flaw violates. The
+	// verdict does not report levels above the promise.
 	if held := causalLevels[min(result.Held, promised)]; v.Levels[held] == Undecided {
 		v.Levels[held] = Holds
 	}
@@ -112,9 +113,13 @@ func (c *check) addCausalLevelsOfTransactions(ctx context.Context, v *Verdict) (
 	propagate := func() { applyImplications(v.Levels) }
 	decide := func(level causal.Level, stop causal.Stop) causal.Result {
 		result := causal.CheckTransactions(c.h, &c.spec, level, stop)
-		// causal.ReadAtomic stands for StrongSessionReadAtomic, which has two parts. Package causal
-		// checks only the part about the order of each client's transactions. The other part is the
-		// isolation level ReadAtomic, which package isolation has checked. A pass needs both parts.
+		// The level StrongSessionReadAtomic (causal.ReadAtomic) makes two demands:
+		//
+		//   - Transactions are read-atomic. Package isolation has already checked that, and its answer is in
+		//     v.Levels[ReadAtomic].
+		//   - The order of each client's transactions is kept. CheckTransactions checks that.
+		//
+		// So a pass of CheckTransactions counts only if the first demand is met too.
 		if level == causal.ReadAtomic && v.Levels[ReadAtomic] != Holds {
 			result.Held = causal.None
 			result.Undecided = cmp.Or(result.Undecided, "the check of read-atomic reached its limit")
@@ -122,21 +127,22 @@ func (c *check) addCausalLevelsOfTransactions(ctx context.Context, v *Verdict) (
 		return result
 	}
 	if v.Promise == Sequential {
-		// For transactions, sequential means strong session serializable. Package isolation has already
-		// checked that, and propagate copies its answer.
+		// For transactions, sequential means strong session serializable, which package isolation has
+		// already checked. So only add an entry for the level. The call of propagate below fills it in.
 		v.Levels[Sequential] = Undecided
 	} else if v.Promise.IsAboutSessions() {
 		return c.addCausalLevels(ctx, v, decide, propagate)
 	}
 	propagate()
-	// What remains is to use the causal check to refute isolation levels that are still undecided.
-	// That is skipped in two cases:
+	// The causal check is not needed for the promise, but it can still help. Some isolation levels
+	// imply causal consistency, so a causal flaw refutes them even if their own check was undecided.
+	// Look for such a flaw, except in two cases:
 	//
-	//   - Strong session prefix consistency is decided. It is the weakest isolation level that
-	//     implies causal consistency. If it holds, there is no flaw to find. If it is violated, all
-	//     levels that a flaw could refute are already violated.
-	//   - The user accepts some anomalies. The causal check could report an accepted anomaly again
-	//     under another name.
+	//   - Strong session prefix consistency is already decided. It is the weakest isolation level that
+	//     implies causal consistency. If it holds, there is no causal flaw to find. If it is violated,
+	//     every level that a flaw could refute is already violated.
+	//   - The user accepts some anomalies. The causal check could report an accepted anomaly again under
+	//     another name.
 	if v.Levels[Level(isolation.StrongSessionPrefixConsistent)] != Undecided || len(c.options.Allowed) > 0 {
 		return "", false
 	}
@@ -147,9 +153,11 @@ func (c *check) addCausalLevelsOfTransactions(ctx context.Context, v *Verdict) (
 	return reason, hitLimit && v.Promise.Implies(Causal)
 }
 
-// decideCausal is the causalCheck for models of single objects. It can decide only registers. Its
-// message for other objects is meant for transactions that write a value twice, which are checked
-// as operations on a single object.
+// decideCausal is the causalCheck for models of single objects. It decides registers, and returns
+// undecided for any other object.
+//
+// The message speaks of transactions because of one special case. A history of transactions that
+// writes a value twice is checked as if all its keys were a single object, and so arrives here.
 func (j *judgement) decideCausal(level causal.Level, stop causal.Stop) causal.Result {
 	if !j.spec.Model.Register {
 		return causal.Result{Undecided: "transactions that write a value twice are checked only for linearizability; write each value once"}

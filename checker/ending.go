@@ -126,6 +126,7 @@ func (e *endCheck) addSteps() {
 	}
 	for i := range e.h.Operations {
 		op := &e.h.Operations[i]
+		// answered is true if the response has steps. Only then are the values of the reads known.
 		_, _, answered := e.h.Data.Steps(op.Result)
 		for n, to := stepsOf(e.h, op); n < to && op.Outcome != histories.Failed; n++ {
 			s := e.h.Data.Step(n)
@@ -162,10 +163,10 @@ func (e *endCheck) wasAcknowledgedBefore(change, read keyAccess) bool {
 // For a register, a set or a list, the value shows what is missing. After "add 1; add 2", a read of
 // the set {1} lacks the addition of 2. missed is the first such change, and decided is true.
 //
-// For other objects, such as a counter, the value does not show that. After "add 1; add 1", a read
-// of 1 may lack either addition. So a search decides whether the read is stale, and the last change
-// that was acknowledged before the read stands in as missed. If the search gives up, that change is
-// returned too, but decided is false.
+// For other objects, such as a counter, the value does not show what is missing. After "add 1; add 1",
+// a read of 1 may lack either addition. So a search decides whether the read is stale. If it is,
+// missed is simply the last change that was acknowledged before the read. If the search gives up,
+// missed is the same change, but decided is false.
 func (e *endCheck) findMissedChange(ctx context.Context, k *keyAccesses, read keyAccess) (missed int32, decided bool) {
 	switch {
 	case e.model.collectsElements:
@@ -245,6 +246,7 @@ func (e *endCheck) checkReadAgainstChanges(ctx context.Context, k *keyAccesses, 
 		ops = append(ops, change.op)
 	}
 	slices.Sort(ops)
+	// Use the same specification as the main linearizability search.
 	spec := e.searched()
 	found := linear.CheckKey(ctx, e.h, k.index, ops, spec, e.searchOptions())
 	switch {

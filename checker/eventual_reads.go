@@ -56,8 +56,9 @@ func (j *judgement) finalReadsAndChanges(ops []int32, replicaReadAt map[replica]
 			if isFinal {
 				reads = append(reads, i)
 			}
-			// A client, unlike a node, may have left before the final reads, so it is not expected
-			// to make one.
+			// Every observer in lastRead is expected to make a final read. A node always is. A client may
+			// have left before the event "final-reads", so the client's reads before that event are not
+			// noted.
 			if op.Node > 0 || !hasFinalEvent || isFinal {
 				lastRead[observer] = i
 			}
@@ -104,8 +105,10 @@ func (j *judgement) finalReadsAndChanges(ops []int32, replicaReadAt map[replica]
 }
 
 // describeUnreadNode names a node that received one of a key's operations, but was not read from the
-// position end on. It returns "" if there is no such node. This also finds a node that only accepted
-// changes, which the list of observers above lacks. A read on any read path counts.
+// position end on. It returns "" if there is no such node. A read on any read path counts.
+//
+// finalReadsAndChanges itself looks only at observers that were read. This function also finds a node
+// that accepted changes, and was never read.
 func (j *judgement) describeUnreadNode(ops []int32, replicaReadAt map[replica]int32, end int32) string {
 	for _, i := range ops {
 		if op := &j.h.Operations[i]; op.Node > 0 { // node 0 means that the operation names no node

@@ -99,9 +99,9 @@ func (v *Verdict) setFailovers(h *histories.History, d *descriptor, timeline *le
 	for _, path := range h.Paths {
 		measured = append(measured, cmp.Or(v.Paths[pathName(path)], v).hasAllStaleReads(d))
 	}
-	// wrongReads has the episodes of deposed leaders, by the position of their last read. If the
-	// history does not decide whether the node was a deposed leader, e.Open is set. Such an episode
-	// is listed too, but its entry is empty, since its reads must not count as a deposed leader's.
+	// wrongReads has the episodes of deposed leaders, by the position of their last read. It also has
+	// the episodes whose node may or may not have been a deposed leader (e.Open is set). These get the
+	// zero value, so that their stale reads are not counted against a deposed leader.
 	wrongReads := map[int32]leaders.WrongReads{}
 	for _, e := range v.Episodes {
 		if e.DeposedLeader {

@@ -136,10 +136,10 @@ func (v *Verdict) whyEpisodesAreIncomplete() string {
 // leaderBasis returns a copy of v.LeaderBasis, or the zero value if that is nil.
 func (v *Verdict) leaderBasis() LeaderBasis { return *cmp.Or(v.LeaderBasis, &LeaderBasis{}) }
 
-// addClearingAssumptions records the assumptions that cleared a node of having been a deposed leader.
-// For example, a stale read at a restarted node counts as mere lag only if a killed leader comes back
-// as a follower. A pass must name such assumptions, so they are collected in the bit set
-// LeaderBasis.Cleared.
+// addClearingAssumptions records the assumptions that were needed to conclude that a node was not a
+// deposed leader. For example, a stale read at a restarted node counts as mere lag only if we assume
+// that a killed leader comes back as a follower. A pass must name such assumptions, so they are
+// collected in the bit set LeaderBasis.Cleared.
 func (v *Verdict) addClearingAssumptions(assumes Assumptions) {
 	if basis := v.leaderBasis(); assumes&^basis.Cleared != 0 {
 		basis.Cleared |= assumes
@@ -157,6 +157,8 @@ func (v *Verdict) Explain(set Assumptions) []Assumption { return set.Explain(v.l
 func (v *Verdict) SetRecorder(recorder Recorder) {
 	v.LeaderBasis = new(v.leaderBasis())
 	v.LeaderBasis.Recorder = recorder
+	// AllOpen lists the operations that may or may not have been a deposed leader's. It returns
+	// pointers into v, so this loop changes the advice in v itself.
 	for _, open := range v.leaderFindings().AllOpen() {
 		open.Remedy = leaders.Remedy(open.Missing, recorder)
 	}

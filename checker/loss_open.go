@@ -26,8 +26,8 @@ import (
 // still exists.
 //
 // So each possibly stale read on another path needs a confirmation: a linearizable read of the same
-// key that begins afterwards. If a node only repeats the same stale value, the first of these reads
-// is the one that counts.
+// key that begins afterwards. If a node returns the same stale value several times in a row, only the
+// first of these reads needs a confirmation.
 //
 // The result is false if no path is linearizable, since there is then nothing to confirm with. It is
 // also false if the history keeps ordered lag, which already rules out a loss.

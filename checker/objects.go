@@ -20,8 +20,9 @@ import (
 //	read {1}, read {2}    violated: no order of the additions passes through both states
 //	read {3}              violated: that state never existed
 
-// judgeObject sets the answers for the levels below linearizability, after the linearizability
-// search has run. It also checks the model's invariant.
+// judgeObject sets the answers for the levels below linearizability, after the linearizability search
+// has run. It also checks the model's invariant, if there is one. An invariant is a rule that even an
+// old read must obey: for example, the balances of a bank always add up to the same total.
 func (j *judgement) judgeObject(ctx context.Context) {
 	j.reason = j.linear.Reason
 	for _, l := range objectLevels {
@@ -45,9 +46,12 @@ func (j *judgement) judgeObject(ctx context.Context) {
 // judgeOrderedLag decides whether lag explains a history that is not linearizable.
 func (j *judgement) judgeOrderedLag(ctx context.Context) {
 	if !j.hasReads() {
-		// Only reads may be old, so lag explains nothing in a model without reads. But in a model with
-		// HiddenReads, an operation that is listed as a change may in fact only read. There, only a
-		// state that never existed proves a violation.
+		// Lag only allows reads to be old. So a model without reads, such as a queue, violates ordered
+		// lag as soon as it violates linearizability.
+		//
+		// The exception is a model with the flag HiddenReads. Some of its operations are listed as
+		// changes, but may only read, and so may be old. For such a model, ordered lag is violated if an
+		// operation saw a state that never existed, and is otherwise not decided here.
 		if !j.spec.Model.HiddenReads || j.recordInventedReads() {
 			j.answers[OrderedLag] = Violated
 		}
@@ -55,7 +59,8 @@ func (j *judgement) judgeOrderedLag(ctx context.Context) {
 	}
 	j.answers[OrderedLag] = Violated // this stands if a read returned a state that never existed
 	if !j.recordInventedReads() {
-		// Search for an order in which any read may be old. histories.Open exempts no read from that.
+		// Search for one order of the changes that explains all reads. Reads after the given position
+		// would have to be fresh. histories.Open is later than every position, so any read may be old.
 		j.answers[OrderedLag] = j.lagOfObjects(ctx, histories.Open)
 	}
 	// The final reads, which clients make after the system has settled, must also be fresh.
@@ -65,14 +70,14 @@ func (j *judgement) judgeOrderedLag(ctx context.Context) {
 	}
 }
 
-// recordInventedReads reports whether the linearizability search found a read of a state that never
-// existed, which no lag can explain. It records such a read as an anomaly if the read alone is the
-// proof.
+// recordInventedReads reports whether the linearizability search found an invented read, such as the
+// read of {3} above. An invented read returns a state that never existed, so no lag can explain it.
+// The function also records the read as an anomaly, if no other operation is needed to show that.
 func (j *judgement) recordInventedReads() (found bool) {
 	for _, f := range j.linear.Failures {
 		found = found || f.Invented
-		// f.Witness has the operations of the proof. f.Final says that a rule gave exactly these
-		// operations. It has nothing to do with final reads.
+		// f.Witness lists the operations that show the violation. The field Final is true if an exact
+		// rule of the model chose these operations, and has nothing to do with final reads.
 		isProvenByReadAlone := f.Final && len(f.Witness) == 1
 		if f.Invented && isProvenByReadAlone {
 			j.addFlaw(KindPhantom, noSuchState, f.Witness[0])
@@ -121,9 +126,12 @@ func (j *judgement) explainObjects(v *Verdict) {
 	}
 }
 
-// followSetElements is the invariant of sets. It finds duplicate elements, and acknowledged
-// elements that the last read lacks. If that read came after the system had settled, ordered lag is
-// violated. Otherwise the element may only be late, so the levels that held become undecided.
+// followSetElements is the invariant of sets. It finds duplicate elements, and acknowledged elements
+// that the last read lacks.
+//
+// After "add 1; add 2; read {1}", the element 2 may be lost or only late. So the levels that seemed to
+// hold become undecided. If the read began after the system had settled, the element cannot be merely
+// late, and ordered lag is violated.
 func (j *judgement) followSetElements(context.Context) {
 	// s lists the reads that repeat an element, and the elements that appear to be lost.
 	s := accountSet(j.view, &j.spec)
@@ -154,8 +162,8 @@ func (j *judgement) findImpossibleBalances(ctx context.Context) {
 		return
 	}
 	for key, ops := range j.view.Keys {
-		// The total must stay as in the initial balances or, if none are given, as in the first
-		// read. That read then belongs to the proof.
+		// The total must stay as in the initial balances. If none are given, the first read sets the
+		// total. proof then has that read, so that an anomaly shows both totals.
 		first, hasFirst := model.Balances(j.h.Data.Unpack(j.spec.Start(int32(key))))
 		var proof []int32
 		for _, i := range ops {

@@ -9,12 +9,21 @@ import (
 )
 
 // This file has two of the rules by which rollbackFinder (rolled_back.go) proves that an acknowledged
-// write is lost. Both apply while the system is still running, so both must rule out that a node
-// merely lags. They use the node's progress for that (rolled_back_progress.go): a position in the
-// history, such that the node is past every write that was acknowledged earlier.
+// write is lost. Both rules apply while the system is still running, so both must rule out that a node
+// merely lags:
 //
-// The write of a value was sent at the position Begun, and had certainly taken effect by the position
-// Known. So the value x is certainly older than y if x.Known < y.Begun.
+//	write x 2    acknowledged in event 10
+//	write y 5    sent in event 20
+//	read y 5 at n1
+//	read x 1 at n1
+//
+// A node applies writes in order. n1 has applied the write of y, so it will never apply the earlier
+// write of x later on. We say that the progress of n1 is 20: any write that was acknowledged before
+// event 20 has either reached n1, or never will. trackProgress computes that number.
+//
+// r.values gives the value of each read, with two positions in the history. The value's write was sent
+// at the position Begun, and had certainly taken effect by the position Known. So a value a is
+// certainly older than a value b if a.Known < b.Begun.
 
 // findLostAtNextLeader finds the writes of a leader that the next one does not have.
 //
@@ -45,6 +54,7 @@ func (r *rollbackFinder) findLostAtNextLeader() {
 		if value.Write.Begun > shownBefore {
 			newestShown[at] = value.Write.Begun
 		}
+		// Move on to the term of this read. A new leader has to show its progress afresh.
 		for ; now+1 < len(terms) && terms[now+1].Began.Position < op.Invoked; now++ {
 			clear(ownWriteReads)
 		}
@@ -57,12 +67,18 @@ func (r *rollbackFinder) findLostAtNextLeader() {
 		if r.h.Nodes[op.Node] != newLeader || oldLeader == newLeader {
 			continue
 		}
+		// This is a read at the new leader. Only a read of the leader's own write, like the read of y
+		// above, counts as evidence of its progress. progress is 0 until there has been such a read.
 		readsOwnWrite := !value.IsInitial() && !value.IsAmbiguous() && value.Node == op.Node
 		progress := r.trackProgress(ownWriteReads, i, readsOwnWrite)
-		// A leader that has returned a newer value did receive it, so this rule does not apply.
+		// If the new leader has returned a newer value of this key before, the newer write did reach it.
+		// The write was then not lost in the takeover, so this rule does not apply.
 		neverShowedNewer := shownBefore == 0 || shownBefore <= value.Known
 		if progress > 0 && neverShowedNewer {
-			// Only the old leader's writes count, and only if no other node returns them later.
+			// Mark as lost the writes that are newer than this read's value, and were acknowledged before
+			// the position progress. markLost goes from the newest write backwards, and stops where the
+			// callback returns true. So it stops at a write that the old leader did not accept, or that
+			// another node returns later.
 			r.markLost(i, progress, func(write *written.Write) bool {
 				return r.h.Nodes[write.Node] != oldLeader || write.LastReadElsewhere > op.Invoked
 			})
@@ -102,7 +118,8 @@ func (r *rollbackFinder) findLostAfterFault() {
 		op := &r.h.Operations[i]
 		reg := &registers[op.Key]
 		at := recorded.NodeAndPath{Node: op.Node, Path: op.Path}
-		// Step 1: notice a node that takes back a write.
+		// Step 1: compare this read with the previous read at the same node and path, to notice a node
+		// that takes back a write. Then remember this read instead.
 		n := slices.IndexFunc(reg.last, func(last lastRead) bool { return last.at == at })
 		if n < 0 {
 			n = len(reg.last)
@@ -115,7 +132,9 @@ func (r *rollbackFinder) findLostAfterFault() {
 		if reg.wentBackAt == 0 {
 			continue
 		}
-		// Step 2: wait until every node and path that served the key has been read since then.
+		// Step 2: another node may still have the write. So wait until every node and path that served
+		// the key has been read again. Among their last reads, find the read with the newest value
+		// (newest), and the greatest progress.
 		newest := i
 		allReadSince := true
 		progress := int32(0)
@@ -127,9 +146,14 @@ func (r *rollbackFinder) findLostAfterFault() {
 		if !allReadSince {
 			continue
 		}
-		// Step 3: mark the writes that are newer than all these reads, unless they are read again
-		// later. A write must have been acknowledged before its node went back. It must also have
-		// been acknowledged before wentOnAt, up to which the system has gone on without it.
+		// Step 3: a write that is newer than the value of newest is on none of these nodes. Mark the
+		// write as lost if all of this is true:
+		//
+		//   - It was acknowledged before a node took a write back (wentBackAt).
+		//   - It was acknowledged before wentOnAt, so it is not merely late. In the example, wentOnAt is
+		//     where the write of y began. A successful compare-and-set on the old value also counts, and
+		//     r.lastSwaps says where the last one began.
+		//   - No later read may have returned it.
 		wentOnAt := max(progress, r.lastSwaps[r.values[newest].Write])
 		isReadAgain := func(write *written.Write) bool { return write.LastRead > op.Invoked }
 		r.markLost(newest, min(reg.wentBackAt, wentOnAt), isReadAgain)

@@ -7,24 +7,33 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-// Two read paths can each keep a level and still contradict each other. This file judges a group of
-// paths as one history. It reuses the checker's verdict where that has the answer, and otherwise
-// checks the history again. There are three reasons to judge a group:
+// Two read paths can each keep a level and still contradict each other. Suppose that x and y are
+// written at the same time. A read on one path sees only the new x, and a read on another path sees
+// only the new y. Each path alone fits an order of the writes, but no order fits both.
 //
-//	judgeTogetherLevel     the policy's entry "together" requires a level of all reads
-//	judgeTogetherLimits    that entry limits the staleness of all reads
-//	judgePassingGroups     the entry has no level, but the policy changes what single paths must keep
+// So this file judges a group of paths as one history. It reuses the checker's verdict where that has
+// the answer, and otherwise checks the history again. A policy can state requirements for all paths as
+// one history, in its entry "together". There are three reasons to judge a group:
 //
-// The parameter alone has the sets of reads that judgeAllPaths has judged separately. The parameter
-// together is the set of several paths that the checker has already taken as one history, or nil.
+//	judgeTogetherLevel     that entry requires a level
+//	judgeTogetherLimits    that entry limits staleness
+//	judgePassingGroups     that entry has no level, but the policy changes what single paths must keep
+//
+// judgeAllPaths calls these functions. It passes the parameter alone, which has the readSets that it
+// has judged separately, usually one for each path. If the checker's verdict also covers several paths
+// as one history, the parameter together is the readSet for those paths. Otherwise it is nil.
 
-// judgePassingGroups checks that paths which keep a level separately also keep it together. The
-// checker has already done that for the system's own promises, so this is needed only if the policy
-// has set a level or excused a violation. together may be nil.
+// judgePassingGroups checks that paths which keep a level separately also keep it as one history. The
+// checker has already done that for the system's own promises. So this is needed only if the policy
+// has set a level, or has excused a path. A path is excused if it passes only because the policy
+// allows its anomalies.
 //
-// For each path's level, the group consists of all paths that have passed at least that level. It
-// is judged a second time without its excused paths. Otherwise an allowance for one path could also
-// excuse a contradiction between two others.
+// Suppose that the paths a and b have passed as linearizable, and c has passed with ordered lag. Then
+// the group {a, b} must be linearizable, and the group {a, b, c} must keep ordered lag.
+//
+// If c is excused, the anomalies that the policy allows for c are also allowed in its group. That
+// could hide a contradiction between a and b. So each group is judged a second time without its
+// excused paths.
 func (j *judge) judgePassingGroups(v *checker.Verdict, alone []*readSet, together *readSet) {
 	isChangedByPolicy := func(set *readSet) bool { return set.excused || set.required.level != "" }
 	isTogetherExcused := together != nil && together.excused
@@ -61,7 +70,8 @@ func (j *judge) judgeTogetherLevel(v *checker.Verdict, alone []*readSet, togethe
 			required: required, allowancePaths: groupAllowancePaths(alone),
 		})
 	}
-	// If nothing had to be judged, the level holds. Say so, unless the caller has judged together.
+	// The code above adds no finding if the verdict already shows that the level holds. The entry still
+	// needs one. If together is not nil, judgeAllPaths has added that finding.
 	if together == nil && len(j.ruling.Findings) == findingsBefore {
 		j.add(Finding{
 			Path: checker.Together, Asked: string(togetherEntry.level), About: checker.AboutLevel, From: togetherEntry.source, Answer: checker.Holds,
@@ -106,8 +116,10 @@ func (j *judge) combinedReadSet(readPaths []string) (readSet, error) {
 
 const notTogetherPrefix = "these paths were not checked together: "
 
-// commonRequirement returns the strongest level that is implied by what each member must keep. It
-// returns the zero value if the policy sets no member's level, so that the promise applies.
+// commonRequirement returns the level that a group must keep: the strongest level that is required of
+// every member. If one member must be linearizable and another must keep ordered lag, that is ordered
+// lag. It returns the zero value if the policy sets no member's level, so that the system's own
+// promise applies.
 func commonRequirement(members []*readSet) readRequirements {
 	i := slices.IndexFunc(members, func(set *readSet) bool { return set.required.level != "" })
 	if i < 0 {
@@ -132,9 +144,9 @@ func commonRequirement(members []*readSet) readRequirements {
 	return readRequirements{level: strongest, source: first.required.source}
 }
 
-// groupAllowancePaths returns the paths whose allowances apply when the members are judged
-// together. That includes each member that was excused alone, because its anomaly shows up in the
-// group too.
+// groupAllowancePaths returns the names of the policy's entries whose allowed anomalies apply to a
+// group. The entry "together" always applies. So does the entry of each excused member, because the
+// member's anomaly shows up in the group too.
 func groupAllowancePaths(members []*readSet) []string {
 	names := []string{checker.Together}
 	for _, set := range members {
@@ -178,10 +190,14 @@ func showsLevelTogether(v *checker.Verdict, readPaths []string, level checker.Le
 		coversPaths := t.ReadPaths == nil || containsAll(t.ReadPaths, readPaths) // nil means all paths
 		return t.Levels[level] == checker.Holds && coversPaths
 	}
-	// The checker adds a verdict for Together if paths keep linearizability or ordered lag alone,
-	// but break it together. So for these two levels, the lack of that verdict is evidence too. It
-	// applies only to the groups that the checker has tried: for each of the promises below, all
-	// paths that promise at least as much.
+	// v has no verdict on combined paths. That can still mean that they passed, because the checker
+	// tries some groups on its own, and keeps the verdict only if a group fails. These three groups are
+	// among them: the paths that promise linearizability, the paths that promise at least ordered lag,
+	// and all paths.
+	//
+	// So the level holds if readPaths are all in one of these groups, and each path of that group keeps
+	// the level alone. This works only for linearizability and ordered lag, the two levels that the
+	// checker tests for every group.
 	if level != checker.Linearizable && level != checker.OrderedLag {
 		return false
 	}

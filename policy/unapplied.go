@@ -22,8 +22,8 @@ import (
 // The last requirement was probably meant for this history. If it were only listed, a typo could turn
 // a failure into a pass.
 
-// accountForUnapplied gives a status to every requirement of the policy that has no finding. It
-// must run after all other requirements have been checked.
+// accountForUnapplied gives a status to every requirement of the policy that has no Finding, which is
+// the result of checking one requirement. It must run after all other requirements have been checked.
 func (j *judge) accountForUnapplied(v *checker.Verdict) {
 	// First find the requirements that were applied. Besides real paths, a policy may name Every ("*"),
 	// which stands for each path, and checker.Together, which stands for all paths checked as one

@@ -33,9 +33,9 @@ func CausesOfRead(reads []WrongRead, op int32) (candidates []*recorded.Fault, kn
 	return reads[n].origin.candidates, true
 }
 
-// OnsetOfProof returns the onset of an anomaly that several operations prove together. Any of their
-// nodes may be the one that went wrong. The window normally runs from the start of the first
-// operation to the end of the last. The switch below has two exceptions.
+// OnsetOfProof returns the onset of an anomaly that several operations show together. proof lists
+// these operations. Any of their nodes may be the one that went wrong. The window normally runs from
+// the start of the first operation to the end of the last. The switch below has two exceptions.
 func OnsetOfProof(h *histories.History, proof []int32) Onset {
 	ops := h.Operations
 	proof = slices.Compact(slices.Sorted(slices.Values(proof)))
@@ -105,8 +105,9 @@ type LostElement struct {
 // no such read, or if that read's node was cut off. A node that is cut off may go on showing an
 // element that the other nodes have already lost.
 //
-// The window ends at the next read at a node that had the element, or at the leader. A read at any
-// other node ends it only if it comes more than episodeGap (1 s) after the element was last seen.
+// The window ends at the next read at a node that had the element, or at the leader. Any other node
+// may only be lagging. So a read there ends the window only if it comes more than episodeGap (1 s)
+// after the element was last seen.
 func OnsetOfLoss(h *histories.History, faults []recorded.Fault, e LostElement) Onset {
 	ops := h.Operations
 	lastSeen := max(e.Known, e.LastPresent)

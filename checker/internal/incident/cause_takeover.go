@@ -50,7 +50,8 @@ func wasTooShort(term *leaders.Term, f, later *recorded.Fault) bool {
 	if !f.Lasts() || f.Kills() {
 		return false
 	}
-	// Only a fault that takes its targets out of the cluster at once has a Verb.
+	// A fault's Start and Stop are positions in the history, and its From and To are times. Verb is ""
+	// unless the fault takes its targets out of the cluster at once.
 	wasUnavailableLater := f.Stop < later.Start && later.Verb() != "" && later.Hits(term.Node)
 	lastKnownToLead := term.ReplacedBy.Began.Earliest
 	survivedAbsence := min(later.To, lastKnownToLead) - later.From
@@ -59,9 +60,10 @@ func wasTooShort(term *leaders.Term, f, later *recorded.Fault) bool {
 
 // lastCommittedWriteStart finds the last write that the term's node must have committed before a
 // position, and returns the position at which that write began. The node committed a write if it
-// acknowledged the write itself, or still led after the acknowledgement. The search goes back only to
-// one election time before the node was last known to lead. If it finds no write, the result is the
-// beginning of the term.
+// acknowledged the write itself, or still led after the acknowledgement.
+//
+// The search goes backwards, and stops 1 s (leaders.LongestElection) before the node was last known to
+// lead. If it finds no write, the result is the beginning of the term.
 func (c *Cluster) lastCommittedWriteStart(term *leaders.Term, before int32) int32 {
 	ops := c.History.Operations
 	scopes := c.Timeline().Scopes

@@ -10,9 +10,9 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A leader that is being replaced may accept writes that its successor never receives. This file
-// finds these writes, and calls them stranded. They make the reads of all other nodes stale, although
-// the other nodes have the value that survives:
+// A leader that is being replaced may accept writes that its successor never receives. This file finds
+// these writes, and calls them stranded. Reads at the other nodes lack a stranded write, and so count
+// as stale, although these nodes have the value that survives:
 //
 //	n1 is the leader, and a partition cuts it off
 //	write 2 at n1    acknowledged, or of unknown outcome
@@ -21,18 +21,24 @@ import (
 //	read 1 at n2     stale, but n1 is to blame
 //	write 3 at n2
 //
-// The old side consists of the old leader and any nodes that were cut off with it. strandedIn works
-// in two steps. First it lists the old leader's writes that were seen only on the old side. Most of
-// these may simply have been overwritten before another node was read. So it then looks for evidence
-// that a write did not reach the successor. Either of these is enough:
+// The old side consists of the old leader and any nodes that were cut off with it. strandedIn works in
+// two steps. First it lists the old leader's writes that no node outside the old side has returned.
+// Such a write need not be stranded: it may have reached the other nodes, and been overwritten before
+// anyone read there. So the second step looks for evidence that the write did not reach the successor.
+// Either of these is enough:
 //
-//   - The write was made and seen during a partition that lasted until the leader was replaced.
-//   - The successor still returned an older value 100 ms (recorded.Reaction) after both the write and
-//     its takeover. Before that, it may still be applying its log. This evidence is not used if the
-//     history has versions, because a real loss then shows up as two values with one version.
+//   - The old side acknowledged or returned the write during a partition. The write was also sent
+//     during that partition, which lasted until the leader was replaced.
+//   - The successor still returned an older value when both the write and the takeover were 100 ms
+//     (recorded.Reaction) in the past. Before that, the successor may still be applying its log. This
+//     evidence is not used if the history has versions, because a real loss then shows up as two
+//     values with one version.
 //
-// That is no proof. So the result changes which node the report blames for the stale reads, and never
-// a verdict.
+// Neither kind of evidence is conclusive. So the result only changes which node the report blames for
+// the stale reads, and never changes a verdict.
+//
+// The code compares values by two positions in the history. A value's write was sent at the position
+// Begun, and had certainly taken effect by the position Known.
 
 // strandedWrites are the stranded writes of one term to one register.
 type strandedWrites struct {
@@ -64,11 +70,14 @@ func newStrandedFinder(h *histories.History, timeline *leaders.Timeline, opsOfRe
 }
 
 // strandedWritesMissedBy returns the stranded writes that made a read stale. missed is the operation
-// that first showed a newer value. The result is nil if the read missed any write that is not stranded.
+// that first showed a newer value than the read. In the example above, read is "read 1 at n2", and
+// missed is the write or the read of 2 at n1. The result is nil if the read missed any write that is
+// not stranded.
 func (f *strandedFinder) strandedWritesMissedBy(read, missed *histories.Operation) *strandedWrites {
 	if missed.Node == read.Node || missed.Node == 0 || read.Node == 0 { // node 0 is unnamed
 		return nil
 	}
+	// Find the last term in which the node of missed led. A fault must have ended that term.
 	term := f.Terms.LastTerm(f.h.Nodes[missed.Node], f.Scopes.LedKeyOf(read), missed.Completed)
 	if term == nil || !term.LostToFault() {
 		return nil
@@ -119,9 +128,11 @@ func (f *strandedFinder) strandedIn(term *leaders.Term, key int32) *strandedWrit
 	}
 	reads := s.ops.reads[countInvokedBefore(s.ops.reads, term.Began.Position):countInvokedBefore(s.ops.reads, end)]
 	successorReads := slices.DeleteFunc(slices.Clone(reads), func(read opWithValue) bool { return f.h.Nodes[read.Node] != term.ReplacedBy.Node })
+	// Step 1: list the operations on the old side whose values may be stranded.
 	candidates := s.seenOnlyOnOldSide(f, reads, end)
 	takeover := term.ReplacedBy.Began // it happened between the times Earliest and Latest
-	// Find the first candidate with one of the two kinds of evidence at the top of this file.
+	// Step 2: find the first candidate that has one of the two kinds of evidence listed at the top of
+	// this file.
 	first := slices.IndexFunc(candidates, func(op opWithValue) bool {
 		if wasSeenWhileCutOff(term, op) {
 			return true
@@ -166,8 +177,10 @@ func (s *strandedWrites) seenOnlyOnOldSide(f *strandedFinder, reads []opWithValu
 		isBeforeFaultEnded := w.Invoked < term.Fault.Stop || (w.Call != histories.UnknownTime && w.Call-recorded.Reaction < term.Fault.To)
 		return isBeforeFaultEnded || f.Blamer.WasServedIn(term, w)
 	}
-	// Find the old leader's writes that arrived outside the old side. Replication keeps their order,
-	// so the writes that began before the position arrivedUpTo have arrived too.
+	// Find the old leader's writes that arrived outside the old side, because a read there returned
+	// them. Replication keeps the order of the writes that were sent before the takeover. So if one of
+	// these arrived, the earlier ones arrived too. arrivedUpTo is the position at which the last such
+	// write began.
 	arrived := map[*written.Write]bool{}
 	arrivedUpTo := int32(-1)
 	for _, read := range reads {
@@ -180,6 +193,8 @@ func (s *strandedWrites) seenOnlyOnOldSide(f *strandedFinder, reads []opWithValu
 		}
 	}
 	writes := s.ops.writes[countInvokedBefore(s.ops.writes, term.Began.Position):countInvokedBefore(s.ops.writes, end)]
+	// Keep the old side's operations whose values came from the old leader, and show no sign of having
+	// arrived.
 	seen := slices.DeleteFunc(slices.Concat(writes, reads), func(op opWithValue) bool {
 		v := op.value
 		if !s.isOnOldLeadersSide(h, op.Operation) || !isFromOldLeader(v) {
@@ -206,7 +221,8 @@ func wasSeenWhileCutOff(term *leaders.Term, op opWithValue) bool {
 	return term.CutOffUntilReplaced() && write.Invoked > f.Start && write.Call >= inForceFrom && op.Completed < f.Stop
 }
 
-// lackedAfter takes the first of the reads that began after the time at. It reports whether that read
+// lackedAfter reports whether a node still lacked the value of op after the time at. reads are the
+// reads at that node. Only the first read that began after that time is examined, and it must have
 // returned a value that is certainly older than the value of op.
 func lackedAfter(at int64, op opWithValue, reads []opWithValue) bool {
 	n := sort.Search(len(reads), func(i int) bool { return reads[i].Call > at })

@@ -11,19 +11,20 @@ import (
 	"github.com/stalemate-io/stalemate/internal/timetext"
 )
 
-// This file answers three conditions that a user can require of a store. Suppose that n2 replaces n1
-// and acknowledges its first write at 5 s, and that n1 still answers as leader at 7 s, with an old
-// value. n1 is then a deposed leader, and its overlap with n2 is 2 s.
+// This file decides three conditions that a user can require of a store. Suppose that n2 replaces n1
+// and acknowledges its first write at 5 s. At 7 s, n1 still serves a read as leader, and returns an
+// old value. n1 is then a deposed leader, and its overlap with n2 is 2 s.
 //
 //   - NoStaleLeader is violated, since a deposed leader served a stale read.
 //   - OverlapWithin is violated for any limit below 2 s.
 //   - Tested holds, since a read reached the old leader at a time when it could be stale.
 //
-// Often the history does not show whether n1 answered as leader or as a follower. Such an operation
-// is called open. An open operation never violates a condition. But if it would be a violation as an
-// answer of a deposed leader, the condition is undecided.
+// Often the history does not show whether n1 served the read as leader or as a follower. Such an
+// operation is called open. An open operation never violates a condition. But it makes the condition
+// undecided if the same operation at a deposed leader would be a violation.
 //
-// An answer may rest on Assumptions. The constant noAssumptions is the empty set of assumptions.
+// The result for a condition is an Answer. It may rest on assumptions, such as "a killed leader comes
+// back as a follower", and then names them.
 //
 // The conditions read a verdict and not a Timeline, since a stored verdict may have lost its history.
 
@@ -34,12 +35,14 @@ type Basis struct {
 	// Cleared has the assumptions that were needed to conclude that stale reads came from a node
 	// other than a deposed leader. A pass of NoStaleLeader names them.
 	Cleared Assumptions `json:"cleared,omitempty"`
-	// Reached and Excluded say which assumptions an answer about overlaps needs. That depends on the
-	// limit, which is not known when the verdict is made.
+	// Reached and Excluded say which assumptions OverlapWithin must name. That depends on the user's
+	// limit, which is not known when the verdict is made. Take the entry {A, 300 ms}, where A is a set
+	// of assumptions, and a limit of 200 ms:
 	//
-	// An entry {A, 300 ms} in Reached says that the assumptions A prove an overlap of 300 ms. The
-	// same entry in Excluded says that an overlap of 300 ms would be possible without A, so a pass
-	// with a lower limit must name A.
+	//   - In Reached, the entry says that an overlap of 300 ms is proven if A is true. The limit is
+	//     violated, assuming A.
+	//   - In Excluded, the entry says that an overlap of 300 ms is possible if A is false. The limit can
+	//     hold only by assuming A.
 	Reached  []OverlapBound `json:"reached,omitempty"`
 	Excluded []OverlapBound `json:"excluded,omitempty"`
 	// Unmeasured is a read that may be both stale and a deposed leader's, although the checks found
@@ -52,8 +55,9 @@ type Basis struct {
 // Findings is the part of a verdict that the conditions read.
 type Findings struct {
 	Basis
-	// Deposed has a violation for each episode of a deposed leader. Open has an open read of each
-	// episode that may be a deposed leader's.
+	// Deposed has a violated Answer for each episode in which a deposed leader served wrong reads. Open
+	// is for the episodes whose node may or may not have been a deposed leader, and has one read of
+	// each.
 	Deposed []Answer
 	Open    []*OpenRead
 
@@ -128,11 +132,14 @@ func (f *Findings) NoStaleLeader() Answer {
 		return f.undecidedForLackOfLeaders(noLeaders + ", so stale reads may be a deposed leader's")
 	case f.IsDamaged:
 		return undecided("not every stale read could be related to the leaders", reportBug)
+	// No episode blames a deposed leader, but a read outside the episodes may be a deposed leader's
+	// stale read.
 	case f.Unmeasured != nil:
 		return openAnswer(f.Unmeasured, ", and stale")
 	case len(f.Failovers) == 0 && f.HasTimes && f.MissingLeader == "":
-		// Nobody was deposed, so the two gaps in the evidence below do not matter. Without times, the
-		// failovers are not measured, and an empty list would prove nothing.
+		// The leader never changed, so nobody was deposed, and the next two cases do not matter. An
+		// empty list of failovers shows that only if the history has times and lacks no leader, since
+		// failovers are not measured without times.
 		return holds(neverChanged, f.Cleared)
 	case f.UnknownNodes:
 		return f.undecidedForLackOf(missingNames, unknownNodes)
@@ -177,8 +184,8 @@ func (f *Findings) Tested() Answer {
 	case !f.NamesLeaders:
 		return Violated(noLeaders, noAssumptions)
 	case f.Untested == "":
-		// The verdict has no reason to call the run untested. In the remaining cases it has one, but
-		// that is a violation only if the history is complete enough to be sure.
+		// Otherwise f.Untested says why no read seems to have reached an old leader. The cases below
+		// make the answer undecided if the history is too incomplete to be sure of that.
 		return holds("reads reached an old leader after its successor's first write", noAssumptions)
 	case !f.HasTimes:
 		return f.undecidedForLackOf(missingTimes, "failovers were not measured, which needs a time for every operation")
@@ -222,6 +229,7 @@ func (f *Findings) OverlapWithin(limit time.Duration) Answer {
 		// A deposed leader served a read, so there was an overlap. But no failover has its length.
 		return f.undecidedForLackOf(MissingWrite, f.Deposed[0].Why+", but its overlap was not measured")
 	}
+	// No overlap exceeds the limit. That is a pass only if every old leader stopped by itself.
 	for i := range f.Failovers {
 		failover := &f.Failovers[i]
 		wasCutShort := failover.CutBy != "" || failover.UntilHealed // old verdicts have only UntilHealed

@@ -22,10 +22,11 @@ import (
 //   - timelyResignation: resignations were recorded without delay.
 //   - rightfulWrites: a write at a node of unknown role went to the rightful leader.
 //
-// Most counterexamples show as conflicting bounds on the end of a tenure, which is a period in which
-// a node takes itself for the leader, or "has the role". The earlier stages have collected these bounds
-// in tenureEnd.gaveUp. A "not yet" bound says that the node still had the role at some instant. A "done"
-// bound says that the node had given the role up by then.
+// Most counterexamples are found by comparing bounds on when a node gave up the leader's role. Suppose
+// that n1 is killed at 5 s, and claims the lead at 8 s. Under returnsFollowing, n1 had given up the
+// role by 5 s. But the claim shows that n1 still had the role at 8 s, so the assumption is false. The
+// earlier stages have collected such bounds in tenureEnd.gaveUp, for each tenure: a period in which
+// one node takes itself for the leader.
 
 // promptNoticeDelay is how late even a prompt recorder may notice a resignation. Suppose that an old
 // leader returns its successor's write, and its resignation is recorded later. If that is 100 ms later,
@@ -42,37 +43,44 @@ type contradictionFinder struct {
 	prover prover
 }
 
-// settleAssumptions decides which assumptions the answers may use, and returns a Blamer that uses only
-// these. Each step relies only on the assumptions that the steps before it have left.
+// settleAssumptions finds the contradicted assumptions. It returns a Blamer, which says whether a
+// deposed leader served an operation, and which uses only the remaining assumptions. The order of the
+// steps matters: a step does not rely on an assumption that an earlier step has contradicted.
 func settleAssumptions(ends *tenureEndTable, laterWrites *laterWriteFinder, answers leaderAnswers) *Blamer {
 	replaced := ends.tenures.replaced()
 	f := &contradictionFinder{ends.history, ends, answers, ends.takeovers.prover}
 	f.checkAssumedFollowers(replaced)
 	f.weighUndatedResignations(replaced)
 	b := newBlamer(ends, laterWrites, answers.leaderOnly, f.prover, f.findOldClaims())
-	// This counterexample needs a Blamer. Blaming never uses rightfulWrites itself, so that is not
-	// circular.
+	// A write that a deposed leader acknowledged contradicts rightfulWrites. Finding such a write needs
+	// the Blamer, so this step comes last. The Blamer itself never uses rightfulWrites.
 	b.prover.contradictIf(slices.ContainsFunc(replaced, b.acceptedWriteWhileDeposed), rightfulWrites)
 	return b
 }
 
-// checkAssumedFollowers looks for old leaders that acted as leader although returnsFollowing or
-// upToDateFollows takes them for followers.
+// checkAssumedFollowers tests returnsFollowing and upToDateFollows. Each says that an old leader has
+// become a follower: after its restart, or once it returns a later leader's write. A node that acts as
+// leader after that point is a counterexample.
 func (f *contradictionFinder) checkAssumedFollowers(replaced []*tenure) {
 	for _, t := range replaced {
-		// The node seems to have had the role after it is assumed to have given the role up.
+		// doneUnder is the instant by which the node had given up the role, if the assumption is true.
+		// lastNotYet is the last instant at which the node was seen with the role.
 		gaveUp := &f.ends.of(t).gaveUp
 		for _, assumption := range []Assumptions{returnsFollowing, upToDateFollows} {
 			f.prover.contradictIf(gaveUp.doneUnder(assumption).before(gaveUp.lastNotYet()), assumption)
 		}
 	}
-	// A profile says who served one kind of operation: all writes, or the reads of one path.
+	// There is one profile for writes, and one for the reads of each path. It says which kinds of nodes
+	// served or refused these operations.
 	profiles := f.answers.leaderOnly.profiles
 	for _, s := range profiles {
-		// An old leader was up to date, and yet served what only leaders serve.
+		// An old leader served such an operation after it had returned a later leader's write. That is a
+		// counterexample if followers do not serve such operations, either because the history declares
+		// so, or because followers were seen to refuse them.
 		f.prover.contradictIf(s.servedWhenUpToDate && (s.isDeclared || s.seemsLeaderOnly()), upToDateFollows)
 	}
-	// A restarted leader acknowledged a write, and nothing suggests that it forwarded the write.
+	// A restarted leader acknowledged a write. As a follower, it would have had to forward the write.
+	// So this is a counterexample, unless other followers seem to forward writes too.
 	writes := &profiles[writeService]
 	mayForwardWrites := writes.followers.served || writes.servedWhenUpToDate
 	f.prover.contradictIf(writes.servedAfterRestart && !mayForwardWrites, returnsFollowing)
@@ -82,12 +90,14 @@ func (f *contradictionFinder) checkAssumedFollowers(replaced []*tenure) {
 // file format, an event may have the field "earliest", which says how much earlier the change may have
 // happened. An undated resignation lacks that field, so we do not know how late it was recorded.
 //
-// Suppose that the resignation of n1 is recorded at 10 s. What n1 did before decides what that shows:
+// Suppose that the resignation of n1 is recorded at 10 s. We would like to conclude that n1 had the
+// role until then. That depends on when n1 first acted like a follower, by returning a later leader's
+// write or by refusing a request that only leaders serve:
 //
 //	n1 first acts like a follower    conclusion
-//	not before 10 s                  n1 had the role until 10 s
-//	at 9.5 s                         the recorder polls; n1 had the role until 9 s (maxNoticeDelay)
-//	at 8 s                           timelyResignation is contradicted
+//	not before 10 s                  the recorder is prompt; n1 had the role until 10 s
+//	at 9.5 s                         the recorder is late; n1 had the role until 9 s (maxNoticeDelay)
+//	at 8 s                           the recorder is too late; timelyResignation is contradicted
 //
 // One recorder wrote all events. So if one undated resignation is late, all of them count as late.
 func (f *contradictionFinder) weighUndatedResignations(replaced []*tenure) {
@@ -100,8 +110,8 @@ func (f *contradictionFinder) weighUndatedResignations(replaced []*tenure) {
 		}
 		return f.ends.of(t).gaveUp.doneUnder(upToDateFollows)
 	}
-	// isAnyLateBy reports whether any node behaved like a follower more than delay before its event:
-	// it was up to date, or it refused a request that only leaders serve.
+	// isAnyLateBy reports whether any node acted like a follower more than delay before its resignation
+	// was recorded.
 	isAnyLateBy := func(delay int64) bool {
 		return slices.ContainsFunc(tenures, func(t *tenure) bool {
 			hadRoleUntil := f.beforeResignation(t, delay)
@@ -109,17 +119,21 @@ func (f *contradictionFinder) weighUndatedResignations(replaced []*tenure) {
 			return upToDateAt(t).before(hadRoleUntil) || (refusal != nil && f.returned(refusal).before(hadRoleUntil))
 		})
 	}
+	// Step 1: judge the recorder, as in the table above.
 	isRecorderLate := isAnyLateBy(0)
 	f.prover.contradictIf(isAnyLateBy(maxNoticeDelay), timelyResignation)
 	for _, t := range tenures {
-		// The resignation suggests that the node led until then. That contradicts returnsFollowing if the
-		// node was killed earlier, and served requests after its restart. It contradicts upToDateFollows
-		// if the node was up to date well before the resignation.
+		// Step 2: the resignation suggests that the node led until then, which can contradict two
+		// assumptions. returnsFollowing is contradicted if the node had been killed, and served requests
+		// after its restart. upToDateFollows is contradicted if the node had returned a later leader's
+		// write well before the resignation.
 		end := f.ends.of(t)
 		servedAfterRestart := end.gaveUp.doneUnder(returnsFollowing).before(f.answers.byTenure[t.index].lastServed)
 		f.prover.contradictIf(servedAfterRestart && end.kill != nil, returnsFollowing)
 		f.prover.contradictIf(upToDateAt(t).before(f.beforeResignation(t, promptNoticeDelay)), upToDateFollows)
-		// Add the bound: the node had the role until the event, or until maxNoticeDelay before a late event.
+		// Step 3: record until when the node had the role, assuming timelyResignation. Normally that is
+		// until the event. Subtract maxNoticeDelay if the recorder is late, or if the node served
+		// requests after it seems to have restarted.
 		if !isRecorderLate && !servedAfterRestart {
 			end.gaveUp.addNotYet(bound{f.beforeResignation(t, 0), timelyResignation, Claimed})
 		} else if f.hasTimes {
@@ -168,8 +182,10 @@ func (f *contradictionFinder) mayBeOldClaim(t *Term, previousMayBeOldClaim bool)
 	}
 	end := f.ends.of(earlierTenure)
 	gaveUp := f.prover.proveDone(&end.gaveUp, f.latest(t.Began))
-	// Another stage takes a node that refused all requests to have restarted as a follower, even if no
-	// kill is recorded. That guess is too weak to show that a new term is real.
+	// gaveUp has the assumptions under which the node had given up its earlier role when t began. It
+	// can be returnsFollowing although no kill is recorded: watchLeaderAnswers guesses that a node
+	// which refused all requests was restarting. That guess is too weak to show that a new term is
+	// real.
 	onlyRefused := gaveUp == returnsFollowing && end.kill == nil
 	switch {
 	case f.prover.accepts(gaveUp) && !onlyRefused:

@@ -56,9 +56,9 @@ func (x faultIndex) inForceDuring(s span) []*recorded.Fault {
 	return found
 }
 
-// faultTree is a balanced tree with a fault in each leaf. The empty tree is nil. The leaves are
-// sorted by some moment at which each fault was in force, so a search takes logarithmic time for each
-// fault that it finds.
+// faultTree is a balanced tree with a fault in each leaf. The empty tree is nil. A search skips each
+// subtree whose extent lies outside the wanted span. The leaves are sorted by time (by the faults'
+// beginnings or by their heals), so a search takes logarithmic time for each fault that it finds.
 type faultTree struct {
 	// extent runs from the first beginning of a fault in the tree to the last end.
 	extent      span

@@ -55,7 +55,8 @@ func (all electionFaults) findCauses(pair *leaderPair) {
 	lostBy := min(pair.old.endedBy, pair.next.began.Latest)
 	lostFrom := min(lostBy, pair.next.began.Earliest)
 	causeWindow := span{max(pair.old.began.Latest, lostFrom-LongestElection), lostBy}
-	// A kill from before the old tenure was recorded (noticedAt) hit an earlier process of that instance.
+	// noticedAt is when the start of a tenure was recorded. A kill before that time hit an earlier
+	// process of the instance, and cannot have ended this tenure.
 	killedEarlierProcess := func(f *recorded.Fault) bool { return f.Kills() && f.From < pair.old.noticedAt }
 	pair.faults = slices.DeleteFunc(pair.old.faultIndex.inForceDuring(causeWindow), killedEarlierProcess)
 	if len(pair.faults) > 0 {
@@ -78,6 +79,7 @@ func cutsOff(f *recorded.Fault) bool { return f.Traits.Any(histories.Cuts) }
 func (t *instanceTenure) partitionAtElection() *recorded.Fault {
 	for _, f := range t.faultIndex.inForceDuring(span{t.noticedAt, t.noticedAt}) {
 		isTightPartition := cutsOff(f) && !f.Leaked
+		// The partition was surely in force from the time feltAt to the time healingFrom.
 		coversElection := feltAt(f) < t.began.Earliest && t.noticedAt < healingFrom(f)
 		if isTightPartition && coversElection {
 			return f
@@ -113,6 +115,7 @@ func (pair *leaderPair) replacesLivingLeader() bool {
 	case old.wasKilled, neverWoke:
 		return false
 	case len(pair.faults) == 0:
+		// No fault caused the takeover. The old leader could have gone on unless its process had exited.
 		return !old.hasExited
 	}
 	// A fault caused the takeover, and did not kill the old leader. A partition or a pause is a real test,

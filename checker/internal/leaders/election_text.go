@@ -13,10 +13,13 @@ import (
 // This file puts the overlaps of an application's election into words: the story that a report tells
 // about one overlap, and the clauses that the answers to conditions use.
 //
-// An overlap is a time in which two instances (processes) of the application both acted as leader.
-// A typical story is: "n1 was cut off at 1 s. n2 took over at 3 s. n1 went on as leader until 5 s:
-// two leaders for 2 s." A last sentence says whether the old leader did a leader's work in that
-// time.
+// An overlap is a time in which two instances (processes) of the application both acted as leader. A
+// typical story is: "n1 was cut off at 1 s. n2 took over at 3 s. n1 went on as leader until 5 s: two
+// leaders for 2 s." A last sentence says whether the old leader did a leader's work in that time.
+//
+// The story is told from a leaderPair, in which pair.old is n1's time as leader, and pair.next is
+// n2's. A Takeover has the figures that the verdict keeps about such a pair. An Overlap embeds a
+// Takeover.
 
 // maxFaultsInStory limits the faults that the story of an overlap names as its causes. The latest are
 // kept.

@@ -8,18 +8,32 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file goes through all operations of a store to measure the overlaps of its leaders.
-// failover.go has an example of an overlap, and turns the results into rows.
+// This file goes through all operations of a store to measure the overlaps of its leaders:
 //
-// For each answer of a node, the Blamer says whether a deposed leader gave it. A deposed leader is a
-// node that has been replaced, but still acts as leader. There are three cases:
+//	1 s    n2 replaces n1
+//	2 s    n2 acknowledges its first write
+//	5 s    n1 answers a read, and still acts as leader
 //
-//	yes          the answer extends the overlap of the node's term    addDeposedAnswer
-//	undecided    the answer is "open", and may extend that overlap    addOpenAnswer
-//	no           the answer is "cleared", and extends no overlap
+// n1 is a deposed leader, and its overlap is the 3 s from the write to the read. A history may leave
+// both ends of an overlap in doubt.
 //
-// An open answer may also come from a node that is not recorded as replaced, since the history may
-// have missed a takeover. addLateAnswer handles these.
+// The start is in doubt if we cannot tell under which leader a write was made. So the failoverTally of
+// each term has several candidates for the first write under a later leader. From the earliest to the
+// latest, they are:
+//
+//	possibleWrite    the recorded facts allow that it was under a later leader
+//	likelyWrite      that remains possible if we assume that no takeover went unnoticed
+//	provenWrites     they are shown to be under a later leader; the reported overlap starts at the first
+//
+// The end is in doubt if we cannot tell whether a node answered as a deposed leader. The Blamer
+// decides that for each answer, and addAnswer acts on the result:
+//
+//	yes                                          addDeposedAnswer extends the overlap
+//	open (undecided)                             addOpenAnswer notes that the overlap may be longer
+//	open, and no takeover of the node is known   addLateAnswer notes that an overlap may be missing
+//	no                                           the answer extends no overlap
+//
+// failover.go turns the tallies into the rows that a verdict lists.
 
 // FailoverMeter measures what each old leader did after it was replaced. The main figure is the
 // overlap: the time from the first write under a later leader to the last read or write that the old
@@ -133,6 +147,8 @@ func (m *overlapMeasurement) measureNode(n *node) {
 			blame = m.blameAnswer(n, t, op)
 			m.addAnswer(n, t, op, blame, tally.possibleWrite)
 		}
+		// The other reads at a replaced leader may show by what margin it stopped before the first
+		// write.
 		if t.isReplaced() && op.Call >= tally.marginReadsFrom && blame.Deposed == nil && m.roles.Reads(op) {
 			m.addReadForMargin(tally, t, op)
 		}
@@ -153,13 +169,15 @@ func (m *overlapMeasurement) addAnswer(n *node, t *tenure, op *histories.Operati
 	m.addExcludedOverlap(op, blame, possibleWrite)
 }
 
-// addExcludedOverlap records which assumptions rule out an overlap from possibleWrite to the answer
-// op. Assumptions can do that in two ways:
+// addExcludedOverlap records the assumptions that a pass may depend on. If we assumed nothing, the
+// overlap could run from possibleWrite to the answer op. Assumptions can rule out that overlap in two
+// ways:
 //
-//   - They show that the node did not answer as deposed leader (blame.Assumes).
-//   - They show that the overlap began only at a later write (likelyWrite.proof).
+//   - They show that the node did not answer as a deposed leader. blame.Assumes has these
+//     assumptions.
+//   - They show that the overlap began only at likelyWrite. likelyWrite.proof has these assumptions.
 //
-// Only the second way applies to a deposed leader's answer. Both may apply to an open answer.
+// If a deposed leader gave the answer, only the second way applies. If that is open, both may apply.
 func (m *overlapMeasurement) addExcludedOverlap(op *histories.Operation, blame Blame, possibleWrite *histories.Operation) {
 	assumes := blame.Assumes
 	if blame.Deposed != nil {
@@ -167,6 +185,7 @@ func (m *overlapMeasurement) addExcludedOverlap(op *histories.Operation, blame B
 	} else if blame.Doubt.term != nil {
 		assumes |= m.tallies[blame.Doubt.term.index].likelyWrite.proof
 	}
+	// An assumption that the history declares as guaranteed need not be named.
 	assumes = m.blamer.prover.withoutGuaranteed(assumes)
 	needsAssumptions := assumes != noAssumptions
 	if needsAssumptions && possibleWrite != nil {
@@ -177,6 +196,7 @@ func (m *overlapMeasurement) addExcludedOverlap(op *histories.Operation, blame B
 // addDeposedAnswer adds an operation that a deposed leader answered. at is the time that counts: when
 // the answer arrived, or when the node resigned if that was earlier.
 func (m *overlapMeasurement) addDeposedAnswer(tally *failoverTally, op *histories.Operation, at int64, assumes Assumptions) {
+	// A tally has one row for the reads of each path, and one for writes.
 	row := m.rowFor(tally, op)
 	row.updateLast(op, at)
 	// If op is the last read of an episode, count all stale reads of that episode now.
@@ -185,16 +205,20 @@ func (m *overlapMeasurement) addDeposedAnswer(tally *failoverTally, op *historie
 		// Only the staleness since the takeover counts.
 		row.staleFor = max(row.staleFor, min(episode.StaleFor, at-tally.term.ReplacedBy.Began.Earliest))
 	}
+	// Count the answers that came after the first write under a later leader.
 	if first := firstOf(tally.provenWrites); first != nil && first.Completed < op.Completed {
 		row.overlapping++
 	}
+	// A later start gives a shorter overlap, but needs fewer assumptions. Record the overlap from each
+	// start, so that a violation can name as few assumptions as possible.
 	for _, write := range tally.provenWrites {
 		m.result.Reached = keepLongest(m.result.Reached, assumes|m.blamer.prover.withoutGuaranteed(write.proof), at-write.Return)
 	}
 }
 
-// addLateAnswer handles an open operation that belongs to no recorded failover. Only the operation with
-// the longest possible overlap is kept. firstWrite is the write from which it would count, or nil.
+// addLateAnswer handles an answer that may be a deposed leader's, although no takeover is recorded
+// that deposed its node. Of all such answers, the one with the longest possible overlap becomes
+// Overlaps.LateAnswer. firstWrite is the write at which the overlap could begin, or nil.
 func (m *overlapMeasurement) addLateAnswer(n *node, op, firstWrite *histories.Operation, d Doubt) {
 	if d.term != nil {
 		firstWrite = m.tallies[d.term.index].likelyWrite.Operation
@@ -202,10 +226,15 @@ func (m *overlapMeasurement) addLateAnswer(n *node, op, firstWrite *histories.Op
 	if firstWrite == nil {
 		return
 	}
-	// Suppose that firstWrite returned at 1 s. A read is sent at 2 s, and is fresh at that time.
-	// Another node shows a newer write at 5 s, and the read returns the old value at 6 s. Nothing
-	// before 5 s suggests a takeover. So under the assumption that every takeover leaves a trace
-	// (allTakeovers), the overlap is at most 1 s, and the overlap of 5 s is excluded.
+	// A slow read can have a later start of its overlap:
+	//
+	//	1 s    firstWrite returns
+	//	2 s    the read op is sent, and the node's value is still the newest
+	//	5 s    another node shows a newer value (the operation missed)
+	//	6 s    op returns the old value
+	//
+	// Nothing before 5 s suggests a takeover. So if every takeover leaves a trace (allTakeovers), the
+	// overlap runs from 5 s to 6 s. The overlap from 1 s to 6 s is excluded only by that assumption.
 	if missed := m.outdatedBy(n, op); missed != nil && !m.values.FirstMissed(op).Precedes(op) {
 		m.result.Excluded = keepLongest(m.result.Excluded, allTakeovers, op.Return-firstWrite.Return)
 		firstWrite = missed

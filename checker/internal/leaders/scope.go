@@ -55,8 +55,9 @@ func ScopesOfTerms(h *histories.History, all []histories.Term, valuesAreLeaders 
 	if len(s.led) == 0 {
 		return s
 	}
-	// So far, ledAreShards is a guess. resolveLedKey clears it on finding an entry of led among the
-	// history's keys.
+	// A term does not say whether its Key names a key or a shard. The loop above has guessed shards,
+	// except in the model Leadership. resolveLedKey withdraws that guess if an entry of led turns out
+	// to be one of the history's keys.
 	for _, key := range h.Keys {
 		s.ofKey = append(s.ofKey, s.resolveLedKey(key))
 	}

@@ -7,27 +7,27 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file finds out when each leader stopped taking itself for the leader, or "gave up the role". The
-// period in which a node has the role is its tenure. A history seldom shows the exact end of a tenure,
-// so we collect bounds:
+// This file finds out when each leader stopped taking itself for the leader, or "gave up the role".
+// The period in which a node has the role is its tenure. A tenure can outlast the node's term, which
+// ends as soon as another node takes over. In between, the node is a deposed leader.
+//
+// A history seldom shows the exact end of a tenure, so we collect bounds:
 //
 //	5 s  n1 claims to lead    a lower bound: n1 still had the role
 //	7 s  n1 is killed         an upper bound, if a killed leader comes back as a follower
 //	9 s  n1 resigns           an upper bound in any case
 //
-// Each bound comes with its proof, which is the set of Assumptions that it needs. The proof is the
-// constant fact if it needs none, and unproven if nothing shows the bound.
-//
-// Claims and resignations are called reports. In the history's file format, a report may have the field
-// "earliest", and is then called dated. A recorder that polls uses the field to say that the change
-// happened between that time and the time of the event.
+// Each bound is stored with the Assumptions that it needs. The bound at 7 s needs returnsFollowing,
+// and the bound at 9 s needs noAssumptions. The code calls such a set of assumptions a proof, and a
+// function whose name begins with "prove" returns one. The special value unproven means that nothing
+// shows the statement, whatever we assume.
 
 // tenureEndTable says when each node gave up the leader's role. Together with the time at which the
 // node was replaced, that decides for how long it was a deposed leader.
 //
-// boundTenureEnds creates the table from the events: claims, resignations and kills. The stages
-// surveyOldLeaders, watchLeaderAnswers and settleAssumptions then tighten its bounds in turn. Each adds
-// one kind of evidence, even if other evidence disagrees. settleAssumptions resolves such conflicts.
+// boundTenureEnds creates the table from the events: claims, resignations and kills. Later stages of
+// NewTimeline add bounds from the operations that the node served. These bounds may conflict with each
+// other. The last stage, settleAssumptions, resolves the conflicts.
 type tenureEndTable struct {
 	history   *indexedHistory
 	tenures   *tenureTable
@@ -41,14 +41,14 @@ type tenureEndTable struct {
 
 // tenureEnd is what is known about the end of one tenure.
 type tenureEnd struct {
-	// gaveUp has the lower bounds ("not yet") and the upper bounds ("done") on the instant at which the
-	// node gave up the role.
+	// gaveUp has the bounds on the instant at which the node gave up the role. Its method addNotYet
+	// adds a lower bound, and addDone adds an upper bound.
 	gaveUp change
 	// confirmedUntil is the position of the last claim or resignation that surely refers to this
 	// tenure, or 0. The node had no other tenure in between.
 	confirmedUntil int32
-	// undatedResignation is set if the tenure's only report is a resignation that is not dated. Such a
-	// resignation may or may not have been recorded late, which weighUndatedResignations decides.
+	// undatedResignation is set if the tenure has no claims, and ends with a resignation that does not
+	// say how late it was recorded. weighUndatedResignations decides how far to trust its time.
 	undatedResignation *histories.Moment
 	// kill is the first kill that may have ended the tenure, or nil.
 	kill *recorded.Fault
@@ -78,9 +78,12 @@ func boundTenureEnds(history *indexedHistory, tenures *tenureTable, gaps *gapTab
 	return table
 }
 
-// addReports adds the bounds from a node's claims and its resignation. A claim is a lower bound, and a
-// resignation is an upper bound. A dated resignation is also a lower bound, since the node still had
-// the role at the time "earliest".
+// addReports adds the bounds from a tenure's reports, which are the node's claims and its resignation.
+// A claim is a lower bound, and a resignation is an upper bound.
+//
+// A resignation can be a lower bound too. In the history file, a recorder that polls at 8 s and 9 s
+// can write a resignation at 9 s with 8 s in the field "earliest". Such a report is called dated. It
+// shows that the node still had the role at 8 s.
 func (table *tenureEndTable) addReports(t *tenure) {
 	end := table.of(t)
 	if t.resigned != endOfTime {
@@ -100,8 +103,13 @@ func (table *tenureEndTable) addReports(t *tenure) {
 	}
 }
 
-// proveReportRefersTo proves that a claim or a resignation is about the tenure t. The alternative is
-// that the node was elected again in between, and the history records that election late or not at all.
+// proveReportRefersTo returns the assumptions under which a claim or a resignation is about the tenure
+// t. That is not always so:
+//
+//	n1 leads     the tenure t begins
+//	n2 leads
+//	             n1 is elected again, but the history records that late or not at all
+//	n1 claims    this is about a new tenure, and does not show that t went on
 func (table *tenureEndTable) proveReportRefersTo(t *tenure, r histories.RoleReport) Assumptions {
 	hasEpoch := r.Epoch != histories.Version{}
 	runsIntoNextTerm := t.resigned == endOfTime && t.next != nil
@@ -115,8 +123,9 @@ func (table *tenureEndTable) proveReportRefersTo(t *tenure, r histories.RoleRepo
 	case runsIntoNextTerm && table.tenures.startOf(t.next.term).earliest.before(table.history.earliest(r.At)):
 		return unproven // the node may be claiming its next term, whose election is not yet recorded
 	case r.Kind == histories.ClaimReport && !r.Repeated:
-		// This is the event "claims", which by definition is about the node's last recorded term. A
-		// Repeated claim is weaker: it is a second event "leads" of the same node.
+		// The history has two ways to record a claim. The event "claims" is by definition about the
+		// node's last recorded term. A second event "leads" of the same node (r.Repeated) has no such
+		// guarantee, and is left to the cases below.
 		return noAssumptions
 	case t.isReplaced() && table.gaps.hasGap(t.node, t.term.ReplacedBy.Began.Position, r.At.Position):
 		return unproven // the history may have missed an election of the node
@@ -146,22 +155,26 @@ func (table *tenureEndTable) addKill(n *node, kill *recorded.Fault) {
 	}
 }
 
-// proveSameTenure proves that the node of a replaced tenure had not become leader again when it
-// answered an operation. If the node acted as leader, it therefore did so as a deposed leader.
+// proveSameTenure returns the assumptions under which a replaced leader had not been elected again
+// when it answered op. If the node answered as leader, it then did so as a deposed leader. t is the
+// tenure during which the node was replaced.
 //
-// The proof has two parts: the node's next known tenure had not begun, and the history has not missed
-// an election of the node.
+// A new election could be in the history or missing from it, and both must be ruled out. The result is
+// the union of the assumptions that the two steps need.
 func (table *tenureEndTable) proveSameTenure(t *tenure, op *histories.Operation) Assumptions {
 	at := table.history.returned(op)
+	// Step 1: the node's next known tenure had not begun when the answer arrived.
 	proof := table.takeovers.proveNotBegun(t.next, at)
+	// Step 2: the history has not missed an election of the node.
 	confirmedUntil := table.of(t).confirmedUntil
 	if op.Completed < confirmedUntil { // the node reported on this tenure afterwards, so no term is missing
 		return proof
 	}
 	noneMissing := table.gaps.proveNoMissingTerm(t.node, max(confirmedUntil, t.term.ReplacedBy.Began.Position), at)
-	// There is a second proof, for a request that was sent while the node was still cut off or paused.
-	// A node wins no election in that state. This helps if the start of the node's next term is known so
-	// vaguely that it might lie before the answer.
+	// The start of the node's next term may be known so vaguely that step 1 fails. There is another
+	// argument for a request that was sent while the node was still cut off or paused: a node in that
+	// state wins no election. That is the assumption isolation. choose returns the better of the two
+	// arguments.
 	fault := t.term.Fault
 	sentWhileIsolated := t.term.wasTakenOut() && !fault.Kills() && op.Invoked < fault.Stop
 	isBeforeNextTerm := sentWhileIsolated && max(fault.Stop, op.Completed) <= t.term.nextOfNode.recordedAt()

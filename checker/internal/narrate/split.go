@@ -65,9 +65,10 @@ func findSplit(write, victim *access) *Split {
 		if victim != nil && split.wasCutOff && victim.Completed < fault.Stop {
 			end = fault.Stop
 		}
-		// A read on the other side that lacks the write shows that this side went on without it. So
-		// does the victim, in three cases: the write is known to be lost, the victim is itself on the
-		// other side, or the victim has the same version as the write.
+		// Something must show that the other side went on without the write. Usually that is a read on
+		// the other side (otherSideWasRead). No such read is needed in three cases: the write is known
+		// to be lost (victim is nil), the victim is itself on the other side, or the victim has the same
+		// version as the write.
 		victimIsEvidence := victim == nil || !fault.Hits(victim.node()) || (write.hasVersion() && victim.version == write.version)
 		otherSideWasRead, otherSideMayHaveWrite := write.searchOtherSide(fault, end)
 		if !otherSideMayHaveWrite && (otherSideWasRead || victimIsEvidence) {
@@ -171,10 +172,13 @@ func (k *keyView) terms() []histories.Term {
 // The write of 3 shows that n2 is stuck, whatever n1 did. So the writes that should have arrived
 // come first, and the writes that a split kept away come last.
 //
-// If no write is affected by a split, lacked is returned as it is. Otherwise the list changes in
-// two more ways. lacked may have no write that should have arrived, so the function searches the
-// key's other writes for one, and adds it. And it drops a write that the isolated side accepted
-// before the fault, unless the other side may have returned that write.
+// If no write is affected by a split, lacked is returned as it is. Otherwise the list also changes in
+// two other ways:
+//
+//   - lacked may have no write like the write of 3. So the first such write of the whole key is
+//     added.
+//   - A write that n1 accepted before the fault may or may not have left n1 in time. It is dropped,
+//     unless a read on the other side may have returned it.
 func withSplitWritesLast(lacked []*access, read *access) []*access {
 	n := slices.IndexFunc(lacked, func(write *access) bool { return findSplit(write, read) != nil })
 	if n < 0 {

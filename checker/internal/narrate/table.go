@@ -22,10 +22,12 @@ import (
 // This file chooses the accesses (reads and writes of one key) and the copies to show.
 // table_columns.go makes the columns, and table_lanes.go fills in the cells.
 //
-// A story explains one anomaly, and its proof is the operations that show the anomaly. The story
-// cites the accesses that its sentences mention. If the proof matches no known pattern, the story
-// has no sentences, and Story.IsTold is false. In histories of Kafka's metadata, the values name
-// the leaders of partitions, and the nodes are controllers and brokers.
+// The accesses come from two sources. The proof has the operations that show the anomaly. The story is
+// a few sentences about the anomaly, and cites the accesses that it mentions. A proof that matches no
+// known pattern still gets a table, but no sentences, and Story.IsTold then returns false.
+//
+// Histories of Kafka's metadata have some rules of their own. Their values name the leaders of
+// partitions, and their nodes are controllers and brokers.
 
 // tableBuilder builds the table of one story.
 type tableBuilder struct {
@@ -208,9 +210,10 @@ func (b *tableBuilder) hasCopyOf(read *access) bool {
 	return slices.ContainsFunc(b.copyReads, func(other *access) bool { return other.observer() == read.observer() })
 }
 
-// readsOfOtherCopies returns, for each shown key and each copy, a read from the beginning of the time that
-// the table covers. For a controller that died before it could answer, it returns the last earlier read.
-// It skips reads that name no node (Node is 0).
+// readsOfOtherCopies returns the reads from which addCopiesForComparison chooses. It picks at most one
+// read for each shown key and each copy, from the beginning of the time that the table covers. A
+// controller that dies in that time may have no such read, and is then represented by its last earlier
+// read. Reads that name no node (Node is 0) are skipped.
 func (b *tableBuilder) readsOfOtherCopies() (reads []*access) {
 	if b.Data == Logs { // other consumers are at other offsets
 		return nil

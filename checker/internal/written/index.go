@@ -210,7 +210,7 @@ type FirstRead struct {
 	IsAmbiguous bool
 }
 
-// FirstReads yields the first reads of all keys, in no particular order.
+// FirstReads yields every FirstRead of the history with its key, in no particular order.
 func (x *Index) FirstReads(yield func(Key, FirstRead) bool) {
 	// The keys of steps are negative, and the keys of plain operations begin at 0.
 	for key := Key(-len(x.h.Data.StepKeys())); key < Key(len(x.h.Keys)); key++ {

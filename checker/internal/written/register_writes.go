@@ -163,6 +163,8 @@ func (r *Register) buildTable() []Write {
 // candidate, and then passed on to the earlier ones, which keeps the work linear when values repeat.
 func (r *Register) noteLastReads(table []Write) {
 	last := make([]lastReads, len(r.writes))
+	// newest has an index into table for each read. last is indexed like r.writes, which lacks the
+	// initial value, so its indexes are lower by 1.
 	newest := r.newestCandidates()
 	for i, read := range r.reads() {
 		if read.Datum == r.initial {
