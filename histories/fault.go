@@ -34,8 +34,9 @@ type Fault struct {
 	// may be empty.
 	CutFrom string
 	// ShutsDown is true if the targets get SIGTERM. They may keep serving until the second start
-	// event, and are down from then on. The trait Restarts alone does not imply that: for a rolling
-	// upgrade, the second start event comes when all targets are running again.
+	// event, and are down from then on. This needs a field of its own, because not every fault that
+	// restarts nodes works that way. For example, a rolling upgrade records its second start event
+	// when all targets are running again.
 	ShutsDown bool
 }
 

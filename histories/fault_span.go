@@ -8,11 +8,17 @@ import (
 )
 
 // This file pairs the events that start and stop faults into spans. Our own runs record each start
-// and each stop twice, before and after the action (see Fault). Other tools may record them once,
-// and often do not say which fault a stop belongs to.
+// and each stop twice, before and after the action (see Fault). These four events become one span
+// from 1.0 s to 5.8 s:
 //
-// Normally only our own events have a description (Fault.What). So the code uses an empty What to
-// recognize the events of other tools, for which it has to guess more.
+//	1.0 s  start-kill n1    n1 is about to be killed
+//	1.1 s  start-kill n1    n1 is dead, so Beginning is 0.1 s
+//	5.0 s  stop-kill n1     n1 is about to be restarted
+//	5.8 s  stop-kill n1     n1 runs again, so Healing is 0.8 s
+//
+// Other tools may record each start and stop only once, and often do not say which fault a stop
+// belongs to. So their events need more guessing. The code recognizes them by an empty Fault.What,
+// since normally only our own events have a description.
 
 // FaultSpan is a fault together with its duration: from the first event that reports its start to
 // the last event that reports its end. The fault was certainly not in force outside this span.
@@ -46,8 +52,9 @@ type FaultSpan struct {
 // once or twice. A general event such as "heal", which names no active fault, may end several
 // faults.
 func FaultSpans(events []Event) []FaultSpan {
-	// A bare "start" is ambiguous. In Jepsen's simple tests it begins a fault, which a bare "stop"
-	// ends. In tests whose faults have names, it restarts killed nodes. The other events tell which.
+	// An event named just "start" is ambiguous. In Jepsen's simple tests it begins a fault, which
+	// "stop" ends. In tests that name their faults, such as "kill", it restarts the killed nodes.
+	// So first look at all events, to see which kind of test this is.
 	var hasStart, hasStop, hasNamedFault bool
 	for i := range events {
 		name, _ := lexicon.FaultMoment(events[i].F)
@@ -60,6 +67,7 @@ func FaultSpans(events []Event) []FaultSpan {
 	for i := range events {
 		e := &events[i]
 		name, ends := lexicon.FaultMoment(e.F) // the fault that the event begins or ends, or ""
+		// In either kind of test, "start" is a restart while some node is killed.
 		if e.F == "start" && (startMeansRestart || len(p.pending["kill"]) > 0) {
 			name = "kill"
 			ends = true
@@ -69,6 +77,7 @@ func FaultSpans(events []Event) []FaultSpan {
 		case len(p.pending[name]) == 0 && (isLoneStop || lexicon.HealsAny(e.F)): // it heals, but names no active fault
 			p.healUnnamed(e)
 		case e.F == fLeads:
+			// An election shows that the node is running. See wasElectedSince.
 			p.electedAt[e.Node] = int32(e.Index)
 		case name == "": // the event is not about a fault
 		case ends:
@@ -93,15 +102,18 @@ type spanPairing struct {
 	guesses   traitGuessCache
 }
 
-// wasElectedSince reports whether the node that s killed or paused has been elected leader since.
-// The node must then be running again, for example because a supervisor restarted it. So another
-// kill of that node is a new fault, and not the second start event of s. This does not apply to a
-// fault with a description (What), whose start is always recorded twice.
+// wasElectedSince reports whether the node that s killed or paused has been elected leader since s
+// began. Consider "kill n1, n1 leads, kill n1" from another tool. n1 must have been running again,
+// perhaps restarted by a supervisor. So the second kill is a new fault, and not the second start
+// event of the first.
+//
+// The result is always false for our own faults, whose start is always recorded twice.
 func (p *spanPairing) wasElectedSince(s *pendingSpan) bool {
 	return s.What == "" && s.Traits.Any(Kills|Pauses) && len(s.Targets) == 1 && p.electedAt[s.Targets[0]] > s.Start
 }
 
-// pendingSpan is a span while its events are being collected.
+// pendingSpan is a span while its events are being collected. A span is pending as long as a later
+// start or stop event may still belong to it.
 type pendingSpan struct {
 	FaultSpan
 	startEvents, stopEvents int      // how many of each have been seen
@@ -135,12 +147,15 @@ const maxPendingSpans = 64
 // start event of a pending span, or begins a new span.
 func (p *spanPairing) startFault(f Fault, e *Event) {
 	numOlder := max(0, len(p.pending[f.Name])-maxPendingSpans)
-	// If a fault starts again after one stop event, no second stop event will come. So that span is
-	// complete, and is no longer pending.
+	// Drop the spans that this event shows to be complete. After "start, start, stop", a span still
+	// waits for a second stop event. If the same fault starts again instead, that stop event will
+	// never come.
 	recent := slices.DeleteFunc(p.pending[f.Name][numOlder:], func(s *pendingSpan) bool { return s.stopEvents > 0 && s.matches(f) })
+	// Look for a span that this event continues. If there is none, begin a new span.
 	i := slices.IndexFunc(recent, func(s *pendingSpan) bool {
 		awaitsSecondStart := s.startEvents == 1
-		// Without a description or targets, nothing tells a further start from the fault in force.
+		// If the event has no description and the span has no targets, a new fault could not be
+		// told from the one in force. So even a third start event continues the span.
 		isIndistinct := f.What == "" && len(s.Targets) == 0
 		return (awaitsSecondStart || isIndistinct) && s.matches(f) && !p.wasElectedSince(s)
 	})
@@ -207,9 +222,13 @@ func (p *spanPairing) stopFault(f Fault, e *Event) {
 }
 
 // healUnnamed handles an event such as "heal" or "stop-all", which does not say which fault it
-// ends. It always ends the faults that leave processes running, such as partitions. "heal" usually
-// means repairing the network, so it ends kills, pauses and power losses only if no other fault is
-// active. "heal-all", "stop-all" and "stop" end every fault.
+// ends. Every such event ends the faults that leave processes running, such as partitions. Whether
+// it also ends kills, pauses and power losses depends on the event:
+//
+//   - "heal-all", "stop-all" and "stop" do.
+//   - "heal" usually means repairing the network. So it does only if no other kind of fault is
+//     active.
+//   - Any other event does not.
 func (p *spanPairing) healUnnamed(e *Event) {
 	var processFaults, otherFaults []string
 	for name, spans := range p.pending {
@@ -229,9 +248,12 @@ func (p *spanPairing) healUnnamed(e *Event) {
 	}
 }
 
-// spansEndedBy returns the pending spans that a stop event for f ends. An event with a description
-// (What) ends only the first span that matches, if one does. Otherwise the event heals the nodes that
-// it names, or all nodes if it names none, and a span ends once all its targets are healed.
+// spansEndedBy returns the pending spans that a stop event for f ends.
+//
+// One of our own events, which has a description, ends the first span that matches it. Any other
+// stop event heals the nodes that it names, or all nodes if it names none. A span ends once all its
+// targets are healed. For example, after "kill n1 n2" and "restart n1", the span goes on until
+// "restart n2". The nodes that have been healed so far are remembered in the span.
 func spansEndedBy(f Fault, pending []*pendingSpan) (ended []*pendingSpan) {
 	if i := slices.IndexFunc(pending, func(s *pendingSpan) bool { return f.What != "" && s.matches(f) }); i >= 0 {
 		return pending[i : i+1]

@@ -7,21 +7,21 @@ import (
 	"sync"
 )
 
-// A "leads" event normally records an election. But many recorders poll the nodes, and write
-// "leads" whenever a node says that it is the leader, even if it has been deposed long ago. This
-// file tells such repeated claims from real elections. With epochs that is easy. Without them, the
-// timing can show it. Here n1 has not been elected again at 3 s:
+// A "leads" event normally records an election. But many programs that record histories poll the
+// nodes, and write "leads" whenever a node says that it is the leader, even if the node was deposed
+// long ago. This file tells such repeated claims from real elections.
 //
-//	1 s  n1 leads
-//	2 s  n1 leads              so the recorder polls every second
-//	3 s  n2 leads, n1 leads    n1 has claimed the role at every poll
+// If the events have epochs, that is easy: a repeated claim has the node's old epoch. Without
+// epochs, the timing can show it:
 //
-// If nothing shows that an event is a repeated claim, it counts as an election.
+//	1 s to 4 s  n1 leads, four times    so the recorder polls every second
+//	5 s         n2 leads, n1 leads      n1 has claimed the role at every poll
 //
-// A RoleReport is one parsed event. At.Latest and At.Earliest bound the time of the change that it
-// reports, and At.Position is the event's index in the history. The two bounds are equal unless the
-// report is Dated, which means that the event states its own lower bound. An epoch is a Version: an
-// optional number, whose zero value means unknown.
+// Here n2 was elected at 5 s, and n1 only repeated its claim. If nothing shows that an event is a
+// repeated claim, the event counts as an election.
+//
+// The code works on RoleReports, each of which is one parsed "leads", "claims" or "resigns" event.
+// At.Latest is the time of the event, and At.Position is its index in the history.
 
 // markRepeatedClaims changes the Kind of each repeated claim from ElectionReport to ClaimReport.
 // faults returns the history's faults. It is called at most once, and only if they are needed.
@@ -62,8 +62,8 @@ type claimant struct {
 	lastClaim Moment
 }
 
-// processReport reclassifies r if it is a repeated claim, and then updates the tracker's state.
-// later has the reports that follow r.
+// processReport turns r into a claim if r only repeats an earlier one, and then updates the
+// tracker's state. later has the reports that follow r.
 func (c *claimTracker) processReport(r *RoleReport, later []*RoleReport) {
 	if r.Kind == ElectionReport && c.isRepeated(r, later) {
 		r.Kind = ClaimReport
@@ -105,18 +105,24 @@ func (c *claimTracker) isRepeated(r *RoleReport, later []*RoleReport) bool {
 		return true // the node has claimed the role without a break
 	}
 	if r.Node == c.lastElection.Node {
-		// The node is already the newest leader. It was elected again only if the event says that
-		// the change happened after the node's last claim.
+		// The node is already the newest leader, so it is probably repeating itself. But an event
+		// in a history may have the field "earliest", a lower bound on when the election happened
+		// (r.Dated). If that bound is after the node's last claim, the election is a new one.
 		isElectedAgain := r.Dated && r.At.Earliest > holder.lastClaim.Latest
 		return !isElectedAgain
 	}
 	return c.isUnawareOfSuccessor(r, later)
 }
 
-// isUnawareOfSuccessor reports whether r, a "leads" event of an old leader, only shows that the node
-// has not noticed that it was deposed. For example, n1 is cut off at 1 s, and n2 is elected at 2 s.
-// The network is healed at 5 s, and the next poll finds that n1 leads. Nothing has happened to n2, so
-// n1 has hardly won a new election.
+// isUnawareOfSuccessor reports whether r, a "leads" event of an old leader, only shows that the
+// node has not yet noticed that it was deposed. For example:
+//
+//	1 s  the leader n1 is cut off
+//	2 s  n2 leads
+//	5 s  the network is healed
+//	6 s  n1 leads                    this is r, from the next poll
+//
+// Nothing has happened to n2, so it is very unlikely that n1 has won a new election.
 func (c *claimTracker) isUnawareOfSuccessor(r *RoleReport, later []*RoleReport) bool {
 	fault := c.faultAtTakeover(r.Node)
 	if fault == nil {
@@ -127,6 +133,8 @@ func (c *claimTracker) isUnawareOfSuccessor(r *RoleReport, later []*RoleReport) 
 	if successorResigned || c.faultBeganBetween(c.lastElection, r) {
 		return false
 	}
+	// Otherwise r is a repeated claim if it comes during the fault, or at the first poll after the
+	// fault, or if the recorder merely alternates between the two nodes.
 	isDuringFault := r.At.Position < fault.Stop
 	return isDuringFault || c.isNextPoll(fault.To, r) || c.isRecorderWavering(r, later)
 }
@@ -137,10 +145,14 @@ func (c *claimTracker) isNextPoll(after int64, r *RoleReport) bool {
 	return c.pollInterval > 0 && r.At.Latest-after <= c.pollInterval+c.pollInterval/2
 }
 
-// isRecorderWavering reports whether the recorder only switched between two nodes that both claimed
-// the role, as in "n2 leads, n1 leads, n2 leads", where r is the middle event. That needs two
-// things. The bounds of r allow it to have happened before n2's election. And the next report about
-// another node names n2 as the leader again, with no fault in between.
+// isRecorderWavering reports whether the recorder only alternated between two nodes that both
+// claimed the role. That looks like "n2 leads, n1 leads, n2 leads", where r is the middle event.
+// Two conditions must hold:
+//
+//   - r has a lower bound on its time that is no later than n2's election. So r may describe n1's
+//     old term.
+//   - The next report about a node other than n1 says that n2 leads, and no fault begins between r
+//     and that report.
 func (c *claimTracker) isRecorderWavering(r *RoleReport, later []*RoleReport) bool {
 	mayPrecedeElection := r.Dated && r.At.Earliest <= c.lastElection.At.Latest
 	if !mayPrecedeElection {

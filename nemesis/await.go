@@ -16,8 +16,6 @@ import (
 // failover" stops the script's clock until the cluster has reached a state, or for at most 10 s.
 // Faults that are in force stay in force meanwhile. So a script follows the speed of the cluster,
 // and does the same on a faster or slower machine.
-//
-// The methods of injector, which runs the faults of one Nemesis.Run, do the waiting.
 
 // State is a state of the cluster that a line of a script can wait for.
 type State string
@@ -26,7 +24,7 @@ type State string
 const (
 	// Written is reached just after a write was acknowledged.
 	Written State = "write"
-	// Writing is reached after Written, while another write is in flight.
+	// Writing is reached when one write has been acknowledged, and the next is in flight.
 	Writing State = "pending-write"
 	// Elected is reached when the next leader is noticed.
 	Elected State = "election"
@@ -71,8 +69,8 @@ func (s State) OfLeader() bool { return s == Elected || s == FailedOver }
 // Awaits returns the state that the step awaits, or "" if it is a fault.
 func (s Step) Awaits() State { return s.awaits }
 
-// Patience returns how much longer than its Length the script may take, because it waits for states
-// and events.
+// Patience returns the longest time that the script may spend waiting for states and events. A run
+// can take that much longer than the script's Length.
 func (s Script) Patience() (sum time.Duration) {
 	for _, step := range s {
 		if step.awaits != "" {
@@ -81,8 +79,9 @@ func (s Script) Patience() (sum time.Duration) {
 			sum += step.event.timeout
 		}
 		if step.fault.action.expiresLeases {
-			// After its own length, expire-standbys waits, kills the leader for at most that length
-			// again, and waits once more.
+			// The fault expire-standbys takes longer than its step says. After cutting off the
+			// standbys for the step's length, it waits for reconnectTime, kills the leader for at
+			// most the step's length, and waits for reconnectTime again.
 			sum += step.length + 2*reconnectTime
 		}
 	}
@@ -118,13 +117,14 @@ func (s State) isObservableIn(shape systems.Shape) bool {
 // awaitState runs an await line. If the state is not reached in time, the script just goes on. The
 // exception is Recovered: the line is then reported as missed, and the script ends.
 func (p *injector) awaitState(ctx context.Context, step Step) {
-	// Played saves the line for a replay, and Await tells the caller about the wait.
+	// Report the line to the caller's callback Played, which collects the lines for a replay.
 	p.mu.Lock()
 	if p.Played != nil {
 		p.Played(step)
 	}
 	p.mu.Unlock()
 	limit := cmp.Or(step.length, defaultAwaitTimeout)
+	// The callback Await is told that the wait begins, and its result done that the wait is over.
 	done := func(bool) {}
 	if p.Await != nil {
 		done = p.Await(step.awaits, limit)
@@ -172,9 +172,12 @@ func (p *injector) awaitReplacement(ctx context.Context, oldLeader string) {
 	}
 }
 
-// leaderBeingDeposed returns the leader whose failover a script waits for. It looks at the latest
-// fault that is still in force and is meant to depose a leader. If that fault has hit the leader of
-// a key, the result is that node. Otherwise it is the cluster's last known leader.
+// leaderBeingDeposed returns the node whose replacement "await failover" waits for. Usually that is
+// the cluster's last known leader, such as Kafka's controller.
+//
+// But after a fault such as isolate-key-leader, the script waits for the leader of a key, such as a
+// Kafka partition. So look at the latest fault that is still in force and is meant to depose a
+// leader. If that fault has hit the leader of a key, the result is the fault's target.
 func (p *injector) leaderBeingDeposed() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()

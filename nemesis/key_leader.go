@@ -32,10 +32,9 @@ func keyLeadersNeeded(s systems.Shape) error {
 	return nil
 }
 
-// chooseKeyLeader returns the node that a fault should hit. The receiver holds the inputs of that
-// choice. If the user has named a key (a.key), the result is that key's leader. Otherwise it is one
-// of the nodes that lead the most keys. Nodes that other faults have already hit (a.spared) are
-// never chosen.
+// chooseKeyLeader returns the node that a fault should hit. If the user has named a key (a.key),
+// the result is that key's leader. Otherwise it is one of the nodes that lead the most keys. Nodes
+// that other faults have already hit (a.spared) are never chosen.
 //
 // subject names the node for the fault's description, as in "b2, the leader of t-0 and t-3,".
 func (a aim) chooseKeyLeader(ctx context.Context) (node, subject string, err error) {

@@ -8,10 +8,15 @@ import (
 	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
-// This file looks up faults by name, and suggests a name after a typing error. A full name usually
-// joins an action and a target, as in isolate-leader. Some actions have an alias, as in
-// partition-leader. The list in --faults also accepts prefixes such as "isolate", but a script
-// accepts only full names.
+// This file looks up faults by name, and suggests a name after a typing error. A user can name a
+// fault in three ways:
+//
+//	isolate-leader      the full name, which usually joins an action and a target
+//	partition-leader    an alias, since "partition" is another word for the action "isolate"
+//	isolate             a prefix, which selects isolate-leader and isolate-node
+//
+// The comma-separated list in --faults, which Parse reads, accepts all three. A script accepts no
+// prefixes.
 
 // noFaults is the value of --faults that selects no fault.
 const noFaults = "none"
@@ -28,8 +33,11 @@ func (s Settings) selectFaults(word string) []Fault {
 	return s.matchFaults(word, Fault.alias)
 }
 
-// matchFaults returns the fault for which nameOf returns the word, or else the faults for which the
-// word is a prefix. It searches the whole Catalog only if none of the basic faults in All matches.
+// matchFaults returns the fault whose name is the word, or else the faults that the word selects as
+// a prefix. nameOf returns either a fault's name or its alias.
+//
+// It first searches the basic faults, which All returns despite its name. Only if none of them
+// matches does it search the whole Catalog.
 func (s Settings) matchFaults(word string, nameOf func(Fault) string) []Fault {
 	matches := func(f Fault) bool {
 		return nameOf(f) == word || (strings.HasPrefix(nameOf(f), word+"-") && f.isSelectableByPrefix())
@@ -44,9 +52,13 @@ func (s Settings) matchFaults(word string, nameOf func(Fault) string) []Fault {
 	return found
 }
 
-// isSelectableByPrefix reports whether a prefix such as "kill" selects the fault. It does not if
-// the fault has a target other than "leader" or "node". Nor does a prefix select rolling-restart,
-// since "rolling" meant rolling-upgrade before that fault existed.
+// isSelectableByPrefix reports whether a prefix of the fault's name selects the fault. There are
+// two exceptions:
+//
+//   - A fault with a target other than "leader" or "node", for which the method further returns
+//     true. So "kill" does not select kill-majority.
+//   - rolling-restart. "rolling" selected only rolling-upgrade before rolling-restart existed, and
+//     keeps that meaning.
 func (f Fault) isSelectableByPrefix() bool { return !f.further() && !f.Rolls() }
 
 // findFault returns the fault in catalog whose full name, or else whose alias, is the word.
@@ -70,7 +82,7 @@ func (f Fault) alias() string {
 	return f.action.alias + "-" + string(f.target)
 }
 
-// Canonical replaces the aliases in a list for Parse by the names that histories record:
+// Canonical replaces the aliases in a --faults list by the names that histories record:
 // partition-leader becomes isolate-leader. The rest of the list is unchanged.
 func Canonical(list string, s Settings) string {
 	items := strings.Split(list, ",")
@@ -119,8 +131,7 @@ func (s Settings) shortNames() []string {
 	return short
 }
 
-// Meant returns the word that the user probably meant by an unknown word in a list for Parse, or
-// "".
+// Meant returns the word that the user probably meant by an unknown word in a --faults list, or "".
 func Meant(word string, s Settings) string {
 	return suggest.Closest(word, slices.Concat(s.fullNames(), s.shortNames(), []string{noFaults}))
 }

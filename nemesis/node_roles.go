@@ -8,17 +8,19 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// In some clusters, nodes have roles: controller, broker, or store, which is a server that the
-// nodes depend on, such as Kafka's ZooKeeper. A target is the rule by which a fault chooses its
-// nodes, such as "leader" or "minority". This file adds targets that stay within one role, and
-// takes minorities and majorities within each role.
+// In some clusters, nodes have roles. In Kafka, a node is a controller, a broker or both, and the
+// ZooKeeper servers that Kafka depends on have the role "store". This file makes faults respect
+// roles:
 //
-// A plain target is one without a role. In a target, takes says how many nodes a script may name,
-// and title is put before the name of the chosen node in a description.
+//   - It adds targets that stay within one role. A target is the rule by which a fault chooses its
+//     nodes. For example, kill-broker-minority kills a minority of the brokers.
+//   - It makes the targets "minority" and "majority" count the nodes of each role separately. See
+//     quota.
+//   - It checks that the nodes that a script names have the role that their fault needs.
 
 // roleTargets returns the targets that stay within one role. The name of the role alone means any
-// one of its nodes, as in kill-broker. The other targets put the role before a plain target, as in
-// kill-store-leader.
+// one of its nodes, as in kill-broker. The other targets put the role before a plain target (one
+// without a role), as in kill-store-leader.
 func roleTargets() (all []target) {
 	for _, role := range systems.NodeRoles() {
 		for _, t := range slices.Concat(usualTargets, furtherTargets) {
@@ -44,11 +46,14 @@ func (t target) withinRole(role systems.NodeRole) target {
 	}
 	isLeaderOrFollower := plain.byRole()
 	if role == systems.Store && isLeaderOrFollower {
+		// The title comes before the node's name in the fault's description.
 		t.title = "the store's " + plain.title
-		// A script cannot name these nodes. Names such as follower-1 do not cover the store, and
-		// its servers may have changed roles when the script is replayed.
+		// Setting takes to nil forbids a script to name nodes for this target. Relative names such
+		// as follower-1 do not cover the store, and a real name may belong to a server that no
+		// longer leads or follows when the script is replayed.
 		t.takes = nil
 	}
+	// takes says how many nodes a script may name. Compute that from the nodes of the role alone.
 	if t.takes != nil {
 		t.takes = func(s systems.Shape) (least, most int) { return plain.takes(systems.Shape{Nodes: s.Roles.Of(role)}) }
 	}
@@ -105,18 +110,21 @@ func roleGroups(c systems.Cluster) (groups [][]string) {
 	return groups
 }
 
-// quota says how many nodes a fault takes from each group, such as a majority.
+// quota says how many nodes a fault takes from each of the roleGroups. For example, with three
+// controllers and five separate brokers, a majority is two controllers and three brokers.
 type quota struct {
 	// size returns that number for a group of some size.
 	size func(nodes int) int
 	// atLeast is true if size is a lower bound, as for a majority, and false if it is an upper
-	// bound, as for a minority. That matters for a node in two groups, of which only one has
-	// reached its quota: the node is taken only if atLeast is true.
+	// bound, as for a minority.
+	//
+	// That matters for a node that is both controller and broker. Suppose that enough controllers
+	// have been taken, but not enough brokers. A majority takes the node, since it needs more
+	// brokers. A minority skips the node, since it must not take another controller.
 	atLeast bool
 }
 
-// chooseNodes goes through the candidates in order, and takes each that the quota of its groups has
-// room for.
+// chooseNodes returns the nodes that fill the quota of each group. It prefers earlier candidates.
 func (q quota) chooseNodes(candidates []string, groups [][]string) (taken []string) {
 	// An upper bound also applies to all nodes together.
 	if !q.atLeast {
@@ -155,8 +163,8 @@ func (q quota) maxNodes(s systems.Shape) int {
 }
 
 // eligibleNodes returns the nodes that a script may name for the fault. Faults that change topics
-// need a broker. The target "node" also accepts the servers of the store, which systems.Breakable
-// includes.
+// need a broker. The target "node" accepts any server (systems.Breakable), including the servers of
+// the store.
 func (f Fault) eligibleNodes(c systems.Cluster) []string {
 	switch {
 	case f.role != "":
@@ -185,7 +193,8 @@ func (s Script) CheckCluster(c systems.Cluster) error {
 	if err := s.CheckNodes(all); err != nil {
 		return err
 	}
-	// Only the existence of nodes is checked here, so any node can stand in for the leader.
+	// An event clause such as "on follower fsync" must refer to at least one node. That does not
+	// depend on who leads, so any node can stand in for the leader.
 	anyLeader := func(context.Context) (string, error) { return all[0], nil }
 	for _, step := range s {
 		if step.event != nil && isGroupWord(step.event.node) {

@@ -43,8 +43,9 @@ func tornPowerLoss(c systems.Cluster, args actionArgs) Disruption {
 	d.Begin = func(ctx context.Context) error {
 		waitCtx, cancel := context.WithTimeout(ctx, tearTimeout)
 		defer cancel()
-		// Ignore errors. After a timeout the power is cut anyway, and cutPower reports any other
-		// error again.
+		// holdFirstNode waits for the first node that has such a write, and keeps that node blocked
+		// until release is called. Its error can be ignored: after a timeout the power is cut
+		// anyway, and cutPower reports any other error again.
 		if _, release, err := holdFirstNode(waitCtx, c, args.nodes, awaitTear); err == nil {
 			defer release()
 		}

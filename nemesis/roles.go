@@ -12,18 +12,25 @@ import (
 )
 
 // A fault script can name nodes relative to the current leader, as in "at 3s for 5s kill-node
-// follower-1", so that it does the same whichever node was elected. This file translates between
-// such relative names and real nodes. It also resolves the node in an event clause, such as "on
-// leader fsync".
+// follower-1". The script then does the same whichever node was elected. This file translates
+// between such relative names and real nodes. It also finds the nodes of an event clause, such as
+// "on leader fsync".
 //
-// The rank of a node is its position in that scheme: 0 for the leader, and N for follower-N. Real
-// names are the names in systems.Breakable, which lists every server that a fault can hit. They
-// take precedence over relative names and groups.
+// The followers are numbered in the order of Cluster.Nodes, and that number is called the node's
+// rank. For example, if n2 leads the nodes n1, n2 and n3:
+//
+//	node  relative name  rank
+//	n2    leader         0
+//	n1    follower-1     1
+//	n3    follower-2     2
+//
+// If the cluster's leader is one of its brokers, the other brokers are numbered before the
+// remaining nodes.
+//
+// A real name always takes precedence. If a server is itself called "leader", that word means the
+// server. systems.Breakable lists the real names.
 
-// The relative names are "leader", and "follower-1", "follower-2" and so on for the other nodes, in
-// the order of Cluster.Nodes. For example, if n2 leads n1, n2 and n3, then follower-1 is n1, and
-// follower-2 is n3. If the cluster's leader is one of its brokers, the other brokers are numbered
-// before the remaining nodes.
+// The words of relative names.
 const (
 	leaderWord     = "leader"
 	followerPrefix = "follower-"
@@ -59,8 +66,9 @@ func isGroupWord(word string) bool {
 	return word == wildcard || word == string(AtFollower) || slices.Contains(systems.NodeRoles(), systems.NodeRole(word))
 }
 
-// resolveWatchedNodes returns the nodes at which a step waits for its event, given the word after
-// "on". If a node has the same name as a group, the word means that node.
+// resolveWatchedNodes returns the nodes at which a step waits for its event. word is the word after
+// "on": a real name, a relative name, or a word for several nodes (see isGroupWord). The function
+// leader returns the current leader.
 func resolveWatchedNodes(ctx context.Context, c systems.Cluster, word string, leader func(context.Context) (string, error)) ([]string, error) {
 	switch {
 	case !isGroupWord(word) || slices.Contains(systems.Breakable(c), word):
@@ -116,9 +124,12 @@ func (s Step) resolveNamedNodes(ctx context.Context, c systems.Cluster, leader f
 	return nodes, cmp.Or(s.fault.checkCount(len(nodes), systems.ShapeOf(c)), s.fault.checkNamedNodes(c, nodes))
 }
 
-// relativeNames is the inverse of resolveNodes, for saving a fault as a line of a script. all has
-// the leader and its followers. A node keeps its real name if the leader is unknown, if the node is
-// not in all, or if its relative name is the real name of some node.
+// relativeNames converts nodes into relative names, so that a fault can be saved as a line of a
+// script. all has the leader and its followers. A node keeps its real name in three cases:
+//
+//   - The leader is unknown.
+//   - The node is not in all.
+//   - Some node is really called by the relative name, which would then be misread.
 func relativeNames(all, nodes []string, leader string) (words []string) {
 	for _, node := range nodes {
 		name := leaderWord

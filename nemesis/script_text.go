@@ -103,9 +103,8 @@ func (w *lineWords) parseTimeClause(minimum time.Duration) (time.Duration, error
 	return d, nil
 }
 
-// parseStep parses one line. It looks the fault up in the short list basic, which is All(s), and
-// then in extendedFaults, since joining the two would take longer than parsing the line. If s.Shape
-// describes the cluster, a fault that is impossible there is an error.
+// parseStep parses one line. basic has the basic faults, which All(s) returns. If s.Shape describes
+// the cluster, a fault that is impossible in that cluster is an error.
 func (s Settings) parseStep(w lineWords, basic []Fault) (step Step, err error) {
 	if w.peek() != "at" {
 		return step, fmt.Errorf("expected a line such as \"at 3s for 5s kill-leader\", found %.40q", w.peek())
@@ -117,6 +116,7 @@ func (s Settings) parseStep(w lineWords, basic []Fault) (step Step, err error) {
 		return step, err
 	}
 	name := w.next()
+	// Search the two lists of faults in turn. Joining them would take longer than parsing the line.
 	fault, ok := findFault(name, basic)
 	if !ok {
 		fault, ok = findFault(name, extendedFaults())

@@ -38,6 +38,8 @@ const (
 	topicRestoreTimeout = 3 * time.Minute
 )
 
+// topicFaults returns the three faults. Each needs some number of brokers, and is used only if the
+// user names it (onRequest).
 func topicFaults() []Fault {
 	topicFault := func(name string, brokers int, plan func(context.Context, systems.Cluster, aim) (Disruption, error)) Fault {
 		return Fault{name: name, available: topicAdminNeeded(brokers), plan: plan, action: action{name: name, family: Topics, onRequest: true}}

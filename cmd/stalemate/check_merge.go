@@ -23,8 +23,9 @@ import (
 
 var errMergedRun = errors.New("--merge applies to histories in files, not to a run")
 
-// mergeSources returns one source with the files of all the given sources. If one of them has an
-// error or is a run, it returns that source with an error instead.
+// mergeSources joins sources into one source that has all their files. A source is one history or
+// run that the command's arguments name. If a source has an error or is a run, mergeSources returns
+// that source with an error instead.
 func mergeSources(all []source) source {
 	if len(all) == 1 {
 		return all[0]
@@ -71,9 +72,9 @@ func (f *checkFlags) newFileGroups(c *cobra.Command, all []source, o judge.Optio
 	return &fileGroups{flags: f, c: c, sources: all, options: o, read: read}
 }
 
-// adjustResult takes the result r of checking sources[index] alone, and compares it with the result
-// for each group that the file belongs to. The returned result may suggest --merge, and may no
-// longer pass. See judge.Result.AsPartOf.
+// adjustResult corrects r, the result of checking sources[index] alone. For each group that
+// contains the file, it compares r with the result of checking the whole group as one history. The
+// returned result may suggest --merge, and may no longer pass. See judge.Result.AsPartOf.
 func (g *fileGroups) adjustResult(index int, r judge.Result) judge.Result {
 	foundInFolder := g.sources[index].foundInFolder
 	// Files are merged by their timestamps, which "--order file" says not to use.
@@ -119,8 +120,11 @@ func (g *fileGroups) findGroups() {
 }
 
 // partOf reads a source again, and returns what judge.Groups needs to know about it. It returns the
-// zero Part if the source cannot be merged: if it is not a regular file, is checked as its Jepsen
-// or Maelstrom test recorded, cannot be read, or has no timestamps to merge by.
+// zero Part, which joins no group, if the source cannot be merged:
+//
+//   - It is not a regular file, or cannot be read.
+//   - It is the whole history of a Jepsen or Maelstrom test, which says what to check.
+//   - It has no timestamps to merge by.
 func (g *fileGroups) partOf(s source) judge.Part {
 	info, err := os.Stat(s.Name)
 	canReadAgain := err == nil && info.Mode().IsRegular() // unlike a pipe

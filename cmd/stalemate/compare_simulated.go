@@ -24,9 +24,15 @@ import (
 // This file implements "compare --on sim". It simulates our two models of Kafka's control plane,
 // push (ZooKeeper mode) and kraft, under each trouble and with many seeds.
 //
-// A trouble, which package toys calls a Family, is a schedule of faults that aims at one race. A
-// guard is a protection that Kafka has against a race. Some troubles switch a guard off to show
-// what it prevents.
+// A trouble, which package toys calls a Family, is a schedule of faults that aims at one race. Some
+// troubles switch off a guard, one of Kafka's protections against a race, to show what it prevents.
+//
+// The comparison has two outputs:
+//
+//   - Its Rows sum up the runs that the user requested. Only these runs are judged by the user's
+//     requirements.
+//   - Its table of troubles has a cell for each trouble and system. If a trouble switches a guard
+//     off, a second cell shows the same runs with the guard on, for contrast.
 
 // simulatedComparison is one such comparison. The embedded Survey runs the simulations in memory,
 // so nothing is written to the store.
@@ -64,7 +70,7 @@ func (s *simulatedComparison) run(c *cobra.Command, asJSON bool) error {
 			}
 		}
 	}
-	// The survey calls Recorded after each simulation.
+	// Simulate the requested runs. The survey calls Recorded after each one.
 	s.Recorded = func(trouble, system string, seed uint64, o *toys.Outcome) {
 		t := s.runsOf(trouble, system, seed)[0] // the run as requested
 		race := s.recordOutcome(t, o)
@@ -76,6 +82,7 @@ func (s *simulatedComparison) run(c *cobra.Command, asJSON bool) error {
 		return &exitError{exitFailed, err}
 	}
 	fmt.Fprintf(c.ErrOrStderr(), "%.0f simulated seconds per second\n", r.Simulated/time.Since(start).Seconds())
+	// Simulate the runs for the contrasting cells, and then print the results.
 	if err := s.simulateWithAllGuards(c.Context()); err != nil {
 		return &exitError{exitFailed, err}
 	}
@@ -84,6 +91,8 @@ func (s *simulatedComparison) run(c *cobra.Command, asJSON bool) error {
 	if err := s.printResult(c.OutOrStdout(), r, asJSON); err != nil {
 		return &exitError{exitFailed, err}
 	}
+	// Each cell has one example run. Explaining an example means running it again, so do that only
+	// for the cells whose explanation will be shown.
 	cellsToExplain := slices.Clone(r.Troubles)
 	wantsHTMLOrMarkdown := slices.ContainsFunc(reportsOf(c), func(t reportTarget) bool { return pageFormats[t.format] != nil })
 	if !wantsHTMLOrMarkdown {
@@ -96,8 +105,8 @@ func (s *simulatedComparison) run(c *cobra.Command, asJSON bool) error {
 	return finishComparison(c, r, asJSON)
 }
 
-// runsOf returns the runs of troubleRuns for the simulator, with the survey's durations. The first
-// is the run as requested. If that has a guard off, the second repeats it with all guards.
+// runsOf describes the one or two simulations of a trouble with this system and seed. The first is
+// the run as requested. If that run has a guard off, the second is the same run with all guards on.
 func (s *simulatedComparison) runsOf(trouble, system string, seed uint64) []troubleRun {
 	all := troubleRuns(trouble, system, systems.Simulator, int64(seed), s.guardsOn)
 	for i := range all {
@@ -107,12 +116,12 @@ func (s *simulatedComparison) runsOf(trouble, system string, seed uint64) []trou
 	return all
 }
 
-// recordOutcome adds a finished simulation to the table. It returns the finding on whether the
-// trouble's race really occurred, or nil for a trouble that aims at no particular race, such as
-// storm.
+// recordOutcome adds a finished simulation to the table of troubles. Faults can miss the race that
+// they aim at, so the result says whether the race really occurred. It is nil for a trouble that
+// aims at no particular race, such as storm.
 func (s *simulatedComparison) recordOutcome(t troubleRun, o *toys.Outcome) *checker.TestedTrouble {
 	family := s.Families[slices.IndexFunc(s.Families, func(f toys.Family) bool { return f.Name == t.Trouble })]
-	// Confirm looks for the race. Add its finding to a copy of the verdict, where addRun expects it.
+	// Confirm looks for the race. addRun expects the result in the verdict, so put it into a copy.
 	v := *o.Verdict
 	v.Tested = &checker.Tested{Trouble: (*checker.TestedTrouble)(family.Confirm(o))}
 	s.table.addRun(t, experiment.Result{Verdict: &v})
@@ -145,10 +154,11 @@ func (s *simulatedComparison) simulateWithAllGuards(ctx context.Context) error {
 	return nil
 }
 
-// addExampleEpisodes sets the episode (the description of what went wrong, and why) of each cell's
-// example run. A survey does not keep the traces that reveal causes, so each example is run again
-// as a full experiment in a temporary store. Example is a pointer, so the caller's cells see the
-// change.
+// addExampleEpisodes adds an episode, the description of what went wrong and why, to each cell's
+// example run. The causes come from traces, which the survey does not keep. So each example is run
+// again as a full experiment, in a temporary store.
+//
+// The field Example is a pointer, so the episodes also appear in the cells that the caller copied.
 func (s *simulatedComparison) addExampleEpisodes(ctx context.Context, cells []reports.CompareCell) error {
 	store, err := os.MkdirTemp("", "stalemate-compare-")
 	if err != nil {

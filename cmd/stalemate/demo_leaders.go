@@ -18,11 +18,11 @@ import (
 	"github.com/stalemate-io/stalemate/toys"
 )
 
-// This file implements the demo's default scene (a scene is a prepared set of experiments). It
-// partitions the leader of three systems from the other nodes, and shows that the deposed leader
-// serves stale reads. The systems are a real ZooKeeper and our two models of Kafka, push and kraft.
-// A read path is one way of reading from a system, such as ZooKeeper's sync followed by a get. An
-// episode is a period in which one node served stale reads.
+// This file implements what "stalemate demo" shows by default. It partitions the leader of three
+// systems from the other nodes, and shows that the deposed leader serves stale reads. The systems
+// are a real ZooKeeper and our two models of Kafka, push and kraft.
+//
+// A prepared set of experiments like this one is called a scene.
 
 // leadersScene is the name of the default scene.
 const leadersScene = "stale-leaders"
@@ -34,7 +34,8 @@ const kraftScene = "kraft"
 type leaderRun struct {
 	experiment.Experiment
 	title string
-	// paths are the read paths that the table lists.
+	// paths are the read paths that the table lists. A read path is one way of reading from a
+	// system, such as ZooKeeper's sync followed by a get.
 	paths []string
 	// stalePath is the path on which a deposed leader must serve a stale read. freshPath, if set,
 	// must be linearizable.
@@ -158,7 +159,8 @@ func (d *demo) runUntilStaleRead(ctx context.Context, run *leaderRun) error {
 	})
 }
 
-// evaluateAttempt stores the verdict of an attempt, and returns its missingEvidence.
+// evaluateAttempt stores the verdict of an attempt, and notes a failure of the demo if freshPath
+// had a stale read. It returns what the attempt failed to show, or "".
 func (d *demo) evaluateAttempt(run *leaderRun, r experiment.Result) (missing string) {
 	run.verdict = r.Verdict
 	d.requireFresh(run.title, r, run.freshPath)
@@ -177,8 +179,8 @@ func (run *leaderRun) missingEvidence() string {
 	return ""
 }
 
-// worstEpisode returns the first episode in the verdict that fits, or nil. The verdict lists the
-// worst episodes first.
+// worstEpisode returns the worst episode that fits, or nil. An episode is a period in which one
+// node served stale reads. The verdict lists the worst episodes first.
 func (run *leaderRun) worstEpisode(fits func(checker.Episode) bool) *checker.Episode {
 	if i := slices.IndexFunc(run.verdict.Episodes, fits); i >= 0 {
 		return &run.verdict.Episodes[i]

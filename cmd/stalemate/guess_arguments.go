@@ -18,8 +18,12 @@ import (
 // command_line.go). This file corrects the guesses that the tables in guesses.go cannot list,
 // because they depend on the user's files.
 //
-// Each method returns the possible corrections, or nil. A correction has the new words, the problem
-// and the advice. One without advice is run at once, and one with advice is only suggested.
+// Each method returns the possible corrections, or nil. A correction has the corrected words of the
+// command line. If it also has advice, stalemate only suggests these words, and otherwise it runs
+// them at once.
+//
+// The call replaceWords(i, n, w) returns the line with the n words from index i replaced by w. So
+// with n = 0, it inserts w.
 
 // latestRun is the link to the newest run in the default store.
 const latestRun = "store/latest"

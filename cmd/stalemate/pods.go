@@ -58,11 +58,12 @@ func prepareRunInPods(c *cobra.Command, x *experiment.Experiment) (goOn bool, er
 // pods and their helpers. The caller must call end after the hunt, to stop the helpers. end is nil
 // if the hunt should not start, after an error or a dry run.
 func prepareHuntInPods(c *cobra.Command, h *hunt.Hunt, trials *servers.Lab, x experiment.Experiment) (end func(), err error) {
-	// The trials choose their own faults, so the pods are checked for these, and not for x's faults.
+	// Each trial (one run of the hunt) chooses its own faults. So check the pods' permissions for
+	// all faults that a trial may choose, and ignore the faults in x.
 	x.Faults = "none"
 	x.Schedule = ""
-	// A shape says which faults a cluster allows. The last one is the general shape for the user's
-	// containers or pods, which has to do until the actual pods are found.
+	// A shape says which faults a cluster allows. The pods have not been found yet, so use the last
+	// of the system's shapes, which describes the user's containers or pods in general.
 	shapes := experiment.Shapes(x.System)
 	faults, err := h.PossibleFaults(shapes[len(shapes)-1])
 	if err != nil {

@@ -29,10 +29,15 @@ const experimentFile = "experiment-file"
 // Without them, a run uses defaults that suit the cluster.
 var faultPlanFlags = []string{"schedule", "trouble", "fault-every", "fault-for", "fault-rest", "faults-at-once", "depose-within"}
 
-// staleLeaderCommand suggests a command for a run that did not test stale-leader reads, that is,
-// reads at a leader that has been replaced. The command uses the system's usual fault for deposing
-// a leader. The result is "" if the run did test such reads, if it stopped early at a violation, or
-// if no fault can depose a leader in this cluster.
+// staleLeaderCommand suggests how to test reads at a deposed leader, after a run that did not test
+// them. The suggestion is the user's command with the system's usual fault for deposing a leader,
+// and with the default timing. For example:
+//
+//	run zookeeper --faults halves --fault-for 1s    the user's command
+//	run zookeeper --faults isolate-leader           the suggestion
+//
+// The result is "" if the run did test such reads, if it stopped early at a violation, or if no
+// fault can depose a leader in this cluster.
 func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, v *checker.Verdict) string {
 	testedStaleLeader := reports.Untested(v) == ""
 	if testedStaleLeader || v.Warns(checker.CodeStoppedEarly) {
@@ -44,6 +49,7 @@ func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, v *checker.Ve
 	if f := c.Flags().Lookup("faults"); f == nil || ineffective(c.Flags(), f) != "" { // --faults cannot be used here
 		return ""
 	}
+	// Choose the fault. leftOut collects the user's flags that the suggestion drops.
 	description := x.System.Describe()
 	leftOut := append([]string{"name", "report", "faults", "time"}, faultPlanFlags...)
 	fault := description.Failover.Fault
@@ -60,7 +66,8 @@ func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, v *checker.Ve
 		}
 	}
 	added := []string{"--faults", fault}
-	// If the run already had this fault with the default timing, only a longer run is left to try.
+	// wasUsual is true if the run already had this fault with the default timing. The suggestion
+	// would then only repeat the run, so it also gets a longer --time below.
 	wasUsual := x.Faults == fault && x.Schedule == "" && !slices.ContainsFunc(faultPlanFlags, c.Flags().Changed)
 	// Apply the suggestion to x, which is a copy, to see whether it is valid and how long it takes.
 	load := x.Load
@@ -78,9 +85,12 @@ func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, v *checker.Ve
 	return changedCommand(c, leftOut, added)
 }
 
-// commandToTryNext returns the command to suggest after a run, or "". If the run diverged because
-// its trouble (a prepared schedule of faults) had switched off a guard (a protection in our model
-// of Kafka), the suggestion is the same run with that guard on.
+// commandToTryNext returns the command to suggest after a run, or "".
+//
+// Some troubles (prepared schedules of faults) switch off a guard, which is a protection in our
+// model of Kafka. If such a run diverged, the suggestion is the same run with the guard on.
+// Otherwise the suggestion is a run that tests what this run missed: reordered updates, or else a
+// deposed leader.
 func commandToTryNext(c *cobra.Command, x experiment.Experiment, info *runs.Info, v *checker.Verdict) string {
 	trouble, _ := troubles.Named(x.Trouble)
 	if v.Verdict == checker.ClassDivergent && slices.Contains(info.GuardsOff, trouble.Guard) {
@@ -89,13 +99,13 @@ func commandToTryNext(c *cobra.Command, x experiment.Experiment, info *runs.Info
 	return cmp.Or(reorderingCommand(c, info, v), staleLeaderCommand(c, x, v))
 }
 
-// reorderingCommand suggests a command for a run in which the fault late-push delayed the
-// controller's updates, but could not reorder them. That happens if the delay is at most
-// --push-timeout, because the controller then waits for each update before it sends the next. The
-// command sets the timeout to half of the delay.
+// reorderingCommand suggests a command for a run in which the fault late-push failed to reorder the
+// controller's updates. The controller waits up to --push-timeout for a broker to acknowledge an
+// update before it sends the next. So with a timeout of 30 s, no update can overtake one that is
+// delayed by 6 s. The suggestion sets the timeout to half of the delay, here 3 s.
 //
-// The result is "" for other runs. That includes runs with --schedule, whose delays do not come
-// from --fault-for. Their warning already names the timeout to use.
+// The result is "" for other runs. It is also "" for a run with --schedule, whose delays do not
+// come from --fault-for. The warning of such a run already names the timeout to use.
 func reorderingCommand(c *cobra.Command, info *runs.Info, v *checker.Verdict) string {
 	delay, _ := time.ParseDuration(info.Settings["fault-for"])
 	timeout, _ := time.ParseDuration(info.Settings["push-timeout"])

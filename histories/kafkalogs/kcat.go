@@ -9,7 +9,8 @@ import (
 	"github.com/stalemate-io/stalemate/internal/logfact"
 )
 
-// This file parses the text that kcat -L prints. One answer is one broker's view of the metadata:
+// This file parses the text that kcat -L prints. The output of one call is called an answer, and
+// shows one broker's view of the metadata:
 //
 //	Metadata for all topics (from broker 1: b1:9092/1):
 //	 2 brokers:
@@ -19,11 +20,15 @@ import (
 //	  topic "orders" with 1 partitions:
 //	    partition 0, leader 2, replicas: 1,2, isrs: 1,2
 //
+// Each answer is collected into a copy of that broker's metadata. The copy also keeps the lines
+// that reports quote as evidence.
+//
 // A file may hold several answers, and users often filter it with head or grep, so any line may be
-// missing. Lines may also have a prefix that names a host, as pdsh and Docker Compose add. Each
-// answer is collected in a logfact.Detail, whose field Copy is that broker's copy of the metadata.
-// Copy.Lines keeps, for each subject such as a topic, the line that reports quote as evidence. A Fact
-// is one piece of information from one line, and points to the Detail of its answer.
+// missing, even the head line "Metadata for …". The parser therefore also begins a new answer when
+// a line cannot belong to the current one, for example because it repeats a topic.
+//
+// Tools such as pdsh and Docker Compose interleave the answers of several hosts, and put the host's
+// name before each line. That prefix then says which answer a line belongs to.
 
 var (
 	kcatHead      = lazyRegexp(`Metadata for (.+) \(from broker (-?\d+): ([^\s)]*)`)
@@ -49,9 +54,11 @@ type kcatTextAnswer struct {
 	listedTopics                      int
 }
 
-// readLine parses one line, and fills in f if the line has a fact. The result is zero if the line
-// is not from kcat. Each of the read…Line methods that it calls gets the line's prefix, and the
-// submatches m of the line's regular expression.
+// readLine parses one line. If the line says something about the metadata, readLine describes that
+// in f. The result is zero if the line is not from kcat.
+//
+// There is a read…Line method for each kind of line. It gets the line's prefix, and the submatches
+// m of the regular expression, except that m[0] is the whole line.
 func (k *kcatText) readLine(text string, f *Fact) lineResult {
 	// Choose the regular expression with cheap substring searches, since most lines are not kcat's.
 	var expected *regexp.Regexp
@@ -94,14 +101,15 @@ func newKcatAnswer(broker int32, name string, f *Fact) *logfact.Detail {
 	return answer
 }
 
-// beginWithoutHead begins an answer whose first line ("Metadata for …") is missing. Callers use it
-// when a line cannot belong to the current answer, for example because it repeats a topic.
+// beginWithoutHead begins an answer whose head line is missing. Only that line has the broker's id,
+// so the answer is named after the host in the prefix, or else after the line's source.
 func (k *kcatText) beginWithoutHead(prefix string, f *Fact) *kcatTextAnswer {
 	return k.answers.begin(prefix, &kcatTextAnswer{Detail: newKcatAnswer(Unknown, cmp.Or(hostIn(prefix), f.Source), f)})
 }
 
-// findAnswer returns the answer to which a line with this prefix belongs, or nil. If the prefix is
-// new, it returns the last answer, since a prefix of an unknown kind may differ in every line.
+// findAnswer returns the answer to which a line with this prefix belongs, or nil if no answer has
+// begun. A prefix that has not been seen before continues the last answer, since the prefix may be
+// something other than a host, and differ in every line.
 func (k *kcatText) findAnswer(prefix string) *kcatTextAnswer {
 	return cmp.Or(k.answers.findByPrefix(prefix), k.answers.last)
 }
@@ -124,7 +132,8 @@ func (k *kcatText) readCountLine(prefix string, m []string, f *Fact) lineResult 
 	if answer == nil && !isOfBrokers {
 		return lineResult{}
 	}
-	// Both counts come once, and before the topics. Otherwise the next answer has begun.
+	// An answer has each count once, before its topics. So a count after a topic, or a second count
+	// of brokers, belongs to the next answer.
 	if answer == nil || answer.listedTopics > 0 || (isOfBrokers && answer.announcedBrokers > 0) {
 		answer = k.beginWithoutHead(prefix, f)
 	}
@@ -183,7 +192,8 @@ func (k *kcatText) readPartitionLine(prefix string, m []string, f *Fact) lineRes
 	return factResult
 }
 
-// fillFact makes f a fact that refers to this answer.
+// fillFact makes f, the fact for the current line, refer to this answer. The kind Saved says only
+// that the line is part of the answer. Callers may replace it by a more specific kind.
 func (a *kcatTextAnswer) fillFact(f *Fact) {
 	a.updateCompleteness()
 	f.Kind = logfact.Saved
@@ -191,13 +201,16 @@ func (a *kcatTextAnswer) fillFact(f *Fact) {
 	f.Detail = a.Detail
 }
 
+// updateCompleteness records whether the answer lists all brokers and all topics. Only a complete
+// list can show that the broker does not know some broker or topic.
 func (a *kcatTextAnswer) updateCompleteness() {
 	a.Copy.HasAllBrokers = a.announcedBrokers > 0 && len(a.Copy.Brokers) == a.announcedBrokers
 	a.Copy.HasAllTopics = a.isOfAllTopics && a.listedTopics >= a.announcedTopics
 }
 
-// addListedTopic adds a topic to an answer of kcat, and makes f a Listed fact for it. failure is
-// the error that the broker returned for the topic, or "". text is the line to quote as evidence.
+// addListedTopic adds a topic to an answer of kcat, and makes f say that the answer lists the topic
+// with this many partitions. failure is the error that the broker returned for the topic, or "".
+// text is the line to quote as evidence.
 func addListedTopic(answer *logfact.Detail, name string, partitions int, failure, text string, f *Fact) {
 	f.Kind = Listed
 	f.Topic = name

@@ -2,15 +2,19 @@ package kafkalogs
 
 import "strings"
 
-// This file turns the log messages of KRaft controllers into facts: the partition records that a
-// controller replays (applies to its state), and the end of its leadership. A Fact is one piece of
-// information from one line.
+// This file parses two kinds of log message of KRaft controllers: that a controller has replayed
+// (applied) a record about a partition, and that it no longer leads.
 //
-// The rules in messages.go call the functions with the parameters (s, v, f). A rule has a pattern
-// such as "completed transition to * from Leader(*". v has the texts that matched its stars, and s
-// is the component that logged the message. Each function fills in f, and reports whether the
-// message had everything that the fact needs. The helper field finds "key=value" or "key: value" in
-// a text, and number returns Unknown for anything but a number.
+// messages.go has a pattern for each message, and calls the matching function here. For example:
+//
+//	pattern  partition change for * with topic ID *: *
+//	message  partition change for orders-0 with topic ID X: leader: 1 -> 2
+//	v        "orders-0", "X", "leader: 1 -> 2"
+//
+// So the parameter v has the texts that matched the stars, and s is the controller that logged the
+// message. The function writes what the message says into the Fact f. It returns false if the
+// message lacks something that the fact needs. A number that is missing or unreadable becomes
+// Unknown.
 
 // parseReplayedPartition handles a PartitionRecord. v[0] is like "orders-0 with topic ID X", and
 // v[1] has the partition's whole state.
@@ -66,9 +70,9 @@ func parseStateInChange(change string, side changeSide) State {
 	return st
 }
 
-// parseReplayedChangeRecord handles a PartitionChangeRecord. v has the record's fields, the topic's
-// name, and the resulting epochs. Older versions of Kafka do not log these epochs, and so give no
-// fact.
+// parseReplayedChangeRecord handles the message "replayed partition change * for topic *. (*)". v
+// has the fields of the PartitionChangeRecord, the topic's name, and the resulting epochs. The
+// result is false for older versions of Kafka, which do not log these epochs.
 func parseReplayedChangeRecord(s speaker, v []string, f *Fact) bool {
 	index, _ := field(v[0], "partitionId")
 	leader, _ := field(v[0], "leader")
@@ -86,8 +90,9 @@ func parseReplayedChangeRecord(s speaker, v []string, f *Fact) bool {
 	return f.Partition != "" && f.State.LeaderEpoch != Unknown
 }
 
-// parseTransitionFromLeader handles a Raft transition from the state Leader to any other. v[1] has
-// the fields of the state Leader.
+// parseTransitionFromLeader handles the Raft message "completed transition to * from Leader(*",
+// with which a controller resigns. v[1] has the fields of its old state, including the epoch in
+// which it led.
 func parseTransitionFromLeader(s speaker, v []string, f *Fact) bool {
 	f.Kind = Resigned
 	epoch, _ := field(v[1], "epoch")
@@ -101,9 +106,9 @@ func parseEpochLed(message string) int32 {
 		epoch, _ := field(state, "epoch")
 		return number(epoch)
 	}
-	// " at epoch " occurs in the message about a failed controller event. It names the epoch that
-	// the controller had claimed. The first phrase omits the "W" of "We", which may be in either
-	// case.
+	// Otherwise look for one of three phrases. The first omits the "W" of "We", which may be in
+	// either case. The last occurs in the message about a failed controller event, before the epoch
+	// that the controller had claimed.
 	for _, words := range []string{"e were the leader at epoch ", "at oldEpoch ", " at epoch "} {
 		if _, rest, found := strings.Cut(message, words); found {
 			return number(leadingDigits(rest))

@@ -2,22 +2,27 @@ package kafkalogs
 
 import "strings"
 
-// This file turns log messages about the leadership of partitions into facts: what controllers
-// decided and sent, and what brokers received, became or refused. A Fact is one piece of
-// information from one line; its kinds are explained in fact.go.
+// This file parses log messages about the leadership of partitions: what controllers decided and
+// sent, and what brokers received, became or refused. Each function writes what one message says
+// into the Fact f. It returns false if the message lacks something that the fact needs.
 //
-// The rules in messages.go call these functions. A rule has a pattern such as "leader * starts at
-// leader epoch *". v has the texts that matched its stars, and s is the component that logged the
-// message, such as "[Broker id=2]". name is a partition, and stateText is its state as Kafka prints
-// it. A function with the parameter f fills in that Fact, and reports whether the message had
-// everything that the fact needs. For text that they cannot parse, number returns Unknown and
-// partition returns "".
+// messages.go has a pattern for each message, such as "* starts at leader epoch * from offset *",
+// and calls these functions in two ways:
+//
+//   - Most parse… functions handle a pattern directly. v has the texts that matched the stars, and
+//     s is the component that logged the message, such as "[Broker id=2]".
+//   - A fill… function serves several patterns that mean the same, since the wording differs
+//     between versions of Kafka. Its caller picks the arguments from the message.
+//
+// An unreadable number becomes Unknown, and an unreadable name of a partition becomes "".
 
 // changeMessage is the pattern of KRaft's message that has a partition's state both before and
 // after a change.
 const changeMessage = "partition change for * with topic ID *: *"
 
-// fillStale makes f say that broker acted as a partition's leader with an outdated state.
+// fillStale makes f say that broker acted as the leader of the partition name, although its state
+// of the partition was outdated. That shows when the broker tries to change the in-sync replicas
+// (ISR), and is refused. why is the reason for the refusal.
 func fillStale(broker int32, name, why string, f *Fact) bool {
 	f.Kind, f.Partition, f.To, f.Why = Stale, partition(name), []int32{broker}, why
 	return f.Partition != "" && broker != Unknown
@@ -60,7 +65,8 @@ func parseWrongClusterError(text string, f *Fact) bool {
 	return fillJoined(m[1], f)
 }
 
-// fillDecided makes f say that the controller s decided on a partition's state.
+// fillDecided makes f say that the controller s decided on the state of the partition name.
+// stateText is that state as Kafka prints it.
 func fillDecided(s speaker, name, stateText string, f *Fact) bool {
 	f.Kind, f.Controller, f.ControllerEpoch = Decided, s.id, s.epoch
 	return fillPartitionState(stateText, name, f)
@@ -144,8 +150,9 @@ func fillPartitionState(stateText, name string, f *Fact) bool {
 	return ok && f.Partition != "" && st.LeaderEpoch != Unknown
 }
 
-// factBeforeChange returns a copy of f with the partition's previous state, if f was parsed from a
-// changeMessage that names the previous leader.
+// factBeforeChange extracts a second fact from a changeMessage. For example, "leader: 1 -> 2" says
+// that 2 leads now, which is the fact f, and also that 1 led before. The result is a copy of f with
+// that earlier state. It is false for other messages, and if the message names no previous leader.
 func factBeforeChange(message string, f Fact) (Fact, bool) {
 	if f.Kind != Replayed {
 		return f, false

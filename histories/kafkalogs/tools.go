@@ -10,8 +10,7 @@ import (
 
 // Besides logs, an input file may contain the output of command-line tools: ZooKeeper's status
 // commands, kcat, kafka-topics and ZooKeeper's shell. This file offers each such line to the parser
-// of each tool, and has the helpers that these parsers share. An answer is what one server replied
-// to one command.
+// of each tool, and has the helpers that these parsers share.
 
 // lineResult is what a tool's parser made of a line. It is zero if the line is not from that tool.
 type lineResult struct {
@@ -110,8 +109,9 @@ func addShownPartition(answer *logfact.Detail, topic string, p kafkameta.Partiti
 	f.Detail = answer
 }
 
-// openAnswers has the answers that further lines may belong to. pdsh and Docker Compose interleave
-// the lines of several hosts, and only the prefixes of the lines tell them apart.
+// openAnswers has the answers that further lines may belong to. An answer is the output of one
+// command for one server. pdsh and Docker Compose interleave the lines of several hosts, and only
+// the prefixes of the lines tell them apart.
 type openAnswers[T any] struct {
 	byPrefix map[string]*T
 	last     *T

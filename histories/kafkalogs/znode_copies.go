@@ -13,16 +13,21 @@ import (
 )
 
 // znodeCopies reconstructs Kafka's metadata from a transcript of ZooKeeper's shell. zooKeeperShell
-// parses the transcript, and calls a record… method for each answer. The answers are collected in
-// copies (logfact.SavedCopy), each of which is the metadata as one ZooKeeper server showed it. The
-// copies are later compared with each other, and with the brokers' views.
+// parses the transcript, and calls a record… method for each response to a command such as get or
+// ls. The responses are collected in copies, each of which is the metadata as one ZooKeeper server
+// showed it. The copies are later compared with each other, and with the brokers' views.
 //
-// Within one session of the shell, a later answer about a znode replaces an earlier one. In another
-// session, a repeated znode begins a new copy, because the two answers may come from different
-// servers that are both called localhost.
+// A transcript may read the same znode twice:
 //
-// Each record… method also fills in f, the Fact for the current line. A znode value is a parsed
-// path. Its number is a partition's index or a broker's id, depending on its kind.
+//	session 1 at localhost  get /brokers/ids/1    goes into the first copy
+//	session 1 at localhost  get /brokers/ids/1    replaces the earlier response in that copy
+//	session 2 at localhost  get /brokers/ids/1    begins a second copy
+//
+// The second session gets its own copy, because the user may have logged in to another machine,
+// whose server is also called localhost.
+//
+// Each record… method also fills in f, the Fact for the current line. Its parameter node is the
+// parsed path of the znode. node.number is the partition's index or the broker's id in that path.
 type znodeCopies struct {
 	server string // of the current session
 	// session is the number of the current session. It is 0 until a banner or prompt has shown one.
@@ -45,7 +50,9 @@ func (z *znodeCopies) beginSession(server string) {
 	z.session++
 }
 
-// copyFor returns the copy that an answer about node belongs to, and makes f refer to that copy.
+// copyFor returns the copy that a response about node belongs to, and makes f refer to that copy.
+// It begins a new copy if the current one already has the znode, unless both responses are known to
+// be from the same session.
 func (z *znodeCopies) copyFor(node znode, f *Fact) *logfact.SavedCopy {
 	current := z.byServer[z.server]
 	if current == nil {
@@ -62,8 +69,9 @@ func (z *znodeCopies) copyFor(node znode, f *Fact) *logfact.SavedCopy {
 	return current.Copy
 }
 
-// beginCopy begins a new copy for the current server. Its Place names the server's answers in
-// reports: the file, with a line number for every server after the first.
+// beginCopy begins a new copy for the current server. It also sets the field Place, which tells the
+// reader of a report where to find the server's responses. That is the file's name for the first
+// server in the file, and "file:line" for any later server.
 func (z *znodeCopies) beginCopy(f *Fact) *serverCopy {
 	next := &serverCopy{newCopyDetail(kafkameta.ZooKeeper, cmp.Or(f.Source, z.server), f), map[znode]int{}}
 	switch previous := z.byServer[z.server]; {
@@ -192,7 +200,7 @@ func (d *znodeData) addresses() map[string]string {
 // it.
 var withoutBrackets = strings.NewReplacer("[", "", "]", "")
 
-// recordChildren records the answer to "ls", which lists the names of a znode's children.
+// recordChildren records the response to "ls", which lists the names of a znode's children.
 func (z *znodeCopies) recordChildren(node znode, names []string, text string, f *Fact) lineResult {
 	if !node.isFolder() {
 		return lineResult{}
@@ -260,8 +268,10 @@ func (z *znodeCopies) recordMissing(node znode, text string, f *Fact) lineResult
 	return factResult
 }
 
-// removeState records that a partition has no state znode. That does not show whether the topic
-// exists, so a topic that is not known otherwise is marked as assumed.
+// removeState records that a partition has no state znode. The partition can only be stored under
+// an entry for its topic, but the missing znode does not show whether the topic exists. So if the
+// topic is not known otherwise, its new entry is marked in AssumedTopics. If the topic is known not
+// to exist, there is nothing to record.
 func removeState(saved *logfact.SavedCopy, node znode, line logfact.Line) {
 	topic, isKnown := saved.Topics[node.topic]
 	// A nil entry means that the topic does not exist. So does no entry in a complete list.

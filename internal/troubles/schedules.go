@@ -10,9 +10,12 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// This file has the fault schedule of each trouble. A trouble is a failure scenario for Kafka whose
-// faults must hit at a certain moment, and a schedule may miss that moment. So it consists of
-// several identical rounds. A push is an update that the controller sends to a broker.
+// This file has the fault schedule of each trouble, which is a failure scenario for Kafka.
+//
+// A trouble is tested only if its faults hit at the right moment. For example, write-then-crash
+// must kill the controller after it has committed a change, but before it has pushed (sent) the
+// change to the brokers. One attempt may miss that moment, so a schedule repeats the same round of
+// faults several times.
 
 // step is one line of a schedule. It either injects a fault for some length of time, or waits until
 // the cluster is in a state. at counts from the start of the round.
@@ -22,9 +25,9 @@ type step struct {
 	awaits     nemesis.State // instead of a fault
 }
 
-// loseQuorum is a placeholder for the fault that keeps the controller from committing. It is the
-// only difference between the schedules for the two designs of Kafka: one commits to ZooKeeper, and
-// the other (KRaft) to a majority of the controllers.
+// loseQuorum is a placeholder for the fault that keeps the controller from committing changes.
+// Schedule replaces it by a fault that cuts the controller off from ZooKeeper or, in KRaft, from
+// the other controllers. Apart from this fault, both designs get the same schedules.
 const loseQuorum = "lose-quorum"
 
 const ms = time.Millisecond
@@ -49,17 +52,20 @@ var (
 	}
 	lostPush      = repeatThreeTimes(nemesis.DropUpdates)
 	reorderedPush = repeatThreeTimes(nemesis.ReorderUpdates)
-	// The fault ends as soon as the controller is replaced, because the old controller gives up its
-	// change once the successor has changed the same partition. The fault begins just after a
-	// change has completed. In the middle of one, it might only lose the answer to a write that is
-	// already committed.
+	// The old controller must be replaced in the middle of a change, and then finish that change.
+	//
+	// The round first waits for a write to complete, so that the fault blocks the next change from
+	// its start. If the fault began during a change, that change might already be committed, and
+	// only its response would be lost. The fault ends right after the election, because the old
+	// controller gives up its change once the successor has changed the same partition.
 	failoverSkew = []step{
 		{awaits: nemesis.Written},
 		{length: 100 * ms, fault: loseQuorum},
 		{awaits: nemesis.Elected},
 	}
-	// A controller repeats a lost push until it learns that it was replaced. So its pushes must get
-	// through again before it regains its quorum.
+	// The old controller must deliver an outdated push after it was replaced. It repeats a lost
+	// push only until it learns of its successor, which it does on regaining its quorum. So the
+	// pushes get through again at 2.5 s, well before the quorum returns at 4.5 s.
 	zombieController = []step{
 		{length: 2500 * ms, fault: nemesis.DropUpdates},
 		{at: 500 * ms, awaits: nemesis.Written},
@@ -93,8 +99,8 @@ const (
 // to replace its controller, and limits every wait.
 //
 // The script has as many rounds as fit into a run of the given length, from one to maxRounds. Each
-// round ends by waiting for the cluster to recover. At that point a run skips the remaining rounds
-// if the moment has occurred.
+// round ends by waiting for the cluster to recover. If the faults have hit the right moment by
+// then, the run skips the remaining rounds.
 func (t Trouble) Schedule(shape systems.Shape, failoverTimeout, length time.Duration) (string, error) {
 	if err := t.validateCluster(shape); err != nil {
 		return "", err

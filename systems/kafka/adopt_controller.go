@@ -11,16 +11,22 @@ import (
 // queries the brokers, since ZooKeeper may need a login of its own, or run outside the containers.
 //
 // A broker names the last controller that it has heard from, so a deposed controller that is cut
-// off goes on naming itself. If a majority of the brokers agree, that decides. If exactly half of
-// them agree, as one of two brokers does, their earlier answers decide. For example, in three
+// off goes on naming itself. Each broker's response is therefore only a vote. If a majority of the
+// brokers vote for one controller, that decides.
+//
+// A cluster of two brokers has no majority once one of them is cut off. So if exactly half of the
+// brokers agree, their votes are compared with the previous search. For example, in three
 // successive searches:
 //
-//	b1 says b1, b2 says b1     b1 is the controller
-//	b1 says b1, b2 says b2     b2 has replaced b1, since a broker never returns to an older one
-//	b1 says b1, b2 is silent   no result: b1 has never named b2, so its answer may be outdated
+//	1. b1 names b1, b2 names b1     the controller is b1
+//	2. b1 names b1, b2 names b2     the controller is b2
+//	3. b1 names b1, b2 is silent    no result
+//
+// In search 2, b2 has changed its vote. A broker never goes back to an older controller, so b2's
+// new vote is for a successor. In search 3, b1 has not changed its vote, so b1 may simply not have
+// heard of that successor yet.
 
-// noController stands for the answer of a broker that is silent, or has not heard from any
-// controller yet.
+// noController is the vote of a broker that is silent, or has not heard from any controller yet.
 const noController int32 = -1
 
 // controllerVotes maps the id of each broker that has answered to the controller that it names.
@@ -35,8 +41,8 @@ type knownController struct {
 
 // Leader returns the container of the active controller of a cluster with ZooKeeper.
 func (a *adopted) Leader(ctx context.Context) (string, error) {
-	// Load known before querying, so that every new answer is more recent than the answers in
-	// known, even if another call runs at the same time.
+	// Load the previous result before querying. The new votes are then more recent than the votes
+	// in known, even if another call runs at the same time.
 	known := a.lastController.Load()
 	found := a.queryController(ctx, known)
 	if found == nil || a.containers[found.id] == "" {
@@ -91,6 +97,8 @@ func (votes controllerVotes) decideController(known *knownController, clusterSiz
 		}
 		voters[id][broker] = true
 	}
+	// A majority decides. So does half of the brokers, if all of them have changed their vote from
+	// the known controller to the same successor.
 	for id, namedBy := range voters {
 		isMajority := 2*len(namedBy) > clusterSize
 		isHalf := 2*len(namedBy) == clusterSize
@@ -111,8 +119,9 @@ func (votes controllerVotes) decideController(known *knownController, clusterSiz
 	return nil
 }
 
-// isReplacedBy reports whether the given brokers, which now name the controller id, all named k
-// before. If so, id must be the newer controller. k may be nil.
+// isReplacedBy reports whether the controller id must be newer than the known controller k. brokers
+// are the brokers that now name id. If all of them named k before, they have since heard from id,
+// so id is newer. k may be nil.
 func (k *knownController) isReplacedBy(id int32, brokers map[int32]bool) bool {
 	if k == nil || id == k.id {
 		return false
@@ -125,9 +134,13 @@ func (k *knownController) isReplacedBy(id int32, brokers map[int32]bool) bool {
 	return true
 }
 
-// isConfirmedBy reports whether k is still the controller, given that these brokers, which are half
-// of the cluster, still name it. The controller's own vote is not enough once another broker has
-// named it, since that broker may have taken over in the meantime.
+// isConfirmedBy reports whether k is still the controller, given that half of the brokers still
+// name it. That is enough, except in a cluster of two if the only vote is the controller's own.
+// Suppose that b1 names itself, and b2 is silent:
+//
+//   - If b2 has named b1 before, b2 may since have lost contact and taken over. The result is
+//     false.
+//   - If b1 was found by its own vote alone, nothing has changed since then. The result is true.
 func (k *knownController) isConfirmedBy(brokers map[int32]bool) bool {
 	isOnlyItself := func(some map[int32]bool) bool { return len(some) == 1 && some[k.id] }
 	return !isOnlyItself(brokers) || isOnlyItself(k.namedBy)

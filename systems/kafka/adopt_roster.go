@@ -31,6 +31,7 @@ func (k *Existing) listMembers(ctx context.Context, site systems.Site) ([]system
 	access := given.nameless() // skips the check of host names, which are not known yet
 	access.shared = newPool()  // so that one connection serves all requests
 	defer access.shared.close()
+	// advertised has each broker's address by id, and node is the container that reported them.
 	advertised, node, err := findCommonListener(ctx, access, site)
 	if err != nil {
 		return nil, err

@@ -21,14 +21,15 @@ import (
 // cluster provides a systems.Leadership with two functions: Leaders returns the real controller,
 // and Roles returns one node's own belief.
 //
-// A belief is a systems.OwnRole, whose Known is false if the node's answer is inconclusive. askers
-// and roleConnections cache one client for each node.
+// A belief is a systems.OwnRole. Its field Leads says whether the node believes that it leads, and
+// its field Known is false if the node's response does not show that.
 
 // Leadership implements systems.Governed for a cluster that the run has started.
 func (c *Cluster) Leadership() systems.Leadership {
 	return systems.Leadership{
 		Leaders: roles.FromReign(c.Reign), Nodes: c.NodesOf(systems.Controller),
 		Roles: func(ctx context.Context, node string) ([]systems.OwnRole, error) {
+			// get returns the node's cached client, as roleConnections.get does below.
 			b := c.askers.get(protocol.ID(node), c.at[protocol.ID(node)].client, nil)
 			if c.options.Mode == KRaft {
 				return b.queryQuorumRole(ctx)

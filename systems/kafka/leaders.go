@@ -116,8 +116,8 @@ func (w *leaderWatch) mergeMetadata(r *kmsg.MetadataResponse) {
 			if i < 0 || i >= len(w.leaders) || p.LeaderEpoch < w.epochs[i] {
 				continue
 			}
-			// "No leader" counts only in a new epoch. In a known epoch, a broker also says so if it
-			// merely lacks the leader's address.
+			// A negative id means "no leader". Believe that only if the epoch is new, because a
+			// broker also reports no leader if it merely lacks the leader's address.
 			if p.Leader < 0 {
 				w.vacant[i] = w.vacant[i] || p.LeaderEpoch > w.epochs[i]
 			} else if node := brokerName(p.Leader); node != w.leaders[i].Node || w.vacant[i] {

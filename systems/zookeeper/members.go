@@ -82,6 +82,10 @@ func (r *running) AddMember(ctx context.Context, node string) error {
 
 // startEmpty starts a server without its data. The old data is moved aside and kept, since its
 // transaction log shows the checker what was committed.
+//
+// FlushDisks makes everything that the server has written count as synced on its simulated disk.
+// The call after the start is needed because ZooKeeper never syncs its first snapshot, which a
+// later power loss would otherwise drop.
 func (e *Ensemble) startEmpty(ctx context.Context, n *places.Node) error {
 	systems.FlushDisks(e, []string{n.Name})
 	former, err := os.MkdirTemp(n.Dir, formerPrefix)

@@ -48,8 +48,9 @@ type Options struct {
 	// ByWork applies to an application's leader election. Two leaders then overlap only while both
 	// do work, and not while one merely keeps its role.
 	ByWork bool
-	// OneOfMany excuses this subject from testing reads at a deposed leader, because the caller
-	// makes sure that one of several subjects does.
+	// OneOfMany is set if the subject is one of several that are judged together. A requirement to
+	// test reads at a deposed leader then does not apply to this subject alone. The caller makes
+	// sure that at least one of the subjects meets it.
 	OneOfMany bool
 	// Now decides which of the policy's allowances (its exceptions for known anomalies) have expired.
 	Now time.Time
@@ -118,8 +119,8 @@ func (r *Result) checkHistory(ctx context.Context) error {
 	return nil
 }
 
-// conclude performs all steps after the check. r must have a Verdict, and the result also has the
-// Ruling.
+// conclude performs the steps after the check: it adds the subject's doubts to r.Verdict, and
+// compares the verdict with the requirements. It returns r with the Ruling and the final answer.
 func (r Result) conclude(ctx context.Context) Result {
 	r.addSubjectNotes()
 	if r.Options.MaxOutage > 0 {
@@ -143,6 +144,8 @@ const noDoubtsRequirement = "a check without doubts"
 // final answer. It may be called again after the verdict has changed.
 func (r *Result) applyRequirements(ctx context.Context) {
 	o := &r.Options
+	// The verdict alone cannot decide every requirement. So the policy also gets two functions,
+	// Recheck and KeepsStaleness, with which it can run the checker again.
 	request := policy.Request{
 		System: r.Subject.System(), Now: o.Now, Recheck: r.newRecheck(ctx), OneOfMany: o.OneOfMany, KnownPaths: runcheck.BuiltInPaths,
 		KeepsStaleness: func(paths []string, limit time.Duration) bool { return r.keepsStaleness(ctx, paths, limit) },
@@ -151,6 +154,7 @@ func (r *Result) applyRequirements(ctx context.Context) {
 	r.Ruling = o.Policy.Rule(r.Verdict, request)
 	withholdPass(r.Ruling, noDoubtsRequirement, r.Verdict, r.collectDoubts())
 	r.Verdict.Final = new(r.Ruling.Final(r.Verdict))
+	// A pass must not exit with 0 if the run itself failed, or its verdict could not be saved.
 	if r.RunErr != nil && r.Answer() == checker.Holds {
 		r.Verdict.Final.ExitCode = ExitFailed
 	}
@@ -160,9 +164,9 @@ func (r *Result) applyRequirements(ctx context.Context) {
 // ExitFailed is the exit code of a run that failed, or whose verdict could not be saved.
 const ExitFailed = 3
 
-// chooseIncident selects the incident: the period of wrong answers that reports explain in detail.
-// The checker has chosen one by the system's promises, but a policy may be violated on another read
-// path (another way of reading).
+// chooseIncident selects the incident: the period of wrong responses that reports explain in
+// detail. The checker has already chosen one, but it knows only the system's promises. If the
+// user's policy is violated by other reads, the reports should explain those instead.
 func (r *Result) chooseIncident() {
 	v := r.Verdict
 	chosen := r.Ruling.Incident(v)
@@ -175,10 +179,12 @@ func (r *Result) chooseIncident() {
 	}
 }
 
-// collectDoubts returns the reasons not to pass under any policy. These are the subject's doubts.
-// If the subject has none, the verdict may still have a doubt, such as a run that failed. To detect
-// that, it looks at the level None, which requires nothing, so that only a doubt can leave it
-// undecided.
+// collectDoubts returns the reasons not to pass under any policy. Usually these are the subject's
+// doubts.
+//
+// The verdict can also have a doubt that the subject lacks, such as that the run failed. The
+// consistency level None reveals such a doubt. That level requires nothing, so it holds unless a
+// doubt has made it undecided.
 func (r *Result) collectDoubts() []checker.Note {
 	v := r.Verdict.CompletedByLog() // the log may settle what the history leaves open
 	if len(r.Subject.Doubts) == 0 && v.Levels[checker.None] == checker.Undecided {
@@ -187,13 +193,14 @@ func (r *Result) collectDoubts() []checker.Note {
 	return r.Subject.Doubts
 }
 
-// withholdPass turns a pass into undecided if there are doubts. For each doubt, it adds a finding
-// with the name given in requirement. It ignores what the policy requires and allows, so no policy
-// can get around it.
+// withholdPass turns a pass into undecided if there are doubts. It adds each doubt to the ruling's
+// list of requirements, as an undecided entry with the name in requirement. It ignores what the
+// policy requires and allows, so no policy can get around it.
 func withholdPass(ruling *policy.Ruling, requirement string, v *checker.Verdict, doubts []checker.Note) {
-	// There is no pass to withhold if a consistency level does not hold. But if only an additional
-	// requirement is unmet, such as a condition of --fail-on, the doubts are still listed. Otherwise
-	// a report would say that everything else holds.
+	// If a consistency level already fails or is undecided, there is no pass to withhold.
+	// WithoutAdded leaves additional requirements, such as --fail-on, out of this test. If only
+	// such a requirement fails, the doubts must still be listed, or the report would say that
+	// everything else holds.
 	if ruling.WithoutAdded().Answer != checker.Holds {
 		return
 	}
@@ -226,10 +233,15 @@ func (r *Result) newRecheck(ctx context.Context) policy.Recheck {
 	}
 }
 
-// keepsStaleness checks the reads on the given paths again, and reports whether they are proven to
-// stay within the limit on staleness. A policy calls it if the verdict has only lower bounds on
-// staleness, which happens with deletes or repeated values. Our own runs produce neither, so it
-// does not load a run's history, and returns false if no history is in memory.
+// keepsStaleness checks the reads on the given paths again, and reports whether it is certain that
+// none was staler than limit.
+//
+// The first check usually measures staleness exactly. But if a history has deletes or writes a
+// value twice, it may find only a lower bound, such as "at least 50 ms". That cannot decide a limit
+// of 200 ms, so the policy calls this method.
+//
+// Our own runs have neither deletes nor repeated values. So the method does not load a run's
+// history, and returns false if no history is in memory.
 func (r *Result) keepsStaleness(ctx context.Context, paths []string, limit time.Duration) bool {
 	if r.Subject.History == nil {
 		return false

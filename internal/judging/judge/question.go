@@ -15,14 +15,13 @@ import (
 // A policy is a file with requirements. The local policy is the stalemate.yaml in the working
 // directory, which applies without being named.
 
-// question is the set of requirements by which a command judges a stored run. The run's own
-// question is whether it meets the requirements with which it was made. Only the answer to that
-// question is saved in its folder.
+// question holds the requirements by which a command judges a stored run. The run's own question is
+// whether the run meets the requirements with which it was made. Only the answer to that question
+// is saved in the run's folder. For example, after "run --fail-on stale-leader":
 //
-//	run --fail-on stale-leader
-//	check RUN                           the run's own question
-//	check RUN --fail-on stale-leader    the same
-//	check RUN --fail-on lost-writes     another question, without stale-leader
+//	check RUN                           asks the run's own question
+//	check RUN --fail-on stale-leader    asks the run's own question too
+//	check RUN --fail-on lost-writes     asks another question, which ignores stale-leader
 type question struct {
 	Options
 	// isOwn is set if this is the run's own question.
@@ -32,15 +31,24 @@ type question struct {
 	// ignoresLocalPolicy is set if the working directory has a policy, but the run's own policy
 	// applies instead.
 	ignoresLocalPolicy bool
-	// mustUseStoredAnswer is set if an earlier release saved the run's answer, but not all of its
-	// requirements. That answer cannot be computed again. See old_verdicts.go.
+	// mustUseStoredAnswer is set if an earlier release saved the run's answer, but not all of the
+	// run's requirements. The run's own question can then be answered only by repeating the stored
+	// answer. See old_verdicts.go.
 	mustUseStoredAnswer bool
 }
 
-// questionFor returns the question that the given options ask about a run. stored is the final
-// answer in the run's folder, or nil.
+// questionFor decides which requirements apply to a run. given has the options of the current
+// command, and stored is the final answer in the run's folder, or nil. The first row that fits
+// decides:
+//
+//	the command has                                 the requirements are
+//	flags or --policy, and differs from the run     only the command's
+//	no policy, or the same policy as the run        the run's own
+//	a local policy that takes precedence            the run's flags, with the local policy
+//	any other local policy                          the run's own
 func questionFor(run *runs.Run, stored *checker.Final, given Options) (q question, err error) {
-	// Earlier releases did not save the requirements, but their verdicts show whether there were any.
+	// First reconstruct the run's own requirements, q.own. Earlier releases did not save
+	// requirements in run.json, but their stored answers show whether there were any.
 	required := run.Info.Required
 	if required == nil && stored != nil {
 		required = requiredFlagsOfOldVerdict(stored)
@@ -56,7 +64,8 @@ func questionFor(run *runs.Run, stored *checker.Final, given Options) (q questio
 		ownPolicy = required.Policy
 	}
 	q.Options = q.own
-	// If the run's requirements were not saved completely, given ones cannot be shown to be the same.
+	// Then compare them with the command's. If the run's requirements were not saved completely,
+	// assume that they differ.
 	mayDifferFromOwn := q.mustUseStoredAnswer || !given.hasSameRequirements(&q.own)
 	switch {
 	case given.hasExplicitRequirements() && mayDifferFromOwn: // the user asks another question
@@ -72,14 +81,17 @@ func questionFor(run *runs.Run, stored *checker.Final, given Options) (q questio
 		q.isOwn = true
 		q.ignoresLocalPolicy = true
 	}
+	// Even with the same requirements, another model or other read paths make it another question.
 	q.isOwn = q.isOwn && usesRunSettings(given.Check)
 	return q, nil
 }
 
-// localPolicyTakesPrecedence reports whether the policy in the working directory replaces the run's
-// own, whose file name is ownPolicy. It does if the run had no policy, or if the run passed under
-// an earlier version of the same file. So editing the file can fail a run that passed, but only an
-// explicit --policy can pass a run that did not.
+// localPolicyTakesPrecedence reports whether the local policy replaces the policy with which the
+// run was made. ownPolicy is the file name of the run's policy, or "".
+//
+// The local policy applies if the run had no policy, or if the run passed under an earlier version
+// of stalemate.yaml. So editing that file can fail a run that passed. But if a run did not pass
+// under its policy, relaxing the file changes nothing without an explicit --policy.
 func localPolicyTakesPrecedence(ownPolicy string, stored *checker.Final) bool {
 	hasPassed := stored != nil && stored.Answer == checker.Holds
 	return ownPolicy == "" || (ownPolicy == policy.File && hasPassed)

@@ -14,12 +14,12 @@ import (
 )
 
 // This file judges stored runs, and decides when the verdict in a run's folder is reused or
-// replaced. The folder holds the answer to the run's own question: whether it meets the
-// requirements with which it was made. A check with other requirements must not overwrite that
-// answer. See question.go.
+// replaced.
 //
-// The function Rule and the method conclude compare an existing verdict with the requirements. A
-// doubt is a reason not to trust a pass, and turns it into undecided.
+// The folder holds the answer to the run's own question: whether the run meets the requirements
+// with which it was made. A user can ask another question, for example with "check RUN --require
+// linearizable". The answer to that is only returned, and must not overwrite the answer in the
+// folder. question.go decides which question a command asks.
 
 // Require saves the requirements in o in a new run's run.json, unless the run already has
 // requirements.
@@ -58,8 +58,10 @@ func judgeRun(ctx context.Context, s Subject, stored *checker.Verdict, given Opt
 	r := Result{Subject: s, Options: q.Options, Verdict: stored}
 	switch {
 	case q.isOwn && q.mustUseStoredAnswer:
+		// An earlier release did not save all requirements, so the answer cannot be computed again.
 		r.restoreStoredAnswer()
 	case q.isOwn && mayReuse:
+		// Compare the stored verdict with the requirements, without running the checker.
 		r = r.conclude(ctx)
 	default:
 		r = q.checkAndStore(ctx, s, stored)
@@ -70,8 +72,10 @@ func judgeRun(ctx context.Context, s Subject, stored *checker.Verdict, given Opt
 	if r.Err != nil {
 		return r
 	}
-	// The stored verdict does not include the subject's doubts, so a result with doubts is never
-	// equivalent to it.
+	// Tell the caller how the result relates to the folder. The field IsOwn says that the result
+	// answers the run's own question. The field Agrees is also true for another question that has
+	// the same outcome as the stored one. Both stay false if the subject has doubts, such as an
+	// unread file next to the run, because the stored verdict does not include these doubts.
 	if len(r.Subject.Doubts) == 0 {
 		r.IsOwn = q.isOwn
 		r.Agrees = q.isOwn || r.hasSameOutcome(final)
@@ -86,8 +90,8 @@ func (r *Result) hasSameOutcome(stored *checker.Final) bool {
 	return stored != nil && stored.Answer == r.Answer() && stored.Requirement == r.Verdict.Final.Requirement
 }
 
-// restoreStoredAnswer is like conclude for a stored answer that cannot be computed again. It
-// rebuilds the ruling from that answer. New doubts can still turn a pass into undecided.
+// restoreStoredAnswer sets r.Ruling from the stored answer, instead of comparing the verdict with
+// the requirements. The subject's doubts can still turn a stored pass into undecided.
 func (r *Result) restoreStoredAnswer() {
 	r.Ruling = reports.ByStoredAnswer(r.Subject.Name, r.Verdict).Ruling
 	r.addSubjectNotes()
@@ -97,10 +101,12 @@ func (r *Result) restoreStoredAnswer() {
 	}
 }
 
-// checkAndStore answers the question by checking the run again. It also saves the verdict, judged
-// by the run's own requirements, if this is the run's own question or the folder has no verdict. It
-// saves nothing if the folder is read-only or has lost evidence, or if the check used other
-// settings than the run's.
+// checkAndStore runs the checker on the run again, and returns the answer to the question q. stored
+// is the verdict in the run's folder, or nil.
+//
+// If q is the run's own question, or the folder has no verdict yet, it also saves the new verdict.
+// What it saves is always judged by the run's own requirements. So one check may be judged twice:
+// once for the folder, and once for the user.
 func (q *question) checkAndStore(ctx context.Context, s Subject, stored *checker.Verdict) Result {
 	v, err := s.checkRun(ctx, q.Check)
 	if err != nil {
@@ -110,19 +116,22 @@ func (q *question) checkAndStore(ctx context.Context, s Subject, stored *checker
 	if lost != "" && usesRunSettings(q.Check) {
 		s.AddDoubt(checker.Note{Code: checker.CodeFilesUnread, Text: "the run did not pass, and its folder has since lost " + lost})
 	}
+	// Never save if the folder is read-only, if it has lost evidence, or if the checker ran with
+	// other settings than the run's.
 	maySave := s.readOnlyFiles == nil && lost == "" && q.producesOwnVerdict()
 	shouldSave := q.isOwn || stored == nil
 	if !maySave || !shouldSave {
 		return Rule(ctx, s, v, q.Options)
 	}
-	// Leave out the subject's notes and doubts. They are about files outside the run's folder, and
-	// so do not belong in its verdict.
+	// Judge the verdict for the folder. Leave out the subject's notes and doubts, which are about
+	// files outside the folder.
 	r := Rule(ctx, Subject{Name: s.Name, Run: s.Run, History: s.History, Log: s.Log}, new(*v), q.own)
 	if ctx.Err() == nil { // an interrupted check is not saved
 		r.updateStoredVerdict(stored)
 	}
-	// r is also the result for the user, unless the user asked another question, or it lacks notes,
-	// doubts or the exit code for a failure to save. In that case, judge the verdict once more.
+	// Judge the verdict for the user. r already is that result if the user asked the run's own
+	// question, and there is nothing to add: no notes, no doubts, and no exit code for a failure to
+	// save.
 	hasAdditions := len(s.FolderNotes) > 0 || len(s.Doubts) > 0 || r.RunErr != nil
 	if q.isOwn && !hasAdditions {
 		return r
@@ -130,9 +139,9 @@ func (q *question) checkAndStore(ctx context.Context, s Subject, stored *checker
 	return Result{Subject: s, Options: q.Options, Verdict: v, RunErr: r.RunErr, Revised: r.Revised}.conclude(ctx)
 }
 
-// findLostEvidence detects that files were removed from a run that did not pass, which must not
-// turn it into a pass. It names what the stored verdict had seen and the new verdict v has not, or
-// returns "".
+// findLostEvidence compares the stored verdict of a run that did not pass with the new verdict v.
+// It names the evidence that has disappeared from the folder since, or returns "". For example, if
+// the end of the history was deleted together with its stale reads, the rest must not pass.
 func findLostEvidence(stored, v *checker.Verdict) string {
 	switch {
 	case stored == nil || stored.Final == nil || stored.Final.Answer == checker.Holds:

@@ -104,7 +104,7 @@ func (s *Subject) addDoubtsTo(v *checker.Verdict) {
 	}
 }
 
-// hasReads reports whether any operation shows the value of a register.
+// hasReads reports whether the history has a read or a compare-and-set, successful or not.
 func hasReads(h *histories.History) bool {
 	return slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
 		return op.F == histories.Read || op.F == histories.CAS

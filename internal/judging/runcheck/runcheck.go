@@ -88,7 +88,8 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	}
 	h, droppedVersions := withoutVersions(WithNodeNames(info, h), o.Model)
 	o.Names = displayNames(info, h)
-	// A wipe is a fault that erased a node's data as a side effect. It may explain any failure.
+	// Run the checker. If a fault erased a node's data as a side effect, wipe describes that, since
+	// it may explain any failure.
 	wipe := describeFirstWipe(info, h)
 	v, err := checker.CheckWithLog(ctx, h, log, o)
 	if err != nil && wipe != "" {
@@ -103,6 +104,7 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	if info.Deployment == string(systems.Connected) && info.Model == "leadership" {
 		v.Warn(checker.CodeLeadersAsSeen, leadersAsSeenWarning)
 	}
+	// Summarize what the run tested. The warnings and doubts below are based on this summary.
 	v.Tested = o.Model.Tested(h)
 	v.Unfinished = unfinishedProgress(info, h)
 	v.Metadata = info.Metadata.WithAliases(o.Names.Keys)
@@ -112,12 +114,13 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	recorded := former.Notes(info.Warnings, info.Notes)
 	addRunWarnings(v, info, h, recorded)
 	addRunDoubts(v, info, h, recorded)
-	// If a node came back late after a fault, more nodes were down than the history shows. The
-	// verdict then cannot claim that a majority was connected during an outage.
+	// If a node came back late after a fault, more nodes were down than the history shows. So
+	// remove the verdict's claims that a majority was connected during an outage.
 	if v.Warns(checker.CodeNotBack) {
 		v.DoubtMajorities()
 	}
-	// These warnings depend on the answer, so they come after the doubts.
+	// The warnings about disk faults depend on whether the run passed, so they come after the
+	// doubts.
 	passed := v.Answer() == checker.Holds
 	for _, n := range diskWarnings(v.Tested, passed) {
 		v.Warn(n.Code, n.Text)
@@ -125,17 +128,18 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 	if wipe != "" {
 		v = discountAfterWipe(v, wipe)
 	}
-	// If the run may have misread the system's answers, even a violation cannot be trusted.
+	// If the run may have misread the system's responses, even a violation cannot be trusted.
 	// Withdrawn makes everything undecided.
 	for _, n := range recorded {
 		if n.Code == checker.CodeDoubtfulAnswers {
 			v = v.Withdrawn(n.Code, n.Text)
 		}
 	}
+	// Add what reports need to know about the system and the run's settings.
 	markKnownStalePaths(info, v)
 	v.OverlapBound = overlapBound(info, v)
 	v.SetRecorder(recorderOf(info))
-	// A nil policy judges the verdict by the system's own promises.
+	// Compute the final answer. A nil policy requires only what the system itself promises.
 	var noPolicy *policy.Policy
 	v.Final = new(noPolicy.Judge(v, info.System, time.Time{}).Final(v))
 	return v, nil
@@ -155,8 +159,9 @@ func addRunWarnings(v *checker.Verdict, info *runs.Info, h *histories.History, r
 	for _, n := range warnings {
 		v.Warn(n.Code, n.Text)
 	}
-	// A remark on the user's own system, such as one about slow programs, already gives a remedy.
-	// It replaces the general advice to change the load.
+	// The checker may have advised changing the load (CodeTryLoad). Drop that general advice if the
+	// user's own system has a more specific warning (CodeSystemRemark), such as that its programs
+	// are slow, since that warning has its own remedy.
 	if !isBuiltIn(info.System) && v.Warns(checker.CodeSystemRemark) && v.Warns(checker.CodeTryLoad) {
 		v.Unwarn(checker.CodeTryLoad)
 	}
@@ -272,16 +277,22 @@ func adviceForViolations(info *runs.Info, v *checker.Verdict) (advice []string) 
 	return advice
 }
 
-// addHarmlessFailures refines the counts of writes. The history records some writes as failed
-// although nothing was wrong, such as a write that lost a race, and only run.json has their
-// numbers. These numbers are ignored if they do not fit the history.
+// addHarmlessFailures corrects the counts of writes. The history records three kinds of write as
+// failed although nothing was wrong, and only run.json has their numbers:
+//
+//   - Accepted: a request to move a partition's leader succeeded, but the response named no epoch.
+//   - Declined: such a request was pointless, for example because it named the current leader.
+//   - Conflicts: a conditional write or a transaction lost a race with another client.
+//
+// The numbers are ignored if one is negative, or if they add up to more than the failed writes.
 func addHarmlessFailures(writes *checker.Outcomes, info *runs.Info) {
 	harmless := info.Harmless
 	isNegative := min(harmless.Accepted, harmless.Declined, harmless.Conflicts) < 0
 	if isNegative || harmless.Accepted+harmless.Declined+harmless.Conflicts > writes.Failed {
 		return
 	}
-	// An accepted write succeeded, but the history has its effect as a write by the system.
+	// Only accepted writes stop counting as failed. They did take effect, and the history records
+	// that effect separately, as a write by the system.
 	writes.Failed -= harmless.Accepted
 	writes.Accepted = harmless.Accepted
 	writes.Declined = harmless.Declined

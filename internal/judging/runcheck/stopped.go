@@ -17,8 +17,12 @@ import (
 )
 
 // This file finds operations that a node completed while a fault had supposedly paused or killed
-// it. Either the fault missed some of the node's processes, or the history names the wrong node. In
-// both cases the fault has not tested what it claims.
+// it. For example, n1 is paused from 2 s to 6 s, but acknowledges a write that was sent at 3 s and
+// returned at 4 s. Either the fault missed some of n1's processes, or the history names the wrong
+// node. In both cases the fault has not tested what it claims.
+//
+// stoppedNodeDoubts applies this check to our own runs, and WarnOfPausedAnswers to the user's
+// history files. Both use findActivityWhileStopped.
 
 // stopGracePeriod is how long a node may take to stop after its fault is in force, including the
 // time for its last output to arrive.
@@ -65,8 +69,9 @@ func isInContainers(info *runs.Info) bool {
 	return info.Settings["compose"] != "" || info.Settings["containers"] != ""
 }
 
-// WarnOfPausedAnswers is the check for a history without a run. It adds a warning to v if a paused
-// node acknowledged writes.
+// WarnOfPausedAnswers adds a warning to v if a paused node acknowledged writes. It is for a history
+// that does not come from a run. Without a run's settings, we do not know which reads may come from
+// a cache, or whether killed nodes stay down. So only writes and pauses count.
 func WarnOfPausedAnswers(h *histories.History, v *checker.Verdict) {
 	if slices.Contains(modelsWithUnreliableNode, v.Model) {
 		return
@@ -82,11 +87,9 @@ func notStoppedNote(fault, why string) checker.Note {
 		". Its server may run outside the node's own processes. If a client went to another node, it has to name that in the field node")
 }
 
-// findActivityWhileStopped returns one text for each of h.FaultSpans. The text says what a target
-// of the fault completed while it should have been stopped, and is empty if nothing. isEvidence
-// selects the operations that count.
-//
-// Only faults with one of the given traits (Pauses or Kills) are examined.
+// findActivityWhileStopped returns one text for each fault in h.FaultSpans. The text says how many
+// operations a target of the fault completed while it should have been stopped. It is empty if
+// there were none. isEvidence selects the operations that count.
 func findActivityWhileStopped(h *histories.History, traits histories.Traits, isEvidence func(*histories.Operation) bool) []string {
 	faults := h.FaultSpans()
 	work := h.Work()
@@ -156,8 +159,9 @@ func countAnswersBetween(h *histories.History, node string, from, to int64, isEv
 	return answers
 }
 
-// countWorkBetween counts what node did as the leader of an election, if it certainly happened
-// between two times.
+// countWorkBetween is like countAnswersBetween for a test of an application's leader election. Such
+// a history has "works" events, each of which says that a node did a piece of the leader's work. An
+// event counts only if both bounds on its time lie between from and to.
 func countWorkBetween(work []histories.Work, node string, from, to int64) (pieces int) {
 	for i := sort.Search(len(work), func(i int) bool { return work[i].At.Latest > from }); i < len(work) && work[i].At.Latest < to; i++ {
 		if work[i].Node == node && work[i].At.Earliest > from {

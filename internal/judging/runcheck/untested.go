@@ -17,18 +17,23 @@ import (
 // took effect, or no leader was deposed. The functions return doubts, which turn a pass into
 // undecided, or warnings, which only inform the user.
 
-// Writes count as never resumed if at least minStalledAttempts failed in a row at the end of the
-// run, and no fault was in force for recoveryMS of that time. If they failed for more than half of
-// the run, shortRecoveryMS is enough. Anything less may be an ordinary recovery that the end of the
-// run cut short.
+// If writes were still failing when a run ended, the system may be stuck, or the run may only have
+// cut an ordinary recovery short. These thresholds, which are a judgement, tell the two apart.
+// Writes count as never resumed if the last minStalledAttempts or more all failed, and one of these
+// holds:
+//
+//   - They kept failing for recoveryMS while no fault was in force.
+//   - They kept failing for shortRecoveryMS while no fault was in force, and the last successful
+//     write was in the first half of the run.
 const (
 	minStalledAttempts = 3
 	recoveryMS         = 5000
 	shortRecoveryMS    = 2000
 )
 
-// writesNeverResumed applies these thresholds to a stall: the time from the last successful write to
-// the last attempt. HealthyMS is the part of it in which no fault was in force.
+// writesNeverResumed applies these thresholds to a stall, which lasts from the last successful
+// write (FromMS) to the last attempt (ToMS). HealthyMS is the part of the stall in which no fault
+// was in force.
 func writesNeverResumed(s *checker.Stall) bool {
 	if s.Attempts < minStalledAttempts {
 		return false
@@ -95,6 +100,7 @@ func untestedDoubts(info *runs.Info, recorded []checker.Note, t *checker.Tested)
 // noFaultDoubts returns a doubt if the user asked for faults, but none took effect. A run that
 // failed before its first fault gets none here, since its failure is already a doubt.
 func noFaultDoubts(info *runs.Info, t *checker.Tested) (doubts []checker.Note) {
+	// Find out what the user asked for.
 	setting := "faults" // the flag with which the user asked for faults
 	if info.Settings["schedule"] != "" {
 		setting = "schedule"
@@ -108,6 +114,8 @@ func noFaultDoubts(info *runs.Info, t *checker.Tested) (doubts []checker.Note) {
 		return nil
 	}
 	switch {
+	// If faults were injected, say why the first had no effect. Otherwise say why none was
+	// injected.
 	case len(t.Faults) > 0:
 		doubts = append(doubts, newNote(checker.CodeNoFault, "no fault took effect: "+t.Faults[0].Why+"; choose other faults, or make the nodes use only the addresses and folders that stalemate gives them"))
 	case hasNote(info, checker.CodeStoppedEarly):
@@ -130,7 +138,8 @@ func noDeposedLeaderWarnings(info *runs.Info, h *histories.History, t *checker.T
 }
 
 // leaderUnchangedWarnings returns a warning if faults were aimed at the leader, but none of them
-// deposed it while the fault was in force.
+// deposed it in time. The leader must be replaced while the fault is still in force. Only then can
+// clients read from an old leader that has not heard of its successor.
 func leaderUnchangedWarnings(info *runs.Info, t *checker.Tested) []checker.Note {
 	var faultNames []string
 	what := "the leader never changed under "
@@ -138,6 +147,7 @@ func leaderUnchangedWarnings(info *runs.Info, t *checker.Tested) []checker.Note 
 		if !f.AimedAtLeader || !f.TookEffect || f.LeaderChanged == nil { // nil if the history names no leaders
 			continue
 		}
+		// One fault that deposed the leader in time is enough.
 		if *f.LeaderChanged && !wasReplacedAfterFault(f, t.LeaderChanges) {
 			return nil
 		}
@@ -159,8 +169,11 @@ func leaderUnchangedWarnings(info *runs.Info, t *checker.Tested) []checker.Note 
 }
 
 // wasReplacedAfterFault reports whether the leader was replaced only after the fault f had been
-// healed. The time of the change alone cannot show that, because new leaders are noticed late. So
-// the writes must confirm it: they were unavailable for at least 90 % of the fault.
+// healed.
+//
+// A run notices a new leader with some delay. If a fault lasts from 2 s to 6 s, a change that is
+// recorded at 6.1 s may have happened during the fault. So the writes must also show that there was
+// no working leader: they were unavailable for nearly the whole fault, which is taken to mean 90 %.
 func wasReplacedAfterFault(f checker.TestedFault, changes []checker.LeaderChange) bool {
 	if f.FromMS == nil || f.ToMS == nil || f.WritesUnavailableMS < 0.9*(*f.ToMS-*f.FromMS) {
 		return false
