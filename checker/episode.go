@@ -59,7 +59,7 @@ type Episode struct {
 	// Evidence is set for a deposed leader. It says what shows that the node still acted as leader.
 	Evidence Evidence `json:"evidence,omitempty"`
 	// Open is set if the history does not show whether the node was a deposed leader. It describes
-	// the last of the episode's reads.
+	// the last read of the episode for which that question is undecided.
 	Open *OpenRead `json:"open,omitempty"`
 	// Key is the key or partition that a deposed leader had led. It is empty if it had led the cluster.
 	Key string `json:"key,omitempty"`
@@ -91,7 +91,8 @@ type Episode struct {
 	// Candidates lists the possible causes if there are several. It is a pointer so that episodes
 	// stay comparable. The method Faults is easier to use.
 	Candidates *[]Fault `json:"candidates,omitempty"`
-	// Successor is who had taken over from a deposed leader. If Takeover.NewWasCutOff is set, it is the rightful leader.
+	// Successor is the leader that had taken over from a deposed leader. If Takeover.NewWasCutOff is
+	// set, Successor is the rightful leader instead.
 	Successor *Term `json:"successor,omitempty"`
 	// Takeover is set for EpisodeTwoLeaders.
 	Takeover *Takeover `json:"takeover,omitempty"`
@@ -113,9 +114,10 @@ type Episode struct {
 // Diverges reports whether the episode shows more than lag.
 func (e *Episode) Diverges() bool { return e.ContradictoryReads > 0 || e.Divergence != nil }
 
-// IsOnlyStory reports whether the episode exists only to carry a story (Divergence), and counts no
-// contradictory reads. The entries of Verdict.OtherDivergences are like that. The times of such an
-// episode refer to a single operation.
+// IsOnlyStory reports whether the episode exists only to carry a story in its field Divergence. Some
+// divergences, such as a lost write, belong to no period of wrong reads. Verdict.OtherDivergences
+// lists each of them as an episode without contradictory reads, whose times refer to a single
+// operation.
 func (e *Episode) IsOnlyStory() bool { return e.Divergence != nil && e.ContradictoryReads == 0 }
 
 // Faults returns the faults that may have caused the episode, in the order in which they began.
@@ -140,16 +142,17 @@ func (c *check) cluster() *incident.Cluster {
 	}
 }
 
-// setEpisodes sets the episodes of a verdict on one read path. The explainer supplies the wrong
-// reads and the proofs, so its function wrong must not be nil. A panic only adds a warning, since a
-// bug in an explanation must not cost the verdict.
+// setEpisodes sets the episodes of a verdict on one read path. It gets the wrong reads from x.wrong,
+// which must not be nil, and the proofs from x.proofOf. A panic only adds a warning, since a bug in
+// an explanation must not cost the verdict.
 func (c *check) setEpisodes(v *Verdict, x *explainer) {
 	failed := safely(func() {
 		cluster := c.cluster()
 		periods := cluster.Periods(x.wrong())
 		v.MoreEpisodes = max(0, len(periods)-maxEpisodes)
-		// A claim such as "n2 was only a lagging follower" may rest on assumptions. The verdict
-		// must name these assumptions, even for the periods beyond maxEpisodes.
+		// The conclusion that a node was not a deposed leader may need an assumption, such as "a
+		// killed leader comes back as a follower". The verdict must name these assumptions, even for
+		// the periods beyond maxEpisodes.
 		for _, p := range periods {
 			if p.Kind != incident.DeposedLeader {
 				v.addClearingAssumptions(p.Assumes)
@@ -164,7 +167,8 @@ func (c *check) setEpisodes(v *Verdict, x *explainer) {
 			e := episodeOf(p, description)
 			e.KeyName = cluster.KeyNames[e.Key]
 			if len(p.Contradictory) > 0 {
-				// divergences.go replaces this story if it finds a better one.
+				// Contradictory reads are a divergence, so the episode needs a story. Start with a
+				// placeholder, which divergences.go replaces if it can explain the reads.
 				e.Divergence = placeholderStory(c.h, &c.h.Operations[p.Contradictory[0]])
 				e.Divergence.Before = description.Before
 				e.Divergence.After = description.After
@@ -265,8 +269,9 @@ func (j *judgement) contradictoryReads() (reads []int32) {
 //
 //   - No single path has any episode.
 //   - The episode has contradictory reads, and no single path has any.
-//   - The episode shows a proven or possible deposed leader, and the episodes so far show less (see
-//     addsBlame).
+//   - The episode is the best evidence of a deposed leader so far (addsBlame). Either it proves a
+//     deposed leader and no other episode does, or it shows a possible one and no other episode shows
+//     any.
 func gatherEpisodes(h *histories.History, v *Verdict) {
 	v.Leaders = clusterTerms(h)
 	if v.Episodes == nil {
@@ -281,7 +286,8 @@ func gatherEpisodes(h *histories.History, v *Verdict) {
 			v.Episodes = append(v.Episodes, p.Episodes...)
 			v.MoreEpisodes += p.MoreEpisodes
 		}
-		// The assumptions that setEpisodes recorded move up together with the episodes.
+		// Also move up the assumptions under which the path's nodes were cleared of being deposed
+		// leaders.
 		v.addClearingAssumptions(p.leaderBasis().Cleared)
 		p.LeaderBasis = nil
 		p.Episodes = nil

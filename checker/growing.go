@@ -52,13 +52,15 @@ import (
 type growth interface {
 	// grows reports whether no operation of a key makes it smaller.
 	grows(j *judgement, key int32, ops []int32) bool
-	// sizes returns a function that gives the size of a read among ops.
+	// sizes returns a function that gives the size of a read among ops: the number of elements for a
+	// set, and the sum for a counter.
 	sizes(j *judgement, ops []int32) func(read int32) int64
 	// earliestStarts returns a function that gives the start of a read in the early history. Before
 	// that position, the read's result must have been impossible.
 	earliestStarts(j *judgement, key int32, ops []int32) func(read *histories.Operation) int32
-	// callsNear is for a search that found no order past a read. It returns a small subset of the
-	// calls that may be enough to prove a violation, or nil.
+	// callsNear helps searchLag when a search for an order could not get past a read. It returns a
+	// much shorter list of calls around that read, in which a second search may find the violation
+	// quickly. It returns nil if it has no such list.
 	callsNear(calls []model.Call, initial uint64, read model.Call) []model.Call
 	// recordShrinkingReads adds anomalies for pairs of reads of one observer, of which the later
 	// returned less.
@@ -175,8 +177,8 @@ type earlyEvent struct {
 	ends         bool
 }
 
-// addKey adds the operations of a key. It moves the start of each read back, except for the final
-// reads, which begin at the position final.
+// addKey adds the operations of a key, and moves the start of each read back. Reads that begin after
+// the position final must be fresh, and are not moved.
 func (e *earlyHistory) addKey(j *judgement, key int32, ops []int32, final int32) {
 	earliest := j.model.growth.earliestStarts(j, key, ops)
 	for _, i := range ops {

@@ -13,11 +13,13 @@ import (
 // something that nobody wrote, and every write seems to be lost. The verdict stays, since the system may really have
 // changed the value, but a hint tells the user to look at the recording first.
 //
-// Two values are lookalikes if they differ only in type. words.WithoutType maps them to the same
-// value. A proof is the list of operations (Witness) that shows an anomaly.
+// We call values such as 7 and "7" lookalikes. words.WithoutType maps them to the same value. Only
+// the reads in proofs are examined. A proof is the list of operations that shows an anomaly
+// (Anomaly.Witness).
 
-// warnOfChangedType adds that hint if a proof has a read of a value that was written only with another type. If both 7
-// and "7" were written, a read of either has an explanation, and there is no hint.
+// warnOfChangedType adds the hint if a read in a proof returned a value that nobody wrote, although
+// somebody wrote a lookalike. If both 7 and "7" were written, a read of either has an explanation,
+// and there is no hint.
 func (v *Verdict) warnOfChangedType(h *histories.History, o *Options) {
 	reads := readsInProofs(h, v)
 	if len(reads) == 0 || v.Warns(CodeChangedType) {
@@ -56,9 +58,9 @@ type provingRead struct {
 	lookalikeIsInitial bool
 }
 
-// readsInProofs returns the values that the operations in the anomalies of v read, each once and
-// with the first operation that read it. It leaves out nil, which every key has before any write,
-// so that a read of nil does not show that the string "null" has lost its type.
+// readsInProofs returns the values that were read in the anomalies of v. Each value appears once,
+// with the first operation that read it. Reads of nil are left out. Every key is nil before its first
+// write, so such a read is no sign that a written "null" came back as nil.
 func readsInProofs(h *histories.History, v *Verdict) (reads []*provingRead) {
 	positions := map[int32]bool{}
 	collectProofPositions(v, positions)
@@ -192,8 +194,8 @@ func matchWrites(h *histories.History, o *Options, reads []*provingRead) {
 		})
 	}
 	for _, read := range reads {
-		// For an element, the initial value can only set wasWritten, which matters only if there is a
-		// lookalike.
+		// Compare the read with the initial value too. An element without a lookalike is skipped:
+		// matchInitialValue finds no lookalikes for elements, so no hint could result.
 		if read.lookalike != nil || !read.isElement {
 			read.matchInitialValue(o)
 		}

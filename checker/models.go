@@ -159,9 +159,9 @@ type descriptor struct {
 	// errIfAmbiguous is called if the model was detected and not given. It returns an error if
 	// another plausible model would fail the history.
 	errIfAmbiguous func(*histories.History) error
-	// withSums takes the place of the model if some additions return the sum.
+	// withSums is the model to use instead if some additions to a counter return the new sum.
 	withSums *descriptor
-	// withoutAppends takes the place of the model if the history only reads, writes and deletes.
+	// withoutAppends is the model to use instead if the history only reads, writes and deletes.
 	withoutAppends *descriptor
 	// The next three fields are for hints, which suggest other options after a check has failed.
 	// mayBeZero is set if tests often start every key at 0. firstState guesses the initial state of
@@ -220,7 +220,8 @@ func wholeHistoryModel(name string, subject Subject, judge func(*check, context.
 	}
 }
 
-// hasRegistersInSteps reports whether transactions read and write registers, which may have initial values.
+// hasRegistersInSteps reports whether the model has transactions whose steps read and write
+// registers, as RWRegister does. Unlike lists, such registers may have initial values.
 func (d *descriptor) hasRegistersInSteps() bool {
 	return d.subject == OfTransactions && !d.collectsElements
 }

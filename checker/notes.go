@@ -131,9 +131,9 @@ func (v *Verdict) warnOfHistory(h *histories.History) {
 // addCodes fills in Notes and Doubts of a verdict that was stored by a release without codes. v may
 // be nil.
 //
-// Such releases kept the doubts of a run only among the warnings of the whole verdict. The doubts
-// also apply to the nested verdicts, in Paths and WithLog. So outer has the doubts of the verdict
-// that contains v.
+// Such releases stored the doubts of a run as warnings, and only in the top-level verdict. But the
+// doubts also apply to the nested verdicts in Paths and WithLog. So addCodes calls itself for each
+// nested verdict, and passes the doubts down in outer.
 func (v *Verdict) addCodes(outer []Note) {
 	if v == nil {
 		return

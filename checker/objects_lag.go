@@ -20,14 +20,16 @@ import (
 //  2. searchLag searches for an order of the changes to each remaining key.
 //  3. searchCommonOrder searches for one order for all keys together.
 //
-// A search has a budget of steps, and its answer is undecided if the budget runs out.
+// A search has a budget of steps, and its answer is undecided if the budget runs out. A violation is
+// recorded as an anomaly with a witness, which is a short list of operations that shows the
+// violation.
 
-// lagOfObjects returns whether ordered lag holds, and records the proof of a violation. It checks
-// each key alone before all keys together, since a proof on one key is easier to understand.
+// lagOfObjects returns whether ordered lag holds. It checks each key alone before all keys together,
+// since a witness on one key is easier to understand.
 //
-// It serves two questions. If final is histories.Open, every read may be old. Otherwise final is
-// the position at which the system had settled, and the reads after that position must be fresh.
-// stuck.go asks this second question, to find nodes that never caught up.
+// Reads that begin after the position final must be fresh. A check first calls the function with
+// histories.Open, a position after every event, so that every read may be old. stuck.go may then call
+// it again with the position at which the system had settled, to find nodes that never caught up.
 func (j *judgement) lagOfObjects(ctx context.Context, final int32) Answer {
 	answers := j.lagOfGrowing(ctx, final) // by key, and empty where no rule decides
 	if slices.Contains(answers, Violated) {
@@ -67,14 +69,16 @@ func (j *judgement) searchCommonOrder(ctx context.Context, final int32) Answer {
 		why += " (the changes are too many to show)"
 	}
 	// The read is repeated at the end, since an anomaly is about its last operation.
+	// The verdict will append a description of that operation to the text.
 	j.addFlaw(kind, why+", up to", append(found.Proof, found.LastRead(j.h))...)
 	return Violated
 }
 
-// searchLag searches for an order of the changes to one key. If every read may be old (final is
-// histories.Open), it also tries to record a short proof of a violation. That proof says that no
-// order explains the reads "however old they are", which need not be true if final reads had to be
-// fresh.
+// searchLag searches for an order of the changes to one key. If there is none, it looks for a few
+// reads that show the violation, and records them as an anomaly.
+//
+// The anomaly says that no order explains the reads "however old they are". So it is recorded only if
+// every read was allowed to be old, that is, if final is histories.Open.
 func (j *judgement) searchLag(ctx context.Context, key, final int32) Answer {
 	if ctx.Err() != nil {
 		return Undecided
@@ -98,9 +102,9 @@ func (j *judgement) searchLag(ctx context.Context, key, final int32) Answer {
 	if answer == Holds || !allReadsMayBeOld || !hasBlocker {
 		return answer
 	}
-	// The search found a violation or gave up. For an object that only grows, try again with only
-	// the calls near the blocking read. The smaller search gives a shorter proof, and may finish
-	// where the full search gave up.
+	// The search found a violation or gave up. For an object that only grows, try again with only the
+	// calls near the blocking read. The smaller search gives a shorter witness, and may finish where
+	// the full search gave up.
 	calls := program.Calls
 	if j.grows(key, j.view.Keys[key]) && blocker.IsRead() {
 		near := j.model.growth.callsNear(calls, program.Machine.Start(), blocker)
@@ -114,9 +118,11 @@ func (j *judgement) searchLag(ctx context.Context, key, final int32) Answer {
 	}
 	reads := minimizeReads(ctx, calls, newSearch)
 	changes := slices.DeleteFunc(slices.Clone(calls), func(c model.Call) bool { return c.IsRead() })
-	// The changes may have no valid order by themselves, as when two increments both return 2.
-	// minimizeReads always keeps one read, and that read is then innocent. Record nothing in this
-	// case, since the proof against linearizability already shows the real cause.
+	// The changes may be impossible without any read, as when two increments both return 2.
+	// minimizeReads never drops the last read, so it then returns one read that is not to blame.
+	// Detect this case by searching the changes alone, and record nothing: the witness against
+	// linearizability already shows the two increments. The test is skipped for models with growth
+	// rules, whose additions return nothing and so fit any order.
 	mayBeInnocentRead := len(reads) == 1 && j.model.growth == nil
 	if mayBeInnocentRead && newSearch(changes).Run(order.ProofSteps) == linear.Violated {
 		return answer
@@ -156,9 +162,11 @@ func minimizeReads(ctx context.Context, calls []model.Call, newSearch func([]mod
 }
 
 // reportNoOrder records an anomaly for some reads of a key that no order of the changes explains,
-// however old the reads are. The verdict already has a proof that the key is not linearizable, but
-// that proof may show only a stale read. If that proof is short and contains all these reads, a
-// second one is not recorded.
+// however old the reads are.
+//
+// The linearizability check has already recorded a witness for the key. But that witness may show
+// only a stale read, which lag would explain, so a second one is usually needed. The second is left
+// out if the first is short and contains all the given reads.
 func (j *judgement) reportNoOrder(key int32, reads []int32) {
 	const maxShown = 20
 	showsAllReads := func(f linear.Failure) bool {
@@ -172,7 +180,7 @@ func (j *judgement) reportNoOrder(key int32, reads []int32) {
 		j.addFlaw(KindFork, fmt.Sprintf("no order of the changes explains %d reads together, however old they are; these are the last of them, up to", len(reads)), reads[len(reads)-model.LastShown:]...)
 		return
 	}
-	// The proof also lists the changes that some of these reads may have seen.
+	// The witness also lists the changes that some of these reads may have seen.
 	var changes []int32
 	actions := j.spec.Actions(j.h)
 	for _, c := range j.view.Keys[key] {

@@ -63,8 +63,10 @@ func (c *check) countLostAdds(v *Verdict) {
 // a set, but not for a counter.
 func (c *check) countsEachLoss() bool { return c.spec.Model == model.Set }
 
-// describeFirstLoss returns a warning about the first write in r.lost, which must not be empty.
-// namesLeaders reports whether the values of some operations are leaders.
+// describeFirstLoss returns a warning about the earliest lost write. r is the result of
+// findRolledBack, and must have found a loss. namesLeaders reports whether the given operations write
+// the names of leaders, as in Kafka's metadata, in which case the warning speaks of a change of
+// leader.
 func (r *rollbackFinder) describeFirstLoss(namesLeaders func(ops []int32) bool) string {
 	first := histories.Open
 	for write := range r.lost {
@@ -106,18 +108,19 @@ type rollbackFinder struct {
 	writes [][]int32
 	// reads has the reads that returned the initial value or a value that was written.
 	reads []int32
-	// values has the value of each of these reads and writes, indexed like History.Operations. A
-	// value's write was sent at the position Begun, and had certainly taken effect by the position
-	// Known. So the value x is certainly older than y if x.Known < y.Begun.
+	// values says how old the value of each of these reads and writes is. It is indexed like
+	// History.Operations. An entry has two positions: the value's write was sent at Begun, and had
+	// certainly taken effect by Known. So the value x is certainly older than y if x.Known < y.Begun.
 	values []written.State
-	// lastSwaps has, for each write, the position at which the last compare-and-set began that
-	// succeeded on its value.
+	// lastSwaps maps a write to the start of the last successful compare-and-set that expected its
+	// value. A successful "cas 1 to 3" shows that the system went on from the value 1.
+	// findLostAfterFault uses that as evidence that a newer write of 2 was dropped.
 	lastSwaps map[*written.Write]int32
 	// acknowledged counts the acknowledged writes.
 	acknowledged int
 	// lost is the result. It maps each lost write to a read or write that proves the loss.
 	lost map[int32]int32
-	// disruptions has the result of findDisruptions for each node.
+	// disruptions is indexed by node. findDisruptions fills it in before the rules run.
 	disruptions [][]histories.Moment
 }
 
@@ -148,12 +151,14 @@ func findRolledBack(h *histories.History, index *written.Index) *rollbackFinder 
 	return r
 }
 
-// addKeysThatMayEndStale calls addOperation for the writes and final reads of the keys that may
-// have lost a write. To save time, it skips each key whose last acknowledged write is in a final
-// read, and only counts its writes. If just one node is stuck, that skips nearly all keys.
+// addKeysThatMayEndStale prepares the tables of r when findLostAtFinalReads is the only rule to run.
+// That rule needs only writes and final reads. It finds nothing on a key whose last acknowledged
+// write was returned by a final read, so such keys are skipped to save time. If just one node is
+// stuck, the other nodes return the last writes, and nearly all keys are skipped.
 func (r *rollbackFinder) addKeysThatMayEndStale(index *written.Index) {
 	ops := r.h.Operations
 	final := recorded.FinalReads(r.h)
+	// First pass: find the keys that end fresh, because a final read returned their last write.
 	lastWrites := make([]*histories.Operation, len(r.h.Keys))
 	endsFresh := make([]bool, len(r.h.Keys))
 	for i := range ops {
@@ -168,6 +173,7 @@ func (r *rollbackFinder) addKeysThatMayEndStale(index *written.Index) {
 			endsFresh[op.Key] = index.Register(written.Key(op.Key)) != nil
 		}
 	}
+	// Second pass: add the operations of the other keys. Of the fresh keys, only count the writes.
 	for i := range int32(len(ops)) {
 		op := &ops[i]
 		isRead := op.F == histories.Read
@@ -211,12 +217,13 @@ func (r *rollbackFinder) addOperation(index *written.Index, i int32) {
 	}
 }
 
-// markLost records the writes that a read shows to be lost. Such a write is certainly newer than the
-// value that read returned, and was acknowledged before the position before.
+// markLost records the writes that a read shows to be lost. For "write 1, write 2, write 3, read 1",
+// these are the writes of 2 and 3. A write is marked only if it is certainly newer than the value
+// that was read, and was acknowledged before the position given by the parameter before.
 //
-// markLost goes from the newest write backwards. It stops at a write for which survived is true,
-// since that write may have overwritten the earlier ones. It also stops at a write that is already
-// marked.
+// The function survived lets the calling rule say that a write was not lost. markLost goes from the
+// newest write backwards, and stops at the first survivor: if the 3 survived, the 2 may simply have
+// been overwritten. It also stops at a write that is already marked.
 func (r *rollbackFinder) markLost(read, before int32, survived func(*written.Write) bool) {
 	writes := r.writes[r.h.Operations[read].Key]
 	n := sort.Search(len(writes), func(i int) bool { return r.h.Operations[writes[i]].Invoked > before })

@@ -16,16 +16,16 @@ import (
 // after that event are called final reads, and a stale final read is an anomaly of KindStuck.
 // stuck_transactions.go does the same for transactions.
 //
-// There are two ways to find such reads:
+// There are two entry points, which share one search:
 //
-//   - For registers, earlier steps of the check have ordered the writes and listed the stale reads.
-//     findStuck picks the final reads from those lists.
-//   - For other objects, such as counters, there are no such lists, so checkFinalReads searches.
-//
-// refuteFinalReads does that search. findStuck falls back on it if the order of the writes is unknown.
+//   - findStuck is for registers. Earlier steps of the check have ordered the writes and listed the
+//     stale reads, so it only has to pick the final reads among these.
+//   - checkFinalReads is for other objects, such as counters, whose stale reads are not listed.
+//   - refuteFinalReads searches for a stale final read. checkFinalReads relies on this search, and
+//     findStuck falls back on it if the order of the writes is unknown.
 
-// findStuck collects the stale final reads of registers. Any such read violates ordered lag: there
-// may be one order of the writes, but a node that never reaches its end has diverged.
+// findStuck collects the stale final reads of registers in j.stuck. Any such read violates ordered
+// lag. The writes may well have one order, but a node that never gets the last write has diverged.
 func (j *judgement) findStuck(ctx context.Context) {
 	final := recorded.FinalReads(j.h) // the position of the event "final-reads", or histories.Open
 	for _, s := range j.stale.Stale {
@@ -46,7 +46,8 @@ func (j *judgement) findStuck(ctx context.Context) {
 	}
 }
 
-// checkFinalReads checks that the final reads are fresh, for objects other than registers.
+// checkFinalReads checks that the final reads are fresh, for objects other than registers. If they
+// are not, it marks ordered lag as violated.
 func (j *judgement) checkFinalReads(ctx context.Context) {
 	final := recorded.FinalReads(j.h)
 	if final == histories.Open || j.answers[OrderedLag] == Violated || j.allows(KindStuck) {
@@ -64,16 +65,18 @@ func (j *judgement) checkFinalReads(ctx context.Context) {
 	}
 }
 
-// refuteFinalReads removes the reads that are allowed to be stale, and checks whether the rest of
-// the history is linearizable. For a counter:
+// refuteFinalReads marks ordered lag as violated if it can show that a final read is stale. It
+// removes the reads that are allowed to be stale, and checks whether the remaining operations are
+// linearizable. For a counter:
 //
 //	add 1
 //	read 0    removed, since it may lag
 //	the system settles
 //	read 0    not linearizable
 //
-// Ordered lag requires the changes and the final reads to agree with real time. Removing reads cannot
-// create a violation. So if the rest is not linearizable, ordered lag is violated.
+// The remaining operations are the changes and the final reads, and ordered lag requires all of these
+// to agree with real time. So if they are not linearizable, ordered lag is violated. If they are
+// linearizable, nothing follows, and the answer stays as it was.
 func (j *judgement) refuteFinalReads(ctx context.Context) {
 	final := recorded.FinalReads(j.h)
 	actions := j.spec.Actions(j.h)

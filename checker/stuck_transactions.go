@@ -18,8 +18,8 @@ import (
 // addStuck adds a stale final read to v as an anomaly. It violates ordered lag and every stronger
 // level, because lag that never ends is a divergence. Nothing is added if the user allows KindStuck.
 //
-// In s, the transaction Op read an old state of Key, although the transaction Missed had already
-// shown a newer state.
+// The transaction s.Op read an old state of the key s.Key, although the transaction s.Missed had
+// already shown a newer state. x formats these transactions for the anomaly.
 func (c *check) addStuck(x *explainer, v *Verdict, s isolation.Stale) {
 	if c.allows(KindStuck) {
 		return
@@ -83,17 +83,18 @@ func (c *check) writesLater(from valueSeen, value keyedDatum) bool {
 	return false
 }
 
-// oldFinalRead is a stale final read of a register. addStuck describes the fields of Stale.
+// oldFinalRead is a stale final read of a register. Stale.Op is the reading transaction, and
+// Stale.Missed is a transaction that read or wrote a newer value.
 type oldFinalRead struct {
 	isolation.Stale
 	// writer is the transaction that wrote the missed value, or noOp.
 	writer int32
 }
 
-// findOldFinalReads finds the final reads of registers that are stale in every possible order of
-// the writes. It is for histories in which that order is not known. No value is written twice, so a
-// read identifies the write that it saw. There are three cases. In each, both writes complete
-// before the system settles.
+// findOldFinalReads finds the final reads of registers that are stale in every possible order of the
+// writes. It is for histories in which that order is not known. The model RWRegister requires that no
+// value is written to a key twice, so a read identifies the write that it saw. There are three cases.
+// In each, both writes complete before the system settles.
 //
 // Case 1: the write of 2 began after 1 had been acknowledged or read, so 2 is newer.
 //

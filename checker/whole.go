@@ -108,8 +108,11 @@ func (c *check) judgePathsAsWhole(ctx context.Context) (*Verdict, error) {
 }
 
 // pathsWithReads returns the sorted paths on which some read returned a result. It returns none if
-// the history names no path. Operations that name no path form a path of their own only if one of
-// them is read-only. See the last row of the table above.
+// the history names no path.
+//
+// Operations that name no path belong to the path "". That path is returned only if it has a
+// read-only operation. A transaction that also writes is not enough, because its reads are checked on
+// every other path anyway (the last row of the table above).
 func (c *check) pathsWithReads() []int16 {
 	if len(c.h.Paths) <= 1 { // History.Paths always begins with the unnamed path
 		return nil

@@ -10,9 +10,12 @@ import (
 )
 
 // This file checks the requirements on one readSet: the reads over one path (a way to read from the
-// system), or over several paths taken as one history. The files paths*.go choose the sets.
-// Each requirement gives a Finding, and Finding.Counts is its answer after the policy's allowances
-// for known anomalies are applied. The receiver, judge, collects the findings for Policy.Rule.
+// system), or over several paths taken as one history. The files paths*.go choose the sets. The
+// receiver, judge, collects the results for Policy.Rule.
+//
+// Each requirement gives a Finding. Its field Answer says whether the requirement holds. A policy may
+// allow a known kind of anomaly, and a violation that has only allowed causes is excused. Answer is
+// then still Violated, but the method Counts, which gives the answer that counts, returns Holds.
 //
 // A set has up to two verdicts. One is about what the clients saw. In the other, the system's own
 // log has filled in the outcomes that clients never learned. Requirements are checked on both.
@@ -40,11 +43,13 @@ func (j *judge) checkWithAndWithoutLog(set *readSet, check func(*readSet, *check
 // system's log. The result has at most one finding for each requirement. Neither source may hide a
 // violation that the other shows.
 func mergeLogFindings(fromClients, fromLog []Finding) []Finding {
+	// A requirement is identified by its text (Asked) and by where it comes from (From).
 	indexOfRequirement := func(all []Finding, f Finding) int {
 		return slices.IndexFunc(all, func(g Finding) bool { return g.Asked == f.Asked && g.From == f.From })
 	}
-	// checkStalenessBound may give no finding for a limit that was kept. So if a limit was undecided
-	// for the clients, and has no finding with the log, the log has shown that it was kept.
+	// Drop a limit on staleness that was undecided for the clients, if the log has no finding for it.
+	// checkStalenessBound omits a finding only for a limit that was kept, so the log has settled the
+	// question.
 	merged := slices.DeleteFunc(fromClients, func(f Finding) bool {
 		isUndecidedLimit := f.Level == "" && f.Answer == checker.Undecided
 		return isUndecidedLimit && indexOfRequirement(fromLog, f) < 0
@@ -52,6 +57,8 @@ func mergeLogFindings(fromClients, fromLog []Finding) []Finding {
 	for _, f := range fromLog {
 		f.Why = byLogPrefix + f.Why
 		f.byLog = true
+		// If the clients have no finding on this requirement, add only a violation. Otherwise keep
+		// whichever finding says more.
 		i := indexOfRequirement(merged, f)
 		if i < 0 && f.Answer == checker.Violated {
 			merged = append(merged, f)
@@ -67,8 +74,9 @@ func mergeLogFindings(fromClients, fromLog []Finding) []Finding {
 func logSaysMore(fromLog, fromClients *Finding) bool {
 	showsNewViolation := fromLog.Counts() == checker.Violated && fromClients.Counts() != checker.Violated
 	settlesUndecided := fromLog.Counts() == checker.Holds && fromClients.Answer == checker.Undecided
-	// Anomalies in the log's finding must be reported even if an allowance excuses them. But if
-	// both findings are excused, the log adds nothing.
+	// Suppose that the clients saw nothing wrong, and the log shows an anomaly that the policy
+	// allows. Both findings count as Holds, but the report must still mention the anomaly. If the
+	// clients' finding is excused too, the log adds nothing.
 	bothExcused := fromClients.Excused != "" && fromLog.Excused != ""
 	addsAnomalies := len(fromLog.Kinds) > 0 && fromClients.Counts() == checker.Holds && !bothExcused
 	return showsNewViolation || settlesUndecided || addsAnomalies
@@ -114,10 +122,13 @@ func (j *judge) checkLimits(set *readSet, v *checker.Verdict) (out []Finding) {
 	return out
 }
 
-// checkStalenessBound returns the finding, if any, for the limit on staleness that was passed to
-// the checker itself. The verdict records only whether that limit was violated, and not its value.
-// So a limit that was kept gets a finding only if the flags give its value, and only for a set of
-// at most one path.
+// checkStalenessBound returns the finding, if any, for the "bound": a limit on staleness that was
+// passed to the checker itself, for example by --max-staleness. The limits in checkLimits come from
+// the policy instead.
+//
+// A bound that is violated or undecided always gets a finding. But the verdict does not record the
+// value of the bound. So a bound that was kept gets a finding only if the flags give its value. Even
+// then, a set of several paths gets none.
 func (j *judge) checkStalenessBound(set *readSet, v *checker.Verdict) []Finding {
 	f := Finding{Path: set.name, Asked: "the bound on staleness", About: checker.AboutStaleness, From: Promise, Verdict: v}
 	if req := (requirement{about: checker.AboutStaleness, limit: j.Flags.MaxStaleness}); req.limit > 0 {
@@ -125,7 +136,8 @@ func (j *judge) checkStalenessBound(set *readSet, v *checker.Verdict) []Finding 
 		f.Limit = req.limit
 		f.From = "--max-staleness"
 	}
-	// If the promised level holds and the verdict is still undecided, the limit must be the cause.
+	// If the promised level holds and the verdict is still undecided, the bound is taken to be the
+	// cause.
 	isUndecided := v.BoundUndecided || (v.Kept == checker.Undecided && v.Levels[v.Promise] == checker.Holds)
 	switch n := v.AnomalyCounts[checker.KindTooStale]; {
 	case n > 0:

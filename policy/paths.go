@@ -17,8 +17,10 @@ import (
 // because two paths can each be consistent and still contradict each other. So paths are also
 // judged together, as one history. paths_together.go has that part.
 //
-// The name "together" (checker.Together) appears in two places. In a verdict, it names the checker's
-// result for several paths. In a policy, it names the entry with the requirements on all reads.
+// "together" (checker.Together) is also used like the name of a path. Verdict.Paths["together"] is
+// the checker's result for several paths as one history. In a policy file, the entry "together" has
+// the requirements on all reads as one history. In the code below, the variable together is the set
+// of reads for that result, and togetherEntry is that entry.
 //
 // A policy can also allow a kind of anomaly, for example a known bug. A violation that has only
 // allowed causes is called excused, and counts as met.
@@ -49,16 +51,21 @@ func (set *readSet) level() checker.Level {
 	return cmp.Or(set.required.level, set.clientVerdict.Promise)
 }
 
-// readSetsOf returns the sets that v has verdicts for: one for each path alone, and one for several
-// paths together. together is nil if v has no such verdict.
+// readSetsOf returns the sets of reads that v has verdicts for. v has one of two shapes:
+//
+//   - The checker judged the paths separately, and v.Paths has, say, "get", "sync" and "together".
+//     Then alone has a set for "get" and a set for "sync", and together has the reads of both.
+//     together is nil if there is no verdict on several paths.
+//   - The checker judged all reads as one history. Then alone has a single set, which may cover
+//     several paths.
 func readSetsOf(v *checker.Verdict) (alone []*readSet, together *readSet) {
 	// withLog is the verdict that also uses the system's own log. It is empty if there is none.
 	withLog := &checker.Verdict{}
 	if hasLogVerdict(v) {
 		withLog = v.WithLog.Judgement
 	}
-	// A verdict has a verdict for each path in Paths, unless the checker took all reads as one
-	// history. Then there is only one name, and ReadPaths lists the paths.
+	// paths(v) returns the names in v.Paths, or just "" if there are none, and of(v, name) returns
+	// the verdict for a name. The field ReadPaths lists the paths that a verdict covers.
 	isOneHistory := len(v.Paths) < 2
 	for _, name := range paths(v) {
 		set := &readSet{name: name, clientVerdict: of(v, name), logVerdict: withLog.Paths[name]}
@@ -76,7 +83,8 @@ func readSetsOf(v *checker.Verdict) (alone []*readSet, together *readSet) {
 		}
 		alone = append(alone, set)
 	}
-	// The paths may contradict each other only once the system's log is taken into account.
+	// The clients' verdict may have no result for the paths together, while the verdict with the
+	// system's log shows that they contradict each other. That violation must be judged too.
 	if t := withLog.Paths[checker.Together]; together == nil && t != nil && t.Kept == checker.Violated {
 		together = &readSet{name: checker.Together, paths: t.ReadPaths, clientVerdict: t, logVerdict: t}
 	}
@@ -109,8 +117,9 @@ func containsAll(all, some []string) bool {
 // judgeAllPaths adds the findings for each path alone, and then for the paths together.
 func (j *judge) judgeAllPaths(v *checker.Verdict) {
 	alone, together := readSetsOf(v)
-	// The checker may have given one verdict on several paths. If the policy requires different things
-	// of these paths, split the set. The original set then stands for the paths together.
+	// Step 1: the checker may have given one verdict on several paths, of which the policy requires
+	// different things. Then split that set into smaller ones. The original set now stands for the
+	// paths together.
 	if len(alone) == 1 {
 		if groups := j.splitByRequirements(alone[0]); len(groups) > 1 {
 			alone, together = groups, alone[0]
@@ -118,6 +127,8 @@ func (j *judge) judgeAllPaths(v *checker.Verdict) {
 		}
 	}
 	for _, set := range alone {
+		// Step 2: judge each set alone. Its requirements come from the policy's entry for its path,
+		// and from the entry "*" (Every).
 		name := set.name
 		if len(set.paths) > 0 {
 			name = set.paths[0] // the policy treats all paths of the set alike
@@ -126,8 +137,9 @@ func (j *judge) judgeAllPaths(v *checker.Verdict) {
 		set.allowancePaths = []string{name}
 		j.judgeReadSet(set)
 	}
-	// The paths together must keep the level in the policy's entry "together". If that entry has no level,
-	// they must keep the strongest level that is required of every one of them.
+	// Step 3: judge the checker's verdict on several paths, if there is one. These paths must keep
+	// the level in the policy's entry "together". If that entry has no level, they must keep the
+	// strongest level that is required of every one of them.
 	togetherEntry := j.readRequirementsFor("", checker.Together)
 	if together != nil {
 		members := slices.DeleteFunc(slices.Clone(alone), func(set *readSet) bool { return !containsAll(together.paths, set.paths) })
@@ -138,6 +150,10 @@ func (j *judge) judgeAllPaths(v *checker.Verdict) {
 		together.allowancePaths = groupAllowancePaths(members)
 		j.judgeReadSet(together)
 	}
+	// Step 4: the checker chose the paths of that verdict without knowing the policy, so other
+	// combinations of paths may need a check too. If the entry "together" has a level, all paths as
+	// one history must keep it. Otherwise, paths that keep a level separately must also keep it as
+	// one history. Last come the entry's limits on staleness.
 	if togetherEntry.level != "" {
 		j.judgeTogetherLevel(v, alone, together, togetherEntry)
 	} else {
@@ -148,10 +164,12 @@ func (j *judge) judgeAllPaths(v *checker.Verdict) {
 	}
 }
 
-// splitByRequirements handles paths that the checker treated as one history, although the policy
-// treats them differently. It returns one set for each group of paths with the same levels, limits
-// and allowances, or nil if there is only one group. Each group is checked again. If that is not
-// possible, it keeps the verdict on the whole history.
+// splitByRequirements divides a set of several paths, if the policy treats these paths differently.
+// Paths with the same levels, limits and allowances go into the same smaller set. The result is nil
+// if the policy treats all paths alike.
+//
+// The checker is run again for each smaller set. If that is not possible, the smaller set keeps the
+// verdict on the whole history.
 func (j *judge) splitByRequirements(whole *readSet) (groups []*readSet) {
 	if j.policy == nil {
 		return nil

@@ -25,9 +25,17 @@ import (
 //
 // If several faults remain, the history cannot tell them apart, and all are listed. origin_causes.go
 // finds the two observations for wrong reads, and cause_proof.go finds them for other anomalies.
+//
+// A node also depends on its leader, so the second half of the file has helpers that look up who led
+// a key, and which partitions had cut off a node.
 
 // Onset says at which nodes, and in which window, something began to go wrong. Its numbers are
 // positions, that is, indexes of events in the history.
+//
+// The window always ends at the first bad observation, but its start depends on the kind of fault. In
+// the example above, a fault of n2 counts from n2's last good read (lastGood). A fault of the leader
+// n1 counts from the start of the write of 2, which n1 had to pass on (sourcesFrom). Faults of single
+// messages have a third start (messagesFrom).
 type Onset struct {
 	// nodes went wrong between lastGood and firstBad. An empty name stands for any node.
 	nodes              []string
@@ -50,7 +58,8 @@ func OnsetBetween(lastGood, firstBad int32, nodes ...string) Onset {
 // faults that did nothing to their targets.
 func (o *Onset) Candidates(faults []recorded.Fault) (found []*recorded.Fault) {
 	from := min(o.lastGood, o.sourcesFrom, o.messagesFrom)
-	// Skip the faults that had ended before the window. Reach is the latest end so far.
+	// Skip the faults that had ended before the window. The field Reach is the latest end among a
+	// fault and all earlier faults, so it is sorted.
 	first := sort.Search(len(faults), func(k int) bool { return faults[k].Reach > from })
 	for k := first; k < len(faults) && faults[k].Start < o.firstBad; k++ {
 		if f := &faults[k]; f.Acted() && o.isAffectedBy(f) {
@@ -67,8 +76,8 @@ func faultsAffecting(node string, faults []recorded.Fault, from, to int32) []*re
 	return window.Candidates(faults)
 }
 
-// isAffectedBy reports whether a fault hit one of the nodes or sources within the window. The
-// window always ends at firstBad, but its start depends on the fault: see the fields of Onset.
+// isAffectedBy reports whether a fault hit one of the wrong nodes, or one of their sources, within
+// the window for that kind of fault.
 //
 // A fault that names no targets, as many of Jepsen's do, may have hit any node. The targets of a
 // partition are the nodes that it cuts off, so any other node is affected only if one of its
@@ -78,7 +87,8 @@ func (o *Onset) isAffectedBy(f *recorded.Fault) bool {
 	if f.OfMessage() { // the fault hit one message, from Targets[0] to Targets[1]
 		windowStart = o.messagesFrom
 	} else if !f.Lasts() {
-		// An instantaneous fault may have its effect later, on the write that the node missed.
+		// The fault has no duration, but its effect may last. So it also counts if it came after the
+		// start of the missed write, even if the node gave a good answer afterwards.
 		windowStart = min(windowStart, o.sourcesFrom)
 	}
 	switch {
@@ -89,6 +99,7 @@ func (o *Onset) isAffectedBy(f *recorded.Fault) bool {
 	case slices.ContainsFunc(o.nodes, f.Hits):
 		return f.Overlaps(windowStart, o.firstBad)
 	}
+	// The fault hit only other nodes, so it matters only if one of them is a source.
 	return f.Overlaps(o.sourcesFrom, o.firstBad) && slices.ContainsFunc(o.Sources, f.Hits)
 }
 

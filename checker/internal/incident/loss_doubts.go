@@ -17,8 +17,9 @@ import (
 //	read 1 at n2     we call n2 the reader
 //	write 3 at n2    the next write
 //
-// The history proves no loss here, so the rules are heuristics. They produce warnings, and never
-// change whether a required consistency level was met. There are three steps:
+// The history proves no loss here, so the rules are heuristics. A doubt, in this file, is the
+// suspicion that a write is lost. Such doubts produce warnings, and never change whether a required
+// consistency level was met. classifyWrites takes a possibleLoss through three steps:
 //
 //  1. doubtAbout (loss_rating.go) rates how likely it is that each missing write is lost.
 //  2. showsWriteWasKept drops the doubt if some other read shows that the write survived.
@@ -63,10 +64,11 @@ func (d writeDoubt) isLongAtSuccessor() bool { return d.isAtSuccessor && d.missi
 // isStrong reports whether the doubt stands even if the key was read on a linearizable path afterwards.
 func (d writeDoubt) isStrong() bool { return d.level == appearsLost || d.isLongAtSuccessor() }
 
-// classifyWrites adds each write of a possible loss that is in doubt to the result, as apparently
-// lost or as unconfirmed. If some read shows that one of the doubted writes was kept, it adds
-// nothing, and returns true. Nodes apply writes in order, so one kept write is taken as evidence for
-// all of them.
+// classifyWrites decides which writes of a possible loss to report, and adds them to f.result as
+// apparently lost or as unconfirmed.
+//
+// It returns true, and adds nothing, if some read shows that one of the doubted writes was kept.
+// Nodes apply writes in order, so one kept write is taken as evidence for all of them.
 func (f *lossFinder) classifyWrites(l *possibleLoss) (isExplained bool) {
 	var doubts []writeDoubt
 	for n, write := range l.lacked {
@@ -75,6 +77,7 @@ func (f *lossFinder) classifyWrites(l *possibleLoss) (isExplained bool) {
 			continue
 		}
 		d.write = write.Operation
+		// readsWith returns the reads, at any node, which show that their node had this write.
 		if slices.ContainsFunc(l.readsWith(n), func(read *histories.Operation) bool { return f.showsWriteWasKept(l, d, read) }) {
 			return true
 		}
@@ -134,15 +137,19 @@ func (f *lossFinder) addUnconfirmed(l *possibleLoss, d writeDoubt) {
 	}
 }
 
-// showsWriteWasKept takes a read that returned a doubted write, and reports whether that read shows
-// that the write survived the event which put it at risk.
+// showsWriteWasKept takes a read that returned a doubted write, and reports whether that read removes
+// the doubt. Usually it does so by showing that the write survived the event which put it at risk.
+//
+// In the example at the top of this file, a read of 2 at n3 after the kill would remove the doubt,
+// unless n2 has become the leader. A read of 2 at n1 before the kill would not.
 func (f *lossFinder) showsWriteWasKept(l *possibleLoss, d writeDoubt, read *histories.Operation) bool {
 	write := d.write
 	node := f.nodeOf(read)
 	if read.Node == l.read.Node {
-		// The reader itself had the write, and later went back to an older value. That is a different
-		// anomaly, which lastingSetbacks judges. Without node names, the two reads may be from
-		// different nodes, so the read counts only if it came after the risk.
+		// The reader itself returned the write, and later went back to an older value.
+		// lastingSetbacks judges such cases, so the doubt is dropped here. If the history names no
+		// nodes (Node is 0), the two reads may be from different nodes. The read then counts only if
+		// it came after the write was put at risk.
 		return read.Node != 0 || read.Invoked > d.riskFrom
 	}
 	isBeforeRisk := read.Invoked < d.riskFrom
@@ -157,8 +164,8 @@ func (f *lossFinder) showsWriteWasKept(l *possibleLoss, d writeDoubt, read *hist
 	case term > f.termAt(write) && f.keyTerms[term].Node == node:
 		return true // a later leader has it
 	case d.isAtSuccessor:
-		// The new leader lacks the write. Only a later linearizable read outweighs that, and not at
-		// the writer, which may be a deposed leader.
+		// The reader is the new leader, and lacks the write. Only a later linearizable read outweighs
+		// that. A read at the writer does not count, since the writer may be a deposed leader.
 		return f.IsLinearizable[read.Path] && !isWriter && read.Invoked > l.read.Completed
 	case isWriter:
 		// The writer's own copy counts only while no later write or leader can have replaced it.
@@ -205,6 +212,9 @@ func (f *lossFinder) findCaches() []bool {
 		if f.IsLinearizable[read.Path] {
 			lastLinearizable[at] = read
 		} else if fresh := lastLinearizable[at]; fresh != nil && fresh.Precedes(read) {
+			// The same node has already answered a linearizable read, fresh. missed is the first
+			// operation to show a newer value than this read returned. If missed is fresh itself, or
+			// precedes it, then the node had the newer value, and this path returned an older one.
 			missed := f.Index.FirstMissed(read)
 			caches[read.Path] = missed != nil && (missed == fresh || missed.Precedes(fresh))
 		}

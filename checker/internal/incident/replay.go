@@ -21,14 +21,11 @@ import (
 //	write 3 at n1
 //	read 3 at n2
 //
-// The value 2 is never read again, so it looks lost. But n1 had it, and no fault hit n1. If such a
-// node exists, the report does not warn of lost writes, and says that the replica was replaying its
-// log. The verdict is the same either way.
+// The value 2 is never read again, so it looks lost. But n1 had the 2, and no fault hit n1, so the
+// cluster still had it. This file looks for a node like n1. If there is one, the report says that n2
+// was replaying its log, and does not warn of lost writes. The verdict is the same either way.
 //
-// A position is the index of an event in the history. An operation runs from the position Invoked to
-// the position Completed. The write of a value began at the value's Begun, and was known to have
-// taken effect at its Known. So the value x is older than the value y if x.Known < y.Begun. The node
-// number 0 means that the history does not name the node.
+// Times are given as positions, which are indexes of events in the history.
 
 // lastKillBefore returns the last fault that killed the node of a read between the position from and
 // the end of the read, or nil. The node must have restarted after that kill, since it answered.
@@ -53,6 +50,11 @@ func (k *registerOps) nodeThatKeptWrites(h *histories.History, faults []recorded
 		return ""
 	}
 	lastWriteStart := k.startOfLastWriteBefore(kill.Start)
+	// hasMissedWrites reports whether a node that holds the value v must have the writes which the
+	// stale read missed. In the example, that is true of the value 2, and false of 1 and 3.
+	//
+	// A value's write was sent at the position Begun, and had certainly taken effect by the position
+	// Known. So the value x is older than the value y if x.Known < y.Begun.
 	hasMissedWrites := func(v written.State) bool {
 		isNewerThanStaleValue := v.Begun > staleValue.Known
 		// The value is not older than the last write that was acknowledged before the kill.
@@ -62,7 +64,8 @@ func (k *registerOps) nodeThatKeptWrites(h *histories.History, faults []recorded
 		return isNewerThanStaleValue && includesWritesBeforeKill && predatesStaleRead
 	}
 
-	// The best evidence is another node whose next read still has the missed writes.
+	// The best evidence is another node whose first read after the stale read still returned these
+	// writes.
 	laterReads := k.reads[countInvokedBefore(k.reads, read.Completed):]
 	nextReads := firstAtEachNode(slices.All(laterReads), len(h.Nodes))
 	for node, next := range nextReads {
@@ -74,8 +77,9 @@ func (k *registerOps) nodeThatKeptWrites(h *histories.History, faults []recorded
 		return "" // the restarted node is the leader, so the other nodes will adopt its state
 	}
 
-	// Otherwise, look for a node that had the missed writes in its last read or write. That node
-	// counts unless its next read returned an older value, or a fault may have made it lose writes.
+	// Otherwise, look for a node whose last read or write before the end of the stale read shows that
+	// it had these writes. That node is taken to have kept them, unless its next read returned an
+	// older value, or a fault may have made it lose writes.
 	for _, ops := range [][]opWithValue{k.reads, k.writes} {
 		earlierOps := ops[:countInvokedBefore(ops, read.Completed)]
 		for node, last := range firstAtEachNode(slices.Backward(earlierOps), len(h.Nodes)) {
@@ -118,7 +122,8 @@ func countInvokedBefore(ops []opWithValue, position int32) int {
 const maxOpsSearched = 1000
 
 // firstAtEachNode returns the first of the given operations at each node, indexed by node. The
-// entry is nil for a node that has none among the first maxOpsSearched.
+// entry is nil for a node that has none among the first maxOpsSearched. Operations that name no node
+// (Node is 0) are ignored.
 func firstAtEachNode(ops iter.Seq2[int, opWithValue], nodes int) []*opWithValue {
 	first := make([]*opWithValue, nodes)
 	count := 0

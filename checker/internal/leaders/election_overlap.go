@@ -36,7 +36,8 @@ type leaderPair struct {
 	// nextWasCutOff is set if the next leader took the lead while it was partitioned, and no fault had
 	// hit the old leader.
 	nextWasCutOff bool
-	// truncation says how the test cut the overlap short, if it did.
+	// truncation says how the test cut the overlap short, if it did. For example, it may have healed
+	// the partition while both instances still led.
 	truncation truncation
 }
 
@@ -73,7 +74,8 @@ func findLeaderPairs(tenures []*instanceTenure, end int64) []*leaderPair {
 			ensurePair(p).possible = appendOnce(ensurePair(p).possible, period)
 		}
 	}
-	// Each change of leader is a pair too, even without an overlap.
+	// Each change of leader is a pair too, even without an overlap. A tenure without a recorded
+	// election (isUnelected), such as one that consists only of work, is no change of leader.
 	var previous *instanceTenure
 	for _, t := range tenures {
 		if t.isUnelected {
@@ -101,9 +103,12 @@ func (pair *leaderPair) sureSpan() span {
 	return span{pair.sure[0].from, pair.sure[len(pair.sure)-1].to}
 }
 
-// measureTakeover returns the verdict's entry for a pair. end is when the history ends. hasTokens
-// is set if any work in the history has a fencing token, a number by which a resource can refuse an
-// old leader. Work is a recorded job that only the leader should do.
+// measureTakeover returns the verdict's entry for a pair: for how long the two leaders overlapped,
+// whether the test cut that short, and whether both did work. Work is a recorded job that only the
+// leader should do.
+//
+// end is when the history ends. hasTokens is true if any work in the history has a fencing token, a
+// number by which a resource can refuse an old leader.
 func (pair *leaderPair) measureTakeover(end int64, hasTokens bool) Takeover {
 	old, next := pair.old, pair.next
 	t := Takeover{Old: old.name, New: next.name, AtMS: words.MS(next.began.Latest)}
@@ -118,6 +123,7 @@ func (pair *leaderPair) measureTakeover(end int64, hasTokens bool) Takeover {
 		}
 		return t
 	}
+	// OverlapMS is the lower bound of the overlap's length, and MostOverlapMS is the upper bound.
 	t.Overlapped = pair.sure != nil
 	t.OverlapMS = lengthUntil(pair.sure, end)
 	t.MostOverlapMS = max(t.OverlapMS, lengthUntil(pair.possible, end))
@@ -130,17 +136,21 @@ func (pair *leaderPair) measureTakeover(end int64, hasTokens bool) Takeover {
 		t.CutShort = true
 		t.CutBy = pair.truncation.by
 		t.FaultAgeMS = pair.truncation.faultAgeMS(pair.knownSpan().from)
-		// Say how long the fault would have had to last for a clear result. An instance that kept
-		// working after it had resigned is seen to stop only when its next job is overdue.
+		// Say how long the fault would have had to last for a clear result. Suppose that an instance
+		// does a job every 10 s, and did one at 20 s although it had resigned. Its resignation then
+		// shows nothing, and the instance is known to have stopped only once the job at 30 s is
+		// overdue. The field mayHaveDisturbed is the time of the last such job that may have
+		// disturbed another leader, or 0.
 		for _, leader := range []*instanceTenure{old, next} {
 			if lastStrayJob := leader.mayHaveDisturbed; lastStrayJob > 0 {
 				t.NextJobMS = max(t.NextJobMS, pair.faultLengthUntilOverdue(leader, lastStrayJob))
 			}
 		}
 	}
-	// With very many leaders at once, findOverlaps leaves out some pairs to bound its cost. Work
-	// that this pair shows is still real. But work may be hidden in the pairs that were left out.
-	// So we then claim neither that the old leader did no work, nor that tokens fenced all of it.
+	// Finally, judge the work. With very many leaders at once, findOverlaps leaves out some pairs to
+	// limit its cost. Work that this pair shows is still real, but further work may be hidden in the
+	// missing pairs. So if pairs are missing, the entry claims neither that the old leader did no
+	// work, nor that tokens fenced all of its work.
 	lacksPairs := slices.ContainsFunc(pair.possible, func(c *overlapPeriod) bool { return c.lacksPairs })
 	bothWorked := len(old.work) > 0 && len(next.work) > 0
 	if bothWorked && (!lacksPairs || t.Work > 0) {
@@ -196,7 +206,8 @@ func (pair *leaderPair) findCrowd() *Crowd {
 	return crowd
 }
 
-// IsUnsafe reports whether two leaders surely acted at once, and no token excuses that.
+// IsUnsafe reports whether two leaders surely acted at once, and either there were no fencing tokens,
+// or the tokens did not fence the old leader off.
 func (t Takeover) IsUnsafe() bool { return t.Overlapped && (t.Fencing == "" || t.Fencing == Unfenced) }
 
 // worseFirst orders unsafe takeovers first, then the ones that may be unfenced, and then by the

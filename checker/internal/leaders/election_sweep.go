@@ -12,8 +12,8 @@ import (
 // instance takes itself for the leader. Pauses may split a tenure into several active spans.
 
 // maxRivals is the number of other tenures with which a tenure is paired when it becomes active.
-// Without a limit, a history in which no leader ever resigns would take quadratic time. It also
-// limits the names in a Crowd.
+// Without a limit, a history in which no leader ever resigns would take quadratic time. The same
+// limit applies to the names of the instances that are listed for an overlap.
 const maxRivals = 8
 
 // overlapPeriod is an unbroken time in which two or more instances acted as leader. The instances may
@@ -52,15 +52,17 @@ type sweeper struct {
 	periods []*overlapPeriod
 }
 
-// findOverlaps returns the periods in which two or more instances were active.
+// findOverlaps returns the periods in which two or more instances were active. The receiver has the
+// active spans of all tenures, sorted by their starts.
 //
 // For example, if a is active from 1 s to 5 s, and b from 3 s to 8 s, the period is from 3 s to 5
 // s.
 //
-// An overlap may also have no measurable length. A leader may wake from a pause, work once and
-// resign, all while its successor is active. acts has such single events, each with the span in
-// which it happened. briefOverlaps has a period of length 0 for each act and each other instance
-// that was active throughout the act's span.
+// An overlap may also have no measurable length. Suppose that a wakes from a pause and does a single
+// job, at some unknown moment between 6.0 s and 6.1 s. If b is active for all that time, both acted
+// as leader at that moment. The parameter acts lists such single events, each as the span within
+// which it happened. For each act, and each other instance that was active throughout the act's span,
+// briefOverlaps gets a period of length 0.
 func (all activityIndex) findOverlaps(acts activityIndex) (periods, briefOverlaps []*overlapPeriod) {
 	s := sweeper{elements: map[*instanceTenure]*list.Element{}, counts: map[*instance]int{}}
 	starts, ends := all, slices.Clone(all)
@@ -73,6 +75,9 @@ func (all activityIndex) findOverlaps(acts activityIndex) (periods, briefOverlap
 	}
 	for len(ends) > 0 {
 		now := nextMoment()
+		// The active spans have not changed since the previous moment, so compare them with the acts
+		// that have begun since then. Next, apply the ends and starts of this moment. Ends come
+		// first, so that spans which only touch do not overlap.
 		for ; len(acts) > 0 && acts[0].from <= now; acts = acts[1:] {
 			briefOverlaps = append(briefOverlaps, s.briefOverlapsOf(&acts[0])...)
 		}
@@ -100,6 +105,8 @@ func (s *sweeper) rivalsOf(t *instanceTenure) (rivals []*activeSpan) {
 	return rivals
 }
 
+// briefOverlapsOf returns a period of length 0 for each active rival that stays active beyond the end
+// of an act.
 func (s *sweeper) briefOverlapsOf(act *activeSpan) (briefOverlaps []*overlapPeriod) {
 	for _, rival := range s.rivalsOf(act.tenure) {
 		if rival.to > act.to {

@@ -25,10 +25,18 @@ import (
 // last answered at 6.0 s, it would have stopped with a margin of 0.5 s. A margin is given only if
 // clients went on sending requests to n1, since a node that gets no requests is silent too.
 //
-// Both ends of an overlap may be uncertain. A write at 5.8 s may already have been under n2. And n1
-// may have given a further answer at 9.0 s either as leader or as follower, in which case that answer
-// is called open. A row reports the overlap that is proven, and its field Open says if the overlap
-// may have been longer.
+// Both ends of an overlap may be uncertain:
+//
+//   - The start. The takeover may have been recorded late, so a write at 5.8 s may already have been
+//     under n2.
+//   - The end. n1 may have answered again at 9.0 s, and the history may not show whether it did so as
+//     leader or as follower. We call such an answer open.
+//
+// A row reports the overlap that is proven. If the overlap may have been longer, the row's field Open
+// says so.
+//
+// overlap.go goes through each node's operations, and adds them to a failoverTally. failoverRows then
+// turns the tally into rows.
 
 // Failover is one row, about the change of leader from Old to New. It converts to the public type
 // checker.Failover, so the two must have the same fields.
@@ -61,15 +69,22 @@ const (
 // failoverTally collects the answers that the node of one term gave after it may have been replaced.
 type failoverTally struct {
 	term *Term
-	// These are the candidates for the first write under a later leader, from the earliest to the
-	// latest. Each may be missing.
+	// It may be uncertain which write was the first under a later leader, so there are three
+	// candidates. In the example at the top of this file, they might be these:
+	//
+	//	3.0 s    possible    through a follower, so perhaps under a leader that nobody recorded
+	//	5.8 s    likely      perhaps under n2, whose takeover was recorded a little later
+	//	6.5 s    proven      acknowledged by n2 after its takeover
+	//
+	// Often all three are the same write, and each may be missing.
 	//
 	// possibleWrite is the first write that the recorded facts allow to be under a later leader.
 	possibleWrite *histories.Operation
 	// likelyWrite is the first write that may be under a later leader if no takeover went unnoticed.
 	likelyWrite provenWrite
-	// provenWrites are shown to be under a later leader. The overlap counts from the first of them.
-	// Each further one needs fewer assumptions.
+	// provenWrites are shown to be under a later leader, perhaps under some assumptions. The overlap
+	// counts from the first of them. Each further one needs fewer assumptions, and so can show a
+	// shorter overlap with more certainty.
 	provenWrites []provenWrite
 	// marginReadsFrom is the time from which reads count for a margin.
 	marginReadsFrom int64
@@ -110,8 +125,9 @@ func (m *FailoverMeter) newTally(t *Term) *failoverTally {
 		marginReadsFrom: math.MaxInt64,
 		readsByPath:     map[int16]*rowTally{},
 	}
-	// The possible and the likely write must not come after the proven one. That could happen if the
-	// proof is a read of an unacknowledged write, which may precede every other trace of the takeover.
+	// The possible and the likely write must not come after the proven one, so move them back if
+	// needed. That happens if the proven write timed out and is known only from a read of its value.
+	// Such a read may precede every other sign of the takeover.
 	proven := firstOf(tally.provenWrites)
 	tally.likelyWrite.Operation = written.FirstToComplete(tally.likelyWrite.Operation, proven)
 	tally.possibleWrite = written.FirstToComplete(tally.possibleWrite, proven)
@@ -122,8 +138,8 @@ func (m *FailoverMeter) newTally(t *Term) *failoverTally {
 		}
 		tally.marginReadsFrom = failoverBegan - marginWindow
 	}
-	// No overlap begins while the leader is known not to have been replaced, or before the possible
-	// write. Use whichever comes first.
+	// An overlap can begin at two times: when the leader was last known not to have been replaced
+	// (lastNotYet), or at the possible write. Take the earlier one, so that no answer is overlooked.
 	tally.noOverlapBefore = m.blamer.takeovers.boundsOf(t).replaced.lastNotYet().time
 	if tally.possibleWrite != nil {
 		tally.noOverlapBefore = min(tally.noOverlapBefore, tally.possibleWrite.Return)
@@ -169,9 +185,16 @@ func (m *FailoverMeter) addOpenAnswer(tally *failoverTally, op *histories.Operat
 	}
 }
 
-// addReadForMargin adds a read at an old leader that is not known to have been answered by a deposed
-// leader. Such reads show by what margin the node stopped in time. t is the period in which the node
-// took itself for the leader. The margin is only reported, and decides no condition.
+// addReadForMargin adds a read at an old leader, unless the read is known to be a deposed leader's.
+// Such reads show by what margin the node stopped in time:
+//
+//	5.9 s    a read at n1 succeeds    the last answer
+//	6.0 s    a read at n1 fails       clients still send reads, so n1 has stopped
+//	6.5 s    the first write          the margin is 0.6 s
+//
+// Without the failed read there would be no margin, since the clients may just have left n1. The
+// margin is only reported, and no requirement depends on it. t is the period in which the node took
+// itself for the leader.
 func (m *FailoverMeter) addReadForMargin(tally *failoverTally, t *tenure, read *histories.Operation) {
 	write := tally.provenOrLikelyWrite()
 	isBeforeWrite := read.Invoked < write.Completed
@@ -183,6 +206,9 @@ func (m *FailoverMeter) addReadForMargin(tally *failoverTally, t *tenure, read *
 	isAnswered := read.Outcome == histories.Happened
 	isAnsweredBeforeWrite := isAnswered && read.Completed < write.Completed
 	followsLastAnswer := row.last != nil && read.Call < row.lastAt+busyRequestInterval
+	// The node may have answered as leader, unless the history shows that it had given up the role.
+	// proveGaveUp returns the assumptions under which it had, and accepts checks that the history
+	// does not contradict them.
 	mayBeLeadersAnswer := isAnsweredBeforeWrite && !m.blamer.prover.accepts(m.blamer.proveGaveUp(t, m.returned(read)))
 	switch {
 	case mayBeLeadersAnswer:
@@ -210,6 +236,8 @@ func (m *FailoverMeter) failoverRows(tally *failoverTally) (rows []Failover) {
 		}
 	}
 	names := m.h.Paths
+	// A read tests the old leader if it came after the first write, while the node may still have had
+	// the role. Add a row for each path, and then one for the writes if they have anything to show.
 	testingReads := m.countTestingReads(t, first)
 	for _, path := range slices.SortedFunc(maps.Keys(tally.readsByPath), func(a, b int16) int { return cmp.Compare(names[a], names[b]) }) {
 		row := m.completeRow(common, tally, tally.readsByPath[path])
@@ -229,9 +257,11 @@ func (m *FailoverMeter) failoverRows(tally *failoverTally) (rows []Failover) {
 	return rows
 }
 
-// completeRow adds the overlap or the margin to a row, and says whether the test cut the overlap short,
-// by a heal, a kill, a pause or the end of the history. A row gets no margin if there may have been an
+// completeRow adds the overlap or the margin to a row. A row gets no margin if there may have been an
 // overlap.
+//
+// It also says whether the test cut the overlap short, by a heal, a kill, a pause or the end of the
+// history. The old leader might otherwise have gone on for longer.
 func (m *FailoverMeter) completeRow(row Failover, tally *failoverTally, answers *rowTally) Failover {
 	row.StaleReads = answers.staleReads
 	row.Open = m.describeOpenOverlap(tally, answers)
@@ -260,9 +290,10 @@ func (m *FailoverMeter) completeRow(row Failover, tally *failoverTally, answers 
 	return row
 }
 
-// describeOpenOverlap returns the value for a row's field Open: the operation that may make the
-// overlap longer than is proven, with the length that the overlap may then have. It returns nil if
-// there is no such operation.
+// describeOpenOverlap returns the value for a row's field Open, or nil if the overlap cannot have
+// been longer than is proven. The result names the node's last answer, and says how long the overlap
+// may have been. Its Doubt says what the history lacks to decide that: a write under the later leader
+// (MissingWrite), or the time of the takeover (MissingTakeover).
 func (m *FailoverMeter) describeOpenOverlap(tally *failoverTally, answers *rowTally) *OpenRead {
 	op := lastToReturn(answers.last, answers.open)
 	likely := tally.likelyWrite.Operation

@@ -58,7 +58,8 @@ func (all faultList) findCauseOfTakeover(t *Term) *recorded.Fault {
 	})
 }
 
-// findKillAt returns the kill that had left a node dead at a position, or nil.
+// findKillAt returns the kill that had left a node dead at a position, or nil. A node that is being
+// shut down is alive until it exits, so a kill counts from DeadFrom and not from Start.
 func (all faultList) findKillAt(n *node, position int32) *recorded.Fault {
 	return all.findFirst(n, position, position, func(f *recorded.Fault) bool {
 		return f.Kills() && f.Hits(n.name) && f.DeadFrom() <= position
@@ -107,9 +108,10 @@ func (all faultList) waitedOutPause(t *Term, op *histories.Operation) bool {
 		return false
 	}
 	woke := healingFrom(f)
-	// The answer must have come when the pause ended, or later. That end may be recorded a little late,
-	// so an answer just before it counts too, but only a slow one. A quick answer did not wait for the
-	// node, and came from the client's cache.
+	// The response must have come when the pause ended, or later. But the end of the pause may be
+	// recorded up to recorded.Reaction too late. So a response just before the recorded end counts
+	// too, if it was slow. A quick response did not wait for the node, and so came from the client's
+	// cache.
 	isSlowAndNearEnd := op.Return > woke-recorded.Reaction && op.Return > op.Call+recorded.Reaction
 	cameAtEnd := op.Completed > f.Stop || op.Return > woke || isSlowAndNearEnd
 	hitsNode := func(other *recorded.Fault) bool { return other.Hits(t.Node) }

@@ -23,10 +23,12 @@ import (
 // FirstReadIndex has the first reads of a history. A first read stands in for the write's
 // acknowledgement, but is weaker evidence in three ways:
 //
-//   - The client may have sent the write several times, and the read does not show which attempt
-//     took effect. So a proof must hold for each attempt.
-//   - The key may have had the same value before, as it has after most deletes. The first read is
-//     then ambiguous. It proves no overlap, but an overlap may have begun with it.
+//   - The client may have sent the write several times, and the read does not show which attempt took
+//     effect. So a conclusion such as "the write was under the new leader" must be true of every
+//     attempt.
+//   - The key may have had the same value before, as it has after most deletes. The read may then
+//     have returned the older write, and we call it ambiguous. An ambiguous read cannot prove that an
+//     overlap had begun, and shows only that one may have begun.
 //   - The write may have taken effect long before anybody read it.
 //
 // Here is an example of the last point:
@@ -68,8 +70,8 @@ func indexFirstReads(history *indexedHistory) *FirstReadIndex {
 		} else {
 			x.addUnambiguous(first)
 		}
-		// File the read under the write's leadership, if every attempt went to a node of that
-		// leadership.
+		// Find the write's leadership: the shard that the write names, or else whatever leads its
+		// key. File the read there, if every attempt of the write went to a node of that leadership.
 		l := history.terms.leaderships[cmp.Or(history.h.ShardOf(first.Writes[0].Operation), history.scopes.LedKeyFor(key))]
 		isOutsideLeadership := func(write written.Entry) bool { return history.nodeIn(l, write.Operation) == nil }
 		if l != nil && !slices.ContainsFunc(first.Writes, isOutsideLeadership) {
@@ -82,6 +84,7 @@ func indexFirstReads(history *indexedHistory) *FirstReadIndex {
 	return x
 }
 
+// addUnambiguous enters a first read into the maps ofWrite and unacknowledgedUntil.
 func (x *FirstReadIndex) addUnambiguous(first written.FirstRead) {
 	if len(first.Writes) == 1 {
 		write := first.Writes[0].Operation
@@ -102,7 +105,8 @@ func (x *FirstReadIndex) between(l *leadership, after instant, until int32) []wr
 	return all[sort.Search(len(all), func(i int) bool { return after.before(x.history.returned(all[i].Read)) }):]
 }
 
-// asAcknowledgedAt returns a copy of a write that succeeds at the moment at which a read returned.
+// asAcknowledgedAt returns a copy of a write that looks as if it had been acknowledged when its first
+// read returned. Code that expects an acknowledged write can then use the copy.
 func asAcknowledgedAt(read, write *histories.Operation) *histories.Operation {
 	op := *write
 	op.Outcome = histories.Happened
@@ -116,7 +120,8 @@ func asAcknowledgedAt(read, write *histories.Operation) *histories.Operation {
 //
 //	write 1; write 2, which times out; read 2 on path p; read 1 on path q
 //
-// The check of path q does not see the read on p. It puts the write of 2 after the read of 1, and finds
+// The read on p shows that the write of 2 took effect, so the read of 1 is stale. But the check of
+// path q does not see the read on p. That check puts the write of 2 after the read of 1, and finds
 // nothing wrong.
 func (x *FirstReadIndex) MayBeStaleByOtherPath(read *histories.Operation) bool {
 	h := x.history.h
@@ -125,6 +130,7 @@ func (x *FirstReadIndex) MayBeStaleByOtherPath(read *histories.Operation) bool {
 		return false
 	}
 	for access := range written.Accesses(h, read) {
+		// missed is an operation that showed a newer value than the read returned.
 		missed := values.Missed(read, access)
 		if missed == nil || !missed.Precedes(read) {
 			continue
@@ -138,7 +144,8 @@ func (x *FirstReadIndex) MayBeStaleByOtherPath(read *histories.Operation) bool {
 		//
 		//	write 1, which times out; read 1 on path p; write 2; read 1 on path q
 		//
-		// Without the read on p, the write of 1 may have taken effect after the write of 2.
+		// Here source is the write of 1, and missed is the write of 2. Only the read on p shows that
+		// source took effect before missed.
 		source := values.Source(read, access)
 		if first := x.ofWrite[source]; first != nil && first.Path != read.Path && !source.Precedes(missed) {
 			return true

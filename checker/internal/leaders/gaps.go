@@ -18,8 +18,9 @@ import (
 //	read 1 at n1    a deposed leader's stale read, although n1 is not known to have led
 //
 // gaps_find.go looks for traces of missing terms, such as writes that go on without the recorded
-// leader. This file stores the result, and answers whether a node may have led in a missing term.
-// There are three answers, given as Assumptions:
+// leader. This file stores the result, and uses it to prove statements such as "n1 did not lead in a
+// missing term". Such a statement may be true only under some assumptions. So a "proof" here is a
+// value of the bit set Assumptions, which lists what must be assumed. There are three basic results:
 //
 //   - unproven: a trace suggests that a term is missing.
 //   - allTakeovers: no term is missing, assuming that a missing term would have left a trace.
@@ -67,10 +68,9 @@ type termCoverage struct {
 	// isComplete is set if it is a fact that no term is missing in that time, for example because
 	// the two terms have consecutive epochs.
 	isComplete bool
-	// seemsComplete is set if isComplete is, and also if the recorder kept asking the nodes for
-	// their roles. A short term may then still be missing between two polls. But that is unlikely,
-	// so the search for gaps demands stronger evidence: a write that no recorded leader can have
-	// committed.
+	// seemsComplete is true if isComplete is, and also if the recorder kept asking the nodes for
+	// their roles. A short term may still be missing between two polls, but that is unlikely. So
+	// findGaps adds a gap in that time only for a write that no recorded leader can have committed.
 	seemsComplete bool
 	// incompleteBefore counts the earlier terms of the leadership that are not complete. The time
 	// before the first term counts like a term.
@@ -91,7 +91,8 @@ func (table *gapTable) hasAnyGap(n *node) bool {
 	return len(table.byLeadership[n.leadership.index])+len(table.byNode[n.index]) > 0
 }
 
-// proveNoMissingTerm proves that a node had no unrecorded takeover between a position and an instant.
+// proveNoMissingTerm returns the assumptions under which a node had no unrecorded takeover between a
+// position and an instant. The result is one of the three at the top of this file.
 func (table *gapTable) proveNoMissingTerm(n *node, since int32, until instant) Assumptions {
 	if table.hasGap(n, since, until.position) {
 		return unproven
@@ -102,7 +103,8 @@ func (table *gapTable) proveNoMissingTerm(n *node, since int32, until instant) A
 	terms := n.leadership.terms
 	begunCount := sort.Search(len(terms), func(i int) bool { return until.before(table.tenures.startOf(terms[i]).earliest) })
 	last := table.coverageOf(terms[begunCount-1])
-	// incompleteBefore is a running total, so a difference counts the terms in between.
+	// incompleteBefore is a running total. Subtract its value at the term that was current at since,
+	// to count the incomplete terms from that term up to last. last itself is tested separately.
 	incomplete := last.incompleteBefore
 	if first := lastOf(recordedBy(terms, since)); first != nil {
 		incomplete -= table.coverageOf(first).incompleteBefore
@@ -124,7 +126,8 @@ type followerPositions struct {
 	resignations, kills, upToDateAnswers []int32
 }
 
-// under returns the list that rests on a given assumption, or the resignations if proof is noAssumptions.
+// under returns the positions at which the node was a follower according to one kind of evidence. The
+// kind is named by the assumption that it needs.
 func (f *followerPositions) under(proof Assumptions) []int32 {
 	switch proof {
 	case returnsFollowing:
@@ -135,8 +138,10 @@ func (f *followerPositions) under(proof Assumptions) []int32 {
 	return f.resignations
 }
 
-// proveNoRoleFromMissingTerm proves that a node did not serve an operation as the leader of a
-// missing term. t is the node's last known time as leader when the operation was sent, or nil.
+// proveNoRoleFromMissingTerm returns the assumptions under which a node did not serve an operation as
+// the leader of a missing term. t is the node's last known time as leader when the operation was
+// sent, or nil. p compares proofs: a proof is better if it needs fewer assumptions, and is unusable
+// if the history contradicts one of them.
 //
 // The first attempt is to prove that no term is missing since t began, or in the whole history so
 // far if t is nil. A later starting point may give a better proof:
@@ -145,7 +150,9 @@ func (f *followerPositions) under(proof Assumptions) []int32 {
 //	n1 resigns    n1 is a follower here, whatever happened in the gap
 //	read at n1
 //
-// So further attempts start from the last position at which the node was a follower.
+// So there is a further attempt for each of the three kinds of evidence in followerPositions. Each
+// attempt starts from the last position at which that evidence shows the node to be a follower. The
+// best proof wins.
 func (table *gapTable) proveNoRoleFromMissingTerm(p prover, n *node, t *tenure, followed *followerPositions, op *histories.Operation) Assumptions {
 	since := int32(-1)
 	if t != nil {
@@ -153,8 +160,9 @@ func (table *gapTable) proveNoRoleFromMissingTerm(p prover, n *node, t *tenure, 
 	}
 	returned := table.history.returned(op)
 	proof := table.proveNoMissingTerm(n, since, returned)
-	// Each kind of evidence adds its own assumption, wasFollower, to the proof. Skip a kind if that
-	// assumption alone is no better than the proof so far.
+	// An attempt needs the assumption of its kind of evidence, wasFollower, in addition to whatever
+	// proveNoMissingTerm needs. So the attempt is pointless if wasFollower alone is no better than
+	// the best proof so far.
 	for _, wasFollower := range [...]Assumptions{noAssumptions, returnsFollowing, upToDateFollows} {
 		if !p.isBetter(wasFollower, proof) {
 			continue
@@ -167,8 +175,10 @@ func (table *gapTable) proveNoRoleFromMissingTerm(p prover, n *node, t *tenure, 
 	return proof
 }
 
-// lastPositionFor returns the position of an operation's answer if a sorted list has it, because that
-// answer itself showed that the node followed. Otherwise it returns the last position before the request.
+// lastPositionFor takes the sorted positions at which a node was known to be a follower, and returns
+// the last one that applies to an operation. Usually that is the last position before the request.
+// But the operation's own response may be in the list, because it returned the current leader's
+// write. The position of that response is then the result.
 func lastPositionFor(positions []int32, op *histories.Operation) (at int32, found bool) {
 	if _, hasAnswer := slices.BinarySearch(positions, op.Completed); hasAnswer {
 		return op.Completed, true

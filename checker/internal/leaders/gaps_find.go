@@ -29,7 +29,10 @@ import (
 //	findWritesWithoutLeader    writes succeeded while the recorded leader was out of action
 //	findMovedWrites            the writes moved to another node, with no other sign of a failover
 //
-// The last two depend on how closely the recorder watched each term, which gaps_coverage.go decides.
+// The last two searches depend on how closely the recorder watched each term, which gaps_coverage.go
+// decides. A term "seems complete" if the recorder would probably have noticed any takeover before
+// the next recorded term, for example because it kept polling the nodes. In such a term, weak traces
+// are ignored, and only a write that no recorded leader can have committed makes a gap.
 
 const (
 	// maxNoticeDelay is how late a recorder usually notices a change of roles. Few recorders poll less
@@ -45,7 +48,8 @@ type gapFinder struct {
 	tenures   *tenureTable
 	followers followerSurvey
 	table     *gapTable
-	// missingLeaders has, for each leadership, a clause about a leader that must be missing, or "".
+	// missingLeaders has, for each leadership, a text such as "the history does not say who led
+	// before 3 s". It is "" unless there is strong evidence that a leader is missing.
 	missingLeaders []string
 }
 
@@ -63,8 +67,8 @@ func findGaps(history *indexedHistory, tenures *tenureTable, followers followerS
 	for _, t := range terms {
 		f.assessCoverage(t)
 	}
-	// Where followers forward writes, writes that move to another node show only that clients have
-	// moved.
+	// If followers forward writes to the leader, any node can acknowledge a write. Writes that move
+	// to another node then show only that the clients have moved, so findMovedWrites is skipped.
 	forwardsWrites := slices.ContainsFunc(terms, f.provesForwarding)
 	for _, t := range terms {
 		if t.previous == nil {
@@ -83,8 +87,11 @@ func findGaps(history *indexedHistory, tenures *tenureTable, followers followerS
 }
 
 // provesForwarding reports whether the term t shows that followers forward writes to the leader.
-// followerSurvey.forwardsWrites is not enough here: the supposed follower may have led in a missing term.
-// So a follower must also have acknowledged a write during a term that seems complete.
+//
+// Suppose that n1 leads and n3 acknowledges a write. followerSurvey.forwardsWrites concludes that n3
+// forwarded the write. But n3 may instead have led in a missing term, which is just what this file
+// looks for. So provesForwarding also requires that t seems complete, and that such a write lies
+// within t.
 func (f *gapFinder) provesForwarding(t *Term) bool {
 	isAtFollower := func(write *histories.Operation) bool {
 		return write.Node != 0 && f.isAtNoRecordedLeader(t, write) && f.tenures.hadResigned(f.nodeIn(t.node.leadership, write), write)
@@ -92,13 +99,16 @@ func (f *gapFinder) provesForwarding(t *Term) bool {
 	return f.followers.forwardsWrites() && f.table.coverageOf(t).seemsComplete && slices.ContainsFunc(t.acks(), isAtFollower)
 }
 
-// isAtNoRecordedLeader reports whether a write during the term t went to a node that no recorded term
-// accounts for. It is false in these cases:
+// isAtNoRecordedLeader reports whether a write during the term t went to a node that had no recorded
+// reason to accept it. Suppose that t is the term of n2, that n1 led before, and that n3 leads next.
+// The result is false for these writes:
 //
-//   - The node is the leader of t.
-//   - The next term may already have begun, and the node is its leader. If the history says when the
-//     next term began at the earliest (isDated), any node counts, since it may have forwarded the write.
-//   - The node is a deposed leader, which shows that it still had the role by claiming or resigning later.
+//   - A write at n2, the leader.
+//   - A write at n3, if the term of n3 may already have begun.
+//   - A write at any node, if the term of n3 may already have begun and its event gives an earliest
+//     time for the takeover (isDated). The node may have forwarded the write to n3.
+//   - A write at n1, if n1 claims the role or resigns afterwards. That shows that n1 accepted the
+//     write as a deposed leader.
 func (f *gapFinder) isAtNoRecordedLeader(t *Term, write *histories.Operation) bool {
 	name := f.nodeName(write)
 	if name == t.Node || (f.tenures.mayHaveBegun(t.next, write) && (name == t.next.Node || t.next.isDated)) {
@@ -159,13 +169,21 @@ func (f *gapFinder) addTrace(t *Term, list *gapList, write *histories.Operation)
 	coverage.firstTrace = written.FirstToComplete(coverage.firstTrace, write)
 }
 
-// findWritesWithoutLeader looks for traces among the writes of a term. Any node may have led in the gaps
-// that it adds. A trace can be strong or weak:
+// findWritesWithoutLeader looks for traces among the writes of the term t. Any node may have led in
+// the gaps that it adds. A trace can be strong or weak.
 //
-//   - No recorded leader can have committed the write. That disproves the assumption that all
-//     takeovers are recorded, and the verdict says that a leader is missing.
-//   - A recorded leader may have committed the write, but the epochs or an outage suggest another
-//     leader. This only adds a gap, and only if the recorder may have missed terms.
+// A trace is strong if no recorded leader can have committed the write, as in the example at the top
+// of this file. That disproves the assumption that all takeovers are recorded (allTakeovers), and the
+// verdict says that a leader is missing.
+//
+// A trace is weak if a recorded leader may have committed the write, but something suggests another
+// leader. A weak trace only adds a gap, and is ignored if the term seems complete. There are two
+// kinds:
+//
+//   - An epoch is skipped. If t has epoch 3 and the next term has epoch 5, the write may be from
+//     epoch 4.
+//   - The write falls between two leaders. For example, n1 fails all requests from 2 s on, n3
+//     acknowledges a write at 5 s, and n2 takes over at 9 s at the earliest.
 func (f *gapFinder) findWritesWithoutLeader(t *Term) {
 	l := t.node.leadership
 	gaps := &f.table.byLeadership[l.index]
@@ -174,6 +192,8 @@ func (f *gapFinder) findWritesWithoutLeader(t *Term) {
 	if mayMissTerms {
 		mayBeOutFrom = f.firstSignOfOutage(t)
 	}
+	// lastExplained is the end of the last write that a recorded leader may have committed. The gap
+	// for a strong trace begins there.
 	lastExplained := t.Began.Position
 	for _, write := range t.acks() {
 		// A write that names no node (Node is 0) may have gone elsewhere only if terms may be missing.
@@ -187,11 +207,12 @@ func (f *gapFinder) findWritesWithoutLeader(t *Term) {
 			return
 		}
 		lastExplained = write.Completed
-		// The rest of the loop looks for weak traces. Even a write at the recorded leader may have been
-		// forwarded to another leader.
+		// The rest of the loop looks for weak traces. An unrecorded leader may have committed the
+		// write if the write went to another node. If nodes forward writes, that is possible even for
+		// a write at the leader of t, which may have become a follower.
 		mayBeForOtherLeader := isElsewhere || f.followers.forwardsWrites()
-		// A skipped epoch shows an election that is not recorded. If no other node is recorded as the
-		// successor, even the leader's own writes count.
+		// A skipped epoch shows an election that is not recorded. If the next term has the same
+		// leader (ReplacedBy is nil), any write counts, even one at that leader.
 		skipsEpoch := t.epochsUntilNext() > 1 && (mayBeForOtherLeader || t.ReplacedBy == nil)
 		// The leader may have been out of action, and the write is too early for the next recorded one.
 		isTooEarlyForNext := t.next == nil || write.Return < t.next.Began.Earliest-maxNoticeDelay
@@ -212,7 +233,8 @@ func (f *gapFinder) needsUnrecordedLeader(t *Term, write *histories.Operation) b
 	keptLeaderOut := func(fault *recorded.Fault) bool {
 		return fault.Start > t.Began.Position && fault.Hits(t.Node) && f.succeededWithoutTargets(fault, write)
 	}
-	// Only leaders acknowledge writes, and yet the write's node has had no recorded term.
+	// The history declares that only leaders acknowledge writes, and yet the write's node has had no
+	// recorded term. own is the node's latest period with the leader's role.
 	own := f.tenures.at(f.nodeIn(t.node.leadership, write), write.Invoked)
 	isAtNodeWithoutTerm := f.isDeclared[writeService] && own != nil && own.term == nil
 	leaderWasOut := f.tenures.hadResigned(t.node, write) || f.faults.findFirst(t.node, write.Invoked, write.Completed, keptLeaderOut) != nil
@@ -281,10 +303,14 @@ func (f *gapFinder) findMovedWrites(t *Term) {
 	}
 }
 
-// isExplainedByOldTerm reports whether a write went to the deposed leader of the term old, which may be
-// nil. The alternative is that this node was elected again in a missing term. That is unlikely if the
-// successor acknowledges more writes afterwards. It is also unlikely if the write came during the fault
-// that ended the old term, or too soon after it for an election.
+// isExplainedByOldTerm reports whether a write at the previous leader is best explained as the write
+// of a deposed leader. old is the previous term, and may be nil.
+//
+//	n1 leads; n1 is cut off; n2 leads; write 2 at n1
+//
+// Either n1 still acts as the leader of old, or n1 was elected again in a missing term. A new
+// election is unlikely if n2 acknowledges more writes afterwards (successorWritesLater). It is also
+// unlikely if the write came before the partition was healed, or too soon after that for an election.
 func (f *gapFinder) isExplainedByOldTerm(old *Term, write *histories.Operation, successorWritesLater bool) bool {
 	if old == nil || old.Node != f.nodeName(write) || f.tenures.hadResigned(old.node, write) {
 		return false
@@ -301,6 +327,8 @@ func (f *gapFinder) firstMissingLeader() string {
 			return text
 		}
 	}
+	// No term is missing, but the recorded terms may be of no use: they are about shards, and no
+	// operation says which shard it belongs to.
 	if f.scopes.ledAreShards && !f.h.HasShards() {
 		return "the history names leaders, but no operation has one of their keys or shards"
 	}

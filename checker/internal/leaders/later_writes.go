@@ -36,6 +36,7 @@ func newLaterWriteFinder(history *indexedHistory, followers followerSurvey, gaps
 func (f *laterWriteFinder) laterTermShownBy(n *node, op *histories.Operation) (latest *Term) {
 	own := lastOf(recordedBy(n.terms, op.Completed))
 	for read := range written.Accesses(f.h, op) {
+		// Source returns the write whose value was read, or nil if that is not known.
 		write := f.values.Source(op, read)
 		// Only a write that was sent to another node, before the answer, can have brought news.
 		isFromOtherNode := write != nil && write.Invoked <= op.Completed && write.Node != op.Node
@@ -53,10 +54,13 @@ func (f *laterWriteFinder) laterTermShownBy(n *node, op *histories.Operation) (l
 	return latest
 }
 
-// mayCountOwnIncrement reports whether a read of a counter may lack the increment that it seems to
-// show, because the read's node accepted a later increment itself:
+// mayCountOwnIncrement handles counters, whose sums do not say which increments they include:
 //
-//	n1 leads; n2 leads; add 1 at n2; add 1 at n1; read 1 at n1    n1 need not have heard of n2
+//	n1 leads; n2 leads; add 1 at n2; add 1 at n1; read 1 at n1
+//
+// The read seems to show the increment at n2. But the 1 may be the increment that n1 accepted itself,
+// so n1 need not have heard of n2. The function reports whether the node n was sent such an increment
+// of its own, between the start of the given increment and the end of the read.
 func (f *laterWriteFinder) mayCountOwnIncrement(n *node, op *histories.Operation, read written.Access, increment *histories.Operation) bool {
 	if _, isNumber := f.h.Data.Unpack(read.Value).AsInt(); !isNumber || increment.F != histories.Add {
 		return false
@@ -66,8 +70,12 @@ func (f *laterWriteFinder) mayCountOwnIncrement(n *node, op *histories.Operation
 	})
 }
 
-// termOfWrite returns the term whose leader committed a write. It returns nil if that is not known,
-// because a deposed leader may have accepted the write.
+// termOfWrite returns the term whose leader committed a write, or nil if that is not known.
+//
+// Suppose that n2 leads. A write that was sent to n2 belongs to the term of n2. A write that was sent
+// to n3 may have been forwarded to n2, or n3 may have accepted it as a deposed leader. So that write
+// belongs to the term only if followers are known to forward writes, and n3 was not dead, paused or
+// cut off.
 func (f *laterWriteFinder) termOfWrite(l *leadership, write *histories.Operation) *Term {
 	at := f.sent(write)
 	if write.Outcome == histories.Happened { // the write may have waited for an election
@@ -78,7 +86,9 @@ func (f *laterWriteFinder) termOfWrite(l *leadership, write *histories.Operation
 	takesNodeOut := func(fault *recorded.Fault) bool { return takesOut(fault) && fault.Hits(n.name) }
 	switch {
 	case t == nil || n == t.node || f.isSystemWrite(write):
-		// There is no term, or the write went straight to its leader, or no client sent the write.
+		// No forwarding is involved. Either no term is known (t is nil), or the write went straight
+		// to the leader, or the system itself made the write, as with a change of a partition's
+		// leader.
 		return t
 	case write.Node == 0 || n == nil || !f.followers.forwardsWrites():
 		return nil // nothing shows that the write was forwarded to the leader
@@ -96,6 +106,7 @@ func (f *laterWriteFinder) hasHeardOfLeader(n *node, read *histories.Operation) 
 		return false
 	}
 	isCurrent := shown == f.takeovers.termAt(n.leadership, f.returned(read))
-	// A trace is a write that suggests an unrecorded successor. The leader may then not be current.
+	// The leader only seems current if the recorder has missed its successor. firstTrace is set if
+	// some write suggests such an unrecorded successor.
 	return isCurrent && shown.replacesAnother() && f.gaps.coverageOf(shown).firstTrace == nil
 }

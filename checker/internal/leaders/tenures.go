@@ -38,7 +38,8 @@ type tenure struct {
 	// resigned is when the node's resignation was recorded, or endOfTime. The node may have given up
 	// the role earlier.
 	resigned instant
-	// reports are the node's claims during the tenure, followed by its resignation.
+	// reports are the events in which the node claimed to lead during the tenure, followed by its
+	// resignation.
 	reports []histories.RoleReport
 }
 
@@ -126,10 +127,14 @@ func (table *tenureTable) hadResigned(n *node, op *histories.Operation) bool {
 	return t == nil || t.resigned.before(table.history.sent(op))
 }
 
-// plausibleStart returns the instant from which the takeover that began a term is plausible. The event
-// "leads" may state that instant itself, and the term is then dated. Otherwise it is the start of the
-// fault that killed, paused or cut off the old leader. If there is no such fault either, isBounded is
-// false, and from may be as early as the previous takeover.
+// plausibleStart returns the earliest instant at which the takeover that began a term plausibly
+// happened. There are three cases:
+//
+//   - The term is the first, or its event "leads" gives an earliest time (isDated). The known lower
+//     bound is used as it is.
+//   - A fault had killed, paused or cut off the old leader. The takeover is taken to follow the start
+//     of that fault, unless the new leader was seen with the role even earlier.
+//   - Otherwise isBounded is false, and from may be as early as the previous takeover.
 func (table *tenureTable) plausibleStart(t *Term) (from instant, isBounded bool) {
 	start := table.startOf(t)
 	switch old := t.previous; {

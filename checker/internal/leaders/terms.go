@@ -11,9 +11,12 @@ import (
 // This file builds the terms of a history from its events "leads", and looks them up.
 //
 // The program that records a history may notice a takeover late. For example, it polls n2 at 4 s and
-// at 5 s, and only the second poll finds that n2 leads. It then writes the event "leads" at 5 s, and may
-// add the field "earliest" with the value 4 s. A term's Began has these two times as Earliest and Latest.
-// Began.Position is the index of the event in the history.
+// at 5 s, and only the second poll finds that n2 leads. It then writes the event "leads" at 5 s. The
+// history's file format lets it add a field "earliest" to the event, here with the value 4 s. We call
+// a term with that field dated.
+//
+// In the code, Began.Earliest is then 4 s and Began.Latest is 5 s. Began.Position is the index of the
+// event in the history.
 
 // Term is the time from one recorded takeover (the event "leads") to the next takeover of the same
 // leadership, that is, of the same cluster, key or shard. A Term has only what the events say. The
@@ -111,9 +114,10 @@ func (x *indexedHistory) earliestTakeoverByEvents(t *Term) instant {
 	if isDated {
 		earliest = later(previous.earliestByEvents, x.earliest(t.Began))
 	}
-	// A node that resigns at 4.5 s and leads at 5 s took over after 4.5 s. The node's other reports give
-	// such a bound only if the term is not dated. With "earliest" at 4 s, a claim at 4.5 s may already be
-	// about the new term.
+	// The node's last report may give a later bound. A node that resigns at 4.5 s and leads at 5 s
+	// took over after 4.5 s, so a resignation always counts. A claim or an election counts only if
+	// the term is not dated. The reason is that with "earliest" at 4 s, a claim at 4.5 s may already
+	// be about the new term.
 	if reports := t.node.reports; len(reports) > 0 {
 		last := reports[len(reports)-1]
 		if !isDated || last.Kind == histories.ResignationReport {
@@ -208,8 +212,9 @@ func (terms *Terms) LastTerm(node string, key histories.Value, position int32) *
 	return lastOf(recordedBy(terms.ofNode(node, key), position))
 }
 
-// TookOverAt reports whether a node replaced another leader of a key at about a given time: the
-// takeover was recorded within recorded.Reaction of the time, and may have happened by then.
+// TookOverAt reports whether a node replaced another leader of a key at about a given time. The
+// takeover must have been recorded within the tolerance recorded.Reaction of that time, and its
+// earliest possible moment must not be after that time.
 func (terms *Terms) TookOverAt(node string, key histories.Value, at int64) bool {
 	own := terms.ofNode(node, key)
 	first := sort.Search(len(own), func(i int) bool { return own[i].Began.Latest >= at-recorded.Reaction })

@@ -6,9 +6,9 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// collection implements semantics for a set or a list: it says which writes a read of the key
-// includes or lacks. Each write adds one element, and nothing removes an element. An access is one
-// read or write of the key, and a written.Entry is the same in the compact form of the index.
+// collection implements the interface semantics for a set or a list: it says which writes a read of
+// the key includes or lacks. Each write adds one element, and nothing removes an element. An access
+// is one read or write of the key.
 type collection struct {
 	key *keyView
 	// recentReads caches the elements of the reads that were examined last. It is emptied when it

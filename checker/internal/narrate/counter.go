@@ -8,9 +8,9 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// counter implements semantics for a key to which numbers are added: it says which additions a read
-// includes or lacks. A sum does not name its additions, but if there are few, they can often be
-// deduced. After additions of 1, 10 and 100, the sum 101 must lack the 10.
+// counter implements the interface semantics for a key to which numbers are added: it says which
+// additions a read includes or lacks. A sum does not name its additions, but if there are few, they
+// can often be deduced. After additions of 1, 10 and 100, the sum 101 must lack the 10.
 //
 // An access is one read or addition, and a written.Entry is the same in the compact form of the
 // index. Positions are indexes of events in the history.

@@ -57,8 +57,8 @@ func (a *access) isReadAgain() bool {
 	return false
 }
 
-// findSkippedChange is a pattern that Narrator.FindStory tries on the reads of a proof. It returns
-// nil if no copy skipped a write.
+// findSkippedChange looks for a skipped write among the reads that show an anomaly, and returns its
+// story, or nil. It is one of several patterns that Narrator.FindStory tries.
 func (s *storyFinder) findSkippedChange() *StoryBuilder {
 	for readOfLater, wrong := range s.orderedReads {
 		// A transaction need not read from one snapshot. If it read the old value first, both
@@ -109,6 +109,9 @@ func (s *storyFinder) buildSkippedChange(missed, later, readOfLater, wrong *acce
 	} else {
 		sb.addSentence("At %s it %s.", sb.timeText(wrong), sb.readPhraseWithout(wrong, missed))
 	}
+	// Finish with the evidence that missed came before later, and with whether the copy healed. If
+	// the two reads are separate operations and name no node, add that their client counts as one
+	// copy.
 	sb.describeHowKnown(missed, later)
 	sb.describeRecovery(r)
 	if readOfLater.Operation != wrong.Operation {

@@ -13,8 +13,9 @@ import (
 //	write y 2 at n2
 //	n2 reads y 2, and then x 0
 //
-// n2 seems to have skipped a change. But n1 should never have accepted that write, so the explanation
-// (the story) blames n1. findSplit in split.go recognizes such writes, and this file writes the sentences.
+// n2 seems to have skipped a change. But n1 should never have accepted the write of x, so the
+// explanation (the story) blames n1. findSplit in split.go recognizes such a write, and returns a
+// Split with the fault that isolated its node. This file writes the sentences.
 //
 // An access is one read or write of one key. sb.cite records an access as evidence, with a note for its
 // cell in the story's table.
@@ -71,11 +72,12 @@ func (sb *StoryBuilder) blameSplit(split *Split, write *access) {
 // blameEitherSide checks whether a split brain explains why two nodes disagree. For example, n1 returns
 // 1 and n2 returns 2 for the same version of a key, and n1 accepted the write of 1 while it was cut off.
 //
-// Each side describes one node. includedWrite is the write that the node had, or nil. secondRead is the
-// node's read that conflicts with the other side's write.
+// a and b describe the two nodes. For n1, the field includedWrite is the write of 1, and may be nil
+// if that write is not known. The field secondRead is n1's read of 1, which conflicts with the write
+// that n2 had.
 //
-// If one of the two writes can be blamed on a split, blameEitherSide blames the node that accepted that
-// write, and returns true. Otherwise it changes nothing.
+// If a split kept one of the two writes from the other node, blameEitherSide blames the node that
+// accepted that write, and returns true. Otherwise it changes nothing.
 func (sb *StoryBuilder) blameEitherSide(a, b conflictSide) bool {
 	splitOfA := findSplit(a.includedWrite, b.secondRead)
 	splitOfB := findSplit(b.includedWrite, a.secondRead)
@@ -83,8 +85,9 @@ func (sb *StoryBuilder) blameEitherSide(a, b conflictSide) bool {
 		if splitOfA.Fault != splitOfB.Fault || splitOfA.wasCutOff == splitOfB.wasCutOff {
 			return false // there is no reason to blame one write more than the other
 		}
-		// Both writes are tied to the same partition. One was accepted while its node was cut off, and the
-		// other was not. The second write may only have been forwarded to the new leader, so blame the first.
+		// The same partition would explain either write, but only one of them was accepted while its
+		// node was cut off. Blame that write, since the other may only have been forwarded to the new
+		// leader.
 		if !splitOfA.wasCutOff {
 			splitOfA = nil
 		}
@@ -105,8 +108,9 @@ func (sb *StoryBuilder) blameEitherSide(a, b conflictSide) bool {
 	return true
 }
 
-// sideOf pairs an access to a register with the write whose value it has, for blameEitherSide. For a
-// log it sets no write, since stories about logs do not blame splits.
+// sideOf turns an access to a register into an argument for blameEitherSide, by looking up the write
+// whose value the access has. Stories about logs of messages never blame a split, so for a log the
+// write is left nil.
 func sideOf(a *access) conflictSide {
 	if a.key.Data == Logs {
 		return conflictSide{secondRead: a}

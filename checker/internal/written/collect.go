@@ -60,7 +60,8 @@ func (x *Index) collectWrites(roles *recorded.Roles) [][]Entry {
 	return all
 }
 
-// collectReads returns the successful reads of the operations that includes accepts.
+// collectReads returns the successful reads. It skips the operations for which the function includes
+// returns false.
 func (x *Index) collectReads(includes func(*histories.Operation) bool) [][]Entry {
 	return x.appendReads(x.allocateLists(forReads), func(_ Key, read Entry) bool { return includes(read.Operation) })
 }

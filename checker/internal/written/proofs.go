@@ -109,8 +109,8 @@ func (c *counter) firstReadThatNeeds(add Entry) *histories.Operation {
 	if amount <= 0 {
 		return nil
 	}
-	// c.up tracks the increments. Its list known has each operation that showed their sum to be
-	// higher than was known before.
+	// c.up.known lists, in order, each operation that raised the known total of the increments.
+	// proof.sum is the total that the operation showed.
 	for _, proof := range c.up.known {
 		isDuringAdd := add.Invoked < proof.Completed && proof.Completed < add.Completed
 		if !isDuringAdd || proof.F != histories.Read {
