@@ -15,8 +15,12 @@ import (
 // literally say. For example, an event of the type ok may have an extra field "success": false, or
 // times may be in milliseconds. Checking such a file literally would give a wrong verdict.
 //
-// ReadHistory uses this file to convert the input if its meaning is obvious, and to refuse it
-// otherwise. ReadOptions.Literal turns both off.
+// So ReadHistory converts the input if its meaning is obvious, and refuses it otherwise. It calls
+// this file at three points, unless ReadOptions.Literal is set:
+//
+//   - Before reading, headLooksKeyed detects values that are really [key value] pairs.
+//   - For each event, checkExtraFields looks for unknown fields that contradict the event.
+//   - At the end, validateAndConvertTimes checks the order and the unit of the times.
 
 const literalAdvice = "; read it with package fromfile, or set ReadOptions.Literal if it is meant as it stands"
 
@@ -24,8 +28,11 @@ const literalAdvice = "; read it with package fromfile, or set ReadOptions.Liter
 // a result or a measurement.
 type fieldHints map[string]lexicon.Hint
 
-// checkExtraFields returns an error if e is a client's ok event, and one of its extra fields seems
-// to hold the real result, or says that the operation failed.
+// checkExtraFields returns an error if a client's ok event has an extra field that contradicts it.
+// An extra field is one that our format does not define. There are two cases:
+//
+//	{"type":"ok", "f":"read", "result":3}         the real result is not in the field "value"
+//	{"type":"ok", "f":"write", "success":false}   the operation really failed
 func (hints fieldHints) checkExtraFields(e *Event, line int) error {
 	if e.Type != OK || !e.Process.IsClient() {
 		return nil
@@ -68,9 +75,14 @@ func saysFailure(f Field, hint lexicon.Hint) bool {
 
 var keysDetectedNote = Note{CodeLooksKeyed, "every value looks like [key value], and is read so; if one register holds these pairs, set ReadOptions.Literal"}
 
-// headLooksKeyed reports whether the first bytes of a file show Jepsen's convention for histories
-// with several keys: every value is a pair [key value], each answer repeats the key of its request,
-// and some read is invoked with [key nil].
+// headLooksKeyed reports whether the first bytes of a file follow Jepsen's convention for histories
+// with several keys, in which every value is a pair [key value]:
+//
+//	invoke read [x nil]
+//	ok     read [x 3]
+//
+// A register could also hold pairs, so two more signs are required. Each ok event must repeat the
+// key of its invocation, and at least one read must be invoked with [key nil].
 func headLooksKeyed(head []byte, format Format) (keyed bool) {
 	errNoPair := errors.New("no pair")
 	invokedKey := map[int]Value{} // the key of each client's last call
@@ -78,6 +90,7 @@ func headLooksKeyed(head []byte, format Format) (keyed bool) {
 		if !e.Process.IsClient() || e.Type == Fail || e.Type == Info {
 			return nil
 		}
+		// splitKey moves the first half of a pair into the field Key, and fails for other values.
 		split := *e
 		if splitKey(&split, 0) != nil || split.Key.Kind() == ListKind {
 			return errNoPair
@@ -93,14 +106,15 @@ func headLooksKeyed(head []byte, format Format) (keyed bool) {
 	return keyed && !errors.Is(err, errNoPair) // ignore other errors, since head may end within an event
 }
 
-// validateAndConvertTimes runs the checks that need the complete history. It refuses values that
-// look like [key value] pairs but were not read as such. It also refuses times that contradict the
-// order of events, unless the file numbers its events (indexed), which settles their order. Then it
-// converts times that are obviously not in nanoseconds.
+// validateAndConvertTimes runs the checks that need the complete history, and then converts times
+// that are obviously not in nanoseconds. indexed is true if the file numbers its events.
 func validateAndConvertTimes(h *History, indexed bool) error {
+	// This note says that all values look like [key value] pairs, but were not read as such.
 	if slices.ContainsFunc(h.Notes, func(n Note) bool { return n.Code == CodeLooksKeyed }) {
 		return &InputError{Message: "every value looks like [key value]; set ReadOptions.Keyed, or ReadOptions.Literal if one register holds these pairs", Code: CodeLooksKeyed}
 	}
+	// If the times and the order of the lines disagree, either may be right. Numbered events settle
+	// that question.
 	if how := h.TimeContradiction(); how != "" && !indexed {
 		return &InputError{Message: "the times contradict the order of the file: " + how + literalAdvice, Code: CodeJoined}
 	}
@@ -109,9 +123,12 @@ func validateAndConvertTimes(h *History, indexed bool) error {
 }
 
 // convertUnixTimes converts Unix times in seconds, milliseconds or microseconds into nanoseconds
-// since the earliest event. Read as nanoseconds, they would make every lag look tiny. It does so
-// only if the numbers are plausible dates in one of these units, and the operations would otherwise
-// be implausibly fast.
+// since the first event.
+//
+// For example, a read from 1700000000000 to 1700000000004 took 4 ms in November 2023. Taken as
+// nanoseconds, it took 4 ns, and every lag in the history would look tiny. The conversion needs
+// both of these signs: the numbers are recent dates in some unit, and as nanoseconds the operations
+// are too fast.
 func convertUnixTimes(h *History) {
 	if len(h.Operations) == 0 {
 		return
@@ -135,9 +152,10 @@ func convertUnixTimes(h *History) {
 		return
 	}
 	convert := func(t int64) int64 { return (t - first) * int64(unit) }
-	// An event about a leader, which h.Faults holds too, may have a second time in its field
-	// "earliest". Convert it only if it seems to be on the same clock: of the same magnitude as the
-	// other times, and not after the event.
+	// Besides faults, h.Faults holds the events that record a change of leader. In the file, such
+	// an event may have a field "earliest": the change happened between that time and the event's
+	// own. Convert the field only if it seems to be a Unix time in the same unit. As a rough test,
+	// it must be more than half of the first time, and not after the event.
 	for _, e := range h.Faults {
 		for i, f := range e.Extra {
 			if t, ok := integer(f.Value); ok && f.Name == fieldEarliest && t > first/2 && t <= e.Time {
@@ -145,7 +163,9 @@ func convertUnixTimes(h *History) {
 			}
 		}
 	}
-	for invoked := range h.waits { // durations, which are scaled but not shifted
+	// h.waits has how long clients waited before they gave up. Durations are scaled, but not
+	// shifted.
+	for invoked := range h.waits {
 		h.waits[invoked] *= int64(unit)
 	}
 	forEachKnownTime(h, func(t *int64) { *t = convert(*t) })

@@ -134,9 +134,9 @@ func parseGrudge(v Value) (grudge []Pair) {
 	return grudge
 }
 
-// isolatedNodes returns the sorted nodes that cannot hear more than half of all nodes in a grudge.
-// For example, if n1 and n2 are split from n3, n4 and n5, it returns n1 and n2. In Jepsen's ring
-// and bridge partitions every node still hears a majority, so it returns none.
+// isolatedNodes returns the sorted nodes that, in a grudge, drop the packets of more than half of
+// all nodes. For example, if n1 and n2 are split from n3, n4 and n5, it returns n1 and n2. In
+// Jepsen's ring and bridge partitions every node still hears a majority, so it returns none.
 func isolatedNodes(grudge []Pair) (nodes []string) {
 	all := map[string]bool{}
 	numBlocked := map[string]int{}

@@ -5,9 +5,12 @@ import (
 	"io"
 )
 
-// This file has ScanRecords, the fast way to read the raw records (lists of named fields) of a
-// large file whose fields may have any names. Two of its fast paths use a scanner, which consumes
-// text from the front, and whose field ok becomes false at the first unexpected byte.
+// This file has ScanRecords, which reads a large file as raw records, without interpreting them as
+// events. A record is a list of fields, which may have any names.
+//
+// Most of the code is there for speed. For JSON, jsonRecords predicts the name of each field, and
+// parseValueFast handles the common values. For EDN, the reader in read_edn.go calls
+// parsePlainEDNRecord. Each of the three falls back to the general parser for anything unusual.
 
 // ScanOptions say how ScanRecords reads a source. Of the ReadOptions, only Format and Name apply.
 type ScanOptions struct {
@@ -15,13 +18,15 @@ type ScanOptions struct {
 	// List names the field that holds the array of records, if the file is one JSON object that
 	// wraps them, as in {"events": [...]}.
 	List string
-	// IsList reports whether another array in the wrapping object holds records too. Member is
-	// called with each remaining field of that object, possibly more than once. Both may be nil.
+	// The function IsList reports whether a further array in the wrapping object holds records too.
+	// The function Member receives each field of that object that holds no records, possibly more
+	// than once. Both may be nil.
 	IsList func(name string) bool
 	Member func(Field)
-	// Opens reports whether the nested object in the named field should be flattened. The field may
-	// then hold an empty map, and be followed by the object's entries as fields with names such as
-	// input.key. Opens may be nil.
+	// The function Opens reports whether to flatten the nested object in the named field. For
+	// example, "input": {"key": 1} then becomes two fields: input with an empty map, and input.key
+	// with the value 1. Flattening is not guaranteed, so the caller must still expect whole
+	// objects. Opens may be nil.
 	Opens func(name string) bool
 }
 
@@ -48,8 +53,14 @@ func ScanRecords(r io.Reader, o ScanOptions, take func(line int, fields []Field)
 }
 
 // jsonRecords reads JSON objects as records. Most records in a file have the same fields in the
-// same order. So the reader remembers the text that followed each field's value last time, such as
-// `, "key":`. If the same text comes again, it knows the next field without parsing its name.
+// same order:
+//
+//	{"f": "read", "key": 1}
+//	{"f": "write", "key": 2}
+//
+// In the first record, the reader learns that the value of f is followed by the text `, "key":`. In
+// the second record, it only compares the input with that text. If they are equal, the next field
+// is key, and its name need not be parsed or looked up.
 type jsonRecords struct {
 	ScanOptions
 	take       func(line int, fields []Field) error
@@ -60,8 +71,9 @@ type jsonRecords struct {
 	numNodes   int // the size of the tree below root
 }
 
-// fieldNode is a node in the tree of all field names seen so far. Its children are the fields of a
-// flattened nested object.
+// fieldNode stands for one field name that has occurred in the file. The nodes form a tree: the
+// children of the root are the fields of a record, and the children of any other node are the
+// fields of the flattened object in that field.
 type fieldNode struct {
 	path        string // the full name, such as input.key
 	children    map[string]*fieldNode
@@ -97,6 +109,7 @@ func (r *jsonRecords) readRecord(p *jsonParser, line int) error {
 // readObject appends the fields of the next JSON object to r.fields. outer is the field that holds
 // the object, or &r.root for the record itself.
 func (r *jsonRecords) readObject(p *jsonParser, outer *fieldNode) error {
+	// Each iteration reads one field: first its name, and then its value.
 	for prediction := &outer.first; ; {
 		end := p.pos + len(prediction.text)
 		if prediction.field != nil && end <= len(p.buf) && string(p.buf[p.pos:end]) == prediction.text {
@@ -145,6 +158,8 @@ func (r *jsonRecords) shouldFlatten(p *jsonParser, field *fieldNode) bool {
 // parseValueFast parses the next value, whose first byte is c. It has a fast path for integers and
 // for strings without escapes, and leaves everything else to p.value.
 func (p *jsonParser) parseValueFast(c byte) (Value, error) {
+	// A scanner consumes text from the front. Its field ok becomes false at the first unexpected
+	// byte.
 	s := scanner{rest: p.buf[p.pos:], ok: true}
 	v := Nil
 	switch {

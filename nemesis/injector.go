@@ -24,9 +24,10 @@ import (
 // take as long as a restart. The callers decide when each stage happens: runScript for a script,
 // and playWindows for faults at random times, which are called windows.
 //
-// A Step is a fault with its time, as on a line of a script. A Disruption is a fault whose nodes
-// (Targets) have been chosen; its Begin breaks them, and its End heals them. A run saves each fault
-// as a Step, through Nemesis.Played, so that it can be replayed as a script.
+// Every fault is also saved as a Step, which is one line of a script, such as "at 3s for 5s
+// kill-leader". The callback Nemesis.Played receives these steps, so that a run with random faults
+// can be replayed as a script. That is why the stages write the real nodes, start and length into
+// activeFault.step.
 
 // healTimeout limits how long healing a fault may take for each of its nodes. Healing goes on even
 // after the run was cancelled.
@@ -49,9 +50,10 @@ type injector struct {
 	*Nemesis
 	start time.Time
 	stop  context.CancelFunc // ends Run early, so that no further fault begins
-	// clockStoppedFor is the total time that windows have taken to begin. A run saves its windows
-	// as a script for replay, and a script's clock stands still while a fault begins, so the saved
-	// times leave this out.
+	// clockStoppedFor converts the real start times of windows into times for a replay. A script's
+	// clock stands still while a fault is being injected. For example, if the first window starts
+	// at 3 s and takes 0.5 s to inject, then a second window at 10 s must be saved as "at 9.5s".
+	// clockStoppedFor is the sum of these delays so far, here 0.5 s.
 	clockStoppedFor time.Duration
 
 	// beginLock is held while a fault chooses its targets and begins. It is a channel because that
@@ -65,7 +67,9 @@ type injector struct {
 	errs            []error
 }
 
-// activeFault is a fault whose targets have been chosen, from then until it is healed.
+// activeFault is a fault whose targets have been chosen, from then until it is healed. The embedded
+// Disruption has these nodes (Targets), and the functions that break them (Begin) and heal them
+// (End).
 type activeFault struct {
 	Disruption
 	// step is the line of a script that would repeat the fault, with the nodes and the length that
@@ -78,7 +82,9 @@ type activeFault struct {
 	begunAt       time.Time // when Begin returned
 	endedAt       time.Time // when healing began, or zero; guarded by injector.mu
 	// healedDuringOtherFault is true if another fault was in force while this one was being healed.
-	// It is guarded by injector.mu.
+	// undoFault then excuses a restarted node that does not serve yet. endFault sets the field when
+	// healing begins, and injectFault sets it if another fault begins later. It is guarded by
+	// injector.mu.
 	healedDuringOtherFault bool
 	// failedToHeal is valid once the function that endFault returns has run.
 	failedToHeal bool
@@ -125,9 +131,12 @@ func (p *injector) planStep(ctx context.Context, step Step, eventNode string) (_
 		spared: unavailable, keyLeaders: p.KeyLeaders, key: step.fault.key,
 	}
 
-	// Querying the cluster for its leader takes time, so the last known leader is preferred in two
-	// cases. A fault that an event has triggered must begin at once. And during other faults the
-	// cluster may have no leader, so only a fault at the leader itself queries it then.
+	// Many faults need to know the leader, if only to choose a follower. They call a.leader, which
+	// normally queries the cluster. That takes time, so it returns the last known leader, if there
+	// is one, in two cases:
+	//   - An event has triggered the fault, which must then begin at once.
+	//   - Another fault is unhealed, so the cluster may have no leader to report. A fault that is
+	//     aimed at the leader still queries the cluster, but only briefly.
 	isTriggered := eventNode != ""
 	hitsLeader := step.fault.PlainTarget() == AtLeader
 	prefersKnownLeader := isTriggered || (overlaps && !hitsLeader)
@@ -145,6 +154,7 @@ func (p *injector) planStep(ctx context.Context, step Step, eventNode string) (_
 		return leaderName, err
 	}
 
+	// Resolve any nodes that the script names, and let the fault choose its targets.
 	if a.nodes, err = step.resolveNamedNodes(ctx, p.Cluster, a.leader); err != nil {
 		return nil, err
 	}
@@ -177,8 +187,11 @@ func (p *injector) knownLeader(ctx context.Context) (string, error) {
 }
 
 // unavailableNodes returns the nodes that the action a cannot hit now, because an unhealed fault
-// already has the same effect on them. overlaps reports whether any fault is unhealed. In that case
-// it fails if either action is exclusive, which means that it must not overlap with others.
+// already has the same effect on them. For example, a killed node cannot be paused. The result
+// overlaps is true if any fault is unhealed.
+//
+// An exclusive action must not overlap with any other. So it is an error if a fault is unhealed,
+// and either its action or a is exclusive.
 func (p *injector) unavailableNodes(a action, eventNode string) (nodes []string, overlaps bool, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -187,8 +200,9 @@ func (p *injector) unavailableNodes(a action, eventNode string) (nodes []string,
 		if a.exclusive || other.exclusive {
 			return nil, true, fmt.Errorf("it cannot begin while %s is in force", f.record.Name)
 		}
-		// A restart is complete only when the node serves, but its process can be hit earlier. The
-		// process exists if it has caused the event, or has had enough time to start.
+		// A killed node stays unhealed until it serves again, but its new process can be hit before
+		// that. We take the process to exist if one of the fault's nodes has caused the event that
+		// triggered this step, or if assumedSpawnTime has passed.
 		isHealing := !f.endedAt.IsZero()
 		isRunningAgain := isHealing && (slices.Contains(f.Targets, eventNode) || time.Since(f.endedAt) >= assumedSpawnTime)
 		hasSameEffect := a.name == other.name || (a.stopsNodes && other.stopsNodes)
@@ -202,8 +216,8 @@ func (p *injector) unavailableNodes(a action, eventNode string) (nodes []string,
 // injectFault records the start of a fault in the history, and puts the fault in force. It sets
 // f.failedToBegin if that fails.
 func (p *injector) injectFault(ctx context.Context, f *activeFault) {
-	// For a window, note the time at which a replay must begin it. A script's step keeps its own
-	// time, since a replay has the same delays.
+	// For a window, compute the time at which a replay must begin it, and afterwards add the time
+	// that planning and injecting took to clockStoppedFor. A script's step already has its time.
 	if p.Script == nil {
 		f.step.at = time.Since(p.start) - p.clockStoppedFor - f.planningTime
 		defer func() { p.clockStoppedFor = f.begunAt.Sub(p.start) - f.step.at }()
@@ -218,6 +232,8 @@ func (p *injector) injectFault(ctx context.Context, f *activeFault) {
 		inForce := p.BeforeFault(ctx, f.record, f.healed)
 		defer inForce()
 	}
+	// record.Begin calls the function, and writes the fault's start into the history through
+	// p.Note.
 	err := f.record.Begin(p.Note, func() error {
 		p.mu.Lock()
 		for _, other := range p.unhealed {
@@ -255,6 +271,7 @@ func (p *injector) endFault(ctx context.Context, f *activeFault) (heal func()) {
 	if p.Played != nil && !f.isPartOfOther {
 		p.Played(f.step)
 	}
+	// While nodes restart, the progress display says so instead of describing the fault.
 	if f.restarts != nil && len(f.restarts()) > 0 {
 		f.What = actionArgs{nodes: f.restarts(), subject: english.List(f.restarts())}.describeAs("being restarted")
 		p.notifyWatcher()
@@ -299,23 +316,24 @@ func (p *injector) healFault(ctx context.Context, f *activeFault) {
 	}
 }
 
-// healingTimeout returns how long healing a disruption may take. That is its own limit, d.Healing,
-// or else healTimeout for each node. If it restarts nodes, the user can change the time for each
-// node with RestartWithin.
+// healingTimeout returns how long healing a disruption may take. The default is healTimeout for
+// each node. A disruption may set its own total in d.Healing. If healing restarts nodes, the user's
+// RestartWithin takes the place of healTimeout.
 func (p *injector) healingTimeout(d Disruption) time.Duration {
 	nodes := time.Duration(max(1, len(d.Targets)))
 	if d.restarts == nil || p.RestartWithin == 0 {
 		return cmp.Or(d.Healing, healTimeout*nodes)
 	}
-	// Replace only the part of d.Healing that is meant for restarts. The rest covers other delays,
-	// such as the back-off of Kubernetes.
+	// d.Healing may include time for other delays, such as the back-off of Kubernetes, and that
+	// time must stay. For example, 100 s for one node are 30 s for the restart and 70 s for other
+	// delays. With a RestartWithin of 60 s, the result is 130 s.
 	return max(0, d.Healing-healTimeout*nodes) + p.RestartWithin*nodes
 }
 
-// undoFault reverses a fault. It leaves a link broken if another fault in force has broken the same
-// link. A restarted node that runs but does not serve is no error if another fault was in force
-// meanwhile.
+// undoFault reverses a fault, normally by calling its End.
 func (p *injector) undoFault(ctx context.Context, f *activeFault) error {
+	// Two network faults may have broken the same link. So heal only the links that no other fault
+	// in force needs broken. An exclusive fault overlaps with no other, and can use its End.
 	if f.links != nil && !f.step.fault.action.exclusive {
 		p.mu.Lock()
 		defer p.mu.Unlock()
@@ -325,7 +343,8 @@ func (p *injector) undoFault(ctx context.Context, f *activeFault) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if down, ok := errors.AsType[*RestartError](err); ok && !down.Exited && f.healedDuringOtherFault {
-		// The node runs, and the other faults may be why it does not serve yet.
+		// The restarted node runs, but does not serve. That is no error, since the other fault may
+		// be the reason.
 		return nil
 	}
 	return err

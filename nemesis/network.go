@@ -19,10 +19,6 @@ import (
 // The functions here only plan a fault. Each returns a Disruption, whose Begin breaks the links,
 // and whose End heals them. An aim holds the inputs for choosing nodes: the random source, the
 // leader, and any nodes that a script has named.
-//
-// aim.one picks one node from a list, and prefers a node that the script has named. onLinks builds
-// the Disruption that cuts or delays a list of links, and between lists the links between two
-// groups of nodes, in both directions.
 
 // networkActions returns the actions that cut nodes off. Each is combined with a target to make a
 // fault, such as isolate-leader.
@@ -118,12 +114,14 @@ func cutOff(c systems.Cluster, args actionArgs, from []string, state string) Dis
 		from = without(from, node) // stays removed, so that a link between two chosen nodes is listed once
 		links = append(links, between([]string{node}, from)...)
 	}
+	// onLinks builds the Disruption whose Begin applies an operation, here Cut, to each link.
 	return onLinks(c, links, args.nodes, args.describeAs(state), systems.Links.Cut)
 }
 
 // cutOneWay makes one node unable to receive or unable to send: all its links are cut in
 // one direction, and work in the other.
 func cutOneWay(_ context.Context, c systems.Cluster, a aim) (Disruption, error) {
+	// a.one picks one node of a list, and prefers a node that the script has named.
 	chosen := a.one(c.Nodes())
 	if len(chosen) == 0 {
 		return Disruption{}, errNoTarget

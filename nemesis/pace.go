@@ -7,10 +7,12 @@ import (
 	"time"
 )
 
-// This file schedules faults by the measured speed of the cluster. A Window is a fault with its
-// planned start and end. A rest is the pause between two faults. Succession (succession.go) holds
-// the measured failover times and End, the time by which the faults should be over. A fault
-// "deposes" if it hits a leader and is meant to cause a failover.
+// This file schedules faults by the measured speed of the cluster. If a cluster replaces its leader
+// in 0.4 s, a fault of several seconds mostly wastes time. Shorter faults fit more failovers into a
+// run.
+//
+// The methods here read a Succession (succession.go), which holds the failover times that were
+// measured so far, and the time by which the faults should be over.
 
 // Pace injects faults as quickly as the cluster allows, and not at fixed times. It measures each
 // fault's failover time, which runs from the start of the fault until a new leader acknowledges a
@@ -19,9 +21,10 @@ import (
 type Pace struct {
 	// Faults are injected in random order. Each is used once before any is used again.
 	Faults []Fault
-	// For is the length of a fault whose failover time is not known yet, and Rest is the pause
-	// after such a fault. For also limits the derived length of a fault that is not aimed at the
-	// leader. A derived pause is at most Nemesis.Healthy.
+	// For is the length of a fault whose failover time is not known yet. It is also the maximum
+	// length of a fault that is not aimed at the leader. Rest is the pause after a fault whose
+	// failover time is not known. Once that time is known, the pause is derived from it, and is at
+	// most Nemesis.Healthy.
 	For, Rest time.Duration
 	// FixedRest makes every pause as long as Rest.
 	FixedRest bool
@@ -29,8 +32,9 @@ type Pace struct {
 	Once bool
 	// Steady returns for how long the same leader has acknowledged writes without a break.
 	Steady func() time.Duration
-	// AwaitWrite returns when the next write has been in flight for a part of its usual time, or,
-	// if part is 1, when it is acknowledged.
+	// AwaitWrite waits for a point in the life of the next write. If part is 0.5, it returns when
+	// that write has been in flight for half of the usual time of a write. If part is 1, it returns
+	// when the write is acknowledged.
 	AwaitWrite func(ctx context.Context, part float64)
 	// AwaitTick, if not nil, returns just after the leader has checked that it has a majority.
 	AwaitTick func(ctx context.Context)
@@ -56,9 +60,11 @@ func pacedTimeAfterFailover(failover time.Duration) time.Duration {
 	return min(max(failover/2, minTimeAfterFailover), timeAfterFailover)
 }
 
-// failoverTime returns the last measured failover time of a fault, or 0 if there is none. A fault
-// that deposes no leader has no failover of its own, so it gets the longest time of the faults that
-// have the same action and do depose one. For example, kill-node gets the time of kill-leader.
+// failoverTime returns the last measured failover time of a fault, or 0 if there is none.
+//
+// Only a fault that deposes a leader has a failover of its own. Any other fault borrows the time of
+// a deposing fault with the same action: kill-node gets the time of kill-leader. If there are
+// several such faults, it gets the longest time.
 func (s *Succession) failoverTime(f Fault) (longest time.Duration) {
 	if f.deposes {
 		return s.failoverTimes[f.name]
@@ -115,9 +121,8 @@ func (p *injector) pacedWindows(ctx context.Context) iter.Seq[Window] {
 }
 
 // restAfterFault leaves the cluster alone after a fault, and reports whether the run goes on. The
-// rest takes 1 to 1.5 failover times, within limits, or Pace.Rest if that time is unknown or
-// FixedRest is set. A node that returns may cause another election. So the rest is extended, up to
-// Pace.Rest, until one leader has acknowledged writes for as long as the rest was planned to take.
+// planned rest is 1 to 1.5 failover times, within limits. It is Pace.Rest if the failover time is
+// unknown, or if FixedRest is set.
 func (p *injector) restAfterFault(ctx context.Context, after Fault) bool {
 	s := p.Succession
 	healed := time.Now()
@@ -128,6 +133,9 @@ func (p *injector) restAfterFault(ctx context.Context, after Fault) bool {
 		jitter := time.Duration(p.Rand.Int64N(int64(failover/2) + 1))
 		rest = min(p.Healthy, max(failover, minRest)+jitter)
 	}
+	// A node that returns may cause another election, which is no rest for the cluster. So if the
+	// planned rest is 1 s, wait until one leader has acknowledged writes for 1 s without a break.
+	// Give up on that when Pace.Rest has passed.
 	needsExtension := func() bool { return s.Pace.Steady() < rest && time.Since(healed) < s.Pace.Rest }
 	for time.Since(healed) < rest || needsExtension() {
 		if !sleepUntil(ctx, time.Now().Add(failoverPollInterval)) {

@@ -24,7 +24,7 @@ const RollingRestart = "rolling-restart"
 
 const (
 	// inSyncTimeout is how long a restarted node may take to catch up, unless Nemesis.RestartWithin
-	// is longer.
+	// is longer. The wait before the first restart has the same limit for all nodes together.
 	inSyncTimeout      = time.Minute
 	inSyncPollInterval = 200 * time.Millisecond
 	// firstWriteTimeout is how long a rolling restart waits for a write after each node. Some
@@ -164,8 +164,8 @@ func (p *injector) nodeRestartFault(whole *activeFault, i int) *activeFault {
 	return &activeFault{Disruption: d, step: whole.step, record: d.recorded(whole.step.fault), isPartOfOther: true, healed: make(chan struct{})}
 }
 
-// awaitInSync returns an error if one of the nodes does not catch up in time. It returns nil if the
-// run ends first, or if the system cannot tell.
+// awaitInSync waits until the nodes have caught up, and returns an error if that takes too long.
+// All nodes share one deadline. It returns nil if the run ends first, or if the system cannot tell.
 func (p *injector) awaitInSync(ctx context.Context, nodes []string) error {
 	inSync := systems.AbilitiesOf(p.Cluster).InSync
 	if inSync == nil {

@@ -10,10 +10,16 @@ import (
 	"time"
 )
 
-// This file runs a Script, which is a list of faults with their times, such as "at 3s for 5s
-// kill-leader". Each line is a Step. Most steps begin at their time. A step with "on" begins when
-// an event occurs, and a step with "await" stops the script's clock until the cluster reaches a
-// state. injector.go starts and heals the individual faults.
+// This file runs a Script, which is a list of faults with their times. Each line is a Step, of one
+// of three kinds:
+//
+//   - A timed step, such as "at 3s for 5s kill-leader", begins and ends at its times.
+//   - A step with "on" begins when an event occurs, such as an election.
+//   - A step with "await" injects nothing, and waits until the cluster reaches a state.
+//
+// The times are on the script's own clock, which stands still during an "await" and while a timed
+// fault is being injected. If the kill above takes 1 s, the leader is still dead for 5 s, and every
+// later step comes 1 s later in real time. injector.go starts and heals the individual faults.
 
 // stepBoundary is the start or the end of a step, at a time on the script's clock.
 type stepBoundary struct {
@@ -60,6 +66,8 @@ func (p *injector) runScript(ctx context.Context) {
 		isRunning := sleepUntil(ctx, origin.Add(boundary.at)) // false if the run has ended first
 		switch {
 		case boundary.isEnd:
+			// A timed fault ends. It normally heals in the background, since a restart may take
+			// long.
 			f := inForce[boundary.step]
 			if f == nil { // it never began
 				continue
@@ -78,13 +86,16 @@ func (p *injector) runScript(ctx context.Context) {
 				background.Go(heal)
 			}
 		case step.awaits != "":
+			// An "await" line stops the clock until the cluster reaches the state.
 			if isRunning {
 				p.awaitState(ctx, step)
 				resumeClockAt(boundary.at)
 			}
 		case step.event != nil:
+			// A step with "on" starts to wait for its event.
 			background.Go(func() { p.runTriggeredStep(ctx, eventsCtx, step) })
 		default:
+			// A timed fault begins.
 			p.awaitEarlierHealing(ctx, step)
 			f, err := p.beginStep(ctx, step, "")
 			resumeClockAt(boundary.at)
@@ -94,8 +105,10 @@ func (p *injector) runScript(ctx context.Context) {
 				inForce[boundary.step] = f
 			}
 		}
-		// A caller that sets Nemesis.Enough may end the script after any "await recovery" line at
-		// which no fault is in force. If that is the last line, the script ends without asking it.
+		// The caller may want to end the script early, and then sets the callback Nemesis.Enough.
+		// The script asks it only at a safe point: after an "await recovery" line, with no fault in
+		// force. If that line is the last one, the script ends without asking. In both cases, steps
+		// that still wait for an event are given up.
 		mayEndHere := isRunning && step.awaits == Recovered && len(inForce) == 0 && p.Enough != nil
 		isLast := i+1 == len(boundaries)
 		if mayEndHere && (isLast || p.Enough()) {
@@ -155,9 +168,9 @@ func (p *injector) awaitEarlierHealing(ctx context.Context, step Step) {
 // healed, as when a node is restarting. It always has to if one of the two faults is exclusive,
 // which means that it must not overlap with others.
 //
-// Otherwise it waits only if the healing can finish. A fault that is still in force may prevent
-// that, and the script cannot end that fault while it waits. For example, a restarted node does not
-// serve while it is cut off, or while the cluster has no majority.
+// Otherwise the step waits only if the healing can finish. For example, n1 is restarting while
+// another fault still cuts it off. n1 cannot serve until that fault ends, but the script cannot end
+// any fault while it waits. The same holds if the faults in force leave no majority.
 func (p *injector) mustWaitForHealing(step Step) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -186,7 +199,9 @@ func (p *injector) mustWaitForHealing(step Step) bool {
 func (p *injector) reportMissedStep(step Step, why error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.failedToRecover { // that failure explains all later lines
+	// Once the cluster has failed to recover, the later lines are missed for that same reason.
+	// Report only that first failure.
+	if p.failedToRecover {
 		return
 	}
 	p.failedToRecover = errors.Is(why, ErrNotRecovered)

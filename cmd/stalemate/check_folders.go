@@ -202,10 +202,13 @@ func historyFile(c *cobra.Command, name string, o formats.Options) (string, erro
 	return s.Files[0], printMessage(c.ErrOrStderr(), s.folderSummaries[0])
 }
 
-// suggestFolder adds a hint to the result of a single file that did not pass. Jepsen and Maelstrom
-// record next to a history which consistency level their test expects, but check uses that record
-// only if it is given the folder. So if the recorded level is weaker than the level that was
-// checked, or the test is of a Kafka-like log, the hint suggests checking the folder.
+// suggestFolder adds a hint to the result of a single file that did not pass, if the file may have
+// been checked too strictly.
+//
+// For example, a Maelstrom test expects only read committed, and records that next to its history.
+// check reads that record only if it is given the folder. Given the file alone, it checks a
+// stronger level, and may fail. So the hint suggests checking the folder. It does the same for a
+// test of a Kafka-like log.
 func (s *source) suggestFolder(r *judge.Result) {
 	wasNamed := !s.foundInFolder && len(s.Files) == 1 && s.Name != "-"
 	userChoseLevel := r.Options.Check.Promise != ""

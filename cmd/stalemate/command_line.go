@@ -16,8 +16,16 @@ import (
 )
 
 // This file corrects command lines before cobra parses them. A guess is something that a newcomer
-// types and that stalemate would refuse, such as --duration for --time. The known guesses are in
-// guesses.go and guess_arguments.go. Guesses are replaced one at a time, until none is left.
+// types and that stalemate would refuse. Guesses are replaced one at a time, until none is left:
+//
+//	stalemate test zk --duration 30
+//	stalemate run zk --duration 30           correctSubcommand
+//	stalemate run zookeeper --duration 30    correctSubcommand
+//	stalemate run zookeeper --time 30        correctFlag
+//	stalemate run zookeeper --time 30s       correctValue
+//
+// These functions look a word up in the tables of guesses.go, through matchGuesses. Mistakes in a
+// command's arguments, such as a missing run, are corrected in guess_arguments.go.
 
 // execute runs a command line. If the meaning of every guess on it is certain, execute prints the
 // corrected line and runs it. Otherwise it runs nothing, and returns an error that suggests
@@ -131,9 +139,10 @@ func (l commandLine) flagAt(i int) typedFlag {
 
 // String returns the line as it can be pasted into a shell, without secrets.
 func (l commandLine) String() string {
-	// ConcealArguments covers key=value settings, which is how a valid line has its secrets. A guess
-	// may also have "--password x" or "user:x@host". The first form is only found in the whole line,
-	// and the second only in a single word.
+	// ConcealArguments hides the secrets in key=value settings, which is the only form that a valid
+	// line has. A mistyped line may have secrets in two more forms. To find "--password x",
+	// secrets.Of needs the whole line. To find "user:x@host", it needs the single word. So it gets
+	// both.
 	concealed := secrets.ConcealArguments(l.words)
 	var quoted []string
 	for _, word := range concealed {
@@ -152,8 +161,9 @@ func (l commandLine) String() string {
 	return strings.Join(words, " ")
 }
 
-// formatAdvice returns the advice of each correction, followed by the command line to type. Any
-// further guesses on that line are replaced with their likeliest meaning, so that it can be pasted.
+// formatAdvice returns the advice of each correction, followed by the command line to type. It
+// stops at the first correction that has no advice. If a suggested line still has guesses, each is
+// replaced with its likeliest meaning, so that the user can paste the line.
 func (l commandLine) formatAdvice(found []correction) string {
 	var lines []string
 	for _, c := range found {
@@ -211,21 +221,24 @@ func (l commandLine) correctSubcommand() []correction {
 	return nil
 }
 
-// correctFlag corrects a flag that the command does not have.
+// correctFlag corrects a flag that the command does not have. It first tries the usual spelling of
+// the same name, and then the table flagGuesses.
 func (l commandLine) correctFlag(f typedFlag) []correction {
 	name := normalizeName(strings.TrimLeft(f.name, "-"))
 	if len(name) > 1 && l.command.Flags().Lookup(name) != nil { // as in -time and --fail_on
 		return []correction{{words: l.replaceWords(f.index, 1, "--"+name+l.words[f.index][len(f.name):])}}
 	}
 	problem := "no flag " + f.name
+	// The table has long flags only in their usual spelling, so look up -duration as --duration.
 	if len(name) > 1 {
 		f.name = "--" + name
 	}
 	return l.matchGuesses(flagGuesses, f, topCommandName(l.command), problem)
 }
 
-// correctValue corrects a value that a known flag would refuse, first by valueGuesses and then by
-// synonyms.
+// correctValue corrects a value that a known flag would refuse. It first tries the table
+// valueGuesses. If the value is a list of names, it then replaces each name that is in the table
+// synonyms: "--faults crash,pause" becomes "--faults kill,pause".
 func (l commandLine) correctValue(f typedFlag) []correction {
 	if found := l.matchGuesses(valueGuesses, f, topCommandName(l.command), "cannot use "+f.name+" "+f.value); len(found) > 0 {
 		return found
@@ -254,9 +267,10 @@ var listOfNames = regexp.MustCompile(`^[A-Za-z_,-]+$`)
 // normalizeName converts a name to lower case, and its underscores to dashes.
 func normalizeName(name string) string { return strings.ReplaceAll(strings.ToLower(name), "_", "-") }
 
-// adviceOnMisleadingValue returns corrections for the first flag that matches misleadingValues. The
-// caller only prints them. An entry is skipped if the line already has the flag that it would
-// recommend.
+// adviceOnMisleadingValue returns advice on a flag that is valid, but may not do what the user
+// thinks. For example, "run --timeout 1m" limits only the check, and the user may have meant
+// --time. There is no advice if the line has the recommended flag too. The caller prints the
+// advice, and runs the line unchanged.
 func (l commandLine) adviceOnMisleadingValue() []correction {
 	isOnLine := func(g guess) bool {
 		return slices.ContainsFunc(l.flags, func(f typedFlag) bool { return hasWord(g.replacement, f.name) })
@@ -270,18 +284,20 @@ func (l commandLine) adviceOnMisleadingValue() []correction {
 	return nil
 }
 
-// matchGuesses returns a correction for each entry of table that matches f. command is compared
-// with guess.commands, and problem is copied into the corrections. An entry is skipped if the
-// line's command does not have the replacement's flag.
+// matchGuesses returns a correction for each entry of table that matches the typed flag or word f.
+// command is the name of the command after which f was typed. problem says what is wrong with f,
+// and is copied into the corrections.
 func (l commandLine) matchGuesses(table []guess, f typedFlag, command, problem string) (found []correction) {
 	for _, g := range table {
 		if !g.matches(f, command) {
 			continue
 		}
 		replacement := g.expand(f.name, f.value)
+		// Do not suggest a flag that this command does not have either.
 		if flag, ok := strings.CutPrefix(g.replacement, "--"); ok && l.command.Flags().Lookup(strings.Fields(flag)[0]) == nil {
 			continue
 		}
+		// Replace the typed word, and its value if the entry covers that too.
 		length := 1
 		if g.takesValue() {
 			length = f.wordCount()

@@ -18,11 +18,9 @@ import (
 // (a schedule of faults that aims at one race in Kafka's control plane) and a column for each
 // system. Each cell counts the verdicts of its runs, and shows one run as an example.
 //
-// A run can miss its race, and the table counts the runs in which the race occurred. The fields
-// Moment, Moments and MomentCame of other packages all refer to that race.
-//
-// A verdict is divergent if no single order of the writes explains what clients read. An episode
-// describes one period in which a node gave stale or contradictory answers.
+// Faults do not always hit at the right moment, so a run can miss its race. Such a run does not
+// show that the system survives the race. So each cell also counts the runs in which the race
+// occurred. In the names of fields, such as Moments and MomentCame, "moment" means that race.
 
 // brokerPath is the read path (the way of reading) that the table reports on: asking a broker who
 // leads a partition. It is the path that real Kafka and both of our models have in common.
@@ -55,11 +53,12 @@ func (table *troubleTable) cellOf(t troubleRun) *troubleTally {
 	return c
 }
 
-// addRun counts a finished run in its cell. The episode, which describes what went wrong, is kept
-// only for runs that are stored in a folder, because there may be thousands of simulated runs
-// without one.
+// addRun counts a finished run in its cell.
 func (table *troubleTable) addRun(t troubleRun, r experiment.Result) {
 	run := reports.CompareRun{Seed: t.Seed, Verdict: brokerVerdict(t.Place, r.Verdict), Moment: testedTroubleOf(r.Verdict), Command: t.command(table.program)}
+	// An episode describes one period in which a node gave stale or contradictory answers. Keep one
+	// only if the run is stored in a folder, because there may be thousands of simulated runs that
+	// are not.
 	if r.Run != nil {
 		run.Dir = r.Run.Dir
 		run.Episode = bestBrokerEpisode(r.Verdict)
@@ -71,7 +70,8 @@ func (table *troubleTable) addRun(t troubleRun, r experiment.Result) {
 	if raceOccurred(run.Moment) {
 		c.Moments++
 	} else if _, aimsAtRace := troubles.Named(t.Trouble); aimsAtRace && run.Verdict != checker.ClassDivergent {
-		// The run missed its race and did not diverge, so its verdict proves little.
+		// The run missed its race and did not diverge, so its verdict proves little. The printed
+		// table leaves the runs in Untested out of the counts in Verdicts.
 		c.Untested[run.Verdict]++
 	}
 	if p := verdictOnBrokerPath(r.Verdict); p != nil {
@@ -79,9 +79,13 @@ func (table *troubleTable) addRun(t troubleRun, r experiment.Result) {
 	}
 }
 
-// cells returns all cells, each with its example run. A divergent run is the best example. Next
-// comes the seed with the best score for the trouble, so that the systems are shown with the same
-// seed where possible. The lowest seed breaks ties.
+// cells returns all cells, each with one of its runs as the example. The example is chosen by these
+// rules, in order:
+//
+//  1. A divergent run is better than any other.
+//  2. The run's seed has the highest score in seedScores. All cells of a row use the same scores,
+//     so they tend to show the same seed, which makes the systems easy to compare.
+//  3. The run has the lowest seed.
 func (table *troubleTable) cells() (all []reports.CompareCell) {
 	for _, c := range table.tallies {
 		scores := table.seedScores(c.Trouble)
@@ -140,9 +144,10 @@ func verdictOnBrokerPath(v *checker.Verdict) *checker.Verdict {
 	return comparedVerdict(v, brokerPath, isOnlyPath)
 }
 
-// brokerVerdict returns the class, such as divergent, that the table counts for a run. A real run in
-// which the race did not occur counts as undecided unless it diverged, because it does not show
-// that the system survives the race.
+// brokerVerdict returns the class, such as divergent, that the table records for a run. That is the
+// class on brokerPath, with one exception: a run on real nodes that missed its race and did not
+// diverge is undecided. A simulated run keeps its class even then, and addRun only counts it in
+// Untested.
 func brokerVerdict(place systems.Place, v *checker.Verdict) checker.Class {
 	p := verdictOnBrokerPath(v)
 	isTested := place == systems.Simulator || raceOccurred(testedTroubleOf(v))

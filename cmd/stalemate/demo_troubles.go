@@ -148,6 +148,7 @@ func (d *demo) runTrouble(ctx context.Context, t troubleRun, report *progress) (
 	}
 	var r experiment.Result
 	attempts := 0
+	// untilShown repeats the function, up to maxAttempts times, while it reports missing evidence.
 	err := d.untilShown(t.title(), maxAttempts, func(int) (missing string, err error) {
 		attempts++
 		if r, err = d.conduct(ctx, t.Experiment, report); err != nil {

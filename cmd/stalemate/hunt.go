@@ -26,9 +26,6 @@ import (
 // This file implements "stalemate hunt", which searches a system for bugs with many short runs
 // (trials) that have random faults and settings. Package hunt does the search. This file defines
 // the flags, and turns the hunt's final state into output, reports and an exit code.
-//
-// A finding is a failure that the hunt has found. A shard is the share of the trials that one
-// machine runs. An experiment adopts its nodes if they are the user's own containers or pods.
 
 // huntDescription returns the text of the help page for hunting in a system.
 func huntDescription(system string) string {
@@ -78,6 +75,10 @@ func canHuntIn(p systems.Place) bool { return p == systems.Processes || p == sys
 
 // newHuntOf returns the subcommand that hunts in one system. target is the name of a built-in
 // system or the path of an experiment file, and x has its default settings.
+//
+// The command's flags write into x, but x itself is never run. Each trial starts from a fresh
+// experiment, and gets the user's settings as a list of flags, h.Flags. The hunt saves that list,
+// and resumes only with the same settings.
 func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 	description := x.System.Describe()
 	var trials servers.Lab // runs each trial on real servers
@@ -93,6 +94,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 	if isExperiment(target) {
 		c.Use = "FILE.yaml"
 	}
+	// A hunt needs real nodes, so a system that is simulated by default runs as processes.
 	if x.Place == systems.Simulator {
 		x.Place = systems.Processes
 	}
@@ -105,7 +107,6 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 	f.Lookup("on").Usage = "where to run: local (processes on this machine) or docker (containers)"
 	_ = c.RegisterFlagCompletionFunc("on", cobra.FixedCompletions([]string{"local", "docker"}, cobra.ShellCompDirectiveNoFileComp))
 	shard, asJSON := addSearchFlags(c, &h)
-	// Each trial starts from a fresh experiment. The user's settings reach it through h.Flags.
 	trials.New = func() (experiment.Experiment, error) {
 		if isExperiment(target) {
 			return experiment.ReadFile(target)
@@ -116,6 +117,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 		return fresh, err
 	}
 	c.RunE = func(c *cobra.Command, _ []string) (err error) {
+		// Validate the flags, and parse the ones that are still text.
 		if err := validateHunt(&h, &x); err != nil {
 			return err
 		}
@@ -128,7 +130,9 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 		if err := applyServerVersion(c, &x); err != nil {
 			return err
 		}
-		// Pass on the settings that the user gave, and the place if it is not the system's default.
+		// Pass the settings that the user gave on to the trials. Also pass on --on if the place is
+		// not the system's default, as when it was changed from the simulator above. x.Adopts is
+		// true if the nodes are the user's own containers or pods.
 		for _, s := range settings {
 			isUnusualPlace := s.Name == "on" && x.Place != description.Places[0] && !x.Adopts()
 			if f.Changed(s.AsFlag().Name) || isUnusualPlace {
@@ -143,6 +147,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 		if err := confirmKills(c, withHuntFaults); err != nil {
 			return err
 		}
+		// All trials share the user's pods, which are set up once.
 		if x.Pods != "" {
 			end, err := prepareHuntInPods(c, &h, &trials, x)
 			if end == nil { // an error, or --dry-run
@@ -150,6 +155,8 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 			}
 			defer end()
 		}
+		// Choose the hunt's default folder, such as hunts/zookeeper-3.9.3-0-of-4. A shard is the
+		// share of the trials that one machine runs.
 		name := cmp.Or(x.Name, description.Name)
 		if version, _ := f.GetString(serverVersionFlag); version != "" {
 			h.Flags = append(h.Flags, hunt.Flag{Name: serverVersionFlag, Value: version})
@@ -165,7 +172,10 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 }
 
 // huntSettings returns the settings of an experiment that become flags of hunt. They point into x.
+// It leaves out the settings that the hunt controls itself, the ones that only modify the --faults
+// of a run, and the ones for places in which a hunt cannot run.
 func huntSettings(x *experiment.Experiment) []systems.Setting {
+	// To adopt nodes is to test the user's own containers or pods.
 	mayAdopt := canAdopt(x.System) || x.Adopts()
 	return slices.DeleteFunc(x.Settings(), func(s systems.Setting) bool {
 		isChosenByHunt := slices.Contains([]string{"addr", "faults", "schedule", "trouble", "time", "seed", "stop-on-violation"}, s.Name)
@@ -283,8 +293,9 @@ func reportHuntResult(c *cobra.Command, s *hunt.State, failed error, isComplete,
 	c.SetContext(context.WithoutCancel(c.Context()))
 	code := exitHolds
 	var all []*reported // the results for the reports, the worst first
-	// The decisive runs represent the hunt: the runs of its findings, or else one run with the best
-	// result.
+	// Reports can only show runs, so a few saved runs stand for the whole hunt. Decisive returns
+	// one for each finding, which is a failure that the hunt has found. Without findings, it
+	// returns one sample run. Check these runs again, and take the worst exit code.
 	for _, dir := range s.Decisive() {
 		judged, err := judgeKeptRun(c, dir, s.Covered.StaleLeaderTrials > 0)
 		if err != nil {
@@ -305,6 +316,7 @@ func reportHuntResult(c *cobra.Command, s *hunt.State, failed error, isComplete,
 			all = append(all, &reported{Result: judge.Failed(c.CommandPath(), errors.New(f.String()))})
 		}
 	}
+	// A hunt that failed or is incomplete cannot pass. Add an entry that says so in the reports.
 	if failed == nil && all == nil {
 		failed = errors.New("no trial has a result")
 	}
@@ -316,6 +328,7 @@ func reportHuntResult(c *cobra.Command, s *hunt.State, failed error, isComplete,
 	if failed != nil || !isComplete {
 		all = append(all, &reported{Result: judge.Failed(c.CommandPath(), cmp.Or(failed, errors.New("a part of the hunt is missing")))})
 	}
+	// Print the summary, and write the files of --report.
 	var err error
 	out := c.OutOrStdout()
 	if asJSON {
@@ -353,10 +366,11 @@ func huntResultWord(code int, s *hunt.State) string {
 	return reports.Result(checker.Undecided)
 }
 
-// describeUnmetRequirement returns a sentence on the user's requirement (such as --fail-on) that
-// decided the hunt's result, or "" if no such requirement did. The hunt's summary does not always
-// show it: for example, "--fail-on stale-leader" is not met if no trial tested stale-leader reads,
-// although nothing was found.
+// describeUnmetRequirement returns a sentence such as "The requirement … is not met" if a
+// requirement that the user added decided the hunt's result. Otherwise it returns "".
+//
+// The hunt's summary alone could be puzzling. For example, with "--fail-on stale-leader", a hunt in
+// which no trial tested stale-leader reads does not pass, although the summary lists no failure.
 func describeUnmetRequirement(worst *reported, style reports.TextOptions) string {
 	if worst.Err != nil {
 		return ""
@@ -390,11 +404,13 @@ func judgeKeptRun(c *cobra.Command, dir string, testedStaleLeaders bool) (*repor
 	if err != nil {
 		return nil, err
 	}
-	// A single trial need not test stale-leader reads, as long as some trial does.
+	// "--fail-on stale-leader" normally leaves a run undecided if the run never tested reads at a
+	// deposed leader. In a hunt it is enough that some trial tested them, so OneOfMany excuses this
+	// run.
 	o.OneOfMany = true
 	r := judge.Judge(c.Context(), judge.OfRun(run), o)
-	// If no trial did, apply the requirements again without that allowance, so that this run shows
-	// the gap on behalf of the whole hunt.
+	// If no trial at all tested them, the hunt must not pass either. Apply the requirements to the
+	// same verdict again without the excuse, so that this run reports the gap for the whole hunt.
 	if !testedStaleLeaders && r.Options.OneOfMany && r.Err == nil && r.RunErr == nil {
 		r.Options.OneOfMany = false
 		r = judge.Rule(c.Context(), r.Subject, r.Verdict, r.Options)

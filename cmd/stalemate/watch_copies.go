@@ -39,9 +39,10 @@ func newCopyWatch(o kafkacompare.Options, brokers *kafka.Watcher) *copyWatch {
 // afterRound is called after each round, with the state of the basic watch. It updates the list of
 // brokers, and starts the comparison on the first call.
 func (w *copyWatch) afterRound(ctx context.Context, s *watch.State) {
-	// The basic watch sets Blind, its reason for being undecided, if there is only one broker, since
-	// it has nothing to compare that broker with. ZooKeeper or the metadata log fills that gap,
-	// provided that the broker answers and there are topics to compare.
+	// The field Blind says why the basic watch cannot tell whether the brokers agree. With a single
+	// broker it is always set, since there is no second broker to compare with. But if that broker
+	// answers and has topics, we can compare it with ZooKeeper or the metadata log. So clear the
+	// field.
 	singleBrokerAnswers := len(s.Brokers) == 1 && s.Brokers[0].Silence == ""
 	if w.hasOtherCopy && singleBrokerAnswers && s.Topics > 0 {
 		s.Blind = ""
@@ -53,21 +54,25 @@ func (w *copyWatch) afterRound(ctx context.Context, s *watch.State) {
 	}
 }
 
-// addToStep adds the comparison's news to a step, which is what the watch shows after a round.
-// lasted is how long the watch has been running.
+// addToStep adds the comparison's results to current, which holds what the watch is about to show
+// after a round: new lines, alarms, metrics and the status screen. lasted is how long the watch has
+// been running.
 func (w *copyWatch) addToStep(current *step, lasted time.Duration) {
 	changes := w.comparison.TakeChanges()
 	current.lines = append(current.lines, changes.Lines...)
 	for _, notice := range changes.Notices {
 		current.notices = append(current.notices, w.noticeOf(notice))
 	}
-	// With --once, the watch ends when the step is ready. It waits for the rounds only until the
-	// timeout onceAtMost, but always waits for the comparison.
+	// With --once, the watch prints its verdict as soon as the field ready is true. That needs both
+	// the rounds and the comparison to be done. The rounds count as done after onceAtMost at the
+	// latest. The comparison has no such limit, so the field waiting tells the user how far it is.
 	roundsAreDone := current.ready || lasted >= onceAtMost
 	current.ready = roundsAreDone && w.comparison.IsReady()
 	current.waiting = w.comparison.Progress()
 	current.err = w.comparison.Err()
-	rounds := *current // a copy, which keeps the original functions for the wrappers below
+	// Append the comparison's metrics and screen to the rounds' own. The new functions call the old
+	// ones through a copy of the step, since they would otherwise call themselves.
+	rounds := *current
 	current.metrics = func(to io.Writer) error { return errors.Join(rounds.metrics(to), w.comparison.WriteMetrics(to)) }
 	current.screen = func(lasted time.Duration) string { return rounds.screen(lasted) + "\n" + w.comparison.Screen() }
 }
@@ -97,11 +102,14 @@ func (w *copyWatch) close() {
 // set, alarms that have ended count too, and not only the present state.
 func (w *copyWatch) addToVerdict(v *watchVerdict, sinceStart bool) {
 	compared := w.comparison.Verdict(sinceStart)
+	// Each of these fields is a list of sentences: what agrees, what differs (Wrong), what is
+	// undecided (Open), and what was not compared.
 	v.holds = compared.Holds // replaces the rounds' statement, since the comparison covers leaders too
 	v.violations = append(compared.Wrong, v.violations...)
 	v.undecided = append(compared.Open, v.undecided...)
 	v.notChecked = append(compared.NotChecked, v.notChecked...)
-	// A failing result lists only violations as its reasons, so mention unread copies separately.
+	// Gaps are the sentences of Open about copies that could not be read. A failing result does not
+	// print what is undecided, so list them as not checked.
 	if len(v.violations) > 0 {
 		v.notChecked = append(compared.Gaps, v.notChecked...)
 	}

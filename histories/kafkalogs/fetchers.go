@@ -9,11 +9,13 @@ import (
 // server.log, which users usually have. By default, a broker logs its roles (leader or follower)
 // only in state-change.log.
 //
-// A Fact is one piece of information from one line. A speaker is the component named in brackets
-// before a message, such as "[ReplicaFetcher replicaId=2, leaderId=1]". The helper match returns the
-// texts that match the stars of a pattern.
+// A Fact is one piece of information from one line. The messages give three sorts of facts: a
+// broker has begun to fetch a partition, the leader has refused a fetch, or the broker has stopped
+// fetching.
 
-// The values of speaker.role, the component named in brackets before a message, for these messages.
+// A speaker is the component named in brackets before a message, such as "[ReplicaFetcher
+// replicaId=2, leaderId=1]". Its role is the first word. A fetcher logs its own errors, and the
+// fetcher manager logs when it adds or removes fetchers.
 const (
 	fetcherRole        = "ReplicaFetcher"
 	fetcherManagerRole = "ReplicaFetcherManager"
@@ -42,13 +44,19 @@ func fillFetchRefused(k Kind, s speaker, name string, f *Fact) bool {
 // fetchers parses the lines in which a broker adds or removes fetchers. One line may name thousands
 // of partitions, so it returns only the facts that add something to the rest of the file.
 type fetchers struct {
-	// hasRoles holds the brokers for which the file has messages about becoming a follower. That
-	// such a broker adds a fetcher says nothing new.
+	// hasRoles is true for a broker if the file has messages in which that broker takes a role, and
+	// the broker's version logs both roles. The file then already shows when the broker becomes a
+	// follower, so the lines about added fetchers are skipped.
 	hasRoles map[int32]bool
-	// removed holds the replicas whose fetcher's removal has been reported since their last refused
-	// fetch. A removal matters because it ends a series of refused fetches, so further removals
-	// are skipped for them. The first removal in a file is always reported, because the refusal
-	// before it may be in the previous file.
+	// removed suppresses facts about removed fetchers that say nothing new. A removal matters only
+	// because it ends a series of refused fetches. For one replica:
+	//
+	//	fetcher removed    reported, since the previous file may end with a refusal
+	//	fetcher removed    skipped
+	//	fetch refused
+	//	fetcher removed    reported
+	//
+	// So a replica enters the map when its removal is reported, and leaves it at a refused fetch.
 	removed map[replica]bool
 }
 
@@ -63,7 +71,8 @@ type replica struct {
 func (fs *fetchers) observeFact(f *Fact) {
 	switch f.Kind {
 	case Role:
-		fs.hasRoles[f.Node] = !f.LeadersOnly // old versions log only the role of leader
+		// Up to Kafka 2.5 (LeadersOnly), a broker logs no such line when it becomes a follower.
+		fs.hasRoles[f.Node] = !f.LeadersOnly
 	case LeaderBehind, FollowerBehind:
 		delete(fs.removed, replica{f.Node, f.Partition})
 	}
@@ -83,7 +92,8 @@ func (fs *fetchers) parseMessage(s speaker, message string, blank *Fact) (all []
 	if fs.hasRoles[s.id] {
 		return nil
 	}
-	// Since Kafka 2.1, the message names the leader (v[0]), and has a map of the partitions (v[2]).
+	// Since Kafka 2.1, the message names the leader, and has a map of the partitions. match returns
+	// the texts that fit the stars of its pattern, so v[0] is the leader and v[2] the map.
 	if v, ok := match(message, "added fetcher to broker * for partitions *Map(*"); ok {
 		f.State.Leader = parseBrokerID(v[0])
 		for entry := range strings.SplitSeq(v[2], "), ") {
@@ -94,6 +104,7 @@ func (fs *fetchers) parseMessage(s speaker, message string, blank *Fact) (all []
 		}
 		return all
 	}
+	// Older versions name the leader in the entry of each partition.
 	for _, m := range initOffset().FindAllStringSubmatch(message, -1) {
 		f.Kind = Fetching
 		f.Partition = partition(m[1])

@@ -18,30 +18,38 @@ import (
 //	Mode: follower             zk1: Node count: 5
 //	Node count: 5              zk2: Mode: leader
 //
-// A server that did not answer is reported too, since it might be a second leader. Package
-// fourletter parses the single lines into a field, such as Mode, and its value.
+// Nothing marks the end of an answer either. It ends where a field appears that cannot belong to
+// it, such as a second "Mode:". Package fourletter parses each line into such a field and its
+// value.
 //
-// The results are values of type Fact, each tied to one line of the file. Every answer, and every
-// missing answer, gives a fact of the kind Asked when the file ends. Two fields also give a fact at
-// once: the number of znodes (Counted), and a count of digest mismatches (Mismatched).
+// The results are values of type Fact, each tied to one line of the file. readLine returns the
+// facts that a single line gives: the number of znodes (Counted), and digest mismatches
+// (Mismatched). At the end of the file, finish returns one fact of the kind Asked for each server's
+// answer. It also returns one for each server that did not answer, since that server might be a
+// second leader.
 
 // statusReader groups the lines of one file into answers.
 type statusReader struct {
-	// open has the answers that further lines may belong to, by the prefix of their lines.
+	// open has the answers that are still being read, by the prefix of their lines. There may be
+	// several, because a tool such as pdsh mixes the lines of different servers. Lines without a
+	// prefix have the key "". lastPrefix is the prefix of the previous field.
 	open       map[string]*statusAnswer
 	lastPrefix string
 	// ended has a fact for each finished answer.
 	ended []Fact
-	// heading is the last line that may name the server of the next answer, or nil. It is stored as
-	// the fact to report if no answer follows.
+	// heading is the pending heading: one that has been read, but that no answer has followed yet.
+	// It is nil if there is none. The next answer takes its server's name from it. If another
+	// heading comes first, the server did not answer, and the Fact, which says just that, moves to
+	// unanswered.
 	heading *Fact
 	// unanswered has the headings that no answer followed.
 	unanswered []Fact
 	// failures has the connection errors, and the messages of servers that refused the command.
 	failures []Fact
-	// localhostHeading is the last heading if that was localhost:2181, and localhostAnswers has the
-	// answers below such headings. Any server may be called localhost, so that name is used only if
-	// other answers in the file have real names.
+	// A heading such as localhost:2181 may stand above the answer of any server, so it does not
+	// replace the pending heading. It is kept in localhostHeading until the next answer begins.
+	// localhostAnswers has the answers that got no other name. finish calls them localhost:2181
+	// only if other answers in the file have real names.
 	localhostHeading string
 	localhostAnswers []*statusAnswer
 }
@@ -55,7 +63,8 @@ type statusAnswer struct {
 	fields                []fourletter.Field // the fields read so far
 	// fact has the line to quote for the answer: the line with the mode, or else the last line.
 	fact Fact
-	// countedServer is set once the answer's number of znodes has been read.
+	// countedServer is the Server of the answer's Counted fact, or nil until the number of znodes
+	// has been read. The answer's Asked fact points to the same Server.
 	countedServer *Server
 }
 
@@ -92,16 +101,19 @@ func splitStatusLine(text string) (prefix string, field fourletter.Field, value 
 	return "", fourletter.None, ""
 }
 
-// readLine parses one line. isFact reports that it has filled in f as a Counted or Mismatched fact.
-// A Counted fact also has the mode and the zxid, which come earlier in the answer. isDamaged reports
-// that the line is part of an answer but cannot be parsed.
+// readLine parses one line. f comes with the line's position. The result isFact is true if readLine
+// has made f a Counted or Mismatched fact. A Counted fact also has the mode and the zxid, which
+// come earlier in the answer. The result isDamaged is true if the line is part of an answer, but
+// cannot be parsed.
 func (r *statusReader) readLine(text string, f *Fact) (isFact, isDamaged bool) {
 	prefix, field, value := splitStatusLine(text)
 	if field == fourletter.None {
 		return r.readLineWithoutField(text, f)
 	}
 	prefix = grepLineNumber().ReplaceAllString(strings.Trim(prefix, "[]:|"), "")
-	for _, next := range []string{" Mode: ", " Node count: "} { // echo $(… | grep …) prints several fields on one line
+	// A script with "echo $(…)" prints several fields on one line: "Zxid: 0x5 Mode: leader". Set
+	// the first field, and read the rest as a line of its own with the same prefix.
+	for _, next := range []string{" Mode: ", " Node count: "} {
 		if first, rest, joined := strings.Cut(value, next); joined {
 			_, damagedFirst := r.setField(prefix, field, first, text, f)
 			isFact, isDamaged = r.readLine(strings.TrimSpace(prefix+next+rest), f)
@@ -125,6 +137,8 @@ func (r *statusReader) setField(prefix string, field fourletter.Field, value, te
 		// with ZooKeeper's version.
 		return false, field != fourletter.Outstanding || a.status.Version != ""
 	}
+	// Choose the line to quote for the answer: the latest one, until the line with the mode is
+	// found.
 	if field == fourletter.Mode || a.status.Mode == "" {
 		a.fact = *f
 		a.fact.Text = shortened(text)
@@ -157,8 +171,13 @@ func withoutRemark(value string) string {
 // answerFor returns the answer that a field belongs to. If the field cannot continue the open
 // answer with this prefix, it ends that answer and begins a new one.
 func (r *statusReader) answerFor(prefix string, field fourletter.Field, value string) *statusAnswer {
-	// A script that prints the host with "echo -n" puts it only before the first line of an answer.
-	// The other lines have no prefix, so move the answer to the empty prefix.
+	// A script that prints the host with "echo -n" puts it only before the first line of an answer:
+	//
+	//	zk1 Zxid: 0x5
+	//	Mode: leader
+	//
+	// The second line has no prefix, but continues zk1's answer. So file that answer under the
+	// prefix "", where this line and the following ones will find it.
 	previous := r.open[r.lastPrefix]
 	onlyFirstLineHadPrefix := prefix == "" && r.lastPrefix != "" && len(previous.fields) == 1
 	if onlyFirstLineHadPrefix && !previous.endsBefore(field) {
@@ -190,7 +209,8 @@ func (r *statusReader) beginAnswer(prefix string) *statusAnswer {
 	return a
 }
 
-// endsBefore reports whether field cannot be part of a, and so must belong to the next answer.
+// endsBefore reports whether the answer a is complete, so that field must belong to the next
+// answer.
 func (a *statusAnswer) endsBefore(field fourletter.Field) bool {
 	switch {
 	case field == fourletter.Version: // it always comes first
@@ -200,6 +220,8 @@ func (a *statusAnswer) endsBefore(field fourletter.Field) bool {
 	case a.status.Mode == fourletter.NotServing: // this answer has only one line
 		return true
 	}
+	// A server prints its mode and zxid before its number of znodes. If a has that number already,
+	// a mode or zxid is the next server's.
 	precedesZnodeCount := field == fourletter.Mode || field == fourletter.Zxid
 	return precedesZnodeCount && a.countedServer != nil
 }
@@ -237,8 +259,9 @@ func withoutDigits(name string) string {
 	return strings.Join(strings.FieldsFunc(name, func(r rune) bool { return '0' <= r && r <= '9' }), "")
 }
 
-// A file that has no answer in its first maxLinesBeforeAnswers lines is not searched for further
-// headings and failures. Nor is a line with more than maxHeadingLength bytes.
+// These limits keep ordinary logs from being searched for headings and connection errors. The
+// search stops if a file has no answer in its first maxLinesBeforeAnswers lines, and skips any line
+// with more than maxHeadingLength bytes. Both values are a judgement.
 const (
 	maxLinesBeforeAnswers = 20
 	maxHeadingLength      = 200
@@ -309,13 +332,17 @@ func (r *statusReader) leaveHeadingUnanswered() {
 // finish returns a fact for each answer and each missing answer, in the order of the file. lines is
 // the length of the file.
 //
-// A heading without an answer counts only if it resembles the name of a server that did answer.
-// Failures count only if the file has answers, or is too short to be about anything else.
+// Any line with a single word such as "step2" looks like a heading. So an unanswered heading counts
+// only if it resembles the name of a server that did answer, as zk2 resembles zk1. Likewise, a
+// connection error could be about anything. It counts only if the file has answers, or is very
+// short.
 func (r *statusReader) finish(lines int) []Fact {
 	for prefix := range r.open {
 		r.endAnswer(prefix)
 	}
 	r.leaveHeadingUnanswered()
+	// If some answers have real names, name the ones from localhost too. a.fact.Server is a pointer
+	// that the facts in r.ended share, so this renames these facts.
 	if slices.ContainsFunc(r.ended, func(f Fact) bool { return f.Server.Name != "" }) {
 		for _, a := range r.localhostAnswers {
 			a.fact.Server.Name = a.localhostName

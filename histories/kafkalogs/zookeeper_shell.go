@@ -11,12 +11,20 @@ import (
 //	[zk: localhost:2181(CONNECTED) 0] get /brokers/topics/t/partitions/0/state
 //	{"controller_epoch":1,"leader":2,"version":1,"leader_epoch":4,"isr":[2,1]}
 //
-// An answer does not name its znode, so it has to be paired with its command. The read… methods
-// fill in the Fact f if a line gives one, and return a zero lineResult if the line is not from the
-// shell.
+// An answer does not name its znode, so it has to be paired with its command. Normally that is the
+// last command. The exception is a batch, in which a script passes several commands at once, as in
+// a here-document. All commands then come before the shell's banner, and the answers follow in
+// order:
 //
-// A znode value is a parsed path. Its kind says which part of Kafka's metadata it holds, such as a
-// partition's state, and is otherZnode for any other path.
+//	get /brokers/ids/1
+//	get /brokers/ids/2
+//	Connecting to localhost:2181
+//	{"host":"b1",…}
+//	{"host":"b2",…}
+//
+// The read… methods fill in the Fact f if a line gives one. They return a zero lineResult if the
+// line is not from the shell. For other lines without a fact, the result's kind names a category,
+// under which the line is counted in the summary for the user.
 
 var (
 	shellPrompt = lazyRegexp(`\[zk: ([^\s(]+)\(\w+\) (\d+)\] *`)
@@ -43,9 +51,8 @@ type zooKeeperShell struct {
 	// isDetected is set once a line has shown that the file contains such a transcript.
 	isDetected bool
 	copies     znodeCopies
-	// pending has the commands that have no answer yet. Normally an answer belongs to the last one.
-	// isBatch is set if several commands came before the shell's banner, as in a here-document.
-	// Their answers then follow in order.
+	// pending has the commands that have no answer yet, oldest first. isBatch is true if they came
+	// as a batch.
 	pending []shellRequest
 	isBatch bool
 	// nextPrompt is the lowest number that the next prompt of the same session can have. A lower
@@ -58,7 +65,9 @@ type zooKeeperShell struct {
 	openBrackets   int
 }
 
-// shellRequest is an "ls" (isList) or a "get" of a znode.
+// shellRequest is an "ls" (isList) or a "get" of a znode. The type znode is a parsed path. Its kind
+// says which part of Kafka's metadata the znode holds, such as a partition's state, and is
+// otherZnode for any other path.
 type shellRequest struct {
 	isList bool
 	znode  znode
@@ -74,6 +83,8 @@ func withoutPrompt(text string) string {
 // readLine parses one line of the file. The line may be the shell's banner ("Connecting to …"), a
 // prompt with a command, an error, or a part of an answer.
 func (s *zooKeeperShell) readLine(text string, f *Fact) lineResult {
+	// The shell's command for logging in shows that this is a transcript, but has nothing to
+	// record.
 	if strings.HasPrefix(text, "addauth ") {
 		s.isDetected = true
 	}
@@ -96,8 +107,9 @@ func (s *zooKeeperShell) readLine(text string, f *Fact) lineResult {
 			return result
 		}
 	}
-	// The znode's version follows its data. Ignore it in a batch, where it may be the answer to a
-	// "stat" of another znode.
+	// The shell may print a znode's stat after its data. lastState is the partition whose state was
+	// read just before, so the version is that partition's. In a batch, the line could instead
+	// answer a "stat" of another znode, so it is ignored.
 	if _, version, found := strings.Cut(text, "dataVersion = "); found && !s.isBatch && s.copies.lastState != nil {
 		s.copies.setVersion(number(version))
 	}
@@ -135,10 +147,11 @@ func (s *zooKeeperShell) readLineWithPath(text string, f *Fact) lineResult {
 		return lineResult{}
 	}
 	s.isDetected = s.isDetected || verb != ""
+	// A version after this line no longer belongs to the state that was read before it.
 	s.copies.lastState = nil
 	node := parseZnode(path)
-	// A plain "delete" fails for a znode with children, so it is trusted only for a partition's
-	// state.
+	// A transcript does not confirm a deletion, so we assume that it worked. But a plain "delete"
+	// fails for a znode with children. It is trusted only for a partition's state, which has none.
 	isDeletion := verb == "deleteall" || verb == "rmr" || (verb == "delete" && node.kind == stateZnode)
 	switch {
 	case hasData:
@@ -155,8 +168,9 @@ func (s *zooKeeperShell) readLineWithPath(text string, f *Fact) lineResult {
 // addRequest adds a command that reads a znode to the pending ones. verb is empty for a bare path.
 func (s *zooKeeperShell) addRequest(verb string, node znode) {
 	isBarePath := verb == ""
-	// A command after the banner ends a batch. A bare path is only a heading for the next answer,
-	// and so never forms a batch with earlier commands.
+	// Forget the pending commands in two cases. If they are a batch, a new command means that the
+	// batch is over. And a bare path is only a heading for the next answer, so it must not form a
+	// batch with earlier commands.
 	if s.isBatch || isBarePath {
 		s.pending = nil
 	}
@@ -216,7 +230,9 @@ func (s *zooKeeperShell) readAnswer(text string, f *Fact) lineResult {
 	if !strings.Contains(text, "{") {
 		return lineResult{}
 	}
-	kind := kindOfData(text) // guessed from the keys of the JSON
+	// The line has a znode's data. Guess the kind of znode from the keys of the JSON, and pair the
+	// data only with a "get" of that kind.
+	kind := kindOfData(text)
 	node, found := s.takeRequest(func(r shellRequest) bool { return !r.isList && r.znode.kind == kind })
 	if !found || kind == otherZnode {
 		return lineResult{}
@@ -225,8 +241,10 @@ func (s *zooKeeperShell) readAnswer(text string, f *Fact) lineResult {
 	return s.copies.recordData(node, text, isSet, f)
 }
 
-// takeRequest removes the pending command that an answer belongs to, and returns its znode. fits
-// reports whether a command can have produced the answer.
+// takeRequest removes the pending command that an answer belongs to, and returns its znode. The
+// function fits reports whether a command can have produced the answer. In a batch, the oldest
+// command that fits is taken. Otherwise only the last command is considered, and the earlier ones
+// are dropped. There must be a pending command.
 func (s *zooKeeperShell) takeRequest(fits func(shellRequest) bool) (node znode, found bool) {
 	if !s.isBatch {
 		s.pending = s.pending[len(s.pending)-1:]
@@ -265,6 +283,7 @@ func (s *zooKeeperShell) continueAnswer(text string, f *Fact) lineResult {
 	s.unfinished = nil
 	s.unfinishedLine = 0
 	s.openBrackets = 0
+	// The line that cut the answer short may be a new command, which must not be lost.
 	if isTruncated {
 		result := s.readLineWithPath(text, f)
 		result.kind = shellCommands

@@ -17,13 +17,12 @@ import (
 // scenario is meant to test, such as a controller dying just after it has committed a change.
 //
 // Each trouble has a find… method on timeline, which is the history reduced to changes of partition
-// leaders, reads from brokers, and the controllers' terms. A method looks for the moment around the
-// fault f. It returns a sentence that describes the moment, or "" if it finds none. An update is a
-// change on its way from the controller to a broker. Each change raises its partition's leader
-// epoch, so the epoch that a broker returns shows which changes it has.
+// leaders, reads from brokers, and the controllers' terms. A method looks for the moment around one
+// fault, f. It returns a sentence that describes the moment, or "" if it finds none.
 //
-// A term's start is known only within bounds: Began.Earliest and Began.Latest. The time never is
-// later than all others, and is the end of a fault that was not healed.
+// The controller commits a change, and then sends it to each broker as an update. Clients cannot
+// see updates. But each change raises its partition's leader epoch, so a read shows which changes a
+// broker has: a broker that returns epoch 4 lacks the change that made epoch 5.
 
 // Confirm searches a complete history for the trouble's moment. faults has the effects of the
 // history's faults. In the result's text, partitions of the given topic are called "partition N".
@@ -46,6 +45,7 @@ func (t Trouble) Confirm(events []histories.Event, faults []Fault, topic string)
 			return runs.Trouble{Name: t.Name, MomentCame: true, Text: text}
 		}
 	}
+	// Some troubles can also be recognised by their consequence, as in findCacheRegression.
 	if t.findEffect != nil {
 		if text := t.findEffect(tl); text != "" {
 			return runs.Trouble{Name: t.Name, MomentCame: true, Text: text}
@@ -55,8 +55,13 @@ func (t Trouble) Confirm(events []histories.Event, faults []Fault, topic string)
 }
 
 // findCrashAfterWrite finds the moment of write-then-crash: the controller was killed after it had
-// committed a change that no broker had. The broker on the controller's own node is ignored,
-// because it dies too.
+// committed a change that no broker had. For example:
+//
+//	1.0 s  the controller commits epoch 5 of a partition
+//	1.1 s  the controller is killed
+//	1.2 s  every broker still returns epoch 4
+//
+// A broker on the controller's own node is ignored, because it dies too.
 func (tl *timeline) findCrashAfterWrite(f Fault) string {
 	if f.Effect != Killed || tl.controllerAt(f.From) != f.Node {
 		return ""
@@ -67,8 +72,9 @@ func (tl *timeline) findCrashAfterWrite(f Fault) string {
 		whom = "no other broker"
 	}
 	for _, c := range slices.Backward(tl.changesBetween(0, f.From)) {
-		// A broker certainly lacked c only if it had not returned c before the kill, and a read
-		// after the kill still shows it without c.
+		// A broker certainly lacked c at the kill if it had not returned c before, and still
+		// returned an older epoch afterwards. Any other broker may have had c. The constant never
+		// stands for "no upper limit".
 		mayHaveHad := func(broker string) bool {
 			return tl.hadChange(broker, c, f.From) || !tl.lackedChange(broker, c, f.From, never)
 		}
@@ -97,8 +103,12 @@ func (tl *timeline) findLostUpdate(f Fault) string {
 }
 
 // findOvertakenUpdate finds the moment of reordered-push: a broker gets a change while an earlier
-// change of the same partition is held back. Two different changes are needed. If a held update is
-// only overtaken by its own retry, its late arrival changes nothing.
+// change of the same partition is held back. For example, epochs 5 and 6 are both committed during
+// the fault, and the broker returns epoch 6 before the fault ends. We infer that the held update
+// has epoch 5.
+//
+// Two different changes are needed. If a held update is only overtaken by its own retry, its late
+// arrival changes nothing.
 func (tl *timeline) findOvertakenUpdate(f Fault) string {
 	if f.Effect != UpdatesHeld {
 		return ""
@@ -153,15 +163,23 @@ func (tl *timeline) hadOnlyUpdatesHeld(broker string, by time.Duration) (release
 	return released
 }
 
-// findReplacementDuringChange finds the moment of failover-skew: a request to elect another leader
-// is still waiting at the controller when that controller is replaced. Only the oldest waiting
-// request counts, since a controller works on one request at a time. The fault must also end, so
-// that the old controller comes back and can try to finish that request.
+// findReplacementDuringChange finds the moment of failover-skew, in which a controller is replaced
+// in the middle of a change:
+//
+//	the controller c1 loses its ability to commit     the fault f begins
+//	a client asks c1 to elect another leader          the request waits
+//	c2 replaces c1
+//	c1 comes back, and can try to finish the change   f ends
+//
+// So a fault that was never healed does not count.
 func (tl *timeline) findReplacementDuringChange(f Fault) string {
 	next, replaced := tl.successorDuring(f)
 	if f.Effect != CannotCommit || !replaced || f.To == never {
 		return ""
 	}
+	// The time of the takeover is known only within bounds, and the lower bound is used here. Find
+	// the oldest request that was waiting then. Only that request counts, since a controller works
+	// on one request at a time.
 	takeover := time.Duration(next.Began.Earliest)
 	oldest := moveRequest{requestTimes: requestTimes{sent: never}}
 	for _, m := range tl.moves {
@@ -171,8 +189,9 @@ func (tl *timeline) findReplacementDuringChange(f Fault) string {
 			oldest = m
 		}
 	}
-	// target is 0 for a reassignment, and if no request was waiting. Electing the current leader
-	// again would change nothing.
+	// The request must ask to elect a broker that does not lead yet, since it would otherwise
+	// change nothing. The field target is that broker. It is 0 for a reassignment, and if no
+	// request was waiting.
 	electsAnother := oldest.target != 0 && oldest.target != tl.leaderAt(oldest.partition, oldest.sent)
 	// Once the successor has moved the partition itself, the old controller can no longer finish its change.
 	supersedesOldest := func(m moveRequest) bool {
@@ -192,8 +211,13 @@ func (tl *timeline) findReplacementDuringChange(f Fault) string {
 const maxRequestAgeAtFault = 250 * time.Millisecond
 
 // findZombieController finds the moment of zombie-controller: a replaced controller can reach a
-// broker again, after that broker has received a change from the successor. f is the fault that
-// deposed the controller. A second fault must have kept the controller's updates from the broker.
+// broker again, after that broker has received a change from the successor. This takes two faults:
+//
+//	f begins         the controller c1 cannot commit
+//	blocked begins   c1's updates for the broker b2 are lost
+//	                 c2 replaces c1, and b2 gets a change from c2
+//	blocked ends     c1 can send its outdated updates to b2
+//	f ends
 func (tl *timeline) findZombieController(f Fault) string {
 	next, replaced := tl.successorDuring(f)
 	if f.Effect != CannotCommit || !replaced {
@@ -203,8 +227,8 @@ func (tl *timeline) findZombieController(f Fault) string {
 		if blocked.Effect != UpdatesLost || tl.controllerAt(blocked.From) != f.Node {
 			continue
 		}
-		// Once it can commit again, the old controller learns that it was replaced, and stops
-		// sending updates. So the second fault must end first.
+		// When f ends, the old controller learns that it was replaced, and stops sending updates.
+		// So the fault blocked must not end later than f.
 		knowsItIsReplaced := blocked.To > f.To
 		if knowsItIsReplaced || tl.isKilledOrCutOff(f.Node, blocked.To) {
 			continue

@@ -21,9 +21,9 @@ import (
 // hit them, and finds the active controller of a KRaft cluster. adopt_controller.go does the latter
 // for a cluster with ZooKeeper.
 //
-// Existing has the user's settings, and existing is the connection to the cluster. Its field at
-// maps each broker, such as b1, to its advertised address. A systems.Site finds the container
-// behind such an address with Locate, which returns "" if there is none.
+// Three types build on each other. Existing has the user's settings for a cluster that stalemate
+// did not start. Its method adopt connects, and returns an adopted. For a cluster with KRaft, it
+// wraps that in an adoptedQuorum.
 
 // Adoption implements systems.Adopting. It gives a run the functions that recognise Kafka in
 // containers and connect to it, and the default workload and fault.
@@ -37,18 +37,21 @@ func (k *Existing) Adoption() systems.Adoption {
 }
 
 // adopted is a Kafka cluster in the user's containers. Its nodes are named after the containers of
-// the brokers and of any dedicated controllers. The embedded existing talks to Kafka, and the
-// embedded systems.Adopted controls the containers.
+// the brokers and of any dedicated controllers.
+//
+// The embedded existing is the connection to Kafka. Its field at maps each broker, such as b1, to
+// the broker's advertised address. The embedded systems.Adopted controls the containers.
 type adopted struct {
 	*existing
 	systems.Adopted
-	// site translates the addresses that Kafka advertises into containers.
+	// site.Locate returns the container behind an address that Kafka advertises, or "" if there is
+	// none.
 	site  systems.Site
 	nodes []string
 	// containers maps Kafka's node ids to containers.
 	containers map[int32]string
-	// controllers has an entry for each node that can become the active controller. The pattern
-	// matches the messages in which that node sends metadata to brokers.
+	// controllers has an entry for each node that can become the active controller. The value is a
+	// pattern by which a network fault recognises the metadata that this node sends to brokers.
 	controllers map[string]systems.Pattern
 	// zooKeeperServers maps the container of each ZooKeeper server to its advertised address.
 	zooKeeperServers map[string]string
@@ -73,6 +76,7 @@ func (k *Existing) adopt(ctx context.Context, hosts systems.Adopted) (systems.Ru
 		Adopted: hosts, site: systems.SiteOf(hosts), nodes: hosts.Nodes(),
 		containers: map[int32]string{}, controllers: map[string]systems.Pattern{}, zooKeeperServers: map[string]string{},
 	}
+	// Connect with the user's TLS and login settings, through a listener that all brokers have.
 	access, err := k.access()
 	if err != nil {
 		return nil, err
@@ -84,6 +88,7 @@ func (k *Existing) adopt(ctx context.Context, hosts systems.Adopted) (systems.Ru
 	if a.existing, err = k.connect(ctx, slices.Sorted(maps.Values(advertised)), access.within(a.site)); err != nil {
 		return nil, err
 	}
+	// Find the container of each broker.
 	for id, address := range a.at {
 		name := a.site.Locate(address)
 		if !slices.Contains(a.nodes, name) {
@@ -92,7 +97,8 @@ func (k *Existing) adopt(ctx context.Context, hosts systems.Adopted) (systems.Ru
 		}
 		a.containers[id.Number()] = name
 	}
-	// If the settings cannot be read, Kafka's defaults are assumed.
+	// Read the settings of the first broker, for the cluster's timeouts. If they cannot be read,
+	// Kafka's defaults are assumed.
 	config, _ := a.config(ctx, slices.Min(slices.Collect(maps.Keys(a.at))))
 	k.timeouts = timeoutsFromConfig(config, k.Mode)
 	if k.Mode == KRaft {
@@ -106,7 +112,8 @@ func (k *Existing) adopt(ctx context.Context, hosts systems.Adopted) (systems.Ru
 	for _, node := range a.nodes {
 		a.controllers[node] = updateMetadataPattern
 	}
-	// One address may stand for several containers, which Spread lists.
+	// Find the containers of ZooKeeper, from the addresses in the broker's settings. One address
+	// may stand for several containers, which Spread lists.
 	for _, address := range systems.Spread(a.site, zooKeeperAddresses(config)...) {
 		if name := a.site.Locate(address); name != "" && !slices.Contains(a.nodes, name) {
 			a.zooKeeperServers[name] = address
@@ -145,7 +152,8 @@ type adoptedQuorum struct {
 	quorumStateFiles map[string]string
 	// discoveryErr is the error of discoverControllers. If it is set, Reign returns it.
 	discoveryErr error
-	// voters maps each controller's container to its advertised address.
+	// voters maps each controller's container to its advertised address. KRaft calls the
+	// controllers voters, because they elect the active one.
 	voters map[string]string
 	// votersArePlaintext is set if the controllers' listener needs neither TLS nor a login.
 	votersArePlaintext bool
@@ -157,6 +165,8 @@ type adoptedQuorum struct {
 // discoverControllers reads the brokers' settings to find the controllers and the quorum-state
 // files. It adds the containers of dedicated controllers to the nodes.
 func (q *adoptedQuorum) discoverControllers(ctx context.Context) error {
+	// Each broker keeps its quorum-state file in its metadata folder, or else in its first log
+	// folder.
 	var config map[string]string
 	ids := slices.Sorted(maps.Keys(q.at))
 	for _, id := range ids {

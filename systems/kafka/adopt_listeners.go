@@ -20,15 +20,18 @@ import (
 )
 
 // This file finds a listener through which a run can use a Kafka in the user's containers. A broker
-// may have several listeners. Each one tells its clients the addresses that all brokers advertise
-// for that listener, and a run needs addresses that it can map back to containers.
+// may have several listeners, each on its own port. A client that connects to one is told the
+// addresses that all brokers advertise for that listener, such as kafka1:9092 and kafka2:9092. A
+// run must know which container is behind each of these addresses, so that its faults hit the right
+// broker. A systems.Site answers that question.
 //
-// A systems.Site does that mapping. An Access has the client's TLS and login settings. The first
-// probes use access.nameless(), which skips the check of the certificate's host name, since the
-// advertised name is not known yet.
+// The search has three steps:
 //
-// access.within(site) connects to an advertised address by way of its container. Existing is the
-// user's cluster before the run has connected; its field greetings caches the result of each probe.
+//  1. checkServesClients tests whether a port accepts a client with the user's TLS and login
+//     settings, which are held in an Access.
+//  2. checkListenerUsable tests whether the address that the broker advertises there leads back to
+//     its container.
+//  3. findCommonListener chooses one listener for all brokers.
 
 // brokerAt returns a client for the broker at an address. The caller must close it.
 func brokerAt(access *Access, address string) *broker {
@@ -80,12 +83,15 @@ func probeListener(ctx context.Context, access *Access, address string) (listene
 }
 
 // checkServesClients implements systems.Adoption.Serves. It returns nil if the listener at an
-// address accepts our clients, and caches the listener's answer for takeListenerInfo.
+// address accepts our clients. It caches the listener's response in k.greetings, so that
+// checkListenerUsable need not connect again.
 func (k *Existing) checkServesClients(ctx context.Context, address string) error {
 	access, err := k.access()
 	if err != nil {
 		return err
 	}
+	// The broker's advertised name is not known yet, so its certificate cannot be checked against
+	// that name. access.nameless has the same settings without this check.
 	info, err := probeListener(ctx, access.nameless(), address)
 	if err != nil {
 		return err
@@ -133,8 +139,10 @@ func (k *Existing) checkListenerUsable(ctx context.Context, site systems.Site, c
 		return fmt.Errorf("its listener advertises %s, of which %d lead to this container instead of one; in advertised.listeners, give each broker the name of its container, or localhost and its published port",
 			strings.Join(all, ", "), len(own))
 	}
-	// If the advertised address leads to another port than the one just probed, probe that port
-	// too. Otherwise only the host name in the certificate is still unchecked.
+	// Clients will connect to the advertised address, own[0], and site.Reach says where that leads.
+	// If it leads to another port than the one that was probed, probe that port too, as a client
+	// would. If it leads to the same port, only the host name in the certificate is still
+	// unchecked. Check it unless the user's settings turn that check off.
 	checksHostName := access.tls != access.anyName // anyName is the TLS configuration without that check
 	if route, _ := site.Reach(own[0]); route != address {
 		_, err = probeListener(ctx, access.within(site), own[0])
@@ -148,10 +156,12 @@ func (k *Existing) checkListenerUsable(ctx context.Context, site systems.Site, c
 	return nil
 }
 
-// findCommonListener chooses one listener for the whole cluster, since different nodes may have
-// been discovered through different listeners. It takes the listener whose advertised addresses
-// lead to the most containers, and returns these addresses by broker id, together with the node
-// that reported them. Host names in certificates are not checked.
+// findCommonListener chooses one listener for the whole cluster. Each node was tested by itself, so
+// kafka1 may have been accepted with its internal listener, and kafka2 with its external one.
+//
+// It asks the nodes in turn, and takes the listener whose advertised addresses lead to the most
+// containers. It returns these addresses by broker id, and the node that reported them. Host names
+// in certificates are not checked.
 func findCommonListener(ctx context.Context, access *Access, site systems.Site) (best map[int32]string, reportedBy string, err error) {
 	bestCount := 0
 	for _, node := range site.Nodes() {
@@ -161,6 +171,7 @@ func findCommonListener(ctx context.Context, access *Access, site systems.Site) 
 		for _, at := range info.advertised {
 			containers[site.Locate(at)] = true
 		}
+		// Locate returns "" for an address that leads to no container.
 		delete(containers, "")
 		if len(containers) > bestCount {
 			best = info.advertised

@@ -133,10 +133,14 @@ func (a *Access) explainFailure(ctx context.Context, address string, err error, 
 	if probeErr == nil && r.isController && !allowController {
 		return errControllerListener
 	}
+	// Look for the cause in the order in which a connection is set up: the client has rejected the
+	// broker's certificate, the client's settings do not fit the listener, or the broker has
+	// rejected the login.
 	refusal := explainCertificate(err)
 	if refusal == nil && probeErr == nil {
 		refusal = a.checkRequirements(r)
 	}
+	// The listener hung up before the probe could ask anything, so it may be a controller's.
 	if refusal != nil && r.needsOtherCertificate {
 		return unknownListenerError{refusal}
 	}
@@ -239,6 +243,8 @@ func (a *Access) checkRequirements(r listenerRequirements) error {
 		}
 		lines = append(lines, loginLines(mechanisms[i])...)
 	}
+	// Report what the client lacks. If it lacks nothing, it may have a login or TLS that the
+	// listener does not want.
 	var cause settingsMismatchError
 	closing := "and fill in the words in capitals"
 	switch {

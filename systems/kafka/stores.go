@@ -124,6 +124,7 @@ func trustedCertificates(jks keystore.KeyStore) []byte {
 // store gives its private key, followed by the certificates.
 func (s clientSettings) convertPKCS12(store string, content []byte) ([]byte, error) {
 	password := s[store+".password"]
+	// The library refuses a password for a file without a checksum, so add one if it is missing.
 	content = withChecksum(content, password)
 	trusted, err := pkcs12.DecodeTrustStore(content, password)
 	switch {

@@ -35,11 +35,13 @@ type treeSession struct {
 
 	expired    atomic.Bool
 	attachment atomic.Pointer[serverAttachment]
-	// watchGaps counts the reconnects after which the watches were not in place at once. After a
-	// reconnect, the library restores them with a setWatches request, but lets other requests
-	// overtake it. A read may then show a change before the notification of that change arrives.
-	// That is not the server's fault, so a watch is not checked if this count has changed since the
-	// watch was set.
+	// watchGaps counts the reconnects after which the watches were missing for a moment.
+	//
+	// ZooKeeper promises that a client is notified of a change before it can read that change, and
+	// the workload checks this promise. After a reconnect, the library restores its watches with a
+	// setWatches request. But a read may overtake that request, and show a change without a
+	// notification. That is not the server's fault. So Read does not vouch for a watch if this
+	// count has grown since the watch was set.
 	watchGaps atomic.Int64
 }
 
@@ -149,12 +151,19 @@ func (t *treeSession) Uptime() time.Duration {
 	return 0
 }
 
-// Change creates or deletes a znode in one multi request. It returns the zxid of that transaction
-// and, if c.Elect is set, the new epoch. Only setData returns a zxid, so every multi includes one.
+// Change creates or deletes a znode. It returns the zxid of that transaction and, if c.Elect is
+// set, the new epoch.
 //
-// The epoch is the version of the election's folder. A client wins the election by creating a znode
-// in that folder, and raises the version in the same request. If c.Epoch is set, the request first
-// checks that version. That fences off a deposed leader, as in Kafka's controller.
+// The responses to create and delete have no zxid, but the response to setData has one. So each
+// change is an atomic multi request that includes a setData:
+//
+//	to create a znode    create it, and set its data
+//	to delete a znode    set its data, and delete it
+//	to win an election   create the znode, and set the data of the election's folder
+//
+// The epoch is the version of the election's folder, so each winner's setData raises it. A leader
+// passes its epoch in c.Epoch, and the request then begins with a check of that version. The check
+// fails for a deposed leader, which is how Kafka's controller is fenced too.
 func (t *treeSession) Change(ctx context.Context, c tree.Change) (zxid, epoch int64, err error) {
 	if !t.isConnected() || ctx.Err() != nil {
 		return 0, 0, errNotConnected
@@ -195,9 +204,10 @@ func (t *treeSession) Change(ctx context.Context, c tree.Change) (zxid, epoch in
 	return 0, 0, errors.New("the answer has no result of setData")
 }
 
-// Read lists a folder and sets a new watch on it. In the result, Watched says whether the watch of
-// the previous Read has been in place ever since, so that the server had to fire it on a change.
-// Notified says whether that watch has fired.
+// Read lists a folder and sets a new watch on it. The result also describes the watch that the
+// previous Read of this folder has set. The field Watched is true if that watch has been in place
+// ever since, so that the server had to fire it on a change. The field Notified is true if it has
+// fired.
 func (t *treeSession) Read(ctx context.Context, folder string) (tree.Listing, error) {
 	if !t.isConnected() || ctx.Err() != nil {
 		return tree.Listing{}, errNotConnected

@@ -54,10 +54,9 @@ func (s *Subject) storedVerdict() (*checker.Verdict, error) {
 	return v, nil
 }
 
-// DoubtsOfOrphan handles a history file that was found in the folder of a run without run.json.
-// Only run.json says what was required of the run, so the history might now pass although the run
-// did not. If the folder's verdict shows that the run did not pass, it returns a doubt, which
-// prevents a pass.
+// DoubtsOfOrphan returns a doubt, which prevents a pass, if file is the history of a run that did
+// not pass and whose run.json is missing. Only run.json says what was required of the run. Without
+// these requirements, the same history might now pass.
 func DoubtsOfOrphan(file string) []checker.Note {
 	if filepath.Base(file) != runs.HistoryFile {
 		return nil

@@ -12,17 +12,26 @@ import (
 )
 
 // This file warns of nodes that were still down at the end of a run, after all faults had been
-// healed. The history shows that only indirectly, through failed reads. But a healthy follower also
-// fails the reads that only a leader may serve. So only failures on read paths (ways to read) that
-// followers serve are counted.
+// healed. The history shows that only through failed reads.
+//
+// Not every failed read is a sign, though. A system may have several read paths, which are ways to
+// read. On some paths only the leader serves, and a healthy follower refuses every read. So this
+// file first finds the paths that followers serve, from the time before the first fault. It then
+// counts the failures on these paths after the last fault.
 
-// minNodeSwitches tells the paths that followers serve from the paths that only a leader serves.
-// Before the first fault, one leader serves all reads of a key on the latter, so they do not go back
-// and forth between nodes. A switch is a read at a node that has served the key before, but not
-// most recently. For example, reads at n1, n2, n1, n2 and n1 have three switches.
+// minNodeSwitches is how many switches show that followers serve a read path. A switch is a read of
+// a key that returns to a node which served that key earlier:
+//
+//	n1 n1 n1 n1 n1    no switch: only the leader may be serving
+//	n1 n1 n2 n2 n2    no switch: the leader may have changed
+//	n1 n2 n1 n2 n1    three switches: both nodes serve at the same time
+//
+// The switches of all keys on a path are added up. The value is a judgement.
 const minNodeSwitches = 3
 
-// The thresholds of failureStreak.showsNodeDown.
+// A node counts as down only if at least minFailedReads reads failed in a row, over at least
+// minDowntime. The values are a judgement: lower ones would warn of a node that is merely slow to
+// reconnect, and higher ones would miss a dead node in a short run.
 const (
 	minFailedReads = 3
 	minDowntime    = int64(2 * time.Second)
@@ -36,7 +45,8 @@ type failureStreak struct {
 }
 
 // showsNodeDown reports whether the failures are too many and too long to be a brief disturbance,
-// and lasted until about end, the time of the last counted read at any node.
+// and went on until the run ended. end is when the run's last read on a path for followers was
+// sent. The last failure may be up to minDowntime before that.
 func (s failureStreak) showsNodeDown(end int64) bool {
 	lastedLong := s.to-s.from >= minDowntime
 	lastedUntilEnd := end-s.to <= minDowntime
@@ -55,6 +65,8 @@ func nodesDownWarnings(info *runs.Info, h *histories.History) (notes []checker.N
 		lastFaultEnd = max(lastFaultEnd, f.Stop)
 	}
 	served := pathsServedByFollowers(h, spans[0].Start)
+	// Go through the operations after the last fault. Any success at a node resets its streak, and
+	// a read that did not succeed on a path for followers extends it.
 	streaks := make([]failureStreak, len(h.Nodes))
 	var end int64 // when the last read on a path for followers was sent
 	for i := range h.Operations {
@@ -94,8 +106,9 @@ func returnOrCall(op *histories.Operation) int64 {
 
 type nodePath struct{ node, path int16 }
 
-// pathsServedByFollowers returns the pairs of a node and a read path on which the node serves reads
-// even as a follower. It looks only at the operations before the given position.
+// pathsServedByFollowers returns a map that is true for a node and a read path if followers serve
+// that path, and the node has served a read on it. It looks only at the operations before the given
+// position in the history. See minNodeSwitches for the method.
 func pathsServedByFollowers(h *histories.History, before int32) map[nodePath]bool {
 	type keyPath struct {
 		key  int32
@@ -108,6 +121,7 @@ func pathsServedByFollowers(h *histories.History, before int32) map[nodePath]boo
 		if op.Outcome != histories.Happened || op.Node == 0 || op.Path == 0 { // 0 means no node, or no read path
 			continue
 		}
+		// Count a switch if this node has served the key before, but another node served it last.
 		at := keyPath{op.Key, op.Path}
 		nodes := servers[at]
 		if n := slices.Index(nodes, op.Node); n < 0 {

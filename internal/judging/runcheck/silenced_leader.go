@@ -11,19 +11,20 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// This file detects a run that hid a stale leader from itself. Before ZooKeeper 3.6, a leader
-// answers no read while a write is pending, and a write at a leader that is cut off stays pending:
+// This file warns if a run's own writes kept it from seeing stale reads. Before ZooKeeper 3.6, a
+// leader answers no read while a write is pending. A write at a leader that is cut off stays
+// pending, and so silences that leader:
 //
 //	zk1 leads, and is cut off
 //	a client sends a write to zk1     it can never be committed
 //	zk2 takes over, and commits a write
 //	a client sends a read to zk1      it waits behind the pending write
 //
-// The run sees no stale read. But an application that had not sent the first write would have got
-// one.
+// The run sees no stale read. But an application that had not sent the first write would have read
+// an old value from zk1.
 //
-// A position is the index of an event in the history. An operation has the positions Invoked and
-// Completed, and a fault has Start and Stop. op.Call and fault.From are times.
+// The code compares both positions and times. A position is the index of an event in the history,
+// such as op.Invoked, op.Completed, fault.Start and fault.Stop. op.Call and fault.From are times.
 
 // ZooKeeper's read paths (ways to read). A server answers the local ones from its memory. The
 // others send a write first.
@@ -32,13 +33,15 @@ var (
 	zookeeperWritingPaths = []string{"write", "check"}
 )
 
-// maxWriteTime is the longest that a write takes without a fault. It excludes old writes from the
-// search. A write with an unknown outcome never completes in a history, so one from an earlier
-// failover would otherwise still seem to be pending.
+// maxWriteTime is the longest that a write is assumed to take without a fault. A write that was
+// sent earlier than this before a fault cannot be what silenced the leader. The limit is needed
+// because a write with an unknown outcome never completes in a history. Without it, such a write
+// from an earlier failover would seem to be pending in all later ones.
 const maxWriteTime = time.Second
 
-// silencedLeaderWarnings returns a warning if a pending write silenced an old leader, and no old
-// leader answered a read after its successor's first write.
+// silencedLeaderWarnings returns at most one warning, about the first failover in which a pending
+// write silenced the old leader. It returns none if the old leader of any failover did answer a
+// read while it was deposed, because the run has then tested stale-leader reads after all.
 func silencedLeaderWarnings(info *runs.Info, h *histories.History, t *checker.Tested) []checker.Note {
 	version := info.Versions["zookeeper"]
 	if info.System != "zookeeper" || !fourletter.WriteBlocksReads(version) {
@@ -48,20 +51,23 @@ func silencedLeaderWarnings(info *runs.Info, h *histories.History, t *checker.Te
 	faults := histories.FaultSpans(h.Faults)
 	var warning []checker.Note
 	for _, change := range t.LeaderChanges {
+		// The old leader can serve stale reads from its successor's first write until it resigns.
+		// Skip the failovers that have no such period.
 		if change.FirstWriteEvent == nil {
 			continue
 		}
 		firstWrite := int32(*change.FirstWriteEvent)
 		resigned := resignationPosition(terms, change.Old, firstWrite)
-		if resigned < firstWrite { // it would have refused reads anyway
+		if resigned < firstWrite {
 			continue
 		}
 		if answeredLocalReadBetween(h, change.Old, firstWrite, resigned) {
 			return nil
 		}
 		fault := lastCutOrPause(faults, change.Old, firstWrite)
-		// After the first warning, the loop only looks for an answered read, which would cancel it. A
-		// leader that got no read was not silenced.
+		// The old leader answered nothing in that period. Blame a write only if the leader was cut
+		// off or paused, and a client did try to read from it. If there is a warning already, the
+		// loop goes on only to look for an answered read.
 		if fault == nil || warning != nil || !gotLocalReadDuring(h, change.Old, fault) {
 			continue
 		}
@@ -106,8 +112,8 @@ func resignationPosition(terms []histories.Term, node string, before int32) int3
 }
 
 // answeredLocalReadBetween reports whether node served a local read that was both sent and answered
-// between two positions. LeaderChange.Answered cannot be used instead, because it includes reads
-// that waited in the client until the node had become a follower.
+// between two positions. The checker's own count, LeaderChange.Answered, is too generous for this:
+// it includes reads that waited in the client until the node had become a follower.
 func answeredLocalReadBetween(h *histories.History, node string, from, to int32) bool {
 	return slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
 		return op.Invoked > from && op.Completed < to && op.Outcome == histories.Happened && isLocalRead(h, &op, node)
@@ -118,9 +124,9 @@ func isLocalRead(h *histories.History, op *histories.Operation, node string) boo
 	return h.Nodes[op.Node] == node && slices.Contains(zookeeperLocalPaths, h.Paths[op.Path])
 }
 
-// findBlockingWrite returns a write that was pending at the old leader before the successor's first
-// write, or nil. The write was either sent to the old leader, or was on its way there from a
-// follower when the fault began.
+// findBlockingWrite returns a write that may have been pending at the old leader during the fault,
+// or nil. The write must have been sent before the successor's first write was acknowledged, at the
+// position firstWrite, and must not have succeeded.
 func findBlockingWrite(h *histories.History, old string, fault *histories.FaultSpan, firstWrite int32) *histories.Operation {
 	for i := range h.Operations {
 		op := &h.Operations[i]
@@ -128,6 +134,8 @@ func findBlockingWrite(h *histories.History, old string, fault *histories.FaultS
 			break
 		}
 		isWrite := h.Functions[op.F] != "read" || slices.Contains(zookeeperWritingPaths, h.Paths[op.Path])
+		// A write reaches the old leader directly, or through a follower that forwards it. A
+		// follower can do that only until the fault is in force.
 		sentBeforeCut := op.Call <= fault.From+fault.Beginning // Beginning is how long the injection took
 		reachedOld := h.Nodes[op.Node] == old || sentBeforeCut
 		pendingDuringFault := op.Completed > fault.Start && op.Call > fault.From-int64(maxWriteTime)
