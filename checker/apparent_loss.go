@@ -16,9 +16,9 @@ import (
 //   - A node's reads never included the write (incident.LackedWrite).
 //   - Reads returned the write, and then went back to an older value for good (incident.Setback).
 //
-// Neither is a proof, since the node may only lag, or the write may have been overwritten. Package
-// incident searches for both cases. This file sets up that search, and puts its result into words
-// for loss_decision.go.
+// Neither case proves a loss, since the node may only lag, or the write may have been overwritten.
+// Package incident searches for both cases. This file sets up that search, and puts its result into
+// words for loss_decision.go.
 
 // hasRegistersAsKeys reports whether each operation of the model accesses one key, and each key is
 // a separate register. That is true of the model key-value, although its clients may also append.
@@ -30,18 +30,23 @@ func (d *descriptor) hasRegistersAsKeys() bool {
 // findApparentLoss returns the acknowledged writes that appear to be lost. v is the verdict on h,
 // and d describes its model.
 func findApparentLoss(h *histories.History, d *descriptor, o *Options, state checkState, v *Verdict) incident.ApparentLoss {
-	// A linearizable history has lost nothing. Messages have their own check for losses. And the
-	// search needs reads that show which writes they include, which is not so for values of the
-	// kind Opaque.
+	// Skip the search if it cannot find anything:
+	//
+	//   - A linearizable history has lost nothing.
+	//   - Messages are neither objects nor transactions, and have their own check for losses.
+	//   - A read of an Opaque value does not show which writes it includes.
 	isOfStoredData := d.subject == OfObjects || d.subject == OfTransactions
 	if v.Levels[Linearizable] == Holds || !isOfStoredData || d.valueKind() == written.Opaque {
 		return incident.ApparentLoss{}
 	}
-	// Three things can show which writes the system kept: a count of the lost writes, the system's
-	// own log, and a linearizable read path. If a history diverges and has none of them, its losses
-	// count as unknown even without the search. The search could only raise that to a suspicion.
-	// For registers, we do that only if something happened that could have lost a write: a fault,
-	// or a change of leader.
+	// Also skip it for registers that diverged in a quiet history, one with no fault and no change
+	// of leader.
+	//
+	// Three things can show which writes the system kept: a count of lost writes (v.Lost), the
+	// system's own log (v.WithLog), and a linearizable read path. If a divergent history has none of
+	// them, the verdict already says that it is unknown whether writes were lost. The search could
+	// turn "unknown" into "apparently lost". But in a quiet history, nothing happened that would
+	// explain a loss, so we stay with "unknown".
 	hasEvidenceOfKeptWrites := v.Lost != nil || v.WithLog != nil || v.hasLinearizableReads()
 	isLossUnknown := v.Levels[OrderedLag] == Violated && !hasEvidenceOfKeptWrites
 	if isLossUnknown && d.hasRegistersAsKeys() && len(h.FaultSpans()) == 0 && len(h.Terms()) <= 1 {
@@ -51,9 +56,10 @@ func findApparentLoss(h *histories.History, d *descriptor, o *Options, state che
 		History: h.Fork(), Index: state.indexOf(h, Model{d}, o), Kind: d.valueKind(), HasLists: d.collectsElements && d.subject == OfTransactions,
 		ValuesAreLeaders: d.valuesAreLeaders, IsCovered: keysCoveredByStore(h, state, v), IsLinearizable: linearizablePaths(h, v),
 	}
-	// The search for the second case, reads that went back, runs only if BrokePromise is set. No
-	// read went back if both ordered lag and monotonic reads hold. The search applies only to
-	// registers that hold data, and not the names of leaders.
+	// The search always looks for the first case, a write that a node lacked. Setting BrokePromise
+	// makes it look for the second case too, reads that went back. That is pointless if both ordered
+	// lag and monotonic reads hold, since then no read went back. The second case applies only to
+	// registers that hold data, and not to those that hold the names of leaders.
 	mayHaveGoneBack := v.Levels[OrderedLag] != Holds || v.Levels[MonotonicReads] != Holds
 	if mayHaveGoneBack && d.hasRegistersAsKeys() && !d.valuesAreLeaders {
 		search.BrokePromise = func(path string) bool {
@@ -64,9 +70,9 @@ func findApparentLoss(h *histories.History, d *descriptor, o *Options, state che
 	return search.Run()
 }
 
-// keysCoveredByStore returns a function that reports whether the system itself has said which
-// writes to a key it kept, in its own log or in the event "store-has". For such a key, there is no
-// need to guess from reads.
+// keysCoveredByStore returns a function that reports whether the system itself has said which writes
+// to a key it kept. The system can say so in its own log, or in an event "store-has" of the history
+// file. The search skips such a key, since there is no need to guess from reads.
 func keysCoveredByStore(h *histories.History, state checkState, v *Verdict) func(written.Key) bool {
 	// A complete log covers all keys, unless it was only made up from the lists in the final reads.
 	if v.WithLog != nil && v.WithLog.Complete && !state.hasOnlyLastLists {

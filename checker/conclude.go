@@ -203,13 +203,19 @@ func (v *Verdict) concludeBesidesLost(seen *Verdict) {
 	v.Kept = worseAnswer(v.Kept, seen.Kept)
 }
 
-// concludeWithoutRealTime concludes a verdict on a history that has no invocations. timed is the
-// verdict of the ordinary check, which had to assume a real-time order. See untimed.go.
+// concludeWithoutRealTime concludes a verdict on a history that records only responses, and no
+// invocations. Such a history does not show which operations overlapped, so it cannot decide a
+// promise that needs real time, such as linearizability.
+//
+// timed is the verdict of the ordinary check, which had to assume a real-time order. Its answer is
+// used only for a promise that does not depend on that order. See untimed.go.
 func (v *Verdict) concludeWithoutRealTime(timed *Verdict) {
 	v.concludeLevels()
 	if !v.Promise.needsRealTime() {
 		v.Kept = timed.Kept
 	}
+	// Choose the reason. With several read paths, concludePaths derives the whole result from
+	// theirs.
 	firstViolation := slices.IndexFunc(v.Anomalies, func(a Anomaly) bool { return a.Kind.Breaks(v.Promise) })
 	switch {
 	case len(v.Paths) > 0:
@@ -256,10 +262,12 @@ func (v *Verdict) concludeProvenLoss() {
 	v.setHolds()
 }
 
-// concludeLog fills in v.WithLog, the result that trusts the system's own log. If the log revealed
-// the outcomes of some writes, the history has been checked again with these outcomes, and the result
-// is copied from that check (Judgement). Otherwise it is copied from v. In both cases, the promise is
-// violated if the log contradicts what clients were told.
+// concludeLog fills in v.WithLog, the result that trusts the system's own log.
+//
+// A write may time out, so that only the log shows whether it happened. If the log resolved such
+// writes, the history has been checked a second time with their outcomes, and the field Judgement
+// has that verdict. The result is copied from Judgement if it is set, and otherwise from v. In both
+// cases, the promise is violated if the log contradicts what clients were told (AnomalyCounts).
 func (v *Verdict) concludeLog() {
 	w := v.WithLog
 	trusted := cmp.Or(w.Judgement, v)

@@ -148,6 +148,7 @@ func (c *check) reportIgnoredInput(v *Verdict) error {
 	}
 	// Own is set for a user-defined model, which uses initial values only through its Start.
 	ignoresInitial := s.Model.Own != nil && !s.Model.Own.Starts()
+	// Fallback is the initial value of every key that has no entry in Initial.
 	hasInitial := s.Fallback != nilDatum || len(s.Initial) > 0
 	if ignoresInitial && hasInitial {
 		v.Warn(CodeInitialUnused, fmt.Sprintf("the model %s has no Start, so it does not use the initial value", s.Model))
@@ -161,13 +162,23 @@ func (c *check) reportIgnoredInput(v *Verdict) error {
 	return nil
 }
 
-// reportIgnoredVersions warns if the history has versions that the model does not check. If these
-// versions look like a violation, it returns an error instead, unless v fails anyway.
+// reportIgnoredVersions warns if the history has versions that the model does not check. Ignoring
+// them could hide a bug. For example, the model of a counter accepts this history:
+//
+//	add 1, version 2
+//	add 1, version 1
+//
+// The version went back, so a pass would mislead. For such a history, reportIgnoredVersions returns
+// an error instead of a warning, unless v fails anyway.
 func (c *check) reportIgnoredVersions(v *Verdict) error {
 	s := &c.spec
-	// Two kinds of models check versions: registers, and models that order whole transactions by
-	// version. All others ignore every version. Registers ignore only the versions of keys on which
-	// versions do not identify writes, and c.withIgnoredVersions has those.
+	// First find out whether any version was ignored. That depends on the model:
+	//
+	//   - A register checks versions, except on keys whose versions do not identify their writes.
+	//     Those versions were moved to a copy of the history, c.withIgnoredVersions.
+	//   - Some models of transactions apply a transaction's version to all its writes
+	//     (ordersByVersion), provided that the steps have no versions of their own.
+	//   - Any other model ignores all versions. c.versions says whether the history has any.
 	//
 	// historyWithUnused is a history that has the ignored versions, or nil if there are none.
 	ordersTransactions := c.model.ordersByVersion && !c.h.Data.HasStepVersions()
@@ -181,8 +192,8 @@ func (c *check) reportIgnoredVersions(v *Verdict) error {
 			if v.Kept != Violated {
 				return model.Malformed(historyWithUnused, i, "expected no field version, which the model %s cannot check, found %d, which is not newer than an earlier one; remove it", s.Model, historyWithUnused.Operations[i].Version)
 			}
-			// The verdict fails anyway. But the versions may show a further violation, so allowing
-			// the known anomalies must not give a pass.
+			// The verdict fails anyway, but the versions may show a further violation. MayHide tells
+			// a policy so: allowing the known anomalies is then not enough for a pass.
 			v.MayHide = true
 			for _, path := range v.Paths {
 				path.MayHide = true
@@ -193,9 +204,9 @@ func (c *check) reportIgnoredVersions(v *Verdict) error {
 	return nil
 }
 
-// findSuspiciousVersion returns the index of an operation whose version may show a violation, or
-// noOp. That is a version lower than an earlier change of the key received, or a version that two
-// changes share.
+// findSuspiciousVersion returns the index of the first operation whose version may show a violation,
+// or noOp. If a change of a key got the version 5, two things are suspicious: a later operation on
+// that key with the version 4, and another write with the version 5.
 func (c *check) findSuspiciousVersion(h *histories.History) int32 {
 	newest := make([]*histories.Operation, len(h.Keys))
 	roles := Model{c.model}.rolesIn(h)

@@ -172,7 +172,8 @@ func episodeOfOverlap(o leaders.Overlap, assumes Assumptions) Episode {
 		Successor: &Term{Node: o.New, FromMS: &o.AtMS}, Takeover: &o.Takeover, Text: o.Text, Assumes: assumes,
 	}
 	if o.NewWasCutOff {
-		// The new leader took the role while it was cut off, so the earlier one was rightful.
+		// Normally the old leader is to blame. But here the new leader took the role while it was
+		// cut off. So the old leader was the rightful one, and the two swap places.
 		e.Node = o.New
 		e.Successor = &Term{Node: o.Old, FromMS: new(ms(o.OldElectedAt))}
 	}

@@ -45,6 +45,8 @@ const maxNodesInWarning = 6
 //   - The history has final reads.
 //   - The read path must keep at least ordered lag, which a stuck node violates.
 func (e *endCheck) reviewUnreadNodes(ctx context.Context, v *Verdict) {
+	// The function has two results: a warning or doubt for the user, and the list LookStuck for
+	// policies. First decide whether either is needed.
 	hasFinalReads := e.final != histories.Open
 	// If a history has no final reads at all, it is common for a last read to be stale. A warning
 	// is then useful only if the history passes, and has no warning of a lost write yet.
@@ -57,6 +59,8 @@ func (e *endCheck) reviewUnreadNodes(ctx context.Context, v *Verdict) {
 	if hasNothingToAdd || len(e.keys) == 0 || isAlreadyReported {
 		return
 	}
+	// Examine the last read of each node that has no final read, and sort the stale ones by
+	// severity.
 	isLeaderOnly := leaderOnlyPaths(e.h, false /* onlyClusterLeaders */)
 	var nodesToWarnOf, nodesToDoubt []string
 	staleWording := "stale"
@@ -69,6 +73,8 @@ func (e *endCheck) reviewUnreadNodes(ctx context.Context, v *Verdict) {
 				continue // the user did not ask for this path
 			}
 			name := cmp.Or(e.h.Nodes[op.Node], "a client") + words.Prefixed(" on path ", path)
+			// missed is a change that the read lacks, or noOp if none was found. decided is false if
+			// the check could not tell whether the read was stale.
 			missed, decided := e.findMissedChange(ctx, k, read)
 			if !decided {
 				staleWording = "possibly stale"
@@ -76,6 +82,8 @@ func (e *endCheck) reviewUnreadNodes(ctx context.Context, v *Verdict) {
 			if missed == noOp {
 				continue
 			}
+			// The user may have allowed stuck nodes (KindStuck). Such a node then gets only the
+			// warning.
 			staleFor := e.faultFreeTimeBetween(e.changeThatMadeStale(op, missed), op)
 			looksStuck := staleFor >= looksStuckAfter && !e.allows(KindStuck)
 			if looksStuck {

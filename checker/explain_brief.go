@@ -12,8 +12,9 @@ import (
 	"github.com/stalemate-io/stalemate/internal/shorten"
 )
 
-// Some proofs of a violation have more operations than anybody can follow. This file shows only a
-// few of them, and says in words what the others establish.
+// The proof of a violation is a set of operations that cannot all be right, also called its witness.
+// Some proofs have more operations than anybody can follow. This file shows only a few of these
+// operations, and says in words what the others establish.
 //
 // Operations are given as indexes into History.Operations.
 
@@ -84,11 +85,13 @@ func (x *explainer) describeAbridgedFailure(f *linear.Failure) Anomaly {
 		these += " and " + plural(b.Omitted, "other")
 	}
 	last := b.Shown[len(b.Shown)-1]
-	// A brief has one of three forms: a count, a list of states, or just a part of the proof.
+	// A brief has one of three forms: a count of how often one element entered and left a queue, a
+	// list of states, or just a part of the proof. In a count, More is the greater of the two
+	// numbers, and Fewer the smaller.
 	switch c := b.Count; {
 	case c != nil && c.PassedOver:
-		// A queue skipped an element: it had more enqueues than dequeues, so it was still in the
-		// queue.
+		// A dequeue skipped an element. The element had entered more often than it can have left, so
+		// it was still in the queue.
 		last = c.Dequeue
 		a.Text = fmt.Sprintf("%s was passed over: it had entered %s before, and can have left only %s, so it was there during the %s",
 			x.h.Label(c.Element), plural(c.More, "time"), plural(c.Fewer, "time"), x.text(last))

@@ -33,9 +33,12 @@ func (setGrowth) sizes(j *judgement, ops []int32) func(read int32) int64 {
 	}
 }
 
-// earliestStarts tells growing.go how far back to move the start of each read, so that an old result
-// becomes linearizable. Moving a read further than necessary does no harm, so every read of a set
-// moves to the position -1, before the first event.
+// earliestStarts tells growing.go how far back to move the start of each read. The idea is that a
+// read which is merely old would be linearizable if it had begun earlier. In "add 1; add 2; read
+// {1}", the read is right if it began before the addition of 2.
+//
+// Moving a read further than necessary does no harm, so every read of a set moves to the position
+// -1, before the first event.
 func (setGrowth) earliestStarts(*judgement, int32, []int32) func(*histories.Operation) int32 {
 	return func(*histories.Operation) int32 { return -1 }
 }
@@ -47,9 +50,9 @@ func (e setGrowth) recordShrinkingReads(j *judgement, key int32, pairs [][]int32
 	e.recordDivergence(j, linear.Failure{Key: key, Kind: "element missing from a later read of the same node or client", Witness: pairs[0], Anchor: noOp})
 }
 
-// recordDivergence records f, which proves that lag cannot explain the reads of a key. The key
-// already has a proof that it is not linearizable, but that proof may show only a stale read. f says
-// more, so it replaces the old proof, and moves to the front of the list.
+// recordDivergence records the failure f, which shows that lag cannot explain the reads of a key.
+// The key already has a failure in j.linear.Failures, but that one may show only a stale read. So f
+// replaces it, and moves to the front of the list.
 func (setGrowth) recordDivergence(j *judgement, f linear.Failure) {
 	if n := slices.IndexFunc(j.linear.Failures, func(other linear.Failure) bool { return other.Key == f.Key }); n >= 0 {
 		j.linear.Failures = slices.Insert(slices.Delete(j.linear.Failures, n, n+1), 0, f)

@@ -232,6 +232,7 @@ func (s *availability) add(op *histories.Operation) {
 // longestWithoutSuccess returns the longest gap between successes that overlaps a fault, in
 // nanoseconds. s.successes must be sorted.
 func (s *availability) longestWithoutSuccess(f *recorded.Fault) (longest int64) {
+	// i is the first success since the fault began, so the first gap to measure ends there.
 	i, _ := slices.BinarySearch(s.successes, f.From)
 	clientsHadStopped := i == len(s.successes) && f.From > s.last
 	if f.To < s.first || clientsHadStopped {
@@ -248,6 +249,7 @@ func (s *availability) longestWithoutSuccess(f *recorded.Fault) (longest int64) 
 			return longest
 		}
 	}
+	// No success came after the fault, so the last gap lasts until the last invocation.
 	return max(longest, s.last-since)
 }
 

@@ -104,6 +104,9 @@ func (j *judge) applyAllowancesToLevel(f *Finding, set *readSet) {
 		return
 	}
 
+	// Find out whether the level holds apart from the allowed anomalies. remaining is the verdict
+	// that this answer rests on. If only some causes are allowed, the others still violate the
+	// level, and there is no need to check.
 	remaining, answer, why := f.Verdict, checker.Violated, ""
 	if excuse != "" {
 		remaining, answer, why = j.checkLevelApartFrom(allowed, f, set)
@@ -115,6 +118,7 @@ func (j *judge) applyAllowancesToLevel(f *Finding, set *readSet) {
 
 	// The finding is not excused. Give it a copy of the verdict that explains what remains.
 	reported := *f.Verdict
+	// forbidden has the kinds of anomalies that still break the level, and are not allowed.
 	forbidden := slices.DeleteFunc(Breaking(f.Level, remaining), isAllowed)
 	switch {
 	case answer != checker.Violated:

@@ -8,10 +8,17 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-// Early reports knew nothing of policies. They only looked at a verdict's Promise (the consistency
-// level that the system claims), and at Kept (the answer to whether it kept that level). This file
-// lets such reports show a Ruling, which has one Finding for each requirement of a policy. A verdict
-// may contain a further verdict for each read path (way to read from the system).
+// Early reports knew nothing of policies. They only looked at two fields of a verdict: Promise, the
+// consistency level that the system claims, and Kept, the answer to whether it kept that level. This
+// file lets such reports show the result of a policy too.
+//
+// Suppose that a system promises ordered lag and keeps it, but the policy requires linearizability.
+// The result of the policy is a Ruling, with one Finding for each requirement, and here that finding
+// is violated. Applied then returns a verdict whose Promise is linearizable, and whose Kept is
+// violated.
+//
+// A verdict may contain a further verdict for each read path (a way to read from the system), and
+// these are rewritten in the same way.
 
 // Applied returns a copy of v that looks as if the system had promised what the policy requires. It
 // is for reports that only compare a verdict's promises with its results. Without a policy it
@@ -23,8 +30,9 @@ func (r *Ruling) Applied(v *checker.Verdict) *checker.Verdict {
 	if r == nil || r.Policy == "" {
 		return v
 	}
-	// An outage breaks no promise of a path. So apply only the promises and the levels that replace
-	// them, and report the limit on outages separately.
+	// A policy may also limit the length of outages. Exceeding that limit breaks no consistency
+	// level, so it must not change Kept. WithoutAdded drops the requirements that come on top of the
+	// promises, including this limit. Apply the rest, and report the limit in a field of its own.
 	if limit := r.OutageLimit(); limit != nil {
 		applied := r.WithoutAdded().Applied(v)
 		applied.OutageLimit = limit
@@ -64,9 +72,12 @@ func (r *Ruling) Applied(v *checker.Verdict) *checker.Verdict {
 	return &applied
 }
 
-// verdictsByPath builds a verdict for each read path from its worst finding about a level. Promise
-// becomes the required level, and Kept the answer to it after allowances (Finding.Counts). A later
-// finding about something else, such as staleness, can only make Kept worse.
+// verdictsByPath builds a verdict for each read path from the path's worst finding about a
+// consistency level. Promise becomes the required level. Kept becomes f.Counts(), which is the
+// finding's answer, or Holds if the policy excuses the violation.
+//
+// Other findings, such as a limit on staleness, have no Level. They can only make Kept worse, and
+// only for a path that already has a verdict.
 func (r *Ruling) verdictsByPath(v *checker.Verdict) map[string]*checker.Verdict {
 	byPath := map[string]*checker.Verdict{}
 	for i := range r.Findings {
@@ -89,19 +100,22 @@ func (r *Ruling) verdictsByPath(v *checker.Verdict) map[string]*checker.Verdict 
 	return byPath
 }
 
-// adoptDecidingPaths updates the class (the field Verdict) and the reason of applied from the paths
-// that kept it from passing. The original reason stays if it still fits: the class is still
-// originalClass, and the path is violated.
+// adoptDecidingPaths makes the class (the field Verdict) and the reason of applied fit its new
+// answer. It takes them from the deciding paths, which are the paths that did not pass and have the
+// same answer as applied. originalClass is the class before the policy was applied.
 func adoptDecidingPaths(applied *checker.Verdict, originalClass checker.Class) {
 	for _, name := range slices.Sorted(maps.Keys(applied.Paths)) {
 		p := applied.Paths[name]
 		if p.Kept != applied.Kept || p.Kept == checker.Holds {
 			continue
 		}
-		// Divergent is the worst class and linearizable the best, so the class never improves.
+		// Take the path's class only if that cannot be an improvement: the path has the worst class,
+		// or applied has the best.
 		if p.Verdict == checker.ClassDivergent || applied.Verdict == checker.ClassLinearizable {
 			applied.Verdict = p.Verdict
 		}
+		// The original reason still fits a violation whose class has not changed. Otherwise use the
+		// path's reason.
 		if p.Kept == checker.Undecided || applied.Verdict != originalClass {
 			applied.Reason = "path " + name + ": " + p.Reason
 			applied.Doubts = p.Doubts

@@ -8,20 +8,37 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file rates how likely it is that a write is lost, given that a read lacked it. The writer is
-// the node that acknowledged the write, and the reader is the node that served the read. A leader
-// that lacks a write will overwrite it, whereas a follower may simply lag. So the rating depends on
-// the role of the reader:
+// This file rates how likely it is that a write is lost, given that a read lacked it:
+//
+//	write 1 at n1
+//	write 2 at n1    n1 acknowledges the write, so we call it the writer
+//	n1 is killed
+//	read 1 at n2     n2 lacks the write, and we call it the reader
+//
+// The rating is a writeDoubt, whose level is one of these:
+//
+//   - noDoubt (the zero value): there is no reason to suspect a loss.
+//   - unconfirmed: lag is as likely as a loss.
+//   - appearsLost: a loss is the likely explanation.
+//
+// If n2 has become the leader, it will carry on without the 2, and the write is lost. If n2 is a
+// follower, it may simply lag. So the rating depends above all on the role of the reader:
 //
 //	the reader                                  function             worst rating
 //	is recorded as the writer's successor       doubtAtNewLeader     appearsLost
 //	accepted the next write, and so may lead    doubtAtNextWriter    appearsLost
 //	shows no sign of leading                    doubtAtFollower      unconfirmed
 //
-// A term is the time during which one node led. It is passed around as an index into f.keyTerms.
+// Two more things matter. The first is whether an event put the write at risk, as the kill does
+// above. findRisk looks for such an event: a fault of the leader that held the write, or else a
+// change of leader. The second is for how long the reader lacked the write. noticeableLag (1 s) is
+// slower than normal replication, and longLag (5 s) is too slow even for an election.
 
-// doubtAbout rates one missing write, by the role of the reader.
+// doubtAbout rates one of the writes that the read l.read lacks. It chooses a row of the table
+// above.
 func (f *lossFinder) doubtAbout(l *possibleLoss, write *histories.Operation) writeDoubt {
+	// A term is the time during which one node led. It is passed around as an index into f.keyTerms,
+	// and is -1 before the first recorded leader.
 	term := f.termAt(l.read)
 	readerLeads := term >= 0 && f.keyTerms[term].Node == f.nodeOf(l.read)
 	if readerLeads && f.wasAcceptedByEarlierLeader(l, write, term) {
@@ -34,8 +51,11 @@ func (f *lossFinder) doubtAbout(l *possibleLoss, write *histories.Operation) wri
 	return f.doubtAtFollower(l, write)
 }
 
-// wasAcceptedByEarlierLeader reports whether a write was accepted by a predecessor of the reader,
-// which leads in the given term: either before that term began, or by the deposed leader afterwards.
+// wasAcceptedByEarlierLeader reports whether a write was accepted under a leader before the reader,
+// which leads in the given term. If the reader is n2, that can happen in two ways:
+//
+//	write 2 at n1; n2 leads    the write came before the takeover
+//	n2 leads; write 2 at n1    the deposed leader n1 accepted it afterwards
 func (f *lossFinder) wasAcceptedByEarlierLeader(l *possibleLoss, write *histories.Operation, term int) bool {
 	began := f.keyTerms[term].Began
 	if write.Invoked < began.Position {
@@ -43,6 +63,8 @@ func (f *lossFinder) wasAcceptedByEarlierLeader(l *possibleLoss, write *historie
 		mayBeReadersOwn := write.Node == l.read.Node && write.Return > began.Earliest
 		return !mayBeReadersOwn
 	}
+	// The write came after the takeover, so it counts only if it went to the previous leader, and
+	// that node had not resigned.
 	if term == 0 || write.Node == l.read.Node {
 		return false
 	}
@@ -56,9 +78,10 @@ func (f *lossFinder) wasAcceptedByEarlierLeader(l *possibleLoss, write *historie
 	return f.onlyLeadersWrite || write.Invoked < f.oldLeaderFollowsFrom(term)
 }
 
-// oldLeaderFollowsFrom returns the position from which the predecessor of a term's leader is known
-// to be a follower. That is when it first returned a write that another node had accepted since the
-// term began. The result is histories.Open if it never did.
+// oldLeaderFollowsFrom returns the position from which the leader before the given term is known to
+// be a follower. In "n1 leads; n2 leads; write 3 at n2; read 3 at n1", that is the end of the read.
+// In general, it is the old leader's first read of a write that another node accepted after the term
+// began. The result is histories.Open if there is no such read.
 func (f *lossFinder) oldLeaderFollowsFrom(term int) int32 {
 	if position, isKnown := f.followsFrom[term]; isKnown {
 		return position
@@ -78,7 +101,9 @@ func (f *lossFinder) oldLeaderFollowsFrom(term int) int32 {
 	return f.followsFrom[term]
 }
 
-// doubtAtNewLeader rates a write of an earlier leader if the reader leads in the given term.
+// doubtAtNewLeader rates a write that was accepted under an earlier leader. The reader is the new
+// leader, in the given term. Later writes build on the reader's state, so the write usually appears
+// lost.
 func (f *lossFinder) doubtAtNewLeader(l *possibleLoss, write *histories.Operation, term int) writeDoubt {
 	next := term + 1
 	writerLeadsNext := next < len(f.keyTerms) && f.keyTerms[next].Node == f.nodeOf(write)
@@ -96,8 +121,13 @@ func (f *lossFinder) doubtAtNewLeader(l *possibleLoss, write *histories.Operatio
 	return d
 }
 
-// doubtAtNextWriter rates a missing write if the reader accepted the next write. The reader may be a
-// new leader that the history does not record, or a follower that forwards writes.
+// doubtAtNextWriter rates a missing write if the reader accepted the next write:
+//
+//	write 2 at n1; read 1 at n2; write 3 at n2
+//
+// n2 may be a new leader that the history does not record, or a follower that forwards writes. The
+// rating is left to doubtAfterRisk if some event could have lost the 2, and otherwise to
+// doubtWithoutRisk.
 func (f *lossFinder) doubtAtNextWriter(l *possibleLoss, write *histories.Operation) writeDoubt {
 	risk, isAtRisk := f.findRisk(l, write, l.nextWrite.Completed)
 	if !isAtRisk {
@@ -114,8 +144,12 @@ func (f *lossFinder) doubtAtNextWriter(l *possibleLoss, write *histories.Operati
 	return f.doubtAfterRisk(l, write, risk)
 }
 
-// doubtAfterRisk is doubtAtNextWriter for a write that a fault or a change of leader put at risk. d
-// is the result of findRisk. The write appears lost only if a fault hit the writer and not the reader.
+// doubtAfterRisk continues doubtAtNextWriter for a write that a fault or a change of leader put at
+// risk. d is the result of findRisk: d.riskFrom is the position of that event, and d.missingFor is
+// the time from there to the read.
+//
+// The write is unconfirmed if the reader had time to catch up. It appears lost only if the history
+// also looks like a failover from the writer to the reader.
 func (f *lossFinder) doubtAfterRisk(l *possibleLoss, write *histories.Operation, d writeDoubt) writeDoubt {
 	hadTimeToCatchUp := d.missingFor >= recorded.Reaction || timeUntilRead(write.Return, l.read) >= noticeableLag
 	// In a history without times, it has to be enough that the read came after the risk.
@@ -123,17 +157,21 @@ func (f *lossFinder) doubtAfterRisk(l *possibleLoss, write *histories.Operation,
 	if hadTimeToCatchUp || isUntimedAndAfterRisk {
 		d.level = unconfirmed
 	}
-	// If the writer failed and the healthy reader carried on without the write, that was a failover.
+	// If the writer failed and the healthy reader carried on without the write, that was a failover,
+	// and the reader is the successor.
 	hitsOnlyWriter := d.fault != nil && d.fault.Hits(f.nodeOf(write)) && !d.fault.Hits(f.nodeOf(l.read))
 	d.isAtSuccessor = hitsOnlyWriter && d.missingFor >= noticeableLag
+	// Even a successor may still be catching up. That is unlikely after longLag, or if the writer
+	// was cut off and so could not replicate the write.
 	if d.isAtSuccessor && (d.missingFor >= longLag || ranDuringPartition(write, d.fault)) {
 		d.level = appearsLost
 	}
 	return d
 }
 
-// doubtWithoutRisk is doubtAtNextWriter for a write whose loss no recorded event would explain. The
-// write is then at most unconfirmed, and only if the reader lacked it for long and acts as the leader.
+// doubtWithoutRisk continues doubtAtNextWriter for a write whose loss no recorded event would
+// explain. The write is then at most unconfirmed. Even that requires that the reader lacked the
+// write for long, had no fault, and acts like a leader.
 func (f *lossFinder) doubtWithoutRisk(l *possibleLoss, write *histories.Operation) writeDoubt {
 	missingFor := timeUntilRead(write.Return, l.read)
 	minLag := noticeableLag
@@ -167,6 +205,7 @@ func (f *lossFinder) doubtAtFollower(l *possibleLoss, write *histories.Operation
 	if fault := f.firstFaultOn(f.nodeOf(l.read), write, l.read.Completed); fault != nil && fault.Hits(f.nodeOf(l.read)) {
 		return writeDoubt{}
 	}
+	// If the writer went on to accept the next write, it probably still had this one.
 	writerAcceptedNextWrite := l.nextWrite != nil && write.Node != 0 && l.nextWrite.Node == write.Node
 	if writerAcceptedNextWrite && d.fault != nil {
 		// A writer can drop its write when it is killed, or roll it back when its partition heals.

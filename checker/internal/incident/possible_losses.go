@@ -20,10 +20,13 @@ import (
 //	write 3
 //	read 3 at n2
 //
-// Usually that is harmless: n2 is a follower that lags, and the value 2 was overwritten before n2 was
-// read again. But if n1 was killed and n2 accepted the write of 3, then the 2 may never have left n1.
-// This file finds these reads of registers, sets, lists and counters for LossSearch. classifyWrites
-// then tells lag from loss, and records the result.
+// Usually that is harmless: n2 is a follower that lags, and the value 2 was overwritten before n2
+// was read again. But if n1 was killed and n2 accepted the write of 3, then the 2 may never have
+// left n1.
+//
+// This file only finds such reads, with searchRegister, searchCollection (for sets and lists) and
+// searchCounter. Each passes its finds to classifyWrites, which tells lag from loss, and records the
+// result.
 type possibleLoss struct {
 	read *histories.Operation
 	// lacked are the writes that the read lacks, in order of invocation. The list may include writes
@@ -31,7 +34,8 @@ type possibleLoss struct {
 	lacked []written.Entry
 	// nextWrite is the write that the key continued with (the write of 3 above), or nil.
 	nextWrite *histories.Operation
-	// readsWith returns the reads, at any node, which show that their node had lacked[n].
+	// readsWith returns the reads, at any node, that include the write lacked[n]. classifyWrites
+	// looks among them for evidence that the write was kept after all.
 	readsWith func(n int) []*histories.Operation
 	// isCounter is set for a counter. Its read lacks only some of the writes, and does not show which.
 	isCounter bool
@@ -80,11 +84,14 @@ func (f *lossFinder) searchKey(key written.Key) {
 // healthy histories. Without a fault or a change of leader, a missing write is suspicious only at a
 // node that may be the leader. So it is enough to check that no such node served a stale read.
 func (f *lossFinder) isOnlyLagOfFollowers(register *written.Register) bool {
+	// A term is the time in which one node led. If the first write came before the only recorded
+	// term, an unrecorded leader accepted it, so the leader did change.
 	firstWriteIsInLastTerm := f.termAt(f.writes[0].Operation) == len(f.keyTerms)-1
 	leaderNeverChanged := len(f.keyTerms) <= 1 && firstWriteIsInLastTerm
 	if len(f.faults) > 0 || !leaderNeverChanged {
 		return false
 	}
+	// A node may be the leader if it got a write, or is recorded as leader.
 	mayLead := make([]bool, len(f.History.Nodes))
 	for _, write := range f.writes {
 		mayLead[write.Node] = true
@@ -128,17 +135,19 @@ func (f *lossFinder) searchRegister(register *written.Register) {
 		}
 		return all
 	})
-	// If the history names no nodes, all reads seem to come from one node. A stuck replica then gives
-	// the values 1 3 1 4 1 5, in which every read of 1 ends a run. So once a stale value has turned
-	// out to be only lag, it goes into isOnlyLag, and is not examined again in that term.
+	// isOnlyLag saves repeated work in a history that names no nodes. All reads then seem to come
+	// from one node, so a replica that is stuck at 1 gives the values 1 3 1 4 1 5. Every read of 1
+	// ends a run there, and would be examined. So once classifyWrites finds that the writes after
+	// the 1 were kept, reads of that 1 are skipped for the rest of the leader's term.
 	type stateAtNode struct {
 		node  int16
 		term  int
 		write *written.Write
 	}
 	isOnlyLag := map[stateAtNode]bool{}
-	// examine takes the read that ends a run, and passes it to classifyWrites if it is stale. next is
-	// the write of the next value that the same node returned on the same path, or nil.
+	// examine takes the last read of a run, and passes it to classifyWrites if it is stale. next is
+	// the write whose value began the following run, or nil. In "1 1 1 3 3", last is the third read
+	// of 1, and next is the write of 3.
 	examine := func(last previousRead, next *written.Write) {
 		read := last.Entry
 		old := last.state
@@ -147,7 +156,8 @@ func (f *lossFinder) searchRegister(register *written.Register) {
 		if !isStale || !register.Explains(read) { // a value that nobody wrote is a different anomaly
 			return
 		}
-		// The read lacks the writes that began after its value was known, and before the read began.
+		// old.Known is when the value that the read returned was first known to be written. The read
+		// lacks the writes that began between then and the start of the read.
 		first := f.countWritesBefore(old.Known)
 		end := f.countWritesBefore(read.Invoked)
 		state := stateAtNode{read.Node, f.termAt(read.Operation), old.Write}
@@ -163,6 +173,9 @@ func (f *lossFinder) searchRegister(register *written.Register) {
 			isOnlyLag[state] = true
 		}
 	}
+	// Go through the reads in order, and remember the previous read of each node and path. Only the
+	// next read shows that the previous one ended a run. termBegan is the position of the latest
+	// change of leader so far.
 	paths := len(f.History.Paths)
 	previousReads := make([]previousRead, len(f.History.Nodes)*paths)
 	termBegan := int32(-1)
@@ -183,6 +196,7 @@ func (f *lossFinder) searchRegister(register *written.Register) {
 		}
 		*last = previousRead{read, state}
 	}
+	// The last read of each node and path ends a run too.
 	for _, last := range previousReads {
 		if last.Operation != nil {
 			examine(last, nil)
@@ -267,6 +281,7 @@ func (f *lossFinder) searchCounter() {
 			losses = append(losses, possibleLoss{read: lastShort, lacked: lacked, nextWrite: f.lastWriteIfAt(lastShort.Node), isCounter: true})
 		}
 	}
+	// A complete sum, at any node, includes every addition that was acknowledged before its read.
 	for _, l := range losses {
 		l.readsWith = func(n int) []*histories.Operation {
 			return slices.DeleteFunc(slices.Clone(completeReads), func(read *histories.Operation) bool { return !l.lacked[n].Precedes(read) })
@@ -281,9 +296,13 @@ func (f *lossFinder) searchCounter() {
 // suspects more nodes that have in fact caught up.
 const minSufficientSums = 16
 
-// findShortSums takes the reads of a counter at one node and path. It returns the last read with a
-// complete sum, and the first and the last read with a short sum after that. Each is nil if there is
-// none.
+// findShortSums takes the reads of a counter at one node and path, and looks at how they end:
+//
+//	short  complete  short       short  short
+//	       complete  firstShort         lastShort
+//
+// The upper row has the sums in order, and the lower row the results. Each result is nil if there is
+// no such read. The search goes backwards, and stops at the first complete sum that it meets.
 func (f *lossFinder) findShortSums(reads []written.Entry) (complete, firstShort, lastShort *histories.Operation) {
 	sufficientInARow := 0
 	for _, read := range slices.Backward(reads) {
@@ -295,6 +314,8 @@ func (f *lossFinder) findShortSums(reads []written.Entry) (complete, firstShort,
 			sufficientInARow = 0
 			continue
 		}
+		// The sum is large enough. If no addition overlapped the read, that makes it complete.
+		// Otherwise it takes minSufficientSums such reads in a row.
 		sufficientInARow++
 		if sufficientInARow == minSufficientSums || !f.overlapsAcknowledgedWrite(read.Operation) {
 			return read.Operation, firstShort, lastShort
@@ -303,7 +324,8 @@ func (f *lossFinder) findShortSums(reads []written.Entry) (complete, firstShort,
 	return nil, firstShort, lastShort
 }
 
-// overlapsAcknowledgedWrite reports whether an acknowledged write ran at the same time as a read.
+// overlapsAcknowledgedWrite reports whether an acknowledged write ran at the same time as a read. It
+// looks only at the last maxOpsSearched writes that began before the read ended.
 func (f *lossFinder) overlapsAcknowledgedWrite(read *histories.Operation) bool {
 	begun := f.writes[:f.countWritesBefore(read.Completed)]
 	return slices.ContainsFunc(begun[max(0, len(begun)-maxOpsSearched):], func(write written.Entry) bool {

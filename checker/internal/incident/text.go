@@ -134,6 +134,7 @@ func (c *Cluster) replayText(p *Period) string {
 	if !wentBack || c.ValuesAreLeaders || !p.caughtUpAgain() {
 		return ""
 	}
+	// A setback is a pair of reads in which the node returned a newer value, and then an older one.
 	newerRead := p.setbacks[0].wentBackFrom
 	olderRead := p.setbacks[0].firstBadRead
 	// The node must have been killed between these two reads.
@@ -147,6 +148,7 @@ func (c *Cluster) replayText(p *Period) string {
 	if keeper := ops.nodeThatKeptWrites(c.History, c.Faults, c.terms(), olderRead); keeper != "" {
 		return text + " " + nodeAsSubject(keeper) + " still had the newer writes."
 	}
+	// LastRead is where the last read began that may have returned the newer value.
 	if ops.stateOf(newerRead).LastRead > olderRead.Completed {
 		return text
 	}

@@ -21,12 +21,12 @@
 // has the role, and it can outlast the node's term. The cluster, a key or a shard may each have a
 // leader of its own. Each of these is a leadership, with its own terms.
 //
-// A node serves an operation at some moment between request and answer. The operation is a deposed
-// leader's if two things are true: the node had the role at that moment, and it had been replaced by
-// the time of the answer. If a pause delayed the answer, the node must have been replaced before the
-// pause. Otherwise it may have served the operation as the rightful leader.
+// A node serves an operation at some moment between request and answer. We say that a deposed leader
+// served the operation if two things are true: the node had the role at that moment, and it had been
+// replaced by the time of the answer. If a pause delayed the answer, the node must have been
+// replaced before the pause. Otherwise it may have served the operation as the rightful leader.
 //
-//   - A stale-leader read is a stale read that is a deposed leader's, like the read of 1 above.
+//   - A stale-leader read is a stale read that a deposed leader served, like the read of 1 above.
 //   - The overlap says for how long a deposed leader went on. Above, it runs from the write of 2 to
 //     the read of 1. In general it begins when the first write under any later leader is known, and
 //     ends with the deposed leader's last read or write.
@@ -37,7 +37,7 @@
 //     a pause or the end of the history stopped it, it might have gone on (cut_short.go).
 //
 // A history rarely records every change of role, so several courses of events may fit it. If they all
-// agree on whether an operation is a deposed leader's, the answer is yes or no. If they disagree,
+// agree on whether a deposed leader served an operation, the answer is yes or no. If they disagree,
 // assumptions may rule some of them out, and the answer then names these assumptions. If they still
 // disagree, the operation is called open.
 //
@@ -54,8 +54,8 @@
 // # Facts
 //
 // Some answers need no assumption. Each row below continues the history "n1 leads; write 1 at n1; n2
-// leads; write 2 at n2". It gives the kind of evidence, the further events, and whether the read of 1
-// is a deposed leader's. A leader-only path is a way to read that followers refuse.
+// leads; write 2 at n2". It gives the kind of evidence, the further events, and whether a deposed
+// leader served the read of 1. A leader-only path is a way to read that followers refuse.
 //
 //	n1's own report    read 1 at n1; n1 claims              yes: n1 cannot have lost the role and got it back
 //	                   n1 resigns; read 1 at n1             no
@@ -70,9 +70,10 @@
 // The events "claims" and "resigns" refer to the node's last recorded term. If a node is seen with
 // the role after it resigned, it has resumed the role.
 //
-// A recorder may miss a whole term. That is ruled out between two terms with consecutive epochs, such
-// as 7 and 8. It is also ruled out if the history lists the cluster's members and dates each "leads",
-// unless the recorder says that it polled.
+// A recorder may miss a whole term. That is ruled out between two terms with consecutive epochs,
+// such as 7 and 8. It is also ruled out if the history lists the cluster's members and dates each
+// "leads", which we take as a sign that the recorder watched every node. A recorder that says that
+// it polled does not get this credit, since a short term can fit between two polls.
 //
 // A kill that is only guessed from the name of a fault does not count if its target goes on answering
 // (guessed_kills.go).

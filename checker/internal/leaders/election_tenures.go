@@ -23,10 +23,13 @@ import (
 // resignation (handleWork). Or it may resign without a recorded election
 // (handleResignationWithoutRole).
 //
-// The times of events are uncertain too. A recorder that polls learns only that an event happened
-// between two polls. It then dates the event, that is, records the earliest possible time as well.
-// So each tenure has bounds for its start and its end. Where a bound rests on an assumption, the
-// tenure notes that, and the verdict names the assumption.
+// The times of events are uncertain too. A recorder (the program that writes the history) may poll
+// at 4 s and at 5 s, and learn only that an event happened in between. It then records both times,
+// and the event is called dated. So each tenure has bounds for its start and its end.
+//
+// Where a bound rests on an assumption, the tenure notes that in its field assumes, and the verdict
+// names the assumption. There are two: allTakeovers says that no election went unrecorded, and
+// timelyResignation says that resignations were recorded without delay.
 
 // maxWakeDelay is how long a leader that wakes from a pause may take to resign, without that counting
 // as an overlap. Even the most careful leader has to be scheduled first. Any work that it does counts
@@ -47,7 +50,8 @@ type instanceTenure struct {
 	// The instance surely had the role from began.Latest to heldUntil, and no longer at endedBy, which
 	// is histories.OpenTime if nothing ends the role.
 	heldUntil, endedBy int64
-	// acts has a span for each event. The instance acted as leader at some moment of each span.
+	// An act is an event that shows the instance acting as leader. acts has, for each act, the span
+	// of time in which it happened.
 	acts []span
 	tenureWork
 
@@ -60,9 +64,11 @@ type instanceTenure struct {
 	hasResigned          bool
 	// isLast is set if its process lives, and is not elected again, until the history ends.
 	isLast bool
-	// isPolled is set if the tenure is known to have lasted only until its last event. Suppose that
-	// a leader last claims the role at 3 s, and is killed at 9 s. If isPolled is set, it surely led
-	// until 3 s. Otherwise the lack of a resignation may show that it led until 9 s.
+	// isPolled is set if the recorder seems to have polled the role, because the tenure has a claim
+	// or a dated election. Suppose that a leader last claims the role at 3 s, and is killed at 9 s.
+	// With isPolled, it is only known to have led until 3 s. Without isPolled, the lack of a
+	// resignation may show that it led until 9 s. endProcessesBefore also sets the flag if a kill
+	// may or may not have ended the tenure.
 	isPolled bool
 	// lastPosition is the position of the event of the last act.
 	lastPosition int32
@@ -87,8 +93,8 @@ type instanceTenureFinder struct {
 	assumes Assumptions
 
 	all []*instanceTenure
-	// current is the last tenure of the running process, or nil. endedProcesses counts the processes
-	// before it.
+	// current is the last tenure of the running process, or nil. endedProcesses counts the kills
+	// that have been handled, so it is also the index of the next one in deaths.
 	current        *instanceTenure
 	endedProcesses int
 	// hasShownRole is set once the instance has had an election, a claim or a resignation.
@@ -128,10 +134,16 @@ type announcement struct {
 	nextToken histories.Version
 }
 
-// findAnnouncements returns a list with an entry for each event. For a piece of work, the entry is
-// the announcement that followed at about the same time, if any. One thread may begin to work just
-// before another prints that the instance leads, and a recorder that polls learns of the role only
-// when it asks.
+// findAnnouncements finds the work that was recorded just ahead of its own election:
+//
+//	5.00 s    work
+//	5.01 s    election
+//
+// That is no misbehaviour. One thread may begin to work just before another prints that the instance
+// leads, and a recorder that polls learns of the role only when it asks.
+//
+// The result has an entry for each event. For such work, the entry is the election or claim that
+// followed within recorded.Reaction (100 ms). All other entries are nil.
 func findAnnouncements(events []instanceEvent) []*announcement {
 	all := make([]*announcement, len(events))
 	var next *announcement
@@ -198,9 +210,12 @@ func (f *instanceTenureFinder) endProcessesBefore(s instanceEvent) {
 	}
 }
 
-// endWithoutResignation ends the current role, if there is one, at some moment of a span. If the
-// recorder would have noted a resignation, the instance is assumed to have had the role until the
-// span begins.
+// endWithoutResignation ends the current tenure, if it is ongoing, at some moment of the span at.
+// For example, a kill that took from 5 s to 7 s has ended the tenure by 7 s.
+//
+// If the recorder would have noted an earlier resignation, the instance is also assumed to have had
+// the role until 5 s. That is so if the history has resignations at all, and the role was not
+// polled.
 func (f *instanceTenureFinder) endWithoutResignation(at span) {
 	t := f.current
 	if !t.isOngoing() {
@@ -213,6 +228,7 @@ func (f *instanceTenureFinder) endWithoutResignation(at span) {
 	}
 }
 
+// beginTenure adds a tenure that begins at the event s, and makes it the current one.
 func (f *instanceTenureFinder) beginTenure(s instanceEvent) *instanceTenure {
 	f.current = &instanceTenure{instance: f.instance, began: s.at, noticedAt: s.noticed, endedBy: histories.OpenTime}
 	if len(f.all) > 0 {
@@ -269,13 +285,17 @@ func (f *instanceTenureFinder) handleWork(s instanceEvent, announced *announceme
 	t.addWork(s, t.isOngoing())
 }
 
+// handleResignation ends the current tenure. The resignation normally counts as an act too, since
+// the instance had the role until then.
 func (f *instanceTenureFinder) handleResignation(s instanceEvent) {
 	t := f.current
 	if !t.isOngoing() {
 		f.handleResignationWithoutRole(s)
 		return
 	}
-	// A leader that resigns as soon as it wakes is known to have acted only until its pause.
+	// Take a leader that is paused from 5 s to 9 s, and resigns at 9.05 s. It resigned as soon as it
+	// could, so it counts as acting only until 5 s (see maxWakeDelay). A dated resignation needs no
+	// such rule, since it says itself when the role was last seen.
 	pause, hasJustWoken := t.pauseJustBefore(s.noticed)
 	if hasJustWoken && !s.isDated {
 		t.heldUntil = max(t.heldUntil, pause.from)
@@ -288,7 +308,8 @@ func (f *instanceTenureFinder) handleResignation(s instanceEvent) {
 	t.hasResigned = true
 	t.hasExited = s.isExit
 	t.endedBy = s.at.Latest
-	// A resignation may be noticed after a kill, but the role cannot have outlasted the process.
+	// A resignation may be noticed only after a kill. If the tenure began before that kill, it
+	// cannot have outlasted the killed process.
 	if remaining := f.deaths[f.endedProcesses:]; len(remaining) > 0 && t.noticedAt <= remaining[0].from {
 		death := remaining[0]
 		t.endedBy = min(t.endedBy, death.to)
@@ -304,27 +325,32 @@ func (in *instance) pauseJustBefore(at int64) (pause span, found bool) {
 	return in.maybePaused.around(span{at, at - maxWakeDelay})
 }
 
-// handleResignationWithoutRole handles a resignation that follows no election. If it is the
-// instance's first event about its role, the history may have begun while the instance led. Any later
-// such resignation is taken for a repetition.
+// handleResignationWithoutRole handles the resignation of an instance that does not have the role,
+// as far as its events show. There are three explanations:
 //
-// But many applications print the same line when they begin to wait, or are shut down. So if the
-// history begins with a leader, and the instance has not worked, it is assumed never to have led:
-//
-//	n2 leads at 9 s, and n1 resigns at 40 s    n2 may have replaced n1, which went on for 31 s
+//	n1 leads; n1 resigns; n1 resigns           the second resignation is a repetition
 //	n2 leads at 0 s, and n1 resigns at 2 s     n1 only says that it is waiting
+//	n2 leads at 9 s, and n1 resigns at 40 s    n1 may have led since the history began
+//
+// The second row exists because many applications print the same line when they resign, begin to
+// wait, or are shut down. The first two explanations assume that no election of n1 went unrecorded
+// (allTakeovers).
 func (f *instanceTenureFinder) handleResignationWithoutRole(s instanceEvent) {
 	t := f.current
 	if f.hasShownRole || f.endedProcesses > 0 {
+		// The first row: the instance has reported its role or been killed before, so this
+		// resignation cannot end a tenure from before the history.
 		if t != nil {
 			t.assumes |= allTakeovers
 		}
 		return
 	}
 	if t == nil && f.isLedFromStart {
+		// The second row: the history begins with a leader, and this instance has not worked.
 		f.assumes |= allTakeovers
 		return
 	}
+	// The third row. If the instance has worked, that work has already begun an unelected tenure.
 	if t == nil {
 		t = f.beginTenure(s)
 		t.isUnelected = true

@@ -7,24 +7,40 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file finds the writes that are proven to have succeeded under a later leader than a given term.
-// An old leader's answers after such a write show an overlap (see first_write.go).
+// An overlap of two leaders is measured from the first write under the new leader (see
+// first_write.go):
 //
-// A proof has two parts: the old term was over when the write took effect, and no old leader accepted
-// the write. The methods named prove... return the set of Assumptions under which their statement is
-// true. The result is noAssumptions if no assumption is needed, and unproven if nothing shows the statement.
+//	n1 leads
+//	n2 leads
+//	write 2 at n2    the overlap begins
+//	read 1 at n1
+//
+// This file finds the writes that are proven to have succeeded under a later leader than a given
+// term, here the term of n1. Two things must be shown for a write: the old term was over when the
+// write took effect, and no old leader accepted the write.
+//
+// Often that can be shown only under assumptions. So a "proof" here is a value of the type
+// Assumptions: the set of assumptions under which a statement is true. The methods named prove...
+// return one. It is noAssumptions for a fact, and unproven if nothing shows the statement. p | q
+// proves both of two statements, and prover.accepts(p) is true if p is a proof whose assumptions the
+// history does not contradict.
 
-// provenWrites returns writes that are proven to be under a later leader than t, the earliest
-// first. Each needs fewer assumptions than the acknowledged write before it.
+// provenWrites returns writes that are proven to be under a later leader than t, the earliest first.
 //
-// The caller needs more than one. Suppose that the first write gives an overlap of 5 s under an
-// assumption, and the second gives 3 s as a fact. If the limit is 1 s, the second write shows the
-// violation without any assumption.
+// Why more than one? Suppose that the first write gives an overlap of 5 s under an assumption, and a
+// later write gives 3 s as a fact. If the limit is 1 s, the later write shows the violation without
+// any assumption. So a later write is listed too if it needs fewer assumptions than the acknowledged
+// writes before it.
+//
+// The first entry may be a read, which showed such a write before any of the others was
+// acknowledged.
 func (f *firstWriteFinder) provenWrites(t *Term) (found []provenWrite) {
 	if t.ReplacedBy == nil {
 		return nil
 	}
-	// The successor may have committed writes before its takeover was recorded, so begin with these.
+	// Search the acknowledgements from the takeover until the node of t leads again. Begin earlier
+	// if the successor may have committed a write before its takeover was recorded
+	// (likelyFirstWrite).
 	from := t.ReplacedBy.Began.Position
 	if likely := f.takeovers.boundsOf(t).likelyFirstWrite; likely != nil {
 		from = min(from, likely.Completed-1)
@@ -37,8 +53,8 @@ func (f *firstWriteFinder) provenWrites(t *Term) (found []provenWrite) {
 			best = proof
 			found = append(found, provenWrite{write, proof})
 		}
-		// Stop at a fact, which cannot be improved. Otherwise, once there is some proof, look for a
-		// better one only until the end of the successor's term.
+		// Stop at a proof that has no assumption to name, since it cannot be improved. With a weaker
+		// proof in hand, look for a better one only until the successor's term ends.
 		isAfterSuccessorsTerm := write.Completed > t.ReplacedBy.next.recordedAt()
 		if f.prover.withoutGuaranteed(best) == noAssumptions || (f.prover.accepts(best) && isAfterSuccessorsTerm) {
 			break
@@ -62,8 +78,10 @@ func firstOf(writes []provenWrite) *histories.Operation {
 	return writes[0].Operation
 }
 
-// proveUnderLaterLeader proves that a later leader than t committed an acknowledged write. replaced is
-// the caller's proof that t was over by then.
+// proveUnderLaterLeader proves that a later leader than t committed an acknowledged write. The
+// caller supplies one half, replaced: the proof that t was over by then. This function adds the
+// other half, that no old leader accepted the write. That depends on the node n to which the write
+// was sent.
 func (f *firstWriteFinder) proveUnderLaterLeader(t *Term, write *histories.Operation, replaced Assumptions) Assumptions {
 	n := f.nodeIn(t.node.leadership, write)
 	switch {
@@ -84,15 +102,16 @@ func (f *firstWriteFinder) proveUnderLaterLeader(t *Term, write *histories.Opera
 	case lastOf(recordedBy(n.terms, write.Invoked)).isAfter(t):
 		return replaced // the node is a later leader, even if it has been deposed in turn
 	}
-	// The write's node had no term later than t when the write was sent. It may have been a follower
-	// that forwarded the write, which counts. Or it may have been the deposed leader of an even
-	// older term, which does not count. If the history does not clear the node of that, assume that
-	// the write went to the rightful leader, unless the node seems to have acted as a deposed
-	// leader.
+	// The node had no term later than t when the write was sent. It may have been a follower that
+	// forwarded the write to the new leader, which counts. Or it may have been the deposed leader of
+	// an even older term, which does not count. Ask Blamer: "cleared" means that no deposed leader
+	// served the write.
 	blame := f.blamer.blameOperation(n, write)
 	if blame.IsCleared() {
 		return replaced | blame.Assumes
 	}
+	// Blamer did not clear the write. Assume that it went to the rightful leader, unless there is a
+	// sign that the node acted as a deposed leader.
 	own := f.blamer.tenures.at(n, write.Invoked)
 	seemsDeposed := blame.Deposed != nil || (own.isReplaced() && f.blamer.seemsToLead(own, write))
 	return provenIf(!seemsDeposed, replaced|rightfulWrites)
@@ -119,14 +138,22 @@ func (f *firstWriteFinder) returnsAtNextRead(t *Term, write *histories.Operation
 	return false
 }
 
-// provenFirstRead returns the earliest first read before a position that is proven to show a write
-// under a later leader than t. It returns the zero value if there is none.
+// provenFirstRead looks for a read that returned a write before that write was acknowledged. Such a
+// read is called a first read, and shows that the write had already succeeded:
+//
+//	write 2 at n2  |--------------|
+//	read 2            |--|
+//
+// The result is the earliest first read, before the position until, whose write is proven to be
+// under a later leader than t. It is the zero value if there is none.
 func (f *firstWriteFinder) provenFirstRead(t *Term, until int32) provenWrite {
 	for _, first := range f.firstReads.between(t.node.leadership, f.takeovers.boundsOf(t.ReplacedBy).likelyStart, until) {
 		if first.IsAmbiguous {
 			continue
 		}
-		// The client may have sent the write several times, and any attempt may be the one that was read.
+		// The client may have sent the write several times, and any attempt may be the one that was
+		// read. So the proof must cover every attempt. Each is treated as if the read were its
+		// acknowledgement.
 		proof := noAssumptions
 		for _, attempt := range first.Writes {
 			write := asAcknowledgedAt(first.Read, attempt.Operation)
@@ -139,19 +166,22 @@ func (f *firstWriteFinder) provenFirstRead(t *Term, until int32) provenWrite {
 	return provenWrite{}
 }
 
-// proveTookEffectAfter proves that a term was over when a write at another node took effect, which may
-// have been at any time after the write was sent.
+// proveTookEffectAfter proves that the term t was over when a write at another node took effect.
+// That may have been at any time after the write was sent. There are three ways to prove it, and
+// prover.choose keeps the best.
 func (f *firstWriteFinder) proveTookEffectAfter(t *Term, write *histories.Operation) Assumptions {
+	// First: the term was already over when the write was sent.
 	proof := f.takeovers.proveReplaced(t, f.sent(write))
 	if t.wasTakenOut() && write.Node != 0 && f.succeededWithoutTargets(t.Fault, write) {
-		// The write could not reach the old leader, so it must have waited for the election. This
-		// assumes that a node which is cut off, paused or dead commits nothing for others
-		// (isolation).
+		// Second: the old leader was dead, paused or cut off during the whole write, so the write
+		// must have waited for the election. This assumes that such a node commits nothing for
+		// others (isolation).
 		proof = f.prover.choose(proof, isolation)
 	}
 	electionBegan := f.takeovers.boundsOf(t.ReplacedBy).likelyStart
 	if f.nodeName(write) == t.ReplacedBy.Node && !f.sent(write).before(electionBegan) {
-		// The successor got the write while it was being elected.
+		// Third: the successor got the write after its election had begun, and the term was over
+		// when the write returned. Assume that the successor committed the write as leader.
 		proof = f.prover.choose(proof, f.takeovers.proveReplaced(t, f.returned(write))|rightfulWrites)
 	}
 	return proof

@@ -44,11 +44,12 @@ func newMissFinder(history *indexedHistory) *missFinder {
 // firstMissedElsewhere returns the first operation to show that another node had a write which the
 // read lacks, or nil. In the example at missFinder, that is the write of 3.
 //
-// The index of values gives only the first write that a read missed, the 2 in the example. If that
+// history.values.Missed gives only the first write that a read missed, the 2 in the example. If that
 // write was at the read's own node, this function takes the next write of the key at another node.
-// With concurrent writes, the read may not really have missed that one. Such a mistake alone cannot
-// make the node count as deposed, since that also takes evidence that it had been replaced and still
-// had the role.
+//
+// That is an approximation: if the two writes were concurrent, the read may not really have missed
+// the second. Such a mistake alone cannot make the node count as deposed. That also takes evidence
+// that the node had been replaced, and still had the role.
 func (f *missFinder) firstMissedElsewhere(read *histories.Operation) (first *histories.Operation) {
 	for access := range written.Accesses(f.history.h, read) {
 		// missed is the first operation to show a newer value of the key. Node 0 means "no node".

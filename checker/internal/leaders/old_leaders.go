@@ -14,27 +14,34 @@ import (
 //	write 2 at n2
 //	read 2 at n1, on the path local
 //
-// n1 returned a write of its successor, so it has heard of the successor. From then on, n1 is assumed
-// to be a follower. That assumption is called upToDateFollows, and this file records from when it
-// applies.
+// The last read tells us two things, and this file records both in one pass.
 //
-// The example also suggests that followers serve the path local, so an answer on that path is no sign
-// of a leader. This file collects such evidence for each service. A service is either the writes, or
-// the reads of one path.
+// The first is about n1. It returned a write of its successor, so it has heard of the successor.
+// From then on, n1 is assumed to be a follower. That assumption is called upToDateFollows, and
+// addUpToDateAnswer records from when it applies.
+//
+// The second is about the path local. If n1 was a follower, then followers serve that path, and a
+// response on it is no sign of a leader. addToProfile collects such evidence for each service. A
+// service is either the writes, or the reads of one path.
 
 // serviceProfile is all that is known about who serves one service.
 type serviceProfile struct {
 	// isDeclared is set if the history declares that only leaders serve it.
 	isDeclared bool
-	// followers says how nodes responded that the events show to be followers.
+	// followers says whether any node that the events show to be a follower served it, and whether
+	// any refused it.
 	followers followerResponses
 	// These say how old leaders responded that are only assumed to be followers, because they had
 	// restarted or had returned a later leader's write.
 	refusedAfterRestart, servedAfterRestart, servedWhenUpToDate bool
 }
 
-// seemsLeaderOnly reports whether followers were asked for the service, and never served it. If no
-// known follower was asked, restarted leaders stand in for followers.
+// seemsLeaderOnly reports whether only leaders seem to serve the service. No known follower may have
+// served it, and one of these must be true:
+//
+//   - A known follower refused it.
+//   - An old leader refused it after a restart, and no old leader served it while it was assumed to
+//     be a follower.
 func (s *serviceProfile) seemsLeaderOnly() bool {
 	restartedLeadersRefused := s.refusedAfterRestart && !s.servedAfterRestart && !s.servedWhenUpToDate
 	return !s.followers.served && (s.followers.refused || restartedLeadersRefused)
@@ -48,8 +55,9 @@ type oldLeaderSurvey struct {
 	profiles    []serviceProfile
 }
 
-// surveyOldLeaders returns the profile of each service. It also records in ends by when each old
-// leader had given up its role, under the assumption upToDateFollows.
+// surveyOldLeaders returns the profile of each service. It also updates the table ends, which bounds
+// when each leader gave up its role: under upToDateFollows, an old leader had done so by the time it
+// returned a later leader's write.
 func surveyOldLeaders(ends *tenureEndTable, followers followerSurvey, laterWrites *laterWriteFinder) []serviceProfile {
 	s := &oldLeaderSurvey{indexedHistory: ends.history, ends: ends, laterWrites: laterWrites}
 	for i, responses := range followers {
@@ -66,6 +74,9 @@ func surveyOldLeaders(ends *tenureEndTable, followers followerSurvey, laterWrite
 // takeover, the node may have led at any time, so all its operations count.
 func (s *oldLeaderSurvey) surveyNode(n *node) {
 	takeovers := s.ends.takeovers
+	// A gap is a part of the history in which the recorder may have missed a term of the node. A
+	// term may also be missing if the history contradicts allTakeovers, the assumption that every
+	// takeover is recorded.
 	mayMissTerms := s.ends.gaps.hasAnyGap(n) || !takeovers.prover.accepts(allTakeovers)
 	var newest *Term // the newest term that the node has heard of
 	// t is the node's latest tenure at the time of op, or nil. A tenure is a period in which the node
@@ -80,9 +91,12 @@ func (s *oldLeaderSurvey) surveyNode(n *node) {
 	slices.Sort(s.ends.followed[n.index].upToDateAnswers)
 }
 
-// addUpToDateAnswer checks whether op returned a write from a later leader than the node n was known
-// to have heard of. If so, it records that n was a follower by then. newest is the latest term that n
-// had heard of before op, and the result is the latest term after op.
+// addUpToDateAnswer checks whether op shows that the node n has heard of a new leader, because it
+// returned a write of that leader. If so, it records that n had given up its role by then. t is the
+// node's latest tenure, or nil.
+//
+// Only the first such response for each new leader is news. So newest is the latest term that n had
+// heard of before op, and the result is the latest term that n has heard of after op.
 func (s *oldLeaderSurvey) addUpToDateAnswer(n *node, t *tenure, op *histories.Operation, newest *Term) *Term {
 	next := s.ends.tenures.after(n, t)
 	leadsAgain := next != nil && op.Completed >= next.begun
@@ -94,6 +108,8 @@ func (s *oldLeaderSurvey) addUpToDateAnswer(n *node, t *tenure, op *histories.Op
 	if current == newest { // the node has nothing more to hear of
 		return newest
 	}
+	// shown is the term in which the value that op returned was written. It is nil unless that is a
+	// term of another node, after n last led.
 	shown := s.laterWrites.laterTermShownBy(n, op)
 	if !shown.isAfter(newest) {
 		return newest
@@ -126,6 +142,8 @@ func (s *oldLeaderSurvey) addToProfile(t *tenure, op *histories.Operation) {
 		return
 	}
 	profile := &s.profiles[service]
+	// gaveUp.doneUnder returns the instant by which the node had given up the role under one
+	// assumption. That is the end of time if the assumption does not apply to the node.
 	gaveUp := &s.ends.of(t).gaveUp
 	hadRestarted := gaveUp.doneUnder(returnsFollowing).before(s.sent(op))
 	wasUpToDate := !s.returned(op).before(gaveUp.doneUnder(upToDateFollows))

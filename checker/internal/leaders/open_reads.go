@@ -52,19 +52,25 @@ func newOpenReads(b *Blamer, firstReads *FirstReadIndex, firstWrites *firstWrite
 // the read would prove if a deposed leader had served it. That is the time from the first write
 // under a later leader to the read's return.
 //
-// d.term is the term in which the node may have believed itself to be. If no such term is recorded,
-// d.term is nil, and the overlap is measured from the start of the history.
+// d.term is the term whose leader the node may still have believed itself to be: the term of n1 in
+// the example above. If no such term is recorded, d.term is nil, and the overlap is measured from
+// the first operation of the history.
 func (o *OpenReads) Describe(read *histories.Operation, d Doubt) *OpenRead {
 	overlapFrom := o.h.Operations[0].Call
 	if d.term != nil {
+		// t is the node's tenure when the read was sent: the period in which it took itself for the
+		// leader.
 		t := o.blamer.tenures.at(d.term.node, read.Invoked)
 		returned := o.returned(read)
-		// If the node had resigned before it answered, the read proves no overlap. The exception is a
-		// node whose next time as leader (t.next) may have begun by then.
+		// If the node had resigned before it answered, the read implies no overlap. But the node may
+		// have got the role again, in its next tenure. So also require evidence that the next tenure
+		// had not begun. proveNotBegun returns unproven if there is no such evidence.
 		hadResigned := t != nil && t.term == d.term && t.resigned.before(returned)
 		if hadResigned && o.blamer.takeovers.proveNotBegun(t.next, returned) != unproven {
 			return o.describeWithOverlap(read, d, nil)
 		}
+		// likelyWrite is the first write that a later leader probably committed. Without one, the
+		// overlap is zero.
 		overlapFrom = cmp.Or(o.firstWrites.likelyWrite(d.term).Operation, read).Return
 	}
 	if read.Return == histories.UnknownTime {
@@ -87,8 +93,9 @@ func (o *OpenReads) describeWithOverlap(op *histories.Operation, d Doubt, overla
 		Remedy:    Remedy(d.Missing, UsersRecorder),
 		IsWrite:   o.roles.Writes(op),
 	}
-	// A recorder that polls "dates" a takeover: in the history file, the event leads gets the field
-	// earliest, which says when the takeover happened at the earliest.
+	// Now refine the default texts. The successor's takeover is "dated" if the history gives a lower
+	// bound for its time. A recorder that polls writes that bound into the field "earliest" of the
+	// event "leads" in the history file.
 	hasDatedSuccessor := d.term != nil && d.term.ReplacedBy != nil && d.term.ReplacedBy.isDated
 	switch {
 	case d.Missing == MissingRole:
@@ -122,21 +129,29 @@ var whyOpen = map[Missing]string{
 	MissingStaleness: "its value does not show whether it was stale",
 }
 
-// explainMissingRole sets Why and Remedy for an operation whose node had been replaced, but may or may
-// not have given up the role. The best remedy depends on how the node's resignation was recorded.
+// explainMissingRole sets Why and Remedy for an operation whose node had been replaced, but may or
+// may not have given up the role. The best remedy depends on how the node's resignation was
+// recorded.
+//
+// Several remedies suggest declaring that only leaders serve the operation (declareLeaderOnly). The
+// response itself would then show that the node had the role.
 func (o *OpenReads) explainMissingRole(open *OpenRead, term *Term, op *histories.Operation) {
 	name := words.Node(open.Node)
 	open.Why = words.Node(term.ReplacedBy.Node) + " had taken over" + words.Prefixed(" ", term.KeyName())
 	t := o.blamer.tenures.at(term.node, op.Invoked)
-	// A resignation from before the request says nothing about a role that the node got back since.
+	// First the case without a useful resignation. One from before the request is of no use, since
+	// the node may have got the role back since.
 	hasResignation := t != nil && t.resigned != endOfTime && len(t.reports) > 0
 	if !hasResignation || t.resigned.before(o.sent(op)) {
 		open.Why += ", and nothing shows when " + name + " gave up the lead"
+		// The node was killed, so the history must also show its role after the restart.
 		if t != nil && o.blamer.ends.of(t).kill != nil {
 			open.Remedy += afterRestart
 		}
 		return
 	}
+	// The resignation was recorded after the request was sent. The node gave up the role at some
+	// point between resignation.At.Earliest and resignation.At.Latest.
 	resignation := t.reports[len(t.reports)-1]
 	open.Why += fmt.Sprintf(", and %s was seen to resign only at %s", name, words.Moment(resignation.At.Latest, resignation.At.Position))
 	switch {
@@ -145,11 +160,16 @@ func (o *OpenReads) explainMissingRole(open *OpenRead, term *Term, op *histories
 		// all that leaves it open. The error counts twice, since each of the two times may be off.
 		open.Remedy = "record roles and operations with one clock, or " + declareLeaderOnly
 	case !resignation.Dated:
+		// The event does not say when the node was last seen with the role.
 		open.Remedy = "give each event resigns the field earliest, for when the node last said that it leads"
 	case t.resigned.before(o.returned(op)):
+		// The node resigned while the operation was under way. More polls would not show whether it
+		// served the operation before or after that.
 		open.Why += ", before it answered"
 		open.Remedy = declareLeaderOnly
 	default:
+		// The operation ended between two polls: the last that saw the role, and the first that did
+		// not.
 		open.Remedy = "ask each node for its role more often, or " + declareLeaderOnly
 	}
 }

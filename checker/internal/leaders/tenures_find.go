@@ -16,6 +16,10 @@ import (
 //	n1 resigns; n1 restarts; n1 claims    n1 got the role back without a takeover
 //
 // Redis does the second when it restarts with its old configuration. We call that a resumed tenure.
+//
+// A term is the time from one recorded takeover to the next. In the first example, the claim tells
+// us more about when n1's term began. So this file also keeps the bounds on the start of each term
+// (termStart).
 
 // tenureBuilder fills a tenureTable.
 type tenureBuilder struct {
@@ -23,6 +27,7 @@ type tenureBuilder struct {
 	table *tenureTable
 }
 
+// findTenures returns the tenures of all nodes, and the bounds on the start of each term.
 func findTenures(history *indexedHistory) *tenureTable {
 	table := &tenureTable{
 		history:      history,
@@ -39,7 +44,8 @@ func findTenures(history *indexedHistory) *tenureTable {
 	return table
 }
 
-// addTenuresOf goes through a node's events, and the operations between them, in order.
+// addTenuresOf finds the tenures of one node. It goes through the node's reports of its role
+// ("leads", "claims" and "resigns") in order, and through the operations between these reports.
 func (b tenureBuilder) addTenuresOf(n *node) {
 	position := int32(0)
 	for _, r := range n.reports {
@@ -69,6 +75,8 @@ func (b tenureBuilder) hasRole(n *node) bool {
 	return last != nil && last.resigned == endOfTime
 }
 
+// addTenure appends t to the tenures of a node. It links t to the node's last term, and leaves t
+// without a resignation.
 func (b tenureBuilder) addTenure(n *node, t *tenure) {
 	t.index = b.table.count
 	t.node = n
@@ -89,13 +97,20 @@ func (b tenureBuilder) addReport(n *node, r histories.RoleReport) {
 	}
 }
 
+// addResignation ends the node's current tenure at an event "resigns". The exception is a
+// resignation that was recorded while the node was dead:
+//
+//	n1 leads; n1 is killed; n1 resigns; n1 restarts
+//
+// A dead node cannot resign. The recorder, the program that wrote the history, only failed to reach
+// n1. n1 may restart with the role, so its tenure goes on.
 func (b tenureBuilder) addResignation(n *node, r histories.RoleReport) {
 	kill := b.faults.findKillAt(n, r.At.Position)
 	isRestartRecorded := kill != nil && kill.Traits.Any(histories.Kills) && kill.Stop != histories.Open
 	if isRestartRecorded && r.At.Latest < healingFrom(kill) {
-		// The node was dead at this time, so the recorder only failed to reach it. The node may restart
-		// with the role, and the tenure goes on. A dated event is kept, because it also says when the
-		// recorder last saw the node with the role.
+		// The event came before the restart began, so the node was dead. Keep the event as a report
+		// if it is dated, that is, if it also says when the recorder last saw the node with the
+		// role.
 		if r.Dated {
 			b.addReport(n, r)
 		}
@@ -124,9 +139,16 @@ func (b tenureBuilder) noteLeaderOnlyAnswers(n *node, from, to int32) {
 	}
 }
 
-// noteRoleOutsideTenure handles a node that had the role at some point between two instants, although
-// it has no current tenure. It prefers the explanation that the node's next term had already begun, and
-// adjusts the start of that term. If that does not fit, the node gets a resumed tenure.
+// noteRoleOutsideTenure handles a node that had the role at some point between the instants from and
+// to, although it has no current tenure. Suppose that n1 claims the role at 5 s, and that its next
+// "leads" is recorded at 6 s. What happens depends on the earliest time at which the history allows
+// that takeover:
+//
+//	4.0 s           the term had begun by the claim, which is noted in seenInRole
+//	5.5 s           the bound is probably a little late, and may be moved back to the claim
+//	no next term    n1 gets a resumed tenure
+//
+// The node also gets a resumed tenure if the bound cannot be moved.
 func (b tenureBuilder) noteRoleOutsideTenure(n *node, from, to instant) {
 	if nextIndex := len(recordedBy(n.terms, from.position)); nextIndex < len(n.terms) {
 		next := n.terms[nextIndex]
@@ -135,10 +157,14 @@ func (b tenureBuilder) noteRoleOutsideTenure(n *node, from, to instant) {
 			start.seenInRole = earlier(start.seenInRole, from)
 			return
 		}
-		// The history says that the next term began only after the node was seen with the role. But the
-		// recorder may have asked other nodes, which learn of an election later than its winner does. So
-		// move the term's start back by up to one election, provided that the recorder watched all nodes,
-		// and that the term still begins after the previous one.
+		// The history says that the next term began only after the node was seen with the role. But
+		// the recorder may have asked other nodes, which learn of an election later than its winner
+		// does. So move the start of the term back, if all of these are true:
+		//
+		//   - The recorder watched the cluster: it gave times, listed the members, and gave an earliest
+		//     time for this takeover.
+		//   - The start moves by less than about one election.
+		//   - The term still begins after the previous term.
 		isWatched := b.hasTimes && b.knowsMembers && next.isDated
 		isShortlyBefore := start.earliest.time-to.time < LongestElection
 		if isWatched && isShortlyBefore && b.table.startOf(next.previous).earliest.before(from) {
@@ -152,6 +178,8 @@ func (b tenureBuilder) noteRoleOutsideTenure(n *node, from, to instant) {
 // addResumedTenure adds a tenure without a takeover, for a node that had the role at some point
 // between two instants.
 func (b tenureBuilder) addResumedTenure(n *node, from, to instant) {
+	// The node got the role back at some point between resumedAfter and resumedBy. The code below
+	// tightens the lower bound.
 	t := &tenure{isResumed: true, resumedAfter: startOfTime, resumedBy: to, begun: to.position}
 	if from != startOfTime { // the lower bound is known
 		t.begun = from.position

@@ -117,9 +117,10 @@ func (k *keyView) isReadOfOwnWrite(read written.Entry) bool {
 	return true
 }
 
-// accessesOf returns the reads and writes of the operation that one part of a proof refers to. In a
-// history of message logs, a single poll may return many messages. There it returns only the
-// accesses to the message that the part names.
+// accessesOf returns the reads and writes of one operation of a proof, that is, of the operations
+// that show an anomaly. part identifies the operation. In a history of message logs, a single poll
+// may return many messages, and part also names one message. Only the accesses to that message are
+// returned then.
 func (n *Narrator) accessesOf(part Part) (all []*access) {
 	op := &recorded.InvokedAfter(n.History, int32(part.Index-1))[0] // the operation invoked at part.Index
 	var keys []*keyView
@@ -245,8 +246,8 @@ func (k *keyView) sourcesOf(value histories.Datum, a *access) (sources []*access
 }
 
 // returnsWrite reports whether a read returned the write's own value or element. That is stricter
-// than read.has(write). After "write 1; write 2", a read of 2 has both writes, but returns only the
-// second.
+// than read.has(write), which asks whether the node had applied the write. After "write 1; write 2;
+// read 2", has is true for both writes, but returnsWrite only for the second.
 func (k *keyView) returnsWrite(read, write *access) bool {
 	if k.holdsOneValue() {
 		return read.datum == write.datum && read.Operation != write.Operation && k.newestWriteIn(read) == write

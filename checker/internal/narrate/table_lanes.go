@@ -21,9 +21,9 @@ import (
 //	n2                 2       1        laneOfCopy
 //
 // A copy is one node as seen through one read path. An access is one read or write of one key. The
-// accesses in b.shown are the ones that the anomaly is about, and each has a cell of its own. The
-// other cells give context: what the key should have held at that time, or what the copy last
-// returned.
+// accesses in b.shown are the ones that the anomaly is about, and each has a cell of its own. Above,
+// these might be the write of 2, and n2's reads of 2 and 1. The other cells give context: what the
+// key should have held at that time, or what the copy last returned.
 //
 // In this file, n is always the index of a column.
 
@@ -126,6 +126,7 @@ func (b *tableBuilder) cellOfWrittenState(k *keyView, n int) divergence.Cell {
 	if len(candidates) == 0 {
 		return divergence.Cell{}
 	}
+	// Find the newest write. Show it only if every other candidate is known to be older.
 	newest := candidates[0]
 	for _, write := range candidates[1:] {
 		if k.isOlder(newest, write) {
@@ -139,12 +140,17 @@ func (b *tableBuilder) cellOfWrittenState(k *keyView, n int) divergence.Cell {
 	return b.plainCell(newest)
 }
 
-// lastWritesBy returns the acknowledged writes that may be the newest at column n. It goes backwards
-// from the write that began last.
+// lastWritesBy returns the acknowledged writes that may be the newest at column n. The write that
+// began last is not always the newest:
 //
-// It takes the first minWrites writes that it finds in any case. That number is a judgement: it saves
-// comparing all writes of the key. Beyond them, it takes only the writes that were still running when
-// the last write began. Such a slow write may have taken effect after all the others.
+//	write 1  |--------------|
+//	write 2     |--|
+//
+// The slow write of 1 may have taken effect after the write of 2.
+//
+// Comparing all writes of the key would be expensive. So the function goes backwards from the
+// column, and takes the first minWrites writes that it finds. That number is a judgement. Of the
+// earlier writes, it takes only those that were still running when the last write began.
 func (b *tableBuilder) lastWritesBy(k *keyView, n int) (writes []*access) {
 	const minWrites = 8
 	for i, entry := range slices.Backward(k.writes[:b.countBegunBy(k.writes, n)]) {
@@ -158,6 +164,7 @@ func (b *tableBuilder) lastWritesBy(k *keyView, n int) (writes []*access) {
 			}
 		}
 		write := k.writeAccess(entry)
+		// A write that the system's own log lacks belongs in laneOfLosses.
 		if write.Outcome != histories.Happened || (write.isListedAsLost() && b.Losses.ByLog) {
 			continue
 		}
@@ -200,14 +207,16 @@ func (b *tableBuilder) laneOfCopy(copyRead *access, k *keyView) divergence.Lane 
 			read = col.accesses[shownAt]
 		}
 		// A kill is recorded from before the node dies until after its restart, so a node may answer
-		// while it counts as dead. The cell then shows the answer. One exception is the column of an
-		// event, such as the kill itself, which still shows the node as dead.
+		// while it counts as dead. The cell then shows the read instead of "dead", if the read is
+		// one of b.shown, or began during the kill. But the column of an event, such as the kill
+		// itself, always shows "dead".
 		answersInFault := read != nil && col.event == "" && b.stateAt(copyRead.node(), read.Invoked) == divergence.Dead
 		if state == divergence.Dead && (hasShownRead || answersInFault) {
 			state = ""
 		}
 		if read != nil && state != divergence.Dead {
 			lane.Cells[n] = b.cellOf(read)
+			// If the read is older than its column, the cell gives the read's own time.
 			if b.timeText(read) != b.instantText(col.instant) {
 				lane.Cells[n].Earlier = b.timeText(read)
 			}
@@ -259,8 +268,10 @@ func (b *tableBuilder) plainCell(a *access) divergence.Cell {
 // cellOf returns the cell of an access with a note and a mark. The mark is Wrong if the access is
 // part of the anomaly, Behind if it may only lag, and Evidence for any other shown access.
 //
-// The mark depends mainly on the role in which the story (the text that explains the anomaly) cites
-// the access, such as the wrong read or the missed write.
+// The mark depends mainly on the story, which is the text that explains the anomaly. The story cites
+// some accesses, each in a role. In "n2 returned 1, although 2 had been written", the read has the
+// role WrongRead, and the write has the role MissedWrite. For an access that the story does not
+// cite, citationOf returns the zero value.
 func (b *tableBuilder) cellOf(a *access) divergence.Cell {
 	cell := b.plainCell(a)
 	c := b.citationOf(a)
@@ -271,12 +282,14 @@ func (b *tableBuilder) cellOf(a *access) divergence.Cell {
 	isMissedWriteThatItLacks := func(cited citation) bool {
 		return cited.role == divergence.MissedWrite && cited.knownAt() < a.Invoked && a.lacks(cited.access)
 	}
-	// lacksMissedWrite is set for a read that lacks the same write as the story's wrong read.
+	// lacksMissedWrite is set for any read that lacks the story's missed write, and began after that
+	// write was known.
 	lacksMissedWrite := !a.isWrite && slices.ContainsFunc(b.cited, isMissedWriteThatItLacks)
 	isLostWrite := c.role == divergence.MissedWrite && b.Story.Kind == divergence.Lost
 	switch {
 	case b.Story.Kind == divergence.SplitBrain:
-		// One side should not have accepted the write. So the write is wrong, and the reads that lack it are right.
+		// In a split brain, one side should not have accepted the missed write. So the write is
+		// wrong, and the reads that lack it are right.
 		if c.role == divergence.MissedWrite {
 			cell.Mark = divergence.Wrong
 		} else if slices.Contains(b.shown, a) {

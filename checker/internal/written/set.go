@@ -64,8 +64,9 @@ func (s *set) eachElement(read Entry, visit func(*element)) {
 	})
 }
 
-// source returns the newest addition that a read shows, or nil. Of several additions of one element,
-// the first counts.
+// source returns the newest addition that a read shows, or nil. After "add 1; add 2", that is the
+// addition of 2 for the read {1, 2}. If an element was added several times, its first addition
+// counts.
 func (s *set) source(read Entry) (newest *histories.Operation) {
 	s.eachElement(read, func(e *element) {
 		if newest == nil || e.adds[0].Invoked > newest.Invoked {
@@ -75,7 +76,9 @@ func (s *set) source(read Entry) (newest *histories.Operation) {
 	return newest
 }
 
-// Missed returns the first operation to show an element that a read lacks, or nil.
+// Missed returns the first operation to show an element that a read lacks, or nil. That operation is
+// an acknowledged addition, or another read. It may be later than the read, so the read is stale
+// only if the result precedes it.
 func (s *set) Missed(read Entry) *histories.Operation {
 	has := make([]bool, len(s.shown))
 	s.eachElement(read, func(e *element) { has[e.rank] = true })
