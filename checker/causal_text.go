@@ -36,6 +36,8 @@ func (c *check) causalAnomaly(f *causal.Flaw) Anomaly {
 	case causal.NoOrderOfAll:
 		conclusion = "no order of these operations" + byVersions + " keeps each client's order, and makes each read return the last write"
 	}
+	// If a value was written more than once, a read of it may have seen any of those writes. The field
+	// IsOneOfMany is then true: the flaw shows one such choice, and all other choices fail too.
 	if f.IsOneOfMany {
 		conclusion += "; values repeat, and it is no better if the reads saw other writes of them"
 	}
@@ -43,9 +45,8 @@ func (c *check) causalAnomaly(f *causal.Flaw) Anomaly {
 	if f.Ops != nil {
 		a.Text = c.describeOpsByClient(f.Ops) + "; " + conclusion
 	}
-	// f.Chain is a cycle of operations, each of which must come before the next. IsOneOfMany means
-	// that values repeat, so that the cycle holds for only one choice of the writes that the reads
-	// saw. It is not shown then.
+	// f.Chain is a cycle of operations, each of which must come before the next. Do not show a cycle
+	// that holds for only one choice of writes.
 	if len(f.Chain) > 1 && !f.IsOneOfMany {
 		// Claim is the sentence that goes with the cycle. If there are too many operations to list in
 		// one sentence, it has only the conclusion.

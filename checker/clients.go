@@ -67,9 +67,11 @@ func (c *check) warnOfMissingClientsAndNodes(v *Verdict) {
 	if lags && !knowsClientOrder {
 		v.Warn(CodeNoClients, noClientsText+", so a client that goes back or misses its own write is not noticed; "+recordClientsAdvice)
 	}
-	// Overlaps lists the consecutive operations of a client that seem to overlap. For registers, sets and
-	// counters, the check of each read path has already warned of them. For transactions, overlaps do not
-	// affect the isolation levels, but only ordered lag.
+	// c.clients.Overlaps lists the consecutive operations of a client that seem to overlap, so that
+	// their order is unknown. Whether that needs a warning here depends on the model:
+	//   - Coordination: always.
+	//   - Transactions: only if a path lags, since overlaps affect ordered lag but no isolation level.
+	//   - Registers, sets and counters: never, since the check of each read path has already warned.
 	needsOverlapWarning := c.model.subject == OfCoordination || (lags && c.model.subject == OfTransactions)
 	if len(c.clients.Overlaps) > 0 && needsOverlapWarning {
 		v.Warn(CodeClientsOverlap, clientsOverlapText)

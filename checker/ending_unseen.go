@@ -58,6 +58,7 @@ func (e *endCheck) findUnseenWrite(ctx context.Context, v *Verdict) (reason, rem
 		}
 		first := e.operation(tail.reads[0])
 		reason = fmt.Sprintf("an acknowledged write may be lost, or only late: every read%s from %s on was stale", k.ofKeyPhrase(e.h), words.Moment(first.Call, first.Invoked))
+		// Advise the user to record final reads, unless the history has them already.
 		if e.final == histories.Open {
 			remedy = finalReadsAdvice
 		}
@@ -80,9 +81,9 @@ type staleTail struct {
 // false if a search gave up.
 func (e *endCheck) findStaleTail(ctx context.Context, k *keyAccesses) (tail staleTail, decided bool) {
 	tail = staleTail{missed: noOp, fresh: noOp}
-	// missedBy caches, for each result, the change that a read with this result lacked. An earlier read
-	// with the same result lacks the same change, provided that the change was acknowledged before that
-	// read began. That saves a search.
+	// missedBy caches, for each result (read.state), the change that a read with this result lacked. An
+	// earlier read with the same result lacks the same change, provided that the change was acknowledged
+	// before that read began. That saves a search.
 	missedBy := map[keyState]int32{}
 	tries := 0
 	for n, read := range slices.Backward(k.reads) {
@@ -105,9 +106,13 @@ func (e *endCheck) findStaleTail(ctx context.Context, k *keyAccesses) (tail stal
 		}
 		tail.reads = k.reads[n:]
 		// tail.missed normally comes from the last read, which this loop visits first. A counter is
-		// different. Take "add 1; read 0; add 2; read 0". For the last read, findMissedChange can
-		// only name the latest addition, 2. The first read returned the same sum, and shows that the
-		// addition of 1 is missing too. So prefer the change that the earlier read missed.
+		// different:
+		//
+		//	add 1; read 0; add 2; read 0
+		//
+		// A sum does not show which addition is missing, so findMissedChange names the last addition
+		// before the read. That is "add 2" for the second read, and "add 1" for the first. Both reads
+		// returned the same sum, so the second read lacks "add 1" too. Keep that older addition.
 		isCounter := !e.readsIdentifyMissedWrite()
 		repeatsLastSum := isCounter && read.state == k.reads[len(k.reads)-1].state
 		if tail.missed == noOp || repeatsLastSum {
@@ -118,14 +123,19 @@ func (e *endCheck) findStaleTail(ctx context.Context, k *keyAccesses) (tail stal
 }
 
 // isOrdinaryLag reports whether the stale reads at the end of a key need no warning. The tail has at
-// least one read, and terms says who led when.
+// least one read, and terms says who led when. Compare two histories:
 //
-// The answer depends on the holder, which is the last node known to have had the missed write. If the
-// holder was hit by a fault or replaced as leader, the write may be gone, and the answer is no.
-// Otherwise the answer is yes in any of these cases:
+//	write 1 at n1; n1 is killed; read nil at n2    the only copy of the write may be gone
+//	write 1 at n1; read nil at n2                  n1 should still have it, and n2 lags
 //
-//   - A read has returned the write.
-//   - Only one read is stale, and another node than the holder served it.
+// So the function first finds the last node that is known to have had the missed write, here n1. The
+// code calls that node the holder. If a fault may have hit the holder, or another node took over as
+// leader, the result is false.
+//
+// If nothing happened to the holder, any one of these signs of lag makes the result true:
+//
+//   - A read at the holder has returned the write, so the write is known to have been applied.
+//   - Only one read is stale, and the holder did not serve it. Any replica may be behind for one read.
 //   - The reads were stale only briefly, so the history may just have ended too soon.
 func (e *endCheck) isOrdinaryLag(k *keyAccesses, tail staleTail, terms []histories.Term) bool {
 	isCounter := !e.readsIdentifyMissedWrite()
@@ -134,15 +144,17 @@ func (e *endCheck) isOrdinaryLag(k *keyAccesses, tail staleTail, terms []histori
 	}
 	lastRead := tail.reads[len(tail.reads)-1]
 	last := e.operation(lastRead)
+	// missed is the earliest write that the last read is known to lack.
 	missed := e.changeThatMadeStale(last, tail.missed)
-	// lastSeen is the last operation that had the write: the last fresh read, or else the write itself.
-	// Its node is the holder.
+	// Find the holder. If the last fresh read began after the write, that read had the write, and its
+	// node is the holder. Otherwise the holder is the node that acknowledged the write.
 	lastSeen := missed
 	wasReturned := tail.fresh != noOp && lastSeen.Precedes(&e.h.Operations[tail.fresh])
 	if wasReturned {
 		lastSeen = &e.h.Operations[tail.fresh]
 	}
 	holderNode := e.h.Nodes[lastSeen.Node]
+	// Look for faults and takeovers since the holder was last seen with the write.
 	mayHaveHitHolder := func(f recorded.Fault) bool {
 		return f.Overlaps(lastSeen.Invoked, last.Completed) && (holderNode == "" || f.MayHit(holderNode))
 	}
@@ -161,11 +173,13 @@ func (e *endCheck) isOrdinaryLag(k *keyAccesses, tail staleTail, terms []histori
 	case wasReturned, len(tail.reads) == 1 && last.Node != lastSeen.Node:
 		return true
 	}
-	// lag is the time from the missed write to the last read. It is negative without timestamps.
+	// The last question is whether the reads were stale only briefly. lag is the time from the missed
+	// write to the last read. It is negative without timestamps.
 	lag := order.Lag(e.h, recorded.IndexOf(e.h, missed), lastRead.op)
 	if lag >= 0 && isCounter {
-		// A counter that has lost an old addition always seems to lack only the latest one. So count
-		// the whole time for which its reads were stale.
+		// Suppose that a counter loses an addition of 1 at 1 s, and gets another every 100 ms. Each
+		// later sum is then 1 too low, and looks only 100 ms old. So count the whole time since the
+		// first stale read.
 		lag = max(lag, last.Call-e.operation(tail.reads[0]).Call)
 	}
 	historyLength := last.Call - e.h.Operations[0].Call

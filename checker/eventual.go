@@ -21,24 +21,32 @@ import (
 //
 // Operations are passed around as indexes into History.Operations.
 
-// judgeEventual sets the answer for the level Eventual, and returns the reason for it. Without the
-// event "final-reads", the last read of each node or client stands in. Such reads can show that the
-// nodes converged, but not that they never would, so the answer is then never Violated.
+// judgeEventual sets the answer for the level Eventual, and returns the reason for it. It judges each
+// key separately. The level is violated if any key is violated, and holds only if all keys hold.
+//
+// If the history lacks the event "final-reads", the last read of each node or client stands in for the
+// final reads. If those reads agree, the nodes have converged. If they differ, the nodes might have
+// converged a moment later. So without the event, the answer is never Violated.
 func (j *judgement) judgeEventual() string {
 	hasFinalReads := recorded.FinalReads(j.h) != histories.Open
 	// whyUndecided is the first reason why a key is undecided, and whyViolated the first reason why
 	// one is violated.
 	whyUndecided := ""
 	whyViolated := ""
+	// replicaReadAt says when each key was last read at each node. It shows which nodes were left out.
 	replicaReadAt := j.lastReadsOfNodes()
 	needsEveryNode := sync.OnceValue(j.needsFinalReadOfEveryNode)
 	for key, ops := range j.view.Keys {
+		// Step 1: collect the key's final reads, and its changes (writes or additions). whyIncomplete is
+		// "" unless a final read is missing.
 		reads, changes, whyIncomplete := j.finalReadsAndChanges(ops, replicaReadAt)
 		// If the key has some final reads, missing ones may be excused, for example because only the
 		// leader serves reads.
 		if whyIncomplete != "" && len(reads) > 0 && !needsEveryNode() {
 			whyIncomplete = ""
 		}
+		// Step 2: compare the final reads. They must include every change that was acknowledged before
+		// the first of them began. For a violation, proof has the operations of the witness.
 		answer := Holds
 		why := ""
 		var proof []int32
@@ -46,9 +54,12 @@ func (j *judgement) judgeEventual() string {
 			answer, why, proof = j.compareFinalReads(int32(key), reads, changes, j.h.Operations[reads[0]].Invoked)
 		}
 		if answer == Holds && len(reads) > 0 {
-			// A change may be acknowledged after the first final read began. The comparison above treats
-			// such a late change as optional, so reads without it are no violation. But these reads do not
-			// show the final state either. To notice that, compare again and require late changes too.
+			// Step 3: look for changes that were acknowledged too late for step 2:
+			//
+			//	write 1; the system settles; read 1 at n1; write 2; read 1 at n2
+			//
+			// That is no violation, since n2 may get the 2 soon. But these reads do not show the final
+			// state either. So compare again, and this time require all acknowledged changes.
 			if withAllChanges, _, _ := j.compareFinalReads(int32(key), reads, changes, histories.Open); withAllChanges != Holds {
 				answer = Undecided
 				why = "the final reads lack a change that was acknowledged after the first of them began"
@@ -84,13 +95,15 @@ func (j *judgement) judgeEventual() string {
 // state. The final reads then agree trivially, which must not count as a pass.
 func (j *judgement) hasNoVisibleChange() bool {
 	for _, op := range j.view.Operations {
+		// Skip operations that did not succeed, and reads whose nil stands for an unknown result.
 		if op.Outcome != histories.Happened || (model.SkipsRead(&j.spec, op, model.ActRead) && op.F == histories.Read) {
 			continue
 		}
 		if op.F != histories.Read {
 			return false
 		}
-		// Without any changes, the model's check accepts only the initial state.
+		// checkRead tests whether a list of changes can produce a result. The list is empty here, so
+		// checkRead accepts only the initial state.
 		start := j.h.Data.Unpack(j.spec.Start(op.Key))
 		if checkRead := j.model.newFinalReadCheck(j.h, start, nil, nil); checkRead != nil {
 			if _, wrong := checkRead(j.h.Data.Unpack(op.Result)); wrong != "" {
@@ -101,9 +114,9 @@ func (j *judgement) hasNoVisibleChange() bool {
 	return true
 }
 
-// compareFinalReads compares the final reads of a key with its changes and with each other. The
-// reads must include every change that was acknowledged before position. why explains any answer
-// but Holds, and proof has the operations that show a violation.
+// compareFinalReads compares the final reads of a key with its changes and with each other. The reads
+// must include every change that was acknowledged before position. why explains any answer but Holds.
+// proof has the witness, which is the operations that show a violation. For example:
 //
 //	write 1
 //	write 2
@@ -130,20 +143,22 @@ func (j *judgement) compareFinalReads(key int32, reads, changes []int32, positio
 			optional = append(optional, h.Data.Unpack(value))
 		}
 	}
+	// checkRead takes the result of a read. It returns the state that the result stands for, and a
+	// complaint if these changes cannot produce that state.
 	checkRead := j.model.newFinalReadCheck(h, h.Data.Unpack(j.spec.Start(key)), acknowledged, optional)
 	if checkRead == nil {
 		return Undecided, "additions of unknown outcome allow too many sums", nil
 	}
 	states := map[histories.Value]bool{}
-	// stableRead is a read of a register whose value does not come from an optional change.
+	// stableRead is the first read of a register whose value does not come from an optional change.
 	stableRead := noOp
 	for _, i := range reads {
 		state, wrong := checkRead(h.Data.Unpack(h.Operations[i].Result))
 		if wrong != "" {
 			return Violated, "a final read " + wrong, append(j.missedChange(i, changes, position), i)
 		}
-		// Two different values are a violation only if neither comes from a write that may still be
-		// under way.
+		// Two nodes may differ while an optional write has reached only one of them. So two values of a
+		// register are a violation only if neither comes from an optional write.
 		if j.spec.Model.Register && !states[state] && !slices.Contains(optional, state) {
 			if stableRead != noOp {
 				return Violated, "the final reads differ", []int32{stableRead, i}
@@ -158,9 +173,11 @@ func (j *judgement) compareFinalReads(key int32, reads, changes []int32, positio
 	return Holds, "", nil
 }
 
-// missedChange returns the first change that was acknowledged before position and that a final read
-// lacks, as a slice of one element. It returns nil if no single change can be named, as for a
-// counter.
+// missedChange finds a change to show in the witness beside a wrong final read. It returns the first
+// change that was acknowledged before position and that the read lacks, as a slice of one element.
+//
+// Such a change can be named in two cases: a register still has its initial value, or a collection lacks
+// an element. Otherwise, as for a counter, the result is nil.
 func (j *judgement) missedChange(read int32, changes []int32, position int32) []int32 {
 	op := &j.h.Operations[read]
 	isUnchanged := j.spec.Model.Register && op.Result == j.spec.Start(op.Key)

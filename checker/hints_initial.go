@@ -27,8 +27,13 @@ import (
 //	read 3, write 3    all keys began as 3                     tryValueWrittenLater
 //	write 1, read nil  nil stands for an unknown result        tryIgnoringNilReads
 //
+// In the first line, nobody ever writes the value, so it can only be an initial value. In the next two
+// lines, a client also writes the value, so the first guess overlooks it. 0 has a guess of its own
+// because so many tests begin with it.
+//
 // A guess changes Options.Default, which is the initial value of all keys, or Options.Initial, which
-// overrides it for particular keys.
+// overrides it for particular keys. The first half of the file has the four methods, each followed by
+// its helpers. The rest is FirstValues, which finds the values for the first guess.
 
 // initialValueHints makes the hints for one verdict. Each try method guesses initial values and
 // checks the history again. If the verdict gets better, it returns a hint that names the flag
@@ -73,6 +78,7 @@ func (f *initialValueHints) tryUnwrittenValues(ctx context.Context) string {
 	v := f.verdict
 	o := f.options
 	hasViolation := v.Verdict == ClassDivergent || v.Verdict == ClassOrderedLag
+	// A phantom value is a value that was read, although no client wrote it.
 	if !hasViolation || !hasPhantomValue(v) {
 		return ""
 	}
@@ -98,6 +104,7 @@ func (f *initialValueHints) tryUnwrittenValues(ctx context.Context) string {
 	if len(firstValues) == 0 {
 		return ""
 	}
+	// If all keys appear to have begun with the same value, try that value as the default.
 	if values := upToTwoDistinctValues(firstValues); len(values) == 1 {
 		o := o
 		o.Default = values[0]
@@ -105,6 +112,7 @@ func (f *initialValueHints) tryUnwrittenValues(ctx context.Context) string {
 			return fmt.Sprintf("values were read that were never written: if every key held %s at first, the verdict is %s; try --initial %s", h.Label(values[0]), class, shell.Quoted(values[0].EDN()))
 		}
 	}
+	// Give each key its own value, and keep the initial values that the user gave for other keys.
 	initial := make(map[histories.Value]histories.Value, len(o.Initial)+len(firstValues))
 	for key, value := range o.Initial {
 		initial[key] = value
@@ -165,15 +173,16 @@ func (f *initialValueHints) tryIgnoringNilReads(ctx context.Context) string {
 		return "" // ignoring the reads of nil would not help
 	}
 	o.Default = histories.Int(0)
-	// If a client wrote 0, an initial 0 repeats that value, so a read of 0 no longer identifies its write.
-	// The second check would then need a search. That is too slow for a hint if the history is long, and
-	// the first check needed no search.
+	// Skip the guess if it would make a fast check slow. The fast engine needs no search, because each
+	// value identifies its write. If a client wrote 0 and the key also begins as 0, a read of 0 no
+	// longer does, and a search is needed. For a long history, that is too slow for a hint.
 	isLongAndWasFast := v.Engine == EngineFast && len(h.Operations) >= longHistoryOps
 	if isLongAndWasFast && isWritten(h, o.Default) {
 		return ""
 	}
-	// Ignoring nil cannot help if another read is stale too, as in "write 1, write 2, read 1". But such a
-	// read may be harmless if the user checks only some read paths, or allows some anomalies.
+	// Skip the guess if the history would fail anyway. "write 1, write 2, read 1" is a violation
+	// whatever becomes of the reads of nil. This shortcut does not apply if the user checks only some
+	// read paths, or allows some anomalies, since the stale read may then not count.
 	doesEveryReadCount := len(o.Paths) == 0 && len(o.Allowed) == 0
 	if doesEveryReadCount && hasStaleReadOfWrittenValue(h, f.index()) {
 		return ""
@@ -249,9 +258,10 @@ func (f *initialValueHints) tryZero(ctx context.Context) string {
 	if !f.mayGuessZero() || len(o.Initial) > 0 || !hasSignOfInitialZero(h) {
 		return ""
 	}
-	// A read of nil shows that its key did not begin as 0. With the guess, that read would merely be
-	// ignored, and the verdict would improve for the wrong reason. Guess anyway if some read returned
-	// a value that nobody wrote, since an initial value may explain that.
+	// Take "read nil, write 0, read 0, read nil". The key clearly did not begin as 0. Yet the guess
+	// would make this history pass, because a default other than nil makes the check ignore all reads of
+	// nil. So do not guess if a read returned nil. The exception is a history with a value that nobody
+	// wrote, for which a wrong initial value is still a likely cause.
 	if slices.ContainsFunc(h.Operations, isNilRead) && !hasPhantomValue(v) {
 		return ""
 	}
@@ -260,8 +270,9 @@ func (f *initialValueHints) tryZero(ctx context.Context) string {
 	if err != nil || ctx.Err() != nil {
 		return ""
 	}
-	// Kept says whether the level that the user requires holds. If that level is weaker than
-	// linearizability, the guess may improve Kept and leave the class as it is.
+	// The verdict can improve in two ways: in its class, or in the field Kept, which says whether the
+	// level that the user requires holds. If that level is weaker than linearizability, only Kept may
+	// change. In both rankings, lower is better.
 	isAnswerBetter := answerRank[again.Kept] < answerRank[v.Kept]
 	if !hasBetterDecidedClass(again, v) && !isAnswerBetter {
 		return ""
@@ -345,6 +356,8 @@ func firstReadBeforeItsWrite(h *histories.History, index *written.Index) histori
 				continue // not a register, or the value was the initial one or already being written
 			}
 			isWrittenLater := register.LastWriteOf(a.Value, histories.Open) != nil
+			// MissedAcknowledgement returns a write that was acknowledged before the read began. After
+			// such a write, the key no longer had its initial value.
 			if isWrittenLater && register.MissedAcknowledgement(read) == nil {
 				return h.Data.Unpack(a.Value)
 			}
@@ -372,12 +385,14 @@ func hasPhantomValue(v *Verdict) bool {
 // expected by a successful compare-and-set) before any write to the key was acknowledged. Keys
 // without such a value are left out.
 //
-// Other changes, such as an add, make new values out of old ones, so only reads that ended before
-// all of them count.
+// A change other than a write, such as an add, can produce a value that nobody wrote: "add 2, read 2"
+// does not show that the key began as 2. So a read counts only if it ended before the first such change
+// of its key was sent.
 func FirstValues(h *histories.History) map[histories.Value]histories.Value {
 	if len(h.Data.StepKeys()) > 0 {
 		return firstValuesInTransactions(h)
 	}
+	// Collect the values that were seen early enough, and then drop the values that some client wrote.
 	observations := earlyObservations(h)
 	// wasWritten has an entry for each observed value only, which keeps the map small.
 	wasWritten := make(map[keyedDatum]bool)
@@ -457,6 +472,7 @@ func firstValuesInTransactions(h *histories.History) map[histories.Value]histori
 		key := ^written.Key(n) // the index stores the keys of steps as negative numbers
 		for _, read := range index.Reads(key) {
 			isUnwritten := read.Datum != nilDatum && !wasSent[keyedDatum{int32(n), read.Datum}]
+			// The read must also have begun before any write of the key was acknowledged.
 			if isUnwritten && index.Register(key).MissedAcknowledgement(read) == nil {
 				first[h.Data.Unpack(name)] = h.Data.Unpack(read.Datum)
 				break

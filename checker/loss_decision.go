@@ -45,11 +45,14 @@ type LossDecision struct {
 	Remedy string `json:"remedy,omitempty"`
 }
 
-// JudgeLoss returns whether any acknowledged write was lost. That is normally v.LossDecision. A verdict that an earlier
-// release stored has no LossDecision, so the decision is then derived from its counts, warnings and levels.
+// JudgeLoss returns whether any acknowledged write was lost. It normally returns v.LossDecision. In two
+// cases it derives the decision from the verdict's counts, warnings and levels instead:
+//
+//   - The verdict was stored by an earlier release, and has no LossDecision.
+//   - The verdict proves a loss. A caller may have added that proof after the check.
 func (v *Verdict) JudgeLoss() LossDecision {
 	derived := v.decideLoss(lossEvidence{})
-	if v.LossDecision == nil || derived.Status == LossProven { // a caller may have added a proof after the check
+	if v.LossDecision == nil || derived.Status == LossProven {
 		return derived
 	}
 	return *v.LossDecision
@@ -105,10 +108,10 @@ func (v *Verdict) collectLossEvidence(ctx context.Context, end *endCheck, appare
 		evidence.isSuspected = true
 		return evidence
 	}
-	// A weaker sign is a key whose last reads were stale. Looking for one is costly, so do it only in
-	// the two cases in which it changes the result:
-	//   - The verdict is a pass that does not mention losses yet. The user then gets a warning. Histories
-	//     whose values name leaders, such as Kafka's metadata, do not get this warning.
+	// A weaker sign is a key whose last reads were stale. findUnseenWrite looks for such a key. That is
+	// costly, so call it only if it can change the result:
+	//   - The verdict is a pass that does not mention losses yet, so the user needs a warning (mayWarn).
+	//     A history whose values name leaders, such as Kafka's metadata, does not get this warning.
 	//   - The decision would otherwise be that nothing was lost.
 	isPass := v.Kept == Holds
 	mentionsLoss := v.Lost != nil || v.Warns(CodeMaybeLost)
@@ -125,15 +128,23 @@ func (v *Verdict) collectLossEvidence(ctx context.Context, end *endCheck, appare
 	return evidence
 }
 
-// decideLoss applies the rules in order of strength: a proof of a loss, the system's own record
-// that nothing is lost, signs of a loss, and then levels that rule a loss out. If none applies, the
-// status is LossUnknown.
+// decideLoss turns the verdict and the evidence into a decision. The first rule that applies wins:
+//
+//	a write is proven to be lost                        LossProven
+//	the system's own log or store has every write       LossNone
+//	there is a sign of a loss that deserves a warning   LossSuspected
+//	there is a weaker sign of a loss                    LossUnknown
+//	the messages or reads rule out a loss               LossNone
+//	none of these                                       LossUnknown
 func (v *Verdict) decideLoss(evidence lossEvidence) LossDecision {
 	// logged is the verdict in which the system's own log has resolved unknown outcomes, or else v.
 	logged := v.CompletedByLog()
-	// v.Lost is set if the lost writes were counted, in the system's own log or in its store (the event
-	// "store-has"). The first three cases below handle a count above zero. A count of zero rules out a
-	// loss, unless there is a sign of one, which must then be about a key that the count omits.
+	// v.Lost is the number of lost writes, or nil if they could not be counted. The first three cases
+	// below handle a number above zero. The number zero comes from the system's own log (v.WithLog is
+	// then set), or from the event "store-has", which reports what the system's store contains.
+	//
+	// That event may cover only some keys. If it covers x, and the reads show a sign that a write of y
+	// is lost, then zero does not rule out a loss.
 	isRuledOutByCount := v.Lost != nil && evidence.sign == ""
 	switch lost := max(v.ProvenLosses(), logged.ProvenLosses()); {
 	case v.LostText() != "":
@@ -155,13 +166,17 @@ func (v *Verdict) decideLoss(evidence lossEvidence) LossDecision {
 	case logged.Levels[AtLeastOnce] != "": // a history of messages, for which only this level counts
 		return LossDecision{Status: LossUnknown, Reason: "not every acknowledged message is shown to have been delivered"}
 	case logged.Levels[OrderedLag] == Holds, logged.Verdict == ClassOrderedLag, logged.hasLinearizableReads() && !v.LossOpen:
-		// Under ordered lag, reads may be old, but one order of all writes explains them. Linearizable
-		// reads on just one read path are enough too, unless LossOpen is set: another path then lacks a
-		// write, and the linearizable path did not read that key afterwards.
+		// Under ordered lag, reads may be old, but one order of all writes explains them, so no write is
+		// missing.
+		//
+		// One linearizable read path is usually enough too, since its reads would have noticed a loss.
+		// The exception is a write of x that a cache lacks, if the linearizable path never read x
+		// afterwards. v.LossOpen is true in that case.
 		return v.decideNoLoss("no read shows a loss")
 	case evidence.finalReadsHaveAll:
 		return v.decideNoLoss("the final reads include every acknowledged write")
 	}
+	// Nothing shows a loss, and nothing rules one out.
 	reason := "the history does not show whether any write is lost"
 	if logged.Levels[OrderedLag] == Violated {
 		reason = "the history breaks the order of writes, and does not show whether any is lost"

@@ -66,11 +66,14 @@ func newStoreRecord(h *histories.History) storeRecord {
 
 // countLostWrites sets Verdict.Lost if some writes to registers are lost, or if the store shows that none is.
 func (c *check) countLostWrites(v *Verdict) {
+	// Begin with the losses that the event "store-has" lists.
 	store := newStoreRecord(c.h)
 	lost := slices.Clone(store.lost)
 	acknowledged := store.acknowledged
 	hasStoreRecord := store.covers != nil
 	storeCoversAll := hasStoreRecord && store.uncovered == 0
+	// Add the losses that reads prove. That search is needed only if the verdict has a violation that
+	// lag does not explain, and the event leaves some written key out.
 	if mayShowRollback(v) && !storeCoversAll {
 		r := findRolledBack(c.h, c.index())
 		c.keepProvenRollbacks(v, r, store)
@@ -83,8 +86,9 @@ func (c *check) countLostWrites(v *Verdict) {
 		acknowledged = max(acknowledged, r.acknowledged)
 	}
 	if len(lost) == 0 {
-		// No loss was found. Report "0 lost" only if the store confirms it, and the reads leave room for
-		// doubt. If ordered lag holds, the reads were at worst old, and there is no doubt to remove.
+		// No loss was found, which does not yet mean that there was none. Report "0 lost" only if the
+		// store has confirmed its keys, and the other keys show nothing worse than lag. If the whole
+		// history keeps ordered lag, that level already rules out a loss, and no count is needed.
 		if hasStoreRecord && v.Levels[OrderedLag] != Holds && c.uncoveredKeysOnlyLag(v, store) {
 			v.concludeLoss(Lost{Acknowledged: acknowledged})
 		}
@@ -100,15 +104,16 @@ func (c *check) countLostWrites(v *Verdict) {
 	v.concludeLoss(Lost{Writes: len(lost), Acknowledged: acknowledged})
 }
 
-// keepProvenRollbacks filters r.lost, which maps each write that seems lost to a read that lacks it.
-// The read may have come from an outdated cache while the store still has the write. So a write is
-// removed in two cases:
+// keepProvenRollbacks removes the writes from r.lost that only seem lost. r.lost maps each write to a
+// read that lacks it. But that read may have come from an outdated cache, while the store still has the
+// write. So a write is removed in two cases:
 //
 //   - The event "store-has" names its key. The store then overrules the reads.
-//   - The write changes the leader of a Kafka partition, and the read used a path that does not
-//     promise linearizability, such as a broker's cache. Such a write only causes a warning.
+//   - The write changes the leader of a Kafka partition, and the read used a path that does not promise
+//     linearizability, such as a broker's cache. Such a write only causes a warning.
 //
-// The second case has an exception. A write that a replaced controller acknowledged stays lost.
+// The second case trusts that the controller which acknowledged the write also stored it. That trust is
+// not given to a controller that had already been replaced, so its write stays in r.lost.
 func (c *check) keepProvenRollbacks(v *Verdict, r *rollbackFinder, store storeRecord) {
 	var unproven *histories.Operation
 	terms := c.h.Terms()

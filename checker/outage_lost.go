@@ -34,11 +34,21 @@ type cutOffWrites struct {
 	lost, maybeLost map[int32]bool
 }
 
-// findCutOffWrites returns the lost and possibly lost writes of every partition in h. v is the
-// verdict on h, and apparent has the writes that appear lost without a proof. log is the system's
-// own log, or nil.
+// findCutOffWrites returns the lost and possibly lost writes of every partition in h. v is the verdict
+// on h, and apparent has the writes that appear lost without a proof. log is the system's own log, or
+// nil.
+//
+// It first collects the losses that the checks know of. How it then treats the writes that the targets
+// of a partition acknowledged depends on how much the checks know:
+//
+//   - They know every loss, for example from a complete log. Exactly those writes are lost.
+//   - They know some losses, but there may be more. Those writes are lost, and so are the later writes
+//     of the same target. The remaining writes are maybe lost.
+//   - They know of no loss, but cannot rule one out. The writes of a minority are maybe lost, unless the
+//     history shows that the cluster kept them.
 func findCutOffWrites(h *histories.History, log *histories.Log, o Options, state checkState, v *Verdict, apparent map[*histories.Operation]bool) cutOffWrites {
 	found := cutOffWrites{lost: map[int32]bool{}, maybeLost: map[int32]bool{}}
+	// knownLost has the positions at which the writes that are or appear lost were invoked.
 	var knownLost map[int32]bool
 	// knowsAllLosses is set if every write outside knownLost has survived. The verdict shows that if it
 	// has counted the lost writes, or has proved that every message was delivered.
@@ -46,12 +56,14 @@ func findCutOffWrites(h *histories.History, log *histories.Log, o Options, state
 	showsLoss := v.JudgeLoss().Status == LossProven || len(apparent) > 0
 	faults := recorded.Faults(h)
 	isPartition := func(f recorded.Fault) bool { return f.Traits.Any(histories.Cuts) }
+	// The verdict says only that writes are lost. Find out which ones, if there is a partition.
 	if showsLoss && slices.ContainsFunc(faults, isPartition) {
 		knownLost, knowsAllLosses = findKnownLosses(h, log, o, state, v)
 		for write := range apparent {
 			knownLost[write.Invoked] = true
 		}
 	}
+	// roles tells which operations of this model are reads, and which are writes.
 	roles := Model{o.modelOf(h, v)}.rolesIn(h)
 	// neverHealed has the partitions so far that lasted to the end of the history. The key is a fault's
 	// title, which is its name followed by its targets.
@@ -60,8 +72,8 @@ func findCutOffWrites(h *histories.History, log *histories.Log, o Options, state
 		if !isPartition(f) {
 			continue
 		}
-		// If the history shows no loss at all, examine only partitions that cut off a minority. The
-		// majority can keep its writes.
+		// If the history shows no loss at all, a partition matters only if it may hide one. That takes
+		// targets that are a minority, since a majority can commit its writes.
 		mayHideLoss := !knowsAllLosses && cutsOffMinority(&f, h)
 		if !showsLoss && !mayHideLoss {
 			continue
@@ -77,8 +89,8 @@ func findCutOffWrites(h *histories.History, log *histories.Log, o Options, state
 			found.addKnownLosses(writes, knownLost)
 			continue
 		}
-		// Even the writes that are not known to be lost are in doubt, unless the history shows no loss
-		// anywhere, and has evidence that the cluster kept these writes.
+		// If some write is lost, any of these writes may be lost too. If no write is known to be lost,
+		// these writes are still in doubt unless something shows that the cluster kept them.
 		allInDoubt := len(writes) > 0 && (showsLoss || !targetsKeptTheirWrites(&f, h, roles, writes))
 		found.addInferredLosses(h, &f, writes, knownLost, allInDoubt)
 	}
@@ -90,7 +102,8 @@ func (c cutOffWrites) addLost(write *histories.Operation) {
 	c.maybeLost[write.Invoked] = true
 }
 
-// addKnownLosses marks the writes as lost that are in knownLost. It is enough if knownLost is complete.
+// addKnownLosses marks each of writes as lost that is in knownLost. It is for a knownLost that has every
+// loss, so that all other writes have survived.
 func (c cutOffWrites) addKnownLosses(writes []*histories.Operation, knownLost map[int32]bool) {
 	for _, op := range writes {
 		if knownLost[op.Invoked] {
@@ -99,9 +112,10 @@ func (c cutOffWrites) addKnownLosses(writes []*histories.Operation, knownLost ma
 	}
 }
 
-// addInferredLosses is for a knownLost that may be incomplete. If a target of the partition lost one
-// write, it cannot have passed on its later writes either. So these are marked as lost too. If
-// allInDoubt is set, the remaining writes are marked as maybe lost.
+// addInferredLosses is like addKnownLosses, for a knownLost that may be incomplete. Suppose that the
+// target n1 acknowledged the writes 2, 3 and 4, and only 3 is known to be lost. If n1 could not
+// replicate 3, it cannot have replicated 4 either, so 4 is marked as lost too. The write of 2 is marked
+// as maybe lost if allInDoubt is true.
 func (c cutOffWrites) addInferredLosses(h *histories.History, partition *recorded.Fault, writes []*histories.Operation, knownLost map[int32]bool, allInDoubt bool) {
 	hasLostWrite := map[int16]bool{} // by node
 	for _, op := range writes {
@@ -186,7 +200,7 @@ func findKnownLosses(h *histories.History, log *histories.Log, o Options, state 
 	// Lost messages are known from the anomalies, in the whole verdict or on any read path.
 	for _, verdict := range append(slices.Collect(maps.Values(v.Paths)), v) {
 		for _, a := range verdict.Anomalies {
-			// The first operation of the proof (Witness) is the send of the lost message.
+			// The first operation of the witness is the send of the lost message.
 			if (a.Kind == Kind(logs.LostWrite) || a.Kind == Kind(logs.OffsetReused)) && len(a.Witness) > 0 {
 				invoked[int32(a.Witness[0].Index)] = true
 			}

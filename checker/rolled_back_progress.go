@@ -74,9 +74,12 @@ func (r *rollbackFinder) keptStateBetween(first int32, second *histories.Operati
 // since the node was last disrupted.
 type newestReads map[recorded.NodeAndPath]int32
 
-// trackProgress returns the progress of the node that served read, as the earlier reads in newest
-// show it. It returns 0 if they show nothing. If isEvidence is set, it also updates newest with read,
-// so that read can show the node's progress to later calls.
+// trackProgress returns the progress of the node that served read, or 0 if the node's earlier reads show
+// none. The progress is the position at which the newest write that the node has returned was sent.
+//
+// The caller sets isEvidence if read itself may be used to show the node's progress to later calls. read
+// then replaces the node's entry in newest, if it returned a newer write or the entry is no longer
+// valid.
 func (r *rollbackFinder) trackProgress(newest newestReads, read int32, isEvidence bool) (position int32) {
 	op := &r.h.Operations[read]
 	at := recorded.NodeAndPath{Node: op.Node, Path: op.Path}

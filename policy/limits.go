@@ -40,10 +40,12 @@ func OutageRequirement(limit time.Duration) checker.Requirement {
 	return checker.Requirement{Asked: req.text(), About: req.about, Limit: limit, Answer: checker.Undecided}
 }
 
-// Measure checks a limit or a condition from an earlier ruling on another verdict. It returns ""
-// for other kinds of requirements, such as levels, and for a read path that v does not have. For
-// the path checker.Together, which stands for all reads, it uses the staleness that the single
-// paths show.
+// Measure checks whether the verdict v meets the limit or condition r. r may come from another run, as
+// when two runs are compared.
+//
+// It returns "" if r is of another kind, such as a level, or is about a read path that v does not have.
+// For the path checker.Together, which stands for all reads, it uses the staleness that the single paths
+// show.
 func Measure(r checker.Requirement, v *checker.Verdict) checker.Answer {
 	req := requirement{about: r.About, limit: r.Limit, source: r.From, byWork: r.ByWork}
 	// A limit on one path's staleness needs that path's verdict, unless v is about that path alone.

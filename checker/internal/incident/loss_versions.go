@@ -21,8 +21,8 @@ import (
 // If the second write had version 300, the versions might be timestamps, which show nothing. So a gap
 // between the two versions is accepted only if other writes can have used all versions in between.
 
-// nextVersionFollows reports whether versions show that the suspected write, d.write, was kept.
-// l.read is the read that lacked it.
+// nextVersionFollows reports whether versions show that a suspected write was kept. In the example
+// above, d.write is the write of 1, l.read is the read of 0, and next is the write of 2.
 func (f *lossFinder) nextVersionFollows(l *possibleLoss, d writeDoubt) bool {
 	write := d.write
 	isRegister := f.Kind == written.Registers && !f.HasLists

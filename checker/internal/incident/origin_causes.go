@@ -12,13 +12,21 @@ import (
 // read: the injected faults that may be the cause. A node either went back to an older value
 // (causesOfSetback), or fell behind (causesOfLag).
 //
-// Both functions fill in an Onset, whose method Candidates then picks the faults (see cause.go). An
-// Onset needs two things. One is the window, which runs from the last sign that the node was
-// healthy to the wrong read. The other is the sources, the nodes that replicate to the wrong node,
-// since a fault of a source can be the cause too.
+// For example, n2 follows the leader n1. It returns a right value at 3 s, and a stale one at 6 s. The
+// candidates are then the faults in the window from 3 s to 6 s that hit n2 or n1. We call n1 a source of
+// n2, since n2 gets its data from n1.
+//
+// Both functions describe such a window in an Onset, whose method Candidates then picks the faults (see
+// cause.go). The window ends with the wrong read. Its start depends on the kind of fault:
+//
+//	lastGood       for faults of the wrong node: the last sign that the node was healthy
+//	sourcesFrom    for faults of a source
+//	messagesFrom   for lost or delayed messages, which may have been sent long before they do harm
+//
+// All three are positions, that is, indexes of events in the history.
 
-// causesOfSetback returns the candidates for a node that went back. The node returned a newer value
-// in the read from, and then an older value in r.
+// causesOfSetback returns the candidates for a node that went back. The parameter from is the read in
+// which the node returned a newer value, and r is the later read in which it returned an older one.
 func (finder *originFinder) causesOfSetback(r *WrongRead, from *histories.Operation) []*recorded.Fault {
 	read := &finder.h.Operations[r.Op]
 	missed := &finder.h.Operations[r.Missed]
@@ -29,12 +37,15 @@ func (finder *originFinder) causesOfSetback(r *WrongRead, from *histories.Operat
 		lastGood = min(lastGood, missed.Invoked)
 	}
 	o := OnsetBetween(lastGood, read.Completed, finder.h.Nodes[read.Node])
-	// The sources are the leaders since the last good read. The leader before them is a source too
-	// if it resigned only later, or if the value that vanished was written before the takeover.
+	// Every node that led during the window is a source.
 	o.Sources = finder.terms.leadersDuring(read, lastGood, o.firstBad)
+	// So is the leader before them, if it is known to have resigned only after the window began. Until
+	// then, it may have gone on sending its own data.
 	if old := finder.terms.unresignedPreviousTerm(read, lastGood); old != nil && old.Resigned != nil {
 		o.Sources = append(o.Sources, old.Node)
 	}
+	// That earlier leader is also a source if the newer value, which has vanished, came from its time.
+	// writeReturnedBy returns nil if the value was not written after the takeover.
 	if old, takeover := finder.terms.previousLeader(read, lastGood); old != "" && finder.writeReturnedBy(from, r.Op, takeover) == nil {
 		o.Sources = append(o.Sources, old)
 	}
@@ -62,12 +73,15 @@ func (finder *originFinder) earliestLateMessage(r *WrongRead) int32 {
 // the node's previous read of that register. mayHaveGoneBack is set if the node may have had the
 // write and dropped it again unobserved, in which case older delayed messages are candidates too.
 //
-// The window for faults begins at the last good observation, which is the latest of these:
+// The window for faults of the node begins at the last sign that the node was healthy. That is the
+// latest of these:
 //
-//   - A right read of any register that began before the missed write. A later read of another
-//     register shows nothing, since that register may not have changed.
-//   - The previous read of this register, if it was right.
-//   - The write of the stale value, since the node did receive that write.
+//   - The node's last right read, of any register, that began before the missed write. Later reads of
+//     other registers do not count: a node that is stuck still returns the right value of a register
+//     that has not changed.
+//   - The node's previous read of this register, if it was right.
+//   - The write of the stale value. If a read returns 1 in place of 2, the node was still healthy enough
+//     to receive "write 1".
 func (finder *originFinder) causesOfLag(r *WrongRead, last observedRead, node *nodeReads, mayHaveGoneBack bool) []*recorded.Fault {
 	read := &finder.h.Operations[r.Op]
 	missed := &finder.h.Operations[r.Missed]
@@ -78,6 +92,7 @@ func (finder *originFinder) causesOfLag(r *WrongRead, last observedRead, node *n
 	if last.Operation != nil && last.origin == nil {
 		o.lastGood = max(o.lastGood, last.Invoked)
 	}
+	// A fault of a source, or of a message, can hold back the missed write only once it has been sent.
 	o.sourcesFrom = missed.Invoked
 	o.messagesFrom = missed.Invoked
 	if mayHaveGoneBack {
@@ -87,14 +102,15 @@ func (finder *originFinder) causesOfLag(r *WrongRead, last observedRead, node *n
 	if old := finder.formerLeaderStillFollowed(r, node); old != "" {
 		o.Sources = append(o.Sources, old)
 	}
-	// Move lastGood up to the write of the stale value. That can only rule out faults that began
-	// before the missed write, so the lookup is skipped if there are none.
+	// Now for the third sign, the write of the stale value. That write came before the missed write, so
+	// it can only rule out faults that began earlier still. Skip the lookup if there are none.
 	hasEarlierFault := len(finder.faults) > 0 && finder.faults[0].Start < missed.Invoked
 	if finder.hasRegisters && hasEarlierFault {
 		if write := finder.writeReturnedBy(read, r.Missed, o.lastGood); write != nil {
 			o.lastGood = write.Invoked
 		}
 	}
+	// A partition without a recorded end would be a candidate for ever, so drop it once it has healed.
 	return slices.DeleteFunc(o.Candidates(finder.faults), func(f *recorded.Fault) bool { return finder.hasHealedUnrecorded(f, r) })
 }
 
@@ -105,7 +121,8 @@ func (finder *originFinder) causesOfLag(r *WrongRead, last observedRead, node *n
 //	at 5 s  write 7 at n1
 //	at 9 s  read 7 at n2    the write reached n2, so the partition is over
 //
-// The write must have been sent more than episodeGap after the partition was in force.
+// The write must have been sent more than episodeGap (1 s) after the partition was in force. An earlier
+// write may have slipped through as the partition began.
 func (finder *originFinder) hasHealedUnrecorded(f *recorded.Fault, r *WrongRead) bool {
 	read := &finder.h.Operations[r.Op]
 	isEndlessPartition := f.Stop == histories.Open && f.Traits.Any(histories.Cuts)
@@ -156,9 +173,12 @@ func (finder *originFinder) formerLeaderStillFollowed(r *WrongRead, node *nodeRe
 	return old
 }
 
-// writeReturnedBy returns the last write of the value that a read returned, or nil. It searches
-// backwards from the operation with the index fromOp, and ignores writes that began at or before
-// afterPosition. If afterPosition is -1, it ignores none.
+// writeReturnedBy returns the last write of the value that a read returned, or nil. It considers only
+// writes that began after afterPosition, and no later than the operation with the index fromOp. An
+// afterPosition of -1 is the start of the history.
+//
+// Callers also use it as a test. For example, with the position of a takeover as afterPosition, a result
+// other than nil shows that the read's value was written after that takeover.
 func (finder *originFinder) writeReturnedBy(read *histories.Operation, fromOp, afterPosition int32) *histories.Operation {
 	write := finder.index.Register(written.Key(read.Key)).LastWriteOf(read.Result, finder.h.Operations[fromOp].Invoked)
 	if write == nil || write.Invoked <= afterPosition {

@@ -64,14 +64,19 @@ type Period struct {
 	wasJustElected bool
 }
 
-// periodKey is what all reads of an episode have in common.
+// periodKey is what all reads of an episode have in common. An episode about stranded writes sets only
+// path and strandedTerm.
+//
+// deposed is true if a deposed leader served the reads, and doubt is set if that is undecided.
+// hasNoCause is true if neither a deposed leader nor any fault explains the reads.
 type periodKey struct {
 	node, path          int16
 	deposed, hasNoCause bool
 	ledKey              histories.Value // the key that a deposed leader had led
 	doubt               leaders.Doubt
 	strandedTerm        *leaders.Term // the term whose stranded writes the reads lack
-	// Contradictory reads are kept apart from lag, and from contradictory reads with other candidates.
+	// contradicts keeps contradictory reads apart from mere lag. Contradictory reads are further split
+	// by the first and the last of their candidates, which are the faults that may have caused them.
 	contradicts                   bool
 	firstCandidate, lastCandidate *recorded.Fault
 }
@@ -101,15 +106,19 @@ func (c *Cluster) Periods(reads []WrongRead) []*Period {
 	}
 	for _, r := range reads {
 		blame := timeline.Blamer.Blame(&c.History.Operations[r.Op], &c.History.Operations[r.Missed])
-		// A deposed leader is the preferred explanation, even if it is only suspected. So try stranded
-		// writes only if no deposed leader served the read. One suspicion is too weak for that rule:
-		// MissingTakeover may only mean that another node knew a write which the leader lacked, and a
-		// stranded write has the same effect.
+		// blame says whether a deposed leader served the read: yes, no (cleared), or undecided. Unless
+		// the answer is no, the read stays with the node that served it, and stranded writes are not
+		// considered.
+		//
+		// The exception is the doubt MissingTakeover. It arises if the leader lacks a write that another
+		// node knew, which may mean that the leader was replaced unnoticed. A stranded write explains
+		// the same thing without an unnoticed takeover, so try that explanation first.
 		mayBeDeposed := !blame.IsCleared() && blame.Doubt.Missing != leaders.MissingTakeover
 		if mayBeDeposed || !g.addStranded(r, blame) {
 			g.addRead(r, blame)
 		}
 	}
+	// Every read now has its episode. Fill in the fields that depend on all of them.
 	lastUnrecovered := c.lastUnrecoveredReads(reads)
 	takeovers := earliestTakeovers(g.periods)
 	for _, p := range g.periods {
@@ -183,6 +192,8 @@ func (g *periodGrouper) addStranded(r WrongRead, blame leaders.Blame) (added boo
 		p.takeover = s.term.ReplacedBy.Began
 	}
 	p.countRead(r, g.History)
+	// Note the assumptions under which no deposed leader served the read. The episode lasts from the
+	// first stranded write to the last, whenever the reads came.
 	p.Assumes |= blame.AssumesIfExplained()
 	p.extendTo(s.first)
 	p.extendTo(s.last)
@@ -192,7 +203,8 @@ func (g *periodGrouper) addStranded(r WrongRead, blame leaders.Blame) (added boo
 	return true
 }
 
-// periodFor returns the episode to which a read belongs, and begins a new one if necessary.
+// periodFor returns the episode to which a read belongs. It builds the read's periodKey, and takes the
+// latest episode with that key. If there is none, or that episode is over, it begins a new one.
 func (g *periodGrouper) periodFor(r WrongRead, blame leaders.Blame) *Period {
 	h := g.History
 	read := &h.Operations[r.Op]
@@ -200,8 +212,12 @@ func (g *periodGrouper) periodFor(r WrongRead, blame leaders.Blame) *Period {
 	node := h.Nodes[read.Node]
 	scopes := g.timeline.Scopes
 	lostTerm := blame.Deposed
-	// Find since when the read's value was out of date. Normally that is since the missed operation
-	// ended. If the node went back to an older value, it is since the start of its last good read.
+	// isContinuedBy needs to know since when the read's value was out of date:
+	//
+	//	"write 2" ends at 3 s; read 1 at 5 s                   since 3 s
+	//	"write 2" ends at 3 s; read 2 at 4 s; read 1 at 5 s    since 4 s
+	//
+	// The first case is the default. The switch below handles the second, in which the node went back.
 	outdatedTime := min(missed.Return, read.Call)
 	outdatedPosition := min(missed.Completed, read.Invoked)
 	candidates := r.origin.candidates // the faults that may have caused the read
@@ -251,21 +267,25 @@ func (g *periodGrouper) addRead(r WrongRead, blame leaders.Blame) {
 		}
 	}
 	p.Evidence = blame.Evidence
-	// To rule out a deposed leader, the assumptions of all reads are needed. To show one, a single
-	// read is enough, so the read with the fewest assumptions is used.
+	// Update the assumptions on which the episode's kind rests. "No read was served by a deposed leader"
+	// must be true of every read, so it needs the assumptions of all of them. "A deposed leader served a
+	// read" needs only one read, so take the read with the fewest assumptions.
 	if lostTerm == nil {
 		p.Assumes |= blame.Assumes
 	} else if leaders.Fewer(blame.Assumes, p.Assumes) {
 		p.Assumes = blame.Assumes
 	}
+	// If it is undecided whether the node was deposed, the report explains that for the last such read.
 	isUndecided := blame.Doubt.Missing != ""
 	if isUndecided && int(read.Completed) > p.LastEvent {
 		p.lastUndecidedRead = read
 		p.doubt = blame.Doubt
 	}
+	// Many reads share one origin. List a setback only once, at the first read that showed it.
 	if r.origin.wentBackFrom != nil && r.origin.firstBadRead == read {
 		p.setbacks = append(p.setbacks, r.origin)
 	}
+	// The episode takes its origin from the read that completed first.
 	if int(read.Completed) < p.FirstEvent {
 		p.origin = r.origin
 	}
@@ -293,8 +313,10 @@ func (p *Period) isContinuedBy(outdatedTime int64, outdatedPosition int32, lostT
 		// No new fault explains the read. The episode goes on, unless the node showed no lag for a while.
 		return outdatedTime <= p.to+episodeGap
 	}
-	// One fault has followed another. They make one episode if the node had not caught up in
-	// between, and if both faults hit the node or neither did.
+	// The read has candidates, but the episode has none of them. For example, n2 lagged during a
+	// partition, and now lags after a restart. That is still one episode if n2 never caught up in
+	// between. But lag from a fault of the node itself is kept apart from lag from a fault of another
+	// node.
 	hitAlike := slices.ContainsFunc(candidates, hitsNode) == slices.ContainsFunc(p.origin.candidates, hitsNode)
 	neverCaughtUp := int(outdatedPosition) < p.LastEvent // the value was already outdated during the episode
 	return hitAlike && neverCaughtUp

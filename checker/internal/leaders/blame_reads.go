@@ -7,19 +7,27 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file decides whether a deposed leader served a read that is known to be wrong. A leader is
-// deposed if it has been replaced, but still has the role, that is, still takes itself for the
-// leader. The answer is a Blame: yes, no ("cleared"), or undecided ("open").
+// This file decides whether a deposed leader served a read that is known to be wrong. A node "has the
+// role" while it takes itself for the leader. It is deposed if it has been replaced, but still has the
+// role. The result is a Blame, which is one of:
 //
-// blameOperation answers that for any operation, from the roles of its node alone. A wrong read gives
-// further evidence, and this file adds it. For example, if the recorded leader n1 lacks a write that
-// n2 acknowledged, then n2 may have taken over without the recorder noticing.
+//	yes         the field Deposed is set
+//	undecided   the field Doubt says which evidence is missing; openFor makes such a result
+//	no          neither is set, and IsCleared returns true
+//
+// blameOperation decides the same for any operation, from the roles of its node alone. A wrong read
+// gives further evidence, and this file adds it. For example, if the recorded leader n1 lacks a write
+// that n2 acknowledged, then n2 may have taken over without the recorder noticing.
+//
+// A function named proveX returns the set of assumptions under which X is true, or the constant
+// unproven. prover.accepts reports whether such a result can be used: X is proven, and the history
+// contradicts none of the assumptions.
 
 // Blame decides whether a deposed leader served a wrong read. missed is the operation that had shown a
 // newer value than the read returned.
 //
-// A transaction may read keys with different leaders. The result is then yes if it is yes under any of
-// them, and otherwise open if it is open under any of them.
+// A transaction may read keys with different leaders, and is then judged once for each. Any yes makes
+// the result yes. Otherwise, any undecided result makes it undecided.
 func (b *Blamer) Blame(read, missed *histories.Operation) (combined Blame) {
 	if len(b.terms.all) == 0 {
 		return Blame{}
@@ -36,7 +44,7 @@ func (b *Blamer) Blame(read, missed *histories.Operation) (combined Blame) {
 		if blame.Deposed != nil {
 			return blame
 		}
-		// Keep the first open answer. Until there is one, collect the assumptions of each no.
+		// Keep the first undecided result. Until there is one, collect the assumptions of each no.
 		if combined.IsCleared() {
 			blame.Assumes |= combined.Assumes
 			combined = blame
@@ -45,12 +53,13 @@ func (b *Blamer) Blame(read, missed *histories.Operation) (combined Blame) {
 	return combined
 }
 
-// narrowToLeadership corrects the blame for a transaction whose keys have several leaders. Its node may
-// be the deposed leader of x, while only its read of y was stale. So:
+// narrowToLeadership corrects the blame for a transaction whose keys have several leaders. For example,
+// a transaction at n1 reads x and y. n1 is the deposed leader of x, but perhaps only the read of y was
+// stale. With x as key:
 //
-//   - The blame stands if the values show a stale read under the leadership of key.
-//   - The transaction is cleared if the operation that it missed did not touch this leadership.
-//   - Otherwise the transaction is open.
+//   - If the values show that the read of x was stale, the blame stands.
+//   - Otherwise, if the missed operation did not touch x, the result is no.
+//   - Otherwise it is unknown which read was stale, and the result is undecided.
 func (b *Blamer) narrowToLeadership(blame Blame, key histories.Value, txn, missed *histories.Operation) Blame {
 	for read := range written.Accesses(b.h, txn) {
 		if newer := b.values.Missed(txn, read); newer != nil && newer.Precedes(txn) && b.scopes.LedKeyFor(read.Key) == key {
@@ -82,23 +91,25 @@ func (b *Blamer) blameUnderLeadership(key histories.Value, read, missed *histori
 	return b.blameOutdatedRead(b.nodeIn(l, read), read, missed)
 }
 
-// blameOutdatedRead decides whether the node n served a wrong read as a deposed leader. It starts
-// from the answer of blameOperation, and may change it in two ways:
+// blameOutdatedRead decides whether the node n served a wrong read as a deposed leader. It starts from
+// the result of blameOperation, and may change it in two ways:
 //
-//   - A no becomes open if the read suggests an unrecorded takeover (isTraceOfTakeover).
-//   - An open answer becomes yes if the request had waited at the node since a time when the node
-//     still had the role (proveHeldInRole).
+//   - No becomes undecided if the read suggests an unrecorded takeover (isTraceOfTakeover).
+//   - Undecided becomes yes if the request had waited at the node since a time when the node still had
+//     the role (proveHeldInRole).
 func (b *Blamer) blameOutdatedRead(n *node, read, missed *histories.Operation) Blame {
 	blame := b.blameOperation(n, read)
 	t := b.tenures.at(n, read.Invoked) // the period in which the node had the role
 	switch {
 	case t == nil || t.term == nil || b.prover.accepts(b.proveGaveUp(t, b.sent(read))):
-		// The node had not been recorded as leader, or had given up the role before the read was
-		// sent.
+		// Both changes are about a node that may have had the role when the read was sent. This node was
+		// not recorded as leader, or had already given up the role. So keep the result.
 	case blame.IsCleared() && b.isTraceOfTakeover(t, read, missed):
 		return openFor(MissingTakeover, nil)
 	case blame.Doubt == Doubt{MissingRole, t.term}:
-		// The read is open because nothing shows whether the node still had the role of this term.
+		// The result is undecided because nothing shows whether the node still had the role of this
+		// term. For a yes, the node must have had the role, and must have been replaced before it
+		// responded.
 		inRole, evidence := b.proveHeldInRole(t, read)
 		if proof := inRole | b.proveReplacedByAnswer(t, read); b.prover.accepts(proof) {
 			return Blame{Deposed: t.term, Evidence: evidence, Assumes: b.prover.withoutGuaranteed(proof)}
@@ -118,13 +129,14 @@ func (b *Blamer) blameOutdatedRead(n *node, read, missed *histories.Operation) B
 // n2 may have taken over, and n1 may be deposed.
 func (b *Blamer) isTraceOfTakeover(t *tenure, read, missed *histories.Operation) bool {
 	term := t.term
-	// The read can cast doubt only on the assumption that every takeover was recorded (allTakeovers).
-	// So that assumption must be the only reason to take the node for the rightful leader.
+	// Ask why the node counts as the rightful leader. If that is a fact, a stale read cannot change it.
+	// If it rests just on the assumption that every takeover was recorded (allTakeovers), the read may
+	// be a sign that this assumption is wrong. Only that case is of interest.
 	if b.proveRightful(t, read) != allTakeovers {
 		return false
 	}
-	// Missing its own write does not suggest another leader. But the read may also have missed a write
-	// at another node.
+	// If n1 missed a write that n1 itself acknowledged, no other leader is needed to explain that. So
+	// look for a write at another node that the read missed too.
 	if b.nodeName(missed) == term.Node {
 		missed = b.misses.firstMissedElsewhere(read)
 		if missed == nil || !missed.Precedes(read) {
@@ -135,6 +147,7 @@ func (b *Blamer) isTraceOfTakeover(t *tenure, read, missed *histories.Operation)
 	if b.nodeName(missed) == term.Node || missed.Completed < term.Began.Position {
 		return false
 	}
+	// other is the latest term of the node that acknowledged the missed write, if that node ever led.
 	other := b.terms.LastTerm(b.nodeName(missed), term.Key, missed.Invoked)
 	if other != nil && b.WasServedIn(other, missed) {
 		return false // a rightful leader does lack the writes that a deposed leader accepted
@@ -162,6 +175,8 @@ func (b *Blamer) proveHeldInRole(t *tenure, read *histories.Operation) (Assumpti
 	}
 	// The node must not have been elected again in the meantime.
 	sameTenure := b.ends.proveSameTenure(t, read)
+	// Did the node have the role when the read was sent? If that is not known, the read may still have
+	// waited at the paused leader.
 	arrived := b.instant(read.Call+b.clockError, read.Invoked)
 	if hadRole, evidence := b.proveStillHadRole(t, arrived); b.prover.accepts(hadRole) {
 		return hadRole | sameTenure | heldRequest, evidence

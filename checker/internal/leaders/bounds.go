@@ -70,8 +70,9 @@ func (c *change) lastNotYet() instant {
 	return last
 }
 
-// proveNotYet returns the best set of assumptions under which a change had not happened at an
-// instant, and the evidence for that. It returns the constant unproven if no bound shows it.
+// proveNotYet returns a set of assumptions under which a change had not happened at an instant, and the
+// evidence for that. If several bounds show it, p.choose picks the best set. If none does, the result is
+// the constant unproven.
 func (p prover) proveNotYet(c *change, at instant) (proof Assumptions, evidence Evidence) {
 	proof = unproven
 	for _, b := range c.notYet {

@@ -9,30 +9,38 @@ import (
 	"github.com/stalemate-io/stalemate/internal/jobinterval"
 )
 
-// This file is part of the check of an application's leader election. It decides when an old leader
-// has stopped working. A job is a recorded piece of work that only the leader should do.
+// This file is part of the check of an application's leader election. It decides when an old leader has
+// stopped working. A job is a recorded piece of work that only the leader should do.
 //
-// Ten seconds without a job prove nothing if the leader works once a minute. So each tenure (a time
-// in which one instance of the application takes itself for the leader) gets a quiet time: how long
-// the instance must go without a job before it counts as having stopped. The quiet time is about
-// twice the longest gap between two jobs. If a leader works at 1 s, 2 s and 4 s, its quiet time is 4
-// s.
+// Ten seconds without a job prove nothing if the leader works once a minute. So we first measure how
+// often a leader works. If it works at 1 s, 2 s and 4 s, the longest gap between two jobs is 2 s. The
+// leader counts as stopped once it has done no job for twice as long, here 4 s. We call that its quiet
+// time.
 //
-// Faults complicate that. Suppose that a leader works at 1 s and 2 s, is cut off from 5 s to 20 s,
-// and works again at 21 s. The gap of 19 s may be due to the fault, so it is recorded separately, as
-// a delayed gap. But the leader was healthy from 2 s to 5 s, and did no job. That is an idle time,
-// which shows that jobs can be further apart than the gap of 1 s suggests.
+// Faults complicate the measurement:
 //
-// A jobinterval.Estimator takes these measurements. It uses the delayed gaps only if there are no
-// ordinary gaps, or if an idle time exceeds the quiet time that the ordinary gaps give.
+//	 1 s  job
+//	 2 s  job
+//	 5 s  the leader is cut off
+//	20 s  the partition heals
+//	21 s  job
+//
+// The gap of 19 s may be due to the partition, so it is set aside as a "delayed gap". But from 2 s to 5 s
+// the leader was healthy, and still did no job. Such an "idle time" warns us that jobs can be further
+// apart than the ordinary gap of 1 s suggests.
+//
+// This file sorts the times into these three kinds, and a jobinterval.Estimator computes the quiet time
+// from them. The estimator prefers ordinary gaps. It falls back on delayed gaps if there is no ordinary
+// gap, or if an idle time shows that the quiet time would be too short.
 
-// measureQuietTimes sets quietTime for all tenures, which must be in the order in which they began.
-// storeFaults are the faults that hit no instance, and so may have hit the store that runs the
-// election. recordEnd is when the history ends.
+// measureQuietTimes sets quietTime for all tenures, which must be in the order in which they began. A
+// tenure is a time in which one instance of the application takes itself for the leader. storeFaults are
+// the faults that hit no instance, and so may have hit the store that runs the election. recordEnd is
+// when the history ends.
 //
-// All instances run the same code, so until they are replaced they work at the same interval, and share
-// one estimate. But a leader that is losing the lead may work more slowly, for example if each of its
-// jobs first waits for a timeout. These longer gaps count only toward its own estimate.
+// All instances run the same code, so the first loop builds one shared estimate from the jobs of all
+// leaders. But a leader that is losing the lead may work more slowly, for example if each of its jobs
+// first waits for a timeout. So the second loop adds those slower jobs, for that leader alone.
 func measureQuietTimes(tenures []*instanceTenure, storeFaults []*recorded.Fault, recordEnd int64) {
 	var shared jobinterval.Estimator
 	losingFrom := make([]int64, len(tenures)) // for each tenure, when it began to lose the lead
@@ -54,12 +62,15 @@ func measureQuietTimes(tenures []*instanceTenure, storeFaults []*recorded.Fault,
 		losingFrom[i] = beganToLoseLeadAt(rightfulUntil, underFault)
 		t.addRightfulGaps(&shared, healthy)
 
-		// The time after the last job may be an idle time too, but only if the leader was healthy
-		// then. If a leader falls silent and is then replaced for no recorded reason, an unrecorded
-		// fault may have blocked its work. Two recorded reasons dispel that suspicion:
+		// Decide whether the time after the last job is an idle time:
 		//
-		//   - A fault began between the last job and the replacement.
-		//   - The successor took the lead while it was cut off itself.
+		//	last job at 2 s; cut off at 9 s; replaced at 12 s    healthy and idle from 2 s to 9 s
+		//	last job at 2 s; replaced at 12 s                    unknown
+		//
+		// In the second case, nothing explains why the leader was replaced. A fault that was not
+		// recorded may have stopped its jobs, so the silence says nothing about their interval. But if
+		// the successor took the lead while it was cut off itself, the successor was at fault, and the
+		// old leader counts as healthy.
 		mayHaveHadUnrecordedFault := successor != nil && nextFaultAt >= replacedAt && successor.partitionAtElection() == nil
 		if !mayHaveHadUnrecordedFault {
 			addIdleTime(&shared, healthy.longestWithin(span{t.lastJobAt(), nextFaultAt}))

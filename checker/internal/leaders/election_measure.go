@@ -69,6 +69,7 @@ func MeasureElection(h *histories.History) *MeasuredElection {
 	for _, t := range tenures {
 		m.addTenure(t)
 	}
+	// What the history itself guarantees need not be assumed.
 	m.Assumes &^= assumptionsNamed(h.Guarantees())
 	m.OverlapsAssume = assumptionsOfOverlap(m.Assumes)
 	m.addTakeovers(tenures, faults, historySpan.to+int64(h.ClockError))
@@ -82,6 +83,7 @@ func MeasureElection(h *histories.History) *MeasuredElection {
 func findInstanceTenures(h *histories.History, historySpan span, faults faultList, storeFaults []*recorded.Fault) (all []*instanceTenure) {
 	recordsResignations := hasResignations(h.Terms())
 	instances := collectInstances(h, faults, recordsResignations)
+	// An election within the first second (LongestElection) counts as the start of the history.
 	isLedFromStart := hasElectionBy(instances, historySpan.from+LongestElection)
 	var assumes Assumptions
 	for _, in := range instances {
@@ -132,16 +134,20 @@ func (m *MeasuredElection) addTakeovers(tenures []*instanceTenure, faults electi
 	// electedAfter has, for each tenure, the faults that caused its takeover.
 	electedAfter := map[*instanceTenure][]*recorded.Fault{}
 	for _, pair := range findLeaderPairs(tenures, end) {
+		// Find the faults behind the takeover. The field isChange is true if pair.next directly followed
+		// pair.old, and false if the pair is listed only because the two may have overlapped.
 		faults.findCauses(pair)
 		pair.earlierFaults = electedAfter[pair.old]
 		if pair.isChange {
 			electedAfter[pair.next] = pair.faults
 		}
+		// Find out whether the test cut the overlap short, for example by healing a partition.
 		pair.truncation = pair.findTruncation(faults, end)
 		t := pair.measureTakeover(end, hasTokens)
 		if pair.isChange {
 			m.Changes++
 		}
+		// A dead leader cannot overlap with its successor, so replacing one tests nothing.
 		if pair.isChange && pair.replacesLivingLeader() {
 			*m.Tests++
 		}

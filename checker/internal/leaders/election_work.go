@@ -19,15 +19,11 @@ import (
 //	n2 leads from 2 s to 4 s; n1 works at 5 s          no overlap
 //	n1 works at 2 s, n2 at 3 s, and n1 again at 4 s    an overlap, although neither has the role
 //
-// So "led" in a name refers only to having the leader's role, and "acted" includes the extension by
-// stray work. The times of events are uncertain, so most results come as a lower and an upper
-// bound:
+// In this file, an instance "led" while it had the leader's role. It "acted" as leader for its whole
+// tenure, including that extension.
 //
-//	                              lower bound       upper bound
-//	the end of the role           heldUntil         endedBy
-//	the last disturbance          surelyDisturbed   mayHaveDisturbed
-//	the end of the whole tenure   lastedUntil       seenToStopAt
-//	the times of acting           surelyActed       mayHaveActed
+// The time of each event is known only within a span. So each result has two versions: what surely
+// happened, and what may have happened. The first can prove an overlap, and the second can rule one out.
 
 // tenureWork is the work of a tenure.
 type tenureWork struct {
@@ -64,17 +60,20 @@ func (w *tenureWork) workDuring(s span) []instanceEvent {
 	return work[:sort.Search(len(work), func(i int) bool { return work[i].at.Earliest > s.to })]
 }
 
-// findDisturbances sets surelyDisturbed and mayHaveDisturbed. A stray piece of n1 disturbs n2 in
-// two cases:
+// findDisturbances sets surelyDisturbed and mayHaveDisturbed. A stray piece of n1 disturbs n2 in two
+// cases:
 //
 //   - n2 has the role at that moment, as in the first example above.
-//   - The two take turns, as in the third example: n2 did stray work between this piece and n1's
-//     previous stray piece. This case applies only if no other instance had the role between n1's
-//     two pieces.
+//   - The two take turns, as in the third example: n1 works, n2 does stray work, and n1 works again.
+//
+// The second case is for times in which no other instance has the role. If n2 led from 2 s to 4 s, and
+// n1 worked only at 1.5 s and at 5 s, then n1 was silent while n2 led, and that is no overlap.
 func findDisturbances(tenures []*instanceTenure) {
 	if !slices.ContainsFunc(tenures, func(t *instanceTenure) bool { return len(t.strayWork()) > 0 }) {
 		return
 	}
+	// Each index has spans of all instances. Its hasOther methods ask whether an instance other than t's
+	// has a span that covers a time (Throughout), touches it (During), or lies inside it (Within).
 	surelyLed := newActivityIndex(tenures, (*instanceTenure).surelyLed)
 	mayHaveLed := newActivityIndex(tenures, (*instanceTenure).mayHaveLed)
 	strayed := newActivityIndex(tenures, func(t *instanceTenure) (all spans) {
@@ -86,11 +85,14 @@ func findDisturbances(tenures []*instanceTenure) {
 	for _, t := range tenures {
 		for i, s := range t.strayWork() {
 			at := t.awakePartOf(s.window())
+			// The piece was done at some moment of the span at. First case: did another instance have
+			// the role at that moment?
 			isSure := surelyLed.hasOtherThroughout(t, at)
 			isPossible := mayHaveLed.hasOtherDuring(t, at)
 			if i > 0 {
-				// The times of both pieces are uncertain. inner surely lies between them, and outer
-				// covers all that may.
+				// Second case: did another instance do stray work since the previous piece? If the two
+				// pieces were done within 1-2 s and within 5-6 s, then inner is 2-5 s, which surely lies
+				// between them. outer is 1-6 s, which has all that may.
 				previous := t.strayWork()[i-1].window()
 				inner := span{previous.to, at.from}
 				outer := span{previous.from, at.to}
@@ -111,7 +113,8 @@ func findDisturbances(tenures []*instanceTenure) {
 	}
 }
 
-// lastedUntil returns a time up to which the tenure surely lasted.
+// lastedUntil returns a time up to which the tenure surely lasted. The instance surely had the role up
+// to heldUntil, and stray work may extend that.
 func (t *instanceTenure) lastedUntil() int64 { return max(t.heldUntil, t.surelyDisturbed) }
 
 // surelyActed returns the periods throughout which the instance surely acted as leader.
@@ -135,11 +138,13 @@ func (t *instanceTenure) loneActs() (lone spans) {
 // mayHaveActed returns when the instance may have acted as leader. end is when the history ends. If
 // the instance was not seen to stop by then, the result reaches to histories.OpenTime.
 func (t *instanceTenure) mayHaveActed(end int64) spans {
+	// endedBy is the time by which the instance had surely lost the role.
 	until := max(t.endedBy, t.mayHaveDisturbed)
 	// isLast means that the process lives to the end of the history, and is not elected again.
 	if t.isLast && t.seenToStopAt() > end {
 		until = histories.OpenTime
 	}
+	// Take the whole tenure without its pauses, and add each stray piece, even if it disturbed nobody.
 	all := between(t.began.Earliest, until).without(t.surelyPaused)
 	for _, s := range t.strayWork() {
 		at := t.awakePartOf(s.window())

@@ -46,6 +46,8 @@ func (m *FailoverMeter) findTruncation(t *Term, firstWrite, lastAnswer *historie
 			end.sustaining = append(end.sustaining, f)
 		}
 	}
+	// A kill or a pause of the old leader also cuts the overlap short. Find the first one, up to the
+	// node's next election.
 	interrupts := func(f *recorded.Fault) bool { return f.Start > firstWrite.Completed && stopsProcess(f) }
 	if f := m.faults.findFirst(t.node, lastAnswer.Completed, t.nextOfNode.recordedAt(), interrupts); f != nil {
 		end.interruptedAt = f.From
@@ -65,8 +67,9 @@ func (m *FailoverMeter) seenToStopAt(n *node, firstWrite, lastAnswer *histories.
 	if t == nil {
 		return stopped
 	}
-	// Each entry says that the node had given up the role by some instant. An entry that rests on
-	// assumptions is ignored if the node still answered as leader after that instant.
+	// Each entry says that the node had given up the role by some instant, and its field proof has the
+	// assumptions that this rests on. Use an entry only if the history does not contradict them. Unless
+	// the entry is a fact, also ignore it if the node still answered as leader after that instant.
 	for _, gaveUp := range m.blamer.ends.of(t).gaveUp.done {
 		if m.blamer.prover.accepts(gaveUp.proof) && (gaveUp.proof == noAssumptions || gaveUp.at.time >= lastAnswer.Return) {
 			stopped = min(stopped, gaveUp.at.time)

@@ -7,9 +7,9 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file finds when the overlap of a replaced leader begins. The overlap is the time for which
-// that leader goes on answering although its answers can be stale. They can be stale as soon as a
-// write has succeeded under any later leader:
+// This file finds when the overlap of a replaced leader begins. The overlap is the time for which that
+// leader goes on answering although its answers can be stale. They can be stale as soon as any later
+// leader has committed a write. We say that such a write is "under" the later leader:
 //
 //	n1 leads
 //	n2 leads
@@ -29,11 +29,16 @@ import (
 //	4 s    "n2 leads" is recorded
 //	5 s    write 3 at n2    n2 has surely taken over
 //
-// So there are three answers. possibleWrite is the earliest write that the facts allow. likelyWrite
-// is the earliest if no node took over without a trace. provenWrites are the writes that can be
-// shown to be under a later leader. To show that an overlap exceeds a limit, measure from a proven
-// write. To show that it stays within a limit, measure from one of the other two.
-// provenWrites is in first_write_proven.go.
+// So there are three answers:
+//
+//   - possibleWrite returns write 1. No fact rules out that n2 already led at 1 s.
+//   - likelyWrite returns write 2. It assumes that a takeover leaves a trace in the history, such as a
+//     fault, and there was none before 2 s.
+//   - provenWrites, in first_write_proven.go, has the writes that can be shown to be under a later
+//     leader, such as write 3.
+//
+// An earlier start makes a longer overlap. So to show that an overlap exceeds a limit, measure from a
+// proven write. To show that it stays within a limit, measure from the possible or the likely write.
 
 // firstWriteFinder finds the first write after a Term, which is one leader's time from its recorded
 // takeover to the next takeover.
@@ -49,14 +54,16 @@ func newFirstWriteFinder(b *Blamer, firstReads *FirstReadIndex) *firstWriteFinde
 	return &firstWriteFinder{b.indexedHistory, b, b.takeovers, b.prover, firstReads}
 }
 
-// provenWrite is a write under a later leader. Operation is the acknowledged write or its first
-// read. proof has the assumptions that the result needs, and is the constant noAssumptions if it needs none.
+// provenWrite is a write under a later leader, together with the assumptions that this claim needs.
+// Operation is the acknowledged write or its first read. The field proof has the assumptions, and is the
+// constant noAssumptions if there are none.
 type provenWrite struct {
 	*histories.Operation
 	proof Assumptions
 }
 
 // possibleWrite returns the first write that the facts allow to be under a later leader than t, or nil.
+// It searches from rightfulUntil, the last instant at which t had certainly not been replaced.
 func (f *firstWriteFinder) possibleWrite(t *Term) *histories.Operation {
 	return f.firstWriteElsewhere(t.node, t, f.takeovers.boundsOf(t).rightfulUntil)
 }
@@ -69,14 +76,17 @@ func (f *firstWriteFinder) possibleWrite(t *Term) *histories.Operation {
 // result's Operation is nil if there is no such write.
 func (f *firstWriteFinder) likelyWrite(t *Term) provenWrite {
 	possible := f.possibleWrite(t)
-	// The assumption adds nothing if no term can be missing, and the successor's event says when the
-	// takeover happened at the earliest.
+	// The assumption is not needed if the facts already date the takeover. They do if no term can be
+	// missing after t, and the event that records the successor also gives the earliest time of the
+	// takeover (isDated). And the assumption must not be used if the history contradicts it.
 	isBoundedByFacts := f.blamer.gaps.coverageOf(t).isComplete && t.ReplacedBy != nil && t.ReplacedBy.isDated
 	if isBoundedByFacts || !f.prover.accepts(allTakeovers) {
 		return provenWrite{possible, noAssumptions}
 	}
 	bounds := f.takeovers.boundsOf(t)
 	from := bounds.replaced.lastNotYet() // up to here, the assumption shows that t was not replaced
+	// Use the write that the takeover's bounds already name, or else search from that instant on. Then
+	// check whether a read returned a write of a later leader even earlier.
 	likely := cmp.Or(bounds.likelyFirstWrite, f.firstWriteElsewhere(t.node, t, from))
 	likely = cmp.Or(f.firstReadElsewhere(t.node, t, from, likely), likely)
 	if likely != possible {
@@ -89,6 +99,7 @@ func (f *firstWriteFinder) likelyWrite(t *Term) provenWrite {
 // write under a later leader than the node n, or nil. t is the term of n, or nil for the time before
 // its first term.
 func (f *firstWriteFinder) firstWriteElsewhere(n *node, t *Term, after instant) (first *histories.Operation) {
+	// Find the first acknowledgement that fits. A first read wins if it completed earlier.
 	acks := n.leadership.acks
 	for _, write := range acks[sort.Search(len(acks), func(i int) bool { return after.before(f.returned(acks[i])) }):] {
 		if f.mayBeUnderLaterLeader(n, t, write) {
@@ -116,9 +127,12 @@ func (f *firstWriteFinder) firstReadElsewhere(n *node, t *Term, after instant, b
 	return nil
 }
 
-// mayBeUnderLaterLeader reports whether a leader later than the term t of the node n may have
-// committed a write. Only two things rule that out: the write was sent to n itself, or it is a fact
-// that the write's node served it as the deposed leader of t or of an earlier term.
+// mayBeUnderLaterLeader reports whether a later leader may have committed a write. n is the old leader,
+// and t is its term. Only two things rule that out:
+//
+//   - The write was sent to n itself.
+//   - The write's node served it as a deposed leader, whose term was no later than t. This must be a
+//     fact that needs no assumptions.
 func (f *firstWriteFinder) mayBeUnderLaterLeader(n *node, t *Term, write *histories.Operation) bool {
 	if write.Node != 0 && f.nodeName(write) == n.name {
 		return false

@@ -8,17 +8,16 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file explains to the user how an acknowledged write, or message, was lost. It proves nothing
-// itself: the checks have already put the lost writes into s.Losses. Narrator.FindStory tries
-// findLostWrite and findLostMessage on the reads and writes of a proof, and each returns nil if it
-// does not match.
+// This file explains to the user how an acknowledged write, or message, was lost. It changes no verdict.
+// A check has already found a witness, which is a few operations that show a violation. s.reads and
+// s.writes are its reads and writes. Narrator.FindStory tries findLostWrite and findLostMessage on them,
+// and each returns nil if it finds no loss to explain.
 //
-// A story consists of sentences and a table of evidence. sb.cite puts an access (one read or write
-// of one key) into that table, with a note for its cell. Final reads are the reads at the end of
-// the run, after the system has settled.
+// The explanation is called a story, and consists of sentences and a table of evidence. sb.cite puts an
+// access (one read or write of one key) into that table, with a note for its cell.
 
-// findLostWrite looks for a lost write that a read of the proof returned or missed, or that is
-// itself part of the proof.
+// findLostWrite looks for a lost write that a read of the witness returned or missed, or that is itself
+// part of the witness. It looks only if the checks have found some loss.
 func (s *storyFinder) findLostWrite() *StoryBuilder {
 	if !s.Losses.Any {
 		return nil
@@ -37,17 +36,24 @@ func (s *storyFinder) findLostWrite() *StoryBuilder {
 	return nil
 }
 
-// isLost reports whether a write was acknowledged and then lost. The write may be nil.
+// isLost reports whether a write was acknowledged and then lost. The write may be nil. There are two
+// kinds of evidence:
+//
+//   - The checks have listed the write in s.Losses (isListedAsLost).
+//   - The write is missing from all final reads, which are the reads at the end of the run, after the
+//     system has settled (isInNoFinalRead).
 func (s *storyFinder) isLost(write *access) bool {
 	if write == nil || write.Outcome != histories.Happened {
 		return false
 	}
-	// Kafka's brokers only cache who leads a partition. If none of them has a change of leader, the
-	// controller's store may still have it, so only the system's own log can show that it is lost.
+	// If the write changes the leader of a Kafka partition, reads are no evidence. They come from the
+	// brokers' caches, and the controller's store may have the change although no broker has it. So the
+	// loss must have been found in the system's own log or store (ByLog).
 	if _, _, namesLeader := write.leaderAndEpoch(); namesLeader {
 		return s.Losses.ByLog && write.isListedAsLost()
 	}
-	// A transaction is listed as lost if any of its writes is lost, which need not be this write.
+	// The list names whole operations. A transaction (HasSteps) is listed if any of its writes is lost,
+	// which need not be this write. So for a transaction, only the final reads count.
 	return (write.isListedAsLost() && !write.F.HasSteps()) || write.isInNoFinalRead()
 }
 
@@ -80,6 +86,7 @@ func firstLostInSeries(write *access) *access {
 
 // buildLostWrite builds the story of a lost write: who acknowledged it, who returned it, and who lacked it.
 func (s *storyFinder) buildLostWrite(write *access) *StoryBuilder {
+	// Prefer the first write of a series of lost writes, provided that some read returned it.
 	firstLost := firstLostInSeries(write)
 	if readWith, _ := s.readsShowingLoss(firstLost); readWith != nil {
 		write = firstLost
@@ -106,6 +113,7 @@ func (s *storyFinder) buildLostWrite(write *access) *StoryBuilder {
 		// No read certainly lacks the write. Show at least that another node had a value that survived.
 		sb.describePeer(findPeerRead(readWith, func(read *access) bool { return read.datum != write.datum && !s.holdsLostValue(read) }))
 	}
+	// End with the reason why the write is lost, and not merely late.
 	switch {
 	case write.isInNoFinalRead():
 		sb.addSentence("No read had the write after the system had settled.")
@@ -117,8 +125,8 @@ func (s *storyFinder) buildLostWrite(write *access) *StoryBuilder {
 	return sb
 }
 
-// readsShowingLoss returns a read that returned a lost write, and a late read that lacked it. Either
-// may be nil. It looks at the reads soon after the write, the final reads and the reads of the proof.
+// readsShowingLoss returns a read that returned a lost write, and a late read that lacked it. Either may
+// be nil. It looks at the reads soon after the write, the final reads and the reads of the witness.
 func (s *storyFinder) readsShowingLoss(write *access) (readWith, readWithout *access) {
 	k := write.key
 	later := invokedBetween(k.reads, write.Completed, histories.Open)
@@ -163,6 +171,7 @@ func (sb *StoryBuilder) describeLoss(write *access) {
 	sb.Story.LostChange = sb.changeName(write)
 	sb.setSummary("%s was acknowledged and then lost", sb.Story.LostChange)
 	sb.addSentence("A write was lost.")
+	// If a split brain explains the loss, describe that. Otherwise just say who acknowledged the write.
 	if split := findSplit(write, nil); split != nil {
 		sb.blameSplit(split, write)
 	} else {
@@ -174,6 +183,7 @@ func (sb *StoryBuilder) describeLoss(write *access) {
 // change of colour to blue".
 func (sb *StoryBuilder) acknowledgementText(write *access) string {
 	preposition := "At "
+	// For some writes, timeText gives the time of the request, and the acknowledgement came after it.
 	if sb.isDatedBySending(write) {
 		preposition = "After "
 	}

@@ -9,9 +9,11 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file explains to the user how two copies of the data contradict each other, where either may
-// be the right one. A copy is one node as seen through one read path, and access.observer
-// identifies it. Narrator.FindStory tries these patterns on the reads and writes of a proof:
+// This file explains to the user how two copies of the data contradict each other, where either may be
+// the right one. A copy is one node as seen through one read path, and access.observer identifies it.
+//
+// A check has already found a witness, which is a few operations that show the violation. s.reads and
+// s.writes are its reads and writes. Narrator.FindStory tries these patterns on them:
 //
 //	findOppositeValues        n1 reads 1 and then 2, but n2 reads 2 and then 1
 //	findOppositeChanges       n1 has write A without B, but n2 has B without A
@@ -97,7 +99,9 @@ func (s *storyFinder) findOppositeChanges() *StoryBuilder {
 			}
 			onlyAtA := onlyIn(a1, b2)
 			onlyAtB := onlyIn(b1, a2)
-			// lacks is false for nil. Two writes of one transaction have no order to disagree about.
+			// Each copy must lack the other's write. The method lacks returns false if onlyIn found no
+			// write. The writes must also be of different transactions, or they have no order to
+			// disagree about.
 			if b2.lacks(onlyAtA) && a2.lacks(onlyAtB) && onlyAtA.Operation != onlyAtB.Operation {
 				return s.buildOppositeChanges(conflictSide{a1, a2, onlyAtA, onlyAtB}, conflictSide{b1, b2, onlyAtB, onlyAtA})
 			}
@@ -123,6 +127,7 @@ func (s *storyFinder) buildOppositeChanges(a, b conflictSide) *StoryBuilder {
 		} else {
 			sb.addSentence("At %s %s %s, and at %s it still %s.", sb.timeText(side.firstRead), sb.copyName(side.firstRead), sb.readPhrase(side.firstRead), sb.timeText(side.secondRead), sb.readPhrase(side.secondRead))
 		}
+		// Find out whether this copy got the missed write later, or still lacked it in a final read.
 		switch r := findRecoveryOfWrite(side.secondRead, side.missedWrite); {
 		case r.isHealed:
 			healed = append(healed, r.read)
@@ -227,8 +232,9 @@ func (s *storyFinder) findVersionConflict() *StoryBuilder {
 	return nil
 }
 
-// findVersionConflictInHistory is like findVersionConflict, but searches the whole history for the second
-// access. A verdict lists only a few proofs, so the proof of a later conflict may be just one read.
+// findVersionConflictInHistory is like findVersionConflict, but searches the whole history for the
+// second access. A verdict lists only a few witnesses, so the witness of a later conflict may be just
+// one read.
 func (s *storyFinder) findVersionConflictInHistory() *StoryBuilder {
 	for _, read := range slices.Backward(s.reads) {
 		if !read.hasVersion() {

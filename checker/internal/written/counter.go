@@ -16,8 +16,8 @@ import (
 //	read 0    stale: the value was 1 or 2, so the read missed the increment
 //
 // The lower bound is the start, plus the increments that are known to have taken effect, minus all
-// decrements that have been sent. A read below that bound has missed an increment. The upper bound is
-// the mirror image, and a read above it has missed a decrement.
+// decrements that have been sent. Here that is 0 + 2 - 1 = 1. A read below that bound has missed an
+// increment. The upper bound is the mirror image, and a read above it has missed a decrement.
 type counter struct {
 	h        *histories.History
 	start    int64

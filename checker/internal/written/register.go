@@ -58,21 +58,29 @@ type Register struct {
 	firstMisses func() []*histories.Operation
 }
 
-// writeEffect has what steps 2 and 3 need to know about one write. A proof of a write is an operation
-// which shows that the write took effect: its acknowledgement, or an early read.
+// writeEffect has what steps 2 and 3 need to know about one write. In the names here, the proof of a
+// write is the operation which shows that the write took effect: its acknowledgement, or an early read.
+//
+//	write 1  acknowledged at position 10
+//	write 2  acknowledged at position 30, but a read returned 2 at position 20
+//
+// The write of 1 is known by position 10, and the write of 2 by position 20.
 type writeEffect struct {
-	// firstProofFromHere is the earliest proof of this write or of any write that was sent later, or
-	// nil. If this is the first write that a read missed, the proof shows that the read's value is old.
+	// firstProofFromHere is for step 3. It is the earliest proof of this write or of any write that was
+	// sent later, or nil. If this write is newer than a read's value, so are all those later writes.
+	// Their earliest proof is therefore the first operation to show that the read's value is old.
 	firstProofFromHere *histories.Operation
-	// knownBy is the position by which this write had surely taken effect. If its value was written
-	// before, it covers those earlier writes too.
+	// knownBy is for step 2. It is the position by which this write, and all earlier writes of the same
+	// value, had surely taken effect.
 	knownBy int32
-	// mayComeLate is set if one of these writes has no proof, for example because it timed out. That
-	// write may take effect at any later time, so no read of the value is surely stale.
+	// mayComeLate is true if this write, or an earlier write of the same value, has no proof, for
+	// example because it timed out. Such a write may take effect at any later time, so no read of the
+	// value is surely stale, and knownBy must not be used.
 	mayComeLate bool
 }
 
-// newRegister indexes the writes of a key. reads and earlyReads are called only when they are needed.
+// newRegister indexes the writes of a key, which are in order of invocation. reads and earlyReads are
+// called only when they are needed.
 func newRegister(initial histories.Datum, writes []Entry, reads, earlyReads func() []Entry) *Register {
 	r := &Register{initial: initial, writes: writes, reads: reads, indexes: make([]int32, len(writes))}
 	data := make([]histories.Datum, len(writes)+1)
@@ -144,7 +152,8 @@ func (r *Register) isEarlyRead(read Entry) bool {
 	return n >= 0 && r.writes[n].Invoked < read.Completed && read.Completed < r.writes[n].Completed
 }
 
-// firstOfEachValue computes firstEarlyReads from the early reads.
+// firstOfEachValue returns, for each value, the early read that completed first. The result is indexed
+// by the first write of the value.
 func (r *Register) firstOfEachValue(reads []Entry) []*histories.Operation {
 	first := make([]*histories.Operation, len(r.writes))
 	for _, read := range reads {
@@ -155,8 +164,8 @@ func (r *Register) firstOfEachValue(reads []Entry) []*histories.Operation {
 }
 
 // firstProofOf returns the first operation to show that the nth write took effect, or nil. That is an
-// early read of its value, or else its acknowledgement. The read counts only if no other write of the
-// value had been sent by then:
+// early read of its value, or else its acknowledgement. An early read does not count if it may have
+// returned another write of the same value:
 //
 //	write 1      |----------------------|
 //	write 1 again  |--|
@@ -164,15 +173,18 @@ func (r *Register) firstOfEachValue(reads []Entry) []*histories.Operation {
 func (r *Register) firstProofOf(n int32) *histories.Operation {
 	write := r.writes[n]
 	read := r.firstEarlyReads()[n]
-	// If the write had been sent again, the read shows that one attempt took effect, but not which.
 	if read != nil && len(r.candidates(Entry{read, write.Datum})) == 1 {
 		return read
 	}
 	return write.acknowledgement()
 }
 
-// ownEffect returns the effect of the nth write alone. findEffects adds what the other writes
-// contribute.
+// ownEffect returns the writeEffect of the nth write as if there were no other writes. findEffects adds
+// what the other writes contribute.
+//
+// The two uses of an early read differ. If the value was sent twice, the read shows that one of the two
+// writes took effect, but not which. That is enough for firstProofFromHere, which covers later writes
+// too. It is not enough for knownBy, which needs a proof of this very write.
 func (r *Register) ownEffect(n int32) writeEffect {
 	e := writeEffect{firstProofFromHere: FirstToComplete(r.writes[n].acknowledgement(), r.firstEarlyReads()[n])}
 	proof := r.firstProofOf(n)
@@ -187,12 +199,14 @@ func (r *Register) ownEffect(n int32) writeEffect {
 // "no further write".
 func (r *Register) findEffects() []writeEffect {
 	all := make([]writeEffect, len(r.writes)+1)
+	// Go backwards, so that firstProofFromHere of each write can include all later writes.
 	for _, n := range slices.Backward(r.indexes) {
 		all[n] = r.ownEffect(n)
 		all[n].firstProofFromHere = FirstToComplete(all[n].firstProofFromHere, all[n+1].firstProofFromHere)
 	}
-	// A read of a repeated value may have returned any of its writes so far, so each write inherits
-	// from the previous write of its value.
+	// After "write 1; write 2; write 1", a read of 1 may have returned either write of 1. Step 2 needs
+	// the moment by which both had taken effect. So the second write of 1 takes the later knownBy of the
+	// two, and may come late if either may.
 	for _, list := range r.repeated {
 		for i, n := range list[1:] {
 			before := all[list[i]] // list[i] precedes n, since the loop skips list[0]
@@ -259,8 +273,8 @@ func (r *Register) Missed(read Entry) *histories.Operation {
 	return r.firstMisses()[list[len(list)-1]]
 }
 
-// MissedAcknowledgement returns the first write that is newer than the value of a read, and that was
-// acknowledged before the read began. It returns nil if there is none.
+// MissedAcknowledgement is like Missed, but returns only a write that was acknowledged before the read
+// began. It returns the first such write that is newer than the read's value, or nil.
 func (r *Register) MissedAcknowledgement(read Entry) *histories.Operation {
 	seen := r.effectSeenBy(read)
 	if seen.mayComeLate {
@@ -288,7 +302,8 @@ func (r *Register) mayHideMiss(read Entry) bool {
 		return false
 	}
 	showedOtherValue := func(e Entry) bool { return e.Precedes(read.Operation) && e.Datum != read.Datum }
-	// Another read counts only if it may have returned one of these writes.
+	// A read of another value is a sign only if that value may be newer, which means that its last
+	// candidate is one of these writes or a later one.
 	readNewerValue := func(other Entry) bool {
 		list := r.candidates(other)
 		return showedOtherValue(other) && len(list) > 0 && r.writes[list[len(list)-1]].Invoked >= valueKnownAt
