@@ -12,27 +12,37 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file handles histories whose clocks are coarse or may differ. Two consecutive operations of
-// one client can then seem to overlap, although their order is certain. Such a pair is a
-// recorded.Turn.
+// This file handles histories whose clocks are coarse or may differ. Two consecutive operations of one
+// client can then seem to overlap, although their order is certain. A pair of consecutive operations of
+// one client is called a turn (recorded.Turn).
 //
-// The linearizability search cannot be given these pairs directly. It knows only when each operation
+// The linearizability search cannot be given the turns directly. It knows only when each operation
 // begins and ends, and intervals cannot express every order:
 //
 //	client 1: A1, then A2
 //	client 2: B1, then B2     all four within the clock error
 //
-// Suppose that we shorten A1 to end before A2 begins, and B1 to end before B2 begins. Then A1 also
-// ends before B2 begins, or B1 ends before A2 begins. Neither is known to be true.
+// Suppose that we shorten A1 to end before A2 begins, and B1 to end before B2 begins. Then A1 also ends
+// before B2 begins, or B1 ends before A2 begins. Neither is known to be true.
 //
 // So such a history is checked in up to three steps:
 //
-//   - searchInClientOrder shortens the operations anyway. That is stricter than the truth, so a pass
-//     counts, but a failure does not.
-//   - If that search does not pass, the caller searches the history as it was recorded. That is more
-//     lenient than the truth, so a failure counts, but a pass may be wrong.
-//   - addClientOrderViolations and addSequentialOrder then look for violations that were missed. The
-//     flag lacksClientOrder says that this step is needed.
+//  1. The strict search (searchInClientOrder) shortens the operations anyway. That is stricter than the
+//     truth, so a pass counts, but a failure does not.
+//  2. If the strict search does not pass, the caller runs the lenient search, on the history as it was
+//     recorded. That search ignores the turns, so a failure counts, but a pass may be wrong.
+//  3. addClientOrderViolations and addSequentialOrder look for violations that were missed.
+//
+// Two flags of the judgement tell step 3 what happened before. valuesFitTurns means that the strict
+// search passed. lacksClientOrder means that step 3 must run:
+//
+//	the strict search                    valuesFitTurns   lacksClientOrder
+//	did not pass                         false            true
+//	passed, on registers with versions   true             true
+//	passed, on anything else             true             false
+//
+// The second row needs step 3 because the search normally compares only values, and the versions may
+// still contradict a client's order.
 
 // searchInClientOrder is the strict search. If it finds a linearization, it stores the result in j
 // and returns true.
@@ -43,8 +53,7 @@ func (j *judgement) searchInClientOrder(ctx context.Context) (found bool) {
 	}
 	j.linear = result
 	j.valuesFitTurns = true
-	// The search has only shown that the values fit each client's order. The versions of a register
-	// may demand another order, so the checks that follow each client must still run.
+	// j.versions is set if the system returned versions. This is the second row of the table above.
 	j.lacksClientOrder = j.versions && j.spec.Model.Register
 	return true
 }
@@ -78,11 +87,17 @@ func withClientOrderEnforced(h *histories.History, turns []recorded.Turn) *histo
 	return &ordered
 }
 
-// undisturbedTurns returns the overlapping turns whose earlier operation can safely be shortened.
-// Suppose that A1 and A2 are on one key, and that A1 is shortened to end just before A2 begins. That
-// also puts A1 before any operation that begins in the part that was cut off. If no other client
-// begins an operation on the key in that part, no false order is added. So a violation that is found
-// with only these turns enforced is real.
+// undisturbedTurns returns the overlapping turns that can be enforced without adding a false order.
+// Take three operations on one key:
+//
+//	A1  |----------|
+//	A2       |----------|
+//	B1         |--|          another client
+//
+// If A1 is shortened to end before A2 begins, A1 also ends before B1 begins, which may be false. So B1
+// disturbs the turn. A turn is undisturbed if no other client begins an operation on the key between
+// the start of A2 and the end of A1. A violation that is found with only undisturbed turns enforced is
+// real.
 func (j *judgement) undisturbedTurns() (turns []recorded.Turn) {
 	ops := j.h.Operations
 	// onKey lists the operations of one key in order of invocation, as indexes into ops.
@@ -116,12 +131,13 @@ func (j *judgement) undisturbedTurns() (turns []recorded.Turn) {
 	return turns
 }
 
-// addClientOrderViolations adds the violations that depend on each client's order. It runs after the
-// lenient search. For registers with versions it also runs after the strict search, which ignores
-// versions.
+// addClientOrderViolations corrects j.answers, the answer for each consistency level, after a search
+// that may have missed violations of a client's order. It adds such violations, and withdraws the
+// passes that are no longer justified.
 func (j *judgement) addClientOrderViolations(ctx context.Context) {
-	// A client that goes back to an older value breaks monotonic reads. If both reads have the same
-	// observer (their node, or the client if nodes are not named), that breaks ordered lag too.
+	// First, find clients that read a new value and then an older one. j.sessions already lists them as
+	// violations of monotonic reads. If one node served both reads, that node went back, which violates
+	// ordered lag too. The observer of a read is its node, or its client if nodes are not named.
 	for _, f := range j.sessions.Flaws {
 		first := &j.h.Operations[f.First]
 		second := &j.h.Operations[f.Second]
@@ -129,17 +145,19 @@ func (j *judgement) addClientOrderViolations(ctx context.Context) {
 			j.addFlaw(KindRegress, "a client read an older value after a newer one", f.First, f.Second)
 		}
 	}
+	// Second, withdraw the passes that rest on a doubtful order of the writes.
 	if j.spec.Model.Register && (j.answers[MonotonicWrites] == Undecided || j.answers[WritesFollowReads] == Undecided) {
-		// The check of registers chooses one order of the writes, and judges the session guarantees by
-		// it. Monotonic writes or writes follow reads is undecided if the chosen order contradicts the
-		// order of some client. The chosen order may then be wrong, so it cannot show that any session
-		// guarantee holds.
+		// The check of registers chooses one order of the writes, and judges all session guarantees by
+		// it. Suppose that a client wrote 1 and then 2, but the chosen order has 2 before 1. The check
+		// then leaves MonotonicWrites undecided. It does the same with WritesFollowReads if the order
+		// contradicts a client's read and later write. The chosen order may be wrong in either case, so
+		// it cannot show that any session guarantee holds.
 		for _, l := range sessionGuarantees {
 			j.answers[l] = worseAnswer(j.answers[l], Undecided)
 		}
 	}
-	// Normally a linearizable history keeps all session guarantees. The lenient search does not prove
-	// that, so check them directly. Only sets and counters have the rules for this (growth).
+	// Third, check the session guarantees of sets and counters, the models that have the field growth.
+	// Normally they follow from linearizability, but a pass of the lenient search does not prove them.
 	if j.linear.Answer == linear.Holds && j.model.growth != nil {
 		j.model.growth.judgeSessions(j)
 	}
@@ -148,7 +166,8 @@ func (j *judgement) addClientOrderViolations(ctx context.Context) {
 	if !passedOnlyLenientSearch {
 		return
 	}
-	// That pass may be wrong. Search once more, with the turns that can safely be enforced.
+	// Fourth, test a pass of the lenient search: search once more, with the turns that can safely be
+	// enforced.
 	if turns := j.undisturbedTurns(); len(turns) > 0 {
 		for _, f := range linear.Check(ctx, withClientOrderEnforced(j.h, turns), j.view.Keys, j.searched(), j.searchOptions()).Failures {
 			if len(f.Witness) > 0 {
@@ -163,13 +182,21 @@ func (j *judgement) addClientOrderViolations(ctx context.Context) {
 	}
 }
 
-// addSequentialOrder searches for one order of all operations on registers that keeps each client's
-// order. If there is none, the history is not linearizable either. If there is one, it may decide
-// the session guarantees. reason is "" unless the search decides the promised level.
+// addSequentialOrder checks registers for sequential consistency: is there one order of all operations
+// that keeps each client's order? This search ignores real time, so it can take every turn into
+// account. Either result is useful:
+//
+//   - If there is no such order, the history is not linearizable either.
+//   - If there is one, and ordered lag holds too, the undecided session guarantees hold.
+//
+// The function runs while the verdict v is being built, and v.Levels is the same map as j.answers. If
+// it refutes the level that the user requires, it returns the text of the violation. Otherwise it
+// returns "".
 func (j *judgement) addSequentialOrder(ctx context.Context, v *Verdict) (reason string) {
 	isUndecided := func(l Level) bool { return v.Levels[l] == Undecided }
-	// A pass may still be wrong in two cases. The strict search did not pass (valuesFitTurns is false).
-	// Or versions order the writes across keys (Revisions), which the strict search ignores.
+	// Search only if the result can change an answer. A pass of linearizability may still be wrong if it
+	// came from the lenient search. It may also be wrong if all keys share one sequence of versions
+	// (History.Revisions), since the strict search ignores the order that this gives across keys.
 	mayRefutePass := v.Levels[Linearizable] == Holds && (!j.valuesFitTurns || j.h.Revisions)
 	mayDecideGuarantee := slices.ContainsFunc(sessionGuarantees, isUndecided)
 	if !j.spec.Model.Register || (!mayRefutePass && !mayDecideGuarantee) {
@@ -186,14 +213,16 @@ func (j *judgement) addSequentialOrder(ctx context.Context, v *Verdict) (reason 
 	if v.Levels[Linearizable] != Holds {
 		return ""
 	}
+	// result.Flaw is the violation of sequential consistency, or nil. A violation refutes the pass.
 	return j.addFlawOfOtherLevel(v, result.Flaw, j.applyImplications)
 }
 
-// applyImplications propagates answers between levels: if a level holds, so do all weaker ones, and
-// if it is violated, so are all stronger ones.
+// applyImplications propagates answers between levels: if a level holds, so do all weaker ones, and if
+// it is violated, so are all stronger ones.
 //
-// There is one exception. If the search ignored the order within clients, then a pass of
-// linearizability, for example, does not show that read-your-writes holds.
+// There is one exception. Linearizability implies read your writes only because real time includes each
+// client's order. If lacksClientOrder is set, the search did not keep that order. So a pass then does
+// not carry over from a level about real time to a level about clients (needsClients).
 func (j *judgement) applyImplications() {
 	implication.Apply(j.answers, func(stronger, weaker Level) bool {
 		isFromRealTimeToClients := j.lacksClientOrder && weaker.needsClients() && !stronger.needsClients()

@@ -52,6 +52,8 @@ func (c *check) checkCoordination(_ context.Context, promise Level) (*Verdict, e
 	slices.SortStableFunc(v.Anomalies, func(a, b Anomaly) int { return a.Kind.Graver(b.Kind) })
 	// If the search was incomplete, the anomalies found may not be the only ones.
 	v.MayHide = whyUndecided != "" && v.breaksAnyLevel()
+	// describe gives the verdict's reason: the main anomaly if the history is divergent, else why it is
+	// undecided, else a summary of what was checked.
 	describe := func(v *Verdict) string {
 		if v.Verdict == ClassDivergent {
 			return messageSentence(v, whyUndecided, 0)
@@ -81,12 +83,12 @@ func (c *check) measureCoordinationStaleness(v *Verdict, all *order.View, found 
 	return stale
 }
 
-// markUndecidedCoordination marks the levels that the search could not settle as undecided, and
-// returns why. It returns "" if there is no such level.
+// markUndecidedCoordination marks the levels that the search could not settle as undecided, and returns
+// why. It returns "" if there is no such level.
 //
-// If a change timed out, the search has to choose whether it took effect. When the search finds no
-// choices that explain some response, that proves no violation, since it may have missed the right
-// ones.
+// If a create times out, the search has to choose whether it took effect, and likewise for every other
+// change of unknown outcome. The search may miss the right combination of these choices. So a response
+// that the search could not explain leaves a level undecided, and is no violation.
 func (c *check) markUndecidedCoordination(v *Verdict, x *explainer, found *coordination.Result) (whyUndecided string) {
 	if len(found.Unread) > 0 { // a final read failed
 		whyUndecided = "the final " + x.text(found.Unread[0]) + ", was not repeated with success"
@@ -98,8 +100,8 @@ func (c *check) markUndecidedCoordination(v *Verdict, x *explainer, found *coord
 		v.Levels[OrderedLag] = Undecided
 		v.Levels[Linearizable] = Undecided
 	} else if found.MaybeStale != -1 && !c.allows(KindStale) {
-		// The operation MaybeStale was explained only by letting a read be stale. That is enough for
-		// ordered lag, but not for linearizability.
+		// found.MaybeStale is an operation that the search could explain only by letting a read be stale.
+		// That is enough for ordered lag, but not for linearizability.
 		whyUndecided = "one order explains all answers, but a read may be stale: if none is, no outcomes were found for the unknown changes that explain the " + x.text(found.MaybeStale)
 		v.Levels[Linearizable] = Undecided
 	}

@@ -16,15 +16,16 @@ import (
 	"github.com/stalemate-io/stalemate/internal/english"
 )
 
-// This file explains the divergences of a verdict to the user. Suppose that the checks have found
-// reads at n2 that no order of the writes explains. The verdict then has an Episode, which is a
-// period in which one node served wrong reads on one read path. So far, the episode has only a
-// placeholder text, which says that a read fits no order. This file replaces the placeholder by a
-// story, such as "n2 skipped the change of x to 2", and adds a table of what each node held.
+// This file explains the divergences of a verdict to the user. Suppose that the checks have found reads
+// at n2 that no order of the writes explains. The verdict then has an Episode, which is a period in
+// which one node served wrong reads on one read path. So far, the episode has only a placeholder text,
+// which says that a read fits no order. This file replaces the placeholder by a story, such as "n2
+// skipped the change of x to 2". It also adds a table of what each node held, in the field Copies.
 //
-// Package narrate does the writing. It takes a proof, which is the few operations that show an
-// anomaly, and returns a StoryBuilder with the story and the means to build the table. This file
-// chooses the proofs, and stores the results in the verdict.
+// Package narrate does the writing. Its input is an anomaly's witness, the few operations that show the
+// anomaly. Its output is a StoryBuilder, which has the story and can build the table. This file chooses
+// the anomalies to pass to it, and stores the results in the verdict. In this file, a "proof" is always
+// such an anomaly with its witness.
 //
 // Stories only explain a verdict and never change it. They are added last, since a story must know
 // which writes are lost.
@@ -71,6 +72,7 @@ type storyWriter struct {
 func (s storyWriter) addAllStories() {
 	v := s.v
 	splits := splitEpisodes{} // the split brains found so far
+	// merged has the indexes of the episodes that became part of an earlier one.
 	var merged []int
 	for i := range v.Episodes {
 		e := &v.Episodes[i]
@@ -101,28 +103,30 @@ func (s storyWriter) addAllStories() {
 // episode was merged into an earlier episode of the same split brain, in which case the caller must
 // remove it.
 func (s storyWriter) addEpisodeStory(e *Episode, splits splitEpisodes) (isMerged bool) {
-	// The placeholder story names the episode's first contradictory read. Look for a story in the
-	// proof, and then in the proof together with that read.
+	// Step 1: find a story. Start from the episode's own proof. If the episode has none that shows a
+	// divergence, start from its first contradictory read, which the placeholder names.
 	firstWrongRead := e.Divergence.Facts[0].Index
 	proof := e.Proof
 	if proof == nil || !proof.Kind.Divergent() {
 		proof = s.proofOfRead(e.Path, firstWrongRead)
 	}
 	builder := s.findStory(e.Path, proof)
+	// The proof's witness may lack that read. If no story was found, add the read and try again.
 	proofWithRead := s.proofForNarrator(e.Path, proof).With(firstWrongRead)
 	isReadNew := len(proofWithRead.Parts) > len(proof.Witness)
 	if builder == nil && isReadNew && slices.Contains(kindsWithStories, proof.Kind) {
 		builder = s.FindStory(proofWithRead)
 	}
-	// If the story is a split brain, the episode moves from the node that answered to the node that
-	// was cut off. Episodes of other kinds, about deposed leaders or rolled-back writes, already
-	// name the right node.
+	// Step 2: decide which node to blame. If the story is a split brain, the episode moves from the node
+	// that answered to the node that was cut off. That applies only to the kind EpisodeContradiction.
+	// Episodes about deposed leaders or rolled-back writes already name the right node.
 	isSplitBrain := func() bool { return builder != nil && builder.Split != nil && e.Kind == EpisodeContradiction }
 	if isSplitBrain() {
 		// The node that answered may also have a defect of its own, such as being stuck. A story about
 		// that defect takes precedence, and the episode then stays with its node.
 		builder = cmp.Or(s.findUnrelatedStory(e), builder)
 	}
+	// Step 3: store the story in the episode.
 	switch {
 	case isSplitBrain():
 		isMerged = splits.addOrMerge(e, builder)
@@ -138,8 +142,10 @@ func (s storyWriter) addEpisodeStory(e *Episode, splits splitEpisodes) (isMerged
 		}
 		e.setStory(builder.Story)
 	default:
+		// No story fits, so the placeholder stays. The table still needs a builder.
 		builder = s.BuildWithoutStory(proofWithRead, firstWrongRead)
 	}
+	// Step 4: add the table. Only the worst episode of each path has a Proof, and so gets a table.
 	if e.Proof != nil {
 		builder.AddProofToTable(s.proofForNarrator(e.Path, e.Proof))
 		e.Copies = builder.BuildTable(s.causesOf(e))
@@ -227,12 +233,12 @@ func (s storyWriter) addStoryOfFirstLoss() {
 	}
 }
 
-// addStoryOfPath adds a story for a path that is divergent or has lost writes, if none of its
-// episodes has one. That is the usual case for sets, counters and messages, whose episodes have no
-// stories. verdict is the verdict on that path, or the whole verdict.
+// addStoryOfPath adds a story for a path that is divergent or has lost writes, if none of its episodes
+// has one. That is the usual case for sets, counters and messages, whose episodes have no stories.
+// verdict is the verdict on that path, or the whole verdict.
 //
-// It looks for a story in the anomalies, and then among the operations near the main proof. As a
-// last resort, it adds only a table.
+// It makes three attempts: a story from one of the path's anomalies, a story from the operations near
+// the main anomaly, and a table without a story.
 func (s storyWriter) addStoryOfPath(name string, verdict *Verdict) {
 	if verdict.Verdict != ClassDivergent && verdict.ProvenLosses() == 0 {
 		return
@@ -250,14 +256,19 @@ func (s storyWriter) addStoryOfPath(name string, verdict *Verdict) {
 	if slices.ContainsFunc(withTables, func(e Episode) bool { return e.Divergence.IsTold() }) {
 		return
 	}
-	// Suppose that the user requires only read committed, and the history violates it. That level
-	// allows divergence, so a story such as "n2 went back to an older value" would not explain the
-	// failure. A divergence is relevant only if the required level forbids it, or was not violated.
+	// A story must not distract from the real failure. Suppose that the user requires only read
+	// committed, and the history violates that level. Read committed allows divergence, so the story "n2
+	// went back to an older value" would not explain the failure. In such a case the divergence is not
+	// relevant, and a table that exists already is enough.
+	//
+	// The field Promise is the required level, and Kept says whether the history met it. A level that
+	// implies ordered lag forbids divergence.
 	requiredLevel := verdict.Promise
 	isDivergenceRelevant := verdict.Kept != Violated || requiredLevel.Implies(OrderedLag)
 	if len(withTables) > 0 && !isDivergenceRelevant {
 		return
 	}
+	// First attempt: the anomalies of the path.
 	if builder, proof := s.findStoryAmongAnomalies(path, verdict); builder != nil {
 		s.addOtherDivergence(path, builder, proof)
 		return
@@ -265,6 +276,7 @@ func (s storyWriter) addStoryOfPath(name string, verdict *Verdict) {
 	if verdict.Verdict != ClassDivergent || len(verdict.Anomalies) == 0 {
 		return
 	}
+	// Second attempt: the operations near the main anomaly.
 	proof := mainProof(verdict)
 	if isDivergenceRelevant && !s.allowsAnomalies {
 		if builder := s.FindStoryNearby(s.proofForNarrator(path, proof)); builder != nil {
@@ -272,6 +284,7 @@ func (s storyWriter) addStoryOfPath(name string, verdict *Verdict) {
 			return
 		}
 	}
+	// Third attempt: only a table, if the path has none yet.
 	if len(withTables) == 0 && slices.Contains([]narrate.Data{narrate.Sets, narrate.Counters, narrate.Lists}, s.Data) {
 		s.addTableWithoutStory(path, proof)
 	}

@@ -38,8 +38,10 @@ type splitKey struct {
 // episodes of that split brain are merged into it.
 type splitEpisodes map[splitKey]*splitEpisode
 
-// addOrMerge takes an episode and its story, which must be about a split brain (builder.Split). If
-// e is the first episode of that split brain, it is reassigned to the node that the story blames.
+// addOrMerge takes an episode and its story, which is the explanation that the user reads. The story
+// must be about a split brain, so builder.Split is set.
+//
+// If e is the first episode of that split brain, e is reassigned to the node that the story blames.
 // Otherwise e is merged into the first episode, and the caller must remove e. In both cases, the
 // story's closing sentence is updated to count all reads so far.
 func (all splitEpisodes) addOrMerge(e *Episode, builder *narrate.StoryBuilder) (isMerged bool) {

@@ -36,7 +36,7 @@ func (counterGrowth) shrinks(added histories.Value) bool {
 	return n < 0
 }
 
-// sizes measures a read by the sum that it returned.
+// sizes returns a function that gives the size of a read's result. For a counter, that is the sum.
 func (counterGrowth) sizes(j *judgement, _ []int32) func(read int32) int64 {
 	return func(read int32) int64 { return j.integerOrZero(j.h.Operations[read].Result) }
 }
@@ -62,21 +62,26 @@ func (counterGrowth) earliestStarts(j *judgement, key int32, ops []int32) func(*
 	}
 }
 
-// callsNear is used when a search for an order got stuck at a read. It returns a much shorter list of
-// calls around that read, in which a second search may find the violation quickly. A model.Call is an
-// operation as the search sees it, with the amount added in Arg and the sum read in Res.
+// callsNear shortens a history in which the search for an order got stuck at a read. A second search
+// among the few calls around that read may find the violation quickly. A model.Call is an operation as
+// the search sees it, with the amount added in Arg and the sum read in Res.
 //
-// Suppose that the search got stuck at a read of 500. The list keeps the reads with the nearest sums,
-// say from 480 to 520, and the additions around those reads. The additions that ended before the sum
-// could reach 480 are merged into one. Additions that began after the last kept read are left out.
+// Suppose that clients add 1 a thousand times, and the search got stuck at a read of 500. The result
+// then has:
+//
+//   - the reads with the nearest sums, say from 480 to 520;
+//   - one addition of about 479, in place of all additions that ended before the 480th began;
+//   - each other addition that began before the last of these reads ended.
 func (counterGrowth) callsNear(calls []model.Call, initial uint64, read model.Call) (near []model.Call) {
 	const maxReadsPerSide = 16 // a judgement: more reads show more violations, but slow the search
+	// First, keep the reads whose sums are nearest to the sum of the given read.
 	reads := slices.DeleteFunc(slices.Clone(calls), func(c model.Call) bool { return !c.IsRead() })
 	slices.SortStableFunc(reads, func(a, b model.Call) int { return cmp.Compare(int64(a.Res), int64(b.Res)) })
 	at := slices.Index(reads, read)
 	reads = reads[max(at-maxReadsPerSide, 0):min(at+maxReadsPerSide, len(reads))]
-	// from is when the addition began that brings the sum up to the smallest kept read. until is
-	// when the last kept read ended.
+	// Second, find the range of positions in which additions are kept one by one. In the example, the
+	// range begins (from) where the 480th addition began. It ends (until) where the last kept read
+	// ended.
 	from := int32(-1)
 	until := int32(0)
 	sum := int64(initial)
@@ -89,17 +94,18 @@ func (counterGrowth) callsNear(calls []model.Call, initial uint64, read model.Ca
 			from = c.Invoked
 		}
 	}
+	// Third, collect the calls.
 	merged := -1 // the index in near of the addition that stands for all early ones
 	for _, c := range calls {
 		switch {
 		case c.Invoked > until, c.IsRead() && !slices.Contains(reads, c):
 			// Leave out what began too late, and the reads that are not kept.
 		case c.IsRead() || c.Completed > from:
-			near = append(near, c)
-		case merged < 0:
+			near = append(near, c) // a kept read, or an addition within the range
+		case merged < 0: // the first addition that ended before the range
 			merged = len(near)
 			near = append(near, c)
-		default:
+		default: // a further addition that ended before the range
 			near[merged].Arg += c.Arg
 		}
 	}
@@ -113,7 +119,8 @@ func (counterGrowth) recordShrinkingReads(j *judgement, _ int32, pairs [][]int32
 	}
 }
 
-// recordDivergence reports that no order of the additions explains the reads in a proof.
+// recordDivergence reports that no order of the additions explains the reads in f.Witness, however
+// stale these reads may be.
 func (counterGrowth) recordDivergence(j *judgement, f linear.Failure) {
 	j.reportNoOrder(f.Key, slices.DeleteFunc(f.Witness, func(i int32) bool { return j.h.Operations[i].F != histories.Read }))
 }
@@ -126,8 +133,12 @@ func (counterGrowth) judgeSessions(j *judgement) {
 	}
 }
 
-// checkCounterSessions records each client that read less than before, or less than the initial
-// value plus its own additions. Both are violations only if the counter never shrinks.
+// checkCounterSessions adds an anomaly for each read in which a client saw too small a sum:
+//
+//	read 5; read 3    violates monotonic reads
+//	add 2; read 1     violates read your writes, if the counter started at 0
+//
+// It skips a counter that can shrink, since another client may then have subtracted in between.
 func (j *judgement) checkCounterSessions(key int32, ops []int32) {
 	if !j.grows(key, ops) {
 		return
@@ -160,8 +171,9 @@ func (j *judgement) checkCounterSessions(key int32, ops []int32) {
 	}
 }
 
-// countMissing returns the least number of additions that explains the gap between the expected sum
-// and the highest final read. That is the gap divided by the largest addition, rounded up.
+// countMissing returns how many additions, at least, are missing from the highest final read. Suppose
+// that the additions make 20, the largest of them is 3, and the highest final read is 13. The gap of 7
+// takes at least 3 additions. So the result is the gap divided by the largest addition, rounded up.
 func (counterGrowth) countMissing(start histories.Value, adds, finals []histories.Value) int {
 	sum, _ := start.AsInt()
 	highest := sum

@@ -27,7 +27,7 @@ import (
 //
 // If n2 had returned 2, the write would not be lost, and n1 would only be stuck.
 func (c *check) addLostCommits(x *explainer, v *Verdict) {
-	finalReads := lastReads(c.h) // by key
+	finalReads := lastReads(c.h) // by key, for the keys that every node returned
 	type readOfKey struct{ key, read int32 }
 	// missedWriter has, for each stale final read, the transaction whose write it missed.
 	missedWriter := map[readOfKey]int32{}
@@ -65,11 +65,11 @@ func (c *check) addLostCommits(x *explainer, v *Verdict) {
 // The first read shows that the transaction took effect, so it counts as committed. A committed
 // transaction keeps all its appends, so the append to y is lost.
 //
-// Other losses of appends are found elsewhere. LastLists turns the final reads into a substitute for
-// the system's log, and the history is checked against that log. That check covers acknowledged
-// transactions, and transactions whose appends are all gone.
+// Other losses of appends are found elsewhere. The function LastLists turns the final reads into a
+// substitute for the system's log, and the history is checked against that log. That check covers
+// acknowledged transactions, and transactions whose appends are all gone.
 func (c *check) addLostAppends(x *explainer, v *Verdict) {
-	if v.Unknown == 0 {
+	if v.Unknown == 0 { // no transaction has an unknown outcome
 		return
 	}
 	h := c.h
@@ -111,9 +111,9 @@ func (c *check) addLostAppends(x *explainer, v *Verdict) {
 // elementsRead returns the list elements that were read by the transactions for which isIncluded is
 // true, both as a set and in a fixed order.
 func elementsRead(h *histories.History, isIncluded func(*histories.Operation) bool) (read map[keyedDatum]bool, inOrder []keyedDatum) {
-	// To save memory, many reads share one stored list. A read has the number of that list
-	// (Step.List), and says how many of its first elements it returned (Step.Length). So it is enough
-	// to look at the longest read of each stored list.
+	// To save memory, many reads share one stored list. A read has the number of that list (Step.List),
+	// and the length in bytes of the prefix that it returned (Step.Length). So it is enough to look at
+	// the longest read of each stored list.
 	longest := map[uint32]histories.Step{}
 	for i := range h.Operations {
 		op := &h.Operations[i]
@@ -126,6 +126,8 @@ func elementsRead(h *histories.History, isIncluded func(*histories.Operation) bo
 	read = map[keyedDatum]bool{}
 	for _, list := range sortedKeys(longest) {
 		s := longest[list]
+		// For each element, length is the length of the prefix that ends with the element. known is false
+		// if the value occurs nowhere else in the history, so that no transaction appended it.
 		h.Data.EachOfList(list, func(element histories.Datum, known bool, length uint32) {
 			if e := (keyedDatum{s.Key, element}); known && length <= s.Length && !read[e] {
 				read[e] = true
@@ -149,8 +151,8 @@ func proofOfCommit(h *histories.History, writer int32) []int32 {
 			written[keyedDatum{s.Key, s.Value}] = true
 		}
 	}
-	// shortest has, for each stored list, how many elements a read must have returned to include an
-	// append of the transaction.
+	// shortest has, for each stored list, the length of the shortest prefix that includes an append of
+	// the transaction.
 	shortest := map[uint32]uint32{}
 	for element := range written {
 		for _, list := range h.Data.StepLists(element.key) {
@@ -161,6 +163,7 @@ func proofOfCommit(h *histories.History, writer int32) []int32 {
 			})
 		}
 	}
+	// Find the first transaction that read one of the writes, in a list or in a register.
 	for i := 0; i < len(h.Operations) && len(written) > 0; i++ {
 		for n, to, _ := h.Data.Steps(h.Operations[i].Result); n < to; n++ {
 			s := h.Data.Step(n)

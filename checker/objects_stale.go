@@ -25,6 +25,7 @@ import (
 // measureStalenessByValue finds the reads whose values alone show that they were stale, and compares
 // them with the limit. It can do so only for keys without appends. It then calls searchWithinBound.
 func (j *judgement) measureStalenessByValue(ctx context.Context) {
+	// A linearizable history has no stale reads. If linearizability is undecided, nothing is measured.
 	if j.linear.Answer != linear.Violated {
 		j.stale = order.Staleness{Measured: j.linear.Answer == linear.Holds, Exact: true}
 		return
@@ -41,7 +42,7 @@ func (j *judgement) measureStalenessByValue(ctx context.Context) {
 // leaves that undecided. If it succeeds, it sets j.fitsBound. Otherwise j.boundOpen says why the
 // question stays undecided, since a failed search does not count as a violation.
 func (j *judgement) searchWithinBound(ctx context.Context) {
-	if j.bound() != Undecided {
+	if j.bound() != Undecided { // there is no limit, or it is already known whether the reads kept it
 		return
 	}
 	// If the system returned versions, the order must agree with them too.
@@ -58,13 +59,13 @@ func (j *judgement) searchWithinBound(ctx context.Context) {
 	}
 }
 
-// withEarlierReads returns a copy of h in which each read begins earlier by shift. With a shift of 3
-// s, a read that began at 4 s may return any value that the key had since 1 s. So if the copy is
-// linearizable, no read of h was stale for longer than shift. No read moves past an event whose time
-// is unknown or goes backwards.
+// withEarlierReads returns a copy of h in which each read begins earlier by shift. If shift is 3 s, a
+// read that began at 4 s may return any value that the key had since 1 s. So if the copy is
+// linearizable, no read of h was stale for longer than shift. No read moves past an event whose time is
+// unknown or goes backwards.
 //
-// The checks order events by their positions in the history, and not by their times. So the copy
-// keeps the times, and gives the events new positions.
+// The checks order events by their positions in the history, and not by their times. So the copy keeps
+// the times, and gives the events new positions.
 func withEarlierReads(h *histories.History, shift time.Duration) *histories.History {
 	type event struct {
 		position *int32

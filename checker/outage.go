@@ -119,7 +119,8 @@ func (v *Verdict) measureOutages(h *histories.History, m Model, cutOff cutOffWri
 	}
 	slices.SortStableFunc(v.Outages, func(a, b Outage) int { return cmp.Compare(*a.FromMS, *b.FromMS) })
 	v.LongestOutage = &LongestOutage{MS: ms(found.Longest), MostMS: ms(found.LongestPossible)}
-	// The upper bound must also allow for the writes that are only possibly lost.
+	// The upper bound must also allow for the writes that are only possibly lost. maybeLost has these
+	// writes in addition to the lost ones.
 	if len(cutOff.maybeLost) > len(cutOff.lost) {
 		if possible := ms(cluster.LongestPossibleOfWrites(cutOff.maybeLost)); possible > v.LongestOutage.MostMS {
 			v.LongestOutage.MostMS = possible
@@ -140,9 +141,9 @@ func outageOf(p *outage.Period) Outage {
 	return o
 }
 
-// Unexplained returns a fault that the system should have survived: no write succeeded for its
-// whole duration, although a majority was connected and clients asked that majority. It returns nil
-// if the outage has no such fault.
+// Unexplained returns a fault that the system should have survived: no write succeeded while the fault
+// lasted, although a majority was connected and clients sent writes to that majority. It returns nil if
+// the outage has no such fault.
 func (o *Outage) Unexplained() *OutageFault {
 	for i := range o.Faults {
 		f := &o.Faults[i]

@@ -26,8 +26,8 @@ func (v *Verdict) reviewWholeHistory(ctx context.Context, h *histories.History, 
 		return
 	}
 	d := o.modelOf(h, v)
-	// Look for lost writes. The check "end" examines the last reads of each key. findApparentLoss
-	// finds writes that look lost, although the history does not prove it.
+	// Look for lost writes in two ways. newEndCheck examines the last reads of each key.
+	// findApparentLoss finds writes that look lost, although the history does not prove it.
 	end := newEndCheck(h, d, o, state, v)
 	apparent := findApparentLoss(h, d, &o, state, v)
 	v.reviewLoss(ctx, end, apparent)
@@ -47,6 +47,8 @@ func (v *Verdict) reviewWholeHistory(ctx context.Context, h *histories.History, 
 	}
 	v.Incident = v.IncidentBy(nil)
 	v.warnOfUnknownNodes(h)
+	// The remaining steps look for what the history failed to test. The first reports the read paths on
+	// which no read succeeded.
 	v.reviewSilentPaths(h, o, Model{d})
 	if !settled(h) {
 		v.Doubt(CodeUnsettled, "the system had not settled before the final reads")
@@ -79,6 +81,7 @@ func nodesWithoutFinalAnswer(h *histories.History, final int32) (why []string) {
 		op := &h.Operations[i]
 		switch at := (pathAndNode{op.Path, op.Node}); {
 		case op.F != histories.Read || op.Outcome != histories.Happened || !scopes.NamesLeaders(op):
+			// Only successful reads about leaders count.
 		case op.Invoked < final:
 			answeredBefore[at] = true
 		default:

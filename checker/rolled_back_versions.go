@@ -12,16 +12,16 @@ import (
 // This file has one of the rules by which rollbackFinder (rolled_back.go) proves that an acknowledged
 // write is lost. Writes are given as indexes into History.Operations.
 
-// findLostAtReusedVersions finds the writes whose version a later leader gave to another write, as Kafka does with
-// offsets after an unclean election:
+// findLostAtReusedVersions finds the writes whose version a later leader gave to another write, as
+// Kafka does with offsets after an unclean election:
 //
 //	n1 leads
 //	write 1 at n1, version 7
 //	n2 leads
 //	write 2 at n2, version 7
 //
-// A version is a place in the order of a key's writes, and only one write can keep it. So the write
-// of 1 is lost. This proof needs no read, so it also finds the writes that were overwritten at once.
+// A version is a place in the order of a key's writes, and only one write can keep it. So the write of
+// 1 is lost. This rule needs no read, so it also finds the writes that were overwritten at once.
 func (r *rollbackFinder) findLostAtReusedVersions() {
 	// A term is the period in which one node leads. Group the terms by what was led.
 	terms := map[histories.Value][]histories.Term{}
@@ -88,8 +88,8 @@ func (r *rollbackFinder) markLoserOfVersion(terms []histories.Term, first, secon
 func (r *rollbackFinder) termOfWriter(terms []histories.Term, write int32) int {
 	op := &r.h.Operations[write]
 	begun := sort.Search(len(terms), func(i int) bool { return terms[i].Began.Position > op.Completed })
-	// begun counts the terms that were recorded before the acknowledgement. The next term counts too if
-	// it may really have begun by then, and was only noticed late.
+	// So far, the variable begun counts the terms that were recorded before the acknowledgement. Count
+	// the next term too if its takeover may have happened by then, and was only noticed late.
 	if begun < len(terms) && terms[begun].Began.Earliest < op.Return {
 		begun++
 	}

@@ -7,16 +7,18 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-// A Ruling has one Finding for each requirement that was checked. Finding.Counts is its answer
-// after the policy's allowances for known anomalies are applied. This file condenses a ruling into
-// what reports show first: the final answer, the finding that decided it, and the incident to
-// describe.
+// A Ruling has one Finding for each requirement that was checked. For example, a policy may require
+// linearizable reads on the read path "sync", and ordered lag on the path "get". The ruling then has
+// two findings, and fails if either is violated. This file condenses a ruling into what reports show
+// first:
 //
-// An episode is a period in which a node returned wrong values, or in which two leaders overlapped.
-// The incident is the one episode that a report explains in detail. A class is a verdict's summary,
-// such as linearizable, ordered lag or divergent. A path is a way to read from the system. A
-// finding's Level is set only if it is about a consistency level, and its Verdict is the verdict on
-// the reads that it was checked on.
+//   - Final returns the overall answer, with its reason.
+//   - Deciding returns the finding that caused that answer.
+//   - Incident returns the one episode that a report explains in detail. An episode is a period in
+//     which a node returned wrong values, or in which two leaders overlapped.
+//
+// A policy may excuse known anomalies. The field Finding.Answer is the answer before such excuses, and
+// the method Finding.Counts returns the answer after them.
 
 // Final returns the overall result for v, which must be the verdict that r was made from. All
 // reports show this result, and the exit code follows from it.
@@ -42,6 +44,8 @@ func (r *Ruling) Final(v *checker.Verdict) checker.Final {
 		final.Class = f.adjustClass(final.Class)
 		final.Reason = r.explainAnswer(f, v)
 	}
+	// The class sums up the history as linearizable, ordered lag, divergent or undecided. A divergence
+	// anywhere in the history decides the class, whatever the policy required.
 	hasLostWrites := v.LostText() != "" // a lost write is a divergence, and never just lag
 	if v.Verdict == checker.ClassDivergent || v.Metadata.Differs() || hasLostWrites {
 		final.Class = checker.ClassDivergent
@@ -97,6 +101,8 @@ func (r *Ruling) Deciding(v *checker.Verdict) (deciding *Finding) {
 		return nil
 	}
 	incident := v.IncidentBy(r.IncidentRank)
+	// Only a violated consistency level has weight. f.Verdict is the verdict on the reads that the level
+	// was checked on. A divergent path counts 2, so that it outweighs the incident's path.
 	weight := func(f *Finding) (weight int) {
 		if f.Answer != checker.Violated || f.Level == "" {
 			return 0
@@ -125,20 +131,24 @@ func (f *Finding) adjustClass(class checker.Class) checker.Class {
 		return checker.ClassDivergent
 	case f.About == checker.AboutRun || f.About == checker.AboutReads: // the run went wrong, or no read on a path succeeded
 		return checker.ClassUndecided
-	case f.Level == "":
+	case f.Level == "": // f is not about a consistency level
 		return class
 	}
 	// The policy may have had several paths checked together, which can show more than the whole
-	// history's verdict. Use f's class if it cannot be the milder of the two.
+	// history's verdict. So f.Verdict may have a worse class. Use that class in the two cases in which
+	// it cannot be an improvement: the history has the best class, or f.Verdict has the worst.
 	if class == checker.ClassLinearizable || f.Verdict.Verdict == checker.ClassDivergent {
 		return f.Verdict.Verdict
 	}
 	return class
 }
 
-// explainAnswer returns the reason to report if f is the deciding finding.
+// explainAnswer returns the reason to report if f is the deciding finding. That is usually the
+// finding's own sentence, f.Why. A verdict's Reason takes its place where that says more.
 func (r *Ruling) explainAnswer(f *Finding, v *checker.Verdict) string {
 	if f.About == checker.AboutLog { // the system's own log contradicts the clients
+		// v.Kept says whether the history met its required level. If the clients alone saw a divergence
+		// that violates the level, report that. Otherwise report what the log shows.
 		clientsSawDivergence := v.Kept == checker.Violated && v.Verdict == checker.ClassDivergent
 		if clientsSawDivergence {
 			return v.Reason
@@ -152,8 +162,8 @@ func (r *Ruling) explainAnswer(f *Finding, v *checker.Verdict) string {
 	if f.About.IsStaleness() && f.Answer == checker.Violated {
 		return r.addContext(f.Verdict.Reason, f, v) // f.Why has only the measured staleness
 	}
-	// Without a policy, an undecided verdict (Kept is its own answer) already explains itself, and
-	// also says what the other paths proved.
+	// Without a policy file, an undecided finding may just repeat that the whole verdict is undecided.
+	// The verdict's reason is then better, since it also says what the other paths proved.
 	isUndecidedLikeVerdict := r.Policy == "" && f.Answer == checker.Undecided && v.Kept == checker.Undecided
 	if isUndecidedLikeVerdict || f.Why == v.Reason {
 		return v.Reason
@@ -182,8 +192,9 @@ func (r *Ruling) worstAnswerOnPath(path string) checker.Answer {
 		if f.Level == "" && !f.About.IsStaleness() {
 			continue
 		}
-		// A finding may cover several paths that were judged as one history. The combination of all
-		// paths (checker.Together) does not count here, because it is ranked as a path of its own.
+		// A finding covers a path if it names no path, names this path, or was checked on a group of
+		// paths that includes this one. The group of all paths, checker.Together, is an exception. It is
+		// ranked as a path of its own, so its findings do not count for the single paths.
 		involvesTogether := path == checker.Together || f.Path == checker.Together
 		isInGroup := !involvesTogether && f.Verdict != nil && slices.Contains(f.Verdict.ReadPaths, path)
 		covers := f.Path == "" || f.Path == path || isInGroup

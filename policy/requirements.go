@@ -209,7 +209,7 @@ func (j *judge) readRequirementsFor(promise checker.Level, names ...string) (req
 		case j.Flags.Level != "": // --require has replaced the promise, and overrides the policy's levels
 		case isLessSpecific && promise.Implies(req.level): // the promise is at least as strong, and stays the main level
 			required.extraLevel = req
-		default:
+		default: // the policy's level becomes the main level
 			required.level = req.level
 			required.source = req.source
 			if isLessSpecific && promise != "" && !req.level.Implies(promise) { // neither implies the other, so check both

@@ -34,7 +34,8 @@ type LossSearch struct {
 type ApparentLoss struct {
 	// Writes has the writes that appear to be lost.
 	Writes map[*histories.Operation]bool
-	// FirstLacked is the earliest of the Writes that a node never showed, or nil.
+	// FirstLacked is the earliest write in Writes that was found by the first pattern: a node never
+	// showed the write. It is nil if there is none.
 	FirstLacked *LackedWrite
 	// FirstSetback is the earliest read that went back to an older value. It is always set if there
 	// are Writes but FirstLacked is nil.

@@ -8,17 +8,22 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A healthy cluster does not lose writes. This file finds the events that put a write at risk: a fault
-// of the node that held the write, or a change of leader. loss_rating.go uses them to rate a write
-// that a read lacked.
+// Suppose that n1 acknowledged a write, and a later read at n2 lacked it. In a healthy cluster, n2
+// probably just lags. But if n1 was killed or replaced in between, the write may be lost. This file
+// finds the events that put a write at risk in this way. loss_rating.go uses them to rate how likely
+// the loss is.
 //
-// A term is the time during which one node led. It is passed around as an index into f.keyTerms. A
-// takeover is usually noticed late, so a term began at some time between Began.Earliest and
-// Began.Latest.
+// A term is the time during which one node led. It is passed around as an index into f.keyTerms, the
+// terms of the leaders of the key that is being examined. A takeover is usually noticed late, so a term
+// began at some time between Began.Earliest and Began.Latest.
 
-// findRisk looks for an event, before the position until, through which a write could have been
-// lost: a fault of the leader that held it, or else that leader's replacement. isAtRisk says
-// whether there was one. The caller sets the level of the doubt.
+// findRisk looks for an event, before the position until, through which a write could have been lost.
+// That is a fault of the node that held the write, or else the next change of leader. l.read is the
+// read that lacked the write.
+//
+// isAtRisk says whether there was such an event. If so, d says where the risk began (riskFrom), and how
+// much later the read still lacked the write (missingFor). The caller then rates the loss by setting
+// d.level.
 func (f *lossFinder) findRisk(l *possibleLoss, write *histories.Operation, until int32) (d writeDoubt, isAtRisk bool) {
 	if fault := f.firstFaultOn(f.nodeHoldingWrite(write), write, until); fault != nil {
 		return writeDoubt{riskFrom: max(fault.Start, write.Invoked), missingFor: timeUntilRead(max(fault.From, write.Return), l.read), fault: fault}, true
@@ -28,9 +33,15 @@ func (f *lossFinder) findRisk(l *possibleLoss, write *histories.Operation, until
 	if next == len(f.keyTerms) || f.keyTerms[next].Began.Position > until || f.keyTerms[next].Node == f.nodeOf(write) {
 		return writeDoubt{}, false // no takeover came in time, or the writer itself took over
 	}
-	// Take "n1 leads; write 2 at n2; n2 leads; read 1 at n1", or the same with the write at a follower.
-	// The old leader n1 lacks the write, so n2 probably committed it before its takeover was recorded.
-	// The takeover then did not put the write at risk.
+	// A takeover is no risk in this history:
+	//
+	//	n1 leads
+	//	write 2 at n2    or at a follower
+	//	n2 leads
+	//	read 1 at n1
+	//
+	// The old leader n1 lacks the write, so n1 probably never committed it. More likely n2 had already
+	// taken over, and the takeover was recorded late. The write is then safe with the new leader.
 	readerWasReplaced := next > 0 && f.keyTerms[next-1].Node == f.nodeOf(l.read)
 	if readerWasReplaced && l.read.Node != write.Node {
 		return writeDoubt{}, false
@@ -42,7 +53,8 @@ func (f *lossFinder) findRisk(l *possibleLoss, write *histories.Operation, until
 // firstFaultOn returns the first fault that may have killed, paused or cut off a node between the start
 // of a write and the position until, or nil. The empty name stands for any node.
 func (f *lossFinder) firstFaultOn(node string, write *histories.Operation, until int32) *recorded.Fault {
-	// Skip the faults that had ended before the write. Reach is the latest end so far.
+	// Skip the faults that had ended before the write. A fault's Reach is the latest end among that
+	// fault and all earlier ones, so it never decreases.
 	first := sort.Search(len(f.faults), func(i int) bool { return f.faults[i].Reach > write.Invoked })
 	for i := first; i < len(f.faults) && f.faults[i].Start < until; i++ {
 		fault := &f.faults[i]

@@ -9,9 +9,9 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A node that goes wrong once often returns many wrong reads. A read is wrong if it is stale (it
-// missed a write), or contradictory (lag cannot explain it). This file finds the wrong reads that
-// share one beginning, which we call their origin:
+// A node that goes wrong once often returns many wrong reads. A read is wrong if it is stale (it missed
+// a write), or contradictory (lag cannot explain it). This file finds the wrong reads that share one
+// beginning, which we call their origin:
 //
 //	write 1, then read 1 at n2
 //	n2 is cut off
@@ -19,12 +19,16 @@ import (
 //	n2 is paused and resumed
 //	read 1 at n2                  the same origin, so the pause is not blamed
 //
-// It replays the reads in order, separately for each node and read path, and compares each wrong
-// read with the previous read of the same register. For each new origin, origin_causes.go finds the
+// It replays the reads in order, separately for each node and read path, and compares each wrong read
+// with the previous read of the same register. For each new origin, origin_causes.go finds the
 // candidates, which are the injected faults that may be the cause.
 //
-// A WrongRead refers to two operations by their indexes. Op is the read. Missed is the operation
-// that first showed a newer value: usually a write, but sometimes another read.
+// Healthy followers lag a little too, and such lag must not hide a later fault. So the replay learns
+// how far each node usually lags. A read's lag is called slight if it is at most 100 ms, or at most
+// twice the node's usual lag.
+//
+// A WrongRead refers to two operations by their indexes. Op is the read. Missed is the operation that
+// first showed a newer value: usually a write, but sometimes another read.
 
 // An origin is the point at which a node went wrong. All wrong reads that follow from it share it.
 type origin struct {
@@ -33,7 +37,7 @@ type origin struct {
 	wentBackFrom *histories.Operation
 	// candidates are the faults that may be the cause.
 	candidates []*recorded.Fault
-	// isSlight is set if the lag was no more than is usual without a fault.
+	// isSlight is set if the node has shown only slight lag so far.
 	isSlight bool
 	// isContradiction is set if lag is no explanation: the node went back, never caught up, or
 	// returned values that fit no order of the writes.
@@ -65,8 +69,11 @@ type keyAndClient struct{ key, client int32 }
 // nodeReads is what the reads so far have shown about one node on one path.
 type nodeReads struct {
 	registers map[keyAndClient]*registerReads
-	// goodReads has the positions (indexes of events) at which the right reads began. It includes
-	// reads with slight lag.
+	// origin_causes.go uses the next two fields to rule out causes from before the node was last seen to
+	// be healthy.
+	//
+	// goodReads has the positions (indexes of events) at which the right reads began. It includes reads
+	// with slight lag.
 	goodReads []int32
 	// receivedAfter is the latest position after which the node is known to have received a write.
 	receivedAfter int32
@@ -189,9 +196,9 @@ func (finder *originFinder) addWrongRead(r *WrongRead) {
 	last := reads.lastReadBefore(read)
 	lastWentBack := last.origin != nil && last.origin.wentBackFrom != nil
 	if lastWentBack && !r.stale && last.Result != read.Result {
-		// The node returned 2, went back to 1, and now returns 2 again. The third read is not
-		// stale. It is listed as wrong only because it is the last operation in the proof of the
-		// contradiction. So it shares the origin of the second read, but otherwise counts as right.
+		// The node returned 2, went back to 1, and now returns 2 again. The third read is not stale. It
+		// is listed as wrong only because it is the last of the three reads that show the contradiction.
+		// So it shares the origin of the second read, but otherwise counts as right.
 		r.origin = last.origin
 		finder.addRightRead(read)
 		return
@@ -238,33 +245,38 @@ func (finder *originFinder) assignOrigin(r *WrongRead, last observedRead, node *
 		return
 	}
 
-	// Lag within the time that nodes need to react is always slight. r.Lag is -1 if it is unknown.
+	// recorded.Reaction is 100 ms. r.Lag is -1 if it is unknown.
 	maxSlightLag := max(recorded.Reaction, slightLagFactor*node.usualLag)
 	isSlight := !r.contradictory && r.Lag >= 0 && r.Lag <= maxSlightLag
 	sameWrongValue := last.origin != nil && last.Result == read.Result
 	wasAlreadyWrong := last.origin != nil && !last.origin.isSlight
-	// The previous read showed the same problem if it returned the same value, or if the missed
-	// write had ended before it too. In the second case the value has changed, so the node must
-	// also still be more than slightly behind.
+	// Case 2. After the writes of 1, 2 and 3, the previous read returned 1. This read shows the same
+	// problem if it returns 1 again. It also does if it returns 2 with more than slight lag, provided
+	// that the missed write of 3 had ended before the previous read began.
 	if wasAlreadyWrong && (sameWrongValue || (!isSlight && missed.Precedes(last.Operation))) {
 		r.origin = last.origin
-		// The origin may have looked like lag without a cause. Now that lag no longer explains it,
-		// a lost message may.
+		// No fault was found while the origin looked like plain lag. This read shows that it is more than
+		// lag, so look for a fault that lost or delayed a single message.
 		if r.contradictory && finder.hasMessageFaults && len(r.origin.candidates) == 0 {
 			r.origin.candidates = finder.messageFaultsSince(missed, read)
 		}
 		return
 	}
 
-	// The node has newly fallen behind, or its lag was only slight so far. Look for the causes afresh.
+	// Case 3. The node has newly fallen behind, or its lag was only slight so far. A node that is far
+	// behind with a different value may even have had the missed write, and dropped it between two
+	// reads.
 	mayHaveGoneBack := !isSlight && !sameWrongValue
 	candidates := finder.causesOfLag(r, last, node, mayHaveGoneBack)
-	// Keep the previous origin if the search found nothing new.
+	// If the node returns the same stale value as before, and the candidates are the same too, its
+	// slight lag has merely gone on. The origin then stays. Otherwise a new origin begins.
 	r.origin = last.origin
 	if !sameWrongValue || !slices.Equal(candidates, last.origin.candidates) {
 		r.origin = &origin{firstBadRead: read, candidates: candidates}
 	}
 	r.origin.isSlight = isSlight
+	// The node has left the wrong value of the previous read without going back, so that problem is
+	// over.
 	if last.origin != nil && !sameWrongValue {
 		last.origin.hasCaughtUp = true
 	}
@@ -283,15 +295,18 @@ func (finder *originFinder) wentBack(last observedRead, r *WrongRead) bool {
 		// to a contradictory value counts as going back.
 		return true
 	case last.origin != nil:
-		// Both reads are wrong. If both are stale, the read that missed the earlier write has the
-		// older value. For a read that is not stale, missed is the read itself.
+		// Both reads are wrong. After the writes of 1, 2 and 3, a read of 2 misses the 3, and a read of 1
+		// misses the 2. So the read that missed the earlier write has the older value. This works only if
+		// the previous read was stale too. If it was not, last.missed is that read itself.
 		lastWasStale := last.missed != last.Operation
 		return lastWasStale && missed.Completed < last.missed.Completed
 	}
-	// The previous read was right. The node went back if that read had the newer value which r now
-	// misses. The previous read had the value if the missed operation ended before it, or is that
-	// very read. If r is also contradictory, we accept a missed operation that ended during the
-	// previous read.
+	// The previous read was right. The node went back if that read had the value which r now misses:
+	//
+	//	write 2; read 2; read 1
+	//
+	// So the missed operation must have ended before the previous read began, or be that very read. If r
+	// is also contradictory, it is enough that the missed operation ended before the previous read did.
 	lastHadMissedValue := missed.Precedes(last.Operation) || missed == last.Operation
 	return lastHadMissedValue || (r.contradictory && missed.Completed < last.Completed)
 }

@@ -48,7 +48,8 @@ func lastingSetbacks(h *histories.History, index *written.Index, faults []record
 			continue
 		}
 		ops := newRegisterOps(index, key)
-		// isEligible reports whether the setback from one read to another may be a sign of a loss.
+		// isEligible reports whether a setback may be a sign of a loss. The earlier read, from, returned
+		// the newer value, and the later read returned the older one.
 		isEligible := func(from, read *opWithValue) bool {
 			switch {
 			case read.Completed <= faults[0].Start:
@@ -59,13 +60,18 @@ func lastingSetbacks(h *histories.History, index *written.Index, faults []record
 				return true // one node went back
 			}
 			// A client went back when it changed nodes. That is normal if the second node lags, so it
-			// counts only if it looks like a failover. For example, n1 is cut off and accepts the
-			// write of 2, the client then reads 1 at n2, and n2 accepts the next write without being
-			// cut off.
+			// counts only if it looks like a failover:
+			//
+			//	n1 is cut off
+			//	write 2 at n1    this write is from.value.Operation
+			//	read 2 at n1
+			//	read 1 at n2     the same client
+			//	write 3 at n2    later[0]: n2 is not cut off, and carries on without the 2
 			later := ops.writes[countInvokedBefore(ops.writes, read.Completed):]
 			acceptedNextWrite := len(later) > 0 && later[0].Node == read.Node
 			return acceptedNextWrite && !wasCutOff(h, faults, later[0].Operation) && wasCutOff(h, faults, from.value.Operation)
 		}
+		// firstSetbacks rules out the first three explanations in the list above. Rule out the last two.
 		for _, s := range ops.firstSetbacks(h, isEligible) {
 			if ops.nodeThatKeptWrites(h, faults, terms, s.Read) == "" && !ops.writerKeptWrites(h, faults, terms, s) {
 				all = append(all, s)
@@ -75,17 +81,19 @@ func lastingSetbacks(h *histories.History, index *written.Index, faults []record
 	return all
 }
 
-// writerKeptWrites reports whether a setback concerns only a replica, while the writer kept its
-// state. The writer is the node that acknowledged the last of the undone writes:
+// writerKeptWrites reports whether a setback concerns only a replica, while the writer kept its state.
+// The writer is the node that acknowledged the last of the undone writes:
 //
 //	write 1 at n1; write 2 at n1
 //	read 2 at n2; read 1 at n2    the replica n2 goes back
 //	write 3 at n1                 the writer n1 carries on
 //
-// The writer must have acknowledged a later write, and must never have returned the old value
-// again. Between its two writes, nothing may have happened that could have cost it its state: no
-// fault at the writer, no kill of any node, and no change of leader. Also, the node that went back
-// must not have been the leader.
+// All of this must be true:
+//
+//   - The writer acknowledged another write after the setback, like the write of 3.
+//   - Between the writer's two writes, the leader did not change, and was not the node that went back.
+//   - In that time, no fault hit the writer, and no node was killed.
+//   - The writer did not return the old value again.
 func (k *registerOps) writerKeptWrites(h *histories.History, faults []recorded.Fault, terms termsByKey, s Setback) bool {
 	last := s.writes[len(s.writes)-1]
 	writer := last.Node
@@ -151,9 +159,9 @@ func (k *registerOps) firstSetbacks(h *histories.History, isEligible func(from, 
 		old := read.value
 		nodeAndPathID := int32(read.Node-1)*int32(len(h.Paths)) + int32(read.Path) // negative without a node
 		for _, from := range [...]*opWithValue{lastAtNode.swap(nodeAndPathID, read), lastByClient.swap(read.Process, read)} {
-			// This is a setback only if the value is surely older than the previous read's: it had
-			// taken effect (Known) before the write of the previous read's value was sent (Begun). A
-			// return to the initial value is not examined here.
+			// The read went back only if its value is surely the older one. That is so if the write of its
+			// value had taken effect (at the position Known) before the write of the previous read's value
+			// was sent (at the position Begun). A return to the initial value is not examined here.
 			if from == nil || old.IsInitial() || old.Known >= from.value.Begun {
 				continue
 			}
@@ -192,8 +200,9 @@ func (k *registerOps) undoneWrites(old, read *histories.Operation) (writes []*hi
 	return writes
 }
 
-// looksLikeReplay reports whether a second outdated value, besides old, was returned after the read
-// from. After writes of 1, 2 and 3, a node that returns 3, 1, 2 may be replaying its log.
+// looksLikeReplay reports whether a node seems to be replaying its log. After writes of 1, 2 and 3,
+// such a node may return 3, 1, 2. Here from is the read of 3, and old is the value 1. The sign of a
+// replay is that some read after from returned a second value that is older than 3, like the 2.
 func (k *registerOps) looksLikeReplay(from *opWithValue, old written.State) bool {
 	if k.oldestValues == nil {
 		k.computeOldestValues()
@@ -224,8 +233,13 @@ func (k *registerOps) computeOldestValues() {
 	}
 }
 
-// looksStuck reports whether the old value that k.reads[i] returned outlives a later write. In
-// "read 1; write 4; read 4; read 1", some node stays at 1 while the system goes on.
+// looksStuck reports whether some node seems to stay at an old value while the system goes on.
+// k.reads[i] is the setback that returned the old value:
+//
+//	read 1     the setback
+//	write 4    a write after the setback
+//	read 4     a read of that write
+//	read 1     the old value is still being returned
 func (k *registerOps) looksStuck(i int) bool {
 	read := k.reads[i]
 	last := read.value.LastRead // where the last read of the old value began

@@ -45,7 +45,8 @@ type Assumption struct {
 	Remedy string `json:"remedy,omitempty"`
 }
 
-// These tell users what their own recorder must add so that an assumption is no longer needed.
+// These tell users what their own recorder must add so that an assumption is no longer needed. The
+// words members, leads and resigns are events of the history's file format, and earliest is a field.
 const (
 	byLeads   = "record the event members, and each event leads with earliest"
 	byResigns = "record the event resigns with earliest"

@@ -15,10 +15,14 @@ import "github.com/stalemate-io/stalemate/histories"
 // end of its term to the end of its tenure.
 //
 // Many conclusions need an assumption, such as "the history records every takeover". So a function
-// named prove... returns a proof, which is the set of Assumptions that its statement needs. The proof
-// is the constant noAssumptions if it needs none, and unproven if nothing shows the statement. p|q proves two
-// statements together. prover.accepts(p) is false if p is unproven, or needs an assumption that the
-// history contradicts.
+// named prove... does not return a bool. It returns the set of Assumptions under which its statement is
+// true, and that set is called a proof:
+//
+//	noAssumptions         the statement is a fact
+//	unproven              nothing shows the statement
+//	p|q                   the proof of two statements together
+//	prover.accepts(p)     p is not unproven, and the history contradicts none of its assumptions
+//	prover.choose(p, q)   the better of two proofs: an accepted one, with fewer assumptions
 
 // Blame is the answer to the question whether a deposed leader served an operation. The answer is yes
 // if Deposed is set, open (undecided) if Doubt is set, and otherwise no. An operation whose answer is
@@ -58,10 +62,10 @@ func (b Blame) AssumesIfExplained() Assumptions {
 // openFor returns an open Blame. t is the term that the node may have acted on, or nil.
 func openFor(missing Missing, t *Term) Blame { return Blame{Doubt: Doubt{missing, t}} }
 
-// Blamer decides whether a deposed leader served an operation. That takes two proofs: the node had
-// been replaced when the answer arrived, and it still had the leader's role when it served the
-// operation. If either proof fails, the Blamer tries to prove the opposite, and otherwise leaves the
-// question open. A method whose name begins with "prove" returns a proof.
+// Blamer decides whether a deposed leader served an operation. A yes takes two proofs: the node had
+// been replaced when its response arrived, and it still had the leader's role when it served the
+// operation. If either proof fails, tryToClear tries to prove a no, and otherwise leaves the question
+// open.
 type Blamer struct {
 	*indexedHistory
 	// prover accepts only the assumptions that the history does not contradict.
@@ -112,7 +116,8 @@ func (b *Blamer) WasServedIn(term *Term, op *histories.Operation) bool {
 	return b.prover.accepts(proof)
 }
 
-// blameOperation decides an operation that the node n answered, whatever the operation returned.
+// blameOperation decides whether the node n served an operation as a deposed leader. The operation
+// need not be a stale read.
 func (b *Blamer) blameOperation(n *node, op *histories.Operation) Blame {
 	if n.name == "" {
 		return blameAtEveryNode(n.leadership, func(n *node) Blame { return b.blameOperation(n, op) })
@@ -120,6 +125,7 @@ func (b *Blamer) blameOperation(n *node, op *histories.Operation) Blame {
 	t := b.tenures.at(n, op.Invoked)
 	if replaced := b.proveReplacedByAnswer(t, op); b.prover.accepts(replaced) {
 		if inRole, evidence := b.proveServedInRole(t, op); b.prover.accepts(inRole) {
+			// The user is told only the assumptions that the history does not declare as guaranteed.
 			return Blame{Deposed: t.term, Evidence: evidence, Assumes: b.prover.withoutGuaranteed(replaced | inRole)}
 		}
 	}
@@ -154,8 +160,8 @@ func (b *Blamer) proveStillHadRole(t *tenure, at instant) (Assumptions, Evidence
 	return b.prover.proveNotYet(&b.ends.of(t).gaveUp, at)
 }
 
-// proveReplacedByAnswer proves that the term of a tenure was over when the node answered an operation.
-// t may be nil.
+// proveReplacedByAnswer proves that the term of a tenure was over when the response to an operation
+// arrived. t may be nil.
 func (b *Blamer) proveReplacedByAnswer(t *tenure, op *histories.Operation) Assumptions {
 	if !t.isReplaced() || b.oldClaims[t.term.ReplacedBy.index] {
 		return unproven
@@ -165,20 +171,27 @@ func (b *Blamer) proveReplacedByAnswer(t *tenure, op *histories.Operation) Assum
 		return unproven
 	}
 	// The node may have served the operation just before a pause, as the rightful leader, so that
-	// only the answer was late. It must therefore have been replaced before the pause began.
+	// only the response was late. It must therefore have been replaced before the pause began.
 	if fault := b.faults.findInterruption(t.node, op); fault != nil {
 		return b.takeovers.proveReplaced(t.term, b.instant(fault.From, fault.Start))
 	}
 	return proof
 }
 
-// mayBeNewTerm is for a resumed tenure, in which a node has the role again without a recorded
-// takeover, as in "n1 leads; n2 leads; n1 resigns; n1 acts as leader". It reports whether the node may
-// have won a new election, and so was not deposed. The history may lack that election, or record it late.
+// mayBeNewTerm reports whether a node that got the role back may have won a new election. In this
+// history, the last line begins the tenure t. Such a tenure, without a recorded takeover, is called
+// resumed:
+//
+//	n1 leads; n2 leads; n1 resigns
+//	n1 acts as leader
+//
+// n1 may have taken up its old role again, and is then a deposed leader. Or n1 may have won an election
+// that the history lacks or records late, and is then the rightful leader.
 func (b *Blamer) mayBeNewTerm(t *tenure) bool {
 	current := lastOf(recordedBy(t.node.leadership.terms, t.begun))
-	// The node keeps the role, and the next recorded takeover is its own. The tenure may simply be the
-	// start of that term.
+	// current is the last term that was recorded before the tenure, the term of n2 above. If n1 never
+	// resigns again, and the next recorded takeover is "n1 leads", the tenure may simply be the start of
+	// that term.
 	if t.resigned == endOfTime && current.next != nil && current.next.node == t.node {
 		return true
 	}
@@ -187,22 +200,25 @@ func (b *Blamer) mayBeNewTerm(t *tenure) bool {
 	if len(t.reports) > 0 && t.reports[0].Kind == histories.ClaimReport {
 		return false
 	}
+	// An election is possible unless it is a fact that no term is missing where the tenure began.
 	return b.gaps.proveNoMissingTerm(t.node, t.resumedAfter.position, t.resumedBy) != noAssumptions
 }
 
 // proveServedInRole proves that a replaced leader still had the role of the tenure t when it served an
 // operation. There are two ways to show that, and the better proof is returned:
 //
-//   - The node still had the role after it answered.
+//   - The node still had the role when its response arrived.
 //   - Only leaders serve such an operation, and the node had not become leader again.
 func (b *Blamer) proveServedInRole(t *tenure, op *histories.Operation) (Assumptions, Evidence) {
 	proof, evidence := b.proveStillHadRole(t, b.returned(op))
+	// The second way cannot improve on a fact, and cannot apply if the node resigned before the request.
 	if proof == noAssumptions || t.resigned.before(b.sent(op)) {
 		return proof, evidence
 	}
-	// Try the second way. The history may declare that only leaders serve the operation, which is a fact.
-	// Or we may only have inferred it. An inference is too weak if the node resigned before the answer
-	// arrived, since the node may then have served the operation as a follower.
+	// Try the second way. If the history declares that only leaders serve the operation, needsRole is
+	// noAssumptions. Otherwise needsRole is only an inference. An inference is too weak if the node
+	// resigned before the response arrived, since the node may then have served the operation as a
+	// follower.
 	needsRole, needsRoleEvidence := b.leaderOnly.proveNeedsRole(t, op)
 	answeredBeforeResigning := b.returned(op).before(t.resigned)
 	if needsRole == noAssumptions || (b.prover.accepts(needsRole) && answeredBeforeResigning) {
@@ -239,7 +255,8 @@ func (b *Blamer) tryToClear(n *node, t *tenure, op *histories.Operation) Blame {
 		return openFor(MissingLeader, nil)
 	}
 
-	// Third, each later tenure that may have begun before the answer arrived.
+	// Third, each later tenure that may have begun before the response arrived. Either the node was
+	// rightful in that tenure, or the tenure had not begun after all.
 	for next := b.tenures.after(n, t); ; next = next.next {
 		notBegun := b.takeovers.proveNotBegun(next, b.returned(op))
 		if notBegun == noAssumptions { // also if next is nil
@@ -253,7 +270,12 @@ func (b *Blamer) tryToClear(n *node, t *tenure, op *histories.Operation) Blame {
 	}
 }
 
-// proveServedAfterTenure proves that a tenure was over when the node served an operation.
+// proveServedAfterTenure proves that a tenure was over when the node served an operation. There are two
+// kinds of evidence:
+//
+//   - Earlier events show that the node gave up the role before the request was sent.
+//   - The response itself contains a write of a later leader. We then assume that a node which receives
+//     such writes is a follower (upToDateFollows).
 func (b *Blamer) proveServedAfterTenure(t *tenure, op *histories.Operation) Assumptions {
 	proof := b.proveGaveUp(t, b.sent(op))
 	switch {
@@ -262,15 +284,14 @@ func (b *Blamer) proveServedAfterTenure(t *tenure, op *histories.Operation) Assu
 	case b.seemsToLead(t, op):
 		return unproven // an assumption must not outweigh a sign that the node still led
 	case t.term == nil && (!b.prover.accepts(proof) || t.resigned != endOfTime):
-		// The node had the role, but its election is not recorded, and may have come at any time before
-		// it resigned. So earlier signs that it was a follower do not count. Only this very answer can
-		// clear the node, by containing a write of the current leader.
+		// The node had the role, but its election is not recorded. The election may have come at any time
+		// before the resignation, also after an earlier sign that the node was a follower. So only the
+		// response counts, and it must contain a write of the current leader.
 		return provenIf(b.laterWrites.hasHeardOfLeader(t.node, op), upToDateFollows)
 	case b.prover.accepts(proof):
 		return proof
 	}
-	// Nothing earlier shows that the node followed, but this very answer may contain a later leader's
-	// write.
+	// No earlier event helps, so try the response.
 	return provenIf(b.laterWrites.laterTermShownBy(t.node, op) != nil, upToDateFollows)
 }
 
@@ -286,7 +307,8 @@ func (b *Blamer) seemsToLead(t *tenure, op *histories.Operation) bool {
 	if !lastSeenWithRole.before(returned) {
 		return true
 	}
-	// The operation needed the role, and the node's next tenure does not explain it.
+	// If only leaders serve the operation, the node had the role. That points to the tenure t, provided
+	// that the node's next tenure had not begun.
 	return b.isDeclaredLeaderOnly(op) && b.takeovers.proveNotBegun(t.next, returned) != unproven
 }
 

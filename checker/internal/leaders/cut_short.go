@@ -82,8 +82,9 @@ func (e overlapEnd) findTruncation() truncation {
 	return first
 }
 
-// mayEndOverlapByHeal reports whether the healing of a fault may end an overlap. The end of a pause
-// or a kill cannot, since it only lets an overlap begin. The loss of one message is never healed.
+// mayEndOverlapByHeal reports whether the healing of a fault may end an overlap, as the healing of a
+// partition does. The end of a pause or a kill cannot: the old leader runs again, so an overlap may
+// only begin then. A fault that loses one message is never healed.
 func mayEndOverlapByHeal(f *recorded.Fault) bool {
 	return !stopsProcess(f) && !f.OfMessage() && f.To != histories.OpenTime
 }

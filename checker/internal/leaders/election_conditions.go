@@ -8,14 +8,19 @@ import (
 )
 
 // This file answers the conditions on an application's election, such as "at most one leader". An
-// overlap is a time in which two instances (processes) of the application both act as leader.
+// overlap is a time in which two instances (processes) of the application both act as leader. A
+// Takeover describes one change of leader, with its overlap if there was one.
 //
 // Changes of role are noticed late, so the length of an overlap is known only within bounds. Suppose
 // that a Takeover has an overlap of at least 200 ms (OverlapMS) and at most 700 ms (MostOverlapMS). A
-// limit of 100 ms is then violated, a limit of 1 s holds, and a limit of 500 ms is undecided.
+// limit of 100 ms is then violated, a limit of 1 s holds, and a limit of 500 ms is undecided. The field
+// Overlapped is set only if the overlap is certain, and not merely possible.
 //
-// If the test itself ended the overlap, for example by healing a partition, the overlap is "cut
-// short". It could have gone on, so it meets no limit.
+// If the test itself ended the overlap, for example by healing a partition, the overlap is "cut short".
+// It could have gone on, so it cannot show that a limit holds.
+//
+// OneLeader, NoOverlap and OverlapWithin all work alike. Each looks for a takeover that certainly
+// violates its condition. If there is none, holdsOrUndecided looks for a takeover that may violate it.
 
 // maxUnseenOverlapMS is the longest overlap that may hide between two polls of the instances, in a
 // history that passes. Without some such limit, no clean handover could pass, because one poll
@@ -58,18 +63,21 @@ func (f ElectionFindings) violatedBy(t *Takeover) Answer {
 	return Violated(f.summary(t), assumptionsOfOverlap(f.Assumes))
 }
 
-// assumptionsOfOverlap returns the assumptions that the proof of an overlap needs. It never needs
-// all-takeovers, since an unrecorded election could only add to the overlap.
+// assumptionsOfOverlap returns the assumptions that a reported overlap rests on. It removes the
+// assumption that all takeovers are recorded, since an unrecorded election could only add to the
+// overlap.
 func assumptionsOfOverlap(all Assumptions) Assumptions { return all &^ allTakeovers }
 
-// byRole returns a copy in which the role counts, whether or not an instance works.
+// byRole returns a copy of f without ByWork. Its overlaps are the times in which two instances had the
+// leader's role, whether or not they worked.
 func (f ElectionFindings) byRole() ElectionFindings {
 	f.ByWork = false
 	return f
 }
 
 // OneLeader checks that no two instances acted as leader at once. An overlap is allowed if the old
-// leader's work was fenced: its tokens were lower, so a resource could have refused it.
+// leader was fenced: all its work had a lower fencing token than the new leader's, so a resource could
+// have refused that work.
 func (f ElectionFindings) OneLeader() Answer {
 	if t := f.longest(Takeover.IsUnsafe); t != nil {
 		return f.violatedBy(t)
@@ -110,17 +118,20 @@ func (t Takeover) mayExceed(limitMS float64) bool { return t.CutShort || t.MostO
 // isExcused says which overlaps the condition accepts at any length, such as the fenced ones. excuse
 // is the clause that tells the user why, such as ", which is within the limit".
 func (f ElectionFindings) holdsOrUndecided(limitMS float64, isExcused func(Takeover) bool, excuse string) Answer {
-	// With ByWork, two instances may have the role at once if only one of them works. But if an
-	// instance never recorded any work, its silence does not show that it was idle.
+	// With ByWork, two instances may have the role at once if only one of them works. But DoubleWork is
+	// nil if one of the two recorded no work in its whole time as leader. That instance may simply not
+	// report its work, so we cannot conclude that it was idle.
 	lacksWork := func(t Takeover) bool { return t.Overlapped && t.DoubleWork == nil && !isExcused(t) }
 	if t := f.byRole().longest(lacksWork); t != nil && f.ByWork {
 		return undecided(t.Summary()+", and work was not seen from each of them", "show a leader's work with works, and "+workAtOnce)
 	}
+	// Find the longest overlap that may break the condition, and say why it cannot be decided.
 	switch t := f.longest(func(t Takeover) bool { return t.mayExceed(limitMS) && !isExcused(t) }); {
 	case t == nil:
 		return f.holds(excuse)
 	case t.CutShort && t.Overlapped:
-		// There was an overlap, and the test ended it. A longer fault would show how long it lasts.
+		// There was an overlap, and the test ended it. Advise a fault that lasts until the overlap could
+		// exceed the limit, and until the old leader's next job is overdue (NextJobMS).
 		return undecidedByCut(f.summary(t), t.CutBy, max(t.NextJobMS, faultLengthToExceed(limitMS, t.FaultAgeMS)))
 	case t.CutShort && f.ByWork && t.DoubleWork != nil:
 		// No double work was seen, but the test ended the overlap before the old leader's next job
@@ -147,9 +158,9 @@ func (f ElectionFindings) Tested() Answer {
 	return holds(fmt.Sprintf("a living leader was replaced in %d of %s", *f.Tests, words.Plural(f.Changes, "change")), noAssumptions)
 }
 
-// holds returns the answer for a condition that holds. Its text says how close the instances came to
-// breaking the condition, so the cases go from the closest to the most harmless. excuse is as in
-// holdsOrUndecided.
+// holds returns the answer for a condition that holds. It only chooses the text, and the plain function
+// of the same name builds the Answer. The text says how close the instances came to breaking the
+// condition, so the cases go from the closest to the most harmless. excuse is as in holdsOrUndecided.
 func (f ElectionFindings) holds(excuse string) Answer {
 	changes := " in " + words.Plural(f.Changes, "change") + " of leader"
 	// t is the longest overlap, sure or possible, that counts for the condition. roleOverlap is the
@@ -158,15 +169,15 @@ func (f ElectionFindings) holds(excuse string) Answer {
 	t := f.longest(func(t Takeover) bool { return t.Overlapped || t.mayExceed(0) })
 	roleOverlap := f.byRole().longest(func(t Takeover) bool { return t.Overlapped })
 	switch {
-	case t != nil && t.Overlapped:
+	case t != nil && t.Overlapped: // a sure overlap, which the condition accepts
 		return holds(f.summary(t)+excuse, f.Assumes)
-	case t != nil && t.mayExceed(maxUnseenOverlapMS):
+	case t != nil && t.mayExceed(maxUnseenOverlapMS): // a possible long overlap, likewise accepted
 		return holds(t.possibleOverlapText()+excuse, f.Assumes)
-	case roleOverlap != nil && roleOverlap.IsKeptRole():
+	case roleOverlap != nil && roleOverlap.IsKeptRole(): // the old leader had the role, but was surely idle
 		return holds(roleOverlap.Summary(), f.Assumes)
 	case roleOverlap != nil:
 		return holds(roleOverlap.Summary()+", but no double work was seen", f.Assumes)
-	case t != nil:
+	case t != nil: // a short overlap may hide between two polls
 		return holds(fmt.Sprintf("no overlap was seen%s, and none can have lasted over %s", changes, lengthText(t.MostOverlapMS)), f.Assumes)
 	case f.ByWork:
 		return holds("no instance worked beside its successor"+changes, f.Assumes)

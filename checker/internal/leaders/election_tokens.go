@@ -6,16 +6,17 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A fencing token is a number that a leader gets with its election, and sends with its work. A
-// resource that refuses tokens below the highest that it has seen shuts out the old leader as soon as
-// the new one has worked:
+// A fencing token is a number that a leader gets with its election, and sends with its work. A resource
+// that refuses tokens below the highest that it has seen shuts out the old leader as soon as the new
+// one has worked:
 //
 //	n1 works with token 5, n2 with 6, and n1 again with 5    fenced: the resource can refuse n1
 //	n1 works with token 5, n2 with 5, and n1 again with 5    unfenced
 //
 // This file decides whether tokens would have protected that resource while two instances of an
-// application both took themselves for the leader. Each such period of one instance is a tenure. In a
-// tenurePair, the tenure old was seen to begin before the tenure next.
+// application both took themselves for the leader. A tenure is a period in which one instance takes
+// itself for the leader. A tenurePair has two tenures that may overlap. Its field old is the tenure
+// that was seen to begin first, the tenure of n1 above, and its field next is the tenure of n2.
 
 // Fencing says whether a resource could have refused the old leader's work by its tokens.
 type Fencing string
@@ -83,16 +84,23 @@ func setLowestLaterTokens(tenures []*instanceTenure) (hasTokens bool) {
 
 func lacksToken(s instanceEvent) bool { return s.token == histories.Version{} }
 
-// compareTokens sets OldToken, NewToken and Fencing of a takeover. OldToken is the highest token that the
-// old leader may have used by the end of the next tenure, and NewToken is the next leader's lowest.
+// compareTokens sets the fields OldToken, NewToken and Fencing of a takeover. The old leader is fenced
+// if its highest token (OldToken) is below the new leader's lowest token (NewToken).
+//
+// Only the old leader's work up to the end of the new leader's tenure counts. Events are noticed late,
+// so that end is uncertain, and the highest token is computed twice:
+//
+//   - OldToken includes all work that may have come before the end. The result Fenced needs this token
+//     to be lower than NewToken.
+//   - sureOldToken includes only the work that surely came before the end. If even this token is not
+//     lower, the result is Unfenced.
 func (p tenurePair) compareTokens(t *Takeover) {
 	old, next := p.old, p.next
 	concurrentWork := p.oldWorkBesideNext() // the old leader's work that may lie within the next tenure
+	// Count the pieces of work from before the next tenure, and those that may lie within it.
 	t.OldToken = old.tokens.highestOfFirst(old.countNoticedBefore(next.began.Earliest) + len(concurrentWork))
 	t.NewToken = next.tokens.lowest
-	// Events are noticed late, so the end of the next tenure is uncertain, and OldToken may come from
-	// work after that end. Such work proves no violation. sureOldToken counts only the work up to
-	// lastedUntil, a time at which the next tenure surely still lasted.
+	// lastedUntil returns a time at which the tenure surely still lasted.
 	sureOldToken := old.tokens.highestOfFirst(old.countNoticedBefore(max(next.began.Earliest, next.lastedUntil())))
 	isSurelyWithoutToken := func(work instanceEvent) bool { return lacksToken(work) && p.isSurelyBesideNext(work) }
 	switch {
@@ -126,28 +134,29 @@ func (p tenurePair) hasLowerSuccessor() bool {
 	return old.lowest != nil && next.highest != nil && !next.lacksSome && *next.highest < *old.lowest
 }
 
-// fencingOfLowerSuccessor judges a pair in which next has only lower tokens than old. Suppose that
-// old works with token 6, and next is then seen to lead with token 5. There are two explanations:
+// fencingOfLowerSuccessor judges a pair in which the later tenure has only lower tokens. Suppose that
+// n1 (p.old) works with token 6, and n2 (p.next) is then seen to lead with token 5. There are two
+// explanations:
 //
-//   - next was really elected first, and learned of its election late. Then next soon gives up, and
-//     later leaders have tokens of at least 6. The resource can refuse token 5, so the result is
-//     Fenced.
-//   - The tokens do not grow. Then next really is the new leader, and outlasts old. The resource
-//     cannot refuse token 6, so the result is Unfenced.
+//   - n2 was really elected first, and learned of its election late. Then n2 soon gives up, and later
+//     leaders have tokens of at least 6. The resource can refuse token 5, so the result is Fenced.
+//   - The tokens do not grow. Then n2 really is the new leader, and outlasts n1. The resource cannot
+//     refuse token 6, so the result is Unfenced.
 //
-// So the answer depends on which of the two stopped first. A tenure that was ended by a kill does not
-// show which of them would have given up.
+// So the result depends on which of the two gave up first. A leader that was killed did not give up, so
+// its end is no evidence. If neither explanation is certain, the result is MaybeFenced.
 func (p tenurePair) fencingOfLowerSuccessor() Fencing {
 	old, next := p.old, p.next
-	// A tenure without a recorded election (isUnelected) may consist only of work, so it needs no
-	// resignation to end.
+	// Test the first explanation. A tenure without a recorded election (isUnelected) may consist only of
+	// work, so it needs no resignation to end.
 	nextStoppedByItself := (next.hasResigned || next.isUnelected) && !next.wasKilled
-	// next was surely over at a time when old surely still had the role.
+	// n2 neither led nor worked after idleFrom, and n1 surely had the role until heldUntil.
 	nextStoppedFirst := next.idleFrom() < old.heldUntil
 	laterTokensStayLow := next.tokens.lowestLater != nil && *next.tokens.lowestLater < *old.tokens.lowest
 	if nextStoppedByItself && nextStoppedFirst && !laterTokensStayLow {
 		return Fenced
 	}
+	// Test the second explanation. n1 had surely lost the role by the time endedBy.
 	nextSurelyBeganLater := next.began.Earliest >= old.began.Latest
 	nextOutlastedOld := next.isOngoing() || old.endedBy <= next.lastedUntil()
 	if nextSurelyBeganLater && nextOutlastedOld && !old.wasKilled {

@@ -9,7 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Unless a history declares what a fault does, that is guessed from the fault's name. But a fault
+// If a history does not declare what a fault does, we guess it from the fault's name. But a fault
 // named "kill-token" may revoke a token, and kill no process. A kill ends a leader's role, so a wrong
 // guess would hide all that the node does next. The node's own answers therefore outrank the guess.
 //
@@ -75,6 +75,7 @@ func isDisproved(kill *recorded.Fault, h *histories.History, reports []histories
 	for i := 0; i < len(ops) && ops[i].Invoked < restartedBy; i++ {
 		switch op := &ops[i]; {
 		case !kill.Hits(h.Nodes[op.Node]) || slices.Contains(failedFuncs, op.F):
+			// The operation went to another node, or its function has already failed.
 		case op.Outcome != histories.Happened:
 			failedFuncs = append(failedFuncs, op.F)
 		case isWhileDead(op.Call, op.Return):
@@ -92,6 +93,6 @@ func isDisproved(kill *recorded.Fault, h *histories.History, reports []histories
 			return true
 		}
 	}
-	// A report about the role counts only if no operation failed at a target.
+	// A failed operation is a sign that the target did die, and it outweighs a report about the role.
 	return showedRole && len(failedFuncs) == 0
 }

@@ -38,8 +38,9 @@ func (table *leaderOnlyTable) forwardsWrites() bool {
 }
 
 // proveNeedsRole decides whether a replaced leader needed the role to serve an operation. t is the
-// node's tenure (its unbroken time in the role), and the operation was sent during or after t.
-// There are three ways to know:
+// node's tenure (its unbroken time in the role), and the operation was sent during or after t. The
+// result is the set of assumptions under which the role was needed, and the kind of evidence. There are
+// three ways to know, which are tried in this order:
 //
 //  1. The history declares that only leaders serve the service. The result is noAssumptions.
 //  2. Followers were asked for the service, and always refused. The result is the assumption
@@ -53,10 +54,11 @@ func (table *leaderOnlyTable) proveNeedsRole(t *tenure, op *histories.Operation)
 	if s == noService {
 		return unproven, ""
 	}
+	// profile sums up how followers and old leaders responded to this service in the whole history.
 	profile := &table.profiles[s]
 	switch {
 	case profile.isDeclared:
-		return noAssumptions, LeaderOnly
+		return noAssumptions, LeaderOnly // the first way
 	case profile.followers.served:
 		return unproven, "" // a follower served it, so it needs no role
 	}
@@ -70,18 +72,26 @@ func (table *leaderOnlyTable) proveNeedsRole(t *tenure, op *histories.Operation)
 		// The node failed an earlier request, so it may have stepped down, and now serve as a follower.
 		return unproven, ""
 	case profile.seemsLeaderOnly() && !profile.servedWhenUpToDate:
-		// The second way. It does not apply if an old leader served the service while it had a
-		// later leader's writes (servedWhenUpToDate), since that node was probably a follower by
-		// then.
+		// The second way. servedWhenUpToDate means that some old leader served the service after it had
+		// received a later leader's writes. That node was probably a follower by then, so its response
+		// would be a counterexample.
 		return leaderOnly, LeaderOnly
 	}
-	// Only the third way remains. It is unsafe for a service that any node serves in any role, as
-	// some reads in etcd. We suspect such a service if an old leader served it after a restart, or
-	// while it had a later leader's writes.
+	// Only the third way remains. It is wrong for a service that any node serves in any role, such as
+	// etcd's local reads: a node that is cut off goes on serving them after it has stepped down. We
+	// suspect such a service if a probable follower served it. That is an old leader that had restarted
+	// (servedAfterRestart), or that had received a later leader's writes (servedWhenUpToDate).
 	//
-	// The second of these signs has an exception. ZooKeeper's old leaders serve reads again once
-	// they have caught up. But they stop serving during the partition, when they give up the role.
-	// If this node stopped like that, its earlier answers did need the role.
+	// But ZooKeeper's reads would be suspected too:
+	//
+	//	n1 is cut off; n2 leads
+	//	read at n1          succeeds, since n1 still has the role
+	//	read at n1          fails, since n1 has stepped down
+	//	the partition heals
+	//	read at n1          succeeds with a write of n2, which sets servedWhenUpToDate
+	//
+	// The failure during the partition shows that the first read did need the role. So
+	// servedWhenUpToDate does not count against a node that stopped serving while it was cut off.
 	stoppedWhileCutOff := isCutOff && hasFailed && failedAt < t.term.Fault.Stop
 	mayNeedNoRole := profile.servedAfterRestart || (profile.servedWhenUpToDate && !stoppedWhileCutOff)
 	return provenIf(isCutOff && !mayNeedNoRole, leaderOnly), CutOff

@@ -8,8 +8,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file works out when each leader was replaced. The event "leads" only says when a takeover was
-// noticed, and the operations before it can narrow that down:
+// This file works out when each leader was replaced, which ends its term. The event "leads" only says
+// when a takeover was noticed, and the operations before it can narrow that down:
 //
 //	2.0 s  n1, the leader, is cut off
 //	3.0 s  write 2 at n2 is acknowledged
@@ -17,8 +17,8 @@ import (
 //
 // It is a fact that the takeover came between 2.5 s and 4.0 s. It had also happened by 3.0 s, if we
 // assume that a node which is cut off commits nothing for others. So each lower or upper bound on a
-// takeover is stored with its proof, which is the set of Assumptions that the bound needs. Functions
-// whose names begin with "prove" return such a set. It is noAssumptions if no assumption is needed, and unproven
+// takeover is stored with the set of Assumptions that the bound needs. That set is called its proof,
+// and functions whose names begin with "prove" return one. It is noAssumptions for a fact, and unproven
 // if nothing shows the statement.
 //
 // The note in the example is the optional field "earliest" of the history's file format. A term whose
@@ -34,8 +34,10 @@ type takeoverTable struct {
 	byTerm []termBounds
 }
 
-// termBounds says when one term ended and began. "Likely" means true under the assumption allTakeovers:
-// every unrecorded leader leaves a trace, which is a write that the recorded leaders do not explain.
+// termBounds says when one term ended and began.
+//
+// The fields whose names begin with "likely" rest on the assumption allTakeovers: no node took over
+// without leaving a trace in the history. A trace is a write that the recorded leaders do not explain.
 type termBounds struct {
 	// replaced bounds the first takeover of another node. It has lower bounds ("not yet") and upper
 	// bounds ("done"), each with its proof.
@@ -122,13 +124,17 @@ func boundTakeovers(history *indexedHistory, tenures *tenureTable, followers fol
 	return table
 }
 
-// addLowerBounds notes until when the leader of a term had not been replaced. There are two bounds. The
-// certain one is the earliest possible start of the successor's term. The likely one is the first sign
-// of any successor: its event "leads", its acting as leader, or a write that it may have committed.
+// addLowerBounds notes until when the leader of a term had not been replaced. It adds two bounds:
+//
+//   - rightfulUntil is a fact. It is the earliest possible start of the successor's term, which is 2.5
+//     s in the example at the top.
+//   - likelyUntil assumes allTakeovers. It is the first sign of any successor: the event "leads", a
+//     node that acts as leader, or the sending of a write that the successor may have committed.
 func (b *takeoverBounder) addLowerBounds(t *Term) {
 	bounds := b.table.boundsOf(t)
 	bounds.rightfulUntil = endOfTime
 	likelyUntil := endOfTime
+	// Start from the recorded terms. If t is the last one, both bounds stay at endOfTime.
 	if successor := t.ReplacedBy; successor != nil {
 		start := b.tenures.startOf(successor)
 		bounds.rightfulUntil = start.earliest
@@ -139,6 +145,7 @@ func (b *takeoverBounder) addLowerBounds(t *Term) {
 		bounds.rightfulUntil = next.rightfulUntil
 		likelyUntil = next.replaced.lastNotYet()
 	}
+	// Then allow for a term that the recorder may have missed between t and the next recorded term.
 	coverage := b.gaps.coverageOf(t)
 	if !coverage.isComplete { // a missing term may have replaced this one at once
 		bounds.rightfulUntil = b.tenures.startOf(t).earliest
@@ -155,14 +162,18 @@ func (b *takeoverBounder) addLowerBounds(t *Term) {
 }
 
 // firstWriteBeforeSuccessorsEvent returns the first write that the successor of t may have committed
-// before its takeover was recorded, or nil. Any write at another node than the old leader qualifies.
+// before its takeover was recorded, or nil. In the example at the top, that is the write of 2.
 //
-// The search goes backward from the event "leads", and stops at the first of these:
+// Any write at another node than the old leader qualifies. But most such writes of a long term were
+// just forwarded to the old leader. So the search goes backward from the event "leads", and stops where
+// the old leader probably still led. That is at the first of these:
 //
-//   - a write that ended before the takeover can plausibly have happened;
-//   - a write that ended just as a fault took the old leader out, and so is probably the old leader's;
-//   - a stretch of maxHealthySilence (1 s) in which only the old leader got writes. This is a last
-//     resort, for a takeover that neither a date nor a fault bounds.
+//  1. A write that ended before the takeover can plausibly have happened, going by the field "earliest"
+//     or by the start of the fault that hit the old leader.
+//  2. A write that ended at most 100 ms after the old leader was killed, paused or cut off. The old
+//     leader may have committed that write just before the fault took effect.
+//  3. A stretch of maxHealthySilence (1 s) in which only the old leader acknowledged writes. This is a
+//     last resort, for a takeover that neither "earliest" nor a fault bounds.
 func (b *takeoverBounder) firstWriteBeforeSuccessorsEvent(t *Term) (first *histories.Operation) {
 	successor := t.ReplacedBy
 	from, isBounded := b.tenures.plausibleStart(successor)
@@ -170,10 +181,10 @@ func (b *takeoverBounder) firstWriteBeforeSuccessorsEvent(t *Term) (first *histo
 	oldLeaderAloneUntil := successor.Began.Latest // the next write at another node, or else the event
 	for _, write := range slices.Backward(t.acks()) {
 		isBeforeStart := b.returned(write).before(from)
-		// The last two reasons to stop are guesses. They do not apply to a write that ended after the
-		// successor was first seen to act as leader.
+		// Rules 2 and 3 are guesses. They do not apply to a write that ended after the successor was
+		// first seen to act as leader.
 		precedesRole := b.returned(write).before(seenInRole)
-		// The old leader may have committed a write just before it felt the fault.
+		// This is rule 2. recorded.Reaction is the 100 ms.
 		wasInFlight := b.hasTimes && t.wasTakenOut() && write.Return <= t.Fault.From+recorded.Reaction
 		switch {
 		case isBeforeStart || (precedesRole && wasInFlight):
@@ -181,7 +192,7 @@ func (b *takeoverBounder) firstWriteBeforeSuccessorsEvent(t *Term) (first *histo
 		case b.nodeName(write) != t.Node:
 			first = write
 			oldLeaderAloneUntil = write.Return
-		case precedesRole && !isBounded && write.Return < oldLeaderAloneUntil-maxHealthySilence:
+		case precedesRole && !isBounded && write.Return < oldLeaderAloneUntil-maxHealthySilence: // rule 3
 			return first
 		}
 	}
@@ -197,6 +208,7 @@ func (b *takeoverBounder) addUpperBounds(t *Term) {
 	if bounds.likelyFirstWrite == nil {
 		return
 	}
+	// Try each write from likelyFirstWrite up to the successor's event.
 	for _, write := range t.node.leadership.acksBetween(bounds.likelyFirstWrite.Completed-1, successor.Began.Position) {
 		if b.nodeName(write) != t.Node && b.tenures.mayHaveBegun(successor, write) {
 			bounds.replaced.addDone(b.returned(write), b.proveTakeoverByWrite(t, write))
@@ -218,17 +230,23 @@ func (b *takeoverBounder) proveTakeoverByWrite(t *Term, write *histories.Operati
 	isAtSuccessor := b.nodeName(write) == successor.Node
 	proof := unproven
 	switch {
-	case !successor.isDated: // only the fault bounds the takeover, so the whole write must lie within the fault
+	case !successor.isDated:
+		// Only the old leader's fault says when the takeover can have happened. So the whole write must lie
+		// within a fault whose end is recorded, and must name a node that the fault did not hit.
 		isFaultKnown := t.wasTakenOut() && t.Fault.Stop != histories.Open
 		proof = provenIf(isFaultKnown && write.Node != 0 && b.succeededWithoutTargets(t.Fault, write), isolation)
-	case t.Fault != nil: // the write may have been sent before the fault, and have waited for the election
+	case t.Fault != nil:
+		// The first example. It is enough that the write returned after the fault took effect, since the
+		// write may have waited for the election. A write at a third node counts only if the fault really
+		// killed, paused or cut off the old leader.
 		proof = provenIf(write.Return > feltAt(t.Fault) && (isAtSuccessor || takesOut(t.Fault)), isolation)
 	case isAtSuccessor && !b.followers.forwardsWrites():
-		proof = leaderOnly
+		proof = leaderOnly // the second example
 	}
-	// There may be a better proof if the history declares that only leaders take writes. The successor
-	// then acted as leader when it took this write. If it had resigned from all its earlier terms, it
-	// can only have led by this takeover, or in a term that is not recorded. So rule out such a term.
+	// The history may declare that only leaders take writes, which can give a proof with fewer
+	// assumptions. The successor then acted as leader when it took this write. It may have had that role
+	// from one of its earlier terms, from a term that is not recorded, or from this takeover.
+	// hadResigned rules out the first, and proveNoRoleFromMissingTerm the second.
 	if n := successor.node; isAtSuccessor && b.isDeclared[writeService] && b.tenures.hadResigned(n, write) {
 		p := b.table.prover
 		followed := &followerPositions{resignations: b.tenures.resignations[n.index]}

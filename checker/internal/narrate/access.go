@@ -31,8 +31,9 @@ type access struct {
 	isProofCached bool
 }
 
-// semantics says what is certain about the accesses to one key. It is implemented by register, collection
-// and counter. Each method returns false or nil when in doubt, so has and lacks may both be false.
+// semantics says what is certain about the accesses to one key. It is implemented by register,
+// collection and counter. Each method returns false or nil when in doubt. So for one read and one
+// write, the methods has and lacks may both return false.
 type semantics interface {
 	// has reports whether the state that a read returned includes a write.
 	has(read, write *access) bool
@@ -42,8 +43,10 @@ type semantics interface {
 	isOlder(read, other *access) bool
 	// covers reports whether read has everything that the other read has.
 	covers(read, other *access) bool
-	// firstLackedWrite returns the first write that took effect, that a read lacks, and for which
-	// fits returns true.
+	// firstLackedWrite returns the first write that a read lacks, that is known to have taken effect,
+	// and for which fits returns true. For sets and lists, only acknowledged writes count. For registers
+	// and counters, a write that some read returned counts too, but only a limited number of writes is
+	// examined.
 	firstLackedWrite(read *access, fits func(write *access) bool) *access
 	// newestWriteIn returns the last write that a read includes.
 	newestWriteIn(read *access) *access
@@ -102,6 +105,7 @@ func (a *access) proofOfEffect() *access {
 		return a.cachedProof
 	}
 	a.isProofCached = true
+	// Start with the write's own acknowledgement, and replace it if the index knows an earlier read.
 	if a.Outcome == histories.Happened {
 		a.cachedProof = a
 	}

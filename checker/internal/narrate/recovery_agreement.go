@@ -76,8 +76,9 @@ func (k *keyView) findAgreeingReads(readsOfA, readsOfB []written.Entry, conflict
 	return []*access{latestBefore(readsOfA, position), latestBefore(readsOfB, position)}
 }
 
-// describeFinalAgreement ends the story of a conflicting read. The conflict has healed if the final
-// reads of its copy and of all other copies returned the same value. Otherwise the outcome is unknown.
+// describeFinalAgreement ends the story of a conflict that involves the reads of only one copy, so that
+// there is no pair of copies to follow. The conflict has healed if the final reads of that copy and of
+// all other copies returned the same value. Otherwise the outcome is unknown.
 func (sb *StoryBuilder) describeFinalAgreement(conflicting *access) {
 	finals := conflicting.key.finalReads()
 	own := slices.IndexFunc(finals, func(read *access) bool { return read.observer() == conflicting.observer() })
@@ -90,6 +91,7 @@ func (sb *StoryBuilder) describeFinalAgreement(conflicting *access) {
 	}
 	sb.cite(divergence.HealedRead, finals[own], "healed")
 	sb.addSentence("All copies agreed after the system had settled: each %s.", sb.readPhrase(finals[own]))
+	// The story's own key has healed. Set the outcome, which also depends on the copy's other keys.
 	sb.describeOtherKeys(sb.recoveryOfOtherKeys(finals[own], conflicting))
 }
 

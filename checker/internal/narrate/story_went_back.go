@@ -12,10 +12,11 @@ import (
 //	write 1; write 2; read 2; read 1           findWentBack: 1 is certainly older than 2
 //	read 1; read 2; read 1, with one write 1   findValueCameBack: whichever is older, the copy went back
 //
-// Narrator.FindStory tries these functions on the few reads that prove an anomaly. A proof may lack
-// the earlier reads, so each function has a variant that looks for them in the whole history. All
-// four return nil if the pattern does not match. The build functions write the sentences for a match,
-// and cite the reads and writes that the story's table should show.
+// Narrator.FindStory tries these functions on a witness, the few operations that show an anomaly.
+// s.reads has the witness's reads. A witness may lack the earlier reads, so each function has a variant
+// that looks for them in the whole history. All four return nil if the pattern does not match. The
+// build functions write the sentences for a match, and cite the reads and writes that the story's table
+// should show.
 
 const lagNeverGoesBackText = "A copy that only lags never goes back."
 
@@ -29,7 +30,7 @@ func (s *storyFinder) findWentBack() *StoryBuilder {
 	return nil
 }
 
-// findWentBackInHistory is like findWentBack, but searches the history for the newer read. The proof
+// findWentBackInHistory is like findWentBack, but searches the history for the newer read. The witness
 // for a stuck node has only its last read, although the node may have had the newer value long before.
 func (s *storyFinder) findWentBackInHistory() *StoryBuilder {
 	for _, wrong := range slices.Backward(s.reads) {
@@ -38,10 +39,10 @@ func (s *storyFinder) findWentBackInHistory() *StoryBuilder {
 		if newer == nil {
 			continue
 		}
-		// Suppose that the copy returned 5, 2, 2, 2, and the proof has the last 2. The first 2 is the
-		// better read to show, since it tells when the copy went back. But if the copy returned 5, 4,
-		// 2, the read of 4 would tell a different story. So the proof's read must have everything
-		// that next has (covers).
+		// Suppose that the copy returned 5, 2, 2, 2, and the witness has the last 2. The read directly
+		// after the 5 is the better one to show, since it tells when the copy went back. But if the copy
+		// returned 5, 4, 2, that read would tell a different story, about the 4. So it replaces the
+		// witness's read only if the witness's read includes all its writes (covers).
 		next := k.readAccess(k.readsAfter(wrong.observer(), newer.Completed)[0])
 		if k.isOlder(next, newer) && k.covers(wrong, next) {
 			wrong = next
@@ -71,6 +72,7 @@ func (a *access) earlierRead(fits func(*access) bool) *access {
 func (s *storyFinder) buildWentBack(newer, older *access) *StoryBuilder {
 	k := older.key
 	isRight := func(read *access) bool { return k.covers(read, newer) }
+	// Find out whether the copy later caught up with the newer read, or stayed behind it.
 	r := findRecovery(older, isRight, func(read *access) bool { return k.isOlder(read, newer) })
 	sb := s.newStoryBuilder(divergence.WentBack, newer, older, r.read)
 	sb.cite(divergence.EarlierRead, newer, "")

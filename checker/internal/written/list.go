@@ -10,15 +10,16 @@ import (
 )
 
 // Transactions may append elements to a list, and read the whole list. The index mostly treats such a
-// list as a register that holds its last element. That overlooks a gap before the last element, as in
-// a split brain:
+// list as a register that holds its last element. That overlooks a gap before the last element, as in a
+// split brain:
 //
 //	append 1 at n1; append 2 at n2; append 3 at n1
 //	read [1 3] at n1    ends with the newest element, but missed the append of 2
 //
-// This file finds such gaps. To save memory, many reads share one stored list: the reads [1] and [1
-// 3] are both stored as the list [1 3], with the lengths 1 and 2. So the gaps are computed once for
-// each stored list, and a read looks up its gap by its length.
+// This file finds such gaps. To save memory, many reads share one stored list, which is kept as text.
+// Each read has only the length in bytes of the prefix that it returned. For example, the stored list
+// "1 3" serves the read [1] with length 1, and the read [1 3] with length 3. So the gaps are computed
+// once for each stored list, and a read looks up its gap by its length.
 
 // listGaps tells which append a read of one stored list missed first. For the stored list [1 3]
 // above, it is:
@@ -69,7 +70,8 @@ func (x *Index) collectListGaps() map[uint32]listGaps {
 }
 
 // provenWritesInOrder returns the values that are known to have been written, in the order in which
-// they became known. The operation of each entry is the proof, and so may be a read.
+// they became known. The operation of each entry is the one that made the value known: the
+// acknowledged write, or an earlier read of the value.
 func (r *Register) provenWritesInOrder() (proven []Entry) {
 	for n, write := range r.writes {
 		if proof := r.firstProofOf(int32(n)); proof != nil {

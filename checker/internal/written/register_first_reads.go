@@ -26,9 +26,9 @@ func (r *Register) firstReads() []FirstRead {
 // firstReadsOfNewValues returns the first read of each value, if no write of the value had been
 // acknowledged by then.
 func (r *Register) firstReadsOfNewValues() (all []FirstRead) {
-	// n is the first write of a value, and read is the first read to return the value while write n
-	// was unacknowledged. A retry of the write may have been acknowledged by then, which is checked
-	// below.
+	// firstEarlyReads has an entry for the first write of each value: the first read that returned the
+	// value while that write was unacknowledged. Such a read is not the first evidence if a retry of the
+	// write had already been acknowledged.
 	for n, read := range r.firstEarlyReads() {
 		if read == nil {
 			continue
@@ -42,9 +42,10 @@ func (r *Register) firstReadsOfNewValues() (all []FirstRead) {
 	return all
 }
 
-// firstReadsOfRepeatedValues returns the ambiguous first reads, for the writes of a value that the
-// key has had before. A write that directly follows another write of the same value is left out,
-// because no read can tell the two apart.
+// firstReadsOfRepeatedValues returns the ambiguous first reads, for the writes of a value that the key
+// has had before. In "write 1; write 2; write 1; write 1", it considers only the third write. The first
+// two write new values. The fourth directly follows a write of the same value, so no read can tell the
+// two apart.
 func (r *Register) firstReadsOfRepeatedValues() (all []FirstRead) {
 	if len(r.repeated) == 0 {
 		return nil
@@ -56,7 +57,7 @@ func (r *Register) firstReadsOfRepeatedValues() (all []FirstRead) {
 			continue
 		}
 		candidates := r.candidates(Entry{read, value})
-		// The attempts are this write and the later candidates.
+		// The read may have returned write n, or any retry of it. So keep the candidates from n on.
 		first, _ := slices.BinarySearch(candidates, int32(n))
 		attempts := candidates[first:min(len(candidates), first+maxAttemptsOfFirstRead)]
 		all = append(all, FirstRead{Read: read, Writes: r.entriesOf(attempts), IsAmbiguous: true})
@@ -69,15 +70,19 @@ func (r *Register) firstReadsOfRepeatedValues() (all []FirstRead) {
 // still gets a FirstRead of its own, unless it directly follows a write of the same value.
 const maxAttemptsOfFirstRead = 64
 
-// firstReadOfEachWrite returns, for each write, the first read that returned its value while the
-// write was unacknowledged, or nil. A read does not count if a later write of the same value had
-// been acknowledged, since that later write explains the read.
+// firstReadOfEachWrite returns, for each write, the first read that returned its value while the write
+// was unacknowledged, or nil. A read does not count for a write if a later write of the same value
+// explains the read:
+//
+//	write 1, which times out
+//	write 1, acknowledged
+//	read 1                      says nothing about the first write
 func (r *Register) firstReadOfEachWrite() []*histories.Operation {
 	first := make([]*histories.Operation, len(r.writes))
 	for _, read := range r.reads() {
-		// Go from the newest write of the value to the oldest. An acknowledged write explains the
-		// read, so the older writes are skipped. They are also skipped if a write already has an
-		// earlier read, since the loop for that read went on to them.
+		// Go from the newest write of the value to the oldest, and stop at an acknowledged write, as in
+		// the example. Also stop at a write that already has an earlier read. That earlier read was tried
+		// on the older writes too, so this read cannot be their first.
 		for _, n := range slices.Backward(r.candidates(read)) {
 			wasAcknowledged := r.writes[n].Completed < read.Completed
 			hasEarlierRead := FirstToComplete(first[n], read.Operation) != read.Operation
