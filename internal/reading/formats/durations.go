@@ -3,10 +3,10 @@ package formats
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -70,15 +70,13 @@ func (f *file) operationWithDuration() (n int, err error) {
 	if !fits {
 		return 0, fmt.Errorf("expected a duration of less than 146 years, found %d; check --duration-unit", took.whole)
 	}
-	// A time in whole seconds says nothing about the milliseconds of the other end. If the
-	// milliseconds were kept, two operations of one client in the same second would overlap.
-	length -= length % f.stampResolution
 	done.Time = call.Time
 	switch {
 	case !f.timing.stampIsEnd:
 		done.Time += length
-	case !took.known:
-		f.moveEarlier(call, call.Time-f.firstStamp) // it may have been called at any time before
+	case !took.known && call.Process != histories.Nemesis:
+		call.Time = unknownStart
+		f.timeline.hasUnknownStarts = true
 	default:
 		f.moveEarlier(call, length)
 	}
@@ -86,6 +84,46 @@ func (f *file) operationWithDuration() (n int, err error) {
 		done.Time++
 	}
 	return 2, nil
+}
+
+// A stampedSide says which time of an operation is logged, if the other is computed from a duration.
+type stampedSide uint8
+
+const (
+	bothStamped stampedSide = iota
+	startStamped
+	endStamped
+)
+
+func (f *file) stampedSide() stampedSide {
+	switch {
+	case !f.cols.hasDurations:
+		return bothStamped
+	case f.timing.stampIsEnd:
+		return endStamped
+	}
+	return startStamped
+}
+
+// unknownStart is the time of a call if the record has only the time at which the client gave up.
+const unknownStart = math.MinInt64 / 2
+
+// resolveUnknownStarts moves such calls to the earliest time of all files, since they may have begun at any time.
+func (t *timeline) resolveUnknownStarts() {
+	earliest := int64(math.MaxInt64)
+	for i := range int32(t.n) {
+		s := t.span(i)
+		if s.events[0].time == unknownStart {
+			earliest = min(earliest, s.events[1].time)
+		} else {
+			earliest = min(earliest, s.events[0].time)
+		}
+	}
+	for i := range int32(t.n) {
+		if call := &t.span(i).events[0]; call.time == unknownStart {
+			call.time = earliest
+		}
+	}
 }
 
 // moveEarlier moves an event back in time, perhaps to before the origin of the clock.
@@ -125,55 +163,6 @@ func parseDuration(v histories.Value) (stamp, error) {
 	return took, nil
 }
 
-// setResolutions notes how coarse the times and the durations of the first operations are.
-func (f *file) setResolutions(operations []timedOperation) {
-	stamps := int64(time.Second)
-	if len(operations) > 0 && !operations[0].at.date {
-		stamps = int64(f.timing.stampUnit)
-	}
-	durations := int64(time.Millisecond)
-	if f.timing.durationUnit != 0 {
-		durations = int64(f.timing.durationUnit)
-	}
-	f.firstStamp = 0
-	for i, op := range operations {
-		at := f.timing.timeOf(op.at)
-		if i == 0 || at-f.clock.origin < f.firstStamp {
-			f.firstStamp = at - f.clock.origin
-		}
-		for at%stamps != 0 {
-			stamps /= 1000
-		}
-		length, _ := f.timing.lengthOf(op.took)
-		for length%durations != 0 {
-			durations /= 10
-		}
-	}
-	if durations < int64(time.Second) {
-		durations = min(durations, int64(time.Millisecond))
-	}
-	f.stampResolution = stamps
-	f.rounding = max(f.rounding, time.Duration(stamps), time.Duration(durations))
-}
-
-// askAboutRounding doubts a violation that depends on the last digit of a time. A write that is logged with the
-// start 100 ms and the duration 0 ms may have run from 100.9 ms to 101.8 ms. A read with the start 101 ms then need
-// not see it. With logged ends this cannot happen, since the end would be 101 ms too.
-func (r *reading) askAboutRounding(h *histories.History, file string) {
-	if !r.hasCloseOperations || r.ClockError > 0 {
-		return
-	}
-	rounded := choice{text: fmt.Sprintf("they are rounded to %v", r.rounding), Mapping: Mapping{clockError: r.rounding}, support: excuse}
-	if r.rounding >= time.Second && len(h.Operations) <= sampleSize {
-		rounded.support = unlikelyExcuse // few operations are so slow that they reach into the next second
-	}
-	r.addQuestion(&question{
-		id: "rounding", example: example{file: file},
-		text:    fmt.Sprintf("some operations begin within %v after the computed end of another", r.rounding),
-		choices: []choice{{text: "times and durations are exact", Mapping: Mapping{clockError: time.Nanosecond}}, rounded},
-	})
-}
-
 // median returns the middle of some numbers, which it sorts, or 0.
 func median[T cmp.Ordered](numbers []T) (middle T) {
 	if len(numbers) == 0 {
@@ -181,27 +170,4 @@ func median[T cmp.Ordered](numbers []T) (middle T) {
 	}
 	slices.Sort(numbers)
 	return numbers[len(numbers)/2]
-}
-
-// hasCallSoonAfterReturn reports whether some operation is called at most a time after another returned.
-func (t *timeline) hasCallSoonAfterReturn(edges []edge, within time.Duration) bool {
-	var last, earlier *edge // the last return, and the last one before its time
-	for i := range edges {
-		e := &edges[i]
-		switch {
-		case e.id < 0:
-		case e.id%2 == 1:
-			if last != nil && last.time < e.time {
-				earlier = last
-			}
-			last = e
-		default:
-			for _, done := range []*edge{last, earlier} {
-				if done != nil && done.time < e.time && e.time-done.time <= int64(within) {
-					return true
-				}
-			}
-		}
-	}
-	return false
 }

@@ -34,9 +34,6 @@ type file struct {
 	cols   *columns
 	trial  *trial // set while the first records are tried out
 
-	// These are set if records have durations: the step of their times, and the first of these.
-	stampResolution, firstStamp int64
-
 	unit                      time.Duration
 	splits, completes, byName bool // see looksKeyed, onlyCompletions and onlyNames
 	numbers                   map[string]int
@@ -200,7 +197,7 @@ func (f *file) startConverting(all bool) error {
 		f.timeline = new(timeline)
 	}
 	if f.timeline != nil {
-		f.timeline.beginFile(f.name)
+		f.timeline.beginFile(f.name, f.stampedSide())
 	}
 	for _, rec := range f.raw {
 		if err := f.convertOrDeferError(rec); err != nil {

@@ -61,7 +61,7 @@ func FromIntervals(all []Interval) (*histories.History, error) {
 	r.intervals = true
 	r.touching = true
 	r.timeline = new(timeline)
-	r.timeline.beginFile("")
+	r.timeline.beginFile("", bothStamped)
 	for _, op := range all {
 		if err := cmp.Or(r.timeline.addEvent(&item{Event: op.Call}, true), r.timeline.addEvent(&item{Event: op.Return}, true)); err != nil {
 			return nil, err

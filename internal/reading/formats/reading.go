@@ -48,8 +48,10 @@ type reading struct {
 	timing             timing
 	guessedTiming      Mapping       // selects the parts of it that the files leave open
 	guessedUnit        time.Duration // of the times, if that is such a part
-	rounding           time.Duration // by how much a computed end may be wrong
-	hasCloseOperations bool          // one is called within that time after the end of another
+	guessedParts       openTiming    // the parts of the timing that an earlier file left open
+	guessedValues      timing        // and what was chosen for them
+	precision          precision
+	hasCloseOperations bool // one is called so soon after the end of another that rounding may hide an overlap
 
 	// What answers say about leaders.
 	roleAnswers   roleAnswers

@@ -50,14 +50,13 @@ func (f *file) learnFromTrial() error {
 		f.earlier = first.survey
 	}
 	f.cols.resetSignals()
-	if !f.cols.hasDurations {
-		return f.setClock(t.stamps)
+	if f.cols.hasDurations {
+		f.chooseTiming(t.timed)
 	}
-	f.chooseTiming(t.timed)
 	if err := f.setClock(t.stamps); err != nil {
 		return err
 	}
-	f.setResolutions(t.timed)
+	f.measurePrecision(t)
 	return nil
 }
 

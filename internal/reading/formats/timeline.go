@@ -22,7 +22,10 @@ type timeline struct {
 	labelOf map[label]int32
 	recent  memo[label, int32]
 
+	hasUnknownStarts bool // see unknownStart
+
 	file     string
+	stamped  stampedSide     // in this file
 	byNumber map[int]*client // the clients of this file
 	taken    map[int]bool    // the numbers of all files
 	unused   int             // above all of them
@@ -53,6 +56,7 @@ type half struct {
 // client is a process of one file.
 type client struct {
 	file        string
+	stamped     stampedSide
 	index       int32
 	label       int // its number in its file
 	spans       []int32
@@ -79,7 +83,8 @@ const spansPerChunk = 1 << 12
 func (t *timeline) span(i int32) *span { return &t.chunks[i/spansPerChunk][i%spansPerChunk] }
 
 // beginFile starts the next file. Clients keep their numbers unless another file has the same.
-func (t *timeline) beginFile(file string) {
+func (t *timeline) beginFile(file string, stamped stampedSide) {
+	t.stamped = stamped
 	t.file = file
 	t.byNumber = map[int]*client{}
 	if t.taken == nil {
@@ -92,7 +97,7 @@ func (t *timeline) beginFile(file string) {
 func (t *timeline) clientFor(number int) *client {
 	c := t.byNumber[number]
 	if c == nil {
-		c = (&client{file: t.file, index: int32(len(t.clients)), label: number, session: noSession, parallel: number == nobody.Client})
+		c = (&client{file: t.file, stamped: t.stamped, index: int32(len(t.clients)), label: number, session: noSession, parallel: number == nobody.Client})
 		if !t.taken[number] {
 			c.free = []int{number}
 		}
@@ -185,8 +190,11 @@ func (t *timeline) unpackEvent(it *item, e edge) {
 	}
 }
 
-// takeTurns orders the operations of a client. Rows need not be in that order. If ends are computed from rounded
-// numbers, an operation that reaches up to rounding into the next one ends when that begins.
+// takeTurns orders the operations of a client. Rows need not be in that order.
+//
+// Rounding can make a client seem to overlap itself: two operations of 30 ms may both have the start 12 s. They
+// keep the order of their rows, and the computed time yields to the logged one. So the first ends when the second
+// begins. If the ends are logged, the second begins when the first ends.
 func (t *timeline) takeTurns(c *client, rows bool, rounding time.Duration) {
 	start := func(i int32) int64 { return t.span(i).events[0].time }
 	end := func(i int32) int64 {
@@ -196,32 +204,35 @@ func (t *timeline) takeTurns(c *client, rows bool, rounding time.Duration) {
 		return start(i)
 	}
 	order := func(a, b int32) int {
-		if rows && start(a) == start(b) {
+		if c.stamped == endStamped {
+			return cmp.Compare(end(a), end(b))
+		}
+		if rows && c.stamped == bothStamped && start(a) == start(b) {
 			return cmp.Compare(end(a), end(b))
 		}
 		return cmp.Compare(start(a), start(b))
 	}
-	number := func() (sorted, overlap bool) {
-		for turn, i := range c.spans {
-			t.span(i).turn = int32(turn)
-			if turn > 0 {
-				if order(c.spans[turn-1], i) > 0 {
-					return false, false
-				}
-				if excess := end(c.spans[turn-1]) - start(i); excess > 0 && excess <= int64(rounding) && !c.parallel {
-					t.span(c.spans[turn-1]).events[1].time = start(i)
-				}
-				overlap = overlap || start(i) < end(c.spans[turn-1])
-			}
-		}
-		return true, overlap
-	}
-	sorted, overlap := number()
+	sorted := slices.IsSortedFunc(c.spans, order)
 	if !sorted {
-		slices.SortFunc(c.spans, func(a, b int32) int { return cmp.Or(order(a, b), cmp.Compare(a, b)) })
-		_, overlap = number()
+		slices.SortStableFunc(c.spans, order)
 	}
-	c.parallel = c.parallel || overlap
+	if c.stamped == bothStamped {
+		rounding = 0
+	}
+	for turn, i := range c.spans {
+		t.span(i).turn = int32(turn)
+		c.parallel = c.parallel || (turn > 0 && end(c.spans[turn-1])-start(i) > int64(rounding))
+	}
+	for turn := 1; turn < len(c.spans) && rounding > 0 && !c.parallel; turn++ {
+		previous, next := c.spans[turn-1], c.spans[turn]
+		switch {
+		case end(previous) <= start(next):
+		case c.stamped == endStamped:
+			t.span(next).events[0].time = end(previous)
+		default:
+			t.span(previous).events[1].time = start(next)
+		}
+	}
 	c.isReordered = !sorted && !c.parallel
 	c.open = 0
 }
@@ -276,8 +287,12 @@ func sortEdges(from []edge) []edge {
 // a client overlap, so it continues under a second number. rejoinClients takes that back in the history.
 func (r *reading) byTime() error {
 	t := r.timeline
+	if t.hasUnknownStarts {
+		t.resolveUnknownStarts()
+	}
+	rounding := r.precision.maxError()
 	for _, c := range t.clients {
-		t.takeTurns(c, r.intervals, r.rounding)
+		t.takeTurns(c, r.intervals, rounding)
 		r.hasParallelClients = r.hasParallelClients || (c.parallel && c.label != nobody.Client)
 	}
 	edges := t.sortedEdges(r.ClockError)
@@ -289,7 +304,7 @@ func (r *reading) byTime() error {
 			t.breakTie(edges[from:to], r.touching)
 		}
 	}
-	r.hasCloseOperations = r.rounding > 0 && t.hasCallSoonAfterReturn(edges, r.rounding)
+	r.hasCloseOperations = rounding > 0 && t.hasCallSoonAfterReturn(edges, rounding)
 	split := 0
 	sessions := make([]int32, 0, t.n)
 	it := new(item)

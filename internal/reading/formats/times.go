@@ -63,10 +63,11 @@ func isNever(v histories.Value) bool {
 
 // stamp is a time as it was written: whole units and billionths of one.
 type stamp struct {
-	whole       int64
-	part, unit  int32 // unit is in nanoseconds, 0 if the file does not say it
-	known, date bool
-	grouped     bool // written like 1.500, where the point may separate thousands
+	whole         int64
+	part, unit    int32 // unit is in nanoseconds, 0 if the file does not say it
+	known, date   bool
+	grouped       bool // written like 1.500, where the point may separate thousands
+	showsFraction bool // written more finely than in whole units, as 12.000 and the duration 0ms are
 }
 
 var dateLayouts = []string{
@@ -82,7 +83,7 @@ func parseStamp(v histories.Value, unit time.Duration) (stamp, error) {
 	}
 	if f, ok := v.AsFloat(); ok && f >= 0 && f < 1<<20 { // small enough for nine exact decimals
 		n := int64(math.Round(f * 1e9))
-		return stamp{whole: n / 1e9, part: int32(n % 1e9), unit: int32(unit), known: true}, nil
+		return stamp{whole: n / 1e9, part: int32(n % 1e9), unit: int32(unit), known: true, showsFraction: true}, nil
 	}
 	if tag, inner, _ := v.Untag(); tag == "inst" {
 		v = inner
@@ -94,7 +95,7 @@ func parseStamp(v histories.Value, unit time.Duration) (stamp, error) {
 		text = strings.TrimSpace(v.String())
 	}
 	if t, ok := parseDate(text); ok {
-		return stamp{whole: t.Unix(), part: int32(t.Nanosecond()), unit: int32(time.Second), known: !t.IsZero(), date: true}, nil
+		return stamp{whole: t.Unix(), part: int32(t.Nanosecond()), unit: int32(time.Second), known: !t.IsZero(), date: true, showsFraction: strings.ContainsAny(text, ".,")}, nil
 	}
 	text, exponent := withoutExponent(text)
 	whole, part, _ := strings.Cut(text, ".")
@@ -115,10 +116,10 @@ func parseStamp(v histories.Value, unit time.Duration) (stamp, error) {
 		}
 		_, isFloat := v.AsFloat()
 		grouped := !isFloat && !exponent && len(part) == 3 && 0 < n && n < 1000
-		return stamp{whole: n, part: int32(billionths), unit: int32(unit), known: true, grouped: grouped}, nil
+		return stamp{whole: n, part: int32(billionths), unit: int32(unit), known: true, grouped: grouped, showsFraction: isFloat || part != ""}, nil
 	}
 	if d, err := time.ParseDuration(text); err == nil {
-		return stamp{whole: int64(d / time.Second), part: int32(d % time.Second), unit: int32(time.Second), known: true}, nil
+		return stamp{whole: int64(d / time.Second), part: int32(d % time.Second), unit: int32(time.Second), known: true, showsFraction: strings.ContainsAny(text, ".nuµ") || strings.HasSuffix(text, "ms")}, nil
 	}
 	return stamp{}, fmt.Errorf("expected a time: a number with all its digits and no separators, a duration such as 2.5ms, or ISO 8601 such as 2025-01-02T10:00:00.5Z, found %.40q", text)
 }
@@ -201,7 +202,7 @@ func (s *dateCache) parse(v histories.Value, unit time.Duration) (stamp, error) 
 		part += int32(text[end]-'0') * scale
 	}
 	if end > n && text[:n] == s.text && text[end:] == s.zone {
-		return stamp{whole: s.whole, part: part, unit: int32(time.Second), known: true, date: true}, nil
+		return stamp{whole: s.whole, part: part, unit: int32(time.Second), known: true, date: true, showsFraction: true}, nil
 	}
 	at, err := parseStamp(v, unit)
 	if at.date && at.known && at.part == part {

@@ -76,8 +76,8 @@ func (f *file) chooseTiming(operations []timedOperation) {
 		return
 	}
 	known, open := f.knownTiming(operations)
-	if earlier := f.timing; earlier.stampUnit != 0 { // merged files are read alike
-		f.timing = known.completedBy(earlier, open)
+	if open == f.guessedParts { // merged files that leave the same open are read alike
+		f.timing = known.completedBy(f.guessedValues, open)
 		f.guessedUnit = f.guessedUnitFor(open)
 		return
 	}
@@ -91,6 +91,8 @@ func (f *file) chooseTiming(operations []timedOperation) {
 	if open == (openTiming{}) {
 		return
 	}
+	f.guessedParts = open
+	f.guessedValues = f.timing
 	q := &question{id: aboutTiming, text: f.describeOpenTiming(open), example: example{f.name, f.raw[0].line, f.raw[0].fields}}
 	var offered []timing
 	for i, t := range rated {
