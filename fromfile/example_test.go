@@ -28,7 +28,7 @@ func ExampleRead_doubtful() {
 	_, err := fromfile.Read(context.Background(), "../examples/operations.csv", fromfile.Options{})
 	fmt.Println(err)
 	// Output:
-	// ../examples/operations.csv:3: it is not clear how a write ended if status is empty, and the answer depends on that; select a reading with its flag
+	// ../examples/operations.csv:3: it is not clear how a write ended if status is empty, and the answer depends on that; choose an interpretation with its flag
 	//   the record: client=1 op="put" key="k" value=2 start_ms=30 end_ms=40
 	//   PASS if its outcome is unknown:
 	//     --word write:status:=unknown

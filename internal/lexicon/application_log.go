@@ -4,18 +4,21 @@ import "regexp"
 
 var (
 	markdownFence = regexp.MustCompile("(?m)^\\s*(```|~~~)")
-	// logfmtOperation matches a line such as "ts=… op=read key=a".
-	logfmtOperation = regexp.MustCompile(`(?im)^(\S+ )*(op|operation|f|action|method|cmd|msg)="?(read|write|get|put|set|cas)"? (\S+ )*\w+=`)
+	// logfmtLine matches a line with at least three pairs in a row, such as: level=info msg="kv request" key=a
+	logfmtLine = regexp.MustCompile(`(?m)(^|\s)([\w.@-]+=("(\\.|[^"\\\n])*"|[^\s"]*) +){2}[\w.@-]+=`)
 )
+
+// logfmtToJSON is a shell command that converts logfmt on its standard input to JSON lines.
+const logfmtToJSON = `python3 -c 'import sys,shlex,json; [print(json.dumps(dict(p.split("=",1) for p in shlex.split(l) if "=" in p))) for l in sys.stdin if "=" in l]'`
 
 // HintForText says what to do about a text without any event, given its beginning.
 func HintForText(head []byte) string {
 	switch {
 	case markdownFence.Match(head):
 		return "the text has a Markdown code fence; remove the lines with ``` or ~~~, and any text around them"
-	case logfmtOperation.Match(head):
-		return "lines of the form name=value (logfmt) are not read; write the same fields as JSON or CSV, as in\n" +
-			`  {"client":1,"op":"read","key":"a","value":7,"start_ms":100,"latency_ms":12,"server":"db1"}`
+	case logfmtLine.Match(head):
+		return "lines of the form name=value (logfmt) are not read; convert each file to JSON lines, and check the result:\n  " +
+			logfmtToJSON + " < app.log > app.jsonl"
 	}
 	return "a table with unusual names of columns needs a mapping. " + ApplicationLogHint
 }

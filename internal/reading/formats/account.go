@@ -42,6 +42,22 @@ func (r *reading) idleFieldsNote() string {
 	return "ignored fields: " + list + "; --field gives one a role"
 }
 
+// noteClientNames says which numbers the first named clients got, since proofs show only numbers.
+func (r *reading) noteClientNames() {
+	const maxListed = 5
+	if len(r.clients) == 0 || r.hasInventedClients {
+		return
+	}
+	var parts []string
+	for i, name := range r.clients[:min(len(r.clients), maxListed)] {
+		parts = append(parts, fmt.Sprintf("%d is %.40q", r.clientNumbers[i], name))
+	}
+	if len(r.clients) > maxListed {
+		parts = append(parts, fmt.Sprintf("and %d more follow in the order in which they appear", len(r.clients)-maxListed))
+	}
+	r.addNote("client %s", strings.Join(parts, ", "))
+}
+
 // noteIdleEntries lists what the mapping says about functions, words and fields that the files do not have.
 func (r *reading) noteIdleEntries() {
 	idle := r.With(Mapping{})
@@ -70,6 +86,8 @@ type outcomeReason struct {
 	field   string
 	value   histories.Value
 	varies  bool // there are more values
+	// isLeftOut is set for a read of unknown outcome, which says nothing about the system.
+	isLeftOut bool
 }
 
 // endings counts the operations for each reason.
@@ -80,12 +98,13 @@ type reasonCount struct {
 	n int
 }
 
-func (all *endings) countReason(r outcomeReason) {
+func (all *endings) countReason(function string, r outcomeReason) {
 	const maxValues = 3 // of one field, with one meaning
+	r.isLeftOut = r.meaning == uncertain && function == "read"
 	alike := 0
 	for i := range *all {
 		c := &(*all)[i]
-		if c.meaning != r.meaning || c.field != r.field {
+		if c.meaning != r.meaning || c.field != r.field || c.isLeftOut != r.isLeftOut {
 			continue
 		}
 		alike++
@@ -126,15 +145,17 @@ func (all *omissions) countReason(why string) {
 // noteEndings says how many operations count for less than the others, and why.
 func (r *reading) noteEndings() {
 	for _, kind := range []struct {
-		meaning meaning
-		text    string
+		meaning   meaning
+		isLeftOut bool
+		text      string
 	}{
-		{refused, "operations that did not happen"},
-		{uncertain, "operations of unknown outcome"},
+		{refused, false, "operations that did not happen"},
+		{uncertain, false, "operations of unknown outcome"},
+		{uncertain, true, "reads that are left out, because they have no result"},
 	} {
 		var reasons []string
 		for _, c := range r.endings {
-			if c.meaning == kind.meaning {
+			if c.meaning == kind.meaning && c.isLeftOut == kind.isLeftOut {
 				reasons = append(reasons, c.String())
 			}
 		}

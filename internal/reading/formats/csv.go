@@ -8,6 +8,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -55,6 +57,9 @@ func (r *reading) findTable(head []byte) (t table, ok bool) {
 			if isScriptLog || (has("call") && has("return")) || (has("duration") && has("f")) || (has("process") && (has("type") || has("f"))) {
 				return t, true
 			}
+			if t.line <= maxTitleLines && hasTime && hasColumnOfRoles(t.firstRows(head)) {
+				return t, true
+			}
 		}
 		if t.offset, t.line = t.offset+len(line), t.line+1; t.line > 50*maxTitleLines { // far enough to name the limit
 			break
@@ -62,6 +67,61 @@ func (r *reading) findTable(head []byte) (t table, ok bool) {
 	}
 	return t, false
 }
+
+// firstRows returns the header and some rows of a table, given the beginning of its file.
+func (t table) firstRows(head []byte) (rows [][]string) {
+	const maxRows = 50
+	in := t.newCSVReader(bytes.NewReader(head[t.offset:]))
+	for len(rows) < maxRows {
+		row, err := in.Read()
+		if err != nil {
+			break
+		}
+		rows = append(rows, slices.Clone(row))
+	}
+	return rows
+}
+
+// hasColumnOfRoles reports whether some column below the header has words such as leader and follower.
+func hasColumnOfRoles(rows [][]string) bool {
+	columns := map[int][]histories.Value{}
+	for _, row := range rows[min(1, len(rows)):] {
+		for i, cell := range row {
+			if cell != "" {
+				columns[i] = append(columns[i], histories.String(cell))
+			}
+		}
+	}
+	return slices.ContainsFunc(slices.Collect(maps.Values(columns)), areRoles)
+}
+
+// columnName matches what a header may plausibly call a column, such as "zk_state" or "Sent (ms)".
+var columnName = regexp.MustCompile(`^[\pL_@][\pL\d_.@ ()/%-]{0,39}$`)
+
+// columnsOfUnknownTable returns the header of a text that is plainly a table, or nil.
+func columnsOfUnknownTable(head []byte) []string {
+	for _, comma := range ",;\t|" {
+		rows := table{comma: comma}.firstRows(head)
+		if len(rows) < 2 || len(rows[0]) < 2 || len(rows[1]) != len(rows[0]) {
+			continue
+		}
+		if !slices.ContainsFunc(rows[0], func(name string) bool { return name != "" && !columnName.MatchString(name) }) {
+			return rows[0]
+		}
+	}
+	return nil
+}
+
+// knownTables ends the error about a table of an unknown kind.
+const knownTables = `These kinds of table can be read:
+  operations         client,op,key,value,start,end (or a duration instead of the end)
+  events             process,type,f,value
+  messages           time,event,topic,partition,offset,value
+  polls of roles     time,node,role
+  polls of leaders   time,node,leader,epoch
+  a lock's log       time,instance,event
+If your columns have other names, give them with --field, such as --field call=begin,return=done,f=verb.
+See docs/reference/file-formats.md`
 
 // rowReader reads the rows of a table. Most have no quotes, and are split without package csv,
 // which takes three times as long.

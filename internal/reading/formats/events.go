@@ -237,12 +237,24 @@ func (f *file) numberClient(it *item) error {
 			it.Extra = slices.Clone(it.Extra)
 			return nil
 		} else if !ok {
-			f.noteChange("clients have names, and are numbered from 0 in the order in which they appear")
-			n = len(f.numbers)
+			f.changed = true
+			n = f.nextClientNumber()
+			f.clientNumbers = append(f.clientNumbers, n)
 			f.numbers[it.Process.Name] = n
 			f.clients = append(f.clients, it.Process.Name)
 		}
 		it.Process = histories.Process{Client: n}
 	}
 	return nil
+}
+
+// nextClientNumber returns a number that no client of the files so far has, so that merging does not change it.
+func (r *reading) nextClientNumber() (n int) {
+	if len(r.clientNumbers) > 0 {
+		n = r.clientNumbers[len(r.clientNumbers)-1] + 1
+	}
+	if r.timeline != nil {
+		n = max(n, r.timeline.unused)
+	}
+	return n
 }

@@ -54,8 +54,35 @@ var (
 
 func isLockWord(word string) bool { return lockEvents[word] != 0 && lockEvents[word] != worksAsLeader }
 
+// findLockField returns the field that says who leads, and a function that interprets its value in a line. The field
+// has words such as "acquired", or else the roles that a poller saw, whatever its name.
+func (g *flatLog) findLockField() (field string, eventOf func(flatLine) lockEvent) {
+	field = g.findWordField(isLockWord)
+	if _, given := g.Fields["f"]; field == "" && !given {
+		field = cmp.Or(filterNames(g.names, g.holdsRoles)...)
+	}
+	hasRoles := g.holdsRoles(field)
+	return field, func(line flatLine) lockEvent {
+		word := g.foldedFunction(line.get(field))
+		if lockEvents[word] != 0 || !hasRoles {
+			return lockEvents[word]
+		}
+		return map[nodeState]lockEvent{leading: takesLead, following: endsOrFollows}[stateOfWord(histories.String(word))]
+	}
+}
+
+func (g *flatLog) holdsRoles(field string) bool {
+	var values []histories.Value
+	for _, line := range g.lines {
+		if v := line.get(field); isFilled(v) {
+			values = append(values, v)
+		}
+	}
+	return areRoles(values) && !hasRelation(g.Ignore, field, same)
+}
+
 func (g *flatLog) isLockLog() bool {
-	word := g.findWordField(isLockWord)
+	word, eventOf := g.findLockField()
 	takes := false
 	for _, line := range g.lines {
 		function := g.foldedFunction(line.get(word))
@@ -64,11 +91,12 @@ func (g *flatLog) isLockLog() bool {
 		if isRequest || (isOwnEvent(line.record) && line.get("f") == line.get(word)) {
 			return false
 		}
-		takes = takes || lockEvents[function] == takesLead || lockEvents[function] == givesUpLead
+		takes = takes || eventOf(line) == takesLead || eventOf(line) == givesUpLead
 	}
 	// Operations on registers, and polls of leaders, may have a role such as "leader" on each answer.
-	hasOtherSubject := isCalled(word, "role", "state", "status") &&
-		(g.findField("f", slices.Concat(roles["f"], otherFunctionNames)...) != "" || g.findField("leader", roles["leader"]...) != "" || g.findField("value", roles["value"]...) != "")
+	function := g.findField("f", slices.Concat(roles["f"], otherFunctionNames)...)
+	hasOtherSubject := (isCalled(word, "role", "state", "status") || (word != function && g.holdsRoles(word))) &&
+		(function != "" || g.findField("leader", roles["leader"]...) != "" || g.findField("value", roles["value"]...) != "")
 	isQuery := func(w string) bool { return registerFunction(w) == "read" || functions.Named(w).Reads() }
 	return takes && !hasOtherSubject && g.findWordField(isQuery) == ""
 }
@@ -82,7 +110,7 @@ type lockChange struct {
 }
 
 func (g *flatLog) translateLocks() error {
-	word := g.findWordField(isLockWord)
+	word, eventOf := g.findLockField()
 	g.used[word] = true
 	g.useOneTime(g.times[0])
 	if err := g.sortLines(word); err != nil {
@@ -91,7 +119,7 @@ func (g *flatLog) translateLocks() error {
 	instance := cmp.Or(g.findField("process"), g.findField("node", instanceNames...))
 	g.used[instance] = true
 	locks := g.takeKeyFields(lockNames...)
-	changes, instances := g.parseLockChanges(word, instance, locks)
+	changes, instances := g.parseLockChanges(word, eventOf, instance, locks)
 	if len(instances) < 2 || len(changes) == 0 {
 		return g.lines[0].errorf("expected lines of several instances in this log of a lock or an election, found %d; "+
 			"if each instance has its own log, give them all with --merge; if a field names them, set --field node=NAME", len(instances))
@@ -107,7 +135,7 @@ func (g *flatLog) translateLocks() error {
 }
 
 // parseLockChanges returns the lines that matter, and the names of all instances.
-func (g *flatLog) parseLockChanges(word, instance string, locks []string) (changes []lockChange, instances []string) {
+func (g *flatLog) parseLockChanges(word string, eventOf func(flatLine) lockEvent, instance string, locks []string) (changes []lockChange, instances []string) {
 	type holder struct{ instance, lock string }
 	holds := map[holder]bool{}
 	// unexplained has the unknown words of each instance since its last change. They are in doubt only if a change
@@ -125,7 +153,7 @@ func (g *flatLog) parseLockChanges(word, instance string, locks []string) (chang
 	lastLock := map[string]string{}
 	failed := 0
 	for _, line := range g.lines {
-		c := lockChange{flatLine: line, event: lockEvents[g.foldedFunction(line.get(word))], instance: wordOf(line.get(instance))}
+		c := lockChange{flatLine: line, event: eventOf(line), instance: wordOf(line.get(instance))}
 		if c.instance == "" {
 			c.instance = line.file.name
 		}

@@ -302,6 +302,7 @@ func (r *reading) convertFlatLogs(files []*file) error {
 	}
 	g := newFlatLog(r.Mapping, lines)
 	r.flatKind = files[0].logKind
+	r.hasInventedClients = r.flatKind == leaderPolls || (r.flatKind == messageLog && g.findField("process", roles["process"]...) == "")
 	translate := map[logKind]func() error{messageLog: g.translateMessages, leaderPolls: g.translatePolls, lockLog: g.translateLocks}[r.flatKind]
 	if err := translate(); err != nil {
 		return err

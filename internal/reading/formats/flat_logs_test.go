@@ -55,6 +55,8 @@ func TestLogsOfScripts(t *testing.T) {
 		{"two holders", []string{lock + "1000,b,acquired,x 3000,a,released,x 4000,b,released,x"}, "", fails, ""},
 		{"a file for each instance", []string{"ts_ms,event 0,became_leader 3000,lost_leadership", "ts_ms,event 1000,became_leader 4000,lost_leadership"}, "", fails, ""},
 		{"polled roles", []string{"ts_ms,node,role 0,a,leader 0,b,follower 1000,a,leader 1000,b,follower 2000,b,leader 2500,a,follower 3000,b,leader"}, "", passes, ""},
+		{"roles under any name", []string{"ts_ms,server,zk_state 0,a,leader 0,b,follower 1000,a,follower 1001,b,leader 2000,a,follower 2001,b,leader"}, "", passes, ""},
+		{"two primaries", []string{"ts_ms,host,pg 0,a,primary 0,b,replica 1000,a,primary 1001,b,primary 3000,a,primary 3001,b,primary 4000,a,replica"}, "", fails, ""},
 		{"two locks", []string{lock + "1000,b,acquired,y 3000,a,released,x 4000,b,released,y"}, "", passes, ""},
 		{"two holders of one of two locks", []string{lock + "1000,b,acquired,y 2000,b,acquired,x 3000,a,released,x"}, "", fails, ""},
 
@@ -101,6 +103,7 @@ func TestReadsThatBeginAfterTheSample(t *testing.T) {
 func TestAdviceOnLogsOfScripts(t *testing.T) {
 	for text, want := range map[string]string{
 		"ts,broker,partition,leader 0,1,0,1 1,2,0,1":                        "record the epoch",
+		"city,rain Oslo,3 Rome,1":                                           "a table with the columns city, rain",
 		"ts,instance,event 0,a,elected 1,a,resigned":                        "--merge",
 		"ts,event,topic,offset,value 0,consume,t,0,a":                       "only consumed",
 		"start,end,query,sku,qty,tag 0,1,bump,a,1,x 2,3,peek,a,1,y":         "--field f=query,value=NAME --function bump=FUNCTION,peek=FUNCTION",

@@ -182,7 +182,7 @@ func (in *input) confirmReadings(o Options, judge Judge) (notes []string, err er
 	}
 	agreement, err := got.ConfirmWith(judge)
 	if agreement.Note != "" {
-		notes = []string{"several readings are plausible, and a check without flags gives one answer for all; see check --explain-input"}
+		notes = []string{"there are several ways to interpret the file, and a check without flags gives one answer for all; see check --explain-input"}
 	}
 	return notes, err
 }
@@ -207,7 +207,7 @@ func (in *input) untilSettled(o Options, pass func(*reading) error) (r *reading,
 	if err != nil {
 		return r, err
 	}
-	return r, &histories.InputError{File: in.sources[0].Name, Message: "the records contradict each reading of their fields; name the roles with --field, and the outcomes with --word"}
+	return r, &histories.InputError{File: in.sources[0].Name, Message: "the records contradict every way to interpret their fields; name the roles with --field, and the outcomes with --word"}
 }
 
 func (in *input) newDirectReading(o Options) *reading {

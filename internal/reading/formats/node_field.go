@@ -45,18 +45,59 @@ func (l *layout) isFree(name string) bool {
 	return l.isIdle(name) && !l.assignsRoleTo(name) && !hasRelation(l.Ignore, name, same|within)
 }
 
-// findHostOfServer returns the field among some that differs between the operations of one client, or "". A client
-// stays on its machine, so such a field names the server.
+// findHostOfServer returns the field among some whose values show that it names the server, or "". For example,
+// a client stays on its machine, so a field that differs between its operations names the server.
 func (l *layout) findHostOfServer(operations []record, candidates []string) string {
 	for _, usual := range hostNames {
 		for _, name := range candidates {
 			mayBeKey := len(l.of["key"]) == 0 && !isCalled(name, "host", "hostname") // as an address or a target may
-			if isCalled(name, usual) && ((!mayBeKey && l.someClientChanges(operations, name)) || areListeningAddresses(valuesIn(operations, name))) {
+			if !isCalled(name, usual) {
+				continue
+			}
+			if areListeningAddresses(valuesIn(operations, name)) || (!mayBeKey && (l.someClientChanges(operations, name) || goesWithRoles(operations, name))) {
 				return name
 			}
 		}
 	}
 	return ""
+}
+
+// goesWithRoles reports whether the roles on answers belong to the hosts in a field. A server seldom changes its role.
+// Servers differ in their roles, or take over from each other. Machines of clients that all talk to the primary
+// would have one role, and alternate all the time.
+func goesWithRoles(operations []record, hostField string) bool {
+	stateOfHost := map[histories.Value]nodeState{}
+	seenStates := map[nodeState]bool{}
+	var previous histories.Value
+	var answers, roleChanges, hostChanges int
+	for _, rec := range operations {
+		host := rec.get(hostField)
+		state := stateInRecord(rec)
+		if state == unknownState || !isFilled(host) {
+			continue
+		}
+		if earlier, ok := stateOfHost[host]; ok && earlier != state {
+			roleChanges++
+		}
+		if answers > 0 && host != previous {
+			hostChanges++
+		}
+		answers++
+		stateOfHost[host] = state
+		seenStates[state] = true
+		previous = host
+	}
+	return len(stateOfHost) > 1 && 4*roleChanges <= answers && (len(seenStates) > 1 || 3*hostChanges < answers)
+}
+
+// stateInRecord returns the state that a word in a field such as role gives.
+func stateInRecord(rec record) nodeState {
+	for _, field := range rec.fields {
+		if isRoleWord(field.Value) && isCalled(field.Name, stateNames...) {
+			return stateOfWord(field.Value)
+		}
+	}
+	return unknownState
 }
 
 // areListeningAddresses reports whether there are several values, and each is like 10.0.0.1:6379. The port of a

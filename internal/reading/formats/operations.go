@@ -58,7 +58,7 @@ func (f *file) completeOperation(returns bool, end role) (err error) {
 	} else {
 		done.Type = histories.Info
 		if !isOfFaults(f.cols) {
-			f.endings.countReason(outcomeReason{meaning: uncertain, field: f.layout.firstField(roleNames[end]), value: f.cols.get(end)})
+			f.endings.countReason(call.F, outcomeReason{meaning: uncertain, field: f.layout.firstField(roleNames[end]), value: f.cols.get(end)})
 		}
 		f.listIdleFields()
 	}

@@ -89,7 +89,7 @@ func (f *file) setOutcome(done *item, kind meaning) {
 		f.askMeaning(e)
 	}
 	if e.signal != nil {
-		f.endings.countReason(outcomeReason{meaning: e.meaning, field: e.signal.name, value: e.value})
+		f.endings.countReason(done.F, outcomeReason{meaning: e.meaning, field: e.signal.name, value: e.value})
 	}
 	done.Type = eventTypes[e.meaning]
 	isAbsent := e.meaning == absent || (kind == absent && e.meaning == happened)

@@ -41,6 +41,9 @@ type reading struct {
 	clock     clock
 	unread    error // why the beginning of a source cannot be parsed
 
+	clientNumbers      []int // one for each name in clients
+	hasInventedClients bool  // the names come from the translation of a flat log
+
 	isEDN bool // the present source is EDN
 	comma rune // between the columns of CSV
 
@@ -187,6 +190,7 @@ func (r *reading) readEvents(sources []Source) error {
 	if err := r.checkAsked(&item{file: sources[0].Name}, slices.Compact(r.names)); err != nil {
 		return err
 	}
+	r.noteClientNames()
 	r.noteIdleFields()
 	r.noteIdleEntries()
 	r.noteEndings()

@@ -50,7 +50,7 @@ func (r Result) Confirm(first Judgement, judge Judge) (Agreement, error) {
 	}
 	agreement := Agreement{Assumptions: describeAssumptions(search.assumed), Dispute: search.dispute}
 	if search.agreed > 1 && search.dispute == nil {
-		agreement.Note = fmt.Sprintf("%d readings are plausible, and all give this answer; --explain-input shows what is open", search.agreed)
+		agreement.Note = fmt.Sprintf("there are %d ways to interpret the file, and all give this answer; --explain-input shows what is open", search.agreed)
 	}
 	return agreement, nil
 }
@@ -140,7 +140,7 @@ func (s *readingSearch) tryBranch(b *branch, c choice) (Answer, error) {
 	case b.isUnsupported:
 		s.triedUnsupported++
 	case s.tried == maxReadings:
-		return "", s.first.refuseAll(fmt.Sprintf("there are more than %d plausible readings", maxReadings))
+		return "", s.first.refuseAll(fmt.Sprintf("there are more than %d ways to interpret the file", maxReadings))
 	default:
 		s.tried++
 	}
@@ -191,7 +191,7 @@ func (c choice) answerIfUnfit() Answer {
 // answer are left out. beside are the other choices that lead to this difference.
 func (q *question) ambiguityError(answers []Answer, beside Mapping) error {
 	var text strings.Builder
-	fmt.Fprintf(&text, "%s, and the answer depends on that; select a reading with its flag", q.text)
+	fmt.Fprintf(&text, "%s, and the answer depends on that; choose an interpretation with its flag", q.text)
 	q.writeExample(&text)
 	for i, c := range q.choices {
 		if answers[i] != "" {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 )
 
 // record is an object, a map or a row.
@@ -130,7 +131,8 @@ func (r *reading) readRecords(s text, f *file) error {
 	r.isEDN = r.Format == histories.EDN || firstKeyword.Match(s.Head())
 	r.unwrapDocument(s, &o)
 	r.changed = r.changed || o.List != ""
-	declared := int64(-1) // the events that closing lines count, or -1 without such a line
+	head := bytes.Clone(s.Head()) // scanning overwrites it
+	declared := int64(-1)         // the events that closing lines count, or -1 without such a line
 	var count int64
 	summary, err := histories.ScanRecords(s.Plaintext, o, func(line int, fields []histories.Field) error {
 		rec := record{line, fields}
@@ -144,6 +146,9 @@ func (r *reading) readRecords(s text, f *file) error {
 		count++
 		return f.addRecord(rec)
 	})
+	if err == nil && count == 0 && summary.Format == histories.Text {
+		return r.explainTextWithoutEvents(s.name, head)
+	}
 	r.warnings = append(r.warnings, summary.Notes...)
 	r.format = summary.Format.String()
 	if declared >= 0 && declared != count {
@@ -151,4 +156,14 @@ func (r *reading) readRecords(s text, f *file) error {
 	}
 	r.partial = r.partial || (!summary.Whole && declared != count)
 	return err
+}
+
+// explainTextWithoutEvents returns the error about a file in no known format, given its beginning.
+func (r *reading) explainTextWithoutEvents(file string, head []byte) error {
+	message := "expected a history, found no event (read as text); " + lexicon.HintForText(head)
+	if columns := columnsOfUnknownTable(head); columns != nil && r.Format == histories.Auto {
+		r.changed = true // package histories alone would not see a table here
+		message = fmt.Sprintf("this is a table with the columns %s, which do not show what it records. %s", listFirstNames(columns), knownTables)
+	}
+	return &histories.InputError{File: file, Message: message}
 }

@@ -40,6 +40,22 @@ func stateOfWord(v histories.Value) nodeState {
 	return unknownState
 }
 
+// isRoleWord reports whether a value shows that its field holds roles. On its own, "active" may be the state of anything.
+func isRoleWord(v histories.Value) bool {
+	return stateOfWord(v) != unknownState && foldName(wordOf(v)) != "active"
+}
+
+// areRoles reports whether most of some values are roles. The others may be states such as "down".
+func areRoles(values []histories.Value) bool {
+	count := 0
+	for _, v := range values {
+		if stateOfWord(v) != unknownState {
+			count++
+		}
+	}
+	return 2*count > len(values) && slices.ContainsFunc(values, isRoleWord)
+}
+
 // stateOfFlag returns ifSet if a flag is set, and the other state if it is not.
 func stateOfFlag(v histories.Value, ifSet nodeState) nodeState {
 	switch set, ok := parseFlag(v); {
@@ -79,8 +95,7 @@ func (l *layout) findRoleFields(s *sample) error {
 	}
 	find("role", func(name string, values []histories.Value) bool {
 		if isCalled(name, stateNames...) {
-			// On its own, "active" may be the state of anything.
-			return slices.ContainsFunc(values, func(v histories.Value) bool { return stateOfWord(v) != unknownState && foldName(wordOf(v)) != "active" })
+			return slices.ContainsFunc(values, isRoleWord)
 		}
 		// With the nodes 0 and 1, leader=1 may be a flag or a name.
 		return areFlags(values) && (strings.HasPrefix(foldName(lastPart(name)), "is") || !slices.ContainsFunc(values, namesNode))

@@ -43,6 +43,10 @@ func widenRange(finest, coarsest *time.Duration, step time.Duration) {
 
 // measurePrecision adds what the first records of a file show to the precision.
 func (f *file) measurePrecision(t *trial) {
+	isOperation := func(it item) bool { return it.Process != histories.Nemesis && it.Process != histories.Cluster }
+	if !slices.ContainsFunc(t.items, isOperation) {
+		return // a file of faults does not order operations
+	}
 	p := &f.precision
 	if step := f.stepOfTimes(t); step != 0 {
 		widenRange(&p.finestTime, &p.coarsestTime, step)

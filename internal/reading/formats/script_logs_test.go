@@ -258,3 +258,35 @@ func TestTheScopeOfLeadersMayBeOpen(t *testing.T) {
 		}
 	}
 }
+
+func TestAHostWithRolesIsTheNode(t *testing.T) {
+	for answers, isNode := range map[string]bool{
+		"a,primary b,replica a,primary b,replica":                     true,
+		"a,primary a,primary a,primary b,primary b,primary":           true,
+		"a,primary b,primary a,primary b,primary":                     false,
+		"a,primary a,replica b,primary b,replica a,primary b,primary": false,
+	} {
+		text := "start_ms,end_ms,op,value,host,role\n"
+		for i, cells := range strings.Fields(answers) {
+			text += fmt.Sprintf("%d,%d,write,%d,%s\n", 10*i, 10*i+1, i, cells)
+		}
+		if nodes := mustRead(t, Options{}, text).History.Nodes; len(nodes) > 1 != isNode {
+			t.Errorf("%s: got the nodes %q", answers, nodes)
+		}
+	}
+}
+
+func TestMergedLogfmtGetsTheHint(t *testing.T) {
+	const line = `time=2026-12-23T04:26:41.000Z level=info msg="kv request" method=put key=cfg val=1 took=3ms` + "\n"
+	if _, err := read(Options{}, line, line); err == nil || !strings.Contains(err.Error(), "logfmt") {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestTheNoteOnClientsHasTheNumbersOfTheHistory(t *testing.T) {
+	const header = "client,op,value,start_ms,end_ms\n"
+	got := mustRead(t, Options{}, header+"writer,write,1,5,6\n", header+"late,read,1,7,8\nearly,read,,0,1\n")
+	if !slices.Contains(got.Notes, `client 0 is "writer", 1 is "late", 2 is "early"`) || got.History.Operations[0].Process != 2 {
+		t.Errorf("got %q and %+v", got.Notes, got.History.Operations)
+	}
+}
