@@ -52,6 +52,9 @@ func (r *Ruling) Applied(v *checker.Verdict) *checker.Verdict {
 		applied.WithLog = &withLog
 	}
 	byPath := r.verdictsByPath(v)
+	for _, p := range byPath {
+		p.Holds = p.Kept
+	}
 	// If the reads have no paths, the only verdict has the empty name, and belongs at the top level.
 	if only := byPath[""]; only != nil && len(byPath) == 1 {
 		applied.Promise, applied.Verdict, applied.Reason, applied.Levels = only.Promise, only.Verdict, only.Reason, only.Levels
@@ -93,9 +96,6 @@ func (r *Ruling) verdictsByPath(v *checker.Verdict) map[string]*checker.Verdict 
 		} else if isWorse {
 			current.Kept = f.Counts()
 		}
-	}
-	for _, p := range byPath {
-		p.Holds = p.Kept
 	}
 	return byPath
 }

@@ -143,8 +143,8 @@ func (p *Policy) historyRequirements(system string) []requirement {
 	return slices.DeleteFunc(all, func(req requirement) bool { return req.system == Every && hasRequirement(systemSpecific, req.about) })
 }
 
-// Flags are the requirements from the command line. They apply in addition to the policy or the
-// system's promises.
+// Flags are the requirements from the command line. Except for Level, they apply in addition to
+// the policy or the system's promises.
 type Flags struct {
 	// Level and MaxStaleness are the values with which the history was checked, if flags set them.
 	// Level replaces all levels in the policy.
@@ -190,14 +190,16 @@ type readRequirements struct {
 // readRequirementsFor combines the policy with the level that a path promises. names is as in
 // pathRequirements.
 //
-// An entry that sets a level for the path replaces the promise. An entry that only sets a limit does
-// not. Suppose that the path "sync" promises linearizability:
+// The most specific entry for the path decides what becomes of the promise. If that entry sets a
+// level, the level replaces the promise. If that entry only sets a limit, the promise stays. Suppose
+// that the paths "get" and "sync" both promise linearizability:
 //
 //	"*": ordered-lag
 //	sync: {max-staleness: 5s}
 //
-// "sync" inherits ordered lag from "*", but its own entry did not ask for less than the promise. So
-// both levels apply.
+// The entry for "*" is the only one that matches "get", so "get" needs only ordered lag. "sync" has
+// an entry of its own without a level. So "sync" must keep its promise, its limit, and also the
+// level from "*".
 func (j *judge) readRequirementsFor(promise checker.Level, names ...string) (required readRequirements) {
 	for i, req := range j.policy.pathRequirements(j.System, names...) {
 		// An entry's level comes before its limits, so a level at a later index is from a less

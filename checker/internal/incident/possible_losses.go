@@ -246,7 +246,7 @@ func (f *lossFinder) elementsOf(read written.Entry) map[histories.Value]bool {
 		if step.Key != f.key || step.Kind != histories.StepList || step.Length == 0 {
 			continue
 		}
-		// Reads that extend each other share one stored list, and this read has its first step.Length elements.
+		// Reads that extend each other share one stored list, and this read has its first step.Length bytes.
 		data.EachOfList(step.List, func(element histories.Datum, isKnown bool, length uint32) {
 			if isKnown && length <= step.Length {
 				elements[data.Unpack(element)] = true
