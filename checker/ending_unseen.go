@@ -167,8 +167,8 @@ func (e *endCheck) isOrdinaryLag(k *keyAccesses, tail staleTail, terms []histori
 	switch {
 	case slices.ContainsFunc(e.faults, mayHaveHitHolder), slices.ContainsFunc(terms, replacesHolder):
 		return false
-	case len(terms) == 0 && e.writesMovedToReader(missed, last):
-		// The history names no leaders, so a failover shows only in where the writes went.
+	case len(terms) == 0 && (e.writesMovedToReader(missed, last) || e.holderFellSilent(lastSeen, last)):
+		// The history names no leaders, so a failover shows only in how the nodes behave.
 		return false
 	case wasReturned, len(tail.reads) == 1 && last.Node != lastSeen.Node:
 		return true
@@ -200,12 +200,35 @@ func (e *endCheck) writesMovedToReader(missed, read *histories.Operation) bool {
 	if missed.Node == unknownNode || read.Node == unknownNode {
 		return false
 	}
+	atWriter := e.writeSpanOf(missed.Node)
+	atReader := e.writeSpanOf(read.Node)
+	return atWriter.last != nil && atReader.first != nil && atWriter.last.Precedes(atReader.first) && atReader.first.Precedes(read)
+}
+
+// holderFellSilent reports whether the node that had a write has shown no sign of life for a long
+// time when another node still lacks the write. lastSeen is the last operation that showed the write.
+//
+//	1 s   write x=1 at n1
+//	10 s  read x=nil at n2
+//
+// A script that writes, causes a failover and then verifies the writes leaves such a log. A replica
+// that only lags is rarely so far behind, and its primary usually goes on taking writes.
+func (e *endCheck) holderFellSilent(lastSeen, read *histories.Operation) bool {
+	if lastSeen.Node == read.Node {
+		return false
+	}
+	lastSign := lastSeen
+	if write := e.writeSpanOf(lastSeen.Node).last; write != nil && write.Completed > lastSign.Completed {
+		lastSign = write
+	}
+	return e.faultFreeTimeBetween(lastSign, read) >= looksStuckAfter
+}
+
+func (e *endCheck) writeSpanOf(node int16) writeSpan {
 	if e.writeSpans == nil {
 		e.writeSpans = e.findWriteSpans()
 	}
-	atWriter := e.writeSpans[missed.Node]
-	atReader := e.writeSpans[read.Node]
-	return atWriter.last != nil && atReader.first != nil && atWriter.last.Precedes(atReader.first) && atReader.first.Precedes(read)
+	return e.writeSpans[node]
 }
 
 // writeSpan has the first and the last write that one node acknowledged. Both are nil if there is none.

@@ -119,6 +119,8 @@ func TestDecisionsAboutLostWrites(t *testing.T) {
 		},
 		"the writes move to a node that lacks it": {"1s a write x 1; 2s b write y 1; 2.1s b read x nil", checker.LossSuspected},
 		"also if the old primary had returned it": {"1s a write x 1; 1.5s a read x 1; 2s b write y 1; 3s b read x nil", checker.LossSuspected},
+		"the writer is silent for long":           {"1s a write x 1; 10s b read x nil", checker.LossSuspected},
+		"but not if it goes on writing":           {"1s a write x 1; 9s a write y 1; 10s b read x nil", checker.LossNone},
 		"but not if both nodes take writes":       {"1s a write x 1; 2s b write y 1; 2.1s b read x nil; 3s a write z 1", checker.LossNone},
 		"nor if the reader takes no write":        {"1s a write x 1; 2s a write y 1; 2.1s b read x nil", checker.LossNone},
 		"a follower that has it does not help the new leader": {
