@@ -109,6 +109,8 @@ type lockChange struct {
 	wasHolder      bool
 }
 
+type holder struct{ instance, lock string }
+
 func (g *flatLog) translateLocks() error {
 	word, eventOf := g.findLockField()
 	g.used[word] = true
@@ -124,7 +126,12 @@ func (g *flatLog) translateLocks() error {
 		return g.lines[0].errorf("expected lines of several instances in this log of a lock or an election, found %d; "+
 			"if each instance has its own log, give them all with --merge; if a field names them, set --field node=NAME", len(instances))
 	}
-	if slices.ContainsFunc(changes, func(c lockChange) bool { return c.lock != changes[0].lock }) {
+	hasSeveralLocks := slices.ContainsFunc(changes, func(c lockChange) bool { return c.lock != changes[0].lock })
+	if err := g.errIfHolderMayHaveDied(changes, word, hasSeveralLocks); err != nil {
+		return err
+	}
+	if hasSeveralLocks {
+		g.askAboutLockFields(changes, locks)
 		g.addNote("a log of several locks: each %s is a mutex, and %s says when an instance got it and gave it up", strings.Join(locks, " and "), word)
 		g.addMutexOperations(changes)
 		return nil
@@ -136,7 +143,6 @@ func (g *flatLog) translateLocks() error {
 
 // parseLockChanges returns the lines that matter, and the names of all instances.
 func (g *flatLog) parseLockChanges(word string, eventOf func(flatLine) lockEvent, instance string, locks []string) (changes []lockChange, instances []string) {
-	type holder struct{ instance, lock string }
 	holds := map[holder]bool{}
 	// unexplained has the unknown words of each instance since its last change. They are in doubt only if a change
 	// seems to be missing there, as in "acquired, evicted, acquired".
@@ -151,7 +157,10 @@ func (g *flatLog) parseLockChanges(word string, eventOf func(flatLine) lockEvent
 	}
 	var unknown []string
 	lastLock := map[string]string{}
+	locksOf := map[string][]string{} // all that an instance has taken
 	failed := 0
+	requests := g.findRequestWords(word, eventOf, instance)
+	flag := g.findField("value", roles["value"]...)
 	for _, line := range g.lines {
 		c := lockChange{flatLine: line, event: eventOf(line), instance: wordOf(line.get(instance))}
 		if c.instance == "" {
@@ -160,7 +169,24 @@ func (g *flatLog) parseLockChanges(word string, eventOf func(flatLine) lockEvent
 		c.lock = cmp.Or(joinKey(line.record, locks), lastLock[c.instance])
 		lastLock[c.instance] = c.lock
 		c.wasHolder = holds[holder{c.instance, c.lock}]
+		if c.event == takesLead && line.get(flag) == no { // such as event=is_leader value=false
+			c.event = endsOrFollows
+			g.used[flag] = true
+		}
 		switch {
+		case slices.Contains(requests, g.foldedFunction(line.get(word))):
+		case c.event == endsOrFollows && len(locks) > 0 && joinKey(line.record, locks) == "":
+			// An instance that crashes loses all of its locks.
+			for _, lock := range locksOf[c.instance] {
+				if holds[holder{c.instance, lock}] {
+					holds[holder{c.instance, lock}] = false
+					c.lock = lock
+					c.wasHolder = true
+					changes = append(changes, c)
+					delete(unexplained, c.instance)
+				}
+			}
+			delete(locksOf, c.instance)
 		case c.event == 0:
 			unknown = append(unknown, wordOf(line.get(word)))
 			unexplained[c.instance] = append(unexplained[c.instance], wordOf(line.get(word)))
@@ -175,6 +201,9 @@ func (g *flatLog) parseLockChanges(word string, eventOf func(flatLine) lockEvent
 			}
 			if c.event != takesLead && !c.wasHolder {
 				suspect(c.instance, "leads")
+			}
+			if c.event == takesLead && !c.wasHolder {
+				locksOf[c.instance] = append(locksOf[c.instance], c.lock)
 			}
 			delete(unexplained, c.instance)
 			holds[holder{c.instance, c.lock}] = c.event == takesLead
@@ -239,6 +268,9 @@ func (g *flatLog) addElectionEvents(changes []lockChange, instances []string) {
 
 // addMutexOperations is for a log of several locks, since an election has only one leader.
 func (g *flatLog) addMutexOperations(changes []lockChange) {
+	if slices.ContainsFunc(changes, func(c lockChange) bool { return c.event == worksAsLeader }) {
+		g.addNote("with several locks, the answer assumes that work was done only under its lock; to check that, give each lock its own file")
+	}
 	for _, c := range changes {
 		function := "release"
 		if c.event == takesLead {

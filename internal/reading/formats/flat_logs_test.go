@@ -43,6 +43,13 @@ func TestLogsOfScripts(t *testing.T) {
 
 		{"a send without its acknowledgment", []string{"ts_ms,op,topic,offset,value 1,send,t,,a 2,ack,t,0,a 3,send,t,,b 4,poll,t,0,a"}, "", passes, ""},
 
+		{"no offset and no error", []string{"ts_ms,op,topic,offset,value,error 1,send,t,0,a, 2,send,t,,b, 3,send,t,1,c, 4,send,t,,d,timeout 5,poll,t,0,a, 6,poll,t,1,c,"}, "", passes, ""},
+		{"acknowledgments without offsets", []string{"ts_ms,op,topic,offset,value 1,ack,t,,a 2,ack,t,,b 3,ack,t,,c 5,poll,t,0,a 6,poll,t,1,c"}, "", fails, "lost-write"},
+
+		{"a failed poll", []string{"ts_ms,broker,leader,epoch,error 0,1,1,4, 0,2,1,4, 10,1,0,0,timeout 10,2,1,4,"}, "", passes, ""},
+		{"Raft's leader 0", []string{"ts_ms,node,leader,term 0,1,1,4 0,2,1,4 10,1,0,5 10,2,2,5 20,1,2,5"}, "", passes, ""},
+		{"Kafka's broker 0", []string{polls + "11,2,t,0,0,5"}, "", fails, "dual-leader"},
+		{"a re-created topic", []string{"ts_ms,broker,topic,topic_id,leader,epoch 0,1,t,A,1,4 0,2,t,A,1,4 10,1,t,B,2,0 10,2,t,B,2,0"}, "", passes, ""},
 		{"a broker lags", []string{polls + "11,2,t,0,1,4 20,2,t,0,2,5"}, "", passes, `"leadership"`},
 		{"two leaders in one epoch", []string{polls + "11,2,t,0,3,5"}, "", fails, "dual-leader"},
 		{"a broker goes back", []string{polls + "20,1,t,0,1,4"}, "", fails, `"divergent"`},
@@ -57,6 +64,10 @@ func TestLogsOfScripts(t *testing.T) {
 		{"polled roles", []string{"ts_ms,node,role 0,a,leader 0,b,follower 1000,a,leader 1000,b,follower 2000,b,leader 2500,a,follower 3000,b,leader"}, "", passes, ""},
 		{"roles under any name", []string{"ts_ms,server,zk_state 0,a,leader 0,b,follower 1000,a,follower 1001,b,leader 2000,a,follower 2001,b,leader"}, "", passes, ""},
 		{"two primaries", []string{"ts_ms,host,pg 0,a,primary 0,b,replica 1000,a,primary 1001,b,primary 3000,a,primary 3001,b,primary 4000,a,replica"}, "", fails, ""},
+		{"a request waits", []string{lock + "1000,b,acquire,x 3000,a,released,x 3001,b,acquired,x 4000,b,released,x"}, "", passes, ""},
+		{"a crash frees all locks", []string{lock + "10,a,acquired,y 20,a,crashed, 3000,b,acquired,x 4000,b,released,x"}, "", passes, ""},
+		{"a flag beside the word", []string{"ts_ms,instance,event,value 0,a,is_leader,true 1000,b,is_leader,false 2000,a,is_leader,false 3000,b,is_leader,true"}, "", passes, ""},
+		{"a handover within one tick", []string{lock + "1000,b,acquired,x 1000,a,released,x 2000,b,released,x"}, "", passes, ""},
 		{"two locks", []string{lock + "1000,b,acquired,y 3000,a,released,x 4000,b,released,y"}, "", passes, ""},
 		{"two holders of one of two locks", []string{lock + "1000,b,acquired,y 2000,b,acquired,x 3000,a,released,x"}, "", fails, ""},
 
@@ -85,6 +96,43 @@ func TestLogsOfScripts(t *testing.T) {
 				t.Errorf("want %s in %s, error %v", test.shows, text, err)
 			}
 		})
+	}
+}
+
+func TestLogsThatCannotDecide(t *testing.T) {
+	const lock = "ts_ms,instance,event,lock 0,a,acquired,x 1000,b,acquired,x 2000,b,released,x "
+	for text, want := range map[string]string{
+		lock:                       "had died",
+		lock + "3000,a,acquired,x": "had died",
+		lock + "3000,c,acquired,y": "had died",
+		"ts_ms,instance,event,lock,lease 0,a,acquired,x,71 1000,b,acquired,x,72 3000,a,released,x,71 4000,b,released,x,72": "--ignore lease",
+		"ts_ms,op,topic,offset,value 1,send,t,,a 2,send,t,,b 3,send,t,,c 5,poll,t,0,a 6,poll,t,1,c":                        "no-offset=ok",
+	} {
+		got, err := read(Options{}, rows(text))
+		if err == nil {
+			o := got.CheckOptions(checker.Options{})
+			judge := Checking(t.Context(), o)
+			first, _ := judge(got.History, o.Default)
+			_, err = got.Confirm(first, judge)
+		}
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %s", text, err, want)
+		}
+	}
+}
+
+func TestAssumptionsAboutLogsOfScripts(t *testing.T) {
+	const sends = "ts_ms,op,client,group,topic,offset,value 1,send,p,,t,0,a 2,send,p,,t,1,b "
+	for text, want := range map[string]string{
+		sends + "5,poll,c,g,t,1,b":                                           "began at the earliest offset",
+		sends + "5,poll,c,g,t,0,a 6,poll,d,g,t,0,a":                          "went to several consumers",
+		sends + "5,poll,c,g,t,0,a 6,poll,d,h,t,1,b":                          "a group read past",
+		"ts_ms,broker,leader,epoch 0,1,1,4 10,1,2,0":                         "went back to 0",
+		"ts_ms,instance,event,lock 0,a,acquired,x 1,b,acquired,y 2,b,work,x": "work was done only under its lock",
+	} {
+		if notes := strings.Join(mustRead(t, Options{}, rows(text)).Notes, "\n"); !strings.Contains(notes, want) {
+			t.Errorf("%s: want %s in %s", text, want, notes)
+		}
 	}
 }
 

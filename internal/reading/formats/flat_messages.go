@@ -3,6 +3,7 @@ package formats
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -37,7 +38,9 @@ func (g *flatLog) isMessageLog() bool {
 // A loggedMessage is one line of such a log.
 type loggedMessage struct {
 	flatLine
-	isSend             bool
+	isSend bool
+	// isAcknowledged is set for a send whose offset or word shows that it succeeded.
+	isAcknowledged     bool
 	client, group, log string
 	offset, value      histories.Value // offset is Nil if it is not known
 }
@@ -53,7 +56,9 @@ func (g *flatLog) translateMessages() error {
 			"if the producer has its own log, give both files with --merge; if it uses another word, set --function WORD=send")
 	}
 	outcomes := g.takeOutcomeFields()
+	g.noteAssumptionsAboutConsumers(messages)
 	g.assignSessions(messages)
+	unacknowledged := g.chooseWordForUnacknowledged(messages, outcomes)
 	if len(g.times) == 1 {
 		g.backdateSends(messages)
 	}
@@ -62,7 +67,7 @@ func (g *flatLog) translateMessages() error {
 		for n < len(messages) && g.areInOnePoll(messages[0], messages[n], outcomes) {
 			n++
 		}
-		g.addMessageOperation(messages[:n], outcomes)
+		g.addMessageOperation(messages[:n], outcomes, unacknowledged)
 		messages = messages[n:]
 	}
 	return nil
@@ -95,6 +100,7 @@ func (g *flatLog) parseMessages() (messages []loggedMessage, err error) {
 		if n, ok := parseCount(line.get(offset)); ok {
 			m.offset = histories.Int(n)
 		}
+		m.isAcknowledged = m.isSend && (!m.offset.IsNil() || function == "ack" || function == "acked")
 		switch {
 		case !isMessageWord(function):
 			unknown = append(unknown, wordOf(line.get(word)))
@@ -306,8 +312,9 @@ func (g *flatLog) areInOnePoll(a, b loggedMessage, outcomes []string) bool {
 	return !a.isSend && a.client == b.client && a.file == b.file && !slices.ContainsFunc(g.times, differs) && !slices.ContainsFunc(outcomes, differs)
 }
 
-// addMessageOperation adds the send of one message, or the poll of several.
-func (g *flatLog) addMessageOperation(messages []loggedMessage, outcomes []string) {
+// addMessageOperation adds the send of one message, or the poll of several. unacknowledged is the outcome of a send
+// about which its line says nothing, or "" to leave that to the fields in outcomes.
+func (g *flatLog) addMessageOperation(messages []loggedMessage, outcomes []string, unacknowledged string) {
 	first := messages[0]
 	function := "poll"
 	request := histories.List(histories.String(function))
@@ -321,11 +328,20 @@ func (g *flatLog) addMessageOperation(messages []loggedMessage, outcomes []strin
 		textField("process", first.client), textField("f", function),
 		{Name: "value", Value: histories.List(request)}, {Name: "output", Value: histories.List(response)},
 	}
-	if len(outcomes) == 0 {
-		fields = append(fields, textField("outcome", outcomeByOffset(first)))
+	isOpen := first.isSend && !first.isAcknowledged && unacknowledged != "" &&
+		!slices.ContainsFunc(outcomes, func(name string) bool { return wordOf(first.get(name)) != "" })
+	switch {
+	case len(outcomes) > 0:
+	case isOpen:
+		fields = append(fields, textField("outcome", unacknowledged))
+	default:
+		fields = append(fields, textField("outcome", "ok"))
 	}
 	for _, name := range outcomes {
 		outcome := histories.Field{Name: name, Value: first.get(name)}
+		if isOpen && lexicon.HintOf(name) == lexicon.Failure { // an empty error would count as a success
+			outcome.Value = histories.String(unacknowledged)
+		}
 		if isCalled(name, roles["output"]...) {
 			outcome.Name += "_status" // the response has taken its role
 		}
@@ -334,12 +350,83 @@ func (g *flatLog) addMessageOperation(messages []loggedMessage, outcomes []strin
 	g.addRecord(first.flatLine, fields...)
 }
 
-// outcomeByOffset is for logs without a field for outcomes. There only its offset shows that a send was acknowledged.
-func outcomeByOffset(m loggedMessage) string {
-	if m.isSend && m.offset.IsNil() {
+// chooseWordForUnacknowledged returns the outcome of sends that have no offset, and no result in another field. If
+// other sends have offsets, these got no answer. If none has, the producer may log only what was acknowledged, or
+// all that it tried. It returns "" if the fields in outcomes decide that.
+func (g *flatLog) chooseWordForUnacknowledged(messages []loggedMessage, outcomes []string) string {
+	const word = "no-offset"
+	switch {
+	case slices.ContainsFunc(messages, func(m loggedMessage) bool { return m.isAcknowledged }):
 		return "unknown"
+	case len(outcomes) > 0:
+		return ""
+	case g.Words[word] != "":
+		return word
 	}
-	return "ok"
+	g.questions = append(g.questions, &question{
+		id: "word " + word, example: example{file: g.lines[0].file.name},
+		text: "no produced message has an offset or an outcome, so it is not clear whether they were acknowledged",
+		choices: []choice{
+			{text: "they may have failed", Mapping: Mapping{Words: map[string]string{word: "unknown"}}},
+			{text: "they were all acknowledged", Mapping: Mapping{Words: map[string]string{word: "ok"}}},
+		},
+	})
+	return "unknown"
+}
+
+// noteAssumptionsAboutConsumers says where the verdict depends on how consumers were set up. The model knows
+// neither groups nor the offset at which a consumer was told to begin.
+func (g *flatLog) noteAssumptionsAboutConsumers(messages []loggedMessage) {
+	type subscription struct{ group, log string }
+	readers := map[subscription]map[int64]string{} // by offset
+	produced := map[string][]int64{}
+	firstConsumed := map[string]int64{}
+	repeated := 0
+	for _, m := range messages {
+		offset, ok := m.offset.AsInt()
+		if !ok {
+			continue
+		}
+		if m.isSend {
+			produced[m.log] = append(produced[m.log], offset)
+			continue
+		}
+		if first, seen := firstConsumed[m.log]; !seen || offset < first {
+			firstConsumed[m.log] = offset
+		}
+		s := subscription{m.group, m.log}
+		if readers[s] == nil {
+			readers[s] = map[int64]string{}
+		}
+		if reader, seen := readers[s][offset]; seen && reader != m.client {
+			repeated++
+		}
+		readers[s][offset] = m.client
+	}
+	if repeated > 0 {
+		g.addNote("messages that went to several consumers, which the answer assumes to be allowed: %d; "+
+			"to check a whole group as one consumer, set --field process=NAME to the field of the group", repeated)
+	}
+	groups := map[string]bool{}
+	missed := 0
+	for s, byOffset := range readers {
+		groups[s.group] = true
+		last := slices.Max(slices.Collect(maps.Keys(byOffset)))
+		for _, offset := range produced[s.log] {
+			if _, seen := byOffset[offset]; !seen && offset < last {
+				missed++
+			}
+		}
+	}
+	if missed > 0 && len(groups) > 1 {
+		g.addNote("messages that a group read past without getting them: %d; the answer assumes that it is enough if another group got them", missed)
+	}
+	for log, first := range firstConsumed {
+		if len(produced[log]) > 0 && slices.Min(produced[log]) < first {
+			g.addNote("nobody consumed the first produced messages; the answer assumes that consumers began at the earliest offset, not at the latest")
+			break
+		}
+	}
 }
 
 // messagesByLog returns the result of a poll, such as {"orders-0": [[17, "m17"]]}.

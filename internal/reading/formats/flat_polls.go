@@ -51,15 +51,23 @@ func (g *flatLog) translatePolls() error {
 	}
 	// A poller may ask for the keys one after another, and log them with one time. So the order across keys is not checked.
 	g.addRecord(g.lines[0], eventRecord(histories.Cluster, "ordered-per-key", histories.List(histories.String("")))...)
+	incarnations := newIncarnations(g.takeField("", "topicid", "topicuuid"))
+	// Raft libraries such as etcd's report the leader 0 while there is none. In Kafka, 0 is a broker like any other.
+	isZeroNobody := strings.Contains(foldName(epoch), "term") &&
+		!slices.ContainsFunc(g.lines, func(line flatLine) bool { return wordOf(line.get(node)) == "0" })
+	hasLaterEpoch := map[string]bool{}
+	restartsEpochs := false
 	isWritten := map[[2]string]bool{}
 	var reads []flatLine
 	for _, line := range g.lines {
 		number, hasEpoch := parseCount(line.get(epoch))
 		name := nodeName(line.get(leader), node)
-		if !hasEpoch || name == "" {
+		if !hasEpoch || name == "" || (name == "0" && isZeroNobody) || g.reportsFailure(line) {
 			continue
 		}
-		key := cmp.Or(joinKey(line.record, keys), "leader")
+		key := incarnations.qualifyKey(cmp.Or(joinKey(line.record, keys), "leader"), line)
+		restartsEpochs = restartsEpochs || (number == 0 && hasLaterEpoch[key+" "+wordOf(line.get(node))])
+		hasLaterEpoch[key+" "+wordOf(line.get(node))] = number > 0
 		value := fmt.Sprintf("%s/%d", name, number)
 		answer := []histories.Field{textField("key", key), textField("value", value), {Name: "version", Value: histories.Int(number)}}
 		if !isWritten[[2]string{key, value}] {
@@ -82,11 +90,39 @@ func (g *flatLog) translatePolls() error {
 	if len(keys) > 0 {
 		g.addNote("each %s has its own leader, and the order across them is not checked", strings.Join(keys, " and "))
 	}
+	if incarnations.hasSeveral {
+		g.addNote("a topic with a new %s counts as another topic; the answer assumes that no node stays with the old one, or returns to it", incarnations.field)
+	}
+	if restartsEpochs && incarnations.field == "" {
+		g.addNote("an epoch went back to 0, and the answer assumes that nothing was deleted and created again; if a topic was, record its topic_id")
+	}
 	g.addNote("to fail on a node that stays behind, set a limit such as --max-staleness 10s")
 	if len(reads) < len(g.lines) {
-		g.addNote("polls that are left out, because they have no leader or no epoch: %d", len(g.lines)-len(reads))
+		g.addNote("polls that are left out, because they failed, or have no leader or no epoch: %d", len(g.lines)-len(reads))
 	}
 	return nil
+}
+
+// incarnations tells a re-created topic, whose epochs begin again at 0, from the deleted one with the same name.
+type incarnations struct {
+	field      string            // has the id of the topic; may be ""
+	firstID    map[string]string // by key
+	hasSeveral bool
+}
+
+func newIncarnations(field string) *incarnations {
+	return &incarnations{field: field, firstID: map[string]string{}}
+}
+
+// qualifyKey adds the id in a line to its key, unless it is the first id of that key.
+func (in *incarnations) qualifyKey(key string, line flatLine) string {
+	id := wordOf(line.get(in.field))
+	in.firstID[key] = cmp.Or(in.firstID[key], id)
+	if id == "" || id == in.firstID[key] {
+		return key
+	}
+	in.hasSeveral = true
+	return fmt.Sprintf("%s (%s)", key, id)
 }
 
 // nodeName returns the name of a node, or "" for the ways to say that there is none. Brokers that have only a
