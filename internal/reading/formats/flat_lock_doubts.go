@@ -92,11 +92,12 @@ func (g *flatLog) errIfHolderMayHaveDied(changes []lockChange, word string, hasS
 		c := &changes[i]
 		self := holder{c.instance, c.lock}
 		successor := overtakenBy[self]
-		acquiresAgain := c.event == takesLead && !saysStillLeading(g.foldedFunction(c.get(word))) && len(holders[c.lock]) == 1
-		if successor != nil && !acquiresAgain && c.at != successor.at {
+		acquiresAgain := c.event == takesLead && len(holders[c.lock]) == 1
+		handsOverInOneTick := successor != nil && c.at == successor.at && (c.event == givesUpLead || c.event == endsOrFollows)
+		if successor != nil && !acquiresAgain && !handsOverInOneTick {
 			return nil // the checker judges this overlap
 		}
-		if successor != nil && c.at == successor.at && takeover == successor { // a handover within one tick of the clock
+		if handsOverInOneTick && takeover == successor {
 			takeover = nil
 		}
 		delete(overtakenBy, self)

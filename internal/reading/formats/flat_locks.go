@@ -137,7 +137,7 @@ func (g *flatLog) translateLocks() error {
 		return nil
 	}
 	g.addNote("a log of a lock or an election: %s names the instance, and %s says when it took and gave up the lead", instance, word)
-	g.addElectionEvents(changes, instances)
+	g.addElectionEvents(changes, instances, word)
 	return nil
 }
 
@@ -223,7 +223,7 @@ func (g *flatLog) parseLockChanges(word string, eventOf func(flatLine) lockEvent
 	return changes, instances
 }
 
-func (g *flatLog) addElectionEvents(changes []lockChange, instances []string) {
+func (g *flatLog) addElectionEvents(changes []lockChange, instances []string, word string) {
 	var members []histories.Value
 	for _, name := range instances {
 		members = append(members, histories.String(name))
@@ -234,6 +234,8 @@ func (g *flatLog) addElectionEvents(changes []lockChange, instances []string) {
 	g.translated = append(g.translated, markers...)
 	token := g.takeField("", "token", "fencingtoken", "fence")
 	lastClaim := map[string]histories.Value{}
+	// Only a poller repeats a role. Its first sighting of a leader may then also be its last.
+	isPolled := slices.ContainsFunc(changes, func(c lockChange) bool { return c.event == takesLead && c.wasHolder }) && g.holdsRoles(word)
 	for _, c := range changes {
 		function := "resigns"
 		switch {
@@ -248,7 +250,7 @@ func (g *flatLog) addElectionEvents(changes []lockChange, instances []string) {
 		switch {
 		case function == "works":
 			fields = append(fields, histories.Field{Name: "token", Value: c.get(token)})
-		case function == "claims":
+		case function == "claims" || (function == "leads" && isPolled):
 			lastClaim[c.instance] = c.get(g.times[0])
 		case function == "leads":
 			delete(lastClaim, c.instance)

@@ -47,6 +47,7 @@ func TestLogsOfScripts(t *testing.T) {
 		{"acknowledgments without offsets", []string{"ts_ms,op,topic,offset,value 1,ack,t,,a 2,ack,t,,b 3,ack,t,,c 5,poll,t,0,a 6,poll,t,1,c"}, "", fails, "lost-write"},
 
 		{"a failed poll", []string{"ts_ms,broker,leader,epoch,error 0,1,1,4, 0,2,1,4, 10,1,0,0,timeout 10,2,1,4,"}, "", passes, ""},
+		{"a count of failed polls", []string{"ts_ms,broker,leader,epoch,failed_polls 0,1,1,4,0 10,1,2,5,1 10,2,3,5,1"}, "", fails, "dual-leader"},
 		{"Raft's leader 0", []string{"ts_ms,node,leader,term 0,1,1,4 0,2,1,4 10,1,0,5 10,2,2,5 20,1,2,5"}, "", passes, ""},
 		{"Kafka's broker 0", []string{polls + "11,2,t,0,0,5"}, "", fails, "dual-leader"},
 		{"a re-created topic", []string{"ts_ms,broker,topic,topic_id,leader,epoch 0,1,t,A,1,4 0,2,t,A,1,4 10,1,t,B,2,0 10,2,t,B,2,0"}, "", passes, ""},
@@ -64,6 +65,7 @@ func TestLogsOfScripts(t *testing.T) {
 		{"polled roles", []string{"ts_ms,node,role 0,a,leader 0,b,follower 1000,a,leader 1000,b,follower 2000,b,leader 2500,a,follower 3000,b,leader"}, "", passes, ""},
 		{"roles under any name", []string{"ts_ms,server,zk_state 0,a,leader 0,b,follower 1000,a,follower 1001,b,leader 2000,a,follower 2001,b,leader"}, "", passes, ""},
 		{"two primaries", []string{"ts_ms,host,pg 0,a,primary 0,b,replica 1000,a,primary 1001,b,primary 3000,a,primary 3001,b,primary 4000,a,replica"}, "", fails, ""},
+		{"a leader is polled once", []string{"ts_ms,node,role 0,a,leader 0,b,follower 3000,b,leader 5000,b,leader 6000,a,follower 6000,b,leader"}, "", undecided, ""},
 		{"a request waits", []string{lock + "1000,b,acquire,x 3000,a,released,x 3001,b,acquired,x 4000,b,released,x"}, "", passes, ""},
 		{"a crash frees all locks", []string{lock + "10,a,acquired,y 20,a,crashed, 3000,b,acquired,x 4000,b,released,x"}, "", passes, ""},
 		{"a flag beside the word", []string{"ts_ms,instance,event,value 0,a,is_leader,true 1000,b,is_leader,false 2000,a,is_leader,false 3000,b,is_leader,true"}, "", passes, ""},
@@ -105,6 +107,7 @@ func TestLogsThatCannotDecide(t *testing.T) {
 		lock:                       "had died",
 		lock + "3000,a,acquired,x": "had died",
 		lock + "3000,c,acquired,y": "had died",
+		"ts_ms,node,role 0,a,leader 0,b,follower 3000,b,leader 6000,b,follower 7000,a,leader":                              "had died",
 		"ts_ms,instance,event,lock,lease 0,a,acquired,x,71 1000,b,acquired,x,72 3000,a,released,x,71 4000,b,released,x,72": "--ignore lease",
 		"ts_ms,op,topic,offset,value 1,send,t,,a 2,send,t,,b 3,send,t,,c 5,poll,t,0,a 6,poll,t,1,c":                        "no-offset=ok",
 	} {

@@ -62,7 +62,9 @@ func (g *flatLog) translatePolls() error {
 	for _, line := range g.lines {
 		number, hasEpoch := parseCount(line.get(epoch))
 		name := nodeName(line.get(leader), node)
-		if !hasEpoch || name == "" || (name == "0" && isZeroNobody) || g.reportsFailure(line) {
+		// A failed poll may be logged with zeros. Any other epoch is an answer, whatever else its line reports.
+		isPlaceholder := number == 0 && g.reportsFailure(line)
+		if !hasEpoch || name == "" || (name == "0" && isZeroNobody) || isPlaceholder {
 			continue
 		}
 		key := incarnations.qualifyKey(cmp.Or(joinKey(line.record, keys), "leader"), line)
