@@ -3,6 +3,7 @@ package checker
 import (
 	"context"
 	"slices"
+	"sync"
 
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
@@ -32,8 +33,10 @@ type endCheck struct {
 	// writes tells which writes a read may have returned or missed. It is nil if there is nothing to
 	// examine.
 	writes *written.Index
-	keys   []keyAccesses
-	work   int // see maxEndCheckWork
+	// keys returns the reads and changes of each key. It collects them on first use, because a
+	// divergent history often needs none.
+	keys func() []keyAccesses
+	work int // see maxEndCheckWork
 	// writeSpans caches the result of findWriteSpans. It is nil until first needed.
 	writeSpans []writeSpan
 }
@@ -63,6 +66,7 @@ type keyState struct {
 // the history is linearizable, or if the model is about neither objects nor transactions.
 func newEndCheck(h *histories.History, d *descriptor, o Options, state checkState, v *Verdict) *endCheck {
 	e := &endCheck{check: &check{h: h, model: d, options: &o, state: state}, final: recorded.FinalReads(h)}
+	e.keys = func() []keyAccesses { return nil }
 	if v.Verdict == ClassLinearizable || (d.subject != OfObjects && d.subject != OfTransactions) {
 		return e
 	}
@@ -76,9 +80,9 @@ func newEndCheck(h *histories.History, d *descriptor, o Options, state checkStat
 	e.writes = e.index()
 	e.faults = recorded.Faults(h)
 	if e.hasSteps() {
-		e.addSteps()
+		e.keys = sync.OnceValue(e.collectSteps)
 	} else {
-		e.addOperations()
+		e.keys = sync.OnceValue(e.collectOperations)
 	}
 	return e
 }
@@ -89,9 +93,9 @@ func (e *endCheck) hasSteps() bool {
 	return e.model.subject == OfTransactions || e.spec.Model == model.Registers
 }
 
-// addOperations fills e.keys for a history of single objects. It counts first, to allocate each
+// collectOperations returns the accesses of each key in a history of single objects. It counts first, to allocate each
 // slice once.
-func (e *endCheck) addOperations() {
+func (e *endCheck) collectOperations() (keys []keyAccesses) {
 	reads := make([]int, len(e.h.Keys))
 	others := make([]int, len(e.h.Keys))
 	for i := range e.h.Operations {
@@ -102,12 +106,12 @@ func (e *endCheck) addOperations() {
 		}
 	}
 	for key, name := range e.h.Keys {
-		e.keys = append(e.keys, keyAccesses{index: int32(key), name: name, reads: make([]keyAccess, 0, reads[key]), changes: make([]keyAccess, 0, others[key])})
+		keys = append(keys, keyAccesses{index: int32(key), name: name, reads: make([]keyAccess, 0, reads[key]), changes: make([]keyAccess, 0, others[key])})
 	}
 	acts := e.spec.Actions(e.h)
 	for i := range e.h.Operations {
 		op := &e.h.Operations[i]
-		k := &e.keys[op.Key]
+		k := &keys[op.Key]
 		switch {
 		case op.Outcome == histories.Failed: // had no effect
 		case op.F != histories.Read && acts[op.F] != model.ActRead:
@@ -117,12 +121,13 @@ func (e *endCheck) addOperations() {
 			k.reads = append(k.reads, keyAccess{int32(i), recorded.NodeAndPath{Node: op.Node, Path: op.Path}, keyState{value: op.Result}})
 		}
 	}
+	return keys
 }
 
-// addSteps fills e.keys for a history of transactions.
-func (e *endCheck) addSteps() {
+// collectSteps returns the accesses of each key in a history of transactions.
+func (e *endCheck) collectSteps() (keys []keyAccesses) {
 	for key, name := range e.h.Data.StepKeys() {
-		e.keys = append(e.keys, keyAccesses{index: int32(key), name: e.h.Data.Unpack(name)})
+		keys = append(keys, keyAccesses{index: int32(key), name: e.h.Data.Unpack(name)})
 	}
 	for i := range e.h.Operations {
 		op := &e.h.Operations[i]
@@ -130,7 +135,7 @@ func (e *endCheck) addSteps() {
 		_, _, answered := e.h.Data.Steps(op.Result)
 		for n, to := stepsOf(e.h, op); n < to && op.Outcome != histories.Failed; n++ {
 			s := e.h.Data.Step(n)
-			k := &e.keys[s.Key]
+			k := &keys[s.Key]
 			access := keyAccess{int32(i), recorded.NodeAndPath{Node: op.Node, Path: op.Path}, keyState{s.Value, s.Prefix}}
 			if s.Changes() {
 				k.changes = append(k.changes, access)
@@ -139,6 +144,7 @@ func (e *endCheck) addSteps() {
 			}
 		}
 	}
+	return keys
 }
 
 // keyOf returns the key under which written.Index knows k. The index tells the keys of steps from

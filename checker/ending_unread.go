@@ -56,7 +56,7 @@ func (e *endCheck) reviewUnreadNodes(ctx context.Context, v *Verdict) {
 	// divergent. That is needed even without a warning, unless the verdict is already divergent.
 	hasNothingToAdd := !shouldWarn && v.Verdict == ClassDivergent
 	isAlreadyReported := v.Warns(CodeNoFinalAnswer)
-	if hasNothingToAdd || len(e.keys) == 0 || isAlreadyReported {
+	if hasNothingToAdd || isAlreadyReported || len(e.keys()) == 0 {
 		return
 	}
 	// Examine the last read of each node that has no final read, and sort the stale ones by
@@ -64,8 +64,8 @@ func (e *endCheck) reviewUnreadNodes(ctx context.Context, v *Verdict) {
 	isLeaderOnly := leaderOnlyPaths(e.h, false /* onlyClusterLeaders */)
 	var nodesToWarnOf, nodesToDoubt []string
 	staleWording := "stale"
-	for n := range e.keys {
-		k := &e.keys[n]
+	for n := range e.keys() {
+		k := &e.keys()[n]
 		for _, read := range e.lastReadsBeforeFinal(k, isLeaderOnly) {
 			op := e.operation(read)
 			path := e.h.Paths[op.Path]

@@ -44,8 +44,8 @@ const maxStatesTried = 16
 func (e *endCheck) findUnseenWrite(ctx context.Context, v *Verdict) (reason, remedy string) {
 	terms := e.h.Terms()
 	isCovered := keysCoveredByStore(e.h, e.state, v)
-	for n := range e.keys {
-		k := &e.keys[n]
+	for n := range e.keys() {
+		k := &e.keys()[n]
 		if isCovered(e.keyOf(k)) {
 			continue
 		}
@@ -237,8 +237,8 @@ type writeSpan struct{ first, last *histories.Operation }
 // findWriteSpans returns the writeSpan of each node in History.Nodes, over all keys.
 func (e *endCheck) findWriteSpans() []writeSpan {
 	spans := make([]writeSpan, len(e.h.Nodes))
-	for n := range e.keys {
-		for _, change := range e.keys[n].changes {
+	for n := range e.keys() {
+		for _, change := range e.keys()[n].changes {
 			write := e.operation(change)
 			if write.Outcome != histories.Happened {
 				continue

@@ -251,8 +251,8 @@ func (e *endCheck) finalReadsHaveEveryAddition() bool {
 		op := e.operation(change)
 		return op.F != histories.Add || e.model.growth.shrinks(e.h.Data.Unpack(op.Argument))
 	}
-	for n := range e.keys {
-		k := &e.keys[n]
+	for n := range e.keys() {
+		k := &e.keys()[n]
 		if len(k.changes) == 0 {
 			continue
 		}

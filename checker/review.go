@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
@@ -26,6 +27,14 @@ func (v *Verdict) reviewWholeHistory(ctx context.Context, h *histories.History, 
 		return
 	}
 	d := o.modelOf(h, v)
+	// The stories of divergences need all reads sorted by key, which takes a pass over the history.
+	// Do that on another core during the steps before the stories.
+	if _, hasStories := d.narratedData(h); hasStories && v.Verdict == ClassDivergent {
+		var background sync.WaitGroup
+		defer background.Wait()
+		index := state.indexOf(h, Model{d}, &o)
+		background.Go(func() { safely(index.PrepareReads) }) // after a panic, the stories panic too, and report it
+	}
 	// Look for lost writes in two ways. newEndCheck examines the last reads of each key.
 	// findApparentLoss finds writes that look lost, although the history does not prove it.
 	end := newEndCheck(h, d, o, state, v)
