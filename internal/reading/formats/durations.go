@@ -1,7 +1,6 @@
 package formats
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"regexp"
@@ -161,13 +160,4 @@ func parseDuration(v histories.Value) (stamp, error) {
 		return stamp{}, fmt.Errorf("expected a duration such as 12 or 2.5ms, found %.40q", wordOf(v))
 	}
 	return took, nil
-}
-
-// median returns the middle of some numbers, which it sorts, or 0.
-func median[T cmp.Ordered](numbers []T) (middle T) {
-	if len(numbers) == 0 {
-		return middle
-	}
-	slices.Sort(numbers)
-	return numbers[len(numbers)/2]
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/english"
+	"github.com/stalemate-io/stalemate/internal/median"
 )
 
 // A record such as {"ts": 100, "latency": 12} leaves three things open: the unit of each number, and whether ts is
@@ -213,8 +214,8 @@ func rateTiming(t timing, operations []timedOperation) ratedTiming {
 			byClient[op.client] = append(byClient[op.client], interval{at, at + length})
 		}
 	}
-	rated.typicalLength = time.Duration(median(lengths))
-	rated.distance = decadesBetween(rated.typicalLength, 5*time.Millisecond) + decadesBetween(time.Duration(median(pauses)), 50*time.Millisecond)
+	rated.typicalLength = time.Duration(median.Of(lengths))
+	rated.distance = decadesBetween(rated.typicalLength, 5*time.Millisecond) + decadesBetween(time.Duration(median.Of(pauses)), 50*time.Millisecond)
 	// Rounding alone can make operations overlap by one unit.
 	tolerance := int64(min(t.durationUnit, time.Millisecond))
 	if hasFractions {
