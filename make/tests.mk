@@ -14,11 +14,13 @@ test-tools: ## the programs for development, and that the pages of results are u
 	$(GO) test -vet=off -timeout 40m $(TOOLS)
 
 # These build the releases from their commits. cmd/internal/dev/answers has the list of releases, and the intended changes.
-test-answers: ## that exit codes and JSON fields are the same as in releases; run it after you change a reader or a check: 30 minutes
-	$(GO) run ./cmd/internal/dev/answers
+ANSWERS_ARGS = $(if $(CASES),-only '$(CASES)') $(if $(SAME_AS),-whole $(SAME_AS))
 
-test-answers-sample: ## the same for a fixed sample and the latest release: one minute
-	$(GO) run ./cmd/internal/dev/answers -sample
+test-answers: ## that exit codes and JSON fields are the same as in releases; run it after you change a reader or a check: 30 minutes
+	$(GO) run ./cmd/internal/dev/answers $(ANSWERS_ARGS)
+
+test-answers-sample: ## the same for a fixed sample and the latest release: one minute. In both, SAME_AS=main compares whole verdicts with a commit
+	$(GO) run ./cmd/internal/dev/answers -sample $(ANSWERS_ARGS)
 
 examples: build ## the experiments in examples whose tools are installed
 	scripts/test-examples

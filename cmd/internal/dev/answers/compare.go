@@ -49,14 +49,15 @@ func (c *comparison) add(tc testCase, what string) {
 
 // compareFields is only for results with the same exit code. Another answer has other fields: a pass has no proof.
 func (c *comparison) compareFields(tc testCase, before, after result) {
-	if c.release.corpusCodesOnly {
+	// Generated files test the readers, and their results are all alike.
+	if c.release.corpusCodesOnly || tc.kind == generatedFile {
 		return
 	}
 	if before.mayBeIncomplete || after.mayBeIncomplete {
 		c.fieldsSkipped++
 		return
 	}
-	for _, path := range lostFields(before.fields, after.fields) {
+	for _, path := range lostFields(fieldsOf(before.output), fieldsOf(after.output)) {
 		c.add(tc, "lost field "+path)
 	}
 }

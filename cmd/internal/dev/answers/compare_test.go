@@ -61,8 +61,8 @@ func TestLostFieldsAreFound(t *testing.T) {
 		{"the second result loses a field", `{"a":1} {"b":1}`, `{"a":1} {}`, []string{"lost field b"}},
 		{"the output is no longer JSON", `{"a":1}`, `PASS`, []string{"lost field a"}},
 	} {
-		before := result{fields: fieldsOf([]byte(test.before))}
-		after := result{fields: fieldsOf([]byte(test.after))}
+		before := result{output: []byte(test.before)}
+		after := result{output: []byte(test.after)}
 		if got := changesBetween(releases[0], testCase{}, before, after); !slices.Equal(got, test.want) {
 			t.Errorf("%s: got %q, want %q", test.name, got, test.want)
 		}
@@ -70,7 +70,7 @@ func TestLostFieldsAreFound(t *testing.T) {
 }
 
 func TestFieldsAreOnlyComparedBetweenLikeResults(t *testing.T) {
-	before := result{exitCode: exitViolated, fields: fieldsOf([]byte(`{"proof":1}`))}
+	before := result{exitCode: exitViolated, output: []byte(`{"proof":1}`)}
 	if got := changesBetween(releases[0], testCase{rightCodes: []string{"0"}}, before, result{exitCode: exitHolds}); got != nil {
 		t.Errorf("a corrected answer: got %q", got)
 	}

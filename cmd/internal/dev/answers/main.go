@@ -1,6 +1,7 @@
 // Command answers compares what this source answers with what releases answered.
 //
 //	answers [-sample] [-only PATTERN] [-files N] [-corpus DIR] [RELEASE...]
+//	answers -whole [-sample] [-only PATTERN] [-files N] [-corpus DIR] COMMIT...
 //
 // It checks the files in the manifests of the corpus, checks generated files whose right answers are known, and
 // does simulated runs under each --fail-on. It fails if
@@ -12,12 +13,16 @@
 // An intended change needs an entry in corrections.txt. Without arguments, answers compares with all releases in
 // releases.go. An argument may also be any other commit. Run it in the root of a clone that has these commits.
 //
+// With -whole, it fails unless each exit code and each JSON result is the same byte for byte, and lists the paths that
+// differ. It then ignores corrections.txt. Use this to show that a refactoring changes nothing.
+//
 // If the environment variable LEFT_OUT names a file, a missing commit is not an error. A line about it is added to
 // that file, and so is a line about a missing corpus.
 package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -31,6 +36,7 @@ type options struct {
 	corpus         string
 	generatedFiles int
 	sample         bool
+	whole          bool
 	only           string
 	releaseNames   []string
 }
@@ -40,6 +46,7 @@ func main() {
 	flag.StringVar(&o.corpus, "corpus", "../shared/corpus", "folder with files and their MANIFEST.tsv")
 	flag.IntVar(&o.generatedFiles, "files", 10_000, "number of generated files")
 	flag.BoolVar(&o.sample, "sample", false, "compare a fixed sample of the cases, by default only with the latest release")
+	flag.BoolVar(&o.whole, "whole", false, "compare whole results with the given commits, byte for byte")
 	flag.StringVar(&o.only, "only", "", "compare only the cases whose names match this pattern, such as 'run push *'")
 	flag.Parse()
 	o.releaseNames = flag.Args()
@@ -52,6 +59,9 @@ func main() {
 }
 
 func run(ctx context.Context, o options) error {
+	if o.whole && len(o.releaseNames) == 0 {
+		return errors.New("-whole needs a commit to compare with, such as HEAD or main")
+	}
 	corrections, err := parseCorrections(correctionsText)
 	if err != nil {
 		return err
@@ -91,8 +101,15 @@ func run(ctx context.Context, o options) error {
 		if err != nil {
 			return err
 		}
+		if o.whole {
+			problems += printWholeComparison(os.Stdout, release.name, releaseCases, released, current)
+			continue
+		}
 		c := compareResults(release, releaseCases, released, current)
 		problems += c.printReport(os.Stdout, corrections, isComplete)
+	}
+	if problems > 0 && o.whole {
+		return fmt.Errorf("%d results differ", problems)
 	}
 	if problems > 0 {
 		return fmt.Errorf("found %d problems. Fix each change, or give its reason in %s", problems, correctionsFile)
@@ -110,7 +127,9 @@ func (o options) selectedReleases() []release {
 	}
 	var named []release
 	for _, name := range o.releaseNames {
-		named = append(named, releaseNamed(name))
+		r := releaseNamed(name)
+		r.corpusCodesOnly = r.corpusCodesOnly && !o.whole
+		named = append(named, r)
 	}
 	return named
 }

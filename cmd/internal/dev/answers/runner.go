@@ -30,8 +30,8 @@ const (
 // A result is what a program answered in one case.
 type result struct {
 	exitCode int
-	fields   fieldSet
-	// mayBeIncomplete is set if a limit may have ended a search. The fields then depend on the machine's speed.
+	output   []byte
+	// mayBeIncomplete is set if a limit may have ended a search. The output then depends on the machine's speed.
 	mayBeIncomplete bool
 }
 
@@ -90,13 +90,11 @@ func (r runner) runCase(ctx context.Context, program string, c testCase) (result
 	if err != nil && !errors.As(err, &exit) {
 		return result{}, err
 	}
-	answer := result{exitCode: command.ProcessState.ExitCode()}
-	if c.kind == generatedFile {
-		return answer, nil // these files test the readers, and their results are all alike
-	}
-	answer.fields = fieldsOf(output)
-	answer.mayBeIncomplete = r.mayHaveHitLimit(c, output, time.Since(start))
-	return answer, nil
+	return result{
+		exitCode:        command.ProcessState.ExitCode(),
+		output:          output,
+		mayBeIncomplete: r.mayHaveHitLimit(c, output, time.Since(start)),
+	}, nil
 }
 
 func (r runner) commandArgs(c testCase) []string {

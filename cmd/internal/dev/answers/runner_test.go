@@ -29,7 +29,7 @@ func TestAStoredRunInTheCorpusIsNotChanged(t *testing.T) {
 	for range 2 {
 		results, err := r.runAll(t.Context(), program, cases)
 		got := results["run"]
-		_, hasOldField := got.fields["old"]
+		_, hasOldField := fieldsOf(got.output)["old"]
 		if err != nil || got.exitCode != exitViolated || !hasOldField || got.mayBeIncomplete {
 			t.Fatalf("got %+v, %v", got, err)
 		}
