@@ -38,7 +38,7 @@ func loadPublicAPI(dir string, patterns ...string) (*apidiff.Module, error) {
 		if len(p.Errors) > 0 {
 			return nil, p.Errors[0]
 		}
-		if p.Name != "main" && p.Module != nil && !strings.Contains(p.PkgPath+"/", "/internal/") {
+		if p.Name != "main" && p.Module != nil && !isInternal(p.Types) {
 			m.Path = p.Module.Path
 			m.Packages = append(m.Packages, p.Types)
 		}
@@ -116,7 +116,7 @@ func incompatibleChanges(dir, folder string) (problems []string, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
-		for _, c := range apidiff.ModuleChanges(&apidiff.Module{Path: now.Path, Packages: then}, now).Changes {
+		for _, c := range compareModules(&apidiff.Module{Path: now.Path, Packages: then}, now) {
 			problem := "since " + strings.TrimSuffix(filepath.Base(file), apiSuffix) + ": " + c.Message
 			if !c.Compatible && !slices.Contains(accepted, problem) {
 				problems = append(problems, problem)

@@ -49,6 +49,51 @@ func TestIncompatibleChangesAreFound(t *testing.T) {
 	}
 }
 
+func TestInternalTypesThatUsersReachAreCompared(t *testing.T) {
+	const imports = `package a; import "example.com/m/internal/c"; `
+	const user = `package b; import "example.com/m/a"; func Use(a.Moved, a.Shrunk, a.Renamed) {}`
+	then := module(t, map[string]string{
+		"a/a.go": imports + `type Alias = c.Alias; type Renamed = c.Former
+			type Moved struct{ F int }; func (Moved) M() {}
+			type Shrunk struct{ F, Gone int }`,
+		"b/b.go": user,
+		"internal/c/c.go": `package c; import "example.com/m/internal/d"
+			type Alias struct{ Gone int; Part d.Part }; func (Alias) Lost() {}
+			type Former struct{ F int }
+			type Unreached struct{ Gone int }`,
+		"internal/d/d.go": "package d; type Part struct{ F, Gone int }",
+		"accepted.txt":    "",
+	})
+	for _, release := range []string{"v1", "v2"} {
+		if err := recordAPI(then, filepath.Join(then, release+apiSuffix)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	now := module(t, map[string]string{
+		"a/a.go": imports + "type Alias = c.Alias; type Renamed = c.Present; type Moved = c.Arrived; type Shrunk = c.Shrunk",
+		"b/b.go": user,
+		"internal/c/c.go": `package c; import "example.com/m/internal/d"
+			type Alias struct{ Part d.Part }
+			type Present struct{ F int }
+			type Unreached struct{}
+			type Arrived struct{ F, Added int }; func (Arrived) M() {}
+			type Shrunk struct{ F int }`,
+		"internal/d/d.go": "package d; type Part struct{ F int }",
+	})
+	var want []string
+	for _, since := range []string{"since v1: ", "since v2: "} {
+		want = append(want,
+			since+"./a.Alias.Gone: removed",
+			since+"./a.Part.Gone: removed",
+			since+"./a.Shrunk.Gone: removed",
+			since+"./internal/c.example.com/m/a.Alias.Lost: removed",
+		)
+	}
+	if got, err := incompatibleChanges(now, then); err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %q, %v, want %q", got, err, want)
+	}
+}
+
 func TestFilesOfTheListAreNotAdded(t *testing.T) {
 	dir := module(t, map[string]string{"a/old.go": "", "a/new_test.go": "", "b/old.go": "", "bin/built.go": "", "files.txt": "a old\n"})
 	want := []string{"a/new_test.go", "b/old.go"}
