@@ -28,10 +28,15 @@ func TestSystemsInContainersHaveTheShapeThatTheySay(t *testing.T) {
 func haveTheirShape(t *testing.T, p systems.Place) {
 	for _, s := range Systems() {
 		t.Run(s.Describe().Name, func(t *testing.T) {
-			if _, slow := s.(*kafka.System); slow && os.Getenv("STALEMATE_KAFKA") == "" {
+			_, isKafka := s.(*kafka.System)
+			if isKafka && os.Getenv("STALEMATE_KAFKA") == "" {
 				t.Skip("set STALEMATE_KAFKA=1 to start Kafka")
 			}
-			if err := s.Find(t.Context(), p); err != nil {
+			err := s.Find(t.Context(), p)
+			if err != nil && isKafka {
+				t.Fatal("STALEMATE_KAFKA is set, but ", err)
+			}
+			if err != nil {
 				t.Skip("nothing to run: ", err)
 			}
 			running, err := s.Start(t.Context(), p, t.TempDir())

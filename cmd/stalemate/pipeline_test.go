@@ -51,7 +51,7 @@ func manualPipelines(t *testing.T) (commands, script []string) {
 func TestThePipelinesOfTheManualInContainers(t *testing.T) {
 	dockertest.Need(t)
 	if exec.CommandContext(t.Context(), "docker", "image", "inspect", "stalemate-zookeeper").Run() != nil {
-		t.Skip("the image stalemate-zookeeper is missing: see make images")
+		t.Fatal("the image stalemate-zookeeper is missing: see make images")
 	}
 	binary, err := build()
 	if err != nil {

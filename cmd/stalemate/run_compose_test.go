@@ -44,7 +44,7 @@ func shop(t *testing.T) (dir string, compose func(args ...string) string) {
 	t.Helper()
 	dockertest.Need(t)
 	if out, err := exec.Command("docker", "compose", "version").CombinedOutput(); err != nil {
-		t.Skipf("no docker compose: %s", out)
+		t.Fatalf("no docker compose: %s", out)
 	}
 	engine, err := docker.Connect(t.Context())
 	if err != nil {

@@ -39,9 +39,6 @@ func need(t *testing.T) *Engine {
 		t.Setenv(ProgramVariable, program)
 	}
 	e, err := Connect(t.Context())
-	if _, isAbsent := errors.AsType[*AbsentError](err); isAbsent {
-		t.Skip(err)
-	}
 	if err != nil {
 		t.Fatal(err)
 	}

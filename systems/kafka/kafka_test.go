@@ -126,7 +126,7 @@ func TestRealKafka(t *testing.T) {
 	for _, mode := range []Mode{KRaft, ZooKeeper} {
 		t.Run(string(mode), func(t *testing.T) {
 			if _, err := Find(t.Context(), mode, "", ""); err != nil {
-				t.Skip(err)
+				t.Fatal(err)
 			}
 			breakAndRead(t, Options{Mode: mode})
 		})

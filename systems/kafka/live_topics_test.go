@@ -29,7 +29,7 @@ func TestGhostTopic(t *testing.T) {
 	} {
 		t.Run(string(test.mode), func(t *testing.T) {
 			if _, err := Find(t.Context(), test.mode, "", ""); err != nil {
-				t.Skip(err)
+				t.Fatal(err)
 			}
 			deleted, recreated := deleteWhileAway(t, test.mode)
 			if deleted != test.deleted || recreated != test.recreated {

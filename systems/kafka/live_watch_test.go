@@ -23,7 +23,7 @@ func TestWatchingRealKafka(t *testing.T) {
 	for _, mode := range []Mode{KRaft, ZooKeeper} {
 		t.Run(string(mode), func(t *testing.T) {
 			if _, err := Find(t.Context(), mode, "", ""); err != nil {
-				t.Skip(err)
+				t.Fatal(err)
 			}
 			watchAndBreak(t, mode)
 		})

@@ -19,11 +19,11 @@ import (
 func endureUpgrade(t *testing.T) {
 	before, err := Find(t.Context(), ZooKeeper, "", "") // this version has both modes
 	if err != nil {
-		t.Skip(err)
+		t.Fatal(err)
 	}
 	after, err := Find(t.Context(), KRaft, "", "")
 	if err != nil {
-		t.Skip(err)
+		t.Fatal(err)
 	}
 	e := newEndurance(t, "upgrade")
 	o, err := enduranceOptions(e, KRaft).withDefaults()

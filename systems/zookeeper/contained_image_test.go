@@ -30,7 +30,7 @@ func likeTheOfficialImage(t *testing.T) string {
 	check(err)
 	defer engine.Close()
 	if has, err := engine.HasImage(ctx, LocalImage); !has {
-		t.Skip("no image "+LocalImage+": see make images; ", err)
+		t.Fatal("no image "+LocalImage+": see make images; ", err)
 	}
 	api, err := moby.New(moby.FromEnv, moby.WithHost(engine.Host()))
 	check(err)

@@ -57,7 +57,11 @@ func TestProcessesBehaveLikeTheSimulator(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short: starts real processes")
 	}
-	if _, err := zookeeper.Find(t.Context(), "", ""); err != nil {
+	_, err := zookeeper.Find(t.Context(), "", "")
+	if err != nil && os.Getenv(everyScenario) != "" {
+		t.Fatalf("%s is set, but %v", everyScenario, err)
+	}
+	if err != nil {
 		t.Skip("no ZooKeeper for push: ", err)
 	}
 	holdAgainstSimulator(t, false)

@@ -5,7 +5,6 @@
 package dockertest
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -16,17 +15,14 @@ import (
 // Variable is the environment variable that enables such tests, if it is not empty.
 const Variable = "STALEMATE_DOCKER"
 
-// Need skips a test if Docker must not be used or is not available, and makes
-// containers run the program in folder bin of the module.
+// Need skips a test unless Docker was asked for, and fails it if Docker was asked for but is
+// not available. It makes containers run the program in folder bin of the module.
 func Need(t testing.TB) {
 	t.Helper()
 	if os.Getenv(Variable) == "" {
 		t.Skip(Variable + " is not set: see make test-docker")
 	}
 	engine, err := docker.Connect(t.Context())
-	if absent := new(docker.AbsentError); errors.As(err, &absent) {
-		t.Skip(err)
-	}
 	if err != nil {
 		t.Fatal(err)
 	}
