@@ -53,11 +53,20 @@ func resultOf(r judge.Result, dir string) (*Result, error) {
 		result.Incidents = []Incident{*first}
 	}
 	for _, e := range r.Verdict.RankedEpisodes(r.Ruling.IncidentRank) {
-		if first == nil || !reflect.DeepEqual(e, first.Episode) {
+		if first == nil || !isToldBy(e, first) {
 			result.Incidents = append(result.Incidents, Incident{Episode: e})
 		}
 	}
 	return result, r.RunErr
+}
+
+// isToldBy reports whether an incident was made from an episode. An episode that is only a story counts no reads, and
+// its incident has the counts of another episode, so the two are compared by their stories.
+func isToldBy(e checker.Episode, incident *Incident) bool {
+	if e.IsOnlyStory() {
+		return e.Path == incident.Path && reflect.DeepEqual(e.Divergence, incident.Divergence)
+	}
+	return reflect.DeepEqual(e, incident.Episode)
 }
 
 // String returns the text that the command prints after a run: the answer, and what happened.
