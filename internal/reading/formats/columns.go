@@ -136,7 +136,7 @@ func (c *columns) addColumn(name string) *column {
 		whole: hasRelation(c.wholes, name, same) || hasRelation(c.of["each"], name, same), extra: c.isExtra(name), marks: hasRelation(c.excludingFields(), name, same),
 	}
 	col.idle = c.isIdle(name) && !col.marks
-	col.watch = col.idle || (name != "" && name == c.placeOrKey("path"))
+	col.watch = col.idle || (name != "" && (name == c.placeOrKey("path") || name == c.possibleLabel))
 	col.mayHaveRole = !col.idle || c.mayHaveRole(name)
 	for r := range roleCount {
 		c.addUse(col, r)

@@ -217,7 +217,7 @@ func (f *file) layoutMapping() Mapping {
 	if f.isTranslated {
 		return f.inferred.With(f.forTranslatedRecords())
 	}
-	return f.inferred.With(f.found).With(f.Mapping)
+	return f.inferred.With(f.found).With(f.Mapping).With(Mapping{constantLabel: f.input.constantLabel})
 }
 
 func (f *file) adoptLayout(l *layout, s *sample) {
@@ -241,6 +241,7 @@ func (f *file) adoptLayout(l *layout, s *sample) {
 	f.answers = append(f.answers, l.output)
 	f.pathOrKey = l.placeOrKey("path")
 	f.hostField = cmp.Or(l.hostField, f.hostField)
+	f.possibleLabel = cmp.Or(l.possibleLabel, f.possibleLabel)
 	for _, role := range roleNames[stateRole:] {
 		f.roleFields = append(slices.Clip(f.roleFields), l.of[role]...)
 	}

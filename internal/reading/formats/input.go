@@ -23,6 +23,8 @@ type input struct {
 	// signals has the signals of all sources together. One client's file may lack a flag that is
 	// omitted if false.
 	signals []roleOfField
+	// constantLabel is set once a pass has found that a field such as instance has only one value.
+	constantLabel string
 	// rolePlan is set once a pass has found roles on answers.
 	rolePlan   *rolePlan
 	isObserved bool // see Explain
@@ -149,7 +151,7 @@ func (in *input) buildResult(o Options, h *histories.History, r *reading, direct
 			other.Keyed = cmp.Or(choices.keyed, o.Keyed)
 			other.Order = cmp.Or(choices.order, o.Order)
 			other.ClockError = cmp.Or(choices.clockError, o.ClockError)
-			again := &input{sources: in.sources, survey: in.survey, late: in.late, samples: in.samples, records: records}
+			again := &input{sources: in.sources, survey: in.survey, late: in.late, samples: in.samples, constantLabel: in.constantLabel, records: records}
 			if records == wholeFiles {
 				again.head = in.head
 			}
@@ -200,6 +202,10 @@ func (in *input) untilSettled(o Options, pass func(*reading) error) (r *reading,
 			return r, err
 		}
 		in.survey = r.survey
+		if label := r.findConstantLabel(); label != "" && in.constantLabel == "" {
+			in.constantLabel = label
+			continue
+		}
 		if !r.isProvisional() {
 			return r, err
 		}

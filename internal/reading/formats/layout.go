@@ -124,6 +124,8 @@ type layout struct {
 	hostField string              // a field such as host, if only its values show that it is the node
 	explicit  bool                // each record is an event whose type says the outcome
 	of        map[string][]string // the fields that have a role, the best first
+	// possibleLabel is the field of the node, if it has one of labelNames.
+	possibleLabel string
 	// input and output are the fields with the request and the answer, if these may be objects.
 	input, output string
 	opened        []string // objects whose entries are fields

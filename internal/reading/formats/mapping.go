@@ -56,6 +56,8 @@ type Mapping struct {
 	order Order
 	// clockError is like Options.ClockError. Only a choice has it.
 	clockError time.Duration
+	// constantLabel is input.constantLabel, for the detection of a layout.
+	constantLabel string
 	// knowsVerbs is set if words such as SELECT are functions of registers. Only inferRegisterWords sets it.
 	knowsVerbs bool
 	// consulted receives the keys of the Words that were found. It may be nil.
@@ -133,7 +135,7 @@ func (m Mapping) With(other Mapping) Mapping {
 		TimeUnit: cmp.Or(other.TimeUnit, m.TimeUnit), initial: cmp.Or(other.initial, m.initial), keyed: cmp.Or(other.keyed, m.keyed),
 		order: cmp.Or(other.order, m.order), clockError: cmp.Or(other.clockError, m.clockError),
 		DurationUnit: cmp.Or(other.DurationUnit, m.DurationUnit), LeaderPer: cmp.Or(other.LeaderPer, m.LeaderPer),
-		knowsVerbs: m.knowsVerbs || other.knowsVerbs,
+		knowsVerbs: m.knowsVerbs || other.knowsVerbs, constantLabel: cmp.Or(other.constantLabel, m.constantLabel),
 	}
 }
 

@@ -13,6 +13,10 @@ import (
 // hostNames are the folded names of fields that may hold either the server or the client's own machine.
 var hostNames = []string{"host", "hostname", "addr", "address", "ip", "machine", "pod", "target", "url", "port"}
 
+// labelNames are the folded names of fields that may hold either the node or a label of the whole test, as in
+// instance=staging or backend=redis.
+var labelNames = []string{"instance", "instanceid", "backend", "broker", "upstream"}
+
 // mayBeNodeByName reports whether a field is the node whatever its values are. Other standard names need findServerField.
 func (l *layout) mayBeNodeByName(name string) bool {
 	return isCalled(name, "node") || l.assignsRoleTo(name)
@@ -27,17 +31,48 @@ func (l *layout) findServerField(s *sample) {
 	}
 	candidates := filterNames(s.names, func(name string) bool {
 		mayBeNode := l.bestNameForRole("node", []string{name}) != "" || isCalled(name, hostNames...)
-		return mayBeNode && !isCalled(name, "node") && l.isFree(name) && areNodeNames(valuesIn(operations, name))
+		return mayBeNode && !isCalled(name, "node") && name != l.constantLabel && l.isFree(name) && areNodeNames(valuesIn(operations, name))
 	})
 	server := l.bestNameForRole("node", candidates)
 	if server == "" {
 		server = l.findHostOfServer(operations, candidates)
 		l.hostField = server
 	}
+	// Records of faults or leaders name nodes, so a file with them has a use for the field.
+	if isCalled(server, labelNames...) && len(operations) == len(s.records) {
+		l.possibleLabel = server
+	}
 	if server != "" {
 		// Events about leaders may still use the field node.
 		l.of["node"] = append([]string{server}, l.of["node"]...)
 	}
+}
+
+// findConstantLabel returns the field that was read as the node, if all records show that it may be a mere label. Taking
+// it for the node would turn the lag of several servers into one server that goes back. Without a role, it is left to
+// suspectNode, so the result still says if the answer depends on it.
+func (r *reading) findConstantLabel() string {
+	if r.possibleLabel == "" || len(r.roleAnswers.all) > 0 {
+		return ""
+	}
+	// A label may be only on the calls, or only on the returns. Where it is, no record lacks it.
+	isOnSide := map[bool]bool{}
+	for _, g := range r.survey.groups {
+		isOnSide[g.calls] = isOnSide[g.calls] || g.fields[r.possibleLabel] != nil
+	}
+	values := map[histories.Value]bool{}
+	for _, g := range r.survey.groups {
+		if !isOnSide[g.calls] {
+			continue
+		}
+		for _, c := range g.valueCounts(r.possibleLabel) {
+			values[c.value] = true
+		}
+	}
+	if len(values) != 1 {
+		return ""
+	}
+	return r.possibleLabel
 }
 
 // isFree reports whether detection may still give a role to a field.

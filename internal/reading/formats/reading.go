@@ -66,6 +66,7 @@ type reading struct {
 	resignation   string // see Result.Resignation
 
 	hostField          string // see layout.hostField
+	possibleLabel      string // see layout.possibleLabel
 	hasParallelClients bool   // some client has several operations at a time
 
 	// The fields, of all sources so far.
