@@ -70,8 +70,7 @@ func TestNothingIsIgnoredInOurOwnHistories(t *testing.T) {
 	t.Parallel()
 	store := t.TempDir()
 	stalemate(t, "", "run", "kraft", "--time", "10s", "--store", store)
-	stored, _ := filepath.Glob("testdata/stored/*/*/history.jsonl*")
-	for _, name := range append(stored, filepath.Join(store, "latest", "history.jsonl")) {
+	for _, name := range append(storedInRepository(t, "*/history.jsonl"), filepath.Join(store, "latest", "history.jsonl")) {
 		if out, code := stalemate(t, "", "check", name, "--strict-input"); code == exitUsage || strings.Contains(out, "ignored") {
 			t.Errorf("%s: exit code %d:\n%s", name, code, out)
 		}

@@ -25,7 +25,7 @@ func TestOldRunsAreRead(t *testing.T) {
 	if err := os.CopyFS(store, os.DirFS("testdata/store")); err != nil {
 		t.Fatal(err)
 	}
-	for i, info := range slices.Concat(stored(t, "*/run.json"), stored(t, "hunt/runs/*/run.json"), storedInCorpus("election/run/run.json")) {
+	for i, info := range slices.Concat(stored(t, "*/run.json"), stored(t, "hunt/runs/*/run.json"), stored(t, "election/run/run.json")) {
 		run := filepath.Dir(info)
 		if err := os.CopyFS(filepath.Join(store, filepath.Base(run), fmt.Sprint(filepath.Base(filepath.Dir(run)), "-", i)), os.DirFS(run)); err != nil {
 			t.Fatal(err)

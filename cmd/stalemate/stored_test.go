@@ -16,30 +16,45 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/nemesis"
+	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// stored returns the files of all releases that match a pattern. testdata/stored has a folder
-// for each release, with files as that release wrote them. They are never made again. The corpus
-// adds larger ones if it is there.
-func stored(t *testing.T, pattern string) []string {
+// storedInRepository returns the files of all releases that match a pattern, and fails the test if there are none.
+// testdata/stored has a folder for each release, with files as that release wrote them. They are never made again.
+func storedInRepository(t *testing.T, pattern string) []string {
 	t.Helper()
 	names, err := filepath.Glob(filepath.Join("testdata/stored/*", pattern))
 	if err != nil || len(names) == 0 {
 		t.Fatalf("no stored files %s: %v", pattern, err)
 	}
-	return append(names, storedInCorpus(pattern)...)
+	return names
 }
 
-// storedInCorpus returns the files of the corpus that match a pattern, if it is there.
-func storedInCorpus(pattern string) (names []string) {
-	for _, release := range []string{"49b386f", "986379e", "6310cca", "f523b8e", "d1c24cfc", "14a66d66", "bb4cd254"} {
-		more, _ := filepath.Glob(filepath.Join("../../../shared/corpus/stored", release, pattern))
-		names = append(names, more...)
+// stored is like storedInRepository. In the slow tests, it adds the larger files of the corpus, if that is there.
+func stored(t *testing.T, pattern string) []string {
+	t.Helper()
+	names := storedInRepository(t, pattern)
+	if !scale.HasFloors(t) {
+		return names
+	}
+	const corpusStore = "../../../shared/corpus/stored"
+	inCorpus, err := fs.Glob(os.DirFS(corpusStore), "*/"+pattern)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range inCorpus {
+		if slices.ContainsFunc(onlyInCorpus, func(folder string) bool { return strings.HasPrefix(name+"/", folder+"/") }) {
+			names = append(names, filepath.Join(corpusStore, name))
+		}
 	}
 	return names
 }
+
+// onlyInCorpus lists the folders of the corpus whose stored files are not also in testdata/stored.
+var onlyInCorpus = []string{"49b386f", "986379e", "6310cca", "f523b8e", "14a66d66/kraft", "bb4cd254/trouble", "bb4cd254/updates"}
 
 func copyOfRun(t *testing.T, run string) string {
 	t.Helper()
@@ -254,7 +269,9 @@ func TestStoredPoliciesAreReadAndHoldForTheirRuns(t *testing.T) {
 			t.Errorf("%s: exit code %d: %s", name, code, out)
 		}
 	}
-	for _, name := range storedInCorpus("stalemate.yaml") {
+	// These are the policies that were written for the run of kraft beside them.
+	policies := slices.DeleteFunc(stored(t, "stalemate.yaml"), func(name string) bool { return strings.HasPrefix(name, "testdata") })
+	for _, name := range append(policies, "testdata/stored/d1c24cfc/stalemate.yaml") {
 		run := copyOfRun(t, filepath.Join(filepath.Dir(name), "kraft"))
 		if out, code := stalemate(t, "", "check", run, "--policy", name); code != exitHolds || !strings.Contains(out, "quorum: linearizable") {
 			t.Errorf("%s: exit code %d: %s", name, code, out)
@@ -264,7 +281,7 @@ func TestStoredPoliciesAreReadAndHoldForTheirRuns(t *testing.T) {
 
 func TestStoredPoliciesJudgeElectionsByWork(t *testing.T) {
 	t.Parallel()
-	for _, name := range storedInCorpus("election/by-work.yaml") {
+	for _, name := range stored(t, "election/by-work.yaml") {
 		if out, code := stalemate(t, "", "policy", "check", name); code != exitHolds {
 			t.Errorf("%s: exit code %d: %s", name, code, out)
 		}
@@ -280,18 +297,78 @@ func TestStoredPoliciesJudgeElectionsByWork(t *testing.T) {
 // No command reads a stored comparison, but users' scripts do. So the command that wrote it must still write its fields.
 func TestStoredComparisonsKeepTheirFields(t *testing.T) {
 	t.Parallel()
-	for _, name := range storedInCorpus("comparison/comparison.json") {
+	for release, test := range map[string]struct {
+		flags string
+		code  int
+	}{
+		"bb4cd254": {"--seeds 1 --first-seed 7 --trouble write-then-crash --fail-on divergence", exitViolated},
+		"37067a0e": {"--seeds 2 --trouble zombie-controller", exitHolds},
+	} {
 		dir := t.TempDir()
-		out, code := stalemate(t, "", "compare", "--seeds", "1", "--first-seed", "7", "--time", "12s", "--trouble", "write-then-crash",
-			"--fail-on", "divergence", "--report", "json="+filepath.Join(dir, "comparison.json"))
-		if code != exitViolated {
-			t.Fatalf("exit code %d: %s", code, out)
+		args := []string{"compare", "--time", "12s", "--report", "json=" + filepath.Join(dir, "comparison.json")}
+		if out, code := stalemate(t, "", append(args, strings.Fields(test.flags)...)...); code != test.code {
+			t.Fatalf("%s: exit code %d: %s", release, code, out)
 		}
-		fields := jsonFields("", []byte(fileIn(t, dir, "comparison.json")))
-		for field := range jsonFields("", []byte(fileIn(t, "", name))) {
-			if !fields[field] {
-				t.Errorf("%s has %s, which is lost", name, field)
-			}
+		fieldsAreKept(t, filepath.Join("testdata/stored", release, "comparison/comparison.json"), fileIn(t, dir, "comparison.json"))
+	}
+}
+
+// fieldsAreKept checks that a JSON text has every field of a stored file.
+func fieldsAreKept(t *testing.T, storedFile, text string) {
+	t.Helper()
+	fields := jsonFields("", []byte(text))
+	for field := range jsonFields("", []byte(fileIn(t, "", storedFile))) {
+		if !fields[field] {
+			t.Errorf("%s has %s, which is lost", storedFile, field)
+		}
+	}
+}
+
+func TestStoredResultsOfWatchesKeepTheirFields(t *testing.T) {
+	t.Parallel()
+	for _, name := range stored(t, "watch/result.json") {
+		var result reports.WatchResult
+		if err := json.Unmarshal([]byte(fileIn(t, "", name)), &result); err != nil {
+			t.Fatal(name, err)
+		}
+		written, err := json.Marshal(result)
+		if err != nil {
+			t.Fatal(name, err)
+		}
+		fieldsAreKept(t, name, string(written))
+	}
+}
+
+func TestStoredOutputOfKafkasToolsGivesTheSameResult(t *testing.T) {
+	t.Parallel()
+	for _, dir := range stored(t, "copies") {
+		files, err := filepath.Glob(filepath.Join(dir, "*.txt"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		out, code := stalemate(t, "", slices.Concat([]string{"check", "--fail-on", "divergence", "--json"}, files)...)
+		if code != exitUndecided {
+			t.Errorf("%s: exit code %d: %s", dir, code, out)
+		}
+		fieldsAreKept(t, filepath.Join(dir, runs.VerdictFile), firstJSON(t, out))
+	}
+}
+
+// firstJSON returns the result at the beginning of a command's output, without the requirements that follow it.
+func firstJSON(t *testing.T, out string) string {
+	t.Helper()
+	var result json.RawMessage
+	if err := json.NewDecoder(strings.NewReader(out)).Decode(&result); err != nil {
+		t.Fatal(err, out)
+	}
+	return string(result)
+}
+
+func TestAStoredHistoryStaysOrderedPerKey(t *testing.T) {
+	t.Parallel()
+	for _, name := range stored(t, "history/per-key.jsonl") {
+		if out, code := stalemate(t, "", "check", name, "--require", "ordered-lag"); code != exitHolds {
+			t.Errorf("%s: exit code %d: %s", name, code, out)
 		}
 	}
 }
@@ -301,7 +378,7 @@ func TestStoredMappingsGiveTheSameVerdict(t *testing.T) {
 	for _, dir := range stored(t, "mapping") {
 		want := readVerdict(t, dir)
 		history, _ := filepath.Glob(filepath.Join(dir, "ops.*"))
-		out, code := stalemate(t, "", "check", history[0], "--mapping", filepath.Join(dir, "mapping.yaml"), "--json")
+		out, code := stalemate(t, "", "check", history[0], "--mapping", filepath.Join(dir, "mapping.yaml"), "--require", string(want.Promise), "--json")
 		got, err := checker.ParseVerdict([]byte(out), dir)
 		if err != nil || code != want.Answer().ExitCode() {
 			t.Fatalf("%s: exit code %d, %v: %s", dir, code, err, out)
@@ -321,7 +398,7 @@ func TestStoredMappingsGiveTheSameVerdict(t *testing.T) {
 
 func TestStoredExperimentsAreRead(t *testing.T) {
 	t.Parallel()
-	for _, name := range slices.Concat(stored(t, "experiments/*.yaml"), storedInCorpus("experiment/*.yaml"), storedInCorpus("election/e*.yaml")) {
+	for _, name := range slices.Concat(stored(t, "experiments/*.yaml"), stored(t, "experiment/*.yaml"), stored(t, "election/e*.yaml")) {
 		x, err := experiment.ReadFile(name)
 		if err == nil {
 			err = x.Check()
@@ -336,7 +413,7 @@ func TestStoredSchedulesAreRead(t *testing.T) {
 	t.Parallel()
 	schedules := slices.Concat(
 		stored(t, "schedules/*.txt"), stored(t, "*/schedule.txt"), stored(t, "hunt/runs/*/schedule.txt"),
-		storedInCorpus("await.txt"), storedInCorpus("schedule.txt"), storedInCorpus("election/run/schedule.txt"),
+		stored(t, "await.txt"), stored(t, "schedule.txt"), stored(t, "election/run/schedule.txt"),
 	)
 	for _, name := range schedules {
 		text := fileIn(t, "", name)
@@ -349,7 +426,7 @@ func TestStoredSchedulesAreRead(t *testing.T) {
 
 func TestStoredHuntsAreMerged(t *testing.T) {
 	t.Parallel()
-	for _, old := range append(stored(t, "hunt"), storedInCorpus("virtual/hunt")...) {
+	for _, old := range append(stored(t, "hunt"), stored(t, "virtual/hunt")...) {
 		to := t.TempDir()
 		want := exitHolds
 		if strings.Contains(fileIn(t, old, "hunt.json"), `"findings"`) {
@@ -393,7 +470,7 @@ func TestStoredHistoriesAreReadWithoutTheirRuns(t *testing.T) {
 
 func TestAMergedHuntInVirtualTimeIsPlayedByGoTest(t *testing.T) {
 	t.Parallel()
-	for _, old := range storedInCorpus("virtual/hunt") {
+	for _, old := range stored(t, "virtual/hunt") {
 		to := t.TempDir()
 		out, _ := stalemate(t, "", "hunt", "merge", copyOfRun(t, old), "--out", to)
 		if want := "go test -run '^TestHunt$' -stalemate.schedule=" + to; !strings.Contains(out, want) {

@@ -92,11 +92,10 @@ func TestOwnFormatAndJepsensNeedNoMapping(t *testing.T) {
 	t.Parallel()
 	store := runtest.Store(t)
 	stalemate(t, "", "run", "kraft", "--time", "10s", "--store", store, "--report", "junit="+filepath.Join(store, "junit.xml"))
-	stored, _ := filepath.Glob("testdata/stored/*/*/history.jsonl*")
 	jepsen := folderWith(t, map[string]string{
 		"history.edn": script.EDN(t, "0: write 1 sent-to=n1; 0: read 1 sent-to=n1"), "results.edn": "{:valid? true}", "n1.log": "started\n",
 	})
-	for _, name := range append(stored, store, filepath.Join(store, "latest", "history.jsonl"), jepsen) {
+	for _, name := range append(storedInRepository(t, "*/history.jsonl"), store, filepath.Join(store, "latest", "history.jsonl"), jepsen) {
 		_, want := stalemate(t, "", "check", name)
 		if out, got := stalemate(t, "", "check", name, "--strict-input"); got != want {
 			t.Errorf("%s: exit code %d, want %d:\n%s", name, got, want, out)

@@ -12,8 +12,9 @@ type release struct {
 
 // releases has the latest release first. The latest two are compared in full.
 var releases = []release{
+	{name: "37067a0e"},
 	{name: "bb4cd254"},
-	{name: "14a66d66"},
+	{name: "14a66d66", corpusCodesOnly: true},
 	{name: "d1c24cfc", corpusCodesOnly: true},
 	{name: "f523b8e7", corpusCodesOnly: true},
 	{name: "6310ccad", corpusCodesOnly: true},
