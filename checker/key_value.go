@@ -149,9 +149,11 @@ func findKeysWithUnwrittenVersions(h *histories.History, spec *model.Spec) (isUn
 // repeat or decrease. On a key without a delete, that is a real anomaly and is left to the checks.
 func markKeysWithRestartedVersions(h *histories.History, readVersions map[keyedDatum]int64, isUnusable []bool) {
 	isDeleted := make([]bool, len(h.Keys))
+	hasDeleteWithoutVersion := make([]bool, len(h.Keys))
 	for i := range h.Operations {
-		if op := &h.Operations[i]; op.F != histories.Read && op.Outcome != histories.Failed {
-			isDeleted[op.Key] = isDeleted[op.Key] || isDelete(h, op)
+		if op := &h.Operations[i]; op.Outcome != histories.Failed && isDelete(h, op) {
+			isDeleted[op.Key] = true
+			hasDeleteWithoutVersion[op.Key] = hasDeleteWithoutVersion[op.Key] || op.Version == histories.UnknownVersion
 		}
 	}
 	newest := make([]*histories.Operation, len(h.Keys)) // the write with the highest version so far
@@ -165,6 +167,8 @@ func markKeysWithRestartedVersions(h *histories.History, readVersions map[keyedD
 			version = read
 		}
 		last := newest[op.Key]
+		// A delete without a version may hide between two writes of one value.
+		mayRecreate := hasDeleteWithoutVersion[op.Key] && op.F == histories.Write
 		switch {
 		case version == histories.UnknownVersion: // nothing to compare
 		case last == nil || version > last.Version:
@@ -173,8 +177,8 @@ func markKeysWithRestartedVersions(h *histories.History, readVersions map[keyedD
 			if op.Version != histories.UnknownVersion {
 				newest[op.Key] = op
 			}
-		case version == last.Version && op.Argument == nilDatum && model.Written(last) == nilDatum:
-			// A second delete changes nothing, so it may keep the version of the first.
+		case version == last.Version && model.Written(op) == model.Written(last) && !mayRecreate:
+			// A second delete or a repeated value changes nothing, so it may keep the version of the first.
 		case version == last.Version || last.Precedes(op):
 			// The version is repeated, or is lower although this write began after the newest had
 			// ended. Concurrent writes may take effect in either order, so a lower version is normal

@@ -63,6 +63,10 @@ func TestVersionsOfKeysWithDeletes(t *testing.T) {
 		{"write x 1 version=1; delete y nil version=2; read x 1 version=2; read y nil version=2", Options{}, "holds, warning versions-unused"},
 		// The count starts again after a delete.
 		{"write x 1 version=0; write x 2 version=1; delete x nil; write x 3 version=0; read x 3 version=0", Options{}, "refused: expected no field version"},
+		{"write x 1 version=0; delete x nil; write x 1 version=0; read x 1 version=0", Options{}, "refused: expected no field version"},
+		// An update that changes nothing keeps its version.
+		{"write x 1 version=1; write x 1 version=1; delete x nil version=2; read x nil", Options{}, "holds, no warning versions-unused"},
+		{"write x 1 version=1; cas x [1 1] version=1; delete x nil; read x nil", Options{}, "holds, no warning versions-unused"},
 		{"write x 1 version=0; write x 2 version=1; delete x nil; write x 3 info; read x 3 version=0", Options{}, "refused: expected no field version"},
 	})
 }

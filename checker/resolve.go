@@ -184,7 +184,9 @@ func (x *logIndex) compare(r *resolution, i int32) {
 	happened := op.Outcome == histories.Happened
 	switch {
 	case len(entries) == 0:
-		if happened && x.log.Complete {
+		// A store need not log a compare-and-set that changes nothing.
+		changesNothing := op.F == histories.CAS && op.Argument == op.Result
+		if happened && x.log.Complete && !changesNothing {
 			r.flaw(KindLogLost, "the system acknowledged the write, but its own log does not contain it", op.Key, i)
 		}
 		return

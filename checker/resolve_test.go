@@ -47,6 +47,7 @@ func TestResolve(t *testing.T) {
 		"reads of unknown outcome are left alone":                                 {"0: write 1 version=0; 1: read nil info", logged(true, 1), "0 0 0"},
 		"an acknowledged write that a complete log does not hold is lost":         {"0: write 1 version=0; 1: write 2 version=1", logged(true, 1), "0 0 0 log-lost"},
 		"one that only an incomplete log does not hold is not":                    {"0: write 1 version=0; 1: write 2 version=1", logged(false, 1), "0 0 0"},
+		"a compare-and-set that changes nothing need not be logged":               {"0: cas [nil nil]; 1: write 1 version=0", logged(true, 1), "0 0 0"},
 		"a failed write that the log holds is a contradiction":                    {"0: write 1 version=0; 1: write 2 fail", logged(true, 1, 2), "0 0 0 log-failed"},
 		"so is an acknowledged version other than the log's":                      {"0: write 1 version=3", logged(true, 1), "0 0 0 log-version"},
 		"so is a read of another value than the log has under its version":        {"0: write 1 version=0; 1: read 7 version=0", logged(true, 1), "0 0 0 log-version"},
