@@ -31,8 +31,6 @@ func TestForksRestOnNoGuess(t *testing.T) {
 		{fork, lag, "violated, fork"},
 		{fork + "; final-reads; b read 2 key=1; b read 4 key=2", lag, "no pass"},
 		{fork + "; final-reads; b read 1 key=1; b read 4 key=2", lag, "violated, fork"},
-		// Unlike a write, a compare-and-set is always a change, so it needs a version of its own.
-		{"write 1 version=1; write 2 info; cas [2 2] version=2; read 2 version=2", lag, "violated, conflict"},
 	})
 }
 

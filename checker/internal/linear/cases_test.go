@@ -50,7 +50,8 @@ func TestCornersOfTheModels(t *testing.T) {
 		model.VersionedRegister: {
 			{"0", "write 1 version=1; write 1 version=1", holds, nil},
 			{"0", "write 1 version=1; write 2 version=1", violated, nil},
-			{"0", "write 1 version=1; cas [1 1] version=1", violated, nil},
+			{"0", "write 1 version=1; cas [1 1] version=1", holds, nil},
+			{"0", "write 1 version=1; cas [1 2] version=1", violated, nil},
 		},
 		model.Set: {
 			{"nil", "add 1; add 2; add 3; read [1 2 3]", ruled, nil},

@@ -135,8 +135,8 @@ func (r *plainRegister) execute(op *histories.Operation) error {
 		}
 		left = op.Result
 	}
-	// A write of the current value may change nothing.
-	if left != r.value || op.F == histories.CAS {
+	// A write or compare-and-set of the current value may change nothing.
+	if left != r.value {
 		r.minVersion++
 	}
 	if !r.counts {

@@ -152,17 +152,17 @@ func (m *VersionedMachine) Step(state uint64, c *Call) (uint64, bool) {
 		if at.value != c.Arg {
 			return state, !c.Known
 		}
-		return m.withReturnedVersion(state, m.afterWrite(at, c.Res, true), c.Version)
+		return m.withReturnedVersion(state, m.afterWrite(at, c.Res), c.Version)
 	default: // ActWrite
-		return m.withReturnedVersion(state, m.afterWrite(at, c.Arg, false), c.Version)
+		return m.withReturnedVersion(state, m.afterWrite(at, c.Arg), c.Version)
 	}
 }
 
 // afterWrite returns the state after a write of value. Writing the value that is already
-// there may have changed nothing, as when a system recognizes a repeated request. A
-// compare-and-set that succeeds is always a change.
-func (m *VersionedMachine) afterWrite(at versionedValue, value uint64, cas bool) versionedValue {
-	if cas || value != at.value {
+// there may have changed nothing, as when a system recognizes a repeated request, or
+// skips a compare-and-set from 2 to 2.
+func (m *VersionedMachine) afterWrite(at versionedValue, value uint64) versionedValue {
+	if value != at.value {
 		at.low++
 	}
 	switch {

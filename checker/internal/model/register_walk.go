@@ -97,14 +97,40 @@ func newVersionWalk(calls []Call, initial uint64, counts bool) *versionWalk {
 		}
 	}
 	w.next[last], w.previous[w.ringEnd()] = w.ringEnd(), last
-	// A write with the version of a compare-and-set has changed nothing, so it comes second.
-	rank := [...]int{ActCAS: 0, ActWrite: 1, ActRead: 2}
 	slices.SortFunc(w.byVersion, func(i, j int32) int {
 		a, b := &calls[i], &calls[j]
-		return cmp.Or(cmp.Compare(a.Version, b.Version), rank[a.Action]-rank[b.Action], int(i-j))
+		return cmp.Or(cmp.Compare(a.Version, b.Version), rankInVersion(a)-rankInVersion(b), int(i-j))
 	})
+	w.demoteLateUpdates()
 	w.listUnknown()
 	return w
+}
+
+// demoteLateUpdates corrects byVersion where the first call of a version began after another call had returned
+// that version. It cannot have made the version, so the other call takes its place.
+func (w *versionWalk) demoteLateUpdates() {
+	first := 0
+	for n, i := range w.byVersion {
+		c, head := &w.calls[i], &w.calls[w.byVersion[first]]
+		if c.Version != head.Version {
+			first = n
+		} else if c.Completed < head.Invoked {
+			w.byVersion[first], w.byVersion[n] = i, w.byVersion[first]
+		}
+	}
+}
+
+// rankInVersion orders the calls that returned one version. The first has made it, and the others have changed nothing.
+func rankInVersion(c *Call) int {
+	switch {
+	case c.IsRead():
+		return 3
+	case c.Action == ActWrite:
+		return 1
+	case c.Arg == c.Res: // a compare-and-set that needs its own value to be there
+		return 2
+	}
+	return 0
 }
 
 // listUnknown fills leaving and expecting.
@@ -195,15 +221,18 @@ func (w *versionWalk) readyCalls(yield func(int32, *Call) bool) {
 	}
 }
 
-// placeUnchanging places the reads that fit, and the writes that were acknowledged with the current
-// value and version. That takes nothing from any other call.
+// placeUnchanging places the reads that fit, and the updates that were acknowledged with the current
+// value and version. That takes nothing from any other call. It also places an update to the current
+// value that cannot wait, if no version is left for it.
 func (w *versionWalk) placeUnchanging() {
 	for i, c := range w.readyCalls {
-		if c.Action == ActCAS || c.Left() != w.value {
+		if !w.acceptsValue(c) || c.Left() != w.value {
 			continue
 		}
 		sameVersion := w.exact && c.Version == w.version
-		if sameVersion || (c.IsRead() && c.Version == histories.UnknownVersion) {
+		getsNoVersion := c.Completed == w.latestNextInvoke() && w.roomForChanges() <= 0
+		needsNoVersion := c.Version == histories.UnknownVersion && (c.IsRead() || getsNoVersion)
+		if sameVersion || needsNoVersion {
 			w.appendToOrder(i)
 		}
 	}
@@ -212,11 +241,10 @@ func (w *versionWalk) placeUnchanging() {
 // appendNextCalls appends the calls that can be next, the likeliest first.
 func (w *versionWalk) appendNextCalls(moves []int32) []int32 {
 	versioned := noCall
-	room := int64(math.MaxInt64) // for changes before it
 	if w.versioned < len(w.byVersion) {
 		versioned = w.byVersion[w.versioned]
-		room = w.skippedBy(&w.calls[versioned])
 	}
+	room := w.roomForChanges()
 	if room > 0 {
 		moves = w.likelyChanges(moves)
 	}
@@ -232,6 +260,14 @@ func (w *versionWalk) appendNextCalls(moves []int32) []int32 {
 	return moves
 }
 
+// roomForChanges returns how many changes fit before the next call that returned a version.
+func (w *versionWalk) roomForChanges() int64 {
+	if w.versioned == len(w.byVersion) {
+		return math.MaxInt64
+	}
+	return w.skippedBy(&w.calls[w.byVersion[w.versioned]])
+}
+
 // skippedBy returns how many versions would be skipped if a call with a version came next.
 func (w *versionWalk) skippedBy(c *Call) int64 {
 	if c.Version < w.version {
@@ -239,7 +275,9 @@ func (w *versionWalk) skippedBy(c *Call) int64 {
 	}
 	// Versions can be as far apart as the integers reach.
 	skipped := int64(min(uint64(c.Version)-uint64(w.version), math.MaxInt64))
-	if !c.IsRead() {
+	// An update to the current value may get the version of the change before it, if that returned none.
+	mayShareVersion := skipped == 0 && !w.exact && c.Left() == w.value
+	if !c.IsRead() && !mayShareVersion {
 		skipped--
 	}
 	return skipped

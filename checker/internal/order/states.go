@@ -53,8 +53,8 @@ type keyOrder struct {
 	// an order. The order that it found only guesses which write each read saw, so
 	// staleness and session guarantees use what was known before.
 	before *keyOrder
-	// retries are the writes that were acknowledged with a version that had been read
-	// before they began: another write of that value made it.
+	// retries are the writes that were acknowledged with a version which another write of
+	// that value made. See findRetries and findRedundantCAS.
 	retries map[int32]bool
 	// Flaws are the violations that no order could explain, found while building the
 	// order.
@@ -122,9 +122,11 @@ func (r *keyOrderBuilder) resolveKey(key int32) *keyOrder {
 	reg := &keyOrder{key: key}
 	ordered := false
 	if reg.told, ordered = r.hasVersions(key); ordered {
+		reg.retries = r.findRedundantCAS(key)
 		r.byVersion(reg)
 		r.findKnown(reg)
 		if retries := r.findRetries(reg); len(retries) > 0 {
+			maps.Copy(retries, reg.retries)
 			r.forgetStates(key)
 			reg = &keyOrder{key: key, told: true, retries: retries}
 			r.byVersion(reg)
@@ -137,6 +139,37 @@ func (r *keyOrderBuilder) resolveKey(key int32) *keyOrder {
 		r.findKnown(reg)
 	}
 	return reg
+}
+
+// findRedundantCAS returns the compare-and-sets from a value to the same value that cannot have made the
+// version which they received, because the version before it has another value:
+//
+//	write 1, version 3
+//	write 2, outcome unknown
+//	cas from 2 to 2, version 4
+//
+// Like a read, the compare-and-set only shows that version 4 has the value 2. If the version before had
+// that value too, it may have made its version or not, just as a write of 2.
+func (r *keyOrderBuilder) findRedundantCAS(key int32) map[int32]bool {
+	ops := r.v.History.Operations
+	if !slices.ContainsFunc(r.v.Keys[key], func(i int32) bool { return isCASToSameValue(&ops[i]) }) {
+		return nil
+	}
+	versioned := slices.DeleteFunc(slices.Clone(r.v.Keys[key]), func(i int32) bool {
+		return !hasVersion(&ops[i]) || (!Writes(&ops[i]) && !r.isSeen(&ops[i]))
+	})
+	slices.SortStableFunc(versioned, func(a, b int32) int { return cmp.Compare(ops[a].Version, ops[b].Version) })
+	redundant := make(map[int32]bool)
+	valueBefore := r.spec.Start(key)
+	for n, i := range versioned {
+		if n > 0 && ops[versioned[n-1]].Version < ops[i].Version {
+			valueBefore = WroteOrSaw(&ops[versioned[n-1]])
+		}
+		if isCASToSameValue(&ops[i]) && ops[i].Argument != valueBefore {
+			redundant[i] = true
+		}
+	}
+	return redundant
 }
 
 // findRetries returns the writes that cannot have made the version that they received,
@@ -167,7 +200,7 @@ func (r *keyOrderBuilder) findRetries(reg *keyOrder) map[int32]bool {
 func (r *keyOrderBuilder) otherMaker(reg *keyOrder, s int32) bool {
 	h := r.v.History
 	st := &reg.states[s]
-	if st.Op == noOp || !isVersionedWrite(&h.Operations[st.Op]) || isCAS(h, st.Op) {
+	if st.Op == noOp || !isVersionedWrite(&h.Operations[st.Op]) || isChangingCAS(h, st.Op) {
 		return false
 	}
 	return (s == 1 && st.Value == reg.states[0].Value) || slices.ContainsFunc(r.v.Keys[reg.key], func(i int32) bool {
@@ -290,7 +323,7 @@ func (r *keyOrderBuilder) byVersion(reg *keyOrder) {
 		case isVersionedWrite(op):
 			hint, _ = reg.stateWithVersion(op.Version, hint)
 			r.seen[i] = int32(hint)
-			if maker := reg.states[hint].Op; model.Written(op) != reg.states[hint].Value || (maker != i && isCAS(r.v.History, i)) {
+			if maker := reg.states[hint].Op; model.Written(op) != reg.states[hint].Value || (maker != i && isChangingCAS(r.v.History, i)) {
 				why := "two writes were acknowledged with one version"
 				if maker == noOp || !isVersionedWrite(&ops[maker]) {
 					why = "the write was acknowledged with a version that a read shows to be taken"
@@ -336,7 +369,12 @@ func (r *keyOrderBuilder) recordWrongValue(reg *keyOrder, writer, read int32) {
 		reg.addFlaw(kindConflict, "the read returned the version of the write, but another value", writer, read)
 		return
 	}
-	reg.addFlaw(kindConflict, "two reads tell one version and two values", r.firstWithVersion(reg.key, ops[read].Version), read)
+	first := r.firstWithVersion(reg.key, ops[read].Version)
+	if ops[first].F != histories.Read {
+		reg.addFlaw(kindConflict, "one version has two values", first, read)
+		return
+	}
+	reg.addFlaw(kindConflict, "two reads tell one version and two values", first, read)
 }
 
 // firstWithVersion returns the first operation that returned a version, or noOp.
@@ -367,14 +405,14 @@ func (r *keyOrderBuilder) proofOfVersion(reg *keyOrder, s int32) []int32 {
 }
 
 // sortStates sorts the states by version, with one for each version: the one made by a
-// compare-and-set, if any, since a write of the same value may have changed nothing.
+// compare-and-set to another value, if any, since a write of the same value may have changed nothing.
 func (reg *keyOrder) sortStates(h *histories.History) {
 	rest := reg.states[1:]
 	order := func(a, b State) int {
 		if c := cmp.Compare(a.Version, b.Version); c != 0 {
 			return c
 		}
-		if x, y := isCAS(h, a.Op), isCAS(h, b.Op); x != y {
+		if x, y := isChangingCAS(h, a.Op), isChangingCAS(h, b.Op); x != y {
 			if x {
 				return -1
 			}
@@ -388,10 +426,16 @@ func (reg *keyOrder) sortStates(h *histories.History) {
 	reg.states = slices.CompactFunc(reg.states, func(a, b State) bool { return a.Version == b.Version })
 }
 
-// isCAS reports whether an operation is a compare-and-set. Each is a change, so
+// isChangingCAS reports whether an operation is a compare-and-set to another value. Each is a change, so
 // no two of them can have made the same version.
-func isCAS(h *histories.History, i int32) bool {
-	return i != noOp && h.Operations[i].F == histories.CAS
+func isChangingCAS(h *histories.History, i int32) bool {
+	return i != noOp && h.Operations[i].F == histories.CAS && !isCASToSameValue(&h.Operations[i])
+}
+
+// isCASToSameValue reports whether an operation is a compare-and-set such as from 2 to 2. A store may skip
+// it, and answer with the version that it has.
+func isCASToSameValue(op *histories.Operation) bool {
+	return op.F == histories.CAS && op.Argument == op.Result
 }
 
 // stateWithVersion returns the state with a version, other than the initial one; hint is where to
@@ -421,16 +465,20 @@ func (reg *keyOrder) stateWithVersion(version int64, hint int) (int, bool) {
 // and values that no client wrote.
 func (r *keyOrderBuilder) statesWithoutAcknowledgedWrite(reg *keyOrder) []State {
 	ops := r.v.History.Operations
-	readers := make(map[int64]int32) // the first read of each such version
+	readers := make(map[int64]int32) // the first read of each such version, or a compare-and-set that only read it
 	hint := 0
 	for _, i := range r.v.Keys[reg.key] {
 		op := &ops[i]
-		if !r.isSeen(op) || op.Version == histories.UnknownVersion {
+		isRedundantCAS := isCASToSameValue(op) && reg.retries[i]
+		if (!r.isSeen(op) && !isRedundantCAS) || op.Version == histories.UnknownVersion {
 			continue
 		}
+		first, again := readers[op.Version]
 		if at, ok := reg.stateWithVersion(op.Version, hint); ok {
 			hint = at
-		} else if _, again := readers[op.Version]; !again {
+		} else if !again {
+			readers[op.Version] = i
+		} else if isRedundantCAS && ops[first].F == histories.Read && ops[first].Result == op.Result {
 			readers[op.Version] = i
 		}
 	}
@@ -460,6 +508,9 @@ func (r *keyOrderBuilder) statesWithoutAcknowledgedWrite(reg *keyOrder) []State 
 			}
 			found = append(found, State{value, version, w})
 			unknown[value] = writers[1:]
+		case ops[i].F == histories.CAS:
+			// Nothing else can have made the version, so checkExpected finds what the compare-and-set met.
+			found = append(found, State{value, version, i})
 		default:
 			r.recordUnwrittenVersion(reg, found, readers, i)
 			found = append(found, State{value, version, noOp})

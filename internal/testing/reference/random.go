@@ -138,6 +138,8 @@ func (m Mixture) Events(r *rand.Rand) ([]histories.Event, *histories.Log) {
 			e.Type = histories.Fail
 		case chance(m.Unknown) && chance(0.5):
 			e.Type = histories.Info // and it did not happen
+		case newest.value == wants[c][1] && !m.Revisions && chance(0.5):
+			// The store skips a write that changes nothing, and answers with the version that it has.
 		default:
 			seen = change{wants[c][1], newest.version + 1 + int64(r.IntN(5)/4)}
 			if m.Revisions {

@@ -43,8 +43,8 @@ type Question struct {
 // behave: a read returns the value that stands, a compare-and-set meets what it
 // expected. Versions rise: each change makes the version larger, and whoever was
 // told a version wrote or saw the value that has it. A write of the value that
-// already stands may have changed nothing, as the answer to a retry says; a
-// compare-and-set is always a change.
+// already stands may have changed nothing, as the answer to a retry says, and so
+// may a compare-and-set.
 // Operations of unknown outcome may be left out.
 func Holds(h *histories.History, q Question) bool {
 	s, start := newSearch(h, q)
@@ -204,7 +204,7 @@ func (s *search) statesAfter(r register, op *histories.Operation) []register {
 		changed.maxVersion = r.maxVersion + 1
 	}
 	out := changed.withReportedVersion(told)
-	if value == r.value && (op.F != histories.CAS || s.sequential) {
+	if value == r.value {
 		out = append(out, r.withReportedVersion(told)...)
 	}
 	return out
