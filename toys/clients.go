@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys/node"
 	"github.com/stalemate-io/stalemate/toys/sim"
@@ -11,8 +13,9 @@ import (
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
-// addClients adds the clients of the trial's workload to a cluster.
-func (t *Trial) addClients(k *Cluster, heal time.Duration) error {
+// addClients adds the clients of the trial's workload to a cluster. readAgain adds further
+// clients, which repeat the final reads at once.
+func (t *Trial) addClients(k *Cluster, heal time.Duration) (readAgain func() error, _ error) {
 	o := leadership.Options{
 		Brokers: k.Brokers, Controllers: k.Controllers, Partitions: k.Partitions, Paths: k.Paths,
 		Clients: t.Clients, Think: t.Think, From: t.Warmup, Until: heal, Final: heal + t.Settle,
@@ -26,18 +29,27 @@ func (t *Trial) addClients(k *Cluster, heal time.Duration) error {
 	case Data:
 		working, last = data.NewClients, data.NewFinalClients
 	default:
-		return fmt.Errorf("no workload %q; expected %s or %s", t.Workload, Leadership, Data)
+		return nil, fmt.Errorf("no workload %q; expected %s or %s", t.Workload, Leadership, Data)
 	}
 	record := func() leadership.Recording { return k.Recording() }
 	clients, err := working(o, record)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	final := last(o, record)
 	if len(final) > 0 { // only brokers are read once more
 		k.At(o.Final, func() { k.Record(leadership.FinalReads()) })
 	}
-	return join(k.World, append(clients, final...))
+	readAgain = func() error {
+		again := o
+		again.First = len(clients) + len(final) // so that the new clients have other names
+		again.Final = 0
+		event := leadership.FinalReads()
+		event.Extra = []histories.Field{{Name: lexicon.Again, Value: histories.Bool(true)}}
+		k.Record(event)
+		return join(k.World, last(again, record))
+	}
+	return readAgain, join(k.World, append(clients, final...))
 }
 
 // join adds clients to a world.

@@ -15,7 +15,8 @@ import (
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
-// Survey runs every family on every system over a range of seeds.
+// Survey runs every family on every system over a range of seeds. It only checks each history, and
+// does not notice a run that had no fault or too little time to settle. experiment.Simulate does.
 type Survey struct {
 	Systems  []string
 	Families []Family

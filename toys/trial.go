@@ -34,7 +34,13 @@ type Trial struct {
 	Think   time.Duration
 	// ReadPaths, if not nil, are the only paths on which clients ask who leads.
 	ReadPaths []protocol.ReadPath
+	// RereadAfter, if positive, is how long after the end of all faults the final reads are repeated.
+	// The history stays the same until then, but only the second attempt counts as final.
+	RereadAfter time.Duration
 }
+
+// finalReadsPeriod is how long the simulation goes on after the final reads have begun.
+const finalReadsPeriod = 2 * time.Second
 
 // Outcome is the result of a trial.
 type Outcome struct {
@@ -66,14 +72,28 @@ func Promises(system string) map[string]checker.Level {
 
 // Run runs the trial and checks its history. If Trace is set, anomalies have causes.
 func (t Trial) Run(ctx context.Context) (*Outcome, error) {
+	o, err := t.Simulate()
+	if err != nil {
+		return nil, err
+	}
+	if o.Verdict, err = judge(ctx, o.Events, t.Options()); err != nil {
+		return nil, fmt.Errorf("%s, seed %d: %w", t.System, t.Seed, err)
+	}
+	t.Explain(o.Verdict, o)
+	return o, nil
+}
+
+// Simulate is like Run, but does not check the history. The outcome has no Verdict.
+func (t Trial) Simulate() (*Outcome, error) {
 	k, err := New(t.Config)
 	if err != nil {
 		return nil, err
 	}
 	k.recordControllers()
 	heal := t.Warmup + t.Load
-	o := &Outcome{Simulated: heal + t.Settle + 2*time.Second}
-	if err := t.addClients(k, heal); err != nil {
+	o := &Outcome{}
+	readAgain, err := t.addClients(k, heal)
+	if err != nil {
 		return nil, err
 	}
 	if t.Schedule != nil {
@@ -82,7 +102,15 @@ func (t Trial) Run(ctx context.Context) (*Outcome, error) {
 	if err := k.Schedule(o.Faults, heal); err != nil {
 		return nil, err
 	}
-	k.Run(o.Simulated)
+	k.Run(heal + t.Settle + finalReadsPeriod)
+	if t.RereadAfter > 0 {
+		k.Run(heal + t.RereadAfter)
+		if err := readAgain(); err != nil {
+			return nil, err
+		}
+		k.Run(k.Now() + finalReadsPeriod)
+	}
+	o.Simulated = k.Now()
 	o.Broken, o.Trace = k.Broken(), k.Trace()
 	if o.Truth, err = k.Truth(); err != nil {
 		return nil, fmt.Errorf("seed %d: %w", t.Seed, err)
@@ -93,10 +121,6 @@ func (t Trial) Run(ctx context.Context) (*Outcome, error) {
 	} else {
 		o.Events = withPartitionLeaders(o.Events, o.Truth)
 	}
-	if o.Verdict, err = judge(ctx, o.Events, t.Options()); err != nil {
-		return nil, fmt.Errorf("%s, seed %d: %w", t.System, t.Seed, err)
-	}
-	t.Explain(o.Verdict, o)
 	return o, nil
 }
 

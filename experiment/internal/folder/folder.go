@@ -38,8 +38,13 @@ func Warn(run *runs.Run, warnings []checker.Note) error {
 // but not why.
 func KeepHarmless(run *runs.Run, c workloads.Counts) error {
 	info := run.Info
-	info.Harmless = runs.Harmless{Accepted: int(c.Accepted), Declined: int(c.Declined), Conflicts: int(c.Conflicts)}
+	info.Harmless = Harmless(c)
 	return run.SetInfo(info)
+}
+
+// Harmless returns the counts of harmless failures as run.json has them.
+func Harmless(c workloads.Counts) runs.Harmless {
+	return runs.Harmless{Accepted: int(c.Accepted), Declined: int(c.Declined), Conflicts: int(c.Conflicts)}
 }
 
 // KeepTopic adds to run.json the name of the topic that the run has created.

@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
-	"github.com/stalemate-io/stalemate/runs"
-	"github.com/stalemate-io/stalemate/toys"
 )
 
 // The search for a seed that hits a trouble's moment tries at most maxSeeds seeds. It tries fewer of a long run, so
@@ -17,28 +15,22 @@ const (
 	maxSearchedLoad = 10 * time.Minute
 )
 
-// confirmTrouble says whether the moment of a trouble came in a trial. If it did not, the text names a seed with which
-// it does. The result is nil for a trouble that has no moment.
-func confirmTrouble(ctx context.Context, p *plan.Plan, trouble *toys.Family, o *toys.Outcome) *runs.Trouble {
-	result := trouble.Confirm(o)
-	if result == nil || result.MomentCame {
-		return result
-	}
+// adviceToHitMoment returns what to append to the text of a trouble whose moment did not come. It
+// names a seed with which it does. It is empty if the search fails, since the run itself is complete.
+func adviceToHitMoment(ctx context.Context, p *plan.Plan) string {
 	tries := min(maxSeeds, max(1, int64(maxSearchedLoad/p.Load)))
 	for seed := p.Seed + 1; seed <= p.Seed+tries; seed++ {
 		other, err := p.WithSeed(seed)
 		if err != nil {
-			return result
+			return ""
 		}
-		played, err := playTrial(ctx, other, false)
-		if err != nil { // the run itself is complete, and only lacks the advice
-			return result
+		played, err := playTrial(ctx, other, trialOptions{})
+		if err != nil {
+			return ""
 		}
-		if trouble.Confirm(played.outcome).MomentCame {
-			result.Text += fmt.Sprintf("; try --seed %d, which hits that moment", seed)
-			return result
+		if troubleNamed(p.Trouble).Confirm(played.outcome).MomentCame {
+			return fmt.Sprintf("; try --seed %d, which hits that moment", seed)
 		}
 	}
-	result.Text += fmt.Sprintf("; no seed up to %d hits that moment either, so try a longer --time or more --clients", p.Seed+tries)
-	return result
+	return fmt.Sprintf("; no seed up to %d hits that moment either, so try a longer --time or more --clients", p.Seed+tries)
 }

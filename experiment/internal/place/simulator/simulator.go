@@ -88,58 +88,95 @@ type playedTrial struct {
 	trial   toys.Trial
 	player  *simfaults.Player
 	outcome *toys.Outcome
+	// warnings has the warning that the nodes settled late, if they did.
+	warnings []checker.Note
+}
+
+// trialOptions has the fields of toys.Trial that do not follow from a plan.
+type trialOptions struct {
+	trace       bool
+	rereadAfter time.Duration
 }
 
 // playTrial simulates a plan. The length of the load is fixed before a simulation begins. So if faults were held for
 // longer than that allowed, it simulates again with a longer load, which repeats everything up to the old end.
-func playTrial(ctx context.Context, p *plan.Plan, trace bool) (playedTrial, error) {
-	for overtime := time.Duration(0); ; {
+func playTrial(ctx context.Context, p *plan.Plan, o trialOptions) (playedTrial, error) {
+	for overtime := time.Duration(0); ctx.Err() == nil; {
 		player := newPlayer(p)
 		trial := newTrial(p, player)
-		trial.Trace = trace
+		trial.Trace = o.trace
+		trial.RereadAfter = o.rereadAfter
 		trial.Load += overtime
-		outcome, err := trial.Run(ctx)
+		outcome, err := trial.Simulate()
 		if err != nil || player.Overtime <= overtime {
-			return playedTrial{trial, player, outcome}, errors.Join(player.Err, err)
+			return playedTrial{trial: trial, player: player, outcome: outcome}, errors.Join(player.Err, err)
 		}
 		overtime = max(player.Overtime, 2*overtime)
 	}
+	return playedTrial{}, ctx.Err()
 }
 
+// Simulation is a finished run that has not been stored.
+type Simulation struct {
+	// Info is the content of its run.json, and Events that of its history.
+	Info   runs.Info
+	Events []histories.Event
+	// Faults has the faults of the trouble, and those that the plan names.
+	Faults        []sim.Fault
+	OffsetsBehind map[string]int64
+	// Broken and Simulated are as in toys.Outcome.
+	Broken    error
+	Simulated time.Duration
+}
+
+// Simulate simulates a plan in memory. info is what run.json says before the run.
+func Simulate(ctx context.Context, p *plan.Plan, info runs.Info) (Simulation, error) {
+	played, err := playUntilSettled(ctx, p, trialOptions{})
+	if err != nil {
+		return Simulation{}, err
+	}
+	o := played.outcome
+	info.Warn(slices.Concat(unplayedFaults(p, played.player.Played), played.warnings)...)
+	info.Harmless = folder.Harmless(load.HarmlessIn(o.Events))
+	if trouble := troubleNamed(p.Trouble); trouble != nil && p.Workload == toys.Leadership {
+		info.Trouble = trouble.Confirm(o)
+	}
+	return Simulation{
+		Info: info, Events: withDeclarations(p, o.Events), Faults: slices.Concat(o.Faults, played.player.Played),
+		OffsetsBehind: leadership.OffsetsBehind(o.Events, o.Truth), Broken: o.Broken, Simulated: o.Simulated,
+	}, nil
+}
+
+// runSimulation simulates a plan, and stores the result in the folder of a run.
 func runSimulation(ctx context.Context, p *plan.Plan, run *runs.Run, say func(string)) (behind map[string]int64, err error) {
-	played, err := playTrial(ctx, p, false)
+	s, err := Simulate(context.WithoutCancel(ctx), p, run.Info) // a history is stored whole or not at all
 	if err != nil {
 		return nil, err
 	}
-	player := played.player
-	o := played.outcome
-	unplayed := unplayedFaults(p, player.Played)
-	for _, n := range unplayed {
+	for _, n := range s.Info.Notes {
 		say("warning: " + n.Text)
 	}
-	if err := errors.Join(folder.Warn(run, unplayed), folder.KeepHarmless(run, load.HarmlessIn(o.Events))); err != nil {
+	if s.Broken != nil {
+		say(fmt.Sprintf("the system broke an invariant: %v", s.Broken))
+	}
+	if trouble := s.Info.Trouble; trouble != nil && !trouble.MomentCame {
+		trouble.Text += adviceToHitMoment(ctx, p)
+	}
+	if err := run.SetInfo(s.Info); err != nil {
 		return nil, err
-	}
-	if trouble := troubleNamed(p.Trouble); trouble != nil && p.Workload == toys.Leadership {
-		if err := folder.KeepTrouble(run, confirmTrouble(ctx, p, trouble, o)); err != nil {
-			return nil, err
-		}
-	}
-	if o.Broken != nil {
-		say(fmt.Sprintf("the system broke an invariant: %v", o.Broken))
 	}
 	file, err := run.CreateHistory()
 	if err != nil {
 		return nil, err
 	}
-	if err := errors.Join(histories.WriteEvents(file, withDeclarations(p, o.Events)), file.Close()); err != nil {
+	if err := errors.Join(histories.WriteEvents(file, s.Events), file.Close()); err != nil {
 		return nil, err
 	}
 	var faults strings.Builder
-	for _, f := range slices.Concat(o.Faults, player.Played) {
+	for _, f := range s.Faults {
 		faults.WriteString(f.String() + "\n")
 	}
-	return leadership.OffsetsBehind(o.Events, o.Truth), run.WriteFile("faults.txt", []byte(faults.String()))
+	return s.OffsetsBehind, run.WriteFile("faults.txt", []byte(faults.String()))
 }
 
 // withDeclarations appends a plan's declarations to the events. They come last, so that all events keep
@@ -180,24 +217,26 @@ func GuardsOffUnder(name string, c toys.Config) []string {
 // kept, since running it again takes less time than reading a trace would. It explains nothing if clients
 // do not see the same again because the code of the system has changed.
 func Explain(ctx context.Context, p *plan.Plan, run *runs.Run, v *checker.Verdict) error {
-	played, err := playTrial(ctx, p, true)
-	if err != nil {
-		return err
-	}
-	o := played.outcome
 	recorded, err := digestOf(run)
 	if err != nil {
 		return err
 	}
-	same, err := repeat.Matches(o.Events, recorded)
-	if err != nil {
-		return err
+	// Most runs have one attempt at final reads, and so have all runs of earlier releases.
+	for _, play := range []func(context.Context, *plan.Plan, trialOptions) (playedTrial, error){playTrial, playUntilSettled} {
+		played, err := play(ctx, p, trialOptions{trace: true})
+		if err != nil {
+			return err
+		}
+		same, err := repeat.Matches(played.outcome.Events, recorded)
+		if err != nil {
+			return err
+		}
+		if same {
+			played.trial.Explain(v, played.outcome)
+			return nil
+		}
 	}
-	if !same {
-		return errors.New("the simulator cannot repeat the run exactly: another version of stalemate made it")
-	}
-	played.trial.Explain(v, o)
-	return nil
+	return errors.New("the simulator cannot repeat the run exactly: another version of stalemate made it")
 }
 
 // digestOf returns the digest of a run's history.
