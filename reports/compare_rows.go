@@ -75,7 +75,7 @@ func (r *CompareRow) Add(seed uint64, v *checker.Verdict) {
 		r.OrderedLag++
 	case checker.ClassDivergent:
 		r.Divergent++
-		if r.FirstDivergent == nil {
+		if r.FirstDivergent == nil || seed < *r.FirstDivergent {
 			r.FirstDivergent = &seed
 		}
 	default:
