@@ -2,6 +2,7 @@ package judge
 
 import (
 	"context"
+	"embed"
 	"errors"
 	"io/fs"
 	"slices"
@@ -14,8 +15,7 @@ import (
 )
 
 // Subject is what gets judged: a history, together with everything else that is known about it. The
-// history comes from a stored run (Run is set), from a simulation that was not stored (Simulated is
-// set), or from the user's files.
+// history comes from a run (Run is set), or from the user's files.
 type Subject struct {
 	// Name identifies the subject in messages, and is usually a path.
 	Name string
@@ -25,9 +25,6 @@ type Subject struct {
 	Log *histories.Log
 	// Run is the run to which the history belongs, or nil.
 	Run *runs.Run
-	// Simulated names the simulated system, and Events then takes the place of History.
-	Simulated string
-	Events    []histories.Event
 	// Test is what Jepsen or Maelstrom recorded about the history.
 	Test folders.Test
 	// FolderNotes and Input are notes for the user. FolderNotes says which files were taken from
@@ -48,15 +45,21 @@ type Subject struct {
 // OfRun returns a run as a subject.
 func OfRun(run *runs.Run) Subject { return Subject{Name: run.Dir, Run: run} }
 
+// OfUnstoredRun returns a run that has no folder as a subject.
+func OfUnstoredRun(info runs.Info, h *histories.History) Subject {
+	var noFiles embed.FS
+	return Subject{Name: info.Name, Run: &runs.Run{Info: info}, History: h, readOnlyFiles: noFiles}
+}
+
 // System returns the system that was tested, or "" if that is not known.
 func (s *Subject) System() string {
 	if s.Run == nil {
-		return s.Simulated
+		return ""
 	}
 	return s.Run.Info.System
 }
 
-// ReadHistory returns the history, which for a run or a simulation may have to be read first.
+// ReadHistory returns the history, which for a run may have to be read first.
 func (s *Subject) ReadHistory() (*histories.History, error) {
 	switch {
 	case s.History != nil:
@@ -64,7 +67,7 @@ func (s *Subject) ReadHistory() (*histories.History, error) {
 	case s.Run != nil:
 		return s.Run.History()
 	}
-	return histories.FromEvents(s.Events)
+	return histories.FromEvents(nil)
 }
 
 // load reads the history and the log of a run, unless that has been done.
