@@ -5,7 +5,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -13,12 +12,12 @@ import (
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/toys"
-	"github.com/stalemate-io/stalemate/toys/processes"
 )
 
 // newCompare returns the command that compares systems under the same trouble.
 func newCompare() *cobra.Command {
-	s := simulatedComparison{Survey: toys.Survey{Systems: processes.Systems(), Warmup: 6 * time.Second}}
+	var s simulatedComparison
+	usual := toys.NewPush().Describe().Usual
 	var only []string
 	var asJSON bool
 	var on string
@@ -89,39 +88,37 @@ not fit the terminal are left out. --json has them all.
 					return err
 				}
 				real.guardsOn = s.guardsOn
-				real.on, real.seeds, real.first = on, 1, int64(s.First)
+				real.on, real.seeds, real.first = on, 1, int64(s.first)
 				if cmd.Flags().Changed("seeds") {
-					real.seeds = s.Seeds
+					real.seeds = s.seeds
 				}
 				if on == "docker" && !cmd.Flags().Changed("faults") {
 					real.faults = comparedCuts
 				}
-				if cmd.Flags().Changed("systems") {
-					real.systems = s.Systems
-				}
+				real.systems = s.systems
 				return real.run(cmd, asJSON)
 			}
 			families, err := familiesNamed(only)
 			if err != nil {
 				return err
 			}
-			s.Families = families
+			s.families = families
 			return s.run(cmd, asJSON)
 		},
 	}
 	f := c.Flags()
 	choose(f, &on, "on", "where to run: sim (the simulator), local (processes on this machine) or docker (containers)", "sim", "local", "docker")
-	f.IntVar(&s.Seeds, "seeds", 20, "runs of each system, for each kind of --trouble (default: 20 simulated, 1 real)")
-	f.Uint64Var(&s.First, "first-seed", 1, "seed of the first run")
+	f.IntVar(&s.seeds, "seeds", 20, "runs of each system, for each kind of --trouble (default: 20 simulated, 1 real)")
+	f.Uint64Var(&s.first, "first-seed", 1, "seed of the first run")
 	f.StringSliceVar(&only, "trouble", nil, "troubles to run, or all: "+familyNames()+"; storm is only simulated (default: all with --on sim)")
 	f.StringSliceVar(&s.guardsOn, "guards-on", nil, `protections of push or kraft to switch on, whatever the trouble; see "stalemate lab guards"`)
-	f.StringSliceVar(&s.Systems, "systems", s.Systems, "systems to compare, separated by commas (default: all that can run)")
-	f.DurationVar(&s.Load, "time", 20*time.Second, "how long clients run, with --on sim")
+	f.StringSliceVar(&s.systems, "systems", nil, "systems to compare, separated by commas (default: all that can run)")
+	f.DurationVar(&s.load, "time", usual.Load, "how long clients run, with --on sim")
 	addFormerName(f, "time", "load", f.Lookup("time").Value)
-	f.DurationVar(&s.Settle, "settle", 12*time.Second, "how long nodes may take to agree again before the final reads, with --on sim")
-	f.IntVar(&s.Workers, "workers", 0, "simulated runs at a time (default: one for each core)")
+	f.DurationVar(&s.settle, "settle", usual.Settle, "how long nodes may take to agree again before the final reads, with --on sim")
+	f.IntVar(&s.workers, "workers", 0, "simulated runs at a time (default: one for each core)")
 	f.BoolVar(&asJSON, "json", false, "print the table as JSON")
-	f.Lookup("seeds").DefValue, f.Lookup("systems").DefValue = "0", "[]" // the texts have the defaults
+	f.Lookup("seeds").DefValue = "0" // the text has the defaults
 	setFlagGroup(f, systems.GroupCluster, "on", "systems", "guards-on", "workers")
 	setFlagGroup(f, systems.GroupLoad, "time", "settle", "seeds", "first-seed")
 	listFirstInGroup(f, "time")

@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"maps"
 	"slices"
 	"strings"
@@ -13,7 +12,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/toys"
 )
 
 // compared compares every run of a comparison with a policy and the conditions of flags. Without them not even the promises
@@ -55,20 +53,6 @@ func (c *compared) addMoment(t troubleRun, v *checker.Verdict) {
 		f.Why = m.Text
 	}
 	c.add(t.contender(), uint64(t.Seed), &policy.Ruling{Findings: []policy.Finding{f}})
-}
-
-// addSimulated judges one simulation.
-func (c *compared) addSimulated(ctx context.Context, t troubleRun, outcome *toys.Outcome, moment *checker.TestedTrouble) {
-	if c.requiresSomething() {
-		v := *outcome.Verdict
-		if moment != nil && !moment.MomentCame { // which breaks the condition untested
-			v.Tested = &checker.Tested{Trouble: moment}
-		}
-		s := judge.Subject{Events: outcome.Events, Simulated: t.system()}
-		o := c.options
-		o.Check.Model = checker.Leadership
-		c.add(t.contender(), uint64(t.Seed), judge.Rule(ctx, s, &v, o).Ruling)
-	}
 }
 
 // add counts the ruling on one run. The order of runs does not matter.

@@ -275,15 +275,23 @@ func (l *realComparison) add(rows []reports.CompareRow, t troubleRun, r experime
 			paths = w.Paths
 		}
 	}
+	return addToRows(rows, l.contender(t).trouble, paths, t, r)
+}
+
+// addToRows counts a run in the row of each of its read paths. trouble names the rows.
+func addToRows(rows []reports.CompareRow, trouble string, paths []systems.Path, t troubleRun, r experiment.Result) []reports.CompareRow {
+	system := t.system()
 	for _, path := range paths {
 		p := comparedVerdict(r.Verdict, path.Name, len(paths) == 1)
 		if p == nil {
 			continue
 		}
-		i := slices.IndexFunc(rows, func(r reports.CompareRow) bool { return r.Path == path.Name })
+		i := slices.IndexFunc(rows, func(r reports.CompareRow) bool {
+			return r.Trouble == trouble && r.System == system && r.Path == path.Name
+		})
 		if i < 0 {
 			i = len(rows)
-			rows = append(rows, reports.CompareRow{Trouble: l.contender(t).trouble, System: d.Name, Off: t.guardsOff, Path: path.Name, Promise: p.Promise})
+			rows = append(rows, reports.CompareRow{Trouble: trouble, System: system, Off: t.guardsOff, Path: path.Name, Promise: p.Promise})
 		}
 		rows[i].Add(uint64(t.Seed), p)
 		rows[i].AddOffsets(r.OffsetsBehind)

@@ -40,15 +40,6 @@ func (l *realComparison) chooseTroubles(c *cobra.Command, names []string) error 
 	return err
 }
 
-// plannedRun is a run of a comparison with real nodes.
-type plannedRun struct {
-	troubleRun
-	// isGuardedTwin is set if this run repeats the previous one with all guards on. Like its
-	// counterpart in the simulator, it appears only in the table of troubles, not in the
-	// comparison's Rows.
-	isGuardedTwin bool
-}
-
 // planTroubles returns the runs for each chosen trouble on each chosen system. If a system does not
 // support a trouble, the reason is recorded in l.table and l.skipped, and the other runs go ahead.
 // It is an error if no run is left.

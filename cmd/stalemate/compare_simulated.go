@@ -6,15 +6,20 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/suggest"
+	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/toys"
@@ -34,60 +39,43 @@ import (
 //   - Its table of troubles has a cell for each trouble and system. If a trouble switches a guard
 //     off, a second cell shows the same runs with the guard on, for contrast.
 
-// simulatedComparison is one such comparison. The embedded Survey runs the simulations in memory,
-// so nothing is written to the store.
+// simulatedComparison is one such comparison. Its runs are planned and judged like those of the
+// command run, but nothing is written to the store.
 type simulatedComparison struct {
-	toys.Survey
-	// guardsOn is the value of --guards-on.
-	guardsOn []string
-	table    troubleTable
+	systems      []string // empty for both models
+	families     []toys.Family
+	guardsOn     []string
+	first        uint64 // seed
+	seeds        int
+	load, settle time.Duration
+	workers      int
+
+	table troubleTable
+	// simulatedInAll is the virtual time of all runs, including those for the contrasting cells.
+	simulatedInAll time.Duration
 }
 
 // run simulates all runs, prints the comparison and writes the requested reports. The error carries
 // the exit code.
 func (s *simulatedComparison) run(c *cobra.Command, asJSON bool) error {
-	if s.Seeds < 1 {
-		return fmt.Errorf("--seeds %d: expected at least 1", s.Seeds)
+	s.table.program = c.Root().Name()
+	if len(s.systems) == 0 {
+		s.systems = processes.Systems()
 	}
-	s.On = map[string][]string{} // the guards to switch on, by system
-	for _, system := range s.Systems {
-		if !slices.Contains(processes.Systems(), system) {
-			return fmt.Errorf("unknown system %q; %s", system, suggest.Among(system, processes.Systems()))
-		}
-		s.On[system] = supportedGuards(system, s.guardsOn)
+	if err := s.validate(); err != nil {
+		return err
 	}
-	// policyCheck judges each run by the user's requirements, and sums up the answers.
+	// policyCheck sums up how the runs meet the user's requirements.
 	policyCheck, err := newCompared(c)
 	if err != nil {
 		return err
 	}
-	s.table.program = c.Root().Name()
-	// Create the table's cells now, so that their order does not depend on which run ends first.
-	for _, f := range s.Families {
-		for _, system := range s.Systems {
-			for _, t := range s.runsOf(f.Name, system, s.First) {
-				s.table.cellOf(t)
-			}
-		}
-	}
-	// Simulate the requested runs. The survey calls Recorded after each one.
-	s.Recorded = func(trouble, system string, seed uint64, o *toys.Outcome) {
-		t := s.runsOf(trouble, system, seed)[0] // the run as requested
-		race := s.recordOutcome(t, o)
-		policyCheck.addSimulated(c.Context(), t, o, race)
-	}
 	start := time.Now()
-	r, err := s.Run(c.Context())
+	r, err := s.simulateAll(c.Context(), policyCheck)
 	if err != nil {
-		return &exitError{exitFailed, err}
+		return &exitError{failureCode(err), err}
 	}
-	fmt.Fprintf(c.ErrOrStderr(), "%.0f simulated seconds per second\n", r.Simulated/time.Since(start).Seconds())
-	// Simulate the runs for the contrasting cells, and then print the results.
-	if err := s.simulateWithAllGuards(c.Context()); err != nil {
-		return &exitError{exitFailed, err}
-	}
-	r.Ruling = policyCheck.ruling(r.Rows)
-	r.Troubles = s.table.cells()
+	fmt.Fprintf(c.ErrOrStderr(), "%.0f simulated seconds per second\n", s.simulatedInAll.Seconds()/time.Since(start).Seconds())
 	if err := s.printResult(c.OutOrStdout(), r, asJSON); err != nil {
 		return &exitError{exitFailed, err}
 	}
@@ -105,57 +93,111 @@ func (s *simulatedComparison) run(c *cobra.Command, asJSON bool) error {
 	return finishComparison(c, r, asJSON)
 }
 
-// runsOf describes the one or two simulations of a trouble with this system and seed. The first is
-// the run as requested. If that run has a guard off, the second is the same run with all guards on.
-func (s *simulatedComparison) runsOf(trouble, system string, seed uint64) []troubleRun {
-	all := troubleRuns(trouble, system, systems.Simulator, int64(seed), s.guardsOn)
-	for i := range all {
-		all[i].Load = s.Load
-		all[i].Settle = s.Settle
+// validate returns what is wrong with the flags that only compare has.
+func (s *simulatedComparison) validate() error {
+	if s.seeds < 1 {
+		return fmt.Errorf("--seeds %d: expected at least 1", s.seeds)
 	}
-	return all
-}
-
-// recordOutcome adds a finished simulation to the table of troubles. Faults can miss the race that
-// they aim at, so the result says whether the race really occurred. It is nil for a trouble that
-// aims at no particular race, such as storm.
-func (s *simulatedComparison) recordOutcome(t troubleRun, o *toys.Outcome) *checker.TestedTrouble {
-	family := s.Families[slices.IndexFunc(s.Families, func(f toys.Family) bool { return f.Name == t.Trouble })]
-	// Confirm looks for the race. addRun expects the result in the verdict, so put it into a copy.
-	v := *o.Verdict
-	v.Tested = &checker.Tested{Trouble: (*checker.TestedTrouble)(family.Confirm(o))}
-	s.table.addRun(t, experiment.Result{Verdict: &v})
-	return v.Tested.Trouble
-}
-
-// simulateWithAllGuards repeats the simulations that had a guard off, this time with the guard on.
-// The results go only into the table of troubles. They are kept out of the comparison's Rows and
-// Ruling, because pipelines rely on the same flags giving the same rows and exit code as in earlier
-// releases.
-func (s *simulatedComparison) simulateWithAllGuards(ctx context.Context) error {
-	for _, system := range s.Systems {
-		guarded := s.Survey
-		guarded.Systems = []string{system}
-		guarded.Families = nil
-		for _, f := range s.Families {
-			// With returns the trouble with the given guards on, and OffIn lists the guards still off.
-			if off := f.With(s.guardsOn).OffIn(system); len(off) > 0 {
-				guarded.Families = append(guarded.Families, f.With(off))
-			}
-		}
-		guarded.Recorded = func(trouble, system string, seed uint64, o *toys.Outcome) {
-			withAllGuards := s.runsOf(trouble, system, seed)[1]
-			s.recordOutcome(withAllGuards, o)
-		}
-		if _, err := guarded.Run(ctx); err != nil {
-			return err
+	for _, system := range s.systems {
+		if !slices.Contains(processes.Systems(), system) {
+			return fmt.Errorf("unknown system %q; %s", system, suggest.Among(system, processes.Systems()))
 		}
 	}
 	return nil
 }
 
+// runsOf describes the one or two simulations of a trouble with this system and seed. The first is
+// the run as requested. If that run has a guard off, the second is the same run with all guards on.
+func (s *simulatedComparison) runsOf(trouble, system string, seed uint64) []troubleRun {
+	all := troubleRuns(trouble, system, systems.Simulator, int64(seed), s.guardsOn)
+	for i := range all {
+		all[i].Load = s.load
+		all[i].Settle = s.settle
+	}
+	return all
+}
+
+// plannedRuns returns all simulations of one seed, in the order of the table.
+func (s *simulatedComparison) plannedRuns(seed uint64) (all []plannedRun) {
+	for _, f := range s.families {
+		for _, system := range s.systems {
+			for n, t := range s.runsOf(f.Name, system, seed) {
+				all = append(all, plannedRun{troubleRun: t, isGuardedTwin: n > 0})
+			}
+		}
+	}
+	return all
+}
+
+// simulateAll simulates and judges all runs, several at a time. The result does not depend on the
+// order in which they end.
+func (s *simulatedComparison) simulateAll(ctx context.Context, policyCheck *compared) (*reports.Comparison, error) {
+	for _, t := range s.plannedRuns(s.first) {
+		if err := t.Check(); err != nil {
+			return nil, err
+		}
+		s.table.cellOf(t.troubleRun) // fixes the order of the table
+	}
+	result := &reports.Comparison{Seeds: s.seeds, First: s.first}
+	var simulated time.Duration
+	var mu sync.Mutex // guards these two, s and policyCheck
+	simulate := func(ctx context.Context, t plannedRun) error {
+		t.Required = policyCheck.options.Required()
+		r, err := experiment.Simulate(ctx, t.Experiment)
+		if err != nil {
+			return fmt.Errorf("%s under %s, seed %d: %w", t.system(), t.Trouble, t.Seed, err)
+		}
+		var ruling *policy.Ruling
+		if policyCheck.requiresSomething() && !t.isGuardedTwin {
+			ruling = judge.Rule(ctx, judge.OfUnstoredRun(r.Info, r.History), r.Verdict, policyCheck.options).Ruling
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		s.table.addRun(t.troubleRun, r.Result)
+		s.simulatedInAll += r.Simulated
+		if t.isGuardedTwin {
+			return nil
+		}
+		if ruling != nil {
+			policyCheck.add(t.contender(), uint64(t.Seed), ruling)
+		}
+		if r.Broken != nil {
+			result.Invariants = append(result.Invariants, fmt.Sprintf("%s under %s, seed %d: %v", t.system(), t.Trouble, t.Seed, r.Broken))
+		}
+		result.Rows = addToRows(result.Rows, t.Trouble, t.System.Describe().Workloads[0].Paths, t.troubleRun, r.Result)
+		simulated += r.Simulated
+		return nil
+	}
+	group, groupCtx := errgroup.WithContext(ctx)
+	group.SetLimit(cmp.Or(max(0, s.workers), runtime.GOMAXPROCS(0)))
+	for n := 0; n < s.seeds && groupCtx.Err() == nil; n++ {
+		for _, t := range s.plannedRuns(s.first + uint64(n)) {
+			group.Go(func() error { return simulate(groupCtx, t) })
+		}
+	}
+	if err := cmp.Or(group.Wait(), ctx.Err()); err != nil {
+		return nil, err
+	}
+	result.Troubles = s.table.cells()
+	sortRowsLikeCells(result.Rows, result.Troubles)
+	slices.Sort(result.Invariants)
+	result.Simulated = simulated.Seconds()
+	result.Ruling = policyCheck.ruling(result.Rows)
+	return result, nil
+}
+
+// sortRowsLikeCells puts rows in the order of the table's cells, and the rows of a cell in the order of their paths.
+func sortRowsLikeCells(rows []reports.CompareRow, cells []reports.CompareCell) {
+	position := func(row reports.CompareRow) int {
+		return slices.IndexFunc(cells, func(c reports.CompareCell) bool { return c.Trouble == row.Trouble && c.System == row.System })
+	}
+	slices.SortFunc(rows, func(a, b reports.CompareRow) int {
+		return cmp.Or(cmp.Compare(position(a), position(b)), cmp.Compare(a.Path, b.Path))
+	})
+}
+
 // addExampleEpisodes adds an episode, the description of what went wrong and why, to each cell's
-// example run. The causes come from traces, which the survey does not keep. So each example is run
+// example run. The causes come from traces, which Simulate does not keep. So each example is run
 // again as a full experiment, in a temporary store.
 //
 // The field Example is a pointer, so the episodes also appear in the cells that the caller copied.
@@ -184,7 +226,7 @@ func (s *simulatedComparison) describeTrouble(row reports.CompareRow) string {
 	if len(row.Off) > 0 {
 		heading += " (without " + strings.Join(row.Off, ", ") + ")"
 	}
-	for _, f := range s.Families {
+	for _, f := range s.families {
 		// About describes what happens to push with the trouble's guards off, so it fits only that row.
 		if f.Name == row.Trouble && row.System == "push" && slices.Equal(row.Off, f.Off) {
 			heading += ": " + f.About

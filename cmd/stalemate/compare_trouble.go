@@ -26,6 +26,14 @@ type troubleRun struct {
 	guardsOn, guardsOff []string
 }
 
+// plannedRun is a run of a comparison.
+type plannedRun struct {
+	troubleRun
+	// isGuardedTwin is set if this run repeats the previous one with all guards on. It appears only
+	// in the table of troubles, not in the comparison's Rows.
+	isGuardedTwin bool
+}
+
 // newTroubleRun returns the run of a trouble on the named built-in system. place says where the
 // nodes run: in the simulator, as processes or in containers.
 func newTroubleRun(trouble, system string, place systems.Place, seed int64, guardsOn []string) troubleRun {
