@@ -13,6 +13,8 @@
 //
 // [github.com/stalemate-io/stalemate.Run] also applies a policy, and its result can write a report.
 //
+// Simulate is Run for the simulator without a folder, for callers that need many seeds.
+//
 // Judge judges the folder of a run again, also of one that was killed. The systems are
 // listed once, in systems.go: a further one is a package that has a systems.System, and
 // a line there.

@@ -25,7 +25,7 @@ func TestViolationsSoFarStayViolations(t *testing.T) {
 					t.Fatal(err)
 				}
 				heal := trial.Warmup + trial.Load
-				if err := trial.addClients(k, heal); err != nil {
+				if _, err := trial.addClients(k, heal); err != nil {
 					t.Fatal(err)
 				}
 				if err := k.Schedule(f.Schedule(k, trial.Warmup, heal), heal); err != nil {

@@ -77,7 +77,7 @@ func TestRunAndCompareGiveTheExpectedAnswer(t *testing.T) {
 		"a negative time":           {simulationFlags{"push", "storm", 1, "--time -5s --fail-on divergence"}, exitUsage},
 		"a negative time to settle": {simulationFlags{"kraft", "cut-off-leader", 1, "--settle -5s"}, exitUsage},
 		"no time to settle":         {simulationFlags{"kraft", "reordered-push", 1, "--time 3s --settle 0s --fail-on divergence"}, exitUndecided},
-		"a lasting divergence":      {simulationFlags{"push", "lost-push", 3, "--time 3s --settle 0s --fail-on divergence"}, exitViolated},
+		"a lasting divergence":      {simulationFlags{"push", "reordered-push", 1, "--time 3s --settle 0s --fail-on divergence"}, exitViolated},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -104,5 +104,15 @@ func TestRunAndCompareAgreeOnRandomSettings(t *testing.T) {
 			t.Parallel()
 			answerOfRunAndCompare(t, s)
 		})
+	}
+}
+
+func TestAComparisonSaysWhyRunsAreUndecided(t *testing.T) {
+	t.Parallel()
+	out, code := stalemate(t, "", strings.Fields("compare --systems= --seeds 1 --trouble cut-off-leader --time 1s")...)
+	const want = "Some runs are undecided: no fault was injected, although --trouble cut-off-leader was requested; use a longer --time. " +
+		"For example: stalemate run kraft --trouble cut-off-leader --seed 1 --time 1s"
+	if code != exitHolds || !strings.Contains(strings.Join(strings.Fields(out), " "), want) {
+		t.Errorf("exit code %d: %s", code, out)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"runtime"
 	"slices"
@@ -53,12 +54,15 @@ type simulatedComparison struct {
 	table troubleTable
 	// simulatedInAll is the virtual time of all runs, including those for the contrasting cells.
 	simulatedInAll time.Duration
+	// doubts has a note for each reason why runs are undecided.
+	doubts map[checker.Code]string
 }
 
 // run simulates all runs, prints the comparison and writes the requested reports. The error carries
 // the exit code.
 func (s *simulatedComparison) run(c *cobra.Command, asJSON bool) error {
 	s.table.program = c.Root().Name()
+	s.doubts = map[checker.Code]string{}
 	if len(s.systems) == 0 {
 		s.systems = processes.Systems()
 	}
@@ -154,6 +158,7 @@ func (s *simulatedComparison) simulateAll(ctx context.Context, policyCheck *comp
 		mu.Lock()
 		defer mu.Unlock()
 		s.table.addRun(t.troubleRun, r.Result)
+		s.noteDoubts(t.troubleRun, r.Verdict)
 		s.simulatedInAll += r.Simulated
 		if t.isGuardedTwin {
 			return nil
@@ -181,9 +186,21 @@ func (s *simulatedComparison) simulateAll(ctx context.Context, policyCheck *comp
 	result.Troubles = s.table.cells()
 	sortRowsLikeCells(result.Rows, result.Troubles)
 	slices.Sort(result.Invariants)
+	result.Notes = slices.Sorted(maps.Values(s.doubts))
 	result.Simulated = simulated.Seconds()
 	result.Ruling = policyCheck.ruling(result.Rows)
 	return result, nil
+}
+
+// noteDoubts records why the read paths of a run are undecided. Of all notes with the same reason,
+// it keeps the first in alphabetical order, which does not depend on the order of the runs.
+func (s *simulatedComparison) noteDoubts(t troubleRun, v *checker.Verdict) {
+	for _, path := range v.Paths {
+		for _, doubt := range path.Doubts {
+			note := fmt.Sprintf("Some runs are undecided: %s. For example: %s", doubt.Text, t.command(s.table.program))
+			s.doubts[doubt.Code] = min(note, cmp.Or(s.doubts[doubt.Code], note))
+		}
+	}
 }
 
 // sortRowsLikeCells puts rows in the order of the table's cells, and the rows of a cell in the order of their paths.
@@ -250,5 +267,5 @@ func (s *simulatedComparison) printResult(w io.Writer, r *reports.Comparison, as
 	for _, i := range r.Invariants {
 		fmt.Fprintln(w, "invariant broken:", i)
 	}
-	return nil
+	return reports.CompareErrors(w, r, textStyle(w))
 }

@@ -316,7 +316,7 @@ func TestDocumentsNameEveryFieldAndFile(t *testing.T) {
 	}
 
 	store := runtest.Store(t)
-	if out, code := stalemate(t, "", "run", "push", "--time", "1s", "--settle", "1s", "--store", store); code != exitHolds {
+	if out, code := stalemate(t, "", "run", "push", "--time", "1s", "--store", store); code != exitHolds {
 		t.Fatalf("exit code %d: %s", code, out)
 	}
 	left, err := os.ReadDir(filepath.Join(store, "latest"))

@@ -52,6 +52,9 @@ func staleLeaderCommand(c *cobra.Command, x experiment.Experiment, v *checker.Ve
 	// Choose the fault. leftOut collects the user's flags that the suggestion drops.
 	description := x.System.Describe()
 	leftOut := append([]string{"name", "report", "faults", "time"}, faultPlanFlags...)
+	if v.Warns(checker.CodeSettledLate) {
+		leftOut = append(leftOut, "settle")
+	}
 	fault := description.Failover.Fault
 	if _, isOwnFault := description.Faults[fault]; isOwnFault && x.Adopts() { // the system's own faults do not work in the user's containers
 		fault = "isolate-leader"
