@@ -20,9 +20,6 @@ const (
 	podsSetting       = "pods"
 )
 
-// flagged says which settings were given, where the value alone does not show that.
-type flagged struct{ compose, profiles, envFiles, pods, timeout, faults, workload, clients, spares bool }
-
 // Adopts reports whether the nodes are containers that the user names with Compose, Containers or Pods.
 func (x *Experiment) Adopts() bool { return x.Compose != "" || x.Containers != "" || x.Pods != "" }
 
@@ -34,13 +31,13 @@ func (x *Experiment) adoptionSettings() []systems.Setting {
 		return nil
 	}
 	all := []systems.Setting{
-		{Name: composeSetting, Usual: true, To: systems.Lines{Text: &x.Compose, Given: &x.flagged.compose},
+		{Name: composeSetting, Usual: true, To: systems.Lines{Text: &x.Compose, Given: &x.given.compose},
 			Usage: "test the cluster of a Compose `file`, which is started if it does not run; may be repeated"},
-		{Name: containersSetting, Usual: true, To: &x.Containers, Usage: "test the cluster in running containers, whose `names` are separated by commas"},
-		{Name: "services", To: &x.Services, Beside: composeSetting, Usage: "`names` of the services that are the nodes (default: those that answer)"},
-		{Name: "project-name", To: &x.ProjectName, Beside: composeSetting, Usage: "`name` of the Compose project (default: the one that was made from the file)"},
-		{Name: "profile", To: systems.Lines{Text: &x.Profiles, Given: &x.flagged.profiles}, Beside: composeSetting, Usage: "`name` of a Compose profile to enable; may be repeated"},
-		{Name: "env-file", To: systems.Lines{Text: &x.EnvFiles, Given: &x.flagged.envFiles}, Beside: composeSetting, Usage: "`file` with variables for Compose, instead of .env; may be repeated"},
+		{Name: containersSetting, Usual: true, To: &x.Containers, Given: &x.given.containers, Usage: "test the cluster in running containers, whose `names` are separated by commas"},
+		{Name: "services", To: &x.Services, Given: &x.given.services, Beside: composeSetting, Usage: "`names` of the services that are the nodes (default: those that answer)"},
+		{Name: "project-name", To: &x.ProjectName, Given: &x.given.projectName, Beside: composeSetting, Usage: "`name` of the Compose project (default: the one that was made from the file)"},
+		{Name: "profile", To: systems.Lines{Text: &x.Profiles, Given: &x.given.profiles}, Beside: composeSetting, Usage: "`name` of a Compose profile to enable; may be repeated"},
+		{Name: "env-file", To: systems.Lines{Text: &x.EnvFiles, Given: &x.given.envFiles}, Beside: composeSetting, Usage: "`file` with variables for Compose, instead of .env; may be repeated"},
 	}
 	for i := range all {
 		all[i].Group, all[i].Places = systems.GroupCluster, []systems.Place{systems.Connected}
@@ -103,9 +100,10 @@ func splitList(names string) []string {
 }
 
 // UseContainerDefaults gives an experiment that Adopts containers the workload and the faults that its
-// system usually has there. given reports whether the user has set a setting, which then stays.
+// system usually has there. given reports whether the user has set a setting, which then stays. So does
+// one that an experiment file has set.
 func (x *Experiment) UseContainerDefaults(given func(setting string) bool) {
-	if !x.canAdopt() || !x.Adopts() || given("workload") || x.hasRealTrouble() {
+	if !x.canAdopt() || !x.Adopts() || x.given.workload || given("workload") || x.hasRealTrouble() {
 		return
 	}
 	for _, setting := range x.Settings() {
@@ -115,7 +113,8 @@ func (x *Experiment) UseContainerDefaults(given func(setting string) bool) {
 	}
 	usual := systems.SystemAbilitiesOf(x.System).Adoption()
 	x.Workload = cmp.Or(usual.Workload, x.Workload)
-	if usual.Faults != "" && !given("faults") && !given("schedule") {
+	hasOwnFaults := x.given.faults || x.given.schedule || given("faults") || given("schedule")
+	if usual.Faults != "" && !hasOwnFaults {
 		x.Faults = usual.Faults
 		x.optionalFaults = true
 	}

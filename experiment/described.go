@@ -33,7 +33,7 @@ func (x *Experiment) preflightSettings() []systems.Setting {
 		return nil
 	}
 	return []systems.Setting{{
-		Name: "skip-preflight", Group: systems.GroupLoad, To: &x.SkipPreflight,
+		Name: "skip-preflight", Group: systems.GroupLoad, To: &x.SkipPreflight, Given: &x.given.skipPreflight,
 		Usage: "do not check before the load that each operation works as the file describes it",
 	}}
 }

@@ -98,7 +98,7 @@ type Experiment struct {
 	// limits overlaps or judges by work, each fault lasts until that can be decided, unless FaultFor or Schedule is set.
 	Required *runs.Required
 
-	flagged    flagged          // which of the lists for Compose a setting has replaced
+	given      givenSettings
 	pods       *kubernetes.Pods // once they were found
 	clientPort int              // at which those nodes listen, if a file says so
 	promises   *promises        // if a file gives other ones than the system
@@ -109,6 +109,18 @@ type Experiment struct {
 	// heldFaults is runs.Info.HoldsFaults of the run that is repeated, or nil. The settings cannot tell that, because
 	// run.json has a value for FaultFor even if the user gave none.
 	heldFaults *bool
+}
+
+// givenSettings records which fields were set through Settings, by a flag or by a file. The value
+// cannot show that if it equals the default. Go code may also assign a field directly, so a value
+// other than the default counts as given too.
+type givenSettings struct {
+	place, workload, load, settle, stopOnViolation, seed, skipPreflight         bool
+	clients, spareClients, read, require, rate, keys, timeout, think, writeOnce bool
+	faults, trouble, schedule, faultsAtOnce                                     bool
+	faultEvery, faultFor, healthy, delay, deposeWithin, restartWithin           bool
+	compose, services, containers, projectName, profiles, envFiles              bool
+	pods, namespace, context, helperImage                                       bool
 }
 
 // New returns the default experiment on a system.
@@ -150,14 +162,14 @@ func (x *Experiment) Settings() []systems.Setting {
 		seed += " (default: random)"
 	}
 	all := []systems.Setting{
-		{Name: "on", Group: systems.GroupCluster, Usual: true, To: &x.Place, Of: on, Usage: "where to run: " + systems.Either(onText)},
-		{Name: "time", Group: systems.GroupLoad, Usual: true, To: &x.Load, Usage: "how long clients run"},
-		{Name: "settle", Group: systems.GroupLoad, To: &x.Settle, Usage: "how long nodes may take to agree again before the final reads"},
-		{Name: "stop-on-violation", Group: systems.GroupLoad, To: &x.StopOnViolation, Places: real, Usage: "stop soon after clients saw a broken promise"},
-		{Name: "seed", Group: systems.GroupLoad, To: &x.Seed, Usage: seed, Unsaid: d.Usual.AnySeed},
+		{Name: "on", Group: systems.GroupCluster, Usual: true, To: &x.Place, Given: &x.given.place, Of: on, Usage: "where to run: " + systems.Either(onText)},
+		{Name: "time", Group: systems.GroupLoad, Usual: true, To: &x.Load, Given: &x.given.load, Usage: "how long clients run"},
+		{Name: "settle", Group: systems.GroupLoad, To: &x.Settle, Given: &x.given.settle, Usage: "how long nodes may take to agree again before the final reads"},
+		{Name: "stop-on-violation", Group: systems.GroupLoad, To: &x.StopOnViolation, Given: &x.given.stopOnViolation, Places: real, Usage: "stop soon after clients saw a broken promise"},
+		{Name: "seed", Group: systems.GroupLoad, To: &x.Seed, Given: &x.given.seed, Usage: seed, Unsaid: d.Usual.AnySeed},
 	}
 	if len(does) > 1 {
-		all = append(all, systems.Setting{Name: "workload", Group: systems.GroupLoad, Usual: true, To: &x.Workload, Given: &x.flagged.workload, Of: does, Usage: "what clients do: " + systems.Either(workloadTexts(does))})
+		all = append(all, systems.Setting{Name: "workload", Group: systems.GroupLoad, Usual: true, To: &x.Workload, Given: &x.given.workload, Of: does, Usage: "what clients do: " + systems.Either(workloadTexts(does))})
 	}
 	ofWorkload := x.workloadSettings(does[0])
 	for i := range ofWorkload {
@@ -189,22 +201,22 @@ func (x *Experiment) faultSettings(d systems.Description) []systems.Setting {
 		}
 	}
 	all := []systems.Setting{
-		{Name: "faults", Usual: true, To: &x.Faults, Given: &x.flagged.faults, Places: ours, Usage: faultsUsage(d.Name, names, own), Such: names},
-		{Name: "fault-every", To: &x.FaultEvery, Places: ours, Beside: "faults", Unsaid: true,
+		{Name: "faults", Usual: true, To: &x.Faults, Given: &x.given.faults, Places: ours, Usage: faultsUsage(d.Name, names, own), Such: names},
+		{Name: "fault-every", To: &x.FaultEvery, Given: &x.given.faultEvery, Places: ours, Beside: "faults", Unsaid: true,
 			Usage: "time from one fault to the next (default: depends on how fast the cluster recovers)"},
-		{Name: "fault-for", To: &x.FaultFor, Places: ours, Beside: "faults", Unsaid: true,
+		{Name: "fault-for", To: &x.FaultFor, Given: &x.given.faultFor, Places: ours, Beside: "faults", Unsaid: true,
 			Usage: "how long a fault lasts (default: at the leader, until a new leader acknowledges writes; elsewhere, at most " + d.Usual.FaultFor.String() + "; longer if --max-overlap or --by-work needs it)"},
-		{Name: "depose-within", To: &x.DeposeWithin, Places: ours, Beside: "faults", Unsaid: true,
+		{Name: "depose-within", To: &x.DeposeWithin, Given: &x.given.deposeWithin, Places: ours, Beside: "faults", Unsaid: true,
 			Usage: "how long a fault at the leader waits for a new leader (default: " + plan.DeposeLimit(d.Usual).String() + "; no wait with --fault-for)"},
-		{Name: "restart-within", To: &x.RestartWithin, Places: ours, Unsaid: true,
+		{Name: "restart-within", To: &x.RestartWithin, Given: &x.given.restartWithin, Places: ours, Unsaid: true,
 			Usage: "how long a node may take to serve again after a kill (default: " + nemesis.DefaultRestartWithin.String() + ", or twice as long as the start took)"},
-		{Name: "delay", To: &x.Delay, Places: ours, Beside: "faults", Usage: "delay that the fault slow-link adds"},
-		{Name: "fault-rest", To: &x.Healthy, Places: ours, Beside: "faults", Unsaid: true,
+		{Name: "delay", To: &x.Delay, Given: &x.given.delay, Places: ours, Beside: "faults", Usage: "delay that the fault slow-link adds"},
+		{Name: "fault-rest", To: &x.Healthy, Given: &x.given.healthy, Places: ours, Beside: "faults", Unsaid: true,
 			Usage: "how long the cluster is left alone before and after each fault (default: " + d.Usual.Healthy.String() + ", or less if its failovers are quick)"},
-		{Name: "faults-at-once", To: &x.FaultsAtOnce, Places: ours, Beside: "faults", Usage: "how many faults may overlap"},
-		{Name: "spare-clients", To: &x.SpareClients, Given: &x.flagged.spares, Places: ours,
+		{Name: "faults-at-once", To: &x.FaultsAtOnce, Given: &x.given.faultsAtOnce, Places: ours, Beside: "faults", Usage: "how many faults may overlap"},
+		{Name: "spare-clients", To: &x.SpareClients, Given: &x.given.spareClients, Places: ours,
 			Usage: "extra clients for each node and read path, which work only during a leader election"},
-		{Name: "schedule", Usual: true, To: &x.Schedule, Places: ours, Usage: "`file` with the faults to inject and their times, such as the " + ScheduleFile + " of a run"},
+		{Name: "schedule", Usual: true, To: &x.Schedule, Given: &x.given.schedule, Places: ours, Usage: "`file` with the faults to inject and their times, such as the " + ScheduleFile + " of a run"},
 	}
 	for i := range all {
 		if all[i].Group = systems.GroupFaults; adopts {

@@ -48,14 +48,14 @@ func (x Experiment) planSettings() plan.Settings {
 		Options: load.Options{
 			Workload: x.Workload, Clients: x.Clients, SpareClients: x.SpareClients, Read: x.Read, Require: x.Require, Rate: x.Rate, Keys: x.Keys,
 			Settle: x.Settle, Timeout: x.Timeout, Think: x.Think, WriteOnce: x.WriteOnce, Seed: x.Seed,
-			RateChosen: x.Rate != usual.Rate, TimeoutChosen: x.flagged.timeout || x.Timeout != usual.Timeout,
+			RateChosen: x.given.rate || x.Rate != usual.Rate, TimeoutChosen: x.given.timeout || x.Timeout != usual.Timeout,
 		},
 		Load: x.Load, StopOnViolation: x.StopOnViolation, Engine: x.Engine,
 		Faults: x.Faults, Schedule: x.Schedule, Trouble: x.Trouble, FaultsAtOnce: x.FaultsAtOnce, SimulateFaults: x.SimulateFaults,
 		FaultEvery: x.FaultEvery, FaultFor: x.FaultFor, Healthy: x.Healthy, Delay: x.Delay,
 		DeposeWithin: x.DeposeWithin, RestartWithin: x.RestartWithin,
-		Fitted: x.fitted, UntilPlayed: x.untilPlayed, OptionalFaults: x.optionalFaults,
-		FaultsChosen: x.Faults != "" && x.Faults != "none" && (x.flagged.faults || x.Faults != usual.Faults),
+		LoadChosen: x.given.load, Fitted: x.fitted, UntilPlayed: x.untilPlayed, OptionalFaults: x.optionalFaults,
+		FaultsChosen: x.Faults != "" && x.Faults != "none" && (x.given.faults || x.Faults != usual.Faults),
 	}
 	s.Overlaps = overlap.GoalOf(x.Required, x.System.Describe().Name, s.IsElection())
 	s.FixedFaults = x.FaultFor != 0

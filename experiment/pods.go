@@ -27,11 +27,11 @@ func (x *Experiment) podSettings() []systems.Setting {
 		return nil
 	}
 	all := []systems.Setting{
-		{Name: podsSetting, Usual: true, To: systems.Lines{Text: &x.Pods, Given: &x.flagged.pods},
+		{Name: podsSetting, Usual: true, To: systems.Lines{Text: &x.Pods, Given: &x.given.pods},
 			Usage: "test the cluster in `pods` of Kubernetes: statefulset/NAME, a selector such as app=zk, or names; may be repeated"},
-		{Name: "namespace", To: &x.Namespace, Beside: podsSetting, Usage: "`name` of the pods' namespace (default: the context's namespace)"},
-		{Name: "context", To: &x.Context, Beside: podsSetting, Usage: "`name` of a context in the kubeconfig (default: the current one)"},
-		{Name: "helper-image", To: &x.HelperImage, Beside: podsSetting,
+		{Name: "namespace", To: &x.Namespace, Given: &x.given.namespace, Beside: podsSetting, Usage: "`name` of the pods' namespace (default: the context's namespace)"},
+		{Name: "context", To: &x.Context, Given: &x.given.context, Beside: podsSetting, Usage: "`name` of a context in the kubeconfig (default: the current one)"},
+		{Name: "helper-image", To: &x.HelperImage, Given: &x.given.helperImage, Beside: podsSetting,
 			Usage: "`image` with a shell, for the helpers in the pods (default: the pod's own if it has one, else " + kubernetes.DefaultImage + ")"},
 	}
 	for i := range all {

@@ -78,7 +78,7 @@ func Run(ctx context.Context, x Experiment, w Watch) (Result, error) {
 // a Load that has its default is fitted to the faults.
 func (x Experiment) Record(ctx context.Context) (*runs.Run, error) {
 	x.Required = cmp.Or(x.Required, overlap.RequiredIn(ctx))
-	if x.Load == x.System.Describe().Usual.Load {
+	if x.planSettings().HasDefaultLoad(x.System) {
 		x.FitLoad()
 	}
 	r, err := x.recordRun(ctx, Watch{})

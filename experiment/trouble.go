@@ -17,7 +17,7 @@ func (x *Experiment) troubleSettings(d systems.Description, faults systems.Setti
 		return nil
 	}
 	s := systems.Setting{
-		Name: "trouble", Group: systems.GroupFaults, Usual: true, To: &x.Trouble, Places: faults.Places, Unless: faults.Unless, Such: troubles.Names(),
+		Name: "trouble", Group: systems.GroupFaults, Usual: true, To: &x.Trouble, Given: &x.given.trouble, Places: faults.Places, Unless: faults.Unless, Such: troubles.Names(),
 		Usage: "faults that aim at one way to diverge: " + strings.Join(troubles.Names(), ", "),
 	}
 	if slices.Contains(d.Places, systems.Simulator) {
@@ -57,11 +57,11 @@ func (x Experiment) forTrouble() Experiment {
 		return x
 	}
 	usual := New(x.System)
-	if !x.flagged.workload && x.Workload == usual.Workload {
+	if !x.given.workload && x.Workload == usual.Workload {
 		x.Workload = toys.Leadership
 	}
 	// Spare clients move every partition right after a failover, which repairs a divergence before anybody has seen it.
-	if !x.flagged.spares && x.SpareClients == usual.SpareClients && x.Trouble != troubles.CutOffLeader {
+	if !x.given.spareClients && x.SpareClients == usual.SpareClients && x.Trouble != troubles.CutOffLeader {
 		x.SpareClients = 0
 	}
 	if toy, ok := x.System.(*toys.System); ok {
@@ -69,7 +69,7 @@ func (x Experiment) forTrouble() Experiment {
 		toy.Cluster.Off = simulator.GuardsOffUnder(x.Trouble, toy.Simulated())
 		x.System = toy
 	}
-	if !x.flagged.clients && x.Clients == usual.Clients {
+	if !x.given.clients && x.Clients == usual.Clients {
 		brokers := max(usualBrokers, x.System.Shape(x.Place).Roles.Brokers)
 		x.Clients = troubleMovers + readersPerCopy*brokers*len(d.Workloads[moving].Paths)
 	}

@@ -37,18 +37,18 @@ func pathSettings(x *Experiment) []systems.Setting {
 		paths = workloads[i].Paths
 	}
 	return []systems.Setting{
-		{Name: "read", To: &x.Read, Usage: "read paths to test, separated by commas, or all: " + pathTexts(paths)},
-		{Name: "require", To: &x.Require, Usage: "consistency `level` to require of the read paths, such as sequential (default: the promise of each)"},
+		{Name: "read", To: &x.Read, Given: &x.given.read, Usage: "read paths to test, separated by commas, or all: " + pathTexts(paths)},
+		{Name: "require", To: &x.Require, Given: &x.given.require, Usage: "consistency `level` to require of the read paths, such as sequential (default: the promise of each)"},
 	}
 }
 
 func keySettings(x *Experiment) []systems.Setting {
 	return append(pathSettings(x), []systems.Setting{
-		{Name: "rate", To: &x.Rate, Usage: "operations per second of all clients together"},
-		{Name: "clients", To: &x.Clients, Usage: "writers for each node, and readers for each node and path"},
-		{Name: "keys", To: &x.Keys, Usage: "number of registers, folders or logs, or of lists that transactions use at a time"},
-		{Name: "op-timeout", To: &x.Timeout, Given: &x.flagged.timeout, Usage: "how long a client waits for an answer"},
-		{Name: "write-once", To: &x.WriteOnce, Usage: "write the registers in turn, so that with enough --keys no write hides the loss of another"},
+		{Name: "rate", To: &x.Rate, Given: &x.given.rate, Usage: "operations per second of all clients together"},
+		{Name: "clients", To: &x.Clients, Given: &x.given.clients, Usage: "writers for each node, and readers for each node and path"},
+		{Name: "keys", To: &x.Keys, Given: &x.given.keys, Usage: "number of registers, folders or logs, or of lists that transactions use at a time"},
+		{Name: "op-timeout", To: &x.Timeout, Given: &x.given.timeout, Usage: "how long a client waits for an answer"},
+		{Name: "write-once", To: &x.WriteOnce, Given: &x.given.writeOnce, Usage: "write the registers in turn, so that with enough --keys no write hides the loss of another"},
 	}...)
 }
 
@@ -62,13 +62,13 @@ func pathTexts(paths []systems.Path) string {
 
 func logSettings(x *Experiment) []systems.Setting {
 	return append(brokerSettings(x),
-		systems.Setting{Name: "keys", To: &x.Keys, Usage: "number of logs (Kafka: partitions)"},
-		systems.Setting{Name: "op-timeout", To: &x.Timeout, Given: &x.flagged.timeout, Usage: "how long a client waits for an answer"})
+		systems.Setting{Name: "keys", To: &x.Keys, Given: &x.given.keys, Usage: "number of logs (Kafka: partitions)"},
+		systems.Setting{Name: "op-timeout", To: &x.Timeout, Given: &x.given.timeout, Usage: "how long a client waits for an answer"})
 }
 
 func brokerSettings(x *Experiment) []systems.Setting {
 	return []systems.Setting{
-		{Name: "clients", To: &x.Clients, Given: &x.flagged.clients, Usage: "number of clients"},
-		{Name: "think", To: &x.Think, Usage: "average pause between two operations of a client"},
+		{Name: "clients", To: &x.Clients, Given: &x.given.clients, Usage: "number of clients"},
+		{Name: "think", To: &x.Think, Given: &x.given.think, Usage: "average pause between two operations of a client"},
 	}
 }

@@ -170,7 +170,7 @@ func (x *experiment) checkedPlan(supervisor virtual.Supervisor) (*plan.Plan, vir
 		InvariantInterval: x.invariantInterval, LeadsInterval: x.leadsInterval, EarlyCrash: x.earlyCrash,
 	}
 	settings := x.Settings
-	if x.Load == x.store.Describe().Usual.Load {
+	if settings.HasDefaultLoad(x.store) {
 		settings = plan.Fit(settings, in)
 	}
 	p, err := plan.Make(settings, in)

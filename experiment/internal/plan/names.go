@@ -7,7 +7,7 @@ func (s *Settings) Named() []systems.Setting {
 	return []systems.Setting{
 		{Name: "seed", To: &s.Seed},
 		{Name: "workload", To: &s.Workload},
-		{Name: "time", To: &s.Load},
+		{Name: "time", To: &s.Load, Given: &s.LoadChosen},
 		{Name: "settle", To: &s.Settle},
 		{Name: "read", To: &s.Read},
 		{Name: "rate", To: &s.Rate},

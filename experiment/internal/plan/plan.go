@@ -31,6 +31,8 @@ type Settings struct {
 	FaultsAtOnce                         int
 	SimulateFaults                       bool
 
+	// LoadChosen says that the user gave Load, which matters if it equals the default.
+	LoadChosen bool
 	// Fitted says that Load is what the faults need. It grows if the cluster turns out to be slower.
 	Fitted bool
 	// UntilPlayed says that Load is only a limit: clients stop soon after the schedule has ended. Without a

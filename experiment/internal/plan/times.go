@@ -21,6 +21,12 @@ const rollingRestartTimeout = 10 * time.Minute
 // leader. A run with a schedule lasts as long as that needs.
 func Fit(s Settings, in Place) Settings { return fitAt(s, in, in.Describe()) }
 
+// HasDefaultLoad reports whether the length of the run was left open. With a schedule, the default
+// value means that even if it was given: hunts rely on it, and so do the commands that replay their findings.
+func (s Settings) HasDefaultLoad(system systems.System) bool {
+	return s.Load == system.Describe().Usual.Load && (!s.LoadChosen || s.Schedule != "")
+}
+
 func fitAt(s Settings, in Place, site Site) Settings {
 	if s.Schedule != "" {
 		return fitSchedule(s, in, site)
@@ -85,7 +91,7 @@ func fitElection(s Settings, in Place, site Site) Settings {
 	long := s
 	long.Load = 10 * max(s.Load, s.FaultFor, s.FaultEvery, s.Healthy)
 	p, err := makeAt(long, in, site)
-	if err != nil || !p.HasFaults() || s.Load != site.System.Describe().Usual.Load {
+	if err != nil || !p.HasFaults() || !s.HasDefaultLoad(site.System) {
 		return s
 	}
 	faults, _ := p.AskedFaults() // the plan has checked them
@@ -102,7 +108,7 @@ func fitElection(s Settings, in Place, site Site) Settings {
 func fitSchedule(s Settings, in Place, site Site) Settings {
 	endless := s
 	endless.Load = 1 << 62
-	if p, err := makeAt(endless, in, site); err == nil && p.Script != nil && s.Load == site.System.Describe().Usual.Load {
+	if p, err := makeAt(endless, in, site); err == nil && p.Script != nil && s.HasDefaultLoad(site.System) {
 		s.Load = (p.Script.Length() + p.Script.Patience() + 2*p.Healthy + scheduleSlack).Round(time.Second)
 		for _, step := range p.Script {
 			if step.Fault().Rolls() {

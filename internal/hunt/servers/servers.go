@@ -48,7 +48,7 @@ func (*Lab) Clean(store string) error {
 	return experiment.Clean(context.Background(), store, io.Discard)
 }
 
-// isOpen reports whether a setting has its default.
+// isOpen reports whether a setting has its default, and was not given.
 func isOpen(x experiment.Experiment, setting string) bool {
 	_, inFile := x.System.(*own.System)
 	hasKeyLeaders := func(w systems.Workload) bool { return w.Name == x.Workload && w.KeyLeaders }
@@ -58,7 +58,8 @@ func isOpen(x experiment.Experiment, setting string) bool {
 	usual := experiment.New(x.System)
 	now, ok := lab.Find(x.Settings(), setting)
 	before, _ := lab.Find(usual.Settings(), setting)
-	return ok && now.String() == before.String()
+	isGiven := now.Given != nil && *now.Given
+	return ok && !isGiven && now.String() == before.String()
 }
 
 func (l *Lab) run(ctx context.Context, x experiment.Experiment, job lab.Job) (ended lab.Ended) {
