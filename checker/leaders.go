@@ -1,9 +1,25 @@
 package checker
 
 import (
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
+
+// WithInferredTerms returns the history as a check with the same options sees it. If h tells who leads only by
+// the roles on its answers, the result also has the terms that these imply. Otherwise it is h.
+func WithInferredTerms(h *histories.History, o Options) *histories.History {
+	if !h.HasRoleAnswers() {
+		return h
+	}
+	m, err := chooseModel(h, o.Model)
+	if err != nil { // the check reports it
+		return h
+	}
+	values := func() *written.Index { return checkState{}.indexOf(h, m, &o) }
+	return leaders.WithInferredTerms(h, m.rolesIn(h), values, m.described().valuesAreLeaders)
+}
 
 // Term is a period in which one node was the leader. Its times are milliseconds since the start of
 // the run, and absent if the history has none.

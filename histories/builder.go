@@ -59,6 +59,7 @@ type Builder struct {
 	final                              finalReads
 	shards                             shardTable
 	offsets                            offsetTable
+	roles                              roleTable
 }
 
 // oddity counts something odd and remembers its first occurrence.
@@ -161,6 +162,7 @@ func (b *Builder) add(e *Event, line int, d *draft) error {
 		b.final.recordEvent(e, int32(position))
 		b.shards.recordEvent(e, int32(position))
 		b.offsets.recordEvent(e, int32(position))
+		b.roles.recordEvent(e, int32(position))
 	}
 	client := b.clients.get(e.Process.Client)
 	switch e.Type {
@@ -498,6 +500,7 @@ func (b *Builder) History() (*History, error) {
 	}
 	h.shards = b.shards.withTermKeys(h)
 	h.offsets = b.offsets
+	h.roles = b.roles
 	h.Notes = append(b.warnings(), b.final.insertMarkerEvent(h)...)
 	h.Warnings = Texts(h.Notes)
 	*b = Builder{built: true}

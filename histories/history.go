@@ -44,6 +44,7 @@ type History struct {
 	// shards is nil unless HasShards.
 	shards  *shardTable
 	offsets offsetTable
+	roles   roleTable
 	// spans is shared by all forks of a fork, and nil in any other history.
 	spans *spanCache
 	// labels is shared in the same way, so that all parts of a verdict show a value alike.

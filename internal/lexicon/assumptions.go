@@ -12,11 +12,13 @@ const (
 	HeldRequest       = "held-request"
 	Isolation         = "isolation"
 	RightfulWrites    = "rightful-writes"
+	AnswerOrder       = "answer-order"
+	DownIsStopped     = "down-is-stopped"
 )
 
 // Assumptions lists the names.
 func Assumptions() []string {
-	return []string{AllTakeovers, TimelyResignation, ReturnsFollowing, UpToDateFollows, LeaderOnly, HeldRequest, Isolation, RightfulWrites}
+	return []string{AllTakeovers, TimelyResignation, ReturnsFollowing, UpToDateFollows, LeaderOnly, HeldRequest, Isolation, RightfulWrites, AnswerOrder, DownIsStopped}
 }
 
 // OfConsensus lists the assumptions that are true of a log with consensus, such as Raft. A node starts as a
@@ -40,3 +42,6 @@ const Polled = "polled"
 
 // Again is the field of an event "final-reads" that replaces the one before it.
 const Again = "again"
+
+// FoundDown is the event which says that a poll found an instance of an election down, or could not reach it.
+const FoundDown = "found-down"

@@ -25,6 +25,8 @@ const (
 	heldRequest
 	isolation
 	rightfulWrites
+	answerOrder
+	downIsStopped
 
 	// unproven is the proof of a statement that nothing shows. It acts as an assumption that every
 	// history contradicts, so p|unproven is unproven too.
@@ -62,6 +64,8 @@ var assumptionTexts = []struct{ name, text, event, remedy string }{
 	{lexicon.HeldRequest, "a leader answers waiting requests before it gives up the lead", "leader-only", declareLeaderOnly},
 	{lexicon.Isolation, "a node that is cut off, paused or dead commits nothing for others and wins no election", "leads", byLeads},
 	{lexicon.RightfulWrites, "a write at a node of unknown role went to the rightful leader", "resigns", "give each write the field node, and " + byResigns},
+	{lexicon.AnswerOrder, "the order of the answers shows which leader was elected last", "leads", "give each answer the field term"},
+	{lexicon.DownIsStopped, "an instance that a poll found down did not act as leader", "resigns", "record each kill, or log crashed for an instance that died"},
 }
 
 // assumptionsNamed returns the set of the named assumptions. It ignores unknown names.

@@ -122,11 +122,14 @@ func (b *Blamer) blameOperation(n *node, op *histories.Operation) Blame {
 	if n.name == "" {
 		return blameAtEveryNode(n.leadership, func(n *node) Blame { return b.blameOperation(n, op) })
 	}
+	if b.h.RoleAnswerOf(op).Role == histories.FollowerRole {
+		return Blame{}
+	}
 	t := b.tenures.at(n, op.Invoked)
 	if replaced := b.proveReplacedByAnswer(t, op); b.prover.accepts(replaced) {
 		if inRole, evidence := b.proveServedInRole(t, op); b.prover.accepts(inRole) {
 			// The user is told only the assumptions that the history does not declare as guaranteed.
-			return Blame{Deposed: t.term, Evidence: evidence, Assumes: b.prover.withoutGuaranteed(replaced | inRole)}
+			return Blame{Deposed: t.term, Evidence: evidence, Assumes: b.prover.withoutGuaranteed(replaced | inRole | t.term.ReplacedBy.cameLast)}
 		}
 	}
 	return b.tryToClear(n, t, op)
@@ -317,7 +320,7 @@ func (b *Blamer) proveRightful(t *tenure, op *histories.Operation) Assumptions {
 	if t.term == nil || b.oldClaims[t.term.index] || b.WasReplaced(t.term, op) {
 		return unproven
 	}
-	return b.takeovers.proveNotReplaced(t.term, b.returned(op))
+	return t.term.wasElected | b.takeovers.proveNotReplaced(t.term, b.returned(op))
 }
 
 // doubtAbout says what the history lacks to decide whether a node served an operation within a tenure

@@ -29,7 +29,7 @@ import (
 // A transaction may read keys with different leaders, and is then judged once for each. Any yes makes
 // the result yes. Otherwise, any undecided result makes it undecided.
 func (b *Blamer) Blame(read, missed *histories.Operation) (combined Blame) {
-	if len(b.terms.all) == 0 {
+	if len(b.terms.all) == 0 || b.h.RoleAnswerOf(read).Role == histories.FollowerRole {
 		return Blame{}
 	}
 	var buffer [4]histories.Value // saves an allocation, since few reads concern more leaderships
@@ -94,7 +94,8 @@ func (b *Blamer) blameUnderLeadership(key histories.Value, read, missed *histori
 // blameOutdatedRead decides whether the node n served a wrong read as a deposed leader. It starts from
 // the result of blameOperation, and may change it in two ways:
 //
-//   - No becomes undecided if the read suggests an unrecorded takeover (isTraceOfTakeover).
+//   - No becomes undecided if the read suggests an unrecorded takeover (isTraceOfTakeover), or that the
+//     leaders were elected in another order.
 //   - Undecided becomes yes if the request had waited at the node since a time when the node still had
 //     the role (proveHeldInRole).
 func (b *Blamer) blameOutdatedRead(n *node, read, missed *histories.Operation) Blame {
@@ -104,6 +105,13 @@ func (b *Blamer) blameOutdatedRead(n *node, read, missed *histories.Operation) B
 	case t == nil || t.term == nil || b.prover.accepts(b.proveGaveUp(t, b.sent(read))):
 		// Both changes are about a node that may have had the role when the read was sent. This node was
 		// not recorded as leader, or had already given up the role. So keep the result.
+	case blame.IsCleared() && b.isByAssumedOldLeader(n, missed):
+		// If that rival was elected last after all, n is the deposed leader. That is unlikely only if
+		// the rival was the first to step down.
+		if rival := b.tenures.at(b.nodeIn(n.leadership, missed), missed.Invoked); !rival.resigned.before(t.resigned) {
+			return openFor(MissingEpoch, nil)
+		}
+		blame.Assumes |= answerOrder
 	case blame.IsCleared() && b.isTraceOfTakeover(t, read, missed):
 		return openFor(MissingTakeover, nil)
 	case blame.Doubt == Doubt{MissingRole, t.term}:
@@ -116,6 +124,17 @@ func (b *Blamer) blameOutdatedRead(n *node, read, missed *histories.Operation) B
 		}
 	}
 	return blame
+}
+
+// isByAssumedOldLeader reports whether another node than n served an operation as a leader that counts as
+// deposed only under the assumption answerOrder.
+func (b *Blamer) isByAssumedOldLeader(n *node, op *histories.Operation) bool {
+	rival := b.nodeIn(n.leadership, op)
+	if rival == nil || rival == n || b.h.RoleAnswerOf(op).Role != histories.LeaderRole {
+		return false
+	}
+	blame := b.blameOperation(rival, op)
+	return blame.Deposed != nil && blame.Assumes&answerOrder != 0
 }
 
 // isTraceOfTakeover reports whether a stale read suggests that its node had been replaced unnoticed:
@@ -132,7 +151,7 @@ func (b *Blamer) isTraceOfTakeover(t *tenure, read, missed *histories.Operation)
 	// Ask why the node counts as the rightful leader. If that is a fact, a stale read cannot change it.
 	// If it rests just on the assumption that every takeover was recorded (allTakeovers), the read may
 	// be a sign that this assumption is wrong. Only that case is of interest.
-	if b.proveRightful(t, read) != allTakeovers {
+	if b.proveRightful(t, read)&allTakeovers == 0 {
 		return false
 	}
 	// If n1 missed a write that n1 itself acknowledged, no other leader is needed to explain that. So

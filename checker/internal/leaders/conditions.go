@@ -182,7 +182,7 @@ func openAnswer(open *OpenRead, effect string) Answer {
 func (f *Findings) Tested() Answer {
 	switch {
 	case !f.NamesLeaders:
-		return Violated(noLeaders, noAssumptions)
+		return f.undecidedForLackOfLeaders(noLeaders)
 	case f.Untested == "":
 		// Otherwise f.Untested says why no read seems to have reached an old leader. The cases below
 		// make the answer undecided if the history is too incomplete to be sure of that.

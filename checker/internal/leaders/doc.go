@@ -51,6 +51,9 @@
 // event with the time 5 s, and with 4 s in the field "earliest" of the history file. The change
 // happened between the two. An event with that field is called dated.
 //
+// A history may instead have a role on each answer, or polls of whom each node takes for the leader.
+// Readers only pass these on. [WithInferredTerms] turns them into the three events, before any check.
+//
 // # Facts
 //
 // Some answers need no assumption. Each row below continues the history "n1 leads; write 1 at n1; n2
@@ -91,6 +94,7 @@
 //	held-request        n1 is paused; the read waits, and returns 1          yes
 //	isolation           n1 is cut off; n2's write comes before "n2 leads"    n2 had taken over by then
 //	rightful-writes     the write of 2 names no node                         it went to n2
+//	answer-order        read 1 at n1, which answers as leader without epoch  yes: n1 was not elected again
 //
 // An assumption never overrides a fact. If the history contradicts an assumption anywhere, no answer
 // about that history uses it. A history may also declare that its system guarantees an assumption.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 )
 
 // This file is the first step of MeasureElection. It sorts the events and faults of an election by
@@ -25,7 +26,7 @@ type instance struct {
 	maybePaused, surelyPaused spans
 }
 
-// instanceEventKind says which event an instance recorded: "leads", "claims", "resigns" or "works".
+// instanceEventKind says which event an instance recorded: "leads", "claims", "resigns", "works" or "found-down".
 type instanceEventKind int
 
 const (
@@ -33,6 +34,7 @@ const (
 	claimEvent
 	resignationEvent
 	workEvent
+	downEvent
 )
 
 // An instanceEvent is an event about the role of an instance, or about its work.
@@ -58,8 +60,8 @@ type instanceEvent struct {
 func (s instanceEvent) window() span { return span{s.at.Earliest, s.at.Latest} }
 
 // collectInstances returns the instances that have any event, by name. hasResignations is set if the
-// history records any resignation.
-func collectInstances(h *histories.History, faults faultList, hasResignations bool) map[string]*instance {
+// history records any resignation. The events "found-down" are left out unless trustsDown is set.
+func collectInstances(h *histories.History, faults faultList, hasResignations, trustsDown bool) map[string]*instance {
 	all := map[string]*instance{}
 	add := func(name string, s instanceEvent) {
 		if all[name] == nil {
@@ -94,7 +96,11 @@ func collectInstances(h *histories.History, faults faultList, hasResignations bo
 	// timestamps are in h.Faults, which has all events that are not operations.
 	timeByPosition := make(map[int32]int64, len(h.Faults))
 	for i := range h.Faults {
-		timeByPosition[int32(h.Faults[i].Index)] = h.Faults[i].Time
+		e := &h.Faults[i]
+		timeByPosition[int32(e.Index)] = e.Time
+		if trustsDown && e.F == lexicon.FoundDown && all[e.Node] != nil {
+			add(e.Node, instanceEvent{kind: downEvent, at: histories.Moment{Earliest: e.Time, Latest: e.Time, Position: int32(e.Index)}})
+		}
 	}
 	for _, in := range all {
 		slices.SortFunc(in.events, func(a, b instanceEvent) int {

@@ -65,7 +65,10 @@ func MeasureElection(h *histories.History) *MeasuredElection {
 	m.Length = historySpan.to - historySpan.from
 	allFaults := faultsOf(h, h.RoleReports())
 	faults := newElectionFaults(allFaults, m.Instances)
-	tenures := findInstanceTenures(h, historySpan, allFaults, faults.ofStore)
+	tenures := findInstanceTenures(h, historySpan, allFaults, faults.ofStore, true /* trustsDown */)
+	if contradictsDownIsStopped(tenures) {
+		tenures = findInstanceTenures(h, historySpan, allFaults, faults.ofStore, false /* trustsDown */)
+	}
 	for _, t := range tenures {
 		m.addTenure(t)
 	}
@@ -80,9 +83,9 @@ func MeasureElection(h *histories.History) *MeasuredElection {
 // findInstanceTenures returns the tenures of all instances, in the order in which they were seen to
 // begin. historySpan is the time that the history covers, and storeFaults are the faults that hit no
 // instance.
-func findInstanceTenures(h *histories.History, historySpan span, faults faultList, storeFaults []*recorded.Fault) (all []*instanceTenure) {
+func findInstanceTenures(h *histories.History, historySpan span, faults faultList, storeFaults []*recorded.Fault, trustsDown bool) (all []*instanceTenure) {
 	recordsResignations := hasResignations(h.Terms())
-	instances := collectInstances(h, faults, recordsResignations)
+	instances := collectInstances(h, faults, recordsResignations, trustsDown)
 	// An election within the first second (LongestElection) counts as the start of the history.
 	isLedFromStart := hasElectionBy(instances, historySpan.from+LongestElection)
 	var assumes Assumptions
@@ -99,6 +102,21 @@ func findInstanceTenures(h *histories.History, historySpan span, faults faultLis
 	measureQuietTimes(all, storeFaults, historySpan.to)
 	findDisturbances(all)
 	return all
+}
+
+// contradictsDownIsStopped reports whether an instance that was down came back with the role while another one led,
+// or worked without the role. It may then have been only out of the poller's reach.
+func contradictsDownIsStopped(tenures []*instanceTenure) bool {
+	ledUntil := int64(-1)
+	for _, t := range tenures {
+		wasDown := t.earlier != nil && t.earlier.assumes&downIsStopped != 0
+		workedOn := t.assumes&downIsStopped != 0 && len(t.acts) > 0 && t.acts[len(t.acts)-1].from > t.endedBy
+		if workedOn || (wasDown && t.noticedAt <= ledUntil) {
+			return true
+		}
+		ledUntil = max(ledUntil, t.heldUntil)
+	}
+	return false
 }
 
 // hasElectionBy reports whether some instance was seen to lead by a time.

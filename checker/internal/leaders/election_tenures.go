@@ -28,8 +28,8 @@ import (
 // and the event is called dated. So each tenure has bounds for its start and its end.
 //
 // Where a bound rests on an assumption, the tenure notes that in its field assumes, and the verdict
-// names the assumption. There are two: allTakeovers says that no election went unrecorded, and
-// timelyResignation says that resignations were recorded without delay.
+// names the assumption. allTakeovers says that no election went unrecorded, timelyResignation that
+// resignations were recorded without delay, and downIsStopped that the event "found-down" ends a tenure.
 
 // maxWakeDelay is how long a leader that wakes from a pause may take to resign, without that counting
 // as an overlap. Even the most careful leader has to be scheduled first. Any work that it does counts
@@ -72,8 +72,7 @@ type instanceTenure struct {
 	isPolled bool
 	// lastPosition is the position of the event of the last act.
 	lastPosition int32
-	// assumes has allTakeovers if the bounds assume that no election went unrecorded, and
-	// timelyResignation if they assume that resignations were recorded without delay.
+	// assumes has the assumptions that the bounds rest on.
 	assumes Assumptions
 }
 
@@ -116,6 +115,12 @@ func (f *instanceTenureFinder) findAll() []*instanceTenure {
 			f.handleResignation(event)
 		case workEvent:
 			f.handleWork(event, announced[i])
+		case downEvent:
+			if t := f.current; t.isOngoing() {
+				t.endedBy = event.at.Latest
+				t.hasExited = true
+				t.assumes |= downIsStopped
+			}
 		}
 		f.hasShownRole = f.hasShownRole || event.kind != workEvent
 	}
@@ -150,7 +155,7 @@ func findAnnouncements(events []instanceEvent) []*announcement {
 	var nextToken histories.Version
 	for i, event := range slices.Backward(events) {
 		switch event.kind {
-		case resignationEvent:
+		case resignationEvent, downEvent:
 			next = nil
 			nextToken = histories.Version{}
 		case electionEvent, claimEvent:
@@ -340,7 +345,7 @@ func (f *instanceTenureFinder) handleResignationWithoutRole(s instanceEvent) {
 	if f.hasShownRole || f.endedProcesses > 0 {
 		// The first row: the instance has reported its role or been killed before, so this
 		// resignation cannot end a tenure from before the history.
-		if t != nil {
+		if t != nil && t.assumes&downIsStopped == 0 {
 			t.assumes |= allTakeovers
 		}
 		return

@@ -170,6 +170,9 @@ func (f *firstWriteFinder) provenFirstRead(t *Term, until int32) provenWrite {
 // That may have been at any time after the write was sent. There are three ways to prove it, and
 // prover.choose keeps the best.
 func (f *firstWriteFinder) proveTookEffectAfter(t *Term, write *histories.Operation) Assumptions {
+	if f.isSystemWrite(write) && f.h.HasRoleAnswers() { // in polls of leaders, the write is the takeover itself
+		return f.takeovers.proveReplaced(t, f.returned(write))
+	}
 	// First: the term was already over when the write was sent.
 	proof := f.takeovers.proveReplaced(t, f.sent(write))
 	if t.wasTakenOut() && write.Node != 0 && f.succeededWithoutTargets(t.Fault, write) {

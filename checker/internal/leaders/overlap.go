@@ -123,6 +123,10 @@ func (m *FailoverMeter) MeasureOverlaps(episodes map[int32]WrongReads) Overlaps 
 	}
 	result := measurement.result
 	for _, t := range m.terms.replaced() {
+		// If the successor was not elected again, it may be a deposed leader up to the end.
+		if assumes := m.blamer.prover.withoutGuaranteed(t.ReplacedBy.wasElected); assumes != noAssumptions {
+			result.Excluded = keepLongest(result.Excluded, assumes, m.lastEventTime())
+		}
 		if t.ReplacedBy.Began.Latest != histories.UnknownTime {
 			result.Failovers = append(result.Failovers, m.failoverRows(measurement.tallies[t.index])...)
 		}

@@ -156,9 +156,9 @@ func (s *Scopes) writesUnder(write *histories.Operation, led histories.Value) bo
 
 // NamesLeaders reports whether the values of an operation's key are the names of leaders. In the
 // model Leadership that is true of every key, except for keys that have leaders of their own. Such
-// keys hold ordinary data.
+// keys hold ordinary data, unless their leaders come from polls of these very keys.
 func (s *Scopes) NamesLeaders(op *histories.Operation) bool {
-	return s.valuesAreLeaders && s.LedKeyOf(op).IsNil()
+	return s.valuesAreLeaders && (s.h.HasRoleAnswers() || s.LedKeyOf(op).IsNil())
 }
 
 // isKeyUnder reports whether led is the led key of a key. The caller must have taken the key from

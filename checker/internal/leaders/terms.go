@@ -39,6 +39,9 @@ type Term struct {
 
 	// isDated is set if the event "leads" has the field "earliest".
 	isDated bool
+	// wasElected proves that the takeover happened, and cameLast that it came after the previous one. Either
+	// is answerOrder if the term is inferred from roles on answers, and no epoch shows that.
+	wasElected, cameLast Assumptions
 	// earliestByEvents is the earliest instant at which the takeover may have happened, judging by the
 	// events alone. termStart has a better bound, which also uses operations.
 	earliestByEvents instant
@@ -63,6 +66,12 @@ func (x *indexedHistory) addTerms(terms []histories.Term, reports []histories.Ro
 			leaderships[t.Key] = &leadership{index: len(leaderships), key: t.Key, nodes: map[string]*node{}}
 		}
 	}
+	isAssumedAt := map[int32]bool{} // has the positions of the inferred elections
+	for i := range x.h.Faults {
+		if e := &x.h.Faults[i]; slices.ContainsFunc(e.Extra, func(f histories.Field) bool { return f.Name == assumedFlag }) {
+			isAssumedAt[int32(e.Index)] = recorded.HasFlag(e, assumedFlag)
+		}
+	}
 	for _, r := range reports {
 		n := x.ensureNode(r.Key, r.Node)
 		if n == nil {
@@ -71,7 +80,15 @@ func (x *indexedHistory) addTerms(terms []histories.Term, reports []histories.Ro
 		if r.Kind == histories.ElectionReport {
 			// The model Leadership requires exact records of who led, so all its terms count as dated.
 			index := len(x.terms.all)
-			x.addTerm(&Term{Term: &terms[index], history: x.h, index: index, node: n, isDated: r.Dated || x.scopes.valuesAreLeaders})
+			t := &Term{Term: &terms[index], history: x.h, index: index, node: n, isDated: r.Dated || x.scopes.valuesAreLeaders}
+			x.addTerm(t)
+			isAssumed, isInferred := isAssumedAt[r.At.Position]
+			if isAssumed {
+				t.wasElected = answerOrder
+			}
+			if isInferred && t.previous != nil && t.previous.epochsUntilNext() == 0 {
+				t.cameLast = answerOrder
+			}
 		} else if t := lastOf(n.terms); t != nil && r.Kind == histories.ClaimReport {
 			t.claims = append(t.claims, r)
 		}
@@ -150,7 +167,7 @@ func (t *Term) recordedAt() int32 {
 
 // isAfter reports whether t was recorded later than another term. nil comes before every term.
 func (t *Term) isAfter(other *Term) bool {
-	return t != nil && (other == nil || t.Began.Position > other.Began.Position)
+	return t != nil && (other == nil || t.index > other.index)
 }
 
 // replacesAnother reports whether the previous term was another node's.

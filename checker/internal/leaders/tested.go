@@ -112,6 +112,8 @@ func (m *FailoverMeter) couldCatchOldLeader(term *Term, read *histories.Operatio
 		return true // the fault may have kept the news of the takeover from the node
 	case term.Resigned != nil:
 		return read.Invoked < term.Resigned.Position // the node knew of its successor once it had resigned
+	case !isAnswered && term.Fault == nil && m.h.HasRoleAnswers():
+		return true // the node never answered as follower, so it may be fenced
 	}
 	// Nothing says when the node learned of the takeover, so take it that it did so at once.
 	return wasSentBy(term.ReplacedBy.Began.Position, term.ReplacedBy.Began.Latest)

@@ -19,6 +19,8 @@ const maxAdvisedLine = 200
 
 const adviceOnTerms = "give each answer the field term, with the number of the election that its node knows"
 
+const adviceOnPolls = "poll every node more often, and spell the leaders like the nodes that were asked"
+
 // adviseOnRoles says what each answer lacks to show who led. It returns "" if the file has no times.
 func (f *file) adviseOnRoles(s *sample) string {
 	l := f.layout

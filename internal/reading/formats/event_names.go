@@ -39,6 +39,7 @@ var (
 		"claims":          roleFields,
 		"resigns":         roleFields,
 		"works":           {"token": integerForm, earliestField: integerForm, lateField: integerForm},
+		lexicon.FoundDown: {},
 		membersEvent:      {"role": textForm, lexicon.Polled: flagForm},
 		"leader-only":     {"writes": flagForm},
 		guaranteesEvent:   {},

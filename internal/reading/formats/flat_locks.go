@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/functions"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
 )
 
 // This file translates a log in which instances say when they got and lost a lock, or the lead, to an election.
@@ -21,6 +22,8 @@ const (
 	// endsOrFollows gives up the lead if the instance has it. Otherwise it says nothing.
 	endsOrFollows
 	worksAsLeader
+	// isDown is what a poller logs in place of a role.
+	isDown
 )
 
 // lockEvents has the meanings of folded words.
@@ -45,6 +48,7 @@ var lockEvents = func() map[string]lockEvent {
 }()
 
 var (
+	downWords     = strings.Fields("down dead offline unreachable unavailable notrunning refused connectionrefused")
 	instanceNames = slices.Concat(
 		strings.Fields("instance instanceid holder owner candidate identity member participant"), roles["process"],
 		strings.Fields("node nodeid nodename pod podname host hostname server serverid replica app service who name pid id"),
@@ -62,10 +66,15 @@ func (g *flatLog) findLockField() (field string, eventOf func(flatLine) lockEven
 		field = cmp.Or(filterNames(g.names, g.holdsRoles)...)
 	}
 	hasRoles := g.holdsRoles(field)
+	_, hasKey := g.Fields["key"]
+	isElection := !hasKey && len(g.findFields(lockNames...)) == 0
 	return field, func(line flatLine) lockEvent {
 		word := g.foldedFunction(line.get(field))
 		if lockEvents[word] != 0 || !hasRoles {
 			return lockEvents[word]
+		}
+		if isElection && slices.Contains(downWords, word) {
+			return isDown
 		}
 		return map[nodeState]lockEvent{leading: takesLead, following: endsOrFollows}[stateOfWord(histories.String(word))]
 	}
@@ -192,8 +201,8 @@ func (g *flatLog) parseLockChanges(word string, eventOf func(flatLine) lockEvent
 			unexplained[c.instance] = append(unexplained[c.instance], wordOf(line.get(word)))
 		case c.event == takesLead && g.reportsFailure(line):
 			failed++
-		case c.event == endsOrFollows && !c.wasHolder:
-		case c.event == worksAsLeader:
+		case (c.event == endsOrFollows || c.event == isDown) && !c.wasHolder:
+		case c.event == worksAsLeader || c.event == isDown:
 			changes = append(changes, c)
 		default:
 			if c.event == takesLead && c.wasHolder {
@@ -241,6 +250,8 @@ func (g *flatLog) addElectionEvents(changes []lockChange, instances []string, wo
 		switch {
 		case c.event == worksAsLeader:
 			function = "works"
+		case c.event == isDown:
+			function = lexicon.FoundDown
 		case c.event == takesLead && c.wasHolder:
 			function = "claims"
 		case c.event == takesLead:

@@ -38,6 +38,8 @@ type flatLog struct {
 	timeRoles map[string]string
 	// isOrderedByTime is set if the translated records are events, which would otherwise keep their order.
 	isOrderedByTime bool
+	// leaderScope is set if the translated records have the fields leader and epoch.
+	leaderScope LeaderScope
 
 	translated []flatLine
 	notes      []string
@@ -336,6 +338,10 @@ func (f *file) convertTranslated(g *flatLog) error {
 	f.logKind = notFlat
 	f.isTranslated = true
 	f.inferred = Mapping{Fields: g.timeRoles}
+	if g.leaderScope != "" {
+		f.leaderScope = g.leaderScope
+		f.inferred = f.inferred.With(Mapping{Fields: map[string]string{"leader": "leader", "epoch": "epoch"}})
+	}
 	for _, line := range g.translated {
 		if line.file != f {
 			continue

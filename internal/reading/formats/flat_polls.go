@@ -12,7 +12,8 @@ import (
 
 // This file translates a table of what each node said about leaders to the model leadership. Each line is a read.
 // The table has no writes, but somebody must have elected each leader in it, at an unknown time. So each pair of a
-// leader and an epoch becomes a write of unknown outcome, which begins with the first poll.
+// leader and an epoch becomes a write of unknown outcome, which begins with the first poll. Each read also says whom
+// its node took for the leader, from which the checker infers the terms.
 
 var (
 	polledKeyNames = slices.Concat([]string{"cluster", "group", "key", "range", "resource"}, logNames)
@@ -55,6 +56,10 @@ func (g *flatLog) translatePolls() error {
 	// Raft libraries such as etcd's report the leader 0 while there is none. In Kafka, 0 is a broker like any other.
 	isZeroNobody := strings.Contains(foldName(epoch), "term") &&
 		!slices.ContainsFunc(g.lines, func(line flatLine) bool { return wordOf(line.get(node)) == "0" })
+	g.leaderScope = LeaderPerCluster
+	if len(keys) > 0 || incarnations.field != "" {
+		g.leaderScope = LeaderPerKey
+	}
 	hasLaterEpoch := map[string]bool{}
 	restartsEpochs := false
 	isWritten := map[[2]string]bool{}
@@ -81,7 +86,9 @@ func (g *flatLog) translatePolls() error {
 		if asked == "" {
 			return line.errorf("expected the node that answered in the field %s, found none", node)
 		}
-		line.fields = append(g.timesOf(line), append(answer, textField("process", "poller of "+asked), textField("f", "read"), textField("outcome", "ok"), textField("node", asked))...)
+		read := []histories.Field{textField("process", "poller of "+asked), textField("f", "read"), textField("outcome", "ok"), textField("node", asked)}
+		said := []histories.Field{textField("leader", name), {Name: "epoch", Value: histories.Int(number)}}
+		line.fields = slices.Concat(g.timesOf(line), answer, read, said)
 		reads = append(reads, line)
 	}
 	if len(reads) == 0 {

@@ -23,8 +23,10 @@ type input struct {
 	// signals has the signals of all sources together. One client's file may lack a flag that is
 	// omitted if false.
 	signals []roleOfField
-	// rolePlan is set once a pass has found roles on answers.
-	rolePlan   *rolePlan
+	// detectedScope is set once a pass has found what the roles on answers are about.
+	detectedScope LeaderScope
+	// otherScope is set if the other scope would explain the answers too.
+	otherScope *support
 	isObserved bool // see Explain
 	records    int  // how many of each source are read, or wholeFiles
 }
@@ -98,7 +100,7 @@ func (in *input) readHistory(o Options) (Result, *reading, error) {
 	r.noteIdleParts()
 	r.askAboutIdleFields(h)
 	r.askAboutHost(in.sources[0].Name)
-	r.explainRolePlan(in.rolePlan, in.sources[0].Name)
+	r.explainRoleAnswers(h, in.sources[0].Name)
 	r.askAboutRounding(h, in.sources[0].Name)
 	r.askAboutMembers()
 	r.askAboutAppends(h, in.sources[0].Name)
@@ -111,17 +113,20 @@ func (in *input) readHistory(o Options) (Result, *reading, error) {
 	return in.buildResult(o, h, r, direct), r, nil
 }
 
-// readRecords returns the history of the records, with the events that roles on answers imply.
+// readRecords returns the history of the records. It takes a second pass if the roles on answers turn out to be about keys.
 func (in *input) readRecords(o Options) (h *histories.History, r *reading, err error) {
 	pass := func(r *reading) (err error) {
 		h, err = r.buildHistory(func() error { return r.readEvents(in.sources) })
 		return err
 	}
 	r, err = in.untilSettled(o, pass)
-	if err != nil || in.rolePlan != nil || len(r.placedAnswers) == 0 || hasEvent(h, "leads") {
+	if err != nil || r.leaderScope != "" || !r.usesRoleAnswers(h) {
 		return h, r, err
 	}
-	in.rolePlan = r.planRoleEvents(h)
+	in.detectedScope, in.otherScope = detectLeaderScope(h)
+	if in.detectedScope == LeaderPerCluster {
+		return h, r, nil
+	}
 	r, err = in.untilSettled(o, pass)
 	return h, r, err
 }
@@ -134,9 +139,11 @@ func (in *input) buildResult(o Options, h *histories.History, r *reading, direct
 	}
 	switch {
 	case r.format == histories.Text.String(): // its lines have no named fields
-	case in.rolePlan != nil && in.rolePlan.unknownRoles == 0 && !r.roleAnswers.haveEpochs():
+	case r.flatKind == leaderPolls:
+		got.RoleAdvice = adviceOnPolls
+	case r.usesRoleAnswers(h) && countAnswersWithoutRole(h) == 0 && !r.roleAnswers.haveEpochs():
 		got.RoleAdvice = adviceOnTerms
-	case in.rolePlan != nil || !hasEvent(h, "leads"):
+	case !hasEvent(h, "leads"):
 		got.RoleAdvice = r.roleAdvice
 	case !hasEvent(h, "resigns"):
 		got.Resignation = r.resignation
@@ -176,7 +183,7 @@ func (in *input) confirmReadings(o Options, judge Judge) (notes []string, err er
 	if isSettled && len(r.roleAnswers.all) == 0 {
 		return nil, nil
 	}
-	got, _, err := in.readHistory(o) // which also plans the events for roles
+	got, _, err := in.readHistory(o) // which also detects what the roles are about
 	if err != nil || judge == nil {
 		return nil, err
 	}

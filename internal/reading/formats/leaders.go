@@ -18,7 +18,9 @@ const (
 )
 
 // mattersForRegisters reports whether package histories looks at an additional field of a read or a write.
-func mattersForRegisters(f histories.Field) bool { return f == finalMark || f.Name == shardField }
+func mattersForRegisters(f histories.Field) bool {
+	return f == finalMark || f.Name == shardField || histories.IsRoleAnswerField(f.Name)
+}
 
 // acceptShards removes the field shard from the list of fields without a role, if leaders lead its
 // values. Where operations have no keys, it may still be their key.

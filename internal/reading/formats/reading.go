@@ -57,13 +57,11 @@ type reading struct {
 	hasCloseOperations bool // one is called so soon after the end of another that rounding may hide an overlap
 
 	// What answers say about leaders.
-	roleAnswers   roleAnswers
-	placedAnswers []placedAnswer
-	insertions    []insertion // the planned insertions that are still to come
-	delivered     int32       // events of the files
-	roleFields    []string
-	roleAdvice    string // see Result.RoleAdvice
-	resignation   string // see Result.Resignation
+	roleAnswers roleAnswers
+	leaderScope LeaderScope // what they are about, or "" if that is still to be detected
+	roleFields  []string
+	roleAdvice  string // see Result.RoleAdvice
+	resignation string // see Result.Resignation
 
 	hostField          string // see layout.hostField
 	hasParallelClients bool   // some client has several operations at a time
@@ -116,9 +114,7 @@ func (in *input) newReading(o Options) *reading {
 	r := &reading{Options: o, input: in, merging: len(in.sources) > 1, ignored: o.Ignore}
 	r.resetLearned()
 	r.earlier = in.survey
-	if in.rolePlan != nil {
-		r.insertions = in.rolePlan.insertions
-	}
+	r.leaderScope = cmp.Or(o.LeaderPer, in.detectedScope)
 	if in.isObserved {
 		r.observer = newObserver()
 	}
@@ -219,9 +215,6 @@ func (r *reading) buildHistory(read func() error) (*histories.History, error) {
 		}
 		if err := b.AddAt(&it.Event, it.line); err != nil {
 			return it.withLocation(err)
-		}
-		if it.roleAnswer != 0 && it.Type != histories.Invoke && it.Process.IsClient() {
-			r.placedAnswers = append(r.placedAnswers, placedAnswer{int32(position), it.roleAnswer})
 		}
 		position++
 		if !it.Process.IsClient() {

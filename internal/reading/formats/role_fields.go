@@ -9,15 +9,16 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file reads what each answer says about the role of its node. role_events.go makes events of that.
+// This file reads what each answer says about the role of its node, and passes that on with the answer. Who was elected
+// when is left to the checker.
 
 // A nodeState is whether a node took itself for the leader when it answered.
-type nodeState uint8
+type nodeState = histories.Role
 
 const (
-	unknownState nodeState = iota
-	leading
-	following
+	unknownState = histories.UnknownRole
+	leading      = histories.LeaderRole
+	following    = histories.FollowerRole
 )
 
 var (
@@ -143,44 +144,27 @@ func (l *layout) checkRoleWords(s *sample) error {
 		name, wordOf(values[0]), fieldFlag("leader", name))
 }
 
-// A roleAnswer is what one answer says about who leads.
-type roleAnswer struct {
-	state nodeState
-	// leader is the node that the answer names. It counts only if state is unknown.
-	leader string
-	epoch  histories.Version
-}
-
-// stateOf returns the state of the node that gave the answer.
-func (a roleAnswer) stateOf(node string) nodeState {
-	switch {
-	case a.state != unknownState || a.leader == "":
-		return a.state
-	case a.leader == node:
-		return leading
-	}
-	return following
-}
-
 // roleAnswers numbers the different answers from 1, so that an event needs only a number for its own.
 type roleAnswers struct {
-	all     []roleAnswer
-	numbers map[roleAnswer]int32
+	all     []histories.RoleAnswer
+	fields  [][]histories.Field // that record each of all
+	numbers map[histories.RoleAnswer]int32
 }
 
-func (t *roleAnswers) numberOf(a roleAnswer) int32 {
+func (t *roleAnswers) numberOf(a histories.RoleAnswer) int32 {
 	if t.numbers[a] == 0 {
 		if t.numbers == nil {
-			t.numbers = map[roleAnswer]int32{}
+			t.numbers = map[histories.RoleAnswer]int32{}
 		}
 		t.all = append(t.all, a)
+		t.fields = append(t.fields, slices.Clip(a.Fields()))
 		t.numbers[a] = int32(len(t.all))
 	}
 	return t.numbers[a]
 }
 
 func (t *roleAnswers) haveEpochs() bool {
-	return slices.ContainsFunc(t.all, func(a roleAnswer) bool { return a.epoch != histories.Version{} })
+	return slices.ContainsFunc(t.all, func(a histories.RoleAnswer) bool { return a.Epoch != histories.Version{} })
 }
 
 // numberRoleAnswer returns the number of what the present record says about who leads, or 0 if it says nothing.
@@ -193,12 +177,28 @@ func (f *file) numberRoleAnswer() int32 {
 		}
 		return state
 	})
-	a := roleAnswer{state: cmp.Or(state, stateOfFlag(c.get(followerRole), following)), leader: wordOf(c.get(leaderRole))}
-	if a == (roleAnswer{}) {
+	a := histories.RoleAnswer{Role: cmp.Or(state, stateOfFlag(c.get(followerRole), following)), Leader: wordOf(c.get(leaderRole))}
+	if a == (histories.RoleAnswer{}) {
 		return 0
 	}
 	if epoch, ok := c.get(epochRole).AsInt(); ok && epoch >= 0 {
-		a.epoch = histories.At(epoch)
+		a.Epoch = histories.At(epoch)
 	}
+	a.IsOfKey = f.leaderScope == LeaderPerKey
 	return f.roleAnswers.numberOf(a)
+}
+
+// deliverEvent passes an event to r.take. A completion gets the fields for what its record says about who leads.
+func (r *reading) deliverEvent(it *item) error {
+	if it.roleAnswer == 0 || it.Type == histories.Invoke || !it.Process.IsClient() {
+		return r.take(it)
+	}
+	own := it.Extra
+	it.Extra = r.roleAnswers.fields[it.roleAnswer-1]
+	if len(own) > 0 {
+		it.Extra = slices.Concat(own, it.Extra)
+	}
+	err := r.take(it)
+	it.Extra = own
+	return err
 }

@@ -153,7 +153,7 @@ func TestRolesOnAnswers(t *testing.T) {
 		"second old leader":         {failover + "a leader read x 2; a leader write x 3; b leader read x 2", violated, violated},
 		"elected again, by terms":   {"a leader write x 1 ok 1; b leader write x 2 ok 2; a leader read x 1 ok 3", holds, ""},
 		"elected again, and writes": {failover + "a leader write x 3; b follower read x 2", holds, holds},
-		"writes, then second old":   {failover + "a leader write x 3; b leader read x 2", violated, violated},
+		"writes, then second old":   {failover + "a leader write x 3; b leader read x 2", open, violated},
 		"last write at old leader":  {failover + "a leader write x 3; a leader read x 3", holds, open},
 		"only writes alternate":     {failover + "a leader write x 3; b leader write x 4; a leader write x 5", holds, open},
 		"partitions":                {partitions + "a follower read y 1; b follower read x 1; a leader read x 2; b leader read y 2", holds, holds},
@@ -207,7 +207,7 @@ func TestFollowingTheAdviceOnRoles(t *testing.T) {
 	}
 
 	_, line, _ := strings.Cut(mustRead(t, Options{}, operations(`"op":"write","value":1,"server":"a"`)).RoleAdvice, "as in ")
-	if terms := mustRead(t, Options{}, line).History.Terms(); len(terms) != 1 || terms[0].Node != "a" {
+	if terms := checker.WithInferredTerms(mustRead(t, Options{}, line).History, checker.Options{}).Terms(); len(terms) != 1 || terms[0].Node != "a" {
 		t.Errorf("got the terms %+v from %s", terms, line)
 	}
 }

@@ -117,7 +117,7 @@ func (r *reading) surveyEvent(e *histories.Event, file string, line int) {
 
 // hasMeaningInEvents reports whether package histories or a model looks at an additional field.
 func hasMeaningInEvents(name string) bool {
-	return slices.Contains([]string{"error", "final?", "seek-to-beginning?", "rebalance-log"}, name)
+	return slices.Contains([]string{"error", "final?", "seek-to-beginning?", "rebalance-log"}, name) || histories.IsRoleAnswerField(name)
 }
 
 func fieldsOf(e *histories.Event) []histories.Field {

@@ -1,0 +1,405 @@
+package leaders
+
+import (
+	"cmp"
+	"slices"
+	"sync"
+
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/lexicon"
+)
+
+// A history may have no events "leads", but a role on each answer. This file infers the events from these:
+//
+//	a answers as leader      a leads
+//	b answers as leader      b leads
+//	a answers as leader      a claims, just after that answer
+//	a answers as follower    a resigns, just before that request
+//
+// The third answer may also come from a new term of a. Epochs decide that. Without them a stays
+// deposed, unless hasReturned finds a sign of a new election. Either is the assumption answerOrder.
+
+// assumedFlag is the field of an inferred election which says that it rests on answerOrder.
+const assumedFlag = "assumed"
+
+// A sighting is an answer that shows the role of a node.
+type sighting struct {
+	*histories.Operation
+	histories.RoleAnswer
+	// isHearsay is set if it is about the node Leader, whom the operation's node has named.
+	isHearsay bool
+}
+
+func (s sighting) leads() bool { return s.Role == histories.LeaderRole }
+
+// position returns where the sighting takes effect.
+func (s sighting) position() int32 {
+	if s.leads() {
+		return s.Completed
+	}
+	return s.Invoked
+}
+
+func byPosition(a, b sighting) int { return cmp.Compare(a.position(), b.position()) }
+
+// WithInferredTerms returns a fork of a history that also has the events which the roles on its answers
+// imply. These share their positions with other events, so that none is renumbered. It returns h itself
+// if h has terms already. The other parameters are as for NewTimeline.
+func WithInferredTerms(h *histories.History, roles *recorded.Roles, values func() *written.Index, valuesAreLeaders bool) *histories.History {
+	if len(h.Terms()) > 0 {
+		return h
+	}
+	evidence := sync.OnceValue(func() *missFinder { return newMissFinder(&indexedHistory{h: h, roles: roles, values: values()}) })
+	byKey, lacksRoles := collectSightings(h, roles, valuesAreLeaders)
+	var events []histories.Event
+	for _, key := range append([]histories.Value{histories.Nil}, h.Keys...) {
+		t := termTracer{h: h, roles: roles, evidence: evidence, key: key, nodes: map[string]*tracedNode{}, highestEpoch: -1}
+		events = append(events, t.trace(byKey[key])...)
+		delete(byKey, key)
+	}
+	if len(events) > 0 && len(h.Groups()) == 0 {
+		// The list of members says that no answer can belong to a missing term, provided that each has a role.
+		members := histories.Group{Nodes: slices.Sorted(slices.Values(h.Nodes[1:]))}.Event()
+		members.Time = h.Operations[0].Call
+		members.Extra = []histories.Field{{Name: lexicon.Polled, Value: histories.Bool(lacksRoles)}}
+		events = append(events, members)
+	}
+	fork := h.Fork()
+	fork.Faults = slices.Concat(h.Faults, events)
+	slices.SortStableFunc(fork.Faults, func(a, b histories.Event) int { return cmp.Compare(a.Index, b.Index) })
+	return fork
+}
+
+// collectSightings returns the sightings of each leadership in order, and whether some answer has no role.
+func collectSightings(h *histories.History, roles *recorded.Roles, valuesAreLeaders bool) (byKey map[histories.Value][]sighting, lacksRoles bool) {
+	byNode := make([][]sighting, len(h.Nodes))
+	var writesWithoutRole []*histories.Operation
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		if answer := h.RoleAnswerOf(op); answer.Role != histories.UnknownRole {
+			byNode[op.Node] = append(byNode[op.Node], sighting{Operation: op, RoleAnswer: answer})
+		} else if op.Outcome == histories.Happened {
+			lacksRoles = true
+			if roles.Writes(op) {
+				writesWithoutRole = append(writesWithoutRole, op)
+			}
+		}
+	}
+	byKey = map[histories.Value][]sighting{}
+	add := func(s sighting) {
+		key := histories.Nil
+		if s.IsOfKey {
+			key = h.Keys[s.Key]
+		}
+		byKey[key] = append(byKey[key], s)
+	}
+	// The leader that a poll names may never be polled itself. But if no node names itself, the polls may
+	// spell leaders in another way than nodes.
+	usesHearsay := valuesAreLeaders && slices.ContainsFunc(byNode, func(own []sighting) bool { return slices.ContainsFunc(own, sighting.leads) })
+	for _, own := range byNode {
+		slices.SortFunc(own, byPosition)
+		for _, s := range own {
+			add(s)
+			if usesHearsay && !s.leads() && s.Leader != "" {
+				s.Role = histories.LeaderRole
+				s.isHearsay = true
+				add(s)
+			}
+		}
+	}
+	// Some scripts log the role only for reads. A write then counts as a leader's if its node next answers as
+	// leader, and did not last answer as follower.
+	for _, write := range writesWithoutRole {
+		own := byNode[write.Node]
+		next, _ := slices.BinarySearchFunc(own, write.Completed, func(s sighting, at int32) int { return cmp.Compare(s.position(), at) })
+		if next < len(own) && own[next].leads() && (next == 0 || own[next-1].leads()) {
+			add(sighting{Operation: write, RoleAnswer: own[next].RoleAnswer})
+		}
+	}
+	for _, all := range byKey {
+		slices.SortFunc(all, byPosition)
+	}
+	return byKey, lacksRoles
+}
+
+// termTracer turns the sightings of one leadership into events.
+type termTracer struct {
+	h        *histories.History
+	roles    *recorded.Roles
+	evidence func() *missFinder
+	key      histories.Value
+	nodes    map[string]*tracedNode
+
+	// leader is the newest one, or nil, and electedBy is the operation that showed its election.
+	leader    *tracedNode
+	electedBy *histories.Operation
+	// These are the epoch of the first election, or 0, and the highest one, or -1.
+	firstEpoch, highestEpoch int64
+	events                   []histories.Event
+}
+
+type tracedNode struct {
+	name string
+	// pending has its own answers from the present one on. The first ledAhead of them are as leader.
+	pending  []sighting
+	ledAhead int
+	// These are its last answers as leader and as follower, and the one that showed its last resignation. Each may be nil.
+	lastLeading, lastFollowing, resignedBy *histories.Operation
+	// These are the positions of its last election, or -1, and of the next election of another node.
+	termBegan, replacedAt int32
+	hasRole               bool
+	// wasNamed is set if only other nodes have told of its last election so far.
+	wasNamed bool
+	// Since it was replaced, it has shown that it is deposed, or has taken a write by a right that nothing shows.
+	isDeposed, mayLeadAgain bool
+	// finding is the result of the last look ahead.
+	finding readFinding
+}
+
+// readFinding is what the answers of a node up to a position show about the writes that other nodes took.
+type readFinding struct {
+	until int32
+	// has is a write of a rival that the node returned, and lacks shows one that it missed. At most one is set.
+	has, lacks *histories.Operation
+}
+
+func (t *termTracer) node(name string) *tracedNode {
+	if t.nodes[name] == nil {
+		t.nodes[name] = &tracedNode{name: name, termBegan: -1, replacedAt: histories.Open}
+	}
+	return t.nodes[name]
+}
+
+func (t *termTracer) trace(sightings []sighting) []histories.Event {
+	for _, s := range sightings {
+		if !s.isHearsay {
+			n := t.node(t.h.Nodes[s.Node])
+			n.pending = append(n.pending, s)
+		}
+	}
+	for _, s := range sightings {
+		if s.isHearsay {
+			t.heardOfLeader(t.node(s.Leader), s)
+			continue
+		}
+		n := t.node(t.h.Nodes[s.Node])
+		if s.leads() {
+			t.sawLeader(n, s)
+		} else {
+			t.resign(n, s)
+			n.lastFollowing = s.Operation
+		}
+		n.pending = n.pending[1:]
+		n.ledAhead = max(0, n.ledAhead-1)
+	}
+	return t.events
+}
+
+func (t *termTracer) heardOfLeader(n *tracedNode, s sighting) {
+	if epoch, hasEpoch := s.Epoch.Get(); hasEpoch && epoch > t.highestEpoch {
+		t.elect(n, s, n.earliestElection(), false)
+		n.wasNamed = true
+	}
+}
+
+func (t *termTracer) sawLeader(n *tracedNode, s sighting) {
+	switch epoch, hasEpoch := s.Epoch.Get(); {
+	case t.leader == nil, hasEpoch && t.highestEpoch >= 0 && epoch > t.highestEpoch:
+		t.elect(n, s, n.earliestElection(), false)
+	case hasEpoch && epoch < t.highestEpoch:
+		if n.termBegan < 0 && epoch < t.firstEpoch { // it led before the history began
+			first := t.event(histories.Leads(n.name, s.Epoch, histories.UnknownTime), 0, t.h.Operations[0].Call)
+			t.events = slices.Insert(t.events, 0, first)
+			t.firstEpoch = epoch
+			n.termBegan = 0
+		}
+		t.claim(n, s)
+	case n == t.leader && (n.hasRole || n.wasNamed):
+	default:
+		if hasEpoch && epoch == t.highestEpoch {
+			s.Epoch = histories.Version{} // two leaders cannot share it, so it counts something else
+		}
+		t.electOrClaim(n, s)
+	}
+	n.hasRole = true
+	n.wasNamed = false
+	n.lastLeading = s.Operation
+}
+
+// electOrClaim handles an answer as leader that no epoch explains, from a node that is not the acting leader.
+// If it adds no event, the later stages leave the operation open.
+func (t *termTracer) electOrClaim(n *tracedNode, s sighting) {
+	successor := t.leader
+	wasSentDuringTerm := n.termBegan >= 0 && (s.Invoked < t.electedBy.Completed || (n.resignedBy != nil && s.Invoked < n.resignedBy.Completed))
+	tookWrite := t.roles.Writes(s.Operation)
+	isNew := n.lastLeading == nil && n.lastFollowing == nil
+	switch {
+	case wasSentDuringTerm, isNew && !tookWrite && t.lookAhead(n).lacks != nil: // the latter may have led before the history began
+		t.claim(n, s)
+	case n.termBegan < 0 || n == successor:
+		t.elect(n, s, n.earliestElection(), false)
+	case t.lookAhead(n).lacks != nil && (n.hasRole || successor.leadsNext()):
+		t.claim(n, s)
+		n.isDeposed = true
+	case !n.hasRole || t.hasReturned(n, s):
+		t.elect(n, s, max(n.earliestElection(), t.electedBy.Return+1), n.hasRole)
+	case tookWrite && successor.leadsNext() && (n.isDeposed || t.lookAhead(successor).lacks != nil): // both go on, apart
+		t.claim(n, s)
+		n.isDeposed = true
+	case tookWrite:
+		n.mayLeadAgain = true
+	case !n.mayLeadAgain:
+		t.claim(n, s)
+	}
+}
+
+// hasReturned reports whether an old leader that never answered as follower seems to be elected again. Each
+// row continues "write 1 at a; write 2 at b", and all answers are as leader unless it says otherwise:
+//
+//	b follows; a answers        b has stepped down
+//	read 2 at a                 a has caught up
+//	write 3 at a; read 3 at b   b has followed a
+//	write 3 at a; b follows     b steps down, and a outlasts it
+func (t *termTracer) hasReturned(n *tracedNode, s sighting) bool {
+	successor := t.leader
+	own := t.lookAhead(n)
+	tookWrite := t.roles.Writes(s.Operation)
+	switch {
+	case !successor.hasRole:
+		return true
+	case own.has != nil && own.has.Invoked < s.Completed:
+		return tookWrite || !successor.leadsNext() || successor.pending[0].position() > own.until
+	case !tookWrite:
+		return false
+	}
+	outlasts := n.leadsUntil() > successor.leadsUntil()
+	stepsDown := successor.ledAhead < len(successor.pending)
+	seen := t.lookAhead(successor).has
+	return (seen != nil && seen.Completed <= n.leadsUntil()) || (outlasts && stepsDown && !n.isDeposed)
+}
+
+// earliestElection returns the time from which a node may have had the term that it shows now.
+func (n *tracedNode) earliestElection() (earliest int64) {
+	for _, op := range [...]*histories.Operation{n.lastFollowing, n.lastLeading} {
+		if op != nil {
+			earliest = max(earliest, op.Call)
+		}
+	}
+	return earliest
+}
+
+func (n *tracedNode) leadsNext() bool { return len(n.pending) > 0 && n.pending[0].leads() }
+
+// leadsUntil returns the position up to which a node goes on answering as leader, or -1. It updates ledAhead.
+func (n *tracedNode) leadsUntil() int32 {
+	for n.ledAhead < len(n.pending) && n.pending[n.ledAhead].leads() {
+		n.ledAhead++
+	}
+	if n.ledAhead == 0 {
+		return -1
+	}
+	return n.pending[n.ledAhead-1].position()
+}
+
+// lookAhead returns the first finding in a node's next answers as leader. It remembers the result, so that
+// no answer is examined twice.
+func (t *termTracer) lookAhead(n *tracedNode) readFinding {
+	if n.leadsNext() && n.pending[0].position() <= n.finding.until {
+		return n.finding
+	}
+	n.finding = readFinding{}
+	for _, s := range n.pending {
+		if !s.leads() || cmp.Or(n.finding.has, n.finding.lacks) != nil {
+			break
+		}
+		n.finding = t.examine(n, s.Operation)
+	}
+	return n.finding
+}
+
+func (t *termTracer) examine(n *tracedNode, op *histories.Operation) readFinding {
+	finding := readFinding{until: op.Completed}
+	if !t.roles.Reads(op) {
+		return finding
+	}
+	if missed := t.evidence().firstMissedElsewhere(op); missed != nil && missed.Precedes(op) && missed.Completed > n.termBegan {
+		finding.lacks = missed
+		return finding
+	}
+	for read := range written.Accesses(t.h, op) {
+		write := t.evidence().history.values.Source(op, read)
+		if write == nil || write.Node == op.Node || write.Outcome != histories.Happened {
+			continue
+		}
+		// During the node's own term, a follower may have forwarded the write to it.
+		mayBeForwarded := write.Completed < n.replacedAt && t.h.RoleAnswerOf(write).Role == histories.FollowerRole
+		if write.Completed > n.termBegan && !mayBeForwarded {
+			finding.has = write
+		}
+	}
+	return finding
+}
+
+func (t *termTracer) elect(n *tracedNode, s sighting, earliest int64, isAssumed bool) {
+	if n != t.leader { // it did not serve this operation in its old term
+		t.resign(n, s)
+	}
+	position := s.Completed - 1
+	at := s.Return
+	if t.leader == nil {
+		position = s.Invoked
+		at = s.Call
+	} else {
+		t.leader.replacedAt = s.Completed
+	}
+	if t.leader == nil || s.Call == histories.UnknownTime {
+		earliest = histories.UnknownTime
+	}
+	// The time of the event is on the clock of the operation, so the error of clocks does not apply.
+	e := histories.NoticedLate(histories.Leads(n.name, s.Epoch, earliest), int64(t.h.ClockError))
+	e.Extra = append(e.Extra, histories.Field{Name: assumedFlag, Value: histories.Bool(isAssumed)})
+	t.events = append(t.events, t.event(e, position, at))
+	if epoch, hasEpoch := s.Epoch.Get(); hasEpoch {
+		t.highestEpoch = epoch
+		if t.leader == nil {
+			t.firstEpoch = epoch
+		}
+	}
+	t.leader = n
+	t.electedBy = s.Operation
+	n.termBegan = position
+	n.replacedAt = histories.Open
+	n.isDeposed = false
+	if write := cmp.Or(n.finding.has, n.finding.lacks); write != nil && write.Completed <= position {
+		n.finding = readFinding{} // it says nothing about the new term
+	}
+	n.mayLeadAgain = false
+}
+
+// resign says that a node no longer had its role when an operation was sent.
+func (t *termTracer) resign(n *tracedNode, s sighting) {
+	if n.hasRole {
+		e := histories.NoticedLate(histories.Resigns(n.name, n.lastLeading.Return), int64(t.h.ClockError))
+		t.events = append(t.events, t.event(e, s.Invoked-1, s.Call))
+		n.resignedBy = s.Operation
+	}
+	n.hasRole = false
+}
+
+// claim says that a node had the role throughout an operation.
+func (t *termTracer) claim(n *tracedNode, s sighting) {
+	e := histories.Claims(n.name, histories.UnknownTime)
+	if !n.hasRole && (n.lastFollowing == nil || n.lastFollowing.Precedes(s.Operation)) {
+		t.events = append(t.events, t.event(e, s.Invoked, s.Call))
+	}
+	t.events = append(t.events, t.event(e, s.Completed, s.Return))
+}
+
+func (t *termTracer) event(e histories.Event, position int32, at int64) histories.Event {
+	e.Index = int(position)
+	e.Time = at
+	e.Key = t.key
+	return e
+}
