@@ -49,7 +49,7 @@ func CheckContext(ctx context.Context, h *histories.History, o Options) (*Verdic
 	}
 	ctx, cancel := o.withTimeLimit(ctx)
 	defer cancel()
-	h = h.Fork() // so that all steps share what is derived from its faults
+	h = WithInferredTerms(h, o).Fork() // so that all steps share what is derived from its faults
 	state := newCheckState(h)
 	log := LastLists(h)
 	if log == nil {

@@ -161,7 +161,7 @@ func (m Model) Tested(h *histories.History) *Tested {
 	slices.Sort(reads.successes)
 	faults := recorded.Faults(h)
 	// The timeline says who led when. No check is under way, so it is built with an empty cache.
-	timeline := checkState{}.timelineOf(h, m, &Options{})
+	timeline := checkState{}.timelineOf(WithInferredTerms(h, Options{Model: m}), m, &Options{})
 	changes := timeline.Failovers.Changes()
 	t := &Tested{Writes: writes.Outcomes, Reads: reads.Outcomes, Faults: []TestedFault{}, Stalled: writes.timeAfterLastSuccess(faults)}
 	if changes != nil {

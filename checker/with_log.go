@@ -48,7 +48,7 @@ func CheckWithLog(ctx context.Context, h *histories.History, log *histories.Log,
 	}
 	ctx, cancel := o.withTimeLimit(ctx)
 	defer cancel()
-	h = h.Fork() // so that all steps share its labels
+	h = WithInferredTerms(h, o).Fork() // so that all steps share its labels
 	return checkWithLog(ctx, h, log, o, newCheckState(h))
 }
 

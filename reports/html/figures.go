@@ -26,7 +26,7 @@ func WriteSVG(w io.Writer, in Input) error {
 	if err != nil {
 		return err
 	}
-	_, err = io.WriteString(w, string(drawFigures(in, line, newClock(in.History))[0].SVG))
+	_, err = io.WriteString(w, string(drawFigures(in, line, newClock(checker.WithInferredTerms(in.History, in.Options)))[0].SVG))
 	return err
 }
 

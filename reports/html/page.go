@@ -92,7 +92,7 @@ type setting struct{ Name, Value string }
 
 func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 	v := in.Verdict
-	c := newClock(in.History)
+	c := newClock(checker.WithInferredTerms(in.History, in.Options))
 	model, _ := checker.ParseModel(v.Model)
 	p := &pageView{
 		Title: in.Name, Class: string(in.judged().Final().Class), Outages: newOutages(v),

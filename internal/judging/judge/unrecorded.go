@@ -34,7 +34,7 @@ func (r *Result) warnOfUnrecordedEvents() {
 	case !requires(checker.AboutUntested): // the warnings below concern only that condition
 	case len(h.FaultSpans()) == 0 && !oldLeaderAnswered:
 		v.Warn(checker.CodeUnrecorded, "the history records no faults, so the old leaders that answered no read may have been dead")
-	case !slices.ContainsFunc(h.Terms(), func(t histories.Term) bool { return t.Resigned != nil }):
+	case !h.HasRoleAnswers() && !slices.ContainsFunc(h.Terms(), func(t histories.Term) bool { return t.Resigned != nil }):
 		v.Warn(checker.CodeUnrecorded, "the history records no resignations, so the old leaders that were asked may have been followers by then")
 	}
 }
