@@ -79,6 +79,13 @@ func (e *endCheck) reviewUnreadNodes(ctx context.Context, v *Verdict) {
 			if !decided {
 				staleWording = "possibly stale"
 			}
+			// Polls of leaders have no acknowledged writes. Only another poll shows what a node lacks.
+			if missed == noOp && e.model.valuesAreLeaders && e.h.HasRoleAnswers() {
+				hasLaterEpoch := func(other keyAccess) bool { return e.operation(other).Version > op.Version }
+				if i := slices.IndexFunc(k.reads, hasLaterEpoch); i >= 0 && e.operation(k.reads[i]).Precedes(op) {
+					missed = k.reads[i].op
+				}
+			}
 			if missed == noOp {
 				continue
 			}
@@ -183,8 +190,8 @@ func (e *endCheck) faultFreeTimeBetween(write, read *histories.Operation) int64 
 // The history may declare that. Otherwise it is assumed, unless one of these shows that a follower
 // served the path:
 //
-//   - A node answered that never led. If onlyClusterLeaders is set, leading a single key does not
-//     count as having led.
+//   - A node answered as follower, or never led. If onlyClusterLeaders is set, leading a single key
+//     does not count as having led.
 //   - Before the first fault, n1 served a key, then n2, and then n1 again. A single switch from n1
 //     to n2 may be an ordinary change of leader.
 //   - Two nodes served the same key in the final reads.
@@ -212,7 +219,7 @@ func leaderOnlyPaths(h *histories.History, onlyClusterLeaders bool) []bool {
 		if !isLeaderOnly[op.Path] || op.Outcome != histories.Happened || !roles.Reads(op) {
 			continue
 		}
-		isLeaderOnly[op.Path] = hasLed[op.Node]
+		isLeaderOnly[op.Path] = hasLed[op.Node] && h.RoleAnswerOf(op).Role != histories.FollowerRole
 		// Between the first fault and the final reads, a deposed leader may answer beside its
 		// successor. Two serving nodes then do not show that one is a follower, so skip these
 		// reads.
