@@ -126,7 +126,7 @@ func (j *judgement) judgePromiseIgnoringAllowed(evidence *Verdict) (_ Answer, re
 	switch {
 	case slices.ContainsFunc(Kinds(), isForbiddenViolation):
 		return Violated, ""
-	case evidence.Warns(CodeInternalError):
+	case evidence.hasInternalError:
 		// After an internal error, some anomalies may not have been counted.
 		return Undecided, ""
 	case promise.IsAboutSessions() && j.answers[promise] == Violated && !j.allows(Kind(promise)):

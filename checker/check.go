@@ -118,7 +118,6 @@ func (c *check) finish(v *Verdict) (*Verdict, error) {
 	if err := c.reportIgnoredInput(v); err != nil {
 		return nil, err
 	}
-	c.countRolledBackWrites(v)
 	c.warnOfMissingClientsAndNodes(v)
 	if len(v.Paths) == 0 {
 		v.ReadPaths = c.answeredPaths()

@@ -3,6 +3,7 @@ package checker
 import (
 	"context"
 	"slices"
+	"sync/atomic"
 
 	"github.com/stalemate-io/stalemate/checker/internal/causal"
 	"github.com/stalemate-io/stalemate/checker/internal/implication"
@@ -198,11 +199,15 @@ func (j *judgement) addSequentialOrder(ctx context.Context, v *Verdict) (reason 
 	// came from the lenient search. It may also be wrong if all keys share one sequence of versions
 	// (History.Revisions), since the strict search ignores the order that this gives across keys.
 	mayRefutePass := v.Levels[Linearizable] == Holds && (!j.valuesFitTurns || j.h.Revisions)
-	mayDecideGuarantee := slices.ContainsFunc(sessionGuarantees, isUndecided)
+	mayDecideGuarantee := slices.ContainsFunc(sessionGuarantees, isUndecided) && v.Levels[OrderedLag] == Holds
 	if !j.spec.Model.Register || (!mayRefutePass && !mayDecideGuarantee) {
 		return ""
 	}
-	result := j.runCausalCheck(ctx, causal.Sequential, j.decideCausal)
+	decide := j.decideCausal
+	if !mayRefutePass && !slices.Contains(sessionGuarantees, v.Promise) {
+		decide = withSmallBudget(decide, len(j.h.Operations))
+	}
+	result := j.runCausalCheck(ctx, causal.Sequential, decide)
 	if result.Held == causal.Sequential && v.Levels[OrderedLag] == Holds {
 		for _, l := range sessionGuarantees {
 			if isUndecided(l) {
@@ -215,6 +220,23 @@ func (j *judgement) addSequentialOrder(ctx context.Context, v *Verdict) (reason 
 	}
 	// result.Flaw is the violation of sequential consistency, or nil. A violation refutes the pass.
 	return j.addFlawOfOtherLevel(v, result.Flaw, j.applyImplications)
+}
+
+// minUnrequiredSteps is how often a search for levels that nobody has required may ask whether to go on,
+// in addition to once for each operation.
+const minUnrequiredSteps = 5000
+
+// withSmallBudget limits a search by steps and not by time, so that its result is the same on every machine.
+func withSmallBudget(decide causalCheck, operations int) causalCheck {
+	return func(level causal.Level, stop causal.Stop) causal.Result {
+		var steps atomic.Int64
+		return decide(level, func(memory int64) string {
+			if steps.Add(1) > int64(minUnrequiredSteps+operations) {
+				return "the search gave up early, since the level is not required"
+			}
+			return stop(memory)
+		})
+	}
 }
 
 // applyImplications propagates answers between levels: if a level holds, so do all weaker ones, and if

@@ -48,7 +48,7 @@ func (j *judgement) findings(ctx context.Context, promise Level) findings {
 		x.contradiction = func(read int32) *Anomaly { return j.contradictionOf(x, read) }
 	}
 	if failed := safely(func() { j.explain(v, x) }); failed != "" {
-		v.Warn(CodeInternalError, "some anomalies are not shown: "+failed)
+		v.reportInternalError("some anomalies are not shown: " + failed)
 	}
 	limited := j.linear.Answer == linear.Undecided
 	if promise.IsAboutSessions() {

@@ -28,6 +28,7 @@ import (
 //
 //	concludePaths    combines the verdicts of several read paths
 //	concludeLoss     adds the acknowledged writes that are lost
+//	limitOrderedLag  adds what only the whole history shows: a node that will never catch up, or may not
 //	concludeLog      adds a second result, which trusts the system's own log of committed writes
 //	Doubt            turns a pass into undecided, for example because the run did not finish
 //
@@ -243,6 +244,71 @@ func (v *Verdict) concludeLoss(lost Lost) {
 	if lost.Writes > 0 {
 		v.ReasonBesidesLoss = v.Reason
 		v.Reason = v.LostText() + "; " + v.Reason
+	}
+}
+
+// limitOrderedLag lowers ordered lag, and each level that implies it, for the reads of one path. With a
+// proof the levels are violated, and otherwise undecided. why becomes the reason.
+func (v *Verdict) limitOrderedLag(path string, why Note, proof *Anomaly) {
+	if own := v.Paths[pathName(path)]; own != nil {
+		own.limitOrderedLag(path, why, proof)
+		if all := v.Paths[Together]; all != nil && slices.Contains(all.ReadPaths, pathName(path)) {
+			all.limitOrderedLag(path, why, proof)
+		}
+		v.Levels = maps.Clone(v.Levels) // the verdict of a single path may share the map
+		v.concludePaths()
+		if v.Lost != nil {
+			v.concludeLoss(*v.Lost)
+		}
+		v.alignDoubts()
+	} else {
+		v.limitOwnOrderedLag(why, proof)
+	}
+	if v.WithLog != nil {
+		if v.WithLog.Judgement != nil {
+			v.WithLog.Judgement.limitOrderedLag(path, why, proof)
+		}
+		v.concludeLog()
+	}
+}
+
+func (v *Verdict) limitOwnOrderedLag(why Note, proof *Anomaly) {
+	limit := Undecided
+	if proof != nil {
+		limit = Violated
+	}
+	if answerRank[v.Levels[OrderedLag]] >= answerRank[limit] {
+		return
+	}
+	v.Levels = maps.Clone(v.Levels)
+	for l, answer := range v.Levels {
+		if l.Implies(OrderedLag) {
+			v.Levels[l] = worseAnswer(answer, limit)
+		}
+	}
+	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
+	v.Verdict = classOf(v.Levels)
+	v.Reason = why.Text
+	if proof != nil {
+		v.Anomalies = slices.Insert(slices.Clip(v.Anomalies), 0, *proof)
+		v.AnomalyCounts[proof.Kind]++
+	}
+	if v.Promise.Implies(OrderedLag) {
+		v.Kept = worseAnswer(v.Kept, limit)
+		v.Doubts = nil
+		v.setDoubtIfUndecided(why.Code)
+	}
+}
+
+// withholdPromise turns a promise that holds into undecided, and leaves the levels as they are.
+func (v *Verdict) withholdPromise(why Note) {
+	if v.Kept == Holds {
+		v.Kept = Undecided
+		v.Reason = why.Text
+		v.Doubts = []Note{why}
+	}
+	if v.WithLog != nil && v.WithLog.Kept == Holds {
+		v.WithLog.Kept = Undecided
 	}
 }
 

@@ -33,6 +33,8 @@
 //   - resolve.go settles unknown outcomes with the system's own log, and with_log.go gives the
 //     verdicts with and without it. lost.go counts acknowledged writes that the log lacks.
 //     Without a log, last_lists.go and rolled_back.go use the final reads.
+//   - analysis.go finds the facts about the whole history without seeing a promise, and has package
+//     internal/missed account for every write that a read lacked. decide.go applies the requirements.
 //   - compose.go builds the verdict, explain.go puts it into words, and hints.go suggests what to
 //     try first. kinds.go describes the kinds of anomalies; a new kind is one row.
 //
@@ -56,7 +58,7 @@
 // An old answer alone is no proof, because the node may still be applying its log. The system must
 // have settled or gone on without the write.
 //
-// A lost element of a list violates every level. For other objects, the count changes no verdict.
+// A lost element of a list violates every level. A write that the next leader lacks violates ordered lag.
 // An element of a set that is missing after the event final-reads violates ordered lag. If it is
 // missing in the last read of a history without that event, it may only be late, and ordered lag is
 // undecided.

@@ -85,7 +85,7 @@ func checkElection(h *histories.History, o Options) (*Verdict, error) {
 	}
 	measured := leaders.MeasureElection(h)
 	v := &Verdict{
-		Format: Format, Election: &measured.Election, Leaders: clusterTerms(h), Promise: None, Levels: map[Level]Answer{None: Holds},
+		Format: Format, Facts: &Facts{}, Election: &measured.Election, Leaders: clusterTerms(h), Promise: None, Levels: map[Level]Answer{None: Holds},
 		Anomalies: []Anomaly{}, Warnings: []string{}, Episodes: []Episode{}, Outages: []Outage{},
 		MoreEpisodes:  max(0, len(measured.Overlaps)-maxEpisodes),
 		LongestOutage: &LongestOutage{MS: ms(measured.LongestVacancy), MostMS: ms(measured.LongestPossibleVacancy)},
@@ -124,6 +124,7 @@ func (v *Verdict) warnOfElection(h *histories.History, measured *leaders.Measure
 		v.Doubt(CodeUnsettled, "no instance led in the last "+outageLength(ms(measured.FinalVacancy))+"; look in their logs for why")
 	}
 	if measured.Changes > 0 && measured.Length < minPlausibleElection {
+		v.Facts.IsBriefElection = true
 		v.Warn(CodeBriefElection, fmt.Sprintf("the whole election lasted %v; %s", time.Duration(measured.Length), timeUnitAdvice))
 	}
 }
@@ -136,10 +137,12 @@ const (
 // warnOfUncheckedWork warns if a history has both operations and "works" events. It is then not
 // checked as an election, so these events are ignored.
 func (v *Verdict) warnOfUncheckedWork(h *histories.History) {
-	if len(h.Operations) > 0 && len(h.Work()) > 0 {
+	if hasUncheckedWork(h) {
 		v.Warn(CodeUncheckedWork, uncheckedWorkText)
 	}
 }
+
+func hasUncheckedWork(h *histories.History) bool { return len(h.Operations) > 0 && len(h.Work()) > 0 }
 
 // errNoInstances is returned for a history that reports roles, but has neither operations nor a
 // list of instances.
@@ -214,7 +217,7 @@ func (v *Verdict) judgeElection(about About, limit time.Duration, byWork bool) l
 	case AboutOverlap:
 		// If the times seem to have the wrong unit, every overlap looks far shorter than it was, and
 		// would pass any ordinary limit.
-		if v.Warns(CodeBriefElection) && len(v.Episodes) > 0 && int64(limit) >= minPlausibleElection {
+		if v.KnownFacts().IsBriefElection && len(v.Episodes) > 0 && int64(limit) >= minPlausibleElection {
 			return leaders.Answer{Result: string(Undecided), Why: "the limit is longer than the whole election; " + timeUnitAdvice}
 		}
 		return found.OverlapWithin(limit)

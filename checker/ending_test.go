@@ -107,25 +107,7 @@ func TestTheLastOfManyCountersMayHaveLostAnAddition(t *testing.T) {
 	}
 	const stale = "add 1 key=3000; start-kill a; 1: read 0 key=3000; 1: read 0 key=3000"
 	checkScripts(t, []scriptCase{
-		{fresh.String() + stale, Options{Promise: None}, "holds, warning maybe-lost, says every read of 3000"},
+		{fresh.String() + stale, Options{Promise: None}, "holds, warning maybe-lost, says a read of 3000"},
 		{fresh.String() + stale + "; 1: read 1 key=3000", Options{Promise: None}, "holds, no warning maybe-lost"},
 	})
-}
-
-func TestALastReadThatWasNotExaminedDoesNotCountAsFresh(t *testing.T) {
-	h := scripted(t, "a add 1; 1: b read 0; 1: b read 1")
-	o := Options{Model: Counter, Promise: OrderedLag}
-	for work, wantWarnings := range map[int]bool{0: false, maxEndCheckWork + 1: true} {
-		v, err := Check(h, o)
-		if err != nil {
-			t.Fatal(err)
-		}
-		e := newEndCheck(h, o.modelOf(h, v), o, checkState{}, v)
-		e.work = work
-		lost, _ := e.findUnseenWrite(t.Context(), v)
-		e.reviewUnreadNodes(t.Context(), v)
-		if (lost != "") != wantWarnings || v.Warns(CodeNoFinalReads) != wantWarnings {
-			t.Errorf("after the work %d: %q, %v", work, lost, v.Notes)
-		}
-	}
 }

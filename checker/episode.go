@@ -158,6 +158,11 @@ func (c *check) setEpisodes(v *Verdict, x *explainer) {
 				v.addClearingAssumptions(p.Assumes)
 			}
 		}
+		for _, p := range periods[len(periods)-v.MoreEpisodes:] {
+			if p.Kind == incident.DeposedLeader || p.Open != nil {
+				v.omittedEpisodes = append(v.omittedEpisodes, episodeOf(p, incident.Description{}))
+			}
+		}
 		// Periods come worst first, and only the first of each path gets a proof.
 		hasProof := map[string]bool{}
 		for _, p := range periods[:len(periods)-v.MoreEpisodes] {
@@ -181,7 +186,7 @@ func (c *check) setEpisodes(v *Verdict, x *explainer) {
 		}
 	})
 	if failed != "" {
-		v.Warn(CodeInternalError, "some episodes are not shown: "+failed)
+		v.reportInternalError("some episodes are not shown: " + failed)
 	}
 }
 
@@ -286,11 +291,13 @@ func gatherEpisodes(h *histories.History, v *Verdict) {
 			v.Episodes = append(v.Episodes, p.Episodes...)
 			v.MoreEpisodes += p.MoreEpisodes
 		}
+		v.omittedEpisodes = append(v.omittedEpisodes, p.omittedEpisodes...)
 		// Also move up the assumptions under which the path's nodes were cleared of being deposed
 		// leaders.
 		v.addClearingAssumptions(p.leaderBasis().Cleared)
 		p.LeaderBasis = nil
 		p.Episodes = nil
+		p.omittedEpisodes = nil
 		p.MoreEpisodes = 0
 	}
 	contradicts := func(e Episode) bool { return e.ContradictoryReads > 0 }

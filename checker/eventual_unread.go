@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -35,7 +36,7 @@ func (j *judgement) needsFinalReadOfEveryNode() bool {
 		return true
 	}
 	final := recorded.FinalReads(j.h)
-	isLeaderOnly := leaderOnlyPaths(j.h, false /* onlyClusterLeaders */)
+	isLeaderOnly := leaders.LeaderOnlyPaths(j.h, false /* onlyClusterLeaders */)
 	followersServeReads := false
 	gotFinalRequest := map[int16]bool{}
 	lastReads := map[replica]*histories.Operation{}

@@ -103,7 +103,7 @@ func (v *Verdict) setFailovers(h *histories.History, d *descriptor, timeline *le
 	// the episodes whose node may or may not have been a deposed leader (e.Open is set). These get the
 	// zero value, so that their stale reads are not counted against a deposed leader.
 	wrongReads := map[int32]leaders.WrongReads{}
-	for _, e := range v.Episodes {
+	for _, e := range slices.Concat(v.Episodes, v.omittedEpisodes) {
 		if e.DeposedLeader {
 			stalenessNanos := int64(*cmp.Or(e.StalenessMS, new(0.0)) * 1e6)
 			wrongReads[int32(e.LastEvent)] = leaders.WrongReads{StaleAsLeader: e.StaleReads, Key: e.Key, StaleFor: stalenessNanos}
@@ -189,17 +189,17 @@ func (v *Verdict) WhyUntested() string {
 		wasOldLeaderRead = slices.ContainsFunc(t.LeaderChanges, func(c LeaderChange) bool { return c.Reads > 0 })
 		onlyClusterLeaderChanged = t.LedKeys > 0 && !slices.ContainsFunc(t.LeaderChanges, func(c LeaderChange) bool { return c.Key != "" })
 	}
-	switch {
+	switch facts := v.KnownFacts(); {
 	// A deposed leader was caught, so the history was clearly able to show one.
-	case slices.ContainsFunc(v.Episodes, func(e Episode) bool { return e.DeposedLeader }):
+	case len(facts.DeposedLeaders) > 0:
 		return ""
-	case v.Warns(CodeLeaderSilenced):
+	case facts.LeaderWasSilenced:
 		return "the run's own write kept the old leader from answering any read"
 	case wasOldLeaderRead:
 		return ""
 	case v.MissingLeader != "":
 		return v.MissingLeader
-	case slices.ContainsFunc(v.Episodes, func(e Episode) bool { return e.Open != nil }):
+	case len(facts.OpenReads) > 0:
 		return "the history does not show whether a read reached a deposed leader"
 	case changes == 0:
 		return "the leader never changed"

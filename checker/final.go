@@ -26,14 +26,14 @@ type Final struct {
 }
 
 // ExitCode returns the exit code of the command stalemate for an answer: 0 for Holds, 1 for
-// Violated and 2 for Undecided.
+// Violated and 2 for anything else.
 func (a Answer) ExitCode() int {
 	switch a {
 	case Holds:
+		return 0
 	case Violated:
 		return 1
 	case Undecided:
-		return 2
 	}
-	return 0
+	return 2
 }

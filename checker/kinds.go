@@ -22,6 +22,7 @@ const (
 	KindRegress         Kind = "regress"
 	KindStuck           Kind = "stuck"
 	KindUnconverged     Kind = "unconverged"
+	KindRolledBack      Kind = "rolled-back"
 	KindLost            Kind = "lost"
 	KindLostCommit      Kind = "lost-commit"
 	KindLogLost         Kind = "log-lost"
@@ -55,6 +56,7 @@ var kinds = slices.Concat([]kindRow{
 	{KindPhantom, "A read returned a value that was never committed", "A read returned a value that was never committed.", OrderedLag, true, false},
 	{KindFork, "Nodes or clients saw writes in contradictory orders", "No single order of the writes explains what nodes or clients saw.", OrderedLag, true, false},
 	{KindRegress, "A node or client went back to an older value", "A node or client returned an older value after a newer one.", OrderedLag, true, false},
+	{KindRolledBack, "A new leader went on without an acknowledged write", "A leader acknowledged writes of its own, and lacked a write that an earlier leader had acknowledged.", OrderedLag, true, false},
 	{KindStuck, "A read was stale long after all faults had ended", "A read was still stale after all faults had ended and the system had time to settle.", OrderedLag, true, false},
 	{KindUnconverged, "The final reads did not converge", "After the system had settled, reads differed or did not fit the changes.", Eventual, true, false},
 	{KindLost, "An acknowledged element is gone", "An element of a set was there and is gone.", OrderedLag, false, false},

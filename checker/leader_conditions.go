@@ -2,6 +2,7 @@ package checker
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -67,7 +68,7 @@ func (v *Verdict) JudgeLeaders(about About, limit time.Duration) (_ Answer, why 
 	// Operations that were not checked may hide a violation, so a pass becomes undecided.
 	// AboutUntested is exempt: it only asks whether some read reached an old leader, and further
 	// operations cannot change a yes.
-	if Answer(answer.Result) == Holds && about != AboutUntested && v.Warns(CodeUncheckedWork) {
+	if Answer(answer.Result) == Holds && about != AboutUntested && v.KnownFacts().HasUncheckedWork {
 		return Undecided, uncheckedWorkText, 0
 	}
 	return Answer(answer.Result), answer.Why, answer.Assumes
@@ -79,6 +80,7 @@ func (v *Verdict) leaderFindings() *leaders.Findings {
 	// had.
 	operationsHaveTimes := v.LongestOutage != nil
 	termsHaveTimes := !slices.ContainsFunc(v.Leaders, func(t Term) bool { return t.FromMS == nil })
+	facts := v.KnownFacts()
 	f := &leaders.Findings{
 		Basis:         v.leaderBasis(),
 		LateAnswer:    (*leaders.OpenRead)(v.LateAnswer),
@@ -87,7 +89,7 @@ func (v *Verdict) leaderFindings() *leaders.Findings {
 		NothingStale:  v.Levels[Linearizable] == Holds,
 		MissingLeader: v.MissingLeader,
 		Untested:      v.WhyUntested(),
-		IsDamaged:     v.Warns(CodeInternalError),
+		IsDamaged:     facts.HasInternalError,
 	}
 	for i := range v.Failovers {
 		f.Failovers = append(f.Failovers, v.Failovers[i].forConditions())
@@ -95,39 +97,34 @@ func (v *Verdict) leaderFindings() *leaders.Findings {
 	if worst := v.WorstFailover(); worst != nil {
 		f.Worst = new(worst.forConditions())
 	}
-	// An episode is a period in which one node served wrong reads. The check against the system's own
-	// log may have found further episodes, since the log shows which writes of unknown outcome took
-	// effect.
-	logged := v.CompletedByLog()
-	f.Cleared |= logged.leaderBasis().Cleared // see addClearingAssumptions
-	for _, e := range slices.Concat(v.RankedEpisodes(nil), logged.Episodes) {
-		if e.DeposedLeader {
-			f.Deposed = append(f.Deposed, leaders.Violated(e.Summary()+prefixed(" on path ", e.Path), e.Assumes))
-		} else if e.Open != nil { // a deposed leader is neither proven nor ruled out
-			f.Open = append(f.Open, (*leaders.OpenRead)(e.Open))
-		}
-	}
-	for _, p := range v.Paths {
-		f.IsDamaged = f.IsDamaged || p.Warns(CodeInternalError)
-	}
+	f.Cleared |= v.CompletedByLog().leaderBasis().Cleared // see addClearingAssumptions
+	facts.addTo(f)
 	f.Incomplete = v.whyEpisodesAreIncomplete()
 	return f
 }
 
-// whyEpisodesAreIncomplete says why v.Episodes may lack a stale read of a deposed leader. It
-// returns "" if there is no such reason.
+// whyEpisodesAreIncomplete says why the verdict of an earlier release may lack a stale read of a deposed
+// leader. It returns "" if there is no such reason.
 func (v *Verdict) whyEpisodesAreIncomplete() string {
+	if v.Facts != nil {
+		return ""
+	}
 	// Earlier releases stored no LeaderBasis. They could blame a deposed leader only if staleness
 	// was measured, and if the reads named their nodes as the events about leaders do.
 	namesNoNode := func(e Episode) bool { return e.Node == "" }
 	if v.LeaderBasis == nil && (!v.Measured || v.Warns(CodeUnknownNodes) || slices.ContainsFunc(v.Episodes, namesNoNode)) {
 		return "the release that made this verdict could not relate every stale read to the leaders"
 	}
-	// A verdict lists only the worst episodes, and counts the rest in MoreEpisodes. Episodes with
-	// contradictory reads rank first, and episodes of deposed leaders second. So if the list is full
-	// of the first kind, all episodes of deposed leaders may have been left out.
-	hasNoContradiction := func(e Episode) bool { return e.ContradictoryReads == 0 }
-	if v.MoreEpisodes > 0 && !slices.ContainsFunc(v.Episodes, hasNoContradiction) {
+	// Such a verdict lists only the worst episodes of each path, and contradictions rank before deposed
+	// leaders. So a full list of contradictions may have displaced every deposed leader of its path.
+	contradictions := map[string]int{}
+	for _, e := range v.Episodes {
+		if e.ContradictoryReads > 0 {
+			contradictions[e.Path]++
+		}
+	}
+	onlyContradictions := !slices.ContainsFunc(v.Episodes, func(e Episode) bool { return e.ContradictoryReads == 0 })
+	if v.MoreEpisodes > 0 && (onlyContradictions || slices.Contains(slices.Collect(maps.Values(contradictions)), maxEpisodes)) {
 		return "the verdict has no room for all episodes"
 	}
 	return ""

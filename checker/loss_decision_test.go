@@ -108,21 +108,30 @@ func TestDecisionsAboutLostWrites(t *testing.T) {
 	}{
 		"the new leader lacks it":                     {plain + "5s b read x 1; 6s b write x 3", checker.LossSuspected},
 		"after a retry":                               {"0s a write x 0 info; 0.5s a write x 0; " + plain + "5s b read x 1; 6s b write x 3", checker.LossSuspected},
-		"only in its first moment":                    {plain + "4.01s b read x 1; 4.02s b write x 3; 5s b read x 3", checker.LossUnknown},
+		"only in its first moment":                    {plain + "4.01s b read x 1; 4.02s b write x 3; 5s b read x 3", checker.LossSuspected},
 		"only a follower is asked":                    {plain + "9s c read x 1; 10s b write x 3; 11s c read x 3", checker.LossUnknown},
 		"but another follower has it":                 {plain + "8s d read x 2; 9s c read x 1; 10s b write x 3; 11s c read x 3", checker.LossNone},
-		"a deposed leader takes it":                   {"0s a leads; 1s a write x 1; 2s b leads; 3s a write x 2; 3.05s b read x 1; 4s b write x 3; 5s b read x 3", checker.LossUnknown},
+		"a deposed leader takes it":                   {"0s a leads; 1s a write x 1; 2s b leads; 3s a write x 2; 3.05s b read x 1; 4s b write x 3; 5s b read x 3", checker.LossSuspected},
 		"an old leader passes it on":                  {"0s a leads; 1s b leads; 2s b write x 1; 2.5s a read x 1; 3s a write x 2; 3.05s b read x 1; 4s b write x 3; 5s b read x 3", checker.LossNone},
 		"a later linearizable read does not clear it": {plain + "5s b read x 1 path=local; 6s b write x 3; 7s b read x 3 path=sync", checker.LossSuspected},
 		"unless the path is only a cache": {
 			plain + "4.1s b write y 1; 4.2s b read y 1 path=sync; 4.3s b read y nil path=local; 4.4s b read y 1 path=local; 5s b read x 1 path=local; 6s b write x 3; 7s b read x 3 path=sync; 8s b read y 1 path=sync", checker.LossNone,
 		},
-		"the writes move to a node that lacks it": {"1s a write x 1; 2s b write y 1; 2.1s b read x nil", checker.LossSuspected},
-		"also if the old primary had returned it": {"1s a write x 1; 1.5s a read x 1; 2s b write y 1; 3s b read x nil", checker.LossSuspected},
-		"the writer is silent for long":           {"1s a write x 1; 10s b read x nil", checker.LossSuspected},
-		"but not if it goes on writing":           {"1s a write x 1; 9s a write y 1; 10s b read x nil", checker.LossNone},
-		"but not if both nodes take writes":       {"1s a write x 1; 2s b write y 1; 2.1s b read x nil; 3s a write z 1", checker.LossNone},
-		"nor if the reader takes no write":        {"1s a write x 1; 2s a write y 1; 2.1s b read x nil", checker.LossNone},
+		"the writes move to a node that lacks it":        {"1s a write x 1; 2s b write y 1; 2.1s b read x nil", checker.LossSuspected},
+		"also if the old primary had returned it":        {"1s a write x 1; 1.5s a read x 1; 2s b write y 1; 3s b read x nil", checker.LossSuspected},
+		"the writer is silent for long":                  {"1s a write x 1; 10s b read x nil", checker.LossSuspected},
+		"but not if it goes on writing":                  {"1s a write x 1; 9s a write y 1; 10s b read x nil", checker.LossNone},
+		"also if both nodes take writes":                 {"1s a write x 1; 2s b write y 1; 2.1s b read x nil; 3s a write z 1", checker.LossSuspected},
+		"but not if they pass them on":                   {"0.1s b write y 0; 0.5s a write z 0; 0.6s b read z 0; 1s a write x 1; 2s b write y 1; 2.1s b read x nil; 3s a write z 1", checker.LossNone},
+		"the new leader acknowledges a write without it": {plain + "5s b write y 1; 6s b read x 1", checker.LossProven},
+		"and returns it after all":                       {plain + "5s b write y 1; 6s b read x 1; 7s b read x 2", checker.LossNone},
+		"it may be replaying its log":                    {plain + "5s b write y 1; 5.1s start-kill b; 5.5s stop-kill b; 6s b read x 1", checker.LossSuspected},
+		"it answers from a cache":                        {plain + "5s b write y 1; 5.1s b read y nil; 5.2s b read y 1; 6s b read x 1", checker.LossSuspected},
+		"the writes move for good":                       {"1s a write x 1; 2s a write x 2 fail; 3s b write y 1; 3.1s b read y 1; 3.2s b read x nil", checker.LossProven},
+		"a stuck follower may have forwarded them":       {"1s a write x 1; 2s a write x 2 fail; 3s b write y 1; 3.1s b read y nil; 3.2s b read x nil", checker.LossSuspected},
+		"a server restarts without it":                   {"1s a write x 1; 2s a write x 2; 2.1s a read x nil fail; 3s a read x 1; 3.1s a write x 3; 3.2s a read x 3", checker.LossSuspected},
+		"a replica is stuck":                             {"a leads; a write x 1; a write x 2; final-reads; b read x 1; a read x 2", checker.LossNone},
+		"nor if the reader takes no write":               {"1s a write x 1; 2s a write y 1; 2.1s b read x nil", checker.LossNone},
 		"a follower that has it does not help the new leader": {
 			"0s a leads; 1s a write x 1; 2s a write x 2; 2.1s start-kill a; 3s c read x 2; 3.9s b read x 1; 4s b leads; 5s b read x 1; 6s b write x 3; 7s b read x 3", checker.LossSuspected,
 		},
@@ -152,9 +161,9 @@ func TestAStoredVerdictKeepsItsDecisionAboutLostWrites(t *testing.T) {
 	const begun = "0s a leads; 1s a write x 1; 2s a write x 2; 2.1s start-kill a; 4s b leads; "
 	for steps, wantWithoutField := range map[string]checker.LossStatus{
 		"5s b read x 2": checker.LossNone,
-		"4.01s b read x 1; 5s b write x 3; 6s b read x 3": checker.LossNone, // only the field has the doubt
-		"5s b read x 1; 6s b write x 3":                   checker.LossSuspected,
-		"5s final-reads; 6s b read x 1":                   checker.LossProven,
+		"9s c read x 1; 10s b write x 3; 11s c read x 3": checker.LossNone, // only the field has the doubt
+		"5s b read x 1; 6s b write x 3":                  checker.LossSuspected,
+		"5s final-reads; 6s b read x 1":                  checker.LossProven,
 	} {
 		v, err := checker.Check(script.History(t, begun+steps), checker.Options{Promise: checker.None})
 		if err != nil {

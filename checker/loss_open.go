@@ -1,8 +1,6 @@
 package checker
 
 import (
-	"slices"
-
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
@@ -29,13 +27,8 @@ import (
 // key that begins afterwards. If a node returns the same stale value several times in a row, only the
 // first of these reads needs a confirmation.
 //
-// The result is false if no path is linearizable, since there is then nothing to confirm with. It is
-// also false if the history keeps ordered lag, which already rules out a loss.
-func leavesLossOpen(h *histories.History, index *written.Index, v *Verdict) bool {
-	isLinearizable := linearizablePaths(h, v)
-	if v.Levels[OrderedLag] == Holds || !slices.Contains(isLinearizable, true) {
-		return false
-	}
+// isLinearizable has an element for each of History.Paths.
+func leavesLossOpen(h *histories.History, index *written.Index, isLinearizable []bool) bool {
 	final := recorded.FinalReads(h) // the position from which the system has settled
 	// A copy is a key as one node serves it on one path.
 	type copyOfKey struct {
@@ -78,13 +71,4 @@ func leavesLossOpen(h *histories.History, index *written.Index, v *Verdict) bool
 		}
 	}
 	return false
-}
-
-// linearizablePaths reports for each of History.Paths whether it has a verdict of its own that finds it linearizable.
-func linearizablePaths(h *histories.History, v *Verdict) (isLinearizable []bool) {
-	for _, name := range h.Paths {
-		path := v.Paths[pathName(name)]
-		isLinearizable = append(isLinearizable, path != nil && path.Levels[Linearizable] == Holds)
-	}
-	return isLinearizable
 }

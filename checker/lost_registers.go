@@ -2,9 +2,10 @@ package checker
 
 import (
 	"cmp"
-	"fmt"
+	"maps"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
@@ -64,83 +65,73 @@ func newStoreRecord(h *histories.History) storeRecord {
 	return s
 }
 
-// countLostWrites sets Verdict.Lost if some writes to registers are lost, or if the store shows that none is.
-func (c *check) countLostWrites(v *Verdict) {
-	// Begin with the losses that the event "store-has" lists.
-	store := newStoreRecord(c.h)
-	lost := slices.Clone(store.lost)
+// countLostWrites is proveLosses for registers. atNextLeader has the losses that package missed has proved.
+func (s subject) countLostWrites(order orderFacts, atNextLeader map[int32]int32) (found provenLosses) {
+	// Reads prove a loss by the rules of rolled_back.go only if lag does not explain them.
+	mayShowRollback := len(atNextLeader) > 0 || (order.linearizable == Violated && order.orderedLag != Holds)
+	if !mayShowRollback && len(s.h.StoreHas().Keys) == 0 {
+		return found
+	}
+	h := s.h.Fork()
+	spec := specOf(h, s.model.object, s.given)
+	h, _ = withDeletesAsWrites(h, &spec)
+	store := newStoreRecord(h)
+	found.writes = slices.Clone(store.lost)
 	acknowledged := store.acknowledged
-	hasStoreRecord := store.covers != nil
-	storeCoversAll := hasStoreRecord && store.uncovered == 0
-	// Add the losses that reads prove. That search is needed only if the verdict has a violation that
-	// lag does not explain, and the event leaves some written key out.
-	if mayShowRollback(v) && !storeCoversAll {
-		r := findRolledBack(c.h, c.index())
-		c.keepProvenRollbacks(v, r, store)
+	storeCoversAll := store.covers != nil && store.uncovered == 0
+	if mayShowRollback && !storeCoversAll {
+		r := findRolledBack(h, s.state.indexOf(h, Model{s.model}, s.given))
+		maps.Insert(r.lost, maps.All(atNextLeader))
+		found.unproven = s.keepProvenRollbacks(r, store)
 		if len(r.lost) > 0 {
-			v.Warn(CodeRolledBack, r.describeFirstLoss(c.namesLeaders))
+			found.warnings = []string{r.describeFirstLoss(leaders.ScopesOf(h, s.model.valuesAreLeaders).NamesLeaders)}
 		}
-		lost = append(lost, sortedKeys(r.lost)...)
-		// Both sources count the same acknowledged writes. But a source leaves its count at 0 if it had
-		// no need to count, so take the larger.
-		acknowledged = max(acknowledged, r.acknowledged)
+		found.writes = append(found.writes, sortedKeys(r.lost)...)
+		acknowledged = max(acknowledged, r.acknowledged) // a source that had no need to count leaves 0
 	}
-	if len(lost) == 0 {
-		// No loss was found, which does not yet mean that there was none. Report "0 lost" only if the
-		// store has confirmed its keys, and the other keys show nothing worse than lag. If the whole
-		// history keeps ordered lag, that level already rules out a loss, and no count is needed.
-		if hasStoreRecord && v.Levels[OrderedLag] != Holds && c.uncoveredKeysOnlyLag(v, store) {
-			v.concludeLoss(Lost{Acknowledged: acknowledged})
-		}
-		return
+	slices.Sort(found.writes)
+	switch lost := len(found.writes); {
+	case lost > 0:
+		found.count = &Lost{Writes: lost, Acknowledged: acknowledged}
+		found.isByStore = lost == len(store.lost)
+		found.isLowerBound = lost < acknowledged && !storeCoversAll // reads cannot show every loss
+	case store.covers != nil && order.orderedLag != Holds && uncoveredKeysOnlyLag(h, order, store):
+		// The store has confirmed its keys, and the others show nothing worse than lag.
+		found.count = &Lost{Acknowledged: acknowledged}
 	}
-	// Pass the lost writes on, so that the explanation of a divergence can mention them.
-	if losses := c.state.losses; losses != nil {
-		losses.Writes = slices.Sorted(slices.Values(lost))
-		losses.ByLog = len(lost) == len(store.lost) // the store showed every loss, without help from reads
-	}
-	// Reads cannot show every loss, so a count that relies on them is only a lower bound.
-	v.LostAtLeast = len(lost) < acknowledged && !storeCoversAll
-	v.concludeLoss(Lost{Writes: len(lost), Acknowledged: acknowledged})
+	return found
 }
 
-// keepProvenRollbacks removes the writes from r.lost that only seem lost. r.lost maps each write to a
-// read that lacks it. But that read may have come from an outdated cache, while the store still has the
-// write. So a write is removed in two cases:
+// keepProvenRollbacks removes the writes from r.lost that only seem lost. A read that lacks a write may
+// have come from an outdated cache, while the store still has the write. So a write is removed in two cases:
 //
 //   - The event "store-has" names its key. The store then overrules the reads.
-//   - The write changes the leader of a Kafka partition, and the read used a path that does not promise
-//     linearizability, such as a broker's cache. Such a write only causes a warning.
+//   - The write changes the leader of a Kafka partition, which brokers only cache. The first such write is
+//     returned.
 //
 // The second case trusts that the controller which acknowledged the write also stored it. That trust is
 // not given to a controller that had already been replaced, so its write stays in r.lost.
-func (c *check) keepProvenRollbacks(v *Verdict, r *rollbackFinder, store storeRecord) {
-	var unproven *histories.Operation
-	terms := c.h.Terms()
+func (s subject) keepProvenRollbacks(r *rollbackFinder, store storeRecord) (unproven *histories.Operation) {
+	terms := r.h.Terms()
 	for _, i := range sortedKeys(r.lost) {
-		write := &c.h.Operations[i]
-		path := c.h.Paths[c.h.Operations[r.lost[i]].Path]
+		write := &r.h.Operations[i]
 		// One history may have both keys that hold a partition's leader and keys that hold data.
-		_, _, isLeader := words.Leadership(c.h.Data.Unpack(model.Written(write)))
-		isLeaderChange := c.model.valuesAreLeaders && isLeader
+		_, _, isLeader := words.Leadership(r.h.Data.Unpack(model.Written(write)))
 		switch {
 		case store.covers != nil && store.covers[write.Key]:
 			delete(r.lost, i)
-		case isLeaderChange && !c.promise(path).Implies(Linearizable) && !c.wentToReplacedController(write, terms):
+		case s.model.valuesAreLeaders && isLeader && !wentToReplacedController(r.h, write, terms):
 			delete(r.lost, i)
 			unproven = cmp.Or(unproven, write)
 		}
 	}
-	hasProvenLoss := len(r.lost) > 0 || len(store.lost) > 0
-	if unproven != nil && !hasProvenLoss {
-		v.Warn(CodeMaybeLost, fmt.Sprintf("later answers lack the change of leader in event %d; the history does not show whether the store behind the nodes still has it", unproven.Completed))
-	}
+	return unproven
 }
 
 // wentToReplacedController reports whether a write was sent to a former controller (the leader of the
 // whole cluster) after another node had taken over.
-func (c *check) wentToReplacedController(write *histories.Operation, terms []histories.Term) bool {
-	node := c.h.Nodes[write.Node]
+func wentToReplacedController(h *histories.History, write *histories.Operation, terms []histories.Term) bool {
+	node := h.Nodes[write.Node]
 	hasLed := false
 	leads := false
 	for _, term := range terms {
@@ -158,12 +149,8 @@ func (c *check) wentToReplacedController(write *histories.Operation, terms []his
 //
 // For example, the event names the keys that hold Kafka's leaders, and brokers diverge on those keys.
 // If the data keys merely lag, the result is still that no write was lost.
-func (c *check) uncoveredKeysOnlyLag(v *Verdict, store storeRecord) bool {
-	onlyLags := make([]bool, len(c.h.Paths))
-	for path, name := range c.h.Paths {
-		onlyLags[path] = v.verdictOfPath(name).Levels[OrderedLag] == Holds
-	}
-	return !slices.ContainsFunc(c.h.Operations, func(op histories.Operation) bool {
-		return op.F == histories.Read && op.Outcome == histories.Happened && !store.covers[op.Key] && !onlyLags[op.Path]
+func uncoveredKeysOnlyLag(h *histories.History, order orderFacts, store storeRecord) bool {
+	return !slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
+		return op.F == histories.Read && op.Outcome == histories.Happened && !store.covers[op.Key] && !order.pathOnlyLags[op.Path]
 	})
 }

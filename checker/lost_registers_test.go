@@ -21,7 +21,7 @@ func TestWhenAChangeOfLeaderThatBrokersLackIsLost(t *testing.T) {
 		wantMaybeLost bool
 	}{
 		{"nothing shows what the store has", []string{first, missed}, checker.OrderedLag, 0, true},
-		{"the reads promise to show it", []string{first, missed}, checker.Linearizable, 1, false},
+		{"whatever the reads promise", []string{first, missed}, checker.Linearizable, 0, true},
 		{"a replaced controller acknowledged it", []string{first, replaced, missed}, checker.OrderedLag, 1, false},
 		{"the store has it", []string{first, replaced, missed, `store-has t-0`}, checker.Linearizable, 0, false},
 		{"the store lacks it", []string{first, missed, `store-has t-0 except=[[t-0 b2/2]]`}, checker.None, 1, false},

@@ -35,8 +35,7 @@ type cutOffWrites struct {
 }
 
 // findCutOffWrites returns the lost and possibly lost writes of every partition in h. v is the verdict
-// on h, and apparent has the writes that appear lost without a proof. log is the system's own log, or
-// nil.
+// on h, and log is the system's own log, or nil.
 //
 // It first collects the losses that the checks know of. How it then treats the writes that the targets
 // of a partition acknowledged depends on how much the checks know:
@@ -46,25 +45,27 @@ type cutOffWrites struct {
 //     of the same target. The remaining writes are maybe lost.
 //   - They know of no loss, but cannot rule one out. The writes of a minority are maybe lost, unless the
 //     history shows that the cluster kept them.
-func findCutOffWrites(h *histories.History, log *histories.Log, o Options, state checkState, v *Verdict, apparent map[*histories.Operation]bool) cutOffWrites {
+func (s subject) findCutOffWrites(log *histories.Log, v *Verdict, a analysis) cutOffWrites {
+	h := s.h
+	apparent := a.loss.apparent
 	found := cutOffWrites{lost: map[int32]bool{}, maybeLost: map[int32]bool{}}
 	// knownLost has the positions at which the writes that are or appear lost were invoked.
 	var knownLost map[int32]bool
 	// knowsAllLosses is set if every write outside knownLost has survived. The verdict shows that if it
 	// has counted the lost writes, or has proved that every message was delivered.
-	knowsAllLosses := v.Lost != nil || v.Levels[AtLeastOnce] == Holds
+	knowsAllLosses := v.Lost != nil || a.loss.order.logged[AtLeastOnce] == Holds
 	showsLoss := v.JudgeLoss().Status == LossProven || len(apparent) > 0
 	faults := recorded.Faults(h)
 	isPartition := func(f recorded.Fault) bool { return f.Traits.Any(histories.Cuts) }
 	// The verdict says only that writes are lost. Find out which ones, if there is a partition.
 	if showsLoss && slices.ContainsFunc(faults, isPartition) {
-		knownLost, knowsAllLosses = findKnownLosses(h, log, o, state, v)
+		knownLost, knowsAllLosses = s.findKnownLosses(log, v, a.lost)
 		for write := range apparent {
 			knownLost[write.Invoked] = true
 		}
 	}
 	// roles tells which operations of this model are reads, and which are writes.
-	roles := Model{o.modelOf(h, v)}.rolesIn(h)
+	roles := Model{s.model}.rolesIn(h)
 	// neverHealed has the partitions so far that lasted to the end of the history. The key is a fault's
 	// title, which is its name followed by its targets.
 	neverHealed := map[string]bool{}
@@ -178,21 +179,19 @@ func targetsKeptTheirWrites(f *recorded.Fault, h *histories.History, roles *reco
 
 // findKnownLosses returns the positions at which the provably lost writes were invoked. complete is
 // set if no other write can be lost, as with a complete log or the final reads of a set.
-func findKnownLosses(h *histories.History, log *histories.Log, o Options, state checkState, v *Verdict) (invoked map[int32]bool, complete bool) {
-	h = h.Fork() // newSpec may add values to the history
+func (s subject) findKnownLosses(log *histories.Log, v *Verdict, proven provenLosses) (invoked map[int32]bool, complete bool) {
+	h := s.h.Fork() // findLost may add values to the history
 	invoked = map[int32]bool{}
 	var lost []int32
-	d, spec, err := newSpec(h, &o)
 	switch {
-	case err != nil: // without a model, only the anomalies below can show a loss
 	case log != nil && log.Complete:
 		lost, _ = findLost(h, log)
 		complete = true
-	case spec.Model == model.Set:
+	case s.model.object == model.Set && recorded.FinalReads(h) != histories.Open:
 		lost = addsInNoFinalRead(h)
 		complete = true
-	case d.hasRegistersAsKeys() && !d.valuesAreLeaders:
-		lost = slices.Collect(maps.Keys(findRolledBack(h, state.indexOf(h, Model{d}, &o)).lost))
+	case !s.model.valuesAreLeaders:
+		lost = proven.writes
 	}
 	for _, i := range lost {
 		invoked[h.Operations[i].Invoked] = true

@@ -4,17 +4,15 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sync"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/narrate"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// reviewWholeHistory is the last step of a check. It runs once, after all read paths and the
-// system's own log have been checked, and adds what concerns the history as a whole: lost writes,
-// outages, failovers, stories of divergences, and doubts. A doubt is a reason why the history shows
-// less than it seems to, and turns a pass into undecided (see Verdict.Doubt).
+// reviewWholeHistory is the last step of a check. It runs once, after the levels of all read paths have
+// been checked, with and without the system's own log. It analyzes the history as a whole, decides, and
+// then adds what only describes the result.
 //
 // v is nil if the check returned an error, and log is nil if there is none.
 func (v *Verdict) reviewWholeHistory(ctx context.Context, h *histories.History, log *histories.Log, o Options, state checkState) {
@@ -23,27 +21,24 @@ func (v *Verdict) reviewWholeHistory(ctx context.Context, h *histories.History, 
 	}
 	v.alignDoubts()
 	v.warnOfChangedType(h, &o)
-	if lacksRealTime(h) { // all further steps compare the times of operations
-		return
+	s := newSubject(h, o.modelOf(h, v), &o, state)
+	a := s.analyze(ctx, v.orderFacts(h.Paths))
+	v.Facts = &Facts{UnexplainedMisses: len(a.misses.Unexplained), HasUncheckedWork: hasUncheckedWork(h)}
+	v.decide(h, a, &o)
+	if !lacksRealTime(h) {
+		v.describeHistory(s, a, log, &o)
 	}
-	d := o.modelOf(h, v)
-	// The stories of divergences need all reads sorted by key, which takes a pass over the history.
-	// Do that on another core during the steps before the stories.
-	if _, hasStories := d.narratedData(h); hasStories && v.Verdict == ClassDivergent {
-		var background sync.WaitGroup
-		defer background.Wait()
-		index := state.indexOf(h, Model{d}, &o)
-		background.Go(func() { safely(index.PrepareReads) }) // after a panic, the stories panic too, and report it
-	}
-	// Look for lost writes in two ways. newEndCheck examines the last reads of each key.
-	// findApparentLoss finds writes that look lost, although the history does not prove it.
-	end := newEndCheck(h, d, o, state, v)
-	apparent := findApparentLoss(h, d, &o, state, v)
-	v.reviewLoss(ctx, end, apparent)
-	v.measureOutages(h, Model{d}, findCutOffWrites(h, log, o, state, v, apparent.Writes))
-	// Failovers and stories only explain the verdict, so a panic in them costs just a warning.
-	if panicText := safely(func() { v.setFailovers(h, d, state.timelineOf(h, Model{d}, &o)) }); panicText != "" {
-		v.Warn(CodeInternalError, "the failovers are not shown: "+panicText)
+	v.Facts.HasInternalError = v.hasInternalError || v.hasPath(func(p *Verdict) bool { return p.hasInternalError })
+	v.Facts.addEpisodes(v)
+}
+
+// describeHistory adds the outages, the failovers and the stories of divergences.
+func (v *Verdict) describeHistory(s subject, a analysis, log *histories.Log, o *Options) {
+	h, d := s.h, s.model
+	v.measureOutages(h, Model{d}, s.findCutOffWrites(log, v, a))
+	// Failovers and stories only explain the verdict, so a panic in them does not cost its levels.
+	if panicText := safely(func() { v.setFailovers(h, d, s.state.timelineOf(h, Model{d}, o)) }); panicText != "" {
+		v.reportInternalError("the failovers are not shown: " + panicText)
 	}
 	if d.valuesAreLeaders {
 		v.warnOfDeposedController(h)
@@ -51,25 +46,14 @@ func (v *Verdict) reviewWholeHistory(ctx context.Context, h *histories.History, 
 	// v.Leaders has only the terms of the cluster's leaders, so any other term is of a single key.
 	v.KeysHaveLeaders = len(h.Terms()) > len(v.Leaders)
 	v.KeyNames = o.Names.Keys
-	if panicText := safely(func() { v.addDivergenceStories(h, d, &o, state) }); panicText != "" {
-		v.Warn(CodeInternalError, "some divergences are not told: "+panicText)
+	if len(a.lost.writes) > 0 {
+		*s.state.losses = narrate.Losses{Writes: a.lost.writes, ByLog: a.lost.isByStore}
+	}
+	if panicText := safely(func() { v.addDivergenceStories(h, d, o, s.state) }); panicText != "" {
+		v.reportInternalError("some divergences are not told: " + panicText)
 	}
 	v.Incident = v.IncidentBy(nil)
 	v.warnOfUnknownNodes(h)
-	// The remaining steps look for what the history failed to test. The first reports the read paths on
-	// which no read succeeded.
-	v.reviewSilentPaths(h, o, Model{d})
-	if !settled(h) {
-		v.Doubt(CodeUnsettled, "the system had not settled before the final reads")
-	}
-	// In the model Leadership, clients read from every node at the end. A node that does not answer
-	// then may hide a wrong state.
-	if final := recorded.FinalReads(h); final != histories.Open && d.valuesAreLeaders {
-		for _, why := range nodesWithoutFinalAnswer(h, final) {
-			v.Doubt(CodeNoFinalAnswer, why)
-		}
-	}
-	end.reviewUnreadNodes(ctx, v)
 }
 
 // nodesWithoutFinalAnswer returns one message for each node and path that fell silent at the end.
@@ -102,7 +86,7 @@ func nodesWithoutFinalAnswer(h *histories.History, final int32) (why []string) {
 		return []string{"no node answered the final reads"}
 	}
 	const onlyClusterLeaders = true
-	isLeaderOnly := leaderOnlyPaths(h, onlyClusterLeaders)
+	isLeaderOnly := leaders.LeaderOnlyPaths(h, onlyClusterLeaders)
 	for at := range answeredBefore {
 		if pathsWithFinalReads[at.path] && !answeredAfter[at] && !isLeaderOnly[at.path] {
 			why = append(why, fmt.Sprintf("%s answered none of the final reads over the path %s", h.Nodes[at.node], h.Paths[at.path]))

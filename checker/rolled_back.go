@@ -19,55 +19,28 @@ import (
 // Operations are given as indexes into History.Operations. Operation.Invoked and Operation.Completed
 // are positions: the numbers of events in the history, which order them in real time.
 
-// countRolledBackWrites sets v.Lost if acknowledged writes were rolled back. It does nothing if the
-// system's own log is available, which gives a better count. It changes no level, since such a
-// history is divergent anyway.
-func (c *check) countRolledBackWrites(v *Verdict) {
-	switch {
-	case c.state.hasLog:
-	case c.model.growth != nil:
-		c.countLostAdds(v)
-	case c.model.hasRegistersAsKeys():
-		c.countLostWrites(v)
-	}
-}
-
-// mayShowRollback reports whether it is worth looking for writes that were rolled back. The verdict
-// must have a violation. It must also not be "ordered lag", which means that lag explains every read.
-func mayShowRollback(v *Verdict) bool {
-	brokePromise := v.Kept == Violated
-	hasViolation := brokePromise || v.Verdict == ClassDivergent || v.Levels[Linearizable] == Violated
-	return hasViolation && v.Verdict != ClassOrderedLag
-}
-
-// countLostAdds is countRolledBackWrites for sets and counters.
-func (c *check) countLostAdds(v *Verdict) {
-	if !mayShowRollback(v) {
-		return
-	}
-	lost := countMissingAdds(c.h, &c.spec, c.model.growth)
+// countLostAdds is proveLosses for sets and counters.
+func (s subject) countLostAdds() (found provenLosses) {
+	h := s.h.Fork()
+	spec := specOf(h, s.model.object, s.given)
+	lost := countMissingAdds(h, &spec, s.model.growth)
 	if lost.Writes == 0 {
-		return
+		return found
 	}
-	if c.countsEachLoss() {
-		for _, text := range describeLostAddsByNode(c.h) {
-			v.Warn(CodeRolledBack, text)
-		}
+	countsEachLoss := spec.Model == model.Set // a sum does not show which additions are missing
+	if countsEachLoss {
+		found.warnings = describeLostAddsByNode(h)
 	}
-	// The count is only a lower bound, unless it is exact or already covers every write.
-	v.LostAtLeast = lost.Writes < lost.Acknowledged && !c.countsEachLoss()
-	v.concludeLoss(lost)
+	found.count = &lost
+	found.isLowerBound = lost.Writes < lost.Acknowledged && !countsEachLoss
+	return found
 }
-
-// countsEachLoss reports whether the final reads show exactly which writes are missing. They do for
-// a set, but not for a counter.
-func (c *check) countsEachLoss() bool { return c.spec.Model == model.Set }
 
 // describeFirstLoss returns a warning about the earliest lost write. r is the result of
-// findRolledBack, and must have found a loss. namesLeaders reports whether the given operations write
-// the names of leaders, as in Kafka's metadata, in which case the warning speaks of a change of
+// findRolledBack, and must have found a loss. namesLeaders reports whether an operation writes
+// the name of a leader, as in Kafka's metadata, in which case the warning speaks of a change of
 // leader.
-func (r *rollbackFinder) describeFirstLoss(namesLeaders func(ops []int32) bool) string {
+func (r *rollbackFinder) describeFirstLoss(namesLeaders func(*histories.Operation) bool) string {
 	first := histories.Open
 	for write := range r.lost {
 		first = min(first, write)
@@ -75,7 +48,7 @@ func (r *rollbackFinder) describeFirstLoss(namesLeaders func(ops []int32) bool) 
 	h := r.h
 	write := &h.Operations[first]
 	read := &h.Operations[r.lost[first]]
-	if namesLeaders([]int32{first}) {
+	if namesLeaders(write) {
 		return fmt.Sprintf("the change of leader in event %d counts as a lost write, since later answers lack it; the store behind the nodes may still have it", write.Completed)
 	}
 	if read.F != histories.Read { // the proof is a write that reused the version
@@ -93,14 +66,13 @@ func (r *rollbackFinder) describeFirstLoss(namesLeaders func(ops []int32) bool) 
 //	write x 1; write x 2; read x 1
 //
 // The read does not prove that the 2 is lost. The node may lag, answer from a cache, or still be
-// replaying its log. So a write counts as lost only if one of four rules gives further evidence. The
+// replaying its log. So a write counts as lost only if one of three rules gives further evidence. The
 // comment of each rule has an example.
 //
 //   - findLostAtFinalReads: the system has settled after the faults, and all the reads made then (the
 //     final reads) return an older value.
 //   - findLostAfterFault: after a fault, the node that acknowledged the write goes back to an older
 //     value. All other nodes return an older value too, and the system goes on without the write.
-//   - findLostAtNextLeader: the next leader returns an older value, although it is up to date.
 //   - findLostAtReusedVersions: the next leader gives the write's version to another write.
 type rollbackFinder struct {
 	h *histories.History
@@ -144,7 +116,6 @@ func findRolledBack(h *histories.History, index *written.Index) *rollbackFinder 
 		r.addOperation(index, i)
 	}
 	r.findDisruptions()
-	r.findLostAtNextLeader()
 	r.findLostAfterFault()
 	r.findLostAtFinalReads()
 	r.findLostAtReusedVersions()

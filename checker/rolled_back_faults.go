@@ -5,86 +5,15 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
-	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file has two of the rules by which rollbackFinder (rolled_back.go) proves that an acknowledged
-// write is lost. Both rules apply while the system is still running, so both must rule out that a node
-// merely lags:
-//
-//	write x 2    acknowledged in event 10
-//	write y 5    sent in event 20
-//	read y 5 at n1
-//	read x 1 at n1
-//
-// A node applies writes in order. n1 has applied the write of y, so it will never apply the earlier
-// write of x later on. We say that the progress of n1 is 20: any write that was acknowledged before
-// event 20 has either reached n1, or never will. trackProgress computes that number.
+// This file has one of the rules by which rollbackFinder (rolled_back.go) proves that an acknowledged
+// write is lost. It applies while the system is still running, so it must rule out that a node merely
+// lags. rolled_back_progress.go explains how.
 //
 // r.values gives the value of each read, with two positions in the history. The value's write was sent
 // at the position Begun, and had certainly taken effect by the position Known. So a value a is
 // certainly older than a value b if a.Known < b.Begun.
-
-// findLostAtNextLeader finds the writes of a leader that the next one does not have.
-//
-//	n1 leads
-//	write x 1 at n1
-//	write x 2 at n1
-//	n2 leads
-//	write y 5 at n2
-//	read y 5 at n2
-//	read x 1 at n2
-//
-// The read of y shows that n2 has applied its own write, which comes after every write of n1 that
-// n2 will ever apply. So the write of 2 is lost. Without the read of y, n2 might only lag.
-func (r *rollbackFinder) findLostAtNextLeader() {
-	// Keep the terms of the cluster's leaders. The leader of a single key has a Key.
-	terms := slices.DeleteFunc(r.h.Terms(), func(t histories.Term) bool { return !t.Key.IsNil() })
-	isCache := r.findCachedPaths()
-	now := 0                       // the index of the term in which the current read began
-	ownWriteReads := newestReads{} // reads in which the leader returned a write that it had accepted itself
-	// newestShown has, for each node and key, the newest value that the node has returned on any
-	// path. A value is given as the position at which its write was sent.
-	newestShown := map[nodeAndKey]int32{}
-	for _, i := range r.reads {
-		op := &r.h.Operations[i]
-		value := r.values[i]
-		at := nodeAndKey{op.Node, op.Key}
-		shownBefore := newestShown[at]
-		if value.Write.Begun > shownBefore {
-			newestShown[at] = value.Write.Begun
-		}
-		// Move on to the term of this read. A new leader has to show its progress afresh.
-		for ; now+1 < len(terms) && terms[now+1].Began.Position < op.Invoked; now++ {
-			clear(ownWriteReads)
-		}
-		// The first leader has no predecessor, and a cache may be stale even at an up-to-date leader.
-		if now == 0 || isCache[op.Path] {
-			continue
-		}
-		oldLeader := terms[now-1].Node
-		newLeader := terms[now].Node
-		if r.h.Nodes[op.Node] != newLeader || oldLeader == newLeader {
-			continue
-		}
-		// This is a read at the new leader. Only a read of the leader's own write, like the read of y
-		// above, counts as evidence of its progress. progress is 0 until there has been such a read.
-		readsOwnWrite := !value.IsInitial() && !value.IsAmbiguous() && value.Node == op.Node
-		progress := r.trackProgress(ownWriteReads, i, readsOwnWrite)
-		// If the new leader has returned a newer value of this key before, the newer write did reach it.
-		// The write was then not lost in the takeover, so this rule does not apply.
-		neverShowedNewer := shownBefore == 0 || shownBefore <= value.Known
-		if progress > 0 && neverShowedNewer {
-			// Mark as lost the writes that are newer than this read's value, and were acknowledged before
-			// the position progress. markLost goes from the newest write backwards, and stops where the
-			// callback returns true. So it stops at a write that the old leader did not accept, or that
-			// another node returns later.
-			r.markLost(i, progress, func(write *written.Write) bool {
-				return r.h.Nodes[write.Node] != oldLeader || write.LastReadElsewhere > op.Invoked
-			})
-		}
-	}
-}
 
 // findLostAfterFault finds the writes that their node has taken back after a fault, and that no
 // other node has.
@@ -127,8 +56,7 @@ func (r *rollbackFinder) findLostAfterFault() {
 		} else if r.tookBackOwnWrite(reg.last[n].read, i, faults) {
 			reg.wentBackAt = op.Invoked
 		}
-		const isEvidence = true // a read of any node's write shows progress
-		reg.last[n] = lastRead{at: at, read: i, progress: r.trackProgress(progressReads, i, isEvidence)}
+		reg.last[n] = lastRead{at: at, read: i, progress: r.trackProgress(progressReads, i)}
 		if reg.wentBackAt == 0 {
 			continue
 		}

@@ -77,10 +77,8 @@ type newestReads map[recorded.NodeAndPath]int32
 // trackProgress returns the progress of the node that served read, or 0 if the node's earlier reads show
 // none. The progress is the position at which the newest write that the node has returned was sent.
 //
-// The caller sets isEvidence if read itself may be used to show the node's progress to later calls. read
-// then replaces the node's entry in newest, if it returned a newer write or the entry is no longer
-// valid.
-func (r *rollbackFinder) trackProgress(newest newestReads, read int32, isEvidence bool) (position int32) {
+// read then replaces the node's entry in newest, if it returned a newer write or the entry is no longer valid.
+func (r *rollbackFinder) trackProgress(newest newestReads, read int32) (position int32) {
 	op := &r.h.Operations[read]
 	at := recorded.NodeAndPath{Node: op.Node, Path: op.Path}
 	earlier, hasEarlier := newest[at]
@@ -88,7 +86,7 @@ func (r *rollbackFinder) trackProgress(newest newestReads, read int32, isEvidenc
 	if stillValid && r.h.Operations[earlier].Precedes(op) {
 		position = max(0, r.values[earlier].Begun) // Begun is -1 for the initial value
 	}
-	if isEvidence && (!stillValid || r.values[read].Begun > r.values[earlier].Begun) {
+	if !stillValid || r.values[read].Begun > r.values[earlier].Begun {
 		newest[at] = read
 	}
 	return position

@@ -3,7 +3,6 @@ package checker
 import (
 	"cmp"
 	"fmt"
-	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -13,7 +12,7 @@ import (
 // a very short run, all its reads may have been sent during one leader election.
 const minFailedReadsOfBrokenPath = 10
 
-// reviewSilentPaths reports the silent read paths, on which clients sent reads but none succeeded.
+// decideSilentPaths reports the silent read paths, on which clients sent reads but none succeeded.
 // The checks see only successful reads, so such a path has no verdict, and the other paths must not
 // pass on its behalf:
 //
@@ -22,12 +21,11 @@ const minFailedReadsOfBrokenPath = 10
 //	read on quorum  fail
 //
 // A silent path gets a warning. If it is broken, and the options require a level or a limit on
-// staleness of it, it gets a doubt instead, which turns a pass into undecided.
-func (v *Verdict) reviewSilentPaths(h *histories.History, o Options, m Model) {
-	for path, failed := range readsOfSilentPaths(h, m) {
+// staleness of it, the promise is undecided. silentReads is the result of readsOfSilentPaths.
+func (v *Verdict) decideSilentPaths(h *histories.History, silentReads []int, o *Options) {
+	for path, failed := range silentReads {
 		name := h.Paths[path]
-		isSelected := len(o.Paths) == 0 || slices.Contains(o.Paths, name)
-		if failed == 0 || !isSelected {
+		if failed == 0 || !o.selects(name) {
 			continue
 		}
 		text := fmt.Sprintf("path %s was not tested, since no read on it succeeded (%d tried)", name, failed)
@@ -39,7 +37,9 @@ func (v *Verdict) reviewSilentPaths(h *histories.History, o Options, m Model) {
 		}
 		hasRequirement := cmp.Or(o.Promises[name], o.Promise, None) != None || o.MaxStaleness > 0
 		if broken && hasRequirement {
-			v.Doubt(CodePromiseUntested, text)
+			v.Facts.UntestedPromises = append(v.Facts.UntestedPromises, name)
+			v.Warn(CodePromiseUntested, text)
+			v.withholdPromise(Note{Code: CodePromiseUntested, Text: text})
 		} else {
 			v.Warn(CodePathUntested, text)
 		}

@@ -163,6 +163,8 @@ type Verdict struct {
 	// Advice suggests what to do about broken promises, written by people who know the
 	// system. The checks add none.
 	Advice []string `json:"advice,omitempty"`
+	// Facts is what conditions are decided from. Only the whole verdict has it, so read it through KnownFacts.
+	Facts *Facts `json:"facts,omitempty"`
 	// LossDecision says whether any acknowledged write was lost. The verdicts in Paths and the verdicts of earlier releases have
 	// none, so read it through JudgeLoss.
 	LossDecision *LossDecision `json:"loss_decision,omitempty"`
@@ -190,6 +192,9 @@ type Verdict struct {
 	Holds Answer `json:"-"`
 
 	roleAdvice string // see AdviseOnRoles
+	// These are for Facts. omittedEpisodes has those beyond maxEpisodes whose node was or may have been a deposed leader.
+	omittedEpisodes  []Episode
+	hasInternalError bool
 }
 
 // Spread summarizes a distribution over the stale reads, by nearest rank.

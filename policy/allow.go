@@ -185,8 +185,7 @@ func (j *judge) checkLevelApartFrom(allowed []checker.Kind, f *Finding, set *rea
 // whyOtherAnomaliesPossible explains why a verdict that shows only allowed anomalies still does not
 // prove the level. It returns "" if nothing speaks against the level.
 func whyOtherAnomaliesPossible(v *checker.Verdict, level checker.Level, allowed []checker.Kind) string {
-	// The level None requires nothing. It is undecided only if the run itself is in doubt.
-	if v.Levels[checker.None] == checker.Undecided {
+	if v.IsInDoubt() {
 		return "the run did not go as it should; see the warnings"
 	}
 	// If reads only lag behind one order of the writes, allowing stale reads is not enough. A client

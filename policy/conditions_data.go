@@ -19,8 +19,7 @@ func checkNoDivergenceInHistory(v *checker.Verdict) (checker.Answer, string) {
 				return checker.Violated, "path " + name + ": " + path.Reason
 			}
 		}
-		hasLostWrites := verdict.LostText() != ""
-		if verdict.Verdict == checker.ClassDivergent || hasLostWrites {
+		if verdict.Verdict == checker.ClassDivergent || hasCountedLosses(verdict) {
 			return checker.Violated, verdict.Reason
 		}
 	}
@@ -34,17 +33,22 @@ func checkNoDivergenceInHistory(v *checker.Verdict) (checker.Answer, string) {
 		return checker.Violated, logContradicts
 	case lossAnswer == checker.Violated:
 		return checker.Violated, why
-	case lossAnswer == checker.Undecided && isLossSuspected(v): // without a sign of a loss, an open answer is no obstacle
+	case lossAnswer == checker.Undecided && hasUnexplainedMiss(v):
 		return checker.Undecided, why
-	case isOrderUndecided:
-		return checker.Undecided, "the history does not show whether one order explains it"
 	case len(v.LookStuck) > 0: // a node that never catches up has diverged, and is not just lagging
 		return checker.Undecided, v.LookStuck[0] + " looks stuck: its last read had been stale for seconds with no fault in force; record the event final-reads, and read from every node after it"
+	case isOrderUndecided:
+		return checker.Undecided, "the history does not show whether one order explains it"
 	}
 	return checker.Holds, "one order explains all reads"
 }
 
-func isLossSuspected(v *checker.Verdict) bool { return v.JudgeLoss().Status == checker.LossSuspected }
+// hasUnexplainedMiss reports whether a read lacked a write that is not known to have been kept.
+func hasUnexplainedMiss(v *checker.Verdict) bool {
+	return v.KnownFacts().UnexplainedMisses > 0 || v.JudgeLoss().Status == checker.LossSuspected
+}
+
+func hasCountedLosses(v *checker.Verdict) bool { return v.Lost != nil && v.Lost.Writes > 0 }
 
 // checkNoLostWrites checks that no acknowledged write was lost. A loss that is only suspected gives
 // Undecided.

@@ -46,8 +46,7 @@ func (r *Ruling) Final(v *checker.Verdict) checker.Final {
 	}
 	// The class sums up the history as linearizable, ordered lag, divergent or undecided. A divergence
 	// anywhere in the history decides the class, whatever the policy required.
-	hasLostWrites := v.LostText() != "" // a lost write is a divergence, and never just lag
-	if v.Verdict == checker.ClassDivergent || v.Metadata.Differs() || hasLostWrites {
+	if v.Verdict == checker.ClassDivergent || v.Metadata.Differs() || hasCountedLosses(v) {
 		final.Class = checker.ClassDivergent
 	}
 	final.Assumptions = v.Explain(r.collectAssumptions(v))

@@ -85,24 +85,36 @@ func logSaysMore(fromLog, fromClients *Finding) bool {
 // checkRequirements returns the findings on v, which is one of the set's verdicts. The finding for
 // the level comes first.
 func (j *judge) checkRequirements(set *readSet, v *checker.Verdict) []Finding {
-	out := []Finding{j.checkLevel(set, v, set.required.level, cmp.Or(set.required.source, j.promiseSource()))}
+	out := []Finding{j.checkLevel(set, v, set.required.level, cmp.Or(set.required.source, Promise))}
 	if req := set.required.extraLevel; req.level != "" {
 		out = append(out, j.checkLevel(set, v, req.level, req.source))
 	}
 	return slices.Concat(out, j.checkLimits(set, v), j.checkStalenessBound(set, v))
 }
 
+var sessionGuarantees = []checker.Level{checker.MonotonicReads, checker.ReadYourWrites, checker.MonotonicWrites, checker.WritesFollowReads}
+
 // checkLevel checks a consistency level on v, or v's promise (the level that the system claims) if
 // level is empty. from says where the requirement comes from. Some levels are computed only on
-// request, so the history is checked again if v has no answer for such a level.
+// request, and the others get only a short search unless they are promised. So the history is checked
+// again if v has no answer for such a level.
 func (j *judge) checkLevel(set *readSet, v *checker.Verdict, level checker.Level, from string) Finding {
 	f := levelFinding(set.name, cmp.Or(level, v.Promise), from, v)
-	if level.IsOnRequest() && v.Levels[level] == "" {
-		if found, err := j.recheckPaths(set.paths, level, nil); err != nil {
-			f.Why = err.Error()
-		} else {
+	isMissing := level.IsOnRequest() && v.Levels[level] == ""
+	wasSearchedBriefly := slices.Contains(sessionGuarantees, level) && f.Answer == checker.Undecided && level != v.Promise
+	if isMissing || wasSearchedBriefly {
+		switch found, err := j.recheckAsPromised(set, level); {
+		case err == nil && v == set.logVerdict:
+			f = levelFinding(set.name, level, from, cmp.Or(found.logVerdict, found.clientVerdict))
+		case err == nil:
 			f = levelFinding(set.name, level, from, found.clientVerdict)
+		case isMissing:
+			f.Why = err.Error()
 		}
+	}
+	// A Go caller may have told the check itself to allow some anomalies. Only Kept takes these into account.
+	if f.Answer == checker.Violated && f.Level == v.Promise && v.Kept == checker.Holds {
+		f.Excused = "the check allowed " + Names(f.Kinds, ", ")
 	}
 	j.applyAllowancesToLevel(&f, set)
 	return f
@@ -137,8 +149,9 @@ func (j *judge) checkStalenessBound(set *readSet, v *checker.Verdict) []Finding 
 		f.From = "--max-staleness"
 	}
 	// If the promised level holds and the verdict is still undecided, the bound is taken to be the
-	// cause.
-	isUndecided := v.BoundUndecided || (v.Kept == checker.Undecided && v.Levels[v.Promise] == checker.Holds)
+	// cause, unless a path was not tested.
+	hasOtherCause := len(v.KnownFacts().UntestedPromises) > 0
+	isUndecided := v.BoundUndecided || (v.Kept == checker.Undecided && v.Levels[v.Promise] == checker.Holds && !hasOtherCause)
 	switch n := v.AnomalyCounts[checker.KindTooStale]; {
 	case n > 0:
 		f.setAnswer(checker.Violated, fmt.Sprintf("%s staler than allowed, by as much as %s", reads(n), ms(v.StalenessMS.Max)))
@@ -157,6 +170,9 @@ func (j *judge) checkStalenessBound(set *readSet, v *checker.Verdict) []Finding 
 // levelFinding turns the verdict's answer for a level into a finding.
 func levelFinding(path string, level checker.Level, from string, v *checker.Verdict) Finding {
 	f := Finding{Path: path, Asked: string(level), About: checker.AboutLevel, Level: level, From: from, Answer: v.Levels[level], Verdict: v, Why: strings.TrimSuffix(v.Reason, ".")}
+	if f.Answer == "" && level == v.Promise { // a verdict from another program may have only the answer to its promise
+		f.Answer = v.Kept
+	}
 	switch f.Answer {
 	case checker.Violated:
 		f.Kinds = Breaking(level, v)

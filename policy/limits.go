@@ -96,9 +96,7 @@ func (f *Finding) setAnswer(answer checker.Answer, why string) {
 // violation of fail-on untested is downgraded too, since the run's own failure may be why nothing
 // was tested. Other violations are proven, and stay.
 func (f *Finding) downgradeIfRunInDoubt() {
-	// The level None requires nothing, so it is undecided only if the run went wrong.
-	isRunInDoubt := f.Verdict.CompletedByLog().Levels[checker.None] == checker.Undecided
-	if isRunInDoubt && (f.Answer == checker.Holds || f.About == checker.AboutUntested) {
+	if f.Verdict.CompletedByLog().IsInDoubt() && (f.Answer == checker.Holds || f.About == checker.AboutUntested) {
 		f.setAnswer(checker.Undecided, "the run did not go as it should; see the warnings")
 	}
 }

@@ -199,6 +199,23 @@ func (j *judge) splitByRequirements(whole *readSet) (groups []*readSet) {
 	return groups
 }
 
+// recheckAsPromised checks the whole history as --require would, and returns the part that is about a set.
+func (j *judge) recheckAsPromised(set *readSet, level checker.Level) (*readSet, error) {
+	if j.Recheck != nil && j.asPromised[level] == nil {
+		v, err := j.Recheck(nil, level, nil)
+		if err != nil {
+			return nil, err
+		}
+		j.asPromised[level], _ = readSetsOf(v)
+	}
+	for _, found := range j.asPromised[level] {
+		if slices.Equal(found.paths, set.paths) {
+			return found, nil
+		}
+	}
+	return j.recheckPaths(set.paths, level, nil)
+}
+
 // recheckPaths runs the checker again on the reads of the paths as one history, ignoring the
 // allowed kinds of anomalies. It fails if the caller has given no Recheck function.
 func (j *judge) recheckPaths(readPaths []string, level checker.Level, allowed []checker.Kind) (*readSet, error) {

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -196,9 +197,10 @@ func showsLevelTogether(v *checker.Verdict, readPaths []string, level checker.Le
 	// and all paths.
 	//
 	// So the level holds if readPaths are all in one of these groups, and each path of that group keeps
-	// the level alone. This works only for linearizability and ordered lag, the two levels that the
-	// checker tests for every group.
-	if level != checker.Linearizable && level != checker.OrderedLag {
+	// the level alone. This works only for the levels that the checker tests for every group:
+	// linearizability, ordered lag, and a level that all paths promise.
+	promisesAnother := func(p *checker.Verdict) bool { return p.Promise != level }
+	if level != checker.Linearizable && level != checker.OrderedLag && slices.ContainsFunc(slices.Collect(maps.Values(v.Paths)), promisesAnother) {
 		return false
 	}
 	for _, promise := range []checker.Level{checker.Linearizable, checker.OrderedLag, checker.None} {

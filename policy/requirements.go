@@ -160,6 +160,20 @@ type Flags struct {
 	ByWork bool
 }
 
+// pathRequirements is like Policy.pathRequirements, with the flags applied. --require acts as the entry
+// for every path would, and replaces all levels of the policy.
+func (j *judge) pathRequirements(names ...string) []requirement {
+	all := j.policy.pathRequirements(j.System, names...)
+	if j.Flags.Level == "" {
+		return all
+	}
+	all = slices.DeleteFunc(all, func(req requirement) bool { return req.about == checker.AboutLevel })
+	if !slices.Contains(names, Every) {
+		return all
+	}
+	return slices.Insert(all, 0, requirement{path: Every, about: checker.AboutLevel, level: j.Flags.Level, source: "--require"})
+}
+
 // requirements returns what the flags require of the whole history. The value of --max-outage is
 // taken from the verdict v.
 func (f Flags) requirements(v *checker.Verdict) (all []requirement) {
@@ -201,14 +215,13 @@ type readRequirements struct {
 // an entry of its own without a level. So "sync" must keep its promise, its limit, and also the
 // level from "*".
 func (j *judge) readRequirementsFor(promise checker.Level, names ...string) (required readRequirements) {
-	for i, req := range j.policy.pathRequirements(j.System, names...) {
+	for i, req := range j.pathRequirements(names...) {
 		// An entry's level comes before its limits, so a level at a later index is from a less
 		// specific entry.
 		isLessSpecific := i > 0
 		switch {
 		case req.about != checker.AboutLevel:
 			required.limits = append(required.limits, req)
-		case j.Flags.Level != "": // --require has replaced the promise, and overrides the policy's levels
 		case isLessSpecific && promise.Implies(req.level): // the promise is at least as strong, and stays the main level
 			required.extraLevel = req
 		default: // the policy's level becomes the main level

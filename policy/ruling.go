@@ -25,8 +25,6 @@ type Ruling struct {
 	// Notes report expired allowances and requirements for paths that the history does
 	// not have.
 	Notes []string `json:"notes,omitempty"`
-
-	promised checker.Answer // the verdict's answer to its own promises; empty if a policy replaces them
 }
 
 // Finding is one requirement and the answer to it.
@@ -171,15 +169,12 @@ func (p *Policy) Rule(v *checker.Verdict, r Request) *Ruling {
 		}
 	}
 	j.accountForUnapplied(v)
-	if p == nil && v.Election == nil {
-		j.ruling.promised = v.PromiseAnswer()
-	}
 	j.ruling.settle()
 	return j.ruling
 }
 
 func newJudge(p *Policy, r Request) *judge {
-	j := &judge{Request: r, policy: p, ruling: &Ruling{Findings: []Finding{}}, asSystem: map[string]*Ruling{}}
+	j := &judge{Request: r, policy: p, ruling: &Ruling{Findings: []Finding{}}, asSystem: map[string]*Ruling{}, asPromised: map[checker.Level][]*readSet{}}
 	if p != nil {
 		j.ruling.Policy = p.Name
 	}
@@ -195,24 +190,11 @@ func (j *judge) note(text string) {
 	}
 }
 
-// promiseSource returns where the levels come from with which the history was checked.
-func (j *judge) promiseSource() string {
-	if j.Flags.Level != "" {
-		return "--require"
-	}
-	return Promise
-}
-
-// settle derives the answer from the findings: the worst that counts. Without a policy, the verdict itself
-// answers for its promises, since the check may have been told to allow some anomalies.
+// settle derives the answer from the findings: the worst that counts.
 func (r *Ruling) settle() {
-	byVerdict := r.promised != ""
 	r.Answer = checker.Holds
-	if byVerdict {
-		r.Answer = r.promised
-	}
 	for i := range r.Findings {
-		if f := &r.Findings[i]; Worse(f.Counts(), r.Answer) && (!byVerdict || f.Added() || f.About == checker.AboutRun) {
+		if f := &r.Findings[i]; Worse(f.Counts(), r.Answer) {
 			r.Answer = f.Counts()
 		}
 	}
@@ -270,6 +252,8 @@ type judge struct {
 	judged []*readSet
 	// asSystem has the rulings on a history without a system, as if it had one. See wouldBreak.
 	asSystem map[string]*Ruling
+	// asPromised caches the checks of recheckAsPromised.
+	asPromised map[checker.Level][]*readSet
 }
 
 const logContradicts = "the system's own log contradicts what clients were told"
@@ -280,6 +264,8 @@ func (j *judge) log(v *checker.Verdict) {
 	if kinds := found(v.WithLog.AnomalyCounts, checker.Kind.OfLog); len(kinds) > 0 || len(v.WithLog.Anomalies) > 0 {
 		f.Answer, f.Kinds = checker.Violated, kinds
 		f.Why = logContradicts + ": " + Names(kinds, ", ")
+	} else if v.WithLog.Judgement == nil && v.WithLog.Kept == checker.Violated && v.Kept != checker.Violated { // a verdict without details
+		f.setAnswer(checker.Violated, logContradicts)
 	}
 	j.applyAllowances(&f)
 	j.add(f)

@@ -93,17 +93,18 @@ func (j *judge) addUndecidedEntry(req requirement, v *checker.Verdict, why strin
 func (j *judge) accountForUnansweredPath(v *checker.Verdict, path string) {
 	// Find a requirement that needed these reads: the policy's if it has one, and otherwise the
 	// level that the system itself promises. The level None needs no reads.
-	req := requirement{path: path, source: j.promiseSource()}
-	candidates := slices.Concat(j.policy.pathRequirements(j.System, path, Every), j.policy.pathRequirements(j.System, checker.Together))
+	req := requirement{path: path, source: Promise}
+	own := j.pathRequirements(path, Every)
+	candidates := slices.Concat(own, j.pathRequirements(checker.Together))
 	if i := slices.IndexFunc(candidates, func(req requirement) bool { return req.level != checker.None }); i >= 0 {
 		req = candidates[i]
 	}
 	const asked = "a read that succeeds"
 	why := "the requirement of path " + path + " could not be checked"
 	isSilent := slices.Contains(v.SilentPaths, path)
-	isFromPolicy := req.system != ""
-	isNamedInPolicy := isFromPolicy && req.path == path
-	isRequired := isFromPolicy || v.Warns(checker.CodePromiseUntested)
+	isNamedInPolicy := req.system != "" && req.path == path
+	isPromised := slices.Contains(v.KnownFacts().UntestedPromises, path) && (!hasRequirement(own, checker.AboutLevel) || j.Flags.MaxStaleness > 0)
+	isRequired := req.about != "" || isPromised
 	switch {
 	case isNamedInPolicy || (isSilent && isRequired):
 		j.add(Finding{Path: path, Asked: asked, About: checker.AboutReads, From: req.source, Answer: checker.Undecided, Why: why, Verdict: v})

@@ -32,7 +32,7 @@ func (h *headline) forElection() {
 		h.laterAdvice = h.electionGap()
 	case h.final.Answer == checker.Violated && h.decidedBy(checker.AboutOneLeader):
 		h.laterAdvice = h.overlapAdvice()
-	case h.decidedBy(checker.AboutUntested) && v.Tested != nil && v.Levels[checker.None] == checker.Holds:
+	case h.decidedBy(checker.AboutUntested) && v.Tested != nil && !v.IsInDoubt():
 		h.addSentence("A partition or a pause of the leader has to outlast its lease: see --faults, --depose-within and --time")
 	}
 }

@@ -158,8 +158,8 @@ func TestWhatEachConditionFailsOn(t *testing.T) {
 		"only a cut-off node has it":  {failover(t, "3s 1: n1 write 2; 4s 3: n3 read 1"), []int{0, 2, 2, 1, 0, 0}},
 		"a node goes back":            {failover(t, elected+"5s 3: n3 read 2; 6s 3: n3 read 1; 7s 3: n3 read 2; 8s 1: n1 read fail"), []int{0, 1, 2, 0, 0, 0}},
 		"a write appears lost":        {failover(t, "3s 1: n1 write 2; 4s n2 leads; 6s 2: n2 read 1; 7s 2: n2 write 3; 8s 1: n1 read fail"), []int{0, 2, 2, 0, 0, 0}},
-		"a write is lost":             {"testdata/exit-codes/set-lost-final.jsonl", []int{2, 1, 1, 1, 2, 2}},
-		"lag, and no word of leaders": {"testdata/exit-codes/one-path.jsonl", []int{2, 0, 0, 1, 2, 2}},
+		"a write is lost":             {"testdata/exit-codes/set-lost-final.jsonl", []int{2, 1, 1, 2, 2, 2}},
+		"lag, and no word of leaders": {"testdata/exit-codes/one-path.jsonl", []int{2, 0, 0, 2, 2, 2}},
 	} {
 		check := []string{"check", test.file, "--require", "none"}
 		if final := finalOf(t, check...); final.ExitCode != exitHolds {

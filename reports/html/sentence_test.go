@@ -18,10 +18,12 @@ func TestThePageCountsTheSystemsOwnLog(t *testing.T) {
 		{checker.Holds, checker.Violated, "The system's own log shows a broken promise"},
 		{checker.Violated, checker.Holds, "Promise broken: linearizable was promised."},
 	} {
+		withLog := &checker.WithLog{Kept: test.with}
+		if test.without == checker.Undecided {
+			withLog.Judgement = &checker.Verdict{Promise: checker.Linearizable, Kept: test.with, Levels: map[checker.Level]checker.Answer{checker.Linearizable: test.with}}
+		}
 		p := &pageView{}
-		p.sentence(Input{Verdict: &checker.Verdict{
-			Promise: checker.Linearizable, Kept: test.without, WithLog: &checker.WithLog{Kept: test.with},
-		}})
+		p.sentence(Input{Verdict: &checker.Verdict{Promise: checker.Linearizable, Kept: test.without, WithLog: withLog}})
 		if !strings.HasPrefix(p.Promise, test.want) {
 			t.Errorf("%s without the log, %s with it: %q, expected %q", test.without, test.with, p.Promise, test.want)
 		}

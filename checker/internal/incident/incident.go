@@ -15,8 +15,6 @@
 //   - [Cluster.Describe] adds the text, and the candidates: the injected faults that may be the
 //     cause (cause.go).
 //
-// Separately, [LossSearch] looks for writes that appear to be lost (setbacks.go).
-//
 // Throughout the package, a position is the index of an event in the history. An operation has two,
 // Invoked and Completed. Its Call and Return are the times of these events in nanoseconds.
 package incident

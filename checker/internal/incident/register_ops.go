@@ -6,15 +6,11 @@ import (
 )
 
 // registerOps has the successful reads and writes of one register, each in order of invocation. The
-// searches for lost and rolled-back writes (setbacks.go, replay.go, stranded.go) use it to compare
+// searches for replayed and stranded writes (replay.go, stranded.go) use it to compare
 // the values that different nodes returned.
 type registerOps struct {
 	*written.Register
 	reads, writes []opWithValue
-	// oldestValues[i] has the two oldest distinct values that reads[i:] returned. looksLikeReplay needs
-	// the oldest value other than a given one, and one of the two is always that. The field is nil
-	// until computeOldestValues is called.
-	oldestValues [][2]written.State
 }
 
 // opWithValue is an operation, and the value that it wrote or returned. The value is a written.State,

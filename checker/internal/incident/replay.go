@@ -23,7 +23,7 @@ import (
 //
 // The value 2 is never read again, so it looks lost. But n1 had the 2, and no fault hit n1, so the
 // cluster still had it. This file looks for a node like n1. If there is one, the report says that n2
-// was replaying its log, and does not warn of lost writes. The verdict is the same either way.
+// was replaying its log. The verdict is the same either way.
 //
 // Times are given as positions, which are indexes of events in the history.
 

@@ -49,7 +49,7 @@ func (c confirmer) isFor(kind checker.Kind) bool { return slices.Contains(c.kind
 func confirmersOf(model checker.Model) []confirmer {
 	switch model {
 	case checker.Register, checker.CASRegister, checker.VersionedRegister, checker.Leadership:
-		return slices.Concat(ofRegisters, ofSystemLogs, ofCausality)
+		return slices.Concat(ofRegisters, ofFailovers, ofSystemLogs, ofCausality)
 	case checker.ListAppend, checker.RWRegister:
 		return slices.Concat(ofTransactions, ofCycles, ofCausality)
 	case checker.Log:

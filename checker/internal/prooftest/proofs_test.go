@@ -19,6 +19,7 @@ var generators = []struct {
 }{
 	{"registers", 40_000, dice.registers},
 	{"sessions", 5_000, dice.sessions},
+	{"failovers", 10_000, dice.failovers},
 	{"objects", 15_000, dice.objects},
 	{"replicas", 10_000, dice.replicatedObjects},
 	{"transactions", 40_000, dice.transactions},

@@ -184,11 +184,11 @@ func TestAReplayIsNoLoss(t *testing.T) {
 		replay, lost bool
 	}{
 		{"the writer has it", begun + restart + caughtUp, true, false},
-		{"another node returns it", "0s b leads; " + begun + restart + "6.5s c read y; " + caughtUp, true, false},
+		{"only a follower returns it", "0s b leads; " + begun + restart + "6.5s c read y; " + caughtUp, true, true},
 		{"it comes back", "1s b write x; 2s b write y; 3s b read y; " + restart + "7s b read y", true, false},
 		{"no restart", begun + "4s start-pause b; 5s stop-pause b; 6s b read x; " + caughtUp, false, false},
 		{"the writer was cut off", begun + "4s start-isolate a; 5s stop-isolate a; 6s b read x; " + caughtUp, false, true},
-		{"a third node was killed", begun + "4s start-kill c; 5s stop-kill c; 6s b read x; " + caughtUp, false, true},
+		{"a third node was killed", begun + "4s start-kill c; 5s stop-kill c; 6s b read x; " + caughtUp, false, false},
 		{"another leader", "0s a leads; " + begun + "4s start-pause b; 5s stop-pause b; 5.5s c leads; 6s b read x; " + caughtUp, false, true},
 		{"both went back", begun + "4s start-pause b; 5s stop-pause b; 6s b read x; 6.5s a read x; " + caughtUp, false, true},
 		{"the writer restarted too", begun + "3.5s start-kill a; 3.6s stop-kill a; " + restart + caughtUp, false, true},

@@ -102,10 +102,6 @@ func (x *Index) Writes(key Key) []Entry { return x.writes()[x.slotOf(key)] }
 // Reads returns the reads of a key that returned something, in order of invocation.
 func (x *Index) Reads(key Key) []Entry { return x.reads()[x.slotOf(key)] }
 
-// PrepareReads builds the lists that Reads returns, so that its first call need not. It may run
-// while other goroutines use the index.
-func (x *Index) PrepareReads() { x.reads() }
-
 // Register returns the table of the values of a key, or nil if the key is no register.
 func (x *Index) Register(key Key) *Register {
 	r, _ := x.objectOf(key).(*Register)

@@ -32,6 +32,9 @@ type Write struct {
 	index int32 // into Register.writes, or -1 for the initial value
 }
 
+// Number returns 0 for the initial value, and counts the writes of the register from 1.
+func (w *Write) Number() int { return int(w.index) + 1 }
+
 // IsInitial reports whether the Write stands for the initial value.
 func (w *Write) IsInitial() bool { return w.Operation == nil }
 

@@ -182,12 +182,10 @@ func (r *Result) chooseIncident() {
 // collectDoubts returns the reasons not to pass under any policy. Usually these are the subject's
 // doubts.
 //
-// The verdict can also have a doubt that the subject lacks, such as that the run failed. The
-// consistency level None reveals such a doubt. That level requires nothing, so it holds unless a
-// doubt has made it undecided.
+// The verdict can also have a doubt that the subject lacks, such as that the run failed.
 func (r *Result) collectDoubts() []checker.Note {
 	v := r.Verdict.CompletedByLog() // the log may settle what the history leaves open
-	if len(r.Subject.Doubts) == 0 && v.Levels[checker.None] == checker.Undecided {
+	if len(r.Subject.Doubts) == 0 && v.IsInDoubt() {
 		return []checker.Note{{Code: checker.CodeNotDecided, Text: "the history shows less than it seems to; see the warnings"}}
 	}
 	return r.Subject.Doubts

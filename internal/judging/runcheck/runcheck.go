@@ -148,16 +148,20 @@ func JudgeHistory(ctx context.Context, info *runs.Info, h *histories.History, lo
 // addRunWarnings adds the warnings in recorded to v, and the warnings that follow from the run's
 // settings and history.
 func addRunWarnings(v *checker.Verdict, info *runs.Info, h *histories.History, recorded []checker.Note) {
+	silenced := silencedLeaderWarnings(info, h, v.Tested)
 	warnings := slices.Concat(
 		guardsOffWarnings(info),
 		recorded,
 		noDeposedLeaderWarnings(info, h, v.Tested),
-		silencedLeaderWarnings(info, h, v.Tested),
+		silenced,
 		noRecoveryWarnings(info, v.Tested),
 		nodesDownWarnings(info, h),
 	)
 	for _, n := range warnings {
 		v.Warn(n.Code, n.Text)
+	}
+	if len(silenced) > 0 && v.Facts != nil {
+		v.Facts.LeaderWasSilenced = true
 	}
 	// The checker may have advised changing the load (CodeTryLoad). Drop that general advice if the
 	// user's own system has a more specific warning (CodeSystemRemark), such as that its programs

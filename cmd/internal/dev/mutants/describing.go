@@ -37,9 +37,9 @@ var describing = map[string][]string{
 }
 
 // describingPackages lists packages that are treated like the files in describing. The files named here
-// are exceptions, since policies count the writes that appear lost, and the periods of deposed leaders.
+// are exceptions, since policies count the periods of deposed leaders.
 var describingPackages = map[string][]string{
-	"checker/internal/incident": {"setbacks.go", "register_ops.go", "periods.go"},
+	"checker/internal/incident": {"periods.go"},
 	"checker/internal/narrate":  nil,
 	"checker/internal/words":    nil,
 }

@@ -1,0 +1,184 @@
+package checker
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
+	"github.com/stalemate-io/stalemate/checker/internal/missed"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// A check finds the facts first, and applies requirements last:
+//
+//	history, model, initial values ─► analyze ─► analysis ─► decide(requirements) ─► Verdict
+//
+// This file has the first half, and decide.go the second. No function here receives a promise, so the
+// same history has the same losses and stuck nodes whatever is required of it.
+
+// subject is a history with its model and initial values.
+type subject struct {
+	h     *histories.History
+	model *descriptor
+	// given has only the options that say what the history means, and how long a search may take.
+	given *Options
+	state checkState
+}
+
+func newSubject(h *histories.History, d *descriptor, o *Options, state checkState) subject {
+	given := &Options{Model: Model{d}, Initial: o.Initial, Default: o.Default, Engine: o.Engine, Timeout: o.Timeout, MemoryMB: o.MemoryMB}
+	return subject{h: h, model: d, given: given, state: state}
+}
+
+func (s subject) index() *written.Index { return s.state.indexOf(s.h, Model{s.model}, s.given) }
+
+// orderFacts is what the checks of the levels have found, without the answer to any promise.
+type orderFacts struct {
+	// linearizable and orderedLag are the answers for what the clients saw. logged has the levels after the
+	// system's own log has resolved unknown outcomes.
+	linearizable, orderedLag Answer
+	logged                   map[Level]Answer
+	// These have an element for each of History.Paths.
+	isPathLinearizable, pathOnlyLags []bool
+	// hasLinearizablePath is set if the history, or any one of its paths, is linearizable.
+	hasLinearizablePath bool
+	// isOnlyStuck is set if ordered lag is broken, but only by stale final reads.
+	isOnlyStuck bool
+	// lostByLog is nil unless a complete log was compared with the history. lostInAnomalies counts the
+	// losses that the checks of messages and transactions have proved.
+	lostByLog       *Lost
+	lostInAnomalies int
+	hasLog          bool
+}
+
+// orderFacts collects them from the verdict of the level checks. paths is History.Paths.
+func (v *Verdict) orderFacts(paths []string) orderFacts {
+	logged := v.CompletedByLog()
+	f := orderFacts{
+		linearizable: v.Levels[Linearizable], orderedLag: v.Levels[OrderedLag], logged: logged.Levels, isOnlyStuck: v.Levels[OrderedLag] == Violated,
+		lostByLog: v.Lost, lostInAnomalies: max(v.ProvenLosses(), logged.ProvenLosses()), hasLog: v.WithLog != nil,
+	}
+	for _, name := range paths {
+		own := logged.Paths[pathName(name)]
+		f.isPathLinearizable = append(f.isPathLinearizable, own != nil && own.Levels[Linearizable] == Holds)
+		f.pathOnlyLags = append(f.pathOnlyLags, v.verdictOfPath(name).Levels[OrderedLag] == Holds)
+	}
+	for _, part := range append(slices.Collect(maps.Values(logged.Paths)), logged) {
+		f.hasLinearizablePath = f.hasLinearizablePath || part.Levels[Linearizable] == Holds
+		for kind := range part.AnomalyCounts {
+			f.isOnlyStuck = f.isOnlyStuck && (kind == KindStuck || !kind.Breaks(OrderedLag))
+		}
+	}
+	return f
+}
+
+// analysis has the facts about a whole history. Nothing in it is shortened.
+type analysis struct {
+	// misses accounts for the writes that reads lacked.
+	misses *missed.Account
+	lost   provenLosses
+	loss   lossEvidence
+	// silentReads counts, for each of History.Paths on which no read succeeded, the reads that were tried.
+	silentReads []int
+	// doubts say why the history shows less than it seems to, whatever is required.
+	doubts []Note
+}
+
+func (s subject) analyze(ctx context.Context, order orderFacts) analysis {
+	a := analysis{misses: &missed.Account{}, silentReads: readsOfSilentPaths(s.h, Model{s.model})}
+	if lacksRealTime(s.h) { // all further steps compare the times of operations
+		return a
+	}
+	if order.linearizable != Holds && (s.model.subject == OfObjects || s.model.subject == OfTransactions) {
+		a.misses = s.accountForMisses(ctx, order)
+	}
+	a.lost = s.proveLosses(order, a.misses)
+	a.loss = s.collectLossEvidence(order, a.misses, a.lost)
+	if !settled(s.h) {
+		a.doubts = append(a.doubts, Note{Code: CodeUnsettled, Text: "the system had not settled before the final reads"})
+	}
+	// In the model Leadership, clients read from every node at the end. A node that does not answer then
+	// may hide a wrong state.
+	if final := recorded.FinalReads(s.h); final != histories.Open && s.model.valuesAreLeaders {
+		for _, why := range nodesWithoutFinalAnswer(s.h, final) {
+			a.doubts = append(a.doubts, Note{Code: CodeNoFinalAnswer, Text: why})
+		}
+	}
+	return a
+}
+
+func (s subject) accountForMisses(ctx context.Context, order orderFacts) *missed.Account {
+	search := s.newStaleSearch()
+	return missed.NewAccount(missed.Input{
+		History: search.h, Index: s.index(), Roles: Model{s.model}.rolesIn(s.h), Timeline: s.state.timelineOf(s.h, Model{s.model}, s.given),
+		Kind: s.model.valueKind(), HasLists: s.model.collectsElements && s.model.subject == OfTransactions,
+		IsOnRecord: s.keysOnRecord(order), IsLinearizable: order.isPathLinearizable,
+		MayBeStale: func(read, first *histories.Operation, changes []written.Entry) bool {
+			return search.mayBeStale(ctx, read, first, changes)
+		},
+	})
+}
+
+// keysOnRecord returns a function that reports whether the system itself has said which writes to a key it
+// kept. It can say so in its own log, or in an event "store-has".
+func (s subject) keysOnRecord(order orderFacts) func(written.Key) bool {
+	// A complete log covers all keys, unless it was only made up from the lists in the final reads.
+	if order.hasLog && order.lostByLog != nil && !s.state.hasOnlyLastLists {
+		return func(written.Key) bool { return true }
+	}
+	named := map[histories.Value]bool{}
+	for _, key := range s.h.StoreHas().Keys {
+		named[key] = true
+	}
+	return func(key written.Key) bool { return key >= 0 && len(named) > 0 && named[s.h.Keys[key]] }
+}
+
+// staleSearch decides whether single reads are stale, for the objects whose values do not show that.
+type staleSearch struct {
+	*check
+	// work counts the changes that were searched so far.
+	work int
+}
+
+const maxStaleSearchWork = 1 << 22
+
+func (s subject) newStaleSearch() *staleSearch {
+	c := &check{h: s.h.Fork(), model: s.model, options: s.given} // a fork, since specOf adds values
+	if s.model.object != nil {
+		c.spec = specOf(c.h, s.model.object, s.given)
+	}
+	return &staleSearch{check: c}
+}
+
+// mayBeStale reports whether a read is not shown to be linearizable together with the changes of its key.
+// The other reads are left out, since they may be stale too.
+func (s *staleSearch) mayBeStale(ctx context.Context, read, first *histories.Operation, changes []written.Entry) bool {
+	if s.work > maxStaleSearchWork {
+		return true
+	}
+	s.work += len(changes)
+	index := recorded.IndexOf(s.h, read)
+	ops := []int32{index}
+	// The initial state may be unknown, as in a bank. The key's first read shows it, unless it came after a change.
+	if !slices.ContainsFunc(changes, func(change written.Entry) bool { return change.Precedes(first) }) {
+		ops = append(ops, recorded.IndexOf(s.h, first))
+	}
+	for _, change := range changes {
+		ops = append(ops, recorded.IndexOf(s.h, change.Operation))
+	}
+	slices.Sort(ops)
+	found := linear.CheckKey(ctx, s.h, read.Key, slices.Compact(ops), s.searched(), s.searchOptions())
+	// The changes may also contradict each other, so the read must be among the operations of the proof.
+	return found.Answer == linear.Undecided || (len(found.Failures) > 0 && slices.Contains(found.Failures[0].Witness, index))
+}
+
+// hasRegistersAsKeys reports whether each operation of the model accesses one key, and each key is
+// a separate register. That is true of the model key-value, although its clients may also append.
+// It is not true of model.Registers, which treats several registers as one object.
+func (d *descriptor) hasRegistersAsKeys() bool {
+	return d.subject == OfObjects && d.valueKind() == written.Registers && d.object != model.Registers
+}

@@ -1,0 +1,131 @@
+package checker
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker/internal/missed"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// decide completes v, which has the levels of each path, from the analysis of the whole history and the
+// requirements in o. A fact changes a level, and never directly the answer to a promise. So a policy,
+// which reads the levels, comes to the same answer as the promise does.
+func (v *Verdict) decide(h *histories.History, a analysis, o *Options) {
+	v.decideLostAtNextLeader(h, a.misses, o)
+	v.addProvenLosses(a.lost)
+	if !lacksRealTime(h) {
+		v.addLossDecision(a.loss)
+	}
+	v.decideSplit(h, a.misses.Split, o)
+	v.decideBehind(h, a.misses.Behind, o)
+	v.decideSilentPaths(h, a.silentReads, o)
+	for _, doubt := range a.doubts {
+		v.Doubt(doubt.Code, doubt.Text)
+	}
+	v.setHolds()
+}
+
+// selects reports whether the reads of a path are to be checked.
+func (o *Options) selects(path string) bool {
+	return len(o.Paths) == 0 || slices.Contains(o.Paths, pathName(path))
+}
+
+// decideLostAtNextLeader breaks ordered lag on the paths whose reads prove that a leader went on without a
+// write. Such a leader never catches up.
+func (v *Verdict) decideLostAtNextLeader(h *histories.History, misses *missed.Account, o *Options) {
+	// Earlier releases found such a loss only as a fork, so a policy may allow it under that name.
+	if slices.Contains(o.Allowed, KindRolledBack) || slices.Contains(o.Allowed, KindFork) {
+		return
+	}
+	x := &explainer{h: h}
+	isBroken := map[int16]bool{}
+	for _, e := range misses.Lost {
+		path := h.Paths[e.Read.Path]
+		if isBroken[e.Read.Path] || !o.selects(path) {
+			continue
+		}
+		isBroken[e.Read.Path] = true
+		write := recorded.IndexOf(h, e.Lost[0])
+		own := recorded.IndexOf(h, e.OwnWrite)
+		read := recorded.IndexOf(h, e.Read)
+		proof := Anomaly{
+			Kind: KindRolledBack, Key: x.key(e.Read.Key), Node: h.Nodes[e.Read.Node], Witness: x.witness(write, own, read),
+			Text: fmt.Sprintf("%s; the next leader acknowledged a write of its own in event %d, and afterwards still lacked it: %s", x.text(write), e.OwnWrite.Completed, x.text(read)),
+		}
+		v.limitOrderedLag(path, Note{Text: "the leader " + proof.Node + " went on without an acknowledged write"}, &proof)
+	}
+}
+
+// decideSplit withholds ordered lag if two nodes seem to have gone separate ways.
+func (v *Verdict) decideSplit(h *histories.History, split *missed.Split, o *Options) {
+	if split == nil {
+		return
+	}
+	write := split.First.Write()
+	text := fmt.Sprintf("%s and %s both acknowledged writes from %s to %s, and neither returned any of the other's, which looks like a split brain",
+		h.Nodes[write.Node], h.Nodes[split.First.Read.Node], words.Moment(write.Return, write.Completed), words.Moment(split.Last.Read.Return, split.Last.Read.Completed))
+	if len(h.Terms()) == 0 {
+		text += "; to tell, record which node leads"
+	}
+	if path := h.Paths[split.Last.Read.Path]; o.selects(path) {
+		v.limitOrderedLag(path, Note{Code: CodeNotDecided, Text: text}, nil)
+	}
+}
+
+// decideBehind reports the nodes whose last read was stale, and that have no final read:
+//
+//	write 1 at n1; read nil at n2; the system settles; read 1 at n1
+//
+// Nothing shows that n2 caught up. If it also looks stuck, and other nodes did get final reads, the history
+// does not show ordered lag. Many healthy histories have no final reads at all, and then get only a warning.
+func (v *Verdict) decideBehind(h *histories.History, behind []missed.Behind, o *Options) {
+	const text = "no final read shows whether %s caught up after %s"
+	hasFinalReads := recorded.FinalReads(h) != histories.Open
+	var names []string
+	stuckByPath := make([][]string, len(h.Paths))
+	for _, b := range behind {
+		path := h.Paths[b.Read.Path]
+		if !o.selects(path) {
+			continue
+		}
+		name := cmp.Or(h.Nodes[b.Read.Node], "a client") + words.Prefixed(" on path ", path)
+		names = append(names, name)
+		if b.LooksStuck && !slices.Contains(o.Allowed, KindStuck) {
+			stuckByPath[b.Read.Path] = append(stuckByPath[b.Read.Path], name)
+		}
+	}
+	v.LookStuck = slices.Compact(slices.Sorted(slices.Values(slices.Concat(stuckByPath...))))
+	if hasFinalReads && len(v.LookStuck) > 0 {
+		why := Note{Code: CodeNoFinalAnswer, Text: fmt.Sprintf(text, listSomeNodes(v.LookStuck), "being stale for seconds with no fault in force")}
+		v.Warn(why.Code, why.Text)
+		for path, stuck := range stuckByPath {
+			if len(stuck) > 0 {
+				v.limitOrderedLag(h.Paths[path], why, nil)
+			}
+		}
+		return
+	}
+	// Without final reads, a stale last read is common. It is worth a warning only in a pass that has no other.
+	loss := v.JudgeLoss().Status
+	isQuietPass := v.Kept == Holds && loss != LossSuspected && loss != LossProven
+	if len(names) > 0 && (hasFinalReads || isQuietPass) {
+		v.Warn(CodeNoFinalReads, fmt.Sprintf(text, listSomeNodes(names), "a last read that was stale"))
+	}
+}
+
+// maxNodesInWarning is how many nodes a warning names.
+const maxNodesInWarning = 6
+
+// listSomeNodes lists the first few names in sorted order, and counts the rest.
+func listSomeNodes(names []string) string {
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	if more := len(names) - maxNodesInWarning; more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNodesInWarning], ", "), more)
+	}
+	return words.Nodes(names)
+}

@@ -1,0 +1,94 @@
+package checker
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+)
+
+// Facts is what the conditions of a policy are decided from, besides the levels, the failovers and the
+// decision about lost writes. Warnings and the lists of a verdict are written for people, and may be
+// shortened. Facts covers everything that the check found.
+type Facts struct {
+	// DeposedLeaders has the deposed leaders that served wrong reads, one for each set of assumptions.
+	DeposedLeaders []DeposedLeader `json:"deposed_leaders,omitempty"`
+	// OpenReads has the wrong reads of which the history does not show whether a deposed leader served them,
+	// one for each episode.
+	OpenReads []*OpenRead `json:"open_reads,omitempty"`
+	// UnexplainedMisses counts the periods in which a node lacked a write that nothing shows to be kept or lost.
+	UnexplainedMisses int `json:"unexplained_misses,omitempty"`
+	// UntestedPromises has those of Verdict.SilentPaths of which something was promised.
+	UntestedPromises []string `json:"untested_promises,omitempty"`
+	// HasInternalError is set if a bug in stalemate cut a part of the analysis short.
+	HasInternalError bool `json:"has_internal_error,omitempty"`
+	// HasUncheckedWork is set if the history has events "works" that were ignored.
+	HasUncheckedWork bool `json:"has_unchecked_work,omitempty"`
+	// IsBriefElection is set if an election is so short that the unit of its times is probably wrong.
+	IsBriefElection bool `json:"is_brief_election,omitempty"`
+	// LeaderWasSilenced is set by a run whose own write kept an old leader from answering.
+	LeaderWasSilenced bool `json:"leader_was_silenced,omitempty"`
+}
+
+// DeposedLeader says that a node served wrong reads after it had been replaced.
+type DeposedLeader struct {
+	Text    string      `json:"text"`
+	Assumes Assumptions `json:"assumes,omitempty"`
+}
+
+// KnownFacts returns v.Facts. For a verdict of an earlier release, which has none, it derives them from the
+// verdict's episodes and warnings.
+func (v *Verdict) KnownFacts() Facts {
+	if v.Facts != nil {
+		return *v.Facts
+	}
+	f := Facts{
+		HasInternalError:  v.Warns(CodeInternalError) || v.hasPath(func(p *Verdict) bool { return p.Warns(CodeInternalError) }),
+		HasUncheckedWork:  v.Warns(CodeUncheckedWork),
+		IsBriefElection:   v.Warns(CodeBriefElection),
+		LeaderWasSilenced: v.Warns(CodeLeaderSilenced),
+	}
+	if v.Warns(CodePromiseUntested) {
+		f.UntestedPromises = v.SilentPaths
+	}
+	f.addEpisodes(v)
+	return f
+}
+
+// addEpisodes adds what the episodes of v show about deposed leaders. The check against the system's own log
+// may have found further episodes, since the log shows which writes of unknown outcome took effect.
+func (f *Facts) addEpisodes(v *Verdict) {
+	all := slices.Concat(v.RankedEpisodes(nil), v.omittedEpisodes)
+	if logged := v.CompletedByLog(); logged != v {
+		all = slices.Concat(all, logged.Episodes, logged.omittedEpisodes)
+	}
+	for _, e := range all {
+		assumesTheSame := func(d DeposedLeader) bool { return d.Assumes == e.Assumes }
+		switch {
+		case e.DeposedLeader && !slices.ContainsFunc(f.DeposedLeaders, assumesTheSame):
+			f.DeposedLeaders = append(f.DeposedLeaders, DeposedLeader{Text: e.Summary() + prefixed(" on path ", e.Path), Assumes: e.Assumes})
+		case !e.DeposedLeader && e.Open != nil:
+			f.OpenReads = append(f.OpenReads, e.Open)
+		}
+	}
+}
+
+// addTo passes the deposed leaders and the open reads on to package leaders.
+func (f *Facts) addTo(findings *leaders.Findings) {
+	for _, d := range f.DeposedLeaders {
+		findings.Deposed = append(findings.Deposed, leaders.Violated(d.Text, d.Assumes))
+	}
+	for _, open := range f.OpenReads {
+		findings.Open = append(findings.Open, (*leaders.OpenRead)(open))
+	}
+}
+
+// IsInDoubt reports whether the history shows less than it seems to, so that nothing may pass. See Doubt.
+func (v *Verdict) IsInDoubt() bool {
+	return v.Levels[None] == Undecided // every history keeps that level, so only a doubt makes it undecided
+}
+
+// reportInternalError records a panic that safely has caught.
+func (v *Verdict) reportInternalError(text string) {
+	v.hasInternalError = true
+	v.Warn(CodeInternalError, text)
+}

@@ -1,0 +1,24 @@
+// Package missed accounts for every write that a read lacked. It receives a history with its timeline of
+// leaders, and returns an [Account]. It never sees what was required.
+//
+// A stale read looks the same whether its node lags or the write is lost:
+//
+//	write 1 at n1; write 2 at n1; read 1 at n2; write 3; read 3 at n2
+//
+// So each such read is listed as an [Entry] (list.go), and begins as unexplained. The first rule of one
+// table (rules.go) that finds evidence explains the entry: the write was kept, or it is lost. If no
+// rule applies, the entry stays unexplained, and a condition that it could break is undecided.
+//
+// The rules that find a write kept come before the rule that finds it lost. So removing a rule never
+// turns an entry into a kept one, and a pattern that nobody has thought of cannot pass.
+//
+// Three nodes matter to an entry. The reader served the read. The holder had the write first, and is
+// usually the leader of that time. A successor takes the writes after the holder. Package leaders says
+// who they are.
+//
+// Two further questions are asked of the entries: whether a node that never caught up looks stuck
+// (stuck.go), and whether two nodes went on without each other's writes (split.go).
+//
+// Times only limit what a rule may excuse. For example, a history may end just before a node catches
+// up, but that excuses no more than a second of lag.
+package missed

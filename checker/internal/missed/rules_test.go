@@ -1,0 +1,156 @@
+package missed
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/internal/testing/asyncstore"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
+)
+
+// inputOf takes the path "sync" for linearizable, and the key "recorded" to be in the system's own record.
+func inputOf(t *testing.T, kind written.Kind, steps ...string) Input {
+	t.Helper()
+	h := script.History(t, steps...).Fork()
+	roles := recorded.RolesIn(h, nil, nil)
+	index := written.NewIndex(h, roles, kind, model.Spec{Model: model.Register, Fallback: model.NilDatum, NilReads: model.NilAbsent})
+	in := Input{History: h, Index: index, Roles: roles, Timeline: leaders.NewTimeline(h, roles, index, false), Kind: kind}
+	in.IsOnRecord = func(key written.Key) bool { return h.Keys[key].String() == "recorded" }
+	for _, path := range h.Paths {
+		in.IsLinearizable = append(in.IsLinearizable, path == "sync")
+	}
+	return in
+}
+
+func without(n int) []rule { return slices.Delete(slices.Clone(rules), n, n+1) }
+
+// obstacles returns the positions of the reads that keep a condition from holding.
+func obstacles(a *Account) (positions []int32) {
+	for _, e := range slices.Concat(a.Unexplained, a.Lost) {
+		positions = append(positions, e.Read.Invoked)
+	}
+	return positions
+}
+
+func TestSwitchingOffARuleCreatesNoPass(t *testing.T) {
+	t.Parallel()
+	kinds := map[string]written.Kind{"write": written.Registers, "add": written.Sets, "count": written.Counters}
+	for seed := range uint64(scale.Count(t, 20_000)) {
+		story := asyncstore.Generate(seed)
+		in := inputOf(t, kinds[story.Kind], story.Steps...)
+		whole := NewAccount(in)
+		for n, r := range rules {
+			reduced := accountWith(in, without(n))
+			for _, position := range obstacles(whole) {
+				if !slices.Contains(obstacles(reduced), position) {
+					t.Fatalf("seed %d: without the rule %q, the read at event %d is cleared\n%s", seed, r.name, position, story)
+				}
+			}
+			if !slices.Equal(reduced.Behind, whole.Behind) {
+				t.Fatalf("seed %d: without the rule %q, other nodes are behind\n%s", seed, r.name, story)
+			}
+		}
+	}
+}
+
+// Each story is explained by its rule and by no other. Its counterexample differs in one step, and is unexplained.
+func TestEachRuleNeedsItsEvidence(t *testing.T) {
+	t.Parallel()
+	const (
+		begun  = "0s a leads; 1s a write x 1; 2s a write x 2; "
+		killed = begun + "2.1s start-kill a; 4s b leads; "
+		goesOn = "; 10s b write x 3; 11s c read x 3"
+	)
+	examples := map[string]struct{ story, counterexample string }{
+		"the system's own record decides":         {"a write recorded 1; a read recorded nil", "a write x 1; a read x nil"},
+		"a follower lags behind a healthy holder": {begun + "3s c read x 1; 4s a write x 3; 5s c read x 3", killed + "9s c read x 1" + goesOn},
+		"the reader catches up":                   {killed + "5s b read x 1; 6s b read x 2", killed + "5s b read x 1; 6s c read x 2"},
+		"the writes of the key have moved away from the reader": {
+			"1s b write x 1; 2s a write x 2; 2.5s c write y 1; 3s b read x 1; 4s a write x 3; 5s a read x 3",
+			"1s b write x 1; 2s a write x 2; 2.5s c write y 1; 3s b read x 1; 4s c write x 3; 5s a read x 3",
+		},
+		"a follower had a fault of its own": {
+			killed + "1.5s start-isolate c; 9s c read x 1; 9.5s stop-isolate c" + goesOn,
+			killed + "1.5s start-isolate d; 9s c read x 1; 9.5s stop-isolate d" + goesOn,
+		},
+		"the reader was a deposed leader": {
+			"0s a leads; 1s a write x 1; 2s c write x 2; 3s b leads; 4s a read x 1; 5s b write x 3; 6s a read x 3",
+			"0s a leads; 1s a write x 1; 2s a write x 2; 3s b leads; 4s a read x 1; 5s b write x 3; 6s a read x 3",
+		},
+		"a survivor shows the write": {killed + "8s d read x 2; 9s c read x 1" + goesOn, killed + "8s a read x 2; 9s c read x 1" + goesOn},
+		"a successor shows the write": {
+			killed + "5s b read x 1; 6s c leads; 7s c read x 2",
+			killed + "5s b read x 1; 6s d leads; 7s c read x 2",
+		},
+		"a leader applies its own write late": {
+			"0s a leads; 1s a write x 1; 2s b write x 2; 2.01s a read x 1; 3s a write x 3; 4s a read x 3",
+			"0s a leads; 1s a write x 1; 2s a write x 2; 2.01s a read x 1; 3s a write x 3; 4s a read x 3",
+		},
+		"the next version builds on the write": {
+			"a leads; a write x 1 version=1; a write x 2 version=2; start-kill a; b leads; b read x 1 version=1; b write x 3 version=3",
+			"a leads; a write x 1 version=1; a write x 2 version=2; start-kill a; b leads; b read x 1 version=1; b write x 3 version=30",
+		},
+		"a linearizable read follows": {killed + "9s c read x 1" + goesOn + " path=sync", killed + "9s c read x 1" + goesOn + " path=local"},
+		"the next leader went on without the write": {
+			killed + "5s b write y 1; 6s b read x 1",
+			killed + "5s b read x 1; 6s b write y 1",
+		},
+	}
+	for n, r := range rules {
+		example, exists := examples[r.name]
+		if !exists {
+			t.Fatalf("the rule %q has no example", r.name)
+		}
+		in := inputOf(t, written.Registers, example.story)
+		if a := NewAccount(in); len(a.Unexplained) > 0 || (len(a.Lost) > 0) != (r.fate == Lost) {
+			t.Errorf("%s: %d entries are unexplained, and %d lost", r.name, len(a.Unexplained), len(a.Lost))
+		}
+		if a := accountWith(in, without(n)); len(a.Unexplained) == 0 {
+			t.Errorf("%s: another rule explains the example too", r.name)
+		}
+		if a := NewAccount(inputOf(t, written.Registers, example.counterexample)); len(a.Unexplained) == 0 {
+			t.Errorf("%s: the counterexample is explained", r.name)
+		}
+	}
+}
+
+func TestWhichNodesLookStuck(t *testing.T) {
+	t.Parallel()
+	const begun = "0s a leads; 1s a write x 1; 1.5s c read x 1; "
+	for steps, want := range map[string]bool{
+		"2s a write x 2; 4s c read x 1":                                     false,
+		"2s a write x 2; 9s c read x 1":                                     true,
+		"2s start-isolate c; 3s a write x 2; 60s c read x 1":                false,
+		"2s start-kill a; 3s b leads; 4s b write x 2; 60s c read x 1":       true,
+		"2s start-isolate a; 3s b leads; 4s b write x 2; 60s c read x 1":    true,
+		"2s start-isolate a; 3s b leads; 4s b write x 2; 60s a read x 1":    false,
+		"2s a write x 2; 3s start-kill a; 60s c read x 1":                   false, // nobody has led since
+		"2s start-kill c; 3s a write x 2; 9s c read x 1; 60s c read x 1":    true,  // it has restarted
+		"2s a write x 2 info; 3s b read x 2; 9s b read x 2; 60s c read x 1": true,
+	} {
+		behind := NewAccount(inputOf(t, written.Registers, begun+steps)).Behind
+		if len(behind) != 1 || behind[0].LooksStuck != want {
+			t.Errorf("%s: got %+v, want one node that looks stuck: %v", steps, behind, want)
+		}
+	}
+}
+
+func TestASplitNeedsTwoSidesThatGoOnApart(t *testing.T) {
+	t.Parallel()
+	const begun = "1s a write x 1; 2s b write x 2; 3s a read x 1; 4s a write x 3; "
+	for steps, want := range map[string]bool{
+		"5s b read x 2; 6s b write x 4":                                      true,
+		"5s b read x 3; 6s b write x 4":                                      false,
+		"4.5s a read x 3; 5s b read x 2":                                     false, // b takes no further write
+		"4.2s c write y 1; 4.5s a read y 1; 20s b read x 2; 21s b write x 4": false,
+	} {
+		if split := NewAccount(inputOf(t, written.Registers, begun+steps)).Split; (split != nil) != want {
+			t.Errorf("%s: got %+v, want a split: %v", steps, split, want)
+		}
+	}
+}

@@ -1,0 +1,63 @@
+package missed
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Split is a time in which two nodes acknowledged writes, and each went on without the other's:
+//
+//	write 1 at n1; read nil at n2; write 2 at n2; read 1 at n1; write 3 at n1; read 2 at n2
+//
+// One order explains these reads, so they look like lag. But nothing shows that the nodes are connected.
+type Split struct {
+	// First and Last are the first and the last entry of that time. Their nodes may be the same.
+	First, Last *Entry
+}
+
+// overwritesLackedWrite reports whether the reader goes on with writes of its own, without another node's
+// write that it lacks.
+func (s *situation) overwritesLackedWrite() bool {
+	write := s.Write()
+	if s.Read.Node == write.Node || s.Read.Node == 0 || write.Node == 0 || !s.WritesOn {
+		return false
+	}
+	var next *histories.Operation
+	if s.Next != nil {
+		next = s.source.sourceOf(s.Next)
+	}
+	return next == nil || next.Node == s.Read.Node
+}
+
+// findSplit returns the first split that lasts beyond briefLag and has an unexplained entry, or nil. It takes
+// the entries for which overwritesLackedWrite is true, in order.
+func (a *accountant) findSplit(entries []*Entry) *Split {
+	// A period ends as soon as one of the two nodes returns a write of another node.
+	type period struct {
+		first, last                  *Entry
+		isMutual, hasUnexplainedRead bool
+	}
+	if !slices.ContainsFunc(entries, func(e *Entry) bool { return e.Fate == Unexplained }) {
+		return nil
+	}
+	periods := map[[2]int16]*period{}
+	for _, e := range entries {
+		pair := [2]int16{min(e.Read.Node, e.Write().Node), max(e.Read.Node, e.Write().Node)}
+		found := periods[pair]
+		hasFollowed := func(node int16) bool {
+			return a.writers(e.Key).HasFollowed(node, found.last.Read.Invoked, e.Read.Invoked)
+		}
+		if found == nil || slices.ContainsFunc(pair[:], hasFollowed) {
+			found = &period{first: e}
+			periods[pair] = found
+		}
+		found.last = e
+		found.isMutual = found.isMutual || e.Read.Node != found.first.Read.Node
+		found.hasUnexplainedRead = found.hasUnexplainedRead || e.Fate == Unexplained
+		if found.isMutual && found.hasUnexplainedRead && timeBetween(found.first.Write().Return, e.Read.Call) >= briefLag {
+			return &Split{First: found.first, Last: e}
+		}
+	}
+	return nil
+}

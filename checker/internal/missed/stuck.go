@@ -1,0 +1,77 @@
+package missed
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Behind is the last read of a key at a node, if that read was stale and came before the final reads.
+type Behind struct {
+	Read *histories.Operation
+	// LooksStuck is set if the node had been behind for longLag, and no fault explains that.
+	LooksStuck bool
+}
+
+// findBehind takes the entries that end the reads of their nodes. It leaves out the former leaders on paths
+// that only leaders serve, since such a node no longer answers there.
+func (a *accountant) findBehind(last []*Entry) (all []Behind) {
+	final := recorded.FinalReads(a.History)
+	isLeaderOnly := sync.OnceValue(func() []bool { return leaders.LeaderOnlyPaths(a.History, false /* onlyClusterLeaders */) })
+	for _, e := range last {
+		later := sentBetween(a.Index.Reads(e.Key), e.Read.Invoked+1, histories.Open)
+		// A counter may end with sums that are large enough, but do not count as complete.
+		isReadAgain := slices.ContainsFunc(later, func(read written.Entry) bool {
+			return read.Path == e.Read.Path && (read.Node == e.Read.Node || isLeaderOnly()[read.Path])
+		})
+		if e.Read.Invoked < final && !isReadAgain {
+			all = append(all, Behind{Read: e.Read, LooksStuck: a.faultFreeLag(e) >= longLag})
+		}
+	}
+	return all
+}
+
+// faultFreeLag returns for how long the reader has lacked a write since the last fault that may have held it up.
+func (a *accountant) faultFreeLag(e *Entry) int64 {
+	since := e.Missed.Return
+	if g, isGrowing := e.source.(*growingReads); isGrowing && a.Kind == written.Counters {
+		since = g.missedByValue(written.Entry{Operation: e.Read}).Return // each short sum may have lacked another addition
+	}
+	for i := range a.faults {
+		if f := &a.faults[i]; f.Start < e.Read.Completed {
+			since = max(since, min(a.endOfEffect(f, e), e.Read.Call))
+		}
+	}
+	return timeBetween(since, e.Read.Call)
+}
+
+// endOfEffect returns the time up to which a fault may have held up the reader. A node that was killed
+// or cut off for good does not hold up the others once they acknowledge writes without it. And a killed
+// reader has restarted if it answers.
+func (a *accountant) endOfEffect(f *recorded.Fault, e *Entry) int64 {
+	if f.Stop < e.Read.Invoked || len(f.Targets) == 0 {
+		return f.To
+	}
+	if f.Hits(a.nodeOf(e.Read)) {
+		later := sentBetween(a.Index.Reads(e.Key), f.DeadFrom(), e.Read.Invoked)
+		restarted := slices.IndexFunc(later, func(read written.Entry) bool { return read.Node == e.Read.Node })
+		if f.Kills() && restarted >= 0 {
+			return later[restarted].Call
+		}
+		return f.To
+	}
+	if !f.Kills() && !f.Traits.Any(histories.Cuts|histories.Pauses) {
+		return f.To
+	}
+	recovery := f.To
+	for node, name := range a.History.Nodes {
+		if acks := a.writers(e.Key).Acks(int16(node), f.Start, histories.Open); len(acks) > 0 && name != "" && !f.Hits(name) {
+			recovery = min(recovery, acks[0].Return)
+		}
+	}
+	return recovery
+}

@@ -1,0 +1,81 @@
+package missed
+
+import (
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// nextVersionFollows finds a later write that builds on the lacked ones. That shows if versions count
+// writes, as offsets and revisions do:
+//
+//	write 2 at n1, version 7
+//	read 1 at n2
+//	write 3 at n2, version 8
+//
+// Had n2 still lacked the 2, it would have given version 7 to the 3. A gap between the versions is accepted
+// only if other writes can have used it up, since timestamps as versions show nothing. Clients may also have
+// chosen the versions, so the rule does not clear a node that takes the writes and lacks one for long.
+func (s *situation) nextVersionFollows() bool {
+	_, isRegister := s.source.(*registerReads)
+	write := s.Write()
+	if !isRegister || write.Version == histories.UnknownVersion || (s.Reader != leaders.Follows && s.lag() >= longLag) {
+		return false
+	}
+	for _, next := range sentBetween(s.Index.Writes(s.Key), write.Completed, histories.Open) {
+		if next.Outcome != histories.Happened {
+			continue
+		}
+		// The holder continues its own versions even if it is deposed. And a write shows nothing if the node
+		// that takes the writes lacks it too.
+		isHolders := s.nodes.HasSameHolder(s.holder, s.Write(), next.Operation)
+		isEarlier := next.Invoked < s.Read.Invoked
+		mayBeDeposed := isHolders && s.holder.Node != "" && next.Node != s.Read.Node && (s.Reader != leaders.Follows || s.isCutOffWithHolder(next.Operation))
+		if mayBeDeposed || (isEarlier && (isHolders || s.Reader != leaders.Follows)) {
+			write = next.Operation
+			continue
+		}
+		return next.Version > write.Version && s.areVersionsUsedBetween(write, next.Operation)
+	}
+	return false
+}
+
+// maxConcurrentOperations is how far back a search looks for operations that overlap a given one.
+const maxConcurrentOperations = 100
+
+// areVersionsUsedBetween reports whether other writes account for every version between the versions of
+// two writes. A write of unknown outcome may have used any one of them.
+func (a *accountant) areVersionsUsedBetween(write, next *histories.Operation) bool {
+	gap := next.Version - write.Version - 1
+	isUsed := map[int64]bool{}
+	operations := a.History.Operations
+	first := max(0, int(recorded.IndexOf(a.History, write))-maxConcurrentOperations)
+	for i := first; gap > 0 && i < len(operations) && operations[i].Invoked < next.Completed; i++ {
+		op := &operations[i]
+		if op.F == histories.Read || op.Outcome == histories.Failed || (op.Key != write.Key && !a.hasGlobalVersions()) {
+			continue
+		}
+		isInGap := op.Version != histories.UnknownVersion && write.Version < op.Version && op.Version < next.Version
+		if (isInGap && !isUsed[op.Version]) || op.Outcome == histories.Unknown {
+			gap--
+		}
+		isUsed[op.Version] = true
+	}
+	return gap == 0
+}
+
+// keysShareVersion reports whether acknowledged writes to two different keys got the same version.
+func keysShareVersion(h *histories.History) bool {
+	keys := map[int64]int32{}
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		if op.F == histories.Read || op.Outcome != histories.Happened || op.Version == histories.UnknownVersion {
+			continue
+		}
+		if key, isUsed := keys[op.Version]; isUsed && key != op.Key {
+			return true
+		}
+		keys[op.Version] = op.Key
+	}
+	return false
+}
