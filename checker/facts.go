@@ -17,7 +17,7 @@ type Facts struct {
 	OpenReads []*OpenRead `json:"open_reads,omitempty"`
 	// UnexplainedMisses counts the periods in which a node lacked a write that nothing shows to be kept or lost.
 	UnexplainedMisses int `json:"unexplained_misses,omitempty"`
-	// UntestedPromises has those of Verdict.SilentPaths of which something was promised.
+	// UntestedPromises has the paths in Verdict.SilentPaths that have a promise.
 	UntestedPromises []string `json:"untested_promises,omitempty"`
 	// HasInternalError is set if a bug in stalemate cut a part of the analysis short.
 	HasInternalError bool `json:"has_internal_error,omitempty"`
