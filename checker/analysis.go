@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -144,7 +145,12 @@ type staleSearch struct {
 	work int
 }
 
-const maxStaleSearchWork = 1 << 22
+// The searches are limited by work and by bytes of memory, so that their results do not depend on the machine's speed.
+const (
+	maxStaleSearchWork     = 1 << 22
+	minStaleSearchMemory   = 8 << 20
+	staleSearchMemoryPerOp = 1 << 10
+)
 
 func (s subject) newStaleSearch() *staleSearch {
 	c := &check{h: s.h.Fork(), model: s.model, options: s.given} // a fork, since specOf adds values
@@ -171,7 +177,12 @@ func (s *staleSearch) mayBeStale(ctx context.Context, read, first *histories.Ope
 		ops = append(ops, recorded.IndexOf(s.h, change.Operation))
 	}
 	slices.Sort(ops)
-	found := linear.CheckKey(ctx, s.h, read.Key, slices.Compact(ops), s.searched(), s.searchOptions())
+	limits := s.searchOptions()
+	limits.Memory = min(cmp.Or(limits.Memory, linear.DefaultMemory), int64(minStaleSearchMemory+staleSearchMemoryPerOp*len(ops)))
+	found := linear.CheckKey(ctx, s.h, read.Key, slices.Compact(ops), s.searched(), limits)
+	if found.Answer == linear.Undecided { // the other reads would be as costly
+		s.work += maxStaleSearchWork
+	}
 	// The changes may also contradict each other, so the read must be among the operations of the proof.
 	return found.Answer == linear.Undecided || (len(found.Failures) > 0 && slices.Contains(found.Failures[0].Witness, index))
 }

@@ -45,7 +45,8 @@ func TestAPassNeedsEvidence(t *testing.T) {
 		{"split-brain-without-roles.jsonl --require ordered-lag", exitUndecided, "looks like a split brain"},
 		{"stuck-after-a-kill.jsonl" + divergence, exitUndecided, "db3 looks stuck"},
 		{"stuck-replica-nothing-lost.jsonl --require none --fail-on lost-writes", exitHolds, "no lost writes --fail-on held"},
-		// Without a budget for the levels that nobody required, this one runs until the test times out.
+		// Without budgets for the searches that nobody required, these run until the test times out.
+		{"queue-with-a-phantom.jsonl.gz --timeout 1h", exitViolated, "never enqueued"},
 		{"slow-with-clock-error.csv --require ordered-lag --clock-error 30ms --timeout 1h", exitHolds, "has ordered lag"},
 	} {
 		out, code := stalemate(t, "", strings.Fields("check testdata/evidence/"+test.args)...)
