@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -185,8 +186,7 @@ func (x *logIndex) compare(r *resolution, i int32) {
 	switch {
 	case len(entries) == 0:
 		// A store need not log a compare-and-set that changes nothing.
-		changesNothing := op.F == histories.CAS && op.Argument == op.Result
-		if happened && x.log.Complete && !changesNothing {
+		if happened && x.log.Complete && !order.IsCASToSameValue(op) {
 			r.flaw(KindLogLost, "the system acknowledged the write, but its own log does not contain it", op.Key, i)
 		}
 		return

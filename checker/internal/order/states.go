@@ -152,7 +152,7 @@ func (r *keyOrderBuilder) resolveKey(key int32) *keyOrder {
 // that value too, it may have made its version or not, just as a write of 2.
 func (r *keyOrderBuilder) findRedundantCAS(key int32) map[int32]bool {
 	ops := r.v.History.Operations
-	if !slices.ContainsFunc(r.v.Keys[key], func(i int32) bool { return isCASToSameValue(&ops[i]) }) {
+	if !slices.ContainsFunc(r.v.Keys[key], func(i int32) bool { return IsCASToSameValue(&ops[i]) }) {
 		return nil
 	}
 	versioned := slices.DeleteFunc(slices.Clone(r.v.Keys[key]), func(i int32) bool {
@@ -165,7 +165,7 @@ func (r *keyOrderBuilder) findRedundantCAS(key int32) map[int32]bool {
 		if n > 0 && ops[versioned[n-1]].Version < ops[i].Version {
 			valueBefore = WroteOrSaw(&ops[versioned[n-1]])
 		}
-		if isCASToSameValue(&ops[i]) && ops[i].Argument != valueBefore {
+		if IsCASToSameValue(&ops[i]) && ops[i].Argument != valueBefore {
 			redundant[i] = true
 		}
 	}
@@ -429,12 +429,12 @@ func (reg *keyOrder) sortStates(h *histories.History) {
 // isChangingCAS reports whether an operation is a compare-and-set to another value. Each is a change, so
 // no two of them can have made the same version.
 func isChangingCAS(h *histories.History, i int32) bool {
-	return i != noOp && h.Operations[i].F == histories.CAS && !isCASToSameValue(&h.Operations[i])
+	return i != noOp && h.Operations[i].F == histories.CAS && !IsCASToSameValue(&h.Operations[i])
 }
 
-// isCASToSameValue reports whether an operation is a compare-and-set such as from 2 to 2. A store may skip
+// IsCASToSameValue reports whether an operation is a compare-and-set such as from 2 to 2. A store may skip
 // it, and answer with the version that it has.
-func isCASToSameValue(op *histories.Operation) bool {
+func IsCASToSameValue(op *histories.Operation) bool {
 	return op.F == histories.CAS && op.Argument == op.Result
 }
 
@@ -469,7 +469,7 @@ func (r *keyOrderBuilder) statesWithoutAcknowledgedWrite(reg *keyOrder) []State 
 	hint := 0
 	for _, i := range r.v.Keys[reg.key] {
 		op := &ops[i]
-		isRedundantCAS := isCASToSameValue(op) && reg.retries[i]
+		isRedundantCAS := IsCASToSameValue(op) && reg.retries[i]
 		if (!r.isSeen(op) && !isRedundantCAS) || op.Version == histories.UnknownVersion {
 			continue
 		}
