@@ -40,8 +40,8 @@ import (
 //   - Its table of troubles has a cell for each trouble and system. If a trouble switches a guard
 //     off, a second cell shows the same runs with the guard on, for contrast.
 
-// simulatedComparison is one such comparison. Its runs are planned and judged like those of the
-// command run, but nothing is written to the store.
+// simulatedComparison compares systems in the simulator. It plans and judges each run as the command
+// run does, but writes nothing to the store.
 type simulatedComparison struct {
 	systems      []string // empty for both models
 	families     []toys.Family

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/exp/apidiff"
 )
 
-// compareModules returns the changes since a release, also those of the internal types that users can reach.
+// compareModules returns the changes since a release, including changes to internal types that users can reach.
 //
 // apidiff compares fields and methods only if the package at hand declares the type. Other types are equal if their
 // paths and names are. So it would miss a field that is removed behind "type Election = leaders.Election", and would

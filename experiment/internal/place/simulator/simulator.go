@@ -118,7 +118,7 @@ func playTrial(ctx context.Context, p *plan.Plan, o trialOptions) (playedTrial, 
 
 // Simulation is a finished run that has not been stored.
 type Simulation struct {
-	// Info is the content of its run.json, and Events that of its history.
+	// Info and Events are what the run would store in run.json and in its history.
 	Info   runs.Info
 	Events []histories.Event
 	// Faults has the faults of the trouble, and those that the plan names.
