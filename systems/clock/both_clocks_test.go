@@ -6,7 +6,6 @@ import (
 )
 
 func TestADelayBetweenTwoReadingsDoesNotShiftTheClock(t *testing.T) {
-	start := time.Unix(1000, 0)
 	for delayed := range 3 { // the process is descheduled after this many calls
 		elapsed := time.Duration(0)
 		calls := 0
@@ -18,8 +17,8 @@ func TestADelayBetweenTwoReadingsDoesNotShiftTheClock(t *testing.T) {
 			calls++
 			return elapsed
 		}
-		onMachine, inGo := readBothClocks(read, func() time.Time { return start.Add(read()) })
-		if shift := (onMachine - inGo.Sub(start)).Abs(); shift > maxReadingTime {
+		offset := offsetBetweenClocks(read, func() time.Duration { return read() - time.Hour })
+		if shift := (offset - time.Hour).Abs(); shift > maxReadingTime {
 			t.Errorf("a delay after %d calls shifts the clock by %v", delayed, shift)
 		}
 	}
