@@ -9,7 +9,7 @@ test-in-process: ## package inprocess and its small examples; run it after you c
 	$(GO) test -C examples/in-process -vet=off -count 1 -p 1 -v -run ADeposedLeaderServes ./etcdraft ./hashicorp
 
 test-linux: ## the simulated machine against the real kernel; run it after you change kernel, memnet or memdisk
-	$(GO) test -count 1 -timeout 30m -v -run AsOnLinux ./experiment/internal/place/virtual/kernel -programs 5000 -first $(or $(FIRST),1)
+	$(GO) test -count 1 -timeout 30m -v -run AsOnLinux ./experiment/inprocess/internal/virtual/kernel -programs 5000 -first $(or $(FIRST),1)
 	scripts/go-tests-in-a-node
 
 test-unchanged: ## unchanged etcd and nats-server, which take minutes to compile
@@ -35,4 +35,4 @@ next-go: ## build the seeded runtime of NEXT_GO in advance
 # The overlay is kept in bin/_port.
 port-go: ## list what a port to NEXT_GO has to mend or read again; RECORD=1 notes that you have read it
 	mkdir -p bin/_port
-	GOTOOLCHAIN=$(NEXT_GO) $(GO) test -vet=off -count 1 ./experiment/internal/seeded -run TestPort -port "$(CURDIR)/bin/_port" $(if $(RECORD),-record)
+	GOTOOLCHAIN=$(NEXT_GO) $(GO) test -vet=off -count 1 ./experiment/inprocess/internal/seeded -run TestPort -port "$(CURDIR)/bin/_port" $(if $(RECORD),-record)

@@ -147,6 +147,6 @@ func TestNothingWritesAroundTheEscaping(t *testing.T) {
 		}
 		return false
 	}, "experiment/watchdog.go", "places/internal/disk/wrapper.go", "places/internal/netns/inside_linux.go", // whose output is a log file
-		"places/internal/helper/serve_linux.go", "experiment/internal/bubble/", // whose output only this program reads
+		"places/internal/helper/serve_linux.go", "experiment/inprocess/internal/bubble/", // whose output only this program reads
 		"toys/guards/") // a program for development
 }

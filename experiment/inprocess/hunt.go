@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate"
-	"github.com/stalemate-io/stalemate/experiment/internal/bubble"
-	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
+	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/bubble"
+	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/seeded"
 	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/inert"

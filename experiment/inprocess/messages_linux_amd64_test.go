@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
-	"github.com/stalemate-io/stalemate/experiment/internal/bubble"
+	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/bubble"
 	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
 	"github.com/stalemate-io/stalemate/internal/testreports"
 )

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/experiment/internal/place/virtual"
-	"github.com/stalemate-io/stalemate/experiment/internal/seeded"
+	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/seeded"
+	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual"
 	"github.com/stalemate-io/stalemate/internal/suggest"
 )
 
