@@ -7,7 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/timetext"
+	"github.com/stalemate-io/stalemate/internal/text/timetext"
 )
 
 // warnOfDeposedController warns if a controller (the leader of the whole cluster, as in Kafka)

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/internal/english"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 // This file decides whether writes were lost, from the evidence that loss_evidence.go has collected.

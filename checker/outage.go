@@ -10,7 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/outage"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/timetext"
+	"github.com/stalemate-io/stalemate/internal/text/timetext"
 )
 
 // Package outage measures when a system did not serve its clients. This file has the public types for

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/kafkameta"
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 )
 
 // Answer is the result of one check.

@@ -2,7 +2,7 @@ package checker
 
 import (
 	"github.com/stalemate-io/stalemate/checker/internal/words"
-	"github.com/stalemate-io/stalemate/internal/english"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 // Short names for the formatting functions that most messages of this package use.

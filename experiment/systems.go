@@ -2,7 +2,7 @@ package experiment
 
 import (
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
-	"github.com/stalemate-io/stalemate/internal/version"
+	"github.com/stalemate-io/stalemate/internal/machine/version"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/etcd"
 	"github.com/stalemate-io/stalemate/systems/kafka"

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/place"
-	"github.com/stalemate-io/stalemate/internal/journal"
+	"github.com/stalemate-io/stalemate/internal/machine/journal"
 )
 
 // watchdogTimeout is how long the watchdog tries to remove a run's data. Nodes have to recover first,

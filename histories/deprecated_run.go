@@ -11,12 +11,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/runfolder"
+	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 )
 
 // This file keeps the deprecated API for the folder in which a run is stored. Its replacement is
 // package runs. That package imports this one, so the names here cannot be aliases for the new
-// names. Instead, both packages call internal/runfolder for the work on files.
+// names. Instead, both packages call internal/machine/runfolder for the work on files.
 
 // The files of a run's folder.
 //

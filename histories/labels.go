@@ -6,7 +6,7 @@ import (
 	"sync"
 	"unicode"
 
-	"github.com/stalemate-io/stalemate/internal/shorten"
+	"github.com/stalemate-io/stalemate/internal/text/shorten"
 )
 
 // This file formats values and keys for reports. A proof is useless if two different values look the

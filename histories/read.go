@@ -9,7 +9,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/stalemate-io/stalemate/internal/lexicon"
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
 
 // ReadOptions supply what a source does not specify itself.

@@ -32,7 +32,7 @@ test-migration: kafka ## watch kafka beside a real migration to KRaft: a quarter
 
 bench-watch: build ## watch kafka --once on 10,000 and 100,000 partitions, with a real ZooKeeper
 	$(GET) java,zookeeper
-	$(GO) test -vet=off -run '^$$' -bench WatchOnce -benchtime 1x ./internal/kafkacompare
+	$(GO) test -vet=off -run '^$$' -bench WatchOnce -benchtime 1x ./internal/driving/kafkacompare
 
 test-kafka-short: kafka ## one failover of real Kafka: half a minute
 	STALEMATE_KAFKA=1 $(GO) test -vet=off -count 1 -run KafkaOnRealServersFailsOverOnce ./cmd/stalemate

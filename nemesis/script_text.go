@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/suggest"
-	"github.com/stalemate-io/stalemate/internal/textlines"
+	"github.com/stalemate-io/stalemate/internal/text/suggest"
+	"github.com/stalemate-io/stalemate/internal/text/textlines"
 	"github.com/stalemate-io/stalemate/systems"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/stalemate-io/stalemate/internal/nodeclock"
+	"github.com/stalemate-io/stalemate/internal/machine/nodeclock"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/places/internal/bypass"
 	"github.com/stalemate-io/stalemate/places/links"

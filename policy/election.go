@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/internal/english"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 // This file has the requirements for a test of an application's leader election. Such a history has

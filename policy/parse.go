@@ -11,8 +11,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/internal/suggest"
-	"github.com/stalemate-io/stalemate/internal/yamltabs"
+	"github.com/stalemate-io/stalemate/internal/text/suggest"
+	"github.com/stalemate-io/stalemate/internal/text/yamltabs"
 )
 
 // Error is a fault in a policy file.

@@ -8,7 +8,7 @@ import (
 	"unicode"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/internal/suggest"
+	"github.com/stalemate-io/stalemate/internal/text/suggest"
 )
 
 // This file handles the requirements of a policy that were not checked on a history, so that none is

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/stalemate-io/stalemate/internal/junit"
+	"github.com/stalemate-io/stalemate/internal/text/junit"
 	"github.com/stalemate-io/stalemate/reports/internal/grid"
 )
 

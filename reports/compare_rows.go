@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/internal/median"
+	"github.com/stalemate-io/stalemate/internal/algorithms/median"
 )
 
 // Comparison is the result of many runs of several systems.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/forensics"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
-	"github.com/stalemate-io/stalemate/internal/english"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 // Forensics writes what Kafka's logs show as text: the result in one sentence, each

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker/forensics"
-	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/internal/text/inert"
 )
 
 // ForensicsMarkdown writes what Kafka's logs show as a job summary: the verdict, a

@@ -6,7 +6,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/internal/text/inert"
 )
 
 // TextOptions controls how a verdict looks on a terminal.

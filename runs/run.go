@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/runfolder"
+	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 )
 
 // The files of a run's folder.

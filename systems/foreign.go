@@ -7,7 +7,7 @@ import (
 	"net"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/internal/secrets"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 )
 
 // Foreign is the common part of every Cluster that somebody else runs: it can be queried

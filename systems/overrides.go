@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/internal/secrets"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
 )
 
 // Overrides are settings in a server's own words, as lines of key=value. They take precedence

@@ -6,7 +6,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/sleep"
+	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 )
 
 const (

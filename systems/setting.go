@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/secrets"
-	"github.com/stalemate-io/stalemate/internal/suggest"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
+	"github.com/stalemate-io/stalemate/internal/text/suggest"
 )
 
 // Setting is something that can be set by name from a text: by a flag, or from a

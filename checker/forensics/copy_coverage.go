@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/internal/english"
-	"github.com/stalemate-io/stalemate/internal/kafkameta"
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 // This file says which copies were compared with each other, so that a pass claims no more than that.

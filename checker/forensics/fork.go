@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
-	"github.com/stalemate-io/stalemate/internal/cycle"
+	"github.com/stalemate-io/stalemate/internal/algorithms/cycle"
 )
 
 // forks looks for changes that no single order explains.

@@ -6,7 +6,7 @@ import (
 	"sort"
 
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
-	"github.com/stalemate-io/stalemate/internal/logfact"
+	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 )
 
 // brokerLifecycle says when a broker gave up what it knew. A role counts against it only until then. All lists have times of

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
-	"github.com/stalemate-io/stalemate/internal/kafkameta"
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 )
 
 // ErrNothing is returned if no file contains anything that can be judged.

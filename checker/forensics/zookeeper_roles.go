@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
-	"github.com/stalemate-io/stalemate/internal/fourletter"
-	"github.com/stalemate-io/stalemate/internal/logfact"
+	"github.com/stalemate-io/stalemate/internal/metadata/fourletter"
+	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 )
 
 // emptyAnswers returns a fact for each empty file that is named like one with an answer. That is what nc leaves

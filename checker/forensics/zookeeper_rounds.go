@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
-	"github.com/stalemate-io/stalemate/internal/fourletter"
+	"github.com/stalemate-io/stalemate/internal/metadata/fourletter"
 )
 
 // An answer to srvr says neither which server gave it, nor when. This file infers both from how the answers were saved.

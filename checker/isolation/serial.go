@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/internal/ddmin"
+	"github.com/stalemate-io/stalemate/internal/algorithms/ddmin"
 )
 
 // noOrder is the anomaly of transactions for which a search found that no order exists.

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/stalemate-io/stalemate/internal/secrets"
-	"github.com/stalemate-io/stalemate/internal/shell"
+	"github.com/stalemate-io/stalemate/internal/text/secrets"
+	"github.com/stalemate-io/stalemate/internal/text/shell"
 )
 
 // This file corrects command lines before cobra parses them. A guess is something that a newcomer

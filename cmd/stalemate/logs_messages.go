@@ -9,7 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
-	"github.com/stalemate-io/stalemate/internal/timetext"
+	"github.com/stalemate-io/stalemate/internal/text/timetext"
 	"github.com/stalemate-io/stalemate/runs"
 )
 

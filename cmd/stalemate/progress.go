@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/internal/text/inert"
 	"github.com/stalemate-io/stalemate/workloads"
 )
 

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/shell"
 	"github.com/stalemate-io/stalemate/internal/testing/owntest"
+	"github.com/stalemate-io/stalemate/internal/text/shell"
 )
 
 // drawPassword returns one with the mark QXZ at several places, so that a part that is left behind is found too.

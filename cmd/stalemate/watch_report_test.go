@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/junit"
-	"github.com/stalemate-io/stalemate/internal/kafkameta"
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
+	"github.com/stalemate-io/stalemate/internal/text/junit"
 	"github.com/stalemate-io/stalemate/reports"
 )
 

@@ -15,7 +15,7 @@ import (
 
 	"github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
-	"github.com/stalemate-io/stalemate/internal/testreports"
+	"github.com/stalemate-io/stalemate/internal/machine/testreports"
 )
 
 // TestMain fixes the seed, so that no test depends on the luck of a hunt.

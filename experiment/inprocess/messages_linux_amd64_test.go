@@ -17,8 +17,8 @@ import (
 
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/bubble"
+	"github.com/stalemate-io/stalemate/internal/machine/testreports"
 	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
-	"github.com/stalemate-io/stalemate/internal/testreports"
 )
 
 // pinging returns a store whose node n2 sends n1 a numbered ping each second. n1 logs it, and then calls a function.

@@ -19,7 +19,7 @@ import (
 
 	"github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
-	"github.com/stalemate-io/stalemate/internal/testreports"
+	"github.com/stalemate-io/stalemate/internal/machine/testreports"
 )
 
 // serverWith returns one node that runs testdata/server, which is a module of its own.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/internal/logfact"
+	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 )
 
 // This file helps to find out when a KRaft controller stopped leading. A controller that is killed

@@ -6,8 +6,8 @@ import (
 	"hash/maphash"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/internal/kafkameta"
-	"github.com/stalemate-io/stalemate/internal/logfact"
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
+	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 )
 
 // This file decodes the JSON payload of one record of KRaft's metadata log, as printed by

@@ -3,7 +3,7 @@ package kafkalogs
 import (
 	"cmp"
 
-	"github.com/stalemate-io/stalemate/internal/logfact"
+	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 )
 
 // dumpedStates replays the records of KRaft's metadata log to reconstruct each partition's state

@@ -3,7 +3,7 @@ package kafkalogs
 import (
 	"strings"
 
-	"github.com/stalemate-io/stalemate/internal/logfact"
+	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 )
 
 // This file turns log messages about elections into facts: the election of a controller, and the

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/logfact"
+	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 )
 
 // brief describes facts by the fields that are set.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/stalemate-io/stalemate/internal/logfact"
+	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 )
 
 // Kind is the kind of a Fact.

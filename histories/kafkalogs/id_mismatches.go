@@ -3,7 +3,7 @@ package kafkalogs
 import (
 	"strings"
 
-	"github.com/stalemate-io/stalemate/internal/logfact"
+	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 )
 
 // This file recognizes the errors in which a Kafka node finds that a topic id or cluster id differs

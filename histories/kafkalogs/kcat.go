@@ -5,8 +5,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/internal/kafkameta"
-	"github.com/stalemate-io/stalemate/internal/logfact"
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
+	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 )
 
 // This file parses the text that kcat -L prints. The output of one call is called an answer, and

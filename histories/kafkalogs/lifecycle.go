@@ -3,7 +3,7 @@ package kafkalogs
 import (
 	"strings"
 
-	"github.com/stalemate-io/stalemate/internal/logfact"
+	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 )
 
 // This file turns log messages into facts about when a broker, or one of its replicas, starts and

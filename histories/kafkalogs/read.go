@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/fourletter"
-	"github.com/stalemate-io/stalemate/internal/logfact"
+	"github.com/stalemate-io/stalemate/internal/metadata/fourletter"
+	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 )
 
 // Reading summarizes the result of reading a file.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/internal/fourletter"
-	"github.com/stalemate-io/stalemate/internal/logfact"
+	"github.com/stalemate-io/stalemate/internal/metadata/fourletter"
+	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 )
 
 // This file parses saved output of ZooKeeper's status commands srvr, stat and mntr. Operators

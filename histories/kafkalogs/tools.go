@@ -4,8 +4,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/internal/kafkameta"
-	"github.com/stalemate-io/stalemate/internal/logfact"
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
+	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 )
 
 // Besides logs, an input file may contain the output of command-line tools: ZooKeeper's status

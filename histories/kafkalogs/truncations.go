@@ -5,7 +5,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/internal/logfact"
+	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 )
 
 // This file turns log messages about truncation into facts. A Fact is one piece of information from

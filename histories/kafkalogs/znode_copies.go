@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/internal/kafkameta"
-	"github.com/stalemate-io/stalemate/internal/logfact"
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
+	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 )
 
 // znodeCopies reconstructs Kafka's metadata from a transcript of ZooKeeper's shell. zooKeeperShell

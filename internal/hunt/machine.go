@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/cputime"
+	"github.com/stalemate-io/stalemate/internal/machine/cputime"
 )
 
 const (

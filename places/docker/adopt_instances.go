@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/sleep"
+	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 )
 
 // steadyLooks is how often in a row, a second apart, all instances must be seen to run.

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/crash"
-	"github.com/stalemate-io/stalemate/internal/sleep"
+	"github.com/stalemate-io/stalemate/internal/machine/crash"
+	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/places/local"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/sleep"
+	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 )
 
 // exitTracker is what a node knows about the exits of its server. Only a crash is held against the system.

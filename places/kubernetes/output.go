@@ -10,8 +10,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/nodeclock"
-	"github.com/stalemate-io/stalemate/internal/sleep"
+	"github.com/stalemate-io/stalemate/internal/machine/nodeclock"
+	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/places/internal/stamped"
 	"github.com/stalemate-io/stalemate/systems/clock"
 )

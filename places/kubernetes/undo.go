@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/journal"
-	"github.com/stalemate-io/stalemate/internal/sleep"
+	"github.com/stalemate-io/stalemate/internal/machine/journal"
+	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 )
 
 // undoJournal is the journal of a run: the containers that it has added to pods.

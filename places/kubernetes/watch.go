@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/sleep"
+	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 )
 
 // latestPod returns the pod of a node as it was seen last.

@@ -3,7 +3,7 @@ package local
 import (
 	"os"
 
-	"github.com/stalemate-io/stalemate/internal/filelock"
+	"github.com/stalemate-io/stalemate/internal/machine/filelock"
 )
 
 // Lock locks a file for this process until it closes the file or ends, however it

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/stalemate-io/stalemate/internal/crash"
+	"github.com/stalemate-io/stalemate/internal/machine/crash"
 )
 
 // Why a Member does not answer, if this was caused on purpose.

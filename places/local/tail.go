@@ -5,7 +5,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/internal/crash"
+	"github.com/stalemate-io/stalemate/internal/machine/crash"
 )
 
 // tailBytes is how many bytes at the end of a log Tail reads.

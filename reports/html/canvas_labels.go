@@ -3,7 +3,7 @@ package html
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/internal/shorten"
+	"github.com/stalemate-io/stalemate/internal/text/shorten"
 )
 
 // Only the script knows how much room a text has on the canvas. So the page has several labels for each long text, and

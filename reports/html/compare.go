@@ -7,7 +7,7 @@ import (
 	"io"
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
-	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/internal/text/inert"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/reports/internal/cells"
 	"github.com/stalemate-io/stalemate/reports/internal/grid"

@@ -3,7 +3,7 @@ package html
 import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/cycle"
+	"github.com/stalemate-io/stalemate/internal/algorithms/cycle"
 )
 
 // arrow means that one operation of a witness comes before another, and why. Its ends

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/shorten"
+	"github.com/stalemate-io/stalemate/internal/text/shorten"
 )
 
 // diagram is a space-time drawing of a witness: a row for each operation, a bar from

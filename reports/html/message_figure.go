@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/internal/inert"
 	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
+	"github.com/stalemate-io/stalemate/internal/text/inert"
 )
 
 // messagesFigure draws messages as arrows between the lanes of nodes, on the axis of the incident's picture. The

@@ -6,7 +6,7 @@ import (
 	"html/template"
 	"io"
 
-	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/internal/text/inert"
 	"github.com/stalemate-io/stalemate/reports"
 )
 

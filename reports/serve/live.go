@@ -11,7 +11,7 @@ import (
 	"path"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/runfolder"
+	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/runs"
 )
 

@@ -16,7 +16,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/internal/text/inert"
 )
 
 // Options are the settings of a Server.

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
-	"github.com/stalemate-io/stalemate/internal/nodeclock"
+	"github.com/stalemate-io/stalemate/internal/machine/nodeclock"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/clock"

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/internal/driving/rolelines"
-	"github.com/stalemate-io/stalemate/internal/english"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 func (all contenders) sharedApplication() *rolelines.Application {

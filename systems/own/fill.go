@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/internal/suggest"
+	"github.com/stalemate-io/stalemate/internal/text/suggest"
 )
 
 // hole matches a placeholder, ${name}, or $$ for a dollar sign. Any other use of a dollar

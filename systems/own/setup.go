@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/crash"
-	"github.com/stalemate-io/stalemate/internal/runfolder"
+	"github.com/stalemate-io/stalemate/internal/machine/crash"
+	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 )

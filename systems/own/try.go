@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/crash"
 	"github.com/stalemate-io/stalemate/internal/driving/preflight"
+	"github.com/stalemate-io/stalemate/internal/machine/crash"
 	"github.com/stalemate-io/stalemate/systems"
 )
 

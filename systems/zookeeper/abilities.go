@@ -1,7 +1,7 @@
 package zookeeper
 
 import (
-	"github.com/stalemate-io/stalemate/internal/tree"
+	"github.com/stalemate-io/stalemate/internal/driving/tree"
 	"github.com/stalemate-io/stalemate/systems"
 )
 

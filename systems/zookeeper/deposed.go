@@ -1,7 +1,7 @@
 package zookeeper
 
 import (
-	"github.com/stalemate-io/stalemate/internal/fourletter"
+	"github.com/stalemate-io/stalemate/internal/metadata/fourletter"
 	"github.com/stalemate-io/stalemate/systems"
 )
 

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/driving/release"
-	"github.com/stalemate-io/stalemate/internal/fourletter"
+	"github.com/stalemate-io/stalemate/internal/metadata/fourletter"
 	"github.com/stalemate-io/stalemate/places/packages"
 )
 

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/fourletter"
+	"github.com/stalemate-io/stalemate/internal/metadata/fourletter"
 )
 
 // Role is what a server reported about itself, or why it did not answer.

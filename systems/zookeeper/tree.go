@@ -10,7 +10,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/stalemate-io/stalemate/internal/tree"
+	"github.com/stalemate-io/stalemate/internal/driving/tree"
 	"github.com/stalemate-io/stalemate/systems"
 )
 

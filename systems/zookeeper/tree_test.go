@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/tree"
+	"github.com/stalemate-io/stalemate/internal/driving/tree"
 )
 
 func treeSessions(t *testing.T, e *Ensemble) {

@@ -3,7 +3,7 @@ package kraft
 import (
 	"fmt"
 
-	"github.com/stalemate-io/stalemate/internal/suggest"
+	"github.com/stalemate-io/stalemate/internal/text/suggest"
 	"github.com/stalemate-io/stalemate/toys/kraft/raft"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/nodeclock"
+	"github.com/stalemate-io/stalemate/internal/machine/nodeclock"
 	"github.com/stalemate-io/stalemate/systems/clock"
 	"github.com/stalemate-io/stalemate/toys/node"
 	"github.com/stalemate-io/stalemate/toys/tcp"

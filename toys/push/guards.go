@@ -3,7 +3,7 @@ package push
 import (
 	"fmt"
 
-	"github.com/stalemate-io/stalemate/internal/suggest"
+	"github.com/stalemate-io/stalemate/internal/text/suggest"
 )
 
 // Guards are the protections that can be switched off. Each prevents a known bug of Kafka.

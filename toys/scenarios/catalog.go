@@ -6,7 +6,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/internal/suggest"
+	"github.com/stalemate-io/stalemate/internal/text/suggest"
 )
 
 //go:embed *.txt

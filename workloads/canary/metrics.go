@@ -3,7 +3,7 @@ package canary
 import (
 	"io"
 
-	"github.com/stalemate-io/stalemate/internal/prometheus"
+	"github.com/stalemate-io/stalemate/internal/text/prometheus"
 )
 
 // WriteMetrics writes the state in Prometheus's text format.

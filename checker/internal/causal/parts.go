@@ -6,7 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/ddmin"
+	"github.com/stalemate-io/stalemate/internal/algorithms/ddmin"
 )
 
 // If a part of a history has no sequential order, the whole has none. This file looks for such a part where

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/jobinterval"
+	"github.com/stalemate-io/stalemate/internal/algorithms/jobinterval"
 )
 
 // This file is part of the check of an application's leader election. It decides when an old leader has

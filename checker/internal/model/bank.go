@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/functions"
+	"github.com/stalemate-io/stalemate/internal/text/functions"
 )
 
 // Bank is a set of accounts between which money is moved.

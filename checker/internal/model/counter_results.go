@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/functions"
+	"github.com/stalemate-io/stalemate/internal/text/functions"
 )
 
 // CounterWithSums is a counter whose additions may return the new sum. The exact rule of Counter knows

@@ -6,7 +6,7 @@ import (
 	"math"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/functions"
+	"github.com/stalemate-io/stalemate/internal/text/functions"
 )
 
 // FencedLock is a lock whose acquires return rising tokens.

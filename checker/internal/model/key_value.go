@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/functions"
+	"github.com/stalemate-io/stalemate/internal/text/functions"
 )
 
 // KeyValue is a value that can be read, written, deleted and appended to.

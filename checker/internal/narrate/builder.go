@@ -8,7 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/timetext"
+	"github.com/stalemate-io/stalemate/internal/text/timetext"
 )
 
 // StoryBuilder builds the explanation of one divergence, an anomaly that lag cannot account for. The

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/cycle"
+	"github.com/stalemate-io/stalemate/internal/algorithms/cycle"
 )
 
 // shortCycle returns a short cycle among the operations that could not be sorted (there must

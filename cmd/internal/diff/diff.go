@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/internal/timetext"
+	"github.com/stalemate-io/stalemate/internal/text/timetext"
 )
 
 // Tolerance says how much staleness may grow before it counts as worse: by a

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/stalemate-io/stalemate/internal/fourletter"
+	"github.com/stalemate-io/stalemate/internal/metadata/fourletter"
 )
 
 // askEach asks all servers at the same time, and returns the answers of the servers that gave one.

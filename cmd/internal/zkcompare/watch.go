@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/prometheus"
-	"github.com/stalemate-io/stalemate/internal/sleep"
+	"github.com/stalemate-io/stalemate/internal/machine/sleep"
+	"github.com/stalemate-io/stalemate/internal/text/prometheus"
 	"github.com/stalemate-io/stalemate/workloads/canary"
 )
 

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/tree"
+	"github.com/stalemate-io/stalemate/internal/driving/tree"
 )
 
 // bug is a way in which a store misbehaves.

@@ -16,7 +16,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/driving/settle"
-	"github.com/stalemate-io/stalemate/internal/tree"
+	"github.com/stalemate-io/stalemate/internal/driving/tree"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/workloads"
 )

@@ -3,7 +3,7 @@ package folder
 
 import (
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/internal/runfolder"
+	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/workloads"
 )

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/coordination"
-	"github.com/stalemate-io/stalemate/internal/tree"
+	"github.com/stalemate-io/stalemate/internal/driving/tree"
 )
 
 // onTree is the workload coordination.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment/internal/folder"
-	"github.com/stalemate-io/stalemate/internal/journal"
+	"github.com/stalemate-io/stalemate/internal/machine/journal"
 	"github.com/stalemate-io/stalemate/systems"
 )
 

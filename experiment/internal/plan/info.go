@@ -4,7 +4,7 @@ import (
 	"runtime"
 	"sync"
 
-	"github.com/stalemate-io/stalemate/internal/version"
+	"github.com/stalemate-io/stalemate/internal/machine/version"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
 )

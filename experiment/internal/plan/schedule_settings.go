@@ -8,8 +8,8 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment/internal/folder"
 	"github.com/stalemate-io/stalemate/internal/hunt/lab"
-	"github.com/stalemate-io/stalemate/internal/shell"
-	"github.com/stalemate-io/stalemate/internal/textlines"
+	"github.com/stalemate-io/stalemate/internal/text/shell"
+	"github.com/stalemate-io/stalemate/internal/text/textlines"
 )
 
 // ScheduleSetting is a line such as "# set keys=5", with which a finding in virtual time keeps a setting of its trial.

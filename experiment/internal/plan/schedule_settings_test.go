@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/text/encoding/unicode"
 
-	"github.com/stalemate-io/stalemate/internal/textlines"
+	"github.com/stalemate-io/stalemate/internal/text/textlines"
 )
 
 func TestASettingIsReadHoweverItWasSaved(t *testing.T) {

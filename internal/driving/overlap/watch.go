@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/jobinterval"
+	"github.com/stalemate-io/stalemate/internal/algorithms/jobinterval"
 )
 
 // Watch follows the leaders of a history while it is recorded. All times are counted like the times of its events.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/internal/crash"
+	"github.com/stalemate-io/stalemate/internal/machine/crash"
 )
 
 // BrokenInvariant begins the symptom of Ended.Invariant.

@@ -5,7 +5,7 @@ import (
 	"io"
 
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
-	"github.com/stalemate-io/stalemate/internal/version"
+	"github.com/stalemate-io/stalemate/internal/machine/version"
 	"github.com/stalemate-io/stalemate/reports/html"
 )
 

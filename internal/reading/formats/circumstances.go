@@ -2,7 +2,7 @@ package formats
 
 import (
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/lexicon"
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
 
 // In a short history, a field such as zone fits nearly every role by chance. Its name does not rule these

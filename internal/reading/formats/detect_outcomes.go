@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/lexicon"
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
 
 // A field becomes a signal if both its name and its values say so. If only one of them does, it stays

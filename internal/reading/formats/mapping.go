@@ -15,8 +15,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/suggest"
-	"github.com/stalemate-io/stalemate/internal/yamltabs"
+	"github.com/stalemate-io/stalemate/internal/text/suggest"
+	"github.com/stalemate-io/stalemate/internal/text/yamltabs"
 )
 
 // Mapping says what the fields and words of a file mean. What it leaves open is detected.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/lexicon"
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
 
 // A marker is a record that stands among whole operations, but is an event about a fault, a leader or the final

@@ -1,6 +1,6 @@
 package formats
 
-import "github.com/stalemate-io/stalemate/internal/lexicon"
+import "github.com/stalemate-io/stalemate/internal/text/lexicon"
 
 // understandOutcome reads a flag, a word or a code that is the outcome.
 func (f *file) understandOutcome(s *signal, u signalValue) signalMeaning {

@@ -3,7 +3,7 @@ package formats
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/internal/lexicon"
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
 
 // understandOutput reads an outcome in the field of the result.

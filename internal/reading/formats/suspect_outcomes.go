@@ -8,7 +8,7 @@ import (
 	"unicode"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/lexicon"
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
 
 // An oddValue is a value of a field that may mean that an operation did not succeed.

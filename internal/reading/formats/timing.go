@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/english"
-	"github.com/stalemate-io/stalemate/internal/median"
+	"github.com/stalemate-io/stalemate/internal/algorithms/median"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 // A record such as {"ts": 100, "latency": 12} leaves three things open: the unit of each number, and whether ts is

@@ -3,7 +3,7 @@ package serverlog
 import (
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/crash"
+	"github.com/stalemate-io/stalemate/internal/machine/crash"
 )
 
 // A shape stands for the lines that differ only in words with digits, such as times, ports and

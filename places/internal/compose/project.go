@@ -15,7 +15,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/shell"
+	"github.com/stalemate-io/stalemate/internal/text/shell"
 )
 
 // Project is what the global flags of Compose say. All paths are absolute.

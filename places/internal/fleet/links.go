@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/sleep"
+	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/places/internal/helper"
 	"github.com/stalemate-io/stalemate/systems"
 )

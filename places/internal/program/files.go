@@ -16,7 +16,7 @@ import (
 	"runtime"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/internal/inert"
+	"github.com/stalemate-io/stalemate/internal/text/inert"
 )
 
 // Variable is the environment variable that names the program for containers.

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/nodeclock"
+	"github.com/stalemate-io/stalemate/internal/machine/nodeclock"
 	"github.com/stalemate-io/stalemate/systems"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/shorten"
+	"github.com/stalemate-io/stalemate/internal/text/shorten"
 )
 
 // ShortenOperations prepares the operations of a proof for a place where a key and a value together have room for width

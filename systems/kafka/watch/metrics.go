@@ -5,7 +5,7 @@ import (
 	"io"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/prometheus"
+	"github.com/stalemate-io/stalemate/internal/text/prometheus"
 )
 
 // WriteMetrics writes the state in Prometheus's text format. asked is the wall clock time at

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/english"
-	"github.com/stalemate-io/stalemate/internal/timetext"
+	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/text/timetext"
 )
 
 // Story follows a watch from state to state: it reports what changed, and how the watch ended.

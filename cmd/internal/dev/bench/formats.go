@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/median"
+	"github.com/stalemate-io/stalemate/internal/algorithms/median"
 )
 
 // fileFormat is a format in which one history of registers is saved. In line, $ and a letter stand

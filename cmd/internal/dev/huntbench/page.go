@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/median"
+	"github.com/stalemate-io/stalemate/internal/algorithms/median"
 )
 
 // renderTables returns a table for each group that has one of the subjects.

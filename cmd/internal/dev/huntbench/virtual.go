@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
-	"github.com/stalemate-io/stalemate/internal/testreports"
+	"github.com/stalemate-io/stalemate/internal/machine/testreports"
 )
 
 // packageDir returns the directory of the test that hunts a subject in virtual time.

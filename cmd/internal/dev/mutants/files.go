@@ -13,7 +13,7 @@ import (
 )
 
 // roots are the folders of the checks. All source in and below them is mutated.
-var roots = []string{"checker", "internal/cycle"}
+var roots = []string{"checker", "internal/algorithms/cycle"}
 
 // readSources reads the source files in and below some folders. It leaves out tests, and
 // packages that import "testing", since such packages only help tests.

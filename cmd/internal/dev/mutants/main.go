@@ -5,7 +5,7 @@
 //	go run ./cmd/internal/dev/mutants [flags] [file or folder ...]
 //
 // Run it in the root of the repository, on a system that has sh. Without arguments it mutates all
-// source in checker and internal/cycle that can decide an answer. That leaves out helpers of tests,
+// source in checker and internal/algorithms/cycle that can decide an answer. That leaves out helpers of tests,
 // and the files in describing.go, which only word or draw a result. These files are mutated with -all, or
 // if an argument names the file. A mutant meets the tests of its own package, and of the packages
 // there that use it. For example:

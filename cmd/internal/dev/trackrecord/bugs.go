@@ -4,7 +4,7 @@ import (
 	"regexp"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/internal/kafkameta"
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 )
 
 // bug is a published bug. The hunt sees none of this but the system and the affected version.

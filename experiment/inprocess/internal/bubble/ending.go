@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual"
-	"github.com/stalemate-io/stalemate/internal/crash"
+	"github.com/stalemate-io/stalemate/internal/machine/crash"
 	"github.com/stalemate-io/stalemate/internal/reading/serverlog"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/runs"

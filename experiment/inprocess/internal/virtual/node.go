@@ -16,7 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/virtual/memnet"
 	"github.com/stalemate-io/stalemate/experiment/internal/place"
 	"github.com/stalemate-io/stalemate/internal/driving/rolelines"
-	"github.com/stalemate-io/stalemate/internal/sleep"
+	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 )

@@ -16,7 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted/host"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted/paxos"
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
-	"github.com/stalemate-io/stalemate/internal/testreports"
+	"github.com/stalemate-io/stalemate/internal/machine/testreports"
 )
 
 func TestABugOfEachStoreIsFound(t *testing.T) {

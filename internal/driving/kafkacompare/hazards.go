@@ -1,0 +1,159 @@
+package kafkacompare
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
+)
+
+// HazardKind is the kind of a Hazard. Its text is also the key of its alarm.
+type HazardKind string
+
+// The kinds of hazards.
+const (
+	MigrationStalled     HazardKind = "migration-stalled"
+	MigrationLeftover    HazardKind = "migration-leftover"
+	ControllerEpochAhead HazardKind = "controller-epoch-ahead"
+)
+
+var hazardKinds = []HazardKind{MigrationStalled, MigrationLeftover, ControllerEpochAhead}
+
+// Hazard is a state of ZooKeeper that breaks a migration or its rollback, although all copies may agree.
+type Hazard struct {
+	Kind   HazardKind `json:"kind"`
+	Text   string     `json:"text"`
+	Remedy string     `json:"remedy"`
+}
+
+// findLeftover reports a /migration that no running migration owns.
+func findLeftover(z *zooKeeperState, phase Phase) *Hazard {
+	if !z.isCopiedToLog() || phase.writesToBoth() {
+		return nil
+	}
+	return &Hazard{
+		Kind: MigrationLeftover,
+		Text: fmt.Sprintf("/migration is left over from an earlier migration, with offset %d; "+
+			"a new KRaft controller would skip the copy, and overwrite ZooKeeper with its empty metadata", z.migrationOffset),
+		Remedy: "Stop all KRaft controllers and delete the znode /migration before you try the migration again.",
+	}
+}
+
+// findEpochAhead reports partitions that a controller with ZooKeeper refuses to change, because their znodes have a
+// higher controller epoch than its own. A KRaft controller stamps them with the epoch of its quorum, which has nothing
+// to do with /controller_epoch (KAFKA-20488).
+func findEpochAhead(z *zooKeeperState, newest partitionStamp, phase Phase) *Hazard {
+	allowed := z.controllerEpoch
+	consequence := "the controller cannot elect a leader or change the ISR there"
+	if phase.writesToBoth() {
+		allowed++ // the election after a rollback raises the epoch by one
+		consequence = "after a rollback, no leader could be elected there"
+	}
+	epoch := newest.controllerEpoch
+	text := fmt.Sprintf("%s has controller epoch %d in ZooKeeper, but /controller_epoch is %d; %s", newest.partition, epoch, z.controllerEpoch, consequence)
+	// A rollback from this phase first restarts every broker, and the KRaft controller then stamps nearly all partitions.
+	if phase == PhaseDualWrite && epoch <= allowed {
+		epoch = z.kraftEpoch
+		text = fmt.Sprintf("the KRaft controller stamps partitions with epoch %d, but /controller_epoch is %d; %s", epoch, z.controllerEpoch, consequence)
+	}
+	if epoch <= allowed {
+		return nil
+	}
+	remedy := fmt.Sprintf("Set the znode /controller_epoch to a number above %d, and then delete /controller.", max(epoch, z.kraftEpoch))
+	if phase.writesToBoth() {
+		remedy = "If you roll back, stop the KRaft controllers first. Then set the znode /controller_epoch to a number above " +
+			"kraftControllerEpoch in /controller, and only then delete /controller. Finalizing the migration is safe."
+	}
+	return &Hazard{Kind: ControllerEpochAhead, Text: "unsafe controller epoch: " + text, Remedy: remedy}
+}
+
+// stallDetector notices that the offset in /migration stands still. The controller appends an empty record twice a
+// second, and writes each new offset to ZooKeeper.
+type stallDetector struct {
+	hasOffset bool
+	offset    int64
+	since     time.Duration
+	// brokerOffset is the highest offset that a broker has had, and brokersMovedAt when that last grew.
+	brokerOffset   int64
+	brokersMovedAt time.Duration
+	isConfirmed    bool
+}
+
+// stallState is what a stallDetector knows after a pass.
+type stallState uint8
+
+const (
+	offsetMoves stallState = iota
+	// offsetMayStand: the offset was not seen to move since the previous pass, but it is too early to tell.
+	offsetMayStand
+	offsetStands
+	// stalledOrFinalized: the offset stands still, as it also does after a migration.
+	stalledOrFinalized
+)
+
+// minStandstill is how long an offset must stand still before that has any meaning.
+const minStandstill = 5 * time.Second
+
+// pause starts the wait again, because the controller cannot write while ZooKeeper is down, and needs time to catch up.
+func (d *stallDetector) pause(now time.Duration) {
+	if !d.isConfirmed {
+		d.since = now
+	}
+}
+
+func (d *stallDetector) next(ctx context.Context, r *passData, maxDelay time.Duration) stallState {
+	for _, broker := range r.brokers.copies {
+		if broker.NextOffset > d.brokerOffset {
+			d.brokerOffset = broker.NextOffset
+			d.brokersMovedAt = r.began
+		}
+	}
+	offset := r.zooKeeper.migrationOffset
+	hasMoved := d.hasOffset && offset != d.offset
+	hasWholeLog := r.log != nil && r.log.Copy().NextOffset <= offset+1
+	if hasMoved || hasWholeLog || !d.hasOffset {
+		d.hasOffset = true
+		d.offset = offset
+		d.since = r.ended
+		d.isConfirmed = false
+	}
+	standstill := r.began - d.since
+	switch {
+	case hasMoved || hasWholeLog:
+		return offsetMoves
+	case standstill < min(minStandstill, maxDelay):
+		return offsetMayStand
+	case d.mayBeFinalized(ctx, r):
+		return stalledOrFinalized
+	case standstill < maxDelay:
+		return offsetMayStand
+	}
+	d.isConfirmed = true
+	return offsetStands
+}
+
+// mayBeFinalized reports whether the end of the migration can explain a standing offset. Finalizing restarts the
+// controllers, so it cannot if the controller that claimed ZooKeeper is still active. Nor can it if the whole log stands
+// still.
+func (d *stallDetector) mayBeFinalized(ctx context.Context, r *passData) bool {
+	if r.log != nil || r.phase != PhaseDualWrite {
+		return false
+	}
+	if r.brokers.kraftBroker == nil {
+		return true
+	}
+	if r.began-d.brokersMovedAt >= minStandstill {
+		return false
+	}
+	epoch, isKnown := quorumEpoch(ctx, r.brokers.kraftBroker)
+	return !isKnown || epoch != r.zooKeeper.kraftEpoch
+}
+
+func (d *stallDetector) stallHazard(r *passData) *Hazard {
+	text := fmt.Sprintf("the KRaft controller has stopped writing to ZooKeeper: /migration has stood at offset %d for %s", d.offset, (r.began - d.since).Round(time.Second))
+	if r.log != nil {
+		text += fmt.Sprintf(", while the log has reached %d", r.log.Copy().NextOffset-1)
+	}
+	return &Hazard{Kind: MigrationStalled, Text: text, Remedy: kafkameta.RemedyForZooKeeperInMigration}
+}

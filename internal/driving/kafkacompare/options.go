@@ -1,0 +1,101 @@
+package kafkacompare
+
+import (
+	"context"
+	"errors"
+	"regexp"
+	"time"
+
+	"github.com/go-zookeeper/zk"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// Options describe the cluster and what to compare.
+type Options struct {
+	// ClusterID is what the brokers call their cluster. ZooKeeper and the controllers must belong to the same one.
+	ClusterID     string
+	ConnectBroker func(address string) BrokerConnection
+	// BrokerNames has what reports call the brokers, by id. The default is "broker 1" and so on.
+	BrokerNames map[int32]string
+
+	// ConnectZooKeeper is nil if ZooKeeper is not compared. Chroot is the path below which Kafka keeps its znodes, or "".
+	ConnectZooKeeper func(context.Context) (Session, error)
+	Chroot           string
+	// ZnodeRate is the maximum number of requests to ZooKeeper per second.
+	ZnodeRate float64
+
+	// Controllers are the addresses of KRaft's controllers. Without any, the metadata log is not compared.
+	Controllers       []string
+	ConnectController func(address string) Connection
+
+	// Topics, if it is not nil, selects the topics to compare.
+	Topics *regexp.Regexp
+	// OwnTopics, if it is not nil, selects the topics for which the brokers' logs and roles are compared with the
+	// assignment too, and whose ISRs must be full.
+	OwnTopics func(name string) bool
+	// Interval is the shortest time between two passes.
+	Interval time.Duration
+	// MaxDelay is how long a difference may last before it raises an alarm.
+	MaxDelay time.Duration
+}
+
+// Connection sends requests to one broker or controller.
+type Connection interface {
+	kmsg.Requestor
+	Versions(context.Context) (*kmsg.ApiVersionsResponse, error)
+	Close() error
+}
+
+// BrokerConnection is a connection to a broker.
+type BrokerConnection interface {
+	Connection
+	// Leads says for some partitions whether the broker serves them as their leader, whatever its
+	// metadata says. It leaves out the partitions for which the answer does not show that.
+	Leads(ctx context.Context, topic string, partitions []int32) (map[int32]bool, error)
+}
+
+// Session is a session with ZooKeeper. It has no method that writes.
+type Session interface {
+	Sync(path string) (string, error)
+	Get(path string) ([]byte, *zk.Stat, error)
+	Children(path string) ([]string, *zk.Stat, error)
+	Close() error
+}
+
+var (
+	zooKeeperSource = kafkameta.Source{Kind: kafkameta.ZooKeeper, Name: "ZooKeeper"}
+	logSource       = kafkameta.LiveLog
+)
+
+// unusableError says that a copy cannot be compared until the user changes something, as with a wrong chroot. Other
+// errors may go away by themselves.
+type unusableError struct{ error }
+
+func (e unusableError) Unwrap() error { return e.error }
+
+func isUnusable(err error) bool {
+	_, unusable := errors.AsType[unusableError](err)
+	_, denied := errors.AsType[*systems.DeniedError](err)
+	return unusable || denied
+}
+
+// passScope is what a pass reads, apart from the list of brokers and the state of a migration.
+type passScope struct {
+	isFull bool
+	// topics and fields say what a partial pass reads. Only the fields of settings matter.
+	topics map[string]bool
+	fields map[kafkameta.Field]bool
+}
+
+// newestVersion returns the newest version of a request that a node supports, or -1.
+func newestVersion(supported *kmsg.ApiVersionsResponse, request kmsg.Key) int16 {
+	for _, key := range supported.ApiKeys {
+		if key.ApiKey == request.Int16() {
+			return key.MaxVersion
+		}
+	}
+	return -1
+}

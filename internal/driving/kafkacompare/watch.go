@@ -1,0 +1,129 @@
+package kafkacompare
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/stalemate-io/stalemate/internal/machine/sleep"
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
+)
+
+const (
+	// idlePasses is the time between two passes while nothing is pending, in intervals.
+	idlePasses = 10
+	// fullPassShare limits the load on a large cluster: full passes take at most one part in this many of the time.
+	fullPassShare = 5
+	// retryTimeout is how long --once waits for a copy that does not answer, as during an election.
+	retryTimeout = 10 * time.Second
+)
+
+// Watch compares the copies in the background. Its methods may be called while Run is running.
+type Watch struct {
+	options Options
+
+	mu        sync.Mutex
+	addresses map[int32]string
+	// first and last are nil until a pass has ended.
+	first, last *passStatus
+	passes      int
+	alarms      alarmTracker
+	changes     Changes
+	err         error
+}
+
+// NewWatch returns a watch that has not started.
+func NewWatch(o Options) *Watch {
+	return &Watch{options: o, alarms: newAlarms(o.MaxDelay)}
+}
+
+// SetBrokers says which brokers the next pass asks. An empty address stands for a broker that does not answer.
+func (w *Watch) SetBrokers(addresses map[int32]string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.addresses = addresses
+}
+
+// Run does passes until ctx is over, or until the first pass shows that the options are wrong.
+func (w *Watch) Run(ctx context.Context) {
+	c := newComparer(w.options)
+	defer c.close()
+	var nextFullPass time.Time
+	for {
+		began := time.Now()
+		within := c.openScope()
+		within.isFull = c.last.needsFullPass || !began.Before(nextFullPass)
+		s := c.runPass(ctx, w.brokerAddresses(), within)
+		if ctx.Err() != nil || !w.publishStatus(s) {
+			return
+		}
+		idleTime := idlePasses * w.options.Interval
+		if within.isFull {
+			nextFullPass = began.Add(max(idleTime, fullPassShare*time.Since(began)))
+		}
+		pause := idleTime
+		if s.isPending() || s.failures != nil || s.unreadBrokers != nil || s.needsFullPass {
+			pause = w.options.Interval
+		}
+		if !sleep.For(ctx, pause) {
+			return
+		}
+	}
+}
+
+func (w *Watch) brokerAddresses() map[int32]string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.addresses
+}
+
+// publishStatus publishes a status, and reports whether the watch can go on.
+func (w *Watch) publishStatus(s *passStatus) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.first == nil {
+		unusable := slices.IndexFunc(s.failures, isUnusable)
+		if unusable >= 0 {
+			w.err = s.failures[unusable]
+			return false
+		}
+		w.first = s
+	}
+	w.last = s
+	w.passes++
+	w.alarms.next(s, &w.changes)
+	return true
+}
+
+// Err returns why the watch could not start, or nil.
+func (w *Watch) Err() error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.err
+}
+
+// TakeChanges returns what has happened since it was last called.
+func (w *Watch) TakeChanges() Changes {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	changes := w.changes
+	w.changes = Changes{}
+	return changes
+}
+
+// IsReady reports whether the present state has a verdict that more passes would not improve.
+func (w *Watch) IsReady() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.last == nil {
+		return false
+	}
+	waited := w.last.at - w.first.at
+	if w.last.isPending() {
+		// Differences that keep changing are never confirmed. The verdict is then undecided.
+		return w.passes > idlePasses && waited > 2*max(w.options.MaxDelay, kafkameta.MaxISRDelay)
+	}
+	isComplete := w.last.failures == nil && w.last.unreadBrokers == nil
+	return !w.last.needsFullPass && (isComplete || waited >= retryTimeout)
+}

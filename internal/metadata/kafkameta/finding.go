@@ -1,0 +1,63 @@
+package kafkameta
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/stalemate-io/stalemate/internal/text/english"
+)
+
+// Finding states a lasting difference for a headline, such as "b3 still lists topic x, which was deleted". If the copies
+// that differ have several values, it tells of the first.
+func (d *Difference) Finding() string {
+	value := d.ValueIn(d.Differing[0])
+	wrong := slices.DeleteFunc(slices.Clone(d.Differing), func(s Source) bool { return d.ValueIn(s) != value })
+	// say begins the sentence with the copies that are wrong, and the verb that fits their number.
+	say := func(singular, plural, format string, args ...any) string {
+		verb := singular
+		if len(wrong) > 1 {
+			verb = plural
+		}
+		return nameSources(wrong) + " " + verb + " " + fmt.Sprintf(format, args...)
+	}
+	subject := d.Item.nameSubject()
+	reference := d.Reference.nameInSentence()
+	expected := d.ValueIn(d.Reference)
+	switch field := d.Item.Field; {
+	case field == FieldTopic && value == Exists && d.Reference.Kind != Broker:
+		return say("still lists", "still list", "topic %s, which was deleted", subject)
+	case field == FieldTopic && value == Exists:
+		return say("lists", "list", "topic %s, which %s does not know", subject, reference)
+	case field == FieldTopic:
+		return say("does", "do", "not know topic %s, which %s has", subject, reference)
+	case field == FieldTopicID:
+		return say("has", "have", "another id for topic %s than %s", subject, reference)
+	case field == FieldPartitionCount:
+		count, _ := strconv.Atoi(value) // Topic.valueOf has made it from a number
+		return say("lists", "list", "%s of topic %s, but %s has %s", english.Count(count, "partition"), subject, reference, expected)
+	case field == FieldActingLeader && value == leads:
+		return say("still acts", "still act", "as the leader of %s, %s", subject, describeRightfulLeader(expected))
+	case field == FieldActingLeader:
+		return say("does", "do", "not act as the leader of %s, although it was elected", subject)
+	case field == FieldReplicaLog && value == Exists && expected == unassigned:
+		return say("still has", "still have", "a replica of %s, which was deleted", subject)
+	case field == FieldReplicaLog && value == Exists:
+		return say("still has", "still have", "a replica of %s, which is assigned to other brokers", subject)
+	case field == FieldReplicaLog:
+		return say("has", "have", "not created the assigned replica of %s", subject)
+	case field == FieldShortISR:
+		return say("is", "are", "up, but never joined the ISR of %s", subject)
+	}
+	return say("has", "have", "%s as %s, but %s has %s", value, d.itemInSentence(), reference, expected)
+}
+
+func describeRightfulLeader(expected string) string {
+	switch expected {
+	case unassigned:
+		return "which was deleted"
+	case noLeaderText:
+		return "which has no leader"
+	}
+	return "which broker " + expected + " leads"
+}
