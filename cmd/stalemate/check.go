@@ -147,7 +147,7 @@ func (f *checkFlags) check(c *cobra.Command, args []string) error {
 	}
 	explains := f.explain || f.saveMapping != ""
 	if f.areKafkaLogs(in, args) && explains {
-		return &exitError{exitUsage, errors.New("--explain-input applies to histories, and these are logs of Kafka")}
+		return exitWith(exitUsage, errors.New("--explain-input applies to histories, and these are logs of Kafka"))
 	}
 	if f.areKafkaLogs(in, args) {
 		return f.checkLogs(in, args)
@@ -175,7 +175,7 @@ func (f *checkFlags) check(c *cobra.Command, args []string) error {
 	together := f.newFileGroups(c, sources, o, read)
 	for i, s := range sources {
 		if err := c.Context().Err(); err != nil {
-			return &exitError{worse(code, exitUndecided), fmt.Errorf("interrupted before %s was checked", s.Name)}
+			return exitWith(worse(code, exitUndecided), fmt.Errorf("interrupted before %s was checked", s.Name))
 		}
 		if i > 0 {
 			in.restartTimer()
@@ -188,8 +188,8 @@ func (f *checkFlags) check(c *cobra.Command, args []string) error {
 			r.again = f.again(args...) // a folder may have doubts that its one history lacks
 		}
 		code = worse(code, r.code())
-		if err := f.printResult(c, r, several, style); err != nil {
-			return &exitError{worse(code, exitFailed), err}
+		if err := r.print(c, f.json, several, style); err != nil {
+			return exitWith(worse(code, exitFailed), err)
 		}
 		if !several && !f.json && !f.verbose {
 			r.suggestVerbose(c.OutOrStdout())
@@ -197,13 +197,13 @@ func (f *checkFlags) check(c *cobra.Command, args []string) error {
 		all = append(all, r)
 	}
 	if err := f.printDetails(c, all, style); err != nil {
-		return &exitError{worse(code, exitFailed), err}
+		return exitWith(worse(code, exitFailed), err)
 	}
 	if err := writeReports(c, all); err != nil {
-		return &exitError{worse(code, exitFailed), err}
+		return exitWith(worse(code, exitFailed), err)
 	}
 	if code != exitHolds {
-		return &exitError{code: code}
+		return exitWith(code, nil)
 	}
 	return nil
 }
@@ -213,7 +213,7 @@ func (f *checkFlags) check(c *cobra.Command, args []string) error {
 func (f *checkFlags) options(c *cobra.Command, several bool) (judge.Options, formats.Options, error) {
 	check, read, err := f.checkOptions(several)
 	if err != nil {
-		return judge.Options{}, read, &exitError{exitUsage, err}
+		return judge.Options{}, read, exitWith(exitUsage, err)
 	}
 	o, err := judgeOptions(c, check)
 	o.FirstValues = f.initial == firstRead
@@ -293,7 +293,7 @@ func failure(r *judge.Result) error {
 	if r.Err == nil {
 		return nil
 	}
-	return &exitError{resultCode(r), r.Err}
+	return exitWith(resultCode(r), r.Err)
 }
 
 // severity orders exit codes: a violation has priority over bad input, that over

@@ -22,7 +22,7 @@ import (
 // name (see check_folders.go). If one history cannot be read, the rest are still explained.
 func (f *checkFlags) explainInput(in *inputs, sources []source, parse formats.Options) error {
 	if f.saveMapping != "" && len(sources) > 1 {
-		return &exitError{exitUsage, fmt.Errorf("--save-mapping applies to one history, found %d", len(sources))}
+		return exitWith(exitUsage, fmt.Errorf("--save-mapping applies to one history, found %d", len(sources)))
 	}
 	var failed error
 	for i, s := range sources {
@@ -35,7 +35,7 @@ func (f *checkFlags) explainInput(in *inputs, sources []source, parse formats.Op
 		}
 	}
 	if failed != nil {
-		return &exitError{exitUsage, failed}
+		return exitWith(exitUsage, failed)
 	}
 	return nil
 }

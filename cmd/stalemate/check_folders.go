@@ -51,7 +51,7 @@ func (f *checkFlags) searchFolders(in *inputs, args []string) (err error) {
 	o := folders.Options{PreferLogs: f.format == kafkaLogs}
 	if !o.PreferLogs {
 		if o.Read, err = f.read.options(f.format); err != nil {
-			return &exitError{exitUsage, err}
+			return exitWith(exitUsage, err)
 		}
 	}
 	f.found = map[string]*folders.Found{}
@@ -66,7 +66,7 @@ func (f *checkFlags) searchFolders(in *inputs, args []string) (err error) {
 		if in.context().Err() != nil {
 			return interruptionError(in.context())
 		}
-		return &exitError{exitUsage, err}
+		return exitWith(exitUsage, err)
 	}
 	return nil
 }
@@ -120,7 +120,7 @@ func (f *checkFlags) judgeFoundLogs(in *inputs, args []string) (report *forensic
 	}
 	report, err = judgeLogs(in, files, empty)
 	if exit, ok := errors.AsType[*exitError](err); ok && len(summaries) > 0 {
-		return nil, nil, &exitError{exit.code, fmt.Errorf("%w\n%s", exit.err, strings.Join(summaries, "\n"))}
+		return nil, nil, exitWith(exit.code, fmt.Errorf("%w\n%s", exit.err, strings.Join(summaries, "\n")))
 	} else if err != nil {
 		return nil, nil, err
 	}
@@ -171,9 +171,9 @@ func sourcesIn(found *folders.Found, listAll bool) (all []source) {
 // the argument that the sources came from.
 func singleSource(all []source, name string) (source, error) {
 	if len(all) > 1 {
-		return source{}, &exitError{exitUsage, fmt.Errorf("%s: expected one history, found %d; name one of them, such as %s", name, len(all), all[0].Name)}
+		return source{}, exitWith(exitUsage, fmt.Errorf("%s: expected one history, found %d; name one of them, such as %s", name, len(all), all[0].Name))
 	} else if all[0].err != nil {
-		return source{}, &exitError{exitUsage, errors.New(prefixWithName(name, all[0].err))}
+		return source{}, exitWith(exitUsage, errors.New(prefixWithName(name, all[0].err)))
 	}
 	return all[0], nil
 }
@@ -187,7 +187,7 @@ func historyFile(c *cobra.Command, name string, o formats.Options) (string, erro
 	}
 	found, err := folders.Search(c.Context(), name, folders.Options{Read: o})
 	if err != nil {
-		return "", &exitError{exitUsage, err}
+		return "", exitWith(exitUsage, err)
 	}
 	const listAllFiles = false
 	s, err := singleSource(sourcesIn(found, listAllFiles), name)
@@ -195,7 +195,7 @@ func historyFile(c *cobra.Command, name string, o formats.Options) (string, erro
 	case err != nil:
 		return "", err
 	case len(s.Files) > 1:
-		return "", &exitError{exitUsage, fmt.Errorf("%s: expected a history in one file, found %d files; name one of them, such as %s", name, len(s.Files), s.Files[0])}
+		return "", exitWith(exitUsage, fmt.Errorf("%s: expected a history in one file, found %d files; name one of them, such as %s", name, len(s.Files), s.Files[0]))
 	case len(s.Files) == 0:
 		return filepath.Join(s.Name, runs.HistoryFile), nil
 	}

@@ -70,7 +70,7 @@ func (all *inputs) isLog(name string) bool {
 func (f *checkFlags) checkLogs(in *inputs, args []string) error {
 	c := in.c
 	if err := f.fitForLogs(c); err != nil {
-		return &exitError{exitUsage, err}
+		return exitWith(exitUsage, err)
 	}
 	o, err := judgeOptions(c, checker.Options{})
 	if err != nil {
@@ -82,7 +82,7 @@ func (f *checkFlags) checkLogs(in *inputs, args []string) error {
 	}
 	j := &reports.JudgedLogs{Report: report, Ruling: judge.Logs(report, doubts, o), Again: f.again(args...)}
 	if err := f.printLogs(c, j); err != nil {
-		return &exitError{exitFailed, err}
+		return exitWith(exitFailed, err)
 	}
 	return logReports.finish(c, j, j.Ruling.Answer.ExitCode())
 }
@@ -142,7 +142,7 @@ func judgeFacts(ctx context.Context, facts []kafkalogs.Fact, files []kafkalogs.R
 		return nil, interruptionError(ctx)
 	}
 	if err != nil {
-		return nil, &exitError{exitFailed, err}
+		return nil, exitWith(exitFailed, err)
 	}
 	return report, nil
 }

@@ -20,11 +20,11 @@ import (
 // is what the checker found, and a Ruling, which says whether each of the user's requirements was
 // met. Verdicts go to stdout, and errors and notices to stderr.
 
-// printResult prints the verdict on one history, followed by its error or notice, if any. If
+// print prints the verdict on one history, followed by its error or notice, if any. If
 // several histories are being checked, the verdict takes only one line, and the caller ends with
 // printDetails.
-func (f *checkFlags) printResult(c *cobra.Command, r *reported, several bool, style reports.TextOptions) error {
-	if err := f.printVerdict(c, r, several, style); err != nil {
+func (r *reported) print(c *cobra.Command, asJSON, several bool, style reports.TextOptions) error {
+	if err := r.printVerdict(c, asJSON, several, style); err != nil {
 		return err
 	}
 	if failed := cmp.Or(r.Err, r.RunErr); failed != nil {
@@ -35,12 +35,12 @@ func (f *checkFlags) printResult(c *cobra.Command, r *reported, several bool, st
 
 // printVerdict prints a verdict as JSON, as one line or in full. With --json, the list of
 // requirements goes to stderr, so that stdout contains only JSON.
-func (f *checkFlags) printVerdict(c *cobra.Command, r *reported, several bool, style reports.TextOptions) error {
+func (r *reported) printVerdict(c *cobra.Command, asJSON, several bool, style reports.TextOptions) error {
 	out := c.OutOrStdout()
 	switch {
 	case r.Err != nil:
 		return nil
-	case f.json:
+	case asJSON:
 		err := printJSON(out, r.Verdict)
 		if err == nil && reports.ListsRequirements(r.Ruling) {
 			err = reports.Policy(c.ErrOrStderr(), r.Ruling, reports.TextOptions{})

@@ -18,7 +18,7 @@ import (
 func reportable(c *cobra.Command, count int) error {
 	for _, t := range reportsOf(c) {
 		if count > 1 && !reportFormats[t.format].several {
-			return &exitError{exitUsage, fmt.Errorf("--report %s=%s: this format supports only one history, found %d", t.format, t.file, count)}
+			return exitWith(exitUsage, fmt.Errorf("--report %s=%s: this format supports only one history, found %d", t.format, t.file, count))
 		}
 	}
 	return nil

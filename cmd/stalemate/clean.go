@@ -41,7 +41,7 @@ only containers, networks and images that have stalemate's label.`,
 			// A cluster that is gone must not hold up the containers, and its data is reached through an image.
 			ctx, w := c.Context(), c.OutOrStdout()
 			if err := errors.Join(clean(ctx, w, all, images), experiment.Clean(ctx, store, w), removeImages(ctx, w, images)); err != nil {
-				return &exitError{exitFailed, err}
+				return exitWith(exitFailed, err)
 			}
 			return nil
 		},

@@ -38,7 +38,7 @@ or watch is still in progress.`,
 			Args: arguments(1, 1),
 			RunE: func(c *cobra.Command, args []string) error {
 				if err := experiment.RemoveData(c.Context(), s, args[0], c.OutOrStdout()); err != nil {
-					return &exitError{failureCode(err), err}
+					return exitWith(failureCode(err), err)
 				}
 				return nil
 			},

@@ -80,7 +80,7 @@ func (l *realComparison) run(c *cobra.Command, asJSON bool) error {
 	}
 	all, err := plan(c.Context())
 	if err != nil {
-		return &exitError{exitUsage, err}
+		return exitWith(exitUsage, err)
 	}
 	if l.asked, err = newCompared(c); err != nil {
 		return err
@@ -88,7 +88,7 @@ func (l *realComparison) run(c *cobra.Command, asJSON bool) error {
 	began := time.Now()
 	result := l.survey(c, all)
 	if err := l.print(c.OutOrStdout(), result, time.Since(began), asJSON); err != nil {
-		return &exitError{exitFailed, err}
+		return exitWith(exitFailed, err)
 	}
 	return finishComparison(c, result, asJSON)
 }

@@ -41,10 +41,10 @@ func comparing(c *cobra.Command) *cobra.Command {
 func finishComparison(c *cobra.Command, r *reports.Comparison, asJSON bool) error {
 	if !asJSON {
 		if err := reports.CompareTroubles(c.OutOrStdout(), r, textStyle(c.OutOrStdout())); err != nil {
-			return &exitError{exitFailed, err}
+			return exitWith(exitFailed, err)
 		}
 		if err := reports.CompareConclusion(c.OutOrStdout(), r, textStyle(c.OutOrStdout())); err != nil {
-			return &exitError{exitFailed, err}
+			return exitWith(exitFailed, err)
 		}
 	}
 	code := exitHolds

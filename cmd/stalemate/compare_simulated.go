@@ -77,11 +77,11 @@ func (s *simulatedComparison) run(c *cobra.Command, asJSON bool) error {
 	start := time.Now()
 	r, err := s.simulateAll(c.Context(), policyCheck)
 	if err != nil {
-		return &exitError{failureCode(err), err}
+		return exitWith(failureCode(err), err)
 	}
 	fmt.Fprintf(c.ErrOrStderr(), "%.0f simulated seconds per second\n", s.simulatedInAll.Seconds()/time.Since(start).Seconds())
 	if err := s.printResult(c.OutOrStdout(), r, asJSON); err != nil {
-		return &exitError{exitFailed, err}
+		return exitWith(exitFailed, err)
 	}
 	// Each cell has one example run. Explaining an example means running it again, so do that only
 	// for the cells whose explanation will be shown.

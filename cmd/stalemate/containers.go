@@ -87,13 +87,13 @@ func confirmKills(c *cobra.Command, x experiment.Experiment) error {
 	}
 	harm, err := describeHarmOfKills(c, x)
 	if err != nil {
-		return &exitError{failureCode(err), err}
+		return exitWith(failureCode(err), err)
 	}
 	if harm == "" {
 		return nil
 	}
 	if err := askForConfirmation(c, cmp.Or(x.Name, x.System.Describe().Name), harm, "pauses and partitions need no permission"); err != nil {
-		return &exitError{exitUsage, err}
+		return exitWith(exitUsage, err)
 	}
 	return nil
 }

@@ -34,11 +34,11 @@ sets, and only strings as keys. EDN writes the steps of transactions as Elle doe
 		RunE: func(c *cobra.Command, args []string) error {
 			target, err := histories.ParseFormat(to)
 			if err != nil || target == histories.Auto || target == histories.Text {
-				return &exitError{exitUsage, fmt.Errorf("--to %s: %s", to, suggest.Among(to, []string{"jsonl", "edn", "json"}))}
+				return exitWith(exitUsage, fmt.Errorf("--to %s: %s", to, suggest.Among(to, []string{"jsonl", "edn", "json"})))
 			}
 			o, err := read.options(from)
 			if err != nil {
-				return &exitError{exitUsage, err}
+				return exitWith(exitUsage, err)
 			}
 			file, err := historyFile(c, args[0], o)
 			if err != nil {
@@ -70,7 +70,7 @@ func convert(c *cobra.Command, path string, o formats.Options, out string, to hi
 	// The file is written completely or not at all, and may be the one that is read.
 	f, err := os.CreateTemp(filepath.Dir(out), filepath.Base(out)+".*.tmp")
 	if err != nil {
-		return &exitError{exitUsage, fmt.Errorf("%s: %w", out, errors.Unwrap(err))} // without the name of the temporary file
+		return exitWith(exitUsage, fmt.Errorf("%s: %w", out, errors.Unwrap(err))) // without the name of the temporary file
 	}
 	err = convertTo(c, in, o, f, to)
 	if err == nil {
@@ -88,12 +88,12 @@ func convert(c *cobra.Command, path string, o formats.Options, out string, to hi
 func convertTo(c *cobra.Command, in *input, o formats.Options, out io.Writer, to histories.Format) error {
 	w, err := histories.NewWriter(out, to)
 	if err != nil {
-		return &exitError{exitUsage, err}
+		return exitWith(exitUsage, err)
 	}
 	source := in.asSource(func(name string) (*input, error) { return open(c, name) })
 	notes, warnings, err := formats.Events(o, source, formats.Checking(c.Context(), checker.Options{}), func(e *histories.Event) error {
 		if err := w.Write(e); err != nil {
-			return &exitError{exitFailed, err}
+			return exitWith(exitFailed, err)
 		}
 		return nil
 	})
@@ -101,7 +101,7 @@ func convertTo(c *cobra.Command, in *input, o formats.Options, out io.Writer, to
 		return err
 	}
 	if err := w.Close(); err != nil {
-		return &exitError{exitFailed, err}
+		return exitWith(exitFailed, err)
 	}
 	for _, note := range notes {
 		_ = printMessage(c.ErrOrStderr(), in.name+": "+note)

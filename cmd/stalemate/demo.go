@@ -117,21 +117,21 @@ func sceneNames() (names []string) {
 // run plays the named scenes. It fails if they did not show what they should.
 func (d *demo) run(ctx context.Context, names []string) error {
 	if d.place != systems.Processes && d.place != systems.Containers {
-		return &exitError{exitUsage, fmt.Errorf("--on %s: %s", d.place, suggest.Among(string(d.place), []systems.Place{systems.Processes, systems.Containers}))}
+		return exitWith(exitUsage, fmt.Errorf("--on %s: %s", d.place, suggest.Among(string(d.place), []systems.Place{systems.Processes, systems.Containers})))
 	}
 	for _, name := range names {
 		if !slices.Contains(sceneNames(), name) {
-			return &exitError{exitUsage, fmt.Errorf("no scene %q: %s", name, suggest.Among(name, sceneNames()))}
+			return exitWith(exitUsage, fmt.Errorf("no scene %q: %s", name, suggest.Among(name, sceneNames())))
 		}
 		if name == divergenceScene && d.place != systems.Processes {
-			return &exitError{exitUsage, errors.New("the scene divergence is simulated, so it cannot run with --on docker")}
+			return exitWith(exitUsage, errors.New("the scene divergence is simulated, so it cannot run with --on docker"))
 		}
 	}
 	if len(names) == 0 {
 		names = []string{leadersScene}
 	}
 	if err := d.validateReportFlags(names); err != nil {
-		return &exitError{exitUsage, err}
+		return exitWith(exitUsage, err)
 	}
 	for i, name := range names {
 		var err error
@@ -148,7 +148,7 @@ func (d *demo) run(ctx context.Context, names []string) error {
 			err = d.play(ctx, i+1, scenes()[slices.Index(sceneNames(), name)])
 		}
 		if err != nil {
-			return &exitError{exitFailed, fmt.Errorf("scene %s: %w", name, err)}
+			return exitWith(exitFailed, fmt.Errorf("scene %s: %w", name, err))
 		}
 	}
 	d.printRealTroubleEpisodes()
@@ -161,7 +161,7 @@ func (d *demo) run(ctx context.Context, names []string) error {
 		return err
 	}
 	if len(d.missing) > 0 {
-		return &exitError{exitViolated, errors.New("the demo did not show what it should: " + strings.Join(d.missing, "; "))}
+		return exitWith(exitViolated, errors.New("the demo did not show what it should: " + strings.Join(d.missing, "; ")))
 	}
 	return nil
 }

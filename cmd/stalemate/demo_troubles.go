@@ -231,7 +231,7 @@ func (d *demo) printTroubleTable() error {
 		d.tell(text)
 	}
 	if err := reports.CompareTroubles(out, r, textStyle(out)); err != nil {
-		return &exitError{exitFailed, err}
+		return exitWith(exitFailed, err)
 	}
 	if err := pageFormats.finish(d.c, r, exitHolds); err != nil { // writes the files of --report
 		return err
@@ -243,7 +243,7 @@ func (d *demo) printTroubleTable() error {
 	var page bytes.Buffer
 	err := pageFormats[inStore.format](&page, r)
 	if err := inStore.save(page.Bytes(), err); err != nil {
-		return &exitError{exitFailed, err}
+		return exitWith(exitFailed, err)
 	}
 	pages := reportsOf(d.c)
 	if len(pages) == 0 {

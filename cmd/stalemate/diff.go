@@ -53,17 +53,17 @@ ones.
 		Args: arguments(2, -1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if tolerance < 0 || floor < 0 {
-				return &exitError{exitUsage, errors.New("--tolerance and --floor must not be negative")}
+				return exitWith(exitUsage, errors.New("--tolerance and --floor must not be negative"))
 			}
 			if t, refused := diffReports.refuse(c); refused {
-				return &exitError{exitUsage, fmt.Errorf("--report %s=%s: diff does not support this format; expected json, junit or markdown", t.format, t.file)}
+				return exitWith(exitUsage, fmt.Errorf("--report %s=%s: diff does not support this format; expected json, junit or markdown", t.format, t.file))
 			}
 			d, err := compareNamed(c, args, diff.Options{Tolerance: diff.Tolerance{Share: tolerance / 100, Floor: floor}, LevelsOnly: levelsOnly})
 			if err != nil {
 				return errors.Join(err, failedReports(c, c.CommandPath(), err))
 			}
 			if err := printDiff(c.OutOrStdout(), d, asJSON, all); err != nil {
-				return &exitError{exitFailed, err}
+				return exitWith(exitFailed, err)
 			}
 			return diffReports.finish(c, d, d.Answer().ExitCode())
 		},

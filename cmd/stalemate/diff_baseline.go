@@ -29,7 +29,7 @@ func readBaseline(c *cobra.Command, names []string, newName string) ([]*checker.
 	for _, name := range names {
 		some, err := baselineMembers(name)
 		if err != nil {
-			return nil, &exitError{exitUsage, err}
+			return nil, exitWith(exitUsage, err)
 		}
 		members = append(members, some...)
 	}
@@ -53,7 +53,7 @@ func readBaseline(c *cobra.Command, names []string, newName string) ([]*checker.
 		baseline = append(baseline, v)
 	}
 	if len(baseline) == 0 {
-		return nil, &exitError{exitUsage, errors.New("expected an older run in the baseline, found only the new one")}
+		return nil, exitWith(exitUsage, errors.New("expected an older run in the baseline, found only the new one"))
 	}
 	return baseline, nil
 }

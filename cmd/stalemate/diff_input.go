@@ -49,8 +49,8 @@ func loadVerdict(c *cobra.Command, name string) (*checker.Verdict, error) {
 	isBrokenJSON := !isJSON && filepath.Ext(name) == ".json"
 	switch {
 	case isReportOnLogs:
-		return nil, &exitError{exitUsage, fmt.Errorf("%s: this is a report on servers' logs, and diff compares only runs and histories; "+
-			"to fail on what logs show, use `stalemate check LOGS --fail-on divergence`", name)}
+		return nil, exitWith(exitUsage, fmt.Errorf("%s: this is a report on servers' logs, and diff compares only runs and histories; "+
+			"to fail on what logs show, use `stalemate check LOGS --fail-on divergence`", name))
 	// A broken .json file is also treated as a verdict, so that the error says what is wrong with
 	// the JSON.
 	case isVerdict, isBrokenJSON:

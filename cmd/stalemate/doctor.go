@@ -92,10 +92,10 @@ code is then 0 if all faults are possible.`,
 				err = d.print(c.OutOrStdout())
 			}
 			if err != nil {
-				return &exitError{exitFailed, err}
+				return exitWith(exitFailed, err)
 			}
 			if !d.LocalZooKeeper {
-				return &exitError{code: exitFailed}
+				return exitWith(exitFailed, nil)
 			}
 			return nil
 		},
@@ -160,7 +160,7 @@ func getSoftware(ctx context.Context, w io.Writer, wanted []string, software []s
 				continue
 			}
 			if err := s.Get(ctx, func(text string) { fmt.Fprintln(w, text) }); err != nil {
-				return &exitError{exitFailed, err}
+				return exitWith(exitFailed, err)
 			}
 		}
 	}

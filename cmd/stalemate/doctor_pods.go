@@ -47,7 +47,7 @@ func diagnosePods(c *cobra.Command, choice kubernetes.Choice, asJSON bool) (err 
 		err = printFindings(c.OutOrStdout(), d.Findings)
 	}
 	if err != nil || !d.Usable {
-		return &exitError{exitFailed, err}
+		return exitWith(exitFailed, err)
 	}
 	return nil
 }

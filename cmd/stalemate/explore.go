@@ -121,11 +121,11 @@ func (f *exploreFlags) run(c *cobra.Command, system string) (err error) {
 	}
 	switch {
 	case err != nil:
-		return &exitError{exitFailed, err}
+		return exitWith(exitFailed, err)
 	case len(summary.Found) > 0:
-		return &exitError{code: exitViolated}
+		return exitWith(exitViolated, nil)
 	case interrupted:
-		return &exitError{exitUndecided, fmt.Errorf("interrupted after %d of %d runs, without a failure", summary.Runs, s.Runs)}
+		return exitWith(exitUndecided, fmt.Errorf("interrupted after %d of %d runs, without a failure", summary.Runs, s.Runs))
 	}
 	return nil
 }

@@ -46,7 +46,7 @@ the difference. Then it runs the same faults with all guards on.
 			for _, e := range guards {
 				w, err := e.Try(c.Context(), first, off, on)
 				if err != nil {
-					return &exitError{exitFailed, err}
+					return exitWith(exitFailed, err)
 				}
 				without := fmt.Sprintf("never in %d seeds", w.Tried)
 				if w.Found {
@@ -56,10 +56,10 @@ the difference. Then it runs the same faults with all guards on.
 				t.Row(e.System, e.Guard, e.Family, e.Path, string(e.Broken), without, fmt.Sprintf("%d of %d seeds", w.With, w.Runs))
 			}
 			if _, err := fmt.Fprint(c.OutOrStdout(), t.String()); err != nil {
-				return &exitError{exitFailed, err}
+				return exitWith(exitFailed, err)
 			}
 			if failed {
-				return &exitError{code: exitViolated}
+				return exitWith(exitViolated, nil)
 			}
 			return nil
 		},

@@ -139,7 +139,7 @@ func newHuntOf(x experiment.Experiment, target string) *cobra.Command {
 				h.Flags = append(h.Flags, flagsOfTrials(s)...)
 			}
 		}
-		h.Faults = nemesis.Canonical(h.Faults, faultSettings(x.System))
+		h.Faults = nemesis.Canonical(h.Faults, nemesis.Settings{Own: nemesis.OwnFaultsOf(x.System)})
 		// Ask for confirmation once, for all faults that the trials may choose.
 		withHuntFaults := x
 		withHuntFaults.Faults = hunt.FaultsAskedFor(h.Faults)
@@ -286,7 +286,7 @@ missing or not finished.
 // cannot pass.
 func reportHuntResult(c *cobra.Command, s *hunt.State, failed error, isComplete, asJSON bool) error {
 	if s == nil {
-		err := &exitError{failureCode(failed), failed}
+		err := exitWith(failureCode(failed), failed)
 		return errors.Join(err, reportFailure(c, err))
 	}
 	// The result is reported even after an interrupt.
@@ -350,7 +350,7 @@ func reportHuntResult(c *cobra.Command, s *hunt.State, failed error, isComplete,
 	if code == exitHolds {
 		return nil
 	}
-	return &exitError{code, errors.Join(failed, err)}
+	return exitWith(code, errors.Join(failed, err))
 }
 
 // huntResultWord returns the word that begins the hunt's summary, such as PASS, for an exit code.

@@ -9,9 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/stalemate-io/stalemate/experiment"
-	"github.com/stalemate-io/stalemate/internal/troubles"
 	"github.com/stalemate-io/stalemate/nemesis"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // This file warns about flags that have no effect. Normally such a flag is an error (see effective
@@ -81,17 +79,4 @@ func tolerateIneffectiveFlags(c *cobra.Command) error {
 // warnIgnored prints a warning that a flag has no effect.
 func warnIgnored(c *cobra.Command, flag, why string) {
 	_ = printMessage(c.ErrOrStderr(), fmt.Sprintf("warning: --%s has no effect: %s", flag, why))
-}
-
-// warnOfFaultTimingWithTrouble warns about the flags that time random faults, if a run on real
-// nodes has --trouble and no --faults. A trouble is a fixed schedule of faults with its own timing.
-func warnOfFaultTimingWithTrouble(c *cobra.Command, x experiment.Experiment) {
-	if _, ok := troubles.Named(x.Trouble); !ok || x.Place == systems.Simulator || c.Flags().Changed("faults") {
-		return
-	}
-	for _, name := range []string{"fault-every", "fault-for", "faults-at-once", "delay"} {
-		if c.Flags().Changed(name) {
-			warnIgnored(c, name, "a trouble has its own faults and times; edit the "+experiment.ScheduleFile+" of its run, and add --schedule")
-		}
-	}
 }

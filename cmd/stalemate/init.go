@@ -39,7 +39,7 @@ and a sample of such an application. It needs no client. See docs/elections.md.`
 		RunE: func(c *cobra.Command, args []string) error {
 			files, err := own.Init(".", args[0])
 			if err != nil {
-				return &exitError{exitUsage, err}
+				return exitWith(exitUsage, err)
 			}
 			tried := "do one write, and read it on every node"
 			if args[0] == systems.ElectionWorkload {

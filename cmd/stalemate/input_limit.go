@@ -18,10 +18,10 @@ import (
 // input.go chooses the wrapper.
 
 // errInterrupted reports that a signal arrived before the input was read completely.
-var errInterrupted = &exitError{exitUndecided, judge.ErrInterrupted}
+var errInterrupted = exitWith(exitUndecided, judge.ErrInterrupted)
 
 // errTimeLimit reports that --timeout expired before the input was read completely.
-var errTimeLimit = &exitError{exitUndecided, fmt.Errorf("%w, because the time of --timeout was over; nothing was checked", judge.ErrInterrupted)}
+var errTimeLimit = exitWith(exitUndecided, fmt.Errorf("%w, because the time of --timeout was over; nothing was checked", judge.ErrInterrupted))
 
 // interruptionError returns errTimeLimit or errInterrupted, depending on why ctx is done.
 func interruptionError(ctx context.Context) error {

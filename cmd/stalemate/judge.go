@@ -30,7 +30,7 @@ func announce(c *cobra.Command, x experiment.Experiment, o judge.Options, of exp
 		v, _ = experiment.Judge(c.Context(), run, options) // without a verdict, failed says enough
 	}
 	if v == nil {
-		return &exitError{failureCode(failed), addAlternativesToRefusal(c, x, failed)}
+		return exitWith(failureCode(failed), addAlternativesToRefusal(c, x, failed))
 	}
 	r := reportedRun(judge.Rule(c.Context(), judge.OfRun(run), v, o))
 	r.IsOwn = true
@@ -42,16 +42,15 @@ func announce(c *cobra.Command, x experiment.Experiment, o judge.Options, of exp
 		r.RunErr = errors.Join(failed, runcheck.SaveVerdict(run, r.Verdict))
 	}
 	r.next = commandToTryNext(c, x, &run.Info, v)
-	f := checkFlags{json: asJSON}
-	if err := f.printResult(c, r, false, runStyle(c)); err != nil {
-		return &exitError{worse(r.code(), exitFailed), err}
+	if err := r.print(c, asJSON, false, runStyle(c)); err != nil {
+		return exitWith(worse(r.code(), exitFailed), err)
 	}
 	leavePage(c, r, asJSON)
 	if err := writeReports(c, []*reported{r}); err != nil {
-		return &exitError{worse(r.code(), exitFailed), err}
+		return exitWith(worse(r.code(), exitFailed), err)
 	}
 	if final.ExitCode != exitHolds {
-		return &exitError{code: final.ExitCode}
+		return exitWith(final.ExitCode, nil)
 	}
 	return nil
 }
@@ -60,7 +59,7 @@ func announce(c *cobra.Command, x experiment.Experiment, o judge.Options, of exp
 // the exit code.
 func storedRun(c *cobra.Command, s judge.Subject, o judge.Options) (r judge.Result, err error) {
 	if s.Run, err = runs.Open(s.Name); err != nil {
-		return r, &exitError{exitUsage, err}
+		return r, exitWith(exitUsage, err)
 	}
 	defer limitMemory(o.Check)()
 	r = judge.Stored(c.Context(), s, o)

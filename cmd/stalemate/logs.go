@@ -57,7 +57,7 @@ the messages from and to a node.`,
 		Args: arguments(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := f.printLogs(c, args[0]); err != nil {
-				return &exitError{exitUsage, err}
+				return exitWith(exitUsage, err)
 			}
 			return nil
 		},

@@ -32,6 +32,9 @@ type exitError struct {
 	err  error
 }
 
+// exitWith returns an error that ends the program with an exit code. err is printed, unless it is nil.
+func exitWith(code int, err error) error { return &exitError{code: code, err: err} }
+
 func (e *exitError) Error() string {
 	if e.err == nil {
 		return fmt.Sprintf("exit code %d", e.code)

@@ -36,10 +36,10 @@ shards of different searches, and a shard that is given twice.
 				return err
 			}
 			if err := all.Write(out); err != nil {
-				return &exitError{exitFailed, err}
+				return exitWith(exitFailed, err)
 			}
 			if err := printFound(c.OutOrStdout(), all, out); err != nil {
-				return &exitError{exitFailed, err}
+				return exitWith(exitFailed, err)
 			}
 			missing := all.Missing()
 			for _, s := range missing {
@@ -47,9 +47,9 @@ shards of different searches, and a shard that is given twice.
 			}
 			switch {
 			case len(all.Found) > 0:
-				return &exitError{code: exitViolated}
+				return exitWith(exitViolated, nil)
 			case len(missing) > 0:
-				return &exitError{code: exitUndecided}
+				return exitWith(exitUndecided, nil)
 			}
 			return nil
 		},

@@ -36,13 +36,13 @@ SIGTERM shuts the node down cleanly. After SIGKILL, it resumes from its disk whe
 		RunE: func(c *cobra.Command, args []string) error {
 			config, err := processes.ReadConfig(file)
 			if err != nil {
-				return &exitError{exitUsage, err}
+				return exitWith(exitUsage, err)
 			}
 			if role, err := config.Role(); err != nil || role != args[0] {
-				return &exitError{exitUsage, fmt.Errorf("%s in %s is a %s: expected a %s", config.Self, file, role, args[0])}
+				return exitWith(exitUsage, fmt.Errorf("%s in %s is a %s: expected a %s", config.Self, file, role, args[0]))
 			}
 			if err := processes.Run(c.Context(), config); err != nil {
-				return &exitError{exitFailed, err}
+				return exitWith(exitFailed, err)
 			}
 			return nil
 		},

@@ -49,7 +49,7 @@ func prepareRunInPods(c *cobra.Command, x *experiment.Experiment) (goOn bool, er
 		return err == nil, err
 	}
 	if err := x.Rehearse(c.Context(), pods.Names(), c.OutOrStdout()); err != nil {
-		return false, &exitError{exitUsage, err}
+		return false, exitWith(exitUsage, err)
 	}
 	return false, nil
 }
@@ -115,7 +115,7 @@ func findAndConfirmPods(c *cobra.Command, x *experiment.Experiment, extraFaults 
 		err = pods.Check(c.Context(), needs)
 	}
 	if err != nil {
-		return nil, needs, &exitError{failureCode(err), err}
+		return nil, needs, exitWith(failureCode(err), err)
 	}
 	if isDryRun(c) {
 		printPods(c.OutOrStdout(), pods, needs)
@@ -126,7 +126,7 @@ func findAndConfirmPods(c *cobra.Command, x *experiment.Experiment, extraFaults 
 		return pods, needs, nil
 	}
 	if err := askForConfirmation(c, cmp.Or(x.Name, x.System.Describe().Name), "injects faults into these pods", "--dry-run lists the faults"); err != nil {
-		return nil, needs, &exitError{exitUsage, err}
+		return nil, needs, exitWith(exitUsage, err)
 	}
 	return pods, needs, nil
 }

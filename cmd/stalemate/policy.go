@@ -35,7 +35,7 @@ func (p *policyValue) load() error {
 	var err error
 	p.options, err = judge.WithPolicy(p.name)
 	if err != nil {
-		return &exitError{exitUsage, err}
+		return exitWith(exitUsage, err)
 	}
 	p.read = true
 	return nil

@@ -72,10 +72,10 @@ fail. Edit it as needed.`,
 			}
 			err = createNewFile(policy.File, []byte(text))
 			if errors.Is(err, fs.ErrExist) {
-				return &exitError{exitUsage, fmt.Errorf("%s already exists; move it away to create another", policy.File)}
+				return exitWith(exitUsage, fmt.Errorf("%s already exists; move it away to create another", policy.File))
 			}
 			if err != nil {
-				return &exitError{exitFailed, err}
+				return exitWith(exitFailed, err)
 			}
 			fmt.Fprintf(c.OutOrStdout(), "%s\nWritten to %s. ", text, policy.File)
 			ruled := asChecked(c.Context(), &stored, p)
@@ -128,7 +128,7 @@ that have no effect on that run. Neither changes the exit code.`,
 				err = fmt.Errorf("%w; create it with `stalemate policy init RUN`", err)
 			}
 			if err != nil {
-				return &exitError{exitUsage, err}
+				return exitWith(exitUsage, err)
 			}
 			printPolicy(c.OutOrStdout(), p)
 			if run == "" {
@@ -185,7 +185,7 @@ func tryPolicy(c *cobra.Command, p *policy.Policy, run string) error {
 	checked := asChecked(c.Context(), &stored, p)
 	out := c.OutOrStdout()
 	if err := reports.Policy(out, checked.Ruling, textStyle(out)); err != nil {
-		return &exitError{exitFailed, err}
+		return exitWith(exitFailed, err)
 	}
 	idle := p.Idle(checked.Subject.System(), func(less *policy.Policy) *policy.Ruling {
 		return judge.Rule(c.Context(), checked.Subject, checked.Verdict, judge.Options{Policy: less, Now: now()}).Ruling

@@ -12,7 +12,7 @@ import (
 )
 
 func TestOnlyFailedRunsAreTriedAgain(t *testing.T) {
-	failed := &exitError{exitFailed, errors.New("zk2 did not start")}
+	failed := exitWith(exitFailed, errors.New("zk2 did not start"))
 	for name, test := range map[string]struct {
 		policy string
 		ends   []error // of the tries
@@ -20,12 +20,12 @@ func TestOnlyFailedRunsAreTriedAgain(t *testing.T) {
 		code   int
 	}{
 		"a run that failed and then held":                    {"retries: 2", []error{failed, nil}, 2, exitHolds},
-		"a run that failed and then was violated":            {"retries: 2", []error{failed, &exitError{code: exitViolated}, nil}, 2, exitViolated},
+		"a run that failed and then was violated":            {"retries: 2", []error{failed, exitWith(exitViolated, nil), nil}, 2, exitViolated},
 		"a run that goes on failing":                         {"retries: 2", []error{failed, failed, failed, nil}, 3, exitFailed},
-		"a violation is never tried again":                   {"retries: 2", []error{&exitError{code: exitViolated}, nil}, 1, exitViolated},
-		"nor is what is undecided":                           {"retries: 2", []error{&exitError{code: exitUndecided}, nil}, 1, exitUndecided},
-		"nor what was asked for in a wrong way":              {"retries: 2", []error{&exitError{exitUsage, errors.New("usage")}, nil}, 1, exitUsage},
-		"nor a report that could not be written":             {"retries: 2", []error{&exitError{exitFailed, fmt.Errorf("%w: junit=x", errReport)}, nil}, 1, exitFailed},
+		"a violation is never tried again":                   {"retries: 2", []error{exitWith(exitViolated, nil), nil}, 1, exitViolated},
+		"nor is what is undecided":                           {"retries: 2", []error{exitWith(exitUndecided, nil), nil}, 1, exitUndecided},
+		"nor what was asked for in a wrong way":              {"retries: 2", []error{exitWith(exitUsage, errors.New("usage")), nil}, 1, exitUsage},
+		"nor a report that could not be written":             {"retries: 2", []error{exitWith(exitFailed, fmt.Errorf("%w: junit=x", errReport)), nil}, 1, exitFailed},
 		"without retries in the policy a failure is the end": {"retries: 0", []error{failed, nil}, 1, exitFailed},
 		"nor does an absent policy retry":                    {"", []error{failed, nil}, 1, exitFailed},
 	} {

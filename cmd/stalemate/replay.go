@@ -39,14 +39,14 @@ byte, unless the code of the system has changed.
 			}
 			if history != "" {
 				if err := writeHistory(history, o.Events); err != nil {
-					return &exitError{exitFailed, err}
+					return exitWith(exitFailed, err)
 				}
 			}
 			if err := printReplay(c, args[0], o, d, asJSON); err != nil {
-				return &exitError{exitFailed, err}
+				return exitWith(exitFailed, err)
 			}
 			if len(d.Missing) > 0 || len(d.Unexpected) > 0 || exact && d.Digest != "" {
-				return &exitError{code: exitViolated}
+				return exitWith(exitViolated, nil)
 			}
 			return nil
 		},

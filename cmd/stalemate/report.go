@@ -209,11 +209,11 @@ func formatTable() string {
 func (f *checkFlags) reportOf(c *cobra.Command, name string, formats []string, out string) error {
 	for _, name := range formats {
 		if _, err := formatNamed(name); err != nil {
-			return &exitError{exitUsage, fmt.Errorf("--format: %w", err)}
+			return exitWith(exitUsage, fmt.Errorf("--format: %w", err))
 		}
 	}
 	if out != "" && len(formats) != 1 {
-		return &exitError{exitUsage, fmt.Errorf("-o takes only one --format, found %d", len(formats))}
+		return exitWith(exitUsage, fmt.Errorf("-o takes only one --format, found %d", len(formats)))
 	}
 	r, err := f.reportedArgument(c, name)
 	if err != nil {
@@ -221,7 +221,7 @@ func (f *checkFlags) reportOf(c *cobra.Command, name string, formats []string, o
 	}
 	for _, name := range formats {
 		if err := r.writeTo(c, reportFormats[name], out); err != nil {
-			return &exitError{exitFailed, err}
+			return exitWith(exitFailed, err)
 		}
 	}
 	return nil
@@ -253,7 +253,7 @@ func (f *checkFlags) reportedFolder(c *cobra.Command, s source) (*reported, erro
 	dir := s.Name
 	var err error
 	refuse := func(flag *pflag.Flag) {
-		err = &exitError{exitUsage, fmt.Errorf("--%s applies only to a history in a file, and %s is a folder with a verdict; use `stalemate check %s` with that option and --report", flag.Name, dir, shell.Word(dir))}
+		err = exitWith(exitUsage, fmt.Errorf("--%s applies only to a history in a file, and %s is a folder with a verdict; use `stalemate check %s` with that option and --report", flag.Name, dir, shell.Word(dir)))
 	}
 	f.eachAsked(refuse)
 	if flag := c.Flag("history-format"); flag.Changed {
@@ -277,7 +277,7 @@ func (f *checkFlags) reportedFolder(c *cobra.Command, s source) (*reported, erro
 // reportedHistory checks a history that does not belong to a run.
 func (f *checkFlags) reportedHistory(in *inputs, s source) (*reported, error) {
 	if f.format == "auto" && !s.foundInFolder && in.isLog(s.Name) {
-		return nil, &exitError{exitUsage, fmt.Errorf("%s is a Kafka log; use `stalemate check --report` with the logs of all nodes", s.Name)}
+		return nil, exitWith(exitUsage, fmt.Errorf("%s is a Kafka log; use `stalemate check --report` with the logs of all nodes", s.Name))
 	}
 	o, read, err := f.options(in.c, false)
 	if err != nil {
@@ -285,7 +285,7 @@ func (f *checkFlags) reportedHistory(in *inputs, s source) (*reported, error) {
 	}
 	r := f.judgeSource(in, s, o, read)
 	if r.Err != nil {
-		return nil, &exitError{r.code(), errors.New(prefixWithName(r.Subject.Name, r.Err))}
+		return nil, exitWith(r.code(), errors.New(prefixWithName(r.Subject.Name, r.Err)))
 	}
 	return r, nil
 }

@@ -137,11 +137,11 @@ func (w reportWriters[T]) finish(c *cobra.Command, judged T, code int) error {
 		var out bytes.Buffer
 		err := w[t.format](&out, judged)
 		if err := t.save(out.Bytes(), err); err != nil {
-			return &exitError{worse(code, exitFailed), err}
+			return exitWith(worse(code, exitFailed), err)
 		}
 	}
 	if code != exitHolds {
-		return &exitError{code: code}
+		return exitWith(code, nil)
 	}
 	return nil
 }

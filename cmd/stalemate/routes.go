@@ -17,7 +17,7 @@ func newRoutes() *cobra.Command {
 		RunE: func(c *cobra.Command, _ []string) error {
 			//lint:ignore SA1019 The command was released, so it stays.
 			if err := docker.ServeRoutes(c.InOrStdin(), inert.Raw(c.OutOrStdout())); err != nil {
-				return &exitError{exitFailed, err}
+				return exitWith(exitFailed, err)
 			}
 			return nil
 		},

@@ -108,7 +108,7 @@ func withFile(newOf func(experiment.Experiment) *cobra.Command) func(*cobra.Comm
 			err = fmt.Errorf("%w; create one with `stalemate init`", err)
 		}
 		if err != nil {
-			return &exitError{exitUsage, err}
+			return exitWith(exitUsage, err)
 		}
 		of := newOf(x)
 		if of.Annotations == nil {
@@ -142,31 +142,26 @@ func newRunOfFile(x experiment.Experiment) *cobra.Command {
 	setFlagGroup(f, systems.GroupFaults, "dry-run")
 	run := c.RunE
 	c.RunE = func(c *cobra.Command, args []string) error {
-		if f.Changed("faults") {
-			x.Schedule = "" // of the file
-		}
-		if (x.Schedule != "" || of.IsElection()) && !f.Changed("time") {
-			x.FitLoad()
-		}
+		x.AdjustFileToGiven(f.Changed)
 		required, err := judgeOptions(c, checker.Options{})
 		if err != nil {
 			return err
 		}
 		x.Required = required.Required() // a dry run shows that these can lengthen the faults
 		if _, err := x.FindPods(c.Context()); err != nil {
-			return &exitError{failureCode(err), err}
+			return exitWith(failureCode(err), err)
 		}
 		switch {
 		case x.Pods != "" && (!try || isDryRun(c)):
 			return run(c, args)
 		case try:
 			if err := of.TryWith(c.Context(), x.Place, x.Workload, x.Preflight(), c.OutOrStdout()); err != nil {
-				return &exitError{exitFailed, err}
+				return exitWith(exitFailed, err)
 			}
 			return nil
 		case isDryRun(c):
 			if err := x.Rehearse(c.Context(), of.Nodes(), c.OutOrStdout()); err != nil {
-				return &exitError{exitUsage, err}
+				return exitWith(exitUsage, err)
 			}
 			return nil
 		}
@@ -176,7 +171,7 @@ func newRunOfFile(x experiment.Experiment) *cobra.Command {
 				err = askForConfirmation(c, x.System.Describe().Name, "injects faults into nodes that stalemate did not start", "--dry-run lists them")
 			}
 			if err != nil {
-				return &exitError{exitUsage, err}
+				return exitWith(exitUsage, err)
 			}
 		}
 		return run(c, args)
@@ -202,14 +197,10 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 			if err := applyServerVersion(c, x); err != nil {
 				return err
 			}
-			simulateGivenFaults(c.Flags(), x)
-			warnOfFaultTimingWithTrouble(c, *x)
-			if slices.ContainsFunc(containerFlags, c.Flags().Changed) {
-				x.UseContainerDefaults(c.Flags().Changed)
+			for _, name := range x.IgnoredByTrouble(c.Flags().Changed) {
+				warnIgnored(c, name, "a trouble has its own faults and times; edit the "+experiment.ScheduleFile+" of its run, and add --schedule")
 			}
-			if !c.Flags().Changed("time") {
-				x.FitLoad()
-			}
+			x.AdjustToGiven(c.Flags().Changed)
 			o, err := judgeOptions(c, checker.Options{MaxStaleness: time.Duration(maxStaleness)})
 			if err != nil {
 				return err

@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/troubles"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -43,18 +42,6 @@ func dropRealDefaults(set *pflag.FlagSet) (err error) {
 		}
 	})
 	return err
-}
-
-// simulateGivenFaults makes a simulated run inject the faults that the user gave with --faults.
-// They replace the default trouble, but are added to a trouble that the user gave.
-func simulateGivenFaults(set *pflag.FlagSet, x *experiment.Experiment) {
-	if x.Place != systems.Simulator || !set.Changed("faults") {
-		return
-	}
-	x.SimulateFaults = true
-	if !set.Changed("trouble") {
-		x.Trouble = ""
-	}
 }
 
 // restrictSimulatorOnlyTrouble handles "run --trouble storm" and "run --trouble none", which only

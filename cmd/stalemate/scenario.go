@@ -52,7 +52,7 @@ This takes about a minute. With --on docker, the nodes are containers.
 				err = playReal(cmd, s, o, on == "docker")
 			}
 			if err != nil {
-				return &exitError{exitFailed, err}
+				return exitWith(exitFailed, err)
 			}
 			return nil
 		},

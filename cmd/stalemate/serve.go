@@ -61,7 +61,7 @@ const shutdownTime = 2 * time.Second
 
 func (f *serveFlags) serve(c *cobra.Command, args []string) error {
 	if err := f.allowed(); err != nil {
-		return &exitError{exitUsage, err}
+		return exitWith(exitUsage, err)
 	}
 	shown, err := f.target(c, args)
 	if err != nil {
@@ -70,13 +70,13 @@ func (f *serveFlags) serve(c *cobra.Command, args []string) error {
 	defer shown.removeIfTemporary()
 	s, err := serve.New(serve.Options{Store: shown.store, Report: storedReport, Hosts: f.hosts, AnyAddress: f.beyond})
 	if err != nil {
-		return &exitError{exitUsage, err}
+		return exitWith(exitUsage, err)
 	}
 	ctx := c.Context()
 	var listen net.ListenConfig
 	l, err := listen.Listen(ctx, "tcp", f.listen)
 	if err != nil {
-		return &exitError{exitFailed, errors.Join(fmt.Errorf("%w; use --listen to choose another address", err), s.Close())}
+		return exitWith(exitFailed, errors.Join(fmt.Errorf("%w; use --listen to choose another address", err), s.Close()))
 	}
 	server := &http.Server{Handler: s, ReadHeaderTimeout: 10 * time.Second, BaseContext: func(net.Listener) context.Context { return ctx }}
 	stopped := make(chan error, 1)
@@ -91,7 +91,7 @@ func (f *serveFlags) serve(c *cobra.Command, args []string) error {
 		err = <-stopped
 	}
 	if err = errors.Join(err, s.Close()); err != nil {
-		return &exitError{exitFailed, err}
+		return exitWith(exitFailed, err)
 	}
 	return nil
 }

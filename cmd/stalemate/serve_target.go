@@ -45,11 +45,11 @@ func (f *serveFlags) target(c *cobra.Command, args []string) (serveTarget, error
 	}
 	store, err := os.MkdirTemp("", "stalemate-serve-")
 	if err != nil {
-		return serveTarget{}, &exitError{exitFailed, err}
+		return serveTarget{}, exitWith(exitFailed, err)
 	}
 	file := reportFormats["html"].file
 	if err := os.WriteFile(filepath.Join(store, file), page, 0o600); err != nil {
-		return serveTarget{}, &exitError{exitFailed, errors.Join(err, os.RemoveAll(store))}
+		return serveTarget{}, exitWith(exitFailed, errors.Join(err, os.RemoveAll(store)))
 	}
 	return serveTarget{name: name, store: store, page: "/pages/" + file, isTemporary: true}, nil
 }

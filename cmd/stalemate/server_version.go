@@ -51,5 +51,5 @@ func applyServerVersion(c *cobra.Command, x *experiment.Experiment) error {
 	if errors.Is(err, release.ErrVersion) || errors.Is(err, release.ErrTooOld) {
 		code = exitUsage
 	}
-	return &exitError{code, fmt.Errorf("--%s %s: %w", serverVersionFlag, version, err)}
+	return exitWith(code, fmt.Errorf("--%s %s: %w", serverVersionFlag, version, err))
 }

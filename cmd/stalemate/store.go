@@ -18,7 +18,7 @@ sets it. It sends every write to its followers, in order. "stalemate init" creat
 		Args: arguments(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := keyvalue.Serve(c.Context(), o); err != nil {
-				return &exitError{exitFailed, err}
+				return exitWith(exitFailed, err)
 			}
 			return nil
 		},

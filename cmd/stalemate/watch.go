@@ -136,10 +136,10 @@ func (f *watchFlags) watch(c *cobra.Command) (err error) {
 	}
 	comparison, err := f.check(c)
 	if err != nil {
-		return &exitError{exitUsage, err}
+		return exitWith(exitUsage, err)
 	}
 	if w.brokers, err = kafka.NewWatcher(c.Context(), f.options); err != nil {
-		return &exitError{exitFailed, err}
+		return exitWith(exitFailed, err)
 	}
 	if comparison != nil {
 		w.copies = newCopyWatch(*comparison, w.brokers)

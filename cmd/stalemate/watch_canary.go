@@ -85,7 +85,7 @@ func newWatchOfFile(x experiment.Experiment) *cobra.Command {
 	watch := c.RunE
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if err := of.Connect(addresses); err != nil {
-			return &exitError{exitUsage, err}
+			return exitWith(exitUsage, err)
 		}
 		x.Place = systems.Connected
 		return watch(c, args)
@@ -126,7 +126,7 @@ func (f *watching) watchStore(c *cobra.Command, x experiment.Experiment, maxStal
 	w := &storeWatcher{system: x.System.Describe().Name, comparesData: compare != nil}
 	if compare != nil {
 		if err := compare.validate(c); err != nil {
-			return &exitError{exitUsage, err}
+			return exitWith(exitUsage, err)
 		}
 		f.patient = compare.subtree != ""
 	}
@@ -134,7 +134,7 @@ func (f *watching) watchStore(c *cobra.Command, x experiment.Experiment, maxStal
 		var err error
 		w.key, err = x.Canary(c.Context(), experiment.CanaryOptions{MaxStaleness: maxStaleness, Store: f.store}, func(text string) { fmt.Fprintln(c.OutOrStdout(), text) })
 		if err != nil {
-			return &exitError{failureCode(err), err}
+			return exitWith(failureCode(err), err)
 		}
 		w.probes = append(w.probes, keyProbe{w.key})
 	}
@@ -142,7 +142,7 @@ func (f *watching) watchStore(c *cobra.Command, x experiment.Experiment, maxStal
 		data, err := compare.open(c.Context())
 		if err != nil {
 			w.close(c)
-			return &exitError{failureCode(err), err}
+			return exitWith(failureCode(err), err)
 		}
 		w.probes = append(w.probes, data)
 	}

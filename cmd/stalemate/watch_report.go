@@ -88,7 +88,7 @@ func (f *watching) reportVerdict(c *cobra.Command, v watchVerdict) error {
 		err = reports.WatchText(c.OutOrStdout(), r, textStyle(c.OutOrStdout()))
 	}
 	if err != nil {
-		return &exitError{worse(r.ExitCode, exitFailed), err}
+		return exitWith(worse(r.ExitCode, exitFailed), err)
 	}
 	return watchReports.finish(c, r, r.ExitCode)
 }

@@ -75,7 +75,7 @@ func (f *watching) bind(c *cobra.Command) {
 	setFlagGroup(fs, groupOutput, "listen", "notify", "store")
 	c.PreRunE = func(*cobra.Command, []string) error {
 		if f.length < 0 {
-			return &exitError{exitUsage, errors.New("--time must not be negative")}
+			return exitWith(exitUsage, errors.New("--time must not be negative"))
 		}
 		return nil
 	}
@@ -116,7 +116,7 @@ func (f *watching) follow(c *cobra.Command, w watcher) error {
 	if f.listen != "" {
 		stop, err := serveMetrics(ctx, f.listen, &latest)
 		if err != nil {
-			return &exitError{exitFailed, err}
+			return exitWith(exitFailed, err)
 		}
 		defer stop()
 	}
@@ -127,7 +127,7 @@ func (f *watching) follow(c *cobra.Command, w watcher) error {
 	say := func(line string) { out.above(time.Now().Format(time.TimeOnly) + " " + line) }
 	notifier, err := notify.New(f.notify, say)
 	if err != nil {
-		return &exitError{exitUsage, err}
+		return exitWith(exitUsage, err)
 	}
 	var failed error
 	saidWaiting := false
@@ -159,10 +159,10 @@ func (f *watching) follow(c *cobra.Command, w watcher) error {
 	out.end()
 	notifier.Close()
 	if failed != nil {
-		return &exitError{exitFailed, failed}
+		return exitWith(exitFailed, failed)
 	}
 	if f.ends() && latest.Load() == nil {
-		return &exitError{exitUndecided, errors.New("interrupted before there was a verdict")}
+		return exitWith(exitUndecided, errors.New("interrupted before there was a verdict"))
 	}
 	return nil
 }

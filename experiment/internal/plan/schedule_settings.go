@@ -3,13 +3,14 @@ package plan
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment/internal/folder"
-	"github.com/stalemate-io/stalemate/internal/hunt/lab"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
 	"github.com/stalemate-io/stalemate/internal/text/textlines"
+	"github.com/stalemate-io/stalemate/systems"
 )
 
 // ScheduleSetting is a line such as "# set keys=5", with which a finding in virtual time keeps a setting of its trial.
@@ -36,10 +37,10 @@ func (p *Plan) unappliedSettings(schedule []byte) []checker.Note {
 	own := p.Named()
 	var flags, foreign []string
 	for _, s := range SettingsInSchedule(lines) {
-		switch setting, isKnown := lab.Find(own, s.Name); {
-		case !isKnown:
+		switch i := slices.IndexFunc(own, func(setting systems.Setting) bool { return setting.Name == s.Name }); {
+		case i < 0:
 			foreign = append(foreign, s.Name)
-		case setting.String() != s.Value:
+		case own[i].String() != s.Value:
 			flags = append(flags, shell.Word("--"+s.Name+"="+s.Value))
 		}
 	}
