@@ -10,11 +10,11 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
 	"github.com/stalemate-io/stalemate/internal/reading/formats"
+	"github.com/stalemate-io/stalemate/reports"
 )
 
 // checkFlags are the command line's settings for the checks.
@@ -141,7 +141,7 @@ func (f *checkFlags) bind(command *pflag.FlagSet) {
 
 func (f *checkFlags) check(c *cobra.Command, args []string) error {
 	in := newInputs(c, f.timeout)
-	defer in.close()
+	defer in.Close()
 	if err := f.searchFolders(in, args); err != nil {
 		return err
 	}
@@ -178,21 +178,21 @@ func (f *checkFlags) check(c *cobra.Command, args []string) error {
 			return exitWith(worse(code, exitUndecided), fmt.Errorf("interrupted before %s was checked", s.Name))
 		}
 		if i > 0 {
-			in.restartTimer()
+			in.RestartTimer()
 		}
 		r := f.judgeSource(in, s, o, read)
 		r.Result = together.adjustResult(i, r.Result)
 		if several {
 			r.Release() // a report of several does not need the histories
 		} else {
-			r.again = f.again(args...) // a folder may have doubts that its one history lacks
+			r.Again = f.again(args...) // a folder may have doubts that its one history lacks
 		}
-		code = worse(code, r.code())
-		if err := r.print(c, f.json, several, style); err != nil {
+		code = worse(code, r.ExitCode())
+		if err := r.Print(c, f.json, several, style); err != nil {
 			return exitWith(worse(code, exitFailed), err)
 		}
 		if !several && !f.json && !f.verbose {
-			r.suggestVerbose(c.OutOrStdout())
+			r.SuggestVerbose(c.OutOrStdout())
 		}
 		all = append(all, r)
 	}
@@ -268,41 +268,29 @@ func (f *checkFlags) checkOptions(several bool) (checker.Options, formats.Option
 // firstRead means that the initial value comes from the history itself.
 const firstRead = "first-read"
 
-// code returns the exit code for one history.
-func (r *reported) code() int { return resultCode(&r.Result) }
-
-// resultCode returns the exit code for a result.
-func resultCode(r *judge.Result) int {
-	var exit *exitError
-	var unfinished *experiment.UnfinishedError
-	switch {
-	case errors.As(r.Err, &exit):
-		return exit.code
-	case errors.Is(r.Err, checker.ErrNothingChecked), errors.Is(r.Err, judge.ErrUnreadable), errors.As(r.Err, &unfinished):
-		return exitFailed
-	case r.Err != nil:
-		return exitUsage
-	case r.RunErr != nil:
-		return worse(r.Answer().ExitCode(), exitFailed)
+func modelNames() (names []string) {
+	for _, m := range checker.Models() {
+		names = append(names, m.String())
 	}
-	return r.Answer().ExitCode()
+	return names
 }
 
-// failure returns why a result has no verdict, with the exit code. It is nil if there is a verdict.
-func failure(r *judge.Result) error {
-	if r.Err == nil {
+// printDetails prints the full text for each history that did not pass. It is only needed after the
+// one-line results for several histories, and does nothing otherwise.
+func (f *checkFlags) printDetails(c *cobra.Command, all []*reported, style reports.TextOptions) error {
+	if f.json || len(all) < 2 {
 		return nil
 	}
-	return exitWith(resultCode(r), r.Err)
-}
-
-// severity orders exit codes: a violation has priority over bad input, that over
-// undecided, and that over nothing checked.
-var severity = map[int]int{exitHolds: 0, exitFailed: 1, exitUndecided: 2, exitUsage: 3, exitViolated: 4}
-
-func worse(a, b int) int {
-	if severity[b] > severity[a] {
-		return b
+	for _, r := range all {
+		if r.Err != nil || r.Answer() == checker.Holds {
+			continue
+		}
+		if _, err := fmt.Fprintln(c.OutOrStdout()); err != nil {
+			return err
+		}
+		if err := r.PrintFullText(c.OutOrStdout(), style); err != nil {
+			return err
+		}
 	}
-	return a
+	return nil
 }

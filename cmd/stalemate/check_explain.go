@@ -28,7 +28,7 @@ func (f *checkFlags) explainInput(in *inputs, sources []source, parse formats.Op
 	for i, s := range sources {
 		followsAnother := i > 0
 		if followsAnother {
-			in.restartTimer() // each history gets its own --timeout
+			in.RestartTimer() // each history gets its own --timeout
 		}
 		if err := f.explainSource(in, s, parse, followsAnother); err != nil {
 			failed = errors.Join(failed, errors.New(prefixWithName(s.Name, err)))

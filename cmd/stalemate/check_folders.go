@@ -59,12 +59,12 @@ func (f *checkFlags) searchFolders(in *inputs, args []string) (err error) {
 		if !folders.IsFolder(name) || (folders.IsRun(name) && !o.PreferLogs) {
 			continue
 		}
-		f.found[name], err = folders.Search(in.context(), name, o)
+		f.found[name], err = folders.Search(in.Context(), name, o)
 		if err == nil {
 			continue
 		}
-		if in.context().Err() != nil {
-			return interruptionError(in.context())
+		if in.Context().Err() != nil {
+			return interruptionError(in.Context())
 		}
 		return exitWith(exitUsage, err)
 	}
@@ -120,7 +120,7 @@ func (f *checkFlags) judgeFoundLogs(in *inputs, args []string) (report *forensic
 	}
 	report, err = judgeLogs(in, files, empty)
 	if exit, ok := errors.AsType[*exitError](err); ok && len(summaries) > 0 {
-		return nil, nil, exitWith(exit.code, fmt.Errorf("%w\n%s", exit.err, strings.Join(summaries, "\n")))
+		return nil, nil, exitWith(exit.Code, fmt.Errorf("%w\n%s", exit.Err, strings.Join(summaries, "\n")))
 	} else if err != nil {
 		return nil, nil, err
 	}

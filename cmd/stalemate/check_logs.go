@@ -84,13 +84,13 @@ func (f *checkFlags) checkLogs(in *inputs, args []string) error {
 	if err := f.printLogs(c, j); err != nil {
 		return exitWith(exitFailed, err)
 	}
-	return logReports.finish(c, j, j.Ruling.Answer.ExitCode())
+	return logReports.Finish(c, j, j.Ruling.Answer.ExitCode())
 }
 
 // fitForLogs returns an error for flags that do not apply to logs.
 func (f *checkFlags) fitForLogs(c *cobra.Command) error {
-	if t, refused := logReports.refuse(c); refused {
-		return fmt.Errorf("--report %s=%s: Kafka logs do not support this format; expected json, junit, markdown or sarif", t.format, t.file)
+	if t, refused := logReports.Refuse(c); refused {
+		return fmt.Errorf("--report %s=%s: Kafka logs do not support this format; expected json, junit, markdown or sarif", t.Format, t.File)
 	}
 	var err error
 	f.eachAsked(func(flag *pflag.Flag) {
@@ -124,7 +124,7 @@ func judgeLogs(in *inputs, names, empty []string) (*forensics.Report, error) {
 	for _, name := range empty {
 		files = append(files, kafkalogs.Reading{File: name})
 	}
-	return judgeFacts(in.context(), facts, files)
+	return judgeFacts(in.Context(), facts, files)
 }
 
 // judgeFacts waits for the judgement no longer than ctx. That only computes, and ends with the program.
@@ -160,9 +160,9 @@ func readLog(in *inputs, name string, keep func(*kafkalogs.Fact)) (*kafkalogs.Re
 		if !binary {
 			why = "its first line is unlike Kafka's and longer than 64 KB, the limit for such a line"
 		}
-		return &kafkalogs.Reading{File: text.name, Skipped: why}, nil
+		return &kafkalogs.Reading{File: text.Name, Skipped: why}, nil
 	}
-	return kafkalogs.Read(text.Plaintext, text.name, keep)
+	return kafkalogs.Read(text.Plaintext, text.Name, keep)
 }
 
 func (f *checkFlags) printLogs(c *cobra.Command, j *reports.JudgedLogs) error {

@@ -91,8 +91,8 @@ func (g *fileGroups) adjustResult(index int, r judge.Result) judge.Result {
 		}
 		mergedResult := group.mergedResult()
 		in := newInputs(g.c, g.flags.timeout) // reads nothing, but applies --timeout
-		r = r.AsPartOf(in.context(), mergedResult, group.Group, foundInFolder)
-		in.close()
+		r = r.AsPartOf(in.Context(), mergedResult, group.Group, foundInFolder)
+		in.Close()
 	}
 	return r
 }
@@ -133,7 +133,7 @@ func (g *fileGroups) partOf(s source) judge.Part {
 		return judge.Part{}
 	}
 	in := newInputs(g.c, g.flags.timeout)
-	defer in.close()
+	defer in.Close()
 	parsed, err := in.readHistory(s.Files, g.read)
 	if errors.Is(err, judge.ErrInterrupted) { // the file was not read in time, so it may belong to any group
 		return judge.Part{Clients: judge.Clients{s.Name: true}}
@@ -151,7 +151,7 @@ func hasTimes(h *histories.History) bool {
 // judgeMerged checks the sources as one history, as --merge would.
 func (g *fileGroups) judgeMerged(parts []source) judge.Result {
 	in := newInputs(g.c, g.flags.timeout)
-	defer in.close()
+	defer in.Close()
 	byTime := g.read
 	byTime.Order = formats.ByTime
 	r := g.flags.judgeSource(in, mergeSources(parts), g.options, byTime).Result

@@ -83,7 +83,7 @@ func judgeFiles(in *inputs, s judge.Subject, files []string, o judge.Options, pa
 	}
 	defer limitMemory(o.Check)()
 	defer useDefaultGCUnlessLarge(got.History)()
-	return judge.Files(in.context(), s, got, o), got.Direct
+	return judge.Files(in.Context(), s, got, o), got.Direct
 }
 
 // readWriteLog reads the file of --log, in which the tested system recorded the order of its
@@ -94,7 +94,7 @@ func (all *inputs) readWriteLog(name string) (*histories.Log, error) {
 		return nil, err
 	}
 	defer text.Close()
-	return histories.ReadLog(text.Plaintext, text.name)
+	return histories.ReadLog(text.Plaintext, text.Name)
 }
 
 // judgeRun checks a run. If that changes the answer that is stored in the run's folder, the reports
@@ -107,11 +107,11 @@ func (f *checkFlags) judgeRun(in *inputs, s source, o judge.Options, parse forma
 		subject.History, err = in.readRunHistory(subject.Run)
 	}
 	if err != nil {
-		return &reported{Result: judge.Failed(s.Name, err), again: f.again(s.Name)}
+		return &reported{Result: judge.Failed(s.Name, err), Again: f.again(s.Name)}
 	}
 	defer limitMemory(o.Check)()
 	defer useDefaultGCUnlessLarge(subject.History)()
-	r := &reported{Result: judge.Judge(in.context(), subject, o), again: f.again(s.Name)}
+	r := &reported{Result: judge.Judge(in.Context(), subject, o), Again: f.again(s.Name)}
 	if r.Revised {
 		r.RunErr = rewriteReports(in.c, subject.Run)
 	}
@@ -159,6 +159,6 @@ func (all *inputs) readRunHistory(run *runs.Run) (*histories.History, error) {
 	}
 	defer text.Close()
 	o := run.Info.ReadOptions()
-	o.Name = text.name
+	o.Name = text.Name
 	return histories.ReadHistory(text.Plaintext, o)
 }

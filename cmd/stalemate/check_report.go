@@ -17,8 +17,8 @@ import (
 // checked.
 func reportable(c *cobra.Command, count int) error {
 	for _, t := range reportsOf(c) {
-		if count > 1 && !reportFormats[t.format].several {
-			return exitWith(exitUsage, fmt.Errorf("--report %s=%s: this format supports only one history, found %d", t.format, t.file, count))
+		if count > 1 && !reportFormats[t.Format].Several {
+			return exitWith(exitUsage, fmt.Errorf("--report %s=%s: this format supports only one history, found %d", t.Format, t.File, count))
 		}
 	}
 	return nil
@@ -28,17 +28,17 @@ func reportable(c *cobra.Command, count int) error {
 // formats.Result.
 func (f *checkFlags) reportedFiles(result judge.Result, s source, direct bool) *reported {
 	name := result.Subject.Name
-	r := &reported{Result: result, again: f.again(name)}
+	r := &reported{Result: result, Again: f.again(name)}
 	if name != reports.StandardInput {
-		r.file = name
-		r.lines = direct && f.lines(name)
+		r.File = name
+		r.Lines = direct && f.lines(name)
 	}
 	if len(s.Files) > 1 {
-		r.file = s.Files[0]
-		r.again = f.again(s.Files...)
+		r.File = s.Files[0]
+		r.Again = f.again(s.Files...)
 	}
 	if s.Folder != "" {
-		r.again = f.again(s.Folder)
+		r.Again = f.again(s.Folder)
 	}
 	return r
 }

@@ -31,7 +31,7 @@ func stalemate(t *testing.T, stdin string, args ...string) (out string, code int
 	code = exitUsage
 	var exit *exitError
 	if errors.As(err, &exit) {
-		code, err = exit.code, exit.err
+		code, err = exit.Code, exit.Err
 	}
 	if err != nil {
 		fmt.Fprintln(root.ErrOrStderr(), "stalemate:", err)

@@ -10,17 +10,6 @@ import (
 	"github.com/stalemate-io/stalemate/reports"
 )
 
-func TestAComparisonNamesTheFaultsThatARunDidNotGet(t *testing.T) {
-	t.Parallel()
-	l := realComparison{faults: comparedCuts}
-	got := l.gaps(&checker.Tested{Faults: []checker.TestedFault{
-		{Fault: checker.Fault{Name: "pause-leader"}, TookEffect: true}, {Fault: checker.Fault{Name: "isolate-leader"}, Why: "no traffic"},
-	}})
-	if want := "kill-leader was not injected before the run ended|isolate-leader had no effect: no traffic"; strings.Join(got, "|") != want {
-		t.Errorf("got %q", got)
-	}
-}
-
 func TestAComparisonGoesOnAfterARunThatFailsAndReportsIt(t *testing.T) {
 	machine(t, false, false, false)
 	t.Chdir(t.TempDir())

@@ -132,7 +132,7 @@ func (l *realComparison) skip(system string, why error) {
 	if errors.Is(why, systems.ErrToFetch) {
 		why = errors.New("the engine does not have its image, which is pulled only if --systems names the system")
 	}
-	l.report.say("skipping %s: %v", system, why)
+	l.report.Say("skipping %s: %v", system, why)
 	l.skipped = append(l.skipped, reports.CompareMissing{System: system, Error: why.Error()})
 }
 
@@ -204,7 +204,7 @@ func (l *realComparison) survey(c *cobra.Command, all []plannedRun) *reports.Com
 			}
 			continue
 		}
-		l.report.say("%s failed: %v", x.system(), err)
+		l.report.Say("%s failed: %v", x.system(), err)
 		failed := reports.CompareMissing{System: x.system(), WithoutGuard: len(x.guardsOff) > 0, Seed: new(uint64(x.Seed)), Error: err.Error()}
 		if len(l.troubles) > 0 {
 			failed.Trouble = x.Trouble

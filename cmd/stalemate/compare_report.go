@@ -28,8 +28,8 @@ func comparing(c *cobra.Command) *cobra.Command {
 	addConditionFlags(c, c.Flags())
 	setFlagGroup(c.Flags(), groupOutput, "report")
 	c.PreRunE = func(c *cobra.Command, _ []string) error {
-		if t, refused := comparisonFormats.refuse(c); refused {
-			return fmt.Errorf("--report %s=%s: compare does not support this format; expected html, json, junit or markdown", t.format, t.file)
+		if t, refused := comparisonFormats.Refuse(c); refused {
+			return fmt.Errorf("--report %s=%s: compare does not support this format; expected html, json, junit or markdown", t.Format, t.File)
 		}
 		return nil
 	}
@@ -54,5 +54,5 @@ func finishComparison(c *cobra.Command, r *reports.Comparison, asJSON bool) erro
 	if len(r.Failed) > 0 && code != exitViolated {
 		code = exitFailed
 	}
-	return comparisonFormats.finish(c, r, code)
+	return comparisonFormats.Finish(c, r, code)
 }

@@ -86,7 +86,7 @@ func (s *simulatedComparison) run(c *cobra.Command, asJSON bool) error {
 	// Each cell has one example run. Explaining an example means running it again, so do that only
 	// for the cells whose explanation will be shown.
 	cellsToExplain := slices.Clone(r.Troubles)
-	wantsHTMLOrMarkdown := slices.ContainsFunc(reportsOf(c), func(t reportTarget) bool { return pageFormats[t.format] != nil })
+	wantsHTMLOrMarkdown := slices.ContainsFunc(reportsOf(c), func(t reportTarget) bool { return pageFormats[t.Format] != nil })
 	if !wantsHTMLOrMarkdown {
 		// Only HTML and Markdown reports explain every cell. Other outputs explain only divergences.
 		cellsToExplain = slices.DeleteFunc(cellsToExplain, func(cell reports.CompareCell) bool { return cell.Example.Verdict != checker.ClassDivergent })

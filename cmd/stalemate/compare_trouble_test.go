@@ -2,16 +2,11 @@ package main
 
 import (
 	"encoding/json"
-	"io"
 	"path/filepath"
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/experiment"
-	"github.com/stalemate-io/stalemate/internal/troubles"
 	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 // compareCrash simulates write-then-crash, and returns a folder with a report in each format, named after it.
@@ -63,50 +58,6 @@ func TestAComparisonPassesWithTheGuard(t *testing.T) {
 	}
 }
 
-func brokersSaw(class checker.Class, momentCame bool) *checker.Verdict {
-	return &checker.Verdict{
-		Paths:  map[string]*checker.Verdict{brokerPath: {Verdict: class}},
-		Tested: &checker.Tested{Trouble: &checker.TestedTrouble{MomentCame: momentCame}},
-	}
-}
-
-func TestAComparisonDoesNotPassARealRunThatMissedItsMoment(t *testing.T) {
-	t.Parallel()
-	for came, want := range map[bool]checker.Answer{true: checker.Holds, false: checker.Undecided} {
-		c := &compared{asked: map[request]*reports.CompareAnswer{}}
-		c.addMoment(newTroubleRun(troubles.LostPush, "kraft", systems.Processes, 1, nil), brokersSaw(checker.ClassOrderedLag, came))
-		if got := c.ruling(nil).Answer; got != want {
-			t.Errorf("the answer is %s, want %s", got, want)
-		}
-	}
-}
-
-func TestAComparisonShowsTheSeedWithADivergenceAndBothMoments(t *testing.T) {
-	t.Parallel()
-	var table troubleTable
-	add := func(system string, seed int, v *checker.Verdict) {
-		table.addRun(newTroubleRun(troubles.LostPush, system, systems.Simulator, int64(seed), nil), experiment.Result{Verdict: v})
-	}
-	for seed, class := range []checker.Class{checker.ClassOrderedLag, checker.ClassDivergent, checker.ClassDivergent, checker.ClassDivergent} {
-		add("push", seed, brokersSaw(class, true))
-		add("kraft", seed, brokersSaw(checker.ClassOrderedLag, seed != 1))
-	}
-	for _, c := range table.cells() {
-		if c.Example.Seed != 2 {
-			t.Errorf("%s shows seed %d", c.System, c.Example.Seed)
-		}
-	}
-}
-
-func TestAComparisonGoesOnWithoutASystemThatRefusesTheTrouble(t *testing.T) {
-	t.Parallel()
-	l := realComparison{on: "local", systems: []string{"etcd", "kraft"}, troubles: []string{troubles.CutOffLeader}, report: newProgress(io.Discard)}
-	all, err := l.planTroubles(t.Context())
-	if err != nil || len(all) != 1 || len(l.skipped) != 1 || l.table.cells()[0].Refused == "" {
-		t.Errorf("%d runs, skipped %v, %v", len(all), l.skipped, err)
-	}
-}
-
 func TestAComparisonTellsTheDivergenceInTheTerminalAndInJUnit(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -123,32 +74,6 @@ func TestAComparisonTellsTheDivergenceInTheTerminalAndInJUnit(t *testing.T) {
 	}
 	if !strings.Contains(text, "The simulator gives push and kraft different faults") {
 		t.Errorf("nothing warns against comparing the lags:\n%s", out)
-	}
-}
-
-func TestAComparisonCountsOnlyRunsThatTestedTheTrouble(t *testing.T) {
-	t.Parallel()
-	var table troubleTable
-	add := func(system string, class checker.Class, wasTriggered bool) {
-		v := brokersSaw(class, wasTriggered)
-		v.Paths[brokerPath].StalenessMS.Max = 7000
-		table.addRun(newTroubleRun(troubles.ReorderedPush, system, systems.Simulator, 1, nil), experiment.Result{Verdict: v})
-	}
-	add("push", checker.ClassDivergent, true)
-	add("push", checker.ClassDivergent, false) // a divergence counts, whatever caused it
-	add("push", checker.ClassOrderedLag, true)
-	add("push", checker.ClassOrderedLag, false)
-	add("kraft", checker.ClassOrderedLag, false)
-	var out strings.Builder
-	if err := reports.CompareTroubles(&out, &reports.Comparison{Troubles: table.cells()}, reports.TextOptions{}); err != nil {
-		t.Fatal(err)
-	}
-	text := strings.Join(strings.Fields(out.String()), " ")
-	if !strings.HasSuffix(text, "reordered-push divergent 2/3 not triggered simulated 1 not triggered") {
-		t.Errorf("the table is wrong, or shows a simulated lag:\n%s", out.String())
-	}
-	if strings.Contains(text, "kraft did not diverge") {
-		t.Errorf("kraft was never tested, but is cleared:\n%s", out.String())
 	}
 }
 

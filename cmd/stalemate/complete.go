@@ -23,13 +23,6 @@ func complete(c *cobra.Command) {
 	})
 }
 
-func modelNames() (names []string) {
-	for _, m := range checker.Models() {
-		names = append(names, m.String())
-	}
-	return names
-}
-
 // wordsOf returns the words that a flag accepts; nil if it accepts others.
 func wordsOf(f *pflag.Flag) (words []string) {
 	if s, ok := f.Value.(systems.Setting); ok {

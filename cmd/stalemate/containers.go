@@ -21,44 +21,6 @@ import (
 // a Compose project, named containers, or Kubernetes pods. The code calls this adopting the nodes.
 // Faults can damage such nodes, so the user has to confirm them at a prompt or with --yes.
 
-// containerFlags are the flags that name the user's containers or pods.
-var containerFlags = []string{"compose", "containers", "pods"}
-
-// implyOnConnect sets --on to connect if one of the containerFlags is given. The user's containers
-// are an existing cluster, so the flags for logging in to one must apply to them too.
-func implyOnConnect(set *pflag.FlagSet) error {
-	i := slices.IndexFunc(containerFlags, set.Changed)
-	on := set.Lookup("on")
-	switch {
-	case i < 0 || on == nil:
-		return nil
-	case set.Lookup(containerFlags[i]).Value.String() == "":
-		return fmt.Errorf("--%s: expected a name, found nothing", containerFlags[i])
-	case on.Changed && on.Value.String() == string(systems.Processes):
-		return fmt.Errorf("--%s and --on local cannot be used together", containerFlags[i])
-	}
-	return on.Value.Set(string(systems.Connected))
-}
-
-// canAdopt reports whether a system supports the containerFlags.
-func canAdopt(s systems.System) bool { return systems.SystemAbilitiesOf(s).Adoption != nil }
-
-// adoptableSystems returns the names of the built-in systems that support the containerFlags.
-func adoptableSystems() (names []string) {
-	for _, s := range experiment.Systems() {
-		if canAdopt(s) {
-			names = append(names, s.Describe().Name)
-		}
-	}
-	return names
-}
-
-// containersHint returns the advice for a user who gave one of the containerFlags to a command that
-// does not have it.
-func containersHint(flag string) string {
-	return fmt.Sprintf("to test containers that you have, use stalemate run SYSTEM --%s, where SYSTEM is %s", flag, systems.Either(adoptableSystems()))
-}
-
 // addYesFlag adds --yes if the system can have nodes that stalemate did not start. An own.System,
 // which the user describes in an experiment file, always can.
 func addYesFlag(set *pflag.FlagSet, s systems.System) {

@@ -90,7 +90,7 @@ func convertTo(c *cobra.Command, in *input, o formats.Options, out io.Writer, to
 	if err != nil {
 		return exitWith(exitUsage, err)
 	}
-	source := in.asSource(func(name string) (*input, error) { return open(c, name) })
+	source := in.AsSource(func(name string) (*input, error) { return open(c, name) })
 	notes, warnings, err := formats.Events(o, source, formats.Checking(c.Context(), checker.Options{}), func(e *histories.Event) error {
 		if err := w.Write(e); err != nil {
 			return exitWith(exitFailed, err)
@@ -104,10 +104,10 @@ func convertTo(c *cobra.Command, in *input, o formats.Options, out io.Writer, to
 		return exitWith(exitFailed, err)
 	}
 	for _, note := range notes {
-		_ = printMessage(c.ErrOrStderr(), in.name+": "+note)
+		_ = printMessage(c.ErrOrStderr(), in.Name+": "+note)
 	}
 	for _, warning := range warnings {
-		_ = printMessage(c.ErrOrStderr(), in.name+": warning: "+warning)
+		_ = printMessage(c.ErrOrStderr(), in.Name+": warning: "+warning)
 	}
 	return nil
 }

@@ -161,7 +161,7 @@ func (d *demo) run(ctx context.Context, names []string) error {
 		return err
 	}
 	if len(d.missing) > 0 {
-		return exitWith(exitViolated, errors.New("the demo did not show what it should: " + strings.Join(d.missing, "; ")))
+		return exitWith(exitViolated, errors.New("the demo did not show what it should: "+strings.Join(d.missing, "; ")))
 	}
 	return nil
 }
@@ -192,11 +192,11 @@ func (d *demo) untilShown(title string, rounds int, play func(round int) (lacks 
 		lacks, err = play(round)
 		switch {
 		case errors.Is(err, errRunFailed) && round+1 < rounds:
-			d.report.say("%s: %v", title, err)
+			d.report.Say("%s: %v", title, err)
 		case err != nil || lacks == "":
 			return err
 		default:
-			d.report.say("in this run, %s", lacks)
+			d.report.Say("in this run, %s", lacks)
 		}
 	}
 	d.miss(title + ": " + lacks)

@@ -1,11 +1,17 @@
 package main
 
 import (
+	"io"
+	"runtime"
 	"strings"
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/troubles"
+	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/zookeeper"
 )
 
@@ -125,6 +131,86 @@ func TestEverySceneOfZooKeeperHasOneFault(t *testing.T) {
 		x := s.experiment()
 		if err := x.Check(); err != nil || x.FaultEvery != x.Load || strings.Contains(x.Faults, ",") {
 			t.Errorf("%s: %s every %v in %v, %v", s.title, x.Faults, x.FaultEvery, x.Load, err)
+		}
+	}
+}
+
+func TestAnUndecidedRunShowsNothingAboutDivergence(t *testing.T) {
+	t.Parallel()
+	for _, run := range simulatedRuns(troubles.WriteThenCrash, 1) {
+		if run.missingEvidence(brokersSaw(checker.ClassUndecided, true)) == "" {
+			t.Errorf("%s accepts it", run.title())
+		}
+	}
+}
+
+func TestOnlyAViolationInAReplacedTryFailsTheDemo(t *testing.T) {
+	t.Parallel()
+	try := func(class checker.Class, linearizable checker.Answer, deposed bool) *checker.Verdict {
+		return &checker.Verdict{
+			Episodes: []checker.Episode{{Path: "sync", DeposedLeader: deposed}},
+			Paths:    map[string]*checker.Verdict{"check": {Verdict: class, Levels: map[checker.Level]checker.Answer{checker.Linearizable: linearizable}}},
+		}
+	}
+	right := try(checker.ClassLinearizable, checker.Holds, true)
+	open := try(checker.ClassUndecided, checker.Undecided, true)
+	for rule, test := range map[string]struct {
+		tries []*checker.Verdict // nil for a run that fails
+		fails bool
+	}{
+		"undecided, then right": {[]*checker.Verdict{open, right}, false},
+		"failed, then right":    {[]*checker.Verdict{nil, right}, false},
+		"always undecided":      {[]*checker.Verdict{open, open}, true},
+		"stale, then right":     {[]*checker.Verdict{try(checker.ClassOrderedLag, checker.Violated, false), right}, true},
+	} {
+		d := &demo{report: newProgress(io.Discard)}
+		a := &leaderRun{stalePath: "sync", freshPath: "check"}
+		err := d.untilShown(rule, len(test.tries), func(round int) (string, error) {
+			if test.tries[round] == nil {
+				return "", errRunFailed
+			}
+			return d.evaluateAttempt(a, experiment.Result{Run: &runs.Run{}, Verdict: test.tries[round]}), nil
+		})
+		if err != nil || (len(d.missing) > 0) != test.fails {
+			t.Errorf("%s: %v, %q", rule, err, d.missing)
+		}
+	}
+}
+
+func TestTheRealTroublesOfTheDemoCanBePlayed(t *testing.T) {
+	t.Parallel()
+	for _, place := range []systems.Place{systems.Processes, systems.Containers} {
+		for _, name := range []string{"push", "kraft", "kafka-zk", "kafka-kraft"} {
+			run := newTroubleRun(troubles.ReorderedPush, name, place, 1, nil)
+			if err := run.Check(); err != nil && (runtime.GOOS == "linux" || place == systems.Containers) {
+				t.Errorf("%s --on %s: %v", name, place, err)
+			}
+			if run.shouldDiverge() == strings.HasSuffix(name, "kraft") {
+				t.Errorf("the wrong verdict is expected of %s", name)
+			}
+		}
+	}
+}
+
+func TestTheDemoSaysOnlyWhatItSaw(t *testing.T) {
+	t.Parallel()
+	all := leaderRuns(systems.Processes)
+	from, to := 9900.0, 11900.0
+	for _, a := range all {
+		if err := a.Check(); err != nil {
+			t.Error(err)
+		}
+		a.verdict = &checker.Verdict{}
+	}
+	if got := summarizeFreshPaths(all) + all[0].describeStaleReads(); strings.Contains(got, "never stale") || !strings.HasSuffix(got, "ZooKeeper: no deposed leader served a stale read.") {
+		t.Errorf("without results: %s", got)
+	}
+	all[0].verdict = seen(map[string]int{"sync": 3})
+	all[0].verdict.Episodes = []checker.Episode{{Node: "zk3", Path: "sync", DeposedLeader: true, StaleReads: 3, FromMS: &from, ToMS: &to}}
+	got := strings.Join(strings.Fields(formatLeaderRuns(all)+summarizeFreshPaths(all)), " ")
+	for _, want := range []string{"sync ordered lag zk3, deposed 9.9 11.9 3", "never stale: ZooKeeper's check."} {
+		if !strings.Contains(got, want) {
+			t.Errorf("no %q in %s", want, got)
 		}
 	}
 }

@@ -196,8 +196,8 @@ func (t troubleRun) missingEvidence(v *checker.Verdict) string {
 // validateReportFlags returns an error if --report has an unsupported format, or if none of the
 // scenes produces the table of troubles that the report shows.
 func (d *demo) validateReportFlags(scenes []string) error {
-	if t, refused := pageFormats.refuse(d.c); refused {
-		return fmt.Errorf("--report %s=%s: demo does not support this format; expected html or markdown", t.format, t.file)
+	if t, refused := pageFormats.Refuse(d.c); refused {
+		return fmt.Errorf("--report %s=%s: demo does not support this format; expected html or markdown", t.Format, t.File)
 	}
 	hasTroubles := func(scene string) bool {
 		return scene == leadersScene || scene == divergenceScene || scene == kafkaScene
@@ -233,7 +233,7 @@ func (d *demo) printTroubleTable() error {
 	if err := reports.CompareTroubles(out, r, textStyle(out)); err != nil {
 		return exitWith(exitFailed, err)
 	}
-	if err := pageFormats.finish(d.c, r, exitHolds); err != nil { // writes the files of --report
+	if err := pageFormats.Finish(d.c, r, exitHolds); err != nil { // writes the files of --report
 		return err
 	}
 	if len(r.Troubles) == 0 {
@@ -241,8 +241,8 @@ func (d *demo) printTroubleTable() error {
 	}
 	inStore := reportTarget{"html", filepath.Join(d.store, "troubles.html")} // "stalemate serve" lists pages here
 	var page bytes.Buffer
-	err := pageFormats[inStore.format](&page, r)
-	if err := inStore.save(page.Bytes(), err); err != nil {
+	err := pageFormats[inStore.Format](&page, r)
+	if err := inStore.Save(page.Bytes(), err); err != nil {
 		return exitWith(exitFailed, err)
 	}
 	pages := reportsOf(d.c)
@@ -250,7 +250,7 @@ func (d *demo) printTroubleTable() error {
 		pages = reportTargets{inStore}
 	}
 	for _, t := range pages {
-		d.print("\nThe page with the story of each trouble: %s\n", t.file)
+		d.print("\nThe page with the story of each trouble: %s\n", t.File)
 	}
 	return nil
 }

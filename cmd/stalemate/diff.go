@@ -55,8 +55,8 @@ ones.
 			if tolerance < 0 || floor < 0 {
 				return exitWith(exitUsage, errors.New("--tolerance and --floor must not be negative"))
 			}
-			if t, refused := diffReports.refuse(c); refused {
-				return exitWith(exitUsage, fmt.Errorf("--report %s=%s: diff does not support this format; expected json, junit or markdown", t.format, t.file))
+			if t, refused := diffReports.Refuse(c); refused {
+				return exitWith(exitUsage, fmt.Errorf("--report %s=%s: diff does not support this format; expected json, junit or markdown", t.Format, t.File))
 			}
 			d, err := compareNamed(c, args, diff.Options{Tolerance: diff.Tolerance{Share: tolerance / 100, Floor: floor}, LevelsOnly: levelsOnly})
 			if err != nil {
@@ -65,7 +65,7 @@ ones.
 			if err := printDiff(c.OutOrStdout(), d, asJSON, all); err != nil {
 				return exitWith(exitFailed, err)
 			}
-			return diffReports.finish(c, d, d.Answer().ExitCode())
+			return diffReports.Finish(c, d, d.Answer().ExitCode())
 		},
 	}
 	f := c.Flags()

@@ -27,7 +27,7 @@ func loadVerdict(c *cobra.Command, name string) (*checker.Verdict, error) {
 		return r.Verdict, err
 	}
 	in := newInputs(c, 0) // without a timeout
-	defer in.close()
+	defer in.Close()
 	file, err := in.look(name) // opens the file, and keeps it in in.seen
 	if err != nil {
 		return nil, err
@@ -62,7 +62,7 @@ func loadVerdict(c *cobra.Command, name string) (*checker.Verdict, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	in.seen[name] = &input{Plaintext: text, name: file.name, files: []io.Closer{file}, isFile: file.isFile}
+	in.seen[name] = &input{Plaintext: text, Name: file.Name, Files: []io.Closer{file}, IsFile: file.IsFile}
 	r, err := checkWithoutFlags(in, name)
 	if err != nil {
 		return nil, fmt.Errorf("%w\nThis file is no verdict, so it was read as a history. If it needs flags, give them to check, and compare the saved result:\n"+

@@ -312,7 +312,7 @@ func TestDocumentsNameEveryFieldAndFile(t *testing.T) {
 		need("docs/reference/histories.md", "model", model.String())
 	}
 	for _, f := range reportFormats {
-		need("docs/reference/histories.md", "file", f.file)
+		need("docs/reference/histories.md", "file", f.File)
 	}
 
 	store := runtest.Store(t)

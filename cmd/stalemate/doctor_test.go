@@ -106,7 +106,7 @@ func doctor(t *testing.T, args ...string) (string, int) {
 	case err == nil:
 		return out.String(), exitHolds
 	case errors.As(err, &exit):
-		return out.String(), exit.code
+		return out.String(), exit.Code
 	}
 	t.Fatal(err)
 	return "", 0

@@ -5,9 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 func TestEveryReportTellsTheEpisodeBeforeItsProof(t *testing.T) {
@@ -43,29 +41,6 @@ func TestADivergenceThatPassesComesWithItsProof(t *testing.T) {
 		out, _ := stalemate(t, "", "report", filepath.Join(store, "latest"), "--format", format, "-o", "-")
 		if !strings.Contains(out, mark) || !strings.Contains(out, "went back: read of") {
 			t.Errorf("%s lacks %s or the proof", format, mark)
-		}
-	}
-}
-
-func TestTheDemoSaysOnlyWhatItSaw(t *testing.T) {
-	t.Parallel()
-	all := leaderRuns(systems.Processes)
-	from, to := 9900.0, 11900.0
-	for _, a := range all {
-		if err := a.Check(); err != nil {
-			t.Error(err)
-		}
-		a.verdict = &checker.Verdict{}
-	}
-	if got := summarizeFreshPaths(all) + all[0].describeStaleReads(); strings.Contains(got, "never stale") || !strings.HasSuffix(got, "ZooKeeper: no deposed leader served a stale read.") {
-		t.Errorf("without results: %s", got)
-	}
-	all[0].verdict = seen(map[string]int{"sync": 3})
-	all[0].verdict.Episodes = []checker.Episode{{Node: "zk3", Path: "sync", DeposedLeader: true, StaleReads: 3, FromMS: &from, ToMS: &to}}
-	got := strings.Join(strings.Fields(formatLeaderRuns(all)+summarizeFreshPaths(all)), " ")
-	for _, want := range []string{"sync ordered lag zk3, deposed 9.9 11.9 3", "never stale: ZooKeeper's check."} {
-		if !strings.Contains(got, want) {
-			t.Errorf("no %q in %s", want, got)
 		}
 	}
 }

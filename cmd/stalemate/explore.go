@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/signal"
 	"strconv"
-	"strings"
 	"syscall"
 	"time"
 
@@ -136,9 +135,9 @@ func (f *exploreFlags) find(c *cobra.Command) (*explore.Summary, bool, error) {
 	p := newProgress(c.ErrOrStderr())
 	start, last := time.Now(), time.Now()
 	f.search.Progress = func(at explore.Progress) {
-		if now := time.Now(); now.Sub(last) >= p.every() || at.Done == at.Of {
+		if now := time.Now(); now.Sub(last) >= p.Every() || at.Done == at.Of {
 			last = now
-			p.write("%d of %d runs  %.0f runs/s  %d failed", at.Done, at.Of,
+			p.Write("%d of %d runs  %.0f runs/s  %d failed", at.Done, at.Of,
 				float64(at.Done)/now.Sub(start).Seconds(), at.Failed)
 		}
 	}
@@ -148,28 +147,17 @@ func (f *exploreFlags) find(c *cobra.Command) (*explore.Summary, bool, error) {
 	}
 	interrupted := c.Context().Err() != nil
 	if interrupted {
-		p.say("interrupted: reducing the failures found so far; interrupt again to stop at once")
+		p.Say("interrupted: reducing the failures found so far; interrupt again to stop at once")
 	}
 	// The first interrupt only ended the search.
 	ctx, stop := signal.NotifyContext(context.WithoutCancel(c.Context()), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	found, err := f.search.Shrink(ctx, r, func(done, of int) { p.write("reduced %d of %d failures", done, of) })
+	found, err := f.search.Shrink(ctx, r, func(done, of int) { p.Write("reduced %d of %d failures", done, of) })
 	if err != nil {
 		return nil, interrupted, err
 	}
-	p.end()
+	p.End()
 	return f.search.Summary(r, found), interrupted, nil
-}
-
-// parseShard parses i/n.
-func parseShard(text string) (shard, of int, err error) {
-	i, n, ok := strings.Cut(text, "/")
-	shard, err1 := strconv.Atoi(i)
-	of, err2 := strconv.Atoi(n)
-	if !ok || err1 != nil || err2 != nil || of < 1 || shard < 0 || shard >= of {
-		return 0, 0, fmt.Errorf("--shard %s: expected i/n with i from 0 to n-1, such as 0/4", text)
-	}
-	return shard, of, nil
 }
 
 // printFound writes the table of a search's findings.

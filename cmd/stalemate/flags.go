@@ -214,3 +214,11 @@ func isSet(set *pflag.FlagSet, flag string) bool {
 	}
 	return value != "" && value != "none"
 }
+
+// realDefault is the annotation of a flag whose default applies only to real nodes.
+const realDefault = "real-default"
+
+// warnIgnored prints a warning that a flag has no effect.
+func warnIgnored(c *cobra.Command, flag, why string) {
+	_ = printMessage(c.ErrOrStderr(), fmt.Sprintf("warning: --%s has no effect: %s", flag, why))
+}

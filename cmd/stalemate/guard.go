@@ -30,7 +30,7 @@ func newGuard(report *progress) *guard {
 		if !g.signalled() {
 			return
 		}
-		report.say("interrupted: stopping and healing; interrupt again to kill everything at once")
+		report.Say("interrupted: stopping and healing; interrupt again to kill everything at once")
 		if !g.signalled() {
 			return
 		}
@@ -54,17 +54,17 @@ func (g *guard) signalled() bool {
 	}
 }
 
-// holds adds something to close on the second interrupt.
-func (g *guard) holds(c io.Closer) {
+// Holds adds something to close on the second interrupt.
+func (g *guard) Holds(c io.Closer) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.held = append(g.held, c)
 }
 
-// holdsFor is like holds, until the function that it returns is called.
-func (g *guard) holdsFor(c io.Closer) (forget func()) {
+// HoldsFor is like holds, until the function that it returns is called.
+func (g *guard) HoldsFor(c io.Closer) (forget func()) {
 	held := &struct{ io.Closer }{c} // c may not be comparable
-	g.holds(held)
+	g.Holds(held)
 	return func() {
 		g.mu.Lock()
 		defer g.mu.Unlock()
@@ -72,8 +72,8 @@ func (g *guard) holdsFor(c io.Closer) (forget func()) {
 	}
 }
 
-// release stops listening.
-func (g *guard) release() {
+// Release stops listening.
+func (g *guard) Release() {
 	signal.Stop(g.signals)
 	close(g.done)
 	g.wait.Wait()

@@ -190,7 +190,7 @@ var synonyms = map[string]map[string]string{
 func (g guess) expand(flag, value string) (words []string) {
 	before, after, _ := strings.Cut(value, "=")
 	placeholders := strings.NewReplacer("{flag}", flag, "{value}", value, "{before}", before, "{after}", after,
-		"{format}", formatOfFile(value), "{file}", reportFormats[value].file)
+		"{format}", formatOfFile(value), "{file}", reportFormats[value].File)
 	for word := range strings.FieldsSeq(g.replacement) {
 		words = append(words, placeholders.Replace(word))
 	}
@@ -235,7 +235,7 @@ func isNumber(value string) bool {
 // lacksUnit reports whether a duration is a bare number. Only 0 needs no unit.
 func lacksUnit(value string) bool { return isNumber(value) && value != "0" }
 
-func isReportFormat(value string) bool { return reportFormats[value].file != "" }
+func isReportFormat(value string) bool { return reportFormats[value].File != "" }
 func isReportFile(value string) bool   { return !isPair(value) && formatOfFile(value) != "" }
 func isJSONFile(value string) bool     { return !isPair(value) && formatOfFile(value) == "json" }
 func isFolderName(value string) bool   { return value != "" && formatOfFile(value) == "" }

@@ -229,9 +229,9 @@ func runHunt(c *cobra.Command, h *hunt.Hunt, trials *servers.Lab, asJSON bool) e
 	display := newProgress(c.ErrOrStderr())
 	// The guard listens for interrupts. On the second, it kills the clusters of the running trials.
 	guard := newGuard(display)
-	defer guard.release()
-	h.Say = display.say
-	trials.Hold = guard.holdsFor
+	defer guard.Release()
+	h.Say = display.Say
+	trials.Hold = guard.HoldsFor
 	state, err := h.Run(c.Context())
 	isComplete := state != nil && state.Finished
 	return reportHuntResult(c, state, err, isComplete, asJSON)
@@ -337,12 +337,12 @@ func reportHuntResult(c *cobra.Command, s *hunt.State, failed error, isComplete,
 		_, err = fmt.Fprintf(out, "%s: %s", huntResultWord(code, s), s.Summary(textStyle(out))+describeUnmetRequirement(all[0], textStyle(out)))
 	}
 	for _, t := range reportsOf(c) {
-		format := reportFormats[t.format]
+		format := reportFormats[t.Format]
 		included := all
-		if !format.several {
+		if !format.Several {
 			included = all[:1] // this format holds only one result, so it gets the worst
 		}
-		err = errors.Join(err, t.save(format.of(included)))
+		err = errors.Join(err, t.Save(format.Of(included)))
 	}
 	if err != nil {
 		code = worse(code, exitFailed)

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
-	"github.com/stalemate-io/stalemate/systems"
 )
 
 func TestHuntRefusesBadUsageBeforeItWritesAnything(t *testing.T) {
@@ -23,13 +22,5 @@ func TestHuntRefusesBadUsageBeforeItWritesAnything(t *testing.T) {
 	}
 	if left, _ := os.ReadDir("."); len(left) > 0 {
 		t.Error("left behind: ", left)
-	}
-}
-
-func TestATrialGetsEachPropertyByItself(t *testing.T) {
-	t.Parallel()
-	got := flagsOfTrials(systems.Setting{Name: "property", To: &systems.Repeated{"security.protocol=SSL", "ssl.ca.location=my ca"}})
-	if len(got) != 2 || got[0].Value != "security.protocol=SSL" || got[1].Value != "ssl.ca.location=my ca" {
-		t.Errorf("got %q", got)
 	}
 }

@@ -75,8 +75,3 @@ func tolerateIneffectiveFlags(c *cobra.Command) error {
 	}
 	return nil
 }
-
-// warnIgnored prints a warning that a flag has no effect.
-func warnIgnored(c *cobra.Command, flag, why string) {
-	_ = printMessage(c.ErrOrStderr(), fmt.Sprintf("warning: --%s has no effect: %s", flag, why))
-}

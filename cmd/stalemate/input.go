@@ -7,12 +7,11 @@ import (
 	"io"
 	"os"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/judging/judge"
+	"github.com/stalemate-io/stalemate/internal/reading/formats"
 	"github.com/stalemate-io/stalemate/reports"
 )
 
@@ -21,9 +20,9 @@ import (
 // begins without consuming it.
 type input struct {
 	*histories.Plaintext
-	name   string
-	files  []io.Closer
-	isFile bool // it is a regular file, which can be opened again by its name
+	Name   string
+	Files  []io.Closer
+	IsFile bool // it is a regular file, which can be opened again by its name
 }
 
 // open opens the file that an argument names, or the standard input for "-".
@@ -31,16 +30,16 @@ func open(c *cobra.Command, name string) (*input, error) { return openWithin(c, 
 
 // openWithin is like open. Reading is interrupted while the context that current returns is done.
 func openWithin(c *cobra.Command, name string, current func() context.Context) (*input, error) {
-	in := &input{name: name}
+	in := &input{Name: name}
 	r := c.InOrStdin()
 	if name == "-" {
-		in.name = reports.StandardInput
+		in.Name = reports.StandardInput
 	} else {
 		file, err := openFile(current(), name)
 		if err != nil {
 			return nil, err
 		}
-		r, in.files = file, []io.Closer{file}
+		r, in.Files = file, []io.Closer{file}
 	}
 	if file, ok := r.(*os.File); ok {
 		info, err := file.Stat()
@@ -51,16 +50,16 @@ func openWithin(c *cobra.Command, name string, current func() context.Context) (
 			return nil, errors.Join(fmt.Errorf("%s: expected a file, found a folder", name), in.Close())
 		case !info.Mode().IsRegular():
 			pipe := newInterruptiblePipe(file, current)
-			r, in.files = pipe, append(in.files, pipe)
+			r, in.Files = pipe, append(in.Files, pipe)
 		default:
 			r = &interruptibleFile{File: file, current: current}
 			// On some systems, opening /dev/stdin again continues where the last reader stopped.
-			in.isFile = name != "-" && !strings.HasPrefix(name, "/dev/")
+			in.IsFile = name != "-" && !strings.HasPrefix(name, "/dev/")
 		}
 	}
 	text, err := histories.Decompress(r)
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("%s: %w", in.name, err), in.Close())
+		return nil, errors.Join(fmt.Errorf("%s: %w", in.Name, err), in.Close())
 	}
 	in.Plaintext = text
 	return in, nil
@@ -71,50 +70,10 @@ func (in *input) Close() (err error) {
 	if in.Plaintext != nil {
 		in.Plaintext.Close()
 	}
-	for _, f := range in.files {
+	for _, f := range in.Files {
 		err = errors.Join(err, f.Close())
 	}
 	return err
-}
-
-// inputs are the texts that a command reads, by name. A text that was looked at is
-// kept until it is taken.
-type inputs struct {
-	c    *cobra.Command
-	seen map[string]*input
-	// failed has the inputs that ran out of time while they were looked at. What a pipe had delivered
-	// by then is gone, so it must not be opened again.
-	failed map[string]error
-	*inputTimer
-}
-
-// newInputs starts the clock for the first history. A limit of 0 means none.
-func newInputs(c *cobra.Command, limit time.Duration) *inputs {
-	return &inputs{c: c, seen: map[string]*input{}, failed: map[string]error{}, inputTimer: startInputTimer(c.Context(), limit)}
-}
-
-// look opens an input without consuming it.
-func (all *inputs) look(name string) (*input, error) {
-	if in := all.seen[name]; in != nil {
-		return in, nil
-	}
-	if err := all.failed[name]; err != nil {
-		return nil, err
-	}
-	in, err := openWithin(all.c, name, all.context)
-	if err == nil {
-		all.seen[name] = in
-	} else if errors.Is(err, judge.ErrInterrupted) {
-		all.failed[name] = err
-	}
-	return in, err
-}
-
-// take returns an input for reading, which the caller has to close.
-func (all *inputs) take(name string) (*input, error) {
-	in, err := all.look(name)
-	delete(all.seen, name)
-	return in, err
 }
 
 // readSmall reads the whole of a text that is always small.
@@ -130,7 +89,23 @@ func readSmall(c *cobra.Command, name string) ([]byte, error) {
 		err = fmt.Errorf("the input is larger than %d MB", most>>20)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", in.name, err)
+		return nil, fmt.Errorf("%s: %w", in.Name, err)
 	}
 	return text, nil
+}
+
+// AsSource converts an opened input for package formats. If the input is a regular file, the reader
+// can use open to read it a second time.
+func (in *input) AsSource(open func(name string) (*input, error)) formats.Source {
+	s := formats.Source{Name: in.Name, Text: in.Plaintext}
+	if in.IsFile {
+		s.Reopen = func() (*histories.Plaintext, io.Closer, error) {
+			again, err := open(in.Name)
+			if err != nil {
+				return nil, nil, err
+			}
+			return again.Plaintext, again, nil
+		}
+	}
+	return s
 }

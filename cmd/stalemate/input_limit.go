@@ -44,12 +44,12 @@ type inputTimer struct {
 // startInputTimer starts the timeout for the first history. A limit of 0 means no timeout.
 func startInputTimer(parent context.Context, limit time.Duration) *inputTimer {
 	c := &inputTimer{parent: parent, limit: limit, cancel: func() {}}
-	c.restartTimer()
+	c.RestartTimer()
 	return c
 }
 
-// restartTimer starts the timeout for the next history.
-func (c *inputTimer) restartTimer() {
+// RestartTimer starts the timeout for the next history.
+func (c *inputTimer) RestartTimer() {
 	c.cancel()
 	ctx := c.parent
 	if c.limit > 0 {
@@ -58,10 +58,10 @@ func (c *inputTimer) restartTimer() {
 	c.current.Store(&ctx)
 }
 
-// context returns the context for the current history.
-func (c *inputTimer) context() context.Context { return *c.current.Load() }
+// Context returns the context for the current history.
+func (c *inputTimer) Context() context.Context { return *c.current.Load() }
 
-func (c *inputTimer) close() { c.cancel() }
+func (c *inputTimer) Close() { c.cancel() }
 
 // openFile opens a file for reading. Opening a named pipe blocks until another program opens it for
 // writing, so openFile gives up when ctx is done.

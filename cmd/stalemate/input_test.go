@@ -4,8 +4,6 @@ package main
 
 import (
 	"bytes"
-	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -263,23 +261,6 @@ func TestWaitingForAPipeEndsOnASignal(t *testing.T) {
 				t.Errorf("%s, %v: exit code %d, want %d: %s", args, signal, code, exitUndecided, said.String())
 			}
 		}
-	}
-}
-
-func TestWaitingForAWriterEndsToo(t *testing.T) {
-	t.Parallel()
-	name := filepath.Join(t.TempDir(), "pipe")
-	if err := syscall.Mkfifo(name, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
-	defer cancel()
-	if _, err := openFile(ctx, name); !errors.Is(err, errTimeLimit) {
-		t.Errorf("found %v", err)
-	}
-	// Nobody is left to wait.
-	if w, err := os.OpenFile(name, os.O_WRONLY|syscall.O_NONBLOCK, 0); err == nil {
-		_ = w.Close()
 	}
 }
 

@@ -8,10 +8,8 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
-	"github.com/stalemate-io/stalemate/internal/hunt"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
-	"github.com/stalemate-io/stalemate/runs"
 )
 
 // announce prints the verdict on a run, compares it with the policy, writes
@@ -36,42 +34,21 @@ func announce(c *cobra.Command, x experiment.Experiment, o judge.Options, of exp
 	r.IsOwn = true
 	r.RunErr = failed
 	final := r.Verdict.Final
-	final.ExitCode = r.code()
+	final.ExitCode = r.ExitCode()
 	if crashed && final.ExitCode != exitViolated {
 		final.ExitCode = exitFailed // as for every run that fails
 		r.RunErr = errors.Join(failed, runcheck.SaveVerdict(run, r.Verdict))
 	}
-	r.next = commandToTryNext(c, x, &run.Info, v)
-	if err := r.print(c, asJSON, false, runStyle(c)); err != nil {
-		return exitWith(worse(r.code(), exitFailed), err)
+	r.Next = commandToTryNext(c, x, &run.Info, v)
+	if err := r.Print(c, asJSON, false, runStyle(c)); err != nil {
+		return exitWith(worse(r.ExitCode(), exitFailed), err)
 	}
 	leavePage(c, r, asJSON)
 	if err := writeReports(c, []*reported{r}); err != nil {
-		return exitWith(worse(r.code(), exitFailed), err)
+		return exitWith(worse(r.ExitCode(), exitFailed), err)
 	}
 	if final.ExitCode != exitHolds {
 		return exitWith(final.ExitCode, nil)
 	}
 	return nil
-}
-
-// storedRun opens the run that a subject names, and judges it by its stored verdict. The error has
-// the exit code.
-func storedRun(c *cobra.Command, s judge.Subject, o judge.Options) (r judge.Result, err error) {
-	if s.Run, err = runs.Open(s.Name); err != nil {
-		return r, exitWith(exitUsage, err)
-	}
-	defer limitMemory(o.Check)()
-	r = judge.Stored(c.Context(), s, o)
-	return r, failure(&r)
-}
-
-// failureCode returns the exit code of an experiment without a verdict: for a refused
-// one, that of bad usage.
-func failureCode(err error) int {
-	var refused *experiment.RefusedError
-	if errors.As(err, &refused) || errors.As(err, new(*hunt.RefusedError)) {
-		return exitUsage
-	}
-	return exitFailed
 }

@@ -31,9 +31,9 @@ func runStyle(c *cobra.Command) reports.TextOptions {
 	return style
 }
 
-// suggestVerbose prints the last line of a brief result that did not pass: how to see the details.
+// SuggestVerbose prints the last line of a brief result that did not pass: how to see the details.
 // If the input can be read again, the line has the whole command.
-func (r *reported) suggestVerbose(out io.Writer) {
+func (r *reported) SuggestVerbose(out io.Writer) {
 	if r.Err != nil || r.Answer() == checker.Holds {
 		return
 	}

@@ -59,3 +59,8 @@ func setGCPercent(percent int) (restore func()) {
 	old := debug.SetGCPercent(percent)
 	return func() { debug.SetGCPercent(old) }
 }
+
+// collectLess makes garbage collection less frequent while many short runs are
+// simulated, each of which allocates much and keeps little: otherwise that takes a
+// third of the time. The returned function restores the old setting.
+func collectLess() (restore func()) { return setGCPercent(400) }

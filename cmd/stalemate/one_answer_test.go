@@ -152,7 +152,7 @@ func waysToAsk(t *testing.T, run string) map[string]func() checker.Answer {
 		if out, code := stalemate(t, "", "report", run, "--format", format); code != exitHolds {
 			t.Fatal(out)
 		}
-		return fileIn(t, run, reportFormats[format].file)
+		return fileIn(t, run, reportFormats[format].File)
 	}
 	served := func(path string) checker.Answer {
 		server, err := serve.New(serve.Options{Store: "store", Report: storedReport})

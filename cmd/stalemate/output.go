@@ -3,16 +3,19 @@ package main
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"os/signal"
 	"slices"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
 	"github.com/stalemate-io/stalemate/internal/text/inert"
+	"github.com/stalemate-io/stalemate/reports"
 )
 
 // This file sets up stdout and stderr. Commands print names and values from files that anyone may
@@ -85,4 +88,32 @@ func writesFiles(c *cobra.Command) bool {
 		c = c.Parent()
 	}
 	return slices.Contains([]string{"run", "hunt", "check", "compare", "demo", "diff", "report"}, c.Name())
+}
+
+// textStyle returns the color setting and line width for an output. Only a terminal gets either.
+func textStyle(out io.Writer) reports.TextOptions {
+	fd, ok := terminalDescriptor(out)
+	if !ok {
+		return reports.TextOptions{}
+	}
+	o := reports.TextOptions{Color: os.Getenv("NO_COLOR") == ""}
+	if width, _, err := term.GetSize(fd); err == nil {
+		o.Width = min(width, 100)
+	}
+	return o
+}
+
+// printMessage prints an error, a warning or a notice with the prefix "stalemate: ". On a terminal,
+// it wraps long lines between words.
+func printMessage(w io.Writer, text string) error {
+	lines := strings.Split("stalemate: "+text, "\n")
+	if o := textStyle(w); o.Width > 0 {
+		for i, line := range lines {
+			if !strings.HasPrefix(line, " ") { // an indented line may be a command to copy
+				lines[i] = strings.TrimSuffix(reports.Wrap(line, o), "\n")
+			}
+		}
+	}
+	_, err := fmt.Fprintln(w, strings.Join(lines, "\n"))
+	return err
 }

@@ -93,5 +93,5 @@ func retry(runs ...*cobra.Command) {
 // written.
 func withoutVerdict(err error) bool {
 	var exit *exitError
-	return errors.As(err, &exit) && exit.code == exitFailed && exit.err != nil && !errors.Is(err, errReport)
+	return errors.As(err, &exit) && exit.Code == exitFailed && exit.Err != nil && !errors.Is(err, errReport)
 }

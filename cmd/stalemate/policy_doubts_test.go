@@ -12,11 +12,9 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/forensics"
-	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 	"github.com/stalemate-io/stalemate/policy"
-	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -194,24 +192,5 @@ func TestNoPolicyPassesARunInDoubt(t *testing.T) {
 	}
 	if passed < scale.Floor(t, 20) {
 		t.Errorf("only %d policies pass the run without a doubt", passed)
-	}
-}
-
-func TestAComparisonDoesNotPassARunInDoubt(t *testing.T) {
-	t.Parallel()
-	p, err := policy.Read(policyFile(t, requiring(checker.None)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	v := readVerdict(t, "testdata/stored/b33a7ff/zookeeper")
-	c := &compared{options: judge.Options{Policy: p}, asked: map[request]*reports.CompareAnswer{}, notes: map[string]bool{}}
-	c.add(contender{trouble: "storm", system: "zookeeper"}, 1, p.Judge(v, "zookeeper", now()))
-	if got := c.ruling(nil).Answer; got != checker.Holds {
-		t.Errorf("without a doubt the answer is %s", got)
-	}
-	v.Doubt(checker.CodeRunFailed, "the run failed")
-	c.add(contender{trouble: "storm", system: "zookeeper"}, 2, p.Judge(v, "zookeeper", now()))
-	if got := c.ruling(nil).Answer; got != checker.Undecided {
-		t.Errorf("with a doubt the answer is %s", got)
 	}
 }

@@ -52,7 +52,7 @@ func TestOnlyFailedRunsAreTriedAgain(t *testing.T) {
 			var exit *exitError
 			code := exitHolds
 			if errors.As(err, &exit) {
-				code = exit.code
+				code = exit.Code
 			}
 			if tries != test.tries || code != test.code {
 				t.Errorf("%d tries and exit code %d, expected %d and %d", tries, code, test.tries, test.code)

@@ -17,11 +17,11 @@ import (
 // each second, elsewhere in a plain line every few seconds.
 type progress struct {
 	w              io.Writer
-	terminal       bool
+	Terminal       bool
 	width          func() int // of the terminal
-	withoutClients bool
-	// mayEndEarly is set if the length of the run is only a limit.
-	mayEndEarly bool
+	WithoutClients bool
+	// MayEndEarly is set if the length of the run is only a limit.
+	MayEndEarly bool
 
 	mu      sync.Mutex
 	current string // the fault in force
@@ -42,7 +42,7 @@ const plainEvery = 5
 func newProgress(w io.Writer) *progress {
 	p := &progress{w: w}
 	if fd, ok := terminalDescriptor(w); ok {
-		p.terminal = true
+		p.Terminal = true
 		p.width = func() int {
 			width, _, err := term.GetSize(fd)
 			if err != nil || width <= 0 {
@@ -54,21 +54,21 @@ func newProgress(w io.Writer) *progress {
 	return p
 }
 
-// say writes a separate line.
-func (p *progress) say(format string, a ...any) {
+// Say writes a separate line.
+func (p *progress) Say(format string, a ...any) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.endLine()
 	fmt.Fprintln(p.w, fmt.Sprintf(format, a...))
 }
 
-// fault records what is in force, "" for nothing. Where lines are plain and rare,
+// Fault records what is in force, "" for nothing. Where lines are plain and rare,
 // beginning and end get their own lines.
-func (p *progress) fault(what string) {
+func (p *progress) Fault(what string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.current = what
-	if p.terminal {
+	if p.Terminal {
 		return
 	}
 	if what == "" {
@@ -77,33 +77,33 @@ func (p *progress) fault(what string) {
 	fmt.Fprintln(p.w, what)
 }
 
-// awaiting records what the schedule is waiting for, "" for nothing. Only the lines about the load show it, since
+// Awaiting records what the schedule is waiting for, "" for nothing. Only the lines about the load show it, since
 // most waits are over within milliseconds.
-func (p *progress) awaiting(what string) {
+func (p *progress) Awaiting(what string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.awaited = what
 }
 
-// load writes the progress of the load; it is called once a second.
-func (p *progress) load(elapsed, length time.Duration, c workloads.Counts) {
+// Load writes the progress of the load; it is called once a second.
+func (p *progress) Load(elapsed, length time.Duration, c workloads.Counts) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if elapsed < p.last { // another run
 		p.last, p.completed = 0, 0
 	}
-	if !p.terminal && elapsed-p.last < plainEvery*time.Second-time.Second/2 {
+	if !p.Terminal && elapsed-p.last < plainEvery*time.Second-time.Second/2 {
 		return
 	}
 	rate := float64(c.OK-p.completed) / (elapsed - p.last).Seconds()
 	p.last, p.completed = elapsed, c.OK
 	var b strings.Builder
-	if p.withoutClients || p.mayEndEarly {
+	if p.WithoutClients || p.MayEndEarly {
 		fmt.Fprintf(&b, "%3.0fs of at most %.0fs", elapsed.Seconds(), length.Seconds())
 	} else {
 		fmt.Fprintf(&b, "%3.0fs of %.0fs", elapsed.Seconds(), length.Seconds())
 	}
-	if !p.withoutClients {
+	if !p.WithoutClients {
 		fmt.Fprintf(&b, "  %4.0f ops/s", rate)
 	}
 	if n := c.Failed + c.Unknown; n > 0 {
@@ -121,7 +121,7 @@ func (p *progress) load(elapsed, length time.Duration, c workloads.Counts) {
 	}
 	switch {
 	case p.awaited == "":
-	case p.terminal: // which would cut off the end of a long line
+	case p.Terminal: // which would cut off the end of a long line
 		fmt.Fprintf(&b, "\n      waiting for %s", p.awaited)
 	default:
 		fmt.Fprintf(&b, "  waiting for %s", p.awaited)
@@ -129,23 +129,23 @@ func (p *progress) load(elapsed, length time.Duration, c workloads.Counts) {
 	p.put(b.String())
 }
 
-// every returns how long to wait before a line of figures is written again.
-func (p *progress) every() time.Duration {
-	if p.terminal {
+// Every returns how long to wait before a line of figures is written again.
+func (p *progress) Every() time.Duration {
+	if p.Terminal {
 		return time.Second / 5
 	}
 	return plainEvery * time.Second
 }
 
-// write writes a line of figures.
-func (p *progress) write(format string, a ...any) {
+// Write writes a line of figures.
+func (p *progress) Write(format string, a ...any) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.put(fmt.Sprintf(format, a...))
 }
 
-// end ends the last line.
-func (p *progress) end() {
+// End ends the last line.
+func (p *progress) End() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.endLine()
@@ -153,7 +153,7 @@ func (p *progress) end() {
 
 // put writes text, over the last line if possible; the lock must be held.
 func (p *progress) put(text string) {
-	if !p.terminal {
+	if !p.Terminal {
 		fmt.Fprintln(p.w, text)
 		return
 	}
@@ -178,11 +178,11 @@ func (p *progress) clear() {
 	p.open = 0
 }
 
-// above writes a permanent line above the lines to overwrite.
-func (p *progress) above(line string) {
+// Above writes a permanent line above the lines to overwrite.
+func (p *progress) Above(line string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.terminal {
+	if p.Terminal {
 		p.clear()
 	}
 	fmt.Fprintln(p.w, line)

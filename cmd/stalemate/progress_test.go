@@ -13,8 +13,8 @@ import (
 func TestProgressFitsTheTerminal(t *testing.T) {
 	t.Parallel()
 	var b bytes.Buffer
-	p := &progress{w: &b, terminal: true, width: func() int { return 20 }}
-	p.write("%s", strings.Repeat("é", 50)+"\nshort")
+	p := &progress{w: &b, Terminal: true, width: func() int { return 20 }}
+	p.Write("%s", strings.Repeat("é", 50)+"\nshort")
 	if got, want := b.String(), "\r\x1b[J"+strings.Repeat("é", 19)+"\nshort"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
@@ -25,7 +25,7 @@ func TestProgressCountsStaleReadsOnlyAsALowerBound(t *testing.T) {
 	for stale, want := range []string{"", "  at least 1 stale or contradictory read", "  at least 2 stale or contradictory reads"} {
 		var b bytes.Buffer
 		counts := workloads.Counts{OK: 50, Paths: map[string]workloads.Reads{"get": {Reads: 40, Stale: int64(stale)}}}
-		newProgress(&b).load(5*time.Second, 30*time.Second, counts)
+		newProgress(&b).Load(5*time.Second, 30*time.Second, counts)
 		if got := b.String(); got != "  5s of 30s    10 ops/s"+want+"\n" {
 			t.Errorf("%d stale reads: %q", stale, got)
 		}

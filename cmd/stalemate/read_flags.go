@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -146,23 +145,7 @@ func (all *inputs) openSources(names []string) (sources []formats.Source, done f
 			return nil, nil, err
 		}
 		taken = append(taken, text)
-		sources = append(sources, text.asSource(all.take))
+		sources = append(sources, text.AsSource(all.take))
 	}
 	return sources, done, nil
-}
-
-// asSource converts an opened input for package formats. If the input is a regular file, the reader
-// can use open to read it a second time.
-func (in *input) asSource(open func(name string) (*input, error)) formats.Source {
-	s := formats.Source{Name: in.name, Text: in.Plaintext}
-	if in.isFile {
-		s.Reopen = func() (*histories.Plaintext, io.Closer, error) {
-			again, err := open(in.name)
-			if err != nil {
-				return nil, nil, err
-			}
-			return again.Plaintext, again, nil
-		}
-	}
-	return s
 }

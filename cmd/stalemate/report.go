@@ -1,155 +1,16 @@
 package main
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
-	"io"
-	"maps"
-	"os"
-	"path/filepath"
-	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
-	"github.com/stalemate-io/stalemate/internal/text/inert"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
-	"github.com/stalemate-io/stalemate/internal/text/suggest"
-	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/reports/html"
-	"github.com/stalemate-io/stalemate/runs"
 )
-
-// reportFormat is one format of reports.
-type reportFormat struct {
-	file  string // its name in a run's folder
-	about string
-	// several reports whether one report can contain several histories, including those
-	// that could not be judged.
-	several bool
-	write   func([]*reported) ([]byte, error)
-}
-
-// reportFormats are the formats by name.
-var reportFormats = map[string]reportFormat{
-	"html":     {file: "report.html", about: "one self-contained page to look at", write: one((*reported).html)},
-	"json":     {file: runs.VerdictFile, about: "the verdict, for programs", write: one((*reported).json)},
-	"svg":      {file: "incident.svg", about: "a picture of the incident, such as for a bug report", write: one((*reported).svg)},
-	"junit":    {file: "junit.xml", about: "test results, as Jenkins and GitLab read them", several: true, write: junitReport},
-	"markdown": {file: "report.md", about: "text for an issue, or a job summary for GitHub", several: true, write: markdown},
-	"sarif":    {file: "report.sarif", about: "results for code scanning", several: true, write: sarif},
-}
-
-// formatNamed returns the format with a name.
-func formatNamed(name string) (reportFormat, error) {
-	f, ok := reportFormats[name]
-	if !ok {
-		return f, fmt.Errorf("no format %q; %s", name, suggest.Among(name, slices.Sorted(maps.Keys(reportFormats))))
-	}
-	return f, nil
-}
-
-// formatOfFile returns the name of the format that a file's extension stands for, or "".
-func formatOfFile(file string) string {
-	return formatsByExtension[strings.ToLower(filepath.Ext(file))]
-}
-
-var formatsByExtension = map[string]string{
-	".html": "html", ".htm": "html", ".json": "json", ".svg": "svg",
-	".xml": "junit", ".md": "markdown", ".markdown": "markdown", ".sarif": "sarif",
-}
-
-func formatNames() string { return strings.Join(slices.Sorted(maps.Keys(reportFormats)), ", ") }
-
-// of returns a report on what was judged.
-func (f reportFormat) of(all []*reported) ([]byte, error) {
-	if !f.several && len(all) != 1 {
-		return nil, fmt.Errorf("this format supports only one history, found %d", len(all))
-	}
-	return f.write(all)
-}
-
-// reported is a result, and what only reports need beside it.
-type reported struct {
-	judge.Result
-	again string // the command that judges it again
-	next  string // the command that tests what its run did not, if any
-	// file has the history unless that belongs to a run. lines means that its line n+1 holds event n.
-	file  string
-	lines bool
-}
-
-// reportedRun prepares the result for a run for every report.
-func reportedRun(r judge.Result) *reported {
-	return &reported{Result: r, again: "stalemate check " + shell.Word(r.Subject.Run.Dir)}
-}
-
-// judged returns the result as the reports for pipelines take it.
-func (r *reported) judged() reports.Judged {
-	j := reports.Judged{Name: r.Subject.Name, Source: r.file, Lines: r.lines, Again: r.againCommand(), Verdict: r.Verdict, Ruling: r.Ruling, Err: r.Err}
-	if run := r.Subject.Run; run != nil && r.Err == nil {
-		j.Name = run.Dir
-		j.Title = run.Info.Name
-		j.System = run.Info.System
-		j.Source = run.Path(runs.HistoryFile)
-		j.Lines = true
-	}
-	return j
-}
-
-// againCommand returns the command that judges the result again, with the conditions that flags set.
-// A run knows its own.
-func (r *reported) againCommand() string {
-	if r.again == "" || r.IsOwn {
-		return r.again
-	}
-	return r.again + formatConditionFlags(r.Options)
-}
-
-// named returns the result under the name that the user gave it.
-func (r *reported) named() *reports.Judged {
-	j := r.judged()
-	j.Name = r.Subject.Name
-	return &j
-}
-
-// one turns a function for one history into a format's function.
-func one(write func(*reported) ([]byte, error)) func([]*reported) ([]byte, error) {
-	return func(all []*reported) ([]byte, error) {
-		if all[0].Err != nil {
-			return nil, all[0].Err
-		}
-		return write(all[0])
-	}
-}
-
-func junitReport(all []*reported) ([]byte, error) { return text(all, reports.JUnit) }
-func markdown(all []*reported) ([]byte, error)    { return text(all, reports.Markdown) }
-
-func sarif(all []*reported) ([]byte, error) {
-	return text(all, func(w io.Writer, j []reports.Judged) error { return reports.SARIF(w, j, experiment.Version()) })
-}
-
-// text returns what a report writes.
-func text(all []*reported, write func(io.Writer, []reports.Judged) error) ([]byte, error) {
-	var out bytes.Buffer
-	var judged []reports.Judged
-	for _, r := range all {
-		judged = append(judged, r.judged())
-	}
-	err := write(&out, judged)
-	return out.Bytes(), err
-}
-
-func (r *reported) json() ([]byte, error) {
-	text, err := experiment.VerdictJSON(r.Verdict)
-	return inert.JSON(text), err
-}
 
 func newReport() *cobra.Command {
 	var formats []string
@@ -196,15 +57,6 @@ The exit code is 0 if the reports were written, even if a promise was broken.`,
 	return c
 }
 
-// formatTable lists what each format is for and the name of its file.
-func formatTable() string {
-	var b strings.Builder
-	for _, name := range slices.Sorted(maps.Keys(reportFormats)) {
-		fmt.Fprintf(&b, "  %-10s%-14s%s\n", name, reportFormats[name].file, reportFormats[name].about)
-	}
-	return b.String()
-}
-
 // reportOf writes reports of a run or a history.
 func (f *checkFlags) reportOf(c *cobra.Command, name string, formats []string, out string) error {
 	for _, name := range formats {
@@ -220,7 +72,7 @@ func (f *checkFlags) reportOf(c *cobra.Command, name string, formats []string, o
 		return err
 	}
 	for _, name := range formats {
-		if err := r.writeTo(c, reportFormats[name], out); err != nil {
+		if err := r.WriteTo(c, reportFormats[name], out); err != nil {
 			return exitWith(exitFailed, err)
 		}
 	}
@@ -230,7 +82,7 @@ func (f *checkFlags) reportOf(c *cobra.Command, name string, formats []string, o
 // reportedArgument returns the one run or history that an argument stands for, with its verdict.
 func (f *checkFlags) reportedArgument(c *cobra.Command, name string) (*reported, error) {
 	in := newInputs(c, f.timeout)
-	defer in.close()
+	defer in.Close()
 	if err := f.searchFolders(in, []string{name}); err != nil {
 		return nil, err
 	}
@@ -271,7 +123,7 @@ func (f *checkFlags) reportedFolder(c *cobra.Command, s source) (*reported, erro
 		return nil, err
 	}
 	told := reportedRun(r)
-	return told, told.printNotice(c)
+	return told, told.PrintNotice(c)
 }
 
 // reportedHistory checks a history that does not belong to a run.
@@ -285,66 +137,7 @@ func (f *checkFlags) reportedHistory(in *inputs, s source) (*reported, error) {
 	}
 	r := f.judgeSource(in, s, o, read)
 	if r.Err != nil {
-		return nil, exitWith(r.code(), errors.New(prefixWithName(r.Subject.Name, r.Err)))
+		return nil, exitWith(r.ExitCode(), errors.New(prefixWithName(r.Subject.Name, r.Err)))
 	}
 	return r, nil
-}
-
-// writeTo writes a report to a file, to its default place or to the standard output.
-func (r *reported) writeTo(c *cobra.Command, f reportFormat, out string) error {
-	text, err := f.of([]*reported{r})
-	if err != nil {
-		return err
-	}
-	switch out {
-	case "-":
-		_, err = inert.Raw(c.OutOrStdout()).Write(text)
-	case "":
-		var file string
-		file, err = r.writeToUsualPlace(f.file, text)
-		if err == nil {
-			_, err = fmt.Fprintln(c.OutOrStdout(), file)
-		}
-	default:
-		err = os.WriteFile(out, text, 0o666)
-	}
-	return err
-}
-
-func (r *reported) html() ([]byte, error) { return r.Render(html.Write) }
-func (r *reported) svg() ([]byte, error)  { return r.Render(html.WriteSVG) }
-
-// leavePage writes report.html to the folder of a run that has been judged, and
-// prints where it is. If the page cannot be written, the verdict stays the same.
-func leavePage(c *cobra.Command, r *reported, quiet bool) {
-	f := reportFormats["html"]
-	text, err := f.of([]*reported{r})
-	if err == nil {
-		err = r.Subject.Run.WriteFile(f.file, text)
-	}
-	switch {
-	case err != nil:
-		fmt.Fprintln(c.ErrOrStderr(), "the report could not be written:", err)
-	case !quiet:
-		r.close(c.OutOrStdout(), f.file, serveCommand(c), runStyle(c))
-	}
-}
-
-// close writes the end of the text on a run: where the report is, and which command to type next.
-// It repeats the result after a long text, and for a pass with a finding, such as a divergence.
-func (r *reported) close(out io.Writer, file, serve string, style reports.TextOptions) {
-	next := serve
-	if r.Answer() != checker.Holds && style.Brief {
-		next = r.againCommand() + " --verbose"
-	}
-	if r.next != "" && r.Answer() == checker.Holds {
-		next = r.next
-	} else if r.next != "" {
-		next += "\n        " + r.next
-	}
-	fmt.Fprintln(out)
-	if !style.Brief || r.named().PassesBut() != "" {
-		fmt.Fprintln(inert.Raw(out), r.named().Ending(style))
-	}
-	fmt.Fprintf(out, "report  %s\nnext    %s\n", r.Subject.Run.Path(file), next)
 }

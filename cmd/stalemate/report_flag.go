@@ -14,7 +14,7 @@ import (
 )
 
 // reportTarget is a report to write.
-type reportTarget struct{ format, file string }
+type reportTarget struct{ Format, File string }
 
 // reportTargets is the flag --report, which may be given several times.
 type reportTargets []reportTarget
@@ -24,7 +24,7 @@ func (r *reportTargets) Type() string { return "format=file" }
 func (r *reportTargets) String() string {
 	var all []string
 	for _, t := range *r {
-		all = append(all, t.format+"="+t.file)
+		all = append(all, t.Format+"="+t.File)
 	}
 	return strings.Join(all, ",")
 }
@@ -70,26 +70,26 @@ var errReport = errors.New("a report could not be written")
 // writeReports writes the reports that --report names.
 func writeReports(c *cobra.Command, all []*reported) error {
 	for _, t := range reportsOf(c) {
-		f, err := formatNamed(t.format)
+		f, err := formatNamed(t.Format)
 		if err != nil {
 			return err
 		}
-		text, err := f.of(all)
-		if err := t.save(text, err); err != nil {
+		text, err := f.Of(all)
+		if err := t.Save(text, err); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// save writes a report to its file. err is why the report could not be created, if
+// Save writes a report to its file. err is why the report could not be created, if
 // so.
-func (t reportTarget) save(text []byte, err error) error {
+func (t reportTarget) Save(text []byte, err error) error {
 	if err == nil {
-		err = os.WriteFile(t.file, text, 0o666)
+		err = os.WriteFile(t.File, text, 0o666)
 	}
 	if err != nil {
-		return fmt.Errorf("%w: %s=%s: %w", errReport, t.format, t.file, err)
+		return fmt.Errorf("%w: %s=%s: %w", errReport, t.Format, t.File, err)
 	}
 	return nil
 }
@@ -108,9 +108,9 @@ func reportFailure(c *cobra.Command, err error) error {
 func failedReports(c *cobra.Command, name string, why error) error {
 	var failed error
 	for _, t := range reportsOf(c) {
-		if f := reportFormats[t.format]; f.several {
-			text, err := f.of([]*reported{{Result: judge.Failed(name, why)}})
-			failed = errors.Join(failed, t.save(text, err))
+		if f := reportFormats[t.Format]; f.Several {
+			text, err := f.Of([]*reported{{Result: judge.Failed(name, why)}})
+			failed = errors.Join(failed, t.Save(text, err))
 		}
 	}
 	return failed
@@ -120,23 +120,23 @@ func failedReports(c *cobra.Command, name string, why error) error {
 // verdict.
 type reportWriters[T any] map[string]func(io.Writer, T) error
 
-// refuse returns the first requested report whose format is not supported.
-func (w reportWriters[T]) refuse(c *cobra.Command) (t reportTarget, refused bool) {
+// Refuse returns the first requested report whose format is not supported.
+func (w reportWriters[T]) Refuse(c *cobra.Command) (t reportTarget, refused bool) {
 	for _, t := range reportsOf(c) {
-		if w[t.format] == nil {
+		if w[t.Format] == nil {
 			return t, true
 		}
 	}
 	return t, false
 }
 
-// finish writes the reports that --report names. The error has the exit code, which
+// Finish writes the reports that --report names. The error has the exit code, which
 // is that of the result or of a report that could not be written.
-func (w reportWriters[T]) finish(c *cobra.Command, judged T, code int) error {
+func (w reportWriters[T]) Finish(c *cobra.Command, judged T, code int) error {
 	for _, t := range reportsOf(c) {
 		var out bytes.Buffer
-		err := w[t.format](&out, judged)
-		if err := t.save(out.Bytes(), err); err != nil {
+		err := w[t.Format](&out, judged)
+		if err := t.Save(out.Bytes(), err); err != nil {
 			return exitWith(worse(code, exitFailed), err)
 		}
 	}

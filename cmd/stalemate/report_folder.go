@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 
 	"github.com/spf13/cobra"
@@ -10,6 +11,8 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
+	"github.com/stalemate-io/stalemate/internal/text/inert"
+	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -48,9 +51,9 @@ func (r *reported) hasSameStoredAnswer() bool {
 	return err == nil && v.Final != nil && v.Final.Answer == r.Answer()
 }
 
-// printNotice prints the result's notice, if it has one. The notice says how the result relates to
+// PrintNotice prints the result's notice, if it has one. The notice says how the result relates to
 // the answer that is stored in the run's folder.
-func (r *reported) printNotice(c *cobra.Command) error {
+func (r *reported) PrintNotice(c *cobra.Command) error {
 	if r.Notice == "" {
 		return nil
 	}
@@ -64,14 +67,70 @@ func rewriteReports(c *cobra.Command, run *runs.Run) error {
 	r := reportedRun(judge.Stored(c.Context(), judge.OfRun(run), judge.Options{}))
 	var failed error
 	for _, format := range reportFormats {
-		if _, statErr := os.Stat(run.Path(format.file)); statErr != nil {
+		if _, statErr := os.Stat(run.Path(format.File)); statErr != nil {
 			continue
 		}
-		text, err := format.of([]*reported{r})
+		text, err := format.Of([]*reported{r})
 		if err == nil {
-			_, err = r.writeToUsualPlace(format.file, text)
+			_, err = r.writeToUsualPlace(format.File, text)
 		}
 		failed = errors.Join(failed, err)
 	}
 	return failed
+}
+
+// WriteTo writes a report to a file, to its default place or to the standard output.
+func (r *reported) WriteTo(c *cobra.Command, f reportFormat, out string) error {
+	text, err := f.Of([]*reported{r})
+	if err != nil {
+		return err
+	}
+	switch out {
+	case "-":
+		_, err = inert.Raw(c.OutOrStdout()).Write(text)
+	case "":
+		var file string
+		file, err = r.writeToUsualPlace(f.File, text)
+		if err == nil {
+			_, err = fmt.Fprintln(c.OutOrStdout(), file)
+		}
+	default:
+		err = os.WriteFile(out, text, 0o666)
+	}
+	return err
+}
+
+// leavePage writes report.html to the folder of a run that has been judged, and
+// prints where it is. If the page cannot be written, the verdict stays the same.
+func leavePage(c *cobra.Command, r *reported, quiet bool) {
+	f := reportFormats["html"]
+	text, err := f.Of([]*reported{r})
+	if err == nil {
+		err = r.Subject.Run.WriteFile(f.File, text)
+	}
+	switch {
+	case err != nil:
+		fmt.Fprintln(c.ErrOrStderr(), "the report could not be written:", err)
+	case !quiet:
+		r.close(c.OutOrStdout(), f.File, serveCommand(c), runStyle(c))
+	}
+}
+
+// close writes the end of the text on a run: where the report is, and which command to type next.
+// It repeats the result after a long text, and for a pass with a finding, such as a divergence.
+func (r *reported) close(out io.Writer, file, serve string, style reports.TextOptions) {
+	next := serve
+	if r.Answer() != checker.Holds && style.Brief {
+		next = r.againCommand() + " --verbose"
+	}
+	if r.Next != "" && r.Answer() == checker.Holds {
+		next = r.Next
+	} else if r.Next != "" {
+		next += "\n        " + r.Next
+	}
+	fmt.Fprintln(out)
+	if !style.Brief || r.named().PassesBut() != "" {
+		fmt.Fprintln(inert.Raw(out), r.named().Ending(style))
+	}
+	fmt.Fprintf(out, "report  %s\nnext    %s\n", r.Subject.Run.Path(file), next)
 }

@@ -3,12 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"io"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -86,40 +81,6 @@ recorded. Press it twice to kill everything at once.
 	return c
 }
 
-// withFile makes a command that has subcommands for systems accept an experiment file too. It
-// adds a subcommand for the system that the file describes, and parses the command line again.
-func withFile(newOf func(experiment.Experiment) *cobra.Command) func(*cobra.Command, []string) error {
-	return func(c *cobra.Command, args []string) error {
-		switch {
-		case len(args) == 0:
-			return missingCommand(c, "a system or an experiment file")
-		case slices.Contains([]string{"-h", "--help", "--" + helpAll}, args[0]):
-			return c.Help()
-		case !isExperiment(args[0]):
-			for _, like := range []string{args[0] + ".yaml", filepath.Join(args[0], own.ExperimentFile)} {
-				if _, err := os.Stat(like); err == nil {
-					return fmt.Errorf("there is no system %q; did you mean the file %s?", args[0], like)
-				}
-			}
-			return unknown(c, "system", args[0])
-		}
-		x, err := experiment.ReadFile(args[0])
-		if _, missing := os.Stat(args[0]); errors.Is(missing, fs.ErrNotExist) {
-			err = fmt.Errorf("%w; create one with `stalemate init`", err)
-		}
-		if err != nil {
-			return exitWith(exitUsage, err)
-		}
-		of := newOf(x)
-		if of.Annotations == nil {
-			of.Annotations = map[string]string{}
-		}
-		of.Annotations[experimentFile] = args[0]
-		c.AddCommand(of)
-		return execute(c.Context(), c.Root(), append([]string{c.Name(), of.Name()}, args[1:]...))
-	}
-}
-
 // newRunOfFile returns the command that runs the system of a file, or prints what it
 // would do.
 func newRunOfFile(x experiment.Experiment) *cobra.Command {
@@ -177,11 +138,6 @@ func newRunOfFile(x experiment.Experiment) *cobra.Command {
 		return run(c, args)
 	}
 	return c
-}
-
-// isExperiment reports whether a name is that of a file, and not of a system.
-func isExperiment(name string) bool {
-	return slices.Contains([]string{".yaml", ".yml"}, strings.ToLower(filepath.Ext(name)))
 }
 
 // newRunOf returns the command that runs one system. Its flags only change the
@@ -265,12 +221,12 @@ func readPaths(paths []systems.Path, keys int) string {
 // conduct runs an experiment, prints its progress and ends everything on a second
 // interrupt.
 func conduct(ctx context.Context, report *progress, x experiment.Experiment) (experiment.Result, error) {
-	report.withoutClients = x.Workload == systems.ElectionWorkload
-	_, report.mayEndEarly = troubles.Named(x.Trouble)
+	report.WithoutClients = x.Workload == systems.ElectionWorkload
+	_, report.MayEndEarly = troubles.Named(x.Trouble)
 	guard := newGuard(report)
-	defer guard.release()
+	defer guard.Release()
 	return experiment.Run(ctx, x, experiment.Watch{
-		Say:   func(text string) { report.say("%s", text) },
-		Fault: report.fault, Awaiting: report.awaiting, Load: report.load, Started: guard.holds,
+		Say:   func(text string) { report.Say("%s", text) },
+		Fault: report.Fault, Awaiting: report.Awaiting, Load: report.Load, Started: guard.Holds,
 	})
 }

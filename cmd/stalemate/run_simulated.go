@@ -20,9 +20,6 @@ import (
 // Flags carry annotations (key-value pairs of package pflag). The command reads them before a run,
 // to refuse each given flag that would have no effect.
 
-// realDefault is the annotation of a flag whose default applies only to real nodes.
-const realDefault = "real-default"
-
 // markFaultsDefaultAsReal annotates --faults with realDefault if the system can run in the
 // simulator.
 func markFaultsDefaultAsReal(set *pflag.FlagSet, places []systems.Place) {

@@ -287,7 +287,7 @@ func exitCodeOf(err error) int {
 		return exitHolds
 	}
 	if e, ok := err.(*exitError); ok {
-		return e.code
+		return e.Code
 	}
 	return exitUsage
 }

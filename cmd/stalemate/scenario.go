@@ -118,18 +118,18 @@ func leaveActPage(c *cobra.Command, run *runs.Run) {
 func playReal(c *cobra.Command, s *scenarios.Scenario, o scenarios.Options, containers bool) error {
 	report := newProgress(c.ErrOrStderr())
 	guard := newGuard(report)
-	defer guard.release()
+	defer guard.Release()
 	dir, err := os.MkdirTemp("", "stalemate-"+s.Name+"-")
 	if err != nil {
 		return err
 	}
 	o.Local = &scenarios.Local{Dir: dir, Containers: containers, Started: func(system *processes.Cluster) {
-		guard.holds(system)
+		guard.Holds(system)
 		var brokers []string
 		for _, b := range system.Options().BrokerIDs() {
 			brokers = append(brokers, string(b)+" "+system.ClientAddr(string(b)))
 		}
-		report.say("%s is up: %s", system.Options().System, strings.Join(brokers, ", "))
+		report.Say("%s is up: %s", system.Options().System, strings.Join(brokers, ", "))
 	}}
 	o.Local.Starting = func(title string) func() { return sayStarting(report, title) }
 	err = s.PlayWith(c.Context(), c.OutOrStdout(), o)
@@ -144,6 +144,6 @@ func playReal(c *cobra.Command, s *scenarios.Scenario, o scenarios.Options, cont
 
 // sayStarting says that a cluster is starting, and repeats that until done is called.
 func sayStarting(report *progress, title string) (done func()) {
-	report.say("starting %s", title)
-	return sleep.Every(10*time.Second, func(waited time.Duration) { report.say("still waiting for its nodes after %v", waited) })
+	report.Say("starting %s", title)
+	return sleep.Every(10*time.Second, func(waited time.Duration) { report.Say("still waiting for its nodes after %v", waited) })
 }

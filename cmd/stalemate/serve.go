@@ -122,5 +122,5 @@ func storedReport(ctx context.Context, name string, files fs.FS) ([]byte, error)
 	if r.Err != nil {
 		return nil, r.Err
 	}
-	return r.html()
+	return r.HTML()
 }

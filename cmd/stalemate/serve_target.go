@@ -47,7 +47,7 @@ func (f *serveFlags) target(c *cobra.Command, args []string) (serveTarget, error
 	if err != nil {
 		return serveTarget{}, exitWith(exitFailed, err)
 	}
-	file := reportFormats["html"].file
+	file := reportFormats["html"].File
 	if err := os.WriteFile(filepath.Join(store, file), page, 0o600); err != nil {
 		return serveTarget{}, exitWith(exitFailed, errors.Join(err, os.RemoveAll(store)))
 	}
@@ -64,7 +64,7 @@ func reportPage(c *cobra.Command, name string) ([]byte, error) {
 		return os.ReadFile(name)
 	}
 	in := newInputs(c, 0) // without a timeout
-	defer in.close()
+	defer in.Close()
 	if _, err := in.look(name); err != nil {
 		return nil, err
 	}
@@ -72,7 +72,7 @@ func reportPage(c *cobra.Command, name string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w\nserve has no flags for reading a history. Give them to report, and open the page that it writes:\n    stalemate report %s", err, shell.Word(name))
 	}
-	return r.html()
+	return r.HTML()
 }
 
 func (t serveTarget) removeIfTemporary() {

@@ -39,8 +39,8 @@ func (f *watching) validateReportFlags(c *cobra.Command) error {
 	if (f.json || len(reportsOf(c)) > 0) && !f.ends() {
 		return errors.New("--json and --report need --once or --time, because a watch that never ends has no result")
 	}
-	if t, refused := watchReports.refuse(c); refused {
-		return fmt.Errorf("--report %s=%s: a watch does not support this format; expected html, json, junit or markdown", t.format, t.file)
+	if t, refused := watchReports.Refuse(c); refused {
+		return fmt.Errorf("--report %s=%s: a watch does not support this format; expected html, json, junit or markdown", t.Format, t.File)
 	}
 	return nil
 }
@@ -90,5 +90,5 @@ func (f *watching) reportVerdict(c *cobra.Command, v watchVerdict) error {
 	if err != nil {
 		return exitWith(worse(r.ExitCode, exitFailed), err)
 	}
-	return watchReports.finish(c, r, r.ExitCode)
+	return watchReports.Finish(c, r, r.ExitCode)
 }

@@ -124,7 +124,7 @@ func (f *watching) follow(c *cobra.Command, w watcher) error {
 	if f.json { // the standard output is for the result alone
 		out = newProgress(c.ErrOrStderr())
 	}
-	say := func(line string) { out.above(time.Now().Format(time.TimeOnly) + " " + line) }
+	say := func(line string) { out.Above(time.Now().Format(time.TimeOnly) + " " + line) }
 	notifier, err := notify.New(f.notify, say)
 	if err != nil {
 		return exitWith(exitUsage, err)
@@ -151,12 +151,12 @@ func (f *watching) follow(c *cobra.Command, w watcher) error {
 		for _, n := range s.notices {
 			notifier.Send(n)
 		}
-		if out.terminal {
-			out.write("%s", s.screen(lasted))
+		if out.Terminal {
+			out.Write("%s", s.screen(lasted))
 		}
 		return f.length > 0 && lasted >= f.length
 	})
-	out.end()
+	out.End()
 	notifier.Close()
 	if failed != nil {
 		return exitWith(exitFailed, failed)
