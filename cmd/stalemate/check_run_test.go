@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/runs"
 )
@@ -12,5 +13,5 @@ import (
 // checkRun judges a run again, as check does. The error has the exit code if there is no verdict.
 func checkRun(ctx context.Context, run *runs.Run, o checker.Options) (*checker.Verdict, error) {
 	r := judge.Judge(ctx, judge.OfRun(run), judge.Options{Check: o})
-	return r.Verdict, cmp.Or(failure(&r), r.RunErr)
+	return r.Verdict, cmp.Or(cli.ErrorOfResult(&r), r.RunErr)
 }

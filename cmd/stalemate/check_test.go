@@ -12,6 +12,9 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/cmd/internal/commandline"
+	"github.com/stalemate-io/stalemate/cmd/internal/rootcmd"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 	"github.com/stalemate-io/stalemate/runs"
 )
@@ -21,15 +24,15 @@ import (
 func stalemate(t *testing.T, stdin string, args ...string) (out string, code int) {
 	t.Helper()
 	var b bytes.Buffer
-	root := newRootFor(args)
+	root := rootcmd.New(args)
 	root.SetIn(strings.NewReader(stdin))
-	escapeOutput(root, &b, &b)
-	err := execute(t.Context(), root, args)
+	cli.EscapeOutput(root, &b, &b)
+	err := commandline.Execute(t.Context(), root, args)
 	if err == nil {
 		return b.String(), exitHolds
 	}
 	code = exitUsage
-	var exit *exitError
+	var exit *cli.ExitError
 	if errors.As(err, &exit) {
 		code, err = exit.Code, exit.Err
 	}
@@ -310,3 +313,12 @@ func TestARunOfVersion1IsReadAsItWasMeant(t *testing.T) {
 		t.Errorf("exit code %d:\n%s", code, out)
 	}
 }
+
+// The exit codes, which nearly every test expects.
+const (
+	exitHolds     = cli.ExitHolds
+	exitViolated  = cli.ExitViolated
+	exitUndecided = cli.ExitUndecided
+	exitFailed    = cli.ExitFailed
+	exitUsage     = cli.ExitUsage
+)

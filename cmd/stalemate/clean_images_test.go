@@ -4,6 +4,7 @@ import (
 	"io"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/cmd/internal/runcmd"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/places/docker/dockertest"
 )
@@ -16,7 +17,7 @@ func TestCleanRemovesTheImageForAdoptedContainersUnlessItIsInUse(t *testing.T) {
 	}
 	defer space.Close()
 	survives := func() bool {
-		if err := removeImages(t.Context(), io.Discard, false); err != nil {
+		if err := runcmd.RemoveImages(t.Context(), io.Discard, false); err != nil {
 			t.Fatal(err)
 		}
 		has, err := space.Engine().HasImage(t.Context(), space.OwnImage())

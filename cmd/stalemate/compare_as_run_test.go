@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/cmd/internal/comparecmd"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/reports"
@@ -51,7 +52,7 @@ func answerOfRunAndCompare(t *testing.T, s simulationFlags) int {
 			t.Errorf("%s gives\n%s\nbut compare has\n%s", run, wantJSON, gotJSON)
 		}
 	}
-	if !slices.ContainsFunc(comparison.Rows, func(row reports.CompareRow) bool { return row.Path == brokerPath }) {
+	if !slices.ContainsFunc(comparison.Rows, func(row reports.CompareRow) bool { return row.Path == comparecmd.BrokerPath }) {
 		t.Errorf("%s has no row for the brokers", compare)
 	}
 	return runCode

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/cmd/internal/comparecmd"
 	"github.com/stalemate-io/stalemate/reports"
 )
 
@@ -14,7 +15,7 @@ func compareCrash(t *testing.T, want int, flags ...string) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
 	args := strings.Fields("compare --seeds 1 --time 12s --trouble write-then-crash --fail-on divergence")
-	for format := range comparisonFormats {
+	for format := range comparecmd.ReportFormats {
 		args = append(args, "--report", format+"="+filepath.Join(dir, format))
 	}
 	if out, code := stalemate(t, "", append(args, flags...)...); code != want || strings.Contains(out, "not triggered") {
@@ -42,7 +43,7 @@ func TestAComparisonSaysWhyPushFailsWithoutItsGuard(t *testing.T) {
 	for _, cell := range r.Troubles {
 		store := t.TempDir()
 		stalemate(t, "", append(strings.Fields(cell.Example.Command)[1:], "--store", store)...)
-		if p := readVerdict(t, filepath.Join(store, "latest")).Paths[brokerPath]; p.Verdict != cell.Example.Verdict || p.StalenessMS.Max != cell.LagWorstMS {
+		if p := readVerdict(t, filepath.Join(store, "latest")).Paths[comparecmd.BrokerPath]; p.Verdict != cell.Example.Verdict || p.StalenessMS.Max != cell.LagWorstMS {
 			t.Errorf("%s gives %s and %v ms, and the table has %+v", cell.Example.Command, p.Verdict, p.StalenessMS.Max, cell)
 		}
 	}

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/cmd/internal/rootcmd"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
@@ -35,11 +37,11 @@ func checkHistory(t *testing.T, history, policy string, flags ...string) (out st
 		args = append(args, "--policy", file)
 	}
 	var stdout, stderr strings.Builder
-	root := newRootFor(args)
+	root := rootcmd.New(args)
 	root.SetArgs(args)
 	root.SetIn(strings.NewReader(history))
-	escapeOutput(root, &stdout, &stderr)
-	code = exitCode(root.ErrOrStderr(), root.ExecuteContext(t.Context()))
+	cli.EscapeOutput(root, &stdout, &stderr)
+	code = cli.PrintError(root.ErrOrStderr(), root.ExecuteContext(t.Context()))
 	headlineAgrees(t, stdout.String(), code)
 	return stdout.String() + stderr.String(), code
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/comparecmd"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/troubles"
@@ -19,7 +20,7 @@ func TestEachCommandOfTheDivergenceDemoRepeatsItsCell(t *testing.T) {
 	scale.Long(t)
 	t.Parallel()
 	store := runtest.Store(t)
-	out, code := stalemate(t, "", "demo", divergenceScene, "--store", store, "--report", "html="+filepath.Join(store, "page.html"))
+	out, code := stalemate(t, "", "demo", "divergence", "--store", store, "--report", "html="+filepath.Join(store, "page.html"))
 	if code != exitHolds || !strings.HasSuffix(out, "page.html\n") || strings.Contains(out, "not triggered") {
 		t.Fatalf("exit code %d:\n%s", code, out)
 	}
@@ -29,29 +30,41 @@ func TestEachCommandOfTheDivergenceDemoRepeatsItsCell(t *testing.T) {
 		troubles.FailoverSkew: toys.CauseSnapshot, troubles.ZombieController: toys.CauseSuperseded,
 	}
 	page := fileIn(t, store, "page.html")
-	for _, name := range troubles.Names() {
-		for _, run := range simulatedRuns(name, divergenceSeeds[name]) {
-			args := strings.Fields(run.command("stalemate"))[1:]
-			if line := strings.Join(args, " "); !strings.Contains(out, line+"\n") || !strings.Contains(page, line+"<") {
-				t.Errorf("%s is not shown", line)
-			}
-			kept := filepath.Join(store, "demo-"+run.title(), "latest")
-			again := filepath.Join(t.TempDir(), "latest")
-			stalemate(t, "", append(args, "--store", filepath.Dir(again))...)
-			if fileIn(t, again, runs.HistoryFile) != fileIn(t, kept, runs.HistoryFile) {
-				t.Errorf("%s: another history than in the demo", args)
-			}
-			if !strings.Contains(fileIn(t, kept, reportFormats["html"].File), run.title()) {
-				t.Errorf("%s: the report does not name its run", run.title())
-			}
-			v := readVerdict(t, again)
-			if v.Warns(checker.CodeGuardsOff) != (len(run.guardsOff) > 0) {
-				t.Errorf("%s: warnings %q", args, v.Warnings)
-			}
-			caused := func(a checker.Anomaly) bool { return a.Kind.Divergent() && toys.CauseOf(&a) == causes[name] }
-			if run.shouldDiverge() && !slices.ContainsFunc(v.Paths[brokerPath].Anomalies, caused) {
-				t.Errorf("%s: no divergence has the cause %q", args, causes[name])
-			}
+	kept, _ := filepath.Glob(filepath.Join(store, "demo-*", "latest"))
+	commands := regexp.MustCompile(`(?m)stalemate (run .*--trouble (\S+).*)$`).FindAllStringSubmatch(out, -1)
+	if len(commands) != len(kept) || len(kept) < 2*len(troubles.Names()) {
+		t.Fatalf("%d commands are shown for %d runs:\n%s", len(commands), len(kept), out)
+	}
+	for _, match := range commands {
+		line := match[1]
+		trouble, _ := troubles.Named(match[2])
+		if !strings.Contains(page, line+"<") {
+			t.Errorf("%s is not on the page", line)
+		}
+		again := filepath.Join(t.TempDir(), "latest")
+		stalemate(t, "", append(strings.Fields(line), "--store", filepath.Dir(again))...)
+		history := fileIn(t, again, runs.HistoryFile)
+		same := slices.IndexFunc(kept, func(dir string) bool { return fileIn(t, dir, runs.HistoryFile) == history })
+		if same < 0 {
+			t.Fatalf("%s: another history than in the demo", line)
+		}
+		run, err := runs.Open(kept[same])
+		if err != nil {
+			t.Fatal(err)
+		}
+		kept = slices.Delete(kept, same, same+1)
+		if !strings.Contains(fileIn(t, run.Dir, "report.html"), run.Info.Name) {
+			t.Errorf("%s: the report does not name its run", run.Info.Name)
+		}
+		v := readVerdict(t, again)
+		if v.Warns(checker.CodeGuardsOff) != (len(run.Info.GuardsOff) > 0) {
+			t.Errorf("%s: warnings %q", line, v.Warnings)
+		}
+		caused := func(a checker.Anomaly) bool { return a.Kind.Divergent() && toys.CauseOf(&a) == causes[trouble.Name] }
+		// No guard prevents the race of reordered-push.
+		shouldDiverge := len(run.Info.GuardsOff) > 0 || (run.Info.System == "push" && trouble.Name == troubles.ReorderedPush)
+		if shouldDiverge && !slices.ContainsFunc(v.Paths[comparecmd.BrokerPath].Anomalies, caused) {
+			t.Errorf("%s: no divergence has the cause %q", line, causes[trouble.Name])
 		}
 	}
 	if !regexp.MustCompile(`(?m)^write-then-crash +ordered lag +divergent +ordered lag$`).MatchString(out) {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/rootcmd"
 )
 
 // TestDocumentsShowEveryCommand compares the table of commands with the program. With -rewrite it replaces the table.
@@ -33,7 +34,7 @@ func TestDocumentsShowEveryCommand(t *testing.T) {
 func TestHelpExplainsEachModel(t *testing.T) {
 	t.Parallel()
 	for _, m := range checker.Models() {
-		if modelMeanings[m.String()] == "" {
+		if rootcmd.ModelMeanings[m.String()] == "" {
 			t.Errorf("modelMeanings lacks %s", m)
 		}
 	}

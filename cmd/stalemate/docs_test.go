@@ -14,6 +14,11 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/cmd/internal/commandline"
+	"github.com/stalemate-io/stalemate/cmd/internal/rootcmd"
+	"github.com/stalemate-io/stalemate/cmd/internal/runcmd"
+	"github.com/stalemate-io/stalemate/cmd/internal/watchcmd"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/runs"
@@ -87,23 +92,23 @@ func commandIn(line string) (words []string, is bool) {
 var placeholder = regexp.MustCompile(`^[A-Z]+(\.\.\.)?$`)
 
 // ofAFile is the command that run makes of a file.
-func ofAFile() *cobra.Command { return newRunOfFile(experiment.New(new(own.System))) }
+func ofAFile() *cobra.Command { return runcmd.NewRunOfFile(experiment.New(new(own.System))) }
 
 // understood reports why a command line is none that this program takes. Within a
 // sentence a command may be named without its arguments.
 func understood(words []string, whole bool) error {
-	c, rest, err := newRootFor(words).Find(words)
+	c, rest, err := rootcmd.New(words).Find(words)
 	if err != nil {
 		return err
 	}
-	if len(rest) > 0 && isExperiment(rest[0]) {
+	if len(rest) > 0 && commandline.IsExperiment(rest[0]) {
 		switch c.Name() {
 		case "run":
 			c, rest = ofAFile(), rest[1:]
 		case "hunt":
-			c, rest = judging(newHuntOf(experiment.New(new(own.System)), rest[0])), rest[1:]
+			c, rest = cli.WithJudgingFlags(runcmd.NewHuntOf(experiment.New(new(own.System)), rest[0])), rest[1:]
 		case "watch":
-			c, rest = newWatchOfFile(experiment.New(new(own.System))), rest[1:]
+			c, rest = watchcmd.NewWatchOfFile(experiment.New(new(own.System))), rest[1:]
 		}
 	}
 	if c.HasSubCommands() && c.Name() != "scenario" && len(rest) > 0 && !strings.HasPrefix(rest[0], "-") && !placeholder.MatchString(rest[0]) {
@@ -130,7 +135,7 @@ func understood(words []string, whole bool) error {
 	if err := c.ParseFlags(given); err != nil {
 		return err
 	}
-	if err := effective(c.Flags()); err != nil {
+	if err := cli.ValidateFlags(c.Flags()); err != nil {
 		return err
 	}
 	if c.Args != nil {
@@ -311,7 +316,7 @@ func TestDocumentsNameEveryFieldAndFile(t *testing.T) {
 	for _, model := range checker.Models() {
 		need("docs/reference/histories.md", "model", model.String())
 	}
-	for _, f := range reportFormats {
+	for _, f := range cli.ReportFormats {
 		need("docs/reference/histories.md", "file", f.File)
 	}
 

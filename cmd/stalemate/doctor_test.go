@@ -14,6 +14,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/cmd/internal/runcmd"
 	"github.com/stalemate-io/stalemate/experiment"
 )
 
@@ -96,12 +98,12 @@ func socketPath(t *testing.T) string {
 func doctor(t *testing.T, args ...string) (string, int) {
 	t.Helper()
 	var out bytes.Buffer
-	c := newDoctor(experiment.Systems())
+	c := runcmd.NewDoctor(experiment.Systems())
 	c.SetArgs(append([]string{}, args...)) // with nil, cobra takes those of the test
 	c.SetOut(&out)
 	c.SilenceUsage, c.SilenceErrors = true, true
 	err := c.ExecuteContext(t.Context())
-	var exit *exitError
+	var exit *cli.ExitError
 	switch {
 	case err == nil:
 		return out.String(), exitHolds
@@ -142,7 +144,7 @@ func TestDoctor(t *testing.T) {
 func TestDoctorAsJSON(t *testing.T) {
 	machine(t, true, false, false)
 	out, code := doctor(t, "--json")
-	var d diagnosis
+	var d runcmd.Diagnosis
 	if err := json.Unmarshal([]byte(out), &d); err != nil {
 		t.Fatal(err)
 	}

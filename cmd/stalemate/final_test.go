@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/policy"
@@ -115,7 +116,7 @@ func TestEveryOutputAgreesWithTheExitCode(t *testing.T) {
 	for seed := range uint64(scale.Count(t, 1000)) {
 		args := randomCheck(t, rand.New(rand.NewPCG(seed, 0)))
 		dir := t.TempDir()
-		for format := range reportFormats {
+		for format := range cli.ReportFormats {
 			args = append(args, "--report", format+"="+filepath.Join(dir, format))
 		}
 		text, code := stalemate(t, "", args...)
@@ -143,7 +144,7 @@ func TestEveryOutputAgreesWithTheExitCode(t *testing.T) {
 		if v.Incident == nil {
 			continue
 		}
-		for format := range reportFormats {
+		for format := range cli.ReportFormats {
 			if !strings.Contains(html.UnescapeString(fileIn(t, dir, format)), v.Incident.Text) {
 				t.Fatalf("seed %d: %s does not tell %q", seed, format, v.Incident.Text)
 			}

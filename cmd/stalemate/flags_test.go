@@ -6,6 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 )
 
 // What would be done without the flag, or not at all, is bad usage: a pipeline takes
@@ -59,7 +61,7 @@ func TestFlagsGoWithFlagsThatThereAre(t *testing.T) {
 	found := 0
 	walk(newRoot(), func(c *cobra.Command) {
 		c.Flags().VisitAll(func(f *pflag.Flag) {
-			for _, beside := range f.Annotations[besideOthers] {
+			for _, beside := range f.Annotations[cli.PrerequisiteAnnotation] {
 				for flag := range strings.SplitSeq(beside, " or ") {
 					found++
 					name, value, certain := strings.Cut(strings.TrimPrefix(flag, "--"), " ")
@@ -69,7 +71,7 @@ func TestFlagsGoWithFlagsThatThereAre(t *testing.T) {
 					}
 				}
 			}
-			for _, instead := range f.Annotations[insteadThere] {
+			for _, instead := range f.Annotations[cli.AlternativeAnnotation] {
 				if c.Flags().Lookup(instead) == nil {
 					t.Errorf("%s has no --%s to use instead of --%s", c.CommandPath(), instead, f.Name)
 				}

@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/cmd/internal/rootcmd"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/runs"
@@ -16,7 +18,7 @@ import (
 func parsed(t *testing.T, line string) (*cobra.Command, error) {
 	t.Helper()
 	words := strings.Fields(line)
-	c, flags, err := newRootFor(words).Find(words)
+	c, flags, err := rootcmd.New(words).Find(words)
 	if err == nil {
 		err = c.ParseFlags(flags)
 	}
@@ -65,7 +67,7 @@ func TestFormerNamesSetTheSameFlag(t *testing.T) {
 			if err != nil || !f.Changed || f.Value.String() != want {
 				t.Errorf("%s %s: --%s is %s, want %s: %v", x.command, flags, name, f.Value, want, err)
 			}
-			if slices.Contains(listedFlags(c), c.Flag(old)) {
+			if slices.Contains(cli.ListedFlags(c), c.Flag(old)) {
 				t.Errorf("%s lists --%s", x.command, old)
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/commandline"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/troubles"
@@ -166,11 +167,8 @@ func TestGuessesShadowNothing(t *testing.T) {
 	t.Parallel()
 	walk(newRoot(), func(c *cobra.Command) {
 		for _, sub := range c.Commands() {
-			for _, g := range commandGuesses {
-				applies := hasWord(g.commands, c.Name()) || (g.commands == "help" && !c.HasParent())
-				if applies && hasWord(g.typed, sub.Name()) {
-					t.Errorf("%s is a command and a guess", sub.CommandPath())
-				}
+			if commandline.IsGuessedCommand(c, sub.Name()) {
+				t.Errorf("%s is a command and a guess", sub.CommandPath())
 			}
 		}
 	})
@@ -184,7 +182,7 @@ func TestGuessesShadowNothing(t *testing.T) {
 		"model":   func(name string) error { _, err := checker.ParseModel(name); return err },
 		"fail-on": func(name string) error { _, err := policy.ParseCondition(name); return err },
 	} {
-		for typed, meant := range synonyms[flag] {
+		for typed, meant := range commandline.Synonyms[flag] {
 			if parse(typed) == nil || parse(meant) != nil {
 				t.Errorf("--%s: expected %s to be unknown, and %s to be known", flag, typed, meant)
 			}

@@ -7,6 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/cmd/internal/rootcmd"
+	"github.com/stalemate-io/stalemate/cmd/internal/runcmd"
+	"github.com/stalemate-io/stalemate/cmd/internal/watchcmd"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems/own"
@@ -15,13 +19,13 @@ import (
 func TestHelpPagesFitATerminal(t *testing.T) {
 	t.Parallel()
 	walk(newRoot(), func(c *cobra.Command) {
-		for line := range strings.Lines(filled(c.Long, helpWidth) + flagSections(c) + groupedFlags(c, listedFlags(c))) {
-			if n := len([]rune(strings.TrimSuffix(line, "\n"))); n > helpWidth {
+		for line := range strings.Lines(cli.Refill(c.Long, cli.HelpWidth) + cli.FlagSections(c) + cli.GroupedFlags(c, cli.ListedFlags(c))) {
+			if n := len([]rune(strings.TrimSuffix(line, "\n"))); n > cli.HelpWidth {
 				t.Errorf("%s --help: %d columns: %s", c.CommandPath(), n, line)
 			}
 		}
 		for _, sub := range c.Commands() {
-			if n := len("  ") + max(sub.NamePadding(), len(sub.Name())) + len(" "+sub.Short); n > helpWidth && !sub.Hidden {
+			if n := len("  ") + max(sub.NamePadding(), len(sub.Name())) + len(" "+sub.Short); n > cli.HelpWidth && !sub.Hidden {
 				t.Errorf("%s --help: %d columns for the command %s", c.CommandPath(), n, sub.Name())
 			}
 		}
@@ -32,8 +36,8 @@ func TestHelpPagesFitATerminal(t *testing.T) {
 func walkAll(visit func(*cobra.Command)) {
 	walk(newRoot(), visit)
 	x := experiment.New(new(own.System))
-	for _, c := range []*cobra.Command{ofAFile(), newHuntOf(x, "x.yaml"), newWatchOfFile(x)} {
-		visit(judging(c))
+	for _, c := range []*cobra.Command{ofAFile(), runcmd.NewHuntOf(x, "x.yaml"), watchcmd.NewWatchOfFile(x)} {
+		visit(cli.WithJudgingFlags(c))
 	}
 }
 
@@ -41,13 +45,13 @@ func TestEveryFlagOnALongPageHasAGroup(t *testing.T) {
 	t.Parallel()
 	long := 0
 	walkAll(func(c *cobra.Command) {
-		flags := listedFlags(c)
-		if len(flags) <= maxUngroupedFlags {
+		flags := cli.ListedFlags(c)
+		if len(flags) <= cli.MaxUngroupedFlags {
 			return
 		}
 		long++
 		for _, f := range flags {
-			if groupOf(f) == groupOther {
+			if cli.GroupOf(f) == cli.GroupOther {
 				t.Errorf("%s --%s has no group: set Group in its setting, or call setFlagGroup where it is defined", c.CommandPath(), f.Name)
 			}
 		}
@@ -88,8 +92,8 @@ func TestALongPageExplainsAFewFlagsAndNamesTheOthers(t *testing.T) {
 	t.Parallel()
 	defined := map[string]bool{}
 	walkAll(func(c *cobra.Command) {
-		page := flagSections(c) + " "
-		flags := listedFlags(c)
+		page := cli.FlagSections(c) + " "
+		flags := cli.ListedFlags(c)
 		for _, f := range flags {
 			defined[f.Name] = true
 			if !strings.Contains(strings.ReplaceAll(page, "\n", " "), "--"+f.Name+" ") {
@@ -97,11 +101,11 @@ func TestALongPageExplainsAFewFlagsAndNamesTheOthers(t *testing.T) {
 			}
 		}
 		explained, _, _ := strings.Cut(page, "Other flags, which")
-		if n := strings.Count(explained, "\n  -"); len(flags) > maxExplainedFlags && (n < 5 || n > 14) {
+		if n := strings.Count(explained, "\n  -"); len(flags) > cli.MaxExplainedFlags && (n < 5 || n > 14) {
 			t.Errorf("%s --help explains %d of %d flags", c.CommandPath(), n, len(flags))
 		}
 	})
-	for _, name := range commonFlags {
+	for _, name := range cli.CommonFlags {
 		if !defined[name] {
 			t.Errorf("no command has the common flag --%s", name)
 		}
@@ -160,7 +164,7 @@ func TestHelpListsTheFaultsOfOneSystem(t *testing.T) {
 
 func TestAFaultWithoutADescriptionIsListed(t *testing.T) {
 	t.Parallel()
-	if page := listFaults([]nemesis.Fault{nemesis.New("new-fault", nil, nil)}, nil); !strings.HasSuffix(page, "\n  new-fault") {
+	if page := rootcmd.ListFaults([]nemesis.Fault{nemesis.New("new-fault", nil, nil)}, nil); !strings.HasSuffix(page, "\n  new-fault") {
 		t.Error(page)
 	}
 }
@@ -169,7 +173,7 @@ func TestTheProgramsHelpGroupsItsCommands(t *testing.T) {
 	t.Parallel()
 	out, _ := stalemate(t, "", "--help")
 	at := -1
-	for _, want := range []string{groups[0].title, "  run ", groups[1].title, "  lab ", "  doctor "} {
+	for _, want := range []string{rootcmd.Groups[0].Title, "  run ", rootcmd.Groups[1].Title, "  lab ", "  doctor "} {
 		next := strings.Index(out, "\n"+want)
 		if next <= at {
 			t.Errorf("%q is not where it belongs in\n%s", want, out)
@@ -180,10 +184,10 @@ func TestTheProgramsHelpGroupsItsCommands(t *testing.T) {
 	for _, c := range newRoot().Commands() {
 		known[c.Name()] = true
 	}
-	for _, g := range groups {
-		for name := range strings.FieldsSeq(g.names) {
+	for _, g := range rootcmd.Groups {
+		for name := range strings.FieldsSeq(g.Names) {
 			if !known[name] {
-				t.Errorf("%q groups the command %s, which does not exist", g.title, name)
+				t.Errorf("%q groups the command %s, which does not exist", g.Title, name)
 			}
 		}
 	}
@@ -198,7 +202,7 @@ func TestFilled(t *testing.T) {
 		{"paragraphs stay apart", "one two three\n\nfour", "one two\nthree\n\nfour"},
 		{"a word that is too long has a line for itself", "a onetwothreefour b c d e f", "a\nonetwothreefour\nb c d e f"},
 	} {
-		if got := filled(x.text, 10); got != x.want {
+		if got := cli.Refill(x.text, 10); got != x.want {
 			t.Errorf("%s: %q", x.rule, got)
 		}
 	}
@@ -206,7 +210,7 @@ func TestFilled(t *testing.T) {
 
 // newRoot returns the whole command tree.
 func newRoot() *cobra.Command {
-	return newRootFor([]string{"run", "hunt", "watch", "clean", "doctor", "faults"})
+	return rootcmd.New([]string{"run", "hunt", "watch", "clean", "doctor", "faults"})
 }
 
 func TestHelpAndCompletionKnowTheSystems(t *testing.T) {

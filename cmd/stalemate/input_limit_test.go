@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -16,7 +17,7 @@ func TestTheTimeLimitEndsReading(t *testing.T) {
 	t.Parallel()
 	small := timedOperation(0, 1, "write", 1) + timedOperation(0, 2, "read", 1)
 	var large strings.Builder
-	for second := 0; large.Len() < 4*minBytesBeforeTimeout; second++ {
+	for second := 0; large.Len() < 4*cli.MinBytesBeforeTimeout; second++ {
 		large.WriteString(timedOperation(0, second, "write", second))
 	}
 	dir := folderWith(t, map[string]string{"small.jsonl": small, "large.jsonl": large.String()})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/stalemate-io/stalemate/cmd/internal/runcmd"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/systems/kafka"
 )
@@ -27,7 +28,7 @@ func TestNoHelpPageNeedsACheckout(t *testing.T) {
 func TestDoctorNoticesAProgramThatContainersCannotRun(t *testing.T) {
 	machine(t, true, true, true)
 	t.Setenv(docker.ProgramVariable, "doctor.go")
-	if f := findDocker(t.Context(), nil); f.Found || !strings.Contains(f.Note, "not a Linux program") {
+	if f := runcmd.FindDocker(t.Context(), nil); f.Found || !strings.Contains(f.Note, "not a Linux program") {
 		t.Errorf("%+v", f)
 	}
 }

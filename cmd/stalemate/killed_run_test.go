@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/runcmd"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/patience"
@@ -141,7 +142,7 @@ func awaitEndInContainers(t *testing.T) {
 		}
 		time.Sleep(50 * time.Millisecond) // the engine tells of no end that is awaited here
 	}
-	if err := clean(t.Context(), io.Discard, false, false); err != nil {
+	if err := runcmd.Clean(t.Context(), io.Discard, false, false); err != nil {
 		t.Error(err)
 	}
 }

@@ -8,6 +8,10 @@ import (
 	"os/signal"
 	"runtime/debug"
 	"syscall"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/cmd/internal/commandline"
+	"github.com/stalemate-io/stalemate/cmd/internal/rootcmd"
 )
 
 func main() {
@@ -15,10 +19,10 @@ func main() {
 	// setting it aborts, which a shell reports as 134.
 	debug.SetTraceback("crash")
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
-	root := newRootFor(os.Args[1:])
-	escapeOutput(root, os.Stdout, os.Stderr)
+	root := rootcmd.New(os.Args[1:])
+	cli.EscapeOutput(root, os.Stdout, os.Stderr)
 	log.SetOutput(root.ErrOrStderr()) // for libraries
-	err := execute(ctx, root, os.Args[1:])
+	err := commandline.Execute(ctx, root, os.Args[1:])
 	stop()
-	os.Exit(exitCode(root.ErrOrStderr(), err))
+	os.Exit(cli.PrintError(root.ErrOrStderr(), err))
 }

@@ -4,9 +4,15 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/cmd/internal/rootcmd"
 )
+
+var nextCommand = regexp.MustCompile(`(?m)^(?:next)? +(stalemate .*)`)
 
 func TestTheNextCommandsWorkAsPrinted(t *testing.T) {
 	t.Parallel()
@@ -56,11 +62,11 @@ func TestNextRepeatsAFlagThatWasRepeated(t *testing.T) {
 		"run redis --set requirepass=x":            `stalemate run redis --set 'requirepass=${REQUIREPASS}'`,
 	} {
 		args := strings.Fields(line)
-		c, flags, err := newRootFor(args).Find(args)
+		c, flags, err := rootcmd.New(args).Find(args)
 		if err == nil {
 			err = c.ParseFlags(flags)
 		}
-		if got := changedCommand(c, nil, nil); err != nil || got != want {
+		if got := cli.ChangedCommand(c, nil, nil); err != nil || got != want {
 			t.Errorf("got %q, %v; want %q", got, err, want)
 		}
 	}

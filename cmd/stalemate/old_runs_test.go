@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -56,7 +57,7 @@ func TestOldRunsAreRead(t *testing.T) {
 			if out, code := stalemate(t, "", "report", run, "-o", "-"); code != exitHolds || !strings.Contains(out, "<!doctype html>") {
 				t.Errorf("report: exit code %d, %.300s", code, out)
 			}
-			for format := range reportFormats {
+			for format := range cli.ReportFormats {
 				if out, code := stalemate(t, "", "report", run, "--format", format, "-o", "-"); code != exitHolds || out == "" {
 					t.Errorf("report as %s: exit code %d, %.300s", format, code, out)
 				}

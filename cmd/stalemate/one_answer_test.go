@@ -17,6 +17,8 @@ import (
 
 	rootpackage "github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/checkcmd"
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/reports/serve"
 	"github.com/stalemate-io/stalemate/runs"
@@ -152,10 +154,10 @@ func waysToAsk(t *testing.T, run string) map[string]func() checker.Answer {
 		if out, code := stalemate(t, "", "report", run, "--format", format); code != exitHolds {
 			t.Fatal(out)
 		}
-		return fileIn(t, run, reportFormats[format].File)
+		return fileIn(t, run, cli.ReportFormats[format].File)
 	}
 	served := func(path string) checker.Answer {
-		server, err := serve.New(serve.Options{Store: "store", Report: storedReport})
+		server, err := serve.New(serve.Options{Store: "store", Report: checkcmd.StoredReport})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -192,9 +194,9 @@ func waysToAsk(t *testing.T, run string) map[string]func() checker.Answer {
 		"serve, the run":    func() checker.Answer { return served(address) },
 		"serve, the report": func() checker.Answer { return served(address + "report.html") },
 		"diff": func() checker.Answer {
-			c := newDiff()
+			c := checkcmd.NewDiff()
 			c.SetContext(t.Context())
-			v, err := loadVerdict(c, run)
+			v, err := checkcmd.LoadVerdict(c, run)
 			if err != nil {
 				t.Fatal(err)
 			}

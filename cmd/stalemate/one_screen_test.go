@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/rootcmd"
 	"github.com/stalemate-io/stalemate/toys/kraft"
 	"github.com/stalemate-io/stalemate/toys/push"
 )
@@ -34,12 +35,12 @@ func TestAnAnswerFitsOneScreen(t *testing.T) {
 func TestHelpExplainsEveryLevelAndGuard(t *testing.T) {
 	t.Parallel()
 	for _, level := range checker.Levels() {
-		if levelMeanings[level] == "" {
+		if rootcmd.LevelMeanings[level] == "" {
 			t.Errorf("the level %s has no meaning", level)
 		}
 	}
 	for _, guard := range slices.Concat(push.GuardNames(), kraft.GuardNames(), kraft.ExtraGuardNames()) {
-		if guardMeanings[guard] == "" {
+		if rootcmd.GuardMeanings[guard] == "" {
 			t.Errorf("the guard %s has no meaning", guard)
 		}
 	}

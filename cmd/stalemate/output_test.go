@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/cmd/internal/rootcmd"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
@@ -95,8 +97,8 @@ func TestColoursSurviveTheEscaping(t *testing.T) {
 	stalemate(t, "", "check", run.Dir)
 	var plain, coloured strings.Builder
 	for out, color := range map[*strings.Builder]bool{&plain: false, &coloured: true} {
-		root := newRootFor(nil)
-		escapeOutput(root, out, out)
+		root := rootcmd.New(nil)
+		cli.EscapeOutput(root, out, out)
 		if err := reports.Text(root.OutOrStdout(), hostileName, readVerdict(t, run.Dir), reports.TextOptions{Color: color, Verbose: true}); err != nil {
 			t.Fatal(err)
 		}
@@ -122,7 +124,7 @@ func TestOutputForMachinesStaysIntact(t *testing.T) {
 		t.Errorf("a shell cannot split %q", out)
 	}
 	var script strings.Builder
-	if err := newRootFor(nil).GenFishCompletion(&script, true); err != nil {
+	if err := rootcmd.New(nil).GenFishCompletion(&script, true); err != nil {
 		t.Fatal(err)
 	}
 	if got, _, _ := outcome(t, program(t, "completion", "fish")); got != script.String() {
@@ -139,7 +141,7 @@ func TestNothingWritesAroundTheEscaping(t *testing.T) {
 		case *ast.CallExpr:
 			f := types.ExprString(n.Fun)
 			for _, arg := range n.Args {
-				escaped[arg] = f == "escapeOutput" || f == "inert.NewWriter"
+				escaped[arg] = f == "cli.EscapeOutput" || f == "inert.NewWriter"
 			}
 			return f == "print" || f == "println"
 		case *ast.SelectorExpr:

@@ -9,10 +9,12 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 )
 
 func TestOnlyFailedRunsAreTriedAgain(t *testing.T) {
-	failed := exitWith(exitFailed, errors.New("zk2 did not start"))
+	failed := cli.ExitWith(exitFailed, errors.New("zk2 did not start"))
 	for name, test := range map[string]struct {
 		policy string
 		ends   []error // of the tries
@@ -20,12 +22,12 @@ func TestOnlyFailedRunsAreTriedAgain(t *testing.T) {
 		code   int
 	}{
 		"a run that failed and then held":                    {"retries: 2", []error{failed, nil}, 2, exitHolds},
-		"a run that failed and then was violated":            {"retries: 2", []error{failed, exitWith(exitViolated, nil), nil}, 2, exitViolated},
+		"a run that failed and then was violated":            {"retries: 2", []error{failed, cli.ExitWith(exitViolated, nil), nil}, 2, exitViolated},
 		"a run that goes on failing":                         {"retries: 2", []error{failed, failed, failed, nil}, 3, exitFailed},
-		"a violation is never tried again":                   {"retries: 2", []error{exitWith(exitViolated, nil), nil}, 1, exitViolated},
-		"nor is what is undecided":                           {"retries: 2", []error{exitWith(exitUndecided, nil), nil}, 1, exitUndecided},
-		"nor what was asked for in a wrong way":              {"retries: 2", []error{exitWith(exitUsage, errors.New("usage")), nil}, 1, exitUsage},
-		"nor a report that could not be written":             {"retries: 2", []error{exitWith(exitFailed, fmt.Errorf("%w: junit=x", errReport)), nil}, 1, exitFailed},
+		"a violation is never tried again":                   {"retries: 2", []error{cli.ExitWith(exitViolated, nil), nil}, 1, exitViolated},
+		"nor is what is undecided":                           {"retries: 2", []error{cli.ExitWith(exitUndecided, nil), nil}, 1, exitUndecided},
+		"nor what was asked for in a wrong way":              {"retries: 2", []error{cli.ExitWith(exitUsage, errors.New("usage")), nil}, 1, exitUsage},
+		"nor a report that could not be written":             {"retries: 2", []error{cli.ExitWith(exitFailed, fmt.Errorf("%w: junit=x", cli.ErrReport)), nil}, 1, exitFailed},
 		"without retries in the policy a failure is the end": {"retries: 0", []error{failed, nil}, 1, exitFailed},
 		"nor does an absent policy retry":                    {"", []error{failed, nil}, 1, exitFailed},
 	} {
@@ -42,14 +44,14 @@ func TestOnlyFailedRunsAreTriedAgain(t *testing.T) {
 				tries++
 				return test.ends[tries-1]
 			}})
-			root := judging(run)
-			retry(root.Commands()...)
+			root := cli.WithJudgingFlags(run)
+			cli.RetryFailedRuns(root.Commands()...)
 			var out bytes.Buffer
 			root.SetOut(&out)
 			root.SetErr(&out)
 			root.SetArgs([]string{"push", "--report", "junit=junit.xml", "--report", "html=page.html"})
 			err := root.ExecuteContext(t.Context())
-			var exit *exitError
+			var exit *cli.ExitError
 			code := exitHolds
 			if errors.As(err, &exit) {
 				code = exit.Code
@@ -63,7 +65,7 @@ func TestOnlyFailedRunsAreTriedAgain(t *testing.T) {
 			// A run that failed is an error in the test results, and no file of a
 			// format that cannot say so.
 			text, _ := os.ReadFile("junit.xml")
-			if failed := strings.Contains(string(text), "<error "); failed != (test.code == exitFailed && !errors.Is(err, errReport)) {
+			if failed := strings.Contains(string(text), "<error "); failed != (test.code == exitFailed && !errors.Is(err, cli.ErrReport)) {
 				t.Errorf("junit.xml: %s", text)
 			}
 			if _, err := os.Stat("page.html"); err == nil {

@@ -8,6 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/stalemate-io/stalemate/cmd/internal/runcmd"
+	"github.com/stalemate-io/stalemate/cmd/internal/watchcmd"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/runs"
 )
@@ -47,11 +49,11 @@ func rootWithFileCommands(t *testing.T) *cobra.Command {
 	for _, c := range root.Commands() {
 		switch c.Name() {
 		case "run":
-			c.AddCommand(newRunOfFile(x))
+			c.AddCommand(runcmd.NewRunOfFile(x))
 		case "hunt":
-			c.AddCommand(newHuntOf(x, "etcd.yaml"))
+			c.AddCommand(runcmd.NewHuntOf(x, "etcd.yaml"))
 		case "watch":
-			c.AddCommand(newWatchOfFile(x))
+			c.AddCommand(watchcmd.NewWatchOfFile(x))
 		}
 	}
 	return root

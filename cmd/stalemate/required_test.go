@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/runs"
@@ -60,10 +61,10 @@ func TestAnEditedPolicyFailsARunButPassesNone(t *testing.T) {
 
 func TestARunKeepsAnAllowanceThatHasExpiredSince(t *testing.T) {
 	t.Chdir(t.TempDir())
-	defer func(was func() time.Time) { now = was }(now)
+	defer func(was func() time.Time) { cli.Now = was }(cli.Now)
 	write(t, ".", "p.yaml", "version: 1\nrequire: {kraft: {leader: {max-staleness: 1ms}}}\nallow: [{anomaly: too-stale, reason: known, expires: 2999-01-01}]")
 	expectOutcome(t, deposingRun+"--policy p.yaml", exitHolds, "allowed")
-	now = func() time.Time { return time.Date(3000, 1, 1, 0, 0, 0, 0, time.UTC) }
+	cli.Now = func() time.Time { return time.Date(3000, 1, 1, 0, 0, 0, 0, time.UTC) }
 	expectOutcome(t, "check store/latest", exitHolds, "allowed")
 	expectOutcome(t, "check store/latest --policy p.yaml", exitViolated, "its own answer remains PASS")
 }

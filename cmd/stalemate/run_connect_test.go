@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/runcmd"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/runs"
@@ -16,7 +17,7 @@ import (
 
 func runCommand(t *testing.T, args ...string) error {
 	t.Helper()
-	c := newRun(experiment.Systems())
+	c := runcmd.NewRun(experiment.Systems())
 	c.SilenceUsage, c.SilenceErrors = true, true
 	c.SetOut(t.Output())
 	c.SetErr(t.Output())

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/runcmd"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
@@ -55,7 +56,7 @@ func TestToysRunInContainers(t *testing.T) {
 
 func runForReal(t *testing.T, system, on string) {
 	store := runtest.Store(t)
-	c := newRun(experiment.Systems())
+	c := runcmd.NewRun(experiment.Systems())
 	c.SilenceUsage, c.SilenceErrors = true, true
 	c.SetArgs([]string{system, "--on=" + on, "--store", store, "--brokers=3", "--partitions=4", "--clients=9",
 		"--faults=kill-leader", "--fault-for=1s", "--time=3s", "--settle=1m", "--seed=3"})

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/cmd/internal/runcmd"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/owntest"
@@ -237,7 +239,7 @@ func TestAKilledRunLeavesNoServerAndAHistoryUpToItsLastLine(t *testing.T) {
 func TestARunThroughAllPathsKeepsThePromisesOfWriteAndCheck(t *testing.T) {
 	needZooKeeper(t)
 	store := runtest.Store(t)
-	c := newRun(experiment.Systems())
+	c := runcmd.NewRun(experiment.Systems())
 	c.SilenceUsage, c.SilenceErrors = true, true
 	c.SetArgs([]string{"zookeeper", "--store", store, "--tick-time=500ms", "--faults=pause-leader",
 		"--time=5s", "--fault-every=5s", "--keys=2", "--seed=5"})
@@ -286,7 +288,7 @@ func exitCodeOf(err error) int {
 	if err == nil {
 		return exitHolds
 	}
-	if e, ok := err.(*exitError); ok {
+	if e, ok := err.(*cli.ExitError); ok {
 		return e.Code
 	}
 	return exitUsage

@@ -126,7 +126,7 @@ func (s *source) addType(pkg string, spec *ast.TypeSpec, isAbility bool) {
 func readSource(t *testing.T) *source {
 	const root = "../../../"
 	s := &source{abilities: map[string][]method{}, asserted: map[string][]string{}, embeds: map[string][]string{}, sought: map[string]string{}}
-	for _, dir := range []string{"systems", "places", "toys", "nemesis", "experiment", "workloads", "cmd/stalemate", "internal/hunt", "internal/simfaults", "internal/driving/tree"} {
+	for _, dir := range []string{"systems", "places", "toys", "nemesis", "experiment", "workloads", "cmd/internal/cli", "cmd/internal/runcmd", "cmd/internal/watchcmd", "cmd/internal/comparecmd", "internal/hunt", "internal/simfaults", "internal/driving/tree"} {
 		err := filepath.WalkDir(root+dir, func(file string, _ fs.DirEntry, err error) error {
 			if err != nil || !strings.HasSuffix(file, ".go") || strings.HasSuffix(file, "_test.go") {
 				return err

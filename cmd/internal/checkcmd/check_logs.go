@@ -1,0 +1,184 @@
+package checkcmd
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"slices"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/forensics"
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/histories/kafkalogs"
+	"github.com/stalemate-io/stalemate/internal/judging/judge"
+	"github.com/stalemate-io/stalemate/internal/reading/folders"
+	"github.com/stalemate-io/stalemate/internal/reading/formats"
+	"github.com/stalemate-io/stalemate/reports"
+)
+
+// kafkaLogs is the format of files that are not histories but logs and dumps of
+// Kafka.
+const kafkaLogs = "kafka-logs"
+
+// logReports are the report formats for Kafka's logs.
+var logReports = cli.ReportWriters[*reports.JudgedLogs]{
+	"json":     func(w io.Writer, j *reports.JudgedLogs) error { return cli.PrintJSON(w, j.Report) },
+	"junit":    reports.ForensicsJUnit,
+	"markdown": reports.ForensicsMarkdown,
+	"sarif": func(w io.Writer, j *reports.JudgedLogs) error {
+		return reports.ForensicsSARIF(w, j, experiment.Version())
+	},
+}
+
+// isRelatedLog reports whether an input begins like the log of a ZooKeeper server or of a client of Kafka.
+// It is read like a broker's, so that the error can say what to bring instead.
+func (all *inputs) isRelatedLog(name string) bool {
+	if folders.IsFolder(name) {
+		return false
+	}
+	in, err := all.look(name)
+	return err == nil && (kafkalogs.OfZooKeeper(in.Head()) || kafkalogs.OfClient(in.Head()))
+}
+
+// isHistory reports whether an input is a run or begins like a history.
+func (all *inputs) isHistory(name string) bool {
+	if folders.IsFolder(name) {
+		return folders.IsRun(name)
+	}
+	in, err := all.look(name)
+	return err == nil && formats.IsHistory(in.Head())
+}
+
+// isLog reports whether an input begins like a log of Kafka. It returns false for an
+// input that cannot be read.
+func (all *inputs) isLog(name string) bool {
+	if folders.IsFolder(name) {
+		return false
+	}
+	in, err := all.look(name)
+	return err == nil && kafkalogs.Detect(in.Head())
+}
+
+// checkLogs judges Kafka's logs, all files together.
+func (f *checkFlags) checkLogs(in *inputs, args []string) error {
+	c := in.c
+	if err := f.fitForLogs(c); err != nil {
+		return cli.ExitWith(cli.ExitUsage, err)
+	}
+	o, err := cli.JudgeOptions(c, checker.Options{})
+	if err != nil {
+		return err
+	}
+	report, doubts, err := f.judgeFoundLogs(in, args)
+	if err != nil {
+		return errors.Join(err, cli.FailedReports(c, "Kafka's logs", err))
+	}
+	j := &reports.JudgedLogs{Report: report, Ruling: judge.Logs(report, doubts, o), Again: f.again(args...)}
+	if err := f.printLogs(c, j); err != nil {
+		return cli.ExitWith(cli.ExitFailed, err)
+	}
+	return logReports.Finish(c, j, j.Ruling.Answer.ExitCode())
+}
+
+// fitForLogs returns an error for flags that do not apply to logs.
+func (f *checkFlags) fitForLogs(c *cobra.Command) error {
+	if t, refused := logReports.Refuse(c); refused {
+		return fmt.Errorf("--report %s=%s: Kafka logs do not support this format; expected json, junit, markdown or sarif", t.Format, t.File)
+	}
+	var err error
+	f.eachAsked(func(flag *pflag.Flag) {
+		if flag.Name != "timeout" {
+			err = fmt.Errorf("--%s applies only to histories, not to Kafka logs", flag.Name)
+		}
+	})
+	return err
+}
+
+// judgeLogs reads and judges files. The empty files of folders count too: one may be a server's lack of an answer.
+// The error has the exit code.
+func judgeLogs(in *inputs, names, empty []string) (*forensics.Report, error) {
+	var facts []kafkalogs.Fact
+	var files []kafkalogs.Reading
+	for _, name := range names {
+		r, err := readLog(in, name, func(fact *kafkalogs.Fact) {
+			if len(facts) == cap(facts) {
+				facts = slices.Grow(facts, len(facts)) // facts are large, and append would copy them far more often
+			}
+			facts = append(facts, *fact)
+		})
+		if errors.Is(err, fs.ErrNotExist) {
+			err = fmt.Errorf("%s: no such file", name)
+		}
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, *r)
+	}
+	for _, name := range empty {
+		files = append(files, kafkalogs.Reading{File: name})
+	}
+	return judgeFacts(in.Context(), facts, files)
+}
+
+// judgeFacts waits for the judgement no longer than ctx. That only computes, and ends with the program.
+func judgeFacts(ctx context.Context, facts []kafkalogs.Fact, files []kafkalogs.Reading) (*forensics.Report, error) {
+	var report *forensics.Report
+	var err error
+	judged := make(chan struct{})
+	go func() {
+		report, err = forensics.Judge(facts, files)
+		close(judged)
+	}()
+	select {
+	case <-judged:
+	case <-ctx.Done():
+		return nil, cli.InterruptionError(ctx)
+	}
+	if err != nil {
+		return nil, cli.ExitWith(cli.ExitFailed, err)
+	}
+	return report, nil
+}
+
+func readLog(in *inputs, name string, keep func(*kafkalogs.Fact)) (*kafkalogs.Reading, error) {
+	text, err := in.take(name)
+	if err != nil {
+		return nil, err
+	}
+	defer text.Close()
+	head := text.Head()
+	binary, endless := bytes.IndexByte(head, 0) >= 0 && !utf8.Valid(head), len(head) >= 1<<16 && bytes.IndexByte(head, '\n') < 0 && head[0] != 0
+	if (binary || endless) && !kafkalogs.Detect(head) {
+		why := "it is no text of lines"
+		if !binary {
+			why = "its first line is unlike Kafka's and longer than 64 KB, the limit for such a line"
+		}
+		return &kafkalogs.Reading{File: text.Name, Skipped: why}, nil
+	}
+	return kafkalogs.Read(text.Plaintext, text.Name, keep)
+}
+
+func (f *checkFlags) printLogs(c *cobra.Command, j *reports.JudgedLogs) error {
+	style := cli.TextStyle(c.OutOrStdout())
+	style.Verbose = f.verbose
+	style.Brief = !f.verbose
+	hasRequirements := j.Ruling.Policy != "" || c.Flags().Changed(cli.FailOnFlag) || c.Flags().Changed(cli.MaxOverlapFlag)
+	if f.json {
+		if err := cli.PrintJSON(c.OutOrStdout(), j.Report); err != nil || !hasRequirements {
+			return err
+		}
+		return reports.Policy(c.ErrOrStderr(), j.Ruling, reports.TextOptions{})
+	}
+	if err := reports.Forensics(c.OutOrStdout(), j.Report, style); err != nil || !hasRequirements {
+		return err
+	}
+	return reports.Policy(c.OutOrStdout(), j.Ruling, style)
+}

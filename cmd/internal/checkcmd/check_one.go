@@ -1,0 +1,165 @@
+package checkcmd
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/judging/judge"
+	"github.com/stalemate-io/stalemate/internal/reading/formats"
+	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+// This file reads one source (a history in files, or the folder of a run) and passes it to package
+// judge, which checks it and applies the user's requirements. In these functions, o says what to
+// check and parse says how to parse the files. The result type, reported, is a judge.Result with the
+// extra details that reports need.
+
+// judgeSource reads and checks one history or run. Errors are returned in the result's Err, so that
+// the caller can go on with other sources.
+func (f *checkFlags) judgeSource(in *inputs, s source, o judge.Options, parse formats.Options) *cli.Reported {
+	if s.err != nil {
+		return &cli.Reported{Result: judge.Failed(s.Name, s.err)}
+	}
+	if parse.Strict && s.unexplainedFiles != "" {
+		return &cli.Reported{Result: judge.Failed(s.Name, errors.New(s.unexplainedFiles))}
+	}
+	var r *cli.Reported
+	if len(s.Files) == 0 {
+		r = f.judgeRun(in, s, o, parse)
+	} else {
+		r = f.judgeHistory(in, s, o, parse)
+	}
+	if r.Err != nil && len(s.folderSummaries) > 0 {
+		r.Err = fmt.Errorf("%w\n%s", r.Err, strings.Join(s.folderSummaries, "\n"))
+	}
+	return r
+}
+
+// judgeHistory checks a history that is given as files, not as a run.
+func (f *checkFlags) judgeHistory(in *inputs, s source, o judge.Options, parse formats.Options) *cli.Reported {
+	subject := s.subject()
+	if s.Name == "-" {
+		subject.Name = reports.StandardInput
+	}
+	failed := func(name string, err error) *cli.Reported {
+		const direct = false // no history was read, so there are no line numbers
+		return f.reportedFiles(judge.Failed(name, err), s, direct)
+	}
+	if err := judge.ErrIfNothingToCheck(subject, o); err != nil {
+		return failed(subject.Name, err)
+	}
+	if f.log != "" {
+		var err error
+		if subject.Log, err = in.readWriteLog(f.log); err != nil {
+			return failed(f.log, err)
+		}
+	}
+	result, direct := judgeFiles(in, subject, s.Files, o, s.readOptions(parse))
+	s.suggestFolder(&result)
+	return f.reportedFiles(result, s, direct)
+}
+
+// readOptions returns parse, adjusted by what Jepsen or Maelstrom recorded about the test that
+// produced the source. An explicit --keyed takes precedence.
+func (s *source) readOptions(parse formats.Options) formats.Options {
+	if s.Test.Keyed && parse.Keyed == nil {
+		parse.Keyed = &s.Test.Keyed
+	}
+	// The recorded level may be one that depends on which client made each operation.
+	parse.BySession = parse.BySession || s.Test.Level != ""
+	return parse
+}
+
+// judgeFiles reads a history from files and checks it. direct is set if the history has exactly the
+// events of the file, in the file's order, so that reports can refer to line numbers.
+func judgeFiles(in *inputs, s judge.Subject, files []string, o judge.Options, parse formats.Options) (_ judge.Result, direct bool) {
+	got, err := in.readHistory(files, parse)
+	if err != nil {
+		return judge.Failed(s.Name, err), false
+	}
+	defer cli.LimitMemory(o.Check)()
+	defer cli.UseDefaultGCUnlessLarge(got.History)()
+	return judge.Files(in.Context(), s, got, o), got.Direct
+}
+
+// readWriteLog reads the file of --log, in which the tested system recorded the order of its
+// writes.
+func (all *inputs) readWriteLog(name string) (*histories.Log, error) {
+	text, err := all.take(name)
+	if err != nil {
+		return nil, err
+	}
+	defer text.Close()
+	return histories.ReadLog(text.Plaintext, text.Name)
+}
+
+// judgeRun checks a run. If that changes the answer that is stored in the run's folder, the reports
+// in the folder are rewritten to match. In the result, the field "again" has the command that
+// repeats this check.
+func (f *checkFlags) judgeRun(in *inputs, s source, o judge.Options, parse formats.Options) *cli.Reported {
+	subject := s.subject()
+	var err error
+	if subject.Run, err = f.openRun(in, s.Name, o, parse); err == nil {
+		subject.History, err = in.readRunHistory(subject.Run)
+	}
+	if err != nil {
+		return &cli.Reported{Result: judge.Failed(s.Name, err), Again: f.again(s.Name)}
+	}
+	defer cli.LimitMemory(o.Check)()
+	defer cli.UseDefaultGCUnlessLarge(subject.History)()
+	r := &cli.Reported{Result: judge.Judge(in.Context(), subject, o), Again: f.again(s.Name)}
+	if r.Revised {
+		r.RunErr = cli.RewriteReports(in.c, subject.Run)
+	}
+	return r
+}
+
+// openRun opens the folder of a run. A run records how its history is to be read, so the flags for
+// reading a history are refused. Only --format and --keyed get a warning instead.
+func (f *checkFlags) openRun(in *inputs, name string, o judge.Options, parse formats.Options) (*runs.Run, error) {
+	if f.merge {
+		return nil, errMergedRun
+	}
+	run, err := runs.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	if f.log != "" {
+		return nil, errors.New("--log applies to a history in a file; the folder of a run already contains this setting")
+	}
+	for _, flag := range []string{"format", "keyed"} {
+		if in.c.Flags().Changed(flag) {
+			cli.WarnIgnored(in.c, flag, name+" is a run, whose history is JSONL and names its keys")
+		}
+	}
+	if parse.Unit != 0 || parse.Order != "" || parse.ClockError != 0 || parse.IsSet() {
+		return nil, errors.New("--time-unit, --order, --clock-error, --field and the other flags of a mapping apply to a history in a file, not to a run")
+	}
+	// "--initial first-read" is always refused, and "--initial VALUE" if the run recorded its own.
+	overridesInitial := !o.Check.Default.IsNil() && len(run.Info.Initial) > 0
+	if o.FirstValues || overridesInitial {
+		return nil, errors.New("--initial " + f.initial + " applies to a history in a file; the folder of a run already has the initial values")
+	}
+	return run, nil
+}
+
+// readRunHistory reads the history of a run. If the run ended without writing one, it returns nil
+// and no error: judge.Judge then either recovers the history or explains why there is none.
+func (all *inputs) readRunHistory(run *runs.Run) (*histories.History, error) {
+	text, err := all.take(run.Path(runs.HistoryFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer text.Close()
+	o := run.Info.ReadOptions()
+	o.Name = text.Name
+	return histories.ReadHistory(text.Plaintext, o)
+}

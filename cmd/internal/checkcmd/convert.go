@@ -1,0 +1,114 @@
+package checkcmd
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/formats"
+	"github.com/stalemate-io/stalemate/internal/text/inert"
+	"github.com/stalemate-io/stalemate/internal/text/suggest"
+)
+
+func NewConvert() *cobra.Command {
+	var to, from, out string
+	var read readFlags
+	c := &cobra.Command{
+		Use:   "convert HISTORY",
+		Short: "Convert a history to another format",
+		Long: `convert reads a history in any format that "stalemate check" reads, and writes it as JSONL,
+EDN or JSON.
+
+JSONL and EDN keep everything. JSON is the format of elle-cli, which has no keywords, no
+sets, and only strings as keys. EDN writes the steps of transactions as Elle does.`,
+		Example: `  stalemate convert history.edn -o history.jsonl
+  stalemate convert store/latest/history.jsonl --to edn | less
+  zcat old.txt.gz | stalemate convert - --to json > old.json`,
+		Args: cli.ExpectArguments(1, 1),
+		RunE: func(c *cobra.Command, args []string) error {
+			target, err := histories.ParseFormat(to)
+			if err != nil || target == histories.Auto || target == histories.Text {
+				return cli.ExitWith(cli.ExitUsage, fmt.Errorf("--to %s: %s", to, suggest.Among(to, []string{"jsonl", "edn", "json"})))
+			}
+			o, err := read.options(from)
+			if err != nil {
+				return cli.ExitWith(cli.ExitUsage, err)
+			}
+			file, err := historyFile(c, args[0], o)
+			if err != nil {
+				return err
+			}
+			o.Keyed = &read.keyed // other tools expect the pairs
+			return convert(c, file, o, out, target)
+		},
+	}
+	c.Flags().StringVar(&to, "to", "jsonl", "format to write: jsonl, edn or json")
+	c.Flags().StringVar(&from, "format", "auto", "format to read: "+historyFormats)
+	c.Flags().StringVarP(&out, "output", "o", "", "file to write (default: standard output)")
+	cli.SetFlagGroup(c.Flags(), cli.GroupInput, "format")
+	cli.SetFlagGroup(c.Flags(), cli.GroupOutput, "to", "output")
+	read.bind(c.Flags())
+	c.Flags().Lookup("keyed").Usage = "read each value as a pair [key value]"
+	return c
+}
+
+func convert(c *cobra.Command, path string, o formats.Options, out string, to histories.Format) (err error) {
+	in, err := cli.OpenInput(c, path)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	if out == "" {
+		return convertTo(c, in, o, inert.Raw(c.OutOrStdout()), to)
+	}
+	// The file is written completely or not at all, and may be the one that is read.
+	f, err := os.CreateTemp(filepath.Dir(out), filepath.Base(out)+".*.tmp")
+	if err != nil {
+		return cli.ExitWith(cli.ExitUsage, fmt.Errorf("%s: %w", out, errors.Unwrap(err))) // without the name of the temporary file
+	}
+	err = convertTo(c, in, o, f, to)
+	if err == nil {
+		err = f.Chmod(0o644)
+	}
+	if err = errors.Join(err, f.Close()); err == nil {
+		err = os.Rename(f.Name(), out)
+	}
+	if err != nil {
+		err = errors.Join(err, os.Remove(f.Name()))
+	}
+	return err
+}
+
+func convertTo(c *cobra.Command, in *cli.Input, o formats.Options, out io.Writer, to histories.Format) error {
+	w, err := histories.NewWriter(out, to)
+	if err != nil {
+		return cli.ExitWith(cli.ExitUsage, err)
+	}
+	source := in.AsSource(func(name string) (*cli.Input, error) { return cli.OpenInput(c, name) })
+	notes, warnings, err := formats.Events(o, source, formats.Checking(c.Context(), checker.Options{}), func(e *histories.Event) error {
+		if err := w.Write(e); err != nil {
+			return cli.ExitWith(cli.ExitFailed, err)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	if err := w.Close(); err != nil {
+		return cli.ExitWith(cli.ExitFailed, err)
+	}
+	for _, note := range notes {
+		_ = cli.PrintMessage(c.ErrOrStderr(), in.Name+": "+note)
+	}
+	for _, warning := range warnings {
+		_ = cli.PrintMessage(c.ErrOrStderr(), in.Name+": warning: "+warning)
+	}
+	return nil
+}

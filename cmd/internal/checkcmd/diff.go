@@ -1,0 +1,116 @@
+package checkcmd
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/cmd/internal/diff"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+func NewDiff() *cobra.Command {
+	var tolerance float64
+	var floor time.Duration
+	var asJSON, all, levelsOnly bool
+	c := &cobra.Command{
+		Use:   "diff OLD... NEW",
+		Short: "Compare two runs or histories, and show what got worse",
+		Long: `diff compares a new result with earlier ones, and fails if it got worse.
+
+  stalemate diff before.jsonl after.jsonl
+
+Each side is a history, the folder of a run, or a verdict.json. OLD may also be
+a folder with several runs or verdicts. For each way to read, such as from the
+leader or from any replica, diff shows which consistency levels held, how stale
+the reads were, and which anomalies were found.
+
+These count as worse, if they are worse than in every old run:
+
+  - staleness that grew by more than --tolerance plus --floor
+  - a consistency level that no longer holds
+  - a new kind of anomaly, or the first lost write
+  - a limit or a condition of --fail-on that held and is now broken, whether
+    one of the runs or the policy set it
+
+Staleness varies between real runs. In CI, keep five old runs and use
+--levels-only. It ignores staleness, and it ignores levels that are not required
+unless the nodes begin to diverge.
+
+A new run cannot be compared if it is undecided, or tested less than the old
+ones.
+
+` + cli.ExitCodesHelp(map[int]string{
+			cli.ExitHolds: "nothing got worse", cli.ExitViolated: "something got worse",
+			cli.ExitUndecided: "something could not be compared, and nothing else got worse",
+			cli.ExitFailed:    "the comparison or a report could not be written",
+		}),
+		Example: `  stalemate diff main/verdict.json store/latest
+  stalemate diff baseline store/latest --levels-only
+  stalemate diff store/zookeeper/20261202T081500.000Z store/latest --tolerance 50 --json`,
+		Args: cli.ExpectArguments(2, -1),
+		RunE: func(c *cobra.Command, args []string) error {
+			if tolerance < 0 || floor < 0 {
+				return cli.ExitWith(cli.ExitUsage, errors.New("--tolerance and --floor must not be negative"))
+			}
+			if t, refused := diffReports.Refuse(c); refused {
+				return cli.ExitWith(cli.ExitUsage, fmt.Errorf("--report %s=%s: diff does not support this format; expected json, junit or markdown", t.Format, t.File))
+			}
+			d, err := compareNamed(c, args, diff.Options{Tolerance: diff.Tolerance{Share: tolerance / 100, Floor: floor}, LevelsOnly: levelsOnly})
+			if err != nil {
+				return errors.Join(err, cli.FailedReports(c, c.CommandPath(), err))
+			}
+			if err := printDiff(c.OutOrStdout(), d, asJSON, all); err != nil {
+				return cli.ExitWith(cli.ExitFailed, err)
+			}
+			return diffReports.Finish(c, d, d.Answer().ExitCode())
+		},
+	}
+	f := c.Flags()
+	f.Float64Var(&tolerance, "tolerance", 25, "percent by which staleness may grow")
+	f.DurationVar(&floor, "floor", 5*time.Millisecond, "growth of staleness that never counts as worse")
+	f.BoolVar(&levelsOnly, "levels-only", false, "compare only the required levels and the anomalies that break them")
+	c.MarkFlagsMutuallyExclusive("levels-only", "tolerance")
+	c.MarkFlagsMutuallyExclusive("levels-only", "floor")
+	f.BoolVar(&all, "all", false, "also show what did not change")
+	f.BoolVar(&asJSON, "json", false, "print the comparison as JSON")
+	f.Var(&cli.PolicyValue{}, "policy", "file whose limits are compared too, or none (default: stalemate.yaml if it exists, but none with --levels-only)")
+	f.Var(&cli.ReportTargets{}, "report", "report to write, such as junit=junit.xml; repeatable; formats: json, junit, markdown")
+	return c
+}
+
+// compareNamed compares the last of some runs or verdicts with the others.
+func compareNamed(c *cobra.Command, names []string, o diff.Options) (*diff.Diff, error) {
+	withoutPolicy := o.LevelsOnly && !c.Flags().Changed("policy")
+	if withoutPolicy {
+		// Otherwise a history would be checked with stalemate.yaml, and its limits would be compared.
+		if err := c.Flag("policy").Value.Set("none"); err != nil {
+			return nil, err
+		}
+	}
+	last := len(names) - 1
+	baseline, err := readBaseline(c, names[:last], names[last])
+	if err != nil {
+		return nil, err
+	}
+	v, err := LoadVerdict(c, names[last])
+	if err != nil {
+		return nil, err
+	}
+	if withoutPolicy {
+		return diff.Against(baseline, v, o), nil
+	}
+	p, err := cli.PolicyOf(c)
+	if err != nil {
+		return nil, err
+	}
+	var system string
+	if run, err := runs.Open(names[last]); err == nil {
+		system = run.Info.System
+	}
+	o.Limits = p.Judge(v, system, cli.Now()).Requirements()
+	return diff.Against(baseline, v, o), nil
+}

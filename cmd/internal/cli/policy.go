@@ -1,0 +1,97 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/judging/judge"
+	"github.com/stalemate-io/stalemate/policy"
+)
+
+// PolicyValue is the flag --policy: the file's name, and its policy once it was read.
+type PolicyValue struct {
+	name    string
+	options judge.Options
+	read    bool
+}
+
+func (p *PolicyValue) String() string     { return p.name }
+func (p *PolicyValue) Type() string       { return "file" }
+func (p *PolicyValue) Set(s string) error { p.name = s; return nil }
+
+// Now returns the current time, which decides whether allowances have expired.
+var Now = time.Now
+
+// load reads the policy: the named one, else stalemate.yaml in the working directory,
+// else none.
+func (p *PolicyValue) load() error {
+	if p.read {
+		return nil
+	}
+	var err error
+	p.options, err = judge.WithPolicy(p.name)
+	if err != nil {
+		return ExitWith(ExitUsage, err)
+	}
+	p.read = true
+	return nil
+}
+
+// PolicyOf returns the policy of a command; nil if there is none.
+func PolicyOf(c *cobra.Command) (*policy.Policy, error) {
+	o, err := JudgeOptions(c, checker.Options{})
+	return o.Policy, err
+}
+
+// JudgeOptions returns the options for judging with the policy of a command.
+func JudgeOptions(c *cobra.Command, check checker.Options) (o judge.Options, err error) {
+	if f := c.Flags().Lookup("policy"); f != nil {
+		p := f.Value.(*PolicyValue)
+		err = p.load()
+		o = p.options
+	}
+	o.Check = check
+	o.FailOn, o.MaxOverlap = conditionsOf(c)
+	o.MaxOutage, _ = c.Flags().GetDuration(MaxOutageFlag) // 0 if it is missing or empty
+	o.ByWork, _ = c.Flags().GetBool(byWorkFlag)
+	o.Now = Now()
+	return o, err
+}
+
+// RetryFailedRuns makes commands repeat a run that itself failed, as often as the policy says.
+// A run with a result is never repeated: a violation that only shows in one run of
+// three still is one.
+func RetryFailedRuns(runs ...*cobra.Command) {
+	for _, run := range runs {
+		once := run.RunE
+		run.RunE = func(c *cobra.Command, args []string) error {
+			p, err := PolicyOf(c)
+			if err != nil {
+				return err
+			}
+			tries := 1
+			if p != nil {
+				tries += p.Retries
+			}
+			for n := 1; ; n++ {
+				err = once(c, args)
+				if n == tries || !withoutVerdict(err) || c.Context().Err() != nil {
+					return errors.Join(err, ReportFailure(c, err))
+				}
+				fmt.Fprintf(c.ErrOrStderr(), "the run failed: %v\ntrying again, as allowed by the policy %s (%d of %d)\n", err, p.Name, n+1, tries)
+			}
+		}
+	}
+}
+
+// withoutVerdict reports whether a run failed before it had a verdict. After a
+// verdict, an error may only have an exit code: for a verdict that could not be
+// written.
+func withoutVerdict(err error) bool {
+	var exit *ExitError
+	return errors.As(err, &exit) && exit.Code == ExitFailed && exit.Err != nil && !errors.Is(err, ErrReport)
+}

@@ -1,0 +1,197 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/term"
+
+	"github.com/stalemate-io/stalemate/internal/text/inert"
+	"github.com/stalemate-io/stalemate/workloads"
+)
+
+// Progress shows how a run is going: on a terminal in one line that is overwritten
+// each second, elsewhere in a plain line every few seconds.
+type Progress struct {
+	w              io.Writer
+	Terminal       bool
+	width          func() int // of the terminal
+	WithoutClients bool
+	// MayEndEarly is set if the length of the run is only a limit.
+	MayEndEarly bool
+
+	mu      sync.Mutex
+	current string // the fault in force
+	awaited string // what the schedule is waiting for
+	open    int    // number of lines to overwrite; the last has no line end yet
+
+	// When the last line about the load was written, and how many operations had
+	// succeeded then.
+	last      time.Duration
+	completed int64
+}
+
+// plainEvery is the number of seconds between plain lines.
+const plainEvery = 5
+
+// NewProgress returns a progress that writes to w, and finds out whether w is a
+// terminal.
+func NewProgress(w io.Writer) *Progress {
+	p := &Progress{w: w}
+	if fd, ok := terminalDescriptor(w); ok {
+		p.Terminal = true
+		p.width = func() int {
+			width, _, err := term.GetSize(fd)
+			if err != nil || width <= 0 {
+				return 80
+			}
+			return width
+		}
+	}
+	return p
+}
+
+// Say writes a separate line.
+func (p *Progress) Say(format string, a ...any) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.endLine()
+	fmt.Fprintln(p.w, fmt.Sprintf(format, a...))
+}
+
+// Fault records what is in force, "" for nothing. Where lines are plain and rare,
+// beginning and end get their own lines.
+func (p *Progress) Fault(what string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.current = what
+	if p.Terminal {
+		return
+	}
+	if what == "" {
+		what = "healed"
+	}
+	fmt.Fprintln(p.w, what)
+}
+
+// Awaiting records what the schedule is waiting for, "" for nothing. Only the lines about the load show it, since
+// most waits are over within milliseconds.
+func (p *Progress) Awaiting(what string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.awaited = what
+}
+
+// Load writes the progress of the load; it is called once a second.
+func (p *Progress) Load(elapsed, length time.Duration, c workloads.Counts) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if elapsed < p.last { // another run
+		p.last, p.completed = 0, 0
+	}
+	if !p.Terminal && elapsed-p.last < plainEvery*time.Second-time.Second/2 {
+		return
+	}
+	rate := float64(c.OK-p.completed) / (elapsed - p.last).Seconds()
+	p.last, p.completed = elapsed, c.OK
+	var b strings.Builder
+	if p.WithoutClients || p.MayEndEarly {
+		fmt.Fprintf(&b, "%3.0fs of at most %.0fs", elapsed.Seconds(), length.Seconds())
+	} else {
+		fmt.Fprintf(&b, "%3.0fs of %.0fs", elapsed.Seconds(), length.Seconds())
+	}
+	if !p.WithoutClients {
+		fmt.Fprintf(&b, "  %4.0f ops/s", rate)
+	}
+	if n := c.Failed + c.Unknown; n > 0 {
+		fmt.Fprintf(&b, "  %d unsuccessful", n)
+	}
+	// The tally misses reads without a version, and those whose writes returned none or were not acknowledged.
+	switch n := c.Stale(); {
+	case n == 1:
+		b.WriteString("  at least 1 stale or contradictory read")
+	case n > 1:
+		fmt.Fprintf(&b, "  at least %d stale or contradictory reads", n)
+	}
+	if p.current != "" {
+		fmt.Fprintf(&b, "  [%s]", p.current)
+	}
+	switch {
+	case p.awaited == "":
+	case p.Terminal: // which would cut off the end of a long line
+		fmt.Fprintf(&b, "\n      waiting for %s", p.awaited)
+	default:
+		fmt.Fprintf(&b, "  waiting for %s", p.awaited)
+	}
+	p.put(b.String())
+}
+
+// Every returns how long to wait before a line of figures is written again.
+func (p *Progress) Every() time.Duration {
+	if p.Terminal {
+		return time.Second / 5
+	}
+	return plainEvery * time.Second
+}
+
+// Write writes a line of figures.
+func (p *Progress) Write(format string, a ...any) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.put(fmt.Sprintf(format, a...))
+}
+
+// End ends the last line.
+func (p *Progress) End() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.endLine()
+}
+
+// put writes text, over the last line if possible; the lock must be held.
+func (p *Progress) put(text string) {
+	if !p.Terminal {
+		fmt.Fprintln(p.w, text)
+		return
+	}
+	p.clear()
+	lines := strings.Split(inert.Lines(text), "\n") // escaped before they are measured
+	for i, line := range lines {
+		// Lines are cut, since a line that the terminal wraps cannot be overwritten.
+		if r := []rune(line); len(r) >= p.width() {
+			lines[i] = string(r[:p.width()-1])
+		}
+	}
+	fmt.Fprint(p.w, strings.Join(lines, "\n"))
+	p.open = len(lines)
+}
+
+// clear removes the lines to overwrite; the lock must be held.
+func (p *Progress) clear() {
+	if p.open > 1 {
+		fmt.Fprintf(inert.Raw(p.w), "\x1b[%dA", p.open-1)
+	}
+	fmt.Fprint(inert.Raw(p.w), "\r\x1b[J")
+	p.open = 0
+}
+
+// Above writes a permanent line above the lines to overwrite.
+func (p *Progress) Above(line string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.Terminal {
+		p.clear()
+	}
+	fmt.Fprintln(p.w, line)
+}
+
+// endLine makes the lines to overwrite permanent; the lock must be held.
+func (p *Progress) endLine() {
+	if p.open > 0 {
+		fmt.Fprintln(p.w)
+		p.open = 0
+	}
+}

@@ -1,0 +1,136 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/judging/judge"
+	"github.com/stalemate-io/stalemate/internal/reading/folders"
+	"github.com/stalemate-io/stalemate/internal/text/inert"
+	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+// This file keeps the reports in a run's folder consistent with the run's stored answer (pass, fail
+// or undecided). A run can be checked again with other requirements, such as --fail-on, and may
+// then get another answer. A report of that check must not replace the reports in the folder.
+
+// writeToUsualPlace writes a report for which the user named no output file, and returns its path.
+// The place depends on how the run was judged this time:
+//
+//	requirements             answer       verdict.json goes to    other reports go to
+//	the run's own (IsOwn)    any          the run's folder        the run's folder
+//	others (Agrees)          as stored    the working directory   the run's folder
+//	others                   different    the working directory   the working directory
+//
+// A history that is not from a run has no folder, and is treated like the last row.
+func (r *Reported) writeToUsualPlace(file string, text []byte) (string, error) {
+	run := r.Subject.Run
+	switch {
+	case r.IsOwn && file == runs.VerdictFile && r.hasSameStoredAnswer():
+		return run.Path(file), nil // the stored verdict is up to date
+	case r.IsOwn || (r.Agrees && file != runs.VerdictFile):
+		return run.Path(file), run.WriteFile(file, text)
+	// The working directory is itself a run's folder, so writing there would replace that run's
+	// report.
+	case run != nil && folders.IsRun("."):
+		return "", fmt.Errorf("%s would replace the run's own report, which was made for other requirements; name another file with -o", file)
+	}
+	return file, os.WriteFile(file, text, 0o666)
+}
+
+// hasSameStoredAnswer reports whether the run's verdict.json has the same answer as r.
+func (r *Reported) hasSameStoredAnswer() bool {
+	text, _ := os.ReadFile(r.Subject.Run.Path(runs.VerdictFile))
+	v, err := checker.ParseVerdict(text, runs.VerdictFile)
+	return err == nil && v.Final != nil && v.Final.Answer == r.Answer()
+}
+
+// PrintNotice prints the result's notice, if it has one. The notice says how the result relates to
+// the answer that is stored in the run's folder.
+func (r *Reported) PrintNotice(c *cobra.Command) error {
+	if r.Notice == "" {
+		return nil
+	}
+	return PrintMessage(c.ErrOrStderr(), r.Subject.Name+": "+r.Notice)
+}
+
+// RewriteReports regenerates the reports that exist in a run's folder, after a check has changed
+// the run's stored answer. That happens only if the run is checked again by its own requirements,
+// for example with a newer release that corrects the answer.
+func RewriteReports(c *cobra.Command, run *runs.Run) error {
+	r := ReportedRun(judge.Stored(c.Context(), judge.OfRun(run), judge.Options{}))
+	var failed error
+	for _, format := range ReportFormats {
+		if _, statErr := os.Stat(run.Path(format.File)); statErr != nil {
+			continue
+		}
+		text, err := format.Of([]*Reported{r})
+		if err == nil {
+			_, err = r.writeToUsualPlace(format.File, text)
+		}
+		failed = errors.Join(failed, err)
+	}
+	return failed
+}
+
+// WriteTo writes a report to a file, to its default place or to the standard output.
+func (r *Reported) WriteTo(c *cobra.Command, f reportFormat, out string) error {
+	text, err := f.Of([]*Reported{r})
+	if err != nil {
+		return err
+	}
+	switch out {
+	case "-":
+		_, err = inert.Raw(c.OutOrStdout()).Write(text)
+	case "":
+		var file string
+		file, err = r.writeToUsualPlace(f.File, text)
+		if err == nil {
+			_, err = fmt.Fprintln(c.OutOrStdout(), file)
+		}
+	default:
+		err = os.WriteFile(out, text, 0o666)
+	}
+	return err
+}
+
+// LeavePage writes report.html to the folder of a run that has been judged, and
+// prints where it is. If the page cannot be written, the verdict stays the same.
+func LeavePage(c *cobra.Command, r *Reported, quiet bool) {
+	f := ReportFormats["html"]
+	text, err := f.Of([]*Reported{r})
+	if err == nil {
+		err = r.Subject.Run.WriteFile(f.File, text)
+	}
+	switch {
+	case err != nil:
+		fmt.Fprintln(c.ErrOrStderr(), "the report could not be written:", err)
+	case !quiet:
+		r.close(c.OutOrStdout(), f.File, serveCommand(c), RunStyle(c))
+	}
+}
+
+// close writes the end of the text on a run: where the report is, and which command to type next.
+// It repeats the result after a long text, and for a pass with a finding, such as a divergence.
+func (r *Reported) close(out io.Writer, file, serve string, style reports.TextOptions) {
+	next := serve
+	if r.Answer() != checker.Holds && style.Brief {
+		next = r.againCommand() + " --verbose"
+	}
+	if r.Next != "" && r.Answer() == checker.Holds {
+		next = r.Next
+	} else if r.Next != "" {
+		next += "\n        " + r.Next
+	}
+	fmt.Fprintln(out)
+	if !style.Brief || r.named().PassesBut() != "" {
+		fmt.Fprintln(inert.Raw(out), r.named().Ending(style))
+	}
+	fmt.Fprintf(out, "report  %s\nnext    %s\n", r.Subject.Run.Path(file), next)
+}

@@ -1,0 +1,114 @@
+package cli
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/text/inert"
+	"github.com/stalemate-io/stalemate/internal/text/suggest"
+	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/reports/html"
+	"github.com/stalemate-io/stalemate/runs"
+)
+
+// reportFormat is one format of reports.
+type reportFormat struct {
+	File  string // its name in a run's folder
+	about string
+	// Several reports whether one report can contain several histories, including those
+	// that could not be judged.
+	Several bool
+	write   func([]*Reported) ([]byte, error)
+}
+
+// ReportFormats are the formats by name.
+var ReportFormats = map[string]reportFormat{
+	"html":     {File: "report.html", about: "one self-contained page to look at", write: one((*Reported).HTML)},
+	"json":     {File: runs.VerdictFile, about: "the verdict, for programs", write: one((*Reported).json)},
+	"svg":      {File: "incident.svg", about: "a picture of the incident, such as for a bug report", write: one((*Reported).svg)},
+	"junit":    {File: "junit.xml", about: "test results, as Jenkins and GitLab read them", Several: true, write: junitReport},
+	"markdown": {File: "report.md", about: "text for an issue, or a job summary for GitHub", Several: true, write: markdown},
+	"sarif":    {File: "report.sarif", about: "results for code scanning", Several: true, write: sarif},
+}
+
+// FormatNamed returns the format with a name.
+func FormatNamed(name string) (reportFormat, error) {
+	f, ok := ReportFormats[name]
+	if !ok {
+		return f, fmt.Errorf("no format %q; %s", name, suggest.Among(name, slices.Sorted(maps.Keys(ReportFormats))))
+	}
+	return f, nil
+}
+
+// FormatOfFile returns the name of the format that a file's extension stands for, or "".
+func FormatOfFile(file string) string {
+	return formatsByExtension[strings.ToLower(filepath.Ext(file))]
+}
+
+var formatsByExtension = map[string]string{
+	".html": "html", ".htm": "html", ".json": "json", ".svg": "svg",
+	".xml": "junit", ".md": "markdown", ".markdown": "markdown", ".sarif": "sarif",
+}
+
+func FormatNames() string { return strings.Join(slices.Sorted(maps.Keys(ReportFormats)), ", ") }
+
+// Of returns a report on what was judged.
+func (f reportFormat) Of(all []*Reported) ([]byte, error) {
+	if !f.Several && len(all) != 1 {
+		return nil, fmt.Errorf("this format supports only one history, found %d", len(all))
+	}
+	return f.write(all)
+}
+
+// FormatTable lists what each format is for and the name of its file.
+func FormatTable() string {
+	var b strings.Builder
+	for _, name := range slices.Sorted(maps.Keys(ReportFormats)) {
+		fmt.Fprintf(&b, "  %-10s%-14s%s\n", name, ReportFormats[name].File, ReportFormats[name].about)
+	}
+	return b.String()
+}
+
+// one turns a function for one history into a format's function.
+func one(write func(*Reported) ([]byte, error)) func([]*Reported) ([]byte, error) {
+	return func(all []*Reported) ([]byte, error) {
+		if all[0].Err != nil {
+			return nil, all[0].Err
+		}
+		return write(all[0])
+	}
+}
+
+func junitReport(all []*Reported) ([]byte, error) { return text(all, reports.JUnit) }
+
+func markdown(all []*Reported) ([]byte, error) { return text(all, reports.Markdown) }
+
+func sarif(all []*Reported) ([]byte, error) {
+	return text(all, func(w io.Writer, j []reports.Judged) error { return reports.SARIF(w, j, experiment.Version()) })
+}
+
+// text returns what a report writes.
+func text(all []*Reported, write func(io.Writer, []reports.Judged) error) ([]byte, error) {
+	var out bytes.Buffer
+	var judged []reports.Judged
+	for _, r := range all {
+		judged = append(judged, r.judged())
+	}
+	err := write(&out, judged)
+	return out.Bytes(), err
+}
+
+func (r *Reported) json() ([]byte, error) {
+	text, err := experiment.VerdictJSON(r.Verdict)
+	return inert.JSON(text), err
+}
+
+func (r *Reported) HTML() ([]byte, error) { return r.Render(html.Write) }
+
+func (r *Reported) svg() ([]byte, error) { return r.Render(html.WriteSVG) }

@@ -1,0 +1,74 @@
+package comparecmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/internal/troubles"
+	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// This file plans the runs of "compare --trouble" on real nodes, as opposed to the simulator. A
+// trouble is a named schedule of faults that aims at one race in Kafka's control plane, such as
+// lost-push. A guard is a protection against such a race, which our models of Kafka can switch off.
+
+// chooseTroubles sets l.troubles from the values of --trouble. Earlier releases ignored that flag
+// with real nodes, so scripts may pass a trouble that only the simulator has, or pass --faults too.
+// Both cases get a warning instead of an error.
+func (l *realComparison) chooseTroubles(c *cobra.Command, names []string) error {
+	if len(names) == 0 {
+		return nil
+	}
+	if c.Flags().Changed("faults") {
+		cli.WarnIgnored(c, "trouble", "--faults takes its place")
+		return nil
+	}
+	// A family is the simulator's definition of a trouble. Package troubles has the ones for real nodes.
+	families, err := familiesNamed(names)
+	for _, f := range families {
+		if _, isReal := troubles.Named(f.Name); isReal {
+			l.troubles = append(l.troubles, f.Name)
+		} else if slices.Contains(names, f.Name) { // warn only if the user named this very trouble
+			cli.WarnIgnored(c, "trouble "+f.Name, "it works only with --on sim")
+		}
+	}
+	return err
+}
+
+// planTroubles returns the runs for each chosen trouble on each chosen system. If a system does not
+// support a trouble, the reason is recorded in l.table and l.skipped, and the other runs go ahead.
+// It is an error if no run is left.
+func (l *realComparison) planTroubles(ctx context.Context) (all []plannedRun, err error) {
+	chosen, err := l.chosen(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var refusals []error
+	for _, trouble := range l.troubles {
+		for _, s := range chosen {
+			// If the trouble switches a guard off, there is a second run with that guard on.
+			for n, t := range troubleRuns(trouble, s.Describe().Name, systems.Place(l.on), l.first, l.guardsOn) {
+				t.Name = "compare-" + t.title()
+				t.Store = l.store
+				cell := l.table.cellOf(t)
+				if refused := t.Check(); refused != nil {
+					cell.Refused = refused.Error()
+					refusals = append(refusals, fmt.Errorf("%s: %w", t.system(), refused))
+					l.skipped = append(l.skipped, reports.CompareMissing{System: t.system(), Trouble: trouble, WithoutGuard: len(t.guardsOff) > 0, Error: cell.Refused})
+					continue
+				}
+				all = append(all, plannedRun{troubleRun: t, isGuardedTwin: n > 0})
+			}
+		}
+	}
+	if len(all) == 0 {
+		return nil, errors.Join(refusals...)
+	}
+	return all, nil
+}

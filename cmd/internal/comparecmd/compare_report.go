@@ -1,0 +1,59 @@
+package comparecmd
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/reports/html"
+)
+
+// ReportFormats are the report formats for a comparison of many runs.
+var ReportFormats = cli.ReportWriters[*reports.Comparison]{
+	"json":  func(w io.Writer, r *reports.Comparison) error { return cli.PrintJSON(w, r) },
+	"junit": reports.CompareJUnit, "markdown": reports.CompareMarkdown, "html": html.WriteComparison,
+}
+
+// pageFormats are those of them that tell the story of each trouble.
+var pageFormats = cli.ReportWriters[*reports.Comparison]{"html": html.WriteComparison, "markdown": reports.CompareMarkdown}
+
+// comparing adds flags to compare: for a policy to compare runs with, and for reports
+// of its table.
+func comparing(c *cobra.Command) *cobra.Command {
+	c.Flags().Var(&cli.PolicyValue{}, "policy", cli.PolicyUsage)
+	c.Flags().Var(&cli.ReportTargets{}, "report", "report to write, such as junit=junit.xml; repeatable; formats: html, json, junit, markdown")
+	cli.SetFlagGroup(c.Flags(), cli.GroupCheck, "policy")
+	cli.AddConditionFlags(c, c.Flags())
+	cli.SetFlagGroup(c.Flags(), cli.GroupOutput, "report")
+	c.PreRunE = func(c *cobra.Command, _ []string) error {
+		if t, refused := ReportFormats.Refuse(c); refused {
+			return fmt.Errorf("--report %s=%s: compare does not support this format; expected html, json, junit or markdown", t.Format, t.File)
+		}
+		return nil
+	}
+	return c
+}
+
+// finishComparison prints the table of troubles, the stories and the ruling, and writes the reports that
+// --report names. The error has the exit code.
+func finishComparison(c *cobra.Command, r *reports.Comparison, asJSON bool) error {
+	if !asJSON {
+		if err := reports.CompareTroubles(c.OutOrStdout(), r, cli.TextStyle(c.OutOrStdout())); err != nil {
+			return cli.ExitWith(cli.ExitFailed, err)
+		}
+		if err := reports.CompareConclusion(c.OutOrStdout(), r, cli.TextStyle(c.OutOrStdout())); err != nil {
+			return cli.ExitWith(cli.ExitFailed, err)
+		}
+	}
+	code := cli.ExitHolds
+	if r.Ruling != nil {
+		code = r.Ruling.Answer.ExitCode()
+	}
+	if len(r.Failed) > 0 && code != cli.ExitViolated {
+		code = cli.ExitFailed
+	}
+	return ReportFormats.Finish(c, r, code)
+}

@@ -1,0 +1,222 @@
+package comparecmd
+
+import (
+	"io"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/judging/judge"
+	"github.com/stalemate-io/stalemate/internal/troubles"
+	"github.com/stalemate-io/stalemate/policy"
+	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+func TestADivergenceThatTheTableLeavesOutGetsANote(t *testing.T) {
+	t.Parallel()
+	run := newTroubleRun(troubles.ZombieController, "kafka-zk", systems.Processes, 1, nil)
+	r := experiment.Result{Run: &runs.Run{Dir: "the-run"}, Verdict: brokersSaw(checker.ClassOrderedLag, true)}
+	if notes := notesOnOtherDivergentPaths(run, r); notes != nil {
+		t.Errorf("without a divergence, got %q", notes)
+	}
+	r.Verdict.Paths["role"] = &checker.Verdict{Verdict: checker.ClassDivergent}
+	if notes := notesOnOtherDivergentPaths(run, r); len(notes) != 1 || !strings.HasSuffix(notes[0], "the path role diverged; see the-run") {
+		t.Errorf("got %q", notes)
+	}
+}
+
+func TestAComparisonNamesTheFaultsThatARunDidNotGet(t *testing.T) {
+	t.Parallel()
+	l := realComparison{faults: comparedCuts}
+	got := l.gaps(&checker.Tested{Faults: []checker.TestedFault{
+		{Fault: checker.Fault{Name: "pause-leader"}, TookEffect: true}, {Fault: checker.Fault{Name: "isolate-leader"}, Why: "no traffic"},
+	}})
+	if want := "kill-leader was not injected before the run ended|isolate-leader had no effect: no traffic"; strings.Join(got, "|") != want {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestTheTableOfALocalComparison(t *testing.T) {
+	t.Parallel()
+	l := realComparison{on: "local", faults: "pause-leader,slow-link", store: "store", first: 7}
+	verdict := func(class checker.Class, promise checker.Level, holds checker.Answer, stale int, worst float64) *checker.Verdict {
+		return &checker.Verdict{
+			Verdict: class, Promise: promise, Kept: holds, Reads: 200, StaleReads: stale,
+			StalenessMS: checker.Spread{P99: worst, Max: worst}, VersionsBehind: checker.Spread{P99: 3, Max: 3},
+		}
+	}
+	one := &checker.Verdict{Paths: map[string]*checker.Verdict{
+		"quorum": verdict(checker.ClassLinearizable, checker.Linearizable, checker.Holds, 0, 0),
+		"broker": verdict(checker.ClassOrderedLag, checker.OrderedLag, checker.Holds, 20, 310),
+	}}
+	two := &checker.Verdict{Paths: map[string]*checker.Verdict{
+		"quorum": verdict(checker.ClassOrderedLag, checker.Linearizable, checker.Violated, 2, 40),
+		"broker": verdict(checker.ClassOrderedLag, checker.OrderedLag, checker.Holds, 0, 0),
+	}}
+	kraft := troubleRun{Experiment: experiment.New(experiment.Named("kraft"))}
+	rows := l.add(nil, kraft, experiment.Result{Verdict: one, OffsetsBehind: map[string]int64{"broker": 5}})
+	rows = l.add(rows, kraft, experiment.Result{Verdict: two, OffsetsBehind: map[string]int64{"broker": 2}})
+	var b strings.Builder
+	if err := l.print(&b, &reports.Comparison{Seeds: 2, First: 7, Rows: rows}, 100*time.Second, false); err != nil {
+		t.Fatal(err)
+	}
+	const want = `pause-leader, slow-link: each for 4.5s, in one order for all
+  system  path    promise       linear  lag  diverge  stale  worst ms  never
+  kraft   broker  ordered lag        0    2        0  5.0%        310      0
+          up to 5 records behind the metadata log
+  kraft   quorum  linearizable       1    1        0  0.5%         40      0
+          promise broken in 1 of 2 runs
+
+2 runs of each system as processes on this machine, seeds from 7, in 1m40s; kept in store/compare-*.
+`
+	if b.String() != want {
+		t.Errorf("got\n%swant\n%s", b.String(), want)
+	}
+}
+
+func TestASystemWithOneReadPathHasARowToo(t *testing.T) {
+	t.Parallel()
+	for _, system := range experiment.Systems() {
+		d := system.Describe()
+		paths := d.Workloads[0].Paths
+		v := &checker.Verdict{Reads: 7}
+		if len(paths) > 1 {
+			v.Paths = map[string]*checker.Verdict{paths[0].Name: {Reads: 7}}
+		}
+		rows := (&realComparison{}).add(nil, troubleRun{Experiment: experiment.New(system)}, experiment.Result{Verdict: v})
+		if len(rows) != 1 || rows[0].Path != paths[0].Name || rows[0].Reads != 7 {
+			t.Errorf("%s: %+v", d.Name, rows)
+		}
+	}
+}
+
+func TestTheSystemsOwnLogDecidesWhatClientsLeaveOpenAndNothingElse(t *testing.T) {
+	t.Parallel()
+	verdict := func(seen, logged checker.Class) *checker.Verdict {
+		return &checker.Verdict{
+			Paths:   map[string]*checker.Verdict{"get": {Verdict: seen}},
+			WithLog: &checker.WithLog{Judgement: &checker.Verdict{Paths: map[string]*checker.Verdict{"get": {Verdict: logged}}}},
+		}
+	}
+	toldNothing := verdict(checker.ClassUndecided, "")
+	toldNothing.WithLog.Judgement = nil
+	for _, test := range []struct {
+		rule string
+		of   *checker.Verdict
+		want checker.Class
+	}{
+		{"undecided without it", verdict(checker.ClassUndecided, checker.ClassOrderedLag), checker.ClassOrderedLag},
+		{"undecided without it and with it", verdict(checker.ClassUndecided, checker.ClassUndecided), checker.ClassUndecided},
+		{"a log that hides a divergence", verdict(checker.ClassDivergent, checker.ClassLinearizable), checker.ClassDivergent},
+		{"a log that tells no outcome", toldNothing, checker.ClassUndecided},
+		{"no log", &checker.Verdict{Paths: map[string]*checker.Verdict{"get": {Verdict: checker.ClassUndecided}}}, checker.ClassUndecided},
+	} {
+		t.Run(test.rule, func(t *testing.T) {
+			if got := comparedVerdict(test.of, "get", false).Verdict; got != test.want {
+				t.Errorf("%q, want %q", got, test.want)
+			}
+		})
+	}
+}
+
+func brokersSaw(class checker.Class, momentCame bool) *checker.Verdict {
+	return &checker.Verdict{
+		Paths:  map[string]*checker.Verdict{BrokerPath: {Verdict: class}},
+		Tested: &checker.Tested{Trouble: &checker.TestedTrouble{MomentCame: momentCame}},
+	}
+}
+
+func TestAComparisonDoesNotPassARealRunThatMissedItsMoment(t *testing.T) {
+	t.Parallel()
+	for came, want := range map[bool]checker.Answer{true: checker.Holds, false: checker.Undecided} {
+		c := &compared{asked: map[request]*reports.CompareAnswer{}}
+		c.addMoment(newTroubleRun(troubles.LostPush, "kraft", systems.Processes, 1, nil), brokersSaw(checker.ClassOrderedLag, came))
+		if got := c.ruling(nil).Answer; got != want {
+			t.Errorf("the answer is %s, want %s", got, want)
+		}
+	}
+}
+
+func TestAComparisonShowsTheSeedWithADivergenceAndBothMoments(t *testing.T) {
+	t.Parallel()
+	var table troubleTable
+	add := func(system string, seed int, v *checker.Verdict) {
+		table.addRun(newTroubleRun(troubles.LostPush, system, systems.Simulator, int64(seed), nil), experiment.Result{Verdict: v})
+	}
+	for seed, class := range []checker.Class{checker.ClassOrderedLag, checker.ClassDivergent, checker.ClassDivergent, checker.ClassDivergent} {
+		add("push", seed, brokersSaw(class, true))
+		add("kraft", seed, brokersSaw(checker.ClassOrderedLag, seed != 1))
+	}
+	for _, c := range table.cells() {
+		if c.Example.Seed != 2 {
+			t.Errorf("%s shows seed %d", c.System, c.Example.Seed)
+		}
+	}
+}
+
+func TestAComparisonGoesOnWithoutASystemThatRefusesTheTrouble(t *testing.T) {
+	t.Parallel()
+	l := realComparison{on: "local", systems: []string{"etcd", "kraft"}, troubles: []string{troubles.CutOffLeader}, report: cli.NewProgress(io.Discard)}
+	all, err := l.planTroubles(t.Context())
+	if err != nil || len(all) != 1 || len(l.skipped) != 1 || l.table.cells()[0].Refused == "" {
+		t.Errorf("%d runs, skipped %v, %v", len(all), l.skipped, err)
+	}
+}
+
+func TestAComparisonCountsOnlyRunsThatTestedTheTrouble(t *testing.T) {
+	t.Parallel()
+	var table troubleTable
+	add := func(system string, class checker.Class, wasTriggered bool) {
+		v := brokersSaw(class, wasTriggered)
+		v.Paths[BrokerPath].StalenessMS.Max = 7000
+		table.addRun(newTroubleRun(troubles.ReorderedPush, system, systems.Simulator, 1, nil), experiment.Result{Verdict: v})
+	}
+	add("push", checker.ClassDivergent, true)
+	add("push", checker.ClassDivergent, false) // a divergence counts, whatever caused it
+	add("push", checker.ClassOrderedLag, true)
+	add("push", checker.ClassOrderedLag, false)
+	add("kraft", checker.ClassOrderedLag, false)
+	var out strings.Builder
+	if err := reports.CompareTroubles(&out, &reports.Comparison{Troubles: table.cells()}, reports.TextOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	text := strings.Join(strings.Fields(out.String()), " ")
+	if !strings.HasSuffix(text, "reordered-push divergent 2/3 not triggered simulated 1 not triggered") {
+		t.Errorf("the table is wrong, or shows a simulated lag:\n%s", out.String())
+	}
+	if strings.Contains(text, "kraft did not diverge") {
+		t.Errorf("kraft was never tested, but is cleared:\n%s", out.String())
+	}
+}
+
+func TestAComparisonDoesNotPassARunInDoubt(t *testing.T) {
+	t.Parallel()
+	p, err := policy.Parse(policy.File, []byte("version: 1\nrequire: {'*': {'*': none}}\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	stored, err := os.ReadFile("../../stalemate/testdata/stored/b33a7ff/zookeeper/verdict.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	v, err := checker.ParseVerdict(stored, runs.VerdictFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := &compared{options: judge.Options{Policy: p}, asked: map[request]*reports.CompareAnswer{}, notes: map[string]bool{}}
+	c.add(contender{trouble: "storm", system: "zookeeper"}, 1, p.Judge(v, "zookeeper", cli.Now()))
+	if got := c.ruling(nil).Answer; got != checker.Holds {
+		t.Errorf("without a doubt the answer is %s", got)
+	}
+	v.Doubt(checker.CodeRunFailed, "the run failed")
+	c.add(contender{trouble: "storm", system: "zookeeper"}, 2, p.Judge(v, "zookeeper", cli.Now()))
+	if got := c.ruling(nil).Answer; got != checker.Undecided {
+		t.Errorf("with a doubt the answer is %s", got)
+	}
+}

@@ -1,0 +1,167 @@
+package rootcmd
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/cmd/internal/labcmd"
+	"github.com/stalemate-io/stalemate/cmd/internal/runcmd"
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/reading/formats"
+	"github.com/stalemate-io/stalemate/systems/own"
+	"github.com/stalemate-io/stalemate/toys/kraft"
+	"github.com/stalemate-io/stalemate/toys/push"
+)
+
+// This file generates the help topics that list names, such as "stalemate help levels". An error
+// message refers to one of these pages when the valid names are too many to print. Each function
+// listX returns the text of one page.
+
+// addHelpTopics adds these pages to the root command.
+func addHelpTopics(root *cobra.Command) {
+	for _, page := range []struct {
+		name, about string
+		text        func() string
+	}{
+		{"levels", "The consistency levels", listLevels},
+		{"troubles", "The races that --trouble aims at in Kafka", listTroubles},
+		{"exit-codes", "What the exit codes mean", listExitCodes},
+		{"models", "The models of histories", listModels},
+		{"anomalies", "The kinds of anomaly", listAnomalies},
+		{"fields", "The roles of fields in a history", listRoles},
+		{"guards", "Protections in the two models of Kafka", listGuards},
+		{"settings", "The keys of an experiment file", listSettings},
+	} {
+		c := &cobra.Command{Use: page.name, Short: page.about}
+		c.SetHelpFunc(func(c *cobra.Command, args []string) {
+			c.Long = page.text() // built on demand, so that other commands start quickly
+			root.HelpFunc()(c, args)
+		})
+		// If a command has the same name as the page, cobra finds the command first. That happens
+		// with "guards", the old name of "lab guards". Make the help of such a command show the
+		// page.
+		if namesake, _, err := root.Find([]string{page.name}); err == nil && namesake != root {
+			namesake.SetHelpFunc(func(_ *cobra.Command, args []string) { c.HelpFunc()(c, args) })
+		}
+		root.AddCommand(c)
+	}
+}
+
+// nameColumn is where the descriptions of names begin.
+const nameColumn = 26
+
+// listLevels lists the consistency levels in a section for each kind of history. A section has the
+// levels that at least one model of that kind can check.
+func listLevels() string {
+	text := `--require, a policy and the reads of an experiment file take a level.
+docs/reference/verdict.md defines them. The model of a history decides which levels apply.`
+	for _, subject := range []checker.Subject{checker.OfObjects, checker.OfTransactions, checker.OfMessages, checker.OfCoordination} {
+		levels := slices.DeleteFunc(checker.Levels(), func(l checker.Level) bool {
+			// Ask returns an error if the model cannot be checked for the level.
+			canCheck := func(m checker.Model) bool { return m.Subject() == subject && m.Ask(l) == nil }
+			return !slices.ContainsFunc(checker.Models(), canCheck)
+		})
+		meanings := maps.Clone(LevelMeanings)
+		if subject == checker.OfMessages {
+			meanings[checker.OrderedLag] = orderedLagOfMessages
+		}
+		text += cli.HelpSection("Levels of "+string(subject), linesWithMeanings(levels, meanings))
+	}
+	return text
+}
+
+func listExitCodes() string {
+	return runcmd.ExitCodesHelp + `
+
+A promise is the consistency level that the system is expected to keep. Stale
+reads and even divergence exit with 0 if no promise forbids them. To fail on
+more, add --require linearizable, --max-staleness 200ms or --fail-on
+stale-leader,divergence. "stalemate help policy" shows how to keep these in a
+file.
+
+These are the codes of run and check. report exits with 0 once it has written
+its files, and diff exits with 1 if something got worse.`
+}
+
+func listModels() string {
+	var lines []string
+	for _, m := range checker.Models() {
+		lines = append(lines, cli.ListItem(m.String(), ModelMeanings[m.String()], nameColumn))
+	}
+	return `--model takes a model. Without it, the model is detected from the operations.
+docs/reference/histories.md lists the operations of each.` + cli.HelpSection("Models", lines)
+}
+
+func listAnomalies() string {
+	var lines []string
+	for _, kind := range checker.Kinds() {
+		lines = append(lines, cli.ListItem(string(kind), kind.Text(), nameColumn))
+	}
+	return `Verdicts name anomalies by their kind, and so does "allow" in a policy.
+docs/reference/verdict.md says which level each breaks.` + cli.HelpSection("Kinds of anomaly", lines)
+}
+
+// listRoles lists the roles that a field of a history can have, such as the key or the client, with
+// the field names and words that are recognized without a mapping.
+func listRoles() string {
+	const roleColumn = len("  condition  ") // where the lists of names begin
+	table := func(entries map[string][]string) (lines []string) {
+		for _, name := range slices.Sorted(maps.Keys(entries)) {
+			lines = append(lines, cli.ListItem(name, cmp.Or(strings.Join(entries[name], ", "), "(only with --field)"), roleColumn))
+		}
+		return lines
+	}
+	return `--field ROLE=NAME, and "field" in a mapping file, say which field has a role.
+docs/reference/file-formats.md explains them. --strict-input needs no mapping for the
+names and words below. Case and all but letters and digits do not count.` +
+		cli.HelpSection("Roles, and the standard names of their fields", table(formats.StandardNames())) +
+		cli.HelpSection("Meanings and functions, and their standard words", table(formats.StandardWords()))
+}
+
+func listGuards() string {
+	return `--guards-off and --guards-on switch protections of the simulated control planes.
+"stalemate lab guards" shows what they prevent.
+
+` + labcmd.AddedToKafka + cli.HelpSection("Guards of push", linesWithMeanings(push.GuardNames(), GuardMeanings)) +
+		cli.HelpSection("Guards of kraft", linesWithMeanings(kraft.GuardNames(), GuardMeanings)) +
+		cli.HelpSection("Optional guards of kraft", linesWithMeanings(kraft.ExtraGuardNames(), GuardMeanings))
+}
+
+// linesWithMeanings returns a list entry for each name, with its description from meanings.
+func linesWithMeanings[S ~string](names []S, meanings map[S]string) (lines []string) {
+	for _, name := range names {
+		lines = append(lines, cli.ListItem(string(name), meanings[name], nameColumn))
+	}
+	return lines
+}
+
+// onePerLine indents each name as an entry of a list.
+func onePerLine(names []string) (lines []string) {
+	for _, name := range names {
+		lines = append(lines, "  "+name)
+	}
+	return lines
+}
+
+// listSettings lists the keys of an experiment file: the YAML file in which users describe their
+// own system, which package own reads.
+func listSettings() string {
+	keys := own.Keys()
+	var flags []string
+	x := experiment.New(&own.System{})
+	for _, s := range x.Settings() {
+		if !slices.Contains(keys, s.Name) {
+			flags = append(flags, s.Name)
+		}
+	}
+	slices.Sort(flags)
+	return `An experiment file describes a system, and may set the flags of "stalemate run".
+docs/reference/experiment-files.md explains the keys. "stalemate init" writes an example.` +
+		cli.HelpSection("Keys that describe the system", onePerLine(keys)) + cli.HelpSection("Keys that set a flag", onePerLine(flags))
+}

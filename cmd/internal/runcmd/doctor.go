@@ -1,0 +1,301 @@
+package runcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os/exec"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/internal/text/suggest"
+	"github.com/stalemate-io/stalemate/places/docker"
+	"github.com/stalemate-io/stalemate/places/kubernetes"
+	"github.com/stalemate-io/stalemate/places/packages"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// finding is one thing that a run may need.
+type finding struct {
+	Name     string `json:"name"`
+	Found    bool   `json:"found"`
+	Required bool   `json:"required"` // for a run against local ZooKeeper servers
+	Version  string `json:"version,omitempty"`
+	Where    string `json:"where,omitempty"`
+	// Files are all files that it runs from, if there is more than one.
+	Files []string `json:"files,omitempty"`
+	Note  string   `json:"note,omitempty"`
+	Get   string   `json:"get,omitempty"` // the command or setting that helps
+}
+
+// Diagnosis is the output of doctor --json.
+type Diagnosis struct {
+	LocalZooKeeper bool      `json:"local_zookeeper"`
+	Findings       []finding `json:"findings"`
+}
+
+func NewDoctor(all []systems.System) *cobra.Command {
+	var asJSON bool
+	var get []string
+	var pods kubernetes.Choice
+	software := softwareOf(all)
+	c := &cobra.Command{
+		Use:   "doctor",
+		Short: "Check whether this machine has the software to test real servers",
+		Long: `doctor shows which systems this machine can run, and what is missing for the
+others. It looks for their servers, and for Java, Go, kcat and a Docker engine.
+The simulator and "stalemate check" need none of these.
+
+--get gets the software that you list, if it is missing. It downloads ZooKeeper
+and Kafka as jars, and verifies their checksums. That uses Maven if it is
+installed, else the repository in MVNW_REPOURL or the mirror in your Maven
+settings.
+
+Other software comes as packages. On Debian, Ubuntu and similar systems, --get
+unpacks them into a folder of yours. That does not need root, and starts no
+service. With Homebrew, it installs them. On other systems, it prints the command.
+
+"--get kafka" gets both kafka-zk and kafka-kraft, and the Java and ZooKeeper that
+they need. Kafka 4 needs Java 17. To choose other versions, set KAFKA_ZK_VERSION
+and KAFKA_KRAFT_VERSION.
+
+The exit code is 0 if ZooKeeper can run on this machine, and 3 if it cannot. With
+--get, it is 0 if all the software that you listed is available afterwards.
+
+--pods checks pods of Kubernetes instead: your permissions, the security level of
+their namespace, and the image of the helpers that a run adds to them. The exit
+code is then 0 if all faults are possible.`,
+		Example: `  stalemate doctor
+  stalemate doctor --get java,zookeeper
+  stalemate doctor --pods statefulset/zk --namespace staging
+  ZOOKEEPER_HOME=~/apache-zookeeper-3.9.3-bin stalemate doctor
+  stalemate doctor --json | jq .local_zookeeper`,
+		Args: cli.ExpectArguments(0, 0),
+		RunE: func(c *cobra.Command, _ []string) error {
+			if len(get) > 0 {
+				return getSoftware(c.Context(), c.ErrOrStderr(), get, software)
+			}
+			if pods.Pods != nil {
+				return diagnosePods(c, pods, asJSON)
+			}
+			d := diagnose(c.Context(), all)
+			var err error
+			if asJSON {
+				err = cli.PrintJSON(c.OutOrStdout(), d)
+			} else {
+				err = d.print(c.OutOrStdout())
+			}
+			if err != nil {
+				return cli.ExitWith(cli.ExitFailed, err)
+			}
+			if !d.LocalZooKeeper {
+				return cli.ExitWith(cli.ExitFailed, nil)
+			}
+			return nil
+		},
+	}
+	c.Flags().BoolVar(&asJSON, "json", false, "print the findings as JSON")
+	c.Flags().StringSliceVar(&get, "get", nil, "software to get if it is missing, separated by commas: "+strings.Join(namesOf(software), ", "))
+	addPodCheckFlags(c, &pods)
+	c.MarkFlagsMutuallyExclusive("json", "get")
+	return c
+}
+
+// softwareOf returns what doctor can find and get: what the systems need, and then what faults need.
+func softwareOf(all []systems.System) (software []systems.Software) {
+	for _, system := range all {
+		if needed := systems.SystemAbilitiesOf(system).Software; needed != nil {
+			for _, s := range needed() {
+				if !slices.ContainsFunc(software, func(other systems.Software) bool { return other.Name == s.Name }) {
+					software = append(software, s)
+				}
+			}
+		}
+	}
+	return append(software, faketimeSoftware())
+}
+
+// namesOf returns the names that --get accepts.
+func namesOf(software []systems.Software) (names []string) {
+	for _, s := range software {
+		if s.Group != "" && !slices.Contains(names, s.Group) {
+			names = append(names, s.Group)
+		}
+		names = append(names, s.Name)
+	}
+	return names
+}
+
+func diagnose(ctx context.Context, all []systems.System) Diagnosis {
+	d := Diagnosis{LocalZooKeeper: true}
+	for _, s := range softwareOf(all) {
+		in, err := s.Find(ctx)
+		d.LocalZooKeeper = d.LocalZooKeeper && (err == nil || !s.Required)
+		d.Findings = append(d.Findings, whyMissing(finding{
+			Name: s.Title, Found: err == nil, Required: s.Required, Version: in.Version, Where: in.Where, Files: in.Files, Note: in.Note,
+		}, err))
+	}
+	engine := FindDocker(ctx, all)
+	d.Findings = append(d.Findings, engine, findGo(ctx), findKcat(ctx), diagnoseDiskFaults(ctx, engine), diagnoseNamespaces())
+	return d
+}
+
+// getSoftware installs the named software that is missing.
+func getSoftware(ctx context.Context, w io.Writer, wanted []string, software []systems.Software) error {
+	names := namesOf(software)
+	for _, name := range wanted {
+		if !slices.Contains(names, name) {
+			return fmt.Errorf("--get %s: %s", name, suggest.Among(name, names))
+		}
+	}
+	for _, name := range wanted {
+		for _, s := range software {
+			if s.Name != name && s.Group != name {
+				continue
+			}
+			if err := s.Get(ctx, func(text string) { fmt.Fprintln(w, text) }); err != nil {
+				return cli.ExitWith(cli.ExitFailed, err)
+			}
+		}
+	}
+	fmt.Fprintf(w, "Ready to use: %s\n", strings.Join(wanted, ", "))
+	return nil
+}
+
+// whyMissing adds to a finding why the software is missing, and how to get it.
+func whyMissing(f finding, err error) finding {
+	var missing *packages.MissingError
+	if errors.As(err, &missing) {
+		f.Note, f.Get = fmt.Sprintf("%s not found (%s)", missing.What, missing.Looked), missing.Get
+	} else if err != nil {
+		f.Note = err.Error()
+	}
+	return f
+}
+
+// lookTimeout limits each check of something that might not answer.
+const lookTimeout = 3 * time.Second
+
+// FindDocker asks the engine for its version; the command line tool is not needed.
+func FindDocker(ctx context.Context, all []systems.System) finding {
+	f := finding{Name: "Docker engine", Get: "https://docs.docker.com/engine/install, or set DOCKER_HOST"}
+	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
+	defer cancel()
+	engine, err := docker.Connect(ctx)
+	if err != nil {
+		f.Note = err.Error()
+		var absent *docker.AbsentError
+		if errors.As(err, &absent) {
+			f.Where, f.Note = absent.Host, fmt.Sprintf("not usable at %s: %v", absent.Host, absent.Err)
+		}
+		if errors.Is(err, fs.ErrPermission) { // there is one, and the error has the remedy
+			f.Note, f.Get = err.Error(), ""
+		}
+		return f
+	}
+	defer engine.Close()
+	f.Version, f.Where = engine.Version(), engine.Host()
+	if err := engine.CheckProgram(ctx); err != nil {
+		f.Note, f.Get = fmt.Sprintf("%s answers, but %v", f.Version, err), "set "+docker.ProgramVariable
+		return f
+	}
+	f.Found, f.Get = true, ""
+	var notes []string
+	for _, s := range all {
+		if toPull := systems.SystemAbilitiesOf(s).ImageToPull; toPull != nil {
+			if image := toPull(ctx); image != "" {
+				notes = append(notes, fmt.Sprintf("run %s --on docker will pull %s, unless --image names another", s.Describe().Name, image))
+			}
+		}
+	}
+	f.Note = strings.Join(notes, "; ")
+	return f
+}
+
+func findGo(ctx context.Context) finding {
+	f := finding{Name: "Go", Get: "https://go.dev/dl"}
+	path, err := exec.LookPath("go")
+	if err != nil {
+		f.Note = "not in PATH; needed only to build stalemate"
+		return f
+	}
+	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
+	defer cancel()
+	out, err := exec.CommandContext(ctx, path, "env", "GOVERSION").Output()
+	if err != nil {
+		f.Note = fmt.Sprintf("%s env GOVERSION: %v", path, err)
+		return f
+	}
+	f.Found, f.Get = true, ""
+	f.Version, f.Where = strings.TrimPrefix(strings.TrimSpace(string(out)), "go"), path
+	return f
+}
+
+func findKcat(ctx context.Context) finding {
+	f := finding{Name: "kcat", Get: "apt-get install kcat, or brew install kcat"}
+	path, err := exec.LookPath("kcat")
+	if err != nil {
+		f.Note = "not in PATH; kcat -L -b shows which leaders a broker believes in"
+		return f
+	}
+	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
+	defer cancel()
+	out, err := exec.CommandContext(ctx, path, "-V").CombinedOutput()
+	if err != nil {
+		f.Note = fmt.Sprintf("%s -V: %v", path, err)
+		return f
+	}
+	f.Found, f.Get, f.Where = true, "", path
+	for _, line := range strings.Split(string(out), "\n") {
+		if version, ok := strings.CutPrefix(line, "Version "); ok {
+			f.Version, _, _ = strings.Cut(version, " ")
+		}
+	}
+	return f
+}
+
+func printFindings(w io.Writer, findings []finding) error {
+	for _, f := range findings {
+		mark := "ok"
+		switch {
+		case !f.Found && f.Required:
+			mark = "MISSING"
+		case !f.Found:
+			mark = "absent"
+		}
+		const column = 24
+		text := f.Note
+		if f.Found {
+			text = fmt.Sprintf("%-10s %s", f.Version, f.Where)
+		}
+		if _, err := fmt.Fprintf(w, "%-8s %-14s %s\n", mark, f.Name, cli.HangingIndent(column, text)); err != nil {
+			return err
+		}
+		if f.Found && f.Note != "" {
+			fmt.Fprintf(w, "%*s%s\n", column, "", cli.HangingIndent(column, f.Note))
+		}
+		if f.Get != "" {
+			fmt.Fprintf(w, "%*s%s\n", column, "", cli.HangingIndent(column, "get it: "+f.Get))
+		}
+	}
+	return nil
+}
+
+func (d Diagnosis) print(w io.Writer) error {
+	if err := printFindings(w, d.Findings); err != nil {
+		return err
+	}
+	answer := "This machine can run local ZooKeeper servers."
+	if !d.LocalZooKeeper {
+		answer = "This machine cannot run local ZooKeeper servers yet."
+	}
+	_, err := fmt.Fprintf(w, "\n%s (%s/%s)\n", answer, runtime.GOOS, runtime.GOARCH)
+	return err
+}

@@ -1,0 +1,141 @@
+package runcmd
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/hunt"
+	"github.com/stalemate-io/stalemate/internal/hunt/servers"
+	"github.com/stalemate-io/stalemate/nemesis"
+	"github.com/stalemate-io/stalemate/places/kubernetes"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+// This file prepares run and hunt for --pods, which tests a cluster in the user's Kubernetes pods.
+// Faults are injected by helpers: ephemeral containers that stalemate adds to each pod. Before
+// that, the pods are shown to the user, who has to confirm. --dry-run stops after printing the
+// plan.
+
+// addDryRunFlag adds --dry-run to a command that has --pods.
+func addDryRunFlag(set *pflag.FlagSet) {
+	if set.Lookup("pods") == nil {
+		return
+	}
+	set.Bool("dry-run", false, "with --pods, check the permissions and print the plan, but change nothing")
+	cli.SetFlagGroup(set, systems.GroupFaults, "dry-run")
+	cli.OnlyWith(set, "--pods", "", "dry-run") // refuse it without --pods
+}
+
+func isDryRun(c *cobra.Command) bool {
+	dry, _ := c.Flags().GetBool("dry-run")
+	return dry
+}
+
+// prepareRunInPods finds and confirms the pods of a run. goOn reports whether the run should start.
+// It is true for a run without --pods, and false after an error or a dry run.
+func prepareRunInPods(c *cobra.Command, x *experiment.Experiment) (goOn bool, err error) {
+	if x.Pods == "" {
+		return true, nil
+	}
+	pods, _, err := findAndConfirmPods(c, x)
+	if err != nil || !isDryRun(c) {
+		return err == nil, err
+	}
+	if err := x.Rehearse(c.Context(), pods.Names(), c.OutOrStdout()); err != nil {
+		return false, cli.ExitWith(cli.ExitUsage, err)
+	}
+	return false, nil
+}
+
+// prepareHuntInPods finds and confirms the pods of a hunt, and makes all its trials share these
+// pods and their helpers. The caller must call end after the hunt, to stop the helpers. end is nil
+// if the hunt should not start, after an error or a dry run.
+func prepareHuntInPods(c *cobra.Command, h *hunt.Hunt, trials *servers.Lab, x experiment.Experiment) (end func(), err error) {
+	// Each trial (one run of the hunt) chooses its own faults. So check the pods' permissions for
+	// all faults that a trial may choose, and ignore the faults in x.
+	x.Faults = "none"
+	x.Schedule = ""
+	// A shape says which faults a cluster allows. The pods have not been found yet, so use the last
+	// of the system's shapes, which describes the user's containers or pods in general.
+	shapes := experiment.Shapes(x.System)
+	faults, err := h.PossibleFaults(shapes[len(shapes)-1])
+	if err != nil {
+		return nil, err
+	}
+	pods, needs, err := findAndConfirmPods(c, &x, faults...)
+	if err != nil {
+		return nil, err
+	}
+	if isDryRun(c) {
+		var kinds []string
+		for _, f := range faults {
+			kind := f.Name()
+			// By default there are hundreds of combinations of action and target, so list only the
+			// actions.
+			if h.Faults == "" && f.Target() != "" {
+				kind = f.Action()
+			}
+			if !slices.Contains(kinds, kind) {
+				kinds = append(kinds, kind)
+			}
+		}
+		_, err := fmt.Fprintf(c.OutOrStdout(), "for %v, trials choose from these faults, as far as the cluster can have them: %s\n", h.For, strings.Join(kinds, ", "))
+		return nil, err
+	}
+	fresh := trials.New
+	trials.New = func() (experiment.Experiment, error) {
+		trial, err := fresh()
+		trial.UsePods(pods)
+		return trial, err
+	}
+	endHelpers := pods.KeepHelpers(needs)
+	return func() {
+		if err := endHelpers(); err != nil {
+			_ = cli.PrintMessage(c.ErrOrStderr(), "warning: "+err.Error())
+		}
+	}, nil
+}
+
+// findAndConfirmPods finds the pods of an experiment, and prints them. It checks that Kubernetes
+// permits the experiment's faults and extraFaults, and returns what these faults need. If there is
+// any fault, it asks for confirmation, except with --yes or --dry-run.
+func findAndConfirmPods(c *cobra.Command, x *experiment.Experiment, extraFaults ...nemesis.Fault) (pods *kubernetes.Pods, needs kubernetes.Needs, err error) {
+	var hasFaults bool
+	if pods, err = x.FindPods(c.Context()); err == nil {
+		needs, hasFaults, err = x.PodNeeds(extraFaults...)
+	}
+	if err == nil {
+		err = pods.Check(c.Context(), needs)
+	}
+	if err != nil {
+		return nil, needs, cli.ExitWith(cli.FailureCode(err), err)
+	}
+	if isDryRun(c) {
+		printPods(c.OutOrStdout(), pods, needs)
+		return pods, needs, nil
+	}
+	printPods(c.ErrOrStderr(), pods, needs)
+	if !hasFaults || hasYesFlag(c) {
+		return pods, needs, nil
+	}
+	if err := askForConfirmation(c, cmp.Or(x.Name, x.System.Describe().Name), "injects faults into these pods", "--dry-run lists the faults"); err != nil {
+		return nil, needs, cli.ExitWith(cli.ExitUsage, err)
+	}
+	return pods, needs, nil
+}
+
+func printPods(w io.Writer, pods *kubernetes.Pods, needs kubernetes.Needs) {
+	fmt.Fprintf(w, "%s, pods %s\n", pods.Where(), strings.Join(pods.Names(), ", "))
+	fmt.Fprintln(w, "Each pod gets helpers, as ephemeral containers. They end with the run, but Kubernetes\nkeeps their record until the pod is replaced.")
+	for _, risk := range pods.Risks(needs) {
+		_ = cli.PrintMessage(w, "warning: "+risk)
+	}
+}

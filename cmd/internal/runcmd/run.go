@@ -1,0 +1,234 @@
+package runcmd
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/cmd/internal/commandline"
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/troubles"
+	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/own"
+)
+
+var ExitCodesHelp = cli.ExitCodesHelp(map[int]string{
+	cli.ExitHolds:     "every promise was kept",
+	cli.ExitViolated:  "a promise was broken",
+	cli.ExitUndecided: "undecided: there was not enough time, memory or information",
+	cli.ExitFailed:    "the run failed, or nothing could be checked",
+})
+
+// NewRun returns the command that groups the systems that can be run; each is a
+// separate command, since each has its own settings.
+func NewRun(all []systems.System) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "run SYSTEM | run FILE.yaml",
+		Short: "Test a system: run clients, inject faults, check what clients saw",
+		Long: `run starts a system, runs clients against it while it injects faults, and checks
+what the clients saw. It saves each run in a folder below ./store.
+
+  stalemate run zookeeper --faults isolate-leader --time 20s
+
+Name the system first. These flags are the most common, and "stalemate run
+SYSTEM --help" lists all:
+
+  --time 20s                how long clients run
+  --faults isolate-leader   what goes wrong, here a network partition around
+                            the leader; see "stalemate help faults"
+  --compose compose.yml     test the cluster of your Docker Compose file
+  --on connect --addr HOST:PORT
+                            test a cluster that already runs, without faults
+  --size 5                  number of servers
+
+Clients try each way to read that the system offers, such as from the leader or
+from any replica. Results call these read paths. Each path has a promise: the
+consistency level that it is expected to keep.
+
+"stalemate doctor" says which servers are installed, and how to get the others.
+push and kraft are simulated, and need nothing.
+
+FILE.yaml describes your own system: how to start its nodes, and a client in any
+language. "stalemate init" creates one. Like a Makefile, it contains commands
+that are executed. So only run files that you trust.
+
+Press Ctrl-C once to stop the clients, heal all faults and check what was
+recorded. Press it twice to kill everything at once.
+
+` + ExitCodesHelp,
+		Example: `  stalemate run etcd --size 5 --faults isolate-leader --time 1m
+  stalemate run kafka --compose compose.yml
+  stalemate run etcd --on connect --addr etcd1:2379,etcd2:2379,etcd3:2379
+  stalemate run experiment.yaml`,
+		// The flags after a file belong to the system that it describes.
+		DisableFlagParsing: true,
+		RunE: commandline.WithFile(func(x experiment.Experiment) *cobra.Command {
+			of := NewRunOfFile(x)
+			cli.RetryFailedRuns(of)
+			return of
+		}),
+	}
+	for _, s := range all {
+		x := experiment.New(s)
+		c.AddCommand(newRunOf(&x))
+	}
+	return c
+}
+
+// NewRunOfFile returns the command that runs the system of a file, or prints what it
+// would do.
+func NewRunOfFile(x experiment.Experiment) *cobra.Command {
+	c := newRunOf(&x)
+	c.Use = "FILE.yaml"
+	of, ok := x.System.(*own.System)
+	if !ok { // the file uses the client of a built-in system
+		return c
+	}
+	var try bool
+	f := c.Flags()
+	f.BoolVar(&try, "try", false, "only start the nodes, check each operation, and print one write and one read on each read path; of an election, show who leads")
+	if x.Pods == "" { // for which newRunOf has added it
+		f.Bool("dry-run", false, "print the planned faults and their commands without running them")
+	}
+	if of.IsElection() {
+		f.Lookup("time").Usage = "repeat the faults for this long; without this flag, the run ends when each has been injected once"
+	}
+	cli.SetFlagGroup(f, systems.GroupCluster, "try")
+	cli.SetFlagGroup(f, systems.GroupFaults, "dry-run")
+	run := c.RunE
+	c.RunE = func(c *cobra.Command, args []string) error {
+		x.AdjustFileToGiven(f.Changed)
+		required, err := cli.JudgeOptions(c, checker.Options{})
+		if err != nil {
+			return err
+		}
+		x.Required = required.Required() // a dry run shows that these can lengthen the faults
+		if _, err := x.FindPods(c.Context()); err != nil {
+			return cli.ExitWith(cli.FailureCode(err), err)
+		}
+		switch {
+		case x.Pods != "" && (!try || isDryRun(c)):
+			return run(c, args)
+		case try:
+			if err := of.TryWith(c.Context(), x.Place, x.Workload, x.Preflight(), c.OutOrStdout()); err != nil {
+				return cli.ExitWith(cli.ExitFailed, err)
+			}
+			return nil
+		case isDryRun(c):
+			if err := x.Rehearse(c.Context(), of.Nodes(), c.OutOrStdout()); err != nil {
+				return cli.ExitWith(cli.ExitUsage, err)
+			}
+			return nil
+		}
+		if x.Place == systems.Connected && (x.Schedule != "" || !slices.Contains([]string{"", "none"}, x.Faults)) && !hasYesFlag(c) {
+			err := x.Rehearse(c.Context(), of.Nodes(), io.Discard) // do not confirm the impossible
+			if err == nil {
+				err = askForConfirmation(c, x.System.Describe().Name, "injects faults into nodes that stalemate did not start", "--dry-run lists them")
+			}
+			if err != nil {
+				return cli.ExitWith(cli.ExitUsage, err)
+			}
+		}
+		return run(c, args)
+	}
+	return c
+}
+
+// newRunOf returns the command that runs one system. Its flags only change the
+// experiment.
+func newRunOf(x *experiment.Experiment) *cobra.Command {
+	var asJSON bool
+	var maxStaleness cli.LimitValue
+	d := x.System.Describe()
+	c := &cobra.Command{
+		Use: d.Name, Short: d.About, Long: cmp.Or(d.Long, d.About+".") + readPaths(d.Workloads[0].Paths, x.Keys), Example: d.Example,
+		Args: cli.ExpectArguments(0, 0),
+		RunE: func(c *cobra.Command, _ []string) error {
+			if err := applyServerVersion(c, x); err != nil {
+				return err
+			}
+			for _, name := range x.IgnoredByTrouble(c.Flags().Changed) {
+				cli.WarnIgnored(c, name, "a trouble has its own faults and times; edit the "+experiment.ScheduleFile+" of its run, and add --schedule")
+			}
+			x.AdjustToGiven(c.Flags().Changed)
+			o, err := cli.JudgeOptions(c, checker.Options{MaxStaleness: time.Duration(maxStaleness)})
+			if err != nil {
+				return err
+			}
+			x.Required = o.Required()
+			if err := confirmKills(c, *x); err != nil {
+				return err
+			}
+			if goOn, err := prepareRunInPods(c, x); !goOn {
+				return err
+			}
+			r, err := Conduct(c.Context(), cli.NewProgress(c.ErrOrStderr()), *x)
+			return announce(c, *x, o, r, err, asJSON)
+		},
+	}
+	f := c.Flags()
+	cli.BindSettings(f, d.Places, x.Settings())
+	markFaultsDefaultAsReal(f, d.Places)
+	addServerVersionFlag(c, x.System)
+	addYesFlag(f, x.System)
+	addDryRunFlag(f)
+	cli.AddMaxOutageFlag(f)
+	cli.AddVerboseFlag(c)
+	cli.SetFlagGroup(f, cli.GroupOutput, "verbose")
+	if f.Lookup("schedule") != nil {
+		for _, random := range []string{"faults", "fault-every", "fault-for", "fault-rest", "faults-at-once", "depose-within"} {
+			c.MarkFlagsMutuallyExclusive("schedule", random)
+		}
+	}
+	f.StringVar(&x.Store, "store", x.Store, "`folder` in which runs are kept")
+	f.StringVar(&x.Name, "name", x.Name, "name of the run and its folder in the store (default: made from the system and its settings)")
+	f.DurationVar(&x.CheckTimeout, "timeout", 0, "time limit for the whole check of the history (default: 5m)")
+	f.StringVar((*string)(&x.Engine), "engine", "auto", "search engine for linearizability: auto, fast, windowed or porcupine")
+	f.BoolVar(&asJSON, "json", false, "print the verdict as JSON")
+	f.Var(&maxStaleness, "max-staleness", "maximum staleness of a read, such as 500ms")
+	cli.Annotate(f.Lookup("max-staleness"), cli.RareAnnotation, "true")
+	if f.Lookup("trouble") != nil { // the help of such a command shows --fail-on instead
+		cli.Annotate(f.Lookup("require"), cli.RareAnnotation, "true")
+	}
+	cli.SetFlagGroup(f, cli.GroupCheck, "max-staleness", "timeout", "engine")
+	cli.SetFlagGroup(f, cli.GroupOutput, "store", "name", "json")
+	return c
+}
+
+// readPaths lists the values of --read: what each path promises to clients of this many keys, and
+// what it does.
+func readPaths(paths []systems.Path, keys int) string {
+	promises := systems.Promises(paths, keys)
+	t := reports.NewTable("--read", "promise", "how clients read")
+	for _, p := range paths {
+		if p.Text != "" {
+			t.Row(p.Name, promises[p.Name], p.Text)
+		}
+	}
+	if t.Len() == 0 {
+		return ""
+	}
+	t.Indent = "  "
+	return "\n\nThe read paths, and the consistency level that each is checked for:\n\n" + strings.TrimSuffix(t.String(), "\n")
+}
+
+// Conduct runs an experiment, prints its progress and ends everything on a second
+// interrupt.
+func Conduct(ctx context.Context, report *cli.Progress, x experiment.Experiment) (experiment.Result, error) {
+	report.WithoutClients = x.Workload == systems.ElectionWorkload
+	_, report.MayEndEarly = troubles.Named(x.Trouble)
+	guard := cli.NewInterruptGuard(report)
+	defer guard.Release()
+	return experiment.Run(ctx, x, experiment.Watch{
+		Say:   func(text string) { report.Say("%s", text) },
+		Fault: report.Fault, Awaiting: report.Awaiting, Load: report.Load, Started: guard.Holds,
+	})
+}

@@ -1,0 +1,103 @@
+package runcmd
+
+import (
+	"errors"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/places/local"
+	"github.com/stalemate-io/stalemate/runs"
+	"github.com/stalemate-io/stalemate/systems"
+)
+
+func TestNextNamesTheTimeoutThatLetsPushesOvertake(t *testing.T) {
+	t.Parallel()
+	v := &checker.Verdict{Tested: &checker.Tested{Faults: make([]checker.TestedFault, 1)}}
+	v.Tested.Faults[0].Name = "late-push"
+	v.Warn(checker.CodeSystemRemark, "a remark")
+	for timeout, want := range map[string]string{"30s": "stalemate run kafka-zk --push-timeout 3s", "3s": "", "": ""} {
+		info := &runs.Info{Settings: map[string]string{"fault-for": "6s", "push-timeout": timeout}}
+		if got := reorderingCommand(&cobra.Command{Use: "kafka-zk"}, info, v); got != want {
+			t.Errorf("with the timeout %q: got %q, want %q", timeout, got, want)
+		}
+	}
+}
+
+var nextCommand = regexp.MustCompile(`(?m)^(?:next)? +(stalemate .*)`)
+
+func TestNextDoesNotGoBackToAShorterRun(t *testing.T) {
+	t.Parallel()
+	c, flags, err := NewRun(experiment.Systems()).Find(strings.Fields("kraft --faults isolate-leader --time 2m"))
+	if err := errors.Join(err, c.ParseFlags(flags)); err != nil {
+		t.Fatal(err)
+	}
+	x := experiment.New(experiment.Named("kraft"))
+	x.Faults = "isolate-leader"
+	x.Trouble = ""
+	x.Load = 2 * time.Minute
+	untested := &checker.Verdict{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}}
+	if got := staleLeaderCommand(c, x, untested); got != "stalemate run kraft --faults isolate-leader --time 4m0s" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestNextHasOnlyFlagsThatThePlaceAccepts(t *testing.T) {
+	t.Parallel()
+	untested := &checker.Verdict{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}}
+	for _, s := range experiment.Systems() {
+		for _, place := range s.Describe().Places {
+			args := []string{"--on", string(place)}
+			if place == systems.Connected {
+				args = append(args, "--addr", "127.0.0.1:1")
+			}
+			x := experiment.New(s)
+			c := newRunOf(&x)
+			if err := c.ParseFlags(args); err != nil {
+				t.Fatal(err)
+			}
+			next := staleLeaderCommand(c, x, untested)
+			if place == systems.Connected {
+				if next != "" {
+					t.Errorf("no fault reaches such a cluster, but got %q", next)
+				}
+				continue
+			}
+			if next == "" && place == systems.Processes && !local.TellsDiallers {
+				continue // outside Linux, the local nodes of some systems cannot be partitioned
+			}
+			again := experiment.New(s)
+			c = newRunOf(&again)
+			if err := errors.Join(c.ParseFlags(strings.Fields(next)), cli.ValidateFlags(c.Flags())); err != nil || next == "" {
+				t.Errorf("%s %s: got %q, %v", c.Name(), args, next, err)
+			}
+		}
+	}
+}
+
+func TestNextNamesAFaultForTheUsersContainers(t *testing.T) {
+	t.Parallel()
+	x := experiment.New(experiment.Named("etcd"))
+	c := newRunOf(&x)
+	if err := errors.Join(c.ParseFlags(strings.Fields("--containers a,b,c --faults none")), cli.ValidateFlags(c.Flags())); err != nil {
+		t.Fatal(err)
+	}
+	untested := &checker.Verdict{Tested: &checker.Tested{LeaderChanges: []checker.LeaderChange{}}}
+	if got := staleLeaderCommand(c, x, untested); !strings.HasPrefix(got, "stalemate run etcd --containers a,b,c --faults ") {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestATrialGetsEachPropertyByItself(t *testing.T) {
+	t.Parallel()
+	got := flagsOfTrials(systems.Setting{Name: "property", To: &systems.Repeated{"security.protocol=SSL", "ssl.ca.location=my ca"}})
+	if len(got) != 2 || got[0].Value != "security.protocol=SSL" || got[1].Value != "ssl.ca.location=my ca" {
+		t.Errorf("got %q", got)
+	}
+}

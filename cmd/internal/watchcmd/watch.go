@@ -1,0 +1,275 @@
+package watchcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/cmd/internal/commandline"
+	"github.com/stalemate-io/stalemate/cmd/internal/notify"
+	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/kafka"
+	"github.com/stalemate-io/stalemate/systems/kafka/watch"
+)
+
+func NewWatch(all []systems.System) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "watch SYSTEM | watch FILE.yaml",
+		Short: "Watch a live cluster: do its nodes agree?",
+		Long: `watch queries the nodes of a live cluster again and again, and raises an alarm
+when they disagree. In Kafka, it only reads. In other systems, it writes one key
+of its own, and removes that key at the end.
+
+FILE.yaml is an experiment file, as for "stalemate run". Its nodes must be
+running already.`,
+		// The flags after a file belong to the system that it describes.
+		DisableFlagParsing: true,
+		RunE:               commandline.WithFile(NewWatchOfFile),
+	}
+	c.AddCommand(newWatchKafka())
+	c.AddCommand(newWatches(all)...)
+	return c
+}
+
+// watchFlags are the settings of a watch of Kafka.
+type watchFlags struct {
+	watching
+	options       kafka.WatchOptions
+	topics        string
+	commandConfig string
+	properties    []string
+	copies        copyFlags
+}
+
+func newWatchKafka() *cobra.Command {
+	f := watchFlags{}
+	c := &cobra.Command{
+		Use:   "kafka --addr HOST:PORT",
+		Short: "Watch whether Kafka's brokers, ZooKeeper and metadata log agree",
+		Long: `Ask each broker once a second who leads each partition. The watch reports brokers
+that are behind, that went back to an old leader, or that serve a partition that
+they no longer lead.
+
+All brokers can agree and still be wrong. --zookeeper and --controllers compare
+them with ZooKeeper and with KRaft's metadata log: topics, ids, replicas, ISRs,
+leaders and brokers. During a migration from ZooKeeper to KRaft, give both. The
+watch then compares configs, ACLs and quotas too, and --once says what a
+rollback would lose or break.
+
+It only reads, and needs permission to describe topics. --controllers also needs
+ClusterAction on the cluster. It supports Kafka 2.1 to 4.x.
+
+` + watchEnds + cli.ExitCodesHelp(map[int]string{
+			cli.ExitHolds:     "the copies agree; with --time, one may have been behind for less than --page-after",
+			cli.ExitViolated:  "the copies disagree, or a migration has stalled or is unsafe to roll back",
+			cli.ExitUndecided: "undecided", cli.ExitFailed: "no broker answered, or --zookeeper or --controllers cannot be used",
+		}),
+		Example: `  stalemate watch kafka --addr broker1:9092
+  stalemate watch kafka --addr broker1:9092 --once
+  stalemate watch kafka --addr broker1:9092 --once --zookeeper zk1:2181/kafka
+  stalemate watch kafka --addr broker1:9092 --once --controllers c1:9093,c2:9093
+  stalemate watch kafka --addr broker1:9092 --time 10m --listen :9404
+  stalemate watch kafka --addr broker1:9092 --notify ./page.sh --store store
+  stalemate watch kafka --addr broker1:9093 --command-config client.properties`,
+		Args: cli.ExpectArguments(0, 0),
+		RunE: func(c *cobra.Command, _ []string) error {
+			err := f.watch(c)
+			return errors.Join(err, cli.ReportFailure(c, err))
+		},
+	}
+	fs := c.Flags()
+	fs.StringSliceVar(&f.options.Bootstrap, "addr", nil, "host:port of one or more brokers, separated by commas")
+	former := pflag.NewFlagSet("", pflag.ContinueOnError) // for a list that does not add to that of --addr
+	former.StringSliceVar(&f.options.Bootstrap, "bootstrap", nil, "")
+	cli.AddFormerName(fs, "addr", "bootstrap", former.Lookup("bootstrap").Value)
+	fs.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
+		if name == "bootstrap-server" { // as in Kafka's own tools
+			name = "bootstrap"
+		}
+		return pflag.NormalizedName(name)
+	})
+	fs.StringVar(&f.commandConfig, "command-config", "", "`file` with the client's settings, as for Kafka's own tools")
+	fs.StringArrayVarP(&f.properties, "property", "X", nil, "client setting as `key=value`, as for kcat; repeatable")
+	fs.DurationVar(&f.options.Interval, "interval", time.Second, "time between two requests to a broker")
+	fs.DurationVar(&f.options.PageAfter, "page-after", 45*time.Second, "how long a broker or another copy may be behind before an alarm is raised")
+	fs.StringVar(&f.topics, "topics", "", "watch only the topics that match this `regexp`")
+	cli.SetFlagGroup(fs, systems.GroupConnection, "addr", "command-config", "property")
+	cli.SetFlagGroup(fs, cli.GroupWatch, "interval", "page-after", "topics")
+	f.bind(c)
+	f.bindReports(c)
+	f.copies.bind(c)
+	for _, name := range []string{"once", "all-metadata", "zookeeper", "controllers", "page-after", "topics", "listen", "notify"} {
+		cli.Annotate(fs.Lookup(name), cli.CommonAnnotation, "true")
+	}
+	_ = c.MarkFlagRequired("addr")
+	return c
+}
+
+// onceAtLeast is the number of rounds that --once needs for an answer.
+const onceAtLeast = 3
+
+// kafkaWatcher takes a step after each round of requests to the brokers.
+type kafkaWatcher struct {
+	flags    *watchFlags
+	brokers  *kafka.Watcher
+	evidence *experiment.KafkaEvidence
+	story    watch.Story
+	alarms   watch.Alarms
+	rounds   int
+	last     *watch.State
+	// copies compares all metadata beside the rounds. It is nil unless a flag asks for that.
+	copies *copyWatch
+}
+
+func (f *watchFlags) watch(c *cobra.Command) (err error) {
+	w := &kafkaWatcher{flags: f, alarms: watch.Alarms{PageAfter: f.options.PageAfter}}
+	if f.store != "" {
+		f.options.Heard = func(r watch.Round) { w.evidence.Heard(r) }
+	}
+	comparison, err := f.check(c)
+	if err != nil {
+		return cli.ExitWith(cli.ExitUsage, err)
+	}
+	if w.brokers, err = kafka.NewWatcher(c.Context(), f.options); err != nil {
+		return cli.ExitWith(cli.ExitFailed, err)
+	}
+	if comparison != nil {
+		w.copies = newCopyWatch(*comparison, w.brokers)
+		f.patient = true
+	}
+	w.evidence = experiment.NewKafkaEvidence(f.store, w.brokers, f.options.PageAfter)
+	return f.watchWith(c, w)
+}
+
+func (w *kafkaWatcher) run(ctx context.Context, next func(step) bool) {
+	w.brokers.Run(ctx, func(s *watch.State) bool { return next(w.step(ctx, s)) })
+}
+
+func (w *kafkaWatcher) step(ctx context.Context, s *watch.State) step {
+	w.last = s
+	w.rounds++
+	if w.copies != nil {
+		w.copies.afterRound(ctx, s)
+	}
+	now := step{
+		lines: w.story.Next(s), ready: w.rounds >= onceAtLeast && !s.Pending,
+		screen:  func(lasted time.Duration) string { return screen(w.brokers, s, lasted) },
+		metrics: func(to io.Writer) error { return s.WriteMetrics(to, w.brokers.Cluster, w.brokers.Began.Add(s.At)) },
+	}
+	changed := w.alarms.Next(s)
+	var folders map[string]string
+	if w.flags.store != "" {
+		var err error
+		if folders, err = w.evidence.Next(ctx, s, changed); err != nil {
+			now.lines = append(now.lines, "--store failed: "+err.Error())
+		}
+	}
+	for _, a := range changed {
+		now.tell(noticeOf(w.brokers.Cluster, a), folders)
+	}
+	if w.copies != nil {
+		w.copies.addToStep(&now, s.At)
+	}
+	return now
+}
+
+func (w *kafkaWatcher) close(c *cobra.Command) {
+	if failed := w.evidence.Close(context.WithoutCancel(c.Context())); failed != nil {
+		fmt.Fprintln(c.ErrOrStderr(), "--store failed:", failed)
+	}
+	if w.copies != nil {
+		w.copies.close()
+	}
+	_ = w.brokers.Close()
+}
+
+func (w *kafkaWatcher) verdict() watchVerdict {
+	v := watchVerdict{
+		holds:      []string{fmt.Sprintf("%d brokers agree on who leads; partitions: %d", len(w.last.Brokers), w.last.Partitions)},
+		notChecked: []string{"the records in the partitions, and topics that this user may not describe"},
+	}
+	comparesOtherCopy := w.copies != nil && w.copies.hasOtherCopy
+	if comparesOtherCopy { // that copy reveals the topics that the user may not describe
+		v.notChecked = []string{"the records in the partitions"}
+	}
+	if w.flags.topics != "" {
+		v.notChecked = append(v.notChecked, "topics that do not match "+w.flags.topics)
+	}
+	v.violations, v.undecided = w.story.Verdict()
+	if w.flags.once {
+		v.violations, v.undecided = w.last.Verdict()
+	}
+	v.details.Cluster = w.brokers.Cluster
+	if w.copies != nil {
+		w.copies.addToVerdict(&v, !w.flags.once)
+	} else {
+		v.notChecked = append(v.notChecked, "replicas, ISRs and the brokers' addresses (--all-metadata)")
+	}
+	if !comparesOtherCopy {
+		v.notChecked = append(v.notChecked, "whether the brokers agree with ZooKeeper (--zookeeper) or with the metadata log (--controllers)")
+	}
+	return v
+}
+
+// noticeOf returns what a user's command is told about an alarm.
+func noticeOf(cluster string, a watch.Alarm) notify.Notice {
+	x := notify.Notice{Event: notify.Alarm, Key: a.Key, System: "kafka", Cluster: cluster, Text: a.Text, Proof: a.Proof, Time: time.Now()}
+	if len(a.Findings) > 0 {
+		x.Details = a.Findings
+	}
+	switch {
+	case a.Over:
+		x.Event = notify.Resolved
+	case len(a.Findings) == 0:
+		x.Event = notify.Unknown
+	}
+	return x
+}
+
+// check completes the options from the flags. It returns the options for comparing all metadata, or nil.
+func (f *watchFlags) check(c *cobra.Command) (_ *kafkacompare.Options, err error) {
+	if f.options.Interval <= 0 || f.options.PageAfter <= 0 {
+		return nil, errors.New("--interval and --page-after must be positive")
+	}
+	if f.topics != "" {
+		if f.options.Topics, err = regexp.Compile(f.topics); err != nil {
+			return nil, fmt.Errorf("--topics: %w", err)
+		}
+	}
+	if f.options.Access, err = kafka.ReadAccess(f.commandConfig, f.properties); err != nil {
+		return nil, err
+	}
+	if err := f.validateReportFlags(c); err != nil {
+		return nil, err
+	}
+	return f.copies.options(c, f.options)
+}
+
+// screen returns the text for a terminal.
+func screen(w *kafka.Watcher, s *watch.State, lasted time.Duration) string {
+	mode := "ZooKeeper"
+	if w.KRaft {
+		mode = "KRaft"
+	}
+	lines := []string{
+		"", s.Headline(),
+		fmt.Sprintf("cluster: %s (%s), brokers: %d, topics: %d, partitions: %d, watched for %v", w.Cluster, mode, len(s.Brokers), s.Topics, s.Partitions, lasted.Round(time.Second)),
+	}
+	for _, f := range s.Findings {
+		lines = append(lines, "  "+f.String())
+		if proof := f.Proof(); proof != "" {
+			lines = append(lines, "    "+proof)
+		}
+	}
+	return strings.Join(lines, "\n")
+}

@@ -1,0 +1,123 @@
+package watchcmd
+
+import (
+	"context"
+	"errors"
+	"io"
+	"sync"
+	"time"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/notify"
+	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
+	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/systems/kafka"
+	"github.com/stalemate-io/stalemate/systems/kafka/watch"
+)
+
+// This file connects "watch kafka" to package kafkacompare. The basic watch polls the brokers in
+// rounds, and compares only whom they name as partition leaders. With --all-metadata, --zookeeper
+// or --controllers, it also compares whole copies of the metadata: each broker's, ZooKeeper's, and
+// the KRaft metadata log.
+
+// copyWatch runs that comparison in its own goroutine, because reading a large ZooKeeper takes far
+// longer than a round. It learns the brokers' addresses from the rounds, and adds its findings to
+// their output.
+type copyWatch struct {
+	comparison *kafkacompare.Watch
+	brokers    *kafka.Watcher
+	// hasOtherCopy is set if ZooKeeper or the metadata log is compared.
+	hasOtherCopy bool
+	stop         context.CancelFunc // nil until the first round
+	running      sync.WaitGroup
+}
+
+func newCopyWatch(o kafkacompare.Options, brokers *kafka.Watcher) *copyWatch {
+	o.ClusterID = brokers.Cluster
+	return &copyWatch{comparison: kafkacompare.NewWatch(o), brokers: brokers, hasOtherCopy: o.ConnectZooKeeper != nil || o.Controllers != nil}
+}
+
+// afterRound is called after each round, with the state of the basic watch. It updates the list of
+// brokers, and starts the comparison on the first call.
+func (w *copyWatch) afterRound(ctx context.Context, s *watch.State) {
+	// The field Blind says why the basic watch cannot tell whether the brokers agree. With a single
+	// broker it is always set, since there is no second broker to compare with. But if that broker
+	// answers and has topics, we can compare it with ZooKeeper or the metadata log. So clear the
+	// field.
+	singleBrokerAnswers := len(s.Brokers) == 1 && s.Brokers[0].Silence == ""
+	if w.hasOtherCopy && singleBrokerAnswers && s.Topics > 0 {
+		s.Blind = ""
+	}
+	w.comparison.SetBrokers(w.brokers.Addresses())
+	if w.stop == nil {
+		ctx, w.stop = context.WithCancel(ctx)
+		w.running.Go(func() { w.comparison.Run(ctx) })
+	}
+}
+
+// addToStep adds the comparison's results to current, which holds what the watch is about to show
+// after a round: new lines, alarms, metrics and the status screen. lasted is how long the watch has
+// been running.
+func (w *copyWatch) addToStep(current *step, lasted time.Duration) {
+	changes := w.comparison.TakeChanges()
+	current.lines = append(current.lines, changes.Lines...)
+	for _, notice := range changes.Notices {
+		current.notices = append(current.notices, w.noticeOf(notice))
+	}
+	// With --once, the watch prints its verdict as soon as the field ready is true. That needs both
+	// the rounds and the comparison to be done. The rounds count as done after onceAtMost at the
+	// latest. The comparison has no such limit, so the field waiting tells the user how far it is.
+	roundsAreDone := current.ready || lasted >= onceAtMost
+	current.ready = roundsAreDone && w.comparison.IsReady()
+	current.waiting = w.comparison.Progress()
+	current.err = w.comparison.Err()
+	// Append the comparison's metrics and screen to the rounds' own. The new functions call the old
+	// ones through a copy of the step, since they would otherwise call themselves.
+	rounds := *current
+	current.metrics = func(to io.Writer) error { return errors.Join(rounds.metrics(to), w.comparison.WriteMetrics(to)) }
+	current.screen = func(lasted time.Duration) string { return rounds.screen(lasted) + "\n" + w.comparison.Screen() }
+}
+
+// noticeOf converts an alarm of the comparison to the input for the user's --notify command.
+func (w *copyWatch) noticeOf(n kafkacompare.Notice) notify.Notice {
+	notice := notify.Notice{
+		Event: notify.Event(n.Event), Key: n.Key, System: "kafka", Cluster: w.brokers.Cluster, Text: n.Text, Proof: n.Proof, Time: time.Now(),
+	}
+	switch {
+	case n.Differences != nil:
+		notice.Details = n.Differences
+	case n.Hazards != nil:
+		notice.Details = n.Hazards
+	}
+	return notice
+}
+
+func (w *copyWatch) close() {
+	if w.stop != nil {
+		w.stop()
+	}
+	w.running.Wait()
+}
+
+// addToVerdict merges the comparison's verdict into v, the verdict of the rounds. If sinceStart is
+// set, alarms that have ended count too, and not only the present state.
+func (w *copyWatch) addToVerdict(v *watchVerdict, sinceStart bool) {
+	compared := w.comparison.Verdict(sinceStart)
+	// Each of these fields is a list of sentences: what agrees, what differs (Wrong), what is
+	// undecided (Open), and what was not compared.
+	v.holds = compared.Holds // replaces the rounds' statement, since the comparison covers leaders too
+	v.violations = append(compared.Wrong, v.violations...)
+	v.undecided = append(compared.Open, v.undecided...)
+	v.notChecked = append(compared.NotChecked, v.notChecked...)
+	// Gaps are the sentences of Open about copies that could not be read. A failing result does not
+	// print what is undecided, so list them as not checked.
+	if len(v.violations) > 0 {
+		v.notChecked = append(compared.Gaps, v.notChecked...)
+	}
+	v.details.Phase = string(compared.Phase)
+	v.details.PhaseDescription = compared.Phase.Description()
+	v.details.Rollback = compared.Rollback
+	v.details.Differences = compared.Differences
+	for _, h := range compared.Hazards {
+		v.details.Hazards = append(v.details.Hazards, reports.WatchHazard{Kind: string(h.Kind), Text: h.Text, Remedy: h.Remedy})
+	}
+}

@@ -1,0 +1,150 @@
+package watchcmd
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
+	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/kafka"
+	"github.com/stalemate-io/stalemate/systems/zookeeper"
+)
+
+// This file has the flags with which "watch kafka" compares all of Kafka's metadata, and not only
+// the partition leaders. The copies that can be compared are each broker's, ZooKeeper's, and the
+// metadata log of the KRaft controllers. watch_copies.go runs the comparison.
+
+// metadataRequestTimeout is generous, because one response may describe all partitions of a large cluster.
+const metadataRequestTimeout = 10 * time.Second
+
+// copyFlags holds the values of these flags.
+type copyFlags struct {
+	allMetadata      bool
+	zooKeeperConnect string
+	zooKeeper        *zookeeper.System
+	znodeRate        float64
+	controllers      []string
+	controllerConfig string
+}
+
+func (f *copyFlags) bind(c *cobra.Command) {
+	fs := c.Flags()
+	fs.BoolVar(&f.allMetadata, "all-metadata", false, "also compare topic ids, partition counts, replicas, ISRs and brokers' addresses among the brokers")
+	fs.StringVar(&f.zooKeeperConnect, "zookeeper", "", "also compare with ZooKeeper at these `addresses`, host:port,…[/chroot] as in zookeeper.connect; implies --all-metadata")
+	fs.StringSliceVar(&f.controllers, "controllers", nil, "also compare with the metadata log of the KRaft controllers at these `addresses`, host:port,…; implies --all-metadata")
+	fs.Float64Var(&f.znodeRate, "compare-rate", kafkacompare.DefaultZnodeRate, "maximum number of requests per second to ZooKeeper")
+	fs.StringVar(&f.controllerConfig, "controller-config", "", "`file` with the client's settings for the controllers' listener (default: the settings for the brokers)")
+	cli.SetFlagGroup(fs, cli.GroupWatch, "all-metadata", "zookeeper", "controllers", "compare-rate")
+	cli.SetFlagGroup(fs, systems.GroupConnection, "controller-config")
+	cli.ListFirstInGroup(fs, "all-metadata", "zookeeper", "controllers")
+	// --compare-rate is refused without --zookeeper, and --controller-config without --controllers.
+	cli.OnlyWith(fs, "--zookeeper", "", "compare-rate")
+	cli.OnlyWith(fs, "--controllers", "", "controller-config")
+
+	// The flags for logging in to ZooKeeper have the same names as in "watch zookeeper", because
+	// the advice in connection errors refers to those names.
+	f.zooKeeper = zookeeper.NewSystem()
+	login := f.zooKeeper.Access.Settings()
+	for i := range login {
+		login[i].Usage = "for ZooKeeper: " + login[i].Usage
+		login[i].Beside = "zookeeper" // the flag needs --zookeeper
+	}
+	cli.BindSettings(fs, nil, login)
+}
+
+// options validates the flags, and returns the options for the comparison, or nil if none was
+// requested. ClusterID is left for newCopyWatch to set.
+func (f *copyFlags) options(c *cobra.Command, brokers kafka.WatchOptions) (*kafkacompare.Options, error) {
+	// Test whether the flags were given, not whether they have a value. An empty value is usually a
+	// variable that a script forgot to set. It must be an error, since a pass without that copy
+	// would mislead.
+	hasZooKeeper := c.Flags().Changed("zookeeper")
+	hasControllers := c.Flags().Changed("controllers")
+	if !f.allMetadata && !hasZooKeeper && !hasControllers {
+		return nil, nil
+	}
+	o := &kafkacompare.Options{
+		Topics: brokers.Topics, Interval: brokers.Interval, MaxDelay: brokers.PageAfter, ZnodeRate: f.znodeRate,
+		ConnectBroker: func(address string) kafkacompare.BrokerConnection {
+			return kafka.NewReadConnection(address, brokers.Access, metadataRequestTimeout)
+		},
+	}
+	var err error
+	if hasZooKeeper {
+		err = f.addZooKeeper(o)
+	}
+	if err == nil && hasControllers {
+		err = f.addControllers(o, brokers.Access)
+	}
+	return o, err
+}
+
+// parseAddresses trims the addresses that were given to a flag. It returns an error unless there is
+// at least one, and each has a host and a port.
+func parseAddresses(flag string, texts []string) (addresses []string, err error) {
+	for _, text := range texts {
+		address := strings.TrimSpace(text)
+		host, port, err := net.SplitHostPort(address)
+		if err != nil || host == "" || port == "" {
+			return nil, fmt.Errorf("--%s %q: expected host:port", flag, address)
+		}
+		addresses = append(addresses, address)
+	}
+	if addresses == nil {
+		return nil, fmt.Errorf("--%s: expected host:port, found nothing", flag)
+	}
+	return addresses, nil
+}
+
+// addZooKeeper parses --zookeeper, which has the syntax of Kafka's zookeeper.connect, and sets up
+// the connection in o.
+func (f *copyFlags) addZooKeeper(o *kafkacompare.Options) (err error) {
+	if !(f.znodeRate >= 1) { // also refuses NaN
+		return errors.New("--compare-rate must be at least 1")
+	}
+	hosts, chroot, _ := strings.Cut(f.zooKeeperConnect, "/")
+	o.Chroot = strings.TrimSuffix(path.Clean("/"+chroot), "/")
+	servers := strings.Split(hosts, ",")
+	for i, server := range servers {
+		if server != "" && !strings.Contains(server, ":") {
+			servers[i] += ":2181" // as in zookeeper.connect
+		}
+	}
+	f.zooKeeper.Addresses, err = parseAddresses("zookeeper", servers)
+	if err != nil {
+		return err
+	}
+	o.ConnectZooKeeper = kafkacompare.ConnectTo(f.zooKeeper.Inspect)
+	return errors.Join(f.zooKeeper.Access.Check(), f.zooKeeper.Access.CheckFiles())
+}
+
+// addControllers parses --controllers, and sets up the connections in o. They use the brokers'
+// login, access, unless --controller-config is given.
+func (f *copyFlags) addControllers(o *kafkacompare.Options, access *kafka.Access) (err error) {
+	addresses := slices.Clone(f.controllers)
+	for i, voter := range addresses {
+		addresses[i] = voter[strings.IndexByte(voter, '@')+1:] // controller.quorum.voters has ID@host:port
+	}
+	o.Controllers, err = parseAddresses("controllers", addresses)
+	if err != nil {
+		return err
+	}
+	if f.controllerConfig != "" {
+		access, err = kafka.ReadAccess(f.controllerConfig, nil)
+		if err != nil {
+			return fmt.Errorf("--controller-config, which is read like --command-config: %w", err)
+		}
+	}
+	o.ConnectController = func(address string) kafkacompare.Connection {
+		return kafka.NewReadConnection(address, access, metadataRequestTimeout)
+	}
+	return nil
+}

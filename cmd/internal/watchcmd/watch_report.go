@@ -1,0 +1,95 @@
+package watchcmd
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/reports/html"
+)
+
+// This file produces the final result of "stalemate watch", which monitors a live cluster. A watch
+// has a result only if it ends by itself, with --once or --time. The type watching has the flags
+// that all watches share.
+
+// watchReports are the report formats for the result of a watch.
+var watchReports = cli.ReportWriters[*reports.WatchResult]{
+	"html":     html.WriteWatch,
+	"json":     func(w io.Writer, r *reports.WatchResult) error { return cli.PrintJSON(w, r) },
+	"junit":    reports.WatchJUnit,
+	"markdown": reports.WatchMarkdown,
+}
+
+// bindReports adds --json and --report.
+func (f *watching) bindReports(c *cobra.Command) {
+	fs := c.Flags()
+	fs.BoolVar(&f.json, "json", false, "print the result as JSON, with --once or --time")
+	fs.Var(&cli.ReportTargets{}, "report", "report to write, such as junit=junit.xml, with --once or --time; repeatable; formats: html, json, junit, markdown")
+	cli.SetFlagGroup(fs, cli.GroupOutput, "json", "report")
+}
+
+// validateReportFlags returns an error if --json or --report cannot be used as given.
+func (f *watching) validateReportFlags(c *cobra.Command) error {
+	if (f.json || len(cli.ReportsOf(c)) > 0) && !f.ends() {
+		return errors.New("--json and --report need --once or --time, because a watch that never ends has no result")
+	}
+	if t, refused := watchReports.Refuse(c); refused {
+		return fmt.Errorf("--report %s=%s: a watch does not support this format; expected html, json, junit or markdown", t.Format, t.File)
+	}
+	return nil
+}
+
+// watchVerdict collects what a watch has found, as sentences for the user.
+type watchVerdict struct {
+	// The sentences say what was confirmed, what is wrong, what could not be decided, and what the
+	// watch did not look at. notChecked does not affect the answer.
+	holds, violations, undecided, notChecked []string
+	// details has what a report shows besides these sentences.
+	details reports.WatchResult
+}
+
+// result decides the answer. Any violation fails the watch. Otherwise anything undecided makes it
+// undecided, and otherwise it passes. The reasons are the sentences of the deciding kind.
+func (v watchVerdict) result() *reports.WatchResult {
+	r := v.details
+	r.NotChecked = slices.Clone(v.notChecked)
+	switch {
+	case len(v.violations) > 0:
+		r.Answer = checker.Violated
+		r.Reasons = v.violations
+	case len(v.undecided) > 0:
+		r.Answer = checker.Undecided
+		r.Reasons = v.undecided
+	default:
+		r.Answer = checker.Holds
+		r.Reasons = []string{strings.Join(v.holds, "; ")}
+	}
+	r.ExitCode = r.Answer.ExitCode()
+	return &r
+}
+
+// reportVerdict prints the result and writes the requested reports. An interrupted watch cannot
+// pass. The returned error carries the exit code.
+func (f *watching) reportVerdict(c *cobra.Command, v watchVerdict) error {
+	if c.Context().Err() != nil {
+		v.undecided = append(v.undecided, "interrupted before the time was over")
+	}
+	r := v.result()
+	var err error
+	if f.json {
+		err = cli.PrintJSON(c.OutOrStdout(), r)
+	} else {
+		err = reports.WatchText(c.OutOrStdout(), r, cli.TextStyle(c.OutOrStdout()))
+	}
+	if err != nil {
+		return cli.ExitWith(cli.WorseExitCode(r.ExitCode, cli.ExitFailed), err)
+	}
+	return watchReports.Finish(c, r, r.ExitCode)
+}
