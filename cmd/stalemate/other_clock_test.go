@@ -35,10 +35,9 @@ func TestContainersWithAnotherClock(t *testing.T) {
 	dockertest.Need(t)
 	const (
 		healthy = "run kraft --on docker --size 3 --clients 4 --faults none --time 3s --fail-on divergence"
-		// A failover can take many seconds on a busy machine, and a round of faults may miss its moment. So the run gets
-		// time for all rounds, and ends after the first that succeeds. With many partitions, clients do not repair all
-		// that the brokers have missed before they see some of it.
-		broken = "run push --on docker --size 3 --partitions 24 --trouble write-then-crash --time 3m --depose-within 1m --settle 3s --fail-on divergence"
+		// Without --time, the run lasts as long as its faults need, however slow the failover is. With many
+		// partitions, clients do not repair all that the brokers have missed before they see some of it.
+		broken = "run push --on docker --size 3 --partitions 24 --trouble write-then-crash --depose-within 2m --settle 3s --fail-on divergence"
 	)
 	// A clock cannot be shifted to before the kernel's start, which may be only a minute ago.
 	for _, seconds := range []string{"90000", "-30"} {
