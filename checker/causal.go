@@ -22,16 +22,6 @@ import (
 // It fills in the answers that follow: if a level holds, all weaker levels hold, and if a level is
 // violated, all stronger levels are violated.
 
-// causalLevels maps each level of package causal to its Level, from weakest to strongest.
-var causalLevels = []Level{
-	causal.None: None, causal.ReadAtomic: StrongSessionReadAtomic, causal.Causal: Causal, causal.Convergent: CausalConvergent, causal.Sequential: Sequential,
-}
-
-// IsAboutSessions reports whether l is Sequential, Causal, CausalConvergent or
-// StrongSessionReadAtomic. These levels keep the order of each client's operations across all keys,
-// and ignore real time.
-func (l Level) IsAboutSessions() bool { return l != None && slices.Contains(causalLevels, l) }
-
 // A causalCheck decides a level of package causal for one history.
 type causalCheck func(causal.Level, causal.Stop) causal.Result
 

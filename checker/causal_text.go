@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/causal"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 // This file turns a causal.Flaw, which proves a violation of sequential or causal consistency, into
@@ -113,7 +114,7 @@ func (c *check) describeOpsByClient(ops []int32) string {
 		parts = append(parts, textByClient[client])
 	}
 	if len(ops) > maxOpsInText {
-		parts = append(parts, plural(len(ops)-maxOpsInText, "more operation")+" follow")
+		parts = append(parts, english.Count(len(ops)-maxOpsInText, "more operation")+" follow")
 	}
 	return strings.Join(parts, "; ")
 }
@@ -174,7 +175,7 @@ func (c *check) describeTransaction(op *histories.Operation) string {
 		}
 	}
 	if len(steps) > maxStepsInText {
-		parts = append(parts, "took "+plural(len(steps)-maxStepsInText, "more step"))
+		parts = append(parts, "took "+english.Count(len(steps)-maxStepsInText, "more step"))
 	}
 	return strings.Join(parts, " and ")
 }

@@ -5,26 +5,12 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
 // Some histories do not record which client sent an operation, or which node answered it. Checks
 // that follow one client or node then pass trivially. This file withdraws such passes, and warns
 // about what could not be seen.
-
-// sessionGuarantees are the four classic guarantees. They are checked for each client and key.
-var sessionGuarantees = []Level{MonotonicReads, ReadYourWrites, MonotonicWrites, WritesFollowReads}
-
-// needsClients reports whether a level can be checked only if the history names its clients. That
-// is true of the levels that keep each client's order but not real time. A level that keeps real
-// time needs no names, since real time includes each client's order.
-func (l Level) needsClients() bool {
-	// StrongSessionReadUncommitted is the weakest level that keeps each client's order, and
-	// StrongReadUncommitted the weakest that keeps real time.
-	return slices.Contains(sessionGuarantees, l) ||
-		(l.Implies(Level(isolation.StrongSessionReadUncommitted)) && !l.Implies(Level(isolation.StrongReadUncommitted)))
-}
 
 const (
 	noClientsText       = "the history names no clients, or each has only one operation"

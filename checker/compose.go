@@ -13,7 +13,9 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 // findings combines the results of the checks.
@@ -211,7 +213,7 @@ func worstByNode(h *histories.History, stale []order.StaleRead) []order.StaleRea
 		}
 	}
 	var out []order.StaleRead
-	for _, id := range sortedKeys(worst) {
+	for _, id := range slices.Sorted(maps.Keys(worst)) {
 		out = append(out, worst[id])
 	}
 	slices.SortStableFunc(out, func(a, b order.StaleRead) int { return cmp.Compare(b.Lag, a.Lag) })
@@ -305,12 +307,12 @@ func lagSentence(v *Verdict) string {
 		if v.LowerBounds {
 			bound = ", the worst by at least"
 		}
-		lag = fmt.Sprintf("%s %s and %s", bound, milliseconds(int64(v.StalenessMS.Max*1e6)), plural(int(v.VersionsBehind.Max), "version"))
+		lag = fmt.Sprintf("%s %s and %s", bound, words.Milliseconds(int64(v.StalenessMS.Max*1e6)), english.Count(int(v.VersionsBehind.Max), "version"))
 	}
 	if v.StaleReads == 0 {
 		return "not linearizable, but one order explains all reads"
 	}
-	return fmt.Sprintf("%d of %s stale%s, but one order explains all reads", v.StaleReads, plural(v.Reads, "read"), lag)
+	return fmt.Sprintf("%d of %s stale%s, but one order explains all reads", v.StaleReads, english.Count(v.Reads, "read"), lag)
 }
 
 // divergence describes the anomaly that a divergent verdict rests on.

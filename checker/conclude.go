@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 )
@@ -35,15 +36,15 @@ import (
 // None of these steps improves Kept. Package policy finally compares the verdict with what the user
 // requires.
 
-// classRank orders classes from best to worst.
-var classRank = map[Class]int{ClassLinearizable: 0, ClassOrderedLag: 1, ClassUndecided: 2, ClassDivergent: 3}
+// rank orders classes from best to worst.
+func (c Class) rank() int { return level.Class(c).Rank() }
 
-// answerRank orders answers from best to worst.
-var answerRank = map[Answer]int{Holds: 0, Undecided: 1, Violated: 2}
+// rank orders answers from best to worst.
+func (a Answer) rank() int { return level.Answer(a).Rank() }
 
 // worseAnswer returns the worse of two answers. If b is "", it returns a.
 func worseAnswer(a, b Answer) Answer {
-	if answerRank[b] > answerRank[a] {
+	if b.rank() > a.rank() {
 		return b
 	}
 	return a
@@ -150,7 +151,7 @@ func (v *Verdict) concludePaths() {
 		if p.isWorseThan(v.Paths[worstPath]) {
 			worstPath = name
 		}
-		if answerRank[p.Kept] > answerRank[v.Kept] {
+		if p.Kept.rank() > v.Kept.rank() {
 			v.Promise = p.Promise
 			v.Kept = p.Kept
 		}
@@ -180,7 +181,7 @@ func (v *Verdict) isWorseThan(other *Verdict) bool {
 	if v.Verdict == ClassOrderedLag && other.Verdict == ClassOrderedLag {
 		return v.StalenessMS.Max > other.StalenessMS.Max
 	}
-	return classRank[v.Verdict] > classRank[other.Verdict]
+	return v.Verdict.rank() > other.Verdict.rank()
 }
 
 // concludeBesidesLost combines two verdicts on a history with lost writes. seen is the verdict on the
@@ -193,12 +194,12 @@ func (v *Verdict) concludeBesidesLost(seen *Verdict) {
 	// Clone the levels, because the verdict of a single path shares the map.
 	v.Levels = maps.Clone(v.Levels)
 	for l, a := range seen.Levels {
-		if answerRank[a] > answerRank[v.Levels[l]] {
+		if a.rank() > v.Levels[l].rank() {
 			v.Levels[l] = a
 		}
 	}
 	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
-	if classRank[seen.Verdict] > classRank[v.Verdict] {
+	if seen.Verdict.rank() > v.Verdict.rank() {
 		v.Verdict = seen.Verdict
 	}
 	v.Kept = worseAnswer(v.Kept, seen.Kept)
@@ -277,7 +278,7 @@ func (v *Verdict) limitOwnOrderedLag(why Note, proof *Anomaly) {
 	if proof != nil {
 		limit = Violated
 	}
-	if answerRank[v.Levels[OrderedLag]] >= answerRank[limit] {
+	if v.Levels[OrderedLag].rank() >= limit.rank() {
 		return
 	}
 	v.Levels = maps.Clone(v.Levels)

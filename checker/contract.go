@@ -55,7 +55,7 @@ func (c *check) validateLevel(l Level) error {
 func validateOperations(h *histories.History, s *model.Spec, isModelGiven bool) error {
 	// Validate the initial values by building the model for each key that has one. Key 0 is added to
 	// validate the default value.
-	for _, key := range append(sortedKeys(s.Initial), 0) {
+	for _, key := range append(slices.Sorted(maps.Keys(s.Initial)), 0) {
 		if _, err := model.NewProgram(h, nil, s, key); err != nil {
 			return err // the model cannot have this initial value
 		}

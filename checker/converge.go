@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -33,7 +34,7 @@ func convergence(h *histories.History, faults []recorded.Fault, stale []order.St
 			continue
 		}
 		until := recorded.NextFaultStart(faults, f.Stop)
-		c := Convergence{Fault: f.String(), HealedMS: ms(f.To)}
+		c := Convergence{Fault: f.String(), HealedMS: words.MS(f.To)}
 		first := sort.Search(len(reads), func(i int) bool { return h.Operations[reads[i]].Invoked > f.Stop })
 		for _, read := range reads[first:] {
 			op := &h.Operations[read]
@@ -41,7 +42,7 @@ func convergence(h *histories.History, faults []recorded.Fault, stale []order.St
 				break
 			}
 			if op.Call != histories.UnknownTime {
-				c.ConvergedMS = max(c.ConvergedMS, ms(op.Call-f.To))
+				c.ConvergedMS = max(c.ConvergedMS, words.MS(op.Call-f.To))
 			}
 		}
 		out = append(out, c)

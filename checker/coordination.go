@@ -38,7 +38,7 @@ func (c *check) checkCoordination(_ context.Context, promise Level) (*Verdict, e
 	all := order.NewView(c.h, order.EveryPath)
 	(&judgement{view: &all}).count(v) // counts the operations and reads
 	if len(found.Anomalies) == 0 && (v.Reads == 0 || found.Changes == 0) {
-		return nil, fmt.Errorf("%w: %s acknowledged and %s answered, so there is nothing to compare", ErrNothingChecked, were(found.Changes, "change"), plural(v.Reads, "read"))
+		return nil, fmt.Errorf("%w: %s acknowledged and %s answered, so there is nothing to compare", ErrNothingChecked, were(found.Changes, "change"), english.Count(v.Reads, "read"))
 	}
 	// x puts operations into words. It takes them as indexes into History.Operations.
 	x := &explainer{h: c.h, faults: c.faults}
@@ -59,7 +59,7 @@ func (c *check) checkCoordination(_ context.Context, promise Level) (*Verdict, e
 			return messageSentence(v, whyUndecided, 0)
 		}
 		return cmp.Or(whyUndecided, fmt.Sprintf("one order explains %s, %s among clients, the ends of %s and %s that fired",
-			plural(found.Changes, "change"), plural(found.Elections, "election"), plural(found.Ended, "session"), english.Count(found.Watches, "watch")))
+			english.Count(found.Changes, "change"), english.Count(found.Elections, "election"), english.Count(found.Ended, "session"), english.Count(found.Watches, "watch")))
 	}
 	// Final reads are made after the system has settled. Without them, a node that is stuck looks like
 	// a node that is only late.

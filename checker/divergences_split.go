@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 // An Episode is a period in which one node served wrong reads, so it first blames the node that
@@ -63,7 +64,7 @@ func (all splitEpisodes) addOrMerge(e *Episode, builder *narrate.StoryBuilder) (
 	}
 	story := *first.Divergence
 	story.After = fmt.Sprintf("The split brain explains %s%s at %s.",
-		plural(first.ContradictoryReads, "contradictory read"), prefixed(" on path ", first.Path), words.Nodes(first.readers))
+		english.Count(first.ContradictoryReads, "contradictory read"), words.Prefixed(" on path ", first.Path), words.Nodes(first.readers))
 	first.setStory(story)
 	return isMerged
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -88,7 +89,7 @@ func checkElection(h *histories.History, o Options) (*Verdict, error) {
 		Format: Format, Facts: &Facts{}, Election: &measured.Election, Leaders: clusterTerms(h), Promise: None, Levels: map[Level]Answer{None: Holds},
 		Anomalies: []Anomaly{}, Warnings: []string{}, Episodes: []Episode{}, Outages: []Outage{},
 		MoreEpisodes:  max(0, len(measured.Overlaps)-maxEpisodes),
-		LongestOutage: &LongestOutage{MS: ms(measured.LongestVacancy), MostMS: ms(measured.LongestPossibleVacancy)},
+		LongestOutage: &LongestOutage{MS: words.MS(measured.LongestVacancy), MostMS: words.MS(measured.LongestPossibleVacancy)},
 	}
 	for _, overlap := range measured.Overlaps[:len(measured.Overlaps)-v.MoreEpisodes] {
 		v.Episodes = append(v.Episodes, episodeOfOverlap(overlap, measured.OverlapsAssume))
@@ -121,7 +122,7 @@ func (v *Verdict) warnOfElection(h *histories.History, measured *leaders.Measure
 	if !settled(h) {
 		v.Doubt(CodeUnsettled, "no instance led at the end, although all faults were healed; look in their logs for why")
 	} else if isLeftVacant {
-		v.Doubt(CodeUnsettled, "no instance led in the last "+outageLength(ms(measured.FinalVacancy))+"; look in their logs for why")
+		v.Doubt(CodeUnsettled, "no instance led in the last "+outageLength(words.MS(measured.FinalVacancy))+"; look in their logs for why")
 	}
 	if measured.Changes > 0 && measured.Length < minPlausibleElection {
 		v.Facts.IsBriefElection = true
@@ -171,14 +172,14 @@ func validateElection(h *histories.History, o Options) error {
 func episodeOfOverlap(o leaders.Overlap, assumes Assumptions) Episode {
 	e := Episode{
 		Node: o.Old, Kind: EpisodeTwoLeaders, DeposedLeader: true, Evidence: Evidence(leaders.Claimed),
-		FromMS: new(ms(o.From)), ToMS: new(ms(o.To)), FirstEvent: int(o.FirstEvent), LastEvent: int(o.LastEvent),
+		FromMS: new(words.MS(o.From)), ToMS: new(words.MS(o.To)), FirstEvent: int(o.FirstEvent), LastEvent: int(o.LastEvent),
 		Successor: &Term{Node: o.New, FromMS: &o.AtMS}, Takeover: &o.Takeover, Text: o.Text, Assumes: assumes,
 	}
 	if o.NewWasCutOff {
 		// Normally the old leader is to blame. But here the new leader took the role while it was
 		// cut off. So the old leader was the rightful one, and the two swap places.
 		e.Node = o.New
-		e.Successor = &Term{Node: o.Old, FromMS: new(ms(o.OldElectedAt))}
+		e.Successor = &Term{Node: o.Old, FromMS: new(words.MS(o.OldElectedAt))}
 	}
 	e.setCause(o.Faults)
 	return e
@@ -186,7 +187,7 @@ func episodeOfOverlap(o leaders.Overlap, assumes Assumptions) Episode {
 
 // outageOfVacancy converts a time without a leader to an Outage.
 func outageOfVacancy(vacancy leaders.Vacancy) Outage {
-	o := Outage{Of: Leading, FromMS: new(ms(vacancy.From)), ToMS: new(ms(vacancy.To)), LengthMS: ms(vacancy.To - vacancy.From), Majority: MajorityUnknown}
+	o := Outage{Of: Leading, FromMS: new(words.MS(vacancy.From)), ToMS: new(words.MS(vacancy.To)), LengthMS: words.MS(vacancy.To - vacancy.From), Majority: MajorityUnknown}
 	for _, f := range vacancy.Faults {
 		o.Faults = append(o.Faults, OutageFault{Fault: faultOf(&f.FaultSpan), Majority: MajorityUnknown})
 	}

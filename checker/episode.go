@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 // A failing history may have thousands of wrong reads, too many to list. A read is wrong if it is
@@ -243,7 +244,7 @@ func describeWorstStaleEpisode(v *Verdict) string {
 	} else if e.Open != nil {
 		text += ", which may have been a deposed leader,"
 	}
-	text += " served " + plural(e.StaleReads, "stale read") + " " + e.toIncidentEpisode().When() + e.toIncidentEpisode().Age()
+	text += " served " + english.Count(e.StaleReads, "stale read") + " " + e.toIncidentEpisode().When() + e.toIncidentEpisode().Age()
 	if more := v.StaleReads - e.StaleReads; more > 0 {
 		text += fmt.Sprintf(", and other episodes have %d more", more)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
@@ -57,11 +58,11 @@ func (x *explainer) one(i int32) Witness {
 func (x *explainer) frame(op *histories.Operation) Witness {
 	w := Witness{Index: int(op.Invoked), Process: int(op.Process), Node: x.h.Nodes[op.Node], Outcome: outcomeName(op.Outcome)}
 	if op.Call != histories.UnknownTime {
-		c := ms(op.Call)
+		c := words.MS(op.Call)
 		w.CallMS = &c
 	}
 	if op.Outcome == histories.Happened && op.Return != histories.UnknownTime && op.Return != histories.OpenTime {
-		r := ms(op.Return)
+		r := words.MS(op.Return)
 		w.ReturnMS = &r
 	}
 	return w
@@ -153,33 +154,33 @@ func (x *explainer) deed(op *histories.Operation) string {
 	switch op.F {
 	case histories.Read:
 		if op.Outcome != histories.Happened {
-			return "read" + prefixed(" of ", to)
+			return "read" + words.Prefixed(" of ", to)
 		}
-		return "read" + prefixed(" of ", to) + " that returned " + show(op.Result)
+		return "read" + words.Prefixed(" of ", to) + " that returned " + show(op.Result)
 	case histories.Write:
-		return "write of " + show(op.Argument) + prefixed(" to ", to)
+		return "write of " + show(op.Argument) + words.Prefixed(" to ", to)
 	case histories.CAS:
-		return "compare-and-set from " + show(op.Argument) + " to " + show(op.Result) + prefixed(" on ", to)
+		return "compare-and-set from " + show(op.Argument) + " to " + show(op.Result) + words.Prefixed(" on ", to)
 	case histories.Dequeue, histories.Pop:
 		if op.Outcome == histories.Happened && op.Result == nilDatum {
-			return model.FunctionName(x.h, op.F) + prefixed(" from ", to) + " that found nothing"
+			return model.FunctionName(x.h, op.F) + words.Prefixed(" from ", to) + " that found nothing"
 		}
-		return model.FunctionName(x.h, op.F) + prefixed(" from ", to) + " of " + show(op.Result)
+		return model.FunctionName(x.h, op.F) + words.Prefixed(" from ", to) + " of " + show(op.Result)
 	case histories.Acquire, histories.Release:
-		return model.FunctionName(x.h, op.F) + prefixed(" of ", to)
+		return model.FunctionName(x.h, op.F) + words.Prefixed(" of ", to)
 	case histories.Txn:
 		return "transaction " + x.h.Label(x.value(op))
 	}
 	if isDelete(x.h, op) && op.Argument == nilDatum && op.Result == nilDatum {
-		return "delete" + prefixed(" of ", to)
+		return "delete" + words.Prefixed(" of ", to)
 	}
 	if x.returnedSum(op) {
-		return "add of " + show(op.Argument) + prefixed(" to ", to) + " that returned " + show(op.Result)
+		return "add of " + show(op.Argument) + words.Prefixed(" to ", to) + " that returned " + show(op.Result)
 	}
 	if op.Argument == nilDatum && op.Result != nilDatum {
-		return model.FunctionName(x.h, op.F) + prefixed(" of ", to) + " that returned " + show(op.Result)
+		return model.FunctionName(x.h, op.F) + words.Prefixed(" of ", to) + " that returned " + show(op.Result)
 	}
-	return model.FunctionName(x.h, op.F) + " of " + show(op.Argument) + prefixed(" to ", to)
+	return model.FunctionName(x.h, op.F) + " of " + show(op.Argument) + words.Prefixed(" to ", to)
 }
 
 // key describes a key; empty if the history has only one object.
@@ -195,7 +196,7 @@ func (x *explainer) at(prefix string, ns int64, position int32) string {
 	if ns == histories.UnknownTime || ns == histories.OpenTime {
 		return fmt.Sprintf("%sevent %d", prefix, position)
 	}
-	return prefix + seconds(ns)
+	return prefix + words.Seconds(ns)
 }
 
 // span describes the time from start to end of an operation.
@@ -225,7 +226,7 @@ func (x *explainer) stale(s *order.StaleRead, kind Kind, proof ...int32) Anomaly
 	}
 	b.WriteString(x.at(" at ", missed.Return, missed.Completed))
 	if s.Lag >= 0 {
-		fmt.Fprintf(&b, ", %s earlier", milliseconds(s.Lag))
+		fmt.Fprintf(&b, ", %s earlier", words.Milliseconds(s.Lag))
 	}
 	if s.Behind > 1 {
 		fmt.Fprintf(&b, "; it was %d versions behind", s.Behind)

@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/text/shorten"
 )
 
@@ -58,7 +59,7 @@ func (x *explainer) describeLongFlaw(f *order.Flaw, kind Kind) Anomaly {
 		// the second began too late.
 		text = fmt.Sprintf("%s went back: in every order, %s in a row had brought it to the %s, or to one that began later; "+
 			"each write of %s was over before these began, or came too late for its %s",
-			l.Observer.Name(x.h), plural(l.Reads, "read"), x.text(l.Floor), x.h.Label(x.h.Data.Unpack(x.h.Operations[l.Read].Result)), x.text(l.Read))
+			l.Observer.Name(x.h), english.Count(l.Reads, "read"), x.text(l.Floor), x.h.Label(x.h.Data.Unpack(x.h.Operations[l.Read].Result)), x.text(l.Read))
 	}
 	key := ""
 	if f.Key != order.NoKey {
@@ -77,12 +78,12 @@ const maxStateWidth = 61
 func (x *explainer) describeAbridgedFailure(f *linear.Failure) Anomaly {
 	b := f.Brief
 	a := Anomaly{Kind: KindNotLinearizable, Key: x.key(f.Key), Witness: x.witness(slices.Clone(b.Shown)...)}
-	these := "these " + plural(len(b.Shown), "operation")
+	these := "these " + english.Count(len(b.Shown), "operation")
 	if len(b.Shown) == 1 {
 		these = "this operation"
 	}
 	if b.Omitted > 0 {
-		these += " and " + plural(b.Omitted, "other")
+		these += " and " + english.Count(b.Omitted, "other")
 	}
 	last := b.Shown[len(b.Shown)-1]
 	// A brief has one of three forms: a count of how often one element entered and left a queue, a
@@ -94,16 +95,16 @@ func (x *explainer) describeAbridgedFailure(f *linear.Failure) Anomaly {
 		// it was still in the queue.
 		last = c.Dequeue
 		a.Text = fmt.Sprintf("%s was passed over: it had entered %s before, and can have left only %s, so it was there during the %s",
-			x.h.Label(c.Element), plural(c.More, "time"), plural(c.Fewer, "time"), x.text(last))
+			x.h.Label(c.Element), english.Count(c.More, "time"), english.Count(c.Fewer, "time"), x.text(last))
 	case c != nil:
 		// A queue returned an element more often than it was enqueued.
 		last = c.Dequeue
 		a.Text = fmt.Sprintf("%s came out too often: it had left %s, and can have entered only %s, by the end of the %s",
-			x.h.Label(c.Element), plural(c.More, "time"), plural(c.Fewer, "time"), x.text(last))
+			x.h.Label(c.Element), english.Count(c.More, "time"), english.Count(c.Fewer, "time"), x.text(last))
 	case b.States != nil:
 		// The early operations are summed up by the states in which they can leave the object.
 		a.Text = fmt.Sprintf("once the %s that had ended by event %d have taken effect, every order is in %s; from there, no order of %s agrees with real time and with what each returned",
-			plural(b.Before, "operation"), b.After, describeStates(b.States), these)
+			english.Count(b.Before, "operation"), b.After, describeStates(b.States), these)
 	default:
 		a.Text = fmt.Sprintf("no order of %s agrees with real time and with what each returned", these)
 		if f.Kind != model.ViolationOrder {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 )
 
 // Facts is what the conditions of a policy are decided from, besides the levels, the failovers and the
@@ -65,7 +66,7 @@ func (f *Facts) addEpisodes(v *Verdict) {
 		assumesTheSame := func(d DeposedLeader) bool { return d.Assumes == e.Assumes }
 		switch {
 		case e.DeposedLeader && !slices.ContainsFunc(f.DeposedLeaders, assumesTheSame):
-			f.DeposedLeaders = append(f.DeposedLeaders, DeposedLeader{Text: e.Summary() + prefixed(" on path ", e.Path), Assumes: e.Assumes})
+			f.DeposedLeaders = append(f.DeposedLeaders, DeposedLeader{Text: e.Summary() + words.Prefixed(" on path ", e.Path), Assumes: e.Assumes})
 		case !e.DeposedLeader && e.Open != nil:
 			f.OpenReads = append(f.OpenReads, e.Open)
 		}

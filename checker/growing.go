@@ -3,6 +3,7 @@ package checker
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
@@ -239,7 +240,7 @@ func (j *judgement) groupByClient(ops []int32) (clients [][]int32) {
 			all[op.Process] = append(all[op.Process], i)
 		}
 	}
-	for _, process := range sortedKeys(all) {
+	for _, process := range slices.Sorted(maps.Keys(all)) {
 		clients = append(clients, all[process])
 	}
 	return clients

@@ -8,6 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 // Hints are warnings about how a history was recorded or read: what to check first before
@@ -102,7 +103,7 @@ func (j *judgement) lateWrite() string {
 	}
 	x := explainer{h: j.h}
 	return fmt.Sprintf("%s returned the value of a write of unknown outcome, which must have taken effect late, after other writes: %s; %s",
-		plural(len(late), "read"), x.text(late[0].read), x.text(late[0].write))
+		english.Count(len(late), "read"), x.text(late[0].read), x.text(late[0].write))
 }
 
 // filter rules out most values that were not added.

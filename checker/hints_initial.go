@@ -83,10 +83,10 @@ func (f *initialValueHints) tryUnwrittenValues(ctx context.Context) string {
 		return ""
 	}
 	// improvedClass checks again with the guessed options, and returns the verdict's class if it has
-	// improved. From best to worst, classRank orders linearizable, ordered lag, undecided and divergent.
+	// improved. From best to worst, the classes are linearizable, ordered lag, undecided and divergent.
 	improvedClass := func(o Options) (Class, bool) {
 		again, err := f.recheck(ctx, o)
-		if err != nil || ctx.Err() != nil || classRank[again.Verdict] >= classRank[v.Verdict] {
+		if err != nil || ctx.Err() != nil || again.Verdict.rank() >= v.Verdict.rank() {
 			return "", false
 		}
 		return again.Verdict, true
@@ -273,7 +273,7 @@ func (f *initialValueHints) tryZero(ctx context.Context) string {
 	// The verdict can improve in two ways: in its class, or in the field Kept, which says whether the
 	// level that the user requires holds. If that level is weaker than linearizability, only Kept may
 	// change. In both rankings, lower is better.
-	isAnswerBetter := answerRank[again.Kept] < answerRank[v.Kept]
+	isAnswerBetter := again.Kept.rank() < v.Kept.rank()
 	if !hasBetterDecidedClass(again, v) && !isAnswerBetter {
 		return ""
 	}
@@ -306,7 +306,7 @@ func hasSignOfInitialZero(h *histories.History) bool {
 // original one. Undecided does not count as better, since it does not show that the guess explains
 // anything.
 func hasBetterDecidedClass(withGuess, original *Verdict) bool {
-	return withGuess.Verdict != ClassUndecided && classRank[withGuess.Verdict] < classRank[original.Verdict]
+	return withGuess.Verdict != ClassUndecided && withGuess.Verdict.rank() < original.Verdict.rank()
 }
 
 // tryValueWrittenLater covers a case that tryUnwrittenValues misses. In "read 3, write 3", the keys

@@ -74,10 +74,10 @@ func (v *Verdict) RankedEpisodes(answerOf func(path string) Answer) []Episode {
 
 // rankPaths returns a number for the path of each episode. A higher number is shown earlier.
 func (v *Verdict) rankPaths(episodes []Episode, answerOf func(path string) Answer) map[string]int {
-	// answerRank orders Holds, Undecided and Violated. Doubling it leaves room for one more rank
+	// Answer.rank orders Holds, Undecided and Violated. Doubling it leaves room for one more rank
 	// just above Holds. That rank keeps a deposed leader ahead of a brief contradiction on another
 	// path, where contradictions are allowed.
-	rankOf := func(answer Answer) int { return 2 * answerRank[answer] }
+	rankOf := func(answer Answer) int { return 2 * answer.rank() }
 	holdsWithDeposedLeader := rankOf(Holds) + 1
 	ranks := map[string]int{}
 	for _, e := range episodes {
@@ -166,9 +166,9 @@ func (e *Episode) Summary() string {
 		if e.StaleReads == 0 {
 			reads = "contradictory reads"
 		}
-		return "the deposed leader " + node + " served " + reads + prefixed(" of ", key)
+		return "the deposed leader " + node + " served " + reads + words.Prefixed(" of ", key)
 	case EpisodeRolledBack:
-		return node + " showed writes" + prefixed(" to ", key) + " that appear to have been rolled back"
+		return node + " showed writes" + words.Prefixed(" to ", key) + " that appear to have been rolled back"
 	case EpisodeContradiction:
 		if e.Divergence != nil {
 			return e.Divergence.Summary

@@ -1,15 +1,12 @@
 package checker
 
 import (
-	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/stalemate-io/stalemate/checker/internal/implication"
-	"github.com/stalemate-io/stalemate/checker/isolation"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 )
 
@@ -21,96 +18,73 @@ type Level string
 const (
 	// Linearizable: one order of all operations, in agreement with real time
 	// and with what every operation returned (Herlihy & Wing 1990).
-	Linearizable Level = "linearizable"
+	Linearizable Level = Level(level.Linearizable)
 	// OrderedLag: one order of all writes, in agreement with real time among writes, and
 	// every observer's reads move forward through it: old, but consistent. An observer is
 	// the node that answered if the history names it, else the client. Once every fault
 	// is healed and the system has settled, every observer reaches the end of the order.
-	OrderedLag Level = "ordered-lag"
+	OrderedLag Level = Level(level.OrderedLag)
 	// The four session guarantees (Terry et al. 1994), for each client and key.
-	MonotonicReads    Level = "monotonic-reads"
-	ReadYourWrites    Level = "read-your-writes"
-	MonotonicWrites   Level = "monotonic-writes"
-	WritesFollowReads Level = "writes-follow-reads"
+	MonotonicReads    Level = Level(level.MonotonicReads)
+	ReadYourWrites    Level = Level(level.ReadYourWrites)
+	MonotonicWrites   Level = Level(level.MonotonicWrites)
+	WritesFollowReads Level = Level(level.WritesFollowReads)
 	// Eventual: the final reads of each register, counter or set agree on a state that its
 	// changes explain. It needs such reads, so no other level implies it, and it is checked only
 	// if it is the promise.
-	Eventual Level = "eventual"
+	Eventual Level = Level(level.Eventual)
 	// Sequential: one order of all operations, over all keys, keeps the order of each client and explains
 	// every read (Lamport 1979). Real time does not count. This level and the next two are checked only if
 	// one of them is the promise.
-	Sequential Level = "sequential"
+	Sequential Level = Level(level.Sequential)
 	// CausalConvergent is Causal with one order of the writes, in which each read returns the last one in its past.
-	CausalConvergent Level = "causal-convergent"
+	CausalConvergent Level = Level(level.CausalConvergent)
 	// Causal: no read returns a write that another in its past has overwritten. The past of an operation is
 	// what its client did before, what that read, and so on (Bouajjani et al. 2017).
-	Causal Level = "causal"
+	Causal Level = Level(level.Causal)
 	// None requires nothing; only malformed histories fail it.
-	None Level = "none"
+	None Level = Level(level.None)
 )
 
 // The isolation levels, for transactions. Here linearizable means strict serializable.
 // Levels lists further ones, which also keep the order of each client or real time.
 const (
-	StrictSerializable = Level(isolation.StrictSerializable)
-	Serializable       = Level(isolation.Serializable)
-	RepeatableRead     = Level(isolation.RepeatableRead)
-	SnapshotIsolation  = Level(isolation.SnapshotIsolation)
-	PrefixConsistent   = Level(isolation.PrefixConsistent)
-	ReadAtomic         = Level(isolation.ReadAtomic)
-	ReadCommitted      = Level(isolation.ReadCommitted)
-	ReadUncommitted    = Level(isolation.ReadUncommitted)
+	StrictSerializable = Level(level.StrictSerializable)
+	Serializable       = Level(level.Serializable)
+	RepeatableRead     = Level(level.RepeatableRead)
+	SnapshotIsolation  = Level(level.SnapshotIsolation)
+	PrefixConsistent   = Level(level.PrefixConsistent)
+	ReadAtomic         = Level(level.ReadAtomic)
+	ReadCommitted      = Level(level.ReadCommitted)
+	ReadUncommitted    = Level(level.ReadUncommitted)
 
 	// StrongSessionReadAtomic is ReadAtomic, where a transaction also sees the earlier ones of its client. That
 	// is the read atomic of Biswas and Enea (2019). It is checked only if it is the promise.
-	StrongSessionReadAtomic Level = "strong-session-read-atomic"
+	StrongSessionReadAtomic Level = Level(level.StrongSessionReadAtomic)
 )
 
 // The levels of messages: how often each acknowledged message is delivered.
 const (
 	// ExactlyOnce: no message is lost or delivered twice, the messages of each client
 	// stay in order, and no uncommitted message is polled.
-	ExactlyOnce Level = "exactly-once"
+	ExactlyOnce Level = Level(level.ExactlyOnce)
 	// AtLeastOnce: no message is lost, and no consumer skips one.
-	AtLeastOnce Level = "at-least-once"
+	AtLeastOnce Level = Level(level.AtLeastOnce)
 	// AtMostOnce: no message is in a log twice, and none is delivered to a consumer
 	// again.
-	AtMostOnce Level = "at-most-once"
+	AtMostOnce Level = Level(level.AtMostOnce)
 )
-
-// objectLevels are the levels of single objects, strongest first.
-var objectLevels = []Level{
-	Linearizable, OrderedLag, MonotonicReads, ReadYourWrites,
-	MonotonicWrites, WritesFollowReads, None,
-}
 
 // Subject is what a model is about, and so what its levels are about.
 type Subject string
 
 // The subjects.
 const (
-	OfObjects      Subject = "single objects"
-	OfTransactions Subject = "transactions"
-	OfMessages     Subject = "messages"
-	OfCoordination Subject = "coordination"
+	OfObjects      Subject = Subject(level.OfObjects)
+	OfTransactions Subject = Subject(level.OfTransactions)
+	OfMessages     Subject = Subject(level.OfMessages)
+	OfCoordination Subject = Subject(level.OfCoordination)
 )
-
-// levels lists the levels of a subject, strongest first.
-func (f Subject) levels() []Level {
-	switch f {
-	case OfObjects:
-		return objectLevels
-	case OfCoordination:
-		return []Level{Linearizable, OrderedLag, None}
-	case OfMessages:
-		return []Level{ExactlyOnce, AtLeastOnce, AtMostOnce, OrderedLag, None}
-	}
-	var all []Level
-	for _, l := range isolation.Levels() {
-		all = append(all, Level(l))
-	}
-	return all
-}
 
 // Ask returns an error if histories of the model cannot be checked against a level, which
 // may be about something else. KeyValue has the levels of a register, of which Check refuses
@@ -152,67 +126,18 @@ func (m Model) refuseLevelOf(other Subject, l Level) error {
 
 // Levels lists every level: those of objects, strongest first, then those of transactions
 // and of messages.
-func Levels() []Level {
-	ofTransactions := OfTransactions.levels()
-	ofTransactions = slices.Insert(ofTransactions, slices.Index(ofTransactions, ReadAtomic), StrongSessionReadAtomic)
-	return slices.Concat(objectLevels, []Level{Sequential, CausalConvergent, Causal, Eventual}, ofTransactions, []Level{ExactlyOnce, AtLeastOnce, AtMostOnce})
-}
-
-// implied maps each level to those that directly follow from it. Ordered lag does not
-// imply monotonic reads or read your writes: a client that moves to another node may find
-// older data there. It does imply the other two, since its order of writes agrees with
-// real time and no observer is ahead of it.
-var implied = map[Level][]Level{
-	Linearizable:      {OrderedLag, MonotonicReads, ReadYourWrites, StrictSerializable, Sequential},
-	Sequential:        {Level(isolation.StrongSessionSerializable)},
-	CausalConvergent:  {Causal},
-	Causal:            {StrongSessionReadAtomic},
-	OrderedLag:        {MonotonicWrites, WritesFollowReads, PrefixConsistent},
-	Eventual:          {None},
-	MonotonicReads:    {None},
-	ReadYourWrites:    {None},
-	MonotonicWrites:   {None},
-	WritesFollowReads: {None},
-	ExactlyOnce:       {AtLeastOnce, AtMostOnce},
-	AtLeastOnce:       {OrderedLag},
-	AtMostOnce:        {OrderedLag},
-
-	// Package isolation has the implications among its own levels.
-	StrongSessionReadAtomic:                        {ReadAtomic, Level(isolation.StrongSessionReadCommitted)},
-	Level(isolation.StrongPrefixConsistent):        {OrderedLag},
-	Level(isolation.StrongSessionSerializable):     {Sequential},
-	Level(isolation.StrongSessionPrefixConsistent): {CausalConvergent},
-	ReadUncommitted:                                {None},
-}
+func Levels() []Level { return convertNames[Level](level.All()) }
 
 // Implies reports whether a history that satisfies l also satisfies weaker.
-func (l Level) Implies(weaker Level) bool { return l == weaker || weakerLevels()[l][weaker] }
-
-// weakerLevels returns all that follows from each level, directly or through others.
-var weakerLevels = sync.OnceValue(func() map[Level]map[Level]bool {
-	all := map[Level]map[Level]bool{}
-	for _, l := range Levels() {
-		all[l] = map[Level]bool{}
-		l.addWithWeaker(all[l])
-	}
-	return all
-})
-
-func (l Level) addWithWeaker(set map[Level]bool) {
-	if set[l] {
-		return
-	}
-	set[l] = true
-	for _, next := range implied[l] {
-		next.addWithWeaker(set)
-	}
-	for _, next := range isolation.Level(l).Next() {
-		Level(next).addWithWeaker(set)
-	}
-}
+func (l Level) Implies(weaker Level) bool { return level.Level(l).Implies(level.Level(weaker)) }
 
 // IsOnRequest reports whether a verdict may lack an answer for a level that is not the promise.
-func (l Level) IsOnRequest() bool { return l == Eventual || l.IsAboutSessions() }
+func (l Level) IsOnRequest() bool { return level.Level(l).IsOnRequest() }
+
+// IsAboutSessions reports whether l is Sequential, Causal, CausalConvergent or
+// StrongSessionReadAtomic. These levels keep the order of each client's operations across all keys,
+// and ignore real time.
+func (l Level) IsAboutSessions() bool { return level.Level(l).IsAboutSessions() }
 
 // levelsCommand lists the levels.
 const levelsCommand = "stalemate help levels"
@@ -263,6 +188,30 @@ func edges(answers map[Level]Answer) (strongest, weakest []Level) {
 // applyImplications completes some answers with all that follows from them.
 func applyImplications(answers map[Level]Answer) { implication.Apply(answers, Level.Implies) }
 
-// sortedKeys returns the keys of a map in sorted order, so that results do not depend on
-// map order.
-func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
+// convertNames converts between the names of package level and the public types for them.
+func convertNames[To, From ~string](names []From) []To {
+	return convertAll(names, func(name From) To { return To(name) })
+}
+
+// convertAll converts each element of a slice. A nil slice stays nil, since JSON tells it from an empty one.
+func convertAll[From, To any](all []From, convert func(From) To) []To {
+	if all == nil {
+		return nil
+	}
+	converted := make([]To, len(all))
+	for i, element := range all {
+		converted[i] = convert(element)
+	}
+	return converted
+}
+
+// These are lists of package level, in the public type.
+var (
+	objectLevels      = convertNames[Level](level.ObjectLevels)
+	causalLevels      = convertNames[Level](level.CausalLevels)
+	sessionGuarantees = convertNames[Level](level.SessionGuarantees)
+)
+
+func (l Level) needsClients() bool { return level.Level(l).NeedsClients() }
+
+func (f Subject) levels() []Level { return convertNames[Level](level.Subject(f).Levels()) }

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
@@ -65,7 +66,7 @@ func (v *Verdict) addLossDecision(evidence lossEvidence) {
 	v.LossDecision = new(v.decideLoss(evidence))
 	// Many failing histories end with a stale read, and have more to say than that.
 	if v.LossDecision.Status == LossSuspected && (v.Kept == Holds || !evidence.isOnlyAtEnd) {
-		v.Warn(CodeMaybeLost, evidence.sign+prefixed(". ", english.Capitalized(evidence.remedy)))
+		v.Warn(CodeMaybeLost, evidence.sign+words.Prefixed(". ", english.Capitalized(evidence.remedy)))
 	}
 }
 

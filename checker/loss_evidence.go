@@ -3,6 +3,7 @@ package checker
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
@@ -46,7 +47,7 @@ func (s subject) proveLosses(order orderFacts, misses *missed.Account) (found pr
 	hasCount := found.count != nil || (order.lostByLog != nil && order.lostByLog.Writes > 0)
 	if len(atNextLeader) > 0 && !hasCount {
 		roles := Model{s.model}.rolesIn(s.h)
-		found = provenLosses{count: &Lost{Writes: len(atNextLeader)}, isLowerBound: true, writes: sortedKeys(atNextLeader)}
+		found = provenLosses{count: &Lost{Writes: len(atNextLeader)}, isLowerBound: true, writes: slices.Sorted(maps.Keys(atNextLeader))}
 		for i := range s.h.Operations {
 			if op := &s.h.Operations[i]; op.Outcome == histories.Happened && roles.Writes(op) {
 				found.count.Acknowledged++

@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 // Lost counts the acknowledged writes that are lost: the system's own log, which is
@@ -24,7 +25,7 @@ func (l *Lost) String() string {
 	if l.Writes == 1 {
 		are = "is"
 	}
-	return fmt.Sprintf("%d of %s %s lost", l.Writes, plural(l.Acknowledged, "acknowledged write"), are)
+	return fmt.Sprintf("%d of %s %s lost", l.Writes, english.Count(l.Acknowledged, "acknowledged write"), are)
 }
 
 // LostText says how many acknowledged writes are proven to be lost. It is empty if none is.

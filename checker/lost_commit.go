@@ -3,6 +3,7 @@ package checker
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
@@ -37,7 +38,7 @@ func (c *check) addLostCommits(x *explainer, v *Verdict) {
 			missedWriter[readOfKey{s.Key, s.Op}] = s.writer
 		}
 	}
-	for _, key := range sortedKeys(finalReads) {
+	for _, key := range slices.Sorted(maps.Keys(finalReads)) {
 		mayBeFresh := func(read int32) bool {
 			_, isStale := missedWriter[readOfKey{key, read}]
 			return !isStale
@@ -124,7 +125,7 @@ func elementsRead(h *histories.History, isIncluded func(*histories.Operation) bo
 		}
 	}
 	read = map[keyedDatum]bool{}
-	for _, list := range sortedKeys(longest) {
+	for _, list := range slices.Sorted(maps.Keys(longest)) {
 		s := longest[list]
 		// For each element, length is the length of the prefix that ends with the element. known is false
 		// if the value occurs nowhere else in the history, so that no transaction appended it.

@@ -86,7 +86,7 @@ func (s subject) countLostWrites(order orderFacts, atNextLeader map[int32]int32)
 		if len(r.lost) > 0 {
 			found.warnings = []string{r.describeFirstLoss(leaders.ScopesOf(h, s.model.valuesAreLeaders).NamesLeaders)}
 		}
-		found.writes = append(found.writes, sortedKeys(r.lost)...)
+		found.writes = append(found.writes, slices.Sorted(maps.Keys(r.lost))...)
 		acknowledged = max(acknowledged, r.acknowledged) // a source that had no need to count leaves 0
 	}
 	slices.Sort(found.writes)
@@ -113,7 +113,7 @@ func (s subject) countLostWrites(order orderFacts, atNextLeader map[int32]int32)
 // not given to a controller that had already been replaced, so its write stays in r.lost.
 func (s subject) keepProvenRollbacks(r *rollbackFinder, store storeRecord) (unproven *histories.Operation) {
 	terms := r.h.Terms()
-	for _, i := range sortedKeys(r.lost) {
+	for _, i := range slices.Sorted(maps.Keys(r.lost)) {
 		write := &r.h.Operations[i]
 		// One history may have both keys that hold a partition's leader and keys that hold data.
 		_, _, isLeader := words.Leadership(r.h.Data.Unpack(model.Written(write)))

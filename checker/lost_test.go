@@ -75,11 +75,11 @@ func TestLostWritesAreCountedByThemselves(t *testing.T) {
 			t.Fatal(err)
 		}
 		// The whole is the worse of both, in everything that it answers.
-		if classRank[v.Verdict] != max(classRank[seen.Verdict], classRank[want.Verdict]) || answerRank[v.Kept] != max(answerRank[seen.Kept], answerRank[want.Kept]) {
+		if v.Verdict.rank() != max(seen.Verdict.rank(), want.Verdict.rank()) || v.Kept.rank() != max(seen.Kept.rank(), want.Kept.rank()) {
 			t.Fatalf("%s, %s; %s, %s by what the clients saw, and %s, %s if the lost writes had failed", v.Verdict, v.Kept, seen.Verdict, seen.Kept, want.Verdict, want.Kept)
 		}
 		for l, a := range v.Levels {
-			if answerRank[a] != max(answerRank[seen.Levels[l]], answerRank[want.Levels[l]]) {
+			if a.rank() != max(seen.Levels[l].rank(), want.Levels[l].rank()) {
 				t.Fatalf("%s is %s; %s by what the clients saw, and %s if the lost writes had failed", l, a, seen.Levels[l], want.Levels[l])
 			}
 		}

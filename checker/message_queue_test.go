@@ -183,7 +183,7 @@ func queueLevels(h *histories.History) map[Level]Answer {
 			} else if open {
 				answer = Undecided
 			}
-			if answerRank[answer] < answerRank[best[l]] {
+			if answer.rank() < best[l].rank() {
 				best[l] = answer
 			}
 		}

@@ -10,8 +10,10 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 // Package logs checks the messages of logs. This file turns its findings into a verdict.
@@ -104,7 +106,7 @@ func messageSentence(v *Verdict, open string, sent int) string {
 		}
 		return text
 	}
-	return cmp.Or(open, "nothing is wrong with any of "+plural(sent, "acknowledged message"))
+	return cmp.Or(open, "nothing is wrong with any of "+english.Count(sent, "acknowledged message"))
 }
 
 // followLogs checks messages in logs.
@@ -132,7 +134,7 @@ func were(n int, what string) string {
 	if n == 1 {
 		return "1 " + what + " was"
 	}
-	return plural(n, what) + " were"
+	return english.Count(n, what) + " were"
 }
 
 // countMessages fills in how much was checked.
@@ -283,7 +285,7 @@ func (x *messenger) meanwhile(a, b logs.Message) string {
 			leaders = []string{t.Node}
 		default:
 			leaders = append(leaders, t.Node)
-			text += fmt.Sprintf(", %s from %s on", t.Node, seconds(t.Began.Latest))
+			text += fmt.Sprintf(", %s from %s on", t.Node, words.Seconds(t.Began.Latest))
 		}
 	}
 	o := x.onsetOf([]int32{a.Op, b.Op})

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 // This file decides ordered lag for objects other than registers. Ordered lag means that reads may
@@ -192,7 +193,7 @@ func (j *judgement) reportNoOrder(key int32, reads []int32) {
 		}
 	}
 	kind := KindFork
-	why := "no order of the " + plural(len(changes), "change") + " so far explains these reads, however old they are, up to"
+	why := "no order of the " + english.Count(len(changes), "change") + " so far explains these reads, however old they are, up to"
 	if len(reads) == 1 {
 		kind = KindPhantom // a single read conflicts with no other, so its state never existed
 		why = noSuchState

@@ -2,7 +2,9 @@ package checker
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -22,7 +24,7 @@ func TestALimitOnStalenessIsExactWithDeletes(t *testing.T) {
 			story += strings.Replace(fmt.Sprintf("; %ds write k %s", second, value), "write k nil", "delete k nil", 1)
 			replacedAt[value] = second + 1
 		}
-		value := sortedKeys(replacedAt)[random.IntN(len(replacedAt))]
+		value := slices.Sorted(maps.Keys(replacedAt))[random.IntN(len(replacedAt))]
 		story += fmt.Sprintf("; %ds read k %s", changes+1, value)
 		limit := time.Duration(2*random.IntN(4)+1) * time.Second / 2
 		want := Holds

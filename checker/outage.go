@@ -118,11 +118,11 @@ func (v *Verdict) measureOutages(h *histories.History, m Model, cutOff cutOffWri
 		v.Outages = append(v.Outages, outageOf(&p))
 	}
 	slices.SortStableFunc(v.Outages, func(a, b Outage) int { return cmp.Compare(*a.FromMS, *b.FromMS) })
-	v.LongestOutage = &LongestOutage{MS: ms(found.Longest), MostMS: ms(found.LongestPossible)}
+	v.LongestOutage = &LongestOutage{MS: words.MS(found.Longest), MostMS: words.MS(found.LongestPossible)}
 	// The upper bound must also allow for the writes that are only possibly lost. maybeLost has these
 	// writes in addition to the lost ones.
 	if len(cutOff.maybeLost) > len(cutOff.lost) {
-		if possible := ms(cluster.LongestPossibleOfWrites(cutOff.maybeLost)); possible > v.LongestOutage.MostMS {
+		if possible := words.MS(cluster.LongestPossibleOfWrites(cutOff.maybeLost)); possible > v.LongestOutage.MostMS {
 			v.LongestOutage.MostMS = possible
 			v.LongestOutage.IfWritesLost = true
 		}
@@ -133,7 +133,7 @@ func (v *Verdict) measureOutages(h *histories.History, m Model, cutOff cutOffWri
 }
 
 func outageOf(p *outage.Period) Outage {
-	o := Outage{Of: Service(p.Service), FromMS: new(ms(p.From)), ToMS: new(ms(p.To)), LengthMS: ms(p.To - p.From), Majority: Majority(p.Majority), LostWrites: p.LostWrites}
+	o := Outage{Of: Service(p.Service), FromMS: new(words.MS(p.From)), ToMS: new(words.MS(p.To)), LengthMS: words.MS(p.To - p.From), Majority: Majority(p.Majority), LostWrites: p.LostWrites}
 	for _, f := range p.Faults {
 		o.Faults = append(o.Faults, OutageFault{Fault: faultOf(&f.FaultSpan), Whole: f.Whole, OnlyTargetsAsked: f.OnlyTargetsAsked, Majority: Majority(f.Majority)})
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 // resolution is what a system's own log reveals about a history's writes.
@@ -238,7 +239,7 @@ func (x *logIndex) compareRepeated(r *resolution, i int32, at keyedDatum) {
 	case certain > len(writers):
 		r.flaw(KindLogTwice, fmt.Sprintf("the value was asked for %d times, and the system's own log holds it %d times", len(writers), certain), op.Key, i)
 	case certain > acknowledged:
-		r.flaw(KindLogFailed, fmt.Sprintf("the system's own log holds the value in %s, but clients were told that all except %d did not happen", plural(certain, "write"), acknowledged), op.Key, failed)
+		r.flaw(KindLogFailed, fmt.Sprintf("the system's own log holds the value in %s, but clients were told that all except %d did not happen", english.Count(certain, "write"), acknowledged), op.Key, failed)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -141,7 +142,7 @@ func (s *setResult) classify(h *histories.History, e element, latencies *[]float
 		}
 		s.Stale++
 		if l := order.Lag(h, e.known, e.lastAbsent); l >= 0 {
-			*latencies = append(*latencies, ms(l))
+			*latencies = append(*latencies, words.MS(l))
 		}
 	case missed:
 		s.Lost++

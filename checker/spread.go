@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -29,7 +30,7 @@ func summary(stale []order.StaleRead) (lag, behind Spread) {
 	versions := make([]float64, 0, len(stale))
 	for i := range stale {
 		if stale[i].Lag >= 0 {
-			lags = append(lags, ms(stale[i].Lag))
+			lags = append(lags, words.MS(stale[i].Lag))
 		}
 		versions = append(versions, float64(stale[i].Behind))
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -175,7 +176,7 @@ func (m Model) Tested(h *histories.History) *Tested {
 		f := &faults[i]
 		t.Faults = append(t.Faults, TestedFault{
 			Fault:               faultOf(&f.FaultSpan),
-			HealingMS:           ms(f.Healing),
+			HealingMS:           words.MS(f.Healing),
 			Traits:              f.Traits,
 			TookEffect:          f.NoEffect == "",
 			Why:                 f.NoEffect,
@@ -183,8 +184,8 @@ func (m Model) Tested(h *histories.History) *Tested {
 			Disks:               f.Disks,
 			AimedAtLeader:       f.Deposes,
 			LeaderChanged:       timeline.Terms.ChangedBetween(f.Start, recorded.NextFaultStart(faults, f.Stop)),
-			WritesUnavailableMS: ms(writes.longestWithoutSuccess(f)),
-			ReadsUnavailableMS:  ms(reads.longestWithoutSuccess(f)),
+			WritesUnavailableMS: words.MS(writes.longestWithoutSuccess(f)),
+			ReadsUnavailableMS:  words.MS(reads.longestWithoutSuccess(f)),
 		})
 	}
 	return t
@@ -273,5 +274,5 @@ func (s *availability) timeAfterLastSuccess(faults []recorded.Fault) *Stall {
 		healthy += max(0, min(faults[i].From, s.last)-at)
 		at = max(at, min(faults[i].To, s.last))
 	}
-	return &Stall{FromMS: ms(since), ToMS: ms(s.last), Attempts: attempts, HealthyMS: ms(healthy + s.last - at)}
+	return &Stall{FromMS: words.MS(since), ToMS: words.MS(s.last), Attempts: attempts, HealthyMS: words.MS(healthy + s.last - at)}
 }

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 )
 
@@ -13,9 +13,9 @@ type Answer string
 
 // The answers. There is no default: a check that did not run has no answer.
 const (
-	Holds     Answer = "holds"
-	Violated  Answer = "violated"
-	Undecided Answer = "undecided"
+	Holds     Answer = Answer(level.Holds)
+	Violated  Answer = Answer(level.Violated)
+	Undecided Answer = Answer(level.Undecided)
 )
 
 // Class is the one-word summary of a verdict.
@@ -23,10 +23,10 @@ type Class string
 
 // The classes, from best to worst; ClassUndecided if none could be shown.
 const (
-	ClassLinearizable Class = "linearizable"
-	ClassOrderedLag   Class = "ordered-lag"
-	ClassDivergent    Class = "divergent"
-	ClassUndecided    Class = "undecided"
+	ClassLinearizable Class = Class(level.ClassLinearizable)
+	ClassOrderedLag   Class = Class(level.ClassOrderedLag)
+	ClassDivergent    Class = Class(level.ClassDivergent)
+	ClassUndecided    Class = Class(level.ClassUndecided)
 )
 
 // The classes of an election. Two leaders may be harmless: see Fencing.
@@ -211,50 +211,6 @@ type Share struct {
 	StaleReads     int    `json:"stale_reads"`
 	StalenessMS    Spread `json:"staleness_ms"`
 	VersionsBehind Spread `json:"versions_behind"`
-}
-
-// Anomaly is one violation, with the few operations that prove it.
-type Anomaly struct {
-	Kind    Kind      `json:"kind"`
-	Cause   string    `json:"cause,omitempty"`
-	Key     string    `json:"key,omitempty"`
-	Node    string    `json:"node,omitempty"`
-	Text    string    `json:"text"`
-	Witness []Witness `json:"witness"`
-	// Cycle explains why each operation has to come before the next, and the last before the first. On
-	// one register it is a cycle of values: a step may begin with another operation of the same value.
-	Cycle []Link `json:"cycle,omitempty"`
-	// Claim is a short form of Text, for a place where Cycle follows. It may be empty.
-	Claim string `json:"claim,omitempty"`
-}
-
-// Link explains why one operation of a witness has to come before another.
-type Link struct {
-	From int `json:"from"` // indexes into Witness
-	To   int `json:"to"`
-	// Key is the key concerned; nil if the reason is time.
-	Key   histories.Value `json:"key"`
-	Label string          `json:"label"`
-	Text  string          `json:"text"`
-}
-
-// Witness is one operation in the proof of an anomaly.
-type Witness struct {
-	// Index is the position of the operation's invocation in the history.
-	Index   int             `json:"index"`
-	Process int             `json:"process"`
-	F       string          `json:"f"`
-	Key     string          `json:"key,omitempty"`
-	Value   histories.Value `json:"value"`
-	Node    string          `json:"node,omitempty"`
-	// Outcome is ok, fail or info, as in the history.
-	Outcome string `json:"outcome"`
-	// CallMS and ReturnMS are milliseconds since the start of the run, absent if the
-	// history has no times; ReturnMS also if the operation did not return.
-	CallMS   *float64 `json:"call_ms,omitempty"`
-	ReturnMS *float64 `json:"return_ms,omitempty"`
-	Version  *int64   `json:"version,omitempty"`
-	Text     string   `json:"text"`
 }
 
 // ParseVerdict parses the content of a verdict.json; errors begin with name.

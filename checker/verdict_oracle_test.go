@@ -248,7 +248,7 @@ func TestAStaleReadNeverImprovesTheVerdict(t *testing.T) {
 		if before.Verdict == ClassUndecided || after.Verdict == ClassUndecided {
 			return
 		}
-		if classRank[after.Verdict] < classRank[before.Verdict] {
+		if after.Verdict.rank() < before.Verdict.rank() {
 			t.Fatalf("from %s to %s:\n%s", before.Verdict, after.Verdict, modeltest.Show(h))
 		}
 	})

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -117,7 +118,7 @@ func newDrawing(h *histories.History, s *model.Spec, operations []int32) (*drawi
 	for _, i := range operations {
 		byKey[h.Operations[i].Key] = append(byKey[h.Operations[i].Key], i)
 	}
-	for _, key := range sortedKeys(byKey) {
+	for _, key := range slices.Sorted(maps.Keys(byKey)) {
 		p, err := model.Compile(h, byKey[key], s, key)
 		if err != nil {
 			return nil, err
@@ -150,7 +151,7 @@ func (d *drawing) model() porcupine.Model {
 				byKey[op.Input.(*drawn).key] = append(byKey[op.Input.(*drawn).key], op)
 			}
 			var out [][]porcupine.Operation
-			for _, key := range sortedKeys(byKey) {
+			for _, key := range slices.Sorted(maps.Keys(byKey)) {
 				out = append(out, byKey[key])
 			}
 			return out

@@ -5,26 +5,27 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
 // Kind is the kind of an anomaly, as named in verdicts.
-type Kind string
+type Kind = level.Kind
 
-// The kinds of anomalies.
+// The kinds of anomalies that this package finds.
 const (
-	Conflict    Kind = "conflict"
-	DualLeader  Kind = "dual-leader"
-	Phantom     Kind = "phantom"
-	Regress     Kind = "regress"
-	Stuck       Kind = "stuck"
-	Lost        Kind = "lost"
-	Stale       Kind = "stale"
-	TwoLeaders  Kind = "two-leaders"
-	Unfenced    Kind = "unfenced"
-	Orphan      Kind = "orphan"
-	Undeleted   Kind = "undeleted"
-	MissedWatch Kind = "missed-watch"
+	Conflict    = level.KindConflict
+	DualLeader  = level.KindDualLeader
+	Phantom     = level.KindPhantom
+	Regress     = level.KindRegress
+	Stuck       = level.KindStuck
+	Lost        = level.KindLost
+	Stale       = level.KindStale
+	TwoLeaders  = level.KindTwoLeaders
+	Unfenced    = level.KindUnfenced
+	Orphan      = level.KindOrphan
+	Undeleted   = level.KindUndeleted
+	MissedWatch = level.KindMissedWatch
 )
 
 // Anomaly is one violation.

@@ -1,9 +1,8 @@
-package checker
+package level
 
 import (
 	"slices"
 
-	"github.com/stalemate-io/stalemate/checker/internal/coordination"
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/checker/logs"
 )
@@ -36,6 +35,15 @@ const (
 	KindOvertaken       Kind = "overtaken"
 )
 
+// The kinds of anomalies that only coordination services have.
+const (
+	KindTwoLeaders  Kind = "two-leaders"
+	KindUnfenced    Kind = "unfenced"
+	KindOrphan      Kind = "orphan"
+	KindUndeleted   Kind = "undeleted"
+	KindMissedWatch Kind = "missed-watch"
+)
+
 // kindRow describes a kind.
 type kindRow struct {
 	kind        Kind
@@ -49,10 +57,10 @@ type kindRow struct {
 var kinds = slices.Concat([]kindRow{
 	{KindConflict, "The order of writes contradicts itself", "One version has two values, or the versions contradict real time.", OrderedLag, true, false},
 	{KindDualLeader, "Two leaders in one epoch", "One epoch has two leaders.", OrderedLag, true, false},
-	{Kind(coordination.TwoLeaders), "Two leaders at once", "A leader was elected while the session of the one before was alive.", OrderedLag, true, false},
-	{Kind(coordination.Unfenced), "A former leader was not fenced", "A change that required an epoch was accepted after a later epoch had begun.", OrderedLag, true, false},
-	{Kind(coordination.Orphan), "An ephemeral node outlived its session", "An ephemeral node still existed after its session had ended.", OrderedLag, true, false},
-	{Kind(coordination.Undeleted), "A deleted node still exists", "A node existed after it had been deleted.", OrderedLag, true, false},
+	{KindTwoLeaders, "Two leaders at once", "A leader was elected while the session of the one before was alive.", OrderedLag, true, false},
+	{KindUnfenced, "A former leader was not fenced", "A change that required an epoch was accepted after a later epoch had begun.", OrderedLag, true, false},
+	{KindOrphan, "An ephemeral node outlived its session", "An ephemeral node still existed after its session had ended.", OrderedLag, true, false},
+	{KindUndeleted, "A deleted node still exists", "A node existed after it had been deleted.", OrderedLag, true, false},
 	{KindPhantom, "A read returned a value that was never committed", "A read returned a value that was never committed.", OrderedLag, true, false},
 	{KindFork, "Nodes or clients saw writes in contradictory orders", "No single order of the writes explains what nodes or clients saw.", OrderedLag, true, false},
 	{KindRegress, "A node or client went back to an older value", "A node or client returned an older value after a newer one.", OrderedLag, true, false},
@@ -60,7 +68,7 @@ var kinds = slices.Concat([]kindRow{
 	{KindStuck, "A read was stale long after all faults had ended", "A read was still stale after all faults had ended and the system had time to settle.", OrderedLag, true, false},
 	{KindUnconverged, "The final reads did not converge", "After the system had settled, reads differed or did not fit the changes.", Eventual, true, false},
 	{KindLost, "An acknowledged element is gone", "An element of a set was there and is gone.", OrderedLag, false, false},
-	{Kind(coordination.MissedWatch), "A watch did not fire", "A session saw a change before the watch that it had set for it fired.", OrderedLag, false, false},
+	{KindMissedWatch, "A watch did not fire", "A session saw a change before the watch that it had set for it fired.", OrderedLag, false, false},
 	{KindLogLost, "Acknowledged or read, but missing from the system's log", "A write was acknowledged, or a value read, that is not in the system's own log.", "", false, true},
 	{KindLogFailed, "Failed, but in the system's log", "A write failed, but is in the system's own log.", "", false, true},
 	{KindLogVersion, "A different version than in the system's log", "A write or read has a different version or value than in the system's own log.", "", false, true},

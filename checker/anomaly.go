@@ -1,0 +1,99 @@
+package checker
+
+import (
+	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Kind is the kind of an anomaly.
+type Kind string
+
+// The kinds of anomalies. The session guarantees are also levels, and an anomaly that
+// breaks one has the same name.
+const (
+	KindConflict        Kind = Kind(level.KindConflict)
+	KindDualLeader      Kind = Kind(level.KindDualLeader)
+	KindPhantom         Kind = Kind(level.KindPhantom)
+	KindFork            Kind = Kind(level.KindFork)
+	KindRegress         Kind = Kind(level.KindRegress)
+	KindStuck           Kind = Kind(level.KindStuck)
+	KindUnconverged     Kind = Kind(level.KindUnconverged)
+	KindRolledBack      Kind = Kind(level.KindRolledBack)
+	KindLost            Kind = Kind(level.KindLost)
+	KindLostCommit      Kind = Kind(level.KindLostCommit)
+	KindLogLost         Kind = Kind(level.KindLogLost)
+	KindLogFailed       Kind = Kind(level.KindLogFailed)
+	KindLogVersion      Kind = Kind(level.KindLogVersion)
+	KindLogTwice        Kind = Kind(level.KindLogTwice)
+	KindLogUnwritten    Kind = Kind(level.KindLogUnwritten)
+	KindTooStale        Kind = Kind(level.KindTooStale)
+	KindStale           Kind = Kind(level.KindStale)
+	KindNotLinearizable Kind = Kind(level.KindNotLinearizable)
+	KindOvertaken       Kind = Kind(level.KindOvertaken)
+)
+
+// Kinds lists every kind of anomaly that a verdict may contain, the most serious first.
+func Kinds() []Kind { return convertNames[Kind](level.Kinds()) }
+
+// Title describes the anomaly in a few words. For an unknown kind, it is its name.
+func (k Kind) Title() string { return level.Kind(k).Title() }
+
+// Text describes the anomaly in a sentence.
+func (k Kind) Text() string { return level.Kind(k).Text() }
+
+// Divergent reports whether no single order explains an anomaly of this kind.
+func (k Kind) Divergent() bool { return level.Kind(k).Divergent() }
+
+// OfLog reports whether the anomaly is a contradiction between the clients and the
+// system's own log.
+func (k Kind) OfLog() bool { return level.Kind(k).OfLog() }
+
+// Breaks reports whether an anomaly of this kind breaks a level.
+func (k Kind) Breaks(l Level) bool { return level.Kind(k).Breaks(level.Level(l)) }
+
+// Graver compares kinds for sorting, the most serious first.
+func (k Kind) Graver(other Kind) int { return level.Kind(k).Graver(level.Kind(other)) }
+
+// Anomaly is one violation, with the few operations that prove it.
+type Anomaly struct {
+	Kind    Kind      `json:"kind"`
+	Cause   string    `json:"cause,omitempty"`
+	Key     string    `json:"key,omitempty"`
+	Node    string    `json:"node,omitempty"`
+	Text    string    `json:"text"`
+	Witness []Witness `json:"witness"`
+	// Cycle explains why each operation has to come before the next, and the last before the first. On
+	// one register it is a cycle of values: a step may begin with another operation of the same value.
+	Cycle []Link `json:"cycle,omitempty"`
+	// Claim is a short form of Text, for a place where Cycle follows. It may be empty.
+	Claim string `json:"claim,omitempty"`
+}
+
+// Link explains why one operation of a witness has to come before another.
+type Link struct {
+	From int `json:"from"` // indexes into Witness
+	To   int `json:"to"`
+	// Key is the key concerned; nil if the reason is time.
+	Key   histories.Value `json:"key"`
+	Label string          `json:"label"`
+	Text  string          `json:"text"`
+}
+
+// Witness is one operation in the proof of an anomaly.
+type Witness struct {
+	// Index is the position of the operation's invocation in the history.
+	Index   int             `json:"index"`
+	Process int             `json:"process"`
+	F       string          `json:"f"`
+	Key     string          `json:"key,omitempty"`
+	Value   histories.Value `json:"value"`
+	Node    string          `json:"node,omitempty"`
+	// Outcome is ok, fail or info, as in the history.
+	Outcome string `json:"outcome"`
+	// CallMS and ReturnMS are milliseconds since the start of the run, absent if the
+	// history has no times; ReturnMS also if the operation did not return.
+	CallMS   *float64 `json:"call_ms,omitempty"`
+	ReturnMS *float64 `json:"return_ms,omitempty"`
+	Version  *int64   `json:"version,omitempty"`
+	Text     string   `json:"text"`
+}
