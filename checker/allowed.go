@@ -7,8 +7,6 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -29,40 +27,12 @@ import (
 //
 // An anomaly of registers is an order.Flaw: a few operations that fit no order of the writes.
 
-// allows reports whether the user accepts a kind of anomaly.
-func (c *check) allows(kind Kind) bool { return slices.Contains(c.options.Allowed, kind) }
-
 // allowsFlaw reports whether the user accepts a flaw. Earlier releases reported every conflict
 // among leaders as dual-leader, including epochs that decrease. So that old policies keep their
 // meaning, allowing dual-leader still allows such conflicts.
 func (c *check) allowsFlaw(f *order.Flaw) bool {
 	kind := c.kindOf(f)
 	return c.allows(kind) || (kind == KindConflict && c.allows(KindDualLeader) && c.namesLeaders(f.Ops))
-}
-
-// allowedForTransactions returns the options with which package isolation checks transactions apart
-// from the allowed anomalies. A promise that is a level of single objects becomes the matching
-// isolation level.
-func (c *check) allowedForTransactions(promise Level) isolation.Apart {
-	a := isolation.Apart{Level: isolation.Level(promise), Initial: c.spec.InitialOfSteps}
-	// Reads after the system has settled must not be stale, unless the user accepts stuck nodes.
-	if final := recorded.FinalReads(c.h); final != histories.Open && !c.allows(KindStuck) {
-		a.Final = final
-	}
-	switch promise {
-	case Linearizable:
-		a.Level = isolation.StrictSerializable
-	case Sequential:
-		a.Level = isolation.StrongSessionSerializable
-	case Causal, CausalConvergent, StrongSessionReadAtomic:
-		a.Level = isolation.ReadAtomic
-	case OrderedLag:
-		a.Level = "" // this is how isolation.Apart names ordered lag
-	}
-	for _, k := range c.options.Allowed {
-		a.Allowed = append(a.Allowed, isolation.Kind(k))
-	}
-	return a
 }
 
 // mayHideOtherKinds reports whether the anomalies found on a read path may hide anomalies of other

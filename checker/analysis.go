@@ -3,12 +3,10 @@ package checker
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/missed"
-	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
@@ -54,62 +52,6 @@ type orderFacts struct {
 	lostByLog       *Lost
 	lostInAnomalies int
 	hasLog          bool
-}
-
-// orderFacts collects them from the verdict of the level checks. paths is History.Paths.
-func (v *Verdict) orderFacts(paths []string) orderFacts {
-	logged := v.CompletedByLog()
-	f := orderFacts{
-		linearizable: v.Levels[Linearizable], orderedLag: v.Levels[OrderedLag], logged: logged.Levels, isOnlyStuck: v.Levels[OrderedLag] == Violated,
-		lostByLog: v.Lost, lostInAnomalies: max(v.ProvenLosses(), logged.ProvenLosses()), hasLog: v.WithLog != nil,
-	}
-	for _, name := range paths {
-		own := logged.Paths[pathName(name)]
-		f.isPathLinearizable = append(f.isPathLinearizable, own != nil && own.Levels[Linearizable] == Holds)
-		f.pathOnlyLags = append(f.pathOnlyLags, v.verdictOfPath(name).Levels[OrderedLag] == Holds)
-	}
-	for _, part := range append(slices.Collect(maps.Values(logged.Paths)), logged) {
-		f.hasLinearizablePath = f.hasLinearizablePath || part.Levels[Linearizable] == Holds
-		for kind := range part.AnomalyCounts {
-			f.isOnlyStuck = f.isOnlyStuck && (kind == KindStuck || !kind.Breaks(OrderedLag))
-		}
-	}
-	return f
-}
-
-// analysis has the facts about a whole history. Nothing in it is shortened.
-type analysis struct {
-	// misses accounts for the writes that reads lacked.
-	misses *missed.Account
-	lost   provenLosses
-	loss   lossEvidence
-	// silentReads counts, for each of History.Paths on which no read succeeded, the reads that were tried.
-	silentReads []int
-	// doubts say why the history shows less than it seems to, whatever is required.
-	doubts []Note
-}
-
-func (s subject) analyze(ctx context.Context, order orderFacts) analysis {
-	a := analysis{misses: &missed.Account{}, silentReads: readsOfSilentPaths(s.h, Model{s.model})}
-	if lacksRealTime(s.h) { // all further steps compare the times of operations
-		return a
-	}
-	if order.linearizable != Holds && (s.model.subject == OfObjects || s.model.subject == OfTransactions) {
-		a.misses = s.accountForMisses(ctx, order)
-	}
-	a.lost = s.proveLosses(order, a.misses)
-	a.loss = s.collectLossEvidence(order, a.misses, a.lost)
-	if !settled(s.h) {
-		a.doubts = append(a.doubts, Note{Code: CodeUnsettled, Text: "the system had not settled before the final reads"})
-	}
-	// In the model Leadership, clients read from every node at the end. A node that does not answer then
-	// may hide a wrong state.
-	if final := recorded.FinalReads(s.h); final != histories.Open && s.model.valuesAreLeaders {
-		for _, why := range nodesWithoutFinalAnswer(s.h, final) {
-			a.doubts = append(a.doubts, Note{Code: CodeNoFinalAnswer, Text: why})
-		}
-	}
-	return a
 }
 
 func (s subject) accountForMisses(ctx context.Context, order orderFacts) *missed.Account {
@@ -185,11 +127,4 @@ func (s *staleSearch) mayBeStale(ctx context.Context, read, first *histories.Ope
 	}
 	// The changes may also contradict each other, so the read must be among the operations of the proof.
 	return found.Answer == linear.Undecided || (len(found.Failures) > 0 && slices.Contains(found.Failures[0].Witness, index))
-}
-
-// hasRegistersAsKeys reports whether each operation of the model accesses one key, and each key is
-// a separate register. That is true of the model key-value, although its clients may also append.
-// It is not true of model.Registers, which treats several registers as one object.
-func (d *descriptor) hasRegistersAsKeys() bool {
-	return d.subject == OfObjects && d.valueKind() == written.Registers && d.object != model.Registers
 }

@@ -1,12 +1,10 @@
 package checker
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/causal"
-	"github.com/stalemate-io/stalemate/checker/isolation"
 )
 
 // Package causal decides the levels that ignore real time: sequential, causal and read-atomic
@@ -95,62 +93,4 @@ func (c *check) addFlawOfOtherLevel(v *Verdict, flaw *causal.Flaw, propagate fun
 	// Move the flaw to the end, since the other anomalies say more about the promise.
 	v.Anomalies = append(v.Anomalies[1:], v.Anomalies[0])
 	return ""
-}
-
-// addCausalLevelsOfTransactions adds the causal levels to a verdict on transactions. reason and
-// limited mean the same as for addCausalLevels.
-func (c *check) addCausalLevelsOfTransactions(ctx context.Context, v *Verdict) (reason string, limited bool) {
-	propagate := func() { applyImplications(v.Levels) }
-	decide := func(level causal.Level, stop causal.Stop) causal.Result {
-		result := causal.CheckTransactions(c.h, &c.spec, level, stop)
-		// The level StrongSessionReadAtomic (causal.ReadAtomic) makes two demands:
-		//
-		//   - Transactions are read-atomic. Package isolation has already checked that, and its answer is in
-		//     v.Levels[ReadAtomic].
-		//   - The order of each client's transactions is kept. CheckTransactions checks that.
-		//
-		// So a pass of CheckTransactions counts only if the first demand is met too.
-		if level == causal.ReadAtomic && v.Levels[ReadAtomic] != Holds {
-			result.Held = causal.None
-			result.Undecided = cmp.Or(result.Undecided, "the check of read-atomic reached its limit")
-		}
-		return result
-	}
-	if v.Promise == Sequential {
-		// For transactions, sequential means strong session serializable, which package isolation has
-		// already checked. So only add an entry for the level. The call of propagate below fills it in.
-		v.Levels[Sequential] = Undecided
-	} else if v.Promise.IsAboutSessions() {
-		return c.addCausalLevels(ctx, v, decide, propagate)
-	}
-	propagate()
-	// The causal check is not needed for the promise, but it can still help. Some isolation levels
-	// imply causal consistency, so a causal flaw refutes them even if their own check was undecided.
-	// Look for such a flaw, except in two cases:
-	//
-	//   - Strong session prefix consistency is already decided. It is the weakest isolation level that
-	//     implies causal consistency. If it holds, there is no causal flaw to find. If it is violated,
-	//     every level that a flaw could refute is already violated.
-	//   - The user accepts some anomalies. The causal check could report an accepted anomaly again under
-	//     another name.
-	if v.Levels[Level(isolation.StrongSessionPrefixConsistent)] != Undecided || len(c.options.Allowed) > 0 {
-		return "", false
-	}
-	result := c.runCausalCheck(ctx, causal.Causal, decide)
-	hitLimit := result.Held == causal.None && result.Flaw == nil && !result.IsBug
-	reason = c.addFlawOfOtherLevel(v, result.Flaw, propagate)
-	// The limit matters only if a flaw could have refuted the promise.
-	return reason, hitLimit && v.Promise.Implies(Causal)
-}
-
-// decideCausal is the causalCheck for models of single objects. It decides registers, and returns
-// undecided for any other object.
-//
-// The message speaks of transactions because of one special case. A history of transactions that
-// writes a value twice is checked as if all its keys were a single object, and so arrives here.
-func (j *judgement) decideCausal(level causal.Level, stop causal.Stop) causal.Result {
-	if !j.spec.Model.Register {
-		return causal.Result{Undecided: "transactions that write a value twice are checked only for linearizability; write each value once"}
-	}
-	return causal.CheckRegisters(j.view, &j.spec, level, stop)
 }

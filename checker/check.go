@@ -4,16 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
-	"strings"
 	"sync"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
-	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/narrate"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -125,336 +121,48 @@ func (c *check) finish(v *Verdict) (*Verdict, error) {
 	return v, nil
 }
 
-// objects judges a history in which every key is a separate object.
-func (c *check) objects(ctx context.Context) (*Verdict, error) {
-	if len(c.options.Paths) > 0 {
-		c = c.only(c.selected(), false)
-	}
-	if err := validateOperations(c.h, &c.spec, c.options.Model != Model{}); err != nil {
-		return nil, err
-	}
-	v, err := c.withoutIgnored(ctx)
-	if err == nil && v.Levels[Linearizable] != Violated {
-		err = c.errIfNothingChecked()
-	}
-	return v, err
-}
-
-// withoutIgnored judges a history without the operations that its model ignores. If it is not
-// certain which these are, a violation counts only if the most lenient choice has one too.
-func (c *check) withoutIgnored(ctx context.Context) (*Verdict, error) {
-	ignored, whole := c.spec.Model.Ignored, c.h
-	if ignored == nil {
-		return c.objectPaths(ctx)
-	}
-	strict := ignored(whole, &c.spec, false)
-	c.h = without(whole, strict)
-	v, err := c.objectPaths(ctx)
-	if err != nil || v.Levels[Linearizable] != Violated {
-		return v, err
-	}
-	lenient := ignored(whole, &c.spec, true)
-	if slices.Equal(strict, lenient) {
-		return v, nil
-	}
-	c.h = without(whole, lenient)
-	if v, err = c.objectPaths(ctx); err == nil && v.Levels[Linearizable] == Holds {
-		v.Doubt(CodeNotDecided, "cannot tell whether the operations of unknown outcome explain all that was repeated")
-	}
-	return v, err
-}
-
-// objectPaths judges each read path of a history of objects, and all of them together.
-func (c *check) objectPaths(ctx context.Context) (*Verdict, error) {
-	if len(c.options.Paths) > 0 {
-		return c.path(ctx, order.EveryPath, c.promiseOfAll())
-	}
-	h := c.h
-	paths := readPaths(h)
-	if many := c.checksPathsOnlyTogether(paths); len(paths) < 2 || many {
-		promise := c.promiseOfAll()
-		if len(paths) > 0 {
-			promise = c.promise(h.Paths[paths[0]])
-		}
-		v, err := c.path(ctx, order.EveryPath, promise)
-		if err == nil {
-			v.warnOfHistory(h)
-		}
-		if many {
-			v.warnOfManyPaths(paths)
-		}
-		return v, err
-	}
-	all, err := c.judgeEachPath(ctx, paths, c.path)
-	if err != nil {
-		return nil, err
-	}
-	whole, err := c.together(ctx, paths, all)
-	if err != nil {
-		return nil, err
-	}
-	if whole != nil {
-		all[Together] = whole
-	}
-	return c.worst(all), nil
-}
-
-// pathName returns the name of a path in a verdict; reads without a path get a name too.
-func pathName(path string) string {
-	if path == "" {
-		return "unnamed"
-	}
-	return path
-}
-
-// check is one history being judged.
-type check struct {
-	h        *histories.History
-	model    *descriptor
-	spec     model.Spec
-	options  *Options
-	state    checkState
-	faults   []recorded.Fault
-	scopes   func() *leaders.Scopes
-	timeline func() *leaders.Timeline
-	// clients is about the whole history. Its indexes do not fit a part.
-	clients recorded.ClientOrder
-	// versions reports whether the system returned any.
-	versions bool
-	// withIgnoredVersions has the versions that withDeletesAsWrites took out of h. It is nil if there are none.
-	withIgnoredVersions *histories.History
-	// partial is set if the reads of some paths are left out of transactions.
-	partial bool
-}
-
-// promise returns the level that reads over a path must satisfy.
-func (c *check) promise(path string) Level {
-	if l, ok := c.options.Promises[path]; ok && l != "" {
-		return l
-	}
-	if c.options.Promise == "" && c.model.subject == OfMessages {
-		return ExactlyOnce
-	}
-	return cmp.Or(c.options.Promise, Linearizable)
-}
-
-// path judges the reads of one read path.
-func (c *check) path(ctx context.Context, path int16, promise Level) (*Verdict, error) {
-	if len(c.options.Allowed) > 0 {
-		return c.checkPathWithoutAllowedAnomalies(ctx, path, promise)
-	}
-	j, err := c.judge(ctx, path)
-	if err != nil {
-		return nil, err
-	}
-	return conclude(j.findings(ctx, promise)), nil
-}
-
-// judge runs all checks on one read path.
-func (c *check) judge(ctx context.Context, path int16) (*judgement, error) {
-	v := order.NewView(c.h, path)
-	j := &judgement{check: c, view: &v, readPath: path, pathIndex: onPath(c.index(), path), answers: map[Level]Answer{None: Holds}}
-	var found sync.WaitGroup
-	if c.spec.Model.Register && c.versions {
-		// The order of versions is needed whatever the search finds, so both run at once.
-		found.Go(func() { j.findOrder(ctx) })
-	}
-	if overlap := len(c.clients.Overlaps) > 0; !overlap || !j.searchInClientOrder(ctx) {
-		j.lacksClientOrder = overlap
-		j.linear = linear.Check(ctx, c.h, v.Keys, c.searched(), c.searchOptions())
-	}
-	found.Wait()
-	if j.linear.Err != nil {
-		return nil, j.linear.Err
-	}
-	j.answers[Linearizable] = Answer(j.linear.Answer)
-	if c.spec.Model.Register {
-		j.judgeRegister(ctx)
-	} else {
-		j.judgeObject(ctx)
-	}
-	if j.lacksClientOrder {
-		j.addClientOrderViolations(ctx)
-	}
-	j.abridgeProofs(ctx)
-	return j, nil
-}
-
-// searched returns the specification for the linearizability search. A versioned register
-// is searched by its values alone, where the fast engine may apply; the order check then
-// verifies that reads and writes agree with their versions, and the versions with real
-// time. An engine that was requested by name gets the whole model.
-func (c *check) searched() model.Spec {
-	s := c.spec
-	if c.options.Engine == "" || c.options.Engine == EngineAuto {
-		s.Model = cmp.Or(s.Model.ByValue, s.Model)
-	}
-	return s
-}
-
-// judgement collects the results of all checks on one path.
-type judgement struct {
-	*check
-	view      *order.View
-	readPath  int16
-	pathIndex *written.Index
-	linear    linear.Result
-	answers   map[Level]Answer
-	reason    string // why something is undecided
-	// lacksClientOrder is set if the search has taken some operations of one client for concurrent.
-	lacksClientOrder bool
-	// valuesFitTurns is set if searchInClientOrder has succeeded.
-	valuesFitTurns bool
-
-	order    *order.Result
-	stale    order.Staleness
-	sessions order.Sessions
-	set      *setResult
-	flaws    []objectFlaw
-	stuck    []order.Stuck
-	tooStale []order.StaleRead
-	// fitsBound is set if a search has shown that no read was too stale.
-	fitsBound bool
-	boundOpen string // why it is not known whether a read was too stale
-}
-
-// judgeRegister runs the checks on the order of writes. A linearizable history satisfies
-// every weaker level and has no stale read, so these checks are skipped, unless there are
-// versions, which must agree too.
-func (j *judgement) judgeRegister(ctx context.Context) {
-	if j.linear.Answer == linear.Holds && !j.versions && !j.lacksClientOrder {
-		for _, l := range objectLevels {
-			j.answers[l] = Holds
-		}
-		j.stale = order.Staleness{Measured: true, Exact: true}
+// reviewWholeHistory is the last step of a check. It runs once, after the levels of all read paths have
+// been checked, with and without the system's own log. It analyzes the history as a whole, decides, and
+// then adds what only describes the result.
+//
+// v is nil if the check returned an error, and log is nil if there is none.
+func (v *Verdict) reviewWholeHistory(ctx context.Context, h *histories.History, log *histories.Log, o Options, state checkState) {
+	if v == nil {
 		return
 	}
-	if j.order == nil {
-		j.findOrder(ctx)
+	v.alignDoubts()
+	v.warnOfChangedType(h, &o)
+	s := newSubject(h, o.modelOf(h, v), &o, state)
+	a := s.analyze(ctx, v.orderFacts(h.Paths))
+	v.Facts = &Facts{UnexplainedMisses: len(a.misses.Unexplained), HasUncheckedWork: hasUncheckedWork(h)}
+	v.decide(h, a, &o)
+	if !lacksRealTime(h) {
+		v.describeHistory(s, a, log, &o)
 	}
-	found := false
-	for _, f := range j.linear.Failures {
-		found = j.order.MeasureByValue(j.pathIndex, f.Key) || found
-	}
-	if found {
-		j.stale = order.MeasureStaleness(j.order)
-	}
-	j.answers[OrderedLag] = Answer(j.order.Answer)
-	for l, a := range j.sessions.Answers {
-		j.answers[Level(l)] = Answer(a)
-	}
-	j.findStuck(ctx)
-	j.findTooStale()
-	j.byVersions(ctx)
-	j.searchWithinBound(ctx)
-	j.byRevisions()
-	if j.linear.Answer == linear.Undecided {
-		j.reason = j.linear.Reason
-	}
-	if j.order.Answer == linear.Undecided {
-		j.reason = strings.TrimPrefix(j.reason+"; "+j.order.Reason, "; ")
-	}
-	j.applyImplications()
+	v.Facts.HasInternalError = v.hasInternalError || v.hasPath(func(p *Verdict) bool { return p.hasInternalError })
+	v.Facts.addEpisodes(v)
 }
 
-// findOrder looks for one order of all writes, and derives what follows from it.
-func (j *judgement) findOrder(ctx context.Context) {
-	j.order = order.FindContext(ctx, j.view, &j.spec, recorded.FinalReads(j.h))
-	j.stale = order.MeasureStaleness(j.order)
-	j.sessions = order.CheckSessions(j.order)
-}
-
-// byVersions adds the evidence of versions to that of values for linearizability. If
-// versions give the order of all states of a key, the key is linearizable iff that order
-// breaks no rule and leaves no read stale. If some versions are missing, a search looks
-// for an order that agrees with values and versions.
-func (j *judgement) byVersions(ctx context.Context) {
-	keys := j.linear.Outcomes
-	open := make([][]int32, len(keys))
-	some := false
-	for key := range keys {
-		switch answer, versioned := j.order.ByVersions(int32(key)); {
-		case !versioned || keys[key].Answer() == linear.Violated:
-		case answer == linear.Undecided:
-			open[key], some = j.view.Keys[key], true
-		case answer == linear.Violated:
-			j.answers[Linearizable] = Violated
-		case keys[key].Answer() == linear.Undecided:
-			keys[key].HoldsBy(linear.EngineVersions)
-		}
+// describeHistory adds the outages, the failovers and the stories of divergences.
+func (v *Verdict) describeHistory(s subject, a analysis, log *histories.Log, o *Options) {
+	h, d := s.h, s.model
+	v.measureOutages(h, Model{d}, s.findCutOffWrites(log, v, a))
+	// Failovers and stories only explain the verdict, so a panic in them does not cost its levels.
+	if panicText := safely(func() { v.setFailovers(h, d, s.state.timelineOf(h, Model{d}, o)) }); panicText != "" {
+		v.reportInternalError("the failovers are not shown: " + panicText)
 	}
-	if some {
-		o := j.searchOptions()
-		if o.Engine == linear.EngineFast {
-			o.Engine = linear.EngineAuto // zones do not use versions
-		}
-		found := linear.Check(ctx, j.h, open, j.withVersions(), o).Outcomes
-		for key := range keys {
-			if open[key] != nil {
-				keys[key] = found[key]
-			}
-		}
+	if d.valuesAreLeaders {
+		v.warnOfDeposedController(h)
 	}
-	j.linear = linear.Summarize(keys)
-	if j.answers[Linearizable] != Violated {
-		j.answers[Linearizable] = Answer(j.linear.Answer)
+	// v.Leaders has only the terms of the cluster's leaders, so any other term is of a single key.
+	v.KeysHaveLeaders = len(h.Terms()) > len(v.Leaders)
+	v.KeyNames = o.Names.Keys
+	if len(a.lost.writes) > 0 {
+		*s.state.losses = narrate.Losses{Writes: a.lost.writes, ByLog: a.lost.isByStore}
 	}
-}
-
-// byRevisions finds a write that has a lower revision than one of another key, which had ended before it began.
-func (j *judgement) byRevisions() {
-	if !j.h.Revisions {
-		return
+	if panicText := safely(func() { v.addDivergenceStories(h, d, o, s.state) }); panicText != "" {
+		v.reportInternalError("some divergences are not told: " + panicText)
 	}
-	var writes []int32
-	for i, op := range j.view.Operations {
-		if op.F != histories.Read && op.Outcome == histories.Happened && op.Version != histories.UnknownVersion {
-			writes = append(writes, i)
-		}
-	}
-	ops := j.h.Operations
-	slices.SortStableFunc(writes, func(a, b int32) int { return cmp.Compare(ops[a].Version, ops[b].Version) })
-	lastInvoked := noOp
-	for _, i := range writes {
-		if lastInvoked != noOp && ops[i].Precedes(&ops[lastInvoked]) && ops[i].Key != ops[lastInvoked].Key {
-			j.addFlaw(KindConflict, "the revisions order two writes against real time", i, lastInvoked)
-			return
-		}
-		lastInvoked = max(lastInvoked, i)
-	}
-}
-
-// withVersions returns the specification of a register that is searched by both versions
-// and values.
-func (c *check) withVersions() model.Spec {
-	s := c.spec
-	s.Model = cmp.Or(s.Model.WithVersions, s.Model)
-	return s
-}
-
-// searchOptions returns the limits of a search.
-func (c *check) searchOptions() linear.Options {
-	return linear.Options{Engine: linear.Engine(c.options.Engine), Timeout: c.options.Timeout, Memory: int64(c.options.MemoryMB) << 20}
-}
-
-func (j *judgement) findTooStale() {
-	if j.options.MaxStaleness <= 0 {
-		return
-	}
-	for _, s := range j.stale.Stale {
-		if s.Lag > j.options.MaxStaleness.Nanoseconds() {
-			j.tooStale = append(j.tooStale, s)
-		}
-	}
-	if len(j.tooStale) > 0 || j.stale.NoOrder != "" {
-		return
-	}
-	for _, s := range j.stale.StaleInFoundOrder {
-		switch {
-		case s.Lag < 0:
-			j.boundOpen = "a stale read has no time, so nothing shows how stale it was"
-		case s.Lag > j.options.MaxStaleness.Nanoseconds():
-			j.boundOpen = cmp.Or(j.boundOpen, "in some orders of the writes a read was too stale")
-		}
-	}
+	v.Incident = v.IncidentBy(nil)
+	v.warnOfUnknownNodes(h)
 }

@@ -2,7 +2,6 @@ package checker
 
 import (
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 
@@ -142,72 +141,14 @@ func addModel(h *histories.History) Model {
 	return Set
 }
 
-// newSpec returns the model and the specification that the options request.
-func newSpec(h *histories.History, o *Options) (*descriptor, model.Spec, error) {
-	m, err := chooseModel(h, o.Model)
-	if err != nil {
-		return nil, model.Spec{}, err
-	}
-	if o.MaxStaleness > 0 && !m.IsRegister() && !m.d.hasStaleValues {
-		return nil, model.Spec{}, fmt.Errorf("a bound on staleness is about registers, and a %s is none", m)
-	}
-	d := m.d.variantFor(h)
-	return d, specOf(h, d.object, o), nil
-}
+// modelsCommand lists the models.
+const modelsCommand = "stalemate help models"
 
-// specOf adds the initial values to an object. It may add them to the data of h.
-func specOf(h *histories.History, object *model.Model, o *Options) model.Spec {
-	s := model.Spec{Model: object, Fallback: h.Data.Pack(o.Default), NilReads: model.NilAbsent}
-	if deletes := s.Model.Erases != "" && slices.Contains(h.Functions, s.Model.Erases); !o.Default.IsNil() && !deletes {
-		s.NilReads = model.NilUnconstrained
+// similarFunction returns the end of an error about a function that no model has.
+func similarFunction(name string) string {
+	known := functions.Names(functions.All()...)
+	if slices.Contains(known, name) {
+		return suggest.See(modelsCommand)
 	}
-	s.Initial = make(map[int32]histories.Datum, len(o.Initial))
-	for k, key := range h.Keys {
-		if v, ok := o.Initial[key]; ok {
-			s.Initial[int32(k)] = h.Data.Pack(v)
-		}
-	}
-	s.InitialOfSteps = initialOfSteps(h, o)
-	if object == model.Registers && s.InitialOfSteps != nil { // its state is one map of all keys
-		var pairs []histories.Pair
-		for key, value := range s.InitialOfSteps {
-			pairs = append(pairs, histories.Pair{Key: h.Data.Unpack(h.Data.StepKeys()[key]), Value: h.Data.Unpack(value)})
-		}
-		s.Fallback = h.Data.Pack(histories.Map(pairs...))
-	}
-	return s
-}
-
-// initialOfSteps returns the initial values of the keys of transactions, unless they are nil. A default that is a map
-// gives each key its own value.
-func initialOfSteps(h *histories.History, o *Options) map[int32]histories.Datum {
-	if len(h.Data.StepKeys()) == 0 || (o.Default.IsNil() && len(o.Initial) == 0) {
-		return nil
-	}
-	byKey := map[histories.Value]histories.Value{}
-	pairs, isMap := o.Default.Pairs()
-	for _, p := range pairs {
-		byKey[p.Key] = p.Value
-	}
-	maps.Copy(byKey, o.Initial)
-	initial := map[int32]histories.Datum{}
-	for k, key := range h.Data.StepKeys() {
-		value, isGiven := byKey[h.Data.Unpack(key)]
-		if !isGiven && !isMap {
-			value = o.Default
-		}
-		if !value.IsNil() {
-			initial[int32(k)] = h.Data.Pack(value)
-		}
-	}
-	return initial
-}
-
-// modelOf returns the model of a verdict that was made about a history with these options.
-func (o Options) modelOf(h *histories.History, v *Verdict) *descriptor {
-	m := o.Model
-	if m == (Model{}) {
-		m, _ = ParseModel(v.Model)
-	}
-	return m.d.variantFor(h)
+	return suggest.Or(name, known, suggest.See(modelsCommand))
 }

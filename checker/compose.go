@@ -3,19 +3,15 @@ package checker
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 
+	"github.com/stalemate-io/stalemate/checker/internal/causal"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
-	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
-	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 // findings combines the results of the checks.
@@ -76,33 +72,6 @@ func (j *judgement) staleReads() []order.StaleRead {
 	return j.withStaleAtOldLeaders(j.stale.Stale, j.readPath, isMeasured)
 }
 
-// safely runs a step that a verdict does not depend on: a bug in an explanation or a
-// proof must not cost the answer. It returns what went wrong, if anything.
-func safely(do func()) (failed string) {
-	defer func() {
-		if bug := recover(); bug != nil {
-			failed = fmt.Sprintf("internal error: %v; please report this history", bug)
-		}
-	}()
-	do()
-	return ""
-}
-
-// count fills in how much was checked.
-func (j *judgement) count(v *Verdict) {
-	for _, op := range j.view.Operations {
-		switch {
-		case op.Outcome == histories.Failed, op.F == histories.Read && op.Outcome != histories.Happened:
-			continue
-		case op.F == histories.Read:
-			v.Reads++
-		case op.Outcome == histories.Unknown:
-			v.Unknown++
-		}
-		v.Operations++
-	}
-}
-
 // bound returns whether the reads stayed within the limit on staleness, or "" if there is none.
 func (j *judgement) bound() Answer {
 	switch {
@@ -117,9 +86,6 @@ func (j *judgement) bound() Answer {
 	}
 	return Holds
 }
-
-// maxAnomalies is how many anomalies of one kind a verdict shows.
-const maxAnomalies = 3
 
 // explain adds the anomalies, the most serious first.
 func (j *judgement) explain(v *Verdict, x *explainer) {
@@ -256,115 +222,52 @@ func (j *judgement) openOrder() string {
 	return "the order of some writes is open, as there are no versions"
 }
 
-// sentence explains the verdict in one sentence.
-func (j *judgement) sentence(v *Verdict) string {
-	switch v.Verdict {
-	case ClassLinearizable:
-		if !j.spec.Model.Register || v.Reads == 0 {
-			return "one order of all operations agrees with real time and with what each returned"
-		}
-		return "every read saw the newest acknowledged write"
-	case ClassOrderedLag:
-		return lagSentence(v)
-	case ClassDivergent:
-		reason := "no single order explains what was observed"
-		if why := j.divergence(v); why != model.ViolationOrder {
-			reason += ": " + why
-		}
-		return reason
-	}
-	reason := cmp.Or(j.reason, "what was observed does not decide it")
-	if j.unclassified() {
-		told := cmp.Or(describeWorstStaleEpisode(v), noOrderInRealTime)
-		if v.Kept == Undecided { // the promise depends on it, and not on the node that lagged most
-			if len(v.Episodes) > 1 && v.Episodes[0].Kind == EpisodeLag {
-				told = were(v.StaleReads, "read") + " stale"
-			}
-			return told + undecidedClassSuffix + ": " + reason
-		}
-		v.Warn(CodeOpenClass, reason)
-		if v.Kept == Holds {
-			return told + undecidedClassSuffix
-		}
-		return told
-	}
-	if j.answers[OrderedLag] == Holds {
-		return "one order explains all reads, and whether it is linearizable too is not decided: " + reason
-	}
-	return reason
-}
-
 // unclassified reports whether registers are not linearizable, and may either lag or diverge.
 func (j *judgement) unclassified() bool {
 	return j.spec.Model.Register && j.answers[Linearizable] == Violated && j.answers[OrderedLag] == Undecided
 }
 
-// lagSentence describes how stale the reads were.
-func lagSentence(v *Verdict) string {
-	lag := ""
-	if v.StalenessMS.Max > 0 {
-		bound := " by at most"
-		if v.LowerBounds {
-			bound = ", the worst by at least"
-		}
-		lag = fmt.Sprintf("%s %s and %s", bound, words.Milliseconds(int64(v.StalenessMS.Max*1e6)), english.Count(int(v.VersionsBehind.Max), "version"))
+// contradictoryReads returns the reads of registers that lag cannot explain, as indexes into
+// History.Operations. These are the last read of each proof that no single order exists, and each
+// read that was still stale after the system had settled.
+func (j *judgement) contradictoryReads() (reads []int32) {
+	if j.order == nil {
+		return nil
 	}
-	if v.StaleReads == 0 {
-		return "not linearizable, but one order explains all reads"
+	for i := range j.order.Flaws {
+		reads = append(reads, incident.LastRead(j.h, j.order.Flaws[i].Ops)...)
 	}
-	return fmt.Sprintf("%d of %s stale%s, but one order explains all reads", v.StaleReads, english.Count(v.Reads, "read"), lag)
+	for _, s := range j.stuck {
+		reads = append(reads, s.Op)
+	}
+	return reads
 }
 
-// divergence describes the anomaly that a divergent verdict rests on.
-func (j *judgement) divergence(v *Verdict) string {
-	for _, a := range v.Anomalies {
-		if a.Kind.Divergent() {
-			title := a.Kind.Title()
-			return fmt.Sprintf("%s%s (%s)", strings.ToLower(title[:1]), title[1:], a.Kind)
+// contradictionOf returns the anomaly that makes a read of a register contradictory, or nil. It
+// looks for a flaw in the order of the writes that ends with this read, and then for a proof that
+// the read was still stale after the system had settled.
+func (j *judgement) contradictionOf(x *explainer, read int32) *Anomaly {
+	for i := range j.order.Flaws {
+		if f := &j.order.Flaws[i]; slices.Contains(incident.LastRead(j.h, f.Ops), read) {
+			return new(x.flaw(f, j.kindOf(f)))
 		}
 	}
-	if len(j.linear.Failures) > 0 {
-		return j.linear.Failures[0].Kind
+	for i := range j.stuck {
+		if s := &j.stuck[i]; s.Op == read {
+			return new(x.stale(&s.StaleRead, KindStuck, s.Proof...))
+		}
 	}
-	return "a weaker level is broken"
+	return nil
 }
 
-// worst returns the verdict over several paths, with the sums of their numbers.
-func (c *check) worst(paths map[string]*Verdict) *Verdict {
-	names := slices.Sorted(maps.Keys(paths))
-	out := newEvidence(c.model.name, "", "")
-	out.Measured = true
-	out.Paths = paths
-	out.Within = within(c.h)
-	out.warnOfHistory(c.h)
-	engines := map[linear.Engine]bool{}
-	for _, name := range names {
-		p := paths[name]
-		if name == Together { // its reads are those of the others
-			out.StaleReads, out.Untimed = max(out.StaleReads, p.StaleReads), max(out.Untimed, p.Untimed)
-		} else {
-			out.Reads += p.Reads
-			out.StaleReads += p.StaleReads
-			out.Untimed += p.Untimed
-		}
-		out.Unknown = max(out.Unknown, p.Unknown)
-		out.Operations = max(out.Operations, p.Operations-p.Reads)
-		out.LowerBounds = out.LowerBounds || p.LowerBounds
-		out.Measured = out.Measured && p.Measured
-		out.StalenessMS.widen(p.StalenessMS)
-		out.VersionsBehind.widen(p.VersionsBehind)
-		out.ConfirmedBy = cmp.Or(out.ConfirmedBy, p.ConfirmedBy)
-		if p.Engine != "" {
-			engines[linear.Engine(p.Engine)] = true
-		}
+// decideCausal is the causalCheck for models of single objects. It decides registers, and returns
+// undecided for any other object.
+//
+// The message speaks of transactions because of one special case. A history of transactions that
+// writes a value twice is checked as if all its keys were a single object, and so arrives here.
+func (j *judgement) decideCausal(level causal.Level, stop causal.Stop) causal.Result {
+	if !j.spec.Model.Register {
+		return causal.Result{Undecided: "transactions that write a value twice are checked only for linearizability; write each value once"}
 	}
-	if slices.ContainsFunc(names, func(name string) bool {
-		return paths[name].Levels[Linearizable] == Violated && paths[name].ConfirmedBy == ""
-	}) {
-		out.ConfirmedBy = ""
-	}
-	out.Operations += out.Reads
-	out.Engine = Engine(linear.Joined(engines))
-	out.concludePaths()
-	return out
+	return causal.CheckRegisters(j.view, &j.spec, level, stop)
 }

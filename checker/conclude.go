@@ -552,3 +552,20 @@ func (v *Verdict) concludeLegacyDoubts(doubts []Note) {
 	}
 	v.Doubts = append(v.Doubts, doubts...)
 }
+
+// withholdClientLevels is for a history in which no client has two operations. A level such as read
+// your writes cannot fail there, so its answer is changed from Holds to Undecided. applyImplications
+// then restores each level that follows from a stronger one, such as linearizability.
+func withholdClientLevels(answers map[Level]Answer) {
+	for l, answer := range answers {
+		if answer == Holds && l.needsClients() {
+			answers[l] = Undecided
+		}
+	}
+	applyImplications(answers)
+}
+
+const (
+	noClientsText       = "the history names no clients, or each has only one operation"
+	recordClientsAdvice = "record the client of each operation"
+)

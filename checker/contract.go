@@ -139,71 +139,6 @@ func (c *check) errIfNothingChecked() error {
 	return fmt.Errorf("%w: %s", ErrNothingChecked, why)
 }
 
-// reportIgnoredInput tells the user about versions and initial values that the model did not use.
-// Usually it adds a warning to v. It returns an error if v could be a false pass.
-func (c *check) reportIgnoredInput(v *Verdict) error {
-	s := &c.spec
-	if err := c.reportIgnoredVersions(v); err != nil {
-		return err
-	}
-	// Own is set for a user-defined model, which uses initial values only through its Start.
-	ignoresInitial := s.Model.Own != nil && !s.Model.Own.Starts()
-	// Fallback is the initial value of every key that has no entry in Initial.
-	hasInitial := s.Fallback != nilDatum || len(s.Initial) > 0
-	if ignoresInitial && hasInitial {
-		v.Warn(CodeInitialUnused, fmt.Sprintf("the model %s has no Start, so it does not use the initial value", s.Model))
-	}
-	// If the user named no model, the history may pass with the detected model and fail with another
-	// plausible one. The user then has to choose.
-	wasModelDetected := c.options.Model == (Model{})
-	if c.model.errIfAmbiguous != nil && wasModelDetected && v.Levels[Linearizable] != Violated {
-		return c.model.errIfAmbiguous(c.h)
-	}
-	return nil
-}
-
-// reportIgnoredVersions warns if the history has versions that the model does not check. Ignoring
-// them could hide a bug. For example, the model of a counter accepts this history:
-//
-//	add 1, version 2
-//	add 1, version 1
-//
-// The version went back, so a pass would mislead. For such a history, reportIgnoredVersions returns
-// an error instead of a warning, unless v fails anyway.
-func (c *check) reportIgnoredVersions(v *Verdict) error {
-	s := &c.spec
-	// First find out whether any version was ignored. That depends on the model:
-	//
-	//   - A register checks versions, except on keys whose versions do not identify their writes.
-	//     Those versions were moved to a copy of the history, c.withIgnoredVersions.
-	//   - Some models of transactions apply a transaction's version to all its writes
-	//     (ordersByVersion), provided that the steps have no versions of their own.
-	//   - Any other model ignores all versions. c.versions says whether the history has any.
-	//
-	// historyWithUnused is a history that has the ignored versions, or nil if there are none.
-	ordersTransactions := c.model.ordersByVersion && !c.h.Data.HasStepVersions()
-	historyWithUnused := c.withIgnoredVersions
-	if c.versions && !s.Model.Register && !ordersTransactions {
-		historyWithUnused = c.h
-	}
-	if historyWithUnused != nil {
-		// The versions of a user-defined model may mean anything, so they are never suspicious.
-		if i := c.findSuspiciousVersion(historyWithUnused); i != noOp && !c.model.isUserDefined {
-			if v.Kept != Violated {
-				return model.Malformed(historyWithUnused, i, "expected no field version, which the model %s cannot check, found %d, which is not newer than an earlier one; remove it", s.Model, historyWithUnused.Operations[i].Version)
-			}
-			// The verdict fails anyway, but the versions may show a further violation. MayHide tells
-			// a policy so: allowing the known anomalies is then not enough for a pass.
-			v.MayHide = true
-			for _, path := range v.Paths {
-				path.MayHide = true
-			}
-		}
-		v.Warn(CodeVersionsUnused, fmt.Sprintf("the model %s does not check versions", s.Model))
-	}
-	return nil
-}
-
 // findSuspiciousVersion returns the index of the first operation whose version may show a violation,
 // or noOp. If a change of a key got the version 5, two things are suspicious: a later operation on
 // that key with the version 4, and another write with the version 5.
@@ -228,36 +163,6 @@ func (c *check) findSuspiciousVersion(h *histories.History) int32 {
 		}
 	}
 	return noOp
-}
-
-// errIfTokensFall returns an error if a history of locks may pass as a mutex, but fail as a fenced
-// lock. For example, one acquire returns 7, and a later one returns 5. If these numbers are fencing
-// tokens, that is a violation, since tokens must increase. If they mean something else, it is
-// harmless. Only the user knows which. A number that is always the same is not taken for a token.
-func errIfTokensFall(h *histories.History) error {
-	last := make([]*histories.Operation, len(h.Keys))
-	firstNotIncreasing := noOp
-	doTokensDiffer := false
-	for i := range h.Operations {
-		op := &h.Operations[i]
-		token, isInteger := h.Data.Unpack(op.Result).AsInt()
-		// A response that only repeats the argument has no token.
-		if op.F != histories.Acquire || !isInteger || op.Result == op.Argument {
-			continue
-		}
-		if previous := last[op.Key]; previous != nil {
-			previousToken, _ := h.Data.Unpack(previous.Result).AsInt()
-			doTokensDiffer = doTokensDiffer || previousToken != token
-			if firstNotIncreasing == noOp && token <= previousToken && previous.Precedes(op) {
-				firstNotIncreasing = int32(i)
-			}
-		}
-		last[op.Key] = op
-	}
-	if !doTokensDiffer || firstNotIncreasing == noOp {
-		return nil
-	}
-	return model.Malformed(h, firstNotIncreasing, "returned a number that is not above the one before; set --model fenced-lock if these are tokens, or else --model mutex")
 }
 
 // errIfStepKeysAreShared rejects transactions or logs whose keys are ambiguous. In a history file, an
@@ -285,14 +190,4 @@ func errIfStepKeysAreShared(h *histories.History) error {
 		}
 	}
 	return nil
-}
-
-// stepsOf returns the range of an operation's steps in History.Data. It uses the response if there
-// is one, and otherwise the request.
-func stepsOf(h *histories.History, op *histories.Operation) (from, to uint32) {
-	from, to, answered := h.Data.Steps(op.Result)
-	if !answered {
-		from, to, _ = h.Data.Steps(op.Argument)
-	}
-	return from, to
 }

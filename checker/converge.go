@@ -10,16 +10,6 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Convergence is how long reads stayed stale after a fault ended: from the end of the
-// fault to the invocation of the last stale read before the next fault began or the
-// history ended.
-type Convergence struct {
-	Fault    string  `json:"fault"`
-	HealedMS float64 `json:"healed_ms"`
-	// ConvergedMS is 0 if no read was stale after the heal.
-	ConvergedMS float64 `json:"converged_ms"`
-}
-
 // convergence measures the time for every healed fault, in a history with times.
 func convergence(h *histories.History, faults []recorded.Fault, stale []order.StaleRead) []Convergence {
 	var out []Convergence

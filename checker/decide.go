@@ -2,7 +2,9 @@ package checker
 
 import (
 	"cmp"
+	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -28,11 +30,6 @@ func (v *Verdict) decide(h *histories.History, a analysis, o *Options) {
 		v.Doubt(doubt.Code, doubt.Text)
 	}
 	v.setHolds()
-}
-
-// selects reports whether the reads of a path are to be checked.
-func (o *Options) selects(path string) bool {
-	return len(o.Paths) == 0 || slices.Contains(o.Paths, pathName(path))
 }
 
 // decideLostAtNextLeader breaks ordered lag on the paths whose reads prove that a leader went on without a
@@ -128,4 +125,99 @@ func listSomeNodes(names []string) string {
 		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNodesInWarning], ", "), more)
 	}
 	return words.Nodes(names)
+}
+
+// analysis has the facts about a whole history. Nothing in it is shortened.
+type analysis struct {
+	// misses accounts for the writes that reads lacked.
+	misses *missed.Account
+	lost   provenLosses
+	loss   lossEvidence
+	// silentReads counts, for each of History.Paths on which no read succeeded, the reads that were tried.
+	silentReads []int
+	// doubts say why the history shows less than it seems to, whatever is required.
+	doubts []Note
+}
+
+func (s subject) analyze(ctx context.Context, order orderFacts) analysis {
+	a := analysis{misses: &missed.Account{}, silentReads: readsOfSilentPaths(s.h, Model{s.model})}
+	if lacksRealTime(s.h) { // all further steps compare the times of operations
+		return a
+	}
+	if order.linearizable != Holds && (s.model.subject == OfObjects || s.model.subject == OfTransactions) {
+		a.misses = s.accountForMisses(ctx, order)
+	}
+	a.lost = s.proveLosses(order, a.misses)
+	a.loss = s.collectLossEvidence(order, a.misses, a.lost)
+	if !settled(s.h) {
+		a.doubts = append(a.doubts, Note{Code: CodeUnsettled, Text: "the system had not settled before the final reads"})
+	}
+	// In the model Leadership, clients read from every node at the end. A node that does not answer then
+	// may hide a wrong state.
+	if final := recorded.FinalReads(s.h); final != histories.Open && s.model.valuesAreLeaders {
+		for _, why := range nodesWithoutFinalAnswer(s.h, final) {
+			a.doubts = append(a.doubts, Note{Code: CodeNoFinalAnswer, Text: why})
+		}
+	}
+	return a
+}
+
+// orderFacts collects them from the verdict of the level checks. paths is History.Paths.
+func (v *Verdict) orderFacts(paths []string) orderFacts {
+	logged := v.CompletedByLog()
+	f := orderFacts{
+		linearizable: v.Levels[Linearizable], orderedLag: v.Levels[OrderedLag], logged: logged.Levels, isOnlyStuck: v.Levels[OrderedLag] == Violated,
+		lostByLog: v.Lost, lostInAnomalies: max(v.ProvenLosses(), logged.ProvenLosses()), hasLog: v.WithLog != nil,
+	}
+	for _, name := range paths {
+		own := logged.Paths[pathName(name)]
+		f.isPathLinearizable = append(f.isPathLinearizable, own != nil && own.Levels[Linearizable] == Holds)
+		f.pathOnlyLags = append(f.pathOnlyLags, v.verdictOfPath(name).Levels[OrderedLag] == Holds)
+	}
+	for _, part := range append(slices.Collect(maps.Values(logged.Paths)), logged) {
+		f.hasLinearizablePath = f.hasLinearizablePath || part.Levels[Linearizable] == Holds
+		for kind := range part.AnomalyCounts {
+			f.isOnlyStuck = f.isOnlyStuck && (kind == KindStuck || !kind.Breaks(OrderedLag))
+		}
+	}
+	return f
+}
+
+// minFailedReadsOfBrokenPath separates two reasons why no read on a path succeeded. With at least
+// this many failed reads, we take the path to be broken. With fewer, the path was hardly tried: in
+// a very short run, all its reads may have been sent during one leader election.
+const minFailedReadsOfBrokenPath = 10
+
+// decideSilentPaths reports the silent read paths, on which clients sent reads but none succeeded.
+// The checks see only successful reads, so such a path has no verdict, and the other paths must not
+// pass on its behalf:
+//
+//	write 1         ok
+//	read on get     ok, 1
+//	read on quorum  fail
+//
+// A silent path gets a warning. If it is broken, and the options require a level or a limit on
+// staleness of it, the promise is undecided. silentReads is the result of readsOfSilentPaths.
+func (v *Verdict) decideSilentPaths(h *histories.History, silentReads []int, o *Options) {
+	for path, failed := range silentReads {
+		name := h.Paths[path]
+		if failed == 0 || !o.selects(name) {
+			continue
+		}
+		text := fmt.Sprintf("path %s was not tested, since no read on it succeeded (%d tried)", name, failed)
+		broken := failed >= minFailedReadsOfBrokenPath
+		if broken {
+			v.SilentPaths = append(v.SilentPaths, name)
+		} else {
+			v.HardlyTriedPaths = append(v.HardlyTriedPaths, name)
+		}
+		hasRequirement := cmp.Or(o.Promises[name], o.Promise, None) != None || o.MaxStaleness > 0
+		if broken && hasRequirement {
+			v.Facts.UntestedPromises = append(v.Facts.UntestedPromises, name)
+			v.Warn(CodePromiseUntested, text)
+			v.withholdPromise(Note{Code: CodePromiseUntested, Text: text})
+		} else {
+			v.Warn(CodePathUntested, text)
+		}
+	}
 }

@@ -1,9 +1,9 @@
 package checker
 
 import (
-	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
@@ -11,7 +11,6 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 // A failing history may have thousands of wrong reads, too many to list. A read is wrong if it is
@@ -132,65 +131,6 @@ func (e *Episode) Faults() []Fault {
 	return nil
 }
 
-// maxEpisodes is how many episodes a verdict lists for one path.
-const maxEpisodes = 200
-
-// cluster returns what package incident needs to describe wrong reads.
-func (c *check) cluster() *incident.Cluster {
-	return &incident.Cluster{
-		History: c.h, Index: c.index(), Faults: c.faults, Timeline: c.timeline, Roles: Model{c.model}.rolesIn(c.h), ValuesAreLeaders: c.model.valuesAreLeaders,
-		OfRegisters: c.spec.Model != nil && c.spec.Model.Register, HasVersions: c.versions, KeyNames: c.options.Names.Keys,
-	}
-}
-
-// setEpisodes sets the episodes of a verdict on one read path. It gets the wrong reads from x.wrong,
-// which must not be nil, and the proofs from x.proofOf. A panic only adds a warning, since a bug in
-// an explanation must not cost the verdict.
-func (c *check) setEpisodes(v *Verdict, x *explainer) {
-	failed := safely(func() {
-		cluster := c.cluster()
-		periods := cluster.Periods(x.wrong())
-		v.MoreEpisodes = max(0, len(periods)-maxEpisodes)
-		// The conclusion that a node was not a deposed leader may need an assumption, such as "a
-		// killed leader comes back as a follower". The verdict must name these assumptions, even for
-		// the periods beyond maxEpisodes.
-		for _, p := range periods {
-			if p.Kind != incident.DeposedLeader {
-				v.addClearingAssumptions(p.Assumes)
-			}
-		}
-		for _, p := range periods[len(periods)-v.MoreEpisodes:] {
-			if p.Kind == incident.DeposedLeader || p.Open != nil {
-				v.omittedEpisodes = append(v.omittedEpisodes, episodeOf(p, incident.Description{}))
-			}
-		}
-		// Periods come worst first, and only the first of each path gets a proof.
-		hasProof := map[string]bool{}
-		for _, p := range periods[:len(periods)-v.MoreEpisodes] {
-			// If staleness was not measured exactly, the true numbers may be higher.
-			p.LowerBounds = (v.LowerBounds || !v.Measured) && p.StaleReads > 0
-			description := cluster.Describe(p)
-			e := episodeOf(p, description)
-			e.KeyName = cluster.KeyNames[e.Key]
-			if len(p.Contradictory) > 0 {
-				// Contradictory reads are a divergence, so the episode needs a story. Start with a
-				// placeholder, which divergences.go replaces if it can explain the reads.
-				e.Divergence = placeholderStory(c.h, &c.h.Operations[p.Contradictory[0]])
-				e.Divergence.Before = description.Before
-				e.Divergence.After = description.After
-			}
-			if !hasProof[p.Path] {
-				e.Proof = x.proofOf(p, v)
-			}
-			hasProof[p.Path] = true
-			v.Episodes = append(v.Episodes, e)
-		}
-	})
-	if failed != "" {
-		v.reportInternalError("some episodes are not shown: " + failed)
-	}
-}
-
 // episodeOf converts a period and its description to an Episode, without a proof or a story.
 func episodeOf(p *incident.Period, description incident.Description) Episode {
 	e := Episode{
@@ -227,44 +167,6 @@ func (e *Episode) toIncidentEpisode() *incident.Episode {
 		FromMS: e.FromMS, ToMS: e.ToMS, StalenessMS: e.StalenessMS, LowerBounds: e.LowerBounds, FirstEvent: e.FirstEvent, LastEvent: e.LastEvent,
 		Open: (*leaders.OpenRead)(e.Open),
 	}
-}
-
-// describeWorstStaleEpisode returns a clause about the worst episode whose own node served stale
-// reads, which excludes EpisodeRolledBack. The clause also counts the stale reads of all other
-// episodes. It is "" if there is no such episode.
-func describeWorstStaleEpisode(v *Verdict) string {
-	i := slices.IndexFunc(v.Episodes, func(e Episode) bool { return e.StaleReads > 0 && e.Kind != EpisodeRolledBack })
-	if i < 0 {
-		return ""
-	}
-	e := &v.Episodes[i]
-	text := words.Node(e.Node)
-	if e.DeposedLeader {
-		text += ", a deposed leader,"
-	} else if e.Open != nil {
-		text += ", which may have been a deposed leader,"
-	}
-	text += " served " + english.Count(e.StaleReads, "stale read") + " " + e.toIncidentEpisode().When() + e.toIncidentEpisode().Age()
-	if more := v.StaleReads - e.StaleReads; more > 0 {
-		text += fmt.Sprintf(", and other episodes have %d more", more)
-	}
-	return text
-}
-
-// contradictoryReads returns the reads of registers that lag cannot explain, as indexes into
-// History.Operations. These are the last read of each proof that no single order exists, and each
-// read that was still stale after the system had settled.
-func (j *judgement) contradictoryReads() (reads []int32) {
-	if j.order == nil {
-		return nil
-	}
-	for i := range j.order.Flaws {
-		reads = append(reads, incident.LastRead(j.h, j.order.Flaws[i].Ops)...)
-	}
-	for _, s := range j.stuck {
-		reads = append(reads, s.Op)
-	}
-	return reads
 }
 
 // gatherEpisodes moves the episodes of all paths up to v, sorts them with the worst first, and sets
@@ -312,4 +214,84 @@ func gatherEpisodes(h *histories.History, v *Verdict) {
 		}
 	}
 	slices.SortStableFunc(v.Episodes, func(a, b Episode) int { return incident.WorseFirst(a.toIncidentEpisode(), b.toIncidentEpisode()) })
+}
+
+// addsBlame reports whether the episode e is stronger evidence of a deposed leader than any of the
+// other episodes. A proven deposed leader is the strongest evidence, followed by a possible one
+// (Open).
+func (e *Episode) addsBlame(others []Episode) bool {
+	saysAsMuch := func(other Episode) bool { return other.DeposedLeader || (other.Open != nil && !e.DeposedLeader) }
+	return (e.DeposedLeader || e.Open != nil) && !slices.ContainsFunc(others, saysAsMuch)
+}
+
+// A deposed leader is a node that still acts as leader after another node has taken over. A stale
+// read at a former leader does not prove that, since the node may have stepped down and answered as
+// a lagging follower. With the following types, a verdict says how it told the two apart, or why it
+// could not.
+
+// Evidence is what shows that a deposed leader still acted as leader when it served a read.
+type Evidence string
+
+// The kinds of evidence.
+const (
+	// EvidenceClaimed means that the node claimed to lead after the read, or resigned only after
+	// it.
+	EvidenceClaimed = Evidence(leaders.Claimed)
+	// EvidenceLeaderOnly means that the node served something that only leaders serve, then or
+	// afterwards.
+	EvidenceLeaderOnly = Evidence(leaders.LeaderOnly)
+	// EvidenceCutOff means that the node was cut off while it led, and has served requests ever since.
+	// It counts only on a read path on which no follower is seen to answer.
+	EvidenceCutOff = Evidence(leaders.CutOff)
+	// EvidencePaused means that the node had been paused since it led.
+	EvidencePaused = Evidence(leaders.Paused)
+)
+
+// OpenRead is an operation that a deposed leader may have served. The history neither proves that
+// nor rules it out.
+type OpenRead struct {
+	Node string `json:"node,omitempty"`
+	Path string `json:"path,omitempty"`
+	// Event is the position at which the operation returned, and AtMS is the time.
+	Event int      `json:"event"`
+	AtMS  *float64 `json:"at_ms,omitempty"`
+	// OverlapMS is the longest overlap of two leaders that the operation would imply. AtMS and
+	// OverlapMS are absent if the history has no times.
+	OverlapMS *float64 `json:"overlap_ms,omitempty"`
+	// Missing names what the history would have to show to decide the question:
+	//
+	//	"role"        the node's role
+	//	"takeover"    the time of the takeover
+	//	"epoch"       an epoch
+	//	"leader"      a whole term of some leader
+	//	"write"       a write under a later leader
+	//	"shard"       the shard of the read
+	//	"node"        the node that served the read
+	//	"staleness"   whether the read was stale
+	Missing string `json:"missing"`
+	// Why says in a clause what is missing, and Remedy says what to do about it.
+	Why    string `json:"why"`
+	Remedy string `json:"remedy"`
+	// IsWrite is set if the operation is a write. A write matters only for overlaps, not for stale
+	// reads.
+	IsWrite bool `json:"is_write,omitempty"`
+}
+
+// Fault is a fault as a verdict names it.
+type Fault struct {
+	Name    string   `json:"name"`
+	Targets []string `json:"targets,omitempty"`
+	// FromMS and ToMS are absent if the history has no times, ToMS also if the fault never
+	// ended.
+	FromMS *float64 `json:"from_ms,omitempty"`
+	ToMS   *float64 `json:"to_ms,omitempty"`
+}
+
+// Label returns the name of the fault and its targets.
+func (f *Fault) Label() string {
+	return strings.Join(append([]string{f.Name}, f.Targets...), " ")
+}
+
+func faultOf(f *histories.FaultSpan) Fault {
+	return Fault{f.Name, f.Targets, words.KnownMS(f.From), words.KnownMS(f.To)}
 }

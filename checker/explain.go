@@ -470,26 +470,5 @@ func (x *explainer) session(f *order.SessionFlaw) Anomaly {
 	}
 }
 
-// lost describes a lost element.
-func (x *explainer) lost(e element) Anomaly {
-	ops := []int32{e.known, e.lastAbsent}
-	var value histories.Value
-	if e.add == noOp {
-		value = *e.unadded
-	} else {
-		value = x.h.Data.Unpack(x.h.Operations[e.add].Argument)
-		ops = append(ops, e.add)
-	}
-	missed := &x.h.Operations[e.lastAbsent]
-	loss := x.onsetOfLoss(e)
-	where := ""
-	if len(readPaths(x.h)) > 1 {
-		where = " on that path"
-	}
-	return Anomaly{
-		Kind: KindLost, Key: x.key(missed.Key), Node: x.h.Nodes[missed.Node],
-		Text: fmt.Sprintf("the element %s was there and is gone: %s; a read by client %d%s did not return it, nor did any later one%s%s",
-			x.h.Label(value), x.text(e.known), missed.Process, x.at(", asked at ", missed.Call, missed.Invoked), where, incident.CauseClause(loss.Candidates(x.faults), missed)),
-		Witness: x.witness(ops...),
-	}
-}
+// maxAnomalies is how many anomalies of one kind a verdict shows.
+const maxAnomalies = 3

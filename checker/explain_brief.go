@@ -1,7 +1,6 @@
 package checker
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,16 +17,6 @@ import (
 // operations, and says in words what the others establish.
 //
 // Operations are given as indexes into History.Operations.
-
-// abridgeProofs gives a shortened proof, called a brief, to each violation of linearizability that
-// the verdict will list. If that panics, the violation just gets no brief.
-func (j *judgement) abridgeProofs(ctx context.Context) {
-	spec := j.searched() // the model with which the search found the violations
-	for n := range min(len(j.linear.Failures), maxAnomalies) {
-		f := &j.linear.Failures[n]
-		safely(func() { f.Abridge(ctx, j.h, j.view.Keys[f.Key], &spec, j.searchOptions()) })
-	}
-}
 
 // shortenProof chooses which operations of a proof to show. A short proof is shown whole. Of a long
 // proof, only the last few operations are shown, and clause says how many were left out. The

@@ -39,8 +39,3 @@ func (x *explainer) causeClauseOfFlaw(kind Kind, last int32, proof []int32) stri
 
 // onsetOf returns the window in which the anomaly that some operations prove came about.
 func (x *explainer) onsetOf(proof []int32) incident.Onset { return incident.OnsetOfProof(x.h, proof) }
-
-// onsetOfLoss returns the window in which an element of a set was lost.
-func (x *explainer) onsetOfLoss(e element) incident.Onset {
-	return incident.OnsetOfLoss(x.h, x.faults, incident.LostElement{Add: e.add, Known: e.known, LastPresent: e.lastPresent, LastAbsent: e.lastAbsent})
-}

@@ -87,9 +87,3 @@ func (f *Facts) addTo(findings *leaders.Findings) {
 func (v *Verdict) IsInDoubt() bool {
 	return v.Levels[None] == Undecided // every history keeps that level, so only a doubt makes it undecided
 }
-
-// reportInternalError records a panic that safely has caught.
-func (v *Verdict) reportInternalError(text string) {
-	v.hasInternalError = true
-	v.Warn(CodeInternalError, text)
-}

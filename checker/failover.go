@@ -2,10 +2,11 @@ package checker
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -128,32 +129,6 @@ func (v *Verdict) setFailovers(h *histories.History, d *descriptor, timeline *le
 	}
 }
 
-// hasAllStaleReads reports whether the verdict is sure to know every stale read.
-//
-// Staleness is measured along one order of the writes. In a split brain, a key has two branches of
-// writes, one under each leader. The measurement follows one branch, and so may overlook stale
-// reads on the other.
-func (v *Verdict) hasAllStaleReads(d *descriptor) bool {
-	switch {
-	case v.Levels[Linearizable] == Holds: // no read was stale
-		return true
-	case !v.Measured: // staleness was not measured at all
-		return false
-	case v.Levels[OrderedLag] != Violated: // nothing shows a second branch
-		return true
-	}
-	// The history diverges. For registers, the kinds of its anomalies can still rule out a second
-	// branch.
-	return d.hasRegistersAsKeys() && !slices.ContainsFunc(slices.Collect(maps.Keys(v.AnomalyCounts)), mayShowTwoBranches)
-}
-
-// mayShowTwoBranches reports whether an anomaly of registers may mean that a key's versions have split. The other kinds are
-// about what one node or client saw, and when.
-func mayShowTwoBranches(kind Kind) bool {
-	isAboutObserver := []Kind{KindStale, KindTooStale, KindNotLinearizable, KindStuck, KindFork, KindRegress}
-	return !slices.Contains(isAboutObserver, kind) && !slices.Contains(sessionGuarantees, Level(kind))
-}
-
 // WorstFailover returns the failover with the longest overlap, or nil if none was measured.
 func (v *Verdict) WorstFailover() (worst *Failover) {
 	for i := range v.Failovers {
@@ -207,4 +182,54 @@ func (v *Verdict) WhyUntested() string {
 		return "the cluster's leader changed, but that of no partition or key did"
 	}
 	return "no read reached an old leader after its successor's first write"
+}
+
+// WithInferredTerms returns the history as a check with the same options sees it. If h tells who leads only by
+// the roles on its answers, the result also has the terms that these imply. Otherwise it is h.
+func WithInferredTerms(h *histories.History, o Options) *histories.History {
+	if !h.HasRoleAnswers() {
+		return h
+	}
+	m, err := chooseModel(h, o.Model)
+	if err != nil { // the check reports it
+		return h
+	}
+	values := func() *written.Index { return checkState{}.indexOf(h, m, &o) }
+	return leaders.WithInferredTerms(h, m.rolesIn(h), values, m.described().valuesAreLeaders)
+}
+
+// Term is a period in which one node was the leader. Its times are milliseconds since the start of
+// the run, and absent if the history has none.
+type Term struct {
+	Node string `json:"node"`
+	// Epoch is the system's number for the term, if it has one.
+	Epoch *int64 `json:"epoch,omitempty"`
+	// The node took over between EarliestMS and FromMS.
+	EarliestMS *float64 `json:"earliest_ms,omitempty"`
+	FromMS     *float64 `json:"from_ms,omitempty"`
+	// ResignedMS is when the node was seen to have given up its role. That may be long after
+	// its successor took over.
+	ResignedMS *float64 `json:"resigned_ms,omitempty"`
+}
+
+func newTerm(t *histories.Term) Term {
+	out := Term{Node: t.Node, EarliestMS: words.KnownMS(t.Began.Earliest), FromMS: words.KnownMS(t.Began.Latest)}
+	if epoch, known := t.Epoch.Get(); known {
+		out.Epoch = &epoch
+	}
+	if t.Resigned != nil {
+		out.ResignedMS = words.KnownMS(t.Resigned.Latest)
+	}
+	return out
+}
+
+// clusterTerms returns the terms of the leaders of the whole cluster, without the leaders of single
+// keys.
+func clusterTerms(h *histories.History) (terms []Term) {
+	for _, t := range h.Terms() {
+		if t.Key.IsNil() {
+			terms = append(terms, newTerm(&t))
+		}
+	}
+	return terms
 }

@@ -1,5 +1,7 @@
 package checker
 
+import "time"
+
 // Final is the overall result for a history or a run. It takes into account the promised levels or
 // the policy, the system's own log, the limit on outages, and all doubts. Package policy computes
 // it, and every report shows it.
@@ -37,3 +39,91 @@ func (a Answer) ExitCode() int {
 	}
 	return 2
 }
+
+// Requirement is one thing that a flag, a policy or a promised level demands of a history, together
+// with its result. Package policy fills it in, and [Final] lists all requirements.
+type Requirement struct {
+	// System and Path are set if it is about one system or read path.
+	System string `json:"system,omitempty"`
+	Path   string `json:"path,omitempty"`
+	// Asked is the demand in words: a level, or a phrase such as "staleness at most 500ms".
+	Asked string `json:"asked"`
+	About About  `json:"about"`
+	// Limit is set if the requirement limits a duration.
+	Limit time.Duration `json:"limit_ns,omitempty"`
+	// ByWork is for an application's leader election. If it is set, two leaders overlap only for as
+	// long as the old one still does a leader's work. See Verdict.JudgeWork.
+	ByWork bool `json:"by_work,omitempty"`
+	// From says where the requirement came from: the file and line of a policy, a flag, or
+	// "promise".
+	From   string `json:"from"`
+	Status Status `json:"status"`
+	// Answer is what the requirement contributes to the final answer. It is Holds for a broken
+	// requirement that the policy allows, and empty for a requirement that does not apply to this
+	// history.
+	Answer Answer `json:"answer,omitempty"`
+	// Why explains the status.
+	Why string `json:"why"`
+	// Assumes is what the answer takes for granted about leaders. Final explains each assumption.
+	Assumes Assumptions `json:"assumes,omitempty"`
+}
+
+// Name returns the requirement with its system and path: "sync: linearizable".
+func (r *Requirement) Name() string {
+	name := r.Asked
+	for _, owner := range []string{r.Path, r.System} {
+		if owner != "" {
+			name = owner + ": " + name
+		}
+	}
+	return name
+}
+
+// Status says whether a requirement was met.
+type Status string
+
+// The statuses.
+const (
+	StatusMet         Status = "met"
+	StatusBroken      Status = "broken"
+	StatusNotChecked  Status = "not-checked"
+	StatusOtherSystem Status = "other-system"
+)
+
+// About is the kind of a requirement.
+type About string
+
+// The kinds of requirements.
+const (
+	AboutLevel        About = "level"
+	AboutStaleness    About = "max-staleness"
+	AboutP99Staleness About = "p99-staleness"
+	AboutOutages      About = "max-outage"
+	AboutOverlap      About = "max-overlap"
+
+	// The conditions of --fail-on require that no deposed leader served stale reads, that the history is not
+	// divergent, that no write is lost, and that stale-leader reads were tested.
+	AboutStaleLeader About = "stale-leader"
+	AboutDivergence  About = "divergence"
+	AboutLostWrites  About = "lost-writes"
+	AboutUntested    About = "untested"
+
+	// AboutOneLeader requires that no two instances of an election act as leader at once, unless the old one is Fenced.
+	AboutOneLeader About = "one-leader"
+	// AboutMetadata requires that the copies of Kafka's metadata agree at the end of a run.
+	AboutMetadata About = "metadata"
+	// AboutLog requires that the system's own log agrees with the clients.
+	AboutLog About = "log"
+	// AboutRun requires a complete run, and a history without doubts.
+	AboutRun About = "run"
+	// AboutInvariant requires that the nodes of a test in virtual time keep its invariants.
+	AboutInvariant About = "invariant"
+	// AboutReads requires that reads succeeded on a path.
+	AboutReads About = "reads"
+	// AboutEntry reports an entry of a policy that seems to be meant for this history, but does not
+	// match its names.
+	AboutEntry About = "entry"
+)
+
+// IsStaleness reports whether the kind limits staleness.
+func (a About) IsStaleness() bool { return a == AboutStaleness || a == AboutP99Staleness }

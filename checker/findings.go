@@ -1,8 +1,11 @@
 package checker
 
 import (
+	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
 )
 
 // findings is what the checks of a model found about the reads of one read path. Checks do not set
@@ -48,4 +51,63 @@ func newEvidence(model string, promise Level, engine Engine) *Verdict {
 // breaksAnyLevel reports whether the evidence shows any level to be violated.
 func (v *Verdict) breaksAnyLevel() bool {
 	return slices.Contains(slices.Collect(maps.Values(v.Levels)), Violated)
+}
+
+// safely runs a step that a verdict does not depend on: a bug in an explanation or a
+// proof must not cost the answer. It returns what went wrong, if anything.
+func safely(do func()) (failed string) {
+	defer func() {
+		if bug := recover(); bug != nil {
+			failed = fmt.Sprintf("internal error: %v; please report this history", bug)
+		}
+	}()
+	do()
+	return ""
+}
+
+// count fills in how much was checked.
+func (j *judgement) count(v *Verdict) {
+	for _, op := range j.view.Operations {
+		switch {
+		case op.Outcome == histories.Failed, op.F == histories.Read && op.Outcome != histories.Happened:
+			continue
+		case op.F == histories.Read:
+			v.Reads++
+		case op.Outcome == histories.Unknown:
+			v.Unknown++
+		}
+		v.Operations++
+	}
+}
+
+// reportInternalError records a panic that safely has caught.
+func (v *Verdict) reportInternalError(text string) {
+	v.hasInternalError = true
+	v.Warn(CodeInternalError, text)
+}
+
+// hasAllStaleReads reports whether the verdict is sure to know every stale read.
+//
+// Staleness is measured along one order of the writes. In a split brain, a key has two branches of
+// writes, one under each leader. The measurement follows one branch, and so may overlook stale
+// reads on the other.
+func (v *Verdict) hasAllStaleReads(d *descriptor) bool {
+	switch {
+	case v.Levels[Linearizable] == Holds: // no read was stale
+		return true
+	case !v.Measured: // staleness was not measured at all
+		return false
+	case v.Levels[OrderedLag] != Violated: // nothing shows a second branch
+		return true
+	}
+	// The history diverges. For registers, the kinds of its anomalies can still rule out a second
+	// branch.
+	return d.hasRegistersAsKeys() && !slices.ContainsFunc(slices.Collect(maps.Keys(v.AnomalyCounts)), mayShowTwoBranches)
+}
+
+// mayShowTwoBranches reports whether an anomaly of registers may mean that a key's versions have split. The other kinds are
+// about what one node or client saw, and when.
+func mayShowTwoBranches(kind Kind) bool {
+	isAboutObserver := []Kind{KindStale, KindTooStale, KindNotLinearizable, KindStuck, KindFork, KindRegress}
+	return !slices.Contains(isAboutObserver, kind) && !slices.Contains(sessionGuarantees, Level(kind))
 }

@@ -30,12 +30,6 @@ func (counterGrowth) grows(j *judgement, key int32, ops []int32) bool {
 	})
 }
 
-// shrinks reports whether an addition is negative.
-func (counterGrowth) shrinks(added histories.Value) bool {
-	n, _ := added.AsInt()
-	return n < 0
-}
-
 // sizes returns a function that gives the size of a read's result. For a counter, that is the sum.
 func (counterGrowth) sizes(j *judgement, _ []int32) func(read int32) int64 {
 	return func(read int32) int64 { return j.integerOrZero(j.h.Operations[read].Result) }
@@ -169,23 +163,4 @@ func (j *judgement) checkCounterSessions(key int32, ops []int32) {
 			previousRead = i
 		}
 	}
-}
-
-// countMissing returns how many additions, at least, are missing from the highest final read. Suppose
-// that the additions make 20, the largest of them is 3, and the highest final read is 13. The gap of 7
-// takes at least 3 additions. So the result is the gap divided by the largest addition, rounded up.
-func (counterGrowth) countMissing(start histories.Value, adds, finals []histories.Value) int {
-	sum, _ := start.AsInt()
-	highest := sum
-	largest := int64(1)
-	for _, add := range adds {
-		n, _ := add.AsInt()
-		sum += n
-		largest = max(largest, n)
-	}
-	for _, final := range finals {
-		n, _ := final.AsInt()
-		highest = max(highest, n)
-	}
-	return int(max(0, sum-highest+largest-1) / largest)
 }

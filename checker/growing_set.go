@@ -18,9 +18,6 @@ type setGrowth struct{}
 // grows is always true. Unlike a counter, a set has no operation that makes it smaller.
 func (setGrowth) grows(*judgement, int32, []int32) bool { return true }
 
-// shrinks is always false, for the same reason.
-func (setGrowth) shrinks(histories.Value) bool { return false }
-
 // callsNear would suggest a few operations from which to build a small proof. Sets offer no such shortcut.
 func (setGrowth) callsNear([]model.Call, uint64, model.Call) []model.Call { return nil }
 
@@ -140,18 +137,4 @@ func (j *judgement) checkSetSessions(ops []int32) {
 			previousSize = size
 		}
 	}
-}
-
-// countMissing counts the added elements that are in none of the final reads.
-func (setGrowth) countMissing(_ histories.Value, adds, finals []histories.Value) (missing int) {
-	isPresent := map[histories.Value]bool{}
-	for _, set := range finals {
-		set.EachElement(func(e histories.Value) { isPresent[e] = true })
-	}
-	for _, e := range adds {
-		if !isPresent[e] {
-			missing++
-		}
-	}
-	return missing
 }

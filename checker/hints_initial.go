@@ -8,7 +8,6 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
-	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
@@ -125,26 +124,6 @@ func (f *initialValueHints) tryUnwrittenValues(ctx context.Context) string {
 		return fmt.Sprintf("values were read that were never written, perhaps left by an earlier run: if the keys held them at first, the verdict is %s; try --initial first-read", class)
 	}
 	return ""
-}
-
-// guessInitialMapOfRegisters is descriptor.firstState for the model Registers, which treats all
-// keys as one object whose state is a map. The guessed map has each key whose first use in a
-// transaction is a read of a value other than nil, with that value.
-func guessInitialMapOfRegisters(h *histories.History) histories.Value {
-	var pairs []histories.Pair
-	wasUsed := make([]bool, len(h.Data.StepKeys()))
-	for i := range h.Operations {
-		// Only transactions that happened have a result.
-		from, to, _ := h.Data.Steps(h.Operations[i].Result)
-		for n := from; n < to; n++ {
-			step := h.Data.Step(n)
-			if !wasUsed[step.Key] && step.Kind == histories.StepRead && step.Value != nilDatum {
-				pairs = append(pairs, histories.Pair{Key: h.Data.Unpack(h.Data.StepKeys()[step.Key]), Value: h.Data.Unpack(step.Value)})
-			}
-			wasUsed[step.Key] = true
-		}
-	}
-	return histories.Map(pairs...)
 }
 
 // tryIgnoringNilReads guesses that the log uses nil for an unknown result. In "write 1, read nil", we
@@ -364,20 +343,6 @@ func firstReadBeforeItsWrite(h *histories.History, index *written.Index) histori
 		}
 	}
 	return histories.Nil
-}
-
-// hasPhantomValue reports whether a verdict or one of its paths has a read of a value that no
-// client wrote.
-func hasPhantomValue(v *Verdict) bool {
-	if v.AnomalyCounts[KindPhantom] > 0 || v.AnomalyCounts[Kind(isolation.Garbage)] > 0 {
-		return true
-	}
-	for _, p := range v.Paths {
-		if hasPhantomValue(p) {
-			return true
-		}
-	}
-	return false
 }
 
 // FirstValues guesses what each key held before the history began, in the form that Options.Initial

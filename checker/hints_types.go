@@ -17,23 +17,6 @@ import (
 // the reads in proofs are examined. A proof is the list of operations that shows an anomaly
 // (Anomaly.Witness).
 
-// warnOfChangedType adds the hint if a read in a proof returned a value that nobody wrote, although
-// somebody wrote a lookalike. If both 7 and "7" were written, a read of either has an explanation,
-// and there is no hint.
-func (v *Verdict) warnOfChangedType(h *histories.History, o *Options) {
-	reads := readsInProofs(h, v)
-	if len(reads) == 0 || v.Warns(CodeChangedType) {
-		return
-	}
-	matchWrites(h, o, reads)
-	for _, read := range reads {
-		if read.lookalike != nil && !read.wasWritten {
-			v.Warn(CodeChangedType, describeChangedType(h, read))
-			return
-		}
-	}
-}
-
 // valueUse is a value that an operation read or wrote.
 type valueUse struct {
 	// key is the key of the operation. stepKey is the key of the step, and nil outside transactions.
@@ -79,26 +62,6 @@ func readsInProofs(h *histories.History, v *Verdict) (reads []*provingRead) {
 		})
 	}
 	return reads
-}
-
-// collectProofPositions adds the positions of the operations in all anomalies of v and its paths.
-// It leaves out stale reads, since they return values that were written.
-func collectProofPositions(v *Verdict, positions map[int32]bool) {
-	anomalies := v.Anomalies
-	if v.WithLog != nil {
-		anomalies = slices.Concat(anomalies, v.WithLog.Anomalies)
-	}
-	for _, a := range anomalies {
-		if a.Kind == KindStale {
-			continue
-		}
-		for _, w := range a.Witness {
-			positions[int32(w.Index)] = true
-		}
-	}
-	for _, path := range v.Paths {
-		collectProofPositions(path, positions)
-	}
 }
 
 // visitWithElements visits a value as a whole, and each of its elements if it is a list or a set.

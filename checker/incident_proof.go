@@ -4,7 +4,10 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/histories"
 )
 
 // This file chooses the proof that a report shows for an episode, which is a period in which one
@@ -46,19 +49,63 @@ func (x *explainer) proofOf(p *incident.Period, v *Verdict) *Anomaly {
 	}
 }
 
-// contradictionOf returns the anomaly that makes a read of a register contradictory, or nil. It
-// looks for a flaw in the order of the writes that ends with this read, and then for a proof that
-// the read was still stale after the system had settled.
-func (j *judgement) contradictionOf(x *explainer, read int32) *Anomaly {
-	for i := range j.order.Flaws {
-		if f := &j.order.Flaws[i]; slices.Contains(incident.LastRead(j.h, f.Ops), read) {
-			return new(x.flaw(f, j.kindOf(f)))
+// maxEpisodes is how many episodes a verdict lists for one path.
+const maxEpisodes = 200
+
+// setEpisodes sets the episodes of a verdict on one read path. It gets the wrong reads from x.wrong,
+// which must not be nil, and the proofs from x.proofOf. A panic only adds a warning, since a bug in
+// an explanation must not cost the verdict.
+func (c *check) setEpisodes(v *Verdict, x *explainer) {
+	failed := safely(func() {
+		cluster := c.cluster()
+		periods := cluster.Periods(x.wrong())
+		v.MoreEpisodes = max(0, len(periods)-maxEpisodes)
+		// The conclusion that a node was not a deposed leader may need an assumption, such as "a
+		// killed leader comes back as a follower". The verdict must name these assumptions, even for
+		// the periods beyond maxEpisodes.
+		for _, p := range periods {
+			if p.Kind != incident.DeposedLeader {
+				v.addClearingAssumptions(p.Assumes)
+			}
 		}
-	}
-	for i := range j.stuck {
-		if s := &j.stuck[i]; s.Op == read {
-			return new(x.stale(&s.StaleRead, KindStuck, s.Proof...))
+		for _, p := range periods[len(periods)-v.MoreEpisodes:] {
+			if p.Kind == incident.DeposedLeader || p.Open != nil {
+				v.omittedEpisodes = append(v.omittedEpisodes, episodeOf(p, incident.Description{}))
+			}
 		}
+		// Periods come worst first, and only the first of each path gets a proof.
+		hasProof := map[string]bool{}
+		for _, p := range periods[:len(periods)-v.MoreEpisodes] {
+			// If staleness was not measured exactly, the true numbers may be higher.
+			p.LowerBounds = (v.LowerBounds || !v.Measured) && p.StaleReads > 0
+			description := cluster.Describe(p)
+			e := episodeOf(p, description)
+			e.KeyName = cluster.KeyNames[e.Key]
+			if len(p.Contradictory) > 0 {
+				// Contradictory reads are a divergence, so the episode needs a story. Start with a
+				// placeholder, which divergences.go replaces if it can explain the reads.
+				e.Divergence = placeholderStory(c.h, &c.h.Operations[p.Contradictory[0]])
+				e.Divergence.Before = description.Before
+				e.Divergence.After = description.After
+			}
+			if !hasProof[p.Path] {
+				e.Proof = x.proofOf(p, v)
+			}
+			hasProof[p.Path] = true
+			v.Episodes = append(v.Episodes, e)
+		}
+	})
+	if failed != "" {
+		v.reportInternalError("some episodes are not shown: " + failed)
 	}
-	return nil
+}
+
+// placeholderStory returns a story that only says that a read fits no order. It stays if no better
+// story is found.
+func placeholderStory(h *histories.History, read *histories.Operation) *divergence.Story {
+	node := h.Nodes[read.Node]
+	return &divergence.Story{
+		Kind: divergence.Other, Summary: words.Node(node) + " " + incident.FitsNoOrder, Outcome: divergence.Unknown,
+		Facts: []divergence.Fact{{Role: divergence.Conflicting, Index: int(read.Invoked), Node: node, AtMS: words.KnownMS(read.Return)}},
+	}
 }

@@ -12,16 +12,6 @@ import (
 // separate object, so a read of one could miss every write to the other without a violation. This
 // file refuses such histories. histories.LogKey maps all spellings of a key to one value.
 
-// stepKeys returns the keys in the steps of transactions. A step is one read or write within a
-// transaction. A history lists these keys apart from History.Keys, the keys of plain operations.
-func stepKeys(h *histories.History) []histories.Value {
-	keys := make([]histories.Value, len(h.Data.StepKeys()))
-	for n, key := range h.Data.StepKeys() {
-		keys[n] = h.Data.Unpack(key)
-	}
-	return keys
-}
-
 // errIfKeysDifferOnlyInType returns an error if two keys differ only in their type. The keys of
 // operations and the keys in the steps of transactions are compared separately. initial is
 // Options.Default, which for transactions may be a map that names further keys.
@@ -65,31 +55,4 @@ func describeFirstUse(h *histories.History, key int32, inSteps bool) string {
 		}
 	}
 	return "initial value"
-}
-
-// withKeyTypesOf returns the system's own log with each key spelt as in the history. A log is
-// stored as JSON, which has no keywords, so the history's key :x comes back as "x". The given log
-// is not changed.
-func withKeyTypesOf(h *histories.History, log *histories.Log) *histories.Log {
-	spelt := map[histories.Value]histories.Value{}
-	for _, key := range slices.Concat(h.Keys, stepKeys(h)) {
-		spelt[histories.LogKey(key)] = key
-	}
-	// A key that the history has in exactly this spelling stays as it is.
-	for _, key := range slices.Concat(h.Keys, stepKeys(h)) {
-		spelt[key] = key
-	}
-	out := log // copied at the first change
-	for n, w := range log.Writes {
-		if spelt[w.Key] == w.Key {
-			continue
-		}
-		if key, isInHistory := spelt[histories.LogKey(w.Key)]; isInHistory {
-			if out == log {
-				out = &histories.Log{Writes: slices.Clone(log.Writes), Complete: log.Complete}
-			}
-			out.Writes[n].Key = key
-		}
-	}
-	return out
 }

@@ -6,7 +6,6 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/text/functions"
 )
 
 // In the model key-value, clients read, write, delete and append. If a history has no appends, each
@@ -17,31 +16,6 @@ import (
 // checks of registers expect each write of a key to get a higher version than the write before, and
 // each read to return the version of the write that it saw. Many correct key-value stores number
 // differently. Their versions must be dropped, or the checks would report false anomalies.
-
-// variantFor returns the descriptor with which a history of the model d is checked. For the model
-// key-value, that is its register variant if the history has no appends. Otherwise it is d itself,
-// which may be nil.
-func (d *descriptor) variantFor(h *histories.History) *descriptor {
-	if d == nil || d.withoutAppends == nil {
-		return d
-	}
-	deletes := slices.Index(h.Functions, functions.Delete.Name())
-	for i := range h.Operations {
-		op := &h.Operations[i]
-		fitsRegister := op.F == histories.Read || op.F == histories.Write || op.F == histories.CAS || int(op.F) == deletes
-		if !fitsRegister && op.Outcome != histories.Failed {
-			return d
-		}
-	}
-	return d.withoutAppends
-}
-
-// copyOperations returns a copy of h whose operations may be changed without affecting h.
-func copyOperations(h *histories.History) *histories.History { return without(h, nil) }
-
-func isDelete(h *histories.History, op *histories.Operation) bool {
-	return model.FunctionName(h, op.F) == functions.Delete.Name()
-}
 
 // withDeletesAsWrites prepares a key-value history for the checks of registers. It makes three
 // changes, in a copy of h:

@@ -1,9 +1,6 @@
 package checker
 
 import (
-	"maps"
-	"slices"
-
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -48,39 +45,4 @@ func LastLists(h *histories.History) *histories.Log {
 		}
 	}
 	return log
-}
-
-// lastReads returns, by key, the transactions that read it after the system had settled.
-// It has only the keys that every node returned then.
-func lastReads(h *histories.History) map[int32][]int32 {
-	if !settled(h) {
-		return nil
-	}
-	final, last, nodes := recorded.FinalReads(h), map[int32][]int32{}, map[int16]bool{}
-	for i := range h.Operations {
-		op := &h.Operations[i]
-		if op.Outcome == histories.Happened || op.Outcome == histories.Unknown && op.Node != 0 { // a node that is not known never answered
-			nodes[op.Node] = true
-		}
-		for n, to, _ := h.Data.Steps(op.Result); n < to && op.Invoked > final; n++ {
-			if key, changes := h.Data.StepKey(n); !changes {
-				last[key] = append(last[key], int32(i))
-			}
-		}
-	}
-	maps.DeleteFunc(last, func(_ int32, reads []int32) bool {
-		answered := map[int16]bool{}
-		for _, i := range reads {
-			answered[h.Operations[i].Node] = true
-		}
-		return len(answered) < len(nodes)
-	})
-	return last
-}
-
-// settled reports whether the nodes returned the same lists before the final reads.
-func settled(h *histories.History) bool {
-	return !slices.ContainsFunc(h.Faults, func(e histories.Event) bool {
-		return e.F == "final-reads" && slices.Contains(e.Extra, histories.Field{Name: "settled", Value: histories.Bool(false)})
-	})
 }

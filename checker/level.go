@@ -3,7 +3,6 @@ package checker
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/stalemate-io/stalemate/checker/internal/implication"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
@@ -86,44 +85,6 @@ const (
 	OfCoordination Subject = Subject(level.OfCoordination)
 )
 
-// Ask returns an error if histories of the model cannot be checked against a level, which
-// may be about something else. KeyValue has the levels of a register, of which Check refuses
-// those that are only checked on request if the history has appends.
-func (m Model) Ask(l Level) error {
-	if register := m.described().withoutAppends; register != nil {
-		return Model{register}.Ask(l)
-	}
-	about := m.Subject()
-	if l == StrongSessionReadAtomic && about != OfTransactions {
-		return m.refuseLevelOf(OfTransactions, l)
-	}
-	if l.IsAboutSessions() && (about == OfTransactions || m.described().hasCausalLevels) {
-		return nil
-	} else if l.IsAboutSessions() {
-		return fmt.Errorf("%s is about registers and transactions; the levels of the model %s are %s", l, m, names(about.levels()))
-	}
-	if l == Eventual && m.described().newFinalReadCheck != nil {
-		return nil
-	} else if l == Eventual {
-		return fmt.Errorf("%s is about registers, counters and sets; the levels of the model %s are %s", l, m, names(about.levels()))
-	}
-	if slices.Contains(about.levels(), l) || about == OfTransactions && slices.Contains([]Level{Linearizable, OrderedLag, None}, l) {
-		return nil
-	}
-	for _, other := range []Subject{OfObjects, OfTransactions, OfMessages} {
-		if slices.Contains(other.levels(), l) {
-			return m.refuseLevelOf(other, l)
-		}
-	}
-	possible := slices.DeleteFunc(Levels(), func(known Level) bool { return m.Ask(known) != nil })
-	return fmt.Errorf("unknown level %q; %s", l, suggest.Listed(string(l), possible, levelsCommand))
-}
-
-// refuseLevelOf returns the error for a level of another subject.
-func (m Model) refuseLevelOf(other Subject, l Level) error {
-	return fmt.Errorf("%s is about %s, and the model %s is about %s; the levels of these are %s", l, other, m, m.Subject(), names(m.Subject().levels()))
-}
-
 // Levels lists every level: those of objects, strongest first, then those of transactions
 // and of messages.
 func Levels() []Level { return convertNames[Level](level.All()) }
@@ -139,27 +100,12 @@ func (l Level) IsOnRequest() bool { return level.Level(l).IsOnRequest() }
 // and ignore real time.
 func (l Level) IsAboutSessions() bool { return level.Level(l).IsAboutSessions() }
 
-// levelsCommand lists the levels.
-const levelsCommand = "stalemate help levels"
-
 // ParseLevel finds a level by name.
 func ParseLevel(name string) (Level, error) {
 	if l := Level(name); slices.Contains(Levels(), l) {
 		return l, nil
 	}
 	return "", fmt.Errorf("unknown level %q; %s", name, suggest.Listed(name, Levels(), levelsCommand))
-}
-
-// names lists what a user can choose from.
-func names[T any](all []T) string {
-	var b strings.Builder
-	for i, one := range all {
-		if i > 0 {
-			b.WriteString(", ")
-		}
-		fmt.Fprint(&b, one)
-	}
-	return b.String()
 }
 
 // edges returns the two boundaries of what a history satisfied: the strongest levels that

@@ -1,74 +1,8 @@
 package checker
 
-import (
-	"fmt"
-	"maps"
-	"slices"
-
-	"github.com/stalemate-io/stalemate/checker/internal/words"
-	"github.com/stalemate-io/stalemate/internal/text/english"
-)
+import "fmt"
 
 // This file decides whether writes were lost, from the evidence that loss_evidence.go has collected.
-
-// LossStatus says how much a history shows about lost writes.
-type LossStatus string
-
-// The statuses, from worst to best.
-const (
-	// LossProven means that an acknowledged write is gone.
-	LossProven LossStatus = "proven"
-	// LossSuspected means that the reads look like a loss, although lag could explain them too. A pass then has
-	// the warning CodeMaybeLost.
-	LossSuspected LossStatus = "suspected"
-	// LossUnknown means that the history cannot rule out a loss.
-	LossUnknown LossStatus = "unknown"
-	// LossNone means that the system's own record has every write, or that every write which a read lacked is accounted for.
-	LossNone LossStatus = "none"
-)
-
-// LossDecision is the answer to whether any acknowledged write was lost.
-type LossDecision struct {
-	Status LossStatus `json:"status"`
-	Reason string     `json:"reason"`
-	// Remedy says what to record so that a suspected or unknown loss can be decided. It may be empty.
-	Remedy string `json:"remedy,omitempty"`
-}
-
-// JudgeLoss returns whether any acknowledged write was lost. It normally returns v.LossDecision. In two
-// cases it derives the decision from the verdict's counts, warnings and levels instead:
-//
-//   - The verdict was stored by an earlier release, and has no LossDecision.
-//   - The verdict proves a loss. A caller may have added that proof after the check.
-func (v *Verdict) JudgeLoss() LossDecision {
-	order := v.orderFacts(nil)
-	if v.LossDecision != nil && order.lostInAnomalies == 0 {
-		return *v.LossDecision
-	}
-	warns := func(v *Verdict) bool { return v.Warns(CodeMaybeLost) }
-	return v.decideLoss(lossEvidence{order: order, isSuspected: warns(v) || v.hasPath(warns), isOpen: v.LossOpen})
-}
-
-// addProvenLosses sets v.Lost, unless the system's own log has done so.
-func (v *Verdict) addProvenLosses(lost provenLosses) {
-	for _, text := range lost.warnings {
-		v.Warn(CodeRolledBack, text)
-	}
-	if lost.count != nil {
-		v.LostAtLeast = lost.isLowerBound
-		v.concludeLoss(*lost.count)
-	}
-}
-
-// addLossDecision sets v.LossDecision and v.LossOpen, and warns of a suspected loss.
-func (v *Verdict) addLossDecision(evidence lossEvidence) {
-	v.LossOpen = evidence.isOpen
-	v.LossDecision = new(v.decideLoss(evidence))
-	// Many failing histories end with a stale read, and have more to say than that.
-	if v.LossDecision.Status == LossSuspected && (v.Kept == Holds || !evidence.isOnlyAtEnd) {
-		v.Warn(CodeMaybeLost, evidence.sign+words.Prefixed(". ", english.Capitalized(evidence.remedy)))
-	}
-}
 
 // decideLoss turns the evidence into a decision. Of v it uses only the count of lost writes. That nothing
 // was lost needs two things: every missed write is accounted for, and no loss can have escaped that list.
@@ -119,15 +53,4 @@ func (v *Verdict) decideNoLoss(reason string) LossDecision {
 		return lossInDoubt
 	}
 	return LossDecision{Status: LossNone, Reason: reason}
-}
-
-// doubtLossDecision takes back a decision that nothing was lost.
-func (v *Verdict) doubtLossDecision() {
-	if v.LossDecision != nil && v.LossDecision.Status == LossNone {
-		v.LossDecision = new(lossInDoubt)
-	}
-}
-
-func (v *Verdict) hasPath(matches func(*Verdict) bool) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(v.Paths)), matches)
 }

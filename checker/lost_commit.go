@@ -109,36 +109,6 @@ func (c *check) addLostAppends(x *explainer, v *Verdict) {
 	}
 }
 
-// elementsRead returns the list elements that were read by the transactions for which isIncluded is
-// true, both as a set and in a fixed order.
-func elementsRead(h *histories.History, isIncluded func(*histories.Operation) bool) (read map[keyedDatum]bool, inOrder []keyedDatum) {
-	// To save memory, many reads share one stored list. A read has the number of that list (Step.List),
-	// and the length in bytes of the prefix that it returned (Step.Length). So it is enough to look at
-	// the longest read of each stored list.
-	longest := map[uint32]histories.Step{}
-	for i := range h.Operations {
-		op := &h.Operations[i]
-		for n, to, _ := h.Data.Steps(op.Result); n < to && isIncluded(op); n++ {
-			if s := h.Data.Step(n); s.Kind == histories.StepList && s.Length > longest[s.List].Length {
-				longest[s.List] = s
-			}
-		}
-	}
-	read = map[keyedDatum]bool{}
-	for _, list := range slices.Sorted(maps.Keys(longest)) {
-		s := longest[list]
-		// For each element, length is the length of the prefix that ends with the element. known is false
-		// if the value occurs nowhere else in the history, so that no transaction appended it.
-		h.Data.EachOfList(list, func(element histories.Datum, known bool, length uint32) {
-			if e := (keyedDatum{s.Key, element}); known && length <= s.Length && !read[e] {
-				read[e] = true
-				inOrder = append(inOrder, e)
-			}
-		})
-	}
-	return read, inOrder
-}
-
 // proofOfCommit returns the operations that show that the transaction writer committed. That is the
 // transaction itself and, if its outcome is unknown, the first transaction that read any of its
 // writes.

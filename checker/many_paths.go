@@ -1,7 +1,6 @@
 package checker
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -41,13 +40,6 @@ func (c *check) checksPathsOnlyTogether(paths []int16) bool {
 		return false
 	}
 	return !slices.ContainsFunc(paths, func(p int16) bool { return c.promise(c.h.Paths[p]) != promise })
-}
-
-// warnOfManyPaths warns that the paths have no verdicts of their own. v may be nil.
-func (v *Verdict) warnOfManyPaths(paths []int16) {
-	if v != nil {
-		v.Warn(CodeManyPaths, fmt.Sprintf("%d read paths are too many to check one by one, so they were checked as one history", len(paths)))
-	}
 }
 
 // pathSet returns a slice, indexed like History.Paths, that is true for the given paths.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
@@ -13,7 +12,6 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 // Package logs checks the messages of logs. This file turns its findings into a verdict.
@@ -90,25 +88,6 @@ func (c *check) sends(op histories.Operation) bool {
 	return op.F == histories.Send || op.F == histories.Batch || model.FunctionName(c.h, op.F) == "enqueue" || op.F == histories.Txn && !recorded.OnlyReads(c.h, &op)
 }
 
-// messageSentence describes in one sentence what became of the messages: what breaks the
-// promise, or else the most serious anomaly.
-func messageSentence(v *Verdict, open string, sent int) string {
-	if len(v.WeakestBroken) > 0 {
-		n := slices.IndexFunc(v.Anomalies, func(a Anomaly) bool { return a.Kind.Breaks(v.Promise) })
-		kind := v.Anomalies[max(n, 0)].Kind
-		title, times := kind.Title(), ""
-		if n := v.AnomalyCounts[kind]; n > 1 {
-			times = fmt.Sprintf(", %d times", n)
-		}
-		text := fmt.Sprintf("%s%s (%s%s)", strings.ToLower(title[:1]), title[1:], kind, times)
-		if n < 0 { // it breaks none
-			text = fmt.Sprintf("%s is broken: %s", v.WeakestBroken[0], text)
-		}
-		return text
-	}
-	return cmp.Or(open, "nothing is wrong with any of "+english.Count(sent, "acknowledged message"))
-}
-
 // followLogs checks messages in logs.
 func (c *check) followLogs(v *Verdict) (*account, error) {
 	if err := c.countMessages(v); err != nil {
@@ -127,14 +106,6 @@ func (c *check) followLogs(v *Verdict) (*account, error) {
 		a.anomalies = append(a.anomalies, x.anomaly(&found.Anomalies[i]))
 	}
 	return a, nil
-}
-
-// were counts things in the past.
-func were(n int, what string) string {
-	if n == 1 {
-		return "1 " + what + " was"
-	}
-	return english.Count(n, what) + " were"
 }
 
 // countMessages fills in how much was checked.

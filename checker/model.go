@@ -6,7 +6,6 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/text/functions"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 )
 
@@ -14,18 +13,6 @@ import (
 // history is a separate object. The zero Model means the one that the functions in the
 // history suggest. To define your own model, see NewModel.
 type Model struct{ d *descriptor }
-
-// modelsCommand lists the models.
-const modelsCommand = "stalemate help models"
-
-// similarFunction returns the end of an error about a function that no model has.
-func similarFunction(name string) string {
-	known := functions.Names(functions.All()...)
-	if slices.Contains(known, name) {
-		return suggest.See(modelsCommand)
-	}
-	return suggest.Or(name, known, suggest.See(modelsCommand))
-}
 
 // ParseModel returns the model with the given name; "" means the zero Model.
 func ParseModel(name string) (Model, error) {

@@ -115,74 +115,6 @@ func Models() []Model { return slices.Clone(models) }
 // registerDefaults has the fields that the register models share.
 var registerDefaults = descriptor{mayBeZero: true, hasCausalLevels: true, newFinalReadCheck: checkFinalRegister}
 
-// descriptor says how the histories of a model are checked.
-type descriptor struct {
-	name string
-	// subject says whether the history is about single objects, transactions, messages or
-	// coordination.
-	subject Subject
-	// object is the sequential specification: its functions, its exact rule for linearizability,
-	// and the evidence that a pass needs. If the subject is not OfObjects, it has only the name.
-	object *model.Model
-	// judge checks a whole history of the model.
-	judge func(*check, context.Context) (*Verdict, error)
-	// collectsElements is set if each change adds an element, and a read returns them all.
-	collectsElements bool
-	// values tells written.Index how to relate reads to writes: as the values of a register, the
-	// elements of a set, or the sums of a counter. It is not used for registers and transactions.
-	values written.Kind
-
-	// The next fields are for objects, and all are optional.
-
-	// isUserDefined is set for a model from NewModel. Such a model cannot say what its versions
-	// mean.
-	isUserDefined bool
-	// valuesAreLeaders is set if each key is a partition or similar, and its value says who leads
-	// it.
-	valuesAreLeaders bool
-	// hasStaleValues is set if the object is no register, but its values show how stale a read was.
-	hasStaleValues bool
-	// growth has the rules for sets and counters. As long as such an object only grows, these rules
-	// decide the levels below Linearizable without a search.
-	growth growth
-	// hasCausalLevels lets the model be checked against Sequential and the causal levels.
-	hasCausalLevels bool
-	// newFinalReadCheck lets the model be checked against Eventual. It returns the test
-	// for the final reads of one key, given its acknowledged changes and its changes of unknown
-	// outcome.
-	newFinalReadCheck func(h *histories.History, initial histories.Value, acknowledged, unknown []histories.Value) finalReadCheck
-	// invariant checks what must be true of every state, however old, such as the total of a bank.
-	invariant func(*judgement, context.Context)
-	// removeAllowed removes the anomalies in Options.Allowed from the history of one read path.
-	// Registers do not need it.
-	removeAllowed func(c *check, path int16)
-	// errIfAmbiguous is called if the model was detected and not given. It returns an error if
-	// another plausible model would fail the history.
-	errIfAmbiguous func(*histories.History) error
-	// withSums is the model to use instead if some additions to a counter return the new sum.
-	withSums *descriptor
-	// withoutAppends is the model to use instead if the history only reads, writes and deletes.
-	withoutAppends *descriptor
-	// The next three fields are for hints, which suggest other options after a check has failed.
-	// mayBeZero is set if tests often start every key at 0. firstState guesses the initial state of
-	// the whole object. unordered is the model to suggest if a queue fails only because of its order.
-	mayBeZero  bool
-	firstState func(*histories.History) histories.Value
-	unordered  *descriptor
-
-	// The next fields are for the other subjects, whose histories are judged as a whole.
-
-	// functions names the functions that a history may have, and judgeWhole checks it against one
-	// level.
-	functions  []string
-	judgeWhole func(*check, context.Context, Level) (*Verdict, error)
-	// fallback is the model to try if this model was detected and not given, and then refuses the
-	// history.
-	fallback *descriptor
-	// ordersByVersion is set if the version of a transaction applies to all its writes.
-	ordersByVersion bool
-}
-
 // withElements marks a model in which each change adds an element.
 func withElements(d *descriptor) *descriptor {
 	d.collectsElements = true
@@ -220,8 +152,52 @@ func wholeHistoryModel(name string, subject Subject, judge func(*check, context.
 	}
 }
 
-// hasRegistersInSteps reports whether the model has transactions whose steps read and write
-// registers, as RWRegister does. Unlike lists, such registers may have initial values.
-func (d *descriptor) hasRegistersInSteps() bool {
-	return d.subject == OfTransactions && !d.collectsElements
+// errIfTokensFall returns an error if a history of locks may pass as a mutex, but fail as a fenced
+// lock. For example, one acquire returns 7, and a later one returns 5. If these numbers are fencing
+// tokens, that is a violation, since tokens must increase. If they mean something else, it is
+// harmless. Only the user knows which. A number that is always the same is not taken for a token.
+func errIfTokensFall(h *histories.History) error {
+	last := make([]*histories.Operation, len(h.Keys))
+	firstNotIncreasing := noOp
+	doTokensDiffer := false
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		token, isInteger := h.Data.Unpack(op.Result).AsInt()
+		// A response that only repeats the argument has no token.
+		if op.F != histories.Acquire || !isInteger || op.Result == op.Argument {
+			continue
+		}
+		if previous := last[op.Key]; previous != nil {
+			previousToken, _ := h.Data.Unpack(previous.Result).AsInt()
+			doTokensDiffer = doTokensDiffer || previousToken != token
+			if firstNotIncreasing == noOp && token <= previousToken && previous.Precedes(op) {
+				firstNotIncreasing = int32(i)
+			}
+		}
+		last[op.Key] = op
+	}
+	if !doTokensDiffer || firstNotIncreasing == noOp {
+		return nil
+	}
+	return model.Malformed(h, firstNotIncreasing, "returned a number that is not above the one before; set --model fenced-lock if these are tokens, or else --model mutex")
+}
+
+// guessInitialMapOfRegisters is descriptor.firstState for the model Registers, which treats all
+// keys as one object whose state is a map. The guessed map has each key whose first use in a
+// transaction is a read of a value other than nil, with that value.
+func guessInitialMapOfRegisters(h *histories.History) histories.Value {
+	var pairs []histories.Pair
+	wasUsed := make([]bool, len(h.Data.StepKeys()))
+	for i := range h.Operations {
+		// Only transactions that happened have a result.
+		from, to, _ := h.Data.Steps(h.Operations[i].Result)
+		for n := from; n < to; n++ {
+			step := h.Data.Step(n)
+			if !wasUsed[step.Key] && step.Kind == histories.StepRead && step.Value != nilDatum {
+				pairs = append(pairs, histories.Pair{Key: h.Data.Unpack(h.Data.StepKeys()[step.Key]), Value: h.Data.Unpack(step.Value)})
+			}
+			wasUsed[step.Key] = true
+		}
+	}
+	return histories.Map(pairs...)
 }

@@ -88,9 +88,6 @@ func (j *judgement) recordInventedReads() (found bool) {
 
 const noSuchState = "no order of the changes so far passes through this state"
 
-// hasReads reports whether the model has operations that change nothing.
-func (c *check) hasReads() bool { return slices.Contains(c.spec.Actions(c.h)[:], model.ActRead) }
-
 // objectFlaw is an anomaly that has been found but not yet put into words. ops are indexes into
 // History.Operations, and the last of them shows the anomaly.
 type objectFlaw struct {

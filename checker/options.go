@@ -1,9 +1,13 @@
 package checker
 
 import (
+	"cmp"
+	"context"
+	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -43,4 +47,43 @@ type Options struct {
 	// and 2048 MB. A violation that was found in time stays one.
 	Timeout  time.Duration
 	MemoryMB int
+}
+
+// Engine is a method of deciding linearizability. See [Options].
+type Engine string
+
+// The engines. The zero Engine means EngineAuto. EngineVersions cannot be requested, but a verdict
+// may name it.
+const (
+	EngineAuto      Engine = Engine(linear.EngineAuto)      // the fastest one that applies to each key
+	EngineFast      Engine = Engine(linear.EngineFast)      // exact rules
+	EngineWindowed  Engine = Engine(linear.EngineWindowed)  // just-in-time search
+	EnginePorcupine Engine = Engine(linear.EnginePorcupine) // Wing-Gong-Lowe search by porcupine
+	EngineVersions  Engine = Engine(linear.EngineVersions)  // no search; versions give the one possible order
+)
+
+// Engines lists the engines that can be requested.
+func Engines() []Engine { return []Engine{EngineAuto, EngineFast, EngineWindowed, EnginePorcupine} }
+
+// withTimeLimit returns the context for a whole check. An earlier deadline of ctx stays in force.
+//
+// One time limit covers all read paths, searches, proofs and hints. When it expires, every search gives up. Only
+// steps that take about as long as reading the history still finish. Giving up never undoes a violation that was
+// found. Its proof is then just not fully minimized.
+func (o *Options) withTimeLimit(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(ctx, cmp.Or(o.Timeout, linear.DefaultTimeout))
+}
+
+// modelOf returns the model of a verdict that was made about a history with these options.
+func (o Options) modelOf(h *histories.History, v *Verdict) *descriptor {
+	m := o.Model
+	if m == (Model{}) {
+		m, _ = ParseModel(v.Model)
+	}
+	return m.d.variantFor(h)
+}
+
+// selects reports whether the reads of a path are to be checked.
+func (o *Options) selects(path string) bool {
+	return len(o.Paths) == 0 || slices.Contains(o.Paths, pathName(path))
 }

@@ -1,6 +1,16 @@
 package checker
 
-import "slices"
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/checker/isolation"
+	"github.com/stalemate-io/stalemate/internal/text/english"
+)
 
 // Verdict.Reason explains a verdict in one sentence. This file builds that sentence for a verdict
 // over several read paths, and has phrases that several reasons share.
@@ -37,3 +47,148 @@ const noOrderInRealTime = "no order of the operations agrees with real time"
 
 // undecidedClassSuffix ends the reason for such a violation if the promised level is not broken.
 const undecidedClassSuffix = "; whether that is lag or divergence is not decided"
+
+// sentence explains the verdict in one sentence.
+func (j *judgement) sentence(v *Verdict) string {
+	switch v.Verdict {
+	case ClassLinearizable:
+		if !j.spec.Model.Register || v.Reads == 0 {
+			return "one order of all operations agrees with real time and with what each returned"
+		}
+		return "every read saw the newest acknowledged write"
+	case ClassOrderedLag:
+		return lagSentence(v)
+	case ClassDivergent:
+		reason := "no single order explains what was observed"
+		if why := j.divergence(v); why != model.ViolationOrder {
+			reason += ": " + why
+		}
+		return reason
+	}
+	reason := cmp.Or(j.reason, "what was observed does not decide it")
+	if j.unclassified() {
+		told := cmp.Or(describeWorstStaleEpisode(v), noOrderInRealTime)
+		if v.Kept == Undecided { // the promise depends on it, and not on the node that lagged most
+			if len(v.Episodes) > 1 && v.Episodes[0].Kind == EpisodeLag {
+				told = were(v.StaleReads, "read") + " stale"
+			}
+			return told + undecidedClassSuffix + ": " + reason
+		}
+		v.Warn(CodeOpenClass, reason)
+		if v.Kept == Holds {
+			return told + undecidedClassSuffix
+		}
+		return told
+	}
+	if j.answers[OrderedLag] == Holds {
+		return "one order explains all reads, and whether it is linearizable too is not decided: " + reason
+	}
+	return reason
+}
+
+// lagSentence describes how stale the reads were.
+func lagSentence(v *Verdict) string {
+	lag := ""
+	if v.StalenessMS.Max > 0 {
+		bound := " by at most"
+		if v.LowerBounds {
+			bound = ", the worst by at least"
+		}
+		lag = fmt.Sprintf("%s %s and %s", bound, words.Milliseconds(int64(v.StalenessMS.Max*1e6)), english.Count(int(v.VersionsBehind.Max), "version"))
+	}
+	if v.StaleReads == 0 {
+		return "not linearizable, but one order explains all reads"
+	}
+	return fmt.Sprintf("%d of %s stale%s, but one order explains all reads", v.StaleReads, english.Count(v.Reads, "read"), lag)
+}
+
+// divergence describes the anomaly that a divergent verdict rests on.
+func (j *judgement) divergence(v *Verdict) string {
+	for _, a := range v.Anomalies {
+		if a.Kind.Divergent() {
+			title := a.Kind.Title()
+			return fmt.Sprintf("%s%s (%s)", strings.ToLower(title[:1]), title[1:], a.Kind)
+		}
+	}
+	if len(j.linear.Failures) > 0 {
+		return j.linear.Failures[0].Kind
+	}
+	return "a weaker level is broken"
+}
+
+// describeWorstStaleEpisode returns a clause about the worst episode whose own node served stale
+// reads, which excludes EpisodeRolledBack. The clause also counts the stale reads of all other
+// episodes. It is "" if there is no such episode.
+func describeWorstStaleEpisode(v *Verdict) string {
+	i := slices.IndexFunc(v.Episodes, func(e Episode) bool { return e.StaleReads > 0 && e.Kind != EpisodeRolledBack })
+	if i < 0 {
+		return ""
+	}
+	e := &v.Episodes[i]
+	text := words.Node(e.Node)
+	if e.DeposedLeader {
+		text += ", a deposed leader,"
+	} else if e.Open != nil {
+		text += ", which may have been a deposed leader,"
+	}
+	text += " served " + english.Count(e.StaleReads, "stale read") + " " + e.toIncidentEpisode().When() + e.toIncidentEpisode().Age()
+	if more := v.StaleReads - e.StaleReads; more > 0 {
+		text += fmt.Sprintf(", and other episodes have %d more", more)
+	}
+	return text
+}
+
+// isolationSentence explains the verdict in one sentence. The broken level comes first.
+func isolationSentence(v *Verdict, undecided string) string {
+	if v.Verdict == ClassLinearizable {
+		return "one order of all transactions agrees with real time and with what each read"
+	}
+	if len(v.Anomalies) == 0 || len(v.WeakestBroken) == 0 {
+		return undecided
+	}
+	broken := slices.Clone(v.WeakestBroken)
+	slices.SortStableFunc(broken, func(a, b Level) int { return cmp.Compare(strength(a), strength(b)) })
+	if v.Verdict == ClassOrderedLag && strength(broken[0]) > 1 {
+		return lagSentence(v) // isolation levels are broken only by real time
+	}
+	n := slices.IndexFunc(v.Anomalies, func(a Anomaly) bool { return a.Kind.Breaks(broken[0]) })
+	kind := v.Anomalies[max(n, 0)].Kind
+	level, title := broken[0], kind.Title()
+	if level == RepeatableRead {
+		level = Serializable // both are broken, and what databases call repeatable read is weaker
+	}
+	return fmt.Sprintf("%s is broken: %s%s (%s)", level, strings.ToLower(title[:1]), title[1:], kind)
+}
+
+// strength ranks first the isolation levels that are most informative: any cycle breaks
+// repeatable read, and the strong forms also keep the order of clients or real time.
+func strength(l Level) int {
+	switch {
+	case !slices.Contains(isolation.Levels(), isolation.Level(l)):
+		return 3
+	case l != StrictSerializable && isolation.Level(l).Implies(isolation.StrongSessionReadUncommitted):
+		return 2
+	case l == RepeatableRead:
+		return 1
+	}
+	return 0
+}
+
+// messageSentence describes in one sentence what became of the messages: what breaks the
+// promise, or else the most serious anomaly.
+func messageSentence(v *Verdict, open string, sent int) string {
+	if len(v.WeakestBroken) > 0 {
+		n := slices.IndexFunc(v.Anomalies, func(a Anomaly) bool { return a.Kind.Breaks(v.Promise) })
+		kind := v.Anomalies[max(n, 0)].Kind
+		title, times := kind.Title(), ""
+		if n := v.AnomalyCounts[kind]; n > 1 {
+			times = fmt.Sprintf(", %d times", n)
+		}
+		text := fmt.Sprintf("%s%s (%s%s)", strings.ToLower(title[:1]), title[1:], kind, times)
+		if n < 0 { // it breaks none
+			text = fmt.Sprintf("%s is broken: %s", v.WeakestBroken[0], text)
+		}
+		return text
+	}
+	return cmp.Or(open, "nothing is wrong with any of "+english.Count(sent, "acknowledged message"))
+}

@@ -75,12 +75,6 @@ func resolve(h *histories.History, log *histories.Log) *resolution {
 	return r
 }
 
-// keyedDatum is a value of a key, keyedVersion a version of one.
-type keyedDatum struct {
-	key   int32
-	value histories.Datum
-}
-
 type keyedVersion struct {
 	key     int32
 	version int64
@@ -285,4 +279,50 @@ type logFlaw struct {
 
 func (r *resolution) flaw(kind Kind, why string, key int32, ops ...int32) {
 	r.flaws = append(r.flaws, logFlaw{objectFlaw{kind, why, ops}, key})
+}
+
+// withKeyTypesOf returns the system's own log with each key spelt as in the history. A log is
+// stored as JSON, which has no keywords, so the history's key :x comes back as "x". The given log
+// is not changed.
+func withKeyTypesOf(h *histories.History, log *histories.Log) *histories.Log {
+	spelt := map[histories.Value]histories.Value{}
+	for _, key := range slices.Concat(h.Keys, stepKeys(h)) {
+		spelt[histories.LogKey(key)] = key
+	}
+	// A key that the history has in exactly this spelling stays as it is.
+	for _, key := range slices.Concat(h.Keys, stepKeys(h)) {
+		spelt[key] = key
+	}
+	out := log // copied at the first change
+	for n, w := range log.Writes {
+		if spelt[w.Key] == w.Key {
+			continue
+		}
+		if key, isInHistory := spelt[histories.LogKey(w.Key)]; isInHistory {
+			if out == log {
+				out = &histories.Log{Writes: slices.Clone(log.Writes), Complete: log.Complete}
+			}
+			out.Writes[n].Key = key
+		}
+	}
+	return out
+}
+
+// contradict adds the contradictions between log and history.
+func (w *WithLog) contradict(h *histories.History, r *resolution) {
+	if len(r.flaws) == 0 {
+		return
+	}
+	w.AnomalyCounts = map[Kind]int{}
+	x := &explainer{h: h}
+	for _, kind := range Kinds() {
+		for f := range slices.Values(r.flaws) {
+			if f.kind != kind {
+				continue
+			}
+			if w.AnomalyCounts[kind]++; w.AnomalyCounts[kind] <= maxAnomalies {
+				w.Anomalies = append(w.Anomalies, Anomaly{Kind: kind, Key: x.key(f.key), Text: f.why, Witness: x.witness(f.ops...)})
+			}
+		}
+	}
 }

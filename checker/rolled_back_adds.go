@@ -116,3 +116,45 @@ func lossCauseClause(candidates []*recorded.Fault, write *histories.Operation) s
 	}
 	return incident.CauseClause(candidates, write)
 }
+
+// shrinks reports whether an addition is negative.
+func (counterGrowth) shrinks(added histories.Value) bool {
+	n, _ := added.AsInt()
+	return n < 0
+}
+
+// countMissing returns how many additions, at least, are missing from the highest final read. Suppose
+// that the additions make 20, the largest of them is 3, and the highest final read is 13. The gap of 7
+// takes at least 3 additions. So the result is the gap divided by the largest addition, rounded up.
+func (counterGrowth) countMissing(start histories.Value, adds, finals []histories.Value) int {
+	sum, _ := start.AsInt()
+	highest := sum
+	largest := int64(1)
+	for _, add := range adds {
+		n, _ := add.AsInt()
+		sum += n
+		largest = max(largest, n)
+	}
+	for _, final := range finals {
+		n, _ := final.AsInt()
+		highest = max(highest, n)
+	}
+	return int(max(0, sum-highest+largest-1) / largest)
+}
+
+// shrinks is always false, for the same reason.
+func (setGrowth) shrinks(histories.Value) bool { return false }
+
+// countMissing counts the added elements that are in none of the final reads.
+func (setGrowth) countMissing(_ histories.Value, adds, finals []histories.Value) (missing int) {
+	isPresent := map[histories.Value]bool{}
+	for _, set := range finals {
+		set.EachElement(func(e histories.Value) { isPresent[e] = true })
+	}
+	for _, e := range adds {
+		if !isPresent[e] {
+			missing++
+		}
+	}
+	return missing
+}

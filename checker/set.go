@@ -1,29 +1,15 @@
 package checker
 
 import (
+	"fmt"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
-
-// Elements reports what became of the elements added to a set, as Jepsen's set-full does.
-// An element is known once its add was acknowledged or a read that saw it completed. It
-// is stable if the latest read to begin saw it, lost if it was known before the latest
-// read that missed it began and no later read saw it, and never read if no read saw it or
-// could be expected to. It was stale if it became stable only after a read had missed it
-// while it was known.
-type Elements struct {
-	Attempted int `json:"attempted"`
-	Stable    int `json:"stable"`
-	Lost      int `json:"lost"`
-	NeverRead int `json:"never_read"`
-	Stale     int `json:"stale"`
-	// StableMS is how long it took until every read saw the stale elements.
-	StableMS Spread `json:"stable_ms"`
-}
 
 // element records what is known about one element of a set.
 type element struct {
@@ -150,4 +136,33 @@ func (s *setResult) classify(h *histories.History, e element, latencies *[]float
 	default:
 		s.NeverRead++
 	}
+}
+
+// lost describes a lost element.
+func (x *explainer) lost(e element) Anomaly {
+	ops := []int32{e.known, e.lastAbsent}
+	var value histories.Value
+	if e.add == noOp {
+		value = *e.unadded
+	} else {
+		value = x.h.Data.Unpack(x.h.Operations[e.add].Argument)
+		ops = append(ops, e.add)
+	}
+	missed := &x.h.Operations[e.lastAbsent]
+	loss := x.onsetOfLoss(e)
+	where := ""
+	if len(readPaths(x.h)) > 1 {
+		where = " on that path"
+	}
+	return Anomaly{
+		Kind: KindLost, Key: x.key(missed.Key), Node: x.h.Nodes[missed.Node],
+		Text: fmt.Sprintf("the element %s was there and is gone: %s; a read by client %d%s did not return it, nor did any later one%s%s",
+			x.h.Label(value), x.text(e.known), missed.Process, x.at(", asked at ", missed.Call, missed.Invoked), where, incident.CauseClause(loss.Candidates(x.faults), missed)),
+		Witness: x.witness(ops...),
+	}
+}
+
+// onsetOfLoss returns the window in which an element of a set was lost.
+func (x *explainer) onsetOfLoss(e element) incident.Onset {
+	return incident.OnsetOfLoss(x.h, x.faults, incident.LostElement{Add: e.add, Known: e.known, LastPresent: e.lastPresent, LastAbsent: e.lastAbsent})
 }

@@ -1,50 +1,12 @@
 package checker
 
 import (
-	"cmp"
 	"fmt"
+	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/histories"
 )
-
-// minFailedReadsOfBrokenPath separates two reasons why no read on a path succeeded. With at least
-// this many failed reads, we take the path to be broken. With fewer, the path was hardly tried: in
-// a very short run, all its reads may have been sent during one leader election.
-const minFailedReadsOfBrokenPath = 10
-
-// decideSilentPaths reports the silent read paths, on which clients sent reads but none succeeded.
-// The checks see only successful reads, so such a path has no verdict, and the other paths must not
-// pass on its behalf:
-//
-//	write 1         ok
-//	read on get     ok, 1
-//	read on quorum  fail
-//
-// A silent path gets a warning. If it is broken, and the options require a level or a limit on
-// staleness of it, the promise is undecided. silentReads is the result of readsOfSilentPaths.
-func (v *Verdict) decideSilentPaths(h *histories.History, silentReads []int, o *Options) {
-	for path, failed := range silentReads {
-		name := h.Paths[path]
-		if failed == 0 || !o.selects(name) {
-			continue
-		}
-		text := fmt.Sprintf("path %s was not tested, since no read on it succeeded (%d tried)", name, failed)
-		broken := failed >= minFailedReadsOfBrokenPath
-		if broken {
-			v.SilentPaths = append(v.SilentPaths, name)
-		} else {
-			v.HardlyTriedPaths = append(v.HardlyTriedPaths, name)
-		}
-		hasRequirement := cmp.Or(o.Promises[name], o.Promise, None) != None || o.MaxStaleness > 0
-		if broken && hasRequirement {
-			v.Facts.UntestedPromises = append(v.Facts.UntestedPromises, name)
-			v.Warn(CodePromiseUntested, text)
-			v.withholdPromise(Note{Code: CodePromiseUntested, Text: text})
-		} else {
-			v.Warn(CodePathUntested, text)
-		}
-	}
-}
 
 // readsOfSilentPaths returns the number of attempted reads for each silent path, and 0 for every
 // other path. It is indexed like History.Paths.
@@ -66,4 +28,44 @@ func readsOfSilentPaths(h *histories.History, m Model) []int {
 		}
 	}
 	return failed
+}
+
+// nodesWithoutFinalAnswer returns one message for each node and path that fell silent at the end.
+// final is the position at which the final reads begin. A node fell silent if it answered reads
+// about leaders before final, and none afterwards, while other nodes still answered on that path.
+// The function compares the two periods because a history may not record unanswered reads.
+//
+// Keys that hold data, and paths that only controllers serve, are left out. Only the leader answers
+// such reads, and by the end the leader may be another node.
+func nodesWithoutFinalAnswer(h *histories.History, final int32) (why []string) {
+	const valuesAreLeaders = true
+	scopes := leaders.ScopesOf(h, valuesAreLeaders)
+	type pathAndNode struct{ path, node int16 }
+	answeredBefore := map[pathAndNode]bool{}
+	answeredAfter := map[pathAndNode]bool{}
+	pathsWithFinalReads := map[int16]bool{}
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		switch at := (pathAndNode{op.Path, op.Node}); {
+		case op.F != histories.Read || op.Outcome != histories.Happened || !scopes.NamesLeaders(op):
+			// Only successful reads about leaders count.
+		case op.Invoked < final:
+			answeredBefore[at] = true
+		default:
+			answeredAfter[at] = true
+			pathsWithFinalReads[op.Path] = true
+		}
+	}
+	if len(pathsWithFinalReads) == 0 {
+		return []string{"no node answered the final reads"}
+	}
+	const onlyClusterLeaders = true
+	isLeaderOnly := leaders.LeaderOnlyPaths(h, onlyClusterLeaders)
+	for at := range answeredBefore {
+		if pathsWithFinalReads[at.path] && !answeredAfter[at] && !isLeaderOnly[at.path] {
+			why = append(why, fmt.Sprintf("%s answered none of the final reads over the path %s", h.Nodes[at.node], h.Paths[at.path]))
+		}
+	}
+	slices.Sort(why)
+	return why
 }

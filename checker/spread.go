@@ -111,8 +111,3 @@ func byKey(v *order.View, stale []order.StaleRead) []Share {
 	slices.SortStableFunc(out, func(a, b Share) int { return cmp.Compare(b.StalenessMS.Max, a.StalenessMS.Max) })
 	return out[:min(len(out), maxShares)]
 }
-
-// widen replaces each number by the larger one of two spreads.
-func (s *Spread) widen(t Spread) {
-	s.P50, s.P99, s.Max = max(s.P50, t.P50), max(s.P99, t.P99), max(s.Max, t.Max)
-}

@@ -1,6 +1,8 @@
 package checker
 
 import (
+	"fmt"
+	"math"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
@@ -191,88 +193,55 @@ func (m Model) Tested(h *histories.History) *Tested {
 	return t
 }
 
-// availability counts the outcomes of either the reads or the writes of a history. It also keeps their
-// times, to measure for how long none succeeded.
-type availability struct {
-	Outcomes
-	// successes has the times at which successful operations returned.
-	successes []int64
-	// failures has the times at which all other operations were invoked.
-	failures []int64
-	// first and last are the times of the first and the last invocation.
-	first, last int64
-	// Operations after the position end are counted but not timed, because clients pause before the
-	// final reads, which would look like an outage.
-	end int32
+// LeaderChange is one change of leader, from the node Old to the node New. It counts the reads that
+// were sent to Old afterwards, since only such reads can expose a deposed leader that serves stale
+// data. Its times are milliseconds since the start of the run, and absent if the history has none.
+type LeaderChange struct {
+	Old string `json:"old"`
+	New string `json:"new"`
+	// Key is the key or log whose leader changed. It is empty for the leader of the cluster.
+	Key string `json:"key,omitempty"`
+	// AtMS is when New had taken over at the latest.
+	AtMS *float64 `json:"at_ms,omitempty"`
+	// FirstWriteEvent is the position at which the first write under New was acknowledged, and
+	// FirstWriteMS its time. They are absent if there was none.
+	FirstWriteEvent *int     `json:"first_write_event,omitempty"`
+	FirstWriteMS    *float64 `json:"first_write_ms,omitempty"`
+	// Reads counts the reads that were sent to Old after that write, while Old may still have
+	// considered itself the leader. Answered counts how many of them returned a result.
+	Reads    int `json:"reads"`
+	Answered int `json:"answered"`
 }
 
-// add counts an operation. Operations must be added in order of invocation.
-func (s *availability) add(op *histories.Operation) {
-	if s.Outcomes == (Outcomes{}) {
-		s.first = op.Call
+// OldLeaderReads returns the sums of Reads and Answered over all changes of leader.
+func (t *Tested) OldLeaderReads() (reads, answered int) {
+	for _, c := range t.LeaderChanges {
+		reads += c.Reads
+		answered += c.Answered
 	}
-	switch op.Outcome {
-	case histories.Happened:
-		s.OK++
-	case histories.Failed:
-		s.Failed++
-	default:
-		s.Unknown++
-	}
-	if op.Invoked > s.end {
-		return
-	}
-	s.last = max(s.last, op.Call)
-	if op.Outcome == histories.Happened {
-		s.successes = append(s.successes, op.Return)
-	} else {
-		s.failures = append(s.failures, op.Call)
-	}
+	return reads, answered
 }
 
-// longestWithoutSuccess returns the longest gap between successes that overlaps a fault, in
-// nanoseconds. s.successes must be sorted.
-func (s *availability) longestWithoutSuccess(f *recorded.Fault) (longest int64) {
-	// i is the first success since the fault began, so the first gap to measure ends there.
-	i, _ := slices.BinarySearch(s.successes, f.From)
-	clientsHadStopped := i == len(s.successes) && f.From > s.last
-	if f.To < s.first || clientsHadStopped {
-		return 0
-	}
-	since := s.first
-	if i > 0 {
-		since = s.successes[i-1]
-	}
-	for _, at := range s.successes[i:] {
-		longest = max(longest, at-since)
-		since = at
-		if at >= f.To {
-			return longest
-		}
-	}
-	// No success came after the fault, so the last gap lasts until the last invocation.
-	return max(longest, s.last-since)
+// Unfinished describes a run that did not reach its end. Such a run can show a violation, but it
+// cannot pass, because the part that it skipped might have failed.
+type Unfinished struct {
+	// Killed is set if the run recorded no end: it was killed, or was still in progress when it was
+	// checked. Otherwise it was interrupted.
+	Killed bool `json:"killed"`
+	// RanMS is how long the clients worked, and PlannedMS is how long they were meant to work.
+	RanMS     float64 `json:"ran_ms"`
+	PlannedMS float64 `json:"planned_ms"`
 }
 
-// timeAfterLastSuccess returns the period after the last success in which clients went on trying,
-// or nil if they did not.
-func (s *availability) timeAfterLastSuccess(faults []recorded.Fault) *Stall {
-	since := s.first
-	if n := len(s.successes); n > 0 {
-		since = s.successes[n-1]
+// String says how and when the run ended, such as "the run was interrupted after 12.5 s of 60 s".
+func (u *Unfinished) String() string {
+	ran, planned := math.Round(u.RanMS/100)/10, math.Round(u.PlannedMS/100)/10
+	when := fmt.Sprintf("after %g s of %g s", ran, planned)
+	if ran >= planned {
+		when += ", before its final steps were done"
 	}
-	earlierFailures, _ := slices.BinarySearch(s.failures, since)
-	attempts := len(s.failures) - earlierFailures
-	if attempts == 0 || since == histories.UnknownTime {
-		return nil
+	if u.Killed {
+		return "the run was killed " + when + ", unless it is still in progress"
 	}
-	// Add up the time between faults, which are in order of their start. at is the time up to which
-	// the period has been covered.
-	healthy := int64(0)
-	at := since
-	for i := range faults {
-		healthy += max(0, min(faults[i].From, s.last)-at)
-		at = max(at, min(faults[i].To, s.last))
-	}
-	return &Stall{FromMS: words.MS(since), ToMS: words.MS(s.last), Attempts: attempts, HealthyMS: words.MS(healthy + s.last - at)}
+	return "the run was interrupted " + when
 }

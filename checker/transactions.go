@@ -5,10 +5,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 
+	"github.com/stalemate-io/stalemate/checker/internal/causal"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
@@ -136,42 +136,6 @@ func (c *check) measureTransactions(x *explainer, v *Verdict, found []isolation.
 	return stale
 }
 
-// isolationSentence explains the verdict in one sentence. The broken level comes first.
-func isolationSentence(v *Verdict, undecided string) string {
-	if v.Verdict == ClassLinearizable {
-		return "one order of all transactions agrees with real time and with what each read"
-	}
-	if len(v.Anomalies) == 0 || len(v.WeakestBroken) == 0 {
-		return undecided
-	}
-	broken := slices.Clone(v.WeakestBroken)
-	slices.SortStableFunc(broken, func(a, b Level) int { return cmp.Compare(strength(a), strength(b)) })
-	if v.Verdict == ClassOrderedLag && strength(broken[0]) > 1 {
-		return lagSentence(v) // isolation levels are broken only by real time
-	}
-	n := slices.IndexFunc(v.Anomalies, func(a Anomaly) bool { return a.Kind.Breaks(broken[0]) })
-	kind := v.Anomalies[max(n, 0)].Kind
-	level, title := broken[0], kind.Title()
-	if level == RepeatableRead {
-		level = Serializable // both are broken, and what databases call repeatable read is weaker
-	}
-	return fmt.Sprintf("%s is broken: %s%s (%s)", level, strings.ToLower(title[:1]), title[1:], kind)
-}
-
-// strength ranks first the isolation levels that are most informative: any cycle breaks
-// repeatable read, and the strong forms also keep the order of clients or real time.
-func strength(l Level) int {
-	switch {
-	case !slices.Contains(isolation.Levels(), isolation.Level(l)):
-		return 3
-	case l != StrictSerializable && isolation.Level(l).Implies(isolation.StrongSessionReadUncommitted):
-		return 2
-	case l == RepeatableRead:
-		return 1
-	}
-	return 0
-}
-
 // countTransactions fills in how much was checked.
 func (c *check) countTransactions(v *Verdict) error {
 	for i := range c.h.Operations {
@@ -193,3 +157,74 @@ func (c *check) countTransactions(v *Verdict) error {
 }
 
 var errNothingRead = fmt.Errorf("%w: no transaction returned anything that it read", ErrNothingChecked)
+
+// allowedForTransactions returns the options with which package isolation checks transactions apart
+// from the allowed anomalies. A promise that is a level of single objects becomes the matching
+// isolation level.
+func (c *check) allowedForTransactions(promise Level) isolation.Apart {
+	a := isolation.Apart{Level: isolation.Level(promise), Initial: c.spec.InitialOfSteps}
+	// Reads after the system has settled must not be stale, unless the user accepts stuck nodes.
+	if final := recorded.FinalReads(c.h); final != histories.Open && !c.allows(KindStuck) {
+		a.Final = final
+	}
+	switch promise {
+	case Linearizable:
+		a.Level = isolation.StrictSerializable
+	case Sequential:
+		a.Level = isolation.StrongSessionSerializable
+	case Causal, CausalConvergent, StrongSessionReadAtomic:
+		a.Level = isolation.ReadAtomic
+	case OrderedLag:
+		a.Level = "" // this is how isolation.Apart names ordered lag
+	}
+	for _, k := range c.options.Allowed {
+		a.Allowed = append(a.Allowed, isolation.Kind(k))
+	}
+	return a
+}
+
+// addCausalLevelsOfTransactions adds the causal levels to a verdict on transactions. reason and
+// limited mean the same as for addCausalLevels.
+func (c *check) addCausalLevelsOfTransactions(ctx context.Context, v *Verdict) (reason string, limited bool) {
+	propagate := func() { applyImplications(v.Levels) }
+	decide := func(level causal.Level, stop causal.Stop) causal.Result {
+		result := causal.CheckTransactions(c.h, &c.spec, level, stop)
+		// The level StrongSessionReadAtomic (causal.ReadAtomic) makes two demands:
+		//
+		//   - Transactions are read-atomic. Package isolation has already checked that, and its answer is in
+		//     v.Levels[ReadAtomic].
+		//   - The order of each client's transactions is kept. CheckTransactions checks that.
+		//
+		// So a pass of CheckTransactions counts only if the first demand is met too.
+		if level == causal.ReadAtomic && v.Levels[ReadAtomic] != Holds {
+			result.Held = causal.None
+			result.Undecided = cmp.Or(result.Undecided, "the check of read-atomic reached its limit")
+		}
+		return result
+	}
+	if v.Promise == Sequential {
+		// For transactions, sequential means strong session serializable, which package isolation has
+		// already checked. So only add an entry for the level. The call of propagate below fills it in.
+		v.Levels[Sequential] = Undecided
+	} else if v.Promise.IsAboutSessions() {
+		return c.addCausalLevels(ctx, v, decide, propagate)
+	}
+	propagate()
+	// The causal check is not needed for the promise, but it can still help. Some isolation levels
+	// imply causal consistency, so a causal flaw refutes them even if their own check was undecided.
+	// Look for such a flaw, except in two cases:
+	//
+	//   - Strong session prefix consistency is already decided. It is the weakest isolation level that
+	//     implies causal consistency. If it holds, there is no causal flaw to find. If it is violated,
+	//     every level that a flaw could refute is already violated.
+	//   - The user accepts some anomalies. The causal check could report an accepted anomaly again under
+	//     another name.
+	if v.Levels[Level(isolation.StrongSessionPrefixConsistent)] != Undecided || len(c.options.Allowed) > 0 {
+		return "", false
+	}
+	result := c.runCausalCheck(ctx, causal.Causal, decide)
+	hitLimit := result.Held == causal.None && result.Flaw == nil && !result.IsBug
+	reason = c.addFlawOfOtherLevel(v, result.Flaw, propagate)
+	// The limit matters only if a flaw could have refuted the promise.
+	return reason, hitLimit && v.Promise.Implies(Causal)
+}

@@ -230,3 +230,57 @@ func ParseVerdict(text []byte, name string) (*Verdict, error) {
 	v.setHolds()
 	return v, nil
 }
+
+// Convergence is how long reads stayed stale after a fault ended: from the end of the
+// fault to the invocation of the last stale read before the next fault began or the
+// history ended.
+type Convergence struct {
+	Fault    string  `json:"fault"`
+	HealedMS float64 `json:"healed_ms"`
+	// ConvergedMS is 0 if no read was stale after the heal.
+	ConvergedMS float64 `json:"converged_ms"`
+}
+
+// Elements reports what became of the elements added to a set, as Jepsen's set-full does.
+// An element is known once its add was acknowledged or a read that saw it completed. It
+// is stable if the latest read to begin saw it, lost if it was known before the latest
+// read that missed it began and no later read saw it, and never read if no read saw it or
+// could be expected to. It was stale if it became stable only after a read had missed it
+// while it was known.
+type Elements struct {
+	Attempted int `json:"attempted"`
+	Stable    int `json:"stable"`
+	Lost      int `json:"lost"`
+	NeverRead int `json:"never_read"`
+	Stale     int `json:"stale"`
+	// StableMS is how long it took until every read saw the stale elements.
+	StableMS Spread `json:"stable_ms"`
+}
+
+// Within compares two read paths of one node, which are two places where it keeps the
+// same data: how far one was behind the other. Since each answer is compared with earlier
+// ones of the same node, differences between nodes do not matter, nor does the system's
+// own order.
+type Within struct {
+	Node string `json:"node"`
+	// Behind is the path whose answers were older than what the node had already answered
+	// over the path Ahead.
+	Behind string `json:"behind"`
+	Ahead  string `json:"ahead"`
+	// Reads counts the reads over Behind, OlderReads those of them that were older.
+	Reads      int `json:"reads"`
+	OlderReads int `json:"older_reads"`
+	// LagMS is how long ago the node had first answered with newer data.
+	LagMS Spread `json:"lag_ms"`
+}
+
+// RecordsBehind says how far one node lagged behind a metadata log, such as Kafka's, on one read
+// path. It is measured in records of that log, and so needs responses that include their offset in
+// it.
+type RecordsBehind struct {
+	Node string `json:"node"`
+	Path string `json:"path"`
+	// Max is the largest number of records that one response lacked. It counts only records that
+	// other responses or writes had shown to exist, so it is a lower bound.
+	Max int64 `json:"max"`
+}

@@ -3,7 +3,6 @@ package checker
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -97,21 +96,34 @@ func checkWithLog(ctx context.Context, h *histories.History, log *histories.Log,
 	return v, nil
 }
 
-// contradict adds the contradictions between log and history.
-func (w *WithLog) contradict(h *histories.History, r *resolution) {
-	if len(r.flaws) == 0 {
-		return
+// besidesLost judges what clients read using only the writes that were not lost, each
+// path separately: lost writes contradict everything after them, and would make every
+// path look divergent. The result is never better than seen, the verdict with them.
+func besidesLost(ctx context.Context, seen *Verdict, h *histories.History, lost []int32, o Options, state checkState) (*Verdict, error) {
+	v, err := checkSeen(ctx, without(h, lost), o, state)
+	if errors.Is(err, ErrNothingChecked) {
+		return seen, nil
 	}
-	w.AnomalyCounts = map[Kind]int{}
-	x := &explainer{h: h}
-	for _, kind := range Kinds() {
-		for f := range slices.Values(r.flaws) {
-			if f.kind != kind {
-				continue
-			}
-			if w.AnomalyCounts[kind]++; w.AnomalyCounts[kind] <= maxAnomalies {
-				w.Anomalies = append(w.Anomalies, Anomaly{Kind: kind, Key: x.key(f.key), Text: f.why, Witness: x.witness(f.ops...)})
-			}
+	if err != nil {
+		return nil, err
+	}
+	if len(v.Paths) == 0 {
+		path := *v
+		path.Episodes, path.MoreEpisodes, path.Leaders = nil, 0, nil
+		v.ReadPaths = nil
+		v.Paths, v.Anomalies, v.AnomalyCounts = map[string]*Verdict{onlyPath(h): &path}, []Anomaly{}, map[Kind]int{}
+	}
+	v.Warn(CodeLostAsFailed, "lost writes count as failed: a read that returned one returned a value that was never committed")
+	v.concludeBesidesLost(seen)
+	return v, nil
+}
+
+// onlyPath returns the name of the path of a history that has just one.
+func onlyPath(h *histories.History) string {
+	for _, path := range h.Paths {
+		if path != "" {
+			return path
 		}
 	}
+	return "all"
 }

@@ -8,23 +8,6 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Within compares two read paths of one node, which are two places where it keeps the
-// same data: how far one was behind the other. Since each answer is compared with earlier
-// ones of the same node, differences between nodes do not matter, nor does the system's
-// own order.
-type Within struct {
-	Node string `json:"node"`
-	// Behind is the path whose answers were older than what the node had already answered
-	// over the path Ahead.
-	Behind string `json:"behind"`
-	Ahead  string `json:"ahead"`
-	// Reads counts the reads over Behind, OlderReads those of them that were older.
-	Reads      int `json:"reads"`
-	OlderReads int `json:"older_reads"`
-	// LagMS is how long ago the node had first answered with newer data.
-	LagMS Spread `json:"lag_ms"`
-}
-
 // within compares the paths of every node that answered over several, for reads that
 // return versions. Pairs in which one was never behind are left out.
 func within(h *histories.History) []Within {

@@ -1,0 +1,120 @@
+package checker
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/checker/logs"
+	"github.com/stalemate-io/stalemate/internal/text/english"
+)
+
+// Lost counts the acknowledged writes that are lost: the system's own log, which is
+// complete, does not contain them. This differs from a stale read, which returns an
+// earlier state. Most are lost when a primary is replaced but keeps accepting writes.
+type Lost struct {
+	Writes       int `json:"writes"`
+	Acknowledged int `json:"acknowledged"`
+}
+
+func (l *Lost) String() string {
+	are := "are"
+	if l.Writes == 1 {
+		are = "is"
+	}
+	return fmt.Sprintf("%d of %s %s lost", l.Writes, english.Count(l.Acknowledged, "acknowledged write"), are)
+}
+
+// LostText says how many acknowledged writes are proven to be lost. It is empty if none is.
+func (v *Verdict) LostText() string {
+	switch {
+	case v.Lost == nil || v.Lost.Writes == 0:
+		return ""
+	case v.LostAtLeast:
+		return "at least " + v.Lost.String()
+	}
+	return v.Lost.String()
+}
+
+// ProvenLosses returns how many acknowledged writes, messages or transactions are at least lost.
+func (v *Verdict) ProvenLosses() int {
+	most := max(v.AnomalyCounts[Kind(logs.LostWrite)], v.AnomalyCounts[Kind(logs.OffsetReused)], v.AnomalyCounts[KindLostCommit])
+	if v.Lost != nil {
+		most = max(most, v.Lost.Writes)
+	}
+	for _, path := range v.Paths {
+		most = max(most, path.ProvenLosses())
+	}
+	return most
+}
+
+// LossStatus says how much a history shows about lost writes.
+type LossStatus string
+
+// The statuses, from worst to best.
+const (
+	// LossProven means that an acknowledged write is gone.
+	LossProven LossStatus = "proven"
+	// LossSuspected means that the reads look like a loss, although lag could explain them too. A pass then has
+	// the warning CodeMaybeLost.
+	LossSuspected LossStatus = "suspected"
+	// LossUnknown means that the history cannot rule out a loss.
+	LossUnknown LossStatus = "unknown"
+	// LossNone means that the system's own record has every write, or that every write which a read lacked is accounted for.
+	LossNone LossStatus = "none"
+)
+
+// LossDecision is the answer to whether any acknowledged write was lost.
+type LossDecision struct {
+	Status LossStatus `json:"status"`
+	Reason string     `json:"reason"`
+	// Remedy says what to record so that a suspected or unknown loss can be decided. It may be empty.
+	Remedy string `json:"remedy,omitempty"`
+}
+
+// JudgeLoss returns whether any acknowledged write was lost. It normally returns v.LossDecision. In two
+// cases it derives the decision from the verdict's counts, warnings and levels instead:
+//
+//   - The verdict was stored by an earlier release, and has no LossDecision.
+//   - The verdict proves a loss. A caller may have added that proof after the check.
+func (v *Verdict) JudgeLoss() LossDecision {
+	order := v.orderFacts(nil)
+	if v.LossDecision != nil && order.lostInAnomalies == 0 {
+		return *v.LossDecision
+	}
+	warns := func(v *Verdict) bool { return v.Warns(CodeMaybeLost) }
+	return v.decideLoss(lossEvidence{order: order, isSuspected: warns(v) || v.hasPath(warns), isOpen: v.LossOpen})
+}
+
+// addProvenLosses sets v.Lost, unless the system's own log has done so.
+func (v *Verdict) addProvenLosses(lost provenLosses) {
+	for _, text := range lost.warnings {
+		v.Warn(CodeRolledBack, text)
+	}
+	if lost.count != nil {
+		v.LostAtLeast = lost.isLowerBound
+		v.concludeLoss(*lost.count)
+	}
+}
+
+// addLossDecision sets v.LossDecision and v.LossOpen, and warns of a suspected loss.
+func (v *Verdict) addLossDecision(evidence lossEvidence) {
+	v.LossOpen = evidence.isOpen
+	v.LossDecision = new(v.decideLoss(evidence))
+	// Many failing histories end with a stale read, and have more to say than that.
+	if v.LossDecision.Status == LossSuspected && (v.Kept == Holds || !evidence.isOnlyAtEnd) {
+		v.Warn(CodeMaybeLost, evidence.sign+words.Prefixed(". ", english.Capitalized(evidence.remedy)))
+	}
+}
+
+// doubtLossDecision takes back a decision that nothing was lost.
+func (v *Verdict) doubtLossDecision() {
+	if v.LossDecision != nil && v.LossDecision.Status == LossNone {
+		v.LossDecision = new(lossInDoubt)
+	}
+}
+
+func (v *Verdict) hasPath(matches func(*Verdict) bool) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(v.Paths)), matches)
+}

@@ -1,0 +1,263 @@
+package checker
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/isolation"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/text/timetext"
+)
+
+// addHints adds what a reader of the verdict should know or try.
+func addHints(ctx context.Context, h *histories.History, o Options, state checkState, v *Verdict) {
+	d := o.modelOf(h, v)
+	if v.Verdict == ClassLinearizable && !overlaps(h) {
+		v.Warn(CodeNoOverlap, "no two operations overlapped in time, so this verdict says little; record several clients at once")
+	}
+	if ctx.Err() != nil {
+		return // the other hints check the history again
+	}
+	hints := &initialValueHints{h: h, model: d, options: o, state: state, verdict: v}
+	if hint := hints.find(ctx); hint != "" {
+		v.Warn(CodeTryInitial, hint)
+	}
+	if hint := otherQueue(ctx, h, d, o, state.forHint(), v); hint != "" {
+		v.Warn(CodeTryModel, hint)
+	}
+}
+
+// hasPhantomValue reports whether a verdict or one of its paths has a read of a value that no
+// client wrote.
+func hasPhantomValue(v *Verdict) bool {
+	if v.AnomalyCounts[KindPhantom] > 0 || v.AnomalyCounts[Kind(isolation.Garbage)] > 0 {
+		return true
+	}
+	for _, p := range v.Paths {
+		if hasPhantomValue(p) {
+			return true
+		}
+	}
+	return false
+}
+
+// warnOfChangedType adds the hint if a read in a proof returned a value that nobody wrote, although
+// somebody wrote a lookalike. If both 7 and "7" were written, a read of either has an explanation,
+// and there is no hint.
+func (v *Verdict) warnOfChangedType(h *histories.History, o *Options) {
+	reads := readsInProofs(h, v)
+	if len(reads) == 0 || v.Warns(CodeChangedType) {
+		return
+	}
+	matchWrites(h, o, reads)
+	for _, read := range reads {
+		if read.lookalike != nil && !read.wasWritten {
+			v.Warn(CodeChangedType, describeChangedType(h, read))
+			return
+		}
+	}
+}
+
+// collectProofPositions adds the positions of the operations in all anomalies of v and its paths.
+// It leaves out stale reads, since they return values that were written.
+func collectProofPositions(v *Verdict, positions map[int32]bool) {
+	anomalies := v.Anomalies
+	if v.WithLog != nil {
+		anomalies = slices.Concat(anomalies, v.WithLog.Anomalies)
+	}
+	for _, a := range anomalies {
+		if a.Kind == KindStale {
+			continue
+		}
+		for _, w := range a.Witness {
+			positions[int32(w.Index)] = true
+		}
+	}
+	for _, path := range v.Paths {
+		collectProofPositions(path, positions)
+	}
+}
+
+// reportIgnoredInput tells the user about versions and initial values that the model did not use.
+// Usually it adds a warning to v. It returns an error if v could be a false pass.
+func (c *check) reportIgnoredInput(v *Verdict) error {
+	s := &c.spec
+	if err := c.reportIgnoredVersions(v); err != nil {
+		return err
+	}
+	// Own is set for a user-defined model, which uses initial values only through its Start.
+	ignoresInitial := s.Model.Own != nil && !s.Model.Own.Starts()
+	// Fallback is the initial value of every key that has no entry in Initial.
+	hasInitial := s.Fallback != nilDatum || len(s.Initial) > 0
+	if ignoresInitial && hasInitial {
+		v.Warn(CodeInitialUnused, fmt.Sprintf("the model %s has no Start, so it does not use the initial value", s.Model))
+	}
+	// If the user named no model, the history may pass with the detected model and fail with another
+	// plausible one. The user then has to choose.
+	wasModelDetected := c.options.Model == (Model{})
+	if c.model.errIfAmbiguous != nil && wasModelDetected && v.Levels[Linearizable] != Violated {
+		return c.model.errIfAmbiguous(c.h)
+	}
+	return nil
+}
+
+// reportIgnoredVersions warns if the history has versions that the model does not check. Ignoring
+// them could hide a bug. For example, the model of a counter accepts this history:
+//
+//	add 1, version 2
+//	add 1, version 1
+//
+// The version went back, so a pass would mislead. For such a history, reportIgnoredVersions returns
+// an error instead of a warning, unless v fails anyway.
+func (c *check) reportIgnoredVersions(v *Verdict) error {
+	s := &c.spec
+	// First find out whether any version was ignored. That depends on the model:
+	//
+	//   - A register checks versions, except on keys whose versions do not identify their writes.
+	//     Those versions were moved to a copy of the history, c.withIgnoredVersions.
+	//   - Some models of transactions apply a transaction's version to all its writes
+	//     (ordersByVersion), provided that the steps have no versions of their own.
+	//   - Any other model ignores all versions. c.versions says whether the history has any.
+	//
+	// historyWithUnused is a history that has the ignored versions, or nil if there are none.
+	ordersTransactions := c.model.ordersByVersion && !c.h.Data.HasStepVersions()
+	historyWithUnused := c.withIgnoredVersions
+	if c.versions && !s.Model.Register && !ordersTransactions {
+		historyWithUnused = c.h
+	}
+	if historyWithUnused != nil {
+		// The versions of a user-defined model may mean anything, so they are never suspicious.
+		if i := c.findSuspiciousVersion(historyWithUnused); i != noOp && !c.model.isUserDefined {
+			if v.Kept != Violated {
+				return model.Malformed(historyWithUnused, i, "expected no field version, which the model %s cannot check, found %d, which is not newer than an earlier one; remove it", s.Model, historyWithUnused.Operations[i].Version)
+			}
+			// The verdict fails anyway, but the versions may show a further violation. MayHide tells
+			// a policy so: allowing the known anomalies is then not enough for a pass.
+			v.MayHide = true
+			for _, path := range v.Paths {
+				path.MayHide = true
+			}
+		}
+		v.Warn(CodeVersionsUnused, fmt.Sprintf("the model %s does not check versions", s.Model))
+	}
+	return nil
+}
+
+// warnOfMissingClientsAndNodes warns of anomalies that the check could not have noticed. For example,
+// "read 2; read 1" is an anomaly if one client or one node saw both values in this order. Without
+// their names, it passes as lag. It also passes if clock error makes the two reads seem to overlap.
+//
+// A linearizable history has no such anomalies. So most warnings are given only if some read path
+// lags: it keeps ordered lag, but is not known to be linearizable.
+func (c *check) warnOfMissingClientsAndNodes(v *Verdict) {
+	knowsClientOrder := c.clients.IsShown // some client has two operations
+	lags := false
+	for _, part := range append(slices.Collect(maps.Values(v.Paths)), v) {
+		lags = lags || (part.Levels[OrderedLag] == Holds && part.Levels[Linearizable] != Holds)
+	}
+	if c.model.subject == OfMessages {
+		// Only the consumer of a log has an offset that could skip or go back. A log's operations consist
+		// of steps, such as sends and polls, whereas a queue's operations have none.
+		isLog := c.h.Data.StepCount() > 0
+		if lags && isLog && !knowsClientOrder {
+			v.Warn(CodeNoClients, noClientsText+", so a consumer that skips messages or goes back is not noticed; "+recordClientsAdvice)
+		}
+		return
+	}
+	if lags && !knowsClientOrder {
+		v.Warn(CodeNoClients, noClientsText+", so a client that goes back or misses its own write is not noticed; "+recordClientsAdvice)
+	}
+	// c.clients.Overlaps lists the consecutive operations of a client that seem to overlap, so that
+	// their order is unknown. Whether that needs a warning here depends on the model:
+	//   - Coordination: always.
+	//   - Transactions: only if a path lags, since overlaps affect ordered lag but no isolation level.
+	//   - Registers, sets and counters: never, since the check of each read path has already warned.
+	needsOverlapWarning := c.model.subject == OfCoordination || (lags && c.model.subject == OfTransactions)
+	if len(c.clients.Overlaps) > 0 && needsOverlapWarning {
+		v.Warn(CodeClientsOverlap, clientsOverlapText)
+	}
+	if lags && c.hasReadWithoutNode() {
+		v.Warn(CodeNoNodes, "reads do not name their node, so a node that goes back to an older state is noticed only if one client saw both")
+	}
+}
+
+// hasReadWithoutNode reports whether something was read from a node that the history does not name.
+func (c *check) hasReadWithoutNode() bool {
+	for i := range c.h.Operations {
+		op := &c.h.Operations[i]
+		// Node 0 is the unnamed node.
+		if op.Node == 0 && op.Outcome == histories.Happened && (op.F == histories.Read || model.ReturnedRead(c.h, op)) {
+			return true
+		}
+	}
+	return false
+}
+
+// warnOfUnknownNodes warns if faults and leaders seem to name nodes differently than operations do,
+// for example by address and not by host name. The check can then relate no wrong read to a fault
+// or to a change of leader.
+func (v *Verdict) warnOfUnknownNodes(h *histories.History) {
+	hasWrongReads := len(v.Episodes) > 0
+	operationsNameNodes := len(h.Nodes) > 1 // History.Nodes always begins with the unnamed node
+	if !hasWrongReads || !operationsNameNodes {
+		return
+	}
+	var named []string
+	for _, f := range h.FaultSpans() {
+		named = append(named, f.Targets...)
+	}
+	for _, t := range h.Terms() {
+		named = append(named, t.Node)
+	}
+	for _, g := range h.Groups() {
+		named = append(named, g.Nodes...)
+	}
+	if len(named) > 0 && !slices.ContainsFunc(named, func(node string) bool { return slices.Contains(h.Nodes, node) }) {
+		v.Warn(CodeUnknownNodes, fmt.Sprintf("faults or leaders name only nodes that no operation names, such as %s, while operations name %s; if these are the same nodes, spell them alike, or causes are missed",
+			named[0], h.Nodes[1]))
+	}
+}
+
+// warnOfDeposedController warns if a controller (the leader of the whole cluster, as in Kafka)
+// still claimed its role for unusually long after its successor had taken over. It names the
+// longest such overlap.
+//
+// The warning is needed because in the model Leadership brokers may answer all reads, so that no
+// read can expose a deposed controller. If some reads did reach an old controller, the failovers
+// already report on it, and there is no warning.
+func (v *Verdict) warnOfDeposedController(h *histories.History) {
+	if slices.ContainsFunc(v.Failovers, func(f Failover) bool { return f.Key == "" && f.Reads > 0 }) {
+		return
+	}
+	// A term is a period in which one node led. Terms without a key are about the whole cluster.
+	// Claimed is when the node last said that it led, and Resigned is when it stepped down. Each such
+	// time is known only as a range, from Earliest to Latest.
+	terms := slices.DeleteFunc(h.Terms(), func(t histories.Term) bool { return !t.Key.IsNil() })
+	longest := leaders.OrdinaryOverlap // an overlap up to this length is not reported
+	text := ""
+	for i := 1; i < len(terms); i++ {
+		old := terms[i-1]
+		next := terms[i]
+		if old.Claimed == nil || old.Node == next.Node || next.Began.Latest == histories.UnknownTime {
+			continue
+		}
+		// Use the earliest possible end and the latest possible takeover, so that the overlap is
+		// certain.
+		until := old.Claimed.Earliest
+		if old.Resigned != nil {
+			until = max(until, old.Resigned.Earliest)
+		}
+		if overlap := time.Duration(until - next.Began.Latest); overlap > longest {
+			longest = overlap
+			text = fmt.Sprintf("the deposed controller %s stayed active for %s after %s took over, which no read can show", old.Node, timetext.Length(overlap), next.Node)
+		}
+	}
+	if text != "" {
+		v.Warn(CodeDeposedController, text)
+	}
+}
