@@ -5,7 +5,9 @@ import (
 	"context"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -32,7 +34,7 @@ import (
 // meaning, allowing dual-leader still allows such conflicts.
 func (c *check) allowsFlaw(f *order.Flaw) bool {
 	kind := c.kindOf(f)
-	return c.allows(kind) || (kind == KindConflict && c.allows(KindDualLeader) && c.namesLeaders(f.Ops))
+	return c.allows(kind) || (kind == level.KindConflict && c.allows(level.KindDualLeader) && c.namesLeaders(f.Ops))
 }
 
 // mayHideOtherKinds reports whether the anomalies found on a read path may hide anomalies of other
@@ -43,8 +45,8 @@ func (c *check) allowsFlaw(f *order.Flaw) bool {
 //   - The model has neither reads nor an invariant, like a queue or a lock. It then has only one kind
 //     of anomaly.
 func (j *judgement) mayHideOtherKinds() bool {
-	mayBeWorseThanLag := j.answers[Linearizable] == Violated && j.answers[OrderedLag] != Holds
-	return mayBeWorseThanLag && (j.hasReads() || j.model.invariant != nil)
+	mayBeWorseThanLag := j.answers[level.Linearizable] == level.Violated && j.answers[level.OrderedLag] != level.Holds
+	return mayBeWorseThanLag && (j.hasReads() || j.invariant() != nil)
 }
 
 // maxRemovalRounds limits how often allowed anomalies are removed to uncover further anomalies. Each
@@ -52,8 +54,8 @@ func (j *judgement) mayHideOtherKinds() bool {
 const maxRemovalRounds = 200
 
 // checkPathWithoutAllowedAnomalies removes the allowed anomalies from a copy of the history, and
-// returns the verdict on one read path of that copy.
-func (c *check) checkPathWithoutAllowedAnomalies(ctx context.Context, path int16, promise Level) (*Verdict, error) {
+// returns the findings on one read path of that copy.
+func (c *check) checkPathWithoutAllowedAnomalies(ctx context.Context, path int16, promise level.Level) (*findings, error) {
 	rest := *c
 	rest.h = without(c.h, nil) // a copy whose operations may be changed
 	if c.spec.Model.Register {
@@ -65,8 +67,8 @@ func (c *check) checkPathWithoutAllowedAnomalies(ctx context.Context, path int16
 				break
 			}
 		}
-	} else if c.model.removeAllowed != nil {
-		c.model.removeAllowed(&rest, path)
+	} else if c.model.object == model.Set {
+		rest.forgetLostElements(path)
 	}
 	j, err := rest.judge(ctx, path)
 	if err != nil {
@@ -74,12 +76,12 @@ func (c *check) checkPathWithoutAllowedAnomalies(ctx context.Context, path int16
 	}
 	f := j.findings(ctx, promise)
 	f.ignoringAllowed = &findingsIgnoringAllowed{}
-	f.ignoringAllowed.promise, f.ignoringAllowed.reason = j.judgePromiseIgnoringAllowed(f.evidence)
+	f.ignoringAllowed.promise, f.ignoringAllowed.reason = j.judgePromiseIgnoringAllowed(f)
 	// The limit on staleness still applies, unless the user accepts reads that exceed it.
-	if !c.allows(KindTooStale) {
+	if !c.allows(level.KindTooStale) {
 		f.ignoringAllowed.bound = f.bound
 	}
-	return conclude(f), nil
+	return f, nil
 }
 
 // judgePromiseIgnoringAllowed decides the promise for a history from which the allowed anomalies have
@@ -90,41 +92,41 @@ func (c *check) checkPathWithoutAllowedAnomalies(ctx context.Context, path int16
 // allowed anomaly may have missed a forbidden one, so it cannot give a pass.
 //
 // reason is "" if the verdict's ordinary reason explains the answer.
-func (j *judgement) judgePromiseIgnoringAllowed(evidence *Verdict) (_ Answer, reason string) {
+func (j *judgement) judgePromiseIgnoringAllowed(evidence *findings) (_ level.Answer, reason string) {
 	promise := evidence.Promise
-	isForbiddenViolation := func(k Kind) bool { return evidence.AnomalyCounts[k] > 0 && k.Breaks(promise) && !j.allows(k) }
+	isForbiddenViolation := func(k level.Kind) bool { return evidence.AnomalyCounts[k] > 0 && k.Breaks(promise) && !j.allows(k) }
 	switch {
-	case slices.ContainsFunc(Kinds(), isForbiddenViolation):
-		return Violated, ""
+	case slices.ContainsFunc(level.Kinds(), isForbiddenViolation):
+		return level.Violated, ""
 	case evidence.hasInternalError:
 		// After an internal error, some anomalies may not have been counted.
-		return Undecided, ""
-	case promise.IsAboutSessions() && j.answers[promise] == Violated && !j.allows(Kind(promise)):
+		return level.Undecided, ""
+	case promise.IsAboutSessions() && j.answers[promise] == level.Violated && !j.allows(level.Kind(promise)):
 		// The promise is a sequential or causal level, and it is violated. The first case did not apply,
 		// so the cause is an allowed anomaly. We cannot tell whether the level would hold without that
 		// anomaly. This does not matter if the user accepts any violation of the level, by allowing the
 		// kind of anomaly that has the level's name.
-		return Undecided, "the allowed anomaly may hide others"
-	case !promise.Implies(OrderedLag) || !j.mayHideOtherKinds():
+		return level.Undecided, "the allowed anomaly may hide others"
+	case !promise.Implies(level.OrderedLag) || !j.mayHideOtherKinds():
 		// The remaining anomalies can at most hide a violation of ordered lag. Here that is harmless:
 		// either the promise does not require ordered lag, or nothing can be hidden. So the promise
 		// holds, unless its own check gave up.
-		if j.answers[promise] == Undecided {
-			return Undecided, ""
+		if j.answers[promise] == level.Undecided {
+			return level.Undecided, ""
 		}
 	case j.order == nil:
 		// From here on, the promise requires ordered lag, and ordered lag is violated or undecided. Only
 		// registers have j.order, the result of the search for an order of the writes. For other objects
 		// we know no more, so the answer for ordered lag stands.
-		return j.answers[OrderedLag], ""
+		return j.answers[level.OrderedLag], ""
 	case j.order.Answer != linear.Holds && (j.order.Reason != "" || j.order.Flaws[0].Key != order.NoKey):
 		// The search for an order of the writes examines each key alone, and then the keys together. It
 		// stopped early if it gave up (Reason is set), or found a flaw within one key. A flaw across
 		// keys, whose Key is NoKey, comes from the last step. Nothing is then left unexamined, so the
 		// promise holds.
-		return Undecided, cmp.Or(j.order.Reason, "the allowed anomalies leave no order of the writes")
+		return level.Undecided, cmp.Or(j.order.Reason, "the allowed anomalies leave no order of the writes")
 	}
-	return Holds, ""
+	return level.Holds, ""
 }
 
 // forgetResultsOfAllowedFlaws removes flaws from the history, by making the outcome of one operation
@@ -146,7 +148,7 @@ func (c *check) forgetResultsOfAllowedFlaws(flaws []order.Flaw) (isChanged bool)
 		// any later time or never.
 		var chosen *histories.Operation
 		for _, i := range f.Ops {
-			if i == noOp {
+			if i == model.NoOp {
 				continue
 			}
 			op := &c.h.Operations[i]
@@ -169,14 +171,14 @@ func (c *check) forgetResultsOfAllowedFlaws(flaws []order.Flaw) (isChanged bool)
 // forgetLostElements removes the lost elements from all operations on sets, as if they had never
 // been added. It does nothing unless the user accepts lost elements.
 func (c *check) forgetLostElements(path int16) {
-	if !c.allows(KindLost) {
+	if !c.allows(level.KindLost) {
 		return
 	}
 	h := c.h
 	view := order.NewView(h, path)
 	isLost := map[keyedDatum]bool{}
 	for _, e := range accountSet(&view, &c.spec).lost {
-		if e.add != noOp {
+		if e.add != model.NoOp {
 			isLost[keyedDatum{h.Operations[e.add].Key, h.Operations[e.add].Argument}] = true
 		}
 	}

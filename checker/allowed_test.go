@@ -5,21 +5,8 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker/internal/coordination"
-	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/isolation"
-	"github.com/stalemate-io/stalemate/histories"
 )
-
-func TestTheLastReadOfAnAllowedFlawIsForgotten(t *testing.T) {
-	for script, want := range map[string]int{
-		"write 1; read 1; write 2": 1, "read 1; write 1; read 1": 2, "write 1; write 2; write 3 info": 1,
-	} {
-		c := checkOf(t, script, Options{Allowed: []Kind{KindConflict}})
-		if !c.forgetResultsOfAllowedFlaws([]order.Flaw{{Kind: order.Kind(KindConflict), Ops: []int32{0, noOp, 1, 2}}}) || c.h.Operations[want].Outcome != histories.Unknown {
-			t.Errorf("%s: operation %d is not forgotten: %+v", script, want, c.h.Operations)
-		}
-	}
-}
 
 // Some checks are left out once an anomaly is found. If that one is allowed, they must be made. A
 // policy checks again only if the verdict says that its anomalies may hide others.

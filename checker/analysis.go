@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/missed"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
@@ -12,35 +13,28 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A check finds the facts first, and applies requirements last:
-//
-//	history, model, initial values ─► analyze ─► analysis ─► decide(requirements) ─► Verdict
-//
-// This file has the first half, and decide.go the second. No function here receives a promise, so the
-// same history has the same losses and stuck nodes whatever is required of it.
-
-// subject is a history with its model and initial values.
+// subject looks for lost writes in a history. It knows the model and the initial values, but no promise.
 type subject struct {
 	h     *histories.History
 	model *descriptor
 	// given has only the options that say what the history means, and how long a search may take.
-	given *Options
+	given *checkOptions
 	state checkState
 }
 
-func newSubject(h *histories.History, d *descriptor, o *Options, state checkState) subject {
-	given := &Options{Model: Model{d}, Initial: o.Initial, Default: o.Default, Engine: o.Engine, Timeout: o.Timeout, MemoryMB: o.MemoryMB}
+func newSubject(h *histories.History, d *descriptor, o *checkOptions, state checkState) subject {
+	given := &checkOptions{Model: d, Initial: o.Initial, Default: o.Default, Engine: o.Engine, Timeout: o.Timeout, MemoryMB: o.MemoryMB}
 	return subject{h: h, model: d, given: given, state: state}
 }
 
-func (s subject) index() *written.Index { return s.state.indexOf(s.h, Model{s.model}, s.given) }
+func (s subject) index() *written.Index { return s.state.indexOf(s.h, s.model, s.given) }
 
 // orderFacts is what the checks of the levels have found, without the answer to any promise.
 type orderFacts struct {
 	// linearizable and orderedLag are the answers for what the clients saw. logged has the levels after the
 	// system's own log has resolved unknown outcomes.
-	linearizable, orderedLag Answer
-	logged                   map[Level]Answer
+	linearizable, orderedLag level.Answer
+	logged                   map[level.Level]level.Answer
 	// These have an element for each of History.Paths.
 	isPathLinearizable, pathOnlyLags []bool
 	// hasLinearizablePath is set if the history, or any one of its paths, is linearizable.
@@ -49,16 +43,38 @@ type orderFacts struct {
 	isOnlyStuck bool
 	// lostByLog is nil unless a complete log was compared with the history. lostInAnomalies counts the
 	// losses that the checks of messages and transactions have proved.
-	lostByLog       *Lost
+	lostByLog       *lossCount
 	lostInAnomalies int
 	hasLog          bool
+}
+
+// losses is all that a history shows about lost writes. Nothing in it is shortened.
+type losses struct {
+	// misses accounts for the writes that reads lacked.
+	misses   *missed.Account
+	proven   provenLosses
+	evidence lossEvidence
+}
+
+// findLosses lists the writes that reads lacked, proves as many losses as it can, and collects the signs of others.
+func (s subject) findLosses(ctx context.Context, order orderFacts) losses {
+	found := losses{misses: &missed.Account{}}
+	if lacksRealTime(s.h) { // all steps compare the times of operations
+		return found
+	}
+	if order.linearizable != level.Holds && (s.model.subject == level.OfObjects || s.model.subject == level.OfTransactions) {
+		found.misses = s.accountForMisses(ctx, order)
+	}
+	found.proven = s.proveLosses(order, found.misses)
+	found.evidence = s.collectLossEvidence(order, found.misses, found.proven)
+	return found
 }
 
 func (s subject) accountForMisses(ctx context.Context, order orderFacts) *missed.Account {
 	search := s.newStaleSearch()
 	return missed.NewAccount(missed.Input{
-		History: search.h, Index: s.index(), Roles: Model{s.model}.rolesIn(s.h), Timeline: s.state.timelineOf(s.h, Model{s.model}, s.given),
-		Kind: s.model.valueKind(), HasLists: s.model.collectsElements && s.model.subject == OfTransactions,
+		History: search.h, Index: s.index(), Roles: s.model.rolesIn(s.h), Timeline: s.state.timelineOf(s.h, s.model, s.given),
+		Kind: s.model.valueKind(), HasLists: s.model.collectsElements && s.model.subject == level.OfTransactions,
 		IsOnRecord: s.keysOnRecord(order), IsLinearizable: order.isPathLinearizable,
 		MayBeStale: func(read, first *histories.Operation, changes []written.Entry) bool {
 			return search.mayBeStale(ctx, read, first, changes)

@@ -8,15 +8,6 @@ import (
 	"github.com/stalemate-io/stalemate/checker/isolation"
 )
 
-// byOwnClients gives each operation of a script a client of its own.
-func byOwnClients(scripts ...string) string {
-	operations := strings.Split(strings.Join(scripts, "; "), "; ")
-	for n := range operations {
-		operations[n] += fmt.Sprint(" process=", n)
-	}
-	return strings.Join(operations, "; ")
-}
-
 // Of two anomalies on different keys, allowing one leaves the other.
 func TestAllowedAnomaliesOfTransactionsHideNoOthers(t *testing.T) {
 	// Each transaction misses the append of the next, which takes a long search.

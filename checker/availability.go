@@ -8,10 +8,20 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// outcomeCounts counts operations by their outcome.
+type outcomeCounts struct{ OK, Failed, Unknown int }
+
+// stall is the time from the last successful write to the last attempt, as checker.Stall defines it.
+type stall struct {
+	FromMS, ToMS float64
+	Attempts     int
+	HealthyMS    float64
+}
+
 // availability counts the outcomes of either the reads or the writes of a history. It also keeps their
 // times, to measure for how long none succeeded.
 type availability struct {
-	Outcomes
+	outcomeCounts
 	// successes has the times at which successful operations returned.
 	successes []int64
 	// failures has the times at which all other operations were invoked.
@@ -23,9 +33,26 @@ type availability struct {
 	end int32
 }
 
+// availabilityOf returns the availability of the writes and of the reads of a history.
+func availabilityOf(h *histories.History, roles *recorded.Roles) (writes, reads *availability) {
+	writes = &availability{end: histories.Open} // Open is later than every position
+	reads = &availability{end: recorded.FinalReads(h)}
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		if roles.Writes(op) {
+			writes.add(op)
+		} else if roles.Reads(op) {
+			reads.add(op)
+		}
+	}
+	slices.Sort(writes.successes)
+	slices.Sort(reads.successes)
+	return writes, reads
+}
+
 // add counts an operation. Operations must be added in order of invocation.
 func (s *availability) add(op *histories.Operation) {
-	if s.Outcomes == (Outcomes{}) {
+	if s.outcomeCounts == (outcomeCounts{}) {
 		s.first = op.Call
 	}
 	switch op.Outcome {
@@ -73,7 +100,7 @@ func (s *availability) longestWithoutSuccess(f *recorded.Fault) (longest int64) 
 
 // timeAfterLastSuccess returns the period after the last success in which clients went on trying,
 // or nil if they did not.
-func (s *availability) timeAfterLastSuccess(faults []recorded.Fault) *Stall {
+func (s *availability) timeAfterLastSuccess(faults []recorded.Fault) *stall {
 	since := s.first
 	if n := len(s.successes); n > 0 {
 		since = s.successes[n-1]
@@ -91,5 +118,5 @@ func (s *availability) timeAfterLastSuccess(faults []recorded.Fault) *Stall {
 		healthy += max(0, min(faults[i].From, s.last)-at)
 		at = max(at, min(faults[i].To, s.last))
 	}
-	return &Stall{FromMS: words.MS(since), ToMS: words.MS(s.last), Attempts: attempts, HealthyMS: words.MS(healthy + s.last - at)}
+	return &stall{FromMS: words.MS(since), ToMS: words.MS(s.last), Attempts: attempts, HealthyMS: words.MS(healthy + s.last - at)}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/causal"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 )
 
 // Package causal decides the levels that ignore real time: sequential, causal and read-atomic
@@ -28,29 +29,29 @@ type causalCheck func(causal.Level, causal.Stop) causal.Result
 //
 // reason replaces the verdict's ordinary reason, unless it is "". limited is set if the promise
 // stays undecided because the search reached a limit.
-func (c *check) addCausalLevels(ctx context.Context, v *Verdict, decide causalCheck, propagate func()) (reason string, limited bool) {
-	promised := causal.Level(slices.Index(causalLevels, v.Promise))
+func (c *check) addCausalLevels(ctx context.Context, v *findings, decide causalCheck, propagate func()) (reason string, limited bool) {
+	promised := causal.Level(slices.Index(level.CausalLevels, v.Promise))
 	// Add the levels that the verdict will show. For the promise Sequential, these are Causal,
 	// CausalConvergent and Sequential. A promise that is weaker than Causal is shown alone.
-	for _, l := range causalLevels[min(causal.Causal, promised) : promised+1] {
-		v.Levels[l] = Undecided
+	for _, l := range level.CausalLevels[min(causal.Causal, promised) : promised+1] {
+		v.Levels[l] = level.Undecided
 	}
 	propagate()
-	if v.Levels[v.Promise] != Undecided {
+	if v.Levels[v.Promise] != level.Undecided {
 		return "", false
 	}
 	result := c.runCausalCheck(ctx, promised, decide)
 	// Copy the result into v. The check returns the strongest level that it has shown to hold
 	// (result.Held). If it found a flaw, result.Flaw.Breaks is the level that the flaw violates. The
 	// verdict does not report levels above the promise.
-	if held := causalLevels[min(result.Held, promised)]; v.Levels[held] == Undecided {
-		v.Levels[held] = Holds
+	if held := level.CausalLevels[min(result.Held, promised)]; v.Levels[held] == level.Undecided {
+		v.Levels[held] = level.Holds
 	}
 	if result.Flaw != nil && result.Flaw.Breaks <= promised {
 		reason = c.addCausalFlaw(v, result.Flaw)
 	}
 	propagate()
-	if v.Levels[v.Promise] != Undecided {
+	if v.Levels[v.Promise] != level.Undecided {
 		return reason, false
 	}
 	return result.Undecided, !result.IsBug
@@ -58,9 +59,9 @@ func (c *check) addCausalLevels(ctx context.Context, v *Verdict, decide causalCh
 
 // runCausalCheck calls decide within the limits of time and memory. A panic becomes an undecided
 // result.
-func (c *check) runCausalCheck(ctx context.Context, level causal.Level, decide causalCheck) (result causal.Result) {
+func (c *check) runCausalCheck(ctx context.Context, asked causal.Level, decide causalCheck) (result causal.Result) {
 	stop := func(memory int64) string { return c.searchOptions().Exceeded(ctx, memory) }
-	if failed := safely(func() { result = decide(level, stop) }); failed != "" {
+	if failed := safely(func() { result = decide(asked, stop) }); failed != "" {
 		return causal.Result{Undecided: failed, IsBug: true}
 	}
 	return result
@@ -68,9 +69,10 @@ func (c *check) runCausalCheck(ctx context.Context, level causal.Level, decide c
 
 // addCausalFlaw adds a flaw to v as its first anomaly, and marks the level that the flaw breaks as
 // violated. It returns the text of the anomaly.
-func (c *check) addCausalFlaw(v *Verdict, flaw *causal.Flaw) string {
-	a := c.causalAnomaly(flaw)
-	v.Levels[causalLevels[flaw.Breaks]] = Violated
+func (c *check) addCausalFlaw(v *findings, flaw *causal.Flaw) string {
+	x := &explainer{h: c.h, faults: c.faults, gone: c.state.lostInvocations}
+	a := x.causalAnomaly(flaw)
+	v.Levels[level.CausalLevels[flaw.Breaks]] = level.Violated
 	v.Anomalies = slices.Insert(v.Anomalies, 0, a)
 	v.AnomalyCounts[a.Kind]++
 	v.MayHide = true // the check reports only one flaw, so there may be others
@@ -80,7 +82,7 @@ func (c *check) addCausalFlaw(v *Verdict, flaw *causal.Flaw) string {
 // addFlawOfOtherLevel adds a flaw that was found by checking a level other than the promise. flaw
 // may be nil. If the flaw refutes the promise, the flaw becomes the first anomaly, and its text is
 // returned as the verdict's reason. Otherwise the flaw becomes the last anomaly, and reason is "".
-func (c *check) addFlawOfOtherLevel(v *Verdict, flaw *causal.Flaw, propagate func()) (reason string) {
+func (c *check) addFlawOfOtherLevel(v *findings, flaw *causal.Flaw, propagate func()) (reason string) {
 	if flaw == nil {
 		return ""
 	}

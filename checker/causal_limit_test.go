@@ -4,6 +4,8 @@ import (
 	"context"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -15,10 +17,10 @@ func TestACausalCheckOfTransactionsSaysThatItReachedItsLimit(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	for _, promise := range []Level{StrongSessionReadAtomic, Causal} {
-		v := newEvidence(RWRegister.String(), promise, EngineFast)
-		c := &check{h: h, options: &Options{}}
-		if reason, limited := c.addCausalLevelsOfTransactions(ctx, v); !limited || reason == "" || v.Levels[promise] != Undecided {
+	for _, promise := range []level.Level{level.StrongSessionReadAtomic, level.Causal} {
+		v := newFindings(promise, linear.EngineFast)
+		c := &check{h: h, options: &checkOptions{}}
+		if reason, limited := c.addCausalLevelsOfTransactions(ctx, v); !limited || reason == "" || v.Levels[promise] != level.Undecided {
 			t.Errorf("%s is %s (%s), limited: %v", promise, v.Levels[promise], reason, limited)
 		}
 	}

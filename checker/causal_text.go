@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker/internal/causal"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
@@ -15,23 +16,22 @@ import (
 // explainer (explain.go) describes single operations, and lists them as the anomaly's witness.
 
 // causalAnomaly describes what each client in the flaw did, and why that is a contradiction.
-func (c *check) causalAnomaly(f *causal.Flaw) Anomaly {
-	x := &explainer{h: c.h, faults: c.faults, gone: c.state.lostInvocations}
-	a := Anomaly{Kind: Kind(causalLevels[f.Breaks]), Witness: x.witness(slices.Clone(f.Ops)...)}
+func (x *explainer) causalAnomaly(f *causal.Flaw) foundAnomaly {
+	a := foundAnomaly{Kind: level.Kind(level.CausalLevels[f.Breaks]), Witness: x.witness(slices.Clone(f.Ops)...)}
 	// If the system returned versions, only orders that agree with them were tried. The text must say
 	// so, since another order might fit the values.
 	byVersions := ""
-	if c.h.Data.HasStepVersions() || slices.ContainsFunc(a.Witness, func(w Witness) bool { return w.Version != nil }) {
+	if x.h.Data.HasStepVersions() || slices.ContainsFunc(a.Witness, func(w foundWitness) bool { return w.Version != nil }) {
 		byVersions = " that follows the versions"
 	}
 	var conclusion string
 	switch f.Shape {
 	case causal.UnexplainedRead:
-		conclusion = "no write that may have happened explains the read of client " + fmt.Sprint(c.h.Operations[f.Read].Process)
+		conclusion = "no write that may have happened explains the read of client " + fmt.Sprint(x.h.Operations[f.Read].Process)
 	case causal.CircularReads:
 		conclusion = "so a read comes before the write that it returned"
 	case causal.MissedWrite:
-		conclusion = fmt.Sprintf("so client %d missed that client %d %s", c.h.Operations[f.Read].Process, c.h.Operations[f.Missed].Process, c.describeAction(&c.h.Operations[f.Missed]))
+		conclusion = fmt.Sprintf("so client %d missed that client %d %s", x.h.Operations[f.Read].Process, x.h.Operations[f.Missed].Process, x.describeAction(&x.h.Operations[f.Missed]))
 	case causal.NoOrderOfWrites:
 		conclusion = "no order of these writes" + byVersions + " makes each read return the last one in its past"
 	case causal.NoOrderOfAll:
@@ -44,7 +44,7 @@ func (c *check) causalAnomaly(f *causal.Flaw) Anomaly {
 	}
 	a.Text = "no order of all operations keeps each client's order, and makes each read return the last write; a search has tried them all"
 	if f.Ops != nil {
-		a.Text = c.describeOpsByClient(f.Ops) + "; " + conclusion
+		a.Text = x.describeOpsByClient(f.Ops) + "; " + conclusion
 	}
 	// f.Chain is a cycle of operations, each of which must come before the next. Do not show a cycle
 	// that holds for only one choice of writes.
@@ -63,10 +63,10 @@ func (c *check) causalAnomaly(f *causal.Flaw) Anomaly {
 
 // causalLinks describes each step of the flaw's cycle. The links refer to operations by their index
 // in witness.
-func (x *explainer) causalLinks(f *causal.Flaw, witness []Witness) (links []Link) {
+func (x *explainer) causalLinks(f *causal.Flaw, witness []foundWitness) (links []foundLink) {
 	for n, i := range f.Chain {
 		first, second := &x.h.Operations[i], &x.h.Operations[f.Chain[(n+1)%len(f.Chain)]]
-		link := Link{From: indexInWitness(witness, first), To: indexInWitness(witness, second), Key: x.h.Keys[first.Key]}
+		link := foundLink{From: indexInWitness(witness, first), To: indexInWitness(witness, second), Key: x.h.Keys[first.Key]}
 		// Transactions are called T1, T2 and so on, by their place in the witness.
 		firstName, secondName := fmt.Sprint("T", link.From+1), fmt.Sprint("T", link.To+1)
 		if first.F != histories.Txn {
@@ -91,21 +91,21 @@ func (x *explainer) causalLinks(f *causal.Flaw, witness []Witness) (links []Link
 }
 
 // describeOpsByClient lists operations by client, as in "client 1 wrote x=1, then y=2; client 2 read y=2, then x=nil".
-func (c *check) describeOpsByClient(ops []int32) string {
+func (x *explainer) describeOpsByClient(ops []int32) string {
 	const maxOpsInText = 24
 	var clients []int32
 	textByClient := map[int32]string{}
 	last := map[int32]*histories.Operation{}
 	for _, i := range ops[:min(len(ops), maxOpsInText)] {
-		op := &c.h.Operations[i]
+		op := &x.h.Operations[i]
 		switch before := last[op.Process]; {
 		case before == nil:
 			clients = append(clients, op.Process)
-			textByClient[op.Process] = fmt.Sprintf("client %d %s", op.Process, c.describeAction(op))
+			textByClient[op.Process] = fmt.Sprintf("client %d %s", op.Process, x.describeAction(op))
 		case before.F == op.F:
-			textByClient[op.Process] += ", then " + c.describeKeyAndValue(op)
+			textByClient[op.Process] += ", then " + x.describeKeyAndValue(op)
 		default:
-			textByClient[op.Process] += ", then " + c.describeAction(op)
+			textByClient[op.Process] += ", then " + x.describeAction(op)
 		}
 		last[op.Process] = op
 	}
@@ -124,29 +124,29 @@ func (c *check) describeOpsByClient(ops []int32) string {
 var pastVerbs = map[histories.Func]string{histories.Read: "read ", histories.Write: "wrote ", histories.CAS: "changed "}
 
 // describeAction says what an operation or a transaction did, as in "wrote x=1".
-func (c *check) describeAction(op *histories.Operation) string {
-	if isDelete(c.h, op) {
-		return "deleted " + c.describeKeyAndValue(op)
+func (x *explainer) describeAction(op *histories.Operation) string {
+	if isDelete(x.h, op) {
+		return "deleted " + x.describeKeyAndValue(op)
 	}
-	return pastVerbs[op.F] + c.describeKeyAndValue(op)
+	return pastVerbs[op.F] + x.describeKeyAndValue(op)
 }
 
 // describeKeyAndValue returns the part of describeAction after the verb, such as "x=1 (version 3)".
-func (c *check) describeKeyAndValue(op *histories.Operation) (text string) {
-	key := c.h.Keys[op.Key]
+func (x *explainer) describeKeyAndValue(op *histories.Operation) (text string) {
+	key := x.h.Keys[op.Key]
 	switch op.F {
 	case histories.Read:
-		text = assignmentText(c.h, key, c.h.Data.Unpack(op.Result))
+		text = assignmentText(x.h, key, x.h.Data.Unpack(op.Result))
 	case histories.Write:
-		text = assignmentText(c.h, key, c.h.Data.Unpack(op.Argument))
+		text = assignmentText(x.h, key, x.h.Data.Unpack(op.Argument))
 	case histories.CAS:
-		text = assignmentText(c.h, key, c.h.Data.Unpack(op.Argument)) + " to " + c.h.Label(c.h.Data.Unpack(op.Result))
+		text = assignmentText(x.h, key, x.h.Data.Unpack(op.Argument)) + " to " + x.h.Label(x.h.Data.Unpack(op.Result))
 	case histories.Txn:
-		text = c.describeTransaction(op)
+		text = x.describeTransaction(op)
 	default: // a delete
 		text = "the value"
 		if !key.IsNil() {
-			text = c.h.KeyLabel(key)
+			text = x.h.KeyLabel(key)
 		}
 	}
 	if op.Version != histories.UnknownVersion {
@@ -156,9 +156,9 @@ func (c *check) describeKeyAndValue(op *histories.Operation) (text string) {
 }
 
 // describeTransaction lists the first steps of a transaction, as in "read x=1 and wrote y=2".
-func (c *check) describeTransaction(op *histories.Operation) string {
+func (x *explainer) describeTransaction(op *histories.Operation) string {
 	const maxStepsInText = 6
-	steps, _ := (&explainer{h: c.h}).value(op).Elements()
+	steps, _ := x.value(op).Elements()
 	var parts []string
 	for _, value := range steps[:min(len(steps), maxStepsInText)] {
 		// A step is a function, a key, a value, and optionally a version.
@@ -167,11 +167,11 @@ func (c *check) describeTransaction(op *histories.Operation) string {
 		step := histories.TxnStep{F: function, Key: fields[1], Value: fields[2]}
 		switch {
 		case step.F == "append":
-			parts = append(parts, "appended "+c.h.Label(step.Value)+" to "+c.h.KeyLabel(step.Key))
+			parts = append(parts, "appended "+x.h.Label(step.Value)+" to "+x.h.KeyLabel(step.Key))
 		case step.Changes():
-			parts = append(parts, "wrote "+assignmentText(c.h, step.Key, step.Value))
+			parts = append(parts, "wrote "+assignmentText(x.h, step.Key, step.Value))
 		case op.Outcome == histories.Happened:
-			parts = append(parts, "read "+assignmentText(c.h, step.Key, step.Value))
+			parts = append(parts, "read "+assignmentText(x.h, step.Key, step.Value))
 		}
 	}
 	if len(steps) > maxStepsInText {

@@ -1,15 +1,11 @@
 package checker
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"sync"
 
-	"github.com/stalemate-io/stalemate/checker/internal/leaders"
-	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/narrate"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -17,14 +13,9 @@ import (
 // So a check goes on after that answer. It asks whether one order of the writes still explains all reads, and then which
 // node was wrong when. Each read path is checked alone first, since one lagging path would otherwise hide all others.
 
-const (
-	noOp     = model.NoOp
-	nilDatum = model.NilDatum
-)
-
 // ErrNothingChecked is returned for a history without any operation that the checks could
 // examine. A check that examined nothing is not a pass.
-var ErrNothingChecked = errors.New("the history holds nothing that could be checked")
+var ErrNothingChecked = errNothingChecked
 
 // Check judges a history. It returns an error, and no verdict, if the options are
 // invalid, if the history has nothing to check or an operation that the model does not
@@ -43,66 +34,98 @@ func CheckContext(ctx context.Context, h *histories.History, o Options) (*Verdic
 	if len(h.Operations) == 0 && len(h.Groups()) == 0 && len(h.RoleReports()) > 0 {
 		return nil, errNoInstances
 	}
+	return checkInSteps(ctx, h, nil, o)
+}
+
+// checkInSteps has the steps of a check, in their order. log is the system's own log, or nil.
+func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log, o Options) (*Verdict, error) {
 	ctx, cancel := o.withTimeLimit(ctx)
 	defer cancel()
 	h = WithInferredTerms(h, o).Fork() // so that all steps share what is derived from its faults
 	state := newCheckState(h)
-	log := LastLists(h)
 	if log == nil {
-		v, err := checkSeen(ctx, h, o, state)
-		v.reviewWholeHistory(ctx, h, nil, o, state)
-		return v, err
+		log = lastLists(h)
+		state.hasOnlyLastLists = log != nil
 	}
-	state.hasOnlyLastLists = true
-	v, err := checkWithLog(ctx, h, log, o, state)
-	if err == nil && v.Lost != nil && v.Lost.Writes > 0 {
-		v.Warn(CodeLastLists, "the system's own log cannot be read; the final lists of all nodes are used instead")
-		if len(o.Paths)+len(o.Allowed) == 0 {
-			v.concludeProvenLoss()
+	state.hasLog = log != nil
+
+	// 1. Check the levels of each read path, as the clients saw it.
+	v, err := checkSeen(ctx, h, o, state)
+	if err != nil {
+		return nil, err
+	}
+
+	// 2. Compare the history with the system's own log, and check it again with the outcomes found there.
+	lost := narrate.Losses{ByLog: state.hasLog}
+	if log != nil {
+		log = withKeyTypesOf(h, log)
+		if v, lost.Writes, err = checkAgainstLog(ctx, v, h, log, o, state); err != nil {
+			return nil, err
 		}
 	}
-	return v, err
+	v.alignDoubts()
+	v.warnOfChangedType(h, o.forChecks())
+
+	// 3. Find the facts about the whole history, such as lost writes and stuck nodes.
+	d := o.modelOf(h, v)
+	finder := newSubject(h, d, o.forChecks(), state)
+	facts := analyze(ctx, h, d, finder, v.orderFacts(h.Paths))
+
+	// 4. Apply the requirements to these facts.
+	v.decide(h, facts, &o)
+
+	// 5. Describe outages, failovers and divergences.
+	if !lacksRealTime(h) {
+		if len(facts.proven.writes) > 0 {
+			lost = narrate.Losses{Writes: facts.proven.writes, ByLog: facts.proven.isByStore}
+		}
+		v.measureOutages(h, d, finder.findCutOffWrites(log, v.reportedLosses(), facts.losses))
+		v.describeHistory(h, d, o.forChecks(), state, lost)
+	}
+	v.completeFacts()
+	if state.hasOnlyLastLists {
+		v.concludeLastLists(&o)
+	}
+	v.setHolds()
+	return v, nil
 }
 
 // checkSeen judges what clients saw, without any log.
 func checkSeen(ctx context.Context, h *histories.History, o Options, state checkState) (*Verdict, error) {
-	v, err := checkOnce(ctx, h, o, state)
-	if err == nil && lacksRealTime(h) {
-		v = v.withoutRealTime(h)
-		v.warnOfUnwritten(h, o)
-	} else if err == nil {
-		gatherEpisodes(h, v)
-		addHints(ctx, h, o, state, v)
-	}
-	v.setHolds()
-	return v, err
-}
-
-// checkOnce judges a history with exactly the given options.
-func checkOnce(ctx context.Context, h *histories.History, o Options, state checkState) (*Verdict, error) {
-	given := h
-	h = h.Fork()
-	d, s, err := newSpec(h, &o)
+	v, err := checkOnce(ctx, h, o.forChecks(), state)
 	if err != nil {
 		return nil, err
 	}
-	h, withIgnoredVersions := withDeletesAsWrites(h, &s)
-	c := &check{h: h, model: d, spec: s, options: &o, state: state, faults: recorded.Faults(h), versions: recorded.HasVersions(h)}
-	c.withIgnoredVersions = withIgnoredVersions
-	c.clients = recorded.ClientOrderOf(h)
-	c.scopes = sync.OnceValue(func() *leaders.Scopes { return leaders.ScopesOf(h, d.valuesAreLeaders) })
-	c.timeline = sync.OnceValue(func() *leaders.Timeline { return state.timelineOf(given, Model{d}, &o) })
-	if err := cmp.Or(c.validateOptions(), errIfKeysDifferOnlyInType(h, o.Default)); err != nil {
+	if lacksRealTime(h) {
+		v = v.withoutRealTime(h)
+		v.warnOfUnwritten(h, o)
+	} else {
+		gatherEpisodes(h, v)
+		v.addHints(ctx, h, o, state)
+	}
+	v.setHolds()
+	return v, nil
+}
+
+// checkOnce judges a history with exactly the given options.
+func checkOnce(ctx context.Context, h *histories.History, o *checkOptions, state checkState) (*Verdict, error) {
+	c, err := newCheck(h, o, state)
+	if err != nil {
 		return nil, err
 	}
-	v, err := d.judge(c, ctx)
+	judge := (*check).judgeAsWhole
+	if c.model.subject == level.OfObjects {
+		judge = (*check).objects
+	}
+	v, err := judge(c, ctx)
 	if err == nil {
 		return c.finish(v)
 	}
-	if d.fallback != nil && o.Model == (Model{}) && !h.Data.HasStepVersions() && !errors.Is(err, ErrNothingChecked) {
+	if c.model.fallback != nil && o.Model == nil && !c.h.Data.HasStepVersions() && !errors.Is(err, ErrNothingChecked) {
 		// If a value was written twice, a search has to find out which write each read saw.
-		o.Model = Model{d.fallback}
-		if v, err := checkOnce(ctx, h, o, state); v != nil || errors.Is(err, ErrNothingChecked) {
+		withFallback := *o
+		withFallback.Model = c.model.fallback
+		if v, err := checkOnce(ctx, c.h, &withFallback, state); v != nil || errors.Is(err, ErrNothingChecked) {
 			return v, err
 		}
 	}
@@ -121,34 +144,10 @@ func (c *check) finish(v *Verdict) (*Verdict, error) {
 	return v, nil
 }
 
-// reviewWholeHistory is the last step of a check. It runs once, after the levels of all read paths have
-// been checked, with and without the system's own log. It analyzes the history as a whole, decides, and
-// then adds what only describes the result.
-//
-// v is nil if the check returned an error, and log is nil if there is none.
-func (v *Verdict) reviewWholeHistory(ctx context.Context, h *histories.History, log *histories.Log, o Options, state checkState) {
-	if v == nil {
-		return
-	}
-	v.alignDoubts()
-	v.warnOfChangedType(h, &o)
-	s := newSubject(h, o.modelOf(h, v), &o, state)
-	a := s.analyze(ctx, v.orderFacts(h.Paths))
-	v.Facts = &Facts{UnexplainedMisses: len(a.misses.Unexplained), HasUncheckedWork: hasUncheckedWork(h)}
-	v.decide(h, a, &o)
-	if !lacksRealTime(h) {
-		v.describeHistory(s, a, log, &o)
-	}
-	v.Facts.HasInternalError = v.hasInternalError || v.hasPath(func(p *Verdict) bool { return p.hasInternalError })
-	v.Facts.addEpisodes(v)
-}
-
-// describeHistory adds the outages, the failovers and the stories of divergences.
-func (v *Verdict) describeHistory(s subject, a analysis, log *histories.Log, o *Options) {
-	h, d := s.h, s.model
-	v.measureOutages(h, Model{d}, s.findCutOffWrites(log, v, a))
+// describeHistory adds the failovers and the stories of divergences. lost has the writes that are known to be lost.
+func (v *Verdict) describeHistory(h *histories.History, d *descriptor, o *checkOptions, state checkState, lost narrate.Losses) {
 	// Failovers and stories only explain the verdict, so a panic in them does not cost its levels.
-	if panicText := safely(func() { v.setFailovers(h, d, s.state.timelineOf(h, Model{d}, o)) }); panicText != "" {
+	if panicText := safely(func() { v.setFailovers(h, d, state.timelineOf(h, d, o)) }); panicText != "" {
 		v.reportInternalError("the failovers are not shown: " + panicText)
 	}
 	if d.valuesAreLeaders {
@@ -157,10 +156,7 @@ func (v *Verdict) describeHistory(s subject, a analysis, log *histories.Log, o *
 	// v.Leaders has only the terms of the cluster's leaders, so any other term is of a single key.
 	v.KeysHaveLeaders = len(h.Terms()) > len(v.Leaders)
 	v.KeyNames = o.Names.Keys
-	if len(a.lost.writes) > 0 {
-		*s.state.losses = narrate.Losses{Writes: a.lost.writes, ByLog: a.lost.isByStore}
-	}
-	if panicText := safely(func() { v.addDivergenceStories(h, d, o, s.state) }); panicText != "" {
+	if panicText := safely(func() { v.addDivergenceStories(h, d, o, state, lost) }); panicText != "" {
 		v.reportInternalError("some divergences are not told: " + panicText)
 	}
 	v.Incident = v.IncidentBy(nil)

@@ -6,7 +6,6 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/checker/internal/narrate"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -15,7 +14,7 @@ import (
 // caller's Options. Such a call may check a history several times: as the clients saw it, without
 // its lost writes, with the outcomes from the system's own log, and with other initial values.
 //
-// A checkState is passed by value, and its copies share the caches and losses. The zero value is
+// A checkState is passed by value, and its copies share the caches. The zero value is
 // valid, and caches nothing.
 type checkState struct {
 	// hasLog is set if the history is compared with the system's own log of committed writes.
@@ -27,23 +26,18 @@ type checkState struct {
 	// order. These writes count as failed, and explanations call them lost.
 	lostInvocations []int32
 
-	// losses collects the proven losses for the stories of divergences, unless it is nil.
-	losses *narrate.Losses
-
 	indexCache    *indexCache
 	timelineCache *timelineCache
 }
 
 // newCheckState returns the state for a check of h, with empty caches.
 func newCheckState(h *histories.History) checkState {
-	return checkState{losses: &narrate.Losses{}, indexCache: &indexCache{h: h}, timelineCache: &timelineCache{h: h}}
+	return checkState{indexCache: &indexCache{h: h}, timelineCache: &timelineCache{h: h}}
 }
 
-// forHint returns the state for a repeated check with other options. Its losses must not get into
-// the stories of the real verdict, and it needs its own index and timeline, which depend on the
-// initial values.
+// forHint returns the state for a repeated check with other options. It needs its own index and
+// timeline, which depend on the initial values.
 func (s checkState) forHint() checkState {
-	s.losses = nil
 	s.indexCache = nil
 	s.timelineCache = nil
 	return s
@@ -53,13 +47,13 @@ func (s checkState) forHint() checkState {
 type indexCache struct {
 	mu    sync.Mutex
 	h     *histories.History
-	model Model
+	model *descriptor
 	index *written.Index
 }
 
 // indexOf returns the index that tells which writes each read of h may have returned or missed. o
 // gives the initial values. The index is cached only for the history that the check began with.
-func (s checkState) indexOf(h *histories.History, m Model, o *Options) *written.Index {
+func (s checkState) indexOf(h *histories.History, m *descriptor, o *checkOptions) *written.Index {
 	cache := s.indexCache
 	if cache == nil || !haveSameOperations(h, cache.h) {
 		cache = &indexCache{}
@@ -67,9 +61,8 @@ func (s checkState) indexOf(h *histories.History, m Model, o *Options) *written.
 	cache.mu.Lock()
 	defer cache.mu.Unlock()
 	if cache.index == nil || cache.model != m {
-		d := m.described()
 		fork := h.Fork()
-		cache.index = written.NewIndex(fork, m.rolesIn(h), d.valueKind(), specOf(fork, cmp.Or(d.object, model.Register), o))
+		cache.index = written.NewIndex(fork, m.rolesIn(h), m.valueKind(), specOf(fork, cmp.Or(m.object, model.Register), o))
 		cache.model = m
 	}
 	return cache.index
@@ -85,13 +78,13 @@ func haveSameOperations(a, b *histories.History) bool {
 type timelineCache struct {
 	mu       sync.Mutex
 	h        *histories.History
-	model    Model
+	model    *descriptor
 	timeline *leaders.Timeline
 }
 
 // timelineOf returns which node acted as leader at which time in h. o gives the initial values. The
 // timeline is cached only for the history that the check began with.
-func (s checkState) timelineOf(h *histories.History, m Model, o *Options) *leaders.Timeline {
+func (s checkState) timelineOf(h *histories.History, m *descriptor, o *checkOptions) *leaders.Timeline {
 	cache := s.timelineCache
 	if cache == nil || h != cache.h {
 		cache = &timelineCache{}
@@ -99,7 +92,7 @@ func (s checkState) timelineOf(h *histories.History, m Model, o *Options) *leade
 	cache.mu.Lock()
 	defer cache.mu.Unlock()
 	if cache.timeline == nil || cache.model != m {
-		cache.timeline = leaders.NewTimeline(h, m.rolesIn(h), s.indexOf(h, m, o), m.described().valuesAreLeaders)
+		cache.timeline = leaders.NewTimeline(h, m.rolesIn(h), s.indexOf(h, m, o), m.valuesAreLeaders)
 		cache.model = m
 	}
 	return cache.timeline

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
@@ -13,14 +14,14 @@ import (
 
 // chooseModel returns the requested specification, or the one that the functions of the
 // history suggest.
-func chooseModel(h *histories.History, asked Model) (Model, error) {
-	if slices.Contains(h.Functions, functions.AddAndGet.Name()) && (asked == Model{} || asked == Counter) {
-		return Model{Counter.d.withSums}, nil
+func chooseModel(h *histories.History, asked *descriptor) (*descriptor, error) {
+	if slices.Contains(h.Functions, functions.AddAndGet.Name()) && (asked == nil || asked == modelCounter) {
+		return modelCounter.withSums, nil
 	}
-	if asked != (Model{}) {
+	if asked != nil {
 		return asked, nil
 	}
-	if m := chooseTransactions(h); m != (Model{}) {
+	if m := chooseTransactions(h); m != nil {
 		return m, nil
 	}
 	var used [math.MaxUint8 + 1]bool // by Func
@@ -28,13 +29,13 @@ func chooseModel(h *histories.History, asked Model) (Model, error) {
 		used[h.Operations[i].F] = true
 	}
 	if used[histories.Send] || used[histories.Poll] || used[histories.Batch] {
-		return Log, nil
+		return modelLog, nil
 	}
 	if n := slices.Index(h.Functions, "drain"); n >= 0 && used[n] {
-		return MessageQueue, nil
+		return modelMessageQueue, nil
 	}
 	if n := slices.Index(h.Functions, "create"); n >= 0 && used[n] {
-		return Coordination, nil
+		return modelCoordination, nil
 	}
 	for f := range h.Functions {
 		if used[histories.Func(f)] && !modelled(h, histories.Func(f)) {
@@ -43,26 +44,26 @@ func chooseModel(h *histories.History, asked Model) (Model, error) {
 	}
 	switch {
 	case used[histories.Acquire] || used[histories.Release]:
-		return Mutex, nil
+		return modelMutex, nil
 	case used[histories.Push] || used[histories.Pop]:
-		return Stack, nil
+		return modelStack, nil
 	case used[histories.Enqueue] || used[histories.Dequeue]:
-		return Queue, nil
+		return modelQueue, nil
 	case used[histories.CAS]:
-		return CASRegister, nil
+		return modelCASRegister, nil
 	case used[histories.Add]:
 		return addModel(h), nil
 	}
-	return Register, nil
+	return modelRegister, nil
 }
 
 // chooseTransactions finds out from the steps of a history's transactions what they
 // change. If none changes anything, it looks at what was read.
-func chooseTransactions(h *histories.History) Model {
+func chooseTransactions(h *histories.History) *descriptor {
 	if h.Data.StepCount() == 0 {
-		return Model{}
+		return nil
 	}
-	m := RWRegister
+	m := modelRWRegister
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		for _, x := range []histories.Datum{op.Argument, op.Result} {
@@ -70,13 +71,13 @@ func chooseTransactions(h *histories.History) Model {
 			for s := from; s < to; s++ {
 				switch h.Data.Step(s).Kind {
 				case histories.StepAppend:
-					return ListAppend
+					return modelListAppend
 				case histories.StepWrite:
-					return RWRegister
+					return modelRWRegister
 				case histories.StepSend, histories.StepPoll:
-					return Log
+					return modelLog
 				case histories.StepList:
-					m = ListAppend
+					m = modelListAppend
 				}
 			}
 		}
@@ -86,7 +87,7 @@ func chooseTransactions(h *histories.History) Model {
 
 // chooseOwn returns the first model that has all the functions used, if no basic model
 // has them all.
-func chooseOwn(h *histories.History, used []bool) (Model, error) {
+func chooseOwn(h *histories.History, used []bool) (*descriptor, error) {
 	var functions []string
 	known := map[string]bool{}
 	for f, name := range h.Functions {
@@ -95,11 +96,11 @@ func chooseOwn(h *histories.History, used []bool) (Model, error) {
 			known[name] = modelled(h, histories.Func(f))
 		}
 	}
-	for _, m := range Models() {
-		if m.d.object.Own == nil {
+	for _, m := range models {
+		if m.object.Own == nil {
 			continue
 		}
-		acts, all := m.d.object.Actions(h), true
+		acts, all := m.object.Actions(h), true
 		for _, name := range functions {
 			has := acts[slices.Index(h.Functions, name)] != model.NoAction
 			known[name] = known[name] || has
@@ -111,21 +112,21 @@ func chooseOwn(h *histories.History, used []bool) (Model, error) {
 	}
 	for _, name := range functions {
 		if !known[name] {
-			return Model{}, fmt.Errorf("no model has operations called %q; %s", name, similarFunction(name))
+			return nil, fmt.Errorf("no model has operations called %q; %s", name, similarFunction(name))
 		}
 	}
-	return Model{}, fmt.Errorf("no model has all of the operations %q; %s", functions, suggest.See(modelsCommand))
+	return nil, fmt.Errorf("no model has all of the operations %q; %s", functions, suggest.See(modelsCommand))
 }
 
 // modelled reports whether a basic model has the function: one that is not written as a Definition.
 func modelled(h *histories.History, f histories.Func) bool {
-	return slices.ContainsFunc(models, func(m Model) bool {
-		return m.d.subject == OfObjects && m.d.object.Own == nil && m.d.object.Actions(h)[f] != model.NoAction
+	return slices.ContainsFunc(models, func(m *descriptor) bool {
+		return m.subject == level.OfObjects && m.object.Own == nil && m.object.Actions(h)[f] != model.NoAction
 	})
 }
 
 // addModel distinguishes a counter from a set: reads of a set return a collection.
-func addModel(h *histories.History) Model {
+func addModel(h *histories.History) *descriptor {
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		if op.F != histories.Read || op.Outcome != histories.Happened {
@@ -133,12 +134,12 @@ func addModel(h *histories.History) Model {
 		}
 		switch h.Data.Unpack(op.Result).Kind() {
 		case histories.ListKind, histories.SetKind:
-			return Set
+			return modelSet
 		case histories.IntKind, histories.FloatKind:
-			return Counter
+			return modelCounter
 		}
 	}
-	return Set
+	return modelSet
 }
 
 // modelsCommand lists the models.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/causal"
 	"github.com/stalemate-io/stalemate/checker/internal/implication"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
@@ -142,28 +143,30 @@ func (j *judgement) addClientOrderViolations(ctx context.Context) {
 	for _, f := range j.sessions.Flaws {
 		first := &j.h.Operations[f.First]
 		second := &j.h.Operations[f.Second]
-		if Level(f.Level) == MonotonicReads && j.answers[OrderedLag] != Violated && order.ObserverOf(j.h, first) == order.ObserverOf(j.h, second) {
-			j.addFlaw(KindRegress, "a client read an older value after a newer one", f.First, f.Second)
+		if level.Level(f.Level) == level.MonotonicReads && j.answers[level.OrderedLag] != level.Violated && order.ObserverOf(j.h, first) == order.ObserverOf(j.h, second) {
+			j.addFlaw(level.KindRegress, "a client read an older value after a newer one", f.First, f.Second)
 		}
 	}
 	// Second, withdraw the passes that rest on a doubtful order of the writes.
-	if j.spec.Model.Register && (j.answers[MonotonicWrites] == Undecided || j.answers[WritesFollowReads] == Undecided) {
+	if j.spec.Model.Register && (j.answers[level.MonotonicWrites] == level.Undecided || j.answers[level.WritesFollowReads] == level.Undecided) {
 		// The check of registers chooses one order of the writes, and judges all session guarantees by
 		// it. Suppose that a client wrote 1 and then 2, but the chosen order has 2 before 1. The check
 		// then leaves MonotonicWrites undecided. It does the same with WritesFollowReads if the order
 		// contradicts a client's read and later write. The chosen order may be wrong in either case, so
 		// it cannot show that any session guarantee holds.
-		for _, l := range sessionGuarantees {
-			j.answers[l] = worseAnswer(j.answers[l], Undecided)
+		for _, l := range level.SessionGuarantees {
+			if j.answers[l] != level.Violated {
+				j.answers[l] = level.Undecided
+			}
 		}
 	}
-	// Third, check the session guarantees of sets and counters, the models that have the field growth.
+	// Third, check the session guarantees of sets and counters, the models that only add.
 	// Normally they follow from linearizability, but a pass of the lenient search does not prove them.
-	if j.linear.Answer == linear.Holds && j.model.growth != nil {
-		j.model.growth.judgeSessions(j)
+	if j.linear.Answer == linear.Holds && j.growth != nil {
+		j.growth.judgeSessions(j)
 	}
 	j.applyImplications()
-	passedOnlyLenientSearch := j.answers[Linearizable] == Holds && !j.valuesFitTurns
+	passedOnlyLenientSearch := j.answers[level.Linearizable] == level.Holds && !j.valuesFitTurns
 	if !passedOnlyLenientSearch {
 		return
 	}
@@ -172,14 +175,14 @@ func (j *judgement) addClientOrderViolations(ctx context.Context) {
 	if turns := j.undisturbedTurns(); len(turns) > 0 {
 		for _, f := range linear.Check(ctx, withClientOrderEnforced(j.h, turns), j.view.Keys, j.searched(), j.searchOptions()).Failures {
 			if len(f.Witness) > 0 {
-				j.addFlaw(KindNotLinearizable, "no order of the operations keeps both real time and the order of each client, up to", f.Witness...)
+				j.addFlaw(level.KindNotLinearizable, "no order of the operations keeps both real time and the order of each client, up to", f.Witness...)
 			}
 		}
 	}
 	// Only reads can lag. In a model without reads, such as a queue, lag cannot explain the new
 	// violation, so ordered lag no longer counts as holding.
-	if j.answers[Linearizable] == Violated && !j.hasReads() {
-		j.answers[OrderedLag] = Undecided
+	if j.answers[level.Linearizable] == level.Violated && !j.hasReads() {
+		j.answers[level.OrderedLag] = level.Undecided
 	}
 }
 
@@ -193,29 +196,29 @@ func (j *judgement) addClientOrderViolations(ctx context.Context) {
 // The function runs while the verdict v is being built, and v.Levels is the same map as j.answers. If
 // it refutes the level that the user requires, it returns the text of the violation. Otherwise it
 // returns "".
-func (j *judgement) addSequentialOrder(ctx context.Context, v *Verdict) (reason string) {
-	isUndecided := func(l Level) bool { return v.Levels[l] == Undecided }
+func (j *judgement) addSequentialOrder(ctx context.Context, v *findings) (reason string) {
+	isUndecided := func(l level.Level) bool { return v.Levels[l] == level.Undecided }
 	// Search only if the result can change an answer. A pass of linearizability may still be wrong if it
 	// came from the lenient search. It may also be wrong if all keys share one sequence of versions
 	// (History.Revisions), since the strict search ignores the order that this gives across keys.
-	mayRefutePass := v.Levels[Linearizable] == Holds && (!j.valuesFitTurns || j.h.Revisions)
-	mayDecideGuarantee := slices.ContainsFunc(sessionGuarantees, isUndecided) && v.Levels[OrderedLag] == Holds
+	mayRefutePass := v.Levels[level.Linearizable] == level.Holds && (!j.valuesFitTurns || j.h.Revisions)
+	mayDecideGuarantee := slices.ContainsFunc(level.SessionGuarantees, isUndecided) && v.Levels[level.OrderedLag] == level.Holds
 	if !j.spec.Model.Register || (!mayRefutePass && !mayDecideGuarantee) {
 		return ""
 	}
 	decide := j.decideCausal
-	if !mayRefutePass && !slices.Contains(sessionGuarantees, v.Promise) {
+	if !mayRefutePass && !slices.Contains(level.SessionGuarantees, v.Promise) {
 		decide = withSmallBudget(decide, len(j.h.Operations))
 	}
 	result := j.runCausalCheck(ctx, causal.Sequential, decide)
-	if result.Held == causal.Sequential && v.Levels[OrderedLag] == Holds {
-		for _, l := range sessionGuarantees {
+	if result.Held == causal.Sequential && v.Levels[level.OrderedLag] == level.Holds {
+		for _, l := range level.SessionGuarantees {
 			if isUndecided(l) {
-				v.Levels[l] = Holds
+				v.Levels[l] = level.Holds
 			}
 		}
 	}
-	if v.Levels[Linearizable] != Holds {
+	if v.Levels[level.Linearizable] != level.Holds {
 		return ""
 	}
 	// result.Flaw is the violation of sequential consistency, or nil. A violation refutes the pass.
@@ -228,9 +231,9 @@ const minUnrequiredSteps = 5000
 
 // withSmallBudget limits a search by steps and not by time, so that its result is the same on every machine.
 func withSmallBudget(decide causalCheck, operations int) causalCheck {
-	return func(level causal.Level, stop causal.Stop) causal.Result {
+	return func(asked causal.Level, stop causal.Stop) causal.Result {
 		var steps atomic.Int64
-		return decide(level, func(memory int64) string {
+		return decide(asked, func(memory int64) string {
 			if steps.Add(1) > int64(minUnrequiredSteps+operations) {
 				return "the search gave up early, since the level is not required"
 			}
@@ -246,10 +249,10 @@ func withSmallBudget(decide causalCheck, operations int) causalCheck {
 // client's order. If lacksClientOrder is set, the search did not keep that order. So a pass then does
 // not carry over from a level about real time to a level about clients (needsClients).
 func (j *judgement) applyImplications() {
-	implication.Apply(j.answers, func(stronger, weaker Level) bool {
-		isFromRealTimeToClients := j.lacksClientOrder && weaker.needsClients() && !stronger.needsClients()
+	implication.Apply(j.answers, func(stronger, weaker level.Level) bool {
+		isFromRealTimeToClients := j.lacksClientOrder && weaker.NeedsClients() && !stronger.NeedsClients()
 		// A violation of the weaker level still refutes the stronger one.
-		isUnfounded := isFromRealTimeToClients && j.answers[weaker] != Violated
+		isUnfounded := isFromRealTimeToClients && j.answers[weaker] != level.Violated
 		return stronger.Implies(weaker) && !isUnfounded
 	})
 }

@@ -9,25 +9,25 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/causal"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
 // findings combines the results of the checks.
-func (j *judgement) findings(ctx context.Context, promise Level) findings {
+func (j *judgement) findings(ctx context.Context, promise level.Level) *findings {
 	reason := ""
-	if promise == Eventual {
+	if promise == level.Eventual {
 		reason = j.judgeEventual()
 	}
-	v := newEvidence(j.model.name, promise, Engine(j.linear.Engine))
+	v := newFindings(promise, j.linear.Engine)
 	v.Levels = j.answers
-	v.ConfirmedBy = Engine(j.linear.ConfirmedBy)
+	v.ConfirmedBy = j.linear.ConfirmedBy
 	v.Measured = j.stale.Measured
 	v.StaleReads = len(j.stale.Stale)
 	v.MayHide = j.mayHideOtherKinds()
-	v.BoundUndecided = j.bound() == Undecided
-	j.count(v)
+	v.count(j.view)
 	v.measure(j.stale.Stale)
 	v.LowerBounds = v.StaleReads > 0 && !(j.stale.Exact && j.stale.Measured)
 	if most, _ := summary(j.stale.StaleInFoundOrder); most != v.StalenessMS {
@@ -38,12 +38,12 @@ func (j *judgement) findings(ctx context.Context, promise Level) findings {
 		v.Convergence = convergence(j.h, j.faults, j.stale.Stale)
 	}
 	if j.set != nil {
-		v.Elements = &j.set.Elements
+		v.Elements = &j.set.foundElements
 	}
 	x := &explainer{h: j.h, faults: j.faults, order: j.order, index: j.pathIndex, gone: j.state.lostInvocations}
 	x.wrong = sync.OnceValue(func() []incident.WrongRead { return j.cluster().WrongReads(j.staleReads(), j.contradictoryReads()) })
 	if j.order != nil {
-		x.contradiction = func(read int32) *Anomaly { return j.contradictionOf(x, read) }
+		x.contradiction = func(read int32) *foundAnomaly { return j.contradictionOf(x, read) }
 	}
 	if failed := safely(func() { j.explain(v, x) }); failed != "" {
 		v.reportInternalError("some anomalies are not shown: " + failed)
@@ -56,16 +56,23 @@ func (j *judgement) findings(ctx context.Context, promise Level) findings {
 	}
 	j.setEpisodes(v, x)
 	j.warn(v)
-	describe := func(v *Verdict) string { return cmp.Or(reason, j.sentence(v)) }
-	return findings{evidence: v, describe: describe, bound: j.bound(), hitSearchLimit: limited, hasNoClients: !j.clients.IsShown}
+	v.Reason = reason
+	v.WhyUndecided = j.reason
+	if len(j.linear.Failures) > 0 {
+		v.Violation = j.linear.Failures[0].Kind
+	}
+	v.bound = j.bound()
+	v.hitSearchLimit = limited
+	v.hasNoClients = !j.clients.IsShown
+	return v
 }
 
 // staleReads returns those that episodes tell of.
 func (j *judgement) staleReads() []order.StaleRead {
 	// This is hasAllStaleReads, before there is a verdict.
-	splitsVersions := func(f order.Flaw) bool { return mayShowTwoBranches(Kind(f.Kind)) }
-	hasOneBranch := j.answers[OrderedLag] != Violated || (j.order != nil && !slices.ContainsFunc(j.order.Flaws, splitsVersions))
-	isMeasured := j.answers[Linearizable] == Holds || (j.stale.Measured && hasOneBranch)
+	splitsVersions := func(f order.Flaw) bool { return mayShowTwoBranches(level.Kind(f.Kind)) }
+	hasOneBranch := j.answers[level.OrderedLag] != level.Violated || (j.order != nil && !slices.ContainsFunc(j.order.Flaws, splitsVersions))
+	isMeasured := j.answers[level.Linearizable] == level.Holds || (j.stale.Measured && hasOneBranch)
 	if isMeasured && j.readPath == order.EveryPath {
 		return j.stale.Stale
 	}
@@ -73,25 +80,25 @@ func (j *judgement) staleReads() []order.StaleRead {
 }
 
 // bound returns whether the reads stayed within the limit on staleness, or "" if there is none.
-func (j *judgement) bound() Answer {
+func (j *judgement) bound() level.Answer {
 	switch {
 	case j.options.MaxStaleness <= 0:
 		return ""
 	case len(j.tooStale) > 0:
-		return Violated
+		return level.Violated
 	case j.fitsBound:
-		return Holds
+		return level.Holds
 	case !j.stale.Measured || j.stale.NoOrder != "" || j.boundOpen != "":
-		return Undecided
+		return level.Undecided
 	}
-	return Holds
+	return level.Holds
 }
 
 // explain adds the anomalies, the most serious first.
-func (j *judgement) explain(v *Verdict, x *explainer) {
+func (j *judgement) explain(v *findings, x *explainer) {
 	// show adds a kind with its total count, and describes some of the anomalies that are
 	// available.
-	show := func(kind Kind, count, atHand int, describe func(int) Anomaly) {
+	show := func(kind level.Kind, count, atHand int, describe func(int) foundAnomaly) {
 		if count == 0 {
 			return
 		}
@@ -101,48 +108,48 @@ func (j *judgement) explain(v *Verdict, x *explainer) {
 		}
 	}
 	if j.order != nil {
-		for _, kind := range []Kind{KindConflict, KindDualLeader, KindPhantom, KindFork, KindRegress} {
+		for _, kind := range []level.Kind{level.KindConflict, level.KindDualLeader, level.KindPhantom, level.KindFork, level.KindRegress} {
 			var flaws []order.Flaw
 			for _, f := range j.order.Flaws {
 				if j.kindOf(&f) == kind {
 					flaws = append(flaws, f)
 				}
 			}
-			show(kind, len(flaws), len(flaws), func(i int) Anomaly { return x.flaw(&flaws[i], kind) })
+			show(kind, len(flaws), len(flaws), func(i int) foundAnomaly { return x.flaw(&flaws[i], kind) })
 		}
-		show(KindStuck, len(j.stuck), len(j.stuck), func(i int) Anomaly { return x.stale(&j.stuck[i].StaleRead, KindStuck, j.stuck[i].Proof...) })
+		show(level.KindStuck, len(j.stuck), len(j.stuck), func(i int) foundAnomaly { return x.stale(&j.stuck[i].StaleRead, level.KindStuck, j.stuck[i].Proof...) })
 	}
 	j.explainObjects(v)
 	worst := worstByNode(j.h, j.tooStale)
-	show(KindTooStale, len(j.tooStale), len(worst), func(i int) Anomaly { return x.stale(&worst[i], KindTooStale) })
-	for _, l := range sessionGuarantees {
+	show(level.KindTooStale, len(j.tooStale), len(worst), func(i int) foundAnomaly { return x.stale(&worst[i], level.KindTooStale) })
+	for _, l := range level.SessionGuarantees {
 		var flaws []order.SessionFlaw
 		for _, f := range j.sessions.Flaws {
-			if Level(f.Level) == l {
+			if level.Level(f.Level) == l {
 				flaws = append(flaws, f)
 			}
 		}
-		show(Kind(l), len(flaws), len(flaws), func(i int) Anomaly { return x.session(&flaws[i]) })
+		show(level.Kind(l), len(flaws), len(flaws), func(i int) foundAnomaly { return x.session(&flaws[i]) })
 	}
 	worst = worstByNode(j.h, j.stale.Stale)
-	show(KindStale, len(j.stale.Stale), len(worst), func(i int) Anomaly { return x.stale(&worst[i], KindStale) })
+	show(level.KindStale, len(j.stale.Stale), len(worst), func(i int) foundAnomaly { return x.stale(&worst[i], level.KindStale) })
 	failures := j.linear.Failures
 	atHand := len(failures)
 	if len(v.Anomalies) > 0 {
 		atHand = min(atHand, 1) // the order check's finding is more informative
 	}
-	show(KindNotLinearizable, len(failures), atHand, func(i int) Anomaly { return x.linear(&failures[i]) })
+	show(level.KindNotLinearizable, len(failures), atHand, func(i int) foundAnomaly { return x.linear(&failures[i]) })
 	if j.set != nil {
-		show(KindLost, len(j.set.lost), len(j.set.lost), func(i int) Anomaly { return x.lost(j.set.lost[i]) })
+		show(level.KindLost, len(j.set.lost), len(j.set.lost), func(i int) foundAnomaly { return x.lost(j.set.lost[i]) })
 	}
 }
 
 // kindOf returns the kind of a flaw in the order of writes.
-func (c *check) kindOf(f *order.Flaw) Kind {
-	if kind := Kind(f.Kind); kind != KindConflict || !c.namesLeaders(f.Ops) || !c.hasVersionWithTwoValues(f.Ops) {
+func (c *check) kindOf(f *order.Flaw) level.Kind {
+	if kind := level.Kind(f.Kind); kind != level.KindConflict || !c.namesLeaders(f.Ops) || !c.hasVersionWithTwoValues(f.Ops) {
 		return kind
 	}
-	return KindDualLeader
+	return level.KindDualLeader
 }
 
 // hasVersionWithTwoValues reports whether two of some operations on a key disagree about one version. Other conflicts,
@@ -187,30 +194,30 @@ func worstByNode(h *histories.History, stale []order.StaleRead) []order.StaleRea
 }
 
 // warn adds what a reader of the numbers has to know.
-func (j *judgement) warn(v *Verdict) {
+func (j *judgement) warn(v *findings) {
 	if !j.stale.Measured && j.stale.Reason != "" {
-		v.Warn(CodeNotMeasured, "staleness not measured on every key: "+j.stale.Reason)
+		v.Warn(codeNotMeasured, "staleness not measured on every key: "+j.stale.Reason)
 	}
 	if j.stale.Unplaced != "" {
-		v.Warn(CodeNotMeasured, "staleness not measured of every read: "+j.stale.Unplaced)
+		v.Warn(codeNotMeasured, "staleness not measured of every read: "+j.stale.Unplaced)
 	}
 	if j.stale.Measured && !j.stale.Exact && !j.unclassified() { // which has its own warning on the order
-		v.Warn(CodeOpenOrder, cmp.Or(j.stale.NoOrder, j.openOrder())+"; the real lags and numbers of versions may be higher")
+		v.Warn(codeOpenOrder, cmp.Or(j.stale.NoOrder, j.openOrder())+"; the real lags and numbers of versions may be higher")
 	}
 	if j.boundOpen != "" {
-		v.Warn(CodeBoundUndecided, "the bound on staleness is not decided: "+j.boundOpen)
+		v.Warn(codeBoundUndecided, "the bound on staleness is not decided: "+j.boundOpen)
 	}
-	if j.lacksClientOrder && v.Levels[OrderedLag] != Violated && !v.Promise.IsAboutSessions() {
-		v.Warn(CodeClientsOverlap, clientsOverlapText)
+	if j.lacksClientOrder && v.Levels[level.OrderedLag] != level.Violated && !v.Promise.IsAboutSessions() {
+		v.Warn(codeClientsOverlap, clientsOverlapText)
 	}
 	if v.Reads == v.Operations {
-		v.Warn(CodeNoWrite, "the history has no write, so nothing could be stale")
+		v.Warn(codeNoWrite, "the history has no write, so nothing could be stale")
 	}
 	if late := j.lateWrite(); late != "" {
-		v.Warn(CodeLateWrite, late)
+		v.Warn(codeLateWrite, late)
 	}
-	if j.order != nil && j.order.Skew != nil && v.Levels[OrderedLag] != Violated {
-		v.Warn(CodeSkew, j.describeSkew(j.order.Skew))
+	if j.order != nil && j.order.Skew != nil && v.Levels[level.OrderedLag] != level.Violated {
+		v.Warn(codeSkew, j.describeSkew(j.order.Skew))
 	}
 }
 
@@ -224,7 +231,7 @@ func (j *judgement) openOrder() string {
 
 // unclassified reports whether registers are not linearizable, and may either lag or diverge.
 func (j *judgement) unclassified() bool {
-	return j.spec.Model.Register && j.answers[Linearizable] == Violated && j.answers[OrderedLag] == Undecided
+	return j.spec.Model.Register && j.answers[level.Linearizable] == level.Violated && j.answers[level.OrderedLag] == level.Undecided
 }
 
 // contradictoryReads returns the reads of registers that lag cannot explain, as indexes into
@@ -246,7 +253,7 @@ func (j *judgement) contradictoryReads() (reads []int32) {
 // contradictionOf returns the anomaly that makes a read of a register contradictory, or nil. It
 // looks for a flaw in the order of the writes that ends with this read, and then for a proof that
 // the read was still stale after the system had settled.
-func (j *judgement) contradictionOf(x *explainer, read int32) *Anomaly {
+func (j *judgement) contradictionOf(x *explainer, read int32) *foundAnomaly {
 	for i := range j.order.Flaws {
 		if f := &j.order.Flaws[i]; slices.Contains(incident.LastRead(j.h, f.Ops), read) {
 			return new(x.flaw(f, j.kindOf(f)))
@@ -254,7 +261,7 @@ func (j *judgement) contradictionOf(x *explainer, read int32) *Anomaly {
 	}
 	for i := range j.stuck {
 		if s := &j.stuck[i]; s.Op == read {
-			return new(x.stale(&s.StaleRead, KindStuck, s.Proof...))
+			return new(x.stale(&s.StaleRead, level.KindStuck, s.Proof...))
 		}
 	}
 	return nil
@@ -265,9 +272,9 @@ func (j *judgement) contradictionOf(x *explainer, read int32) *Anomaly {
 //
 // The message speaks of transactions because of one special case. A history of transactions that
 // writes a value twice is checked as if all its keys were a single object, and so arrives here.
-func (j *judgement) decideCausal(level causal.Level, stop causal.Stop) causal.Result {
+func (j *judgement) decideCausal(asked causal.Level, stop causal.Stop) causal.Result {
 	if !j.spec.Model.Register {
 		return causal.Result{Undecided: "transactions that write a value twice are checked only for linearizability; write each value once"}
 	}
-	return causal.CheckRegisters(j.view, &j.spec, level, stop)
+	return causal.CheckRegisters(j.view, &j.spec, asked, stop)
 }

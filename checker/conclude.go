@@ -50,22 +50,21 @@ func worseAnswer(a, b Answer) Answer {
 	return a
 }
 
-// conclude returns the verdict that follows from the findings on one read path. It completes
-// f.evidence in place.
-func conclude(f findings) *Verdict {
-	v := f.evidence
+// conclude returns the verdict that follows from the findings on one read path of a model.
+func conclude(f *findings, d *descriptor) *Verdict {
+	v := unfinishedVerdict(f, d.name)
 	if f.hasNoClients {
 		withholdClientLevels(v.Levels)
 	}
 	v.concludeLevels()
-	v.Kept = worseAnswer(v.Kept, f.bound) // the limit on staleness, if there is one
-	v.Reason = f.describe(v)
+	v.Kept = worseAnswer(v.Kept, Answer(f.bound)) // the limit on staleness, if there is one
+	v.Reason = cmp.Or(f.Reason, v.reasonOf(f, d))
 	if f.hitSearchLimit {
 		v.setDoubtIfUndecided(CodeSearchLimit)
 	}
 	// If the user accepts some anomalies, the levels still count them, but the answer does not.
 	if f.ignoringAllowed != nil {
-		v.Kept = worseAnswer(f.ignoringAllowed.promise, f.ignoringAllowed.bound)
+		v.Kept = worseAnswer(Answer(f.ignoringAllowed.promise), Answer(f.ignoringAllowed.bound))
 		v.Reason = cmp.Or(f.ignoringAllowed.reason, v.Reason)
 	}
 	if f.hasNoClients {
@@ -310,6 +309,17 @@ func (v *Verdict) withholdPromise(why Note) {
 	}
 	if v.WithLog != nil && v.WithLog.Kept == Holds {
 		v.WithLog.Kept = Undecided
+	}
+}
+
+// concludeLastLists follows a check in which the final lists stood in for the system's own log.
+func (v *Verdict) concludeLastLists(o *Options) {
+	if v.Lost == nil || v.Lost.Writes == 0 {
+		return
+	}
+	v.Warn(CodeLastLists, "the system's own log cannot be read; the final lists of all nodes are used instead")
+	if len(o.Paths)+len(o.Allowed) == 0 {
+		v.concludeProvenLoss()
 	}
 }
 

@@ -2,18 +2,25 @@ package checker
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/text/suggest"
 )
 
 // This file validates the input of a check. Every model keeps the same contract: whatever the
 // history and the options say either takes effect or is reported, and a history in which nothing
 // could have contradicted the model does not pass. Both rules prevent a pass that means less than
 // the user believes.
+
+// errNothingChecked is returned for a history without any operation that the checks could examine.
+var errNothingChecked = errors.New("the history holds nothing that could be checked")
 
 // validateOptions returns an error if a promised level does not apply to the model, or if
 // Options.Paths names a read path that the history does not have.
@@ -28,20 +35,20 @@ func (c *check) validateOptions() error {
 	}
 	for _, path := range c.options.Paths {
 		if !named[path] {
-			err = cmp.Or(err, fmt.Errorf("%w: it has no read path %q", ErrNothingChecked, path))
+			err = cmp.Or(err, fmt.Errorf("%w: it has no read path %q", errNothingChecked, path))
 		}
 	}
 	return err
 }
 
 // validateLevel returns an error if the history cannot be checked against a level.
-func (c *check) validateLevel(l Level) error {
-	err := Model{c.model}.Ask(l) // fails if the model does not have the level
+func (c *check) validateLevel(l level.Level) error {
+	err := c.model.validateLevel(l) // fails if the model does not have the level
 	// In the model key-value, levels such as Causal can be checked only if no client appends. For a
 	// history without appends, c.model has already been replaced by the variant withoutAppends. So a
 	// model that still has such a variant means that the history has appends.
 	if hasAppends := c.model.withoutAppends != nil; err == nil && hasAppends && l.IsOnRequest() {
-		return fmt.Errorf("%s is not checked in a %s history with appends; its levels are %s", l, c.model.name, names(objectLevels))
+		return fmt.Errorf("%s is not checked in a %s history with appends; its levels are %s", l, c.model.name, levelNames(level.ObjectLevels))
 	}
 	return err
 }
@@ -88,12 +95,33 @@ func validateOperations(h *histories.History, s *model.Spec, isModelGiven bool) 
 		}
 	}
 	if !hasResult {
-		return ErrNothingChecked
+		return errNothingChecked
 	}
 	if hasReadOfNewValue && !hasChange && !isModelGiven {
-		return fmt.Errorf("%w: only reads, and no write to compare them with; if nothing was written, set --model", ErrNothingChecked)
+		return fmt.Errorf("%w: only reads, and no write to compare them with; if nothing was written, set --model", errNothingChecked)
 	}
 	return nil
+}
+
+// validateWholeHistory is validateOperations for the models whose keys cannot be checked separately. It also
+// refuses the options that these models do not support.
+func (c *check) validateWholeHistory() error {
+	hasInitialValues := c.options.Default != histories.Nil || len(c.options.Initial) > 0
+	if hasInitialValues && !c.model.hasRegistersInSteps() {
+		return fmt.Errorf("model %s: expected no initial value, as every key begins empty, found %v", c.model.name, c.options.Default)
+	}
+	if e := c.options.Engine; e != "" && e != linear.EngineAuto && e != linear.EngineFast {
+		if e != linear.EngineWindowed && e != linear.EnginePorcupine {
+			return fmt.Errorf("unknown engine %q; %s", e, suggest.Among(string(e), []linear.Engine{linear.EngineAuto, linear.EngineFast}))
+		}
+		return fmt.Errorf("the engine %s does not know %s; expected %s or %s", e, c.model.subject, linear.EngineAuto, linear.EngineFast)
+	}
+	for i := range c.h.Operations {
+		if name := model.FunctionName(c.h, c.h.Operations[i].F); !slices.Contains(c.model.functions, name) {
+			return &model.UnsupportedError{Model: c.spec.Model, Function: name}
+		}
+	}
+	return errIfStepKeysAreShared(c.h)
 }
 
 // evidenceFrom returns how far a successful operation could expose a faulty store:
@@ -116,7 +144,7 @@ func (c *check) evidenceFrom(op *histories.Operation, act model.Action) model.Ev
 			return model.HalfEvidence
 		}
 	case s.Model.Evidence != nil:
-		return s.Model.Evidence(c.h, op, s.Start(op.Key) != nilDatum)
+		return s.Model.Evidence(c.h, op, s.Start(op.Key) != model.NilDatum)
 	}
 	return model.FullEvidence
 }
@@ -136,7 +164,7 @@ func (c *check) errIfNothingChecked() error {
 		}
 	}
 	why := cmp.Or(s.Model.Lacking, "only writes, and no read, compare-and-set or version that could contradict them")
-	return fmt.Errorf("%w: %s", ErrNothingChecked, why)
+	return fmt.Errorf("%w: %s", errNothingChecked, why)
 }
 
 // findSuspiciousVersion returns the index of the first operation whose version may show a violation,
@@ -144,7 +172,7 @@ func (c *check) errIfNothingChecked() error {
 // that key with the version 4, and another write with the version 5.
 func (c *check) findSuspiciousVersion(h *histories.History) int32 {
 	newest := make([]*histories.Operation, len(h.Keys))
-	roles := Model{c.model}.rolesIn(h)
+	roles := c.model.rolesIn(h)
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		if op.Version == histories.UnknownVersion {
@@ -162,7 +190,7 @@ func (c *check) findSuspiciousVersion(h *histories.History) int32 {
 			newest[op.Key] = op
 		}
 	}
-	return noOp
+	return model.NoOp
 }
 
 // errIfStepKeysAreShared rejects transactions or logs whose keys are ambiguous. In a history file, an

@@ -10,9 +10,15 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// foundConvergence is how long reads stayed stale after a fault ended.
+type foundConvergence struct {
+	Fault                 string
+	HealedMS, ConvergedMS float64
+}
+
 // convergence measures the time for every healed fault, in a history with times.
-func convergence(h *histories.History, faults []recorded.Fault, stale []order.StaleRead) []Convergence {
-	var out []Convergence
+func convergence(h *histories.History, faults []recorded.Fault, stale []order.StaleRead) []foundConvergence {
+	var out []foundConvergence
 	reads := make([]int32, len(stale))
 	for i := range stale {
 		reads[i] = stale[i].Op
@@ -24,7 +30,7 @@ func convergence(h *histories.History, faults []recorded.Fault, stale []order.St
 			continue
 		}
 		until := recorded.NextFaultStart(faults, f.Stop)
-		c := Convergence{Fault: f.String(), HealedMS: words.MS(f.To)}
+		c := foundConvergence{Fault: f.String(), HealedMS: words.MS(f.To)}
 		first := sort.Search(len(reads), func(i int) bool { return h.Operations[reads[i]].Invoked > f.Stop })
 		for _, read := range reads[first:] {
 			op := &h.Operations[read]

@@ -1,8 +1,6 @@
 package checker
 
 import (
-	"cmp"
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,20 +8,20 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/coordination"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
-// Package coordination checks a history of a service like ZooKeeper, with its tree of znodes,
-// sessions, watches and elections. This file turns the findings of that package into a verdict. As
-// elsewhere in this package, a node is a server, not a znode.
+// This file turns the result of the search into findings. In it, a node is a server, not a znode.
 
-// checkCoordination returns the verdict on a history of the model Coordination. The model has two
+// checkCoordination returns the findings on a history of the model Coordination. The model has two
 // levels, linearizable and ordered lag. A level is violated if an anomaly breaks it, undecided if the
 // search could not settle it, and otherwise holds.
-func (c *check) checkCoordination(_ context.Context, promise Level) (*Verdict, error) {
+func (c *check) checkCoordination(promise level.Level) (*findings, error) {
 	if paths := readPaths(c.h); len(paths) > 1 {
 		return nil, fmt.Errorf("model %s: expected one read path, found %d", c.model.name, len(paths))
 	}
@@ -31,14 +29,13 @@ func (c *check) checkCoordination(_ context.Context, promise Level) (*Verdict, e
 	if err != nil {
 		return nil, err
 	}
-	v := newEvidence(c.model.name, promise, EngineFast)
-	v.Levels[OrderedLag] = Holds
-	v.Levels[Linearizable] = Holds
-	v.warnOfHistory(c.h)
+	v := newFindings(promise, linear.EngineFast)
+	v.Levels[level.OrderedLag] = level.Holds
+	v.Levels[level.Linearizable] = level.Holds
 	all := order.NewView(c.h, order.EveryPath)
-	(&judgement{view: &all}).count(v) // counts the operations and reads
+	v.count(&all)
 	if len(found.Anomalies) == 0 && (v.Reads == 0 || found.Changes == 0) {
-		return nil, fmt.Errorf("%w: %s acknowledged and %s answered, so there is nothing to compare", ErrNothingChecked, were(found.Changes, "change"), english.Count(v.Reads, "read"))
+		return nil, fmt.Errorf("%w: %s acknowledged and %s answered, so there is nothing to compare", errNothingChecked, were(found.Changes, "change"), english.Count(v.Reads, "read"))
 	}
 	// x puts operations into words. It takes them as indexes into History.Operations.
 	x := &explainer{h: c.h, faults: c.faults}
@@ -49,30 +46,24 @@ func (c *check) checkCoordination(_ context.Context, promise Level) (*Verdict, e
 	// Group the stale and the contradictory reads into episodes.
 	x.wrong = sync.OnceValue(func() []incident.WrongRead { return c.cluster().WrongReads(stale, contradictory) })
 	c.setEpisodes(v, x)
-	slices.SortStableFunc(v.Anomalies, func(a, b Anomaly) int { return a.Kind.Graver(b.Kind) })
+	slices.SortStableFunc(v.Anomalies, func(a, b foundAnomaly) int { return a.Kind.Graver(b.Kind) })
 	// If the search was incomplete, the anomalies found may not be the only ones.
 	v.MayHide = whyUndecided != "" && v.breaksAnyLevel()
-	// describe gives the verdict's reason: the main anomaly if the history is divergent, else why it is
-	// undecided, else a summary of what was checked.
-	describe := func(v *Verdict) string {
-		if v.Verdict == ClassDivergent {
-			return messageSentence(v, whyUndecided, 0)
-		}
-		return cmp.Or(whyUndecided, fmt.Sprintf("one order explains %s, %s among clients, the ends of %s and %s that fired",
-			english.Count(found.Changes, "change"), english.Count(found.Elections, "election"), english.Count(found.Ended, "session"), english.Count(found.Watches, "watch")))
-	}
+	v.WhyUndecided = whyUndecided
+	v.Summary = fmt.Sprintf("one order explains %s, %s among clients, the ends of %s and %s that fired",
+		english.Count(found.Changes, "change"), english.Count(found.Elections, "election"), english.Count(found.Ended, "session"), english.Count(found.Watches, "watch"))
 	// Final reads are made after the system has settled. Without them, a node that is stuck looks like
 	// a node that is only late.
 	if recorded.FinalReads(c.h) == histories.Open {
-		v.Warn(CodeNoFinalReads, "without final reads, an ephemeral node that never goes is found only if other answers show that its session has ended")
+		v.Warn(codeNoFinalReads, "without final reads, an ephemeral node that never goes is found only if other answers show that its session has ended")
 	} else if c.hasStaleNodeWithoutFinalRead(stale) {
-		v.Warn(CodeNoFinalReads, "a node was stale, and no final read shows whether it caught up")
+		v.Warn(codeNoFinalReads, "a node was stale, and no final read shows whether it caught up")
 	}
-	return conclude(findings{evidence: v, describe: describe}), nil
+	return v, nil
 }
 
 // measureCoordinationStaleness returns the stale reads, and adds their statistics to v.
-func (c *check) measureCoordinationStaleness(v *Verdict, all *order.View, found *coordination.Result) (stale []order.StaleRead) {
+func (c *check) measureCoordinationStaleness(v *findings, all *order.View, found *coordination.Result) (stale []order.StaleRead) {
 	for _, s := range found.Stale {
 		stale = append(stale, order.StaleRead{Op: s.Read, Missed: s.Missed, Lag: order.Lag(c.h, s.Missed, s.Read), Behind: s.Behind})
 	}
@@ -89,7 +80,7 @@ func (c *check) measureCoordinationStaleness(v *Verdict, all *order.View, found 
 // If a create times out, the search has to choose whether it took effect, and likewise for every other
 // change of unknown outcome. The search may miss the right combination of these choices. So a response
 // that the search could not explain leaves a level undecided, and is no violation.
-func (c *check) markUndecidedCoordination(v *Verdict, x *explainer, found *coordination.Result) (whyUndecided string) {
+func (c *check) markUndecidedCoordination(v *findings, x *explainer, found *coordination.Result) (whyUndecided string) {
 	if len(found.Unread) > 0 { // a final read failed
 		whyUndecided = "the final " + x.text(found.Unread[0]) + ", was not repeated with success"
 	}
@@ -97,22 +88,22 @@ func (c *check) markUndecidedCoordination(v *Verdict, x *explainer, found *coord
 		whyUndecided = "found no outcomes for the unknown changes that together explain the " + x.text(found.Unexplained)
 	}
 	if whyUndecided != "" {
-		v.Levels[OrderedLag] = Undecided
-		v.Levels[Linearizable] = Undecided
-	} else if found.MaybeStale != -1 && !c.allows(KindStale) {
+		v.Levels[level.OrderedLag] = level.Undecided
+		v.Levels[level.Linearizable] = level.Undecided
+	} else if found.MaybeStale != -1 && !c.allows(level.KindStale) {
 		// found.MaybeStale is an operation that the search could explain only by letting a read be stale.
 		// That is enough for ordered lag, but not for linearizability.
 		whyUndecided = "one order explains all answers, but a read may be stale: if none is, no outcomes were found for the unknown changes that explain the " + x.text(found.MaybeStale)
-		v.Levels[Linearizable] = Undecided
+		v.Levels[level.Linearizable] = level.Undecided
 	}
 	return whyUndecided
 }
 
 // addCoordinationAnomalies counts the anomalies that the user does not accept, lists the first few
 // of each kind, and marks the levels that they break. It returns the reads that show a divergence.
-func (c *check) addCoordinationAnomalies(v *Verdict, x *explainer, anomalies []coordination.Anomaly) (contradictory []int32) {
+func (c *check) addCoordinationAnomalies(v *findings, x *explainer, anomalies []coordination.Anomaly) (contradictory []int32) {
 	for _, a := range anomalies {
-		kind := Kind(a.Kind)
+		kind := a.Kind
 		if c.allows(kind) {
 			continue
 		}
@@ -124,7 +115,7 @@ func (c *check) addCoordinationAnomalies(v *Verdict, x *explainer, anomalies []c
 		}
 		for l := range v.Levels {
 			if kind.Breaks(l) {
-				v.Levels[l] = Violated
+				v.Levels[l] = level.Violated
 			}
 		}
 	}
@@ -149,15 +140,15 @@ func (c *check) hasStaleNodeWithoutFinalRead(stale []order.StaleRead) bool {
 
 // coordinationAnomaly describes a finding of package coordination. The last of its operations is
 // the one that shows the anomaly.
-func (x *explainer) coordinationAnomaly(found coordination.Anomaly) Anomaly {
+func (x *explainer) coordinationAnomaly(found coordination.Anomaly) foundAnomaly {
 	last := found.Ops[len(found.Ops)-1]
 	var steps []string
 	for _, i := range found.Ops {
 		steps = append(steps, x.text(i))
 	}
 	op := &x.h.Operations[last]
-	return Anomaly{
-		Kind: Kind(found.Kind), Key: x.key(op.Key), Node: x.h.Nodes[op.Node],
+	return foundAnomaly{
+		Kind: found.Kind, Key: x.key(op.Key), Node: x.h.Nodes[op.Node],
 		Text: found.Why + ": " + strings.Join(steps, "; ") + x.causeClause(last, found.Ops...), Witness: x.witness(found.Ops...),
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -14,14 +13,48 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// A check finds the facts first, and applies requirements last:
+//
+//	history, model, initial values ─► analyze ─► analysis ─► decide(requirements) ─► Verdict
+//
+// analyze receives no promise, so the same history has the same losses and stuck nodes whatever is required of it.
+
+// analysis has the facts about a whole history. Nothing in it is shortened.
+type analysis struct {
+	losses
+	// silentReads counts, for each of History.Paths on which no read succeeded, the reads that were tried.
+	silentReads []int
+	// doubts say why the history shows less than it seems to, whatever is required.
+	doubts []Note
+}
+
+func analyze(ctx context.Context, h *histories.History, d *descriptor, finder subject, order orderFacts) analysis {
+	a := analysis{losses: finder.findLosses(ctx, order), silentReads: readsOfSilentPaths(h, d)}
+	if lacksRealTime(h) { // the doubts compare the times of operations
+		return a
+	}
+	if !settled(h) {
+		a.doubts = append(a.doubts, Note{Code: CodeUnsettled, Text: "the system had not settled before the final reads"})
+	}
+	// In the model Leadership, clients read from every node at the end. A node that does not answer then
+	// may hide a wrong state.
+	if final := recorded.FinalReads(h); final != histories.Open && d.valuesAreLeaders {
+		for _, why := range nodesWithoutFinalAnswer(h, final) {
+			a.doubts = append(a.doubts, Note{Code: CodeNoFinalAnswer, Text: why})
+		}
+	}
+	return a
+}
+
 // decide completes v, which has the levels of each path, from the analysis of the whole history and the
 // requirements in o. A fact changes a level, and never directly the answer to a promise. So a policy,
 // which reads the levels, comes to the same answer as the promise does.
 func (v *Verdict) decide(h *histories.History, a analysis, o *Options) {
+	v.Facts = &Facts{UnexplainedMisses: len(a.misses.Unexplained), HasUncheckedWork: hasUncheckedWork(h)}
 	v.decideLostAtNextLeader(h, a.misses, o)
-	v.addProvenLosses(a.lost)
+	v.addProvenLosses(a.proven)
 	if !lacksRealTime(h) {
-		v.addLossDecision(a.loss)
+		v.addLossDecision(a.evidence)
 	}
 	v.decideSplit(h, a.misses.Split, o)
 	v.decideBehind(h, a.misses.Behind, o)
@@ -51,7 +84,7 @@ func (v *Verdict) decideLostAtNextLeader(h *histories.History, misses *missed.Ac
 		own := recorded.IndexOf(h, e.OwnWrite)
 		read := recorded.IndexOf(h, e.Read)
 		proof := Anomaly{
-			Kind: KindRolledBack, Key: x.key(e.Read.Key), Node: h.Nodes[e.Read.Node], Witness: x.witness(write, own, read),
+			Kind: KindRolledBack, Key: x.key(e.Read.Key), Node: h.Nodes[e.Read.Node], Witness: convertAll(x.witness(write, own, read), witnessOf),
 			Text: fmt.Sprintf("%s; the next leader acknowledged a write of its own in event %d, and afterwards still lacked it: %s", x.text(write), e.OwnWrite.Completed, x.text(read)),
 		}
 		v.limitOrderedLag(path, Note{Text: "the leader " + proof.Node + " went on without an acknowledged write"}, &proof)
@@ -125,62 +158,6 @@ func listSomeNodes(names []string) string {
 		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNodesInWarning], ", "), more)
 	}
 	return words.Nodes(names)
-}
-
-// analysis has the facts about a whole history. Nothing in it is shortened.
-type analysis struct {
-	// misses accounts for the writes that reads lacked.
-	misses *missed.Account
-	lost   provenLosses
-	loss   lossEvidence
-	// silentReads counts, for each of History.Paths on which no read succeeded, the reads that were tried.
-	silentReads []int
-	// doubts say why the history shows less than it seems to, whatever is required.
-	doubts []Note
-}
-
-func (s subject) analyze(ctx context.Context, order orderFacts) analysis {
-	a := analysis{misses: &missed.Account{}, silentReads: readsOfSilentPaths(s.h, Model{s.model})}
-	if lacksRealTime(s.h) { // all further steps compare the times of operations
-		return a
-	}
-	if order.linearizable != Holds && (s.model.subject == OfObjects || s.model.subject == OfTransactions) {
-		a.misses = s.accountForMisses(ctx, order)
-	}
-	a.lost = s.proveLosses(order, a.misses)
-	a.loss = s.collectLossEvidence(order, a.misses, a.lost)
-	if !settled(s.h) {
-		a.doubts = append(a.doubts, Note{Code: CodeUnsettled, Text: "the system had not settled before the final reads"})
-	}
-	// In the model Leadership, clients read from every node at the end. A node that does not answer then
-	// may hide a wrong state.
-	if final := recorded.FinalReads(s.h); final != histories.Open && s.model.valuesAreLeaders {
-		for _, why := range nodesWithoutFinalAnswer(s.h, final) {
-			a.doubts = append(a.doubts, Note{Code: CodeNoFinalAnswer, Text: why})
-		}
-	}
-	return a
-}
-
-// orderFacts collects them from the verdict of the level checks. paths is History.Paths.
-func (v *Verdict) orderFacts(paths []string) orderFacts {
-	logged := v.CompletedByLog()
-	f := orderFacts{
-		linearizable: v.Levels[Linearizable], orderedLag: v.Levels[OrderedLag], logged: logged.Levels, isOnlyStuck: v.Levels[OrderedLag] == Violated,
-		lostByLog: v.Lost, lostInAnomalies: max(v.ProvenLosses(), logged.ProvenLosses()), hasLog: v.WithLog != nil,
-	}
-	for _, name := range paths {
-		own := logged.Paths[pathName(name)]
-		f.isPathLinearizable = append(f.isPathLinearizable, own != nil && own.Levels[Linearizable] == Holds)
-		f.pathOnlyLags = append(f.pathOnlyLags, v.verdictOfPath(name).Levels[OrderedLag] == Holds)
-	}
-	for _, part := range append(slices.Collect(maps.Values(logged.Paths)), logged) {
-		f.hasLinearizablePath = f.hasLinearizablePath || part.Levels[Linearizable] == Holds
-		for kind := range part.AnomalyCounts {
-			f.isOnlyStuck = f.isOnlyStuck && (kind == KindStuck || !kind.Breaks(OrderedLag))
-		}
-	}
-	return f
 }
 
 // minFailedReadsOfBrokenPath separates two reasons why no read on a path succeeded. With at least

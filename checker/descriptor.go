@@ -1,11 +1,11 @@
 package checker
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
@@ -19,12 +19,10 @@ type descriptor struct {
 	name string
 	// subject says whether the history is about single objects, transactions, messages or
 	// coordination.
-	subject Subject
+	subject level.Subject
 	// object is the sequential specification: its functions, its exact rule for linearizability,
 	// and the evidence that a pass needs. If the subject is not OfObjects, it has only the name.
 	object *model.Model
-	// judge checks a whole history of the model.
-	judge func(*check, context.Context) (*Verdict, error)
 	// collectsElements is set if each change adds an element, and a read returns them all.
 	collectsElements bool
 	// values tells written.Index how to relate reads to writes: as the values of a register, the
@@ -41,20 +39,15 @@ type descriptor struct {
 	valuesAreLeaders bool
 	// hasStaleValues is set if the object is no register, but its values show how stale a read was.
 	hasStaleValues bool
-	// growth has the rules for sets and counters. As long as such an object only grows, these rules
-	// decide the levels below Linearizable without a search.
-	growth growth
+	// onlyAdds is set for sets and counters whose changes are additions that return nothing. As long as
+	// such an object only grows, rules decide the levels below Linearizable without a search.
+	onlyAdds bool
 	// hasCausalLevels lets the model be checked against Sequential and the causal levels.
 	hasCausalLevels bool
 	// newFinalReadCheck lets the model be checked against Eventual. It returns the test
 	// for the final reads of one key, given its acknowledged changes and its changes of unknown
 	// outcome.
 	newFinalReadCheck func(h *histories.History, initial histories.Value, acknowledged, unknown []histories.Value) finalReadCheck
-	// invariant checks what must be true of every state, however old, such as the total of a bank.
-	invariant func(*judgement, context.Context)
-	// removeAllowed removes the anomalies in Options.Allowed from the history of one read path.
-	// Registers do not need it.
-	removeAllowed func(c *check, path int16)
 	// errIfAmbiguous is called if the model was detected and not given. It returns an error if
 	// another plausible model would fail the history.
 	errIfAmbiguous func(*histories.History) error
@@ -71,10 +64,8 @@ type descriptor struct {
 
 	// The next fields are for the other subjects, whose histories are judged as a whole.
 
-	// functions names the functions that a history may have, and judgeWhole checks it against one
-	// level.
-	functions  []string
-	judgeWhole func(*check, context.Context, Level) (*Verdict, error)
+	// functions names the functions that a history may have.
+	functions []string
 	// fallback is the model to try if this model was detected and not given, and then refuses the
 	// history.
 	fallback *descriptor
@@ -85,21 +76,21 @@ type descriptor struct {
 // hasRegistersInSteps reports whether the model has transactions whose steps read and write
 // registers, as RWRegister does. Unlike lists, such registers may have initial values.
 func (d *descriptor) hasRegistersInSteps() bool {
-	return d.subject == OfTransactions && !d.collectsElements
+	return d.subject == level.OfTransactions && !d.collectsElements
 }
 
 // hasRegistersAsKeys reports whether each operation of the model accesses one key, and each key is
 // a separate register. That is true of the model key-value, although its clients may also append.
 // It is not true of model.Registers, which treats several registers as one object.
 func (d *descriptor) hasRegistersAsKeys() bool {
-	return d.subject == OfObjects && d.valueKind() == written.Registers && d.object != model.Registers
+	return d.subject == level.OfObjects && d.valueKind() == written.Registers && d.object != model.Registers
 }
 
 // valueKind returns what the reads of a model return, such as the values of registers or whole
 // sets. The zero Model and transactions count as registers.
 func (d *descriptor) valueKind() written.Kind {
 	isZeroModel := d.object == nil
-	if isZeroModel || d.object.Register || d.subject == OfTransactions {
+	if isZeroModel || d.object.Register || d.subject == level.OfTransactions {
 		return written.Registers
 	}
 	return d.values
@@ -124,65 +115,63 @@ func (d *descriptor) variantFor(h *histories.History) *descriptor {
 }
 
 // rolesIn returns a classifier that tells which operations of h read and which write. A
-// user-defined model declares that for its own functions. For every other model, including the zero
-// Model, the lists stay empty, and RolesIn classifies functions as the built-in models do.
-func (m Model) rolesIn(h *histories.History) *recorded.Roles {
+// user-defined model declares that for its own functions. For every other model, including an
+// unspecified one, the lists stay empty, and RolesIn classifies functions as the built-in models do.
+func (d *descriptor) rolesIn(h *histories.History) *recorded.Roles {
 	var reads, updates []string
-	if d := m.described(); d.isUserDefined {
+	if d.isUserDefined {
 		reads, updates = d.object.Own.Functions()
 	}
 	return recorded.RolesIn(h, reads, updates)
 }
 
-// Ask returns an error if histories of the model cannot be checked against a level, which
-// may be about something else. KeyValue has the levels of a register, of which Check refuses
-// those that are only checked on request if the history has appends.
-func (m Model) Ask(l Level) error {
-	if register := m.described().withoutAppends; register != nil {
-		return Model{register}.Ask(l)
+// levelNames lists levels for an error message.
+func levelNames(all []level.Level) string {
+	var names []string
+	for _, l := range all {
+		names = append(names, string(l))
 	}
-	about := m.Subject()
-	if l == StrongSessionReadAtomic && about != OfTransactions {
-		return m.refuseLevelOf(OfTransactions, l)
-	}
-	if l.IsAboutSessions() && (about == OfTransactions || m.described().hasCausalLevels) {
-		return nil
-	} else if l.IsAboutSessions() {
-		return fmt.Errorf("%s is about registers and transactions; the levels of the model %s are %s", l, m, names(about.levels()))
-	}
-	if l == Eventual && m.described().newFinalReadCheck != nil {
-		return nil
-	} else if l == Eventual {
-		return fmt.Errorf("%s is about registers, counters and sets; the levels of the model %s are %s", l, m, names(about.levels()))
-	}
-	if slices.Contains(about.levels(), l) || about == OfTransactions && slices.Contains([]Level{Linearizable, OrderedLag, None}, l) {
-		return nil
-	}
-	for _, other := range []Subject{OfObjects, OfTransactions, OfMessages} {
-		if slices.Contains(other.levels(), l) {
-			return m.refuseLevelOf(other, l)
-		}
-	}
-	possible := slices.DeleteFunc(Levels(), func(known Level) bool { return m.Ask(known) != nil })
-	return fmt.Errorf("unknown level %q; %s", l, suggest.Listed(string(l), possible, levelsCommand))
-}
-
-// refuseLevelOf returns the error for a level of another subject.
-func (m Model) refuseLevelOf(other Subject, l Level) error {
-	return fmt.Errorf("%s is about %s, and the model %s is about %s; the levels of these are %s", l, other, m, m.Subject(), names(m.Subject().levels()))
-}
-
-// names lists what a user can choose from.
-func names[T any](all []T) string {
-	var b strings.Builder
-	for i, one := range all {
-		if i > 0 {
-			b.WriteString(", ")
-		}
-		fmt.Fprint(&b, one)
-	}
-	return b.String()
+	return strings.Join(names, ", ")
 }
 
 // levelsCommand lists the levels.
 const levelsCommand = "stalemate help levels"
+
+// validateLevel returns an error if histories of the model cannot be checked against a level.
+func (d *descriptor) validateLevel(l level.Level) error {
+	if register := d.withoutAppends; register != nil {
+		return register.validateLevel(l)
+	}
+	about := d.subject
+	if l == level.StrongSessionReadAtomic && about != level.OfTransactions {
+		return d.refuseLevelOf(level.OfTransactions, l)
+	}
+	if l.IsAboutSessions() && (about == level.OfTransactions || d.hasCausalLevels) {
+		return nil
+	} else if l.IsAboutSessions() {
+		return fmt.Errorf("%s is about registers and transactions; the levels of the model %s are %s", l, d.name, levelNames(about.Levels()))
+	}
+	if l == level.Eventual && d.newFinalReadCheck != nil {
+		return nil
+	} else if l == level.Eventual {
+		return fmt.Errorf("%s is about registers, counters and sets; the levels of the model %s are %s", l, d.name, levelNames(about.Levels()))
+	}
+	if slices.Contains(about.Levels(), l) || (about == level.OfTransactions && slices.Contains([]level.Level{level.Linearizable, level.OrderedLag, level.None}, l)) {
+		return nil
+	}
+	for _, other := range []level.Subject{level.OfObjects, level.OfTransactions, level.OfMessages} {
+		if slices.Contains(other.Levels(), l) {
+			return d.refuseLevelOf(other, l)
+		}
+	}
+	possible := slices.DeleteFunc(level.All(), func(known level.Level) bool { return d.validateLevel(known) != nil })
+	return fmt.Errorf("unknown level %q; %s", l, suggest.Listed(string(l), possible, levelsCommand))
+}
+
+// refuseLevelOf returns the error for a level of another subject.
+func (d *descriptor) refuseLevelOf(other level.Subject, l level.Level) error {
+	return fmt.Errorf("%s is about %s, and the model %s is about %s; the levels of these are %s", l, other, d.name, d.subject, levelNames(d.subject.Levels()))
+}
+
+// String returns the name of the model.
+func (d *descriptor) String() string { return d.name }

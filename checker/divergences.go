@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/narrate"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
@@ -374,7 +375,7 @@ func (s storyWriter) proofForNarrator(path string, a *Anomaly) narrate.Proof {
 // h. It does nothing if package narrate does not understand the data of the model d. For the model
 // Leadership, whose reads return who leads a Kafka partition, it also sets v.RecordsBehind: by how
 // many records of the metadata log the reads lagged.
-func (v *Verdict) addDivergenceStories(h *histories.History, d *descriptor, o *Options, state checkState) {
+func (v *Verdict) addDivergenceStories(h *histories.History, d *descriptor, o *checkOptions, state checkState, lost narrate.Losses) {
 	data, hasStories := d.narratedData(h)
 	if !hasStories {
 		return
@@ -382,7 +383,7 @@ func (v *Verdict) addDivergenceStories(h *histories.History, d *descriptor, o *O
 	h = h.Fork() // so that values added here do not get into the caller's history
 	spec := specOf(h, d.object, o)
 	h, _ = withDeletesAsWrites(h, &spec)
-	n := &narrate.Narrator{History: h, Index: state.indexOf(h, Model{d}, o), Data: data, Spec: spec, Names: o.Names, Losses: *state.losses, IsSettled: settled(h)}
+	n := &narrate.Narrator{History: h, Index: state.indexOf(h, d, o), Data: data, Spec: spec, Names: o.Names, Losses: lost, IsSettled: settled(h)}
 	n.Losses.Any = v.ProvenLosses() > 0
 	if d.valuesAreLeaders {
 		n.AsksBroker = leaders.ScopesOf(h, d.valuesAreLeaders).AsBroker
@@ -405,7 +406,7 @@ func (d *descriptor) narratedData(h *histories.History) (data narrate.Data, hasS
 		return 0, false
 	case d.firstState != nil: // the model has one initial value for all keys together
 		return 0, false
-	case d.subject == OfMessages:
+	case d.subject == level.OfMessages:
 		return narrate.Logs, true
 	case d.collectsElements:
 		return narrate.Lists, true

@@ -1,7 +1,6 @@
 package checker
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,24 +17,6 @@ func answeredAt(node, path, f, value string) string {
 
 func finalReadsEvent(settled bool) string {
 	return fmt.Sprintf(`{"process":"nemesis","type":"info","f":"final-reads","settled":%v}`+"\n", settled)
-}
-
-func checkJSONL(t *testing.T, text string, log *histories.Log, o Options) *Verdict {
-	t.Helper()
-	h, err := histories.ReadHistory(strings.NewReader(text), histories.ReadOptions{Format: histories.JSONL})
-	if err != nil {
-		t.Fatal(err)
-	}
-	var v *Verdict
-	if log == nil {
-		v, err = Check(h, o)
-	} else {
-		v, err = CheckWithLog(context.Background(), h, log, o)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	return v
 }
 
 func TestBrokersThatFellSilentAreNamed(t *testing.T) {
@@ -126,5 +107,17 @@ func TestTheReasonNamesThePathThatIsUndecided(t *testing.T) {
 	v := checkJSONL(t, history, nil, Options{Promises: map[string]Level{"free": None, "late": Eventual}})
 	if want := "; path late: " + v.Paths["late"].Reason; v.Kept != Undecided || v.Verdict != ClassDivergent || !strings.HasSuffix(v.Doubts[0].Text, want) {
 		t.Errorf("%s, %s: %v, want the end %q", v.Verdict, v.Kept, v.Doubts, want)
+	}
+}
+
+func TestVeryManyPathsOfTransactionsAreCheckedAsOneHistory(t *testing.T) {
+	var text strings.Builder
+	for p := range 600 {
+		for _, kind := range []string{"invoke", "ok"} {
+			fmt.Fprintf(&text, `{"process":0,"type":%q,"f":"txn","path":"p%d","value":[["append",%[2]d,1],["r",%[2]d,[1]]]}`+"\n", kind, p)
+		}
+	}
+	if v := checkJSONL(t, text.String(), nil, Options{}); v.Kept != Holds || !v.Warns(CodeManyPaths) {
+		t.Errorf("%s with the warnings %q", v.Kept, v.Warnings)
 	}
 }

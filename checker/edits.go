@@ -3,6 +3,7 @@ package checker
 import (
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -29,5 +30,5 @@ func forgetReads(h *histories.History, op *histories.Operation) {
 	if _, _, answered := h.Data.Steps(op.Result); answered {
 		op.Argument = h.Data.Asked(op.Result)
 	}
-	op.Result = nilDatum
+	op.Result = model.NilDatum
 }

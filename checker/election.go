@@ -101,7 +101,7 @@ func checkElection(h *histories.History, o Options) (*Verdict, error) {
 	}
 	v.concludeElection()
 	v.Incident = v.IncidentBy(nil)
-	v.warnOfHistory(h)
+	v.warnOfAll(warningsOfHistory(h))
 	v.warnOfElection(h, measured)
 	return v, nil
 }
@@ -134,14 +134,6 @@ const (
 	timeUnitAdvice    = "if its times are not nanoseconds, give their unit with --time-unit"
 	uncheckedWorkText = "the events works were not checked, since a history with operations is no election; check it once more without its operations"
 )
-
-// warnOfUncheckedWork warns if a history has both operations and "works" events. It is then not
-// checked as an election, so these events are ignored.
-func (v *Verdict) warnOfUncheckedWork(h *histories.History) {
-	if hasUncheckedWork(h) {
-		v.Warn(CodeUncheckedWork, uncheckedWorkText)
-	}
-}
 
 func hasUncheckedWork(h *histories.History) bool { return len(h.Operations) > 0 && len(h.Work()) > 0 }
 

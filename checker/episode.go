@@ -17,9 +17,9 @@ import (
 // stale (it missed an acknowledged write) or contradictory (no single order of the writes explains
 // it). So a verdict lists episodes, such as "n2 served 40 stale reads between 5 s and 8 s".
 //
-// Package incident groups the wrong reads into values of the type incident.Period. setEpisodes
-// converts these to the public type Episode, for one read path (one way to read, such as a local
-// read). gatherEpisodes then merges the episodes of all paths into one list.
+// Package incident groups the wrong reads into values of the type incident.Period, for one read path
+// (one way to read, such as a local read). episodeOf converts these to the public type Episode, and
+// gatherEpisodes merges the episodes of all paths into one list.
 
 // EpisodeKind says why the reads of an episode were wrong.
 type EpisodeKind string

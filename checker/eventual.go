@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
@@ -47,47 +48,47 @@ func (j *judgement) judgeEventual() string {
 		}
 		// Step 2: compare the final reads. They must include every change that was acknowledged before
 		// the first of them began. For a violation, proof has the operations of the witness.
-		answer := Holds
+		answer := level.Holds
 		why := ""
 		var proof []int32
 		if len(reads) > 0 {
 			answer, why, proof = j.compareFinalReads(int32(key), reads, changes, j.h.Operations[reads[0]].Invoked)
 		}
-		if answer == Holds && len(reads) > 0 {
+		if answer == level.Holds && len(reads) > 0 {
 			// Step 3: look for changes that were acknowledged too late for step 2:
 			//
 			//	write 1; the system settles; read 1 at n1; write 2; read 1 at n2
 			//
 			// That is no violation, since n2 may get the 2 soon. But these reads do not show the final
 			// state either. So compare again, and this time require all acknowledged changes.
-			if withAllChanges, _, _ := j.compareFinalReads(int32(key), reads, changes, histories.Open); withAllChanges != Holds {
-				answer = Undecided
+			if withAllChanges, _, _ := j.compareFinalReads(int32(key), reads, changes, histories.Open); withAllChanges != level.Holds {
+				answer = level.Undecided
 				why = "the final reads lack a change that was acknowledged after the first of them began"
 			}
 		}
 		switch {
-		case answer == Violated && hasFinalReads:
-			j.addFlaw(KindUnconverged, why, proof...)
+		case answer == level.Violated && hasFinalReads:
+			j.addFlaw(level.KindUnconverged, why, proof...)
 			whyViolated = cmp.Or(whyViolated, why+order.OnKey(j.h, int32(key)))
-		case whyUndecided == "" && (answer != Holds || whyIncomplete != ""):
+		case whyUndecided == "" && (answer != level.Holds || whyIncomplete != ""):
 			whyUndecided = cmp.Or(why, whyIncomplete) + order.OnKey(j.h, int32(key))
 		}
 	}
 	switch {
 	case whyViolated != "": // the stronger levels require convergence too
-		j.answers[Eventual] = Violated
-		j.answers[OrderedLag] = Violated
-		j.answers[Linearizable] = Violated
+		j.answers[level.Eventual] = level.Violated
+		j.answers[level.OrderedLag] = level.Violated
+		j.answers[level.Linearizable] = level.Violated
 		return whyViolated
 	case whyUndecided == "" && j.hasNoVisibleChange():
 		whyUndecided = "no change was acknowledged and none was read, so there was nothing to agree on"
 	case whyUndecided == "":
-		j.answers[Eventual] = Holds
+		j.answers[level.Eventual] = level.Holds
 		return "the final reads agree, whatever earlier ones returned"
 	case !hasFinalReads:
 		whyUndecided += "; wait until the system has settled, record the event final-reads, and read from every node"
 	}
-	j.answers[Eventual] = Undecided
+	j.answers[level.Eventual] = level.Undecided
 	return whyUndecided
 }
 
@@ -126,7 +127,7 @@ func (j *judgement) hasNoVisibleChange() bool {
 //
 // Either write may win, but the nodes must agree, so this is a violation. If the write of 2 had an
 // unknown outcome, it might still be on its way to n1, and the answer would be Undecided.
-func (j *judgement) compareFinalReads(key int32, reads, changes []int32, position int32) (answer Answer, why string, proof []int32) {
+func (j *judgement) compareFinalReads(key int32, reads, changes []int32, position int32) (answer level.Answer, why string, proof []int32) {
 	h := j.h
 	// The reads must include the acknowledged changes. A change is optional if its outcome is unknown,
 	// or if it was acknowledged too late.
@@ -147,30 +148,30 @@ func (j *judgement) compareFinalReads(key int32, reads, changes []int32, positio
 	// complaint if these changes cannot produce that state.
 	checkRead := j.model.newFinalReadCheck(h, h.Data.Unpack(j.spec.Start(key)), acknowledged, optional)
 	if checkRead == nil {
-		return Undecided, "additions of unknown outcome allow too many sums", nil
+		return level.Undecided, "additions of unknown outcome allow too many sums", nil
 	}
 	states := map[histories.Value]bool{}
 	// stableRead is the first read of a register whose value does not come from an optional change.
-	stableRead := noOp
+	stableRead := model.NoOp
 	for _, i := range reads {
 		state, wrong := checkRead(h.Data.Unpack(h.Operations[i].Result))
 		if wrong != "" {
-			return Violated, "a final read " + wrong, append(j.missedChange(i, changes, position), i)
+			return level.Violated, "a final read " + wrong, append(j.missedChange(i, changes, position), i)
 		}
 		// Two nodes may differ while an optional write has reached only one of them. So two values of a
 		// register are a violation only if neither comes from an optional write.
 		if j.spec.Model.Register && !states[state] && !slices.Contains(optional, state) {
-			if stableRead != noOp {
-				return Violated, "the final reads differ", []int32{stableRead, i}
+			if stableRead != model.NoOp {
+				return level.Violated, "the final reads differ", []int32{stableRead, i}
 			}
 			stableRead = i
 		}
 		states[state] = true
 	}
 	if len(states) > 1 {
-		return Undecided, "the final reads differ, but only by changes that may still have been under way", nil
+		return level.Undecided, "the final reads differ, but only by changes that may still have been under way", nil
 	}
-	return Holds, "", nil
+	return level.Holds, "", nil
 }
 
 // missedChange finds a change to show in the witness beside a wrong final read. It returns the first

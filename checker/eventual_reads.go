@@ -64,7 +64,7 @@ func (j *judgement) finalReadsAndChanges(ops []int32, replicaReadAt map[replica]
 			}
 		case op.F == histories.Read: // a read without a usable result
 			if _, ok := lastRead[observer]; !ok && isFinal {
-				lastRead[observer] = noOp
+				lastRead[observer] = model.NoOp
 			}
 		case op.Outcome == histories.Happened:
 			changes = append(changes, i)
@@ -81,7 +81,7 @@ func (j *judgement) finalReadsAndChanges(ops []int32, replicaReadAt map[replica]
 	// Check that each observer's last read came late enough.
 	for _, i := range slices.Sorted(maps.Values(lastRead)) {
 		switch {
-		case i == noOp:
+		case i == model.NoOp:
 			missing = "a final read got no answer"
 		case h.Operations[i].Invoked < lastAcknowledged, hasFinalEvent && h.Operations[i].Invoked <= settledAt:
 			// The read began before the last change was acknowledged, or before the system settled.

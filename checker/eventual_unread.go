@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -32,7 +33,7 @@ import (
 func (j *judgement) needsFinalReadOfEveryNode() bool {
 	// History.Nodes always begins with the unnamed node, so fewer than two means that no node is
 	// named.
-	if j.answers[OrderedLag] != Holds || len(j.h.Nodes) < 2 {
+	if j.answers[level.OrderedLag] != level.Holds || len(j.h.Nodes) < 2 {
 		return true
 	}
 	final := recorded.FinalReads(j.h)
@@ -50,7 +51,7 @@ func (j *judgement) needsFinalReadOfEveryNode() bool {
 		}
 	}
 	for _, read := range lastReads {
-		if read.Invoked < final && j.answers[Linearizable] != Holds && j.pathIndex.AnyMayBeStale(read) {
+		if read.Invoked < final && j.answers[level.Linearizable] != level.Holds && j.pathIndex.AnyMayBeStale(read) {
 			return true // the node may be stuck
 		}
 	}

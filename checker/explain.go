@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
@@ -27,23 +28,23 @@ type explainer struct {
 	wrong func() []incident.WrongRead
 	gone  []int32 // lost writes, see checkState.lostInvocations
 	// contradiction, if it is set, returns the anomaly that makes a read contradictory, or nil.
-	contradiction func(read int32) *Anomaly
+	contradiction func(read int32) *foundAnomaly
 	// describe, if it is set, says what an operation did, in place of deed.
 	describe func(int32) string
 }
 
 // witness describes the operations of a proof, in order of invocation.
-func (x *explainer) witness(ops ...int32) []Witness {
+func (x *explainer) witness(ops ...int32) []foundWitness {
 	slices.Sort(ops)
 	ops = slices.Compact(ops)
-	out := make([]Witness, 0, len(ops))
+	out := make([]foundWitness, 0, len(ops))
 	for _, i := range ops {
 		out = append(out, x.one(i))
 	}
 	return out
 }
 
-func (x *explainer) one(i int32) Witness {
+func (x *explainer) one(i int32) foundWitness {
 	op := &x.h.Operations[i]
 	w := x.frame(op)
 	w.F, w.Key, w.Value, w.Text = model.FunctionName(x.h, op.F), x.key(op.Key), x.value(op), x.text(i)
@@ -55,8 +56,8 @@ func (x *explainer) one(i int32) Witness {
 }
 
 // frame returns who did an operation, where, when, and its outcome.
-func (x *explainer) frame(op *histories.Operation) Witness {
-	w := Witness{Index: int(op.Invoked), Process: int(op.Process), Node: x.h.Nodes[op.Node], Outcome: outcomeName(op.Outcome)}
+func (x *explainer) frame(op *histories.Operation) foundWitness {
+	w := foundWitness{Index: int(op.Invoked), Process: int(op.Process), Node: x.h.Nodes[op.Node], Outcome: outcomeName(op.Outcome)}
 	if op.Call != histories.UnknownTime {
 		c := words.MS(op.Call)
 		w.CallMS = &c
@@ -88,7 +89,7 @@ func (x *explainer) value(op *histories.Operation) histories.Value {
 	case histories.Read, histories.Dequeue, histories.Pop:
 		return v(op.Result)
 	case histories.Txn:
-		if op.Outcome == histories.Happened && op.Result != nilDatum {
+		if op.Outcome == histories.Happened && op.Result != model.NilDatum {
 			return v(op.Result)
 		}
 	}
@@ -103,7 +104,7 @@ func (x *explainer) value(op *histories.Operation) histories.Value {
 
 // returnedSum reports whether an operation is an addition that returned the new sum.
 func (x *explainer) returnedSum(op *histories.Operation) bool {
-	return op.Result != nilDatum && model.FunctionName(x.h, op.F) == functions.AddAndGet.Name()
+	return op.Result != model.NilDatum && model.FunctionName(x.h, op.F) == functions.AddAndGet.Name()
 }
 
 // text describes an operation: "write of 57 to r1 by client 4 through zk1, acknowledged
@@ -162,7 +163,7 @@ func (x *explainer) deed(op *histories.Operation) string {
 	case histories.CAS:
 		return "compare-and-set from " + show(op.Argument) + " to " + show(op.Result) + words.Prefixed(" on ", to)
 	case histories.Dequeue, histories.Pop:
-		if op.Outcome == histories.Happened && op.Result == nilDatum {
+		if op.Outcome == histories.Happened && op.Result == model.NilDatum {
 			return model.FunctionName(x.h, op.F) + words.Prefixed(" from ", to) + " that found nothing"
 		}
 		return model.FunctionName(x.h, op.F) + words.Prefixed(" from ", to) + " of " + show(op.Result)
@@ -171,13 +172,13 @@ func (x *explainer) deed(op *histories.Operation) string {
 	case histories.Txn:
 		return "transaction " + x.h.Label(x.value(op))
 	}
-	if isDelete(x.h, op) && op.Argument == nilDatum && op.Result == nilDatum {
+	if isDelete(x.h, op) && op.Argument == model.NilDatum && op.Result == model.NilDatum {
 		return "delete" + words.Prefixed(" of ", to)
 	}
 	if x.returnedSum(op) {
 		return "add of " + show(op.Argument) + words.Prefixed(" to ", to) + " that returned " + show(op.Result)
 	}
-	if op.Argument == nilDatum && op.Result != nilDatum {
+	if op.Argument == model.NilDatum && op.Result != model.NilDatum {
 		return model.FunctionName(x.h, op.F) + words.Prefixed(" of ", to) + " that returned " + show(op.Result)
 	}
 	return model.FunctionName(x.h, op.F) + " of " + show(op.Argument) + words.Prefixed(" to ", to)
@@ -205,7 +206,7 @@ func (x *explainer) span(op *histories.Operation) string {
 }
 
 // stale describes a stale read.
-func (x *explainer) stale(s *order.StaleRead, kind Kind, proof ...int32) Anomaly {
+func (x *explainer) stale(s *order.StaleRead, kind level.Kind, proof ...int32) foundAnomaly {
 	h := x.h
 	read, missed := &h.Operations[s.Op], &h.Operations[s.Missed]
 	var b strings.Builder
@@ -241,11 +242,11 @@ func (x *explainer) stale(s *order.StaleRead, kind Kind, proof ...int32) Anomaly
 	b.WriteString(others)
 	ops := slices.Concat([]int32{s.Op, s.Missed}, proof, x.sightingOf(read, missed))
 	for _, i := range []int32{s.Op, s.Missed} {
-		if write := x.writerOf(i); write != noOp {
+		if write := x.writerOf(i); write != model.NoOp {
 			ops = append(ops, write)
 		}
 	}
-	return Anomaly{Kind: kind, Key: x.key(read.Key), Node: h.Nodes[read.Node], Text: b.String(), Witness: x.witness(ops...)}
+	return foundAnomaly{Kind: kind, Key: x.key(read.Key), Node: h.Nodes[read.Node], Text: b.String(), Witness: x.witness(ops...)}
 }
 
 // sightingOf returns the writes of a stale value, and the operations which show that they came before the missed write.
@@ -277,13 +278,13 @@ func (x *explainer) orderNamesWriteOf(read *histories.Operation) bool {
 		return false
 	}
 	write := x.order.Writer(i)
-	return write == noOp || order.WroteOrSaw(&x.h.Operations[write]) == read.Result
+	return write == model.NoOp || order.WroteOrSaw(&x.h.Operations[write]) == read.Result
 }
 
 // writerOf returns the write whose value an operation has, or noOp.
 func (x *explainer) writerOf(i int32) int32 {
 	if x.order != nil {
-		if write := x.order.Writer(i); write != noOp || x.order.Identifies(i) {
+		if write := x.order.Writer(i); write != model.NoOp || x.order.Identifies(i) {
 			return write
 		}
 	}
@@ -291,30 +292,30 @@ func (x *explainer) writerOf(i int32) int32 {
 	if write := x.index.Register(written.Key(read.Key)).LastWriteOf(read.Result, read.Completed); write != nil && read.F == histories.Read {
 		return recorded.IndexOf(x.h, write)
 	}
-	return noOp
+	return model.NoOp
 }
 
 // flaw describes a violation of one order.
-func (x *explainer) flaw(f *order.Flaw, kind Kind) Anomaly {
+func (x *explainer) flaw(f *order.Flaw, kind level.Kind) foundAnomaly {
 	last := f.Ops[len(f.Ops)-1]
 	if f.Leap != nil || f.Searched && len(f.Ops) > model.MaxProofOpsShown {
 		return x.describeLongFlaw(f, kind)
 	}
-	a := Anomaly{Kind: kind, Witness: x.witness(x.order.Proof(f)...)}
+	a := foundAnomaly{Kind: kind, Witness: x.witness(x.order.Proof(f)...)}
 	a.Node = x.h.Nodes[x.h.Operations[last].Node]
 	if f.Key != order.NoKey {
 		a.Key = x.key(f.Key)
 	}
 	claim := f.Why
 	switch a.Kind {
-	case KindRegress:
+	case level.KindRegress:
 		a.Node, claim = x.whoWentBack(f)
 		a.Text = x.regress(f, claim)
-	case KindPhantom:
+	case level.KindPhantom:
 		failed := x.failedWrites(f)
 		a.Text = x.phantom(f, failed)
 		a.Witness = x.witness(append(x.order.Proof(f), failed...)...)
-	case KindFork:
+	case level.KindFork:
 		a.Node = ""
 		claim = "no single order of the writes explains what nodes or clients saw"
 		a.Text = x.fork(f)
@@ -421,11 +422,11 @@ func (x *explainer) list(head string, ops []int32) string {
 }
 
 // linear describes a failure of the linearizability check.
-func (x *explainer) linear(f *linear.Failure) Anomaly {
+func (x *explainer) linear(f *linear.Failure) foundAnomaly {
 	if f.Brief != nil {
 		return x.describeAbridgedFailure(f)
 	}
-	a := Anomaly{Kind: KindNotLinearizable, Key: x.key(f.Key), Witness: x.witness(slices.Clone(f.Witness)...)}
+	a := foundAnomaly{Kind: level.KindNotLinearizable, Key: x.key(f.Key), Witness: x.witness(slices.Clone(f.Witness)...)}
 	for n := range a.Witness {
 		if slices.Contains(f.Loose, f.Witness[n]) {
 			a.Witness[n].Text += "; only its invocation matters"
@@ -454,18 +455,18 @@ func (x *explainer) linear(f *linear.Failure) Anomaly {
 }
 
 // sessionWords describes how each guarantee is violated.
-var sessionWords = map[Level]string{
-	MonotonicReads:    "a client read an older value after a newer one",
-	ReadYourWrites:    "a client did not read its own write",
-	MonotonicWrites:   "a client's writes took effect in the wrong order",
-	WritesFollowReads: "a client's write took effect before what it had read",
+var sessionWords = map[level.Level]string{
+	level.MonotonicReads:    "a client read an older value after a newer one",
+	level.ReadYourWrites:    "a client did not read its own write",
+	level.MonotonicWrites:   "a client's writes took effect in the wrong order",
+	level.WritesFollowReads: "a client's write took effect before what it had read",
 }
 
-func (x *explainer) session(f *order.SessionFlaw) Anomaly {
+func (x *explainer) session(f *order.SessionFlaw) foundAnomaly {
 	op := &x.h.Operations[f.Second]
-	return Anomaly{
-		Kind: Kind(f.Level), Key: x.key(op.Key), Node: x.h.Nodes[op.Node],
-		Text:    x.list(sessionWords[Level(f.Level)], []int32{f.First, f.Second}) + x.causeClause(f.Second, f.First),
+	return foundAnomaly{
+		Kind: level.Kind(f.Level), Key: x.key(op.Key), Node: x.h.Nodes[op.Node],
+		Text:    x.list(sessionWords[level.Level(f.Level)], []int32{f.First, f.Second}) + x.causeClause(f.Second, f.First),
 		Witness: x.witness(append(x.order.ProofOfOrder(f.Second, f.First), f.First, f.Second)...),
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
@@ -34,7 +35,7 @@ func shortenProof(proof []int32, mustShow int32) (shown []int32, clause string) 
 }
 
 // describeLongFlaw describes a long proof that no order of a register's writes explains the reads.
-func (x *explainer) describeLongFlaw(f *order.Flaw, kind Kind) Anomaly {
+func (x *explainer) describeLongFlaw(f *order.Flaw, kind level.Kind) foundAnomaly {
 	last := f.Ops[len(f.Ops)-1]
 	shown, _ := shortenProof(f.Ops, last)
 	text := fmt.Sprintf("no order of these %d operations and %d earlier ones agrees with what each observer saw", len(shown), len(f.Ops)-len(shown))
@@ -54,7 +55,7 @@ func (x *explainer) describeLongFlaw(f *order.Flaw, kind Kind) Anomaly {
 	if f.Key != order.NoKey {
 		key = x.key(f.Key)
 	}
-	return Anomaly{Kind: kind, Key: key, Node: x.h.Nodes[x.h.Operations[last].Node], Text: text + x.causeClause(last, shown...), Witness: x.witness(slices.Clone(shown)...)}
+	return foundAnomaly{Kind: kind, Key: key, Node: x.h.Nodes[x.h.Operations[last].Node], Text: text + x.causeClause(last, shown...), Witness: x.witness(slices.Clone(shown)...)}
 }
 
 // maxStatesInText is how many states describeStates lists.
@@ -64,9 +65,9 @@ const maxStatesInText = 4
 const maxStateWidth = 61
 
 // describeAbridgedFailure describes a violation of linearizability by its brief, which must be set.
-func (x *explainer) describeAbridgedFailure(f *linear.Failure) Anomaly {
+func (x *explainer) describeAbridgedFailure(f *linear.Failure) foundAnomaly {
 	b := f.Brief
-	a := Anomaly{Kind: KindNotLinearizable, Key: x.key(f.Key), Witness: x.witness(slices.Clone(b.Shown)...)}
+	a := foundAnomaly{Kind: level.KindNotLinearizable, Key: x.key(f.Key), Witness: x.witness(slices.Clone(b.Shown)...)}
 	these := "these " + english.Count(len(b.Shown), "operation")
 	if len(b.Shown) == 1 {
 		these = "this operation"

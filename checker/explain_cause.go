@@ -1,6 +1,9 @@
 package checker
 
-import "github.com/stalemate-io/stalemate/checker/internal/incident"
+import (
+	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
+)
 
 // This file names the faults that may have caused an anomaly. A fault is a candidate only if it
 // touched the nodes concerned between the last good observation and the first bad one. Package
@@ -28,8 +31,8 @@ func (x *explainer) causeClause(last int32, proof ...int32) string {
 // causeClauseOfFlaw is like causeClause for a contradiction in the order of writes. If one of two
 // conflicting values comes from a node that was cut off, that network partition is the cause,
 // whatever happened to the node that returned the other value.
-func (x *explainer) causeClauseOfFlaw(kind Kind, last int32, proof []int32) string {
-	if kind == KindConflict || kind == KindDualLeader {
+func (x *explainer) causeClauseOfFlaw(kind level.Kind, last int32, proof []int32) string {
+	if kind == level.KindConflict || kind == level.KindDualLeader {
 		if partitions := incident.CutsDuring(x.h, x.faults, proof); len(partitions) > 0 {
 			return incident.CauseClause(partitions, &x.h.Operations[last])
 		}

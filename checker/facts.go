@@ -55,6 +55,12 @@ func (v *Verdict) KnownFacts() Facts {
 	return f
 }
 
+// completeFacts adds the facts that are known only after the episodes have been described.
+func (v *Verdict) completeFacts() {
+	v.Facts.HasInternalError = v.hasInternalError || v.hasPath(func(p *Verdict) bool { return p.hasInternalError })
+	v.Facts.addEpisodes(v)
+}
+
 // addEpisodes adds what the episodes of v show about deposed leaders. The check against the system's own log
 // may have found further episodes, since the log shows which writes of unknown outcome took effect.
 func (f *Facts) addEpisodes(v *Verdict) {
@@ -86,4 +92,10 @@ func (f *Facts) addTo(findings *leaders.Findings) {
 // IsInDoubt reports whether the history shows less than it seems to, so that nothing may pass. See Doubt.
 func (v *Verdict) IsInDoubt() bool {
 	return v.Levels[None] == Undecided // every history keeps that level, so only a doubt makes it undecided
+}
+
+// reportInternalError records a panic that was caught.
+func (v *Verdict) reportInternalError(text string) {
+	v.hasInternalError = true
+	v.Warn(CodeInternalError, text)
 }

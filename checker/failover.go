@@ -2,9 +2,11 @@ package checker
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
@@ -129,6 +131,12 @@ func (v *Verdict) setFailovers(h *histories.History, d *descriptor, timeline *le
 	}
 }
 
+// hasAllStaleReads reports whether the verdict is sure to know every stale read.
+func (v *Verdict) hasAllStaleReads(d *descriptor) bool {
+	kinds := convertNames[level.Kind](slices.Collect(maps.Keys(v.AnomalyCounts)))
+	return hasAllStaleReads(d, level.Answer(v.Levels[Linearizable]), level.Answer(v.Levels[OrderedLag]), v.Measured, kinds)
+}
+
 // WorstFailover returns the failover with the longest overlap, or nil if none was measured.
 func (v *Verdict) WorstFailover() (worst *Failover) {
 	for i := range v.Failovers {
@@ -190,12 +198,12 @@ func WithInferredTerms(h *histories.History, o Options) *histories.History {
 	if !h.HasRoleAnswers() {
 		return h
 	}
-	m, err := chooseModel(h, o.Model)
+	m, err := chooseModel(h, o.Model.d)
 	if err != nil { // the check reports it
 		return h
 	}
-	values := func() *written.Index { return checkState{}.indexOf(h, m, &o) }
-	return leaders.WithInferredTerms(h, m.rolesIn(h), values, m.described().valuesAreLeaders)
+	values := func() *written.Index { return checkState{}.indexOf(h, m, o.forChecks()) }
+	return leaders.WithInferredTerms(h, m.rolesIn(h), values, m.valuesAreLeaders)
 }
 
 // Term is a period in which one node was the leader. Its times are milliseconds since the start of

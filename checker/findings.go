@@ -5,52 +5,104 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
+	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
 // findings is what the checks of a model found about the reads of one read path. Checks do not set
-// the result of a verdict themselves. They hand their findings to conclude, so that the rules for
-// passing and failing are in one place.
+// the result of a verdict themselves. They hand their findings to package checker, so that the rules for
+// passing and failing are in one place. checker.Verdict explains the fields that it has too.
 type findings struct {
-	// evidence is the unfinished verdict. It has the promised level, the answer for each level, the
-	// anomalies, the counts and the warnings, but no class, overall answer, reason or doubts.
-	evidence *Verdict
-	// describe returns the reason for the verdict. It is called once the class and the answer are
-	// set.
-	describe func(*Verdict) string
+	// Promise is the level that the reads were checked against. Levels has the answer for each level.
+	Promise             level.Level
+	Levels              map[level.Level]level.Answer
+	Engine, ConfirmedBy linear.Engine
+	// bound is whether reads stayed within the limit on staleness. It is "" if there is no such limit.
+	bound level.Answer
+	// ignoringAllowed is set if the user accepts some anomalies that Levels still counts. It then
+	// decides the overall answer.
+	ignoringAllowed *findingsIgnoringAllowed
 	// hitSearchLimit is set if a search ran out of steps, time or memory.
 	hitSearchLimit bool
 	// hasNoClients is set if no client has two operations. A level about the order of each client's
 	// operations then cannot be violated, so a pass would mean nothing.
 	hasNoClients bool
-	// bound is whether reads stayed within Options.MaxStaleness. It is "" if there is no such limit.
-	bound Answer
-	// ignoringAllowed is set if the user accepts some anomalies (Options.Allowed) that the levels
-	// in evidence still count. It then decides the overall answer.
-	ignoringAllowed *findingsIgnoringAllowed
+
+	Operations, Reads, Unknown int
+	Anomalies                  []foundAnomaly
+	AnomalyCounts              map[level.Kind]int
+	MayHide                    bool
+
+	// These say how stale the reads were.
+	Measured, LowerBounds       bool
+	StaleReads, Untimed         int
+	StalenessMS, VersionsBehind foundSpread
+	StalenessMostMS             *foundSpread
+	Nodes, Keys                 []foundShare
+	Convergence                 []foundConvergence
+	Elements                    *foundElements
+
+	// Episodes has the worst periods of wrong reads, and OmittedPeriods the others. Cleared has the
+	// assumptions under which their nodes were not deposed leaders.
+	Episodes       []foundEpisode
+	OmittedPeriods []*incident.Period
+	Cleared        leaders.Assumptions
+
+	// The verdict's reason is made from the next four texts, which may all be empty.
+	// Reason replaces the ordinary sentence. WhyUndecided says why some level is undecided. Summary says what was
+	// checked, for a pass. Violation is the kind of the first violation of linearizability.
+	Reason, WhyUndecided, Summary, Violation string
+
+	// Notes are the warnings.
+	Notes            []histories.Note
+	hasInternalError bool
 }
 
 // findingsIgnoringAllowed says whether the promised level holds if the accepted anomalies are
 // ignored.
 type findingsIgnoringAllowed struct {
-	promise Answer
+	promise level.Answer
 	// bound is like findings.bound, but is also "" if the user accepts reads that are too stale.
-	bound Answer
+	bound level.Answer
 	// reason replaces the reason of the verdict, unless it is "".
 	reason string
 }
 
-// newEvidence returns the evidence of a check that has found nothing yet.
-func newEvidence(model string, promise Level, engine Engine) *Verdict {
-	return &Verdict{
-		Format: Format, Promise: promise, Model: model, Engine: engine, Levels: map[Level]Answer{None: Holds},
-		Anomalies: []Anomaly{}, AnomalyCounts: map[Kind]int{}, Warnings: []string{},
+// newFindings returns the findings of a check that has found nothing yet.
+func newFindings(promise level.Level, engine linear.Engine) *findings {
+	return &findings{
+		Promise: promise, Engine: engine, Levels: map[level.Level]level.Answer{level.None: level.Holds},
+		Anomalies: []foundAnomaly{}, AnomalyCounts: map[level.Kind]int{},
 	}
 }
 
-// breaksAnyLevel reports whether the evidence shows any level to be violated.
-func (v *Verdict) breaksAnyLevel() bool {
-	return slices.Contains(slices.Collect(maps.Values(v.Levels)), Violated)
+// The codes of the warnings that the checks of the models give.
+const (
+	codeInternalError  histories.Code = "internal-error"
+	codeNotMeasured    histories.Code = "staleness-not-measured"
+	codeOpenOrder      histories.Code = "order-open"
+	codeBoundUndecided histories.Code = "bound-undecided"
+	codeNoWrite        histories.Code = "no-write"
+	codeClientsOverlap histories.Code = "clients-overlap"
+	codeSkew           histories.Code = "skew"
+	codeLateWrite      histories.Code = "late-write"
+	codeVersionsUnused histories.Code = "versions-unused"
+	codeNoFinalReads   histories.Code = "no-final-reads"
+	codeMaybeLost      histories.Code = "maybe-lost"
+)
+
+// Warn adds a warning.
+func (v *findings) Warn(code histories.Code, text string) {
+	v.Notes = append(v.Notes, histories.Note{Code: code, Text: text})
+}
+
+// breaksAnyLevel reports whether the findings show any level to be violated.
+func (v *findings) breaksAnyLevel() bool {
+	return slices.Contains(slices.Collect(maps.Values(v.Levels)), level.Violated)
 }
 
 // safely runs a step that a verdict does not depend on: a bug in an explanation or a
@@ -66,8 +118,8 @@ func safely(do func()) (failed string) {
 }
 
 // count fills in how much was checked.
-func (j *judgement) count(v *Verdict) {
-	for _, op := range j.view.Operations {
+func (v *findings) count(view *order.View) {
+	for _, op := range view.Operations {
 		switch {
 		case op.Outcome == histories.Failed, op.F == histories.Read && op.Outcome != histories.Happened:
 			continue
@@ -81,33 +133,7 @@ func (j *judgement) count(v *Verdict) {
 }
 
 // reportInternalError records a panic that safely has caught.
-func (v *Verdict) reportInternalError(text string) {
+func (v *findings) reportInternalError(text string) {
 	v.hasInternalError = true
-	v.Warn(CodeInternalError, text)
-}
-
-// hasAllStaleReads reports whether the verdict is sure to know every stale read.
-//
-// Staleness is measured along one order of the writes. In a split brain, a key has two branches of
-// writes, one under each leader. The measurement follows one branch, and so may overlook stale
-// reads on the other.
-func (v *Verdict) hasAllStaleReads(d *descriptor) bool {
-	switch {
-	case v.Levels[Linearizable] == Holds: // no read was stale
-		return true
-	case !v.Measured: // staleness was not measured at all
-		return false
-	case v.Levels[OrderedLag] != Violated: // nothing shows a second branch
-		return true
-	}
-	// The history diverges. For registers, the kinds of its anomalies can still rule out a second
-	// branch.
-	return d.hasRegistersAsKeys() && !slices.ContainsFunc(slices.Collect(maps.Keys(v.AnomalyCounts)), mayShowTwoBranches)
-}
-
-// mayShowTwoBranches reports whether an anomaly of registers may mean that a key's versions have split. The other kinds are
-// about what one node or client saw, and when.
-func mayShowTwoBranches(kind Kind) bool {
-	isAboutObserver := []Kind{KindStale, KindTooStale, KindNotLinearizable, KindStuck, KindFork, KindRegress}
-	return !slices.Contains(isAboutObserver, kind) && !slices.Contains(sessionGuarantees, Level(kind))
+	v.Warn(codeInternalError, text)
 }

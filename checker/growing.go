@@ -6,9 +6,11 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -70,10 +72,17 @@ type growth interface {
 	recordDivergence(j *judgement, f linear.Failure)
 	// judgeSessions checks monotonic reads and read your writes.
 	judgeSessions(j *judgement)
-	// shrinks reports whether an addition makes the object smaller.
-	shrinks(added histories.Value) bool
-	// countMissing returns the least number of additions that no final read includes.
-	countMissing(start histories.Value, adds, finals []histories.Value) int
+}
+
+// growthOf returns the rules of a model that only adds, and nil for any other model.
+func growthOf(d *descriptor) growth {
+	switch {
+	case !d.onlyAdds:
+		return nil
+	case d.values == written.Sets:
+		return setGrowth{}
+	}
+	return counterGrowth{}
 }
 
 // lagOfGrowing returns for each key whether it keeps ordered lag. The answer is empty for a key
@@ -82,17 +91,17 @@ type growth interface {
 //
 // final is the position at which the final reads begin. If it is histories.Open, every read may be
 // old.
-func (j *judgement) lagOfGrowing(ctx context.Context, final int32) []Answer {
-	answers := make([]Answer, len(j.view.Keys))
+func (j *judgement) lagOfGrowing(ctx context.Context, final int32) []level.Answer {
+	answers := make([]level.Answer, len(j.view.Keys))
 	// Check condition 1, and collect the keys for condition 2.
 	var early earlyHistory
 	for key, ops := range j.view.Keys {
 		if j.linear.Outcomes[key].Answer() == linear.Holds {
-			answers[key] = Holds // the key is even linearizable
+			answers[key] = level.Holds // the key is even linearizable
 		} else if j.grows(int32(key), ops) {
 			if pairs := j.shrinkingReads(ops); len(pairs) > 0 {
-				j.model.growth.recordShrinkingReads(j, int32(key), pairs)
-				answers[key] = Violated
+				j.growth.recordShrinkingReads(j, int32(key), pairs)
+				answers[key] = level.Violated
 				return answers
 			}
 			early.addKey(j, int32(key), ops, final)
@@ -105,20 +114,20 @@ func (j *judgement) lagOfGrowing(ctx context.Context, final int32) []Answer {
 	found := linear.Check(ctx, h, keys, j.spec, o)
 	for key := range found.Outcomes {
 		if a := found.Outcomes[key].Answer(); a == linear.Holds || a == linear.Violated {
-			answers[key] = Answer(a)
+			answers[key] = level.Answer(a)
 		}
 	}
 	// Record a proof of divergence only if every read was allowed to be old. Otherwise the failure
 	// may show no more than a stale final read.
 	if len(found.Failures) > 0 && final == histories.Open {
-		j.model.growth.recordDivergence(j, early.inOriginalHistory(found.Failures[0]))
+		j.growth.recordDivergence(j, early.inOriginalHistory(found.Failures[0]))
 	}
 	return answers
 }
 
 // grows reports whether no operation of a key makes it smaller.
 func (j *judgement) grows(key int32, ops []int32) bool {
-	return j.model.growth != nil && j.model.growth.grows(j, key, ops)
+	return j.growth != nil && j.growth.grows(j, key, ops)
 }
 
 // integerOrZero returns the value of an integer, and 0 for nil.
@@ -139,7 +148,7 @@ func (j *judgement) shrinkingReads(ops []int32) (pairs [][]int32) {
 		size int64
 	}
 	var reads []sized
-	size := j.model.growth.sizes(j, ops)
+	size := j.growth.sizes(j, ops)
 	for _, i := range ops {
 		if j.isRead(&j.h.Operations[i]) {
 			reads = append(reads, sized{i, size(i)})
@@ -181,7 +190,7 @@ type earlyEvent struct {
 // addKey adds the operations of a key, and moves the start of each read back. Reads that begin after
 // the position final must be fresh, and are not moved.
 func (e *earlyHistory) addKey(j *judgement, key int32, ops []int32, final int32) {
-	earliest := j.model.growth.earliestStarts(j, key, ops)
+	earliest := j.growth.earliestStarts(j, key, ops)
 	for _, i := range ops {
 		op := &j.h.Operations[i]
 		start := earlyEvent{position: op.Invoked, op: i}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
@@ -109,7 +110,7 @@ func (counterGrowth) callsNear(calls []model.Call, initial uint64, read model.Ca
 // recordShrinkingReads adds an anomaly for each pair of reads in which the sum went down.
 func (counterGrowth) recordShrinkingReads(j *judgement, _ int32, pairs [][]int32) {
 	for _, pair := range pairs {
-		j.addFlaw(KindRegress, "a node or client returned less than before, though nothing was subtracted", pair...)
+		j.addFlaw(level.KindRegress, "a node or client returned less than before, though nothing was subtracted", pair...)
 	}
 }
 
@@ -138,7 +139,7 @@ func (j *judgement) checkCounterSessions(key int32, ops []int32) {
 		return
 	}
 	for _, session := range j.groupByClient(ops) {
-		previousRead := noOp
+		previousRead := model.NoOp
 		var adds []int32
 		ownSum := j.integerOrZero(j.spec.Start(key))
 		for _, i := range session {
@@ -148,8 +149,8 @@ func (j *judgement) checkCounterSessions(key int32, ops []int32) {
 				ownSum += j.integerOrZero(op.Argument)
 				continue
 			}
-			if previousRead != noOp && j.integerOrZero(op.Result) < j.integerOrZero(j.h.Operations[previousRead].Result) {
-				j.addFlaw(Kind(MonotonicReads), "a client read less than before, though nothing was subtracted", previousRead, i)
+			if previousRead != model.NoOp && j.integerOrZero(op.Result) < j.integerOrZero(j.h.Operations[previousRead].Result) {
+				j.addFlaw(level.Kind(level.MonotonicReads), "a client read less than before, though nothing was subtracted", previousRead, i)
 			}
 			if len(adds) > 0 && j.integerOrZero(op.Result) < ownSum {
 				why := fmt.Sprintf("a client read less than the %d that its own additions make", ownSum)
@@ -158,7 +159,7 @@ func (j *judgement) checkCounterSessions(key int32, ops []int32) {
 					shown = adds[len(adds)-1:]
 					why += fmt.Sprintf(" (the last of %d is shown)", len(adds))
 				}
-				j.addFlaw(Kind(ReadYourWrites), why, append(slices.Clip(shown), i)...)
+				j.addFlaw(level.Kind(level.ReadYourWrites), why, append(slices.Clip(shown), i)...)
 			}
 			previousRead = i
 		}

@@ -3,6 +3,7 @@ package checker
 import (
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
@@ -25,7 +26,7 @@ func (setGrowth) callsNear([]model.Call, uint64, model.Call) []model.Call { retu
 func (setGrowth) sizes(j *judgement, ops []int32) func(read int32) int64 {
 	s := j.newReadComparer(ops)
 	return func(read int32) int64 {
-		size, _ := s.recordRead(read, noOp)
+		size, _ := s.recordRead(read, model.NoOp)
 		return int64(size)
 	}
 }
@@ -44,7 +45,7 @@ func (setGrowth) earliestStarts(*judgement, int32, []int32) func(*histories.Oper
 // elements. It reports the first pair as a violation of linearizability. It does not use KindRegress
 // (a node went back), because the elements may have been lost, and a policy can allow lost writes.
 func (e setGrowth) recordShrinkingReads(j *judgement, key int32, pairs [][]int32) {
-	e.recordDivergence(j, linear.Failure{Key: key, Kind: "element missing from a later read of the same node or client", Witness: pairs[0], Anchor: noOp})
+	e.recordDivergence(j, linear.Failure{Key: key, Kind: "element missing from a later read of the same node or client", Witness: pairs[0], Anchor: model.NoOp})
 }
 
 // recordDivergence records the failure f, which shows that lag cannot explain the reads of a key.
@@ -59,8 +60,8 @@ func (setGrowth) recordDivergence(j *judgement, f linear.Failure) {
 // judgeSessions decides monotonic reads and read your writes. A read of a set shows exactly which
 // additions it includes, so both hold unless a violation is found.
 func (setGrowth) judgeSessions(j *judgement) {
-	j.answers[MonotonicReads] = Holds
-	j.answers[ReadYourWrites] = Holds
+	j.answers[level.MonotonicReads] = level.Holds
+	j.answers[level.ReadYourWrites] = level.Holds
 	for _, ops := range j.view.Keys {
 		j.checkSetSessions(ops)
 	}
@@ -84,7 +85,7 @@ func (j *judgement) newReadComparer(ops []int32) *readComparer {
 		}
 	}
 	index, _ := model.NewElementIndex(j.h, added)
-	return &readComparer{j.h, index, slices.Repeat([]int32{noOp}, len(added))}
+	return &readComparer{j.h, index, slices.Repeat([]int32{model.NoOp}, len(added))}
 }
 
 // recordRead notes the elements of a read. It returns how many distinct elements the read has, and
@@ -97,7 +98,7 @@ func (s *readComparer) recordRead(read, previous int32) (size, shared int) {
 		n := s.index.Number(v)
 		// An element that nobody added gets a new number.
 		for int(n) >= len(s.lastRead) {
-			s.lastRead = append(s.lastRead, noOp)
+			s.lastRead = append(s.lastRead, model.NoOp)
 		}
 		if s.lastRead[n] == previous {
 			shared++
@@ -115,7 +116,7 @@ func (j *judgement) checkSetSessions(ops []int32) {
 	elements := j.newReadComparer(ops)
 	for _, session := range j.groupByClient(ops) {
 		var adds []int32
-		previousRead := noOp
+		previousRead := model.NoOp
 		previousSize := 0
 		for _, i := range session {
 			if j.h.Operations[i].F == histories.Add {
@@ -124,14 +125,14 @@ func (j *judgement) checkSetSessions(ops []int32) {
 			}
 			size, shared := elements.recordRead(i, previousRead)
 			if shared < previousSize { // an element of the previous read is gone
-				j.addFlaw(Kind(MonotonicReads), "a client missed an element that it had read before", previousRead, i)
+				j.addFlaw(level.Kind(level.MonotonicReads), "a client missed an element that it had read before", previousRead, i)
 			}
 			isMissingFromRead := func(add int32) bool {
 				number := elements.index.Added.Find(j.h.Operations[add].Argument)
 				return elements.lastRead[number] != i
 			}
 			if n := slices.IndexFunc(adds, isMissingFromRead); n >= 0 {
-				j.addFlaw(Kind(ReadYourWrites), "a client missed an element that it had added", adds[n], i)
+				j.addFlaw(level.Kind(level.ReadYourWrites), "a client missed an element that it had added", adds[n], i)
 			}
 			previousRead = i
 			previousSize = size

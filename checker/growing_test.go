@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
@@ -46,9 +45,9 @@ func TestLagOfSetsAndCountersAgreesWithEveryOrder(t *testing.T) {
 			t.Run(fmt.Sprintf("%s, %d values", m, values), func(t *testing.T) {
 				t.Parallel()
 				classes := map[Class]int{}
-				for seed := range 3 * fuzzHistories(t) {
+				for seed := range 3 * modeltest.Histories(t) {
 					r := rand.New(rand.NewPCG(uint64(seed), 36))
-					h, _, s := modeltest.ObjectHistory(r, m.d.object, 1+r.IntN(4), 3+r.IntN(6), values)
+					h, _, s := modeltest.ObjectHistory(r, objectOf(m), 1+r.IntN(4), 3+r.IntN(6), values)
 					h.Keys, h.Nodes, h.Paths = []histories.Value{histories.Nil}, []string{"", "a", "b"}, []string{""}
 					for i := range h.Operations {
 						h.Operations[i].Node, h.Operations[i].Process = int16(r.IntN(3)), int32(i)
@@ -64,7 +63,7 @@ func TestLagOfSetsAndCountersAgreesWithEveryOrder(t *testing.T) {
 						t.Fatalf("seed %d: %v", seed, err)
 					}
 					classes[v.Verdict]++
-					if _, s, err = newSpec(h, &o); err != nil { // which says what a read of nil means
+					if _, s, err = newSpec(h, &checkOptions{Default: o.Default, Initial: o.Initial, Model: models[slices.Index(Models(), m)]}); err != nil { // which says what a read of nil means
 						t.Fatal(err)
 					}
 					holds := hasLaggingOrder(t, h, &s, func(int32) bool { return true })
@@ -82,27 +81,6 @@ func TestLagOfSetsAndCountersAgreesWithEveryOrder(t *testing.T) {
 					t.Errorf("%v: too few of one kind", classes)
 				}
 			})
-		}
-	}
-}
-
-// What is left of a counter around a read has an order if the whole has one.
-func TestThePartAroundAReadKeepsItsOrder(t *testing.T) {
-	for seed := range 20 {
-		r := rand.New(rand.NewPCG(uint64(seed), 37))
-		h, _ := modeltest.Game{Model: model.Counter, Clients: 1 + r.IntN(5), Operations: 300, Values: 5, Unknown: float64(seed%2) / 50}.Play(t, r)
-		p, err := model.Compile(h, order.NewView(h, order.EveryPath).Keys[0], &model.Spec{Model: model.Counter, NilReads: model.NilAbsent}, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, c := range p.Calls {
-			if !c.IsRead() {
-				continue
-			}
-			near := counterGrowth{}.callsNear(p.Calls, 0, c)
-			if got := order.NewSearch(p.Machine, near, func(*model.Call) order.Observer { return 0 }).Run(order.Steps); got == linear.Violated || len(near) > 150 || !slices.Contains(near, c) {
-				t.Fatalf("seed %d, operation %d: %s with %d calls", seed, c.Op, got, len(near))
-			}
 		}
 	}
 }
@@ -131,8 +109,9 @@ func TestLongCountersWithLostAdditionsHaveSmallProofs(t *testing.T) {
 
 // The search for one order gives up at this length.
 func TestLagOfLongSetsAndCountersIsDecided(t *testing.T) {
+	scale.Slow(t)
 	for _, m := range []Model{Set, Counter} {
-		h, ops, _ := modeltest.BusyObject(m.d.object, 10, order.MaxCalls+1000, 40, 1)
+		h, ops, _ := modeltest.BusyObject(objectOf(m), 10, order.MaxCalls+1000, 40, 1)
 		h.Keys, h.Nodes, h.Paths = []histories.Value{histories.Nil}, []string{"", "slow", "fast"}, []string{""}
 		reads := slices.DeleteFunc(ops, func(i int32) bool {
 			return h.Operations[i].F != histories.Read || h.Operations[i].Outcome != histories.Happened
@@ -160,7 +139,7 @@ func TestWhatShowsThatReadsWereMoreThanOld(t *testing.T) {
 		witness int
 	}{
 		{Counter, "0s..1s add 1; 2s..3s 1: read 1; 4s..5s 1: read 0", KindRegress, "returned less than before", 2},
-		{Counter, "0s..1s add 1; 2s..3s add 2; 4s..5s read 0; 6s..7s read 2", KindPhantom, noSuchState, 3},
+		{Counter, "0s..1s add 1; 2s..3s add 2; 4s..5s read 0; 6s..7s read 2", KindPhantom, "no order of the changes so far passes through this state", 3},
 		{Counter, "0s..3s add 1; 1s..2s add 2; 4s..5s read 0; 6s..7s read 1; 8s..9s read 2; 10s..11s add 4", KindFork, "no order of the 2 changes so far", 4},
 		{Set, "0s..1s add 1; 2s..3s read []; 4s..5s 1: read [1]; 6s..7s 1: read []; 8s..9s read [1]", KindNotLinearizable, "a later read of the same node or client", 2},
 		{Set, "0s..1s add 1; 2s..3s read []; 4s..5s add 2; 6s..7s read [2]; 8s..9s read [1 2]", KindNotLinearizable, "a read that has a later element", 3},

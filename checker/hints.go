@@ -3,21 +3,45 @@ package checker
 import (
 	"context"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Hints are warnings about how a history was recorded or read: what to check first before
-// trusting a verdict.
+// hintResult is what the hints need to know about the verdict of a check.
+type hintResult struct {
+	Class level.Class
+	// Kept is the answer for the promised level.
+	Kept, Linearizable level.Answer
+	Engine             linear.Engine
+	// HasPhantomValue is set if a read returned a value that no client wrote.
+	HasPhantomValue bool
+}
+
+// initialValueHints makes the hints for one verdict. It guesses other options, and checks the history again. If
+// the verdict gets better, it returns a hint that names the flag to try, and otherwise "". The verdict itself
+// never changes, because only the user knows which options are right.
+type initialValueHints struct {
+	h     *histories.History
+	model *descriptor
+	// options and state belong to the check that gave the verdict.
+	options checkOptions
+	state   checkState
+	verdict hintResult
+	// recheck checks the history again with another model or other initial values.
+	recheck func(context.Context, checkOptions) (hintResult, error)
+}
 
 // otherQueue suggests what to try for a queue that is not linearizable when its kind was
 // not given: it may keep no order, or else its messages can be checked for loss and
 // duplicates.
-func otherQueue(ctx context.Context, h *histories.History, d *descriptor, o Options, state checkState, v *Verdict) string {
-	if o.Model != (Model{}) || d.unordered == nil || v.Verdict != ClassDivergent {
+func (f *initialValueHints) otherQueue(ctx context.Context) string {
+	o := f.options
+	if o.Model != nil || f.model.unordered == nil || f.verdict.Class != level.ClassDivergent {
 		return ""
 	}
-	o.Model = Model{d.unordered}
-	if again, err := checkOnce(ctx, h, o, state); err != nil || again.Verdict != ClassLinearizable {
+	o.Model = f.model.unordered
+	if again, err := f.recheck(ctx, o); err != nil || again.Class != level.ClassLinearizable {
 		return "to see which elements were lost and which came twice, try --model message-queue"
 	}
 	return "only the order in which elements were dequeued is wrong; if the system does not promise the oldest first, try --model unordered-queue"

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
@@ -32,20 +34,7 @@ import (
 //
 // A guess changes Options.Default, which is the initial value of all keys, or Options.Initial, which
 // overrides it for particular keys. The first half of the file has the four methods, each followed by
-// its helpers. The rest is FirstValues, which finds the values for the first guess.
-
-// initialValueHints makes the hints for one verdict. Each try method guesses initial values and
-// checks the history again. If the verdict gets better, it returns a hint that names the flag
-// --initial, and otherwise "". The verdict itself never changes, because only the user knows what
-// the keys held.
-type initialValueHints struct {
-	h     *histories.History
-	model *descriptor
-	// options and state belong to the check that gave the verdict.
-	options Options
-	state   checkState
-	verdict *Verdict
-}
+// its helpers. The rest is guessFirstValues, which finds the values for the first guess.
 
 // find returns the hint of the first guess that improves the verdict, or "".
 func (f *initialValueHints) find(ctx context.Context) string {
@@ -57,38 +46,33 @@ func (f *initialValueHints) find(ctx context.Context) string {
 	return ""
 }
 
-// recheck checks the history again with guessed initial values.
-func (f *initialValueHints) recheck(ctx context.Context, guessed Options) (*Verdict, error) {
-	return checkOnce(ctx, f.h, guessed, f.state.forHint())
-}
-
 // index returns the index of the history's writes, with the original initial values.
 func (f *initialValueHints) index() *written.Index {
-	return f.state.indexOf(f.h, Model{f.model}, &f.options)
+	return f.state.indexOf(f.h, f.model, &f.options)
 }
 
 // tryUnwrittenValues guesses that values which were read, or expected by a compare-and-set,
 // although no client wrote them, were there from the start.
 //
-// FirstValues finds such a value for each key. If it finds x=7 and y=7, the first guess is that all
+// guessFirstValues finds such a value for each key. If it finds x=7 and y=7, the first guess is that all
 // keys began as 7, since that makes the simplest hint. The next guess gives each key its own value.
 func (f *initialValueHints) tryUnwrittenValues(ctx context.Context) string {
 	h := f.h
 	v := f.verdict
 	o := f.options
-	hasViolation := v.Verdict == ClassDivergent || v.Verdict == ClassOrderedLag
+	hasViolation := v.Class == level.ClassDivergent || v.Class == level.ClassOrderedLag
 	// A phantom value is a value that was read, although no client wrote it.
-	if !hasViolation || !hasPhantomValue(v) {
+	if !hasViolation || !v.HasPhantomValue {
 		return ""
 	}
 	// improvedClass checks again with the guessed options, and returns the verdict's class if it has
 	// improved. From best to worst, the classes are linearizable, ordered lag, undecided and divergent.
-	improvedClass := func(o Options) (Class, bool) {
+	improvedClass := func(o checkOptions) (level.Class, bool) {
 		again, err := f.recheck(ctx, o)
-		if err != nil || ctx.Err() != nil || again.Verdict.rank() >= v.Verdict.rank() {
+		if err != nil || ctx.Err() != nil || again.Class.Rank() >= v.Class.Rank() {
 			return "", false
 		}
-		return again.Verdict, true
+		return again.Class, true
 	}
 	// A model that treats all keys as one object has one initial state, such as a map, and makes its
 	// own guess for that state.
@@ -99,7 +83,7 @@ func (f *initialValueHints) tryUnwrittenValues(ctx context.Context) string {
 		}
 		return ""
 	}
-	firstValues := FirstValues(h)
+	firstValues := guessFirstValues(h)
 	if len(firstValues) == 0 {
 		return ""
 	}
@@ -142,7 +126,7 @@ func (f *initialValueHints) tryIgnoringNilReads(ctx context.Context) string {
 	if o.Initial != nil {
 		return "" // the caller knows how the keys began, as a run does, even if all began empty
 	}
-	if hasPhantomValue(v) {
+	if v.HasPhantomValue {
 		return "" // more is wrong than the reads of nil
 	}
 	if slices.Contains(h.Functions, functions.Append.Name()) {
@@ -155,7 +139,7 @@ func (f *initialValueHints) tryIgnoringNilReads(ctx context.Context) string {
 	// Skip the guess if it would make a fast check slow. The fast engine needs no search, because each
 	// value identifies its write. If a client wrote 0 and the key also begins as 0, a read of 0 no
 	// longer does, and a search is needed. For a long history, that is too slow for a hint.
-	isLongAndWasFast := v.Engine == EngineFast && len(h.Operations) >= longHistoryOps
+	isLongAndWasFast := v.Engine == linear.EngineFast && len(h.Operations) >= longHistoryOps
 	if isLongAndWasFast && isWritten(h, o.Default) {
 		return ""
 	}
@@ -166,7 +150,7 @@ func (f *initialValueHints) tryIgnoringNilReads(ctx context.Context) string {
 	if doesEveryReadCount && hasStaleReadOfWrittenValue(h, f.index()) {
 		return ""
 	}
-	if again, err := f.recheck(ctx, o); err != nil || again.Verdict != ClassLinearizable {
+	if again, err := f.recheck(ctx, o); err != nil || again.Class != level.ClassLinearizable {
 		return ""
 	}
 	return "a read of nil counts as having found no value. Without these reads, the verdict is linearizable. " +
@@ -176,12 +160,12 @@ func (f *initialValueHints) tryIgnoringNilReads(ctx context.Context) string {
 // mayGuessZero reports whether 0 is worth trying as the default: the history is not linearizable,
 // the user gave no default, and tests of this model often start their keys at 0.
 func (f *initialValueHints) mayGuessZero() bool {
-	return f.verdict.Levels[Linearizable] == Violated && f.options.Default.IsNil() && f.model.mayBeZero
+	return f.verdict.Linearizable == level.Violated && f.options.Default.IsNil() && f.model.mayBeZero
 }
 
 // isNilRead reports whether an operation is a successful read that returned nil.
 func isNilRead(op histories.Operation) bool {
-	return op.F == histories.Read && op.Outcome == histories.Happened && op.Result == nilDatum
+	return op.F == histories.Read && op.Outcome == histories.Happened && op.Result == model.NilDatum
 }
 
 // hasNilReadAfterWrite reports whether some read returned nil, although it began after a write to
@@ -205,7 +189,7 @@ func hasStaleReadOfWrittenValue(h *histories.History, index *written.Index) bool
 	zero, _ := h.Data.Find(histories.Int(0))
 	for i := range h.Operations {
 		op := &h.Operations[i]
-		if op.F != histories.Read || op.Outcome != histories.Happened || op.Result == nilDatum || op.Result == zero {
+		if op.F != histories.Read || op.Outcome != histories.Happened || op.Result == model.NilDatum || op.Result == zero {
 			continue
 		}
 		register := index.Register(written.Key(op.Key))
@@ -241,7 +225,7 @@ func (f *initialValueHints) tryZero(ctx context.Context) string {
 	// would make this history pass, because a default other than nil makes the check ignore all reads of
 	// nil. So do not guess if a read returned nil. The exception is a history with a value that nobody
 	// wrote, for which a wrong initial value is still a likely cause.
-	if slices.ContainsFunc(h.Operations, isNilRead) && !hasPhantomValue(v) {
+	if slices.ContainsFunc(h.Operations, isNilRead) && !v.HasPhantomValue {
 		return ""
 	}
 	o.Default = histories.Int(0)
@@ -252,11 +236,11 @@ func (f *initialValueHints) tryZero(ctx context.Context) string {
 	// The verdict can improve in two ways: in its class, or in the field Kept, which says whether the
 	// level that the user requires holds. If that level is weaker than linearizability, only Kept may
 	// change. In both rankings, lower is better.
-	isAnswerBetter := again.Kept.rank() < v.Kept.rank()
+	isAnswerBetter := again.Kept.Rank() < v.Kept.Rank()
 	if !hasBetterDecidedClass(again, v) && !isAnswerBetter {
 		return ""
 	}
-	return fmt.Sprintf("if every key held 0 at first, the verdict is %s; try --initial 0", again.Verdict)
+	return fmt.Sprintf("if every key held 0 at first, the verdict is %s; try --initial 0", again.Class)
 }
 
 // hasSignOfInitialZero reports whether some read returned 0, or some compare-and-set that did not
@@ -284,8 +268,8 @@ func hasSignOfInitialZero(h *histories.History) bool {
 // hasBetterDecidedClass reports whether the verdict with a guess has a better class than the
 // original one. Undecided does not count as better, since it does not show that the guess explains
 // anything.
-func hasBetterDecidedClass(withGuess, original *Verdict) bool {
-	return withGuess.Verdict != ClassUndecided && withGuess.Verdict.rank() < original.Verdict.rank()
+func hasBetterDecidedClass(withGuess, original hintResult) bool {
+	return withGuess.Class != level.ClassUndecided && withGuess.Class.Rank() < original.Class.Rank()
 }
 
 // tryValueWrittenLater covers a case that tryUnwrittenValues misses. In "read 3, write 3", the keys
@@ -297,7 +281,7 @@ func (f *initialValueHints) tryValueWrittenLater(ctx context.Context) string {
 	h := f.h
 	v := f.verdict
 	o := f.options
-	if v.Verdict != ClassDivergent || !o.Default.IsNil() || len(o.Initial) > 0 {
+	if v.Class != level.ClassDivergent || !o.Default.IsNil() || len(o.Initial) > 0 {
 		return ""
 	}
 	firstChange := slices.IndexFunc(h.Operations, func(op histories.Operation) bool { return op.F != histories.Read && op.Outcome == histories.Happened })
@@ -315,7 +299,7 @@ func (f *initialValueHints) tryValueWrittenLater(ctx context.Context) string {
 	if err != nil || ctx.Err() != nil || !hasBetterDecidedClass(again, v) {
 		return ""
 	}
-	return fmt.Sprintf("if every key held %s at first, the verdict is %s; try --initial %s", o.Default, again.Verdict, shell.Quoted(o.Default.EDN()))
+	return fmt.Sprintf("if every key held %s at first, the verdict is %s; try --initial %s", o.Default, again.Class, shell.Quoted(o.Default.EDN()))
 }
 
 // firstReadBeforeItsWrite returns a value that one of the first operations read before anybody wrote it, and before any write
@@ -345,15 +329,8 @@ func firstReadBeforeItsWrite(h *histories.History, index *written.Index) histori
 	return histories.Nil
 }
 
-// FirstValues guesses what each key held before the history began, in the form that Options.Initial
-// takes. For each key, it returns the first value that no client wrote, and that was read (or
-// expected by a successful compare-and-set) before any write to the key was acknowledged. Keys
-// without such a value are left out.
-//
-// A change other than a write, such as an add, can produce a value that nobody wrote: "add 2, read 2"
-// does not show that the key began as 2. So a read counts only if it ended before the first such change
-// of its key was sent.
-func FirstValues(h *histories.History) map[histories.Value]histories.Value {
+// guessFirstValues guesses what each key held before the history began. checker.FirstValues has the rules.
+func guessFirstValues(h *histories.History) map[histories.Value]histories.Value {
 	if len(h.Data.StepKeys()) > 0 {
 		return firstValuesInTransactions(h)
 	}
@@ -409,18 +386,18 @@ func earlyObservations(h *histories.History) (observations []keyedDatum) {
 			value = op.Argument
 		}
 		isTooLate := op.Invoked > overwrittenAt[op.Key] || op.Completed > modifiedAt[op.Key]
-		if !isTooLate && value != nilDatum {
+		if !isTooLate && value != model.NilDatum {
 			observations = append(observations, keyedDatum{op.Key, value})
 		}
 	}
 	return observations
 }
 
-// firstValuesInTransactions is FirstValues for a history of transactions, whose keys are in their
+// firstValuesInTransactions is guessFirstValues for a history of transactions, whose keys are in their
 // steps. The result is empty unless those keys are registers.
 func firstValuesInTransactions(h *histories.History) map[histories.Value]histories.Value {
 	first := map[histories.Value]histories.Value{}
-	if m, err := chooseModel(h, Model{}); err != nil || (m != Registers && !m.d.hasRegistersInSteps()) {
+	if m, err := chooseModel(h, nil); err != nil || (m != modelRegisters && !m.hasRegistersInSteps()) {
 		return first
 	}
 	// wasSent has every value that a transaction wrote, even one that aborted.
@@ -432,11 +409,11 @@ func firstValuesInTransactions(h *histories.History) map[histories.Value]histori
 			}
 		}
 	}
-	index := checkState{}.indexOf(h, RWRegister, &Options{})
+	index := checkState{}.indexOf(h, modelRWRegister, &checkOptions{})
 	for n, name := range h.Data.StepKeys() {
 		key := ^written.Key(n) // the index stores the keys of steps as negative numbers
 		for _, read := range index.Reads(key) {
-			isUnwritten := read.Datum != nilDatum && !wasSent[keyedDatum{int32(n), read.Datum}]
+			isUnwritten := read.Datum != model.NilDatum && !wasSent[keyedDatum{int32(n), read.Datum}]
 			// The read must also have begun before any write of the key was acknowledged.
 			if isUnwritten && index.Register(key).MissedAcknowledgement(read) == nil {
 				first[h.Data.Unpack(name)] = h.Data.Unpack(read.Datum)

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -16,6 +17,23 @@ import (
 // We call values such as 7 and "7" lookalikes. words.WithoutType maps them to the same value. Only
 // the reads in proofs are examined. A proof is the list of operations that shows an anomaly
 // (Anomaly.Witness).
+
+// changedType returns the hint if a read in a proof returned a value that nobody wrote, although
+// somebody wrote a lookalike. If both 7 and "7" were written, a read of either has an explanation,
+// and the result is "". positions has the invocations of the operations in the proofs.
+func changedType(h *histories.History, o *checkOptions, positions map[int32]bool) string {
+	reads := readsInProofs(h, positions)
+	if len(reads) == 0 {
+		return ""
+	}
+	matchWrites(h, o, reads)
+	for _, read := range reads {
+		if read.lookalike != nil && !read.wasWritten {
+			return describeChangedType(h, read)
+		}
+	}
+	return ""
+}
 
 // valueUse is a value that an operation read or wrote.
 type valueUse struct {
@@ -41,12 +59,10 @@ type provingRead struct {
 	lookalikeIsInitial bool
 }
 
-// readsInProofs returns the values that were read in the anomalies of v. Each value appears once,
+// readsInProofs returns the values that the operations invoked at some positions read. Each value appears once,
 // with the first operation that read it. Reads of nil are left out. Every key is nil before its first
 // write, so such a read is no sign that a written "null" came back as nil.
-func readsInProofs(h *histories.History, v *Verdict) (reads []*provingRead) {
-	positions := map[int32]bool{}
-	collectProofPositions(v, positions)
+func readsInProofs(h *histories.History, positions map[int32]bool) (reads []*provingRead) {
 	seen := map[valueUse]bool{}
 	for _, position := range slices.Sorted(maps.Keys(positions)) {
 		i, found := slices.BinarySearchFunc(h.Operations, position, func(op histories.Operation, at int32) int { return int(op.Invoked - at) })
@@ -112,7 +128,7 @@ func visitWrites(h *histories.History, op *histories.Operation, visit func(value
 		visit(valueUse{key: key, value: h.Data.Unpack(op.Argument)})
 	case op.F == histories.CAS:
 		visit(valueUse{key: key, value: h.Data.Unpack(op.Result)})
-	case op.F != histories.Read && op.Argument != nilDatum: // such as add, enqueue or push
+	case op.F != histories.Read && op.Argument != model.NilDatum: // such as add, enqueue or push
 		visit(valueUse{key: key, value: h.Data.Unpack(op.Argument), isElement: true})
 	}
 }
@@ -133,7 +149,7 @@ func visitSteps(h *histories.History, op *histories.Operation, visit func(histor
 // wasWritten if one of them has exactly the value that was read. It sets lookalike if one differs
 // only in type, and the read could have returned it: the write did not fail, and began before the
 // read ended.
-func matchWrites(h *histories.History, o *Options, reads []*provingRead) {
+func matchWrites(h *histories.History, o *checkOptions, reads []*provingRead) {
 	byValue := map[valueUse][]*provingRead{}
 	isKeyRead := make([]bool, len(h.Keys))
 	for _, read := range reads {
@@ -167,7 +183,7 @@ func matchWrites(h *histories.History, o *Options, reads []*provingRead) {
 
 // matchInitialValue sets wasWritten or lookalike by comparing the read with the initial value of
 // its key.
-func (read *provingRead) matchInitialValue(o *Options) {
+func (read *provingRead) matchInitialValue(o *checkOptions) {
 	initial, isListed := o.Initial[read.key]
 	if !isListed {
 		initial = o.Default

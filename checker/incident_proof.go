@@ -6,20 +6,32 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file chooses the proof that a report shows for an episode, which is a period in which one
-// node served wrong reads. An episode may have thousands of them, and one anomaly stands for all.
+// This file groups wrong reads into episodes, which are periods in which one node served such reads. An episode
+// may have thousands of them, so it also chooses one anomaly that stands for all.
+
+// foundEpisode is a period of wrong reads with its description.
+type foundEpisode struct {
+	Period      *incident.Period
+	Description incident.Description
+	// KeyName is the user's name for the period's key, if there is one.
+	KeyName string
+	// Proof is set for the worst episode of each path, and Story for an episode with contradictory reads.
+	Proof *foundAnomaly
+	Story *divergence.Story
+}
 
 // proofOf returns an anomaly that has one of the wrong reads of the episode p, or nil.
 //
 // It prefers a contradictory read, which is a read that lag cannot explain. If v.Anomalies has no
 // anomaly with such a read yet, proofOf builds one and adds it. Otherwise it uses the stalest read.
-func (x *explainer) proofOf(p *incident.Period, v *Verdict) *Anomaly {
+func (x *explainer) proofOf(p *incident.Period, v *findings) *foundAnomaly {
 	// A Witness is one operation of a proof, and is identified by the position of its invocation.
-	isOfEpisode := func(w Witness) bool {
+	isOfEpisode := func(w foundWitness) bool {
 		return slices.ContainsFunc(p.Contradictory, func(read int32) bool { return int(x.h.Operations[read].Invoked) == w.Index })
 	}
 	for _, a := range v.Anomalies {
@@ -31,7 +43,7 @@ func (x *explainer) proofOf(p *incident.Period, v *Verdict) *Anomaly {
 		if a := x.contradiction(p.Contradictory[0]); a != nil {
 			// List the anomaly, because a run looks for the causes only of listed anomalies.
 			v.Anomalies = append(v.Anomalies, *a)
-			slices.SortStableFunc(v.Anomalies, func(a, b Anomaly) int { return a.Kind.Graver(b.Kind) })
+			slices.SortStableFunc(v.Anomalies, func(a, b foundAnomaly) int { return a.Kind.Graver(b.Kind) })
 			return a
 		}
 	}
@@ -40,11 +52,11 @@ func (x *explainer) proofOf(p *incident.Period, v *Verdict) *Anomaly {
 	case p.StaleReads == 0:
 		return nil
 	case x.order != nil: // the order of the writes is known, which allows a fuller description
-		return new(x.stale(&s, KindStale))
+		return new(x.stale(&s, level.KindStale))
 	}
 	read := &x.h.Operations[s.Op]
-	return &Anomaly{
-		Kind: KindStale, Key: x.key(read.Key), Node: x.h.Nodes[read.Node], Witness: x.witness(s.Op, s.Missed),
+	return &foundAnomaly{
+		Kind: level.KindStale, Key: x.key(read.Key), Node: x.h.Nodes[read.Node], Witness: x.witness(s.Op, s.Missed),
 		Text: fmt.Sprintf("%s, missed what was known from the %s", x.text(s.Op), x.text(s.Missed)),
 	}
 }
@@ -52,41 +64,36 @@ func (x *explainer) proofOf(p *incident.Period, v *Verdict) *Anomaly {
 // maxEpisodes is how many episodes a verdict lists for one path.
 const maxEpisodes = 200
 
-// setEpisodes sets the episodes of a verdict on one read path. It gets the wrong reads from x.wrong,
+// setEpisodes sets the episodes of one read path. It gets the wrong reads from x.wrong,
 // which must not be nil, and the proofs from x.proofOf. A panic only adds a warning, since a bug in
 // an explanation must not cost the verdict.
-func (c *check) setEpisodes(v *Verdict, x *explainer) {
+func (c *check) setEpisodes(v *findings, x *explainer) {
 	failed := safely(func() {
 		cluster := c.cluster()
 		periods := cluster.Periods(x.wrong())
-		v.MoreEpisodes = max(0, len(periods)-maxEpisodes)
+		listed := min(len(periods), maxEpisodes)
+		v.OmittedPeriods = periods[listed:]
 		// The conclusion that a node was not a deposed leader may need an assumption, such as "a
 		// killed leader comes back as a follower". The verdict must name these assumptions, even for
 		// the periods beyond maxEpisodes.
 		for _, p := range periods {
 			if p.Kind != incident.DeposedLeader {
-				v.addClearingAssumptions(p.Assumes)
-			}
-		}
-		for _, p := range periods[len(periods)-v.MoreEpisodes:] {
-			if p.Kind == incident.DeposedLeader || p.Open != nil {
-				v.omittedEpisodes = append(v.omittedEpisodes, episodeOf(p, incident.Description{}))
+				v.Cleared |= p.Assumes
 			}
 		}
 		// Periods come worst first, and only the first of each path gets a proof.
 		hasProof := map[string]bool{}
-		for _, p := range periods[:len(periods)-v.MoreEpisodes] {
+		for _, p := range periods[:listed] {
 			// If staleness was not measured exactly, the true numbers may be higher.
 			p.LowerBounds = (v.LowerBounds || !v.Measured) && p.StaleReads > 0
 			description := cluster.Describe(p)
-			e := episodeOf(p, description)
-			e.KeyName = cluster.KeyNames[e.Key]
+			e := foundEpisode{Period: p, Description: description, KeyName: cluster.KeyNames[p.Key]}
 			if len(p.Contradictory) > 0 {
 				// Contradictory reads are a divergence, so the episode needs a story. Start with a
-				// placeholder, which divergences.go replaces if it can explain the reads.
-				e.Divergence = placeholderStory(c.h, &c.h.Operations[p.Contradictory[0]])
-				e.Divergence.Before = description.Before
-				e.Divergence.After = description.After
+				// placeholder, which package checker replaces if it can explain the reads.
+				e.Story = placeholderStory(c.h, &c.h.Operations[p.Contradictory[0]])
+				e.Story.Before = description.Before
+				e.Story.After = description.After
 			}
 			if !hasProof[p.Path] {
 				e.Proof = x.proofOf(p, v)

@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
@@ -21,7 +23,7 @@ type check struct {
 	h        *histories.History
 	model    *descriptor
 	spec     model.Spec
-	options  *Options
+	options  *checkOptions
 	state    checkState
 	faults   []recorded.Fault
 	scopes   func() *leaders.Scopes
@@ -36,25 +38,42 @@ type check struct {
 	partial bool
 }
 
+// newCheck chooses the model of a history, and validates the options for it. It does not change h.
+func newCheck(h *histories.History, o *checkOptions, state checkState) (*check, error) {
+	fork := h.Fork()
+	d, spec, err := newSpec(fork, o)
+	if err != nil {
+		return nil, err
+	}
+	prepared, withIgnoredVersions := withDeletesAsWrites(fork, &spec)
+	c := &check{
+		h: prepared, model: d, spec: spec, options: o, state: state, withIgnoredVersions: withIgnoredVersions,
+		faults: recorded.Faults(prepared), versions: recorded.HasVersions(prepared), clients: recorded.ClientOrderOf(prepared),
+		scopes:   sync.OnceValue(func() *leaders.Scopes { return leaders.ScopesOf(prepared, d.valuesAreLeaders) }),
+		timeline: sync.OnceValue(func() *leaders.Timeline { return state.timelineOf(h, d, o) }),
+	}
+	return c, cmp.Or(c.validateOptions(), errIfKeysDifferOnlyInType(prepared, o.Default))
+}
+
 // promise returns the level that reads over a path must satisfy.
-func (c *check) promise(path string) Level {
+func (c *check) promise(path string) level.Level {
 	if l, ok := c.options.Promises[path]; ok && l != "" {
 		return l
 	}
-	if c.options.Promise == "" && c.model.subject == OfMessages {
-		return ExactlyOnce
+	if c.options.Promise == "" && c.model.subject == level.OfMessages {
+		return level.ExactlyOnce
 	}
-	return cmp.Or(c.options.Promise, Linearizable)
+	return cmp.Or(c.options.Promise, level.Linearizable)
 }
 
 // allows reports whether the user accepts a kind of anomaly.
-func (c *check) allows(kind Kind) bool { return slices.Contains(c.options.Allowed, kind) }
+func (c *check) allows(kind level.Kind) bool { return slices.Contains(c.options.Allowed, kind) }
 
 // hasReads reports whether the model has operations that change nothing.
 func (c *check) hasReads() bool { return slices.Contains(c.spec.Actions(c.h)[:], model.ActRead) }
 
 // index returns the index of the history that c checks.
-func (c *check) index() *written.Index { return c.state.indexOf(c.h, Model{c.model}, c.options) }
+func (c *check) index() *written.Index { return c.state.indexOf(c.h, c.model, c.options) }
 
 // onPath restricts an index to the reads of one read path, given as an index into History.Paths.
 // For order.EveryPath it returns the whole index.
@@ -68,7 +87,7 @@ func onPath(index *written.Index, path int16) *written.Index {
 // cluster returns what package incident needs to describe wrong reads.
 func (c *check) cluster() *incident.Cluster {
 	return &incident.Cluster{
-		History: c.h, Index: c.index(), Faults: c.faults, Timeline: c.timeline, Roles: Model{c.model}.rolesIn(c.h), ValuesAreLeaders: c.model.valuesAreLeaders,
+		History: c.h, Index: c.index(), Faults: c.faults, Timeline: c.timeline, Roles: c.model.rolesIn(c.h), ValuesAreLeaders: c.model.valuesAreLeaders,
 		OfRegisters: c.spec.Model != nil && c.spec.Model.Register, HasVersions: c.versions, KeyNames: c.options.Names.Keys,
 	}
 }
@@ -79,7 +98,7 @@ func (c *check) cluster() *incident.Cluster {
 // time. An engine that was requested by name gets the whole model.
 func (c *check) searched() model.Spec {
 	s := c.spec
-	if c.options.Engine == "" || c.options.Engine == EngineAuto {
+	if c.options.Engine == "" || c.options.Engine == linear.EngineAuto {
 		s.Model = cmp.Or(s.Model.ByValue, s.Model)
 	}
 	return s
@@ -95,24 +114,24 @@ func (c *check) withVersions() model.Spec {
 
 // searchOptions returns the limits of a search.
 func (c *check) searchOptions() linear.Options {
-	return linear.Options{Engine: linear.Engine(c.options.Engine), Timeout: c.options.Timeout, Memory: int64(c.options.MemoryMB) << 20}
+	return linear.Options{Engine: c.options.Engine, Timeout: c.options.Timeout, Memory: int64(c.options.MemoryMB) << 20}
 }
 
 // newSpec returns the model and the specification that the options request.
-func newSpec(h *histories.History, o *Options) (*descriptor, model.Spec, error) {
+func newSpec(h *histories.History, o *checkOptions) (*descriptor, model.Spec, error) {
 	m, err := chooseModel(h, o.Model)
 	if err != nil {
 		return nil, model.Spec{}, err
 	}
-	if o.MaxStaleness > 0 && !m.IsRegister() && !m.d.hasStaleValues {
+	if o.MaxStaleness > 0 && !m.object.Register && !m.hasStaleValues {
 		return nil, model.Spec{}, fmt.Errorf("a bound on staleness is about registers, and a %s is none", m)
 	}
-	d := m.d.variantFor(h)
+	d := m.variantFor(h)
 	return d, specOf(h, d.object, o), nil
 }
 
 // specOf adds the initial values to an object. It may add them to the data of h.
-func specOf(h *histories.History, object *model.Model, o *Options) model.Spec {
+func specOf(h *histories.History, object *model.Model, o *checkOptions) model.Spec {
 	s := model.Spec{Model: object, Fallback: h.Data.Pack(o.Default), NilReads: model.NilAbsent}
 	if deletes := s.Model.Erases != "" && slices.Contains(h.Functions, s.Model.Erases); !o.Default.IsNil() && !deletes {
 		s.NilReads = model.NilUnconstrained
@@ -136,7 +155,7 @@ func specOf(h *histories.History, object *model.Model, o *Options) model.Spec {
 
 // initialOfSteps returns the initial values of the keys of transactions, unless they are nil. A default that is a map
 // gives each key its own value.
-func initialOfSteps(h *histories.History, o *Options) map[int32]histories.Datum {
+func initialOfSteps(h *histories.History, o *checkOptions) map[int32]histories.Datum {
 	if len(h.Data.StepKeys()) == 0 || (o.Default.IsNil() && len(o.Initial) == 0) {
 		return nil
 	}

@@ -7,7 +7,9 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
@@ -15,7 +17,7 @@ import (
 )
 
 // path judges the reads of one read path.
-func (c *check) path(ctx context.Context, path int16, promise Level) (*Verdict, error) {
+func (c *check) path(ctx context.Context, path int16, promise level.Level) (*findings, error) {
 	if len(c.options.Allowed) > 0 {
 		return c.checkPathWithoutAllowedAnomalies(ctx, path, promise)
 	}
@@ -23,13 +25,13 @@ func (c *check) path(ctx context.Context, path int16, promise Level) (*Verdict, 
 	if err != nil {
 		return nil, err
 	}
-	return conclude(j.findings(ctx, promise)), nil
+	return j.findings(ctx, promise), nil
 }
 
 // judge runs all checks on one read path.
 func (c *check) judge(ctx context.Context, path int16) (*judgement, error) {
 	v := order.NewView(c.h, path)
-	j := &judgement{check: c, view: &v, readPath: path, pathIndex: onPath(c.index(), path), answers: map[Level]Answer{None: Holds}}
+	j := &judgement{check: c, growth: growthOf(c.model), view: &v, readPath: path, pathIndex: onPath(c.index(), path), answers: map[level.Level]level.Answer{level.None: level.Holds}}
 	var found sync.WaitGroup
 	if c.spec.Model.Register && c.versions {
 		// The order of versions is needed whatever the search finds, so both run at once.
@@ -43,7 +45,7 @@ func (c *check) judge(ctx context.Context, path int16) (*judgement, error) {
 	if j.linear.Err != nil {
 		return nil, j.linear.Err
 	}
-	j.answers[Linearizable] = Answer(j.linear.Answer)
+	j.answers[level.Linearizable] = level.Answer(j.linear.Answer)
 	if c.spec.Model.Register {
 		j.judgeRegister(ctx)
 	} else {
@@ -59,11 +61,12 @@ func (c *check) judge(ctx context.Context, path int16) (*judgement, error) {
 // judgement collects the results of all checks on one path.
 type judgement struct {
 	*check
+	growth    growth // nil unless the model only adds
 	view      *order.View
 	readPath  int16
 	pathIndex *written.Index
 	linear    linear.Result
-	answers   map[Level]Answer
+	answers   map[level.Level]level.Answer
 	reason    string // why something is undecided
 	// lacksClientOrder is set if the search has taken some operations of one client for concurrent.
 	lacksClientOrder bool
@@ -87,8 +90,8 @@ type judgement struct {
 // versions, which must agree too.
 func (j *judgement) judgeRegister(ctx context.Context) {
 	if j.linear.Answer == linear.Holds && !j.versions && !j.lacksClientOrder {
-		for _, l := range objectLevels {
-			j.answers[l] = Holds
+		for _, l := range level.ObjectLevels {
+			j.answers[l] = level.Holds
 		}
 		j.stale = order.Staleness{Measured: true, Exact: true}
 		return
@@ -103,9 +106,9 @@ func (j *judgement) judgeRegister(ctx context.Context) {
 	if found {
 		j.stale = order.MeasureStaleness(j.order)
 	}
-	j.answers[OrderedLag] = Answer(j.order.Answer)
+	j.answers[level.OrderedLag] = level.Answer(j.order.Answer)
 	for l, a := range j.sessions.Answers {
-		j.answers[Level(l)] = Answer(a)
+		j.answers[level.Level(l)] = level.Answer(a)
 	}
 	j.findStuck(ctx)
 	j.findTooStale()
@@ -142,7 +145,7 @@ func (j *judgement) byVersions(ctx context.Context) {
 		case answer == linear.Undecided:
 			open[key], some = j.view.Keys[key], true
 		case answer == linear.Violated:
-			j.answers[Linearizable] = Violated
+			j.answers[level.Linearizable] = level.Violated
 		case keys[key].Answer() == linear.Undecided:
 			keys[key].HoldsBy(linear.EngineVersions)
 		}
@@ -160,8 +163,8 @@ func (j *judgement) byVersions(ctx context.Context) {
 		}
 	}
 	j.linear = linear.Summarize(keys)
-	if j.answers[Linearizable] != Violated {
-		j.answers[Linearizable] = Answer(j.linear.Answer)
+	if j.answers[level.Linearizable] != level.Violated {
+		j.answers[level.Linearizable] = level.Answer(j.linear.Answer)
 	}
 }
 
@@ -178,10 +181,10 @@ func (j *judgement) byRevisions() {
 	}
 	ops := j.h.Operations
 	slices.SortStableFunc(writes, func(a, b int32) int { return cmp.Compare(ops[a].Version, ops[b].Version) })
-	lastInvoked := noOp
+	lastInvoked := model.NoOp
 	for _, i := range writes {
-		if lastInvoked != noOp && ops[i].Precedes(&ops[lastInvoked]) && ops[i].Key != ops[lastInvoked].Key {
-			j.addFlaw(KindConflict, "the revisions order two writes against real time", i, lastInvoked)
+		if lastInvoked != model.NoOp && ops[i].Precedes(&ops[lastInvoked]) && ops[i].Key != ops[lastInvoked].Key {
+			j.addFlaw(level.KindConflict, "the revisions order two writes against real time", i, lastInvoked)
 			return
 		}
 		lastInvoked = max(lastInvoked, i)

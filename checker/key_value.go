@@ -32,7 +32,7 @@ func withDeletesAsWrites(h *histories.History, spec *model.Spec) (prepared, with
 	if spec.Model != model.KeyValueRegister {
 		return h, nil
 	}
-	isDeleteWithArgument := func(op histories.Operation) bool { return op.Argument != nilDatum && isDelete(h, &op) }
+	isDeleteWithArgument := func(op histories.Operation) bool { return op.Argument != model.NilDatum && isDelete(h, &op) }
 	if !recorded.HasVersions(h) && !slices.ContainsFunc(h.Operations, isDeleteWithArgument) {
 		return h, nil
 	}
@@ -40,8 +40,8 @@ func withDeletesAsWrites(h *histories.History, spec *model.Spec) (prepared, with
 	for i := range prepared.Operations {
 		switch op := &prepared.Operations[i]; {
 		case isDelete(h, op):
-			op.Argument = nilDatum
-		case op.F == histories.Read && op.Result == nilDatum:
+			op.Argument = model.NilDatum
+		case op.F == histories.Read && op.Result == model.NilDatum:
 			op.Version = histories.UnknownVersion
 		}
 	}

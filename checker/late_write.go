@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/histories"
@@ -13,7 +14,7 @@ import (
 // lateWrite reports reads that are explained only by a write of unknown outcome that took
 // effect late: after other writes that began later had been acknowledged.
 func (j *judgement) lateWrite() string {
-	if !j.spec.Model.Register || j.answers[Linearizable] != Holds {
+	if !j.spec.Model.Register || j.answers[level.Linearizable] != level.Holds {
 		return ""
 	}
 	unknown := make(map[keyedDatum]int32)

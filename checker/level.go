@@ -134,30 +134,5 @@ func edges(answers map[Level]Answer) (strongest, weakest []Level) {
 // applyImplications completes some answers with all that follows from them.
 func applyImplications(answers map[Level]Answer) { implication.Apply(answers, Level.Implies) }
 
-// convertNames converts between the names of package level and the public types for them.
-func convertNames[To, From ~string](names []From) []To {
-	return convertAll(names, func(name From) To { return To(name) })
-}
-
-// convertAll converts each element of a slice. A nil slice stays nil, since JSON tells it from an empty one.
-func convertAll[From, To any](all []From, convert func(From) To) []To {
-	if all == nil {
-		return nil
-	}
-	converted := make([]To, len(all))
-	for i, element := range all {
-		converted[i] = convert(element)
-	}
-	return converted
-}
-
-// These are lists of package level, in the public type.
-var (
-	objectLevels      = convertNames[Level](level.ObjectLevels)
-	causalLevels      = convertNames[Level](level.CausalLevels)
-	sessionGuarantees = convertNames[Level](level.SessionGuarantees)
-)
-
+// needsClients reports whether a level can be checked only if the history names its clients.
 func (l Level) needsClients() bool { return level.Level(l).NeedsClients() }
-
-func (f Subject) levels() []Level { return convertNames[Level](level.Subject(f).Levels()) }

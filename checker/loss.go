@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/internal/text/english"
@@ -55,14 +56,14 @@ type LossStatus string
 // The statuses, from worst to best.
 const (
 	// LossProven means that an acknowledged write is gone.
-	LossProven LossStatus = "proven"
+	LossProven LossStatus = lossProven
 	// LossSuspected means that the reads look like a loss, although lag could explain them too. A pass then has
 	// the warning CodeMaybeLost.
-	LossSuspected LossStatus = "suspected"
+	LossSuspected LossStatus = lossSuspected
 	// LossUnknown means that the history cannot rule out a loss.
-	LossUnknown LossStatus = "unknown"
+	LossUnknown LossStatus = lossUnknown
 	// LossNone means that the system's own record has every write, or that every write which a read lacked is accounted for.
-	LossNone LossStatus = "none"
+	LossNone LossStatus = lossNone
 )
 
 // LossDecision is the answer to whether any acknowledged write was lost.
@@ -94,7 +95,7 @@ func (v *Verdict) addProvenLosses(lost provenLosses) {
 	}
 	if lost.count != nil {
 		v.LostAtLeast = lost.isLowerBound
-		v.concludeLoss(*lost.count)
+		v.concludeLoss(Lost(*lost.count))
 	}
 }
 
@@ -108,13 +109,60 @@ func (v *Verdict) addLossDecision(evidence lossEvidence) {
 	}
 }
 
+// decideLoss combines the evidence with the losses that v has counted.
+func (v *Verdict) decideLoss(evidence lossEvidence) LossDecision {
+	known := knownLosses{Count: (*lossCount)(v.Lost), Text: v.LostText(), Proven: v.ProvenLosses(), IsInDoubt: v.CompletedByLog().IsInDoubt()}
+	return lossDecisionOf(decideLoss(evidence, known))
+}
+
+func lossDecisionOf(d lossDecision) LossDecision {
+	return LossDecision{Status: LossStatus(d.Status), Reason: d.Reason, Remedy: d.Remedy}
+}
+
+// reportedLosses returns what the search for the writes of cut-off nodes needs to know of v.
+func (v *Verdict) reportedLosses() reportedLosses {
+	reported := reportedLosses{AreCounted: v.Lost != nil, AreProven: v.JudgeLoss().Status == LossProven}
+	for _, part := range append(slices.Collect(maps.Values(v.Paths)), v) {
+		for _, a := range part.Anomalies {
+			// The first operation of the witness is the send of the lost message.
+			if (a.Kind == Kind(logs.LostWrite) || a.Kind == Kind(logs.OffsetReused)) && len(a.Witness) > 0 {
+				reported.Sends = append(reported.Sends, int32(a.Witness[0].Index))
+			}
+		}
+	}
+	return reported
+}
+
 // doubtLossDecision takes back a decision that nothing was lost.
 func (v *Verdict) doubtLossDecision() {
 	if v.LossDecision != nil && v.LossDecision.Status == LossNone {
-		v.LossDecision = new(lossInDoubt)
+		v.LossDecision = new(lossDecisionOf(lossInDoubt))
 	}
 }
 
 func (v *Verdict) hasPath(matches func(*Verdict) bool) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(v.Paths)), matches)
+}
+
+// orderFacts returns what the search for losses needs to know of the checks of the levels.
+// paths is History.Paths.
+func (v *Verdict) orderFacts(paths []string) orderFacts {
+	logged := v.CompletedByLog()
+	f := orderFacts{
+		linearizable: level.Answer(v.Levels[Linearizable]), orderedLag: level.Answer(v.Levels[OrderedLag]),
+		logged: convertAnswers[level.Level, level.Answer](logged.Levels), isOnlyStuck: v.Levels[OrderedLag] == Violated,
+		lostByLog: (*lossCount)(v.Lost), lostInAnomalies: max(v.ProvenLosses(), logged.ProvenLosses()), hasLog: v.WithLog != nil,
+	}
+	for _, name := range paths {
+		own := logged.Paths[pathName(name)]
+		f.isPathLinearizable = append(f.isPathLinearizable, own != nil && own.Levels[Linearizable] == Holds)
+		f.pathOnlyLags = append(f.pathOnlyLags, v.verdictOfPath(name).Levels[OrderedLag] == Holds)
+	}
+	for _, part := range append(slices.Collect(maps.Values(logged.Paths)), logged) {
+		f.hasLinearizablePath = f.hasLinearizablePath || part.Levels[Linearizable] == Holds
+		for kind := range part.AnomalyCounts {
+			f.isOnlyStuck = f.isOnlyStuck && (kind == KindStuck || !kind.Breaks(OrderedLag))
+		}
+	}
+	return f
 }

@@ -1,56 +1,81 @@
 package checker
 
-import "fmt"
+import (
+	"fmt"
 
-// This file decides whether writes were lost, from the evidence that loss_evidence.go has collected.
+	"github.com/stalemate-io/stalemate/checker/internal/level"
+)
 
-// decideLoss turns the evidence into a decision. Of v it uses only the count of lost writes. That nothing
-// was lost needs two things: every missed write is accounted for, and no loss can have escaped that list.
-func (v *Verdict) decideLoss(e lossEvidence) LossDecision {
+// This file decides whether writes were lost, from the evidence that evidence.go has collected.
+
+// The statuses of a decision, which checker.LossStatus defines.
+const (
+	lossProven    = "proven"
+	lossSuspected = "suspected"
+	lossUnknown   = "unknown"
+	lossNone      = "none"
+)
+
+// lossDecision is the answer to whether any acknowledged write was lost.
+type lossDecision struct{ Status, Reason, Remedy string }
+
+// knownLosses is what a verdict already says about lost writes.
+type knownLosses struct {
+	// Count is nil if nothing was counted. Text puts it into words.
+	Count *lossCount
+	Text  string
+	// Proven is how many writes, messages or transactions are at least lost.
+	Proven int
+	// IsInDoubt is set if the history shows less than it seems to.
+	IsInDoubt bool
+}
+
+// decideLoss turns the evidence into a decision. That nothing was lost needs two things: every missed write is
+// accounted for, and no loss can have escaped that list.
+func decideLoss(e lossEvidence, known knownLosses) lossDecision {
 	levels := e.order.logged
-	switch lost := max(v.ProvenLosses(), e.order.lostInAnomalies); {
-	case v.Lost != nil && v.Lost.Writes > 0:
-		return LossDecision{Status: LossProven, Reason: v.LostText()}
+	switch lost := max(known.Proven, e.order.lostInAnomalies); {
+	case known.Count != nil && known.Count.Writes > 0:
+		return lossDecision{Status: lossProven, Reason: known.Text}
 	case lost == 1:
-		return LossDecision{Status: LossProven, Reason: "an acknowledged write is lost"}
+		return lossDecision{Status: lossProven, Reason: "an acknowledged write is lost"}
 	case lost > 1:
-		return LossDecision{Status: LossProven, Reason: fmt.Sprintf("at least %d acknowledged writes are lost", lost)}
-	case v.Lost != nil && e.sign == "" && !e.order.hasLog:
-		return v.decideNoLoss("the system's store has the writes, whatever its caches show")
-	case v.Lost != nil && e.sign == "":
-		return v.decideNoLoss("the system's own log has every acknowledged write")
+		return lossDecision{Status: lossProven, Reason: fmt.Sprintf("at least %d acknowledged writes are lost", lost)}
+	case known.Count != nil && e.sign == "" && !e.order.hasLog:
+		return known.decideNoLoss("the system's store has the writes, whatever its caches show")
+	case known.Count != nil && e.sign == "":
+		return known.decideNoLoss("the system's own log has every acknowledged write")
 	case e.isSuspected:
-		return LossDecision{Status: LossSuspected, Reason: "acknowledged writes appear to be lost, which the history does not prove", Remedy: e.remedy}
+		return lossDecision{Status: lossSuspected, Reason: "acknowledged writes appear to be lost, which the history does not prove", Remedy: e.remedy}
 	case e.sign != "":
-		return LossDecision{Status: LossUnknown, Reason: e.sign, Remedy: e.remedy}
-	case levels[AtLeastOnce] == Holds:
-		return v.decideNoLoss("every acknowledged message was delivered")
-	case levels[AtLeastOnce] != "": // a history of messages, for which only this level counts
-		return LossDecision{Status: LossUnknown, Reason: "not every acknowledged message is shown to have been delivered"}
-	case levels[OrderedLag] == Holds, e.order.hasLinearizablePath && !e.isOpen:
+		return lossDecision{Status: lossUnknown, Reason: e.sign, Remedy: e.remedy}
+	case levels[level.AtLeastOnce] == level.Holds:
+		return known.decideNoLoss("every acknowledged message was delivered")
+	case levels[level.AtLeastOnce] != "": // a history of messages, for which only this level counts
+		return lossDecision{Status: lossUnknown, Reason: "not every acknowledged message is shown to have been delivered"}
+	case levels[level.OrderedLag] == level.Holds, e.order.hasLinearizablePath && !e.isOpen:
 		// The writes have one order, so none has silently replaced another.
-		return v.decideNoLoss("no read shows a loss")
+		return known.decideNoLoss("no read shows a loss")
 	case e.endsWithAllWrites:
-		return v.decideNoLoss("the final reads include every acknowledged write")
+		return known.decideNoLoss("the final reads include every acknowledged write")
 	}
 	reason := "the history does not show whether any write is lost"
-	if levels[OrderedLag] == Violated {
+	if levels[level.OrderedLag] == level.Violated {
 		reason = "the history breaks the order of writes, and does not show whether any is lost"
 	}
 	if e.isOpen {
-		return LossDecision{Status: LossUnknown, Reason: reason, Remedy: "to tell, read every key on a linearizable path at the end"}
+		return lossDecision{Status: lossUnknown, Reason: reason, Remedy: "to tell, read every key on a linearizable path at the end"}
 	}
-	return LossDecision{Status: LossUnknown, Reason: reason, Remedy: e.remedy}
+	return lossDecision{Status: lossUnknown, Reason: reason, Remedy: e.remedy}
 }
 
-// lossInDoubt replaces LossNone if the verdict has a doubt, such as a run that did not finish (see
-// Verdict.Doubt).
-var lossInDoubt = LossDecision{Status: LossUnknown, Reason: "the run did not go as it should; see the warnings"}
+// lossInDoubt replaces lossNone if the verdict has a doubt, such as a run that did not finish.
+var lossInDoubt = lossDecision{Status: lossUnknown, Reason: "the run did not go as it should; see the warnings"}
 
 // decideNoLoss returns the decision that nothing was lost, or lossInDoubt if the verdict has a doubt.
-func (v *Verdict) decideNoLoss(reason string) LossDecision {
-	if v.CompletedByLog().IsInDoubt() {
+func (known knownLosses) decideNoLoss(reason string) lossDecision {
+	if known.IsInDoubt {
 		return lossInDoubt
 	}
-	return LossDecision{Status: LossNone, Reason: reason}
+	return lossDecision{Status: lossNone, Reason: reason}
 }

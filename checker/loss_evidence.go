@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/missed"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
@@ -14,10 +15,13 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// lossCount says how many of the acknowledged writes are lost.
+type lossCount struct{ Writes, Acknowledged int }
+
 // provenLosses is what a history proves about lost writes without the system's own log.
 type provenLosses struct {
 	// count is nil if nothing was counted. isLowerBound is set if more writes may be lost.
-	count        *Lost
+	count        *lossCount
 	isLowerBound bool
 	// writes has the lost writes as sorted indexes into History.Operations, if it is known which they are.
 	// isByStore is set if the event "store-has" lists them all.
@@ -41,13 +45,13 @@ func (s subject) proveLosses(order orderFacts, misses *missed.Account) (found pr
 	case order.hasLog:
 	case s.model.hasRegistersAsKeys():
 		found = s.countLostWrites(order, atNextLeader)
-	case s.model.growth != nil && order.linearizable == Violated:
+	case s.model.onlyAdds && order.linearizable == level.Violated:
 		found = s.countLostAdds()
 	}
 	hasCount := found.count != nil || (order.lostByLog != nil && order.lostByLog.Writes > 0)
 	if len(atNextLeader) > 0 && !hasCount {
-		roles := Model{s.model}.rolesIn(s.h)
-		found = provenLosses{count: &Lost{Writes: len(atNextLeader)}, isLowerBound: true, writes: slices.Sorted(maps.Keys(atNextLeader))}
+		roles := s.model.rolesIn(s.h)
+		found = provenLosses{count: &lossCount{Writes: len(atNextLeader)}, isLowerBound: true, writes: slices.Sorted(maps.Keys(atNextLeader))}
 		for i := range s.h.Operations {
 			if op := &s.h.Operations[i]; op.Outcome == histories.Happened && roles.Writes(op) {
 				found.count.Acknowledged++
@@ -77,11 +81,11 @@ type lossEvidence struct {
 
 func (s subject) collectLossEvidence(order orderFacts, misses *missed.Account, lost provenLosses) lossEvidence {
 	e := lossEvidence{order: order, apparent: map[*histories.Operation]bool{}}
-	if order.linearizable == Holds || (s.model.subject != OfObjects && s.model.subject != OfTransactions) {
+	if order.linearizable == level.Holds || (s.model.subject != level.OfObjects && s.model.subject != level.OfTransactions) {
 		return e
 	}
 	e.remedy = s.lossRemedy()
-	if order.logged[OrderedLag] != Holds {
+	if order.logged[level.OrderedLag] != level.Holds {
 		e.isOpen = slices.Contains(order.isPathLinearizable, true) && leavesLossOpen(s.h, s.index(), order.isPathLinearizable)
 		e.endsWithAllWrites = s.finalReadsRuleOutLoss(order)
 	}
@@ -142,13 +146,13 @@ func (s subject) lossRemedy() string {
 // the writes of registers. Nodes that show changes of leader say nothing about the store behind them.
 func (s subject) finalReadsRuleOutLoss(order orderFacts) bool {
 	final := recorded.FinalReads(s.h)
-	grows := s.model.growth != nil
+	grows := s.model.onlyAdds
 	if final == histories.Open || s.model.valuesAreLeaders || !(grows || (order.isOnlyStuck && s.model.hasRegistersAsKeys())) {
 		return false
 	}
 	// After a removal or a subtraction, a missing amount no longer shows what was lost.
 	mayHideLoss := func(change written.Entry) bool {
-		return grows && (change.F != histories.Add || s.model.growth.shrinks(s.h.Data.Unpack(change.Argument)))
+		return grows && (change.F != histories.Add || isSubtraction(s.model, s.h.Data.Unpack(change.Argument)))
 	}
 	index := s.index()
 	isFreshAndFinal := func(read written.Entry) bool { return read.Invoked > final && !index.AnyMayBeStale(read.Operation) }

@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -81,7 +82,7 @@ func (r *resolution) lose(writes []int32) {
 	r.History = without(r.History, writes)
 	for _, i := range writes {
 		if op := &r.History.Operations[i]; op.F == histories.Txn {
-			r.flaw(KindLogLost, "the system acknowledged the transaction, but its own log does not contain all of it", op.Key, i)
+			r.flaw(level.KindLogLost, "the system acknowledged the transaction, but its own log does not contain all of it", op.Key, i)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -27,7 +28,7 @@ import (
 //	read x 1 at n2
 //
 // If n2 had returned 2, the write would not be lost, and n1 would only be stuck.
-func (c *check) addLostCommits(x *explainer, v *Verdict) {
+func (c *check) addLostCommits(x *explainer, v *findings) {
 	finalReads := lastReads(c.h) // by key, for the keys that every node returned
 	type readOfKey struct{ key, read int32 }
 	// missedWriter has, for each stale final read, the transaction whose write it missed.
@@ -69,7 +70,7 @@ func (c *check) addLostCommits(x *explainer, v *Verdict) {
 // Other losses of appends are found elsewhere. The function LastLists turns the final reads into a
 // substitute for the system's log, and the history is checked against that log. That check covers
 // acknowledged transactions, and transactions whose appends are all gone.
-func (c *check) addLostAppends(x *explainer, v *Verdict) {
+func (c *check) addLostAppends(x *explainer, v *findings) {
 	if v.Unknown == 0 { // no transaction has an unknown outcome
 		return
 	}
@@ -150,16 +151,16 @@ func proofOfCommit(h *histories.History, writer int32) []int32 {
 
 // addLostCommit records that a committed transaction lost its write to a key, which violates every
 // level. write is that transaction, and read is the final read that lacks the write.
-func (c *check) addLostCommit(x *explainer, v *Verdict, key, write, read int32) {
+func (c *check) addLostCommit(x *explainer, v *findings, key, write, read int32) {
 	for l := range v.Levels {
-		if l != None {
-			v.Levels[l] = Violated
+		if l != level.None {
+			v.Levels[l] = level.Violated
 		}
 	}
-	if v.AnomalyCounts[KindLostCommit]++; v.AnomalyCounts[KindLostCommit] <= maxAnomalies {
+	if v.AnomalyCounts[level.KindLostCommit]++; v.AnomalyCounts[level.KindLostCommit] <= maxAnomalies {
 		name := c.h.KeyLabel(c.h.Data.Unpack(c.h.Data.StepKeys()[key]))
-		v.Anomalies = append(v.Anomalies, Anomaly{
-			Kind: KindLostCommit, Key: name, Witness: x.witness(append(proofOfCommit(c.h, write), read)...),
+		v.Anomalies = append(v.Anomalies, foundAnomaly{
+			Kind: level.KindLostCommit, Key: name, Witness: x.witness(append(proofOfCommit(c.h, write), read)...),
 			Text: fmt.Sprintf("%s; this was committed, but after the system had settled every node lacked a write that it made to %s: %s", x.text(write), name, x.text(read)),
 		})
 	}

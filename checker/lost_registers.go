@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
@@ -68,7 +69,7 @@ func newStoreRecord(h *histories.History) storeRecord {
 // countLostWrites is proveLosses for registers. atNextLeader has the losses that package missed has proved.
 func (s subject) countLostWrites(order orderFacts, atNextLeader map[int32]int32) (found provenLosses) {
 	// Reads prove a loss by the rules of rolled_back.go only if lag does not explain them.
-	mayShowRollback := len(atNextLeader) > 0 || (order.linearizable == Violated && order.orderedLag != Holds)
+	mayShowRollback := len(atNextLeader) > 0 || (order.linearizable == level.Violated && order.orderedLag != level.Holds)
 	if !mayShowRollback && len(s.h.StoreHas().Keys) == 0 {
 		return found
 	}
@@ -80,7 +81,7 @@ func (s subject) countLostWrites(order orderFacts, atNextLeader map[int32]int32)
 	acknowledged := store.acknowledged
 	storeCoversAll := store.covers != nil && store.uncovered == 0
 	if mayShowRollback && !storeCoversAll {
-		r := findRolledBack(h, s.state.indexOf(h, Model{s.model}, s.given))
+		r := findRolledBack(h, s.state.indexOf(h, s.model, s.given))
 		maps.Insert(r.lost, maps.All(atNextLeader))
 		found.unproven = s.keepProvenRollbacks(r, store)
 		if len(r.lost) > 0 {
@@ -92,12 +93,12 @@ func (s subject) countLostWrites(order orderFacts, atNextLeader map[int32]int32)
 	slices.Sort(found.writes)
 	switch lost := len(found.writes); {
 	case lost > 0:
-		found.count = &Lost{Writes: lost, Acknowledged: acknowledged}
+		found.count = &lossCount{Writes: lost, Acknowledged: acknowledged}
 		found.isByStore = lost == len(store.lost)
 		found.isLowerBound = lost < acknowledged && !storeCoversAll // reads cannot show every loss
-	case store.covers != nil && order.orderedLag != Holds && uncoveredKeysOnlyLag(h, order, store):
+	case store.covers != nil && order.orderedLag != level.Holds && uncoveredKeysOnlyLag(h, order, store):
 		// The store has confirmed its keys, and the others show nothing worse than lag.
-		found.count = &Lost{Acknowledged: acknowledged}
+		found.count = &lossCount{Acknowledged: acknowledged}
 	}
 	return found
 }

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -75,11 +76,11 @@ func TestLostWritesAreCountedByThemselves(t *testing.T) {
 			t.Fatal(err)
 		}
 		// The whole is the worse of both, in everything that it answers.
-		if v.Verdict.rank() != max(seen.Verdict.rank(), want.Verdict.rank()) || v.Kept.rank() != max(seen.Kept.rank(), want.Kept.rank()) {
+		if level.Class(v.Verdict).Rank() != max(level.Class(seen.Verdict).Rank(), level.Class(want.Verdict).Rank()) || level.Answer(v.Kept).Rank() != max(level.Answer(seen.Kept).Rank(), level.Answer(want.Kept).Rank()) {
 			t.Fatalf("%s, %s; %s, %s by what the clients saw, and %s, %s if the lost writes had failed", v.Verdict, v.Kept, seen.Verdict, seen.Kept, want.Verdict, want.Kept)
 		}
 		for l, a := range v.Levels {
-			if a.rank() != max(seen.Levels[l].rank(), want.Levels[l].rank()) {
+			if level.Answer(a).Rank() != max(level.Answer(seen.Levels[l]).Rank(), level.Answer(want.Levels[l]).Rank()) {
 				t.Fatalf("%s is %s; %s by what the clients saw, and %s if the lost writes had failed", l, a, seen.Levels[l], want.Levels[l])
 			}
 		}
@@ -102,14 +103,14 @@ func TestLostTransactions(t *testing.T) {
 	var b testBuilder
 	add := func(client int, path, steps string) {
 		for _, kind := range []histories.Type{histories.Invoke, histories.OK} {
-			b.add(t, histories.Event{Process: histories.Process{Client: client}, Type: kind, F: "txn", Value: parsed(t, steps), Path: path, Time: histories.UnknownTime})
+			b.MustAdd(t, histories.Event{Process: histories.Process{Client: client}, Type: kind, F: "txn", Value: parsed(t, steps), Path: path, Time: histories.UnknownTime})
 		}
 	}
 	add(0, "", `[[:append "x" 1]]`)
 	add(1, "", `[[:append "x" 2] [:r "x" [1 2]]]`) // by an old primary
 	add(0, "", `[[:append "x" 3] [:append "y" 4]]`)
-	b.add(t, histories.Event{Process: histories.Process{Client: 4}, Type: histories.Invoke, F: "txn", Value: parsed(t, `[[:append "y" 5]]`), Time: histories.UnknownTime})
-	b.add(t, histories.Event{Process: histories.Process{Client: 4}, Type: histories.OK, F: "txn", Time: histories.UnknownTime}) // says no more than ok
+	b.MustAdd(t, histories.Event{Process: histories.Process{Client: 4}, Type: histories.Invoke, F: "txn", Value: parsed(t, `[[:append "y" 5]]`), Time: histories.UnknownTime})
+	b.MustAdd(t, histories.Event{Process: histories.Process{Client: 4}, Type: histories.OK, F: "txn", Time: histories.UnknownTime}) // says no more than ok
 	add(2, "new", `[[:r "x" [1 3]]]`)
 	add(3, "old", `[[:r "x" [1 2]]]`)
 	h, err := b.History()
@@ -135,19 +136,6 @@ func TestLostTransactions(t *testing.T) {
 	}
 }
 
-func TestLostIsToldInWords(t *testing.T) {
-	for lost, want := range map[Lost]string{{1, 3}: "1 of 3 acknowledged writes is lost", {2, 3}: "2 of 3 acknowledged writes are lost"} {
-		if got := lost.String(); got != want {
-			t.Errorf("%q, want %q", got, want)
-		}
-	}
-	for _, paths := range [][]string{{""}, {"", "get"}} {
-		if got, want := onlyPath(&histories.History{Paths: paths}), map[int]string{1: "all", 2: "get"}[len(paths)]; got != want {
-			t.Errorf("the only path of %q is %q, want %q", paths, got, want)
-		}
-	}
-}
-
 // A write that was lost makes later reads look stale. Without it they are not, and the whole
 // still says what clients saw. Where nothing is left to judge, it says that alone.
 func TestWhatClientsSawOfLostWritesStands(t *testing.T) {
@@ -166,8 +154,8 @@ func TestWhatClientsSawOfLostWritesStands(t *testing.T) {
 			if ask.Type, e.Type = histories.Invoke, histories.OK; e.F == "read" {
 				ask.Value = histories.Nil
 			}
-			b.add(t, ask)
-			b.add(t, e)
+			b.MustAdd(t, ask)
+			b.MustAdd(t, e)
 		}
 		h, err := b.History()
 		if err != nil {

@@ -36,7 +36,7 @@ func (c *check) checksPathsOnlyTogether(paths []int16) bool {
 	}
 	promise := c.promise(c.h.Paths[paths[0]])
 	// The user may have required a different level of all paths together.
-	if jointPromise, ok := c.options.Promises[Together]; ok && jointPromise != promise {
+	if jointPromise, ok := c.options.Promises[togetherName]; ok && jointPromise != promise {
 		return false
 	}
 	return !slices.ContainsFunc(paths, func(p int16) bool { return c.promise(c.h.Paths[p]) != promise })

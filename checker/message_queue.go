@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/histories"
@@ -42,7 +43,7 @@ func (m *queued) match(h *histories.History) (from, left []int32) {
 			free = slices.Insert(free, at, puts[0])
 		}
 		if len(free) == 0 {
-			from = append(from, noOp)
+			from = append(from, model.NoOp)
 			continue
 		}
 		from, free = append(from, free[0]), free[1:]
@@ -76,7 +77,7 @@ func (q *queue) message(x histories.Datum) *queued {
 }
 
 // followQueues checks messages in queues.
-func (c *check) followQueues(v *Verdict) (*account, error) {
+func (c *check) followQueues(v *findings) (*account, error) {
 	queues := make([]queue, len(c.h.Keys))
 	for i := range c.h.Operations {
 		op := &c.h.Operations[i]
@@ -96,7 +97,7 @@ func (c *check) followQueues(v *Verdict) (*account, error) {
 			return nil, err
 		}
 	}
-	a := &account{counts: map[Kind]int{}}
+	a := &account{counts: map[level.Kind]int{}}
 	x := &explainer{h: c.h, faults: c.faults}
 	for key := range queues {
 		queues[key].settle(x, a)
@@ -127,7 +128,7 @@ func (q *queue) add(h *histories.History, i int32, name string) error {
 		}) {
 			return fmt.Errorf("event %d: expected a drain to return the list of what was left, found %v", op.Invoked, taken)
 		}
-	case op.Result == nilDatum:
+	case op.Result == model.NilDatum:
 		q.empty = append(q.empty, i)
 	default:
 		m := q.message(op.Result)
@@ -139,7 +140,7 @@ func (q *queue) add(h *histories.History, i int32, name string) error {
 // settle decides what became of each message.
 func (q *queue) settle(x *explainer, a *account) {
 	h := x.h
-	tell := func(kind Kind, format string, ops ...int32) {
+	tell := func(kind level.Kind, format string, ops ...int32) {
 		if a.counts[kind]++; a.counts[kind] > maxAnomalies {
 			return
 		}
@@ -148,7 +149,7 @@ func (q *queue) settle(x *explainer, a *account) {
 			texts = append(texts, x.text(i))
 		}
 		last := &h.Operations[ops[len(ops)-1]]
-		a.anomalies = append(a.anomalies, Anomaly{
+		a.anomalies = append(a.anomalies, foundAnomaly{
 			Kind: kind, Key: x.key(last.Key), Node: h.Nodes[last.Node], Text: fmt.Sprintf(format, texts...) + x.queueCause(kind, ops), Witness: x.witness(ops...),
 		})
 	}
@@ -163,26 +164,26 @@ func (q *queue) settle(x *explainer, a *account) {
 			}
 		}
 		for _, i := range left {
-			missing = append(missing, absent{i, noOp})
+			missing = append(missing, absent{i, model.NoOp})
 		}
 		if len(m.taken) == 0 {
 			continue
 		}
 		a.polled++
-		first, again := m.taken[0], slices.Index(from[1:], noOp)+1
-		failed := slices.IndexFunc(from, func(i int32) bool { return i != noOp && h.Operations[i].Outcome == histories.Failed })
+		first, again := m.taken[0], slices.Index(from[1:], model.NoOp)+1
+		failed := slices.IndexFunc(from, func(i int32) bool { return i != model.NoOp && h.Operations[i].Outcome == histories.Failed })
 		switch {
 		case len(m.puts) == 0:
-			tell(Kind(logs.Unsent), "%s, which nobody had put in", first)
-		case from[0] == noOp:
-			tell(Kind(logs.Unsent), "%s, and only later %s", first, m.puts[0])
+			tell(level.Kind(logs.Unsent), "%s, which nobody had put in", first)
+		case from[0] == model.NoOp:
+			tell(level.Kind(logs.Unsent), "%s, and only later %s", first, m.puts[0])
 		}
 		if again > 0 {
-			tell(Kind(logs.Duplicate), "%s, and again %s", first, m.taken[again])
+			tell(level.Kind(logs.Duplicate), "%s, and again %s", first, m.taken[again])
 		}
 		if failed >= 0 {
-			tell(Kind(logs.AbortedRead), "%s, and yet there was a %s", from[failed], m.taken[failed])
-		} else if len(m.taken) == 1 && len(m.puts) == 1 && from[0] != noOp {
+			tell(level.Kind(logs.AbortedRead), "%s, and yet there was a %s", from[failed], m.taken[failed])
+		} else if len(m.taken) == 1 && len(m.puts) == 1 && from[0] != model.NoOp {
 			passed = append(passed, transit{m.puts[0], first})
 		}
 	}
@@ -191,18 +192,18 @@ func (q *queue) settle(x *explainer, a *account) {
 		isRepeated := len(q.messages[h.Operations[m.put].Argument].taken) > 0
 		switch {
 		case n < most && isRepeated:
-			tell(Kind(logs.LostWrite), "%s, and no delivery of that value is left for it, though the queue was found empty: %s", m.put, m.empty)
+			tell(level.Kind(logs.LostWrite), "%s, and no delivery of that value is left for it, though the queue was found empty: %s", m.put, m.empty)
 		case n < most:
-			tell(Kind(logs.LostWrite), "%s, and nobody took it, though the queue was found empty: %s", m.put, m.empty)
+			tell(level.Kind(logs.LostWrite), "%s, and nobody took it, though the queue was found empty: %s", m.put, m.empty)
 		case isRepeated:
-			tell(Kind(logs.Unseen), "%s, and no delivery of that value was left for it when the history ended", m.put)
+			tell(level.Kind(logs.Unseen), "%s, and no delivery of that value was left for it when the history ended", m.put)
 		default:
-			tell(Kind(logs.Unseen), "%s, and nobody had taken it when the history ended", m.put)
+			tell(level.Kind(logs.Unseen), "%s, and nobody had taken it when the history ended", m.put)
 		}
 	}
 	overtaken(h, passed, func(late, early transit) {
-		tell(KindOvertaken, "%s, after %s, which had been put in later", late.took, early.took)
-		if a.counts[KindOvertaken] <= maxAnomalies {
+		tell(level.KindOvertaken, "%s, after %s, which had been put in later", late.took, early.took)
+		if a.counts[level.KindOvertaken] <= maxAnomalies {
 			a.anomalies[len(a.anomalies)-1].Witness = x.witness(late.put, early.put, late.took, early.took)
 		}
 	})
@@ -210,9 +211,9 @@ func (q *queue) settle(x *explainer, a *account) {
 
 // queueCause names the faults that may have caused what became of a message. One that nobody took may
 // have vanished at any time until the end.
-func (x *explainer) queueCause(kind Kind, ops []int32) string {
+func (x *explainer) queueCause(kind level.Kind, ops []int32) string {
 	last := slices.Max(ops)
-	if kind != Kind(logs.Unseen) {
+	if kind != level.Kind(logs.Unseen) {
 		return x.causeClause(last, ops...)
 	}
 	o := x.onsetOf([]int32{last, int32(len(x.h.Operations) - 1)})
@@ -242,14 +243,14 @@ func (q *queue) lost(h *histories.History, missing []absent) (most int) {
 		}
 	}
 	end := func(m absent) int32 {
-		if m.empty == noOp {
+		if m.empty == model.NoOp {
 			return histories.Open
 		}
 		return h.Operations[m.empty].Completed
 	}
 	slices.SortStableFunc(missing, func(a, b absent) int { return cmp.Compare(end(a), end(b)) })
 	for n, m := range missing {
-		if end(m) > q.drained || m.empty == noOp {
+		if end(m) > q.drained || m.empty == model.NoOp {
 			break
 		}
 		takers, _ := slices.BinarySearchFunc(q.unknown, end(m), func(u, at int32) int { return cmp.Compare(h.Operations[u].Invoked, at) })
@@ -271,14 +272,14 @@ func overtaken(h *histories.History, passed []transit, tell func(late, early tra
 	slices.SortFunc(passed, func(a, b transit) int {
 		return cmp.Compare(h.Operations[a.took].Invoked, h.Operations[b.took].Invoked)
 	})
-	newest, next := transit{noOp, noOp}, 0 // the one enqueued last among those taken so far
+	newest, next := transit{model.NoOp, model.NoOp}, 0 // the one enqueued last among those taken so far
 	for _, m := range passed {
 		for ; next < len(byEnd) && h.Operations[byEnd[next].took].Completed < h.Operations[m.took].Invoked; next++ {
-			if newest.put == noOp || h.Operations[byEnd[next].put].Invoked > h.Operations[newest.put].Invoked {
+			if newest.put == model.NoOp || h.Operations[byEnd[next].put].Invoked > h.Operations[newest.put].Invoked {
 				newest = byEnd[next]
 			}
 		}
-		if newest.put != noOp && h.Operations[m.put].Completed < h.Operations[newest.put].Invoked {
+		if newest.put != model.NoOp && h.Operations[m.put].Completed < h.Operations[newest.put].Invoked {
 			tell(m, newest)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/checker/logs"
@@ -183,7 +184,7 @@ func queueLevels(h *histories.History) map[Level]Answer {
 			} else if open {
 				answer = Undecided
 			}
-			if answer.rank() < best[l].rank() {
+			if level.Answer(answer).Rank() < level.Answer(best[l]).Rank() {
 				best[l] = answer
 			}
 		}
@@ -272,7 +273,7 @@ func TestMessageQueuesAgainstTheirDefinition(t *testing.T) {
 			t.Fatal(err)
 		}
 		delivered := slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
-			return op.Result != nilDatum && h.Data.Unpack(op.Result) != histories.List()
+			return op.Result != model.NilDatum && h.Data.Unpack(op.Result) != histories.List()
 		})
 		for l, a := range want {
 			if a == Holds && l != None && !delivered {

@@ -2,25 +2,27 @@ package checker
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
-// Package logs checks the messages of logs. This file turns its findings into a verdict.
+// Package logs checks the messages of logs. This file turns its results into findings.
 
 // account records what became of the messages of a history.
 type account struct {
 	sent, polled int // how many different ones were acknowledged, and came to anybody
-	anomalies    []Anomaly
-	counts       map[Kind]int
+	anomalies    []foundAnomaly
+	counts       map[level.Kind]int
 	// unplaced is how many messages were delivered without an offset, in a system that
 	// has offsets.
 	unplaced int
@@ -29,34 +31,28 @@ type account struct {
 	half int
 }
 
-func (c *check) judgeLogs(_ context.Context, promise Level) (*Verdict, error) {
-	return c.judgeMessages(promise, c.followLogs)
-}
-
-func (c *check) judgeQueues(_ context.Context, promise Level) (*Verdict, error) {
-	return c.judgeMessages(promise, c.followQueues)
-}
-
-// judgeMessages is judgeWhole for messages that are sent to and taken from logs or
-// queues.
-func (c *check) judgeMessages(promise Level, follow func(*Verdict) (*account, error)) (*Verdict, error) {
-	v := newEvidence(c.model.name, promise, EngineFast)
-	v.warnOfHistory(c.h)
-	found, err := follow(v)
+// judgeMessages checks the messages that are sent to and taken from logs or queues.
+func (c *check) judgeMessages(promise level.Level) (*findings, error) {
+	follow := (*check).followQueues
+	if c.model == modelLog {
+		follow = (*check).followLogs
+	}
+	v := newFindings(promise, linear.EngineFast)
+	found, err := follow(c, v)
 	if err != nil {
 		return nil, err
 	}
-	if sends := slices.ContainsFunc(c.h.Operations, c.sends); !sends || v.Reads == 0 || found.sent+found.polled == 0 {
-		return nil, fmt.Errorf("%w: %d messages were acknowledged and %d delivered, so there is nothing to compare", ErrNothingChecked, found.sent, found.polled)
+	if sends := slices.ContainsFunc(c.h.Operations, func(op histories.Operation) bool { return c.sends(op) }); !sends || v.Reads == 0 || found.sent+found.polled == 0 {
+		return nil, fmt.Errorf("%w: %d messages were acknowledged and %d delivered, so there is nothing to compare", errNothingChecked, found.sent, found.polled)
 	}
-	v.Anomalies, v.AnomalyCounts = append([]Anomaly{}, found.anomalies...), found.counts
-	slices.SortStableFunc(v.Anomalies, func(a, b Anomaly) int { return a.Kind.Graver(b.Kind) })
-	if found.polled == 0 && !slices.ContainsFunc(v.Anomalies, func(a Anomaly) bool { return a.Kind.Breaks(ExactlyOnce) }) {
-		return nil, fmt.Errorf("%w: no message was delivered, so there is nothing to compare; have consumers read up to the end", ErrNothingChecked)
+	v.Anomalies, v.AnomalyCounts = append([]foundAnomaly{}, found.anomalies...), found.counts
+	slices.SortStableFunc(v.Anomalies, func(a, b foundAnomaly) int { return a.Kind.Graver(b.Kind) })
+	if found.polled == 0 && !slices.ContainsFunc(v.Anomalies, func(a foundAnomaly) bool { return a.Kind.Breaks(level.ExactlyOnce) }) {
+		return nil, fmt.Errorf("%w: no message was delivered, so there is nothing to compare; have consumers read up to the end", errNothingChecked)
 	}
-	v.Anomalies = slices.DeleteFunc(v.Anomalies, func(a Anomaly) bool { return c.allows(a.Kind) })
+	v.Anomalies = slices.DeleteFunc(v.Anomalies, func(a foundAnomaly) bool { return c.allows(a.Kind) })
 	open := ""
-	switch unseen := found.counts[Kind(logs.Unseen)]; {
+	switch unseen := found.counts[level.Kind(logs.Unseen)]; {
 	case found.polled == 0:
 		open = "no message was delivered"
 	case found.unplaced > 0:
@@ -66,21 +62,22 @@ func (c *check) judgeMessages(promise Level, follow func(*Verdict) (*account, er
 	case found.half > 0:
 		open = were(found.half, "message") + " delivered to nobody before the history ended, unlike others of the same transaction; have consumers read up to the end"
 	}
-	for _, l := range OfMessages.levels() {
-		breaks := func(a Anomaly) bool { return a.Kind.Breaks(l) }
+	for _, l := range level.OfMessages.Levels() {
+		breaks := func(a foundAnomaly) bool { return a.Kind.Breaks(l) }
 		switch {
-		case l == None:
+		case l == level.None:
 		case slices.ContainsFunc(v.Anomalies, breaks):
-			v.Levels[l] = Violated
-		case found.polled == 0, found.unplaced > 0, found.counts[Kind(logs.Unseen)] > 0 && l.Implies(AtLeastOnce), found.half > 0 && l.Implies(ExactlyOnce): // undelivered: may be lost
-			v.Levels[l] = Undecided
+			v.Levels[l] = level.Violated
+		case found.polled == 0, found.unplaced > 0, found.counts[level.Kind(logs.Unseen)] > 0 && l.Implies(level.AtLeastOnce), found.half > 0 && l.Implies(level.ExactlyOnce): // undelivered: may be lost
+			v.Levels[l] = level.Undecided
 		default:
-			v.Levels[l] = Holds
+			v.Levels[l] = level.Holds
 		}
 	}
 	v.MayHide = open != "" && v.breaksAnyLevel()
-	describe := func(v *Verdict) string { return messageSentence(v, open, found.sent) }
-	return conclude(findings{evidence: v, describe: describe}), nil
+	v.WhyUndecided = open
+	v.Summary = "nothing is wrong with any of " + english.Count(found.sent, "acknowledged message")
+	return v, nil
 }
 
 // sends reports whether an operation sends messages, or tried to.
@@ -89,7 +86,7 @@ func (c *check) sends(op histories.Operation) bool {
 }
 
 // followLogs checks messages in logs.
-func (c *check) followLogs(v *Verdict) (*account, error) {
+func (c *check) followLogs(v *findings) (*account, error) {
 	if err := c.countMessages(v); err != nil {
 		return nil, err
 	}
@@ -97,9 +94,9 @@ func (c *check) followLogs(v *Verdict) (*account, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &account{sent: found.Sent, polled: found.Polled, unplaced: found.Unplaced, half: found.Half, counts: map[Kind]int{}}
+	a := &account{sent: found.Sent, polled: found.Polled, unplaced: found.Unplaced, half: found.Half, counts: map[level.Kind]int{}}
 	for kind, n := range found.Counts {
-		a.counts[Kind(kind)] = n
+		a.counts[level.Kind(kind)] = n
 	}
 	x := &messenger{explainer{h: c.h, faults: c.faults}}
 	for i := range found.Anomalies {
@@ -109,12 +106,12 @@ func (c *check) followLogs(v *Verdict) (*account, error) {
 }
 
 // countMessages fills in how much was checked.
-func (c *check) countMessages(v *Verdict) error {
+func (c *check) countMessages(v *findings) error {
 	for i := range c.h.Operations {
 		op := &c.h.Operations[i]
 		x := cmp.Or(op.Result, op.Argument)
 		if _, _, ok := c.h.Data.Steps(x); !ok {
-			if op.F.HasSteps() && x != nilDatum {
+			if op.F.HasSteps() && x != model.NilDatum {
 				return fmt.Errorf("event %d: expected a list of steps [:send log [offset message]] and [:poll {log [[offset message] …]}], found %s",
 					op.Invoked, c.h.Label(c.h.Data.Unpack(x)))
 			}
@@ -136,10 +133,10 @@ func (c *check) countMessages(v *Verdict) error {
 // messenger describes in words what happened to messages.
 type messenger struct{ explainer }
 
-func (x *messenger) anomaly(found *logs.Anomaly) Anomaly {
+func (x *messenger) anomaly(found *logs.Anomaly) foundAnomaly {
 	m := found.Messages
 	all := slices.Concat(m, found.Support)
-	a := Anomaly{Kind: Kind(found.Kind), Witness: x.rows(all)}
+	a := foundAnomaly{Kind: level.Kind(found.Kind), Witness: x.rows(all)}
 	log := x.h.Data.StepKeys()[x.h.Data.Step(m[0].Step).Key]
 	a.Key = x.h.KeyLabel(x.h.Data.Unpack(log))
 	a.Node = x.h.Nodes[x.h.Operations[m[len(m)-1].Op].Node]
@@ -224,12 +221,12 @@ func (x *messenger) placeOfSecond(messages []logs.Message) string {
 }
 
 // pollLinks returns the steps of a cycle of transactions, given its polls and the sends of their messages.
-func (x *messenger) pollLinks(polls, sends []logs.Message) (links []Link) {
+func (x *messenger) pollLinks(polls, sends []logs.Message) (links []foundLink) {
 	rows := inOrderOfRows(slices.Concat(polls, sends))
 	for n, poll := range slices.Backward(polls) {
 		step := x.h.Data.Step(poll.Step)
 		log := x.h.Data.Unpack(x.h.Data.StepKeys()[step.Key])
-		links = append(links, Link{
+		links = append(links, foundLink{
 			From: slices.Index(rows, sends[n]), To: slices.Index(rows, poll), Key: log, Label: "was polled by",
 			Text: fmt.Sprintf("the transaction of event %d sent %s to log %s, which that of event %d polled",
 				x.h.Operations[sends[n].Op].Invoked, x.h.Label(x.h.Data.Unpack(step.Value)), x.h.KeyLabel(log), x.h.Operations[poll.Op].Invoked),
@@ -332,8 +329,8 @@ func inOrderOfRows(messages []logs.Message) []logs.Message {
 
 // rows returns the messages of a proof, one row for each that an operation sent or
 // polled.
-func (x *messenger) rows(messages []logs.Message) []Witness {
-	var rows []Witness
+func (x *messenger) rows(messages []logs.Message) []foundWitness {
+	var rows []foundWitness
 	for _, m := range inOrderOfRows(messages) {
 		step := x.h.Data.Step(m.Step)
 		w := x.frame(&x.h.Operations[m.Op])

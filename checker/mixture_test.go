@@ -18,7 +18,7 @@ import (
 // eachMixture makes random histories of every mixture of what can be missing:
 // versions, nodes, outcomes, different values.
 func eachMixture(t *testing.T, stream uint64, do func(seed int, events []histories.Event, log *histories.Log)) {
-	for seed := range 4 * fuzzHistories(t) {
+	for seed := range 4 * modeltest.Histories(t) {
 		r := rand.New(rand.NewPCG(uint64(seed), stream))
 		m := reference.RandomMixture(r)
 		events, log := m.Events(r)
@@ -149,7 +149,7 @@ func TestEveryEngineAgreesOnEveryMixture(t *testing.T) {
 // nothing but the models.
 func TestEnginesAgreeOnLongMixtures(t *testing.T) {
 	answers := map[Answer]int{}
-	for seed := range fuzzHistories(t) / 4 {
+	for seed := range modeltest.Histories(t) / 4 {
 		r := rand.New(rand.NewPCG(uint64(seed), 46))
 		m := reference.RandomMixture(r)
 		m.Keys, m.Paths, m.Operations, m.Wrong, m.Unknown = 1, 1, 12+r.IntN(20), m.Wrong/8, m.Unknown/5

@@ -1,9 +1,11 @@
 package checker
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
@@ -13,6 +15,71 @@ import (
 // history is a separate object. The zero Model means the one that the functions in the
 // history suggest. To define your own model, see NewModel.
 type Model struct{ d *descriptor }
+
+// The built-in models.
+var (
+	// Register is a value that clients read and write.
+	Register = Model{modelRegister}
+	// CASRegister is a Register that also has compare-and-set.
+	CASRegister = Model{modelCASRegister}
+	// VersionedRegister is a CASRegister in which each change increases the version by one, and a
+	// read returns the value of its version.
+	VersionedRegister = Model{modelVersionedRegister}
+	// Leadership is a Register for each partition or similar, whose value is its leader and whose
+	// version is the epoch.
+	Leadership = Model{modelLeadership}
+	// Mutex is a lock that clients acquire and release.
+	Mutex = Model{modelMutex}
+	// Counter is a sum that clients add to and read. Amounts may be negative.
+	Counter = Model{modelCounter}
+	// Set is a set to which clients add elements. A read returns all of them.
+	Set = Model{modelSet}
+	// Queue is a queue in which a dequeue returns the oldest element.
+	Queue = Model{modelQueue}
+	// UnorderedQueue is a queue in which a dequeue may return any element.
+	UnorderedQueue = Model{modelUnorderedQueue}
+	// PriorityQueue is a queue of integers in which a dequeue returns the smallest.
+	PriorityQueue = Model{modelPriorityQueue}
+	// Stack is a collection in which a pop or a dequeue returns the newest element.
+	Stack = Model{modelStack}
+	// KeyValue is the value of a key that can be read, written, deleted and appended to:
+	// strings to strings, and elements to lists. A cas works as on a register. A history
+	// without appends gets all checks of a register, and a delete counts as a write of nil.
+	KeyValue = Model{modelKeyValue}
+	// Registers is all keys of a store together. An operation is a txn: a list of reads
+	// [:r key value] and writes [:w key value] that take effect at one moment.
+	Registers = Model{modelRegisters}
+	// FencedLock is a lock that its holder can lose, as when a lease expires. Each acquire
+	// returns a token, an integer greater than all before, so that a store can reject
+	// earlier holders of the lock. To check whether two clients ever held it at once, use
+	// Mutex.
+	FencedLock = Model{modelFencedLock}
+	// AckQueue is a queue that removes a message once it is acknowledged. Until then it
+	// may deliver the message again. The order of messages does not matter.
+	AckQueue = Model{modelAckQueue}
+	// Bank is a set of accounts between which money is moved: a transfer {:from a :to b
+	// :amount n}, and a read of all balances, as in Jepsen's bank workload. So the total
+	// never changes. An account cannot go below 0. If no initial balances are given, the
+	// first read and the transfers before it show them.
+	Bank = Model{modelBank}
+	// ListAppend is lists to which transactions append.
+	ListAppend = Model{modelListAppend}
+	// RWRegister is registers that transactions write; no value is written to a key twice.
+	RWRegister = Model{modelRWRegister}
+	// Log is logs that clients send messages to and poll them from.
+	Log = Model{modelLog}
+	// MessageQueue is queues that deliver each message to one consumer, in any order.
+	MessageQueue = Model{modelMessageQueue}
+	// UniqueIDs hands out ids: each generate returns one that no other returned. The initial
+	// value lists the ids that are already taken.
+	UniqueIDs = Model{modelUniqueIDs}
+	// Coordination is a service like ZooKeeper: folders of nodes, with sessions, watches and an
+	// election.
+	Coordination = Model{modelCoordination}
+)
+
+// Models lists the built-in models.
+func Models() []Model { return convertAll(models, func(d *descriptor) Model { return Model{d} }) }
 
 // ParseModel returns the model with the given name; "" means the zero Model.
 func ParseModel(name string) (Model, error) {
@@ -30,19 +97,19 @@ func ParseModel(name string) (Model, error) {
 func (m Model) String() string { return m.described().name }
 
 // Subject returns what the model is about, which determines its levels.
-func (m Model) Subject() Subject { return m.described().subject }
+func (m Model) Subject() Subject { return Subject(m.described().subject) }
 
 // IsRegister reports whether each key holds one written value, so that reads can be stale by a
 // number of versions.
 func (m Model) IsRegister() bool { return m.described().object.Register }
 
 // described returns the descriptor. The zero Model may turn out to be any object.
-func (m Model) described() *descriptor {
-	if m.d == nil {
-		return &descriptor{object: &model.Model{}, subject: OfObjects, hasCausalLevels: true, newFinalReadCheck: checkFinalRegister}
-	}
-	return m.d
-}
+func (m Model) described() *descriptor { return cmp.Or(m.d, unspecifiedModel) }
+
+// Ask returns an error if histories of the model cannot be checked against a level, which
+// may be about something else. KeyValue has the levels of a register, of which Check refuses
+// those that are only checked on request if the history has appends.
+func (m Model) Ask(l Level) error { return m.described().validateLevel(level.Level(l)) }
 
 // Definition defines an object: what its operations do when they come one at a time. S is
 // its state; two states are the same if they are ==.
@@ -83,5 +150,5 @@ func NewModel[S comparable](d Definition[S]) Model {
 	if d.Refuse != nil {
 		own.Refuse = func(op model.Op) error { return d.Refuse(Op(op)) }
 	}
-	return Model{objectModel(&model.Model{Name: d.Name, Own: own, HiddenReads: true}, descriptor{isUserDefined: true})}
+	return Model{userDefinedModel(&model.Model{Name: d.Name, Own: own, HiddenReads: true})}
 }

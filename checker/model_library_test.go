@@ -15,9 +15,9 @@ import (
 func TestRulesOfTheLibraryGiveTheLevelsOfTheSearches(t *testing.T) {
 	for _, m := range []Model{Counter, KeyValue} {
 		phantoms := 0
-		for seed := range fuzzHistories(t) {
+		for seed := range modeltest.Histories(t) {
 			r := rand.New(rand.NewPCG(uint64(seed), 79))
-			g := modeltest.Game{Model: m.d.object, Clients: 1 + r.IntN(4), Operations: 3 + r.IntN(9), Unknown: 0.1, Variant: r.IntN(2) == 0, Wrong: 2}
+			g := modeltest.Game{Model: objectOf(m), Clients: 1 + r.IntN(4), Operations: 3 + r.IntN(9), Unknown: 0.1, Variant: r.IntN(2) == 0, Wrong: 2}
 			if m == Counter {
 				g.Values = 4
 			}
@@ -40,7 +40,7 @@ func TestRulesOfTheLibraryGiveTheLevelsOfTheSearches(t *testing.T) {
 			}
 			phantoms += got.AnomalyCounts[KindPhantom]
 		}
-		if fuzzHistories(t) >= 200 && phantoms == 0 {
+		if modeltest.Histories(t) >= 200 && phantoms == 0 {
 			t.Errorf("%s: no read was invented, so the agreement says little", m)
 		}
 	}

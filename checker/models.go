@@ -2,9 +2,8 @@ package checker
 
 import (
 	"cmp"
-	"context"
-	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
@@ -14,103 +13,71 @@ import (
 // This file lists the models. A model says what the system stores, such as registers or queues, and
 // its descriptor has everything that the checks need to know about it. Other code reads the
 // descriptor instead of comparing models, so a new model is mostly a new entry here. choose.go
-// selects a model for a history.
+// selects a model for a history, and descriptor.go explains the fields.
 //
 // Most models are about objects: each key is a separate object, such as a register, and is checked
 // alone. The others are about transactions, messages or coordination, and their histories are
 // checked as a whole. A level is a consistency guarantee, such as Linearizable or Eventual. Final
 // reads are the reads after all faults are healed and the system has settled.
 
-// The built-in models.
+// The built-in models. Package checker defines each for its users.
 var (
-	// Register is a value that clients read and write.
-	Register = Model{objectModel(model.Register, registerDefaults)}
-	// CASRegister is a Register that also has compare-and-set.
-	CASRegister = Model{objectModel(model.CASRegister, registerDefaults)}
-	// VersionedRegister is a CASRegister in which each change increases the version by one, and a
-	// read returns the value of its version.
-	VersionedRegister = Model{objectModel(model.VersionedRegister, registerDefaults)}
-	// Leadership is a Register for each partition or similar, whose value is its leader and whose
-	// version is the epoch.
-	Leadership = Model{objectModel(model.Register, descriptor{
+	modelRegister          = objectModel(model.Register, registerDefaults)
+	modelCASRegister       = objectModel(model.CASRegister, registerDefaults)
+	modelVersionedRegister = objectModel(model.VersionedRegister, registerDefaults)
+	modelLeadership        = objectModel(model.Register, descriptor{
 		name:              "leadership",
 		valuesAreLeaders:  true,
 		hasCausalLevels:   true,
 		newFinalReadCheck: checkFinalRegister,
-	})}
-	// Mutex is a lock that clients acquire and release.
-	Mutex = Model{objectModel(model.Mutex, descriptor{errIfAmbiguous: errIfTokensFall})}
-	// Counter is a sum that clients add to and read. Amounts may be negative.
-	Counter = Model{objectModel(model.Counter, descriptor{
+	})
+	modelMutex   = objectModel(model.Mutex, descriptor{errIfAmbiguous: errIfTokensFall})
+	modelCounter = objectModel(model.Counter, descriptor{
 		values:            written.Counters,
-		growth:            counterGrowth{},
+		onlyAdds:          true,
 		newFinalReadCheck: checkFinalCounter,
 		withSums:          objectModel(model.CounterWithSums, descriptor{values: written.Counters, newFinalReadCheck: checkFinalCounter}),
-	})}
-	// Set is a set to which clients add elements. A read returns all of them.
-	Set = Model{objectModel(model.Set, descriptor{
+	})
+	modelSet = objectModel(model.Set, descriptor{
 		values:            written.Sets,
-		growth:            setGrowth{},
+		onlyAdds:          true,
 		collectsElements:  true,
 		newFinalReadCheck: checkFinalSet,
-		invariant:         (*judgement).followSetElements,
-		removeAllowed:     (*check).forgetLostElements,
-	})}
-	// Queue is a queue in which a dequeue returns the oldest element.
-	Queue = Model{objectModel(model.Queue, descriptor{unordered: objectModel(model.UnorderedQueue, descriptor{})})}
-	// UnorderedQueue is a queue in which a dequeue may return any element.
-	UnorderedQueue = Model{objectModel(model.UnorderedQueue, descriptor{})}
-	// PriorityQueue is a queue of integers in which a dequeue returns the smallest.
-	PriorityQueue = Model{objectModel(model.PriorityQueue, descriptor{})}
-	// Stack is a collection in which a pop or a dequeue returns the newest element.
-	Stack = Model{objectModel(model.Stack, descriptor{})}
-	// KeyValue is the value of a key that can be read, written, deleted and appended to:
-	// strings to strings, and elements to lists. A cas works as on a register. A history
-	// without appends gets all checks of a register, and a delete counts as a write of nil.
-	KeyValue = Model{objectModel(model.KeyValue, descriptor{values: written.Registers, hasStaleValues: true, mayBeZero: true, withoutAppends: objectModel(model.KeyValueRegister, registerDefaults)})}
-	// Registers is all keys of a store together. An operation is a txn: a list of reads
-	// [:r key value] and writes [:w key value] that take effect at one moment.
-	Registers = Model{objectModel(model.Registers, descriptor{values: written.Registers, firstState: guessInitialMapOfRegisters, hasCausalLevels: true})}
-	// FencedLock is a lock that its holder can lose, as when a lease expires. Each acquire
-	// returns a token, an integer greater than all before, so that a store can reject
-	// earlier holders of the lock. To check whether two clients ever held it at once, use
-	// Mutex.
-	FencedLock = Model{objectModel(model.FencedLock, descriptor{})}
-	// AckQueue is a queue that removes a message once it is acknowledged. Until then it
-	// may deliver the message again. The order of messages does not matter.
-	AckQueue = Model{objectModel(model.AckQueue, descriptor{})}
-	// Bank is a set of accounts between which money is moved: a transfer {:from a :to b
-	// :amount n}, and a read of all balances, as in Jepsen's bank workload. So the total
-	// never changes. An account cannot go below 0. If no initial balances are given, the
-	// first read and the transfers before it show them.
-	Bank = Model{objectModel(model.Bank, descriptor{invariant: (*judgement).findImpossibleBalances})}
-	// ListAppend is lists to which transactions append.
-	ListAppend = Model{withElements(wholeHistoryModel("list-append", OfTransactions, (*check).judgeLists, nil, functions.Txn))}
-	// RWRegister is registers that transactions write; no value is written to a key twice.
-	RWRegister = Model{withVersions(wholeHistoryModel("rw-register", OfTransactions, (*check).judgeRegisters, Registers.d, functions.Txn))}
-	// Log is logs that clients send messages to and poll them from.
-	Log = Model{withOffsets(wholeHistoryModel("log", OfMessages, (*check).judgeLogs, nil,
-		functions.Send, functions.Batch, functions.Poll, functions.Txn, functions.Assign, functions.Subscribe, functions.Crash, functions.DebugTopicPartitions))}
-	// MessageQueue is queues that deliver each message to one consumer, in any order.
-	MessageQueue = Model{wholeHistoryModel("message-queue", OfMessages, (*check).judgeQueues, nil,
-		functions.Enqueue, functions.Dequeue, functions.Drain, functions.Ack)}
-	// UniqueIDs hands out ids: each generate returns one that no other returned. The initial
-	// value lists the ids that are already taken.
-	UniqueIDs = Model{objectModel(model.UniqueIDs, descriptor{})}
-	// Coordination is a service like ZooKeeper: folders of nodes, with sessions, watches and an
-	// election.
-	Coordination = Model{wholeHistoryModel("coordination", OfCoordination, (*check).checkCoordination, nil,
-		functions.Create, functions.Delete, functions.Elect, functions.Read, functions.Close)}
+	})
+	modelQueue          = objectModel(model.Queue, descriptor{unordered: objectModel(model.UnorderedQueue, descriptor{})})
+	modelUnorderedQueue = objectModel(model.UnorderedQueue, descriptor{})
+	modelPriorityQueue  = objectModel(model.PriorityQueue, descriptor{})
+	modelStack          = objectModel(model.Stack, descriptor{})
+	modelKeyValue       = objectModel(model.KeyValue, descriptor{values: written.Registers, hasStaleValues: true, mayBeZero: true, withoutAppends: objectModel(model.KeyValueRegister, registerDefaults)})
+	modelRegisters      = objectModel(model.Registers, descriptor{values: written.Registers, firstState: guessInitialMapOfRegisters, hasCausalLevels: true})
+	modelFencedLock     = objectModel(model.FencedLock, descriptor{})
+	modelAckQueue       = objectModel(model.AckQueue, descriptor{})
+	modelBank           = objectModel(model.Bank, descriptor{})
+	modelListAppend     = withElements(wholeHistoryModel("list-append", level.OfTransactions, nil, functions.Txn))
+	modelRWRegister     = withVersions(wholeHistoryModel("rw-register", level.OfTransactions, modelRegisters, functions.Txn))
+	modelLog            = withOffsets(wholeHistoryModel("log", level.OfMessages, nil,
+		functions.Send, functions.Batch, functions.Poll, functions.Txn, functions.Assign, functions.Subscribe, functions.Crash, functions.DebugTopicPartitions))
+	modelMessageQueue = wholeHistoryModel("message-queue", level.OfMessages, nil,
+		functions.Enqueue, functions.Dequeue, functions.Drain, functions.Ack)
+	modelUniqueIDs    = objectModel(model.UniqueIDs, descriptor{})
+	modelCoordination = wholeHistoryModel("coordination", level.OfCoordination, nil,
+		functions.Create, functions.Delete, functions.Elect, functions.Read, functions.Close)
 )
 
-var models = []Model{
-	Register, CASRegister, VersionedRegister, Leadership, Mutex, Counter, Set,
-	Queue, UnorderedQueue, PriorityQueue, Stack,
-	KeyValue, Registers, FencedLock, AckQueue, Bank, ListAppend, RWRegister, Log, MessageQueue, UniqueIDs, Coordination,
+// models lists the built-in models.
+var models = []*descriptor{
+	modelRegister, modelCASRegister, modelVersionedRegister, modelLeadership, modelMutex, modelCounter, modelSet,
+	modelQueue, modelUnorderedQueue, modelPriorityQueue, modelStack,
+	modelKeyValue, modelRegisters, modelFencedLock, modelAckQueue, modelBank, modelListAppend, modelRWRegister, modelLog, modelMessageQueue, modelUniqueIDs, modelCoordination,
 }
 
-// Models lists the built-in models.
-func Models() []Model { return slices.Clone(models) }
+// unspecifiedModel stands for a model that has not been chosen yet. It may turn out to be any object.
+var unspecifiedModel = &descriptor{object: &model.Model{}, subject: level.OfObjects, hasCausalLevels: true, newFinalReadCheck: checkFinalRegister}
+
+// userDefinedModel returns the descriptor of an object that a user has defined.
+func userDefinedModel(object *model.Model) *descriptor {
+	return objectModel(object, descriptor{isUserDefined: true})
+}
 
 // registerDefaults has the fields that the register models share.
 var registerDefaults = descriptor{mayBeZero: true, hasCausalLevels: true, newFinalReadCheck: checkFinalRegister}
@@ -137,18 +104,17 @@ func withVersions(d *descriptor) *descriptor {
 // objectModel completes the descriptor of a model in which every key is a separate object.
 func objectModel(object *model.Model, d descriptor) *descriptor {
 	d.name = cmp.Or(d.name, object.Name)
-	d.subject = OfObjects
+	d.subject = level.OfObjects
 	d.object = object
-	d.judge = (*check).objects
 	return &d
 }
 
 // wholeHistoryModel returns the descriptor of a model whose keys cannot be checked separately. allowed
 // lists the functions that its histories may have. For fallback, which may be nil, see descriptor.
-func wholeHistoryModel(name string, subject Subject, judge func(*check, context.Context, Level) (*Verdict, error), fallback *descriptor, allowed ...functions.Function) *descriptor {
+func wholeHistoryModel(name string, subject level.Subject, fallback *descriptor, allowed ...functions.Function) *descriptor {
 	return &descriptor{
-		name: name, subject: subject, object: &model.Model{Name: name}, judge: (*check).judgeAsWhole,
-		functions: functions.Names(allowed...), judgeWhole: judge, fallback: fallback,
+		name: name, subject: subject, object: &model.Model{Name: name},
+		functions: functions.Names(allowed...), fallback: fallback,
 	}
 }
 
@@ -158,7 +124,7 @@ func wholeHistoryModel(name string, subject Subject, judge func(*check, context.
 // harmless. Only the user knows which. A number that is always the same is not taken for a token.
 func errIfTokensFall(h *histories.History) error {
 	last := make([]*histories.Operation, len(h.Keys))
-	firstNotIncreasing := noOp
+	firstNotIncreasing := model.NoOp
 	doTokensDiffer := false
 	for i := range h.Operations {
 		op := &h.Operations[i]
@@ -170,13 +136,13 @@ func errIfTokensFall(h *histories.History) error {
 		if previous := last[op.Key]; previous != nil {
 			previousToken, _ := h.Data.Unpack(previous.Result).AsInt()
 			doTokensDiffer = doTokensDiffer || previousToken != token
-			if firstNotIncreasing == noOp && token <= previousToken && previous.Precedes(op) {
+			if firstNotIncreasing == model.NoOp && token <= previousToken && previous.Precedes(op) {
 				firstNotIncreasing = int32(i)
 			}
 		}
 		last[op.Key] = op
 	}
-	if !doTokensDiffer || firstNotIncreasing == noOp {
+	if !doTokensDiffer || firstNotIncreasing == model.NoOp {
 		return nil
 	}
 	return model.Malformed(h, firstNotIncreasing, "returned a number that is not above the one before; set --model fenced-lock if these are tokens, or else --model mutex")
@@ -193,7 +159,7 @@ func guessInitialMapOfRegisters(h *histories.History) histories.Value {
 		from, to, _ := h.Data.Steps(h.Operations[i].Result)
 		for n := from; n < to; n++ {
 			step := h.Data.Step(n)
-			if !wasUsed[step.Key] && step.Kind == histories.StepRead && step.Value != nilDatum {
+			if !wasUsed[step.Key] && step.Kind == histories.StepRead && step.Value != model.NilDatum {
 				pairs = append(pairs, histories.Pair{Key: h.Data.Unpack(h.Data.StepKeys()[step.Key]), Value: h.Data.Unpack(step.Value)})
 			}
 			wasUsed[step.Key] = true

@@ -18,20 +18,20 @@ type Code = histories.Code
 // and docs/reference/verdict-json.md explains all codes.
 const (
 	CodeOther             Code = "other"
-	CodeInternalError     Code = "internal-error"
-	CodeNotMeasured       Code = "staleness-not-measured"
-	CodeOpenOrder         Code = "order-open"
+	CodeInternalError     Code = codeInternalError
+	CodeNotMeasured       Code = codeNotMeasured
+	CodeOpenOrder         Code = codeOpenOrder
 	CodeOpenClass         Code = "class-open"
-	CodeBoundUndecided    Code = "bound-undecided"
-	CodeNoWrite           Code = "no-write"
+	CodeBoundUndecided    Code = codeBoundUndecided
+	CodeNoWrite           Code = codeNoWrite
 	CodeNoOverlap         Code = "no-overlap"
 	CodeNoClients         Code = "no-clients"
 	CodeNoNodes           Code = "no-nodes"
-	CodeClientsOverlap    Code = "clients-overlap"
+	CodeClientsOverlap    Code = codeClientsOverlap
 	CodeManyPaths         Code = "many-paths"
-	CodeSkew              Code = "skew"
-	CodeLateWrite         Code = "late-write"
-	CodeVersionsUnused    Code = "versions-unused"
+	CodeSkew              Code = codeSkew
+	CodeLateWrite         Code = codeLateWrite
+	CodeVersionsUnused    Code = codeVersionsUnused
 	CodeInitialUnused     Code = "initial-unused"
 	CodeTryInitial        Code = "try-initial"
 	CodeChangedType       Code = "changed-type"
@@ -40,9 +40,9 @@ const (
 	CodeAssumed           Code = "assumed"
 	CodeUnrecorded        Code = "unrecorded"
 	CodeFilesUnread       Code = "files-unread"
-	CodeNoFinalReads      Code = "no-final-reads"
+	CodeNoFinalReads      Code = codeNoFinalReads
 	CodeDeposedController Code = "deposed-controller"
-	CodeMaybeLost         Code = "maybe-lost"
+	CodeMaybeLost         Code = codeMaybeLost
 	CodeRolledBack        Code = "rolled-back"
 	CodeLostAsFailed      Code = "lost-as-failed"
 	CodeLastLists         Code = "last-lists"
@@ -120,12 +120,20 @@ func (v *Verdict) Warns(code Code) bool {
 	return slices.ContainsFunc(v.Notes, func(n Note) bool { return n.Code == code })
 }
 
-// warnOfHistory adds the warnings that arose when the history was read.
-func (v *Verdict) warnOfHistory(h *histories.History) {
-	for _, n := range former.Notes(h.Warnings, h.Notes) { // a caller may have added warnings without a code
+func (v *Verdict) warnOfAll(notes []Note) {
+	for _, n := range notes {
 		v.Warn(n.Code, n.Text)
 	}
-	v.warnOfUncheckedWork(h)
+}
+
+// warningsOfHistory returns the warnings that arose when the history was read. It also warns if the history has
+// both operations and "works" events. It is then not checked as an election, so these events are ignored.
+func warningsOfHistory(h *histories.History) []Note {
+	notes := former.Notes(h.Warnings, h.Notes) // a caller may have added warnings without a code
+	if hasUncheckedWork(h) {
+		return append(slices.Clip(notes), Note{Code: CodeUncheckedWork, Text: uncheckedWorkText})
+	}
+	return notes
 }
 
 // addCodes fills in Notes and Doubts of a verdict that was stored by a release without codes. v may

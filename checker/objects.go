@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
@@ -25,9 +26,9 @@ import (
 // old read must obey: for example, the balances of a bank always add up to the same total.
 func (j *judgement) judgeObject(ctx context.Context) {
 	j.reason = j.linear.Reason
-	for _, l := range objectLevels {
+	for _, l := range level.ObjectLevels {
 		if j.answers[l] == "" {
-			j.answers[l] = Undecided
+			j.answers[l] = level.Undecided
 		}
 	}
 	if j.linear.Answer == linear.Violated {
@@ -37,10 +38,21 @@ func (j *judgement) judgeObject(ctx context.Context) {
 	if j.model.hasStaleValues {
 		j.measureStalenessByValue(ctx)
 	}
-	if j.model.invariant != nil {
-		j.model.invariant(j, ctx)
+	if checkInvariant := j.invariant(); checkInvariant != nil {
+		checkInvariant(ctx)
 	}
 	j.applyImplications()
+}
+
+// invariant returns the check of what must be true of every state of the model, however old, or nil.
+func (j *judgement) invariant() func(context.Context) {
+	switch j.model.object {
+	case model.Set:
+		return j.followSetElements
+	case model.Bank:
+		return j.findImpossibleBalances
+	}
+	return nil
 }
 
 // judgeOrderedLag decides whether lag explains a history that is not linearizable.
@@ -53,20 +65,20 @@ func (j *judgement) judgeOrderedLag(ctx context.Context) {
 		// changes, but may only read, and so may be old. For such a model, ordered lag is violated if an
 		// operation saw a state that never existed, and is otherwise not decided here.
 		if !j.spec.Model.HiddenReads || j.recordInventedReads() {
-			j.answers[OrderedLag] = Violated
+			j.answers[level.OrderedLag] = level.Violated
 		}
 		return
 	}
-	j.answers[OrderedLag] = Violated // this stands if a read returned a state that never existed
+	j.answers[level.OrderedLag] = level.Violated // this stands if a read returned a state that never existed
 	if !j.recordInventedReads() {
 		// Search for one order of the changes that explains all reads. Reads after the given position
 		// would have to be fresh. histories.Open is later than every position, so any read may be old.
-		j.answers[OrderedLag] = j.lagOfObjects(ctx, histories.Open)
+		j.answers[level.OrderedLag] = j.lagOfObjects(ctx, histories.Open)
 	}
 	// The final reads, which clients make after the system has settled, must also be fresh.
 	j.checkFinalReads(ctx)
-	if j.model.growth != nil { // sets and counters also have rules for the levels about sessions
-		j.model.growth.judgeSessions(j)
+	if j.growth != nil { // sets and counters also have rules for the levels about sessions
+		j.growth.judgeSessions(j)
 	}
 }
 
@@ -80,7 +92,7 @@ func (j *judgement) recordInventedReads() (found bool) {
 		// rule of the model chose these operations, and has nothing to do with final reads.
 		isProvenByReadAlone := f.Final && len(f.Witness) == 1
 		if f.Invented && isProvenByReadAlone {
-			j.addFlaw(KindPhantom, noSuchState, f.Witness[0])
+			j.addFlaw(level.KindPhantom, noSuchState, f.Witness[0])
 		}
 	}
 	return found
@@ -91,32 +103,32 @@ const noSuchState = "no order of the changes so far passes through this state"
 // objectFlaw is an anomaly that has been found but not yet put into words. ops are indexes into
 // History.Operations, and the last of them shows the anomaly.
 type objectFlaw struct {
-	kind Kind
+	kind level.Kind
 	why  string
 	ops  []int32
 }
 
 // addFlaw records an anomaly, and marks the levels that it breaks as violated, unless the user
 // accepts its kind.
-func (j *judgement) addFlaw(kind Kind, why string, ops ...int32) {
+func (j *judgement) addFlaw(kind level.Kind, why string, ops ...int32) {
 	j.flaws = append(j.flaws, objectFlaw{kind, why, ops})
-	for _, l := range objectLevels {
-		if j.answers[l] != Violated && !j.allows(kind) && kind.Breaks(l) {
-			j.answers[l] = Violated
+	for _, l := range level.ObjectLevels {
+		if j.answers[l] != level.Violated && !j.allows(kind) && kind.Breaks(l) {
+			j.answers[l] = level.Violated
 		}
 	}
 }
 
 // explainObjects counts the recorded flaws in v, and describes the first few of each kind as
 // anomalies.
-func (j *judgement) explainObjects(v *Verdict) {
+func (j *judgement) explainObjects(v *findings) {
 	x := &explainer{h: j.h, faults: j.faults, gone: j.state.lostInvocations}
 	for _, f := range j.flaws {
 		if v.AnomalyCounts[f.kind]++; v.AnomalyCounts[f.kind] <= maxAnomalies {
 			i := f.ops[len(f.ops)-1]
 			op := &j.h.Operations[i]
 			shown, omittedNote := shortenProof(f.ops, i)
-			v.Anomalies = append(v.Anomalies, Anomaly{
+			v.Anomalies = append(v.Anomalies, foundAnomaly{
 				Kind: f.kind, Key: x.key(op.Key), Node: j.h.Nodes[op.Node], Text: f.why + ": " + x.text(i) + x.causeClause(i, shown...) + omittedNote, Witness: x.witness(shown...),
 			})
 		}
@@ -134,19 +146,19 @@ func (j *judgement) followSetElements(context.Context) {
 	s := accountSet(j.view, &j.spec)
 	j.set = &s
 	for _, read := range s.repeating {
-		j.addFlaw(Kind(isolation.DuplicateElements), "a read of a set returned an element twice", read)
+		j.addFlaw(level.Kind(isolation.DuplicateElements), "a read of a set returned an element twice", read)
 	}
 	// A missing element is either lost or held back by a stuck node. The user may accept both.
-	if len(s.lost) == 0 || (j.allows(KindStuck) && j.allows(KindLost)) {
+	if len(s.lost) == 0 || (j.allows(level.KindStuck) && j.allows(level.KindLost)) {
 		return
 	}
 	final := recorded.FinalReads(j.h)
 	if slices.ContainsFunc(s.lost, func(e element) bool { return j.h.Operations[e.lastAbsent].Invoked > final }) {
-		j.answers[OrderedLag] = Violated
+		j.answers[level.OrderedLag] = level.Violated
 	}
 	for l, a := range j.answers {
-		if a == Holds && l != None {
-			j.answers[l] = Undecided
+		if a == level.Holds && l != level.None {
+			j.answers[l] = level.Undecided
 			j.reason = were(len(s.lost), "element") + " missing in the last read, lost or only late; record the event final-reads, and read again after it"
 		}
 	}
@@ -170,15 +182,19 @@ func (j *judgement) findImpossibleBalances(ctx context.Context) {
 			}
 			switch all, _ := model.Balances(j.h.Data.Unpack(op.Result)); {
 			case model.Overdrawn(all):
-				j.addFlaw(KindPhantom, "a balance is negative", i)
+				j.addFlaw(level.KindPhantom, "a balance is negative", i)
 			case !hasFirst:
 				first = all
 				hasFirst = true
 				proof = []int32{i}
 			case model.Total(all) != model.Total(first):
-				j.addFlaw(KindPhantom, fmt.Sprintf("the balances add up to %d, and at first to %d", model.Total(all), model.Total(first)), append(slices.Clip(proof), i)...)
+				j.addFlaw(level.KindPhantom, fmt.Sprintf("the balances add up to %d, and at first to %d", model.Total(all), model.Total(first)), append(slices.Clip(proof), i)...)
 			}
 		}
 	}
 	j.checkFinalReads(ctx)
 }
+
+// noOrderInRealTime begins the reason for a violation of linearizability that could not be
+// classified as lag or divergence, unless stale reads show the violation.
+const noOrderInRealTime = "no order of the operations agrees with real time"

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
@@ -31,39 +32,39 @@ import (
 // Reads that begin after the position final must be fresh. A check first calls the function with
 // histories.Open, a position after every event, so that every read may be old. stuck.go may then call
 // it again with the position at which the system had settled, to find nodes that never caught up.
-func (j *judgement) lagOfObjects(ctx context.Context, final int32) Answer {
+func (j *judgement) lagOfObjects(ctx context.Context, final int32) level.Answer {
 	answers := j.lagOfGrowing(ctx, final) // by key, and empty where no rule decides
-	if slices.Contains(answers, Violated) {
-		return Violated
+	if slices.Contains(answers, level.Violated) {
+		return level.Violated
 	}
 	for key := range answers {
 		if answers[key] == "" {
 			answers[key] = j.searchLag(ctx, int32(key), final)
 		}
-		if answers[key] == Violated {
-			return Violated
+		if answers[key] == level.Violated {
+			return level.Violated
 		}
 	}
 	// Keys that each have an order may still have no common one. The same search also gives an
 	// undecided key a second chance.
-	if j.linear.Keys > 1 || slices.Contains(answers, Undecided) {
+	if j.linear.Keys > 1 || slices.Contains(answers, level.Undecided) {
 		return j.searchCommonOrder(ctx, final)
 	}
-	return Holds
+	return level.Holds
 }
 
 // searchCommonOrder searches for one order of the changes to all keys.
-func (j *judgement) searchCommonOrder(ctx context.Context, final int32) Answer {
+func (j *judgement) searchCommonOrder(ctx context.Context, final int32) level.Answer {
 	limits := j.searchOptions()
 	found := order.FindCommonOrder(j.view, &j.spec, final, func(memory int64) bool { return limits.Exceeded(ctx, memory) != "" })
 	j.reason = cmp.Or(found.Bug, j.reason) // Bug describes an internal error of the search
 	if found.Answer != linear.Violated {
-		return Answer(found.Answer)
+		return level.Answer(found.Answer)
 	}
-	kind := KindFork
+	kind := level.KindFork
 	why := "no single order of the changes explains these operations, however old the reads are"
 	if final != histories.Open {
-		kind = KindStuck
+		kind = level.KindStuck
 		why = "in every order of the changes, a read after the system had settled did not return the newest state"
 	}
 	if found.OmitsUpdates {
@@ -72,7 +73,7 @@ func (j *judgement) searchCommonOrder(ctx context.Context, final int32) Answer {
 	// The read is repeated at the end, since an anomaly is about its last operation.
 	// The verdict will append a description of that operation to the text.
 	j.addFlaw(kind, why+", up to", append(found.Proof, found.LastRead(j.h))...)
-	return Violated
+	return level.Violated
 }
 
 // searchLag searches for an order of the changes to one key. If there is none, it looks for a few
@@ -80,14 +81,14 @@ func (j *judgement) searchCommonOrder(ctx context.Context, final int32) Answer {
 //
 // The anomaly says that no order explains the reads "however old they are". So it is recorded only if
 // every read was allowed to be old, that is, if final is histories.Open.
-func (j *judgement) searchLag(ctx context.Context, key, final int32) Answer {
+func (j *judgement) searchLag(ctx context.Context, key, final int32) level.Answer {
 	if ctx.Err() != nil {
-		return Undecided
+		return level.Undecided
 	}
 	// Compile turns the operations into calls, which are the form that a search needs.
 	program, err := model.Compile(j.h, j.view.Keys[key], &j.spec, key)
 	if err != nil {
-		return Undecided
+		return level.Undecided
 	}
 	limits := j.searchOptions()
 	newSearch := func(calls []model.Call) *order.Search {
@@ -97,10 +98,10 @@ func (j *judgement) searchLag(ctx context.Context, key, final int32) Answer {
 	}
 	s := newSearch(program.Calls)
 	s.Final = final
-	answer := Answer(s.Run(order.Steps))
+	answer := level.Answer(s.Run(order.Steps))
 	blocker, hasBlocker := s.StuckAt() // the first call that no order got past
 	allReadsMayBeOld := final == histories.Open
-	if answer == Holds || !allReadsMayBeOld || !hasBlocker {
+	if answer == level.Holds || !allReadsMayBeOld || !hasBlocker {
 		return answer
 	}
 	// The search found a violation or gave up. For an object that only grows, try again with only the
@@ -108,13 +109,13 @@ func (j *judgement) searchLag(ctx context.Context, key, final int32) Answer {
 	// the full search gave up.
 	calls := program.Calls
 	if j.grows(key, j.view.Keys[key]) && blocker.IsRead() {
-		near := j.model.growth.callsNear(calls, program.Machine.Start(), blocker)
+		near := j.growth.callsNear(calls, program.Machine.Start(), blocker)
 		if near != nil && newSearch(near).Run(order.Steps) == linear.Violated {
 			calls = near
-			answer = Violated
+			answer = level.Violated
 		}
 	}
-	if answer != Violated {
+	if answer != level.Violated {
 		return answer
 	}
 	reads := minimizeReads(ctx, calls, newSearch)
@@ -124,7 +125,7 @@ func (j *judgement) searchLag(ctx context.Context, key, final int32) Answer {
 	// Detect this case by searching the changes alone, and record nothing: the witness against
 	// linearizability already shows the two increments. The test is skipped for models with growth
 	// rules, whose additions return nothing and so fit any order.
-	mayBeInnocentRead := len(reads) == 1 && j.model.growth == nil
+	mayBeInnocentRead := len(reads) == 1 && j.growth == nil
 	if mayBeInnocentRead && newSearch(changes).Run(order.ProofSteps) == linear.Violated {
 		return answer
 	}
@@ -178,7 +179,7 @@ func (j *judgement) reportNoOrder(key int32, reads []int32) {
 		return
 	}
 	if len(reads) > maxShown {
-		j.addFlaw(KindFork, fmt.Sprintf("no order of the changes explains %d reads together, however old they are; these are the last of them, up to", len(reads)), reads[len(reads)-model.LastShown:]...)
+		j.addFlaw(level.KindFork, fmt.Sprintf("no order of the changes explains %d reads together, however old they are; these are the last of them, up to", len(reads)), reads[len(reads)-model.LastShown:]...)
 		return
 	}
 	// The witness also lists the changes that some of these reads may have seen.
@@ -192,10 +193,10 @@ func (j *judgement) reportNoOrder(key int32, reads []int32) {
 			changes = append(changes, c)
 		}
 	}
-	kind := KindFork
+	kind := level.KindFork
 	why := "no order of the " + english.Count(len(changes), "change") + " so far explains these reads, however old they are, up to"
 	if len(reads) == 1 {
-		kind = KindPhantom // a single read conflicts with no other, so its state never existed
+		kind = level.KindPhantom // a single read conflicts with no other, so its state never existed
 		why = noSuchState
 	}
 	if len(changes) > maxShown {

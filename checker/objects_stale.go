@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/histories"
@@ -42,7 +43,7 @@ func (j *judgement) measureStalenessByValue(ctx context.Context) {
 // leaves that undecided. If it succeeds, it sets j.fitsBound. Otherwise j.boundOpen says why the
 // question stays undecided, since a failed search does not count as a violation.
 func (j *judgement) searchWithinBound(ctx context.Context) {
-	if j.bound() != Undecided { // there is no limit, or it is already known whether the reads kept it
+	if j.bound() != level.Undecided { // there is no limit, or it is already known whether the reads kept it
 		return
 	}
 	// If the system returned versions, the order must agree with them too.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -86,4 +87,29 @@ func (o Options) modelOf(h *histories.History, v *Verdict) *descriptor {
 // selects reports whether the reads of a path are to be checked.
 func (o *Options) selects(path string) bool {
 	return len(o.Paths) == 0 || slices.Contains(o.Paths, pathName(path))
+}
+
+// forChecks converts the options for the internal packages.
+func (o *Options) forChecks() *checkOptions {
+	promises := map[string]level.Level{}
+	for path, promise := range o.Promises {
+		promises[path] = level.Level(promise)
+	}
+	return &checkOptions{
+		Model: o.Model.d, Initial: o.Initial, Default: o.Default,
+		Promise: level.Level(o.Promise), Promises: promises, MaxStaleness: o.MaxStaleness, Paths: o.Paths, Allowed: convertNames[level.Kind](o.Allowed),
+		Names: o.Names, Engine: linear.Engine(o.Engine), Timeout: o.Timeout, MemoryMB: o.MemoryMB,
+	}
+}
+
+// FirstValues guesses what each key held before the history began, in the form that Options.Initial
+// takes. For each key, it returns the first value that no client wrote, and that was read (or
+// expected by a successful compare-and-set) before any write to the key was acknowledged. Keys
+// without such a value are left out.
+//
+// A change other than a write, such as an add, can produce a value that nobody wrote: "add 2, read 2"
+// does not show that the key began as 2. So a read counts only if it ended before the first such change
+// of its key was sent.
+func FirstValues(h *histories.History) map[histories.Value]histories.Value {
+	return guessFirstValues(h)
 }

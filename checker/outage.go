@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/outage"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
@@ -106,9 +107,8 @@ const maxFaultsInText = 3
 //
 // If few requests succeeded even without faults, the history shows little. v then gets the doubt
 // CodeStarved, which turns a pass into undecided.
-func (v *Verdict) measureOutages(h *histories.History, m Model, cutOff cutOffWrites) {
-	d := m.described()
-	cluster := outage.Cluster{History: h, Roles: m.rolesIn(h), ValuesAreLeaders: d.valuesAreLeaders, HasBrokers: d.valuesAreLeaders || d.subject == OfMessages}
+func (v *Verdict) measureOutages(h *histories.History, d *descriptor, cutOff cutOffWrites) {
+	cluster := outage.Cluster{History: h, Roles: d.rolesIn(h), ValuesAreLeaders: d.valuesAreLeaders, HasBrokers: d.valuesAreLeaders || d.subject == level.OfMessages}
 	found, timed := cluster.Measure(cutOff.lost)
 	if !timed {
 		return

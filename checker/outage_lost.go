@@ -1,12 +1,11 @@
 package checker
 
 import (
-	"maps"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
-	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -19,7 +18,7 @@ import (
 //	31 s  the partition heals
 //	32 s  read           1, so the writes from 2 s to 30 s are lost
 //
-// This file finds these writes, so that measureOutages does not count them as successes.
+// This file finds these writes, so that the measurement of outages does not count them as successes.
 //
 // Suppose that a client had overwritten the key just before the read. Nothing would then show whether
 // the writes of n1 survived. They count as maybe lost, and the outage is reported as only possible.
@@ -34,8 +33,15 @@ type cutOffWrites struct {
 	lost, maybeLost map[int32]bool
 }
 
-// findCutOffWrites returns the lost and possibly lost writes of every partition in h. v is the verdict
-// on h, and log is the system's own log, or nil.
+// reportedLosses is what the verdict on a history says about lost writes.
+type reportedLosses struct {
+	AreCounted, AreProven bool
+	// Sends has the positions at which the lost messages among its anomalies were sent.
+	Sends []int32
+}
+
+// findCutOffWrites returns the lost and possibly lost writes of every partition in the history. found is the
+// result of findLosses, and log is the system's own log, or nil.
 //
 // It first collects the losses that the checks know of. How it then treats the writes that the targets
 // of a partition acknowledged depends on how much the checks know:
@@ -45,27 +51,27 @@ type cutOffWrites struct {
 //     of the same target. The remaining writes are maybe lost.
 //   - They know of no loss, but cannot rule one out. The writes of a minority are maybe lost, unless the
 //     history shows that the cluster kept them.
-func (s subject) findCutOffWrites(log *histories.Log, v *Verdict, a analysis) cutOffWrites {
+func (s subject) findCutOffWrites(log *histories.Log, reported reportedLosses, found losses) cutOffWrites {
 	h := s.h
-	apparent := a.loss.apparent
-	found := cutOffWrites{lost: map[int32]bool{}, maybeLost: map[int32]bool{}}
+	apparent := found.evidence.apparent
+	cutOff := cutOffWrites{lost: map[int32]bool{}, maybeLost: map[int32]bool{}}
 	// knownLost has the positions at which the writes that are or appear lost were invoked.
 	var knownLost map[int32]bool
 	// knowsAllLosses is set if every write outside knownLost has survived. The verdict shows that if it
 	// has counted the lost writes, or has proved that every message was delivered.
-	knowsAllLosses := v.Lost != nil || a.loss.order.logged[AtLeastOnce] == Holds
-	showsLoss := v.JudgeLoss().Status == LossProven || len(apparent) > 0
+	knowsAllLosses := reported.AreCounted || found.evidence.order.logged[level.AtLeastOnce] == level.Holds
+	showsLoss := reported.AreProven || len(apparent) > 0
 	faults := recorded.Faults(h)
 	isPartition := func(f recorded.Fault) bool { return f.Traits.Any(histories.Cuts) }
 	// The verdict says only that writes are lost. Find out which ones, if there is a partition.
 	if showsLoss && slices.ContainsFunc(faults, isPartition) {
-		knownLost, knowsAllLosses = s.findKnownLosses(log, v, a.lost)
+		knownLost, knowsAllLosses = s.findKnownLosses(log, reported, found.proven)
 		for write := range apparent {
 			knownLost[write.Invoked] = true
 		}
 	}
 	// roles tells which operations of this model are reads, and which are writes.
-	roles := Model{s.model}.rolesIn(h)
+	roles := s.model.rolesIn(h)
 	// neverHealed has the partitions so far that lasted to the end of the history. The key is a fault's
 	// title, which is its name followed by its targets.
 	neverHealed := map[string]bool{}
@@ -87,15 +93,15 @@ func (s subject) findCutOffWrites(log *histories.Log, v *Verdict, a analysis) cu
 		neverHealed[f.Title()] = f.Stop == histories.Open
 		writes := acknowledgedWrites(&f, h, roles)
 		if knowsAllLosses {
-			found.addKnownLosses(writes, knownLost)
+			cutOff.addKnownLosses(writes, knownLost)
 			continue
 		}
 		// If some write is lost, any of these writes may be lost too. If no write is known to be lost,
 		// these writes are still in doubt unless something shows that the cluster kept them.
 		allInDoubt := len(writes) > 0 && (showsLoss || !targetsKeptTheirWrites(&f, h, roles, writes))
-		found.addInferredLosses(h, &f, writes, knownLost, allInDoubt)
+		cutOff.addInferredLosses(h, &f, writes, knownLost, allInDoubt)
 	}
-	return found
+	return cutOff
 }
 
 func (c cutOffWrites) addLost(write *histories.Operation) {
@@ -179,7 +185,7 @@ func targetsKeptTheirWrites(f *recorded.Fault, h *histories.History, roles *reco
 
 // findKnownLosses returns the positions at which the provably lost writes were invoked. complete is
 // set if no other write can be lost, as with a complete log or the final reads of a set.
-func (s subject) findKnownLosses(log *histories.Log, v *Verdict, proven provenLosses) (invoked map[int32]bool, complete bool) {
+func (s subject) findKnownLosses(log *histories.Log, reported reportedLosses, proven provenLosses) (invoked map[int32]bool, complete bool) {
 	h := s.h.Fork() // findLost may add values to the history
 	invoked = map[int32]bool{}
 	var lost []int32
@@ -196,14 +202,8 @@ func (s subject) findKnownLosses(log *histories.Log, v *Verdict, proven provenLo
 	for _, i := range lost {
 		invoked[h.Operations[i].Invoked] = true
 	}
-	// Lost messages are known from the anomalies, in the whole verdict or on any read path.
-	for _, verdict := range append(slices.Collect(maps.Values(v.Paths)), v) {
-		for _, a := range verdict.Anomalies {
-			// The first operation of the witness is the send of the lost message.
-			if (a.Kind == Kind(logs.LostWrite) || a.Kind == Kind(logs.OffsetReused)) && len(a.Witness) > 0 {
-				invoked[int32(a.Witness[0].Index)] = true
-			}
-		}
+	for _, position := range reported.Sends {
+		invoked[position] = true
 	}
 	return invoked, complete
 }

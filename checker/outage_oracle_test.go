@@ -144,7 +144,7 @@ func TestOutagesAgreeWithTheDefinition(t *testing.T) {
 			t.Fatal(err)
 		}
 		v := &Verdict{}
-		v.measureOutages(h, Model{}, cutOffWrites{})
+		MeasureOutages(v, h)
 		var got, want []string
 		var longest LongestOutage
 		for _, o := range v.Outages {
@@ -273,7 +273,7 @@ func TestMajoritiesAgreeWithTheLinks(t *testing.T) {
 			t.Fatal(err)
 		}
 		v := &Verdict{}
-		v.measureOutages(h, Model{}, cutOffWrites{})
+		MeasureOutages(v, h)
 		truth := MajorityYes
 		for at := from; at < to; at++ {
 			if !hasMajority(len(nodes), faults, at) {

@@ -138,6 +138,6 @@ func BenchmarkOutages(b *testing.B) {
 		h.Operations = append(h.Operations, histories.Operation{Call: n * 1000, Return: n*1000 + n*7919%20000, F: histories.Func(n * 7919 % 13 % 2), Outcome: histories.Happened})
 	}
 	for b.Loop() {
-		new(Verdict).measureOutages(h, Model{}, cutOffWrites{})
+		MeasureOutages(new(Verdict), h)
 	}
 }

@@ -8,23 +8,33 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
-	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
-	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/text/suggest"
 )
+
+// This file checks each read path of a history, and then the reads of all paths together. Package readpath says which
+// reads and which promise belong to each of these checks.
 
 // Together names the verdict on the reads of several paths as one history. Each path may
 // show one order, and yet they may contradict each other.
-const Together = "together"
+const Together = togetherName
+
+// judgePath checks the reads of one path of a history of objects against a level.
+func (c *check) judgePath(ctx context.Context, path int16, promise level.Level) (*Verdict, error) {
+	found, err := c.path(ctx, path, promise)
+	if err != nil {
+		return nil, err
+	}
+	return conclude(found, c.model), nil
+}
 
 // objects judges a history in which every key is a separate object.
 func (c *check) objects(ctx context.Context) (*Verdict, error) {
 	if len(c.options.Paths) > 0 {
 		c = c.only(c.selected(), false)
 	}
-	if err := validateOperations(c.h, &c.spec, c.options.Model != Model{}); err != nil {
+	if err := validateOperations(c.h, &c.spec, c.options.Model != nil); err != nil {
 		return nil, err
 	}
 	v, err := c.withoutIgnored(ctx)
@@ -61,7 +71,7 @@ func (c *check) withoutIgnored(ctx context.Context) (*Verdict, error) {
 // objectPaths judges each read path of a history of objects, and all of them together.
 func (c *check) objectPaths(ctx context.Context) (*Verdict, error) {
 	if len(c.options.Paths) > 0 {
-		return c.path(ctx, order.EveryPath, c.promiseOfAll())
+		return c.judgePath(ctx, order.EveryPath, c.promiseOfAll())
 	}
 	h := c.h
 	paths := readPaths(h)
@@ -70,16 +80,18 @@ func (c *check) objectPaths(ctx context.Context) (*Verdict, error) {
 		if len(paths) > 0 {
 			promise = c.promise(h.Paths[paths[0]])
 		}
-		v, err := c.path(ctx, order.EveryPath, promise)
+		v, err := c.judgePath(ctx, order.EveryPath, promise)
 		if err == nil {
-			v.warnOfHistory(h)
+			v.warnOfAll(warningsOfHistory(h))
 		}
 		if many {
 			v.warnOfManyPaths(paths)
 		}
 		return v, err
 	}
-	all, err := c.judgeEachPath(ctx, paths, c.path)
+	all, err := c.judgeEachPath(ctx, paths, func(ctx context.Context, p int16, promise level.Level) (*Verdict, error) {
+		return c.judgePath(ctx, p, promise)
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -100,9 +112,9 @@ func (c *check) together(ctx context.Context, paths []int16, alone map[string]*V
 	unbounded, o := *c, *c.options
 	o.MaxStaleness, unbounded.options = 0, &o // a limit on staleness is for each path alone
 	var judged []int16
-	for _, promise := range []Level{Linearizable, OrderedLag, Sequential, CausalConvergent, Causal, Eventual, None} {
+	for _, promise := range []level.Level{level.Linearizable, level.OrderedLag, level.Sequential, level.CausalConvergent, level.Causal, level.Eventual, level.None} {
 		var group []int16
-		var promises []Level
+		var promises []level.Level
 		for _, p := range paths {
 			if l := c.promise(c.h.Paths[p]); l.Implies(promise) {
 				group, promises = append(group, p), append(promises, l)
@@ -112,7 +124,7 @@ func (c *check) together(ctx context.Context, paths []int16, alone map[string]*V
 			continue
 		}
 		judged = group
-		v, err := unbounded.only(group, len(group) == len(paths)).path(ctx, order.EveryPath, c.commonPromise(promises))
+		v, err := unbounded.only(group, len(group) == len(paths)).judgePath(ctx, order.EveryPath, c.commonPromise(promises))
 		if err != nil {
 			return nil, err
 		}
@@ -129,24 +141,10 @@ func (c *check) together(ctx context.Context, paths []int16, alone map[string]*V
 	return nil, nil
 }
 
-// judgeAsWhole validates the options and the operations for such a model, and returns the verdict.
+// judgeAsWhole judges a history whose keys cannot be checked separately: one of transactions, messages or
+// coordination.
 func (c *check) judgeAsWhole(ctx context.Context) (*Verdict, error) {
-	hasInitialValues := c.options.Default != histories.Nil || len(c.options.Initial) > 0
-	if hasInitialValues && !c.model.hasRegistersInSteps() {
-		return nil, fmt.Errorf("model %s: expected no initial value, as every key begins empty, found %v", c.model.name, c.options.Default)
-	}
-	if e := c.options.Engine; e != "" && e != EngineAuto && e != EngineFast {
-		if !slices.Contains(Engines(), e) {
-			return nil, fmt.Errorf("unknown engine %q; %s", e, suggest.Among(string(e), []Engine{EngineAuto, EngineFast}))
-		}
-		return nil, fmt.Errorf("the engine %s does not know %s; expected %s or %s", e, c.model.subject, EngineAuto, EngineFast)
-	}
-	for i := range c.h.Operations {
-		if name := model.FunctionName(c.h, c.h.Operations[i].F); !slices.Contains(c.model.functions, name) {
-			return nil, &model.UnsupportedError{Model: c.spec.Model, Function: name}
-		}
-	}
-	if err := errIfStepKeysAreShared(c.h); err != nil {
+	if err := c.validateWholeHistory(); err != nil {
 		return nil, err
 	}
 	if len(c.options.Paths) > 0 {
@@ -156,15 +154,29 @@ func (c *check) judgeAsWhole(ctx context.Context) (*Verdict, error) {
 }
 
 // checkWholeHistory checks all operations of c.h against one level, without regard to their paths.
-func (c *check) checkWholeHistory(ctx context.Context, promise Level) (*Verdict, error) {
-	return c.model.judgeWhole(c, ctx, promise)
+func (c *check) checkWholeHistory(ctx context.Context, promise level.Level) (*Verdict, error) {
+	var found *findings
+	var err error
+	switch c.model.subject {
+	case level.OfTransactions:
+		found, err = judgeAnyTransactions(ctx, c, promise)
+	case level.OfMessages:
+		found, err = c.judgeMessages(promise)
+	default:
+		found, err = c.checkCoordination(promise)
+	}
+	if err != nil {
+		return nil, err
+	}
+	found.Notes = slices.Concat(warningsOfHistory(c.h), found.Notes)
+	return conclude(found, c.model), nil
 }
 
 // judgePathsAsWhole checks each path on which something was read, and then all paths together.
 func (c *check) judgePathsAsWhole(ctx context.Context) (*Verdict, error) {
 	paths := c.pathsWithReads()
 	hasOtherPromise := func(p int16) bool { return c.promise(c.h.Paths[p]) != c.promise(c.h.Paths[paths[0]]) }
-	if c.model.subject == OfMessages && !slices.ContainsFunc(paths, hasOtherPromise) {
+	if c.model.subject == level.OfMessages && !slices.ContainsFunc(paths, hasOtherPromise) {
 		// A message that was delivered on another path is not lost. So if all paths have the same
 		// promise, act as if there were only one path. The switch below then checks the undivided
 		// history.
@@ -182,7 +194,7 @@ func (c *check) judgePathsAsWhole(ctx context.Context) (*Verdict, error) {
 		v.warnOfManyPaths(paths)
 		return v, err
 	}
-	all, err := c.judgeEachPath(ctx, paths, func(ctx context.Context, p int16, promise Level) (*Verdict, error) {
+	all, err := c.judgeEachPath(ctx, paths, func(ctx context.Context, p int16, promise level.Level) (*Verdict, error) {
 		return c.onlyReadsOver([]int16{p}).checkWholeHistory(ctx, promise)
 	})
 	if err != nil {
@@ -191,7 +203,7 @@ func (c *check) judgePathsAsWhole(ctx context.Context) (*Verdict, error) {
 	// Paths that each keep their promise may still contradict each other, so check them together.
 	// The user may name the level for this check in Promises[Together]. The default is the
 	// strongest level that every path promises.
-	var promises []Level
+	var promises []level.Level
 	for _, p := range paths {
 		promises = append(promises, c.promise(c.h.Paths[p]))
 	}
@@ -212,14 +224,14 @@ func (c *check) judgePathsAsWhole(ctx context.Context) (*Verdict, error) {
 // judgeEachPath calls judge for each read path with the level that the path promises, and returns
 // the verdicts by path name. A path may use half of the time that is left, so that a hard path does
 // not hide an obvious violation on the next. If no time is left, the remaining paths are undecided.
-func (c *check) judgeEachPath(ctx context.Context, paths []int16, judge func(context.Context, int16, Level) (*Verdict, error)) (map[string]*Verdict, error) {
+func (c *check) judgeEachPath(ctx context.Context, paths []int16, judge func(context.Context, int16, level.Level) (*Verdict, error)) (map[string]*Verdict, error) {
 	all := make(map[string]*Verdict, len(paths))
 	var last *Verdict
 	for _, p := range paths {
 		name := pathName(c.h.Paths[p])
 		promise := c.promise(c.h.Paths[p])
 		if why := c.searchOptions().Exceeded(ctx, 0); why != "" && last != nil {
-			all[name] = unexaminedVerdict(last, promise, why)
+			all[name] = unexaminedVerdict(last, c.model, promise, why)
 			continue
 		}
 		share, cancel := withHalfOfTimeLeft(ctx, time.Now())
@@ -243,27 +255,32 @@ func withHalfOfTimeLeft(ctx context.Context, now time.Time) (context.Context, co
 }
 
 // unexaminedVerdict returns an undecided verdict for a path that was skipped for the reason why. It
-// takes the model and the list of levels from like, the verdict on another path.
-func unexaminedVerdict(like *Verdict, promise Level, why string) *Verdict {
-	v := newEvidence(like.Model, promise, "")
+// takes the list of levels from like, the verdict on another path.
+func unexaminedVerdict(like *Verdict, d *descriptor, promise level.Level, why string) *Verdict {
+	f := newFindings(promise, "")
 	for l := range like.Levels {
-		v.Levels[l] = Undecided
+		f.Levels[level.Level(l)] = level.Undecided
 	}
-	v.Levels[promise] = Undecided
-	v.Levels[None] = Holds
+	f.Levels[promise] = level.Undecided
+	f.Levels[level.None] = level.Holds
 	// The path is undecided even if it promised nothing, since its limit on staleness was not
-	// examined either. The field bound is the answer for that limit.
-	return conclude(findings{evidence: v, bound: Undecided, hitSearchLimit: true, describe: func(*Verdict) string { return why }})
+	// examined either.
+	f.bound = level.Undecided
+	f.hitSearchLimit = true
+	f.Reason = why
+	v := conclude(f, d)
+	v.BoundUndecided = false // there may be no such limit
+	return v
 }
 
 // worst returns the verdict over several paths, with the sums of their numbers.
 func (c *check) worst(paths map[string]*Verdict) *Verdict {
 	names := slices.Sorted(maps.Keys(paths))
-	out := newEvidence(c.model.name, "", "")
+	out := newVerdict(c.model.name)
 	out.Measured = true
 	out.Paths = paths
-	out.Within = within(c.h)
-	out.warnOfHistory(c.h)
+	out.Within = convertAll(within(c.h), withinOf)
+	out.warnOfAll(warningsOfHistory(c.h))
 	engines := map[linear.Engine]bool{}
 	for _, name := range names {
 		p := paths[name]

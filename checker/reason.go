@@ -6,14 +6,28 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
-// Verdict.Reason explains a verdict in one sentence. This file builds that sentence for a verdict
-// over several read paths, and has phrases that several reasons share.
+// Verdict.Reason explains a verdict in one sentence. This file builds that sentence, for one read path
+// of each model, and for several paths.
+
+// reasonOf returns the reason for v, which has its class and its answer. f has the findings that v was made from.
+func (v *Verdict) reasonOf(f *findings, d *descriptor) string {
+	switch {
+	case d.subject == level.OfObjects:
+		return v.objectSentence(f, d.object.Register)
+	case d.subject == level.OfTransactions:
+		return isolationSentence(v, f.WhyUndecided)
+	case d.subject == level.OfMessages && len(v.WeakestBroken) > 0, v.Verdict == ClassDivergent:
+		return brokenLevelSentence(v)
+	}
+	return cmp.Or(f.WhyUndecided, f.Summary)
+}
 
 // reasonOfPaths returns the reason for a verdict over several paths. names has the sorted names of
 // all paths. decisive names the worst path, which determines the class of the verdict, such as
@@ -41,18 +55,15 @@ func (v *Verdict) reasonOfPaths(names []string, decisive string) string {
 	return reason
 }
 
-// noOrderInRealTime begins the reason for a violation of linearizability that could not be
-// classified as lag or divergence, unless stale reads show the violation.
-const noOrderInRealTime = "no order of the operations agrees with real time"
-
-// undecidedClassSuffix ends the reason for such a violation if the promised level is not broken.
+// undecidedClassSuffix ends the reason for a violation of linearizability that is neither shown to be lag nor
+// divergence, if the promised level is not broken.
 const undecidedClassSuffix = "; whether that is lag or divergence is not decided"
 
-// sentence explains the verdict in one sentence.
-func (j *judgement) sentence(v *Verdict) string {
+// objectSentence explains the verdict on single objects in one sentence.
+func (v *Verdict) objectSentence(f *findings, isRegister bool) string {
 	switch v.Verdict {
 	case ClassLinearizable:
-		if !j.spec.Model.Register || v.Reads == 0 {
+		if !isRegister || v.Reads == 0 {
 			return "one order of all operations agrees with real time and with what each returned"
 		}
 		return "every read saw the newest acknowledged write"
@@ -60,13 +71,14 @@ func (j *judgement) sentence(v *Verdict) string {
 		return lagSentence(v)
 	case ClassDivergent:
 		reason := "no single order explains what was observed"
-		if why := j.divergence(v); why != model.ViolationOrder {
+		if why := v.divergence(f); why != model.ViolationOrder {
 			reason += ": " + why
 		}
 		return reason
 	}
-	reason := cmp.Or(j.reason, "what was observed does not decide it")
-	if j.unclassified() {
+	reason := cmp.Or(f.WhyUndecided, "what was observed does not decide it")
+	// Registers that are not linearizable may either lag or diverge.
+	if isRegister && v.Levels[Linearizable] == Violated && v.Levels[OrderedLag] == Undecided {
 		told := cmp.Or(describeWorstStaleEpisode(v), noOrderInRealTime)
 		if v.Kept == Undecided { // the promise depends on it, and not on the node that lagged most
 			if len(v.Episodes) > 1 && v.Episodes[0].Kind == EpisodeLag {
@@ -80,7 +92,7 @@ func (j *judgement) sentence(v *Verdict) string {
 		}
 		return told
 	}
-	if j.answers[OrderedLag] == Holds {
+	if v.Levels[OrderedLag] == Holds {
 		return "one order explains all reads, and whether it is linearizable too is not decided: " + reason
 	}
 	return reason
@@ -103,17 +115,14 @@ func lagSentence(v *Verdict) string {
 }
 
 // divergence describes the anomaly that a divergent verdict rests on.
-func (j *judgement) divergence(v *Verdict) string {
+func (v *Verdict) divergence(f *findings) string {
 	for _, a := range v.Anomalies {
 		if a.Kind.Divergent() {
 			title := a.Kind.Title()
 			return fmt.Sprintf("%s%s (%s)", strings.ToLower(title[:1]), title[1:], a.Kind)
 		}
 	}
-	if len(j.linear.Failures) > 0 {
-		return j.linear.Failures[0].Kind
-	}
-	return "a weaker level is broken"
+	return cmp.Or(f.Violation, "a weaker level is broken")
 }
 
 // describeWorstStaleEpisode returns a clause about the worst episode whose own node served stale
@@ -174,21 +183,17 @@ func strength(l Level) int {
 	return 0
 }
 
-// messageSentence describes in one sentence what became of the messages: what breaks the
-// promise, or else the most serious anomaly.
-func messageSentence(v *Verdict, open string, sent int) string {
-	if len(v.WeakestBroken) > 0 {
-		n := slices.IndexFunc(v.Anomalies, func(a Anomaly) bool { return a.Kind.Breaks(v.Promise) })
-		kind := v.Anomalies[max(n, 0)].Kind
-		title, times := kind.Title(), ""
-		if n := v.AnomalyCounts[kind]; n > 1 {
-			times = fmt.Sprintf(", %d times", n)
-		}
-		text := fmt.Sprintf("%s%s (%s%s)", strings.ToLower(title[:1]), title[1:], kind, times)
-		if n < 0 { // it breaks none
-			text = fmt.Sprintf("%s is broken: %s", v.WeakestBroken[0], text)
-		}
-		return text
+// brokenLevelSentence names the anomaly that breaks the promise, or else the most serious one.
+func brokenLevelSentence(v *Verdict) string {
+	n := slices.IndexFunc(v.Anomalies, func(a Anomaly) bool { return a.Kind.Breaks(v.Promise) })
+	kind := v.Anomalies[max(n, 0)].Kind
+	title, times := kind.Title(), ""
+	if n := v.AnomalyCounts[kind]; n > 1 {
+		times = fmt.Sprintf(", %d times", n)
 	}
-	return cmp.Or(open, "nothing is wrong with any of "+english.Count(sent, "acknowledged message"))
+	text := fmt.Sprintf("%s%s (%s%s)", strings.ToLower(title[:1]), title[1:], kind, times)
+	if n < 0 { // it breaks none
+		text = fmt.Sprintf("%s is broken: %s", v.WeakestBroken[0], text)
+	}
+	return text
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/histories"
@@ -182,14 +183,14 @@ func (x *logIndex) compare(r *resolution, i int32) {
 	case len(entries) == 0:
 		// A store need not log a compare-and-set that changes nothing.
 		if happened && x.log.Complete && !order.IsCASToSameValue(op) {
-			r.flaw(KindLogLost, "the system acknowledged the write, but its own log does not contain it", op.Key, i)
+			r.flaw(level.KindLogLost, "the system acknowledged the write, but its own log does not contain it", op.Key, i)
 		}
 		return
 	case len(x.writers[at]) != 1:
 		x.compareRepeated(r, i, at)
 		return
 	case len(entries) > 1:
-		r.flaw(KindLogTwice, fmt.Sprintf("the write was asked for once, and the system's own log holds it %d times", len(entries)), op.Key, i)
+		r.flaw(level.KindLogTwice, fmt.Sprintf("the write was asked for once, and the system's own log holds it %d times", len(entries)), op.Key, i)
 		return
 	}
 	entry := &x.log.Writes[entries[0]]
@@ -197,9 +198,9 @@ func (x *logIndex) compare(r *resolution, i int32) {
 	switch {
 	case entry.Uncertain:
 	case !happened:
-		r.flaw(KindLogFailed, "the client was told that the write did not happen, and the system's own log holds it", op.Key, i)
+		r.flaw(level.KindLogFailed, "the client was told that the write did not happen, and the system's own log holds it", op.Key, i)
 	case known && op.Version != histories.UnknownVersion && op.Version != version:
-		r.flaw(KindLogVersion, fmt.Sprintf("the write was acknowledged with another version than the %d in the system's own log", version), op.Key, i)
+		r.flaw(level.KindLogVersion, fmt.Sprintf("the write was acknowledged with another version than the %d in the system's own log", version), op.Key, i)
 	}
 }
 
@@ -208,12 +209,12 @@ func (x *logIndex) compare(r *resolution, i int32) {
 func (x *logIndex) compareRepeated(r *resolution, i int32, at keyedDatum) {
 	op, writers := &x.h.Operations[i], x.writers[at]
 	if value, ok := x.byVersion[keyedVersion{op.Key, op.Version}]; ok && value != at.value {
-		r.flaw(KindLogVersion, "the write was acknowledged with a version under which the system's own log has another value", op.Key, i)
+		r.flaw(level.KindLogVersion, "the write was acknowledged with a version under which the system's own log has another value", op.Key, i)
 	}
 	if i != writers[0] {
 		return
 	}
-	acknowledged, failed, certain := 0, noOp, 0
+	acknowledged, failed, certain := 0, model.NoOp, 0
 	for _, w := range writers {
 		switch x.h.Operations[w].Outcome {
 		case histories.Unknown:
@@ -231,9 +232,9 @@ func (x *logIndex) compareRepeated(r *resolution, i int32, at keyedDatum) {
 	}
 	switch {
 	case certain > len(writers):
-		r.flaw(KindLogTwice, fmt.Sprintf("the value was asked for %d times, and the system's own log holds it %d times", len(writers), certain), op.Key, i)
+		r.flaw(level.KindLogTwice, fmt.Sprintf("the value was asked for %d times, and the system's own log holds it %d times", len(writers), certain), op.Key, i)
 	case certain > acknowledged:
-		r.flaw(KindLogFailed, fmt.Sprintf("the system's own log holds the value in %s, but clients were told that all except %d did not happen", english.Count(certain, "write"), acknowledged), op.Key, failed)
+		r.flaw(level.KindLogFailed, fmt.Sprintf("the system's own log holds the value in %s, but clients were told that all except %d did not happen", english.Count(certain, "write"), acknowledged), op.Key, failed)
 	}
 }
 
@@ -249,9 +250,9 @@ func (x *logIndex) read(r *resolution, i int32) {
 	newest, some := x.newest[op.Key]
 	switch {
 	case ok && value != op.Result:
-		r.flaw(KindLogVersion, "the read returned another value than the system's own log has under that version", op.Key, i)
+		r.flaw(level.KindLogVersion, "the read returned another value than the system's own log has under that version", op.Key, i)
 	case !ok && some && x.log.Complete && op.Version > newest && len(x.byValue[keyedDatum{op.Key, op.Result}]) == 0:
-		r.flaw(KindLogLost, fmt.Sprintf("the read returned what the system's own log, which ends with version %d, does not hold", newest), op.Key, i)
+		r.flaw(level.KindLogLost, fmt.Sprintf("the read returned what the system's own log, which ends with version %d, does not hold", newest), op.Key, i)
 	}
 }
 
@@ -267,18 +268,20 @@ func (x *logIndex) unwritten(r *resolution) {
 		if !ok || len(x.writers[keyedDatum{key, x.h.Data.Pack(w.Value)}]) > 0 {
 			continue
 		}
-		r.flaw(KindLogUnwritten, fmt.Sprintf("the system's own log holds %s (version %s), which no client of the history wrote", x.h.Label(w.Value), w.Version), key)
+		r.flaw(level.KindLogUnwritten, fmt.Sprintf("the system's own log holds %s (version %s), which no client of the history wrote", x.h.Label(w.Value), w.Version), key)
 	}
 }
 
 // logFlaw is a contradiction between the log and the history, on one key.
 type logFlaw struct {
-	objectFlaw
-	key int32
+	kind level.Kind
+	why  string
+	ops  []int32
+	key  int32
 }
 
-func (r *resolution) flaw(kind Kind, why string, key int32, ops ...int32) {
-	r.flaws = append(r.flaws, logFlaw{objectFlaw{kind, why, ops}, key})
+func (r *resolution) flaw(kind level.Kind, why string, key int32, ops ...int32) {
+	r.flaws = append(r.flaws, logFlaw{kind, why, ops, key})
 }
 
 // withKeyTypesOf returns the system's own log with each key spelt as in the history. A log is
@@ -308,21 +311,23 @@ func withKeyTypesOf(h *histories.History, log *histories.Log) *histories.Log {
 	return out
 }
 
-// contradict adds the contradictions between log and history.
-func (w *WithLog) contradict(h *histories.History, r *resolution) {
+// contradictions describes a few contradictions of each kind between the log and the history h, and counts them all.
+// counts is nil if there are none.
+func (r *resolution) contradictions(h *histories.History) (anomalies []foundAnomaly, counts map[level.Kind]int) {
 	if len(r.flaws) == 0 {
-		return
+		return nil, nil
 	}
-	w.AnomalyCounts = map[Kind]int{}
+	counts = map[level.Kind]int{}
 	x := &explainer{h: h}
-	for _, kind := range Kinds() {
-		for f := range slices.Values(r.flaws) {
+	for _, kind := range level.Kinds() {
+		for _, f := range r.flaws {
 			if f.kind != kind {
 				continue
 			}
-			if w.AnomalyCounts[kind]++; w.AnomalyCounts[kind] <= maxAnomalies {
-				w.Anomalies = append(w.Anomalies, Anomaly{Kind: kind, Key: x.key(f.key), Text: f.why, Witness: x.witness(f.ops...)})
+			if counts[kind]++; counts[kind] <= maxAnomalies {
+				anomalies = append(anomalies, foundAnomaly{Kind: kind, Key: x.key(f.key), Text: f.why, Witness: x.witness(f.ops...)})
 			}
 		}
 	}
+	return anomalies, counts
 }

@@ -65,8 +65,9 @@ func TestResolve(t *testing.T) {
 			before := slices.Clone(h.Operations)
 			r := resolve(h, c.log)
 			got := fmt.Sprintf("%d %d %d", r.Happened, r.Never, r.Open)
-			for _, f := range r.flaws {
-				got += " " + string(f.kind)
+			contradictions, _ := r.contradictions(h)
+			for _, f := range contradictions {
+				got += " " + string(f.Kind)
 			}
 			if got != c.want {
 				t.Errorf("happened, never, open, contradictions: got %s, want %s", got, c.want)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
@@ -30,10 +31,10 @@ func calling(t *testing.T, names ...string) *histories.History {
 func TestTheDeclaredFunctionsAreThoseOfTheModels(t *testing.T) {
 	basic := calling(t, "write") // every history names the functions of the basic models
 	var had []string
-	for _, m := range append(Models(), Model{Counter.d.withSums}) {
-		switch object := m.d.object; {
-		case m.Subject() != OfObjects:
-			had = append(had, m.d.functions...)
+	for _, m := range append(slices.Clone(models), modelCounter.withSums) {
+		switch object := m.object; {
+		case m.subject != level.OfObjects:
+			had = append(had, m.functions...)
 		case object.Own != nil:
 			reads, updates := object.Own.Functions()
 			had = slices.Concat(had, reads, updates)

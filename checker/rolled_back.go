@@ -23,7 +23,7 @@ import (
 func (s subject) countLostAdds() (found provenLosses) {
 	h := s.h.Fork()
 	spec := specOf(h, s.model.object, s.given)
-	lost := countMissingAdds(h, &spec, s.model.growth)
+	lost := countMissingAdds(h, &spec, s.model)
 	if lost.Writes == 0 {
 		return found
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -16,9 +17,8 @@ import (
 
 // countMissingAdds counts the acknowledged additions that no final read includes. For counters,
 // that is the smallest number of additions that explains the missing amount. The result is zero if
-// the history has no final reads, or if the system did not settle. g has the arithmetic of the
-// type of object, either sets or counters.
-func countMissingAdds(h *histories.History, s *model.Spec, g growth) (lost Lost) {
+// the history has no final reads, or if the system did not settle.
+func countMissingAdds(h *histories.History, s *model.Spec, d *descriptor) (lost lossCount) {
 	final := recorded.FinalReads(h)
 	if final == histories.Open || !settled(h) {
 		return lost
@@ -36,7 +36,7 @@ func countMissingAdds(h *histories.History, s *model.Spec, g growth) (lost Lost)
 		case op.Outcome == histories.Failed:
 		case op.F != histories.Read:
 			added := h.Data.Unpack(op.Argument)
-			o.shrinks = o.shrinks || op.F != histories.Add || g.shrinks(added)
+			o.shrinks = o.shrinks || op.F != histories.Add || isSubtraction(d, added)
 			// Count the additions that were acknowledged before the final reads. The comparison is <=
 			// because the reader of a file may have inserted the event "final-reads", which then has the
 			// same position as the event before it.
@@ -50,8 +50,12 @@ func countMissingAdds(h *histories.History, s *model.Spec, g growth) (lost Lost)
 	}
 	for key, o := range objects {
 		lost.Acknowledged += len(o.adds)
-		if !o.shrinks && len(o.finals) > 0 {
-			lost.Writes += g.countMissing(h.Data.Unpack(s.Start(int32(key))), o.adds, o.finals)
+		switch {
+		case o.shrinks || len(o.finals) == 0:
+		case d.values == written.Sets:
+			lost.Writes += countMissingElements(o.adds, o.finals)
+		default:
+			lost.Writes += countMissingAmounts(h.Data.Unpack(s.Start(int32(key))), o.adds, o.finals)
 		}
 	}
 	return lost
@@ -117,16 +121,16 @@ func lossCauseClause(candidates []*recorded.Fault, write *histories.Operation) s
 	return incident.CauseClause(candidates, write)
 }
 
-// shrinks reports whether an addition is negative.
-func (counterGrowth) shrinks(added histories.Value) bool {
+// isSubtraction reports whether an addition makes a counter smaller. No addition makes a set smaller.
+func isSubtraction(d *descriptor, added histories.Value) bool {
 	n, _ := added.AsInt()
-	return n < 0
+	return d.values == written.Counters && n < 0
 }
 
-// countMissing returns how many additions, at least, are missing from the highest final read. Suppose
+// countMissingAmounts returns how many additions, at least, are missing from the highest final read. Suppose
 // that the additions make 20, the largest of them is 3, and the highest final read is 13. The gap of 7
 // takes at least 3 additions. So the result is the gap divided by the largest addition, rounded up.
-func (counterGrowth) countMissing(start histories.Value, adds, finals []histories.Value) int {
+func countMissingAmounts(start histories.Value, adds, finals []histories.Value) int {
 	sum, _ := start.AsInt()
 	highest := sum
 	largest := int64(1)
@@ -142,11 +146,8 @@ func (counterGrowth) countMissing(start histories.Value, adds, finals []historie
 	return int(max(0, sum-highest+largest-1) / largest)
 }
 
-// shrinks is always false, for the same reason.
-func (setGrowth) shrinks(histories.Value) bool { return false }
-
-// countMissing counts the added elements that are in none of the final reads.
-func (setGrowth) countMissing(_ histories.Value, adds, finals []histories.Value) (missing int) {
+// countMissingElements counts the added elements that are in none of the final reads.
+func countMissingElements(adds, finals []histories.Value) (missing int) {
 	isPresent := map[histories.Value]bool{}
 	for _, set := range finals {
 		set.EachElement(func(e histories.Value) { isPresent[e] = true })

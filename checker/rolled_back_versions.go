@@ -5,6 +5,7 @@ import (
 	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -43,7 +44,7 @@ func (r *rollbackFinder) findLostAtReusedVersions() {
 			write := &r.h.Operations[i]
 			earlier, isReused := writeByVersion[write.Version]
 			switch {
-			case r.values[i].Datum == nilDatum: // versions may start again after a delete
+			case r.values[i].Datum == model.NilDatum: // versions may start again after a delete
 				clear(writeByVersion)
 			case write.Version == histories.UnknownVersion: // nothing to compare
 			case isReused:

@@ -5,10 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
@@ -97,22 +95,6 @@ func TestConvergenceIsUndecidedIfThereAreTooManySums(t *testing.T) {
 	checkScripts(t, []scriptCase{{script + "final-reads; read 1", Options{Promise: Eventual}, "undecided"}})
 }
 
-// loggedAs returns a log with entries "key value", "key value version" or "key value uncertain".
-func loggedAs(t *testing.T, complete bool, entries ...string) *histories.Log {
-	t.Helper()
-	log := &histories.Log{Complete: complete}
-	for n, entry := range entries {
-		var key, value, version int64
-		read, _ := fmt.Sscan(entry, &key, &value, &version)
-		w := histories.LogWrite{Order: int64(n), Key: histories.Int(key), Value: histories.Int(value), Uncertain: strings.HasSuffix(entry, "uncertain")}
-		if read == 3 {
-			w.Version = histories.At(version)
-		}
-		log.Writes = append(log.Writes, w)
-	}
-	return log
-}
-
 func TestWhatALogDecides(t *testing.T) {
 	const (
 		second = "write 1 key=1 version=1; write 2 info key=1; "
@@ -185,37 +167,5 @@ func TestAViolationWithOrWithoutTheLogWins(t *testing.T) {
 		if got := (&Verdict{Kept: c[0], WithLog: &WithLog{Kept: c[1]}}).Answer(); got != c[2] {
 			t.Errorf("%s, and with the log %s: got %s, want %s", c[0], c[1], got, c[2])
 		}
-	}
-}
-
-func TestLevelsAndKindsImplyEachOther(t *testing.T) {
-	answers := map[Level]Answer{MonotonicWrites: Violated, OrderedLag: Undecided, Linearizable: Undecided, MonotonicReads: Holds}
-	applyImplications(answers)
-	if answers[OrderedLag] != Violated || answers[Linearizable] != Violated || answers[MonotonicReads] != Holds {
-		t.Errorf("without monotonic writes: %v", answers)
-	}
-	for _, k := range Kinds() {
-		if k.Divergent() && !k.Breaks(OrderedLag) && !k.Breaks(Eventual) {
-			t.Errorf("%s is divergent, and breaks no level of that kind", k)
-		}
-	}
-	late := Kind(isolation.Skew + isolation.OfRealtime)
-	if !late.Breaks(StrictSerializable) || late.Breaks(Serializable) {
-		t.Errorf("%s must break strict serializability, and nothing weaker", late)
-	}
-	if !KindConflict.Divergent() || !KindConflict.Breaks(OrderedLag) || KindConflict.OfLog() || !KindLogLost.OfLog() {
-		t.Error("a conflict must be a divergence, and log-lost of the log")
-	}
-	for _, l := range Levels() {
-		if got, err := ParseLevel(string(l)); got != l || err != nil {
-			t.Errorf("%s is read as %q, %v", l, got, err)
-		}
-	}
-}
-
-// A bug in an explanation is reported, and does not cost the answer.
-func TestAFailedExplanationIsReported(t *testing.T) {
-	if failed := safely(func() { panic("bug") }); !strings.Contains(failed, "bug") {
-		t.Errorf("got %q", failed)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 )
@@ -70,27 +71,22 @@ func TestStalenessIfTheOrderIsOpen(t *testing.T) {
 		{"write 1; write 2; 1: read 1", lag, "holds, no lower bounds, no upper bounds"},
 		{"add 1; read 1", lag, "holds, no lower bounds"},
 	})
-	j := &judgement{check: &check{options: &Options{MaxStaleness: time.Second}}, stale: order.Staleness{StaleInFoundOrder: []order.StaleRead{{Lag: 0}}}}
-	j.findTooStale()
-	if j.boundOpen != "" {
-		t.Errorf("a read that began as the write ended: %s", j.boundOpen)
-	}
+
 }
 
-// checkOf returns the check of a script, before it has judged anything.
-func checkOf(t *testing.T, script string, o Options) *check {
+// preparedScript returns the history of a script as the checks get it.
+func preparedScript(t *testing.T, script string) *check {
 	t.Helper()
-	h := scripted(t, script)
-	d, s, err := newSpec(h, &o)
+	c, err := newCheck(scripted(t, script), &checkOptions{}, checkState{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &check{h: h, model: d, spec: s, options: &o, versions: recorded.HasVersions(h)}
+	return c
 }
 
 func orderOf(t *testing.T, script string) *order.Result {
 	t.Helper()
-	c := checkOf(t, script, Options{})
+	c := preparedScript(t, script)
 	v := order.NewView(c.h, order.EveryPath)
 	return order.Find(&v, &c.spec, recorded.FinalReads(c.h))
 }
@@ -107,7 +103,7 @@ func TestReadsThatAreStaleByTheirValues(t *testing.T) {
 	} {
 		found := orderOf(t, script)
 		before := len(order.MeasureStaleness(found).Stale)
-		more := found.MeasureByValue(checkOf(t, script, Options{}).index(), 0)
+		more := found.MeasureByValue(preparedScript(t, script).index(), 0)
 		if got := len(order.MeasureStaleness(found).Stale); got != want || more != (got > before) {
 			t.Errorf("%s: %d stale reads, then %v and %d, want %d", script, before, more, got, want)
 		}
@@ -116,7 +112,7 @@ func TestReadsThatAreStaleByTheirValues(t *testing.T) {
 
 func TestWhatPlacesAnOperation(t *testing.T) {
 	found := orderOf(t, "write 1 version=1; write 2 version=2; read 2 version=2; read 7")
-	if got := []int32{found.Writer(2), found.Writer(3)}; !slices.Equal(got, []int32{1, noOp}) {
+	if got := []int32{found.Writer(2), found.Writer(3)}; !slices.Equal(got, []int32{1, model.NoOp}) {
 		t.Errorf("the writers of 2 and 7 are %v", got)
 	}
 	if got := found.Proof(&order.Flaw{Ops: []int32{2}}); !slices.Equal(got, []int32{2, 1}) {
@@ -135,10 +131,5 @@ func TestEnginesAndVersions(t *testing.T) {
 			"undecided, ordered-lag holds, says whether it is linearizable too is not decided, no says does not decide it",
 		},
 	})
-	for engine, byValue := range map[Engine]bool{"": true, EngineAuto: true, EnginePorcupine: false} {
-		c := checkOf(t, partly, Options{Model: VersionedRegister, Engine: engine})
-		if got := c.searched().Model != c.spec.Model; got != byValue {
-			t.Errorf("engine %q searches by values alone: %v", engine, got)
-		}
-	}
+
 }

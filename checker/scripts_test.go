@@ -3,109 +3,13 @@ package checker
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
-
-// scripted returns the history of a story in which client 0 is the default.
-func scripted(t *testing.T, story string) *histories.History {
-	t.Helper()
-	return script.History(t, "default process=0", story)
-}
-
-// scriptCase is a history with what is true of it.
-type scriptCase struct {
-	script string
-	o      Options
-	// want has parts separated by commas. The first is the answer for the promise, "no pass" if it
-	// may be violated or undecided, "no fail" if it may hold or be undecided, "nothing" for
-	// ErrNothingChecked, or "refused: " and a part of another error. The others are facts about the
-	// verdict as factsOf lists them, or "says " and a part of one of its texts. One that begins with
-	// "no " must not be true.
-	want string
-}
-
-func factsOf(v *Verdict) []string {
-	facts := []string{
-		"model " + v.Model, "paths " + strings.Join(v.ReadPaths, "+"),
-		fmt.Sprint(v.Reads, " reads"), fmt.Sprint(v.Operations, " operations"), fmt.Sprint(v.Unknown, " unknown"), fmt.Sprint(len(v.Anomalies), " shown"),
-	}
-	for l, a := range v.Levels {
-		facts = append(facts, fmt.Sprint(l, " ", a))
-	}
-	for k, n := range v.AnomalyCounts {
-		shown := slices.DeleteFunc(slices.Clone(v.Anomalies), func(a Anomaly) bool { return a.Kind != k })
-		facts = append(facts, string(k), fmt.Sprint(n, " ", k), fmt.Sprint(len(shown), " ", k, " shown"))
-	}
-	facts = append(facts, "engine "+string(v.Engine), fmt.Sprint("strongest ", v.StrongestHeld), fmt.Sprint(len(v.Convergence), " healed"))
-	for _, n := range v.Notes {
-		facts = append(facts, "warning "+string(n.Code))
-	}
-	for _, n := range v.Doubts {
-		facts = append(facts, "doubt "+string(n.Code))
-	}
-	for _, e := range v.Episodes {
-		facts = append(facts, "episode "+string(e.Kind))
-	}
-	if v.Lost != nil && v.Lost.Writes > 0 {
-		facts = append(facts, "writes lost", fmt.Sprint(v.Lost.Writes, " writes lost"))
-	}
-	for name, p := range v.Paths {
-		facts = append(facts, "path "+name, fmt.Sprint("path ", name, " ", p.Kept))
-	}
-	for fact, is := range map[string]bool{
-		"may hide": v.MayHide, "bound undecided": v.BoundUndecided,
-		"lower bounds": v.LowerBounds, "upper bounds": v.StalenessMostMS != nil,
-		"versions unused": v.Warns(CodeVersionsUnused), "initial unused": v.Warns(CodeInitialUnused),
-		"last lists": v.Warns(CodeLastLists), "wants final reads": v.Warns(CodeNoFinalReads),
-	} {
-		if is {
-			facts = append(facts, fact)
-		}
-	}
-	slices.Sort(facts)
-	return facts
-}
-
-func checkScripts(t *testing.T, cases []scriptCase) {
-	t.Helper()
-	for _, c := range cases {
-		v, err := Check(scripted(t, c.script), c.o)
-		want := strings.Split(c.want, ", ")
-		c.script = c.script[max(len(c.script)-500, 0):] // to show
-		if text, refused := strings.CutPrefix(c.want, "refused: "); refused || c.want == "nothing" {
-			if err == nil || errors.Is(err, ErrNothingChecked) == refused || (refused && !strings.Contains(err.Error(), text)) {
-				t.Errorf("%s\ngot the error %v, want %s", c.script, err, c.want)
-			}
-			continue
-		}
-		if err != nil {
-			t.Errorf("%s\ngot the error %v, want %s", c.script, err, c.want)
-			continue
-		}
-		facts, texts := factsOf(v), append([]string{v.Reason}, v.Warnings...)
-		for _, a := range v.Anomalies {
-			texts = append(texts, a.Text)
-		}
-		untrue := func(fact string) bool {
-			fact, missing := strings.CutPrefix(fact, "no ")
-			if text, ok := strings.CutPrefix(fact, "says "); ok {
-				return strings.Contains(strings.Join(texts, "\n"), text) == missing
-			}
-			return slices.Contains(facts, fact) == missing
-		}
-		right := string(v.Kept) == want[0] || (want[0] == "no pass" && v.Kept != Holds) || (want[0] == "no fail" && v.Kept != Violated)
-		if !right || slices.ContainsFunc(want[1:], untrue) {
-			t.Errorf("%s\ngot %s, %s\n%s\nwant %s", c.script, v.Kept, strings.Join(facts, ", "), strings.Join(texts, "\n"), c.want)
-		}
-	}
-}
 
 func TestAHistoryThatCouldNotHaveFailedDoesNotPass(t *testing.T) {
 	checkScripts(t, []scriptCase{

@@ -7,20 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/checker/internal/order"
-	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
 )
-
-func verdictOf(t *testing.T, script string, o Options) *Verdict {
-	t.Helper()
-	v, err := Check(scripted(t, script), o)
-	if err != nil {
-		t.Fatalf("%s: %v", script, err)
-	}
-	return v
-}
 
 func TestOptionsAndOddHistories(t *testing.T) {
 	const twoPaths = "write 1; write 2; 1: read 2 path=a; 2: read 1 path=b"
@@ -92,21 +80,6 @@ func TestWhatIsToldOfTransactions(t *testing.T) {
 	})
 }
 
-func TestTheMostInformativeBrokenLevelIsNamed(t *testing.T) {
-	for _, c := range []struct {
-		broken []Level
-		want   string
-	}{
-		{[]Level{RepeatableRead, SnapshotIsolation}, "snapshot-isolation is broken"},
-		{[]Level{Level(isolation.StrongSessionReadUncommitted), RepeatableRead}, "serializable is broken"},
-	} {
-		v := &Verdict{Verdict: ClassOrderedLag, WeakestBroken: c.broken, Anomalies: []Anomaly{{Kind: Kind(isolation.LostUpdate)}}}
-		if got := isolationSentence(v, ""); !strings.HasPrefix(got, c.want) {
-			t.Errorf("%v: got %q, want %s", c.broken, got, c.want)
-		}
-	}
-}
-
 func TestTransactionsThatRunOutOfTimeSaySo(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -169,36 +142,6 @@ func TestWhatIsToldOfCoordination(t *testing.T) {
 	})
 }
 
-func TestHowMuchOfAProofIsShown(t *testing.T) {
-	for _, c := range []struct{ adds, reads, shown int }{{1, 20, 21}, {1, 21, 6}, {20, 2, 22}, {21, 2, 2}} {
-		j := &judgement{check: checkOf(t, strings.Repeat("add 1; ", c.adds)+strings.Repeat("read 1; ", c.reads)+"final-reads", Options{}), answers: map[Level]Answer{}}
-		v := order.NewView(j.h, order.EveryPath)
-		j.view = &v
-		j.reportNoOrder(0, v.Keys[0][c.adds:])
-		if len(j.flaws[0].ops) != c.shown {
-			t.Errorf("%+v: %d operations are shown", c, len(j.flaws[0].ops))
-		}
-	}
-}
-
-// The read of 4 needs the fourth addition, and those before it were over when that began.
-func TestAdditionsBeforeTheNearReadsBecomeOne(t *testing.T) {
-	c := checkOf(t, strings.Repeat("add 1; ", 5)+"read 4", Options{})
-	p, err := model.Compile(c.h, []int32{0, 1, 2, 3, 4, 5}, &c.spec, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var added []uint64
-	for _, call := range (counterGrowth{}).callsNear(p.Calls, p.Machine.Start(), p.Calls[5]) {
-		if !call.IsRead() {
-			added = append(added, call.Arg)
-		}
-	}
-	if !slices.Equal(added, []uint64{3, 1, 1}) {
-		t.Errorf("got the additions %v, want 3, 1 and 1", added)
-	}
-}
-
 func TestStaleReadsByNodeAndKey(t *testing.T) {
 	one := Spread{1, 1, 1}
 	for _, c := range []struct {
@@ -217,15 +160,5 @@ func TestStaleReadsByNodeAndKey(t *testing.T) {
 			t.Errorf("%s: nodes %+v, keys %+v, %d without a time", c.script, v.Nodes, v.Keys, v.Untimed)
 		}
 	}
-	if lag, _ := summary([]order.StaleRead{{Lag: 0}, {Lag: 5e6}, {Lag: -1}}); lag != (Spread{0, 5, 5}) {
-		t.Errorf("lags of 0 ms, 5 ms and one without a time give %+v", lag)
-	}
-}
 
-func TestAPathIsBehindTheFirstNewerAnswerOfItsNode(t *testing.T) {
-	const x, y = " node=a path=x; ", " node=a path=y"
-	got := within(scripted(t, "read 1 version=1"+x+"read 2 version=2"+x+"read 2 version=2"+x+"read 1 version=1"+y))
-	if want := []Within{{"a", "y", "x", 1, 1, Spread{19, 19, 19}}}; !slices.Equal(got, want) {
-		t.Errorf("got %+v, want %+v", got, want)
-	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
@@ -22,7 +23,7 @@ type element struct {
 
 // setResult combines the results of all keys.
 type setResult struct {
-	Elements
+	foundElements
 	lost      []element
 	repeating []int32 // reads that returned an element twice
 }
@@ -58,12 +59,12 @@ func (s *setResult) elementsOf(h *histories.History, spec *model.Spec, list []in
 	var elements []element
 	at := func(n int32) *element {
 		for int(n) >= len(elements) {
-			elements = append(elements, element{noOp, noOp, noOp, noOp, nil})
+			elements = append(elements, element{model.NoOp, model.NoOp, model.NoOp, model.NoOp, nil})
 		}
 		return &elements[n]
 	}
 	know := func(e *element, i int32) {
-		if e.known == noOp || h.Operations[i].Completed < h.Operations[e.known].Completed {
+		if e.known == model.NoOp || h.Operations[i].Completed < h.Operations[e.known].Completed {
 			e.known = i
 		}
 	}
@@ -80,7 +81,7 @@ func (s *setResult) elementsOf(h *histories.History, spec *model.Spec, list []in
 			if e.lastPresent == i {
 				s.repeating = append(s.repeating, i)
 			}
-			if e.add == noOp && e.unadded == nil {
+			if e.add == model.NoOp && e.unadded == nil {
 				e.unadded = new(v)
 			}
 			e.lastPresent = i
@@ -89,7 +90,7 @@ func (s *setResult) elementsOf(h *histories.History, spec *model.Spec, list []in
 	}
 	markAbsent(h, elements, reads, index)
 	// The numbers of an element's later adds are unused.
-	return slices.DeleteFunc(elements, func(e element) bool { return e.add == noOp && e.lastPresent == noOp })
+	return slices.DeleteFunc(elements, func(e element) bool { return e.add == model.NoOp && e.lastPresent == model.NoOp })
 }
 
 // markAbsent finds the latest read that missed each element, going back from the latest
@@ -98,7 +99,7 @@ func markAbsent(h *histories.History, elements []element, reads []int32, index *
 	left := make([]int32, len(elements))
 	present := make([]int32, len(elements)) // the last read that contained each
 	for n := range left {
-		left[n], present[n] = int32(n), noOp
+		left[n], present[n] = int32(n), model.NoOp
 	}
 	for _, i := range slices.Backward(reads) {
 		if len(left) == 0 {
@@ -119,7 +120,7 @@ func markAbsent(h *histories.History, elements []element, reads []int32, index *
 
 func (s *setResult) classify(h *histories.History, e element, latencies *[]float64) {
 	s.Attempted++
-	missed := e.known != noOp && e.lastAbsent != noOp && h.Operations[e.lastAbsent].Invoked > h.Operations[e.known].Completed
+	missed := e.known != model.NoOp && e.lastAbsent != model.NoOp && h.Operations[e.lastAbsent].Invoked > h.Operations[e.known].Completed
 	switch {
 	case e.lastPresent > e.lastAbsent:
 		s.Stable++
@@ -139,10 +140,10 @@ func (s *setResult) classify(h *histories.History, e element, latencies *[]float
 }
 
 // lost describes a lost element.
-func (x *explainer) lost(e element) Anomaly {
+func (x *explainer) lost(e element) foundAnomaly {
 	ops := []int32{e.known, e.lastAbsent}
 	var value histories.Value
-	if e.add == noOp {
+	if e.add == model.NoOp {
 		value = *e.unadded
 	} else {
 		value = x.h.Data.Unpack(x.h.Operations[e.add].Argument)
@@ -154,8 +155,8 @@ func (x *explainer) lost(e element) Anomaly {
 	if len(readPaths(x.h)) > 1 {
 		where = " on that path"
 	}
-	return Anomaly{
-		Kind: KindLost, Key: x.key(missed.Key), Node: x.h.Nodes[missed.Node],
+	return foundAnomaly{
+		Kind: level.KindLost, Key: x.key(missed.Key), Node: x.h.Nodes[missed.Node],
 		Text: fmt.Sprintf("the element %s was there and is gone: %s; a read by client %d%s did not return it, nor did any later one%s%s",
 			x.h.Label(value), x.text(e.known), missed.Process, x.at(", asked at ", missed.Call, missed.Invoked), where, incident.CauseClause(loss.Candidates(x.faults), missed)),
 		Witness: x.witness(ops...),

@@ -11,9 +11,9 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// accountPlainly accounts for a set element by element, as Elements defines it.
-func accountPlainly(h *histories.History) Elements {
-	var out Elements
+// accountPlainly accounts for a set element by element, as foundElements defines it.
+func accountPlainly(h *histories.History) foundElements {
+	var out foundElements
 	done := map[histories.Value]bool{}
 	account := func(v histories.Value) {
 		if done[v] {
@@ -62,12 +62,12 @@ func accountPlainly(h *histories.History) Elements {
 }
 
 func TestElementsAreCountedByTheirDefinition(t *testing.T) {
-	var sum Elements
-	for seed := range 5 * fuzzHistories(t) {
+	var sum foundElements
+	for seed := range 5 * modeltest.Histories(t) {
 		r := rand.New(rand.NewPCG(uint64(seed), 61))
 		h, ops, _ := modeltest.ObjectHistory(r, model.Set, 1+r.IntN(5), 2+r.IntN(14), r.IntN(6))
-		got := accountSet(&order.View{History: h, Keys: [][]int32{ops}}, &model.Spec{NilReads: model.NilAbsent}).Elements
-		got.StableMS = Spread{}
+		got := accountSet(&order.View{History: h, Keys: [][]int32{ops}}, &model.Spec{NilReads: model.NilAbsent}).foundElements
+		got.StableMS = foundSpread{}
 		if want := accountPlainly(h); got != want {
 			modeltest.LogOperations(t, h)
 			t.Fatalf("seed %d: %+v, expected %+v", seed, got, want)

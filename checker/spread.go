@@ -13,19 +13,35 @@ import (
 // maxShares is how many keys a verdict lists.
 const maxShares = 32
 
+// foundSpread summarizes a distribution, by nearest rank.
+type foundSpread struct{ P50, P99, Max float64 }
+
+// foundShare describes the stale reads of one node or key.
+type foundShare struct {
+	Name                        string
+	Reads, StaleReads           int
+	StalenessMS, VersionsBehind foundSpread
+}
+
+// foundElements counts what became of the elements of sets, as checker.Elements defines it.
+type foundElements struct {
+	Attempted, Stable, Lost, NeverRead, Stale int
+	StableMS                                  foundSpread
+}
+
 // spread summarizes values, which it sorts: the 50th and 99th percentile by nearest rank,
 // and the largest.
-func spread(values []float64) Spread {
+func spread(values []float64) foundSpread {
 	if len(values) == 0 {
-		return Spread{}
+		return foundSpread{}
 	}
 	slices.Sort(values)
 	rank := func(percent int) float64 { return values[max((len(values)*percent+99)/100, 1)-1] }
-	return Spread{rank(50), rank(99), values[len(values)-1]}
+	return foundSpread{rank(50), rank(99), values[len(values)-1]}
 }
 
 // summary returns the spreads of lag and of versions behind for some stale reads.
-func summary(stale []order.StaleRead) (lag, behind Spread) {
+func summary(stale []order.StaleRead) (lag, behind foundSpread) {
 	lags := make([]float64, 0, len(stale))
 	versions := make([]float64, 0, len(stale))
 	for i := range stale {
@@ -38,7 +54,7 @@ func summary(stale []order.StaleRead) (lag, behind Spread) {
 }
 
 // measure fills in how stale the reads were.
-func (v *Verdict) measure(stale []order.StaleRead) {
+func (v *findings) measure(stale []order.StaleRead) {
 	v.StalenessMS, v.VersionsBehind = summary(stale)
 	for i := range stale {
 		if stale[i].Lag < 0 {
@@ -48,7 +64,7 @@ func (v *Verdict) measure(stale []order.StaleRead) {
 }
 
 // shares divides stale reads among groups.
-func shares(v *order.View, stale []order.StaleRead, groups int, group func(*histories.Operation) int, name func(int) string) []Share {
+func shares(v *order.View, stale []order.StaleRead, groups int, group func(*histories.Operation) int, name func(int) string) []foundShare {
 	reads := make([]int, groups)
 	split := make([][]order.StaleRead, groups)
 	for _, op := range v.Operations {
@@ -69,15 +85,15 @@ func shares(v *order.View, stale []order.StaleRead, groups int, group func(*hist
 		g := group(&v.History.Operations[stale[i].Op])
 		split[g] = append(split[g], stale[i])
 	}
-	var out []Share
+	var out []foundShare
 	for g := range groups {
 		if reads[g] == 0 {
 			continue
 		}
 		if out == nil {
-			out = make([]Share, 0, groups-g)
+			out = make([]foundShare, 0, groups-g)
 		}
-		s := Share{Name: name(g), Reads: reads[g], StaleReads: len(split[g])}
+		s := foundShare{Name: name(g), Reads: reads[g], StaleReads: len(split[g])}
 		s.StalenessMS, s.VersionsBehind = summary(split[g])
 		out = append(out, s)
 	}
@@ -86,7 +102,7 @@ func shares(v *order.View, stale []order.StaleRead, groups int, group func(*hist
 
 // byNode returns each node's share, in order of name; nothing if the history names no
 // nodes.
-func byNode(v *order.View, stale []order.StaleRead) []Share {
+func byNode(v *order.View, stale []order.StaleRead) []foundShare {
 	h := v.History
 	if len(h.Nodes) < 2 {
 		return nil
@@ -94,12 +110,12 @@ func byNode(v *order.View, stale []order.StaleRead) []Share {
 	out := shares(v, stale, len(h.Nodes),
 		func(op *histories.Operation) int { return int(op.Node) },
 		func(n int) string { return h.Nodes[n] })
-	slices.SortFunc(out, func(a, b Share) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(out, func(a, b foundShare) int { return cmp.Compare(a.Name, b.Name) })
 	return out
 }
 
 // byKey returns the shares of the keys with stale reads, worst first.
-func byKey(v *order.View, stale []order.StaleRead) []Share {
+func byKey(v *order.View, stale []order.StaleRead) []foundShare {
 	h := v.History
 	if len(h.Keys) < 2 || len(stale) == 0 {
 		return nil
@@ -107,7 +123,7 @@ func byKey(v *order.View, stale []order.StaleRead) []Share {
 	out := shares(v, stale, len(h.Keys),
 		func(op *histories.Operation) int { return int(op.Key) },
 		func(k int) string { return h.KeyLabel(h.Keys[k]) })
-	out = slices.DeleteFunc(out, func(s Share) bool { return s.StaleReads == 0 })
-	slices.SortStableFunc(out, func(a, b Share) int { return cmp.Compare(b.StalenessMS.Max, a.StalenessMS.Max) })
+	out = slices.DeleteFunc(out, func(s foundShare) bool { return s.StaleReads == 0 })
+	slices.SortStableFunc(out, func(a, b foundShare) int { return cmp.Compare(b.StalenessMS.Max, a.StalenessMS.Max) })
 	return out[:min(len(out), maxShares)]
 }

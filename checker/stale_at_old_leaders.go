@@ -3,6 +3,7 @@ package checker
 import (
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 )
 
@@ -49,4 +50,31 @@ func (c *check) withStaleAtOldLeaders(stale []order.StaleRead, path int16, isMea
 		}
 	}
 	return stale
+}
+
+// hasAllStaleReads reports whether a check with these answers and kinds of anomalies is sure to know
+// every stale read.
+//
+// Staleness is measured along one order of the writes. In a split brain, a key has two branches of
+// writes, one under each leader. The measurement follows one branch, and so may overlook stale
+// reads on the other.
+func hasAllStaleReads(d *descriptor, linearizable, orderedLag level.Answer, isMeasured bool, kinds []level.Kind) bool {
+	switch {
+	case linearizable == level.Holds: // no read was stale
+		return true
+	case !isMeasured: // staleness was not measured at all
+		return false
+	case orderedLag != level.Violated: // nothing shows a second branch
+		return true
+	}
+	// The history diverges. For registers, the kinds of its anomalies can still rule out a second
+	// branch.
+	return d.hasRegistersAsKeys() && !slices.ContainsFunc(kinds, mayShowTwoBranches)
+}
+
+// mayShowTwoBranches reports whether an anomaly of registers may mean that a key's versions have split. The other kinds are
+// about what one node or client saw, and when.
+func mayShowTwoBranches(kind level.Kind) bool {
+	isAboutObserver := []level.Kind{level.KindStale, level.KindTooStale, level.KindNotLinearizable, level.KindStuck, level.KindFork, level.KindRegress}
+	return !slices.Contains(isAboutObserver, kind) && !slices.Contains(level.SessionGuarantees, level.Level(kind))
 }

@@ -70,13 +70,13 @@ func TestReadsThatAreStaleByValueWereAtLeastThatStale(t *testing.T) {
 	for seed := range uint64(scale.Count(t, 4000)) {
 		values := int64(1 + 3*(seed%2)) // with 1, each is written once
 		h, outdated := overlappingHistory(t, rand.New(rand.NewPCG(seed, 0)), values)
-		_, s, err := newSpec(h, &Options{Model: CASRegister})
+		_, s, err := newSpec(h, &checkOptions{Model: modelCASRegister})
 		if err != nil {
 			t.Fatal(err)
 		}
 		v := order.NewView(h, order.EveryPath)
 		res := order.Find(&v, &s, histories.Open)
-		if !res.MeasureByValue(checkState{}.indexOf(h, CASRegister, &Options{}), 0) {
+		if !res.MeasureByValue(checkState{}.indexOf(h, modelCASRegister, &checkOptions{}), 0) {
 			continue
 		}
 		found[values]++

@@ -56,5 +56,13 @@ func readPaths(h *histories.History) []int16 {
 }
 
 func lacksRealTime(h *histories.History) bool {
-	return slices.ContainsFunc(h.Notes, func(n Note) bool { return n.Code == histories.CodeNoRealTime })
+	return slices.ContainsFunc(h.Notes, func(n histories.Note) bool { return n.Code == histories.CodeNoRealTime })
+}
+
+// pathName returns the name of a path in a verdict; reads without a path get a name too.
+func pathName(path string) string {
+	if path == "" {
+		return "unnamed"
+	}
+	return path
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
@@ -36,12 +37,12 @@ func (j *judgement) findStuck(ctx context.Context) {
 	// Add the stale final reads that were found while the writes were being ordered.
 	j.stuck = append(j.stuck, j.order.Stuck...)
 	// If the order of the writes is not known, a search may still show that a final read is stale.
-	mayHideStuckRead := j.answers[OrderedLag] == Undecided && j.answers[Linearizable] == Violated
+	mayHideStuckRead := j.answers[level.OrderedLag] == level.Undecided && j.answers[level.Linearizable] == level.Violated
 	hasFinalReads := final != histories.Open
 	switch {
 	case len(j.stuck) > 0:
-		j.answers[OrderedLag] = Violated
-	case mayHideStuckRead && hasFinalReads && !j.allows(KindStuck):
+		j.answers[level.OrderedLag] = level.Violated
+	case mayHideStuckRead && hasFinalReads && !j.allows(level.KindStuck):
 		j.refuteFinalReads(ctx)
 	}
 }
@@ -50,7 +51,7 @@ func (j *judgement) findStuck(ctx context.Context) {
 // are not, it marks ordered lag as violated.
 func (j *judgement) checkFinalReads(ctx context.Context) {
 	final := recorded.FinalReads(j.h)
-	if final == histories.Open || j.answers[OrderedLag] == Violated || j.allows(KindStuck) {
+	if final == histories.Open || j.answers[level.OrderedLag] == level.Violated || j.allows(level.KindStuck) {
 		return
 	}
 	j.refuteFinalReads(ctx)
@@ -60,8 +61,8 @@ func (j *judgement) checkFinalReads(ctx context.Context) {
 	//
 	// Only the first read proves that the addition happened. So check ordered lag again with all
 	// reads, and require the final reads to be fresh.
-	if j.answers[OrderedLag] == Holds {
-		j.answers[OrderedLag] = j.lagOfObjects(ctx, final)
+	if j.answers[level.OrderedLag] == level.Holds {
+		j.answers[level.OrderedLag] = j.lagOfObjects(ctx, final)
 	}
 }
 
@@ -97,11 +98,11 @@ func (j *judgement) refuteFinalReads(ctx context.Context) {
 	}
 	spec := j.searched() // the model to check against
 	for _, f := range linear.Check(ctx, j.h, fresh, spec, j.searchOptions()).Failures {
-		j.answers[OrderedLag] = Violated
+		j.answers[level.OrderedLag] = level.Violated
 		// Witness has the operations that prove the failure. It shows a stuck node only if one is a final read.
 		if n := slices.IndexFunc(f.Witness, func(i int32) bool { return isRead(i) && j.h.Operations[i].Invoked > final }); n >= 0 {
 			// The read is repeated at the end, since an anomaly is about its last operation.
-			j.addFlaw(KindStuck, "after the system had settled, a read did not return the newest state", append(f.Witness, f.Witness[n])...)
+			j.addFlaw(level.KindStuck, "after the system had settled, a read did not return the newest state", append(f.Witness, f.Witness[n])...)
 		}
 	}
 }

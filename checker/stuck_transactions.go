@@ -2,7 +2,10 @@ package checker
 
 import (
 	"fmt"
+	"iter"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
@@ -20,17 +23,17 @@ import (
 //
 // The transaction s.Op read an old state of the key s.Key, although the transaction s.Missed had
 // already shown a newer state. x formats these transactions for the anomaly.
-func (c *check) addStuck(x *explainer, v *Verdict, s isolation.Stale) {
-	if c.allows(KindStuck) {
+func (c *check) addStuck(x *explainer, v *findings, s isolation.Stale) {
+	if c.allows(level.KindStuck) {
 		return
 	}
 	for l := range v.Levels {
-		if l.Implies(OrderedLag) {
-			v.Levels[l] = Violated
+		if l.Implies(level.OrderedLag) {
+			v.Levels[l] = level.Violated
 		}
 	}
-	v.AnomalyCounts[KindStuck]++
-	if v.AnomalyCounts[KindStuck] > maxAnomalies {
+	v.AnomalyCounts[level.KindStuck]++
+	if v.AnomalyCounts[level.KindStuck] > maxAnomalies {
 		return
 	}
 	read := &c.h.Operations[s.Op]
@@ -42,22 +45,24 @@ func (c *check) addStuck(x *explainer, v *Verdict, s isolation.Stale) {
 	if s.Behind == 0 {
 		text = fmt.Sprintf("%s, and %s: they read different states of %s, both of which had long been known, so one of them is old", x.text(s.Missed), x.text(s.Op), key)
 	}
-	v.Anomalies = append(v.Anomalies, Anomaly{Kind: KindStuck, Key: key, Node: c.h.Nodes[read.Node], Witness: x.witness(s.Op, s.Missed), Text: text})
+	v.Anomalies = append(v.Anomalies, foundAnomaly{Kind: level.KindStuck, Key: key, Node: c.h.Nodes[read.Node], Witness: x.witness(s.Op, s.Missed), Text: text})
 }
 
 // registerValuesSeen yields the values of registers that transactions read or wrote, in order of
 // invocation. It skips failed transactions, and the reads of a transaction without a response.
-func (c *check) registerValuesSeen(yield func(valueSeen) bool) {
-	for i := range c.h.Operations {
-		op := &c.h.Operations[i]
-		from, to, hasResponse := c.h.Data.Steps(op.Result)
-		if !hasResponse {
-			from, to, _ = c.h.Data.Steps(op.Argument)
-		}
-		for n := from; n < to && op.Outcome != histories.Failed; n++ {
-			s := c.h.Data.Step(n)
-			if (hasResponse || s.Changes()) && !yield(valueSeen{int32(i), keyedDatum{s.Key, s.Value}, s.Changes(), n}) {
-				return
+func (c *check) registerValuesSeen() iter.Seq[valueSeen] {
+	return func(yield func(valueSeen) bool) {
+		for i := range c.h.Operations {
+			op := &c.h.Operations[i]
+			from, to, hasResponse := c.h.Data.Steps(op.Result)
+			if !hasResponse {
+				from, to, _ = c.h.Data.Steps(op.Argument)
+			}
+			for n := from; n < to && op.Outcome != histories.Failed; n++ {
+				s := c.h.Data.Step(n)
+				if (hasResponse || s.Changes()) && !yield(valueSeen{int32(i), keyedDatum{s.Key, s.Value}, s.Changes(), n}) {
+					return
+				}
 			}
 		}
 	}
@@ -125,18 +130,18 @@ func (c *check) findOldFinalReads() (stuck []oldFinalRead) {
 	// newest has, for each key, the value whose write began last. Only values that were acknowledged
 	// or read before the system settled count. Case 1 needs to compare a read with this value alone.
 	newest := map[int32]keyedDatum{}
-	for s := range c.registerValuesSeen {
-		if s.writes && infos[s.value].firstShownBy != noOp {
+	for s := range c.registerValuesSeen() {
+		if s.writes && infos[s.value].firstShownBy != model.NoOp {
 			newest[s.value.key] = s.value
 		}
 	}
 	// precedes reports whether a value is initial, or was known before the write of another began.
 	precedes := func(older, newer *valueInfo) bool {
-		return older.writer == noOp || (older.firstShownBy != noOp && h.Operations[older.firstShownBy].Completed < h.Operations[newer.writer].Invoked)
+		return older.writer == model.NoOp || (older.firstShownBy != model.NoOp && h.Operations[older.firstShownBy].Completed < h.Operations[newer.writer].Invoked)
 	}
 	// plausibleRead has, for each key, a final read that none of the cases shows to be stale.
 	plausibleRead := map[int32]valueSeen{}
-	for s := range c.registerValuesSeen {
+	for s := range c.registerValuesSeen() {
 		info := infos[s.value]
 		readsOwnWrite := info.writer == s.op
 		if s.writes || readsOwnWrite || h.Operations[s.op].Invoked < final {
@@ -149,13 +154,13 @@ func (c *check) findOldFinalReads() (stuck []oldFinalRead) {
 		switch {
 		case hasWrite && last != s.value && precedes(info, infos[last]): // case 1
 			stuck = append(stuck, oldFinalRead{isolation.Stale{Op: s.op, Key: key, Missed: infos[last].firstShownBy, Behind: 1}, infos[last].writer})
-		case info.replacer != noOp: // case 2
+		case info.replacer != model.NoOp: // case 2
 			stuck = append(stuck, oldFinalRead{isolation.Stale{Op: s.op, Key: key, Missed: info.replacer, Behind: 1}, info.replacer})
-		case info.firstShownBy == noOp:
+		case info.firstShownBy == model.NoOp:
 			// Nothing shows that this value was written before the system settled. Its write may have
 			// taken effect between two final reads, so case 3 does not apply.
 		case hasOther && other.value != s.value: // case 3
-			stuck = append(stuck, oldFinalRead{isolation.Stale{Op: s.op, Key: key, Missed: other.op}, noOp})
+			stuck = append(stuck, oldFinalRead{isolation.Stale{Op: s.op, Key: key, Missed: other.op}, model.NoOp})
 		default:
 			plausibleRead[key] = s
 		}
@@ -181,10 +186,10 @@ func (c *check) collectValueInfos(final int32) map[keyedDatum]*valueInfo {
 	h := c.h
 	infos := map[keyedDatum]*valueInfo{}
 	previousStep := map[int32]valueSeen{} // by key
-	for s := range c.registerValuesSeen {
+	for s := range c.registerValuesSeen() {
 		info := infos[s.value]
 		if info == nil {
-			info = &valueInfo{writer: noOp, firstShownBy: noOp, replacer: noOp}
+			info = &valueInfo{writer: model.NoOp, firstShownBy: model.NoOp, replacer: model.NoOp}
 			infos[s.value] = info
 		}
 		op := &h.Operations[s.op]
@@ -198,7 +203,7 @@ func (c *check) collectValueInfos(final int32) map[keyedDatum]*valueInfo {
 			}
 		}
 		previousStep[s.value.key] = s
-		if isBeforeSettling && (info.firstShownBy == noOp || op.Completed < h.Operations[info.firstShownBy].Completed) {
+		if isBeforeSettling && (info.firstShownBy == model.NoOp || op.Completed < h.Operations[info.firstShownBy].Completed) {
 			info.firstShownBy = s.op
 		}
 	}

@@ -3,7 +3,6 @@ package checker
 import (
 	"fmt"
 	"math"
-	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
@@ -149,24 +148,12 @@ func NewTested(h *histories.History) *Tested { return Model{}.Tested(h) }
 // functions, and for Leadership, where a read at a broker does not count as a read at the leader,
 // even if that broker is the controller.
 func (m Model) Tested(h *histories.History) *Tested {
-	writes := availability{end: histories.Open} // Open is later than every position
-	reads := availability{end: recorded.FinalReads(h)}
-	roles := m.rolesIn(h)
-	for i := range h.Operations {
-		op := &h.Operations[i]
-		if roles.Writes(op) {
-			writes.add(op)
-		} else if roles.Reads(op) {
-			reads.add(op)
-		}
-	}
-	slices.Sort(writes.successes)
-	slices.Sort(reads.successes)
+	writes, reads := availabilityOf(h, m.described().rolesIn(h))
 	faults := recorded.Faults(h)
 	// The timeline says who led when. No check is under way, so it is built with an empty cache.
-	timeline := checkState{}.timelineOf(WithInferredTerms(h, Options{Model: m}), m, &Options{})
+	timeline := checkState{}.timelineOf(WithInferredTerms(h, Options{Model: m}), m.described(), &checkOptions{})
 	changes := timeline.Failovers.Changes()
-	t := &Tested{Writes: writes.Outcomes, Reads: reads.Outcomes, Faults: []TestedFault{}, Stalled: writes.timeAfterLastSuccess(faults)}
+	t := &Tested{Writes: outcomesOf(writes), Reads: outcomesOf(reads), Faults: []TestedFault{}, Stalled: (*Stall)(writes.timeAfterLastSuccess(faults))}
 	if changes != nil {
 		t.LeaderChanges = []LeaderChange{}
 	}
@@ -191,6 +178,10 @@ func (m Model) Tested(h *histories.History) *Tested {
 		})
 	}
 	return t
+}
+
+func outcomesOf(a *availability) Outcomes {
+	return Outcomes{OK: a.OK, Failed: a.Failed, Unknown: a.Unknown}
 }
 
 // LeaderChange is one change of leader, from the node Old to the node New. It counts the reads that

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
@@ -50,20 +51,19 @@ func overPaths(t *testing.T, paths, stale int) *histories.History {
 
 func TestPathsThatTimeDoesNotReachAreUndecided(t *testing.T) {
 	h := overPaths(t, 3, 1)
-	d, s, _ := newSpec(h, &Options{})
-	c := &check{h: h, model: d, spec: s, options: &Options{}}
+	c, _ := newCheck(h, &checkOptions{}, checkState{})
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	all, err := c.judgeEachPath(ctx, readPaths(h), func(ctx context.Context, p int16, promise Level) (*Verdict, error) {
+	all, err := c.judgeEachPath(ctx, readPaths(h), func(ctx context.Context, p int16, promise level.Level) (*Verdict, error) {
 		if h.Paths[p] == "p1" {
 			defer cancel()
 		}
-		return c.path(ctx, p, promise)
+		return c.judgePath(ctx, p, promise)
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.judgeEachPath(t.Context(), readPaths(h), func(context.Context, int16, Level) (*Verdict, error) { return nil, ErrNothingChecked }); err == nil {
+	if _, err := c.judgeEachPath(t.Context(), readPaths(h), func(context.Context, int16, level.Level) (*Verdict, error) { return nil, ErrNothingChecked }); err == nil {
 		t.Error("the error of a path is dropped")
 	}
 	if last := all["p2"]; all["p0"].Kept != Holds || c.worst(all).Kept != Violated ||
@@ -88,7 +88,7 @@ func TestVeryManyPathsAreCheckedAsOneHistory(t *testing.T) {
 	}
 	h := overPaths(t, 1500, -1)
 	for _, name := range []string{"p9", Together} {
-		if c := (&check{h: h, model: &descriptor{}, options: &Options{Promise: OrderedLag, Promises: map[string]Level{name: Linearizable}}}); c.checksPathsOnlyTogether(readPaths(h)) {
+		if c := (&check{h: h, model: &descriptor{}, options: (&Options{Promise: OrderedLag, Promises: map[string]Level{name: Linearizable}}).forChecks()}); c.checksPathsOnlyTogether(readPaths(h)) {
 			t.Errorf("the promise of %s is dropped", name)
 		}
 	}
@@ -108,14 +108,6 @@ func TestLongProofsAreToldInAFewLines(t *testing.T) {
 		}
 		if a := v.Anomalies[0]; len(a.Witness) > 6 || !strings.Contains(a.Text, c.want) {
 			t.Errorf("%s: %q with %d operations, want %q", c.model, a.Text, len(a.Witness), c.want)
-		}
-	}
-	for want, states := range map[string][]string{
-		"one of 5 states that begin with [1 2 …": {"[1 2 1]", "[1 2 2]", "[1 2 3]", "[1 2 4]", "[1 2 5]"},
-		"one of 5 states, such as 1":             {"1", "2", "3", "4", "5"},
-	} {
-		if got := describeStates(states); got != want {
-			t.Errorf("%q, want %q", got, want)
 		}
 	}
 }
@@ -138,17 +130,5 @@ func TestOnlyAFewPathsOfANodeAreCompared(t *testing.T) {
 		if got := within(h); len(got) > 0 != want {
 			t.Errorf("%d pairs of %d paths", len(got), paths)
 		}
-	}
-}
-
-func TestVeryManyPathsOfTransactionsAreCheckedAsOneHistory(t *testing.T) {
-	var text strings.Builder
-	for p := range 600 {
-		for _, kind := range []string{"invoke", "ok"} {
-			fmt.Fprintf(&text, `{"process":0,"type":%q,"f":"txn","path":"p%d","value":[["append",%[2]d,1],["r",%[2]d,[1]]]}`+"\n", kind, p)
-		}
-	}
-	if v := checkJSONL(t, text.String(), nil, Options{}); v.Kept != Holds || !v.Warns(CodeManyPaths) {
-		t.Errorf("%s with the warnings %q", v.Kept, v.Warnings)
 	}
 }

@@ -81,7 +81,7 @@ type FaultWindow struct {
 // Models other than registers have no order of states; for them it contains only the
 // faults.
 func NewTimeline(h *histories.History, o Options) (*Timeline, error) {
-	_, s, err := newSpec(h, &o)
+	_, s, err := newSpec(h, o.forChecks())
 	if err != nil {
 		return nil, err
 	}
@@ -104,7 +104,7 @@ func NewTimeline(h *histories.History, o Options) (*Timeline, error) {
 	if len(paths) < 2 || tooManyPaths(h, paths) {
 		paths = []int16{order.EveryPath}
 	}
-	index := checkState{}.indexOf(h, Register, &o)
+	index := checkState{}.indexOf(h, modelRegister, o.forChecks())
 	for _, p := range paths {
 		t.measure(h, &s, onPath(index, p), p)
 	}
@@ -157,4 +157,16 @@ func (t *Timeline) measure(h *histories.History, s *model.Spec, index *written.I
 			t.Broken[int32(i)] = KindStuck
 		}
 	}
+}
+
+// ErrTooLarge is returned by Visualize if there are too many operations to draw.
+var ErrTooLarge = errTooLarge
+
+// Visualize returns porcupine's drawing of a few operations, with each key separate: an
+// HTML page with the orders that the search tried and where each of them ended.
+// Operations are indexes into History.Operations; the writes of the values that they
+// returned are added, since without them every read would return a value that was never
+// written. Times in the drawing are positions in the history.
+func Visualize(h *histories.History, o Options, operations []int32) ([]byte, error) {
+	return visualize(h, o.forChecks(), operations)
 }

@@ -8,6 +8,9 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// togetherName names the result for the reads of several paths as one history.
+const togetherName = "together"
+
 // only returns a check of a history without the reads of other paths, if there are any.
 func (c *check) only(paths []int16, all bool) *check {
 	part, h := *c, *c.h
@@ -41,7 +44,7 @@ func (c *check) answeredPaths() []string {
 	paths := readPaths(c.h)
 	if len(paths) == 0 {
 		listed := pathSet(c.h, nil)
-		roles := Model{c.model}.rolesIn(c.h)
+		roles := c.model.rolesIn(c.h)
 		for i := range c.h.Operations {
 			op := &c.h.Operations[i]
 			if op.Outcome != histories.Happened || listed[op.Path] {
@@ -66,12 +69,4 @@ func (c *check) pathNames(paths []int16) (names []string) {
 	}
 	slices.Sort(names)
 	return names
-}
-
-// pathName returns the name of a path in a verdict; reads without a path get a name too.
-func pathName(path string) string {
-	if path == "" {
-		return "unnamed"
-	}
-	return path
 }

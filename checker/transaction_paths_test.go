@@ -29,7 +29,7 @@ func TestEachPathOfTransactionsIsJudgedByItself(t *testing.T) {
 				if !named {
 					e.Path = ""
 				}
-				b.add(t, e)
+				b.MustAdd(t, e)
 			}
 			h, err := b.History()
 			if err != nil {
@@ -83,16 +83,16 @@ func TestWhatWritersReadCountsOnTheirPath(t *testing.T) {
 				readers++
 			}
 			if e.Path != "" {
-				all.add(t, e)
-				blind.add(t, e)
+				all.MustAdd(t, e)
+				blind.MustAdd(t, e)
 				continue
 			}
 			e.Path = "p0"
-			all.add(t, e)
+			all.MustAdd(t, e)
 			steps, _ := e.Value.AsTransaction()
 			steps = slices.DeleteFunc(steps, func(s histories.TxnStep) bool { return !s.Changes() })
 			e.Value = histories.Transaction(steps...)
-			blind.add(t, e)
+			blind.MustAdd(t, e)
 		}
 		verdicts := [2]*Verdict{}
 		for i, b := range []*testBuilder{&all, &blind} {
@@ -125,8 +125,8 @@ func TestWhatWritersReadCountsOnTheirPath(t *testing.T) {
 func TestWhatWritersReadOfRegistersCountsOnTheirPath(t *testing.T) {
 	var b testBuilder
 	add := func(client int, path, asked, answer string) {
-		b.add(t, histories.Event{Process: histories.Process{Client: client}, Type: histories.Invoke, F: "txn", Value: parsed(t, asked), Path: path, Time: histories.UnknownTime})
-		b.add(t, histories.Event{Process: histories.Process{Client: client}, Type: histories.OK, F: "txn", Value: parsed(t, answer), Path: path, Time: histories.UnknownTime})
+		b.MustAdd(t, histories.Event{Process: histories.Process{Client: client}, Type: histories.Invoke, F: "txn", Value: parsed(t, asked), Path: path, Time: histories.UnknownTime})
+		b.MustAdd(t, histories.Event{Process: histories.Process{Client: client}, Type: histories.OK, F: "txn", Value: parsed(t, answer), Path: path, Time: histories.UnknownTime})
 	}
 	add(0, "a", `[[:w :x 1]]`, `[[:w :x 1]]`)
 	add(0, "a", `nil`, `[[:r :x 1] [:w :y 2]]`)
@@ -197,7 +197,7 @@ func weakStore(r *rand.Rand) (events []histories.Event) {
 func TestALongForkBetweenTwoPaths(t *testing.T) {
 	var b testBuilder
 	add := func(client int, kind histories.Type, path, steps string) {
-		b.add(t, histories.Event{Process: histories.Process{Client: client}, Type: kind, F: "txn", Value: parsed(t, steps), Path: path, Time: histories.UnknownTime})
+		b.MustAdd(t, histories.Event{Process: histories.Process{Client: client}, Type: kind, F: "txn", Value: parsed(t, steps), Path: path, Time: histories.UnknownTime})
 	}
 	add(0, histories.Invoke, "", `[[:append :x 1]]`)
 	add(1, histories.Invoke, "", `[[:append :y 1]]`)
@@ -214,7 +214,7 @@ func TestALongForkBetweenTwoPaths(t *testing.T) {
 	// Without a path that only reads, its promise is asked of all others.
 	var writers testBuilder
 	for _, kind := range []histories.Type{histories.Invoke, histories.OK} {
-		writers.add(t, histories.Event{Type: kind, F: "txn", Value: parsed(t, `[[:r :x []] [:append :x 1]]`), Time: histories.UnknownTime})
+		writers.MustAdd(t, histories.Event{Type: kind, F: "txn", Value: parsed(t, `[[:r :x []] [:append :x 1]]`), Time: histories.UnknownTime})
 	}
 	alone, err := writers.History()
 	if err != nil {
@@ -254,7 +254,7 @@ func TestALongForkBetweenTwoPaths(t *testing.T) {
 func TestWritersAreJudgedByThePromiseOfTheirPath(t *testing.T) {
 	var b testBuilder
 	add := func(client int, kind histories.Type, path, steps string) {
-		b.add(t, histories.Event{Process: histories.Process{Client: client}, Type: kind, F: "txn", Value: parsed(t, steps), Path: path, Time: histories.UnknownTime})
+		b.MustAdd(t, histories.Event{Process: histories.Process{Client: client}, Type: kind, F: "txn", Value: parsed(t, steps), Path: path, Time: histories.UnknownTime})
 	}
 	for _, kind := range []histories.Type{histories.Invoke, histories.OK} { // write skew
 		add(0, kind, "primary", `[[:r :x []] [:append :y 1]]`)
@@ -281,7 +281,7 @@ func TestRepeatedValuesAreJudgedByTheCommonPromise(t *testing.T) {
 	var b testBuilder
 	add := func(client int, path, steps string) {
 		for _, kind := range []histories.Type{histories.Invoke, histories.OK} {
-			b.add(t, histories.Event{Process: histories.Process{Client: client}, Type: kind, F: "txn", Value: parsed(t, steps), Path: path, Time: histories.UnknownTime})
+			b.MustAdd(t, histories.Event{Process: histories.Process{Client: client}, Type: kind, F: "txn", Value: parsed(t, steps), Path: path, Time: histories.UnknownTime})
 		}
 	}
 	add(0, "", `[[:w :x 1]]`)
@@ -302,13 +302,4 @@ func TestRepeatedValuesAreJudgedByTheCommonPromise(t *testing.T) {
 	if _, err := Check(h, Options{Promise: Serializable}); err == nil || !strings.Contains(err.Error(), "to be written once") {
 		t.Errorf("the error is %v", err)
 	}
-}
-
-func parsed(t *testing.T, edn string) histories.Value {
-	t.Helper()
-	v, err := histories.ParseEDN(edn)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return v
 }

@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
 
 	"github.com/stalemate-io/stalemate/checker/internal/causal"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
@@ -17,33 +20,37 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// Package isolation judges transactions as a whole. This file turns its findings into a
-// verdict with the same classes, levels and anomalies as for single objects.
-
 // transactional is what differs between the objects that transactions change.
 type transactional struct {
 	check func(*histories.History, isolation.Stop) (*isolation.Result, error)
 	// unsettled finds the old final reads if staleness was not measured. It may be nil.
-	unsettled func() []oldFinalRead
-	addLost   func(*explainer, *Verdict)
+	unsettled func(*check) []oldFinalRead
+	addLost   func(*check, *explainer, *findings)
 }
 
-func (c *check) judgeLists(ctx context.Context, promise Level) (*Verdict, error) {
-	v, err := c.judgeTransactions(ctx, promise, transactional{check: c.allowedForTransactions(promise).Check, addLost: c.addLostAppends})
+// judgeAnyTransactions checks all transactions of a history against a level.
+func judgeAnyTransactions(ctx context.Context, c *check, promise level.Level) (*findings, error) {
+	if c.model.collectsElements {
+		return c.judgeLists(ctx, promise)
+	}
+	return c.judgeRegisters(ctx, promise)
+}
+
+func (c *check) judgeLists(ctx context.Context, promise level.Level) (*findings, error) {
+	v, err := c.judgeTransactions(ctx, promise, transactional{check: c.allowedForTransactions(promise).Check, addLost: (*check).addLostAppends})
 	if err == nil && c.h.Data.HasStepVersions() {
-		v.Warn(CodeVersionsUnused, "the versions in steps are not checked: lists show the order of their appends themselves")
+		v.Warn(codeVersionsUnused, "the versions in steps are not checked: lists show the order of their appends themselves")
 	}
 	return v, err
 }
 
-func (c *check) judgeRegisters(ctx context.Context, promise Level) (*Verdict, error) {
-	return c.judgeTransactions(ctx, promise, transactional{c.allowedForTransactions(promise).CheckRegisters, c.findOldFinalReads, c.addLostCommits})
+func (c *check) judgeRegisters(ctx context.Context, promise level.Level) (*findings, error) {
+	return c.judgeTransactions(ctx, promise, transactional{c.allowedForTransactions(promise).CheckRegisters, (*check).findOldFinalReads, (*check).addLostCommits})
 }
 
-// judgeTransactions is judgeWhole for transactions.
-func (c *check) judgeTransactions(ctx context.Context, promise Level, of transactional) (*Verdict, error) {
-	v := newEvidence(c.model.name, promise, EngineFast)
-	v.warnOfHistory(c.h)
+// judgeTransactions has the steps that lists and registers share.
+func (c *check) judgeTransactions(ctx context.Context, promise level.Level, of transactional) (*findings, error) {
+	v := newFindings(promise, linear.EngineFast)
 	if err := c.countTransactions(v); err != nil {
 		return nil, err
 	}
@@ -59,53 +66,57 @@ func (c *check) judgeTransactions(ctx context.Context, promise Level, of transac
 		return nil, err
 	}
 	for l, a := range found.Levels {
-		v.Levels[Level(l)] = Answer(a)
+		v.Levels[level.Level(l)] = level.Answer(a)
 	}
-	v.Levels[Linearizable], v.Levels[OrderedLag] = v.Levels[StrictSerializable], Answer(found.Lag)
+	v.Levels[level.Linearizable], v.Levels[level.OrderedLag] = v.Levels[level.StrictSerializable], level.Answer(found.Lag)
 	x := &explainer{h: c.h, faults: c.faults, gone: c.state.lostInvocations}
 	var contradictory []int32
 	for _, a := range found.Anomalies {
-		if Kind(a.Kind).Divergent() {
+		if level.Kind(a.Kind).Divergent() {
 			contradictory = append(contradictory, incident.LastRead(c.h, a.Ops)...)
 		}
-		told := Anomaly{Kind: Kind(a.Kind), Text: a.Text + x.whyFailed(a.Ops), Witness: x.witness(a.Ops...)}
+		told := foundAnomaly{Kind: level.Kind(a.Kind), Text: a.Text + x.whyFailed(a.Ops), Witness: x.witness(a.Ops...)}
 		for _, l := range a.Cycle {
-			told.Cycle = append(told.Cycle, Link(l))
+			told.Cycle = append(told.Cycle, foundLink(l))
 		}
 		v.Anomalies = append(v.Anomalies, told)
 	}
 	for kind, n := range found.Counts {
-		v.AnomalyCounts[Kind(kind)] = n
+		v.AnomalyCounts[level.Kind(kind)] = n
 	}
 	var stale []order.StaleRead
 	if found.Measured {
 		stale = c.measureTransactions(x, v, found.Stale)
-	} else if of.unsettled != nil && v.Levels[OrderedLag] != Violated {
-		for _, s := range of.unsettled() {
+	} else if of.unsettled != nil && v.Levels[level.OrderedLag] != level.Violated {
+		for _, s := range of.unsettled(c) {
 			c.addStuck(x, v, s.Stale)
 			contradictory = append(contradictory, s.Op)
 		}
 	}
-	if !found.Measured || !v.hasAllStaleReads(c.model) {
+	kinds := slices.Collect(maps.Keys(v.AnomalyCounts))
+	if !found.Measured || !hasAllStaleReads(c.model, v.Levels[level.Linearizable], v.Levels[level.OrderedLag], v.Measured, kinds) {
 		stale = c.withStaleAtOldLeaders(stale, order.EveryPath, false)
 	}
 	// A lost write breaks linearizability too, but perhaps by a cycle that is allowed.
-	if !c.partial && !c.allows(KindLostCommit) && (v.Levels[Linearizable] != Holds || len(c.options.Allowed) > 0) {
-		of.addLost(x, v)
+	if !c.partial && !c.allows(level.KindLostCommit) && (v.Levels[level.Linearizable] != level.Holds || len(c.options.Allowed) > 0) {
+		of.addLost(c, x, v)
 	}
-	if v.AnomalyCounts[KindStuck] > 0 && v.Levels[promise] == Holds {
-		v.Warn(CodeMaybeLost, "a final read missed a write; that counts as lost only if every node returned the key at the end, and none had the write")
+	if v.AnomalyCounts[level.KindStuck] > 0 && v.Levels[promise] == level.Holds {
+		v.Warn(codeMaybeLost, "a final read missed a write; that counts as lost only if every node returned the key at the end, and none had the write")
 	}
 	v.MayHide = len(v.Anomalies) > 0
 	x.wrong = sync.OnceValue(func() []incident.WrongRead { return c.cluster().WrongReads(stale, contradictory) })
 	c.setEpisodes(v, x)
-	slices.SortStableFunc(v.Anomalies, func(a, b Anomaly) int { return a.Kind.Graver(b.Kind) })
+	slices.SortStableFunc(v.Anomalies, func(a, b foundAnomaly) int { return a.Kind.Graver(b.Kind) })
 	reason, isCausalLimited := c.addCausalLevelsOfTransactions(ctx, v)
 	if v.Reads == 0 && !v.breaksAnyLevel() {
 		return nil, errNothingRead
 	}
-	describe := func(v *Verdict) string { return cmp.Or(reason, isolationSentence(v, found.Reason)) }
-	return conclude(findings{evidence: v, describe: describe, hitSearchLimit: limited.Load() || isCausalLimited, hasNoClients: !c.clients.IsShown}), nil
+	v.Reason = reason
+	v.WhyUndecided = found.Reason
+	v.hitSearchLimit = limited.Load() || isCausalLimited
+	v.hasNoClients = !c.clients.IsShown
+	return v, nil
 }
 
 // whyFailed explains, in clauses, the transactions of a proof that count as failed although no client heard so.
@@ -122,7 +133,7 @@ func (x *explainer) whyFailed(ops []int32) (clauses string) {
 }
 
 // measureTransactions adds how stale the reads were, and returns the stale ones.
-func (c *check) measureTransactions(x *explainer, v *Verdict, found []isolation.Stale) (stale []order.StaleRead) {
+func (c *check) measureTransactions(x *explainer, v *findings, found []isolation.Stale) (stale []order.StaleRead) {
 	for _, s := range found {
 		stale = append(stale, order.StaleRead{Op: s.Op, Missed: s.Missed, Lag: order.Lag(c.h, s.Missed, s.Op), Behind: s.Behind})
 		if c.h.Operations[s.Op].Invoked > recorded.FinalReads(c.h) {
@@ -137,7 +148,7 @@ func (c *check) measureTransactions(x *explainer, v *Verdict, found []isolation.
 }
 
 // countTransactions fills in how much was checked.
-func (c *check) countTransactions(v *Verdict) error {
+func (c *check) countTransactions(v *findings) error {
 	for i := range c.h.Operations {
 		op := &c.h.Operations[i]
 		switch {
@@ -156,25 +167,25 @@ func (c *check) countTransactions(v *Verdict) error {
 	return nil
 }
 
-var errNothingRead = fmt.Errorf("%w: no transaction returned anything that it read", ErrNothingChecked)
+var errNothingRead = fmt.Errorf("%w: no transaction returned anything that it read", errNothingChecked)
 
 // allowedForTransactions returns the options with which package isolation checks transactions apart
 // from the allowed anomalies. A promise that is a level of single objects becomes the matching
 // isolation level.
-func (c *check) allowedForTransactions(promise Level) isolation.Apart {
+func (c *check) allowedForTransactions(promise level.Level) isolation.Apart {
 	a := isolation.Apart{Level: isolation.Level(promise), Initial: c.spec.InitialOfSteps}
 	// Reads after the system has settled must not be stale, unless the user accepts stuck nodes.
-	if final := recorded.FinalReads(c.h); final != histories.Open && !c.allows(KindStuck) {
+	if final := recorded.FinalReads(c.h); final != histories.Open && !c.allows(level.KindStuck) {
 		a.Final = final
 	}
 	switch promise {
-	case Linearizable:
+	case level.Linearizable:
 		a.Level = isolation.StrictSerializable
-	case Sequential:
+	case level.Sequential:
 		a.Level = isolation.StrongSessionSerializable
-	case Causal, CausalConvergent, StrongSessionReadAtomic:
+	case level.Causal, level.CausalConvergent, level.StrongSessionReadAtomic:
 		a.Level = isolation.ReadAtomic
-	case OrderedLag:
+	case level.OrderedLag:
 		a.Level = "" // this is how isolation.Apart names ordered lag
 	}
 	for _, k := range c.options.Allowed {
@@ -185,10 +196,10 @@ func (c *check) allowedForTransactions(promise Level) isolation.Apart {
 
 // addCausalLevelsOfTransactions adds the causal levels to a verdict on transactions. reason and
 // limited mean the same as for addCausalLevels.
-func (c *check) addCausalLevelsOfTransactions(ctx context.Context, v *Verdict) (reason string, limited bool) {
-	propagate := func() { applyImplications(v.Levels) }
-	decide := func(level causal.Level, stop causal.Stop) causal.Result {
-		result := causal.CheckTransactions(c.h, &c.spec, level, stop)
+func (c *check) addCausalLevelsOfTransactions(ctx context.Context, v *findings) (reason string, limited bool) {
+	propagate := func() { level.ApplyImplications(v.Levels) }
+	decide := func(asked causal.Level, stop causal.Stop) causal.Result {
+		result := causal.CheckTransactions(c.h, &c.spec, asked, stop)
 		// The level StrongSessionReadAtomic (causal.ReadAtomic) makes two demands:
 		//
 		//   - Transactions are read-atomic. Package isolation has already checked that, and its answer is in
@@ -196,16 +207,16 @@ func (c *check) addCausalLevelsOfTransactions(ctx context.Context, v *Verdict) (
 		//   - The order of each client's transactions is kept. CheckTransactions checks that.
 		//
 		// So a pass of CheckTransactions counts only if the first demand is met too.
-		if level == causal.ReadAtomic && v.Levels[ReadAtomic] != Holds {
+		if asked == causal.ReadAtomic && v.Levels[level.ReadAtomic] != level.Holds {
 			result.Held = causal.None
 			result.Undecided = cmp.Or(result.Undecided, "the check of read-atomic reached its limit")
 		}
 		return result
 	}
-	if v.Promise == Sequential {
+	if v.Promise == level.Sequential {
 		// For transactions, sequential means strong session serializable, which package isolation has
 		// already checked. So only add an entry for the level. The call of propagate below fills it in.
-		v.Levels[Sequential] = Undecided
+		v.Levels[level.Sequential] = level.Undecided
 	} else if v.Promise.IsAboutSessions() {
 		return c.addCausalLevels(ctx, v, decide, propagate)
 	}
@@ -219,12 +230,12 @@ func (c *check) addCausalLevelsOfTransactions(ctx context.Context, v *Verdict) (
 	//     every level that a flaw could refute is already violated.
 	//   - The user accepts some anomalies. The causal check could report an accepted anomaly again under
 	//     another name.
-	if v.Levels[Level(isolation.StrongSessionPrefixConsistent)] != Undecided || len(c.options.Allowed) > 0 {
+	if v.Levels[level.Level(isolation.StrongSessionPrefixConsistent)] != level.Undecided || len(c.options.Allowed) > 0 {
 		return "", false
 	}
 	result := c.runCausalCheck(ctx, causal.Causal, decide)
 	hitLimit := result.Held == causal.None && result.Flaw == nil && !result.IsBug
 	reason = c.addFlawOfOtherLevel(v, result.Flaw, propagate)
 	// The limit matters only if a flaw could have refuted the promise.
-	return reason, hitLimit && v.Promise.Implies(Causal)
+	return reason, hitLimit && v.Promise.Implies(level.Causal)
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
@@ -176,7 +177,7 @@ func TestRegistersInTransactionsAgreeWithTheSearch(t *testing.T) {
 			e := histories.Event{Process: histories.Process{Client: client}, Type: histories.OK, F: "txn", Value: open[client], Time: histories.UnknownTime}
 			if open[client] != histories.Nil {
 				open[client] = histories.Nil
-				b.add(t, e)
+				b.MustAdd(t, e)
 				continue
 			}
 			var steps []histories.Value
@@ -192,7 +193,7 @@ func TestRegistersInTransactionsAgreeWithTheSearch(t *testing.T) {
 			}
 			e.Type, e.Value = histories.Invoke, histories.List(steps...)
 			open[client] = e.Value
-			b.add(t, e)
+			b.MustAdd(t, e)
 		}
 		h, err := b.History()
 		if err != nil {
@@ -230,14 +231,14 @@ func TestTransactionsWithinBounds(t *testing.T) {
 	var b testBuilder
 	for client, steps := range []string{`[[:append :x 1] [:r :y []]]`, `[[:append :y 1] [:r :x []]]`, `[[:r :x [1]]]`} {
 		if client == 2 {
-			b.add(t, histories.Event{Process: histories.Nemesis, Type: histories.Info, F: "final-reads", Time: histories.UnknownTime})
+			b.MustAdd(t, histories.Event{Process: histories.Nemesis, Type: histories.Info, F: "final-reads", Time: histories.UnknownTime})
 		}
 		v, err := histories.ParseEDN(steps)
 		if err != nil {
 			t.Fatal(err)
 		}
-		b.add(t, histories.Event{Process: histories.Process{Client: client}, Type: histories.Invoke, F: "txn", Value: v, Time: histories.UnknownTime})
-		b.add(t, histories.Event{Process: histories.Process{Client: client}, Type: histories.OK, F: "txn", Value: v, Time: histories.UnknownTime})
+		b.MustAdd(t, histories.Event{Process: histories.Process{Client: client}, Type: histories.Invoke, F: "txn", Value: v, Time: histories.UnknownTime})
+		b.MustAdd(t, histories.Event{Process: histories.Process{Client: client}, Type: histories.OK, F: "txn", Value: v, Time: histories.UnknownTime})
 	}
 	h, err := b.History()
 	if err != nil {
@@ -269,9 +270,9 @@ func manyTransactions(t *testing.T, count int) *histories.History {
 		key, one := histories.Int(int64(i)), histories.List(histories.Int(1))
 		e := histories.Event{Type: histories.Invoke, F: "txn", Time: histories.UnknownTime}
 		e.Value = histories.List(histories.List(histories.Keyword("append"), key, histories.Int(1)), histories.List(histories.Keyword("r"), key, one))
-		b.add(t, e)
+		b.MustAdd(t, e)
 		e.Type = histories.OK
-		b.add(t, e)
+		b.MustAdd(t, e)
 	}
 	h, err := b.History()
 	if err != nil {
@@ -289,12 +290,12 @@ func TestTransactionsThatStayBehind(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			b.add(t, histories.Event{Process: histories.Process{Client: n}, Type: kind, F: "txn", Value: v, Time: histories.UnknownTime})
+			b.MustAdd(t, histories.Event{Process: histories.Process{Client: n}, Type: kind, F: "txn", Value: v, Time: histories.UnknownTime})
 		}
 		client(0, histories.Invoke, `[[:append :x 1]]`)
 		client(0, histories.OK, `[[:append :x 1]]`)
 		if settled {
-			b.add(t, histories.Event{Process: histories.Nemesis, Type: histories.Info, F: "final-reads", Time: histories.UnknownTime})
+			b.MustAdd(t, histories.Event{Process: histories.Nemesis, Type: histories.Info, F: "final-reads", Time: histories.UnknownTime})
 		}
 		client(1, histories.Invoke, `[[:r :x nil]]`)
 		client(1, histories.OK, `[[:r :x []]]`)
@@ -302,16 +303,20 @@ func TestTransactionsThatStayBehind(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		v, err := checkSeen(t.Context(), h, Options{}, checkState{})
+		c, err := newCheck(h, &checkOptions{}, checkState{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		want, count := ClassOrderedLag, 0
-		if settled {
-			want, count = ClassDivergent, 1
+		f, err := judgeAnyTransactions(t.Context(), c, level.Linearizable)
+		if err != nil {
+			t.Fatal(err)
 		}
-		if v.Verdict != want || v.AnomalyCounts[KindStuck] != count || v.StaleReads != 1 {
-			t.Errorf("settled %v: %s, %v, %d stale", settled, v.Verdict, v.AnomalyCounts, v.StaleReads)
+		want, count := level.Holds, 0
+		if settled {
+			want, count = level.Violated, 1
+		}
+		if f.Levels[level.OrderedLag] != want || f.AnomalyCounts[level.KindStuck] != count || f.StaleReads != 1 {
+			t.Errorf("settled %v: %v, %v, %d stale", settled, f.Levels, f.AnomalyCounts, f.StaleReads)
 		}
 	}
 }
@@ -336,15 +341,5 @@ func TestRegistersThatStayBehind(t *testing.T) {
 		if v.AnomalyCounts[KindStuck] != test.want || (v.Kept == Violated) != (test.want > 0) {
 			t.Errorf("%s: %s, %v", test.name, v.Kept, v.AnomalyCounts)
 		}
-	}
-}
-
-// testBuilder adds events in tests.
-type testBuilder struct{ histories.Builder }
-
-func (b *testBuilder) add(t *testing.T, e histories.Event) {
-	t.Helper()
-	if err := b.Add(&e); err != nil {
-		t.Fatal(err)
 	}
 }

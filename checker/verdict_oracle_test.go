@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
@@ -31,7 +32,7 @@ func eachLagHistory(t *testing.T, do func(t *testing.T, r *rand.Rand, h *histori
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			r := rand.New(rand.NewPCG(uint64(n), 11))
-			for range fuzzHistories(t) / 8 {
+			for range modeltest.Histories(t) / 8 {
 				do(t, r, c.gen.Make(r), c.gen.Versions)
 			}
 		})
@@ -50,6 +51,8 @@ func judged(t *testing.T, h *histories.History) *Verdict {
 	}
 	return v
 }
+
+var objectLevels = []Level{Linearizable, OrderedLag, MonotonicReads, ReadYourWrites, MonotonicWrites, WritesFollowReads, None}
 
 func TestVerdictAgreesWithEveryOrder(t *testing.T) {
 	eachLagHistory(t, func(t *testing.T, _ *rand.Rand, h *histories.History, versions bool) {
@@ -146,7 +149,7 @@ func TestStalenessAgreesWithItsDefinition(t *testing.T) {
 // toldVersions reports whether every read of a value told its version.
 func toldVersions(h *histories.History) bool {
 	for i := range h.Operations {
-		if op := &h.Operations[i]; op.F == histories.Read && op.Result != nilDatum && op.Version == histories.UnknownVersion {
+		if op := &h.Operations[i]; op.F == histories.Read && op.Result != model.NilDatum && op.Version == histories.UnknownVersion {
 			return false
 		}
 	}
@@ -156,7 +159,7 @@ func toldVersions(h *histories.History) bool {
 // versionOf is the version of what an operation wrote or read. Nobody writes
 // nil, so that what read it saw the initial value, whatever its version.
 func versionOf(op *histories.Operation) int64 {
-	if op.F == histories.Read && op.Result == nilDatum {
+	if op.F == histories.Read && op.Result == model.NilDatum {
 		return histories.UnknownVersion
 	}
 	return op.Version
@@ -248,7 +251,7 @@ func TestAStaleReadNeverImprovesTheVerdict(t *testing.T) {
 		if before.Verdict == ClassUndecided || after.Verdict == ClassUndecided {
 			return
 		}
-		if after.Verdict.rank() < before.Verdict.rank() {
+		if level.Class(after.Verdict).Rank() < level.Class(before.Verdict).Rank() {
 			t.Fatalf("from %s to %s:\n%s", before.Verdict, after.Verdict, modeltest.Show(h))
 		}
 	})
@@ -264,7 +267,7 @@ func TestSessionsWithoutVersionsAgreeWithEveryOrder(t *testing.T) {
 	decided := map[Answer]int{}
 	r := rand.New(rand.NewPCG(5, 5))
 	gen := modeltest.LagHistory{Clients: 2, Nodes: 2, Keys: 1, Operations: 6, Trouble: 2}
-	for range fuzzHistories(t) {
+	for range modeltest.Histories(t) {
 		h := gen.Make(r)
 		v := order.NewView(h, order.EveryPath)
 		res := order.Find(&v, &model.Spec{Model: model.CASRegister, NilReads: model.NilAbsent}, histories.Open)
@@ -296,7 +299,7 @@ func TestStaleWithoutVersionsIsCertain(t *testing.T) {
 	found := 0
 	r := rand.New(rand.NewPCG(6, 6))
 	gen := modeltest.LagHistory{Clients: 3, Nodes: 2, Keys: 1, Operations: 8}
-	for range fuzzHistories(t) {
+	for range modeltest.Histories(t) {
 		h := gen.Make(r)
 		v := order.NewView(h, order.EveryPath)
 		res := order.Find(&v, &model.Spec{Model: model.CASRegister, NilReads: model.NilAbsent}, histories.Open)

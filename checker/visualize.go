@@ -12,6 +12,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/histories"
@@ -24,27 +25,23 @@ const maxVisualized = 48
 // visualizeTime limits porcupine's search for one drawing.
 const visualizeTime = time.Second
 
-// ErrTooLarge is returned by Visualize if there are too many operations to draw.
-var ErrTooLarge = fmt.Errorf("expected at most %d operations to draw", maxVisualized)
+// errTooLarge is returned if there are too many operations to draw.
+var errTooLarge = fmt.Errorf("expected at most %d operations to draw", maxVisualized)
 
-// Visualize returns porcupine's drawing of a few operations, with each key separate: an
-// HTML page with the orders that the search tried and where each of them ended.
-// Operations are indexes into History.Operations; the writes of the values that they
-// returned are added, since without them every read would return a value that was never
-// written. Times in the drawing are positions in the history.
-func Visualize(h *histories.History, o Options, operations []int32) ([]byte, error) {
-	m, s, err := newSpec(h, &o)
+// visualize returns porcupine's drawing of a few operations as an HTML page. checker.Visualize has the details.
+func visualize(h *histories.History, o *checkOptions, operations []int32) ([]byte, error) {
+	m, s, err := newSpec(h, o)
 	if err != nil {
 		return nil, err
 	}
-	if m.subject != OfObjects {
+	if m.subject != level.OfObjects {
 		return nil, fmt.Errorf("porcupine cannot draw the model %s", s.Model)
 	}
 	h, _ = withDeletesAsWrites(h, &s)
 	s.Model = cmp.Or(s.Model.ByValue, s.Model) // a few operations skip versions, which it may not allow
 	operations = withWriters(h, operations)
 	if len(operations) > maxVisualized {
-		return nil, ErrTooLarge
+		return nil, errTooLarge
 	}
 	d, err := newDrawing(h, &s, operations)
 	if err != nil {

@@ -8,27 +8,44 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 )
 
+// This file adds the warnings that need a whole verdict: hints on what to try, and what the check could not see.
+
 // addHints adds what a reader of the verdict should know or try.
-func addHints(ctx context.Context, h *histories.History, o Options, state checkState, v *Verdict) {
-	d := o.modelOf(h, v)
+func (v *Verdict) addHints(ctx context.Context, h *histories.History, o Options, state checkState) {
 	if v.Verdict == ClassLinearizable && !overlaps(h) {
 		v.Warn(CodeNoOverlap, "no two operations overlapped in time, so this verdict says little; record several clients at once")
 	}
 	if ctx.Err() != nil {
 		return // the other hints check the history again
 	}
-	hints := &initialValueHints{h: h, model: d, options: o, state: state, verdict: v}
-	if hint := hints.find(ctx); hint != "" {
+	recheck := func(ctx context.Context, guessed checkOptions) (hintResult, error) {
+		again, err := checkOnce(ctx, h, &guessed, state.forHint())
+		if err != nil {
+			return hintResult{}, err
+		}
+		return again.forHints(), nil
+	}
+	guesser := &initialValueHints{h: h, model: o.modelOf(h, v), options: *o.forChecks(), state: state, verdict: v.forHints(), recheck: recheck}
+	if hint := guesser.find(ctx); hint != "" {
 		v.Warn(CodeTryInitial, hint)
 	}
-	if hint := otherQueue(ctx, h, d, o, state.forHint(), v); hint != "" {
+	if hint := guesser.otherQueue(ctx); hint != "" {
 		v.Warn(CodeTryModel, hint)
+	}
+}
+
+func (v *Verdict) forHints() hintResult {
+	return hintResult{
+		Class: level.Class(v.Verdict), Kept: level.Answer(v.Kept), Linearizable: level.Answer(v.Levels[Linearizable]),
+		Engine: linear.Engine(v.Engine), HasPhantomValue: hasPhantomValue(v),
 	}
 }
 
@@ -46,20 +63,15 @@ func hasPhantomValue(v *Verdict) bool {
 	return false
 }
 
-// warnOfChangedType adds the hint if a read in a proof returned a value that nobody wrote, although
-// somebody wrote a lookalike. If both 7 and "7" were written, a read of either has an explanation,
-// and there is no hint.
-func (v *Verdict) warnOfChangedType(h *histories.History, o *Options) {
-	reads := readsInProofs(h, v)
-	if len(reads) == 0 || v.Warns(CodeChangedType) {
+// warnOfChangedType warns if a proof may rest on a value whose type the recording has changed, such as 7 and "7".
+func (v *Verdict) warnOfChangedType(h *histories.History, o *checkOptions) {
+	if v.Warns(CodeChangedType) {
 		return
 	}
-	matchWrites(h, o, reads)
-	for _, read := range reads {
-		if read.lookalike != nil && !read.wasWritten {
-			v.Warn(CodeChangedType, describeChangedType(h, read))
-			return
-		}
+	positions := map[int32]bool{}
+	collectProofPositions(v, positions)
+	if hint := changedType(h, o, positions); hint != "" {
+		v.Warn(CodeChangedType, hint)
 	}
 }
 
@@ -93,13 +105,13 @@ func (c *check) reportIgnoredInput(v *Verdict) error {
 	// Own is set for a user-defined model, which uses initial values only through its Start.
 	ignoresInitial := s.Model.Own != nil && !s.Model.Own.Starts()
 	// Fallback is the initial value of every key that has no entry in Initial.
-	hasInitial := s.Fallback != nilDatum || len(s.Initial) > 0
+	hasInitial := s.Fallback != model.NilDatum || len(s.Initial) > 0
 	if ignoresInitial && hasInitial {
 		v.Warn(CodeInitialUnused, fmt.Sprintf("the model %s has no Start, so it does not use the initial value", s.Model))
 	}
 	// If the user named no model, the history may pass with the detected model and fail with another
 	// plausible one. The user then has to choose.
-	wasModelDetected := c.options.Model == (Model{})
+	wasModelDetected := c.options.Model == nil
 	if c.model.errIfAmbiguous != nil && wasModelDetected && v.Levels[Linearizable] != Violated {
 		return c.model.errIfAmbiguous(c.h)
 	}
@@ -132,7 +144,7 @@ func (c *check) reportIgnoredVersions(v *Verdict) error {
 	}
 	if historyWithUnused != nil {
 		// The versions of a user-defined model may mean anything, so they are never suspicious.
-		if i := c.findSuspiciousVersion(historyWithUnused); i != noOp && !c.model.isUserDefined {
+		if i := c.findSuspiciousVersion(historyWithUnused); i != model.NoOp && !c.model.isUserDefined {
 			if v.Kept != Violated {
 				return model.Malformed(historyWithUnused, i, "expected no field version, which the model %s cannot check, found %d, which is not newer than an earlier one; remove it", s.Model, historyWithUnused.Operations[i].Version)
 			}
@@ -160,7 +172,7 @@ func (c *check) warnOfMissingClientsAndNodes(v *Verdict) {
 	for _, part := range append(slices.Collect(maps.Values(v.Paths)), v) {
 		lags = lags || (part.Levels[OrderedLag] == Holds && part.Levels[Linearizable] != Holds)
 	}
-	if c.model.subject == OfMessages {
+	if c.model.subject == level.OfMessages {
 		// Only the consumer of a log has an offset that could skip or go back. A log's operations consist
 		// of steps, such as sends and polls, whereas a queue's operations have none.
 		isLog := c.h.Data.StepCount() > 0
@@ -177,7 +189,7 @@ func (c *check) warnOfMissingClientsAndNodes(v *Verdict) {
 	//   - Coordination: always.
 	//   - Transactions: only if a path lags, since overlaps affect ordered lag but no isolation level.
 	//   - Registers, sets and counters: never, since the check of each read path has already warned.
-	needsOverlapWarning := c.model.subject == OfCoordination || (lags && c.model.subject == OfTransactions)
+	needsOverlapWarning := c.model.subject == level.OfCoordination || (lags && c.model.subject == level.OfTransactions)
 	if len(c.clients.Overlaps) > 0 && needsOverlapWarning {
 		v.Warn(CodeClientsOverlap, clientsOverlapText)
 	}

@@ -4,14 +4,15 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 )
 
 // In histories of transactions, messages and coordination services, keys cannot be checked
-// separately, so the model's function judgeWhole checks all keys at once. But such a history may
+// separately, so all keys are checked at once. But such a history may
 // use several read paths (ways to read), and each path has its own promise, the level that it must
-// keep. This file builds a history for each path, and checks it.
+// keep. This file builds a history for each path.
 //
 // Every path's history needs all writes, but only the path's own reads. For example, the history of
 // the path "replica" is built like this:
@@ -68,7 +69,7 @@ func (c *check) onlyReadsOver(paths []int16) *check {
 
 // promiseOfAll returns the level to check if the reads are not divided by path. That is
 // Options.Promise, or else the level that all of Options.Promises imply, or else the default.
-func (c *check) promiseOfAll() Level {
+func (c *check) promiseOfAll() level.Level {
 	if c.options.Promise == "" && len(c.options.Promises) > 0 {
 		return c.commonPromise(slices.Collect(maps.Values(c.options.Promises)))
 	}
@@ -77,16 +78,16 @@ func (c *check) promiseOfAll() Level {
 
 // commonPromise returns the strongest level of the model that follows from each of the given
 // promises. If they are all equal, it returns that promise.
-func (c *check) commonPromise(promises []Level) Level {
-	if !slices.ContainsFunc(promises, func(p Level) bool { return p != promises[0] }) {
+func (c *check) commonPromise(promises []level.Level) level.Level {
+	if !slices.ContainsFunc(promises, func(p level.Level) bool { return p != promises[0] }) {
 		return promises[0]
 	}
 	// The candidates are the model's own levels, and any promised levels about a client's session,
 	// such as read-your-writes.
-	sessionLevels := slices.DeleteFunc(slices.Clone(promises), func(l Level) bool { return !l.IsAboutSessions() })
-	strongest := None
-	for _, l := range slices.Concat(c.model.subject.levels(), sessionLevels) {
-		followsFromAll := !slices.ContainsFunc(promises, func(p Level) bool { return !p.Implies(l) })
+	sessionLevels := slices.DeleteFunc(slices.Clone(promises), func(l level.Level) bool { return !l.IsAboutSessions() })
+	strongest := level.None
+	for _, l := range slices.Concat(c.model.subject.Levels(), sessionLevels) {
+		followsFromAll := !slices.ContainsFunc(promises, func(p level.Level) bool { return !p.Implies(l) })
 		if followsFromAll && l.Implies(strongest) {
 			strongest = l
 		}

@@ -45,55 +45,44 @@ func CheckWithLog(ctx context.Context, h *histories.History, log *histories.Log,
 	if log == nil {
 		return CheckContext(ctx, h, o)
 	}
-	ctx, cancel := o.withTimeLimit(ctx)
-	defer cancel()
-	h = WithInferredTerms(h, o).Fork() // so that all steps share its labels
-	return checkWithLog(ctx, h, log, o, newCheckState(h))
+	return checkInSteps(ctx, h, log, o)
 }
 
-// checkWithLog does the work of CheckWithLog. h is a fork of the caller's history, and ctx has the
-// time limit.
-func checkWithLog(ctx context.Context, h *histories.History, log *histories.Log, o Options, state checkState) (*Verdict, error) {
-	state.hasLog = true
-	state.losses.ByLog = true
-	v, err := checkSeen(ctx, h, o, state)
-	if err != nil {
-		return nil, err
-	}
-	log = withKeyTypesOf(h, log)
+// checkAgainstLog adds what the system's own log shows to seen, the verdict on what the clients saw. It also returns
+// the acknowledged writes that the log lacks, as indexes into History.Operations.
+func checkAgainstLog(ctx context.Context, seen *Verdict, h *histories.History, log *histories.Log, o Options, state checkState) (v *Verdict, lost []int32, err error) {
+	v = seen
 	r := resolve(h, log)
-	if lost, acknowledged := findLost(h, log); log.Complete && acknowledged > 0 {
+	if lacking, acknowledged := findLost(h, log); log.Complete && acknowledged > 0 {
+		lost = lacking
 		for _, i := range lost {
 			state.lostInvocations = append(state.lostInvocations, h.Operations[i].Invoked)
 		}
 		if len(lost) > 0 {
-			if v, err = besidesLost(ctx, v, h, lost, o, state); err != nil {
-				return nil, err
+			if v, err = besidesLost(ctx, seen, h, lost, o, state); err != nil {
+				return nil, nil, err
 			}
 			r.lose(lost)
-			state.losses.Writes = lost
 		}
 		v.concludeLoss(Lost{len(lost), acknowledged})
 	}
+	contradictions, counts := r.contradictions(h)
 	v.WithLog = &WithLog{
 		Complete: log.Complete, Writes: len(log.Writes), Happened: r.Happened, Never: r.Never, Open: r.Open,
-		Anomalies: []Anomaly{},
+		Anomalies: append([]Anomaly{}, convertAll(contradictions, anomalyOf)...), AnomalyCounts: countsOf(counts),
 	}
 	if r.changed() {
 		j, err := checkSeen(ctx, r.History, o, state)
 		switch {
 		case errors.Is(err, ErrNothingChecked): // every write was lost, or never happened
 		case err != nil:
-			return nil, err
+			return nil, nil, err
 		default:
 			v.WithLog.Judgement = j
 		}
 	}
-	v.WithLog.contradict(h, r)
 	v.concludeLog()
-	v.reviewWholeHistory(ctx, h, log, o, state)
-	v.setHolds()
-	return v, nil
+	return v, lost, nil
 }
 
 // besidesLost judges what clients read using only the writes that were not lost, each
@@ -127,3 +116,14 @@ func onlyPath(h *histories.History) string {
 	}
 	return "all"
 }
+
+// LastLists returns a substitute for the log of a system whose log cannot be read: the
+// lists that all nodes returned at the end of a history of transactions that append to
+// lists. Nothing overwrites an element, so an appended element that is in none of them is
+// lost.
+//
+// Elements about which these lists say nothing are in the log as uncertain: some node did
+// not return their list, or they may have been appended after it did. LastLists returns nil
+// if the history does not record when the system had settled, or if no list was returned by
+// every node after that.
+func LastLists(h *histories.History) *histories.Log { return lastLists(h) }

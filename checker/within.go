@@ -8,10 +8,17 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
+// foundWithin says how far one read path of a node was behind another, as checker.Within defines it.
+type foundWithin struct {
+	Node, Behind, Ahead string
+	Reads, OlderReads   int
+	LagMS               foundSpread
+}
+
 // within compares the paths of every node that answered over several, for reads that
 // return versions. Pairs in which one was never behind are left out.
-func within(h *histories.History) []Within {
-	var out []Within
+func within(h *histories.History) []foundWithin {
+	var out []foundWithin
 	var reads []int32
 	for i := range h.Operations {
 		op := &h.Operations[i]
@@ -31,7 +38,7 @@ func within(h *histories.History) []Within {
 
 // withinNode compares the paths of one node, whose reads are sorted by key, by path and
 // by completion. Of very many paths there are too many pairs, and it returns none.
-func withinNode(h *histories.History, reads []int32) []Within {
+func withinNode(h *histories.History, reads []int32) []foundWithin {
 	type pair struct{ behind, ahead int16 }
 	found := map[pair][]order.StaleRead{}
 	counts := map[int16]int{}
@@ -62,15 +69,17 @@ func withinNode(h *histories.History, reads []int32) []Within {
 			}
 		}
 	}
-	var out []Within
+	var out []foundWithin
 	for p, older := range found {
 		lags, _ := summary(older)
-		out = append(out, Within{
+		out = append(out, foundWithin{
 			Node: h.Nodes[h.Operations[reads[0]].Node], Behind: pathName(h.Paths[p.behind]), Ahead: pathName(h.Paths[p.ahead]),
 			Reads: counts[p.behind], OlderReads: len(older), LagMS: lags,
 		})
 	}
-	slices.SortFunc(out, func(a, b Within) int { return cmp.Or(cmp.Compare(a.Behind, b.Behind), cmp.Compare(a.Ahead, b.Ahead)) })
+	slices.SortFunc(out, func(a, b foundWithin) int {
+		return cmp.Or(cmp.Compare(a.Behind, b.Behind), cmp.Compare(a.Ahead, b.Ahead))
+	})
 	return out
 }
 

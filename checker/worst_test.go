@@ -1,46 +1,14 @@
 package checker
 
 import (
-	"slices"
+	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
-
-func TestTheWorstReadOfEachNode(t *testing.T) {
-	// Operations 0, 2, ... are of one node, the others of another.
-	h := &histories.History{Operations: make([]histories.Operation, 8)}
-	for i := range h.Operations {
-		h.Operations[i].Node = int16(1 + i%2)
-	}
-	lag := func(op int32, lag int64, behind int32) order.StaleRead {
-		return order.StaleRead{Op: op, Lag: lag, Behind: behind}
-	}
-	for _, c := range []struct {
-		name  string
-		stale []order.StaleRead
-		want  []int32
-	}{
-		{"the one that lagged most, be it later", []order.StaleRead{lag(0, 5, 9), lag(2, 7, 1)}, []int32{2}},
-		{"or sooner", []order.StaleRead{lag(0, 7, 1), lag(2, 5, 9)}, []int32{0}},
-		{"of equal ones the one behind by more versions, be it later", []order.StaleRead{lag(0, 5, 1), lag(2, 5, 2)}, []int32{2}},
-		{"or sooner", []order.StaleRead{lag(0, 5, 2), lag(2, 5, 1)}, []int32{0}},
-		{"else the first", []order.StaleRead{lag(0, 5, 1), lag(2, 5, 1)}, []int32{0}},
-		{"one of each node, the worst first", []order.StaleRead{lag(0, 5, 1), lag(1, 6, 1), lag(2, 4, 1)}, []int32{1, 0}},
-		{"nodes that lag alike in their order", []order.StaleRead{lag(1, 5, 1), lag(0, 5, 1)}, []int32{0, 1}},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			var got []int32
-			for _, s := range worstByNode(h, c.stale) {
-				got = append(got, s.Op)
-			}
-			if !slices.Equal(got, c.want) {
-				t.Errorf("reads %v, want %v", got, c.want)
-			}
-		})
-	}
-}
 
 func TestTheWorstPathGivesTheReason(t *testing.T) {
 	linearizable := &Verdict{Verdict: ClassLinearizable, Reason: "fine", Levels: map[Level]Answer{Linearizable: Holds}}
@@ -49,7 +17,7 @@ func TestTheWorstPathGivesTheReason(t *testing.T) {
 		return &Verdict{Verdict: class, Reason: "broken", Levels: map[Level]Answer{Linearizable: Violated}, StalenessMS: Spread{Max: lag}, ConfirmedBy: confirmed}
 	}
 	lags := func(lag float64) *Verdict { return broken(ClassOrderedLag, lag, EnginePorcupine) }
-	c := checkOf(t, "write 1", Options{})
+	c := &check{h: script.History(t, "write 1"), model: modelRegister}
 	for n, test := range []struct {
 		a, b      *Verdict
 		reason    string
@@ -67,20 +35,6 @@ func TestTheWorstPathGivesTheReason(t *testing.T) {
 		if v := c.worst(map[string]*Verdict{"a": test.a, "b": test.b}); v.Reason != test.reason || v.ConfirmedBy != test.confirmed {
 			t.Errorf("row %d: %q, confirmed by %q, want %q and %q", n, v.Reason, v.ConfirmedBy, test.reason, test.confirmed)
 		}
-	}
-}
-
-func TestAVerdictOutlivesItsExplanation(t *testing.T) {
-	j, err := checkOf(t, "add 1; read 0", Options{}).judge(t.Context(), order.EveryPath)
-	if err != nil {
-		t.Fatal(err)
-	}
-	j.flaws = append(j.flaws, objectFlaw{kind: KindStale}) // without operations, so it cannot be shown
-	if v := conclude(j.findings(t.Context(), Linearizable)); v.Kept != Violated || !v.Warns(CodeInternalError) {
-		t.Errorf("got %s with the warnings %q", v.Kept, v.Warnings)
-	}
-	if got := (&judgement{}).divergence(&Verdict{}); got != "a weaker level is broken" {
-		t.Errorf("a divergence without a proof is told as %q", got)
 	}
 }
 
@@ -105,5 +59,69 @@ func TestDoubtsFollowTheAnswer(t *testing.T) {
 	v := &Verdict{Kept: Undecided, Paths: map[string]*Verdict{"a": limited(Undecided)}, WithLog: &WithLog{Judgement: limited(Violated)}}
 	if v.alignDoubts(); len(v.Doubts) != 1 || v.Doubts[0].Code != CodeSearchLimit || v.WithLog.Judgement.Doubts != nil {
 		t.Errorf("the doubts are %v, and with the log %v", v.Doubts, v.WithLog.Judgement.Doubts)
+	}
+}
+
+func TestAVerdictNamesWhatItsFindingsLack(t *testing.T) {
+	f := newFindings(level.Linearizable, "")
+	f.Levels[level.Linearizable] = level.Violated
+	f.Levels[level.OrderedLag] = level.Violated
+	f.reportInternalError("a bug")
+	v := conclude(f, modelCounter)
+	if v.Kept != Violated || !v.Warns(CodeInternalError) || !v.hasInternalError || !strings.HasSuffix(v.Reason, "a weaker level is broken") {
+		t.Errorf("got %s (%s) with the warnings %q", v.Kept, v.Reason, v.Warnings)
+	}
+}
+
+func TestTheMostInformativeBrokenLevelIsNamed(t *testing.T) {
+	for _, c := range []struct {
+		broken []Level
+		want   string
+	}{
+		{[]Level{RepeatableRead, SnapshotIsolation}, "snapshot-isolation is broken"},
+		{[]Level{Level(isolation.StrongSessionReadUncommitted), RepeatableRead}, "serializable is broken"},
+	} {
+		v := &Verdict{Verdict: ClassOrderedLag, WeakestBroken: c.broken, Anomalies: []Anomaly{{Kind: Kind(isolation.LostUpdate)}}}
+		if got := isolationSentence(v, ""); !strings.HasPrefix(got, c.want) {
+			t.Errorf("%v: got %q, want %s", c.broken, got, c.want)
+		}
+	}
+}
+
+func TestLostIsToldInWords(t *testing.T) {
+	for lost, want := range map[Lost]string{{1, 3}: "1 of 3 acknowledged writes is lost", {2, 3}: "2 of 3 acknowledged writes are lost"} {
+		if got := lost.String(); got != want {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+	for _, paths := range [][]string{{""}, {"", "get"}} {
+		if got, want := onlyPath(&histories.History{Paths: paths}), map[int]string{1: "all", 2: "get"}[len(paths)]; got != want {
+			t.Errorf("the only path of %q is %q, want %q", paths, got, want)
+		}
+	}
+}
+
+func TestLevelsAndKindsImplyEachOther(t *testing.T) {
+	answers := map[Level]Answer{MonotonicWrites: Violated, OrderedLag: Undecided, Linearizable: Undecided, MonotonicReads: Holds}
+	applyImplications(answers)
+	if answers[OrderedLag] != Violated || answers[Linearizable] != Violated || answers[MonotonicReads] != Holds {
+		t.Errorf("without monotonic writes: %v", answers)
+	}
+	for _, k := range Kinds() {
+		if k.Divergent() && !k.Breaks(OrderedLag) && !k.Breaks(Eventual) {
+			t.Errorf("%s is divergent, and breaks no level of that kind", k)
+		}
+	}
+	late := Kind(isolation.Skew + isolation.OfRealtime)
+	if !late.Breaks(StrictSerializable) || late.Breaks(Serializable) {
+		t.Errorf("%s must break strict serializability, and nothing weaker", late)
+	}
+	if !KindConflict.Divergent() || !KindConflict.Breaks(OrderedLag) || KindConflict.OfLog() || !KindLogLost.OfLog() {
+		t.Error("a conflict must be a divergence, and log-lost of the log")
+	}
+	for _, l := range Levels() {
+		if got, err := ParseLevel(string(l)); got != l || err != nil {
+			t.Errorf("%s is read as %q, %v", l, got, err)
+		}
 	}
 }

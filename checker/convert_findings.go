@@ -1,0 +1,107 @@
+package checker
+
+import (
+	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
+)
+
+// This file copies the findings of the internal packages into the public types. It decides nothing.
+
+// newVerdict returns a verdict that has found nothing yet.
+func newVerdict(model string) *Verdict {
+	return &Verdict{
+		Format: Format, Model: model, Levels: map[Level]Answer{None: Holds},
+		Anomalies: []Anomaly{}, AnomalyCounts: map[Kind]int{}, Warnings: []string{},
+	}
+}
+
+// unfinishedVerdict returns an unfinished verdict with the findings on one read path. It has no class, overall answer,
+// reason or doubts.
+func unfinishedVerdict(f *findings, model string) *Verdict {
+	v := &Verdict{
+		Format: Format, Model: model, Promise: Level(f.Promise), Levels: convertAnswers[Level, Answer](f.Levels),
+		Engine: Engine(f.Engine), ConfirmedBy: Engine(f.ConfirmedBy), BoundUndecided: f.bound == level.Undecided,
+		Operations: f.Operations, Reads: f.Reads, Unknown: f.Unknown,
+		Anomalies: convertAll(f.Anomalies, anomalyOf), AnomalyCounts: countsOf(f.AnomalyCounts), MayHide: f.MayHide,
+		Measured: f.Measured, LowerBounds: f.LowerBounds, StaleReads: f.StaleReads, Untimed: f.Untimed,
+		StalenessMS: Spread(f.StalenessMS), VersionsBehind: Spread(f.VersionsBehind), StalenessMostMS: (*Spread)(f.StalenessMostMS),
+		Nodes: convertAll(f.Nodes, shareOf), Keys: convertAll(f.Keys, shareOf),
+		Convergence:  convertAll(f.Convergence, func(c foundConvergence) Convergence { return Convergence(c) }),
+		MoreEpisodes: len(f.OmittedPeriods), Warnings: []string{}, hasInternalError: f.hasInternalError,
+	}
+	if e := f.Elements; e != nil {
+		v.Elements = &Elements{Attempted: e.Attempted, Stable: e.Stable, Lost: e.Lost, NeverRead: e.NeverRead, Stale: e.Stale, StableMS: Spread(e.StableMS)}
+	}
+	for _, found := range f.Episodes {
+		e := episodeOf(found.Period, found.Description)
+		e.KeyName = found.KeyName
+		e.Divergence = found.Story
+		if found.Proof != nil {
+			e.Proof = new(anomalyOf(*found.Proof))
+		}
+		v.Episodes = append(v.Episodes, e)
+	}
+	for _, p := range f.OmittedPeriods {
+		if p.Kind == incident.DeposedLeader || p.Open != nil {
+			v.omittedEpisodes = append(v.omittedEpisodes, episodeOf(p, incident.Description{}))
+		}
+	}
+	v.addClearingAssumptions(f.Cleared)
+	v.warnOfAll(f.Notes)
+	return v
+}
+
+func anomalyOf(a foundAnomaly) Anomaly {
+	return Anomaly{
+		Kind: Kind(a.Kind), Key: a.Key, Node: a.Node, Text: a.Text, Claim: a.Claim,
+		Witness: convertAll(a.Witness, witnessOf), Cycle: convertAll(a.Cycle, func(l foundLink) Link { return Link(l) }),
+	}
+}
+
+func witnessOf(w foundWitness) Witness { return Witness(w) }
+
+func shareOf(s foundShare) Share {
+	return Share{Name: s.Name, Reads: s.Reads, StaleReads: s.StaleReads, StalenessMS: Spread(s.StalenessMS), VersionsBehind: Spread(s.VersionsBehind)}
+}
+
+func withinOf(w foundWithin) Within {
+	return Within{Node: w.Node, Behind: w.Behind, Ahead: w.Ahead, Reads: w.Reads, OlderReads: w.OlderReads, LagMS: Spread(w.LagMS)}
+}
+
+// countsOf converts the counts of anomalies. A nil map stays nil.
+func countsOf(counts map[level.Kind]int) map[Kind]int {
+	if counts == nil {
+		return nil
+	}
+	converted := make(map[Kind]int, len(counts))
+	for kind, n := range counts {
+		converted[Kind(kind)] = n
+	}
+	return converted
+}
+
+// convertAnswers converts the answers for some levels from the types of package level to the public ones, or back.
+func convertAnswers[ToLevel, ToAnswer, FromLevel, FromAnswer ~string](answers map[FromLevel]FromAnswer) map[ToLevel]ToAnswer {
+	converted := make(map[ToLevel]ToAnswer, len(answers))
+	for l, answer := range answers {
+		converted[ToLevel(l)] = ToAnswer(answer)
+	}
+	return converted
+}
+
+// convertNames converts between the names of package level and the public types for them.
+func convertNames[To, From ~string](names []From) []To {
+	return convertAll(names, func(name From) To { return To(name) })
+}
+
+// convertAll converts each element of a slice. A nil slice stays nil, since JSON tells it from an empty one.
+func convertAll[From, To any](all []From, convert func(From) To) []To {
+	if all == nil {
+		return nil
+	}
+	converted := make([]To, len(all))
+	for i, element := range all {
+		converted[i] = convert(element)
+	}
+	return converted
+}

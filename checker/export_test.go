@@ -1,0 +1,8 @@
+package checker
+
+import "github.com/stalemate-io/stalemate/histories"
+
+// MeasureOutages sets the outages of a verdict on a history of any model, in which no write is lost.
+func MeasureOutages(v *Verdict, h *histories.History) {
+	v.measureOutages(h, unspecifiedModel, cutOffWrites{})
+}

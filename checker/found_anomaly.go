@@ -1,0 +1,34 @@
+package checker
+
+import (
+	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// foundAnomaly is one violation, with the few operations that prove it. The types of the same names in package
+// checker explain the fields.
+type foundAnomaly struct {
+	Kind            level.Kind
+	Key, Node, Text string
+	Witness         []foundWitness
+	Cycle           []foundLink
+	Claim           string
+}
+
+// foundLink explains why one operation of a witness has to come before another.
+type foundLink struct {
+	From, To    int
+	Key         histories.Value
+	Label, Text string
+}
+
+// foundWitness is one operation in the proof of an anomaly.
+type foundWitness struct {
+	Index, Process   int
+	F, Key           string
+	Value            histories.Value
+	Node, Outcome    string
+	CallMS, ReturnMS *float64
+	Version          *int64
+	Text             string
+}
