@@ -32,9 +32,9 @@ import (
 // allowsFlaw reports whether the user accepts a flaw. Earlier releases reported every conflict
 // among leaders as dual-leader, including epochs that decrease. So that old policies keep their
 // meaning, allowing dual-leader still allows such conflicts.
-func (c *check) allowsFlaw(f *order.Flaw) bool {
-	kind := c.kindOf(f)
-	return c.allows(kind) || (kind == level.KindConflict && c.allows(level.KindDualLeader) && c.namesLeaders(f.Ops))
+func allowsFlaw(c *check, f *order.Flaw) bool {
+	kind := kindOf(c, f)
+	return c.Allows(kind) || (kind == level.KindConflict && c.Allows(level.KindDualLeader) && namesLeaders(c, f.Ops))
 }
 
 // mayHideOtherKinds reports whether the anomalies found on a read path may hide anomalies of other
@@ -46,7 +46,7 @@ func (c *check) allowsFlaw(f *order.Flaw) bool {
 //     of anomaly.
 func (j *judgement) mayHideOtherKinds() bool {
 	mayBeWorseThanLag := j.answers[level.Linearizable] == level.Violated && j.answers[level.OrderedLag] != level.Holds
-	return mayBeWorseThanLag && (j.hasReads() || j.invariant() != nil)
+	return mayBeWorseThanLag && (j.HasReads() || j.invariant() != nil)
 }
 
 // maxRemovalRounds limits how often allowed anomalies are removed to uncover further anomalies. Each
@@ -55,31 +55,31 @@ const maxRemovalRounds = 200
 
 // checkPathWithoutAllowedAnomalies removes the allowed anomalies from a copy of the history, and
 // returns the findings on one read path of that copy.
-func (c *check) checkPathWithoutAllowedAnomalies(ctx context.Context, path int16, promise level.Level) (*findings, error) {
+func checkPathWithoutAllowedAnomalies(ctx context.Context, c *check, path int16, promise level.Level) (*findings, error) {
 	rest := *c
-	rest.h = without(c.h, nil) // a copy whose operations may be changed
-	if c.spec.Model.Register {
+	rest.History = without(c.History, nil) // a copy whose operations may be changed
+	if c.Spec.Model.Register {
 		// Removing one flaw may uncover the next, so repeat until nothing more is removed.
-		view := order.NewView(rest.h, path)
+		view := order.NewView(rest.History, path)
 		for n := 0; n < maxRemovalRounds && ctx.Err() == nil; n++ {
-			flaws := order.FindContext(ctx, &view, &c.spec, histories.Open).Flaws
-			if !rest.forgetResultsOfAllowedFlaws(flaws) {
+			flaws := order.FindContext(ctx, &view, &c.Spec, histories.Open).Flaws
+			if !forgetResultsOfAllowedFlaws(&rest, flaws) {
 				break
 			}
 		}
-	} else if c.model.object == model.Set {
-		rest.forgetLostElements(path)
+	} else if c.Model.Object == model.Set {
+		forgetLostElements(&rest, path)
 	}
-	j, err := rest.judge(ctx, path)
+	j, err := runChecks(ctx, &rest, path)
 	if err != nil {
 		return nil, err
 	}
 	f := j.findings(ctx, promise)
-	f.ignoringAllowed = &findingsIgnoringAllowed{}
-	f.ignoringAllowed.promise, f.ignoringAllowed.reason = j.judgePromiseIgnoringAllowed(f)
+	f.IgnoringAllowed = &findingsIgnoringAllowed{}
+	f.IgnoringAllowed.Promise, f.IgnoringAllowed.Reason = j.judgePromiseIgnoringAllowed(f)
 	// The limit on staleness still applies, unless the user accepts reads that exceed it.
-	if !c.allows(level.KindTooStale) {
-		f.ignoringAllowed.bound = f.bound
+	if !c.Allows(level.KindTooStale) {
+		f.IgnoringAllowed.Bound = f.Bound
 	}
 	return f, nil
 }
@@ -94,14 +94,14 @@ func (c *check) checkPathWithoutAllowedAnomalies(ctx context.Context, path int16
 // reason is "" if the verdict's ordinary reason explains the answer.
 func (j *judgement) judgePromiseIgnoringAllowed(evidence *findings) (_ level.Answer, reason string) {
 	promise := evidence.Promise
-	isForbiddenViolation := func(k level.Kind) bool { return evidence.AnomalyCounts[k] > 0 && k.Breaks(promise) && !j.allows(k) }
+	isForbiddenViolation := func(k level.Kind) bool { return evidence.AnomalyCounts[k] > 0 && k.Breaks(promise) && !j.Allows(k) }
 	switch {
 	case slices.ContainsFunc(level.Kinds(), isForbiddenViolation):
 		return level.Violated, ""
-	case evidence.hasInternalError:
+	case evidence.HasInternalError:
 		// After an internal error, some anomalies may not have been counted.
 		return level.Undecided, ""
-	case promise.IsAboutSessions() && j.answers[promise] == level.Violated && !j.allows(level.Kind(promise)):
+	case promise.IsAboutSessions() && j.answers[promise] == level.Violated && !j.Allows(level.Kind(promise)):
 		// The promise is a sequential or causal level, and it is violated. The first case did not apply,
 		// so the cause is an allowed anomaly. We cannot tell whether the level would hold without that
 		// anomaly. This does not matter if the user accepts any violation of the level, by allowing the
@@ -136,9 +136,9 @@ func (j *judgement) judgePromiseIgnoringAllowed(evidence *findings) (_ level.Ans
 // It changes nothing if there is no need to look further. That is so if a flaw is forbidden, which
 // already decides the answer. It is also so if a flaw spans several keys, since the search looks for
 // such flaws last.
-func (c *check) forgetResultsOfAllowedFlaws(flaws []order.Flaw) (isChanged bool) {
+func forgetResultsOfAllowedFlaws(c *check, flaws []order.Flaw) (isChanged bool) {
 	for _, f := range flaws {
-		if !c.allowsFlaw(&f) || f.Key == order.NoKey {
+		if !allowsFlaw(c, &f) || f.Key == order.NoKey {
 			return false
 		}
 	}
@@ -151,7 +151,7 @@ func (c *check) forgetResultsOfAllowedFlaws(flaws []order.Flaw) (isChanged bool)
 			if i == model.NoOp {
 				continue
 			}
-			op := &c.h.Operations[i]
+			op := &c.History.Operations[i]
 			hasChosenRead := chosen != nil && chosen.F == histories.Read
 			if op.F == histories.Read || (op.Outcome == histories.Happened && !hasChosenRead) {
 				chosen = op
@@ -170,25 +170,25 @@ func (c *check) forgetResultsOfAllowedFlaws(flaws []order.Flaw) (isChanged bool)
 
 // forgetLostElements removes the lost elements from all operations on sets, as if they had never
 // been added. It does nothing unless the user accepts lost elements.
-func (c *check) forgetLostElements(path int16) {
-	if !c.allows(level.KindLost) {
+func forgetLostElements(c *check, path int16) {
+	if !c.Allows(level.KindLost) {
 		return
 	}
-	h := c.h
+	h := c.History
 	view := order.NewView(h, path)
 	isLost := map[keyedDatum]bool{}
-	for _, e := range accountSet(&view, &c.spec).lost {
+	for _, e := range accountSet(&view, &c.Spec).lost {
 		if e.add != model.NoOp {
-			isLost[keyedDatum{h.Operations[e.add].Key, h.Operations[e.add].Argument}] = true
+			isLost[keyedDatum{Key: h.Operations[e.add].Key, Value: h.Operations[e.add].Argument}] = true
 		}
 	}
 	for i := range h.Operations {
 		op := &h.Operations[i]
-		if op.F == histories.Add && isLost[keyedDatum{op.Key, op.Argument}] {
+		if op.F == histories.Add && isLost[keyedDatum{Key: op.Key, Value: op.Argument}] {
 			op.Outcome = histories.Failed
 		}
 		if elements, ok := h.Data.Unpack(op.Result).Elements(); ok {
-			op.Result = h.Data.Pack(histories.List(slices.DeleteFunc(elements, func(e histories.Value) bool { return isLost[keyedDatum{op.Key, h.Data.Pack(e)}] })...))
+			op.Result = h.Data.Pack(histories.List(slices.DeleteFunc(elements, func(e histories.Value) bool { return isLost[keyedDatum{Key: op.Key, Value: h.Data.Pack(e)}] })...))
 		}
 	}
 }

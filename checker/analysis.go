@@ -27,55 +27,55 @@ func newSubject(h *histories.History, d *descriptor, o *checkOptions, state chec
 	return subject{h: h, model: d, given: given, state: state}
 }
 
-func (s subject) index() *written.Index { return s.state.indexOf(s.h, s.model, s.given) }
+func (s subject) index() *written.Index { return s.state.IndexOf(s.h, s.model, s.given) }
 
 // orderFacts is what the checks of the levels have found, without the answer to any promise.
 type orderFacts struct {
-	// linearizable and orderedLag are the answers for what the clients saw. logged has the levels after the
+	// Linearizable and OrderedLag are the answers for what the clients saw. logged has the levels after the
 	// system's own log has resolved unknown outcomes.
-	linearizable, orderedLag level.Answer
-	logged                   map[level.Level]level.Answer
+	Linearizable, OrderedLag level.Answer
+	Logged                   map[level.Level]level.Answer
 	// These have an element for each of History.Paths.
-	isPathLinearizable, pathOnlyLags []bool
-	// hasLinearizablePath is set if the history, or any one of its paths, is linearizable.
-	hasLinearizablePath bool
-	// isOnlyStuck is set if ordered lag is broken, but only by stale final reads.
-	isOnlyStuck bool
-	// lostByLog is nil unless a complete log was compared with the history. lostInAnomalies counts the
+	IsPathLinearizable, PathOnlyLags []bool
+	// HasLinearizablePath is set if the history, or any one of its paths, is linearizable.
+	HasLinearizablePath bool
+	// IsOnlyStuck is set if ordered lag is broken, but only by stale final reads.
+	IsOnlyStuck bool
+	// LostByLog is nil unless a complete log was compared with the history. LostInAnomalies counts the
 	// losses that the checks of messages and transactions have proved.
-	lostByLog       *lossCount
-	lostInAnomalies int
-	hasLog          bool
+	LostByLog       *lossCount
+	LostInAnomalies int
+	HasLog          bool
 }
 
 // losses is all that a history shows about lost writes. Nothing in it is shortened.
 type losses struct {
-	// misses accounts for the writes that reads lacked.
-	misses   *missed.Account
-	proven   provenLosses
-	evidence lossEvidence
+	// Misses accounts for the writes that reads lacked.
+	Misses   *missed.Account
+	Proven   provenLosses
+	Evidence lossEvidence
 }
 
-// findLosses lists the writes that reads lacked, proves as many losses as it can, and collects the signs of others.
-func (s subject) findLosses(ctx context.Context, order orderFacts) losses {
-	found := losses{misses: &missed.Account{}}
+// Find lists the writes that reads lacked, proves as many losses as it can, and collects the signs of others.
+func (s subject) Find(ctx context.Context, order orderFacts) losses {
+	found := losses{Misses: &missed.Account{}}
 	if lacksRealTime(s.h) { // all steps compare the times of operations
 		return found
 	}
-	if order.linearizable != level.Holds && (s.model.subject == level.OfObjects || s.model.subject == level.OfTransactions) {
-		found.misses = s.accountForMisses(ctx, order)
+	if order.Linearizable != level.Holds && (s.model.Subject == level.OfObjects || s.model.Subject == level.OfTransactions) {
+		found.Misses = s.accountForMisses(ctx, order)
 	}
-	found.proven = s.proveLosses(order, found.misses)
-	found.evidence = s.collectLossEvidence(order, found.misses, found.proven)
+	found.Proven = s.proveLosses(order, found.Misses)
+	found.Evidence = s.collectLossEvidence(order, found.Misses, found.Proven)
 	return found
 }
 
 func (s subject) accountForMisses(ctx context.Context, order orderFacts) *missed.Account {
 	search := s.newStaleSearch()
 	return missed.NewAccount(missed.Input{
-		History: search.h, Index: s.index(), Roles: s.model.rolesIn(s.h), Timeline: s.state.timelineOf(s.h, s.model, s.given),
-		Kind: s.model.valueKind(), HasLists: s.model.collectsElements && s.model.subject == level.OfTransactions,
-		IsOnRecord: s.keysOnRecord(order), IsLinearizable: order.isPathLinearizable,
+		History: search.History, Index: s.index(), Roles: s.model.RolesIn(s.h), Timeline: s.state.TimelineOf(s.h, s.model, s.given),
+		Kind: s.model.ValueKind(), HasLists: s.model.CollectsElements && s.model.Subject == level.OfTransactions,
+		IsOnRecord: s.keysOnRecord(order), IsLinearizable: order.IsPathLinearizable,
 		MayBeStale: func(read, first *histories.Operation, changes []written.Entry) bool {
 			return search.mayBeStale(ctx, read, first, changes)
 		},
@@ -86,7 +86,7 @@ func (s subject) accountForMisses(ctx context.Context, order orderFacts) *missed
 // kept. It can say so in its own log, or in an event "store-has".
 func (s subject) keysOnRecord(order orderFacts) func(written.Key) bool {
 	// A complete log covers all keys, unless it was only made up from the lists in the final reads.
-	if order.hasLog && order.lostByLog != nil && !s.state.hasOnlyLastLists {
+	if order.HasLog && order.LostByLog != nil && !s.state.HasOnlyLastLists {
 		return func(written.Key) bool { return true }
 	}
 	named := map[histories.Value]bool{}
@@ -111,9 +111,9 @@ const (
 )
 
 func (s subject) newStaleSearch() *staleSearch {
-	c := &check{h: s.h.Fork(), model: s.model, options: s.given} // a fork, since specOf adds values
-	if s.model.object != nil {
-		c.spec = specOf(c.h, s.model.object, s.given)
+	c := &check{History: s.h.Fork(), Model: s.model, Options: s.given} // a fork, since specOf adds values
+	if s.model.Object != nil {
+		c.Spec = specOf(c.History, s.model.Object, s.given)
 	}
 	return &staleSearch{check: c}
 }
@@ -125,19 +125,19 @@ func (s *staleSearch) mayBeStale(ctx context.Context, read, first *histories.Ope
 		return true
 	}
 	s.work += len(changes)
-	index := recorded.IndexOf(s.h, read)
+	index := recorded.IndexOf(s.History, read)
 	ops := []int32{index}
 	// The initial state may be unknown, as in a bank. The key's first read shows it, unless it came after a change.
 	if !slices.ContainsFunc(changes, func(change written.Entry) bool { return change.Precedes(first) }) {
-		ops = append(ops, recorded.IndexOf(s.h, first))
+		ops = append(ops, recorded.IndexOf(s.History, first))
 	}
 	for _, change := range changes {
-		ops = append(ops, recorded.IndexOf(s.h, change.Operation))
+		ops = append(ops, recorded.IndexOf(s.History, change.Operation))
 	}
 	slices.Sort(ops)
-	limits := s.searchOptions()
+	limits := s.SearchOptions()
 	limits.Memory = min(cmp.Or(limits.Memory, linear.DefaultMemory), int64(minStaleSearchMemory+staleSearchMemoryPerOp*len(ops)))
-	found := linear.CheckKey(ctx, s.h, read.Key, slices.Compact(ops), s.searched(), limits)
+	found := linear.CheckKey(ctx, s.History, read.Key, slices.Compact(ops), s.SearchedSpec(), limits)
 	if found.Answer == linear.Undecided { // the other reads would be as costly
 		s.work += maxStaleSearchWork
 	}

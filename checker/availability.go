@@ -74,9 +74,9 @@ func (s *availability) add(op *histories.Operation) {
 	}
 }
 
-// longestWithoutSuccess returns the longest gap between successes that overlaps a fault, in
+// LongestWithoutSuccess returns the longest gap between successes that overlaps a fault, in
 // nanoseconds. s.successes must be sorted.
-func (s *availability) longestWithoutSuccess(f *recorded.Fault) (longest int64) {
+func (s *availability) LongestWithoutSuccess(f *recorded.Fault) (longest int64) {
 	// i is the first success since the fault began, so the first gap to measure ends there.
 	i, _ := slices.BinarySearch(s.successes, f.From)
 	clientsHadStopped := i == len(s.successes) && f.From > s.last
@@ -98,9 +98,9 @@ func (s *availability) longestWithoutSuccess(f *recorded.Fault) (longest int64) 
 	return max(longest, s.last-since)
 }
 
-// timeAfterLastSuccess returns the period after the last success in which clients went on trying,
+// TimeAfterLastSuccess returns the period after the last success in which clients went on trying,
 // or nil if they did not.
-func (s *availability) timeAfterLastSuccess(faults []recorded.Fault) *stall {
+func (s *availability) TimeAfterLastSuccess(faults []recorded.Fault) *stall {
 	since := s.first
 	if n := len(s.successes); n > 0 {
 		since = s.successes[n-1]

@@ -29,7 +29,7 @@ type causalCheck func(causal.Level, causal.Stop) causal.Result
 //
 // reason replaces the verdict's ordinary reason, unless it is "". limited is set if the promise
 // stays undecided because the search reached a limit.
-func (c *check) addCausalLevels(ctx context.Context, v *findings, decide causalCheck, propagate func()) (reason string, limited bool) {
+func addCausalLevels(ctx context.Context, c *check, v *findings, decide causalCheck, propagate func()) (reason string, limited bool) {
 	promised := causal.Level(slices.Index(level.CausalLevels, v.Promise))
 	// Add the levels that the verdict will show. For the promise Sequential, these are Causal,
 	// CausalConvergent and Sequential. A promise that is weaker than Causal is shown alone.
@@ -40,7 +40,7 @@ func (c *check) addCausalLevels(ctx context.Context, v *findings, decide causalC
 	if v.Levels[v.Promise] != level.Undecided {
 		return "", false
 	}
-	result := c.runCausalCheck(ctx, promised, decide)
+	result := runCausalCheck(ctx, c, promised, decide)
 	// Copy the result into v. The check returns the strongest level that it has shown to hold
 	// (result.Held). If it found a flaw, result.Flaw.Breaks is the level that the flaw violates. The
 	// verdict does not report levels above the promise.
@@ -48,7 +48,7 @@ func (c *check) addCausalLevels(ctx context.Context, v *findings, decide causalC
 		v.Levels[held] = level.Holds
 	}
 	if result.Flaw != nil && result.Flaw.Breaks <= promised {
-		reason = c.addCausalFlaw(v, result.Flaw)
+		reason = addCausalFlaw(c, v, result.Flaw)
 	}
 	propagate()
 	if v.Levels[v.Promise] != level.Undecided {
@@ -59,8 +59,8 @@ func (c *check) addCausalLevels(ctx context.Context, v *findings, decide causalC
 
 // runCausalCheck calls decide within the limits of time and memory. A panic becomes an undecided
 // result.
-func (c *check) runCausalCheck(ctx context.Context, asked causal.Level, decide causalCheck) (result causal.Result) {
-	stop := func(memory int64) string { return c.searchOptions().Exceeded(ctx, memory) }
+func runCausalCheck(ctx context.Context, c *check, asked causal.Level, decide causalCheck) (result causal.Result) {
+	stop := func(memory int64) string { return c.SearchOptions().Exceeded(ctx, memory) }
 	if failed := safely(func() { result = decide(asked, stop) }); failed != "" {
 		return causal.Result{Undecided: failed, IsBug: true}
 	}
@@ -69,9 +69,9 @@ func (c *check) runCausalCheck(ctx context.Context, asked causal.Level, decide c
 
 // addCausalFlaw adds a flaw to v as its first anomaly, and marks the level that the flaw breaks as
 // violated. It returns the text of the anomaly.
-func (c *check) addCausalFlaw(v *findings, flaw *causal.Flaw) string {
-	x := &explainer{h: c.h, faults: c.faults, gone: c.state.lostInvocations}
-	a := x.causalAnomaly(flaw)
+func addCausalFlaw(c *check, v *findings, flaw *causal.Flaw) string {
+	x := &explainer{History: c.History, Faults: c.Faults, LostInvocations: c.State.LostInvocations}
+	a := x.CausalAnomaly(flaw)
 	v.Levels[level.CausalLevels[flaw.Breaks]] = level.Violated
 	v.Anomalies = slices.Insert(v.Anomalies, 0, a)
 	v.AnomalyCounts[a.Kind]++
@@ -82,12 +82,12 @@ func (c *check) addCausalFlaw(v *findings, flaw *causal.Flaw) string {
 // addFlawOfOtherLevel adds a flaw that was found by checking a level other than the promise. flaw
 // may be nil. If the flaw refutes the promise, the flaw becomes the first anomaly, and its text is
 // returned as the verdict's reason. Otherwise the flaw becomes the last anomaly, and reason is "".
-func (c *check) addFlawOfOtherLevel(v *findings, flaw *causal.Flaw, propagate func()) (reason string) {
+func addFlawOfOtherLevel(c *check, v *findings, flaw *causal.Flaw, propagate func()) (reason string) {
 	if flaw == nil {
 		return ""
 	}
 	before := v.Levels[v.Promise]
-	text := c.addCausalFlaw(v, flaw)
+	text := addCausalFlaw(c, v, flaw)
 	propagate()
 	if v.Levels[v.Promise] != before {
 		return text

@@ -19,8 +19,8 @@ func TestACausalCheckOfTransactionsSaysThatItReachedItsLimit(t *testing.T) {
 	cancel()
 	for _, promise := range []level.Level{level.StrongSessionReadAtomic, level.Causal} {
 		v := newFindings(promise, linear.EngineFast)
-		c := &check{h: h, options: &checkOptions{}}
-		if reason, limited := c.addCausalLevelsOfTransactions(ctx, v); !limited || reason == "" || v.Levels[promise] != level.Undecided {
+		c := &check{History: h, Options: &checkOptions{}}
+		if reason, limited := addCausalLevelsOfTransactions(ctx, c, v); !limited || reason == "" || v.Levels[promise] != level.Undecided {
 			t.Errorf("%s is %s (%s), limited: %v", promise, v.Levels[promise], reason, limited)
 		}
 	}

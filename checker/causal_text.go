@@ -15,23 +15,23 @@ import (
 // an Anomaly that a person can read. The flaw's operations are indexes into History.Operations. An
 // explainer (explain.go) describes single operations, and lists them as the anomaly's witness.
 
-// causalAnomaly describes what each client in the flaw did, and why that is a contradiction.
-func (x *explainer) causalAnomaly(f *causal.Flaw) foundAnomaly {
-	a := foundAnomaly{Kind: level.Kind(level.CausalLevels[f.Breaks]), Witness: x.witness(slices.Clone(f.Ops)...)}
+// CausalAnomaly describes what each client in the flaw did, and why that is a contradiction.
+func (x *explainer) CausalAnomaly(f *causal.Flaw) foundAnomaly {
+	a := foundAnomaly{Kind: level.Kind(level.CausalLevels[f.Breaks]), Witness: x.Witness(slices.Clone(f.Ops)...)}
 	// If the system returned versions, only orders that agree with them were tried. The text must say
 	// so, since another order might fit the values.
 	byVersions := ""
-	if x.h.Data.HasStepVersions() || slices.ContainsFunc(a.Witness, func(w foundWitness) bool { return w.Version != nil }) {
+	if x.History.Data.HasStepVersions() || slices.ContainsFunc(a.Witness, func(w foundWitness) bool { return w.Version != nil }) {
 		byVersions = " that follows the versions"
 	}
 	var conclusion string
 	switch f.Shape {
 	case causal.UnexplainedRead:
-		conclusion = "no write that may have happened explains the read of client " + fmt.Sprint(x.h.Operations[f.Read].Process)
+		conclusion = "no write that may have happened explains the read of client " + fmt.Sprint(x.History.Operations[f.Read].Process)
 	case causal.CircularReads:
 		conclusion = "so a read comes before the write that it returned"
 	case causal.MissedWrite:
-		conclusion = fmt.Sprintf("so client %d missed that client %d %s", x.h.Operations[f.Read].Process, x.h.Operations[f.Missed].Process, x.describeAction(&x.h.Operations[f.Missed]))
+		conclusion = fmt.Sprintf("so client %d missed that client %d %s", x.History.Operations[f.Read].Process, x.History.Operations[f.Missed].Process, x.describeAction(&x.History.Operations[f.Missed]))
 	case causal.NoOrderOfWrites:
 		conclusion = "no order of these writes" + byVersions + " makes each read return the last one in its past"
 	case causal.NoOrderOfAll:
@@ -65,8 +65,8 @@ func (x *explainer) causalAnomaly(f *causal.Flaw) foundAnomaly {
 // in witness.
 func (x *explainer) causalLinks(f *causal.Flaw, witness []foundWitness) (links []foundLink) {
 	for n, i := range f.Chain {
-		first, second := &x.h.Operations[i], &x.h.Operations[f.Chain[(n+1)%len(f.Chain)]]
-		link := foundLink{From: indexInWitness(witness, first), To: indexInWitness(witness, second), Key: x.h.Keys[first.Key]}
+		first, second := &x.History.Operations[i], &x.History.Operations[f.Chain[(n+1)%len(f.Chain)]]
+		link := foundLink{From: indexInWitness(witness, first), To: indexInWitness(witness, second), Key: x.History.Keys[first.Key]}
 		// Transactions are called T1, T2 and so on, by their place in the witness.
 		firstName, secondName := fmt.Sprint("T", link.From+1), fmt.Sprint("T", link.To+1)
 		if first.F != histories.Txn {
@@ -97,7 +97,7 @@ func (x *explainer) describeOpsByClient(ops []int32) string {
 	textByClient := map[int32]string{}
 	last := map[int32]*histories.Operation{}
 	for _, i := range ops[:min(len(ops), maxOpsInText)] {
-		op := &x.h.Operations[i]
+		op := &x.History.Operations[i]
 		switch before := last[op.Process]; {
 		case before == nil:
 			clients = append(clients, op.Process)
@@ -125,7 +125,7 @@ var pastVerbs = map[histories.Func]string{histories.Read: "read ", histories.Wri
 
 // describeAction says what an operation or a transaction did, as in "wrote x=1".
 func (x *explainer) describeAction(op *histories.Operation) string {
-	if isDelete(x.h, op) {
+	if isDelete(x.History, op) {
 		return "deleted " + x.describeKeyAndValue(op)
 	}
 	return pastVerbs[op.F] + x.describeKeyAndValue(op)
@@ -133,20 +133,20 @@ func (x *explainer) describeAction(op *histories.Operation) string {
 
 // describeKeyAndValue returns the part of describeAction after the verb, such as "x=1 (version 3)".
 func (x *explainer) describeKeyAndValue(op *histories.Operation) (text string) {
-	key := x.h.Keys[op.Key]
+	key := x.History.Keys[op.Key]
 	switch op.F {
 	case histories.Read:
-		text = assignmentText(x.h, key, x.h.Data.Unpack(op.Result))
+		text = assignmentText(x.History, key, x.History.Data.Unpack(op.Result))
 	case histories.Write:
-		text = assignmentText(x.h, key, x.h.Data.Unpack(op.Argument))
+		text = assignmentText(x.History, key, x.History.Data.Unpack(op.Argument))
 	case histories.CAS:
-		text = assignmentText(x.h, key, x.h.Data.Unpack(op.Argument)) + " to " + x.h.Label(x.h.Data.Unpack(op.Result))
+		text = assignmentText(x.History, key, x.History.Data.Unpack(op.Argument)) + " to " + x.History.Label(x.History.Data.Unpack(op.Result))
 	case histories.Txn:
 		text = x.describeTransaction(op)
 	default: // a delete
 		text = "the value"
 		if !key.IsNil() {
-			text = x.h.KeyLabel(key)
+			text = x.History.KeyLabel(key)
 		}
 	}
 	if op.Version != histories.UnknownVersion {
@@ -167,11 +167,11 @@ func (x *explainer) describeTransaction(op *histories.Operation) string {
 		step := histories.TxnStep{F: function, Key: fields[1], Value: fields[2]}
 		switch {
 		case step.F == "append":
-			parts = append(parts, "appended "+x.h.Label(step.Value)+" to "+x.h.KeyLabel(step.Key))
+			parts = append(parts, "appended "+x.History.Label(step.Value)+" to "+x.History.KeyLabel(step.Key))
 		case step.Changes():
-			parts = append(parts, "wrote "+assignmentText(x.h, step.Key, step.Value))
+			parts = append(parts, "wrote "+assignmentText(x.History, step.Key, step.Value))
 		case op.Outcome == histories.Happened:
-			parts = append(parts, "read "+assignmentText(x.h, step.Key, step.Value))
+			parts = append(parts, "read "+assignmentText(x.History, step.Key, step.Value))
 		}
 	}
 	if len(steps) > maxStepsInText {

@@ -45,9 +45,9 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 	state := newCheckState(h)
 	if log == nil {
 		log = lastLists(h)
-		state.hasOnlyLastLists = log != nil
+		state.HasOnlyLastLists = log != nil
 	}
-	state.hasLog = log != nil
+	state.HasLog = log != nil
 
 	// 1. Check the levels of each read path, as the clients saw it.
 	v, err := checkSeen(ctx, h, o, state)
@@ -56,7 +56,7 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 	}
 
 	// 2. Compare the history with the system's own log, and check it again with the outcomes found there.
-	lost := narrate.Losses{ByLog: state.hasLog}
+	lost := narrate.Losses{ByLog: state.HasLog}
 	if log != nil {
 		log = withKeyTypesOf(h, log)
 		if v, lost.Writes, err = checkAgainstLog(ctx, v, h, log, o, state); err != nil {
@@ -76,14 +76,14 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 
 	// 5. Describe outages, failovers and divergences.
 	if !lacksRealTime(h) {
-		if len(facts.proven.writes) > 0 {
-			lost = narrate.Losses{Writes: facts.proven.writes, ByLog: facts.proven.isByStore}
+		if len(facts.Proven.Writes) > 0 {
+			lost = narrate.Losses{Writes: facts.Proven.Writes, ByLog: facts.Proven.IsByStore}
 		}
-		v.measureOutages(h, d, finder.findCutOffWrites(log, v.reportedLosses(), facts.losses))
+		v.measureOutages(h, d, finder.FindCutOffWrites(log, v.reportedLosses(), facts.losses))
 		v.describeHistory(h, d, o.forChecks(), state, lost)
 	}
 	v.completeFacts()
-	if state.hasOnlyLastLists {
+	if state.HasOnlyLastLists {
 		v.concludeLastLists(&o)
 	}
 	v.setHolds()
@@ -113,33 +113,33 @@ func checkOnce(ctx context.Context, h *histories.History, o *checkOptions, state
 	if err != nil {
 		return nil, err
 	}
-	judge := (*check).judgeAsWhole
-	if c.model.subject == level.OfObjects {
-		judge = (*check).objects
+	judge := judgeAsWhole
+	if c.Model.Subject == level.OfObjects {
+		judge = checkObjects
 	}
-	v, err := judge(c, ctx)
+	v, err := judge(ctx, c)
 	if err == nil {
-		return c.finish(v)
+		return finishVerdict(c, v)
 	}
-	if c.model.fallback != nil && o.Model == nil && !c.h.Data.HasStepVersions() && !errors.Is(err, ErrNothingChecked) {
+	if c.Model.Fallback != nil && o.Model == nil && !c.History.Data.HasStepVersions() && !errors.Is(err, ErrNothingChecked) {
 		// If a value was written twice, a search has to find out which write each read saw.
 		withFallback := *o
-		withFallback.Model = c.model.fallback
-		if v, err := checkOnce(ctx, c.h, &withFallback, state); v != nil || errors.Is(err, ErrNothingChecked) {
+		withFallback.Model = c.Model.Fallback
+		if v, err := checkOnce(ctx, c.History, &withFallback, state); v != nil || errors.Is(err, ErrNothingChecked) {
 			return v, err
 		}
 	}
 	return nil, err
 }
 
-// finish completes the verdict of any model.
-func (c *check) finish(v *Verdict) (*Verdict, error) {
-	if err := c.reportIgnoredInput(v); err != nil {
+// finishVerdict completes the verdict of any model.
+func finishVerdict(c *check, v *Verdict) (*Verdict, error) {
+	if err := reportIgnoredInput(c, v); err != nil {
 		return nil, err
 	}
-	c.warnOfMissingClientsAndNodes(v)
+	warnOfMissingClientsAndNodes(c, v)
 	if len(v.Paths) == 0 {
-		v.ReadPaths = c.answeredPaths()
+		v.ReadPaths = answeredPaths(c)
 	}
 	return v, nil
 }
@@ -147,10 +147,10 @@ func (c *check) finish(v *Verdict) (*Verdict, error) {
 // describeHistory adds the failovers and the stories of divergences. lost has the writes that are known to be lost.
 func (v *Verdict) describeHistory(h *histories.History, d *descriptor, o *checkOptions, state checkState, lost narrate.Losses) {
 	// Failovers and stories only explain the verdict, so a panic in them does not cost its levels.
-	if panicText := safely(func() { v.setFailovers(h, d, state.timelineOf(h, d, o)) }); panicText != "" {
+	if panicText := safely(func() { v.setFailovers(h, d, state.TimelineOf(h, d, o)) }); panicText != "" {
 		v.reportInternalError("the failovers are not shown: " + panicText)
 	}
-	if d.valuesAreLeaders {
+	if d.ValuesAreLeaders {
 		v.warnOfDeposedController(h)
 	}
 	// v.Leaders has only the terms of the cluster's leaders, so any other term is of a single key.

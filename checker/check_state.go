@@ -17,14 +17,14 @@ import (
 // A checkState is passed by value, and its copies share the caches. The zero value is
 // valid, and caches nothing.
 type checkState struct {
-	// hasLog is set if the history is compared with the system's own log of committed writes.
-	hasLog bool
-	// hasOnlyLastLists is set if that log was made from the final reads by LastLists, and so covers
+	// HasLog is set if the history is compared with the system's own log of committed writes.
+	HasLog bool
+	// HasOnlyLastLists is set if that log was made from the final reads by LastLists, and so covers
 	// only some keys.
-	hasOnlyLastLists bool
-	// lostInvocations has the positions at which the writes that the log lacks were invoked, in
+	HasOnlyLastLists bool
+	// LostInvocations has the positions at which the writes that the log lacks were invoked, in
 	// order. These writes count as failed, and explanations call them lost.
-	lostInvocations []int32
+	LostInvocations []int32
 
 	indexCache    *indexCache
 	timelineCache *timelineCache
@@ -35,9 +35,9 @@ func newCheckState(h *histories.History) checkState {
 	return checkState{indexCache: &indexCache{h: h}, timelineCache: &timelineCache{h: h}}
 }
 
-// forHint returns the state for a repeated check with other options. It needs its own index and
+// ForHint returns the state for a repeated check with other options. It needs its own index and
 // timeline, which depend on the initial values.
-func (s checkState) forHint() checkState {
+func (s checkState) ForHint() checkState {
 	s.indexCache = nil
 	s.timelineCache = nil
 	return s
@@ -51,9 +51,9 @@ type indexCache struct {
 	index *written.Index
 }
 
-// indexOf returns the index that tells which writes each read of h may have returned or missed. o
+// IndexOf returns the index that tells which writes each read of h may have returned or missed. o
 // gives the initial values. The index is cached only for the history that the check began with.
-func (s checkState) indexOf(h *histories.History, m *descriptor, o *checkOptions) *written.Index {
+func (s checkState) IndexOf(h *histories.History, m *descriptor, o *checkOptions) *written.Index {
 	cache := s.indexCache
 	if cache == nil || !haveSameOperations(h, cache.h) {
 		cache = &indexCache{}
@@ -62,7 +62,7 @@ func (s checkState) indexOf(h *histories.History, m *descriptor, o *checkOptions
 	defer cache.mu.Unlock()
 	if cache.index == nil || cache.model != m {
 		fork := h.Fork()
-		cache.index = written.NewIndex(fork, m.rolesIn(h), m.valueKind(), specOf(fork, cmp.Or(m.object, model.Register), o))
+		cache.index = written.NewIndex(fork, m.RolesIn(h), m.ValueKind(), specOf(fork, cmp.Or(m.Object, model.Register), o))
 		cache.model = m
 	}
 	return cache.index
@@ -82,9 +82,9 @@ type timelineCache struct {
 	timeline *leaders.Timeline
 }
 
-// timelineOf returns which node acted as leader at which time in h. o gives the initial values. The
+// TimelineOf returns which node acted as leader at which time in h. o gives the initial values. The
 // timeline is cached only for the history that the check began with.
-func (s checkState) timelineOf(h *histories.History, m *descriptor, o *checkOptions) *leaders.Timeline {
+func (s checkState) TimelineOf(h *histories.History, m *descriptor, o *checkOptions) *leaders.Timeline {
 	cache := s.timelineCache
 	if cache == nil || h != cache.h {
 		cache = &timelineCache{}
@@ -92,7 +92,7 @@ func (s checkState) timelineOf(h *histories.History, m *descriptor, o *checkOpti
 	cache.mu.Lock()
 	defer cache.mu.Unlock()
 	if cache.timeline == nil || cache.model != m {
-		cache.timeline = leaders.NewTimeline(h, m.rolesIn(h), s.indexOf(h, m, o), m.valuesAreLeaders)
+		cache.timeline = leaders.NewTimeline(h, m.RolesIn(h), s.IndexOf(h, m, o), m.ValuesAreLeaders)
 		cache.model = m
 	}
 	return cache.timeline

@@ -97,10 +97,10 @@ func chooseOwn(h *histories.History, used []bool) (*descriptor, error) {
 		}
 	}
 	for _, m := range models {
-		if m.object.Own == nil {
+		if m.Object.Own == nil {
 			continue
 		}
-		acts, all := m.object.Actions(h), true
+		acts, all := m.Object.Actions(h), true
 		for _, name := range functions {
 			has := acts[slices.Index(h.Functions, name)] != model.NoAction
 			known[name] = known[name] || has
@@ -121,7 +121,7 @@ func chooseOwn(h *histories.History, used []bool) (*descriptor, error) {
 // modelled reports whether a basic model has the function: one that is not written as a Definition.
 func modelled(h *histories.History, f histories.Func) bool {
 	return slices.ContainsFunc(models, func(m *descriptor) bool {
-		return m.subject == level.OfObjects && m.object.Own == nil && m.object.Actions(h)[f] != model.NoAction
+		return m.Subject == level.OfObjects && m.Object.Own == nil && m.Object.Actions(h)[f] != model.NoAction
 	})
 }
 

@@ -49,14 +49,14 @@ import (
 // searchInClientOrder is the strict search. If it finds a linearization, it stores the result in j
 // and returns true.
 func (j *judgement) searchInClientOrder(ctx context.Context) (found bool) {
-	result := linear.Check(ctx, withClientOrderEnforced(j.h, recorded.ClientOrderOf(j.h).Overlaps), j.view.Keys, j.searched(), j.searchOptions())
+	result := linear.Check(ctx, withClientOrderEnforced(j.History, recorded.ClientOrderOf(j.History).Overlaps), j.view.Keys, j.SearchedSpec(), j.SearchOptions())
 	if result.Err != nil || result.Answer != linear.Holds {
 		return false
 	}
 	j.linear = result
 	j.valuesFitTurns = true
 	// j.versions is set if the system returned versions. This is the second row of the table above.
-	j.lacksClientOrder = j.versions && j.spec.Model.Register
+	j.lacksClientOrder = j.HasVersions && j.Spec.Model.Register
 	return true
 }
 
@@ -101,7 +101,7 @@ func withClientOrderEnforced(h *histories.History, turns []recorded.Turn) *histo
 // the start of A2 and the end of A1. A violation that is found with only undisturbed turns enforced is
 // real.
 func (j *judgement) undisturbedTurns() (turns []recorded.Turn) {
-	ops := j.h.Operations
+	ops := j.History.Operations
 	// onKey lists the operations of one key in order of invocation, as indexes into ops.
 	for _, onKey := range j.view.Keys {
 		// The loop runs backwards. nextOfClient has, for each client, the index in onKey of its next
@@ -141,14 +141,14 @@ func (j *judgement) addClientOrderViolations(ctx context.Context) {
 	// violations of monotonic reads. If one node served both reads, that node went back, which violates
 	// ordered lag too. The observer of a read is its node, or its client if nodes are not named.
 	for _, f := range j.sessions.Flaws {
-		first := &j.h.Operations[f.First]
-		second := &j.h.Operations[f.Second]
-		if level.Level(f.Level) == level.MonotonicReads && j.answers[level.OrderedLag] != level.Violated && order.ObserverOf(j.h, first) == order.ObserverOf(j.h, second) {
+		first := &j.History.Operations[f.First]
+		second := &j.History.Operations[f.Second]
+		if level.Level(f.Level) == level.MonotonicReads && j.answers[level.OrderedLag] != level.Violated && order.ObserverOf(j.History, first) == order.ObserverOf(j.History, second) {
 			j.addFlaw(level.KindRegress, "a client read an older value after a newer one", f.First, f.Second)
 		}
 	}
 	// Second, withdraw the passes that rest on a doubtful order of the writes.
-	if j.spec.Model.Register && (j.answers[level.MonotonicWrites] == level.Undecided || j.answers[level.WritesFollowReads] == level.Undecided) {
+	if j.Spec.Model.Register && (j.answers[level.MonotonicWrites] == level.Undecided || j.answers[level.WritesFollowReads] == level.Undecided) {
 		// The check of registers chooses one order of the writes, and judges all session guarantees by
 		// it. Suppose that a client wrote 1 and then 2, but the chosen order has 2 before 1. The check
 		// then leaves MonotonicWrites undecided. It does the same with WritesFollowReads if the order
@@ -173,7 +173,7 @@ func (j *judgement) addClientOrderViolations(ctx context.Context) {
 	// Fourth, test a pass of the lenient search: search once more, with the turns that can safely be
 	// enforced.
 	if turns := j.undisturbedTurns(); len(turns) > 0 {
-		for _, f := range linear.Check(ctx, withClientOrderEnforced(j.h, turns), j.view.Keys, j.searched(), j.searchOptions()).Failures {
+		for _, f := range linear.Check(ctx, withClientOrderEnforced(j.History, turns), j.view.Keys, j.SearchedSpec(), j.SearchOptions()).Failures {
 			if len(f.Witness) > 0 {
 				j.addFlaw(level.KindNotLinearizable, "no order of the operations keeps both real time and the order of each client, up to", f.Witness...)
 			}
@@ -181,7 +181,7 @@ func (j *judgement) addClientOrderViolations(ctx context.Context) {
 	}
 	// Only reads can lag. In a model without reads, such as a queue, lag cannot explain the new
 	// violation, so ordered lag no longer counts as holding.
-	if j.answers[level.Linearizable] == level.Violated && !j.hasReads() {
+	if j.answers[level.Linearizable] == level.Violated && !j.HasReads() {
 		j.answers[level.OrderedLag] = level.Undecided
 	}
 }
@@ -201,16 +201,16 @@ func (j *judgement) addSequentialOrder(ctx context.Context, v *findings) (reason
 	// Search only if the result can change an answer. A pass of linearizability may still be wrong if it
 	// came from the lenient search. It may also be wrong if all keys share one sequence of versions
 	// (History.Revisions), since the strict search ignores the order that this gives across keys.
-	mayRefutePass := v.Levels[level.Linearizable] == level.Holds && (!j.valuesFitTurns || j.h.Revisions)
+	mayRefutePass := v.Levels[level.Linearizable] == level.Holds && (!j.valuesFitTurns || j.History.Revisions)
 	mayDecideGuarantee := slices.ContainsFunc(level.SessionGuarantees, isUndecided) && v.Levels[level.OrderedLag] == level.Holds
-	if !j.spec.Model.Register || (!mayRefutePass && !mayDecideGuarantee) {
+	if !j.Spec.Model.Register || (!mayRefutePass && !mayDecideGuarantee) {
 		return ""
 	}
 	decide := j.decideCausal
 	if !mayRefutePass && !slices.Contains(level.SessionGuarantees, v.Promise) {
-		decide = withSmallBudget(decide, len(j.h.Operations))
+		decide = withSmallBudget(decide, len(j.History.Operations))
 	}
-	result := j.runCausalCheck(ctx, causal.Sequential, decide)
+	result := runCausalCheck(ctx, j.check, causal.Sequential, decide)
 	if result.Held == causal.Sequential && v.Levels[level.OrderedLag] == level.Holds {
 		for _, l := range level.SessionGuarantees {
 			if isUndecided(l) {
@@ -222,7 +222,7 @@ func (j *judgement) addSequentialOrder(ctx context.Context, v *findings) (reason
 		return ""
 	}
 	// result.Flaw is the violation of sequential consistency, or nil. A violation refutes the pass.
-	return j.addFlawOfOtherLevel(v, result.Flaw, j.applyImplications)
+	return addFlawOfOtherLevel(j.check, v, result.Flaw, j.applyImplications)
 }
 
 // minUnrequiredSteps is how often a search for levels that nobody has required may ask whether to go on,

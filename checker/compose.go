@@ -27,43 +27,43 @@ func (j *judgement) findings(ctx context.Context, promise level.Level) *findings
 	v.Measured = j.stale.Measured
 	v.StaleReads = len(j.stale.Stale)
 	v.MayHide = j.mayHideOtherKinds()
-	v.count(j.view)
-	v.measure(j.stale.Stale)
+	v.CountOperations(j.view)
+	v.MeasureStaleness(j.stale.Stale)
 	v.LowerBounds = v.StaleReads > 0 && !(j.stale.Exact && j.stale.Measured)
 	if most, _ := summary(j.stale.StaleInFoundOrder); most != v.StalenessMS {
 		v.StalenessMostMS = &most
 	}
 	if j.stale.Measured {
 		v.Nodes, v.Keys = byNode(j.view, j.stale.Stale), byKey(j.view, j.stale.Stale)
-		v.Convergence = convergence(j.h, j.faults, j.stale.Stale)
+		v.Convergence = convergence(j.History, j.Faults, j.stale.Stale)
 	}
 	if j.set != nil {
 		v.Elements = &j.set.foundElements
 	}
-	x := &explainer{h: j.h, faults: j.faults, order: j.order, index: j.pathIndex, gone: j.state.lostInvocations}
-	x.wrong = sync.OnceValue(func() []incident.WrongRead { return j.cluster().WrongReads(j.staleReads(), j.contradictoryReads()) })
+	x := &explainer{History: j.History, Faults: j.Faults, Order: j.order, Index: j.pathIndex, LostInvocations: j.State.LostInvocations}
+	x.WrongReads = sync.OnceValue(func() []incident.WrongRead { return j.Cluster().WrongReads(j.staleReads(), j.contradictoryReads()) })
 	if j.order != nil {
-		x.contradiction = func(read int32) *foundAnomaly { return j.contradictionOf(x, read) }
+		x.Contradiction = func(read int32) *foundAnomaly { return j.contradictionOf(x, read) }
 	}
 	if failed := safely(func() { j.explain(v, x) }); failed != "" {
-		v.reportInternalError("some anomalies are not shown: " + failed)
+		v.ReportInternalError("some anomalies are not shown: " + failed)
 	}
 	limited := j.linear.Answer == linear.Undecided
 	if promise.IsAboutSessions() {
-		reason, limited = j.addCausalLevels(ctx, v, j.decideCausal, j.applyImplications)
+		reason, limited = addCausalLevels(ctx, j.check, v, j.decideCausal, j.applyImplications)
 	} else if j.lacksClientOrder {
 		reason = cmp.Or(reason, j.addSequentialOrder(ctx, v))
 	}
-	j.setEpisodes(v, x)
+	setEpisodes(j.check, v, x)
 	j.warn(v)
 	v.Reason = reason
 	v.WhyUndecided = j.reason
 	if len(j.linear.Failures) > 0 {
 		v.Violation = j.linear.Failures[0].Kind
 	}
-	v.bound = j.bound()
-	v.hitSearchLimit = limited
-	v.hasNoClients = !j.clients.IsShown
+	v.Bound = j.bound()
+	v.HitSearchLimit = limited
+	v.HasNoClients = !j.Clients.IsShown
 	return v
 }
 
@@ -76,13 +76,13 @@ func (j *judgement) staleReads() []order.StaleRead {
 	if isMeasured && j.readPath == order.EveryPath {
 		return j.stale.Stale
 	}
-	return j.withStaleAtOldLeaders(j.stale.Stale, j.readPath, isMeasured)
+	return withStaleAtOldLeaders(j.check, j.stale.Stale, j.readPath, isMeasured)
 }
 
 // bound returns whether the reads stayed within the limit on staleness, or "" if there is none.
 func (j *judgement) bound() level.Answer {
 	switch {
-	case j.options.MaxStaleness <= 0:
+	case j.Options.MaxStaleness <= 0:
 		return ""
 	case len(j.tooStale) > 0:
 		return level.Violated
@@ -111,17 +111,19 @@ func (j *judgement) explain(v *findings, x *explainer) {
 		for _, kind := range []level.Kind{level.KindConflict, level.KindDualLeader, level.KindPhantom, level.KindFork, level.KindRegress} {
 			var flaws []order.Flaw
 			for _, f := range j.order.Flaws {
-				if j.kindOf(&f) == kind {
+				if kindOf(j.check, &f) == kind {
 					flaws = append(flaws, f)
 				}
 			}
-			show(kind, len(flaws), len(flaws), func(i int) foundAnomaly { return x.flaw(&flaws[i], kind) })
+			show(kind, len(flaws), len(flaws), func(i int) foundAnomaly { return x.Flaw(&flaws[i], kind) })
 		}
-		show(level.KindStuck, len(j.stuck), len(j.stuck), func(i int) foundAnomaly { return x.stale(&j.stuck[i].StaleRead, level.KindStuck, j.stuck[i].Proof...) })
+		show(level.KindStuck, len(j.stuck), len(j.stuck), func(i int) foundAnomaly {
+			return x.StaleRead(&j.stuck[i].StaleRead, level.KindStuck, j.stuck[i].Proof...)
+		})
 	}
 	j.explainObjects(v)
-	worst := worstByNode(j.h, j.tooStale)
-	show(level.KindTooStale, len(j.tooStale), len(worst), func(i int) foundAnomaly { return x.stale(&worst[i], level.KindTooStale) })
+	worst := worstByNode(j.History, j.tooStale)
+	show(level.KindTooStale, len(j.tooStale), len(worst), func(i int) foundAnomaly { return x.StaleRead(&worst[i], level.KindTooStale) })
 	for _, l := range level.SessionGuarantees {
 		var flaws []order.SessionFlaw
 		for _, f := range j.sessions.Flaws {
@@ -129,24 +131,24 @@ func (j *judgement) explain(v *findings, x *explainer) {
 				flaws = append(flaws, f)
 			}
 		}
-		show(level.Kind(l), len(flaws), len(flaws), func(i int) foundAnomaly { return x.session(&flaws[i]) })
+		show(level.Kind(l), len(flaws), len(flaws), func(i int) foundAnomaly { return x.SessionFlaw(&flaws[i]) })
 	}
-	worst = worstByNode(j.h, j.stale.Stale)
-	show(level.KindStale, len(j.stale.Stale), len(worst), func(i int) foundAnomaly { return x.stale(&worst[i], level.KindStale) })
+	worst = worstByNode(j.History, j.stale.Stale)
+	show(level.KindStale, len(j.stale.Stale), len(worst), func(i int) foundAnomaly { return x.StaleRead(&worst[i], level.KindStale) })
 	failures := j.linear.Failures
 	atHand := len(failures)
 	if len(v.Anomalies) > 0 {
 		atHand = min(atHand, 1) // the order check's finding is more informative
 	}
-	show(level.KindNotLinearizable, len(failures), atHand, func(i int) foundAnomaly { return x.linear(&failures[i]) })
+	show(level.KindNotLinearizable, len(failures), atHand, func(i int) foundAnomaly { return x.LinearizabilityFailure(&failures[i]) })
 	if j.set != nil {
-		show(level.KindLost, len(j.set.lost), len(j.set.lost), func(i int) foundAnomaly { return x.lost(j.set.lost[i]) })
+		show(level.KindLost, len(j.set.lost), len(j.set.lost), func(i int) foundAnomaly { return describeLostElement(x, j.set.lost[i]) })
 	}
 }
 
 // kindOf returns the kind of a flaw in the order of writes.
-func (c *check) kindOf(f *order.Flaw) level.Kind {
-	if kind := level.Kind(f.Kind); kind != level.KindConflict || !c.namesLeaders(f.Ops) || !c.hasVersionWithTwoValues(f.Ops) {
+func kindOf(c *check, f *order.Flaw) level.Kind {
+	if kind := level.Kind(f.Kind); kind != level.KindConflict || !namesLeaders(c, f.Ops) || !hasVersionWithTwoValues(c, f.Ops) {
 		return kind
 	}
 	return level.KindDualLeader
@@ -154,10 +156,10 @@ func (c *check) kindOf(f *order.Flaw) level.Kind {
 
 // hasVersionWithTwoValues reports whether two of some operations on a key disagree about one version. Other conflicts,
 // such as epochs that fall, show no two leaders.
-func (c *check) hasVersionWithTwoValues(ops []int32) bool {
+func hasVersionWithTwoValues(c *check, ops []int32) bool {
 	values := map[int64]histories.Datum{}
 	for _, i := range ops {
-		op := &c.h.Operations[i]
+		op := &c.History.Operations[i]
 		if value, isTaken := values[op.Version]; isTaken && value != order.WroteOrSaw(op) {
 			return true
 		}
@@ -169,11 +171,11 @@ func (c *check) hasVersionWithTwoValues(ops []int32) bool {
 }
 
 // namesLeaders reports whether some operations are on a key whose values are leaders.
-func (c *check) namesLeaders(ops []int32) bool {
-	if !c.model.valuesAreLeaders || len(ops) == 0 {
-		return c.model.valuesAreLeaders
+func namesLeaders(c *check, ops []int32) bool {
+	if !c.Model.ValuesAreLeaders || len(ops) == 0 {
+		return c.Model.ValuesAreLeaders
 	}
-	return c.scopes().NamesLeaders(&c.h.Operations[ops[0]])
+	return c.Scopes().NamesLeaders(&c.History.Operations[ops[0]])
 }
 
 // worstByNode returns the read of each node that lagged most, the worst first.
@@ -223,7 +225,7 @@ func (j *judgement) warn(v *findings) {
 
 // openOrder reports that the writes may have several orders, and why.
 func (j *judgement) openOrder() string {
-	if j.versions {
+	if j.HasVersions {
 		return "the order of some writes is open, as not every acknowledged write has a version"
 	}
 	return "the order of some writes is open, as there are no versions"
@@ -231,7 +233,7 @@ func (j *judgement) openOrder() string {
 
 // unclassified reports whether registers are not linearizable, and may either lag or diverge.
 func (j *judgement) unclassified() bool {
-	return j.spec.Model.Register && j.answers[level.Linearizable] == level.Violated && j.answers[level.OrderedLag] == level.Undecided
+	return j.Spec.Model.Register && j.answers[level.Linearizable] == level.Violated && j.answers[level.OrderedLag] == level.Undecided
 }
 
 // contradictoryReads returns the reads of registers that lag cannot explain, as indexes into
@@ -242,7 +244,7 @@ func (j *judgement) contradictoryReads() (reads []int32) {
 		return nil
 	}
 	for i := range j.order.Flaws {
-		reads = append(reads, incident.LastRead(j.h, j.order.Flaws[i].Ops)...)
+		reads = append(reads, incident.LastRead(j.History, j.order.Flaws[i].Ops)...)
 	}
 	for _, s := range j.stuck {
 		reads = append(reads, s.Op)
@@ -255,13 +257,13 @@ func (j *judgement) contradictoryReads() (reads []int32) {
 // the read was still stale after the system had settled.
 func (j *judgement) contradictionOf(x *explainer, read int32) *foundAnomaly {
 	for i := range j.order.Flaws {
-		if f := &j.order.Flaws[i]; slices.Contains(incident.LastRead(j.h, f.Ops), read) {
-			return new(x.flaw(f, j.kindOf(f)))
+		if f := &j.order.Flaws[i]; slices.Contains(incident.LastRead(j.History, f.Ops), read) {
+			return new(x.Flaw(f, kindOf(j.check, f)))
 		}
 	}
 	for i := range j.stuck {
 		if s := &j.stuck[i]; s.Op == read {
-			return new(x.stale(&s.StaleRead, level.KindStuck, s.Proof...))
+			return new(x.StaleRead(&s.StaleRead, level.KindStuck, s.Proof...))
 		}
 	}
 	return nil
@@ -273,8 +275,8 @@ func (j *judgement) contradictionOf(x *explainer, read int32) *foundAnomaly {
 // The message speaks of transactions because of one special case. A history of transactions that
 // writes a value twice is checked as if all its keys were a single object, and so arrives here.
 func (j *judgement) decideCausal(asked causal.Level, stop causal.Stop) causal.Result {
-	if !j.spec.Model.Register {
+	if !j.Spec.Model.Register {
 		return causal.Result{Undecided: "transactions that write a value twice are checked only for linearizability; write each value once"}
 	}
-	return causal.CheckRegisters(j.view, &j.spec, asked, stop)
+	return causal.CheckRegisters(j.view, &j.Spec, asked, stop)
 }

@@ -52,22 +52,22 @@ func worseAnswer(a, b Answer) Answer {
 
 // conclude returns the verdict that follows from the findings on one read path of a model.
 func conclude(f *findings, d *descriptor) *Verdict {
-	v := unfinishedVerdict(f, d.name)
-	if f.hasNoClients {
+	v := unfinishedVerdict(f, d.Name)
+	if f.HasNoClients {
 		withholdClientLevels(v.Levels)
 	}
 	v.concludeLevels()
-	v.Kept = worseAnswer(v.Kept, Answer(f.bound)) // the limit on staleness, if there is one
+	v.Kept = worseAnswer(v.Kept, Answer(f.Bound)) // the limit on staleness, if there is one
 	v.Reason = cmp.Or(f.Reason, v.reasonOf(f, d))
-	if f.hitSearchLimit {
+	if f.HitSearchLimit {
 		v.setDoubtIfUndecided(CodeSearchLimit)
 	}
 	// If the user accepts some anomalies, the levels still count them, but the answer does not.
-	if f.ignoringAllowed != nil {
-		v.Kept = worseAnswer(Answer(f.ignoringAllowed.promise), Answer(f.ignoringAllowed.bound))
-		v.Reason = cmp.Or(f.ignoringAllowed.reason, v.Reason)
+	if f.IgnoringAllowed != nil {
+		v.Kept = worseAnswer(Answer(f.IgnoringAllowed.Promise), Answer(f.IgnoringAllowed.Bound))
+		v.Reason = cmp.Or(f.IgnoringAllowed.Reason, v.Reason)
 	}
-	if f.hasNoClients {
+	if f.HasNoClients {
 		v.concludeWithoutClients()
 	}
 	return v

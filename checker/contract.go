@@ -25,15 +25,15 @@ var errNothingChecked = errors.New("the history holds nothing that could be chec
 // validateOptions returns an error if a promised level does not apply to the model, or if
 // Options.Paths names a read path that the history does not have.
 func (c *check) validateOptions() error {
-	err := c.validateLevel(c.promise(""))
-	for _, path := range slices.Sorted(maps.Keys(c.options.Promises)) {
-		err = cmp.Or(err, c.validateLevel(c.options.Promises[path]))
+	err := c.validateLevel(c.PromiseOf(""))
+	for _, path := range slices.Sorted(maps.Keys(c.Options.Promises)) {
+		err = cmp.Or(err, c.validateLevel(c.Options.Promises[path]))
 	}
 	named := map[string]bool{}
-	for _, name := range c.h.Paths {
+	for _, name := range c.History.Paths {
 		named[pathName(name)] = true
 	}
-	for _, path := range c.options.Paths {
+	for _, path := range c.Options.Paths {
 		if !named[path] {
 			err = cmp.Or(err, fmt.Errorf("%w: it has no read path %q", errNothingChecked, path))
 		}
@@ -43,12 +43,12 @@ func (c *check) validateOptions() error {
 
 // validateLevel returns an error if the history cannot be checked against a level.
 func (c *check) validateLevel(l level.Level) error {
-	err := c.model.validateLevel(l) // fails if the model does not have the level
+	err := c.Model.ValidateLevel(l) // fails if the model does not have the level
 	// In the model key-value, levels such as Causal can be checked only if no client appends. For a
-	// history without appends, c.model has already been replaced by the variant withoutAppends. So a
+	// history without appends, c.model has already been replaced by the variant WithoutAppends. So a
 	// model that still has such a variant means that the history has appends.
-	if hasAppends := c.model.withoutAppends != nil; err == nil && hasAppends && l.IsOnRequest() {
-		return fmt.Errorf("%s is not checked in a %s history with appends; its levels are %s", l, c.model.name, levelNames(level.ObjectLevels))
+	if hasAppends := c.Model.WithoutAppends != nil; err == nil && hasAppends && l.IsOnRequest() {
+		return fmt.Errorf("%s is not checked in a %s history with appends; its levels are %s", l, c.Model.Name, levelNames(level.ObjectLevels))
 	}
 	return err
 }
@@ -103,25 +103,25 @@ func validateOperations(h *histories.History, s *model.Spec, isModelGiven bool) 
 	return nil
 }
 
-// validateWholeHistory is validateOperations for the models whose keys cannot be checked separately. It also
+// ValidateWholeHistory is validateOperations for the models whose keys cannot be checked separately. It also
 // refuses the options that these models do not support.
-func (c *check) validateWholeHistory() error {
-	hasInitialValues := c.options.Default != histories.Nil || len(c.options.Initial) > 0
-	if hasInitialValues && !c.model.hasRegistersInSteps() {
-		return fmt.Errorf("model %s: expected no initial value, as every key begins empty, found %v", c.model.name, c.options.Default)
+func (c *check) ValidateWholeHistory() error {
+	hasInitialValues := c.Options.Default != histories.Nil || len(c.Options.Initial) > 0
+	if hasInitialValues && !c.Model.HasRegistersInSteps() {
+		return fmt.Errorf("model %s: expected no initial value, as every key begins empty, found %v", c.Model.Name, c.Options.Default)
 	}
-	if e := c.options.Engine; e != "" && e != linear.EngineAuto && e != linear.EngineFast {
+	if e := c.Options.Engine; e != "" && e != linear.EngineAuto && e != linear.EngineFast {
 		if e != linear.EngineWindowed && e != linear.EnginePorcupine {
 			return fmt.Errorf("unknown engine %q; %s", e, suggest.Among(string(e), []linear.Engine{linear.EngineAuto, linear.EngineFast}))
 		}
-		return fmt.Errorf("the engine %s does not know %s; expected %s or %s", e, c.model.subject, linear.EngineAuto, linear.EngineFast)
+		return fmt.Errorf("the engine %s does not know %s; expected %s or %s", e, c.Model.Subject, linear.EngineAuto, linear.EngineFast)
 	}
-	for i := range c.h.Operations {
-		if name := model.FunctionName(c.h, c.h.Operations[i].F); !slices.Contains(c.model.functions, name) {
-			return &model.UnsupportedError{Model: c.spec.Model, Function: name}
+	for i := range c.History.Operations {
+		if name := model.FunctionName(c.History, c.History.Operations[i].F); !slices.Contains(c.Model.Functions, name) {
+			return &model.UnsupportedError{Model: c.Spec.Model, Function: name}
 		}
 	}
-	return errIfStepKeysAreShared(c.h)
+	return errIfStepKeysAreShared(c.History)
 }
 
 // evidenceFrom returns how far a successful operation could expose a faulty store:
@@ -132,7 +132,7 @@ func (c *check) validateWholeHistory() error {
 //	the same, with the system's own log   full, since the log can contradict a single version
 //	any other operation                   full, unless the model has a rule of its own
 func (c *check) evidenceFrom(op *histories.Operation, act model.Action) model.Evidence {
-	s := &c.spec
+	s := &c.Spec
 	switch {
 	case model.SkipsRead(s, op, act):
 		return model.NoEvidence
@@ -140,24 +140,24 @@ func (c *check) evidenceFrom(op *histories.Operation, act model.Action) model.Ev
 		if !s.Model.Register || op.Version == histories.UnknownVersion {
 			return model.NoEvidence
 		}
-		if !c.state.hasLog {
+		if !c.State.HasLog {
 			return model.HalfEvidence
 		}
 	case s.Model.Evidence != nil:
-		return s.Model.Evidence(c.h, op, s.Start(op.Key) != model.NilDatum)
+		return s.Model.Evidence(c.History, op, s.Start(op.Key) != model.NilDatum)
 	}
 	return model.FullEvidence
 }
 
-// errIfNothingChecked rejects a history of objects that could not have failed. For example, "write
+// ErrIfNothingChecked rejects a history of objects that could not have failed. For example, "write
 // 1, write 2" without any read is linearizable whatever the store did, so a pass would mean
 // nothing. One key with enough evidence is sufficient.
-func (c *check) errIfNothingChecked() error {
-	s := &c.spec
-	acts := s.Actions(c.h)
-	sums := make([]model.Evidence, len(c.h.Keys))
-	for i := range c.h.Operations {
-		if op := &c.h.Operations[i]; op.Outcome == histories.Happened {
+func (c *check) ErrIfNothingChecked() error {
+	s := &c.Spec
+	acts := s.Actions(c.History)
+	sums := make([]model.Evidence, len(c.History.Keys))
+	for i := range c.History.Operations {
+		if op := &c.History.Operations[i]; op.Outcome == histories.Happened {
 			if sums[op.Key] += c.evidenceFrom(op, acts[op.F]); sums[op.Key] >= model.FullEvidence {
 				return nil
 			}
@@ -167,12 +167,12 @@ func (c *check) errIfNothingChecked() error {
 	return fmt.Errorf("%w: %s", errNothingChecked, why)
 }
 
-// findSuspiciousVersion returns the index of the first operation whose version may show a violation,
+// FindSuspiciousVersion returns the index of the first operation whose version may show a violation,
 // or noOp. If a change of a key got the version 5, two things are suspicious: a later operation on
 // that key with the version 4, and another write with the version 5.
-func (c *check) findSuspiciousVersion(h *histories.History) int32 {
+func (c *check) FindSuspiciousVersion(h *histories.History) int32 {
 	newest := make([]*histories.Operation, len(h.Keys))
-	roles := c.model.rolesIn(h)
+	roles := c.Model.RolesIn(h)
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		if op.Version == histories.UnknownVersion {

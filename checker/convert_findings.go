@@ -20,14 +20,14 @@ func newVerdict(model string) *Verdict {
 func unfinishedVerdict(f *findings, model string) *Verdict {
 	v := &Verdict{
 		Format: Format, Model: model, Promise: Level(f.Promise), Levels: convertAnswers[Level, Answer](f.Levels),
-		Engine: Engine(f.Engine), ConfirmedBy: Engine(f.ConfirmedBy), BoundUndecided: f.bound == level.Undecided,
+		Engine: Engine(f.Engine), ConfirmedBy: Engine(f.ConfirmedBy), BoundUndecided: f.Bound == level.Undecided,
 		Operations: f.Operations, Reads: f.Reads, Unknown: f.Unknown,
 		Anomalies: convertAll(f.Anomalies, anomalyOf), AnomalyCounts: countsOf(f.AnomalyCounts), MayHide: f.MayHide,
 		Measured: f.Measured, LowerBounds: f.LowerBounds, StaleReads: f.StaleReads, Untimed: f.Untimed,
 		StalenessMS: Spread(f.StalenessMS), VersionsBehind: Spread(f.VersionsBehind), StalenessMostMS: (*Spread)(f.StalenessMostMS),
 		Nodes: convertAll(f.Nodes, shareOf), Keys: convertAll(f.Keys, shareOf),
 		Convergence:  convertAll(f.Convergence, func(c foundConvergence) Convergence { return Convergence(c) }),
-		MoreEpisodes: len(f.OmittedPeriods), Warnings: []string{}, hasInternalError: f.hasInternalError,
+		MoreEpisodes: len(f.OmittedPeriods), Warnings: []string{}, hasInternalError: f.HasInternalError,
 	}
 	if e := f.Elements; e != nil {
 		v.Elements = &Elements{Attempted: e.Attempted, Stable: e.Stable, Lost: e.Lost, NeverRead: e.NeverRead, Stale: e.Stale, StableMS: Spread(e.StableMS)}

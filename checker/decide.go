@@ -29,7 +29,7 @@ type analysis struct {
 }
 
 func analyze(ctx context.Context, h *histories.History, d *descriptor, finder subject, order orderFacts) analysis {
-	a := analysis{losses: finder.findLosses(ctx, order), silentReads: readsOfSilentPaths(h, d)}
+	a := analysis{losses: finder.Find(ctx, order), silentReads: readsOfSilentPaths(h, d)}
 	if lacksRealTime(h) { // the doubts compare the times of operations
 		return a
 	}
@@ -38,7 +38,7 @@ func analyze(ctx context.Context, h *histories.History, d *descriptor, finder su
 	}
 	// In the model Leadership, clients read from every node at the end. A node that does not answer then
 	// may hide a wrong state.
-	if final := recorded.FinalReads(h); final != histories.Open && d.valuesAreLeaders {
+	if final := recorded.FinalReads(h); final != histories.Open && d.ValuesAreLeaders {
 		for _, why := range nodesWithoutFinalAnswer(h, final) {
 			a.doubts = append(a.doubts, Note{Code: CodeNoFinalAnswer, Text: why})
 		}
@@ -50,14 +50,14 @@ func analyze(ctx context.Context, h *histories.History, d *descriptor, finder su
 // requirements in o. A fact changes a level, and never directly the answer to a promise. So a policy,
 // which reads the levels, comes to the same answer as the promise does.
 func (v *Verdict) decide(h *histories.History, a analysis, o *Options) {
-	v.Facts = &Facts{UnexplainedMisses: len(a.misses.Unexplained), HasUncheckedWork: hasUncheckedWork(h)}
-	v.decideLostAtNextLeader(h, a.misses, o)
-	v.addProvenLosses(a.proven)
+	v.Facts = &Facts{UnexplainedMisses: len(a.Misses.Unexplained), HasUncheckedWork: hasUncheckedWork(h)}
+	v.decideLostAtNextLeader(h, a.Misses, o)
+	v.addProvenLosses(a.Proven)
 	if !lacksRealTime(h) {
-		v.addLossDecision(a.evidence)
+		v.addLossDecision(a.Evidence)
 	}
-	v.decideSplit(h, a.misses.Split, o)
-	v.decideBehind(h, a.misses.Behind, o)
+	v.decideSplit(h, a.Misses.Split, o)
+	v.decideBehind(h, a.Misses.Behind, o)
 	v.decideSilentPaths(h, a.silentReads, o)
 	for _, doubt := range a.doubts {
 		v.Doubt(doubt.Code, doubt.Text)
@@ -72,7 +72,7 @@ func (v *Verdict) decideLostAtNextLeader(h *histories.History, misses *missed.Ac
 	if slices.Contains(o.Allowed, KindRolledBack) || slices.Contains(o.Allowed, KindFork) {
 		return
 	}
-	x := &explainer{h: h}
+	x := &explainer{History: h}
 	isBroken := map[int16]bool{}
 	for _, e := range misses.Lost {
 		path := h.Paths[e.Read.Path]
@@ -84,8 +84,8 @@ func (v *Verdict) decideLostAtNextLeader(h *histories.History, misses *missed.Ac
 		own := recorded.IndexOf(h, e.OwnWrite)
 		read := recorded.IndexOf(h, e.Read)
 		proof := Anomaly{
-			Kind: KindRolledBack, Key: x.key(e.Read.Key), Node: h.Nodes[e.Read.Node], Witness: convertAll(x.witness(write, own, read), witnessOf),
-			Text: fmt.Sprintf("%s; the next leader acknowledged a write of its own in event %d, and afterwards still lacked it: %s", x.text(write), e.OwnWrite.Completed, x.text(read)),
+			Kind: KindRolledBack, Key: x.Key(e.Read.Key), Node: h.Nodes[e.Read.Node], Witness: convertAll(x.Witness(write, own, read), witnessOf),
+			Text: fmt.Sprintf("%s; the next leader acknowledged a write of its own in event %d, and afterwards still lacked it: %s", x.Text(write), e.OwnWrite.Completed, x.Text(read)),
 		}
 		v.limitOrderedLag(path, Note{Text: "the leader " + proof.Node + " went on without an acknowledged write"}, &proof)
 	}

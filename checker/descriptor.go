@@ -16,91 +16,91 @@ import (
 
 // descriptor says how the histories of a model are checked.
 type descriptor struct {
-	name string
-	// subject says whether the history is about single objects, transactions, messages or
+	Name string
+	// Subject says whether the history is about single objects, transactions, messages or
 	// coordination.
-	subject level.Subject
-	// object is the sequential specification: its functions, its exact rule for linearizability,
+	Subject level.Subject
+	// Object is the sequential specification: its functions, its exact rule for linearizability,
 	// and the evidence that a pass needs. If the subject is not OfObjects, it has only the name.
-	object *model.Model
-	// collectsElements is set if each change adds an element, and a read returns them all.
-	collectsElements bool
-	// values tells written.Index how to relate reads to writes: as the values of a register, the
+	Object *model.Model
+	// CollectsElements is set if each change adds an element, and a read returns them all.
+	CollectsElements bool
+	// Values tells written.Index how to relate reads to writes: as the values of a register, the
 	// elements of a set, or the sums of a counter. It is not used for registers and transactions.
-	values written.Kind
+	Values written.Kind
 
 	// The next fields are for objects, and all are optional.
 
-	// isUserDefined is set for a model from NewModel. Such a model cannot say what its versions
+	// IsUserDefined is set for a model from NewModel. Such a model cannot say what its versions
 	// mean.
-	isUserDefined bool
-	// valuesAreLeaders is set if each key is a partition or similar, and its value says who leads
+	IsUserDefined bool
+	// ValuesAreLeaders is set if each key is a partition or similar, and its value says who leads
 	// it.
-	valuesAreLeaders bool
-	// hasStaleValues is set if the object is no register, but its values show how stale a read was.
-	hasStaleValues bool
-	// onlyAdds is set for sets and counters whose changes are additions that return nothing. As long as
+	ValuesAreLeaders bool
+	// HasStaleValues is set if the object is no register, but its values show how stale a read was.
+	HasStaleValues bool
+	// OnlyAdds is set for sets and counters whose changes are additions that return nothing. As long as
 	// such an object only grows, rules decide the levels below Linearizable without a search.
-	onlyAdds bool
+	OnlyAdds bool
 	// hasCausalLevels lets the model be checked against Sequential and the causal levels.
 	hasCausalLevels bool
-	// newFinalReadCheck lets the model be checked against Eventual. It returns the test
+	// NewFinalReadCheck lets the model be checked against Eventual. It returns the test
 	// for the final reads of one key, given its acknowledged changes and its changes of unknown
 	// outcome.
-	newFinalReadCheck func(h *histories.History, initial histories.Value, acknowledged, unknown []histories.Value) finalReadCheck
-	// errIfAmbiguous is called if the model was detected and not given. It returns an error if
+	NewFinalReadCheck func(h *histories.History, initial histories.Value, acknowledged, unknown []histories.Value) finalReadCheck
+	// ErrIfAmbiguous is called if the model was detected and not given. It returns an error if
 	// another plausible model would fail the history.
-	errIfAmbiguous func(*histories.History) error
+	ErrIfAmbiguous func(*histories.History) error
 	// withSums is the model to use instead if some additions to a counter return the new sum.
 	withSums *descriptor
-	// withoutAppends is the model to use instead if the history only reads, writes and deletes.
-	withoutAppends *descriptor
+	// WithoutAppends is the model to use instead if the history only reads, writes and deletes.
+	WithoutAppends *descriptor
 	// The next three fields are for hints, which suggest other options after a check has failed.
-	// mayBeZero is set if tests often start every key at 0. firstState guesses the initial state of
+	// MayBeZero is set if tests often start every key at 0. FirstState guesses the initial state of
 	// the whole object. unordered is the model to suggest if a queue fails only because of its order.
-	mayBeZero  bool
-	firstState func(*histories.History) histories.Value
-	unordered  *descriptor
+	MayBeZero  bool
+	FirstState func(*histories.History) histories.Value
+	Unordered  *descriptor
 
 	// The next fields are for the other subjects, whose histories are judged as a whole.
 
-	// functions names the functions that a history may have.
-	functions []string
-	// fallback is the model to try if this model was detected and not given, and then refuses the
+	// Functions names the functions that a history may have.
+	Functions []string
+	// Fallback is the model to try if this model was detected and not given, and then refuses the
 	// history.
-	fallback *descriptor
-	// ordersByVersion is set if the version of a transaction applies to all its writes.
-	ordersByVersion bool
+	Fallback *descriptor
+	// OrdersByVersion is set if the version of a transaction applies to all its writes.
+	OrdersByVersion bool
 }
 
-// hasRegistersInSteps reports whether the model has transactions whose steps read and write
+// HasRegistersInSteps reports whether the model has transactions whose steps read and write
 // registers, as RWRegister does. Unlike lists, such registers may have initial values.
-func (d *descriptor) hasRegistersInSteps() bool {
-	return d.subject == level.OfTransactions && !d.collectsElements
+func (d *descriptor) HasRegistersInSteps() bool {
+	return d.Subject == level.OfTransactions && !d.CollectsElements
 }
 
-// hasRegistersAsKeys reports whether each operation of the model accesses one key, and each key is
+// HasRegistersAsKeys reports whether each operation of the model accesses one key, and each key is
 // a separate register. That is true of the model key-value, although its clients may also append.
 // It is not true of model.Registers, which treats several registers as one object.
-func (d *descriptor) hasRegistersAsKeys() bool {
-	return d.subject == level.OfObjects && d.valueKind() == written.Registers && d.object != model.Registers
+func (d *descriptor) HasRegistersAsKeys() bool {
+	return d.Subject == level.OfObjects && d.ValueKind() == written.Registers && d.Object != model.Registers
 }
 
-// valueKind returns what the reads of a model return, such as the values of registers or whole
+// ValueKind returns what the reads of a model return, such as the values of registers or whole
 // sets. The zero Model and transactions count as registers.
-func (d *descriptor) valueKind() written.Kind {
-	isZeroModel := d.object == nil
-	if isZeroModel || d.object.Register || d.subject == level.OfTransactions {
+func (d *descriptor) ValueKind() written.Kind {
+	isZeroModel := d.Object == nil
+	if isZeroModel || d.Object.Register || d.Subject == level.OfTransactions {
 		return written.Registers
 	}
-	return d.values
+	return d.Values
 }
 
-// variantFor returns the descriptor with which a history of the model d is checked. For the model
+// VariantFor returns the descriptor with which a history of the model d is checked. For the model
 // key-value, that is its register variant if the history has no appends. Otherwise it is d itself,
 // which may be nil.
-func (d *descriptor) variantFor(h *histories.History) *descriptor {
-	if d == nil || d.withoutAppends == nil {
+func (d *descriptor) VariantFor(h *histories.History) *descriptor {
+	if d == nil || d.WithoutAppends == nil {
 		return d
 	}
 	deletes := slices.Index(h.Functions, functions.Delete.Name())
@@ -111,16 +111,16 @@ func (d *descriptor) variantFor(h *histories.History) *descriptor {
 			return d
 		}
 	}
-	return d.withoutAppends
+	return d.WithoutAppends
 }
 
-// rolesIn returns a classifier that tells which operations of h read and which write. A
+// RolesIn returns a classifier that tells which operations of h read and which write. A
 // user-defined model declares that for its own functions. For every other model, including an
 // unspecified one, the lists stay empty, and RolesIn classifies functions as the built-in models do.
-func (d *descriptor) rolesIn(h *histories.History) *recorded.Roles {
+func (d *descriptor) RolesIn(h *histories.History) *recorded.Roles {
 	var reads, updates []string
-	if d.isUserDefined {
-		reads, updates = d.object.Own.Functions()
+	if d.IsUserDefined {
+		reads, updates = d.Object.Own.Functions()
 	}
 	return recorded.RolesIn(h, reads, updates)
 }
@@ -137,24 +137,24 @@ func levelNames(all []level.Level) string {
 // levelsCommand lists the levels.
 const levelsCommand = "stalemate help levels"
 
-// validateLevel returns an error if histories of the model cannot be checked against a level.
-func (d *descriptor) validateLevel(l level.Level) error {
-	if register := d.withoutAppends; register != nil {
-		return register.validateLevel(l)
+// ValidateLevel returns an error if histories of the model cannot be checked against a level.
+func (d *descriptor) ValidateLevel(l level.Level) error {
+	if register := d.WithoutAppends; register != nil {
+		return register.ValidateLevel(l)
 	}
-	about := d.subject
+	about := d.Subject
 	if l == level.StrongSessionReadAtomic && about != level.OfTransactions {
 		return d.refuseLevelOf(level.OfTransactions, l)
 	}
 	if l.IsAboutSessions() && (about == level.OfTransactions || d.hasCausalLevels) {
 		return nil
 	} else if l.IsAboutSessions() {
-		return fmt.Errorf("%s is about registers and transactions; the levels of the model %s are %s", l, d.name, levelNames(about.Levels()))
+		return fmt.Errorf("%s is about registers and transactions; the levels of the model %s are %s", l, d.Name, levelNames(about.Levels()))
 	}
-	if l == level.Eventual && d.newFinalReadCheck != nil {
+	if l == level.Eventual && d.NewFinalReadCheck != nil {
 		return nil
 	} else if l == level.Eventual {
-		return fmt.Errorf("%s is about registers, counters and sets; the levels of the model %s are %s", l, d.name, levelNames(about.Levels()))
+		return fmt.Errorf("%s is about registers, counters and sets; the levels of the model %s are %s", l, d.Name, levelNames(about.Levels()))
 	}
 	if slices.Contains(about.Levels(), l) || (about == level.OfTransactions && slices.Contains([]level.Level{level.Linearizable, level.OrderedLag, level.None}, l)) {
 		return nil
@@ -164,14 +164,14 @@ func (d *descriptor) validateLevel(l level.Level) error {
 			return d.refuseLevelOf(other, l)
 		}
 	}
-	possible := slices.DeleteFunc(level.All(), func(known level.Level) bool { return d.validateLevel(known) != nil })
+	possible := slices.DeleteFunc(level.All(), func(known level.Level) bool { return d.ValidateLevel(known) != nil })
 	return fmt.Errorf("unknown level %q; %s", l, suggest.Listed(string(l), possible, levelsCommand))
 }
 
 // refuseLevelOf returns the error for a level of another subject.
 func (d *descriptor) refuseLevelOf(other level.Subject, l level.Level) error {
-	return fmt.Errorf("%s is about %s, and the model %s is about %s; the levels of these are %s", l, other, d.name, d.subject, levelNames(d.subject.Levels()))
+	return fmt.Errorf("%s is about %s, and the model %s is about %s; the levels of these are %s", l, other, d.Name, d.Subject, levelNames(d.Subject.Levels()))
 }
 
 // String returns the name of the model.
-func (d *descriptor) String() string { return d.name }
+func (d *descriptor) String() string { return d.Name }

@@ -376,17 +376,17 @@ func (s storyWriter) proofForNarrator(path string, a *Anomaly) narrate.Proof {
 // Leadership, whose reads return who leads a Kafka partition, it also sets v.RecordsBehind: by how
 // many records of the metadata log the reads lagged.
 func (v *Verdict) addDivergenceStories(h *histories.History, d *descriptor, o *checkOptions, state checkState, lost narrate.Losses) {
-	data, hasStories := d.narratedData(h)
+	data, hasStories := narratedData(d, h)
 	if !hasStories {
 		return
 	}
 	h = h.Fork() // so that values added here do not get into the caller's history
-	spec := specOf(h, d.object, o)
+	spec := specOf(h, d.Object, o)
 	h, _ = withDeletesAsWrites(h, &spec)
-	n := &narrate.Narrator{History: h, Index: state.indexOf(h, d, o), Data: data, Spec: spec, Names: o.Names, Losses: lost, IsSettled: settled(h)}
+	n := &narrate.Narrator{History: h, Index: state.IndexOf(h, d, o), Data: data, Spec: spec, Names: o.Names, Losses: lost, IsSettled: settled(h)}
 	n.Losses.Any = v.ProvenLosses() > 0
-	if d.valuesAreLeaders {
-		n.AsksBroker = leaders.ScopesOf(h, d.valuesAreLeaders).AsBroker
+	if d.ValuesAreLeaders {
+		n.AsksBroker = leaders.ScopesOf(h, d.ValuesAreLeaders).AsBroker
 		n.LogLag = recorded.NewLogLag(h)
 		v.setRecordsBehind(h, n.LogLag)
 	}
@@ -394,9 +394,9 @@ func (v *Verdict) addDivergenceStories(h *histories.History, d *descriptor, o *c
 }
 
 // narratedData returns what the keys of a history hold, and whether there are stories about such data.
-func (d *descriptor) narratedData(h *histories.History) (data narrate.Data, hasStories bool) {
-	switch kind := d.valueKind(); {
-	case d.valuesAreLeaders:
+func narratedData(d *descriptor, h *histories.History) (data narrate.Data, hasStories bool) {
+	switch kind := d.ValueKind(); {
+	case d.ValuesAreLeaders:
 		return narrate.Leaderships, true
 	case kind == written.Sets:
 		return narrate.Sets, true
@@ -404,11 +404,11 @@ func (d *descriptor) narratedData(h *histories.History) (data narrate.Data, hasS
 		return narrate.Counters, true
 	case kind == written.Opaque: // reads do not show which writes they include
 		return 0, false
-	case d.firstState != nil: // the model has one initial value for all keys together
+	case d.FirstState != nil: // the model has one initial value for all keys together
 		return 0, false
-	case d.subject == level.OfMessages:
+	case d.Subject == level.OfMessages:
 		return narrate.Logs, true
-	case d.collectsElements:
+	case d.CollectsElements:
 		return narrate.Lists, true
 	case slices.Contains(h.Functions, functions.Append.Name()): // a read returns no single write's value
 		return 0, false

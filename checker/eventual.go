@@ -29,7 +29,7 @@ import (
 // final reads. If those reads agree, the nodes have converged. If they differ, the nodes might have
 // converged a moment later. So without the event, the answer is never Violated.
 func (j *judgement) judgeEventual() string {
-	hasFinalReads := recorded.FinalReads(j.h) != histories.Open
+	hasFinalReads := recorded.FinalReads(j.History) != histories.Open
 	// whyUndecided is the first reason why a key is undecided, and whyViolated the first reason why
 	// one is violated.
 	whyUndecided := ""
@@ -52,7 +52,7 @@ func (j *judgement) judgeEventual() string {
 		why := ""
 		var proof []int32
 		if len(reads) > 0 {
-			answer, why, proof = j.compareFinalReads(int32(key), reads, changes, j.h.Operations[reads[0]].Invoked)
+			answer, why, proof = j.compareFinalReads(int32(key), reads, changes, j.History.Operations[reads[0]].Invoked)
 		}
 		if answer == level.Holds && len(reads) > 0 {
 			// Step 3: look for changes that were acknowledged too late for step 2:
@@ -69,9 +69,9 @@ func (j *judgement) judgeEventual() string {
 		switch {
 		case answer == level.Violated && hasFinalReads:
 			j.addFlaw(level.KindUnconverged, why, proof...)
-			whyViolated = cmp.Or(whyViolated, why+order.OnKey(j.h, int32(key)))
+			whyViolated = cmp.Or(whyViolated, why+order.OnKey(j.History, int32(key)))
 		case whyUndecided == "" && (answer != level.Holds || whyIncomplete != ""):
-			whyUndecided = cmp.Or(why, whyIncomplete) + order.OnKey(j.h, int32(key))
+			whyUndecided = cmp.Or(why, whyIncomplete) + order.OnKey(j.History, int32(key))
 		}
 	}
 	switch {
@@ -97,7 +97,7 @@ func (j *judgement) judgeEventual() string {
 func (j *judgement) hasNoVisibleChange() bool {
 	for _, op := range j.view.Operations {
 		// Skip operations that did not succeed, and reads whose nil stands for an unknown result.
-		if op.Outcome != histories.Happened || (model.SkipsRead(&j.spec, op, model.ActRead) && op.F == histories.Read) {
+		if op.Outcome != histories.Happened || (model.SkipsRead(&j.Spec, op, model.ActRead) && op.F == histories.Read) {
 			continue
 		}
 		if op.F != histories.Read {
@@ -105,9 +105,9 @@ func (j *judgement) hasNoVisibleChange() bool {
 		}
 		// checkRead tests whether a list of changes can produce a result. The list is empty here, so
 		// checkRead accepts only the initial state.
-		start := j.h.Data.Unpack(j.spec.Start(op.Key))
-		if checkRead := j.model.newFinalReadCheck(j.h, start, nil, nil); checkRead != nil {
-			if _, wrong := checkRead(j.h.Data.Unpack(op.Result)); wrong != "" {
+		start := j.History.Data.Unpack(j.Spec.Start(op.Key))
+		if checkRead := j.Model.NewFinalReadCheck(j.History, start, nil, nil); checkRead != nil {
+			if _, wrong := checkRead(j.History.Data.Unpack(op.Result)); wrong != "" {
 				return false
 			}
 		}
@@ -128,7 +128,7 @@ func (j *judgement) hasNoVisibleChange() bool {
 // Either write may win, but the nodes must agree, so this is a violation. If the write of 2 had an
 // unknown outcome, it might still be on its way to n1, and the answer would be Undecided.
 func (j *judgement) compareFinalReads(key int32, reads, changes []int32, position int32) (answer level.Answer, why string, proof []int32) {
-	h := j.h
+	h := j.History
 	// The reads must include the acknowledged changes. A change is optional if its outcome is unknown,
 	// or if it was acknowledged too late.
 	var acknowledged, optional []histories.Value
@@ -146,7 +146,7 @@ func (j *judgement) compareFinalReads(key int32, reads, changes []int32, positio
 	}
 	// checkRead takes the result of a read. It returns the state that the result stands for, and a
 	// complaint if these changes cannot produce that state.
-	checkRead := j.model.newFinalReadCheck(h, h.Data.Unpack(j.spec.Start(key)), acknowledged, optional)
+	checkRead := j.Model.NewFinalReadCheck(h, h.Data.Unpack(j.Spec.Start(key)), acknowledged, optional)
 	if checkRead == nil {
 		return level.Undecided, "additions of unknown outcome allow too many sums", nil
 	}
@@ -160,7 +160,7 @@ func (j *judgement) compareFinalReads(key int32, reads, changes []int32, positio
 		}
 		// Two nodes may differ while an optional write has reached only one of them. So two values of a
 		// register are a violation only if neither comes from an optional write.
-		if j.spec.Model.Register && !states[state] && !slices.Contains(optional, state) {
+		if j.Spec.Model.Register && !states[state] && !slices.Contains(optional, state) {
 			if stableRead != model.NoOp {
 				return level.Violated, "the final reads differ", []int32{stableRead, i}
 			}
@@ -180,13 +180,13 @@ func (j *judgement) compareFinalReads(key int32, reads, changes []int32, positio
 // Such a change can be named in two cases: a register still has its initial value, or a collection lacks
 // an element. Otherwise, as for a counter, the result is nil.
 func (j *judgement) missedChange(read int32, changes []int32, position int32) []int32 {
-	op := &j.h.Operations[read]
-	isUnchanged := j.spec.Model.Register && op.Result == j.spec.Start(op.Key)
+	op := &j.History.Operations[read]
+	isUnchanged := j.Spec.Model.Register && op.Result == j.Spec.Start(op.Key)
 	has := map[histories.Value]bool{}
-	j.h.Data.Unpack(op.Result).EachElement(func(v histories.Value) { has[v] = true })
+	j.History.Data.Unpack(op.Result).EachElement(func(v histories.Value) { has[v] = true })
 	for _, i := range changes {
-		change := &j.h.Operations[i]
-		if change.Completed < position && (isUnchanged || (j.model.collectsElements && !has[j.h.Data.Unpack(change.Argument)])) {
+		change := &j.History.Operations[i]
+		if change.Completed < position && (isUnchanged || (j.Model.CollectsElements && !has[j.History.Data.Unpack(change.Argument)])) {
 			return []int32{i}
 		}
 	}

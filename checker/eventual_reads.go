@@ -24,8 +24,8 @@ type replica struct {
 // invoked, on any path.
 func (j *judgement) lastReadsOfNodes() map[replica]int32 {
 	at := map[replica]int32{}
-	for i := range j.h.Operations {
-		if op := &j.h.Operations[i]; op.Node > 0 && j.isRead(op) {
+	for i := range j.History.Operations {
+		if op := &j.History.Operations[i]; op.Node > 0 && j.isRead(op) {
 			at[replica{op.Key, op.Node}] = op.Invoked
 		}
 	}
@@ -40,7 +40,7 @@ func (j *judgement) lastReadsOfNodes() map[replica]int32 {
 // event, the last read of each observer stands in, provided that it began after the last change was
 // acknowledged. An observer is a node, or a client if the history names no nodes.
 func (j *judgement) finalReadsAndChanges(ops []int32, replicaReadAt map[replica]int32) (reads, changes []int32, missing string) {
-	h := j.h
+	h := j.History
 	settledAt := recorded.FinalReads(h)
 	hasFinalEvent := settledAt != histories.Open
 	lastAcknowledged := int32(-1)
@@ -52,7 +52,7 @@ func (j *judgement) finalReadsAndChanges(ops []int32, replicaReadAt map[replica]
 		observer := order.ObserverOf(h, op)
 		isFinal := op.Invoked > settledAt
 		switch {
-		case op.F == histories.Read && op.Outcome == histories.Happened && !model.SkipsRead(&j.spec, op, model.ActRead):
+		case op.F == histories.Read && op.Outcome == histories.Happened && !model.SkipsRead(&j.Spec, op, model.ActRead):
 			if isFinal {
 				reads = append(reads, i)
 			}
@@ -111,9 +111,9 @@ func (j *judgement) finalReadsAndChanges(ops []int32, replicaReadAt map[replica]
 // that accepted changes, and was never read.
 func (j *judgement) describeUnreadNode(ops []int32, replicaReadAt map[replica]int32, end int32) string {
 	for _, i := range ops {
-		if op := &j.h.Operations[i]; op.Node > 0 { // node 0 means that the operation names no node
+		if op := &j.History.Operations[i]; op.Node > 0 { // node 0 means that the operation names no node
 			if at, wasRead := replicaReadAt[replica{op.Key, op.Node}]; !wasRead || at < end {
-				return j.h.Nodes[op.Node] + " was not read at the end"
+				return j.History.Nodes[op.Node] + " was not read at the end"
 			}
 		}
 	}

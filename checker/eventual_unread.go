@@ -33,11 +33,11 @@ import (
 func (j *judgement) needsFinalReadOfEveryNode() bool {
 	// History.Nodes always begins with the unnamed node, so fewer than two means that no node is
 	// named.
-	if j.answers[level.OrderedLag] != level.Holds || len(j.h.Nodes) < 2 {
+	if j.answers[level.OrderedLag] != level.Holds || len(j.History.Nodes) < 2 {
 		return true
 	}
-	final := recorded.FinalReads(j.h)
-	isLeaderOnly := leaders.LeaderOnlyPaths(j.h, false /* onlyClusterLeaders */)
+	final := recorded.FinalReads(j.History)
+	isLeaderOnly := leaders.LeaderOnlyPaths(j.History, false /* onlyClusterLeaders */)
 	followersServeReads := false
 	gotFinalRequest := map[int16]bool{}
 	lastReads := map[replica]*histories.Operation{}

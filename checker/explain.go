@@ -20,21 +20,21 @@ import (
 // explainer describes violations in words: what was done, when, through which server,
 // what contradicts it, and which faults may have caused it.
 type explainer struct {
-	h      *histories.History
-	faults []recorded.Fault
-	order  *order.Result
-	index  *written.Index
-	// wrong, if it is set, returns the stale and contradictory reads.
-	wrong func() []incident.WrongRead
-	gone  []int32 // lost writes, see checkState.lostInvocations
-	// contradiction, if it is set, returns the anomaly that makes a read contradictory, or nil.
-	contradiction func(read int32) *foundAnomaly
-	// describe, if it is set, says what an operation did, in place of deed.
-	describe func(int32) string
+	History *histories.History
+	Faults  []recorded.Fault
+	Order   *order.Result
+	Index   *written.Index
+	// WrongReads, if it is set, returns the stale and contradictory reads.
+	WrongReads      func() []incident.WrongRead
+	LostInvocations []int32 // lost writes, see checkState.LostInvocations
+	// Contradiction, if it is set, returns the anomaly that makes a read contradictory, or nil.
+	Contradiction func(read int32) *foundAnomaly
+	// Describe, if it is set, says what an operation did, in place of deed.
+	Describe func(int32) string
 }
 
-// witness describes the operations of a proof, in order of invocation.
-func (x *explainer) witness(ops ...int32) []foundWitness {
+// Witness describes the operations of a proof, in order of invocation.
+func (x *explainer) Witness(ops ...int32) []foundWitness {
 	slices.Sort(ops)
 	ops = slices.Compact(ops)
 	out := make([]foundWitness, 0, len(ops))
@@ -45,9 +45,9 @@ func (x *explainer) witness(ops ...int32) []foundWitness {
 }
 
 func (x *explainer) one(i int32) foundWitness {
-	op := &x.h.Operations[i]
-	w := x.frame(op)
-	w.F, w.Key, w.Value, w.Text = model.FunctionName(x.h, op.F), x.key(op.Key), x.value(op), x.text(i)
+	op := &x.History.Operations[i]
+	w := x.Frame(op)
+	w.F, w.Key, w.Value, w.Text = model.FunctionName(x.History, op.F), x.Key(op.Key), x.value(op), x.Text(i)
 	if op.Version != histories.UnknownVersion {
 		v := op.Version
 		w.Version = &v
@@ -55,9 +55,9 @@ func (x *explainer) one(i int32) foundWitness {
 	return w
 }
 
-// frame returns who did an operation, where, when, and its outcome.
-func (x *explainer) frame(op *histories.Operation) foundWitness {
-	w := foundWitness{Index: int(op.Invoked), Process: int(op.Process), Node: x.h.Nodes[op.Node], Outcome: outcomeName(op.Outcome)}
+// Frame returns who did an operation, where, when, and its outcome.
+func (x *explainer) Frame(op *histories.Operation) foundWitness {
+	w := foundWitness{Index: int(op.Invoked), Process: int(op.Process), Node: x.History.Nodes[op.Node], Outcome: outcomeName(op.Outcome)}
 	if op.Call != histories.UnknownTime {
 		c := words.MS(op.Call)
 		w.CallMS = &c
@@ -82,7 +82,7 @@ func outcomeName(o histories.Outcome) string {
 
 // value returns what an operation wrote or returned, in the form of verdict.json.
 func (x *explainer) value(op *histories.Operation) histories.Value {
-	v := x.h.Data.Unpack
+	v := x.History.Data.Unpack
 	switch op.F {
 	case histories.CAS:
 		return histories.List(v(op.Argument), v(op.Result))
@@ -93,7 +93,7 @@ func (x *explainer) value(op *histories.Operation) histories.Value {
 			return v(op.Result)
 		}
 	}
-	if model.FunctionName(x.h, op.F) == model.Generate {
+	if model.FunctionName(x.History, op.F) == model.Generate {
 		return v(op.Result)
 	}
 	if x.returnedSum(op) {
@@ -104,26 +104,26 @@ func (x *explainer) value(op *histories.Operation) histories.Value {
 
 // returnedSum reports whether an operation is an addition that returned the new sum.
 func (x *explainer) returnedSum(op *histories.Operation) bool {
-	return op.Result != model.NilDatum && model.FunctionName(x.h, op.F) == functions.AddAndGet.Name()
+	return op.Result != model.NilDatum && model.FunctionName(x.History, op.F) == functions.AddAndGet.Name()
 }
 
-// text describes an operation: "write of 57 to r1 by client 4 through zk1, acknowledged
+// Text describes an operation: "write of 57 to r1 by client 4 through zk1, acknowledged
 // at 11.520 s (version 57)".
-func (x *explainer) text(i int32) string {
-	op := &x.h.Operations[i]
+func (x *explainer) Text(i int32) string {
+	op := &x.History.Operations[i]
 	var b strings.Builder
-	if x.describe != nil {
-		b.WriteString(x.describe(i))
+	if x.Describe != nil {
+		b.WriteString(x.Describe(i))
 	} else {
-		b.WriteString(x.deed(op))
+		b.WriteString(x.Deed(op))
 	}
 	fmt.Fprintf(&b, " by client %d", op.Process)
 	if op.Node > 0 {
-		fmt.Fprintf(&b, " through %s", x.h.Nodes[op.Node])
+		fmt.Fprintf(&b, " through %s", x.History.Nodes[op.Node])
 	}
 	switch {
-	case x.isLost(i):
-		b.WriteString(", acknowledged" + x.at(" at ", op.Return, op.Completed) + " and lost later")
+	case x.IsLost(i):
+		b.WriteString(", acknowledged" + x.At(" at ", op.Return, op.Completed) + " and lost later")
 	case op.Outcome == histories.Failed && op.Completed == histories.Open:
 		b.WriteString(", which the system's own log does not hold")
 	case op.Outcome == histories.Failed:
@@ -131,11 +131,11 @@ func (x *explainer) text(i int32) string {
 	case op.Outcome == histories.Happened && op.Completed == histories.Open:
 		b.WriteString(", never answered, which the system's own log holds")
 	case op.Outcome == histories.Unknown:
-		b.WriteString(", outcome unknown" + x.at(" since ", op.Call, op.Invoked))
+		b.WriteString(", outcome unknown" + x.At(" since ", op.Call, op.Invoked))
 	case op.F == histories.Read:
 		fmt.Fprintf(&b, ", %s", x.span(op))
 	default:
-		b.WriteString(", acknowledged" + x.at(" at ", op.Return, op.Completed))
+		b.WriteString(", acknowledged" + x.At(" at ", op.Return, op.Completed))
 	}
 	if op.Version != histories.UnknownVersion {
 		fmt.Fprintf(&b, " (version %d)", op.Version)
@@ -143,15 +143,15 @@ func (x *explainer) text(i int32) string {
 	return b.String()
 }
 
-func (x *explainer) isLost(i int32) bool {
-	_, lost := slices.BinarySearch(x.gone, x.h.Operations[i].Invoked)
+func (x *explainer) IsLost(i int32) bool {
+	_, lost := slices.BinarySearch(x.LostInvocations, x.History.Operations[i].Invoked)
 	return lost
 }
 
-// deed describes what was done to what.
-func (x *explainer) deed(op *histories.Operation) string {
-	show := func(d histories.Datum) string { return x.h.Label(x.h.Data.Unpack(d)) }
-	to := x.key(op.Key)
+// Deed describes what was done to what.
+func (x *explainer) Deed(op *histories.Operation) string {
+	show := func(d histories.Datum) string { return x.History.Label(x.History.Data.Unpack(d)) }
+	to := x.Key(op.Key)
 	switch op.F {
 	case histories.Read:
 		if op.Outcome != histories.Happened {
@@ -164,36 +164,36 @@ func (x *explainer) deed(op *histories.Operation) string {
 		return "compare-and-set from " + show(op.Argument) + " to " + show(op.Result) + words.Prefixed(" on ", to)
 	case histories.Dequeue, histories.Pop:
 		if op.Outcome == histories.Happened && op.Result == model.NilDatum {
-			return model.FunctionName(x.h, op.F) + words.Prefixed(" from ", to) + " that found nothing"
+			return model.FunctionName(x.History, op.F) + words.Prefixed(" from ", to) + " that found nothing"
 		}
-		return model.FunctionName(x.h, op.F) + words.Prefixed(" from ", to) + " of " + show(op.Result)
+		return model.FunctionName(x.History, op.F) + words.Prefixed(" from ", to) + " of " + show(op.Result)
 	case histories.Acquire, histories.Release:
-		return model.FunctionName(x.h, op.F) + words.Prefixed(" of ", to)
+		return model.FunctionName(x.History, op.F) + words.Prefixed(" of ", to)
 	case histories.Txn:
-		return "transaction " + x.h.Label(x.value(op))
+		return "transaction " + x.History.Label(x.value(op))
 	}
-	if isDelete(x.h, op) && op.Argument == model.NilDatum && op.Result == model.NilDatum {
+	if isDelete(x.History, op) && op.Argument == model.NilDatum && op.Result == model.NilDatum {
 		return "delete" + words.Prefixed(" of ", to)
 	}
 	if x.returnedSum(op) {
 		return "add of " + show(op.Argument) + words.Prefixed(" to ", to) + " that returned " + show(op.Result)
 	}
 	if op.Argument == model.NilDatum && op.Result != model.NilDatum {
-		return model.FunctionName(x.h, op.F) + words.Prefixed(" of ", to) + " that returned " + show(op.Result)
+		return model.FunctionName(x.History, op.F) + words.Prefixed(" of ", to) + " that returned " + show(op.Result)
 	}
-	return model.FunctionName(x.h, op.F) + " of " + show(op.Argument) + words.Prefixed(" to ", to)
+	return model.FunctionName(x.History, op.F) + " of " + show(op.Argument) + words.Prefixed(" to ", to)
 }
 
-// key describes a key; empty if the history has only one object.
-func (x *explainer) key(key int32) string {
-	if k := x.h.Keys[key]; !k.IsNil() {
-		return x.h.KeyLabel(k)
+// Key describes a key; empty if the history has only one object.
+func (x *explainer) Key(key int32) string {
+	if k := x.History.Keys[key]; !k.IsNil() {
+		return x.History.KeyLabel(k)
 	}
 	return ""
 }
 
-// at describes a time if the history has one, else the position in the history.
-func (x *explainer) at(prefix string, ns int64, position int32) string {
+// At describes a time if the history has one, else the position in the history.
+func (x *explainer) At(prefix string, ns int64, position int32) string {
 	if ns == histories.UnknownTime || ns == histories.OpenTime {
 		return fmt.Sprintf("%sevent %d", prefix, position)
 	}
@@ -202,16 +202,16 @@ func (x *explainer) at(prefix string, ns int64, position int32) string {
 
 // span describes the time from start to end of an operation.
 func (x *explainer) span(op *histories.Operation) string {
-	return "asked" + x.at(" at ", op.Call, op.Invoked) + " and answered" + x.at(" at ", op.Return, op.Completed)
+	return "asked" + x.At(" at ", op.Call, op.Invoked) + " and answered" + x.At(" at ", op.Return, op.Completed)
 }
 
-// stale describes a stale read.
-func (x *explainer) stale(s *order.StaleRead, kind level.Kind, proof ...int32) foundAnomaly {
-	h := x.h
+// StaleRead describes a stale read.
+func (x *explainer) StaleRead(s *order.StaleRead, kind level.Kind, proof ...int32) foundAnomaly {
+	h := x.History
 	read, missed := &h.Operations[s.Op], &h.Operations[s.Missed]
 	var b strings.Builder
-	b.WriteString(x.text(s.Op))
-	known := fmt.Sprintf(", though %s had been", x.h.Label(h.Data.Unpack(order.WroteOrSaw(&x.h.Operations[s.Missed]))))
+	b.WriteString(x.Text(s.Op))
+	known := fmt.Sprintf(", though %s had been", x.History.Label(h.Data.Unpack(order.WroteOrSaw(&x.History.Operations[s.Missed]))))
 	if isDelete(h, missed) {
 		known = ", though a delete had been"
 	}
@@ -225,7 +225,7 @@ func (x *explainer) stale(s *order.StaleRead, kind level.Kind, proof ...int32) f
 	if missed.Node > 0 {
 		fmt.Fprintf(&b, " through %s", h.Nodes[missed.Node])
 	}
-	b.WriteString(x.at(" at ", missed.Return, missed.Completed))
+	b.WriteString(x.At(" at ", missed.Return, missed.Completed))
 	if s.Lag >= 0 {
 		fmt.Fprintf(&b, ", %s earlier", words.Milliseconds(s.Lag))
 	}
@@ -234,10 +234,10 @@ func (x *explainer) stale(s *order.StaleRead, kind level.Kind, proof ...int32) f
 	}
 	if len(proof) > 0 {
 		b.WriteString("; in every order of the writes, this or another final read is stale")
-	} else if x.order != nil {
-		proof = x.order.ProofOfOrder(s.Op, s.Missed)
+	} else if x.Order != nil {
+		proof = x.Order.ProofOfOrder(s.Op, s.Missed)
 	}
-	b.WriteString(x.causeClause(s.Op, s.Missed))
+	b.WriteString(x.CauseClause(s.Op, s.Missed))
 	proof, others := shortenProof(proof, s.Op)
 	b.WriteString(others)
 	ops := slices.Concat([]int32{s.Op, s.Missed}, proof, x.sightingOf(read, missed))
@@ -246,13 +246,13 @@ func (x *explainer) stale(s *order.StaleRead, kind level.Kind, proof ...int32) f
 			ops = append(ops, write)
 		}
 	}
-	return foundAnomaly{Kind: kind, Key: x.key(read.Key), Node: h.Nodes[read.Node], Text: b.String(), Witness: x.witness(ops...)}
+	return foundAnomaly{Kind: kind, Key: x.Key(read.Key), Node: h.Nodes[read.Node], Text: b.String(), Witness: x.Witness(ops...)}
 }
 
 // sightingOf returns the writes of a stale value, and the operations which show that they came before the missed write.
 // If the order of writes names the write that the read returned, ProofOfOrder has them.
 func (x *explainer) sightingOf(read, missed *histories.Operation) []int32 {
-	values := x.index.Register(written.Key(read.Key))
+	values := x.Index.Register(written.Key(read.Key))
 	candidates := values.Candidates(written.Entry{Operation: read, Datum: read.Result})
 	if candidates.Len() == 0 || x.orderNamesWriteOf(read) {
 		return nil
@@ -262,9 +262,9 @@ func (x *explainer) sightingOf(read, missed *histories.Operation) []int32 {
 		if write.IsInitial() || len(proof) >= maxListed {
 			break
 		}
-		proof = append(proof, recorded.IndexOf(x.h, write.Operation))
+		proof = append(proof, recorded.IndexOf(x.History, write.Operation))
 		if write.Shown != nil && !write.Precedes(missed) {
-			proof = append(proof, recorded.IndexOf(x.h, write.Shown))
+			proof = append(proof, recorded.IndexOf(x.History, write.Shown))
 		}
 	}
 	return proof
@@ -273,38 +273,38 @@ func (x *explainer) sightingOf(read, missed *histories.Operation) []int32 {
 // orderNamesWriteOf reports whether the order of writes knows where the value of a read came from. It does not if the
 // read's version belongs to a write of another value.
 func (x *explainer) orderNamesWriteOf(read *histories.Operation) bool {
-	i := recorded.IndexOf(x.h, read)
-	if x.order == nil || !x.order.Identifies(i) {
+	i := recorded.IndexOf(x.History, read)
+	if x.Order == nil || !x.Order.Identifies(i) {
 		return false
 	}
-	write := x.order.Writer(i)
-	return write == model.NoOp || order.WroteOrSaw(&x.h.Operations[write]) == read.Result
+	write := x.Order.Writer(i)
+	return write == model.NoOp || order.WroteOrSaw(&x.History.Operations[write]) == read.Result
 }
 
 // writerOf returns the write whose value an operation has, or noOp.
 func (x *explainer) writerOf(i int32) int32 {
-	if x.order != nil {
-		if write := x.order.Writer(i); write != model.NoOp || x.order.Identifies(i) {
+	if x.Order != nil {
+		if write := x.Order.Writer(i); write != model.NoOp || x.Order.Identifies(i) {
 			return write
 		}
 	}
-	read := &x.h.Operations[i]
-	if write := x.index.Register(written.Key(read.Key)).LastWriteOf(read.Result, read.Completed); write != nil && read.F == histories.Read {
-		return recorded.IndexOf(x.h, write)
+	read := &x.History.Operations[i]
+	if write := x.Index.Register(written.Key(read.Key)).LastWriteOf(read.Result, read.Completed); write != nil && read.F == histories.Read {
+		return recorded.IndexOf(x.History, write)
 	}
 	return model.NoOp
 }
 
-// flaw describes a violation of one order.
-func (x *explainer) flaw(f *order.Flaw, kind level.Kind) foundAnomaly {
+// Flaw describes a violation of one order.
+func (x *explainer) Flaw(f *order.Flaw, kind level.Kind) foundAnomaly {
 	last := f.Ops[len(f.Ops)-1]
 	if f.Leap != nil || f.Searched && len(f.Ops) > model.MaxProofOpsShown {
 		return x.describeLongFlaw(f, kind)
 	}
-	a := foundAnomaly{Kind: kind, Witness: x.witness(x.order.Proof(f)...)}
-	a.Node = x.h.Nodes[x.h.Operations[last].Node]
+	a := foundAnomaly{Kind: kind, Witness: x.Witness(x.Order.Proof(f)...)}
+	a.Node = x.History.Nodes[x.History.Operations[last].Node]
 	if f.Key != order.NoKey {
-		a.Key = x.key(f.Key)
+		a.Key = x.Key(f.Key)
 	}
 	claim := f.Why
 	switch a.Kind {
@@ -314,7 +314,7 @@ func (x *explainer) flaw(f *order.Flaw, kind level.Kind) foundAnomaly {
 	case level.KindPhantom:
 		failed := x.failedWrites(f)
 		a.Text = x.phantom(f, failed)
-		a.Witness = x.witness(append(x.order.Proof(f), failed...)...)
+		a.Witness = x.Witness(append(x.Order.Proof(f), failed...)...)
 	case level.KindFork:
 		a.Node = ""
 		claim = "no single order of the writes explains what nodes or clients saw"
@@ -335,35 +335,35 @@ func (x *explainer) flaw(f *order.Flaw, kind level.Kind) foundAnomaly {
 // n2 returns 2 and then 1, the history may not show which of them is wrong.
 func (x *explainer) whoWentBack(f *order.Flaw) (node, claim string) {
 	var names []string
-	for _, observer := range f.Observers(x.h) {
-		names = append(names, observer.Name(x.h))
+	for _, observer := range f.Observers(x.History) {
+		names = append(names, observer.Name(x.History))
 	}
 	slices.Sort(names)
 	names = slices.Compact(names) // a node is one observer on each path
 	if len(names) > 1 {
 		return "", strings.Join(names, " or ") + " went back to an older value, since they saw writes in contradictory orders"
 	}
-	read := &x.h.Operations[f.Ops[len(f.Ops)-1]]
+	read := &x.History.Operations[f.Ops[len(f.Ops)-1]]
 	for _, step := range f.Steps {
 		if step.Reason == order.ByObserver {
-			read = &x.h.Operations[step.Second]
+			read = &x.History.Operations[step.Second]
 		}
 	}
-	return x.h.Nodes[read.Node], order.ObserverOf(x.h, read).Name(x.h) + " went back to an older value"
+	return x.History.Nodes[read.Node], order.ObserverOf(x.History, read).Name(x.History) + " went back to an older value"
 }
 
 func (x *explainer) regress(f *order.Flaw, claim string) string {
 	if len(f.Ops) != 2 {
 		return x.list(claim, f.Ops)
 	}
-	return fmt.Sprintf("%s went back: %s; then %s", f.Observer.Name(x.h), x.text(f.Ops[0]), x.text(f.Ops[1]))
+	return fmt.Sprintf("%s went back: %s; then %s", f.Observer.Name(x.History), x.Text(f.Ops[0]), x.Text(f.Ops[1]))
 }
 
 // failedWrites returns the first few failed writes of the value that a phantom read returned.
 func (x *explainer) failedWrites(f *order.Flaw) (failed []int32) {
-	read := &x.h.Operations[f.Ops[len(f.Ops)-1]]
-	for j := 0; j < len(x.h.Operations) && f.Why == "" && len(failed) < maxListed; j++ {
-		w := &x.h.Operations[j]
+	read := &x.History.Operations[f.Ops[len(f.Ops)-1]]
+	for j := 0; j < len(x.History.Operations) && f.Why == "" && len(failed) < maxListed; j++ {
+		w := &x.History.Operations[j]
 		if w.Outcome == histories.Failed && w.Key == read.Key && w.F != histories.Read && model.Written(w) == read.Result {
 			failed = append(failed, int32(j))
 		}
@@ -373,17 +373,17 @@ func (x *explainer) failedWrites(f *order.Flaw) (failed []int32) {
 
 func (x *explainer) phantom(f *order.Flaw, failed []int32) string {
 	i := f.Ops[len(f.Ops)-1]
-	switch lost := slices.IndexFunc(failed, x.isLost); {
+	switch lost := slices.IndexFunc(failed, x.IsLost); {
 	case f.Why != "":
 		return x.list(f.Why, f.Ops)
 	case lost >= 0:
-		return x.text(i) + ", a value that was lost: " + x.text(failed[lost])
+		return x.Text(i) + ", a value that was lost: " + x.Text(failed[lost])
 	case len(failed) == 1:
-		return x.text(i) + ", a value whose only writer failed: " + x.text(failed[0])
+		return x.Text(i) + ", a value whose only writer failed: " + x.Text(failed[0])
 	case len(failed) > 1:
-		return x.text(i) + ", a value whose writers all failed, such as the " + x.text(failed[0])
+		return x.Text(i) + ", a value whose writers all failed, such as the " + x.Text(failed[0])
 	}
-	return x.text(i) + ", a value that was never written"
+	return x.Text(i) + ", a value that was never written"
 }
 
 // fork describes a flaw across keys. A cycle starts with its earliest operation.
@@ -393,7 +393,7 @@ func (x *explainer) fork(f *order.Flaw) string {
 	}
 	first := 0
 	for n, i := range f.Ops {
-		if x.h.Operations[i].Invoked < x.h.Operations[f.Ops[first]].Invoked {
+		if x.History.Operations[i].Invoked < x.History.Operations[f.Ops[first]].Invoked {
 			first = n
 		}
 	}
@@ -416,17 +416,17 @@ func (x *explainer) list(head string, ops []int32) string {
 		if n == 0 {
 			sep = ": "
 		}
-		b.WriteString(sep + x.text(i))
+		b.WriteString(sep + x.Text(i))
 	}
 	return b.String()
 }
 
-// linear describes a failure of the linearizability check.
-func (x *explainer) linear(f *linear.Failure) foundAnomaly {
+// LinearizabilityFailure describes a failure of the linearizability check.
+func (x *explainer) LinearizabilityFailure(f *linear.Failure) foundAnomaly {
 	if f.Brief != nil {
 		return x.describeAbridgedFailure(f)
 	}
-	a := foundAnomaly{Kind: level.KindNotLinearizable, Key: x.key(f.Key), Witness: x.witness(slices.Clone(f.Witness)...)}
+	a := foundAnomaly{Kind: level.KindNotLinearizable, Key: x.Key(f.Key), Witness: x.Witness(slices.Clone(f.Witness)...)}
 	for n := range a.Witness {
 		if slices.Contains(f.Loose, f.Witness[n]) {
 			a.Witness[n].Text += "; only its invocation matters"
@@ -448,8 +448,8 @@ func (x *explainer) linear(f *linear.Failure) foundAnomaly {
 	}
 	if len(f.Witness) > 0 {
 		last := f.Witness[len(f.Witness)-1]
-		a.Node = x.h.Nodes[x.h.Operations[last].Node]
-		a.Text += x.causeClause(last, f.Witness...)
+		a.Node = x.History.Nodes[x.History.Operations[last].Node]
+		a.Text += x.CauseClause(last, f.Witness...)
 	}
 	return a
 }
@@ -462,12 +462,12 @@ var sessionWords = map[level.Level]string{
 	level.WritesFollowReads: "a client's write took effect before what it had read",
 }
 
-func (x *explainer) session(f *order.SessionFlaw) foundAnomaly {
-	op := &x.h.Operations[f.Second]
+func (x *explainer) SessionFlaw(f *order.SessionFlaw) foundAnomaly {
+	op := &x.History.Operations[f.Second]
 	return foundAnomaly{
-		Kind: level.Kind(f.Level), Key: x.key(op.Key), Node: x.h.Nodes[op.Node],
-		Text:    x.list(sessionWords[level.Level(f.Level)], []int32{f.First, f.Second}) + x.causeClause(f.Second, f.First),
-		Witness: x.witness(append(x.order.ProofOfOrder(f.Second, f.First), f.First, f.Second)...),
+		Kind: level.Kind(f.Level), Key: x.Key(op.Key), Node: x.History.Nodes[op.Node],
+		Text:    x.list(sessionWords[level.Level(f.Level)], []int32{f.First, f.Second}) + x.CauseClause(f.Second, f.First),
+		Witness: x.Witness(append(x.Order.ProofOfOrder(f.Second, f.First), f.First, f.Second)...),
 	}
 }
 

@@ -49,13 +49,13 @@ func (x *explainer) describeLongFlaw(f *order.Flaw, kind level.Kind) foundAnomal
 		// the second began too late.
 		text = fmt.Sprintf("%s went back: in every order, %s in a row had brought it to the %s, or to one that began later; "+
 			"each write of %s was over before these began, or came too late for its %s",
-			l.Observer.Name(x.h), english.Count(l.Reads, "read"), x.text(l.Floor), x.h.Label(x.h.Data.Unpack(x.h.Operations[l.Read].Result)), x.text(l.Read))
+			l.Observer.Name(x.History), english.Count(l.Reads, "read"), x.Text(l.Floor), x.History.Label(x.History.Data.Unpack(x.History.Operations[l.Read].Result)), x.Text(l.Read))
 	}
 	key := ""
 	if f.Key != order.NoKey {
-		key = x.key(f.Key)
+		key = x.Key(f.Key)
 	}
-	return foundAnomaly{Kind: kind, Key: key, Node: x.h.Nodes[x.h.Operations[last].Node], Text: text + x.causeClause(last, shown...), Witness: x.witness(slices.Clone(shown)...)}
+	return foundAnomaly{Kind: kind, Key: key, Node: x.History.Nodes[x.History.Operations[last].Node], Text: text + x.CauseClause(last, shown...), Witness: x.Witness(slices.Clone(shown)...)}
 }
 
 // maxStatesInText is how many states describeStates lists.
@@ -67,7 +67,7 @@ const maxStateWidth = 61
 // describeAbridgedFailure describes a violation of linearizability by its brief, which must be set.
 func (x *explainer) describeAbridgedFailure(f *linear.Failure) foundAnomaly {
 	b := f.Brief
-	a := foundAnomaly{Kind: level.KindNotLinearizable, Key: x.key(f.Key), Witness: x.witness(slices.Clone(b.Shown)...)}
+	a := foundAnomaly{Kind: level.KindNotLinearizable, Key: x.Key(f.Key), Witness: x.Witness(slices.Clone(b.Shown)...)}
 	these := "these " + english.Count(len(b.Shown), "operation")
 	if len(b.Shown) == 1 {
 		these = "this operation"
@@ -85,12 +85,12 @@ func (x *explainer) describeAbridgedFailure(f *linear.Failure) foundAnomaly {
 		// it was still in the queue.
 		last = c.Dequeue
 		a.Text = fmt.Sprintf("%s was passed over: it had entered %s before, and can have left only %s, so it was there during the %s",
-			x.h.Label(c.Element), english.Count(c.More, "time"), english.Count(c.Fewer, "time"), x.text(last))
+			x.History.Label(c.Element), english.Count(c.More, "time"), english.Count(c.Fewer, "time"), x.Text(last))
 	case c != nil:
 		// A queue returned an element more often than it was enqueued.
 		last = c.Dequeue
 		a.Text = fmt.Sprintf("%s came out too often: it had left %s, and can have entered only %s, by the end of the %s",
-			x.h.Label(c.Element), english.Count(c.More, "time"), english.Count(c.Fewer, "time"), x.text(last))
+			x.History.Label(c.Element), english.Count(c.More, "time"), english.Count(c.Fewer, "time"), x.Text(last))
 	case b.States != nil:
 		// The early operations are summed up by the states in which they can leave the object.
 		a.Text = fmt.Sprintf("once the %s that had ended by event %d have taken effect, every order is in %s; from there, no order of %s agrees with real time and with what each returned",
@@ -101,8 +101,8 @@ func (x *explainer) describeAbridgedFailure(f *linear.Failure) foundAnomaly {
 			a.Text = f.Kind + ": " + a.Text
 		}
 	}
-	a.Node = x.h.Nodes[x.h.Operations[last].Node]
-	a.Text += x.causeClause(last, b.Shown...)
+	a.Node = x.History.Nodes[x.History.Operations[last].Node]
+	a.Text += x.CauseClause(last, b.Shown...)
 	return a
 }
 

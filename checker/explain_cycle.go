@@ -16,8 +16,8 @@ import (
 // steps, since links refer to them by index.
 func (x *explainer) describeCycle(f *order.Flaw, witness []foundWitness) (links []foundLink) {
 	for _, step := range f.Steps {
-		first := &x.h.Operations[step.First]
-		second := &x.h.Operations[step.Second]
+		first := &x.History.Operations[step.First]
+		second := &x.History.Operations[step.Second]
 		link := x.describeLink(first, second, step.Reason)
 		link.From = indexInWitness(witness, first)
 		link.To = indexInWitness(witness, second)
@@ -38,7 +38,7 @@ func indexInWitness(witness []foundWitness, op *histories.Operation) int {
 
 // describeLink says why the operation first must come before the operation second.
 func (x *explainer) describeLink(first, second *histories.Operation, reason order.Reason) foundLink {
-	key := x.h.Keys[first.Key]
+	key := x.History.Keys[first.Key]
 	firstName, secondName := x.describeOp(first), x.describeOp(second)
 	switch reason {
 	case order.ByTime:
@@ -48,7 +48,7 @@ func (x *explainer) describeLink(first, second *histories.Operation, reason orde
 		if first.Node == 0 {
 			label = "then, by the same client"
 		}
-		observer := order.ObserverOf(x.h, first).Name(x.h)
+		observer := order.ObserverOf(x.History, first).Name(x.History)
 		return foundLink{Label: label, Text: observer + " read " + x.valueAndEvent(first) + ", and then " + x.valueAndEvent(second)}
 	case order.ByVersion:
 		return foundLink{Key: key, Label: "has a lower version than", Text: firstName + " has a lower version than " + secondName}
@@ -79,11 +79,11 @@ func (x *explainer) describeOp(op *histories.Operation) string {
 }
 
 func (x *explainer) valueAndEvent(op *histories.Operation) string {
-	value := x.h.Data.Unpack(order.WroteOrSaw(op))
-	return fmt.Sprintf("%s (event %d)", assignmentText(x.h, x.h.Keys[op.Key], value), op.Invoked)
+	value := x.History.Data.Unpack(order.WroteOrSaw(op))
+	return fmt.Sprintf("%s (event %d)", assignmentText(x.History, x.History.Keys[op.Key], value), op.Invoked)
 }
 
 // valueText returns the value that an operation on a register wrote or saw.
 func (x *explainer) valueText(op *histories.Operation) string {
-	return x.h.Label(x.h.Data.Unpack(order.WroteOrSaw(op)))
+	return x.History.Label(x.History.Data.Unpack(order.WroteOrSaw(op)))
 }

@@ -202,8 +202,8 @@ func WithInferredTerms(h *histories.History, o Options) *histories.History {
 	if err != nil { // the check reports it
 		return h
 	}
-	values := func() *written.Index { return checkState{}.indexOf(h, m, o.forChecks()) }
-	return leaders.WithInferredTerms(h, m.rolesIn(h), values, m.valuesAreLeaders)
+	values := func() *written.Index { return checkState{}.IndexOf(h, m, o.forChecks()) }
+	return leaders.WithInferredTerms(h, m.RolesIn(h), values, m.ValuesAreLeaders)
 }
 
 // Term is a period in which one node was the leader. Its times are milliseconds since the start of

@@ -21,16 +21,16 @@ type findings struct {
 	Promise             level.Level
 	Levels              map[level.Level]level.Answer
 	Engine, ConfirmedBy linear.Engine
-	// bound is whether reads stayed within the limit on staleness. It is "" if there is no such limit.
-	bound level.Answer
-	// ignoringAllowed is set if the user accepts some anomalies that Levels still counts. It then
+	// Bound is whether reads stayed within the limit on staleness. It is "" if there is no such limit.
+	Bound level.Answer
+	// IgnoringAllowed is set if the user accepts some anomalies that Levels still counts. It then
 	// decides the overall answer.
-	ignoringAllowed *findingsIgnoringAllowed
-	// hitSearchLimit is set if a search ran out of steps, time or memory.
-	hitSearchLimit bool
-	// hasNoClients is set if no client has two operations. A level about the order of each client's
+	IgnoringAllowed *findingsIgnoringAllowed
+	// HitSearchLimit is set if a search ran out of steps, time or memory.
+	HitSearchLimit bool
+	// HasNoClients is set if no client has two operations. A level about the order of each client's
 	// operations then cannot be violated, so a pass would mean nothing.
-	hasNoClients bool
+	HasNoClients bool
 
 	Operations, Reads, Unknown int
 	Anomalies                  []foundAnomaly
@@ -59,17 +59,17 @@ type findings struct {
 
 	// Notes are the warnings.
 	Notes            []histories.Note
-	hasInternalError bool
+	HasInternalError bool
 }
 
 // findingsIgnoringAllowed says whether the promised level holds if the accepted anomalies are
 // ignored.
 type findingsIgnoringAllowed struct {
-	promise level.Answer
-	// bound is like findings.bound, but is also "" if the user accepts reads that are too stale.
-	bound level.Answer
-	// reason replaces the reason of the verdict, unless it is "".
-	reason string
+	Promise level.Answer
+	// Bound is like findings.bound, but is also "" if the user accepts reads that are too stale.
+	Bound level.Answer
+	// Reason replaces the reason of the verdict, unless it is "".
+	Reason string
 }
 
 // newFindings returns the findings of a check that has found nothing yet.
@@ -100,8 +100,8 @@ func (v *findings) Warn(code histories.Code, text string) {
 	v.Notes = append(v.Notes, histories.Note{Code: code, Text: text})
 }
 
-// breaksAnyLevel reports whether the findings show any level to be violated.
-func (v *findings) breaksAnyLevel() bool {
+// BreaksAnyLevel reports whether the findings show any level to be violated.
+func (v *findings) BreaksAnyLevel() bool {
 	return slices.Contains(slices.Collect(maps.Values(v.Levels)), level.Violated)
 }
 
@@ -117,8 +117,8 @@ func safely(do func()) (failed string) {
 	return ""
 }
 
-// count fills in how much was checked.
-func (v *findings) count(view *order.View) {
+// CountOperations fills in how much was checked.
+func (v *findings) CountOperations(view *order.View) {
 	for _, op := range view.Operations {
 		switch {
 		case op.Outcome == histories.Failed, op.F == histories.Read && op.Outcome != histories.Happened:
@@ -132,8 +132,8 @@ func (v *findings) count(view *order.View) {
 	}
 }
 
-// reportInternalError records a panic that safely has caught.
-func (v *findings) reportInternalError(text string) {
-	v.hasInternalError = true
+// ReportInternalError records a panic that safely has caught.
+func (v *findings) ReportInternalError(text string) {
+	v.HasInternalError = true
 	v.Warn(codeInternalError, text)
 }

@@ -77,9 +77,9 @@ type growth interface {
 // growthOf returns the rules of a model that only adds, and nil for any other model.
 func growthOf(d *descriptor) growth {
 	switch {
-	case !d.onlyAdds:
+	case !d.OnlyAdds:
 		return nil
-	case d.values == written.Sets:
+	case d.Values == written.Sets:
 		return setGrowth{}
 	}
 	return counterGrowth{}
@@ -108,10 +108,10 @@ func (j *judgement) lagOfGrowing(ctx context.Context, final int32) []level.Answe
 		}
 	}
 	// Check condition 2.
-	o := j.searchOptions()
+	o := j.SearchOptions()
 	o.Engine = linear.EngineFast
-	h, keys := early.buildHistory(j.h)
-	found := linear.Check(ctx, h, keys, j.spec, o)
+	h, keys := early.buildHistory(j.History)
+	found := linear.Check(ctx, h, keys, j.Spec, o)
 	for key := range found.Outcomes {
 		if a := found.Outcomes[key].Answer(); a == linear.Holds || a == linear.Violated {
 			answers[key] = level.Answer(a)
@@ -131,14 +131,14 @@ func (j *judgement) grows(key int32, ops []int32) bool {
 }
 
 // integerOrZero returns the value of an integer, and 0 for nil.
-func (c *check) integerOrZero(x histories.Datum) int64 {
-	n, _ := c.h.Data.Unpack(x).AsInt()
+func integerOrZero(c *check, x histories.Datum) int64 {
+	n, _ := c.History.Data.Unpack(x).AsInt()
 	return n
 }
 
 // isRead reports whether an operation is a read that returned a state.
 func (j *judgement) isRead(op *histories.Operation) bool {
-	return op.F == histories.Read && !model.SkipsRead(&j.spec, op, model.ActRead)
+	return op.F == histories.Read && !model.SkipsRead(&j.Spec, op, model.ActRead)
 }
 
 // shrinkingReads returns pairs of reads of one observer, of which the later returned less.
@@ -150,11 +150,11 @@ func (j *judgement) shrinkingReads(ops []int32) (pairs [][]int32) {
 	var reads []sized
 	size := j.growth.sizes(j, ops)
 	for _, i := range ops {
-		if j.isRead(&j.h.Operations[i]) {
+		if j.isRead(&j.History.Operations[i]) {
 			reads = append(reads, sized{i, size(i)})
 		}
 	}
-	op := func(r sized) *histories.Operation { return &j.h.Operations[r.op] }
+	op := func(r sized) *histories.Operation { return &j.History.Operations[r.op] }
 	// Go through the reads in order of invocation. largest has, for each observer, the largest read
 	// that ended before the current one began. pending has the reads not yet counted in it, in order
 	// of completion.
@@ -163,12 +163,12 @@ func (j *judgement) shrinkingReads(ops []int32) (pairs [][]int32) {
 	for _, read := range reads {
 		for ; op(pending[0]).Completed < op(read).Invoked; pending = pending[1:] {
 			ended := pending[0]
-			observer := order.ObserverOf(j.h, op(ended))
+			observer := order.ObserverOf(j.History, op(ended))
 			if earlier, ok := largest[observer]; !ok || ended.size >= earlier.size {
 				largest[observer] = ended
 			}
 		}
-		if earlier, ok := largest[order.ObserverOf(j.h, op(read))]; ok && read.size < earlier.size {
+		if earlier, ok := largest[order.ObserverOf(j.History, op(read))]; ok && read.size < earlier.size {
 			pairs = append(pairs, []int32{earlier.op, read.op})
 		}
 	}
@@ -192,7 +192,7 @@ type earlyEvent struct {
 func (e *earlyHistory) addKey(j *judgement, key int32, ops []int32, final int32) {
 	earliest := j.growth.earliestStarts(j, key, ops)
 	for _, i := range ops {
-		op := &j.h.Operations[i]
+		op := &j.History.Operations[i]
 		start := earlyEvent{position: op.Invoked, op: i}
 		if j.isRead(op) && op.Invoked < final {
 			// The read may now share its position with an addition. buildHistory sorts stably, so
@@ -243,9 +243,9 @@ func (e *earlyHistory) inOriginalHistory(f linear.Failure) linear.Failure {
 // groupByClient groups the operations that happened and returned something by their clients.
 func (j *judgement) groupByClient(ops []int32) (clients [][]int32) {
 	all := map[int32][]int32{}
-	acts := j.spec.Actions(j.h)
+	acts := j.Spec.Actions(j.History)
 	for _, i := range ops {
-		if op := &j.h.Operations[i]; op.Outcome == histories.Happened && !model.SkipsRead(&j.spec, op, acts[op.F]) {
+		if op := &j.History.Operations[i]; op.Outcome == histories.Happened && !model.SkipsRead(&j.Spec, op, acts[op.F]) {
 			all[op.Process] = append(all[op.Process], i)
 		}
 	}

@@ -23,9 +23,9 @@ type counterGrowth struct{}
 
 // grows reports whether no addition is negative, and the sum of all additions does not overflow.
 func (counterGrowth) grows(j *judgement, key int32, ops []int32) bool {
-	sum := max(j.integerOrZero(j.spec.Start(key)), 0)
+	sum := max(integerOrZero(j.check, j.Spec.Start(key)), 0)
 	return !slices.ContainsFunc(ops, func(i int32) bool {
-		n := j.integerOrZero(j.h.Operations[i].Argument)
+		n := integerOrZero(j.check, j.History.Operations[i].Argument)
 		sum += n
 		return n < 0 || sum < 0 // a sum that overflows goes down
 	})
@@ -33,7 +33,7 @@ func (counterGrowth) grows(j *judgement, key int32, ops []int32) bool {
 
 // sizes returns a function that gives the size of a read's result. For a counter, that is the sum.
 func (counterGrowth) sizes(j *judgement, _ []int32) func(read int32) int64 {
-	return func(read int32) int64 { return j.integerOrZero(j.h.Operations[read].Result) }
+	return func(read int32) int64 { return integerOrZero(j.check, j.History.Operations[read].Result) }
 }
 
 // earliestStarts returns a function that says how far back the start of a read is moved: to the first
@@ -46,13 +46,13 @@ func (counterGrowth) earliestStarts(j *judgement, key int32, ops []int32) func(*
 	totals := []int64{0}
 	begunAt := []int32{-1}
 	for _, i := range ops {
-		if op := &j.h.Operations[i]; op.F == histories.Add && op.Outcome != histories.Failed {
-			totals = append(totals, totals[len(totals)-1]+j.integerOrZero(op.Argument))
+		if op := &j.History.Operations[i]; op.F == histories.Add && op.Outcome != histories.Failed {
+			totals = append(totals, totals[len(totals)-1]+integerOrZero(j.check, op.Argument))
 			begunAt = append(begunAt, op.Invoked)
 		}
 	}
 	return func(read *histories.Operation) int32 {
-		added := j.integerOrZero(read.Result) - j.integerOrZero(j.spec.Start(key))
+		added := integerOrZero(j.check, read.Result) - integerOrZero(j.check, j.Spec.Start(key))
 		return begunAt[sort.Search(len(totals)-1, func(n int) bool { return totals[n] >= added })]
 	}
 }
@@ -117,7 +117,7 @@ func (counterGrowth) recordShrinkingReads(j *judgement, _ int32, pairs [][]int32
 // recordDivergence reports that no order of the additions explains the reads in f.Witness, however
 // stale these reads may be.
 func (counterGrowth) recordDivergence(j *judgement, f linear.Failure) {
-	j.reportNoOrder(f.Key, slices.DeleteFunc(f.Witness, func(i int32) bool { return j.h.Operations[i].F != histories.Read }))
+	j.reportNoOrder(f.Key, slices.DeleteFunc(f.Witness, func(i int32) bool { return j.History.Operations[i].F != histories.Read }))
 }
 
 // judgeSessions looks for violations of monotonic reads and read your writes. It never marks them
@@ -141,18 +141,18 @@ func (j *judgement) checkCounterSessions(key int32, ops []int32) {
 	for _, session := range j.groupByClient(ops) {
 		previousRead := model.NoOp
 		var adds []int32
-		ownSum := j.integerOrZero(j.spec.Start(key))
+		ownSum := integerOrZero(j.check, j.Spec.Start(key))
 		for _, i := range session {
-			op := &j.h.Operations[i]
+			op := &j.History.Operations[i]
 			if op.F == histories.Add {
 				adds = append(adds, i)
-				ownSum += j.integerOrZero(op.Argument)
+				ownSum += integerOrZero(j.check, op.Argument)
 				continue
 			}
-			if previousRead != model.NoOp && j.integerOrZero(op.Result) < j.integerOrZero(j.h.Operations[previousRead].Result) {
+			if previousRead != model.NoOp && integerOrZero(j.check, op.Result) < integerOrZero(j.check, j.History.Operations[previousRead].Result) {
 				j.addFlaw(level.Kind(level.MonotonicReads), "a client read less than before, though nothing was subtracted", previousRead, i)
 			}
-			if len(adds) > 0 && j.integerOrZero(op.Result) < ownSum {
+			if len(adds) > 0 && integerOrZero(j.check, op.Result) < ownSum {
 				why := fmt.Sprintf("a client read less than the %d that its own additions make", ownSum)
 				shown := adds
 				if len(adds) >= model.MaxProofOpsShown {

@@ -80,12 +80,12 @@ type readComparer struct {
 func (j *judgement) newReadComparer(ops []int32) *readComparer {
 	var added []histories.Datum
 	for _, i := range ops {
-		if op := &j.h.Operations[i]; op.F == histories.Add {
+		if op := &j.History.Operations[i]; op.F == histories.Add {
 			added = append(added, op.Argument)
 		}
 	}
-	index, _ := model.NewElementIndex(j.h, added)
-	return &readComparer{j.h, index, slices.Repeat([]int32{model.NoOp}, len(added))}
+	index, _ := model.NewElementIndex(j.History, added)
+	return &readComparer{j.History, index, slices.Repeat([]int32{model.NoOp}, len(added))}
 }
 
 // recordRead notes the elements of a read. It returns how many distinct elements the read has, and
@@ -119,7 +119,7 @@ func (j *judgement) checkSetSessions(ops []int32) {
 		previousRead := model.NoOp
 		previousSize := 0
 		for _, i := range session {
-			if j.h.Operations[i].F == histories.Add {
+			if j.History.Operations[i].F == histories.Add {
 				adds = append(adds, i)
 				continue
 			}
@@ -128,7 +128,7 @@ func (j *judgement) checkSetSessions(ops []int32) {
 				j.addFlaw(level.Kind(level.MonotonicReads), "a client missed an element that it had read before", previousRead, i)
 			}
 			isMissingFromRead := func(add int32) bool {
-				number := elements.index.Added.Find(j.h.Operations[add].Argument)
+				number := elements.index.Added.Find(j.History.Operations[add].Argument)
 				return elements.lastRead[number] != i
 			}
 			if n := slices.IndexFunc(adds, isMissingFromRead); n >= 0 {

@@ -176,7 +176,7 @@ func byOwnClients(scripts ...string) string {
 
 // objectOf returns the sequential specification of a built-in model.
 func objectOf(m Model) *model.Model {
-	return models[slices.Index(Models(), m)].object
+	return models[slices.Index(Models(), m)].Object
 }
 
 // testBuilder adds events in tests.

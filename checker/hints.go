@@ -22,26 +22,26 @@ type hintResult struct {
 // the verdict gets better, it returns a hint that names the flag to try, and otherwise "". The verdict itself
 // never changes, because only the user knows which options are right.
 type initialValueHints struct {
-	h     *histories.History
-	model *descriptor
-	// options and state belong to the check that gave the verdict.
-	options checkOptions
-	state   checkState
-	verdict hintResult
-	// recheck checks the history again with another model or other initial values.
-	recheck func(context.Context, checkOptions) (hintResult, error)
+	History *histories.History
+	Model   *descriptor
+	// Options and state belong to the check that gave the verdict.
+	Options checkOptions
+	State   checkState
+	Result  hintResult
+	// Recheck checks the history again with another model or other initial values.
+	Recheck func(context.Context, checkOptions) (hintResult, error)
 }
 
-// otherQueue suggests what to try for a queue that is not linearizable when its kind was
+// OtherQueue suggests what to try for a queue that is not linearizable when its kind was
 // not given: it may keep no order, or else its messages can be checked for loss and
 // duplicates.
-func (f *initialValueHints) otherQueue(ctx context.Context) string {
-	o := f.options
-	if o.Model != nil || f.model.unordered == nil || f.verdict.Class != level.ClassDivergent {
+func (f *initialValueHints) OtherQueue(ctx context.Context) string {
+	o := f.Options
+	if o.Model != nil || f.Model.Unordered == nil || f.Result.Class != level.ClassDivergent {
 		return ""
 	}
-	o.Model = f.model.unordered
-	if again, err := f.recheck(ctx, o); err != nil || again.Class != level.ClassLinearizable {
+	o.Model = f.Model.Unordered
+	if again, err := f.Recheck(ctx, o); err != nil || again.Class != level.ClassLinearizable {
 		return "to see which elements were lost and which came twice, try --model message-queue"
 	}
 	return "only the order in which elements were dequeued is wrong; if the system does not promise the oldest first, try --model unordered-queue"

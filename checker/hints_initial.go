@@ -36,8 +36,8 @@ import (
 // overrides it for particular keys. The first half of the file has the four methods, each followed by
 // its helpers. The rest is guessFirstValues, which finds the values for the first guess.
 
-// find returns the hint of the first guess that improves the verdict, or "".
-func (f *initialValueHints) find(ctx context.Context) string {
+// OtherInitialValues returns the hint of the first guess that improves the verdict, or "".
+func (f *initialValueHints) OtherInitialValues(ctx context.Context) string {
 	for _, try := range []func(context.Context) string{f.tryUnwrittenValues, f.tryZero, f.tryValueWrittenLater, f.tryIgnoringNilReads} {
 		if hint := try(ctx); hint != "" {
 			return hint
@@ -48,7 +48,7 @@ func (f *initialValueHints) find(ctx context.Context) string {
 
 // index returns the index of the history's writes, with the original initial values.
 func (f *initialValueHints) index() *written.Index {
-	return f.state.indexOf(f.h, f.model, &f.options)
+	return f.State.IndexOf(f.History, f.Model, &f.Options)
 }
 
 // tryUnwrittenValues guesses that values which were read, or expected by a compare-and-set,
@@ -57,9 +57,9 @@ func (f *initialValueHints) index() *written.Index {
 // guessFirstValues finds such a value for each key. If it finds x=7 and y=7, the first guess is that all
 // keys began as 7, since that makes the simplest hint. The next guess gives each key its own value.
 func (f *initialValueHints) tryUnwrittenValues(ctx context.Context) string {
-	h := f.h
-	v := f.verdict
-	o := f.options
+	h := f.History
+	v := f.Result
+	o := f.Options
 	hasViolation := v.Class == level.ClassDivergent || v.Class == level.ClassOrderedLag
 	// A phantom value is a value that was read, although no client wrote it.
 	if !hasViolation || !v.HasPhantomValue {
@@ -68,7 +68,7 @@ func (f *initialValueHints) tryUnwrittenValues(ctx context.Context) string {
 	// improvedClass checks again with the guessed options, and returns the verdict's class if it has
 	// improved. From best to worst, the classes are linearizable, ordered lag, undecided and divergent.
 	improvedClass := func(o checkOptions) (level.Class, bool) {
-		again, err := f.recheck(ctx, o)
+		again, err := f.Recheck(ctx, o)
 		if err != nil || ctx.Err() != nil || again.Class.Rank() >= v.Class.Rank() {
 			return "", false
 		}
@@ -76,8 +76,8 @@ func (f *initialValueHints) tryUnwrittenValues(ctx context.Context) string {
 	}
 	// A model that treats all keys as one object has one initial state, such as a map, and makes its
 	// own guess for that state.
-	if f.model.firstState != nil && o.Default.IsNil() {
-		o.Default = f.model.firstState(h)
+	if f.Model.FirstState != nil && o.Default.IsNil() {
+		o.Default = f.Model.FirstState(h)
 		if class, ok := improvedClass(o); ok {
 			return fmt.Sprintf("values were read that were never written: if the keys held them at first, the verdict is %s; try --initial %s", class, shell.Quoted(o.Default.EDN()))
 		}
@@ -117,9 +117,9 @@ func (f *initialValueHints) tryUnwrittenValues(ctx context.Context) string {
 // To ignore reads of nil, the guess sets Options.Default to 0. Any default other than nil would do:
 // no key can then be empty, so the check takes a read of nil to mean that the client learned nothing.
 func (f *initialValueHints) tryIgnoringNilReads(ctx context.Context) string {
-	h := f.h
-	v := f.verdict
-	o := f.options
+	h := f.History
+	v := f.Result
+	o := f.Options
 	if !f.mayGuessZero() {
 		return ""
 	}
@@ -150,7 +150,7 @@ func (f *initialValueHints) tryIgnoringNilReads(ctx context.Context) string {
 	if doesEveryReadCount && hasStaleReadOfWrittenValue(h, f.index()) {
 		return ""
 	}
-	if again, err := f.recheck(ctx, o); err != nil || again.Class != level.ClassLinearizable {
+	if again, err := f.Recheck(ctx, o); err != nil || again.Class != level.ClassLinearizable {
 		return ""
 	}
 	return "a read of nil counts as having found no value. Without these reads, the verdict is linearizable. " +
@@ -160,7 +160,7 @@ func (f *initialValueHints) tryIgnoringNilReads(ctx context.Context) string {
 // mayGuessZero reports whether 0 is worth trying as the default: the history is not linearizable,
 // the user gave no default, and tests of this model often start their keys at 0.
 func (f *initialValueHints) mayGuessZero() bool {
-	return f.verdict.Linearizable == level.Violated && f.options.Default.IsNil() && f.model.mayBeZero
+	return f.Result.Linearizable == level.Violated && f.Options.Default.IsNil() && f.Model.MayBeZero
 }
 
 // isNilRead reports whether an operation is a successful read that returned nil.
@@ -215,9 +215,9 @@ func isWritten(h *histories.History, value histories.Value) bool {
 // tryZero guesses that every key began as 0, as in many of Jepsen's tests. tryUnwrittenValues
 // misses that case if clients also write 0.
 func (f *initialValueHints) tryZero(ctx context.Context) string {
-	h := f.h
-	v := f.verdict
-	o := f.options
+	h := f.History
+	v := f.Result
+	o := f.Options
 	if !f.mayGuessZero() || len(o.Initial) > 0 || !hasSignOfInitialZero(h) {
 		return ""
 	}
@@ -229,7 +229,7 @@ func (f *initialValueHints) tryZero(ctx context.Context) string {
 		return ""
 	}
 	o.Default = histories.Int(0)
-	again, err := f.recheck(ctx, o)
+	again, err := f.Recheck(ctx, o)
 	if err != nil || ctx.Err() != nil {
 		return ""
 	}
@@ -278,9 +278,9 @@ func hasBetterDecidedClass(withGuess, original hintResult) bool {
 // If the first successful change is a compare-and-set, the guess for all keys is the value that it
 // expected. Otherwise the guess is a value that was read before it was written.
 func (f *initialValueHints) tryValueWrittenLater(ctx context.Context) string {
-	h := f.h
-	v := f.verdict
-	o := f.options
+	h := f.History
+	v := f.Result
+	o := f.Options
 	if v.Class != level.ClassDivergent || !o.Default.IsNil() || len(o.Initial) > 0 {
 		return ""
 	}
@@ -295,7 +295,7 @@ func (f *initialValueHints) tryValueWrittenLater(ctx context.Context) string {
 	if o.Default.IsNil() {
 		return ""
 	}
-	again, err := f.recheck(ctx, o)
+	again, err := f.Recheck(ctx, o)
 	if err != nil || ctx.Err() != nil || !hasBetterDecidedClass(again, v) {
 		return ""
 	}
@@ -343,15 +343,15 @@ func guessFirstValues(h *histories.History) map[histories.Value]histories.Value 
 	}
 	for i := range h.Operations {
 		op := &h.Operations[i]
-		value := keyedDatum{op.Key, model.Written(op)}
+		value := keyedDatum{Key: op.Key, Value: model.Written(op)}
 		if _, isObserved := wasWritten[value]; isObserved && (op.F == histories.Write || op.F == histories.CAS) {
 			wasWritten[value] = true
 		}
 	}
 	first := make(map[histories.Value]histories.Value)
 	for _, observed := range observations {
-		if _, hasValue := first[h.Keys[observed.key]]; !hasValue && !wasWritten[observed] {
-			first[h.Keys[observed.key]] = h.Data.Unpack(observed.value)
+		if _, hasValue := first[h.Keys[observed.Key]]; !hasValue && !wasWritten[observed] {
+			first[h.Keys[observed.Key]] = h.Data.Unpack(observed.Value)
 		}
 	}
 	return first
@@ -387,7 +387,7 @@ func earlyObservations(h *histories.History) (observations []keyedDatum) {
 		}
 		isTooLate := op.Invoked > overwrittenAt[op.Key] || op.Completed > modifiedAt[op.Key]
 		if !isTooLate && value != model.NilDatum {
-			observations = append(observations, keyedDatum{op.Key, value})
+			observations = append(observations, keyedDatum{Key: op.Key, Value: value})
 		}
 	}
 	return observations
@@ -397,7 +397,7 @@ func earlyObservations(h *histories.History) (observations []keyedDatum) {
 // steps. The result is empty unless those keys are registers.
 func firstValuesInTransactions(h *histories.History) map[histories.Value]histories.Value {
 	first := map[histories.Value]histories.Value{}
-	if m, err := chooseModel(h, nil); err != nil || (m != modelRegisters && !m.hasRegistersInSteps()) {
+	if m, err := chooseModel(h, nil); err != nil || (m != modelRegisters && !m.HasRegistersInSteps()) {
 		return first
 	}
 	// wasSent has every value that a transaction wrote, even one that aborted.
@@ -405,15 +405,15 @@ func firstValuesInTransactions(h *histories.History) map[histories.Value]histori
 	for i := range h.Operations {
 		for a := range written.Accesses(h, &h.Operations[i]) {
 			if a.Changes() {
-				wasSent[keyedDatum{a.Step.Key, a.Value}] = true
+				wasSent[keyedDatum{Key: a.Step.Key, Value: a.Value}] = true
 			}
 		}
 	}
-	index := checkState{}.indexOf(h, modelRWRegister, &checkOptions{})
+	index := checkState{}.IndexOf(h, modelRWRegister, &checkOptions{})
 	for n, name := range h.Data.StepKeys() {
 		key := ^written.Key(n) // the index stores the keys of steps as negative numbers
 		for _, read := range index.Reads(key) {
-			isUnwritten := read.Datum != model.NilDatum && !wasSent[keyedDatum{int32(n), read.Datum}]
+			isUnwritten := read.Datum != model.NilDatum && !wasSent[keyedDatum{Key: int32(n), Value: read.Datum}]
 			// The read must also have begun before any write of the key was acknowledged.
 			if isUnwritten && index.Register(key).MissedAcknowledgement(read) == nil {
 				first[h.Data.Unpack(name)] = h.Data.Unpack(read.Datum)

@@ -29,18 +29,18 @@ type foundEpisode struct {
 //
 // It prefers a contradictory read, which is a read that lag cannot explain. If v.Anomalies has no
 // anomaly with such a read yet, proofOf builds one and adds it. Otherwise it uses the stalest read.
-func (x *explainer) proofOf(p *incident.Period, v *findings) *foundAnomaly {
+func proofOf(x *explainer, p *incident.Period, v *findings) *foundAnomaly {
 	// A Witness is one operation of a proof, and is identified by the position of its invocation.
 	isOfEpisode := func(w foundWitness) bool {
-		return slices.ContainsFunc(p.Contradictory, func(read int32) bool { return int(x.h.Operations[read].Invoked) == w.Index })
+		return slices.ContainsFunc(p.Contradictory, func(read int32) bool { return int(x.History.Operations[read].Invoked) == w.Index })
 	}
 	for _, a := range v.Anomalies {
 		if a.Kind.Divergent() && slices.ContainsFunc(a.Witness, isOfEpisode) {
 			return &a
 		}
 	}
-	if x.contradiction != nil && len(p.Contradictory) > 0 {
-		if a := x.contradiction(p.Contradictory[0]); a != nil {
+	if x.Contradiction != nil && len(p.Contradictory) > 0 {
+		if a := x.Contradiction(p.Contradictory[0]); a != nil {
 			// List the anomaly, because a run looks for the causes only of listed anomalies.
 			v.Anomalies = append(v.Anomalies, *a)
 			slices.SortStableFunc(v.Anomalies, func(a, b foundAnomaly) int { return a.Kind.Graver(b.Kind) })
@@ -51,13 +51,13 @@ func (x *explainer) proofOf(p *incident.Period, v *findings) *foundAnomaly {
 	switch {
 	case p.StaleReads == 0:
 		return nil
-	case x.order != nil: // the order of the writes is known, which allows a fuller description
-		return new(x.stale(&s, level.KindStale))
+	case x.Order != nil: // the order of the writes is known, which allows a fuller description
+		return new(x.StaleRead(&s, level.KindStale))
 	}
-	read := &x.h.Operations[s.Op]
+	read := &x.History.Operations[s.Op]
 	return &foundAnomaly{
-		Kind: level.KindStale, Key: x.key(read.Key), Node: x.h.Nodes[read.Node], Witness: x.witness(s.Op, s.Missed),
-		Text: fmt.Sprintf("%s, missed what was known from the %s", x.text(s.Op), x.text(s.Missed)),
+		Kind: level.KindStale, Key: x.Key(read.Key), Node: x.History.Nodes[read.Node], Witness: x.Witness(s.Op, s.Missed),
+		Text: fmt.Sprintf("%s, missed what was known from the %s", x.Text(s.Op), x.Text(s.Missed)),
 	}
 }
 
@@ -67,10 +67,10 @@ const maxEpisodes = 200
 // setEpisodes sets the episodes of one read path. It gets the wrong reads from x.wrong,
 // which must not be nil, and the proofs from x.proofOf. A panic only adds a warning, since a bug in
 // an explanation must not cost the verdict.
-func (c *check) setEpisodes(v *findings, x *explainer) {
+func setEpisodes(c *check, v *findings, x *explainer) {
 	failed := safely(func() {
-		cluster := c.cluster()
-		periods := cluster.Periods(x.wrong())
+		cluster := c.Cluster()
+		periods := cluster.Periods(x.WrongReads())
 		listed := min(len(periods), maxEpisodes)
 		v.OmittedPeriods = periods[listed:]
 		// The conclusion that a node was not a deposed leader may need an assumption, such as "a
@@ -91,19 +91,19 @@ func (c *check) setEpisodes(v *findings, x *explainer) {
 			if len(p.Contradictory) > 0 {
 				// Contradictory reads are a divergence, so the episode needs a story. Start with a
 				// placeholder, which package checker replaces if it can explain the reads.
-				e.Story = placeholderStory(c.h, &c.h.Operations[p.Contradictory[0]])
+				e.Story = placeholderStory(c.History, &c.History.Operations[p.Contradictory[0]])
 				e.Story.Before = description.Before
 				e.Story.After = description.After
 			}
 			if !hasProof[p.Path] {
-				e.Proof = x.proofOf(p, v)
+				e.Proof = proofOf(x, p, v)
 			}
 			hasProof[p.Path] = true
 			v.Episodes = append(v.Episodes, e)
 		}
 	})
 	if failed != "" {
-		v.reportInternalError("some episodes are not shown: " + failed)
+		v.ReportInternalError("some episodes are not shown: " + failed)
 	}
 }
 

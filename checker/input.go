@@ -20,22 +20,22 @@ import (
 
 // check is one history being judged.
 type check struct {
-	h        *histories.History
-	model    *descriptor
-	spec     model.Spec
-	options  *checkOptions
-	state    checkState
-	faults   []recorded.Fault
-	scopes   func() *leaders.Scopes
-	timeline func() *leaders.Timeline
-	// clients is about the whole history. Its indexes do not fit a part.
-	clients recorded.ClientOrder
-	// versions reports whether the system returned any.
-	versions bool
-	// withIgnoredVersions has the versions that withDeletesAsWrites took out of h. It is nil if there are none.
-	withIgnoredVersions *histories.History
-	// partial is set if the reads of some paths are left out of transactions.
-	partial bool
+	History  *histories.History
+	Model    *descriptor
+	Spec     model.Spec
+	Options  *checkOptions
+	State    checkState
+	Faults   []recorded.Fault
+	Scopes   func() *leaders.Scopes
+	Timeline func() *leaders.Timeline
+	// Clients is about the whole history. Its indexes do not fit a part.
+	Clients recorded.ClientOrder
+	// HasVersions reports whether the system returned any.
+	HasVersions bool
+	// WithIgnoredVersions has the versions that withDeletesAsWrites took out of h. It is nil if there are none.
+	WithIgnoredVersions *histories.History
+	// IsPartial is set if the reads of some paths are left out of transactions.
+	IsPartial bool
 }
 
 // newCheck chooses the model of a history, and validates the options for it. It does not change h.
@@ -47,33 +47,33 @@ func newCheck(h *histories.History, o *checkOptions, state checkState) (*check, 
 	}
 	prepared, withIgnoredVersions := withDeletesAsWrites(fork, &spec)
 	c := &check{
-		h: prepared, model: d, spec: spec, options: o, state: state, withIgnoredVersions: withIgnoredVersions,
-		faults: recorded.Faults(prepared), versions: recorded.HasVersions(prepared), clients: recorded.ClientOrderOf(prepared),
-		scopes:   sync.OnceValue(func() *leaders.Scopes { return leaders.ScopesOf(prepared, d.valuesAreLeaders) }),
-		timeline: sync.OnceValue(func() *leaders.Timeline { return state.timelineOf(h, d, o) }),
+		History: prepared, Model: d, Spec: spec, Options: o, State: state, WithIgnoredVersions: withIgnoredVersions,
+		Faults: recorded.Faults(prepared), HasVersions: recorded.HasVersions(prepared), Clients: recorded.ClientOrderOf(prepared),
+		Scopes:   sync.OnceValue(func() *leaders.Scopes { return leaders.ScopesOf(prepared, d.ValuesAreLeaders) }),
+		Timeline: sync.OnceValue(func() *leaders.Timeline { return state.TimelineOf(h, d, o) }),
 	}
 	return c, cmp.Or(c.validateOptions(), errIfKeysDifferOnlyInType(prepared, o.Default))
 }
 
-// promise returns the level that reads over a path must satisfy.
-func (c *check) promise(path string) level.Level {
-	if l, ok := c.options.Promises[path]; ok && l != "" {
+// PromiseOf returns the level that reads over a path must satisfy.
+func (c *check) PromiseOf(path string) level.Level {
+	if l, ok := c.Options.Promises[path]; ok && l != "" {
 		return l
 	}
-	if c.options.Promise == "" && c.model.subject == level.OfMessages {
+	if c.Options.Promise == "" && c.Model.Subject == level.OfMessages {
 		return level.ExactlyOnce
 	}
-	return cmp.Or(c.options.Promise, level.Linearizable)
+	return cmp.Or(c.Options.Promise, level.Linearizable)
 }
 
-// allows reports whether the user accepts a kind of anomaly.
-func (c *check) allows(kind level.Kind) bool { return slices.Contains(c.options.Allowed, kind) }
+// Allows reports whether the user accepts a kind of anomaly.
+func (c *check) Allows(kind level.Kind) bool { return slices.Contains(c.Options.Allowed, kind) }
 
-// hasReads reports whether the model has operations that change nothing.
-func (c *check) hasReads() bool { return slices.Contains(c.spec.Actions(c.h)[:], model.ActRead) }
+// HasReads reports whether the model has operations that change nothing.
+func (c *check) HasReads() bool { return slices.Contains(c.Spec.Actions(c.History)[:], model.ActRead) }
 
-// index returns the index of the history that c checks.
-func (c *check) index() *written.Index { return c.state.indexOf(c.h, c.model, c.options) }
+// Index returns the index of the history that c checks.
+func (c *check) Index() *written.Index { return c.State.IndexOf(c.History, c.Model, c.Options) }
 
 // onPath restricts an index to the reads of one read path, given as an index into History.Paths.
 // For order.EveryPath it returns the whole index.
@@ -84,37 +84,37 @@ func onPath(index *written.Index, path int16) *written.Index {
 	return index.OnPath(path)
 }
 
-// cluster returns what package incident needs to describe wrong reads.
-func (c *check) cluster() *incident.Cluster {
+// Cluster returns what package incident needs to describe wrong reads.
+func (c *check) Cluster() *incident.Cluster {
 	return &incident.Cluster{
-		History: c.h, Index: c.index(), Faults: c.faults, Timeline: c.timeline, Roles: c.model.rolesIn(c.h), ValuesAreLeaders: c.model.valuesAreLeaders,
-		OfRegisters: c.spec.Model != nil && c.spec.Model.Register, HasVersions: c.versions, KeyNames: c.options.Names.Keys,
+		History: c.History, Index: c.Index(), Faults: c.Faults, Timeline: c.Timeline, Roles: c.Model.RolesIn(c.History), ValuesAreLeaders: c.Model.ValuesAreLeaders,
+		OfRegisters: c.Spec.Model != nil && c.Spec.Model.Register, HasVersions: c.HasVersions, KeyNames: c.Options.Names.Keys,
 	}
 }
 
-// searched returns the specification for the linearizability search. A versioned register
+// SearchedSpec returns the specification for the linearizability search. A versioned register
 // is searched by its values alone, where the fast engine may apply; the order check then
 // verifies that reads and writes agree with their versions, and the versions with real
 // time. An engine that was requested by name gets the whole model.
-func (c *check) searched() model.Spec {
-	s := c.spec
-	if c.options.Engine == "" || c.options.Engine == linear.EngineAuto {
+func (c *check) SearchedSpec() model.Spec {
+	s := c.Spec
+	if c.Options.Engine == "" || c.Options.Engine == linear.EngineAuto {
 		s.Model = cmp.Or(s.Model.ByValue, s.Model)
 	}
 	return s
 }
 
-// withVersions returns the specification of a register that is searched by both versions
+// SpecWithVersions returns the specification of a register that is searched by both versions
 // and values.
-func (c *check) withVersions() model.Spec {
-	s := c.spec
+func (c *check) SpecWithVersions() model.Spec {
+	s := c.Spec
 	s.Model = cmp.Or(s.Model.WithVersions, s.Model)
 	return s
 }
 
-// searchOptions returns the limits of a search.
-func (c *check) searchOptions() linear.Options {
-	return linear.Options{Engine: c.options.Engine, Timeout: c.options.Timeout, Memory: int64(c.options.MemoryMB) << 20}
+// SearchOptions returns the limits of a search.
+func (c *check) SearchOptions() linear.Options {
+	return linear.Options{Engine: c.Options.Engine, Timeout: c.Options.Timeout, Memory: int64(c.Options.MemoryMB) << 20}
 }
 
 // newSpec returns the model and the specification that the options request.
@@ -123,11 +123,11 @@ func newSpec(h *histories.History, o *checkOptions) (*descriptor, model.Spec, er
 	if err != nil {
 		return nil, model.Spec{}, err
 	}
-	if o.MaxStaleness > 0 && !m.object.Register && !m.hasStaleValues {
+	if o.MaxStaleness > 0 && !m.Object.Register && !m.HasStaleValues {
 		return nil, model.Spec{}, fmt.Errorf("a bound on staleness is about registers, and a %s is none", m)
 	}
-	d := m.variantFor(h)
-	return d, specOf(h, d.object, o), nil
+	d := m.VariantFor(h)
+	return d, specOf(h, d.Object, o), nil
 }
 
 // specOf adds the initial values to an object. It may add them to the data of h.

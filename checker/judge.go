@@ -16,37 +16,37 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// path judges the reads of one read path.
-func (c *check) path(ctx context.Context, path int16, promise level.Level) (*findings, error) {
-	if len(c.options.Allowed) > 0 {
-		return c.checkPathWithoutAllowedAnomalies(ctx, path, promise)
+// judgeOnePath judges the reads of one read path.
+func judgeOnePath(ctx context.Context, c *check, path int16, promise level.Level) (*findings, error) {
+	if len(c.Options.Allowed) > 0 {
+		return checkPathWithoutAllowedAnomalies(ctx, c, path, promise)
 	}
-	j, err := c.judge(ctx, path)
+	j, err := runChecks(ctx, c, path)
 	if err != nil {
 		return nil, err
 	}
 	return j.findings(ctx, promise), nil
 }
 
-// judge runs all checks on one read path.
-func (c *check) judge(ctx context.Context, path int16) (*judgement, error) {
-	v := order.NewView(c.h, path)
-	j := &judgement{check: c, growth: growthOf(c.model), view: &v, readPath: path, pathIndex: onPath(c.index(), path), answers: map[level.Level]level.Answer{level.None: level.Holds}}
+// runChecks runs all checks on one read path.
+func runChecks(ctx context.Context, c *check, path int16) (*judgement, error) {
+	v := order.NewView(c.History, path)
+	j := &judgement{check: c, growth: growthOf(c.Model), view: &v, readPath: path, pathIndex: onPath(c.Index(), path), answers: map[level.Level]level.Answer{level.None: level.Holds}}
 	var found sync.WaitGroup
-	if c.spec.Model.Register && c.versions {
+	if c.Spec.Model.Register && c.HasVersions {
 		// The order of versions is needed whatever the search finds, so both run at once.
 		found.Go(func() { j.findOrder(ctx) })
 	}
-	if overlap := len(c.clients.Overlaps) > 0; !overlap || !j.searchInClientOrder(ctx) {
+	if overlap := len(c.Clients.Overlaps) > 0; !overlap || !j.searchInClientOrder(ctx) {
 		j.lacksClientOrder = overlap
-		j.linear = linear.Check(ctx, c.h, v.Keys, c.searched(), c.searchOptions())
+		j.linear = linear.Check(ctx, c.History, v.Keys, c.SearchedSpec(), c.SearchOptions())
 	}
 	found.Wait()
 	if j.linear.Err != nil {
 		return nil, j.linear.Err
 	}
 	j.answers[level.Linearizable] = level.Answer(j.linear.Answer)
-	if c.spec.Model.Register {
+	if c.Spec.Model.Register {
 		j.judgeRegister(ctx)
 	} else {
 		j.judgeObject(ctx)
@@ -89,7 +89,7 @@ type judgement struct {
 // every weaker level and has no stale read, so these checks are skipped, unless there are
 // versions, which must agree too.
 func (j *judgement) judgeRegister(ctx context.Context) {
-	if j.linear.Answer == linear.Holds && !j.versions && !j.lacksClientOrder {
+	if j.linear.Answer == linear.Holds && !j.HasVersions && !j.lacksClientOrder {
 		for _, l := range level.ObjectLevels {
 			j.answers[l] = level.Holds
 		}
@@ -126,7 +126,7 @@ func (j *judgement) judgeRegister(ctx context.Context) {
 
 // findOrder looks for one order of all writes, and derives what follows from it.
 func (j *judgement) findOrder(ctx context.Context) {
-	j.order = order.FindContext(ctx, j.view, &j.spec, recorded.FinalReads(j.h))
+	j.order = order.FindContext(ctx, j.view, &j.Spec, recorded.FinalReads(j.History))
 	j.stale = order.MeasureStaleness(j.order)
 	j.sessions = order.CheckSessions(j.order)
 }
@@ -151,11 +151,11 @@ func (j *judgement) byVersions(ctx context.Context) {
 		}
 	}
 	if some {
-		o := j.searchOptions()
+		o := j.SearchOptions()
 		if o.Engine == linear.EngineFast {
 			o.Engine = linear.EngineAuto // zones do not use versions
 		}
-		found := linear.Check(ctx, j.h, open, j.withVersions(), o).Outcomes
+		found := linear.Check(ctx, j.History, open, j.SpecWithVersions(), o).Outcomes
 		for key := range keys {
 			if open[key] != nil {
 				keys[key] = found[key]
@@ -170,7 +170,7 @@ func (j *judgement) byVersions(ctx context.Context) {
 
 // byRevisions finds a write that has a lower revision than one of another key, which had ended before it began.
 func (j *judgement) byRevisions() {
-	if !j.h.Revisions {
+	if !j.History.Revisions {
 		return
 	}
 	var writes []int32
@@ -179,7 +179,7 @@ func (j *judgement) byRevisions() {
 			writes = append(writes, i)
 		}
 	}
-	ops := j.h.Operations
+	ops := j.History.Operations
 	slices.SortStableFunc(writes, func(a, b int32) int { return cmp.Compare(ops[a].Version, ops[b].Version) })
 	lastInvoked := model.NoOp
 	for _, i := range writes {
@@ -192,11 +192,11 @@ func (j *judgement) byRevisions() {
 }
 
 func (j *judgement) findTooStale() {
-	if j.options.MaxStaleness <= 0 {
+	if j.Options.MaxStaleness <= 0 {
 		return
 	}
 	for _, s := range j.stale.Stale {
-		if s.Lag > j.options.MaxStaleness.Nanoseconds() {
+		if s.Lag > j.Options.MaxStaleness.Nanoseconds() {
 			j.tooStale = append(j.tooStale, s)
 		}
 	}
@@ -207,7 +207,7 @@ func (j *judgement) findTooStale() {
 		switch {
 		case s.Lag < 0:
 			j.boundOpen = "a stale read has no time, so nothing shows how stale it was"
-		case s.Lag > j.options.MaxStaleness.Nanoseconds():
+		case s.Lag > j.Options.MaxStaleness.Nanoseconds():
 			j.boundOpen = cmp.Or(j.boundOpen, "in some orders of the writes a read was too stale")
 		}
 	}
@@ -216,9 +216,9 @@ func (j *judgement) findTooStale() {
 // abridgeProofs gives a shortened proof, called a brief, to each violation of linearizability that
 // the verdict will list. If that panics, the violation just gets no brief.
 func (j *judgement) abridgeProofs(ctx context.Context) {
-	spec := j.searched() // the model with which the search found the violations
+	spec := j.SearchedSpec() // the model with which the search found the violations
 	for n := range min(len(j.linear.Failures), maxAnomalies) {
 		f := &j.linear.Failures[n]
-		safely(func() { f.Abridge(ctx, j.h, j.view.Keys[f.Key], &spec, j.searchOptions()) })
+		safely(func() { f.Abridge(ctx, j.History, j.view.Keys[f.Key], &spec, j.SearchOptions()) })
 	}
 }

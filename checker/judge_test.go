@@ -31,8 +31,8 @@ func TestTheLastReadOfAnAllowedFlawIsForgotten(t *testing.T) {
 		"write 1; read 1; write 2": 1, "read 1; write 1; read 1": 2, "write 1; write 2; write 3 info": 1,
 	} {
 		c := checkOf(t, script, checkOptions{Allowed: []level.Kind{level.KindConflict}})
-		if !c.forgetResultsOfAllowedFlaws([]order.Flaw{{Kind: order.Kind(level.KindConflict), Ops: []int32{0, model.NoOp, 1, 2}}}) || c.h.Operations[want].Outcome != histories.Unknown {
-			t.Errorf("%s: operation %d is not forgotten: %+v", script, want, c.h.Operations)
+		if !forgetResultsOfAllowedFlaws(c, []order.Flaw{{Kind: order.Kind(level.KindConflict), Ops: []int32{0, model.NoOp, 1, 2}}}) || c.History.Operations[want].Outcome != histories.Unknown {
+			t.Errorf("%s: operation %d is not forgotten: %+v", script, want, c.History.Operations)
 		}
 	}
 }
@@ -61,7 +61,7 @@ func TestThePartAroundAReadKeepsItsOrder(t *testing.T) {
 func TestHowMuchOfAProofIsShown(t *testing.T) {
 	for _, c := range []struct{ adds, reads, shown int }{{1, 20, 21}, {1, 21, 6}, {20, 2, 22}, {21, 2, 2}} {
 		j := &judgement{check: checkOf(t, strings.Repeat("add 1; ", c.adds)+strings.Repeat("read 1; ", c.reads)+"final-reads", checkOptions{}), answers: map[level.Level]level.Answer{}}
-		v := order.NewView(j.h, order.EveryPath)
+		v := order.NewView(j.History, order.EveryPath)
 		j.view = &v
 		j.reportNoOrder(0, v.Keys[0][c.adds:])
 		if len(j.flaws[0].ops) != c.shown {
@@ -73,7 +73,7 @@ func TestHowMuchOfAProofIsShown(t *testing.T) {
 // The read of 4 needs the fourth addition, and those before it were over when that began.
 func TestAdditionsBeforeTheNearReadsBecomeOne(t *testing.T) {
 	c := checkOf(t, strings.Repeat("add 1; ", 5)+"read 4", checkOptions{})
-	p, err := model.Compile(c.h, []int32{0, 1, 2, 3, 4, 5}, &c.spec, 0)
+	p, err := model.Compile(c.History, []int32{0, 1, 2, 3, 4, 5}, &c.Spec, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -123,7 +123,7 @@ func TestTheWorstReadOfEachNode(t *testing.T) {
 }
 
 func TestAReadThatBeganAsTheWriteEndedKeepsAnyLimit(t *testing.T) {
-	j := &judgement{check: &check{options: &checkOptions{MaxStaleness: time.Second}}, stale: order.Staleness{StaleInFoundOrder: []order.StaleRead{{Lag: 0}}}}
+	j := &judgement{check: &check{Options: &checkOptions{MaxStaleness: time.Second}}, stale: order.Staleness{StaleInFoundOrder: []order.StaleRead{{Lag: 0}}}}
 	j.findTooStale()
 	if j.boundOpen != "" {
 		t.Error(j.boundOpen)
@@ -134,20 +134,20 @@ func TestOnlyTheDefaultEngineSearchesByValuesAlone(t *testing.T) {
 	const partly = "write 1 version=1; write 2; write 3 version=3; read 3 version=3"
 	for engine, byValue := range map[linear.Engine]bool{"": true, linear.EngineAuto: true, linear.EnginePorcupine: false} {
 		c := checkOf(t, partly, checkOptions{Model: modelVersionedRegister, Engine: engine})
-		if got := c.searched().Model != c.spec.Model; got != byValue {
+		if got := c.SearchedSpec().Model != c.Spec.Model; got != byValue {
 			t.Errorf("engine %q searches by values alone: %v", engine, got)
 		}
 	}
 }
 
 func TestFindingsOutliveTheirExplanation(t *testing.T) {
-	j, err := checkOf(t, "add 1; read 0", checkOptions{}).judge(t.Context(), order.EveryPath)
+	j, err := runChecks(t.Context(), checkOf(t, "add 1; read 0", checkOptions{}), order.EveryPath)
 	if err != nil {
 		t.Fatal(err)
 	}
 	j.flaws = append(j.flaws, objectFlaw{kind: level.KindStale}) // without operations, so it cannot be shown
 	f := j.findings(t.Context(), level.Linearizable)
-	if f.Levels[level.Linearizable] != level.Violated || !f.hasInternalError || f.Notes[0].Code != codeInternalError {
+	if f.Levels[level.Linearizable] != level.Violated || !f.HasInternalError || f.Notes[0].Code != codeInternalError {
 		t.Errorf("got %v with the warnings %q", f.Levels, f.Notes)
 	}
 }

@@ -26,7 +26,7 @@ import (
 //   - A key loses all its versions if they are unusable (see keysWithUnusableVersions).
 //
 // prepared is h itself if h is of another model, or has neither versions nor a delete with an
-// argument. withIgnoredVersions is nil unless some key has unusable versions. It is then a copy of
+// argument. WithIgnoredVersions is nil unless some key has unusable versions. It is then a copy of
 // h in which only those keys have versions, so that the caller can report them.
 func withDeletesAsWrites(h *histories.History, spec *model.Spec) (prepared, withIgnoredVersions *histories.History) {
 	if spec.Model != model.KeyValueRegister {
@@ -92,7 +92,7 @@ func findKeysWithUnwrittenVersions(h *histories.History, spec *model.Spec) (isUn
 		if op.F == histories.Read || op.Outcome == histories.Failed {
 			continue
 		}
-		value := keyedDatum{op.Key, model.Written(op)}
+		value := keyedDatum{Key: op.Key, Value: model.Written(op)}
 		if op.Version == histories.UnknownVersion {
 			hasWriteWithoutVersion[value] = true
 		} else {
@@ -107,7 +107,7 @@ func findKeysWithUnwrittenVersions(h *histories.History, spec *model.Spec) (isUn
 		if op.F != histories.Read || op.Version == histories.UnknownVersion {
 			continue
 		}
-		value := keyedDatum{op.Key, op.Result}
+		value := keyedDatum{Key: op.Key, Value: op.Result}
 		switch {
 		case isAcknowledged[versionedValue{value, op.Version}]: // the read matches a write
 		case hasWriteWithoutVersion[value]:
@@ -137,7 +137,7 @@ func markKeysWithRestartedVersions(h *histories.History, readVersions map[keyedD
 			continue
 		}
 		version := op.Version
-		if read, wasRead := readVersions[keyedDatum{op.Key, model.Written(op)}]; wasRead && version == histories.UnknownVersion {
+		if read, wasRead := readVersions[keyedDatum{Key: op.Key, Value: model.Written(op)}]; wasRead && version == histories.UnknownVersion {
 			version = read
 		}
 		last := newest[op.Key]

@@ -19,7 +19,7 @@ func lastLists(h *histories.History) *histories.Log {
 	log, keys := &histories.Log{Complete: true}, h.Data.StepKeys()
 	add := func(e keyedDatum, uncertain bool) {
 		log.Writes = append(log.Writes, histories.LogWrite{
-			Order: int64(len(log.Writes)), Key: h.Data.Unpack(keys[e.key]), Value: h.Data.Unpack(e.value), Uncertain: uncertain,
+			Order: int64(len(log.Writes)), Key: h.Data.Unpack(keys[e.Key]), Value: h.Data.Unpack(e.Value), Uncertain: uncertain,
 		})
 	}
 	logged, inOrder := elementsRead(h, func(op *histories.Operation) bool { return op.Invoked > final })
@@ -31,7 +31,7 @@ func lastLists(h *histories.History) *histories.Log {
 		op := &h.Operations[i]
 		for n, to := stepsOf(h, op); n < to && op.Outcome != histories.Failed; n++ {
 			s := h.Data.Step(n)
-			e := keyedDatum{s.Key, s.Value}
+			e := keyedDatum{Key: s.Key, Value: s.Value}
 			if s.Changes() && (last[s.Key] == nil || op.Completed > final && (op.Outcome == histories.Happened || late[e])) && !logged[e] {
 				add(e, true)
 			}

@@ -130,7 +130,7 @@ func TestTheLastListsTellWhatIsLost(t *testing.T) {
 			if v.Lost != nil {
 				t.Fatalf("%+v, though nothing was acknowledged", v.Lost)
 			}
-		case *v.Lost != Lost{lost, acknowledged}:
+		case *v.Lost != Lost{Writes: lost, Acknowledged: acknowledged}:
 			t.Fatalf("%+v, want %d of %d", v.Lost, lost, acknowledged)
 		case lost > 0 && v.Answer() != Violated:
 			t.Fatalf("%d writes are lost, and the promise is %s", lost, v.Answer())

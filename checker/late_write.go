@@ -14,14 +14,14 @@ import (
 // lateWrite reports reads that are explained only by a write of unknown outcome that took
 // effect late: after other writes that began later had been acknowledged.
 func (j *judgement) lateWrite() string {
-	if !j.spec.Model.Register || j.answers[level.Linearizable] != level.Holds {
+	if !j.Spec.Model.Register || j.answers[level.Linearizable] != level.Holds {
 		return ""
 	}
 	unknown := make(map[keyedDatum]int32)
 	var some filter // avoids the map lookup for most values
 	for i, op := range j.view.Operations {
 		if op.Outcome == histories.Unknown && order.Writes(op) {
-			unknown[keyedDatum{op.Key, model.Written(op)}] = i
+			unknown[keyedDatum{Key: op.Key, Value: model.Written(op)}] = i
 			some.add(model.Written(op))
 		}
 	}
@@ -39,7 +39,7 @@ func (j *judgement) lateWrite() string {
 		if !some.has(value) || op.Outcome == histories.Failed {
 			continue
 		}
-		w, ok := unknown[keyedDatum{op.Key, value}]
+		w, ok := unknown[keyedDatum{Key: op.Key, Value: value}]
 		switch {
 		case !ok:
 		case order.Writes(op):
@@ -52,9 +52,9 @@ func (j *judgement) lateWrite() string {
 	if len(late) == 0 {
 		return ""
 	}
-	x := explainer{h: j.h}
+	x := explainer{History: j.History}
 	return fmt.Sprintf("%s returned the value of a write of unknown outcome, which must have taken effect late, after other writes: %s; %s",
-		english.Count(len(late), "read"), x.text(late[0].read), x.text(late[0].write))
+		english.Count(len(late), "read"), x.Text(late[0].read), x.Text(late[0].write))
 }
 
 // filter rules out most values that were not added.
@@ -75,11 +75,11 @@ const lateAfter = 3
 // overtaken reports whether lateAfter writes to the same key began after a write and were
 // acknowledged, one after another, before a position.
 func (j *judgement) overtaken(write, position int32) bool {
-	list := j.view.Keys[j.h.Operations[write].Key]
+	list := j.view.Keys[j.History.Operations[write].Key]
 	at, _ := slices.BinarySearch(list, write)
 	count, since := 0, int32(-1)
 	for _, i := range list[at+1:] {
-		op := &j.h.Operations[i]
+		op := &j.History.Operations[i]
 		if op.Invoked > position || count == lateAfter {
 			break
 		}

@@ -81,31 +81,31 @@ type LossDecision struct {
 //   - The verdict proves a loss. A caller may have added that proof after the check.
 func (v *Verdict) JudgeLoss() LossDecision {
 	order := v.orderFacts(nil)
-	if v.LossDecision != nil && order.lostInAnomalies == 0 {
+	if v.LossDecision != nil && order.LostInAnomalies == 0 {
 		return *v.LossDecision
 	}
 	warns := func(v *Verdict) bool { return v.Warns(CodeMaybeLost) }
-	return v.decideLoss(lossEvidence{order: order, isSuspected: warns(v) || v.hasPath(warns), isOpen: v.LossOpen})
+	return v.decideLoss(lossEvidence{Order: order, IsSuspected: warns(v) || v.hasPath(warns), IsOpen: v.LossOpen})
 }
 
 // addProvenLosses sets v.Lost, unless the system's own log has done so.
 func (v *Verdict) addProvenLosses(lost provenLosses) {
-	for _, text := range lost.warnings {
+	for _, text := range lost.Warnings {
 		v.Warn(CodeRolledBack, text)
 	}
-	if lost.count != nil {
-		v.LostAtLeast = lost.isLowerBound
-		v.concludeLoss(Lost(*lost.count))
+	if lost.Count != nil {
+		v.LostAtLeast = lost.IsLowerBound
+		v.concludeLoss(Lost(*lost.Count))
 	}
 }
 
 // addLossDecision sets v.LossDecision and v.LossOpen, and warns of a suspected loss.
 func (v *Verdict) addLossDecision(evidence lossEvidence) {
-	v.LossOpen = evidence.isOpen
+	v.LossOpen = evidence.IsOpen
 	v.LossDecision = new(v.decideLoss(evidence))
 	// Many failing histories end with a stale read, and have more to say than that.
-	if v.LossDecision.Status == LossSuspected && (v.Kept == Holds || !evidence.isOnlyAtEnd) {
-		v.Warn(CodeMaybeLost, evidence.sign+words.Prefixed(". ", english.Capitalized(evidence.remedy)))
+	if v.LossDecision.Status == LossSuspected && (v.Kept == Holds || !evidence.IsOnlyAtEnd) {
+		v.Warn(CodeMaybeLost, evidence.Sign+words.Prefixed(". ", english.Capitalized(evidence.Remedy)))
 	}
 }
 
@@ -149,19 +149,19 @@ func (v *Verdict) hasPath(matches func(*Verdict) bool) bool {
 func (v *Verdict) orderFacts(paths []string) orderFacts {
 	logged := v.CompletedByLog()
 	f := orderFacts{
-		linearizable: level.Answer(v.Levels[Linearizable]), orderedLag: level.Answer(v.Levels[OrderedLag]),
-		logged: convertAnswers[level.Level, level.Answer](logged.Levels), isOnlyStuck: v.Levels[OrderedLag] == Violated,
-		lostByLog: (*lossCount)(v.Lost), lostInAnomalies: max(v.ProvenLosses(), logged.ProvenLosses()), hasLog: v.WithLog != nil,
+		Linearizable: level.Answer(v.Levels[Linearizable]), OrderedLag: level.Answer(v.Levels[OrderedLag]),
+		Logged: convertAnswers[level.Level, level.Answer](logged.Levels), IsOnlyStuck: v.Levels[OrderedLag] == Violated,
+		LostByLog: (*lossCount)(v.Lost), LostInAnomalies: max(v.ProvenLosses(), logged.ProvenLosses()), HasLog: v.WithLog != nil,
 	}
 	for _, name := range paths {
 		own := logged.Paths[pathName(name)]
-		f.isPathLinearizable = append(f.isPathLinearizable, own != nil && own.Levels[Linearizable] == Holds)
-		f.pathOnlyLags = append(f.pathOnlyLags, v.verdictOfPath(name).Levels[OrderedLag] == Holds)
+		f.IsPathLinearizable = append(f.IsPathLinearizable, own != nil && own.Levels[Linearizable] == Holds)
+		f.PathOnlyLags = append(f.PathOnlyLags, v.verdictOfPath(name).Levels[OrderedLag] == Holds)
 	}
 	for _, part := range append(slices.Collect(maps.Values(logged.Paths)), logged) {
-		f.hasLinearizablePath = f.hasLinearizablePath || part.Levels[Linearizable] == Holds
+		f.HasLinearizablePath = f.HasLinearizablePath || part.Levels[Linearizable] == Holds
 		for kind := range part.AnomalyCounts {
-			f.isOnlyStuck = f.isOnlyStuck && (kind == KindStuck || !kind.Breaks(OrderedLag))
+			f.IsOnlyStuck = f.IsOnlyStuck && (kind == KindStuck || !kind.Breaks(OrderedLag))
 		}
 	}
 	return f

@@ -33,27 +33,27 @@ type knownLosses struct {
 // decideLoss turns the evidence into a decision. That nothing was lost needs two things: every missed write is
 // accounted for, and no loss can have escaped that list.
 func decideLoss(e lossEvidence, known knownLosses) lossDecision {
-	levels := e.order.logged
-	switch lost := max(known.Proven, e.order.lostInAnomalies); {
+	levels := e.Order.Logged
+	switch lost := max(known.Proven, e.Order.LostInAnomalies); {
 	case known.Count != nil && known.Count.Writes > 0:
 		return lossDecision{Status: lossProven, Reason: known.Text}
 	case lost == 1:
 		return lossDecision{Status: lossProven, Reason: "an acknowledged write is lost"}
 	case lost > 1:
 		return lossDecision{Status: lossProven, Reason: fmt.Sprintf("at least %d acknowledged writes are lost", lost)}
-	case known.Count != nil && e.sign == "" && !e.order.hasLog:
+	case known.Count != nil && e.Sign == "" && !e.Order.HasLog:
 		return known.decideNoLoss("the system's store has the writes, whatever its caches show")
-	case known.Count != nil && e.sign == "":
+	case known.Count != nil && e.Sign == "":
 		return known.decideNoLoss("the system's own log has every acknowledged write")
-	case e.isSuspected:
-		return lossDecision{Status: lossSuspected, Reason: "acknowledged writes appear to be lost, which the history does not prove", Remedy: e.remedy}
-	case e.sign != "":
-		return lossDecision{Status: lossUnknown, Reason: e.sign, Remedy: e.remedy}
+	case e.IsSuspected:
+		return lossDecision{Status: lossSuspected, Reason: "acknowledged writes appear to be lost, which the history does not prove", Remedy: e.Remedy}
+	case e.Sign != "":
+		return lossDecision{Status: lossUnknown, Reason: e.Sign, Remedy: e.Remedy}
 	case levels[level.AtLeastOnce] == level.Holds:
 		return known.decideNoLoss("every acknowledged message was delivered")
 	case levels[level.AtLeastOnce] != "": // a history of messages, for which only this level counts
 		return lossDecision{Status: lossUnknown, Reason: "not every acknowledged message is shown to have been delivered"}
-	case levels[level.OrderedLag] == level.Holds, e.order.hasLinearizablePath && !e.isOpen:
+	case levels[level.OrderedLag] == level.Holds, e.Order.HasLinearizablePath && !e.IsOpen:
 		// The writes have one order, so none has silently replaced another.
 		return known.decideNoLoss("no read shows a loss")
 	case e.endsWithAllWrites:
@@ -63,10 +63,10 @@ func decideLoss(e lossEvidence, known knownLosses) lossDecision {
 	if levels[level.OrderedLag] == level.Violated {
 		reason = "the history breaks the order of writes, and does not show whether any is lost"
 	}
-	if e.isOpen {
+	if e.IsOpen {
 		return lossDecision{Status: lossUnknown, Reason: reason, Remedy: "to tell, read every key on a linearizable path at the end"}
 	}
-	return lossDecision{Status: lossUnknown, Reason: reason, Remedy: e.remedy}
+	return lossDecision{Status: lossUnknown, Reason: reason, Remedy: e.Remedy}
 }
 
 // lossInDoubt replaces lossNone if the verdict has a doubt, such as a run that did not finish.

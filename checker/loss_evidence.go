@@ -20,14 +20,14 @@ type lossCount struct{ Writes, Acknowledged int }
 
 // provenLosses is what a history proves about lost writes without the system's own log.
 type provenLosses struct {
-	// count is nil if nothing was counted. isLowerBound is set if more writes may be lost.
-	count        *lossCount
-	isLowerBound bool
-	// writes has the lost writes as sorted indexes into History.Operations, if it is known which they are.
-	// isByStore is set if the event "store-has" lists them all.
-	writes    []int32
-	isByStore bool
-	warnings  []string
+	// Count is nil if nothing was counted. IsLowerBound is set if more writes may be lost.
+	Count        *lossCount
+	IsLowerBound bool
+	// Writes has the lost writes as sorted indexes into History.Operations, if it is known which they are.
+	// IsByStore is set if the event "store-has" lists them all.
+	Writes    []int32
+	IsByStore bool
+	Warnings  []string
 	// unproven is a change of leader that the final reads lack, and that the store may still have.
 	unproven *histories.Operation
 }
@@ -42,19 +42,19 @@ func (s subject) proveLosses(order orderFacts, misses *missed.Account) (found pr
 		}
 	}
 	switch {
-	case order.hasLog:
-	case s.model.hasRegistersAsKeys():
+	case order.HasLog:
+	case s.model.HasRegistersAsKeys():
 		found = s.countLostWrites(order, atNextLeader)
-	case s.model.onlyAdds && order.linearizable == level.Violated:
+	case s.model.OnlyAdds && order.Linearizable == level.Violated:
 		found = s.countLostAdds()
 	}
-	hasCount := found.count != nil || (order.lostByLog != nil && order.lostByLog.Writes > 0)
+	hasCount := found.Count != nil || (order.LostByLog != nil && order.LostByLog.Writes > 0)
 	if len(atNextLeader) > 0 && !hasCount {
-		roles := s.model.rolesIn(s.h)
-		found = provenLosses{count: &lossCount{Writes: len(atNextLeader)}, isLowerBound: true, writes: slices.Sorted(maps.Keys(atNextLeader))}
+		roles := s.model.RolesIn(s.h)
+		found = provenLosses{Count: &lossCount{Writes: len(atNextLeader)}, IsLowerBound: true, Writes: slices.Sorted(maps.Keys(atNextLeader))}
 		for i := range s.h.Operations {
 			if op := &s.h.Operations[i]; op.Outcome == histories.Happened && roles.Writes(op) {
-				found.count.Acknowledged++
+				found.Count.Acknowledged++
 			}
 		}
 	}
@@ -63,34 +63,34 @@ func (s subject) proveLosses(order orderFacts, misses *missed.Account) (found pr
 
 // lossEvidence is what a history shows about lost writes, short of a proof.
 type lossEvidence struct {
-	order orderFacts
-	// sign describes a write that is unaccounted for. It is empty if there is none.
-	sign string
-	// isSuspected is set if more than a follower's lag points to a loss. isOnlyAtEnd is set if all that does
+	Order orderFacts
+	// Sign describes a write that is unaccounted for. It is empty if there is none.
+	Sign string
+	// IsSuspected is set if more than a follower's lag points to a loss. IsOnlyAtEnd is set if all that does
 	// is the stale last read of a node.
-	isSuspected, isOnlyAtEnd bool
+	IsSuspected, IsOnlyAtEnd bool
 	// apparent has the writes that a node went on without, or took back.
 	apparent map[*histories.Operation]bool
-	// remedy says what the user can record to decide whether writes were lost. It may be empty.
-	remedy string
-	// isOpen is the result of leavesLossOpen.
-	isOpen bool
+	// Remedy says what the user can record to decide whether writes were lost. It may be empty.
+	Remedy string
+	// IsOpen is the result of leavesLossOpen.
+	IsOpen bool
 	// endsWithAllWrites is set if the final reads rule out a loss, although the history is divergent.
 	endsWithAllWrites bool
 }
 
 func (s subject) collectLossEvidence(order orderFacts, misses *missed.Account, lost provenLosses) lossEvidence {
-	e := lossEvidence{order: order, apparent: map[*histories.Operation]bool{}}
-	if order.linearizable == level.Holds || (s.model.subject != level.OfObjects && s.model.subject != level.OfTransactions) {
+	e := lossEvidence{Order: order, apparent: map[*histories.Operation]bool{}}
+	if order.Linearizable == level.Holds || (s.model.Subject != level.OfObjects && s.model.Subject != level.OfTransactions) {
 		return e
 	}
-	e.remedy = s.lossRemedy()
-	if order.logged[level.OrderedLag] != level.Holds {
-		e.isOpen = slices.Contains(order.isPathLinearizable, true) && leavesLossOpen(s.h, s.index(), order.isPathLinearizable)
+	e.Remedy = s.lossRemedy()
+	if order.Logged[level.OrderedLag] != level.Holds {
+		e.IsOpen = slices.Contains(order.IsPathLinearizable, true) && leavesLossOpen(s.h, s.index(), order.IsPathLinearizable)
 		e.endsWithAllWrites = s.finalReadsRuleOutLoss(order)
 	}
 	// Choose the strongest sign. A node that shows changes of leader may be only a cache of the store.
-	scopes := leaders.ScopesOf(s.h, s.model.valuesAreLeaders)
+	scopes := leaders.ScopesOf(s.h, s.model.ValuesAreLeaders)
 	var wentOn, atEnd, first *missed.Entry
 	for _, entry := range misses.Unexplained {
 		first = cmp.Or(first, entry)
@@ -98,7 +98,7 @@ func (s subject) collectLossEvidence(order orderFacts, misses *missed.Account, l
 		case scopes.NamesLeaders(entry.Read):
 		case entry.Had != nil, entry.Reader != leaders.Follows && (entry.WritesOn || entry.Read.Node != entry.Write().Node):
 			wentOn = cmp.Or(wentOn, entry)
-			if s.model.valueKind() == written.Counters { // a sum does not show which additions it lacks
+			if s.model.ValueKind() == written.Counters { // a sum does not show which additions it lacks
 				continue
 			}
 			for write := range entry.Acknowledged {
@@ -110,16 +110,16 @@ func (s subject) collectLossEvidence(order orderFacts, misses *missed.Account, l
 	}
 	switch {
 	case lost.unproven != nil:
-		e.sign = fmt.Sprintf("later answers lack the change of leader in event %d; the history does not show whether the store behind the nodes still has it", lost.unproven.Completed)
+		e.Sign = fmt.Sprintf("later answers lack the change of leader in event %d; the history does not show whether the store behind the nodes still has it", lost.unproven.Completed)
 	case wentOn != nil:
-		e.sign = s.describeApparentLoss(wentOn, len(e.apparent))
+		e.Sign = s.describeApparentLoss(wentOn, len(e.apparent))
 	case first != nil:
-		e.sign = s.describeLackedWrite(cmp.Or(atEnd, first))
+		e.Sign = s.describeLackedWrite(cmp.Or(atEnd, first))
 	}
-	e.isOnlyAtEnd = lost.unproven == nil && wentOn == nil
-	e.isSuspected = !e.isOnlyAtEnd || atEnd != nil
-	if e.isOnlyAtEnd && atEnd != nil && recorded.FinalReads(s.h) == histories.Open {
-		e.remedy = finalReadsAdvice
+	e.IsOnlyAtEnd = lost.unproven == nil && wentOn == nil
+	e.IsSuspected = !e.IsOnlyAtEnd || atEnd != nil
+	if e.IsOnlyAtEnd && atEnd != nil && recorded.FinalReads(s.h) == histories.Open {
+		e.Remedy = finalReadsAdvice
 	}
 	return e
 }
@@ -131,9 +131,9 @@ const (
 
 func (s subject) lossRemedy() string {
 	switch {
-	case s.model.valuesAreLeaders:
+	case s.model.ValuesAreLeaders:
 		return "to tell, record which changes the store has, with the event store-has"
-	case s.model.hasRegistersAsKeys(): // the next write of a register hides a loss
+	case s.model.HasRegistersAsKeys(): // the next write of a register hides a loss
 		return setOrLogAdvice
 	case recorded.FinalReads(s.h) == histories.Open:
 		return finalReadsAdvice
@@ -146,8 +146,8 @@ func (s subject) lossRemedy() string {
 // the writes of registers. Nodes that show changes of leader say nothing about the store behind them.
 func (s subject) finalReadsRuleOutLoss(order orderFacts) bool {
 	final := recorded.FinalReads(s.h)
-	grows := s.model.onlyAdds
-	if final == histories.Open || s.model.valuesAreLeaders || !(grows || (order.isOnlyStuck && s.model.hasRegistersAsKeys())) {
+	grows := s.model.OnlyAdds
+	if final == histories.Open || s.model.ValuesAreLeaders || !(grows || (order.IsOnlyStuck && s.model.HasRegistersAsKeys())) {
 		return false
 	}
 	// After a removal or a subtraction, a missing amount no longer shows what was lost.
@@ -167,7 +167,7 @@ func (s subject) finalReadsRuleOutLoss(order orderFacts) bool {
 
 // describeApparentLoss counts the writes that a node went on without or took back, and describes the first entry.
 func (s subject) describeApparentLoss(e *missed.Entry, writes int) string {
-	if s.model.valueKind() == written.Counters {
+	if s.model.ValueKind() == written.Counters {
 		return s.describeLackedWrite(e)
 	}
 	h := s.h
@@ -175,7 +175,7 @@ func (s subject) describeApparentLoss(e *missed.Entry, writes int) string {
 	if writes == 1 {
 		count = "1 acknowledged write appears"
 	}
-	if e.Had == nil || !s.model.hasRegistersAsKeys() {
+	if e.Had == nil || !s.model.HasRegistersAsKeys() {
 		write := e.Write()
 		return fmt.Sprintf("%s to be lost. At %s, %s acknowledged the first. At %s, %s lacked it, and never returned it", count,
 			words.Moment(write.Return, write.Completed), words.Node(h.Nodes[write.Node]), words.Moment(e.Read.Call, e.Read.Invoked), words.Node(h.Nodes[e.Read.Node]))
@@ -195,7 +195,7 @@ func (s subject) describeLackedWrite(e *missed.Entry) string {
 	if e.Key >= 0 && !s.h.Keys[e.Key].IsNil() {
 		reader = "a read of " + s.h.KeyLabel(s.h.Keys[e.Key]) + words.Prefixed(" at ", s.h.Nodes[e.Read.Node])
 	}
-	if s.model.valueKind() == written.Counters {
+	if s.model.ValueKind() == written.Counters {
 		return fmt.Sprintf("an acknowledged addition may be lost: at %s, %s still returned too small a sum, and no later read shows that the addition was kept", readAt, reader)
 	}
 	return fmt.Sprintf("a write that was acknowledged at %s may be lost: at %s, %s still lacked it, and no later read shows that it was kept",

@@ -24,7 +24,7 @@ func newHolding(h *histories.History, log *histories.Log) *holding {
 	for i := range log.Writes {
 		w := &log.Writes[i]
 		if key, ours := keys[w.Key]; ours {
-			x.held[keyedDatum{key, h.Data.Pack(w.Value)}] = true
+			x.held[keyedDatum{Key: key, Value: h.Data.Pack(w.Value)}] = true
 		}
 	}
 	return x
@@ -34,11 +34,11 @@ func newHolding(h *histories.History, log *histories.Log) *holding {
 func (x *holding) holds(op *histories.Operation) (writes, held bool) {
 	switch op.F {
 	case histories.Write, histories.CAS:
-		return true, x.held[keyedDatum{op.Key, model.Written(op)}]
+		return true, x.held[keyedDatum{Key: op.Key, Value: model.Written(op)}]
 	case histories.Txn:
 		for n, to := stepsOf(x.h, op); n < to; n++ {
 			if s := x.h.Data.Step(n); s.Changes() {
-				writes, held = true, held || x.held[keyedDatum{int32(len(x.h.Keys)) + s.Key, s.Value}]
+				writes, held = true, held || x.held[keyedDatum{Key: int32(len(x.h.Keys)) + s.Key, Value: s.Value}]
 			}
 		}
 	}
@@ -49,7 +49,7 @@ func (x *holding) holds(op *histories.Operation) (writes, held bool) {
 // Unlike a value of a register, it cannot have been replaced before the commit.
 func (x *holding) lacks(op *histories.Operation) bool {
 	for n, to := stepsOf(x.h, op); n < to; n++ {
-		if s := x.h.Data.Step(n); s.Kind == histories.StepAppend && !x.held[keyedDatum{int32(len(x.h.Keys)) + s.Key, s.Value}] {
+		if s := x.h.Data.Step(n); s.Kind == histories.StepAppend && !x.held[keyedDatum{Key: int32(len(x.h.Keys)) + s.Key, Value: s.Value}] {
 			return true
 		}
 	}
@@ -76,9 +76,9 @@ func findLost(h *histories.History, log *histories.Log) (lost []int32, acknowled
 	return lost, acknowledged
 }
 
-// lose removes lost writes from what the log resolved. Those that are not transactions
+// Lose removes lost writes from what the log resolved. Those that are not transactions
 // were already reported.
-func (r *resolution) lose(writes []int32) {
+func (r *resolution) Lose(writes []int32) {
 	r.History = without(r.History, writes)
 	for _, i := range writes {
 		if op := &r.History.Operations[i]; op.F == histories.Txn {

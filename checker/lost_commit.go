@@ -28,12 +28,12 @@ import (
 //	read x 1 at n2
 //
 // If n2 had returned 2, the write would not be lost, and n1 would only be stuck.
-func (c *check) addLostCommits(x *explainer, v *findings) {
-	finalReads := lastReads(c.h) // by key, for the keys that every node returned
+func addLostCommits(c *check, x *explainer, v *findings) {
+	finalReads := lastReads(c.History) // by key, for the keys that every node returned
 	type readOfKey struct{ key, read int32 }
 	// missedWriter has, for each stale final read, the transaction whose write it missed.
 	missedWriter := map[readOfKey]int32{}
-	for _, s := range c.findOldFinalReads() {
+	for _, s := range findOldFinalReads(c) {
 		// Behind is 0 if two final reads merely differ, and it is not known which of them is stale.
 		if s.Behind > 0 {
 			missedWriter[readOfKey{s.Key, s.Op}] = s.writer
@@ -53,7 +53,7 @@ func (c *check) addLostCommits(x *explainer, v *findings) {
 		read := slices.MaxFunc(finalReads[key], func(a, b int32) int {
 			return cmp.Compare(missedWriter[readOfKey{key, a}], missedWriter[readOfKey{key, b}])
 		})
-		c.addLostCommit(x, v, key, missedWriter[readOfKey{key, read}], read)
+		addLostCommit(c, x, v, key, missedWriter[readOfKey{key, read}], read)
 	}
 }
 
@@ -70,11 +70,11 @@ func (c *check) addLostCommits(x *explainer, v *findings) {
 // Other losses of appends are found elsewhere. The function LastLists turns the final reads into a
 // substitute for the system's log, and the history is checked against that log. That check covers
 // acknowledged transactions, and transactions whose appends are all gone.
-func (c *check) addLostAppends(x *explainer, v *findings) {
+func addLostAppends(c *check, x *explainer, v *findings) {
 	if v.Unknown == 0 { // no transaction has an unknown outcome
 		return
 	}
-	h := c.h
+	h := c.History
 	final := recorded.FinalReads(h)
 	finalReads := lastReads(h)
 	if len(finalReads) == 0 {
@@ -95,7 +95,7 @@ func (c *check) addLostAppends(x *explainer, v *findings) {
 			if !s.Changes() {
 				continue
 			}
-			appended := keyedDatum{s.Key, s.Value}
+			appended := keyedDatum{Key: s.Key, Value: s.Value}
 			committed = committed || readBefore[appended]
 			if finalReads[s.Key] != nil && !readAtEnd[appended] {
 				lostKey = s.Key
@@ -105,7 +105,7 @@ func (c *check) addLostAppends(x *explainer, v *findings) {
 		}
 		// A transaction whose appends are all gone is left to the check against LastLists.
 		if committed && lostKey >= 0 && someAppendMayRemain {
-			c.addLostCommit(x, v, lostKey, int32(i), finalReads[lostKey][0])
+			addLostCommit(c, x, v, lostKey, int32(i), finalReads[lostKey][0])
 		}
 	}
 }
@@ -120,16 +120,16 @@ func proofOfCommit(h *histories.History, writer int32) []int32 {
 	written := map[keyedDatum]bool{}
 	for n, to := stepsOf(h, &h.Operations[writer]); n < to; n++ {
 		if s := h.Data.Step(n); s.Changes() {
-			written[keyedDatum{s.Key, s.Value}] = true
+			written[keyedDatum{Key: s.Key, Value: s.Value}] = true
 		}
 	}
 	// shortest has, for each stored list, the length of the shortest prefix that includes an append of
 	// the transaction.
 	shortest := map[uint32]uint32{}
 	for element := range written {
-		for _, list := range h.Data.StepLists(element.key) {
+		for _, list := range h.Data.StepLists(element.Key) {
 			h.Data.EachOfList(list, func(x histories.Datum, known bool, length uint32) {
-				if known && shortest[list] == 0 && written[keyedDatum{element.key, x}] {
+				if known && shortest[list] == 0 && written[keyedDatum{Key: element.Key, Value: x}] {
 					shortest[list] = length
 				}
 			})
@@ -140,7 +140,7 @@ func proofOfCommit(h *histories.History, writer int32) []int32 {
 		for n, to, _ := h.Data.Steps(h.Operations[i].Result); n < to; n++ {
 			s := h.Data.Step(n)
 			isInList := s.Kind == histories.StepList && shortest[s.List] > 0 && s.Length >= shortest[s.List]
-			isInRegister := s.Kind == histories.StepRead && written[keyedDatum{s.Key, s.Value}]
+			isInRegister := s.Kind == histories.StepRead && written[keyedDatum{Key: s.Key, Value: s.Value}]
 			if isInList || isInRegister {
 				return []int32{writer, int32(i)}
 			}
@@ -151,17 +151,17 @@ func proofOfCommit(h *histories.History, writer int32) []int32 {
 
 // addLostCommit records that a committed transaction lost its write to a key, which violates every
 // level. write is that transaction, and read is the final read that lacks the write.
-func (c *check) addLostCommit(x *explainer, v *findings, key, write, read int32) {
+func addLostCommit(c *check, x *explainer, v *findings, key, write, read int32) {
 	for l := range v.Levels {
 		if l != level.None {
 			v.Levels[l] = level.Violated
 		}
 	}
 	if v.AnomalyCounts[level.KindLostCommit]++; v.AnomalyCounts[level.KindLostCommit] <= maxAnomalies {
-		name := c.h.KeyLabel(c.h.Data.Unpack(c.h.Data.StepKeys()[key]))
+		name := c.History.KeyLabel(c.History.Data.Unpack(c.History.Data.StepKeys()[key]))
 		v.Anomalies = append(v.Anomalies, foundAnomaly{
-			Kind: level.KindLostCommit, Key: name, Witness: x.witness(append(proofOfCommit(c.h, write), read)...),
-			Text: fmt.Sprintf("%s; this was committed, but after the system had settled every node lacked a write that it made to %s: %s", x.text(write), name, x.text(read)),
+			Kind: level.KindLostCommit, Key: name, Witness: x.Witness(append(proofOfCommit(c.History, write), read)...),
+			Text: fmt.Sprintf("%s; this was committed, but after the system had settled every node lacked a write that it made to %s: %s", x.Text(write), name, x.Text(read)),
 		})
 	}
 }

@@ -69,36 +69,36 @@ func newStoreRecord(h *histories.History) storeRecord {
 // countLostWrites is proveLosses for registers. atNextLeader has the losses that package missed has proved.
 func (s subject) countLostWrites(order orderFacts, atNextLeader map[int32]int32) (found provenLosses) {
 	// Reads prove a loss by the rules of rolled_back.go only if lag does not explain them.
-	mayShowRollback := len(atNextLeader) > 0 || (order.linearizable == level.Violated && order.orderedLag != level.Holds)
+	mayShowRollback := len(atNextLeader) > 0 || (order.Linearizable == level.Violated && order.OrderedLag != level.Holds)
 	if !mayShowRollback && len(s.h.StoreHas().Keys) == 0 {
 		return found
 	}
 	h := s.h.Fork()
-	spec := specOf(h, s.model.object, s.given)
+	spec := specOf(h, s.model.Object, s.given)
 	h, _ = withDeletesAsWrites(h, &spec)
 	store := newStoreRecord(h)
-	found.writes = slices.Clone(store.lost)
+	found.Writes = slices.Clone(store.lost)
 	acknowledged := store.acknowledged
 	storeCoversAll := store.covers != nil && store.uncovered == 0
 	if mayShowRollback && !storeCoversAll {
-		r := findRolledBack(h, s.state.indexOf(h, s.model, s.given))
+		r := findRolledBack(h, s.state.IndexOf(h, s.model, s.given))
 		maps.Insert(r.lost, maps.All(atNextLeader))
 		found.unproven = s.keepProvenRollbacks(r, store)
 		if len(r.lost) > 0 {
-			found.warnings = []string{r.describeFirstLoss(leaders.ScopesOf(h, s.model.valuesAreLeaders).NamesLeaders)}
+			found.Warnings = []string{r.describeFirstLoss(leaders.ScopesOf(h, s.model.ValuesAreLeaders).NamesLeaders)}
 		}
-		found.writes = append(found.writes, slices.Sorted(maps.Keys(r.lost))...)
+		found.Writes = append(found.Writes, slices.Sorted(maps.Keys(r.lost))...)
 		acknowledged = max(acknowledged, r.acknowledged) // a source that had no need to count leaves 0
 	}
-	slices.Sort(found.writes)
-	switch lost := len(found.writes); {
+	slices.Sort(found.Writes)
+	switch lost := len(found.Writes); {
 	case lost > 0:
-		found.count = &lossCount{Writes: lost, Acknowledged: acknowledged}
-		found.isByStore = lost == len(store.lost)
-		found.isLowerBound = lost < acknowledged && !storeCoversAll // reads cannot show every loss
-	case store.covers != nil && order.orderedLag != level.Holds && uncoveredKeysOnlyLag(h, order, store):
+		found.Count = &lossCount{Writes: lost, Acknowledged: acknowledged}
+		found.IsByStore = lost == len(store.lost)
+		found.IsLowerBound = lost < acknowledged && !storeCoversAll // reads cannot show every loss
+	case store.covers != nil && order.OrderedLag != level.Holds && uncoveredKeysOnlyLag(h, order, store):
 		// The store has confirmed its keys, and the others show nothing worse than lag.
-		found.count = &lossCount{Acknowledged: acknowledged}
+		found.Count = &lossCount{Acknowledged: acknowledged}
 	}
 	return found
 }
@@ -121,7 +121,7 @@ func (s subject) keepProvenRollbacks(r *rollbackFinder, store storeRecord) (unpr
 		switch {
 		case store.covers != nil && store.covers[write.Key]:
 			delete(r.lost, i)
-		case s.model.valuesAreLeaders && isLeader && !wentToReplacedController(r.h, write, terms):
+		case s.model.ValuesAreLeaders && isLeader && !wentToReplacedController(r.h, write, terms):
 			delete(r.lost, i)
 			unproven = cmp.Or(unproven, write)
 		}
@@ -152,6 +152,6 @@ func wentToReplacedController(h *histories.History, write *histories.Operation, 
 // If the data keys merely lag, the result is still that no write was lost.
 func uncoveredKeysOnlyLag(h *histories.History, order orderFacts, store storeRecord) bool {
 	return !slices.ContainsFunc(h.Operations, func(op histories.Operation) bool {
-		return op.F == histories.Read && op.Outcome == histories.Happened && !store.covers[op.Key] && !order.pathOnlyLags[op.Path]
+		return op.F == histories.Read && op.Outcome == histories.Happened && !store.covers[op.Key] && !order.PathOnlyLags[op.Path]
 	})
 }

@@ -59,7 +59,7 @@ func TestLostWritesAreCountedByThemselves(t *testing.T) {
 			}
 			return
 		}
-		if *v.Lost != (Lost{lost, acknowledged}) {
+		if *v.Lost != (Lost{Writes: lost, Acknowledged: acknowledged}) {
 			t.Fatalf("%+v: want %d of %d", v.Lost, lost, acknowledged)
 		}
 		if lost == 0 {
@@ -128,7 +128,7 @@ func TestLostTransactions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if *v.Lost != (Lost{1, 4}) || v.Answer() != Violated || v.Verdict != ClassDivergent {
+	if *v.Lost != (Lost{Writes: 1, Acknowledged: 4}) || v.Answer() != Violated || v.Verdict != ClassDivergent {
 		t.Errorf("%+v, %s, %s", v.Lost, v.Answer(), v.Verdict)
 	}
 	if v.Paths["new"].Verdict != ClassLinearizable || v.Paths["old"].Verdict != ClassDivergent {

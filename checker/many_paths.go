@@ -30,16 +30,16 @@ func tooManyPaths(h *histories.History, paths []int16) bool {
 
 // checksPathsOnlyTogether reports whether the given paths are checked only as one history, by the
 // rule above.
-func (c *check) checksPathsOnlyTogether(paths []int16) bool {
-	if !tooManyPaths(c.h, paths) {
+func checksPathsOnlyTogether(c *check, paths []int16) bool {
+	if !tooManyPaths(c.History, paths) {
 		return false
 	}
-	promise := c.promise(c.h.Paths[paths[0]])
+	promise := c.PromiseOf(c.History.Paths[paths[0]])
 	// The user may have required a different level of all paths together.
-	if jointPromise, ok := c.options.Promises[togetherName]; ok && jointPromise != promise {
+	if jointPromise, ok := c.Options.Promises[togetherName]; ok && jointPromise != promise {
 		return false
 	}
-	return !slices.ContainsFunc(paths, func(p int16) bool { return c.promise(c.h.Paths[p]) != promise })
+	return !slices.ContainsFunc(paths, func(p int16) bool { return c.PromiseOf(c.History.Paths[p]) != promise })
 }
 
 // pathSet returns a slice, indexed like History.Paths, that is true for the given paths.

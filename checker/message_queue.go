@@ -77,11 +77,11 @@ func (q *queue) message(x histories.Datum) *queued {
 }
 
 // followQueues checks messages in queues.
-func (c *check) followQueues(v *findings) (*account, error) {
-	queues := make([]queue, len(c.h.Keys))
-	for i := range c.h.Operations {
-		op := &c.h.Operations[i]
-		q, name := &queues[op.Key], model.FunctionName(c.h, op.F)
+func followQueues(c *check, v *findings) (*account, error) {
+	queues := make([]queue, len(c.History.Keys))
+	for i := range c.History.Operations {
+		op := &c.History.Operations[i]
+		q, name := &queues[op.Key], model.FunctionName(c.History, op.F)
 		if q.messages == nil {
 			q.messages, q.drained = make(map[histories.Datum]*queued), histories.Open
 		}
@@ -93,12 +93,12 @@ func (c *check) followQueues(v *findings) (*account, error) {
 				v.Reads++
 			}
 		}
-		if err := q.add(c.h, int32(i), name); err != nil {
+		if err := q.add(c.History, int32(i), name); err != nil {
 			return nil, err
 		}
 	}
 	a := &account{counts: map[level.Kind]int{}}
-	x := &explainer{h: c.h, faults: c.faults}
+	x := &explainer{History: c.History, Faults: c.Faults}
 	for key := range queues {
 		queues[key].settle(x, a)
 	}
@@ -139,18 +139,18 @@ func (q *queue) add(h *histories.History, i int32, name string) error {
 
 // settle decides what became of each message.
 func (q *queue) settle(x *explainer, a *account) {
-	h := x.h
+	h := x.History
 	tell := func(kind level.Kind, format string, ops ...int32) {
 		if a.counts[kind]++; a.counts[kind] > maxAnomalies {
 			return
 		}
 		var texts []any
 		for _, i := range ops {
-			texts = append(texts, x.text(i))
+			texts = append(texts, x.Text(i))
 		}
 		last := &h.Operations[ops[len(ops)-1]]
 		a.anomalies = append(a.anomalies, foundAnomaly{
-			Kind: kind, Key: x.key(last.Key), Node: h.Nodes[last.Node], Text: fmt.Sprintf(format, texts...) + x.queueCause(kind, ops), Witness: x.witness(ops...),
+			Kind: kind, Key: x.Key(last.Key), Node: h.Nodes[last.Node], Text: fmt.Sprintf(format, texts...) + queueCause(x, kind, ops), Witness: x.Witness(ops...),
 		})
 	}
 	var missing []absent
@@ -204,20 +204,20 @@ func (q *queue) settle(x *explainer, a *account) {
 	overtaken(h, passed, func(late, early transit) {
 		tell(level.KindOvertaken, "%s, after %s, which had been put in later", late.took, early.took)
 		if a.counts[level.KindOvertaken] <= maxAnomalies {
-			a.anomalies[len(a.anomalies)-1].Witness = x.witness(late.put, early.put, late.took, early.took)
+			a.anomalies[len(a.anomalies)-1].Witness = x.Witness(late.put, early.put, late.took, early.took)
 		}
 	})
 }
 
 // queueCause names the faults that may have caused what became of a message. One that nobody took may
 // have vanished at any time until the end.
-func (x *explainer) queueCause(kind level.Kind, ops []int32) string {
+func queueCause(x *explainer, kind level.Kind, ops []int32) string {
 	last := slices.Max(ops)
 	if kind != level.Kind(logs.Unseen) {
-		return x.causeClause(last, ops...)
+		return x.CauseClause(last, ops...)
 	}
-	o := x.onsetOf([]int32{last, int32(len(x.h.Operations) - 1)})
-	return incident.CauseClause(o.Candidates(x.faults), &x.h.Operations[last])
+	o := x.OnsetOf([]int32{last, int32(len(x.History.Operations) - 1)})
+	return incident.CauseClause(o.Candidates(x.Faults), &x.History.Operations[last])
 }
 
 // absent is a message that was acknowledged but never taken, with the operation that

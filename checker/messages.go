@@ -32,17 +32,17 @@ type account struct {
 }
 
 // judgeMessages checks the messages that are sent to and taken from logs or queues.
-func (c *check) judgeMessages(promise level.Level) (*findings, error) {
-	follow := (*check).followQueues
-	if c.model == modelLog {
-		follow = (*check).followLogs
+func judgeMessages(c *check, promise level.Level) (*findings, error) {
+	follow := followQueues
+	if c.Model == modelLog {
+		follow = followLogs
 	}
 	v := newFindings(promise, linear.EngineFast)
 	found, err := follow(c, v)
 	if err != nil {
 		return nil, err
 	}
-	if sends := slices.ContainsFunc(c.h.Operations, func(op histories.Operation) bool { return c.sends(op) }); !sends || v.Reads == 0 || found.sent+found.polled == 0 {
+	if sends := slices.ContainsFunc(c.History.Operations, func(op histories.Operation) bool { return sendsMessages(c, op) }); !sends || v.Reads == 0 || found.sent+found.polled == 0 {
 		return nil, fmt.Errorf("%w: %d messages were acknowledged and %d delivered, so there is nothing to compare", errNothingChecked, found.sent, found.polled)
 	}
 	v.Anomalies, v.AnomalyCounts = append([]foundAnomaly{}, found.anomalies...), found.counts
@@ -50,7 +50,7 @@ func (c *check) judgeMessages(promise level.Level) (*findings, error) {
 	if found.polled == 0 && !slices.ContainsFunc(v.Anomalies, func(a foundAnomaly) bool { return a.Kind.Breaks(level.ExactlyOnce) }) {
 		return nil, fmt.Errorf("%w: no message was delivered, so there is nothing to compare; have consumers read up to the end", errNothingChecked)
 	}
-	v.Anomalies = slices.DeleteFunc(v.Anomalies, func(a foundAnomaly) bool { return c.allows(a.Kind) })
+	v.Anomalies = slices.DeleteFunc(v.Anomalies, func(a foundAnomaly) bool { return c.Allows(a.Kind) })
 	open := ""
 	switch unseen := found.counts[level.Kind(logs.Unseen)]; {
 	case found.polled == 0:
@@ -74,23 +74,23 @@ func (c *check) judgeMessages(promise level.Level) (*findings, error) {
 			v.Levels[l] = level.Holds
 		}
 	}
-	v.MayHide = open != "" && v.breaksAnyLevel()
+	v.MayHide = open != "" && v.BreaksAnyLevel()
 	v.WhyUndecided = open
 	v.Summary = "nothing is wrong with any of " + english.Count(found.sent, "acknowledged message")
 	return v, nil
 }
 
-// sends reports whether an operation sends messages, or tried to.
-func (c *check) sends(op histories.Operation) bool {
-	return op.F == histories.Send || op.F == histories.Batch || model.FunctionName(c.h, op.F) == "enqueue" || op.F == histories.Txn && !recorded.OnlyReads(c.h, &op)
+// sendsMessages reports whether an operation sends messages, or tried to.
+func sendsMessages(c *check, op histories.Operation) bool {
+	return op.F == histories.Send || op.F == histories.Batch || model.FunctionName(c.History, op.F) == "enqueue" || op.F == histories.Txn && !recorded.OnlyReads(c.History, &op)
 }
 
 // followLogs checks messages in logs.
-func (c *check) followLogs(v *findings) (*account, error) {
-	if err := c.countMessages(v); err != nil {
+func followLogs(c *check, v *findings) (*account, error) {
+	if err := countMessages(c, v); err != nil {
 		return nil, err
 	}
-	found, err := logs.Check(c.h)
+	found, err := logs.Check(c.History)
 	if err != nil {
 		return nil, err
 	}
@@ -98,7 +98,7 @@ func (c *check) followLogs(v *findings) (*account, error) {
 	for kind, n := range found.Counts {
 		a.counts[level.Kind(kind)] = n
 	}
-	x := &messenger{explainer{h: c.h, faults: c.faults}}
+	x := &messenger{explainer{History: c.History, Faults: c.Faults}}
 	for i := range found.Anomalies {
 		a.anomalies = append(a.anomalies, x.anomaly(&found.Anomalies[i]))
 	}
@@ -106,14 +106,14 @@ func (c *check) followLogs(v *findings) (*account, error) {
 }
 
 // countMessages fills in how much was checked.
-func (c *check) countMessages(v *findings) error {
-	for i := range c.h.Operations {
-		op := &c.h.Operations[i]
+func countMessages(c *check, v *findings) error {
+	for i := range c.History.Operations {
+		op := &c.History.Operations[i]
 		x := cmp.Or(op.Result, op.Argument)
-		if _, _, ok := c.h.Data.Steps(x); !ok {
+		if _, _, ok := c.History.Data.Steps(x); !ok {
 			if op.F.HasSteps() && x != model.NilDatum {
 				return fmt.Errorf("event %d: expected a list of steps [:send log [offset message]] and [:poll {log [[offset message] …]}], found %s",
-					op.Invoked, c.h.Label(c.h.Data.Unpack(x)))
+					op.Invoked, c.History.Label(c.History.Data.Unpack(x)))
 			}
 			continue
 		}
@@ -137,9 +137,9 @@ func (x *messenger) anomaly(found *logs.Anomaly) foundAnomaly {
 	m := found.Messages
 	all := slices.Concat(m, found.Support)
 	a := foundAnomaly{Kind: level.Kind(found.Kind), Witness: x.rows(all)}
-	log := x.h.Data.StepKeys()[x.h.Data.Step(m[0].Step).Key]
-	a.Key = x.h.KeyLabel(x.h.Data.Unpack(log))
-	a.Node = x.h.Nodes[x.h.Operations[m[len(m)-1].Op].Node]
+	log := x.History.Data.StepKeys()[x.History.Data.Step(m[0].Step).Key]
+	a.Key = x.History.KeyLabel(x.History.Data.Unpack(log))
+	a.Node = x.History.Nodes[x.History.Operations[m[len(m)-1].Op].Node]
 	first := x.sight(m[0])
 	second := ""
 	if len(m) > 1 {
@@ -191,14 +191,14 @@ func (x *messenger) anomaly(found *logs.Anomaly) foundAnomaly {
 
 // wasPolledBefore reports whether the client of a poll had got that message already.
 func (x *messenger) wasPolledBefore(m logs.Message) bool {
-	polled := x.h.Data.Step(m.Step)
+	polled := x.History.Data.Step(m.Step)
 	for i := m.Op; i >= 0; i-- {
-		op := &x.h.Operations[i]
-		if op.Process != x.h.Operations[m.Op].Process {
+		op := &x.History.Operations[i]
+		if op.Process != x.History.Operations[m.Op].Process {
 			continue
 		}
-		for n, to := stepsOf(x.h, op); n < to && (i < m.Op || n < m.Step); n++ {
-			if s := x.h.Data.Step(n); s.Kind == histories.StepPoll && s.Key == polled.Key && s.Value == polled.Value {
+		for n, to := stepsOf(x.History, op); n < to && (i < m.Op || n < m.Step); n++ {
+			if s := x.History.Data.Step(n); s.Kind == histories.StepPoll && s.Key == polled.Key && s.Value == polled.Value {
 				return true
 			}
 		}
@@ -210,7 +210,7 @@ func (x *messenger) wasPolledBefore(m logs.Message) bool {
 func (x *messenger) placeOfSecond(messages []logs.Message) string {
 	offsets := map[int64]bool{}
 	for _, m := range messages {
-		if offset, told := x.h.Data.StepVersion(m.Step).Get(); told {
+		if offset, told := x.History.Data.StepVersion(m.Step).Get(); told {
 			offsets[offset] = true
 		}
 	}
@@ -224,12 +224,12 @@ func (x *messenger) placeOfSecond(messages []logs.Message) string {
 func (x *messenger) pollLinks(polls, sends []logs.Message) (links []foundLink) {
 	rows := inOrderOfRows(slices.Concat(polls, sends))
 	for n, poll := range slices.Backward(polls) {
-		step := x.h.Data.Step(poll.Step)
-		log := x.h.Data.Unpack(x.h.Data.StepKeys()[step.Key])
+		step := x.History.Data.Step(poll.Step)
+		log := x.History.Data.Unpack(x.History.Data.StepKeys()[step.Key])
 		links = append(links, foundLink{
 			From: slices.Index(rows, sends[n]), To: slices.Index(rows, poll), Key: log, Label: "was polled by",
 			Text: fmt.Sprintf("the transaction of event %d sent %s to log %s, which that of event %d polled",
-				x.h.Operations[sends[n].Op].Invoked, x.h.Label(x.h.Data.Unpack(step.Value)), x.h.KeyLabel(log), x.h.Operations[poll.Op].Invoked),
+				x.History.Operations[sends[n].Op].Invoked, x.History.Label(x.History.Data.Unpack(step.Value)), x.History.KeyLabel(log), x.History.Operations[poll.Op].Invoked),
 		})
 	}
 	return links
@@ -238,29 +238,29 @@ func (x *messenger) pollLinks(polls, sends []logs.Message) (links []foundLink) {
 // meanwhile reports who led a log between the times when two of its messages were sent or
 // polled, and which faults may be the cause, if the history records it.
 func (x *messenger) meanwhile(a, b logs.Message) string {
-	from, to := x.h.Operations[a.Op].Invoked, x.h.Operations[b.Op].Invoked
+	from, to := x.History.Operations[a.Op].Invoked, x.History.Operations[b.Op].Invoked
 	if from > to {
 		from, to = to, from
 	}
 	text := ""
 	var leaders []string
-	log := x.h.Data.Unpack(x.h.Data.StepKeys()[x.h.Data.Step(a.Step).Key])
-	for _, t := range x.h.Terms() {
+	log := x.History.Data.Unpack(x.History.Data.StepKeys()[x.History.Data.Step(a.Step).Key])
+	for _, t := range x.History.Terms() {
 		switch at := t.Began.Position; {
 		case t.Key.IsNil() || histories.LogKey(t.Key) != log || at > to:
 		case at < from:
-			text = fmt.Sprintf("; %s led log %s", t.Node, x.h.KeyLabel(log))
+			text = fmt.Sprintf("; %s led log %s", t.Node, x.History.KeyLabel(log))
 			leaders = []string{t.Node}
 		default:
 			leaders = append(leaders, t.Node)
 			text += fmt.Sprintf(", %s from %s on", t.Node, words.Seconds(t.Began.Latest))
 		}
 	}
-	o := x.onsetOf([]int32{a.Op, b.Op})
+	o := x.OnsetOf([]int32{a.Op, b.Op})
 	if len(leaders) > 0 {
 		o.Sources = leaders
 	}
-	switch candidates := o.Candidates(x.faults); len(candidates) {
+	switch candidates := o.Candidates(x.Faults); len(candidates) {
 	case 0:
 		return text
 	case 1:
@@ -272,14 +272,14 @@ func (x *messenger) meanwhile(a, b logs.Message) string {
 
 // client describes who did an operation.
 func (x *messenger) client(op int32) string {
-	return fmt.Sprintf("client %d", x.h.Operations[op].Process)
+	return fmt.Sprintf("client %d", x.History.Operations[op].Process)
 }
 
 // what describes a message by its value and its offset.
 func (x *messenger) what(m logs.Message) string {
-	step := x.h.Data.Step(m.Step)
-	text := x.h.Label(x.h.Data.Unpack(step.Value))
-	if offset, told := x.h.Data.StepVersion(m.Step).Get(); told {
+	step := x.History.Data.Step(m.Step)
+	text := x.History.Label(x.History.Data.Unpack(step.Value))
+	if offset, told := x.History.Data.StepVersion(m.Step).Get(); told {
 		text += fmt.Sprintf(" at offset %d", offset)
 	}
 	return text
@@ -288,31 +288,31 @@ func (x *messenger) what(m logs.Message) string {
 // sight describes what one operation knew of a message: "client 4 sent 57 to log 3
 // through b1, acknowledged at 11.520 s at offset 17".
 func (x *messenger) sight(m logs.Message) string {
-	op, step := &x.h.Operations[m.Op], x.h.Data.Step(m.Step)
+	op, step := &x.History.Operations[m.Op], x.History.Data.Step(m.Step)
 	through := ""
 	if op.Node > 0 {
-		through = " through " + x.h.Nodes[op.Node]
+		through = " through " + x.History.Nodes[op.Node]
 	}
-	log := x.h.KeyLabel(x.h.Data.Unpack(x.h.Data.StepKeys()[step.Key]))
+	log := x.History.KeyLabel(x.History.Data.Unpack(x.History.Data.StepKeys()[step.Key]))
 	if step.Kind == histories.StepPoll {
 		text := fmt.Sprintf("%s polled %s of log %s%s", x.client(m.Op), x.what(m), log, through)
 		if op.Outcome == histories.Unknown {
-			return text + x.at(" after ", op.Call, op.Invoked)
+			return text + x.At(" after ", op.Call, op.Invoked)
 		}
-		return text + x.at(" at ", op.Return, op.Completed)
+		return text + x.At(" at ", op.Return, op.Completed)
 	}
-	text := fmt.Sprintf("%s sent %s to log %s%s", x.client(m.Op), x.h.Label(x.h.Data.Unpack(step.Value)), log, through)
+	text := fmt.Sprintf("%s sent %s to log %s%s", x.client(m.Op), x.History.Label(x.History.Data.Unpack(step.Value)), log, through)
 	if op.Outcome == histories.Failed {
 		return text + ", which failed"
 	}
-	offset, told := x.h.Data.StepVersion(m.Step).Get()
+	offset, told := x.History.Data.StepVersion(m.Step).Get()
 	switch {
 	case op.Outcome == histories.Happened:
-		text += ", acknowledged" + x.at(" at ", op.Return, op.Completed)
+		text += ", acknowledged" + x.At(" at ", op.Return, op.Completed)
 	case op.F == histories.Batch && told:
-		text += ", acknowledged" + x.at(" after ", op.Call, op.Invoked)
+		text += ", acknowledged" + x.At(" after ", op.Call, op.Invoked)
 	default:
-		text += ", outcome unknown" + x.at(" since ", op.Call, op.Invoked)
+		text += ", outcome unknown" + x.At(" since ", op.Call, op.Invoked)
 	}
 	if told {
 		text += fmt.Sprintf(" at offset %d", offset)
@@ -332,14 +332,14 @@ func inOrderOfRows(messages []logs.Message) []logs.Message {
 func (x *messenger) rows(messages []logs.Message) []foundWitness {
 	var rows []foundWitness
 	for _, m := range inOrderOfRows(messages) {
-		step := x.h.Data.Step(m.Step)
-		w := x.frame(&x.h.Operations[m.Op])
-		w.F, w.Value, w.Text = "send", x.h.Data.Unpack(step.Value), x.sight(m)
+		step := x.History.Data.Step(m.Step)
+		w := x.Frame(&x.History.Operations[m.Op])
+		w.F, w.Value, w.Text = "send", x.History.Data.Unpack(step.Value), x.sight(m)
 		if step.Kind == histories.StepPoll {
 			w.F = "poll"
 		}
-		w.Key = x.h.KeyLabel(x.h.Data.Unpack(x.h.Data.StepKeys()[step.Key]))
-		if offset, told := x.h.Data.StepVersion(m.Step).Get(); told {
+		w.Key = x.History.KeyLabel(x.History.Data.Unpack(x.History.Data.StepKeys()[step.Key]))
+		if offset, told := x.History.Data.StepVersion(m.Step).Get(); told {
 			w.Version = &offset
 		}
 		rows = append(rows, w)

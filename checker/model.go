@@ -94,14 +94,14 @@ func ParseModel(name string) (Model, error) {
 	return Model{}, fmt.Errorf("unknown model %q; %s", name, suggest.Listed(name, known, modelsCommand))
 }
 
-func (m Model) String() string { return m.described().name }
+func (m Model) String() string { return m.described().Name }
 
 // Subject returns what the model is about, which determines its levels.
-func (m Model) Subject() Subject { return Subject(m.described().subject) }
+func (m Model) Subject() Subject { return Subject(m.described().Subject) }
 
 // IsRegister reports whether each key holds one written value, so that reads can be stale by a
 // number of versions.
-func (m Model) IsRegister() bool { return m.described().object.Register }
+func (m Model) IsRegister() bool { return m.described().Object.Register }
 
 // described returns the descriptor. The zero Model may turn out to be any object.
 func (m Model) described() *descriptor { return cmp.Or(m.d, unspecifiedModel) }
@@ -109,7 +109,7 @@ func (m Model) described() *descriptor { return cmp.Or(m.d, unspecifiedModel) }
 // Ask returns an error if histories of the model cannot be checked against a level, which
 // may be about something else. KeyValue has the levels of a register, of which Check refuses
 // those that are only checked on request if the history has appends.
-func (m Model) Ask(l Level) error { return m.described().validateLevel(level.Level(l)) }
+func (m Model) Ask(l Level) error { return m.described().ValidateLevel(level.Level(l)) }
 
 // Definition defines an object: what its operations do when they come one at a time. S is
 // its state; two states are the same if they are ==.

@@ -26,30 +26,30 @@ var (
 	modelCASRegister       = objectModel(model.CASRegister, registerDefaults)
 	modelVersionedRegister = objectModel(model.VersionedRegister, registerDefaults)
 	modelLeadership        = objectModel(model.Register, descriptor{
-		name:              "leadership",
-		valuesAreLeaders:  true,
+		Name:              "leadership",
+		ValuesAreLeaders:  true,
 		hasCausalLevels:   true,
-		newFinalReadCheck: checkFinalRegister,
+		NewFinalReadCheck: checkFinalRegister,
 	})
-	modelMutex   = objectModel(model.Mutex, descriptor{errIfAmbiguous: errIfTokensFall})
+	modelMutex   = objectModel(model.Mutex, descriptor{ErrIfAmbiguous: errIfTokensFall})
 	modelCounter = objectModel(model.Counter, descriptor{
-		values:            written.Counters,
-		onlyAdds:          true,
-		newFinalReadCheck: checkFinalCounter,
-		withSums:          objectModel(model.CounterWithSums, descriptor{values: written.Counters, newFinalReadCheck: checkFinalCounter}),
+		Values:            written.Counters,
+		OnlyAdds:          true,
+		NewFinalReadCheck: checkFinalCounter,
+		withSums:          objectModel(model.CounterWithSums, descriptor{Values: written.Counters, NewFinalReadCheck: checkFinalCounter}),
 	})
 	modelSet = objectModel(model.Set, descriptor{
-		values:            written.Sets,
-		onlyAdds:          true,
-		collectsElements:  true,
-		newFinalReadCheck: checkFinalSet,
+		Values:            written.Sets,
+		OnlyAdds:          true,
+		CollectsElements:  true,
+		NewFinalReadCheck: checkFinalSet,
 	})
-	modelQueue          = objectModel(model.Queue, descriptor{unordered: objectModel(model.UnorderedQueue, descriptor{})})
+	modelQueue          = objectModel(model.Queue, descriptor{Unordered: objectModel(model.UnorderedQueue, descriptor{})})
 	modelUnorderedQueue = objectModel(model.UnorderedQueue, descriptor{})
 	modelPriorityQueue  = objectModel(model.PriorityQueue, descriptor{})
 	modelStack          = objectModel(model.Stack, descriptor{})
-	modelKeyValue       = objectModel(model.KeyValue, descriptor{values: written.Registers, hasStaleValues: true, mayBeZero: true, withoutAppends: objectModel(model.KeyValueRegister, registerDefaults)})
-	modelRegisters      = objectModel(model.Registers, descriptor{values: written.Registers, firstState: guessInitialMapOfRegisters, hasCausalLevels: true})
+	modelKeyValue       = objectModel(model.KeyValue, descriptor{Values: written.Registers, HasStaleValues: true, MayBeZero: true, WithoutAppends: objectModel(model.KeyValueRegister, registerDefaults)})
+	modelRegisters      = objectModel(model.Registers, descriptor{Values: written.Registers, FirstState: guessInitialMapOfRegisters, hasCausalLevels: true})
 	modelFencedLock     = objectModel(model.FencedLock, descriptor{})
 	modelAckQueue       = objectModel(model.AckQueue, descriptor{})
 	modelBank           = objectModel(model.Bank, descriptor{})
@@ -72,40 +72,40 @@ var models = []*descriptor{
 }
 
 // unspecifiedModel stands for a model that has not been chosen yet. It may turn out to be any object.
-var unspecifiedModel = &descriptor{object: &model.Model{}, subject: level.OfObjects, hasCausalLevels: true, newFinalReadCheck: checkFinalRegister}
+var unspecifiedModel = &descriptor{Object: &model.Model{}, Subject: level.OfObjects, hasCausalLevels: true, NewFinalReadCheck: checkFinalRegister}
 
 // userDefinedModel returns the descriptor of an object that a user has defined.
 func userDefinedModel(object *model.Model) *descriptor {
-	return objectModel(object, descriptor{isUserDefined: true})
+	return objectModel(object, descriptor{IsUserDefined: true})
 }
 
 // registerDefaults has the fields that the register models share.
-var registerDefaults = descriptor{mayBeZero: true, hasCausalLevels: true, newFinalReadCheck: checkFinalRegister}
+var registerDefaults = descriptor{MayBeZero: true, hasCausalLevels: true, NewFinalReadCheck: checkFinalRegister}
 
 // withElements marks a model in which each change adds an element.
 func withElements(d *descriptor) *descriptor {
-	d.collectsElements = true
+	d.CollectsElements = true
 	return d
 }
 
 // withOffsets marks a model whose polls return single messages of a log. To relate polls to sends,
 // each message is treated like a value that was written to a register.
 func withOffsets(d *descriptor) *descriptor {
-	d.values = written.Registers
+	d.Values = written.Registers
 	return d
 }
 
 // withVersions marks a model whose transactions may be ordered by their versions.
 func withVersions(d *descriptor) *descriptor {
-	d.ordersByVersion = true
+	d.OrdersByVersion = true
 	return d
 }
 
 // objectModel completes the descriptor of a model in which every key is a separate object.
 func objectModel(object *model.Model, d descriptor) *descriptor {
-	d.name = cmp.Or(d.name, object.Name)
-	d.subject = level.OfObjects
-	d.object = object
+	d.Name = cmp.Or(d.Name, object.Name)
+	d.Subject = level.OfObjects
+	d.Object = object
 	return &d
 }
 
@@ -113,8 +113,8 @@ func objectModel(object *model.Model, d descriptor) *descriptor {
 // lists the functions that its histories may have. For fallback, which may be nil, see descriptor.
 func wholeHistoryModel(name string, subject level.Subject, fallback *descriptor, allowed ...functions.Function) *descriptor {
 	return &descriptor{
-		name: name, subject: subject, object: &model.Model{Name: name},
-		functions: functions.Names(allowed...), fallback: fallback,
+		Name: name, Subject: subject, Object: &model.Model{Name: name},
+		Functions: functions.Names(allowed...), Fallback: fallback,
 	}
 }
 
@@ -148,7 +148,7 @@ func errIfTokensFall(h *histories.History) error {
 	return model.Malformed(h, firstNotIncreasing, "returned a number that is not above the one before; set --model fenced-lock if these are tokens, or else --model mutex")
 }
 
-// guessInitialMapOfRegisters is descriptor.firstState for the model Registers, which treats all
+// guessInitialMapOfRegisters is descriptor.FirstState for the model Registers, which treats all
 // keys as one object whose state is a map. The guessed map has each key whose first use in a
 // transaction is a read of a value other than nil, with that value.
 func guessInitialMapOfRegisters(h *histories.History) histories.Value {

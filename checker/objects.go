@@ -32,10 +32,10 @@ func (j *judgement) judgeObject(ctx context.Context) {
 		}
 	}
 	if j.linear.Answer == linear.Violated {
-		j.reason = fmt.Sprintf(noOrderInRealTime+"; whether reads of the %s were only old is not decided", j.spec.Model)
+		j.reason = fmt.Sprintf(noOrderInRealTime+"; whether reads of the %s were only old is not decided", j.Spec.Model)
 		j.judgeOrderedLag(ctx)
 	}
-	if j.model.hasStaleValues {
+	if j.Model.HasStaleValues {
 		j.measureStalenessByValue(ctx)
 	}
 	if checkInvariant := j.invariant(); checkInvariant != nil {
@@ -46,7 +46,7 @@ func (j *judgement) judgeObject(ctx context.Context) {
 
 // invariant returns the check of what must be true of every state of the model, however old, or nil.
 func (j *judgement) invariant() func(context.Context) {
-	switch j.model.object {
+	switch j.Model.Object {
 	case model.Set:
 		return j.followSetElements
 	case model.Bank:
@@ -57,14 +57,14 @@ func (j *judgement) invariant() func(context.Context) {
 
 // judgeOrderedLag decides whether lag explains a history that is not linearizable.
 func (j *judgement) judgeOrderedLag(ctx context.Context) {
-	if !j.hasReads() {
+	if !j.HasReads() {
 		// Lag only allows reads to be old. So a model without reads, such as a queue, violates ordered
 		// lag as soon as it violates linearizability.
 		//
 		// The exception is a model with the flag HiddenReads. Some of its operations are listed as
 		// changes, but may only read, and so may be old. For such a model, ordered lag is violated if an
 		// operation saw a state that never existed, and is otherwise not decided here.
-		if !j.spec.Model.HiddenReads || j.recordInventedReads() {
+		if !j.Spec.Model.HiddenReads || j.recordInventedReads() {
 			j.answers[level.OrderedLag] = level.Violated
 		}
 		return
@@ -113,7 +113,7 @@ type objectFlaw struct {
 func (j *judgement) addFlaw(kind level.Kind, why string, ops ...int32) {
 	j.flaws = append(j.flaws, objectFlaw{kind, why, ops})
 	for _, l := range level.ObjectLevels {
-		if j.answers[l] != level.Violated && !j.allows(kind) && kind.Breaks(l) {
+		if j.answers[l] != level.Violated && !j.Allows(kind) && kind.Breaks(l) {
 			j.answers[l] = level.Violated
 		}
 	}
@@ -122,14 +122,14 @@ func (j *judgement) addFlaw(kind level.Kind, why string, ops ...int32) {
 // explainObjects counts the recorded flaws in v, and describes the first few of each kind as
 // anomalies.
 func (j *judgement) explainObjects(v *findings) {
-	x := &explainer{h: j.h, faults: j.faults, gone: j.state.lostInvocations}
+	x := &explainer{History: j.History, Faults: j.Faults, LostInvocations: j.State.LostInvocations}
 	for _, f := range j.flaws {
 		if v.AnomalyCounts[f.kind]++; v.AnomalyCounts[f.kind] <= maxAnomalies {
 			i := f.ops[len(f.ops)-1]
-			op := &j.h.Operations[i]
+			op := &j.History.Operations[i]
 			shown, omittedNote := shortenProof(f.ops, i)
 			v.Anomalies = append(v.Anomalies, foundAnomaly{
-				Kind: f.kind, Key: x.key(op.Key), Node: j.h.Nodes[op.Node], Text: f.why + ": " + x.text(i) + x.causeClause(i, shown...) + omittedNote, Witness: x.witness(shown...),
+				Kind: f.kind, Key: x.Key(op.Key), Node: j.History.Nodes[op.Node], Text: f.why + ": " + x.Text(i) + x.CauseClause(i, shown...) + omittedNote, Witness: x.Witness(shown...),
 			})
 		}
 	}
@@ -143,17 +143,17 @@ func (j *judgement) explainObjects(v *findings) {
 // late, and ordered lag is violated.
 func (j *judgement) followSetElements(context.Context) {
 	// s lists the reads that repeat an element, and the elements that appear to be lost.
-	s := accountSet(j.view, &j.spec)
+	s := accountSet(j.view, &j.Spec)
 	j.set = &s
 	for _, read := range s.repeating {
 		j.addFlaw(level.Kind(isolation.DuplicateElements), "a read of a set returned an element twice", read)
 	}
 	// A missing element is either lost or held back by a stuck node. The user may accept both.
-	if len(s.lost) == 0 || (j.allows(level.KindStuck) && j.allows(level.KindLost)) {
+	if len(s.lost) == 0 || (j.Allows(level.KindStuck) && j.Allows(level.KindLost)) {
 		return
 	}
-	final := recorded.FinalReads(j.h)
-	if slices.ContainsFunc(s.lost, func(e element) bool { return j.h.Operations[e.lastAbsent].Invoked > final }) {
+	final := recorded.FinalReads(j.History)
+	if slices.ContainsFunc(s.lost, func(e element) bool { return j.History.Operations[e.lastAbsent].Invoked > final }) {
 		j.answers[level.OrderedLag] = level.Violated
 	}
 	for l, a := range j.answers {
@@ -173,14 +173,14 @@ func (j *judgement) findImpossibleBalances(ctx context.Context) {
 	for key, ops := range j.view.Keys {
 		// The total must stay as in the initial balances. If none are given, the first read sets the
 		// total. proof then has that read, so that an anomaly shows both totals.
-		first, hasFirst := model.Balances(j.h.Data.Unpack(j.spec.Start(int32(key))))
+		first, hasFirst := model.Balances(j.History.Data.Unpack(j.Spec.Start(int32(key))))
 		var proof []int32
 		for _, i := range ops {
-			op := &j.h.Operations[i]
+			op := &j.History.Operations[i]
 			if op.F != histories.Read || op.Outcome != histories.Happened {
 				continue
 			}
-			switch all, _ := model.Balances(j.h.Data.Unpack(op.Result)); {
+			switch all, _ := model.Balances(j.History.Data.Unpack(op.Result)); {
 			case model.Overdrawn(all):
 				j.addFlaw(level.KindPhantom, "a balance is negative", i)
 			case !hasFirst:

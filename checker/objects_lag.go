@@ -55,8 +55,8 @@ func (j *judgement) lagOfObjects(ctx context.Context, final int32) level.Answer 
 
 // searchCommonOrder searches for one order of the changes to all keys.
 func (j *judgement) searchCommonOrder(ctx context.Context, final int32) level.Answer {
-	limits := j.searchOptions()
-	found := order.FindCommonOrder(j.view, &j.spec, final, func(memory int64) bool { return limits.Exceeded(ctx, memory) != "" })
+	limits := j.SearchOptions()
+	found := order.FindCommonOrder(j.view, &j.Spec, final, func(memory int64) bool { return limits.Exceeded(ctx, memory) != "" })
 	j.reason = cmp.Or(found.Bug, j.reason) // Bug describes an internal error of the search
 	if found.Answer != linear.Violated {
 		return level.Answer(found.Answer)
@@ -72,7 +72,7 @@ func (j *judgement) searchCommonOrder(ctx context.Context, final int32) level.An
 	}
 	// The read is repeated at the end, since an anomaly is about its last operation.
 	// The verdict will append a description of that operation to the text.
-	j.addFlaw(kind, why+", up to", append(found.Proof, found.LastRead(j.h))...)
+	j.addFlaw(kind, why+", up to", append(found.Proof, found.LastRead(j.History))...)
 	return level.Violated
 }
 
@@ -86,13 +86,13 @@ func (j *judgement) searchLag(ctx context.Context, key, final int32) level.Answe
 		return level.Undecided
 	}
 	// Compile turns the operations into calls, which are the form that a search needs.
-	program, err := model.Compile(j.h, j.view.Keys[key], &j.spec, key)
+	program, err := model.Compile(j.History, j.view.Keys[key], &j.Spec, key)
 	if err != nil {
 		return level.Undecided
 	}
-	limits := j.searchOptions()
+	limits := j.SearchOptions()
 	newSearch := func(calls []model.Call) *order.Search {
-		s := order.NewSearch(program.Machine, calls, func(c *model.Call) order.Observer { return order.ObserverOf(j.h, &j.h.Operations[c.Op]) })
+		s := order.NewSearch(program.Machine, calls, func(c *model.Call) order.Observer { return order.ObserverOf(j.History, &j.History.Operations[c.Op]) })
 		s.Full = func(memory int64) bool { return limits.Exceeded(ctx, memory) != "" }
 		return s
 	}
@@ -184,11 +184,11 @@ func (j *judgement) reportNoOrder(key int32, reads []int32) {
 	}
 	// The witness also lists the changes that some of these reads may have seen.
 	var changes []int32
-	actions := j.spec.Actions(j.h)
+	actions := j.Spec.Actions(j.History)
 	for _, c := range j.view.Keys[key] {
-		op := &j.h.Operations[c]
+		op := &j.History.Operations[c]
 		isChange := op.Outcome != histories.Failed && actions[op.F] != model.ActRead
-		maySeeChange := func(read int32) bool { return !j.h.Operations[read].Precedes(op) }
+		maySeeChange := func(read int32) bool { return !j.History.Operations[read].Precedes(op) }
 		if isChange && slices.ContainsFunc(reads, maySeeChange) {
 			changes = append(changes, c)
 		}

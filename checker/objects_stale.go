@@ -32,7 +32,7 @@ func (j *judgement) measureStalenessByValue(ctx context.Context) {
 		return
 	}
 	for _, f := range j.linear.Failures {
-		j.stale.Stale = append(j.stale.Stale, order.StaleByValue(j.h, j.pathIndex, f.Key, nil)...)
+		j.stale.Stale = append(j.stale.Stale, order.StaleByValue(j.History, j.pathIndex, f.Key, nil)...)
 	}
 	slices.SortFunc(j.stale.Stale, func(a, b order.StaleRead) int { return cmp.Compare(a.Op, b.Op) })
 	j.findTooStale()
@@ -47,12 +47,12 @@ func (j *judgement) searchWithinBound(ctx context.Context) {
 		return
 	}
 	// If the system returned versions, the order must agree with them too.
-	spec := j.searched()
-	if j.versions {
-		spec = j.withVersions()
+	spec := j.SearchedSpec()
+	if j.HasVersions {
+		spec = j.SpecWithVersions()
 	}
-	early := withEarlierReads(j.h, j.options.MaxStaleness)
-	j.fitsBound = linear.Check(ctx, early, order.NewView(early, j.readPath).Keys, spec, j.searchOptions()).Answer == linear.Holds
+	early := withEarlierReads(j.History, j.Options.MaxStaleness)
+	j.fitsBound = linear.Check(ctx, early, order.NewView(early, j.readPath).Keys, spec, j.SearchOptions()).Answer == linear.Holds
 	if j.fitsBound {
 		j.boundOpen = ""
 	} else {

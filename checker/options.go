@@ -81,7 +81,7 @@ func (o Options) modelOf(h *histories.History, v *Verdict) *descriptor {
 	if m == (Model{}) {
 		m, _ = ParseModel(v.Model)
 	}
-	return m.d.variantFor(h)
+	return m.d.VariantFor(h)
 }
 
 // selects reports whether the reads of a path are to be checked.

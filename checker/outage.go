@@ -108,8 +108,8 @@ const maxFaultsInText = 3
 // If few requests succeeded even without faults, the history shows little. v then gets the doubt
 // CodeStarved, which turns a pass into undecided.
 func (v *Verdict) measureOutages(h *histories.History, d *descriptor, cutOff cutOffWrites) {
-	cluster := outage.Cluster{History: h, Roles: d.rolesIn(h), ValuesAreLeaders: d.valuesAreLeaders, HasBrokers: d.valuesAreLeaders || d.subject == level.OfMessages}
-	found, timed := cluster.Measure(cutOff.lost)
+	cluster := outage.Cluster{History: h, Roles: d.RolesIn(h), ValuesAreLeaders: d.ValuesAreLeaders, HasBrokers: d.ValuesAreLeaders || d.Subject == level.OfMessages}
+	found, timed := cluster.Measure(cutOff.Lost)
 	if !timed {
 		return
 	}
@@ -119,10 +119,10 @@ func (v *Verdict) measureOutages(h *histories.History, d *descriptor, cutOff cut
 	}
 	slices.SortStableFunc(v.Outages, func(a, b Outage) int { return cmp.Compare(*a.FromMS, *b.FromMS) })
 	v.LongestOutage = &LongestOutage{MS: words.MS(found.Longest), MostMS: words.MS(found.LongestPossible)}
-	// The upper bound must also allow for the writes that are only possibly lost. maybeLost has these
+	// The upper bound must also allow for the writes that are only possibly lost. MaybeLost has these
 	// writes in addition to the lost ones.
-	if len(cutOff.maybeLost) > len(cutOff.lost) {
-		if possible := words.MS(cluster.LongestPossibleOfWrites(cutOff.maybeLost)); possible > v.LongestOutage.MostMS {
+	if len(cutOff.MaybeLost) > len(cutOff.Lost) {
+		if possible := words.MS(cluster.LongestPossibleOfWrites(cutOff.MaybeLost)); possible > v.LongestOutage.MostMS {
 			v.LongestOutage.MostMS = possible
 			v.LongestOutage.IfWritesLost = true
 		}

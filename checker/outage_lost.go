@@ -28,9 +28,9 @@ import (
 // cutOffWrites are writes that a node acknowledged while a partition cut it off. Both sets hold the
 // positions at which the writes were invoked.
 type cutOffWrites struct {
-	// lost has the writes that are or appear lost. maybeLost has these too, and also the writes
+	// Lost has the writes that are or appear lost. MaybeLost has these too, and also the writes
 	// that are not known to have survived.
-	lost, maybeLost map[int32]bool
+	Lost, MaybeLost map[int32]bool
 }
 
 // reportedLosses is what the verdict on a history says about lost writes.
@@ -40,8 +40,8 @@ type reportedLosses struct {
 	Sends []int32
 }
 
-// findCutOffWrites returns the lost and possibly lost writes of every partition in the history. found is the
-// result of findLosses, and log is the system's own log, or nil.
+// FindCutOffWrites returns the lost and possibly lost writes of every partition in the history. found is the
+// result of Find, and log is the system's own log, or nil.
 //
 // It first collects the losses that the checks know of. How it then treats the writes that the targets
 // of a partition acknowledged depends on how much the checks know:
@@ -51,27 +51,27 @@ type reportedLosses struct {
 //     of the same target. The remaining writes are maybe lost.
 //   - They know of no loss, but cannot rule one out. The writes of a minority are maybe lost, unless the
 //     history shows that the cluster kept them.
-func (s subject) findCutOffWrites(log *histories.Log, reported reportedLosses, found losses) cutOffWrites {
+func (s subject) FindCutOffWrites(log *histories.Log, reported reportedLosses, found losses) cutOffWrites {
 	h := s.h
-	apparent := found.evidence.apparent
-	cutOff := cutOffWrites{lost: map[int32]bool{}, maybeLost: map[int32]bool{}}
+	apparent := found.Evidence.apparent
+	cutOff := cutOffWrites{Lost: map[int32]bool{}, MaybeLost: map[int32]bool{}}
 	// knownLost has the positions at which the writes that are or appear lost were invoked.
 	var knownLost map[int32]bool
 	// knowsAllLosses is set if every write outside knownLost has survived. The verdict shows that if it
 	// has counted the lost writes, or has proved that every message was delivered.
-	knowsAllLosses := reported.AreCounted || found.evidence.order.logged[level.AtLeastOnce] == level.Holds
+	knowsAllLosses := reported.AreCounted || found.Evidence.Order.Logged[level.AtLeastOnce] == level.Holds
 	showsLoss := reported.AreProven || len(apparent) > 0
 	faults := recorded.Faults(h)
 	isPartition := func(f recorded.Fault) bool { return f.Traits.Any(histories.Cuts) }
 	// The verdict says only that writes are lost. Find out which ones, if there is a partition.
 	if showsLoss && slices.ContainsFunc(faults, isPartition) {
-		knownLost, knowsAllLosses = s.findKnownLosses(log, reported, found.proven)
+		knownLost, knowsAllLosses = s.findKnownLosses(log, reported, found.Proven)
 		for write := range apparent {
 			knownLost[write.Invoked] = true
 		}
 	}
 	// roles tells which operations of this model are reads, and which are writes.
-	roles := s.model.rolesIn(h)
+	roles := s.model.RolesIn(h)
 	// neverHealed has the partitions so far that lasted to the end of the history. The key is a fault's
 	// title, which is its name followed by its targets.
 	neverHealed := map[string]bool{}
@@ -105,8 +105,8 @@ func (s subject) findCutOffWrites(log *histories.Log, reported reportedLosses, f
 }
 
 func (c cutOffWrites) addLost(write *histories.Operation) {
-	c.lost[write.Invoked] = true
-	c.maybeLost[write.Invoked] = true
+	c.Lost[write.Invoked] = true
+	c.MaybeLost[write.Invoked] = true
 }
 
 // addKnownLosses marks each of writes as lost that is in knownLost. It is for a knownLost that has every
@@ -132,7 +132,7 @@ func (c cutOffWrites) addInferredLosses(h *histories.History, partition *recorde
 		if knownLost[op.Invoked] || hasLostWrite[op.Node] {
 			c.addLost(op)
 		} else if allInDoubt {
-			c.maybeLost[op.Invoked] = true
+			c.MaybeLost[op.Invoked] = true
 		}
 	}
 }
@@ -193,11 +193,11 @@ func (s subject) findKnownLosses(log *histories.Log, reported reportedLosses, pr
 	case log != nil && log.Complete:
 		lost, _ = findLost(h, log)
 		complete = true
-	case s.model.object == model.Set && recorded.FinalReads(h) != histories.Open:
+	case s.model.Object == model.Set && recorded.FinalReads(h) != histories.Open:
 		lost = addsInNoFinalRead(h)
 		complete = true
-	case !s.model.valuesAreLeaders:
-		lost = proven.writes
+	case !s.model.ValuesAreLeaders:
+		lost = proven.Writes
 	}
 	for _, i := range lost {
 		invoked[h.Operations[i].Invoked] = true

@@ -21,66 +21,66 @@ import (
 const Together = togetherName
 
 // judgePath checks the reads of one path of a history of objects against a level.
-func (c *check) judgePath(ctx context.Context, path int16, promise level.Level) (*Verdict, error) {
-	found, err := c.path(ctx, path, promise)
+func judgePath(ctx context.Context, c *check, path int16, promise level.Level) (*Verdict, error) {
+	found, err := judgeOnePath(ctx, c, path, promise)
 	if err != nil {
 		return nil, err
 	}
-	return conclude(found, c.model), nil
+	return conclude(found, c.Model), nil
 }
 
-// objects judges a history in which every key is a separate object.
-func (c *check) objects(ctx context.Context) (*Verdict, error) {
-	if len(c.options.Paths) > 0 {
-		c = c.only(c.selected(), false)
+// checkObjects judges a history in which every key is a separate object.
+func checkObjects(ctx context.Context, c *check) (*Verdict, error) {
+	if len(c.Options.Paths) > 0 {
+		c = withOnlyReadsOf(c, selectedPaths(c), false)
 	}
-	if err := validateOperations(c.h, &c.spec, c.options.Model != nil); err != nil {
+	if err := validateOperations(c.History, &c.Spec, c.Options.Model != nil); err != nil {
 		return nil, err
 	}
-	v, err := c.withoutIgnored(ctx)
+	v, err := withoutIgnored(ctx, c)
 	if err == nil && v.Levels[Linearizable] != Violated {
-		err = c.errIfNothingChecked()
+		err = c.ErrIfNothingChecked()
 	}
 	return v, err
 }
 
 // withoutIgnored judges a history without the operations that its model ignores. If it is not
 // certain which these are, a violation counts only if the most lenient choice has one too.
-func (c *check) withoutIgnored(ctx context.Context) (*Verdict, error) {
-	ignored, whole := c.spec.Model.Ignored, c.h
+func withoutIgnored(ctx context.Context, c *check) (*Verdict, error) {
+	ignored, whole := c.Spec.Model.Ignored, c.History
 	if ignored == nil {
-		return c.objectPaths(ctx)
+		return objectPaths(ctx, c)
 	}
-	strict := ignored(whole, &c.spec, false)
-	c.h = without(whole, strict)
-	v, err := c.objectPaths(ctx)
+	strict := ignored(whole, &c.Spec, false)
+	c.History = without(whole, strict)
+	v, err := objectPaths(ctx, c)
 	if err != nil || v.Levels[Linearizable] != Violated {
 		return v, err
 	}
-	lenient := ignored(whole, &c.spec, true)
+	lenient := ignored(whole, &c.Spec, true)
 	if slices.Equal(strict, lenient) {
 		return v, nil
 	}
-	c.h = without(whole, lenient)
-	if v, err = c.objectPaths(ctx); err == nil && v.Levels[Linearizable] == Holds {
+	c.History = without(whole, lenient)
+	if v, err = objectPaths(ctx, c); err == nil && v.Levels[Linearizable] == Holds {
 		v.Doubt(CodeNotDecided, "cannot tell whether the operations of unknown outcome explain all that was repeated")
 	}
 	return v, err
 }
 
 // objectPaths judges each read path of a history of objects, and all of them together.
-func (c *check) objectPaths(ctx context.Context) (*Verdict, error) {
-	if len(c.options.Paths) > 0 {
-		return c.judgePath(ctx, order.EveryPath, c.promiseOfAll())
+func objectPaths(ctx context.Context, c *check) (*Verdict, error) {
+	if len(c.Options.Paths) > 0 {
+		return judgePath(ctx, c, order.EveryPath, promiseOfAll(c))
 	}
-	h := c.h
+	h := c.History
 	paths := readPaths(h)
-	if many := c.checksPathsOnlyTogether(paths); len(paths) < 2 || many {
-		promise := c.promiseOfAll()
+	if many := checksPathsOnlyTogether(c, paths); len(paths) < 2 || many {
+		promise := promiseOfAll(c)
 		if len(paths) > 0 {
-			promise = c.promise(h.Paths[paths[0]])
+			promise = c.PromiseOf(h.Paths[paths[0]])
 		}
-		v, err := c.judgePath(ctx, order.EveryPath, promise)
+		v, err := judgePath(ctx, c, order.EveryPath, promise)
 		if err == nil {
 			v.warnOfAll(warningsOfHistory(h))
 		}
@@ -89,34 +89,34 @@ func (c *check) objectPaths(ctx context.Context) (*Verdict, error) {
 		}
 		return v, err
 	}
-	all, err := c.judgeEachPath(ctx, paths, func(ctx context.Context, p int16, promise level.Level) (*Verdict, error) {
-		return c.judgePath(ctx, p, promise)
+	all, err := judgeEachPath(ctx, c, paths, func(ctx context.Context, p int16, promise level.Level) (*Verdict, error) {
+		return judgePath(ctx, c, p, promise)
 	})
 	if err != nil {
 		return nil, err
 	}
-	whole, err := c.together(ctx, paths, all)
+	whole, err := checkTogether(ctx, c, paths, all)
 	if err != nil {
 		return nil, err
 	}
 	if whole != nil {
 		all[Together] = whole
 	}
-	return c.worst(all), nil
+	return worstOfPaths(c, all), nil
 }
 
-// together judges the reads of several paths as one history, and returns the verdict if
+// checkTogether judges the reads of several paths as one history, and returns the verdict if
 // it breaks a level that each of these paths keeps, else nil. Paths that promise less do
 // not hide a contradiction between those that promise more.
-func (c *check) together(ctx context.Context, paths []int16, alone map[string]*Verdict) (*Verdict, error) {
-	unbounded, o := *c, *c.options
-	o.MaxStaleness, unbounded.options = 0, &o // a limit on staleness is for each path alone
+func checkTogether(ctx context.Context, c *check, paths []int16, alone map[string]*Verdict) (*Verdict, error) {
+	unbounded, o := *c, *c.Options
+	o.MaxStaleness, unbounded.Options = 0, &o // a limit on staleness is for each path alone
 	var judged []int16
 	for _, promise := range []level.Level{level.Linearizable, level.OrderedLag, level.Sequential, level.CausalConvergent, level.Causal, level.Eventual, level.None} {
 		var group []int16
 		var promises []level.Level
 		for _, p := range paths {
-			if l := c.promise(c.h.Paths[p]); l.Implies(promise) {
+			if l := c.PromiseOf(c.History.Paths[p]); l.Implies(promise) {
 				group, promises = append(group, p), append(promises, l)
 			}
 		}
@@ -124,17 +124,17 @@ func (c *check) together(ctx context.Context, paths []int16, alone map[string]*V
 			continue
 		}
 		judged = group
-		v, err := unbounded.only(group, len(group) == len(paths)).judgePath(ctx, order.EveryPath, c.commonPromise(promises))
+		v, err := judgePath(ctx, withOnlyReadsOf(&unbounded, group, len(group) == len(paths)), order.EveryPath, commonPromise(c, promises))
 		if err != nil {
 			return nil, err
 		}
 		worse := func(answer func(*Verdict) Answer) bool {
-			return answer(v) != Holds && !slices.ContainsFunc(group, func(p int16) bool { return answer(alone[pathName(c.h.Paths[p])]) != Holds })
+			return answer(v) != Holds && !slices.ContainsFunc(group, func(p int16) bool { return answer(alone[pathName(c.History.Paths[p])]) != Holds })
 		}
 		breaks := func(l Level) bool { return worse(func(v *Verdict) Answer { return v.Levels[l] }) }
 		// An allowed anomaly may break a level of a path that keeps its promise.
 		if breaks(Linearizable) || breaks(OrderedLag) || breaks(v.Promise) || worse(func(v *Verdict) Answer { return v.Kept }) {
-			v.ReadPaths = c.pathNames(group)
+			v.ReadPaths = pathNames(c, group)
 			return v, nil
 		}
 	}
@@ -143,40 +143,40 @@ func (c *check) together(ctx context.Context, paths []int16, alone map[string]*V
 
 // judgeAsWhole judges a history whose keys cannot be checked separately: one of transactions, messages or
 // coordination.
-func (c *check) judgeAsWhole(ctx context.Context) (*Verdict, error) {
-	if err := c.validateWholeHistory(); err != nil {
+func judgeAsWhole(ctx context.Context, c *check) (*Verdict, error) {
+	if err := c.ValidateWholeHistory(); err != nil {
 		return nil, err
 	}
-	if len(c.options.Paths) > 0 {
-		return c.onlyReadsOver(c.selected()).checkWholeHistory(ctx, c.promiseOfAll())
+	if len(c.Options.Paths) > 0 {
+		return checkWholeHistory(ctx, onlyReadsOver(c, selectedPaths(c)), promiseOfAll(c))
 	}
-	return c.judgePathsAsWhole(ctx)
+	return judgePathsAsWhole(ctx, c)
 }
 
 // checkWholeHistory checks all operations of c.h against one level, without regard to their paths.
-func (c *check) checkWholeHistory(ctx context.Context, promise level.Level) (*Verdict, error) {
+func checkWholeHistory(ctx context.Context, c *check, promise level.Level) (*Verdict, error) {
 	var found *findings
 	var err error
-	switch c.model.subject {
+	switch c.Model.Subject {
 	case level.OfTransactions:
 		found, err = judgeAnyTransactions(ctx, c, promise)
 	case level.OfMessages:
-		found, err = c.judgeMessages(promise)
+		found, err = judgeMessages(c, promise)
 	default:
-		found, err = c.checkCoordination(promise)
+		found, err = checkCoordination(c, promise)
 	}
 	if err != nil {
 		return nil, err
 	}
-	found.Notes = slices.Concat(warningsOfHistory(c.h), found.Notes)
-	return conclude(found, c.model), nil
+	found.Notes = slices.Concat(warningsOfHistory(c.History), found.Notes)
+	return conclude(found, c.Model), nil
 }
 
 // judgePathsAsWhole checks each path on which something was read, and then all paths together.
-func (c *check) judgePathsAsWhole(ctx context.Context) (*Verdict, error) {
-	paths := c.pathsWithReads()
-	hasOtherPromise := func(p int16) bool { return c.promise(c.h.Paths[p]) != c.promise(c.h.Paths[paths[0]]) }
-	if c.model.subject == level.OfMessages && !slices.ContainsFunc(paths, hasOtherPromise) {
+func judgePathsAsWhole(ctx context.Context, c *check) (*Verdict, error) {
+	paths := pathsWithReads(c)
+	hasOtherPromise := func(p int16) bool { return c.PromiseOf(c.History.Paths[p]) != c.PromiseOf(c.History.Paths[paths[0]]) }
+	if c.Model.Subject == level.OfMessages && !slices.ContainsFunc(paths, hasOtherPromise) {
 		// A message that was delivered on another path is not lost. So if all paths have the same
 		// promise, act as if there were only one path. The switch below then checks the undivided
 		// history.
@@ -184,18 +184,18 @@ func (c *check) judgePathsAsWhole(ctx context.Context) (*Verdict, error) {
 	}
 	switch len(paths) {
 	case 0:
-		return c.checkWholeHistory(ctx, c.promiseOfAll())
+		return checkWholeHistory(ctx, c, promiseOfAll(c))
 	case 1:
-		return c.checkWholeHistory(ctx, c.promise(c.h.Paths[paths[0]]))
+		return checkWholeHistory(ctx, c, c.PromiseOf(c.History.Paths[paths[0]]))
 	}
 	// With very many paths that share one promise, a check of each would cost too much.
-	if c.checksPathsOnlyTogether(paths) {
-		v, err := c.checkWholeHistory(ctx, c.promise(c.h.Paths[paths[0]]))
+	if checksPathsOnlyTogether(c, paths) {
+		v, err := checkWholeHistory(ctx, c, c.PromiseOf(c.History.Paths[paths[0]]))
 		v.warnOfManyPaths(paths)
 		return v, err
 	}
-	all, err := c.judgeEachPath(ctx, paths, func(ctx context.Context, p int16, promise level.Level) (*Verdict, error) {
-		return c.onlyReadsOver([]int16{p}).checkWholeHistory(ctx, promise)
+	all, err := judgeEachPath(ctx, c, paths, func(ctx context.Context, p int16, promise level.Level) (*Verdict, error) {
+		return checkWholeHistory(ctx, onlyReadsOver(c, []int16{p}), promise)
 	})
 	if err != nil {
 		return nil, err
@@ -205,16 +205,16 @@ func (c *check) judgePathsAsWhole(ctx context.Context) (*Verdict, error) {
 	// strongest level that every path promises.
 	var promises []level.Level
 	for _, p := range paths {
-		promises = append(promises, c.promise(c.h.Paths[p]))
+		promises = append(promises, c.PromiseOf(c.History.Paths[p]))
 	}
-	whole, err := c.checkWholeHistory(ctx, cmp.Or(c.options.Promises[Together], c.commonPromise(promises)))
+	whole, err := checkWholeHistory(ctx, c, cmp.Or(c.Options.Promises[Together], commonPromise(c, promises)))
 	if err != nil {
 		return nil, err
 	}
-	whole.ReadPaths = c.pathNames(paths)
+	whole.ReadPaths = pathNames(c, paths)
 	all[Together] = whole
 	// The worst of these verdicts decides, but the counts are for the whole history.
-	v := c.worst(all)
+	v := worstOfPaths(c, all)
 	v.Operations = whole.Operations
 	v.Reads = whole.Reads
 	v.StaleReads = whole.StaleReads
@@ -224,14 +224,14 @@ func (c *check) judgePathsAsWhole(ctx context.Context) (*Verdict, error) {
 // judgeEachPath calls judge for each read path with the level that the path promises, and returns
 // the verdicts by path name. A path may use half of the time that is left, so that a hard path does
 // not hide an obvious violation on the next. If no time is left, the remaining paths are undecided.
-func (c *check) judgeEachPath(ctx context.Context, paths []int16, judge func(context.Context, int16, level.Level) (*Verdict, error)) (map[string]*Verdict, error) {
+func judgeEachPath(ctx context.Context, c *check, paths []int16, judge func(context.Context, int16, level.Level) (*Verdict, error)) (map[string]*Verdict, error) {
 	all := make(map[string]*Verdict, len(paths))
 	var last *Verdict
 	for _, p := range paths {
-		name := pathName(c.h.Paths[p])
-		promise := c.promise(c.h.Paths[p])
-		if why := c.searchOptions().Exceeded(ctx, 0); why != "" && last != nil {
-			all[name] = unexaminedVerdict(last, c.model, promise, why)
+		name := pathName(c.History.Paths[p])
+		promise := c.PromiseOf(c.History.Paths[p])
+		if why := c.SearchOptions().Exceeded(ctx, 0); why != "" && last != nil {
+			all[name] = unexaminedVerdict(last, c.Model, promise, why)
 			continue
 		}
 		share, cancel := withHalfOfTimeLeft(ctx, time.Now())
@@ -265,22 +265,22 @@ func unexaminedVerdict(like *Verdict, d *descriptor, promise level.Level, why st
 	f.Levels[level.None] = level.Holds
 	// The path is undecided even if it promised nothing, since its limit on staleness was not
 	// examined either.
-	f.bound = level.Undecided
-	f.hitSearchLimit = true
+	f.Bound = level.Undecided
+	f.HitSearchLimit = true
 	f.Reason = why
 	v := conclude(f, d)
 	v.BoundUndecided = false // there may be no such limit
 	return v
 }
 
-// worst returns the verdict over several paths, with the sums of their numbers.
-func (c *check) worst(paths map[string]*Verdict) *Verdict {
+// worstOfPaths returns the verdict over several paths, with the sums of their numbers.
+func worstOfPaths(c *check, paths map[string]*Verdict) *Verdict {
 	names := slices.Sorted(maps.Keys(paths))
-	out := newVerdict(c.model.name)
+	out := newVerdict(c.Model.Name)
 	out.Measured = true
 	out.Paths = paths
-	out.Within = convertAll(within(c.h), withinOf)
-	out.warnOfAll(warningsOfHistory(c.h))
+	out.Within = convertAll(within(c.History), withinOf)
+	out.warnOfAll(warningsOfHistory(c.History))
 	engines := map[linear.Engine]bool{}
 	for _, name := range names {
 		p := paths[name]

@@ -19,11 +19,11 @@ import (
 // reasonOf returns the reason for v, which has its class and its answer. f has the findings that v was made from.
 func (v *Verdict) reasonOf(f *findings, d *descriptor) string {
 	switch {
-	case d.subject == level.OfObjects:
-		return v.objectSentence(f, d.object.Register)
-	case d.subject == level.OfTransactions:
+	case d.Subject == level.OfObjects:
+		return v.objectSentence(f, d.Object.Register)
+	case d.Subject == level.OfTransactions:
 		return isolationSentence(v, f.WhyUndecided)
-	case d.subject == level.OfMessages && len(v.WeakestBroken) > 0, v.Verdict == ClassDivergent:
+	case d.Subject == level.OfMessages && len(v.WeakestBroken) > 0, v.Verdict == ClassDivergent:
 		return brokenLevelSentence(v)
 	}
 	return cmp.Or(f.WhyUndecided, f.Summary)

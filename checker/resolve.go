@@ -23,8 +23,8 @@ type resolution struct {
 	flaws []logFlaw
 }
 
-// changed reports whether the log revealed any outcome.
-func (r *resolution) changed() bool { return r.Happened+r.Never > 0 }
+// Changed reports whether the log revealed any outcome.
+func (r *resolution) Changed() bool { return r.Happened+r.Never > 0 }
 
 // resolve uses the system's own log to settle the writes of unknown outcome in a history
 // of registers, and compares log and history. The rules are:
@@ -68,7 +68,7 @@ func resolve(h *histories.History, log *histories.Log) *resolution {
 		}
 	}
 	x.unwritten(r)
-	if r.changed() {
+	if r.Changed() {
 		resolved := *h
 		resolved.Operations = operations
 		r.History = &resolved
@@ -109,7 +109,7 @@ func newLogIndex(h *histories.History, log *histories.Log) *logIndex {
 			continue // a key that is not in the history
 		}
 		value := h.Data.Pack(w.Value)
-		at := keyedDatum{key, value}
+		at := keyedDatum{Key: key, Value: value}
 		x.byValue[at] = append(x.byValue[at], int32(n))
 		if v, known := w.Version.Get(); known && !w.Uncertain {
 			x.byVersion[keyedVersion{key, v}] = value
@@ -121,7 +121,7 @@ func newLogIndex(h *histories.History, log *histories.Log) *logIndex {
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		if op.F == histories.Write || op.F == histories.CAS {
-			at := keyedDatum{op.Key, model.Written(op)}
+			at := keyedDatum{Key: op.Key, Value: model.Written(op)}
 			x.writers[at] = append(x.writers[at], int32(i))
 		}
 		if op.Version != histories.UnknownVersion {
@@ -133,7 +133,7 @@ func newLogIndex(h *histories.History, log *histories.Log) *logIndex {
 
 // resolve settles a write of unknown outcome.
 func (x *logIndex) resolve(r *resolution, op *histories.Operation) {
-	at := keyedDatum{op.Key, model.Written(op)}
+	at := keyedDatum{Key: op.Key, Value: model.Written(op)}
 	entries := x.byValue[at]
 	switch {
 	case len(entries) == 0 && x.log.Complete:
@@ -176,7 +176,7 @@ func (x *logIndex) transaction(r *resolution, op *histories.Operation, all, cert
 // compare checks a write whose outcome its client knows against the log.
 func (x *logIndex) compare(r *resolution, i int32) {
 	op := &x.h.Operations[i]
-	at := keyedDatum{op.Key, model.Written(op)}
+	at := keyedDatum{Key: op.Key, Value: model.Written(op)}
 	entries := x.byValue[at]
 	happened := op.Outcome == histories.Happened
 	switch {
@@ -208,7 +208,7 @@ func (x *logIndex) compare(r *resolution, i int32) {
 // them it contains, but it can have too many, or another value under the version of this one.
 func (x *logIndex) compareRepeated(r *resolution, i int32, at keyedDatum) {
 	op, writers := &x.h.Operations[i], x.writers[at]
-	if value, ok := x.byVersion[keyedVersion{op.Key, op.Version}]; ok && value != at.value {
+	if value, ok := x.byVersion[keyedVersion{op.Key, op.Version}]; ok && value != at.Value {
 		r.flaw(level.KindLogVersion, "the write was acknowledged with a version under which the system's own log has another value", op.Key, i)
 	}
 	if i != writers[0] {
@@ -251,7 +251,7 @@ func (x *logIndex) read(r *resolution, i int32) {
 	switch {
 	case ok && value != op.Result:
 		r.flaw(level.KindLogVersion, "the read returned another value than the system's own log has under that version", op.Key, i)
-	case !ok && some && x.log.Complete && op.Version > newest && len(x.byValue[keyedDatum{op.Key, op.Result}]) == 0:
+	case !ok && some && x.log.Complete && op.Version > newest && len(x.byValue[keyedDatum{Key: op.Key, Value: op.Result}]) == 0:
 		r.flaw(level.KindLogLost, fmt.Sprintf("the read returned what the system's own log, which ends with version %d, does not hold", newest), op.Key, i)
 	}
 }
@@ -265,7 +265,7 @@ func (x *logIndex) unwritten(r *resolution) {
 	for n := range x.log.Writes {
 		w := &x.log.Writes[n]
 		key, ok := keys[w.Key]
-		if !ok || len(x.writers[keyedDatum{key, x.h.Data.Pack(w.Value)}]) > 0 {
+		if !ok || len(x.writers[keyedDatum{Key: key, Value: x.h.Data.Pack(w.Value)}]) > 0 {
 			continue
 		}
 		r.flaw(level.KindLogUnwritten, fmt.Sprintf("the system's own log holds %s (version %s), which no client of the history wrote", x.h.Label(w.Value), w.Version), key)
@@ -311,21 +311,21 @@ func withKeyTypesOf(h *histories.History, log *histories.Log) *histories.Log {
 	return out
 }
 
-// contradictions describes a few contradictions of each kind between the log and the history h, and counts them all.
+// Contradictions describes a few contradictions of each kind between the log and the history h, and counts them all.
 // counts is nil if there are none.
-func (r *resolution) contradictions(h *histories.History) (anomalies []foundAnomaly, counts map[level.Kind]int) {
+func (r *resolution) Contradictions(h *histories.History) (anomalies []foundAnomaly, counts map[level.Kind]int) {
 	if len(r.flaws) == 0 {
 		return nil, nil
 	}
 	counts = map[level.Kind]int{}
-	x := &explainer{h: h}
+	x := &explainer{History: h}
 	for _, kind := range level.Kinds() {
 		for _, f := range r.flaws {
 			if f.kind != kind {
 				continue
 			}
 			if counts[kind]++; counts[kind] <= maxAnomalies {
-				anomalies = append(anomalies, foundAnomaly{Kind: kind, Key: x.key(f.key), Text: f.why, Witness: x.witness(f.ops...)})
+				anomalies = append(anomalies, foundAnomaly{Kind: kind, Key: x.Key(f.key), Text: f.why, Witness: x.Witness(f.ops...)})
 			}
 		}
 	}

@@ -65,7 +65,7 @@ func TestResolve(t *testing.T) {
 			before := slices.Clone(h.Operations)
 			r := resolve(h, c.log)
 			got := fmt.Sprintf("%d %d %d", r.Happened, r.Never, r.Open)
-			contradictions, _ := r.contradictions(h)
+			contradictions, _ := r.Contradictions(h)
 			for _, f := range contradictions {
 				got += " " + string(f.Kind)
 			}

@@ -32,9 +32,9 @@ func TestTheDeclaredFunctionsAreThoseOfTheModels(t *testing.T) {
 	basic := calling(t, "write") // every history names the functions of the basic models
 	var had []string
 	for _, m := range append(slices.Clone(models), modelCounter.withSums) {
-		switch object := m.object; {
-		case m.subject != level.OfObjects:
-			had = append(had, m.functions...)
+		switch object := m.Object; {
+		case m.Subject != level.OfObjects:
+			had = append(had, m.Functions...)
 		case object.Own != nil:
 			reads, updates := object.Own.Functions()
 			had = slices.Concat(had, reads, updates)

@@ -22,17 +22,17 @@ import (
 // countLostAdds is proveLosses for sets and counters.
 func (s subject) countLostAdds() (found provenLosses) {
 	h := s.h.Fork()
-	spec := specOf(h, s.model.object, s.given)
+	spec := specOf(h, s.model.Object, s.given)
 	lost := countMissingAdds(h, &spec, s.model)
 	if lost.Writes == 0 {
 		return found
 	}
 	countsEachLoss := spec.Model == model.Set // a sum does not show which additions are missing
 	if countsEachLoss {
-		found.warnings = describeLostAddsByNode(h)
+		found.Warnings = describeLostAddsByNode(h)
 	}
-	found.count = &lost
-	found.isLowerBound = lost.Writes < lost.Acknowledged && !countsEachLoss
+	found.Count = &lost
+	found.IsLowerBound = lost.Writes < lost.Acknowledged && !countsEachLoss
 	return found
 }
 

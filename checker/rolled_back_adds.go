@@ -52,7 +52,7 @@ func countMissingAdds(h *histories.History, s *model.Spec, d *descriptor) (lost 
 		lost.Acknowledged += len(o.adds)
 		switch {
 		case o.shrinks || len(o.finals) == 0:
-		case d.values == written.Sets:
+		case d.Values == written.Sets:
 			lost.Writes += countMissingElements(o.adds, o.finals)
 		default:
 			lost.Writes += countMissingAmounts(h.Data.Unpack(s.Start(int32(key))), o.adds, o.finals)
@@ -124,7 +124,7 @@ func lossCauseClause(candidates []*recorded.Fault, write *histories.Operation) s
 // isSubtraction reports whether an addition makes a counter smaller. No addition makes a set smaller.
 func isSubtraction(d *descriptor, added histories.Value) bool {
 	n, _ := added.AsInt()
-	return d.values == written.Counters && n < 0
+	return d.Values == written.Counters && n < 0
 }
 
 // countMissingAmounts returns how many additions, at least, are missing from the highest final read. Suppose

@@ -77,7 +77,7 @@ func TestOnlyWritesThatWereDiscardedAreCalledLost(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for write := range findRolledBack(h, written.NewIndex(h, modelRegister.rolesIn(h), written.Registers, s)).lost {
+		for write := range findRolledBack(h, written.NewIndex(h, modelRegister.RolesIn(h), written.Registers, s)).lost {
 			found++
 			if value, _ := h.Data.Unpack(h.Operations[write].Argument).AsInt(); !discarded[value] {
 				t.Fatalf("seed %d: %d was kept: %s", seed, value, strings.Join(steps, "; "))

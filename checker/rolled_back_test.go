@@ -59,7 +59,7 @@ func TestAddsThatWereRolledBackAreCalledLost(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if (v.Lost != nil) != (test.lost > 0) || (v.Lost != nil && *v.Lost != (Lost{test.lost, 3})) {
+		if (v.Lost != nil) != (test.lost > 0) || (v.Lost != nil && *v.Lost != (Lost{Writes: test.lost, Acknowledged: 3})) {
 			t.Errorf("%+v: %v: %s", test, v.Lost, v.Reason)
 		}
 	}
@@ -82,7 +82,7 @@ func TestWhatIsNotKnownToBeRolledBack(t *testing.T) {
 func TestAValueThatWasReadTooEarlyIsNotLost(t *testing.T) {
 	const steps = "b read x 1; a leads; a write x 1; a write x 2; b leads; b write y 5; b read y 5; b read x 1"
 	v, err := Check(script.History(t, script.Untimed, steps), Options{})
-	if err != nil || v.Lost == nil || *v.Lost != (Lost{1, 3}) {
+	if err != nil || v.Lost == nil || *v.Lost != (Lost{Writes: 1, Acknowledged: 3}) {
 		t.Errorf("got %+v, %v, want only the write of 2 lost", v, err)
 	}
 }

@@ -87,8 +87,8 @@ func preparedScript(t *testing.T, script string) *check {
 func orderOf(t *testing.T, script string) *order.Result {
 	t.Helper()
 	c := preparedScript(t, script)
-	v := order.NewView(c.h, order.EveryPath)
-	return order.Find(&v, &c.spec, recorded.FinalReads(c.h))
+	v := order.NewView(c.History, order.EveryPath)
+	return order.Find(&v, &c.Spec, recorded.FinalReads(c.History))
 }
 
 func TestReadsThatAreStaleByTheirValues(t *testing.T) {
@@ -103,7 +103,7 @@ func TestReadsThatAreStaleByTheirValues(t *testing.T) {
 	} {
 		found := orderOf(t, script)
 		before := len(order.MeasureStaleness(found).Stale)
-		more := found.MeasureByValue(preparedScript(t, script).index(), 0)
+		more := found.MeasureByValue(preparedScript(t, script).Index(), 0)
 		if got := len(order.MeasureStaleness(found).Stale); got != want || more != (got > before) {
 			t.Errorf("%s: %d stale reads, then %v and %d, want %d", script, before, more, got, want)
 		}

@@ -139,31 +139,31 @@ func (s *setResult) classify(h *histories.History, e element, latencies *[]float
 	}
 }
 
-// lost describes a lost element.
-func (x *explainer) lost(e element) foundAnomaly {
+// describeLostElement describes a lost element.
+func describeLostElement(x *explainer, e element) foundAnomaly {
 	ops := []int32{e.known, e.lastAbsent}
 	var value histories.Value
 	if e.add == model.NoOp {
 		value = *e.unadded
 	} else {
-		value = x.h.Data.Unpack(x.h.Operations[e.add].Argument)
+		value = x.History.Data.Unpack(x.History.Operations[e.add].Argument)
 		ops = append(ops, e.add)
 	}
-	missed := &x.h.Operations[e.lastAbsent]
-	loss := x.onsetOfLoss(e)
+	missed := &x.History.Operations[e.lastAbsent]
+	loss := onsetOfLoss(x, e)
 	where := ""
-	if len(readPaths(x.h)) > 1 {
+	if len(readPaths(x.History)) > 1 {
 		where = " on that path"
 	}
 	return foundAnomaly{
-		Kind: level.KindLost, Key: x.key(missed.Key), Node: x.h.Nodes[missed.Node],
+		Kind: level.KindLost, Key: x.Key(missed.Key), Node: x.History.Nodes[missed.Node],
 		Text: fmt.Sprintf("the element %s was there and is gone: %s; a read by client %d%s did not return it, nor did any later one%s%s",
-			x.h.Label(value), x.text(e.known), missed.Process, x.at(", asked at ", missed.Call, missed.Invoked), where, incident.CauseClause(loss.Candidates(x.faults), missed)),
-		Witness: x.witness(ops...),
+			x.History.Label(value), x.Text(e.known), missed.Process, x.At(", asked at ", missed.Call, missed.Invoked), where, incident.CauseClause(loss.Candidates(x.Faults), missed)),
+		Witness: x.Witness(ops...),
 	}
 }
 
 // onsetOfLoss returns the window in which an element of a set was lost.
-func (x *explainer) onsetOfLoss(e element) incident.Onset {
-	return incident.OnsetOfLoss(x.h, x.faults, incident.LostElement{Add: e.add, Known: e.known, LastPresent: e.lastPresent, LastAbsent: e.lastAbsent})
+func onsetOfLoss(x *explainer, e element) incident.Onset {
+	return incident.OnsetOfLoss(x.History, x.Faults, incident.LostElement{Add: e.add, Known: e.known, LastPresent: e.lastPresent, LastAbsent: e.lastAbsent})
 }

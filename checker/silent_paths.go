@@ -11,7 +11,7 @@ import (
 // readsOfSilentPaths returns the number of attempted reads for each silent path, and 0 for every
 // other path. It is indexed like History.Paths.
 func readsOfSilentPaths(h *histories.History, m *descriptor) []int {
-	roles := m.rolesIn(h)
+	roles := m.RolesIn(h)
 	failed := make([]int, len(h.Paths))
 	answered := make([]bool, len(h.Paths))
 	// History.Paths always begins with the unnamed path.

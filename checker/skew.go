@@ -19,16 +19,16 @@ import (
 // Normally that is a divergence. On a read path that orders updates only within each key it is
 // allowed, and the text says so.
 func (j *judgement) describeSkew(skew *order.Skew) string {
-	h := j.h
+	h := j.History
 	ahead := &h.Operations[skew.Ahead]
 	behind := &h.Operations[skew.Behind]
 	unit := "key"
-	if j.model.valuesAreLeaders {
+	if j.Model.ValuesAreLeaders {
 		unit = "partition"
 	}
 	keyName := func(read *histories.Operation) string {
 		key := h.KeyLabel(h.Keys[read.Key])
-		return cmp.Or(j.options.Names.Keys[key], key)
+		return cmp.Or(j.Options.Names.Keys[key], key)
 	}
 	return fmt.Sprintf("at %s, %s had updated %s but not yet %s%s. That is no divergence, since this path is ordered only within each %s",
 		words.Moment(behind.Return, behind.Completed), order.ObserverOf(h, behind).Name(h),

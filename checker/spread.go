@@ -53,8 +53,8 @@ func summary(stale []order.StaleRead) (lag, behind foundSpread) {
 	return spread(lags), spread(versions)
 }
 
-// measure fills in how stale the reads were.
-func (v *findings) measure(stale []order.StaleRead) {
+// MeasureStaleness fills in how stale the reads were.
+func (v *findings) MeasureStaleness(stale []order.StaleRead) {
 	v.StalenessMS, v.VersionsBehind = summary(stale)
 	for i := range stale {
 		if stale[i].Lag < 0 {

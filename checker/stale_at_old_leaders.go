@@ -21,13 +21,13 @@ import (
 // isMeasured is true, only reads like this read of 1 are examined.
 //
 // path is the read path to examine, or order.EveryPath.
-func (c *check) withStaleAtOldLeaders(stale []order.StaleRead, path int16, isMeasured bool) []order.StaleRead {
-	timeline := c.timeline()
+func withStaleAtOldLeaders(c *check, stale []order.StaleRead, path int16, isMeasured bool) []order.StaleRead {
+	timeline := c.Timeline()
 	if !timeline.NamesLeaders() {
 		return stale
 	}
-	ops := c.h.Operations
-	values := c.index()
+	ops := c.History.Operations
+	values := c.Index()
 	isListed := make([]bool, len(ops))
 	for _, s := range stale {
 		isListed[s.Op] = true
@@ -46,7 +46,7 @@ func (c *check) withStaleAtOldLeaders(stale []order.StaleRead, path int16, isMea
 		isStale := missed != nil && missed.Precedes(read)
 		// A read is cleared if its node is known or assumed not to have been a deposed leader.
 		if isStale && !timeline.Blamer.Blame(read, missed).IsCleared() {
-			stale = append(stale, order.NewStaleRead(c.h, read, missed))
+			stale = append(stale, order.NewStaleRead(c.History, read, missed))
 		}
 	}
 	return stale
@@ -69,7 +69,7 @@ func hasAllStaleReads(d *descriptor, linearizable, orderedLag level.Answer, isMe
 	}
 	// The history diverges. For registers, the kinds of its anomalies can still rule out a second
 	// branch.
-	return d.hasRegistersAsKeys() && !slices.ContainsFunc(kinds, mayShowTwoBranches)
+	return d.HasRegistersAsKeys() && !slices.ContainsFunc(kinds, mayShowTwoBranches)
 }
 
 // mayShowTwoBranches reports whether an anomaly of registers may mean that a key's versions have split. The other kinds are

@@ -76,7 +76,7 @@ func TestReadsThatAreStaleByValueWereAtLeastThatStale(t *testing.T) {
 		}
 		v := order.NewView(h, order.EveryPath)
 		res := order.Find(&v, &s, histories.Open)
-		if !res.MeasureByValue(checkState{}.indexOf(h, modelCASRegister, &checkOptions{}), 0) {
+		if !res.MeasureByValue(checkState{}.IndexOf(h, modelCASRegister, &checkOptions{}), 0) {
 			continue
 		}
 		found[values]++

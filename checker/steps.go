@@ -10,8 +10,8 @@ import (
 
 // keyedDatum is a value of a key, keyedVersion a version of one.
 type keyedDatum struct {
-	key   int32
-	value histories.Datum
+	Key   int32
+	Value histories.Datum
 }
 
 // stepsOf returns the range of an operation's steps in History.Data. It uses the response if there

@@ -28,9 +28,9 @@ import (
 // findStuck collects the stale final reads of registers in j.stuck. Any such read violates ordered
 // lag. The writes may well have one order, but a node that never gets the last write has diverged.
 func (j *judgement) findStuck(ctx context.Context) {
-	final := recorded.FinalReads(j.h) // the position of the event "final-reads", or histories.Open
+	final := recorded.FinalReads(j.History) // the position of the event "final-reads", or histories.Open
 	for _, s := range j.stale.Stale {
-		if j.h.Operations[s.Op].Invoked > final {
+		if j.History.Operations[s.Op].Invoked > final {
 			j.stuck = append(j.stuck, order.Stuck{StaleRead: s})
 		}
 	}
@@ -42,7 +42,7 @@ func (j *judgement) findStuck(ctx context.Context) {
 	switch {
 	case len(j.stuck) > 0:
 		j.answers[level.OrderedLag] = level.Violated
-	case mayHideStuckRead && hasFinalReads && !j.allows(level.KindStuck):
+	case mayHideStuckRead && hasFinalReads && !j.Allows(level.KindStuck):
 		j.refuteFinalReads(ctx)
 	}
 }
@@ -50,8 +50,8 @@ func (j *judgement) findStuck(ctx context.Context) {
 // checkFinalReads checks that the final reads are fresh, for objects other than registers. If they
 // are not, it marks ordered lag as violated.
 func (j *judgement) checkFinalReads(ctx context.Context) {
-	final := recorded.FinalReads(j.h)
-	if final == histories.Open || j.answers[level.OrderedLag] == level.Violated || j.allows(level.KindStuck) {
+	final := recorded.FinalReads(j.History)
+	if final == histories.Open || j.answers[level.OrderedLag] == level.Violated || j.Allows(level.KindStuck) {
 		return
 	}
 	j.refuteFinalReads(ctx)
@@ -79,10 +79,10 @@ func (j *judgement) checkFinalReads(ctx context.Context) {
 // to agree with real time. So if they are not linearizable, ordered lag is violated. If they are
 // linearizable, nothing follows, and the answer stays as it was.
 func (j *judgement) refuteFinalReads(ctx context.Context) {
-	final := recorded.FinalReads(j.h)
-	actions := j.spec.Actions(j.h)
+	final := recorded.FinalReads(j.History)
+	actions := j.Spec.Actions(j.History)
 	isRead := func(i int32) bool {
-		f := j.h.Operations[i].F
+		f := j.History.Operations[i].F
 		return f == histories.Read || actions[f] == model.ActRead
 	}
 	// fresh has the operations of each key without the reads that may be old. A read that completed
@@ -91,16 +91,16 @@ func (j *judgement) refuteFinalReads(ctx context.Context) {
 	for key, ops := range j.view.Keys {
 		firstChange := slices.IndexFunc(ops, func(i int32) bool { return !isRead(i) })
 		fresh[key] = slices.DeleteFunc(slices.Clone(ops), func(i int32) bool {
-			op := &j.h.Operations[i]
-			mayMissChange := firstChange >= 0 && !op.Precedes(&j.h.Operations[ops[firstChange]])
+			op := &j.History.Operations[i]
+			mayMissChange := firstChange >= 0 && !op.Precedes(&j.History.Operations[ops[firstChange]])
 			return isRead(i) && op.Invoked < final && mayMissChange
 		})
 	}
-	spec := j.searched() // the model to check against
-	for _, f := range linear.Check(ctx, j.h, fresh, spec, j.searchOptions()).Failures {
+	spec := j.SearchedSpec() // the model to check against
+	for _, f := range linear.Check(ctx, j.History, fresh, spec, j.SearchOptions()).Failures {
 		j.answers[level.OrderedLag] = level.Violated
 		// Witness has the operations that prove the failure. It shows a stuck node only if one is a final read.
-		if n := slices.IndexFunc(f.Witness, func(i int32) bool { return isRead(i) && j.h.Operations[i].Invoked > final }); n >= 0 {
+		if n := slices.IndexFunc(f.Witness, func(i int32) bool { return isRead(i) && j.History.Operations[i].Invoked > final }); n >= 0 {
 			// The read is repeated at the end, since an anomaly is about its last operation.
 			j.addFlaw(level.KindStuck, "after the system had settled, a read did not return the newest state", append(f.Witness, f.Witness[n])...)
 		}

@@ -23,8 +23,8 @@ import (
 //
 // The transaction s.Op read an old state of the key s.Key, although the transaction s.Missed had
 // already shown a newer state. x formats these transactions for the anomaly.
-func (c *check) addStuck(x *explainer, v *findings, s isolation.Stale) {
-	if c.allows(level.KindStuck) {
+func addStuck(c *check, x *explainer, v *findings, s isolation.Stale) {
+	if c.Allows(level.KindStuck) {
 		return
 	}
 	for l := range v.Levels {
@@ -36,31 +36,31 @@ func (c *check) addStuck(x *explainer, v *findings, s isolation.Stale) {
 	if v.AnomalyCounts[level.KindStuck] > maxAnomalies {
 		return
 	}
-	read := &c.h.Operations[s.Op]
-	missed := &c.h.Operations[s.Missed]
-	key := c.h.KeyLabel(c.h.Data.Unpack(c.h.Data.StepKeys()[s.Key]))
-	text := fmt.Sprintf("%s, and read an old state of %s: a newer one had been known%s to client %d", x.text(s.Op), key, x.at(" since ", missed.Return, missed.Completed), missed.Process)
+	read := &c.History.Operations[s.Op]
+	missed := &c.History.Operations[s.Missed]
+	key := c.History.KeyLabel(c.History.Data.Unpack(c.History.Data.StepKeys()[s.Key]))
+	text := fmt.Sprintf("%s, and read an old state of %s: a newer one had been known%s to client %d", x.Text(s.Op), key, x.At(" since ", missed.Return, missed.Completed), missed.Process)
 	// Behind counts the writes that the read is known to have missed. It is 0 if Op and Missed are two
 	// final reads that differ, and either may be the stale one.
 	if s.Behind == 0 {
-		text = fmt.Sprintf("%s, and %s: they read different states of %s, both of which had long been known, so one of them is old", x.text(s.Missed), x.text(s.Op), key)
+		text = fmt.Sprintf("%s, and %s: they read different states of %s, both of which had long been known, so one of them is old", x.Text(s.Missed), x.Text(s.Op), key)
 	}
-	v.Anomalies = append(v.Anomalies, foundAnomaly{Kind: level.KindStuck, Key: key, Node: c.h.Nodes[read.Node], Witness: x.witness(s.Op, s.Missed), Text: text})
+	v.Anomalies = append(v.Anomalies, foundAnomaly{Kind: level.KindStuck, Key: key, Node: c.History.Nodes[read.Node], Witness: x.Witness(s.Op, s.Missed), Text: text})
 }
 
 // registerValuesSeen yields the values of registers that transactions read or wrote, in order of
 // invocation. It skips failed transactions, and the reads of a transaction without a response.
-func (c *check) registerValuesSeen() iter.Seq[valueSeen] {
+func registerValuesSeen(c *check) iter.Seq[valueSeen] {
 	return func(yield func(valueSeen) bool) {
-		for i := range c.h.Operations {
-			op := &c.h.Operations[i]
-			from, to, hasResponse := c.h.Data.Steps(op.Result)
+		for i := range c.History.Operations {
+			op := &c.History.Operations[i]
+			from, to, hasResponse := c.History.Data.Steps(op.Result)
 			if !hasResponse {
-				from, to, _ = c.h.Data.Steps(op.Argument)
+				from, to, _ = c.History.Data.Steps(op.Argument)
 			}
 			for n := from; n < to && op.Outcome != histories.Failed; n++ {
-				s := c.h.Data.Step(n)
-				if (hasResponse || s.Changes()) && !yield(valueSeen{int32(i), keyedDatum{s.Key, s.Value}, s.Changes(), n}) {
+				s := c.History.Data.Step(n)
+				if (hasResponse || s.Changes()) && !yield(valueSeen{int32(i), keyedDatum{Key: s.Key, Value: s.Value}, s.Changes(), n}) {
 					return
 				}
 			}
@@ -78,10 +78,10 @@ type valueSeen struct {
 
 // writesLater reports whether a transaction writes value in the step from, or in a later step. Such a
 // transaction may have restored the value: after "read 1, write 2, write 1", a read of 1 is fresh.
-func (c *check) writesLater(from valueSeen, value keyedDatum) bool {
-	_, to := stepsOf(c.h, &c.h.Operations[from.op])
+func writesLater(c *check, from valueSeen, value keyedDatum) bool {
+	_, to := stepsOf(c.History, &c.History.Operations[from.op])
 	for n := from.step; n < to; n++ {
-		if s := c.h.Data.Step(n); s.Changes() && (keyedDatum{s.Key, s.Value}) == value {
+		if s := c.History.Data.Step(n); s.Changes() && (keyedDatum{Key: s.Key, Value: s.Value}) == value {
 			return true
 		}
 	}
@@ -120,19 +120,19 @@ type oldFinalRead struct {
 //	write x 2    |------|
 //	read x 1               |--|  final
 //	read x 2               |--|  final
-func (c *check) findOldFinalReads() (stuck []oldFinalRead) {
-	h := c.h
+func findOldFinalReads(c *check) (stuck []oldFinalRead) {
+	h := c.History
 	final := recorded.FinalReads(h)
 	if final == histories.Open {
 		return nil
 	}
-	infos := c.collectValueInfos(final)
+	infos := collectValueInfos(c, final)
 	// newest has, for each key, the value whose write began last. Only values that were acknowledged
 	// or read before the system settled count. Case 1 needs to compare a read with this value alone.
 	newest := map[int32]keyedDatum{}
-	for s := range c.registerValuesSeen() {
+	for s := range registerValuesSeen(c) {
 		if s.writes && infos[s.value].firstShownBy != model.NoOp {
-			newest[s.value.key] = s.value
+			newest[s.value.Key] = s.value
 		}
 	}
 	// precedes reports whether a value is initial, or was known before the write of another began.
@@ -141,14 +141,14 @@ func (c *check) findOldFinalReads() (stuck []oldFinalRead) {
 	}
 	// plausibleRead has, for each key, a final read that none of the cases shows to be stale.
 	plausibleRead := map[int32]valueSeen{}
-	for s := range c.registerValuesSeen() {
+	for s := range registerValuesSeen(c) {
 		info := infos[s.value]
 		readsOwnWrite := info.writer == s.op
 		if s.writes || readsOwnWrite || h.Operations[s.op].Invoked < final {
 			continue
 		}
 		// s is a final read. Try the three cases above in order.
-		key := s.value.key
+		key := s.value.Key
 		last, hasWrite := newest[key]
 		other, hasOther := plausibleRead[key]
 		switch {
@@ -182,11 +182,11 @@ type valueInfo struct {
 
 // collectValueInfos returns a valueInfo for each value that was read or written. final is the
 // position in the history at which the system had settled.
-func (c *check) collectValueInfos(final int32) map[keyedDatum]*valueInfo {
-	h := c.h
+func collectValueInfos(c *check, final int32) map[keyedDatum]*valueInfo {
+	h := c.History
 	infos := map[keyedDatum]*valueInfo{}
 	previousStep := map[int32]valueSeen{} // by key
-	for s := range c.registerValuesSeen() {
+	for s := range registerValuesSeen(c) {
 		info := infos[s.value]
 		if info == nil {
 			info = &valueInfo{writer: model.NoOp, firstShownBy: model.NoOp, replacer: model.NoOp}
@@ -196,13 +196,13 @@ func (c *check) collectValueInfos(final int32) map[keyedDatum]*valueInfo {
 		isBeforeSettling := op.Completed < final
 		if s.writes {
 			info.writer = s.op
-			previous, ok := previousStep[s.value.key]
+			previous, ok := previousStep[s.value.Key]
 			isSameTransaction := ok && previous.op == s.op
-			if isSameTransaction && isBeforeSettling && !c.writesLater(s, previous.value) {
+			if isSameTransaction && isBeforeSettling && !writesLater(c, s, previous.value) {
 				infos[previous.value].replacer = s.op
 			}
 		}
-		previousStep[s.value.key] = s
+		previousStep[s.value.Key] = s
 		if isBeforeSettling && (info.firstShownBy == model.NoOp || op.Completed < h.Operations[info.firstShownBy].Completed) {
 			info.firstShownBy = s.op
 		}

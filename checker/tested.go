@@ -148,12 +148,12 @@ func NewTested(h *histories.History) *Tested { return Model{}.Tested(h) }
 // functions, and for Leadership, where a read at a broker does not count as a read at the leader,
 // even if that broker is the controller.
 func (m Model) Tested(h *histories.History) *Tested {
-	writes, reads := availabilityOf(h, m.described().rolesIn(h))
+	writes, reads := availabilityOf(h, m.described().RolesIn(h))
 	faults := recorded.Faults(h)
 	// The timeline says who led when. No check is under way, so it is built with an empty cache.
-	timeline := checkState{}.timelineOf(WithInferredTerms(h, Options{Model: m}), m.described(), &checkOptions{})
+	timeline := checkState{}.TimelineOf(WithInferredTerms(h, Options{Model: m}), m.described(), &checkOptions{})
 	changes := timeline.Failovers.Changes()
-	t := &Tested{Writes: outcomesOf(writes), Reads: outcomesOf(reads), Faults: []TestedFault{}, Stalled: (*Stall)(writes.timeAfterLastSuccess(faults))}
+	t := &Tested{Writes: outcomesOf(writes), Reads: outcomesOf(reads), Faults: []TestedFault{}, Stalled: (*Stall)(writes.TimeAfterLastSuccess(faults))}
 	if changes != nil {
 		t.LeaderChanges = []LeaderChange{}
 	}
@@ -173,8 +173,8 @@ func (m Model) Tested(h *histories.History) *Tested {
 			Disks:               f.Disks,
 			AimedAtLeader:       f.Deposes,
 			LeaderChanged:       timeline.Terms.ChangedBetween(f.Start, recorded.NextFaultStart(faults, f.Stop)),
-			WritesUnavailableMS: words.MS(writes.longestWithoutSuccess(f)),
-			ReadsUnavailableMS:  words.MS(reads.longestWithoutSuccess(f)),
+			WritesUnavailableMS: words.MS(writes.LongestWithoutSuccess(f)),
+			ReadsUnavailableMS:  words.MS(reads.LongestWithoutSuccess(f)),
 		})
 	}
 	return t

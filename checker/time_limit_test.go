@@ -54,19 +54,19 @@ func TestPathsThatTimeDoesNotReachAreUndecided(t *testing.T) {
 	c, _ := newCheck(h, &checkOptions{}, checkState{})
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	all, err := c.judgeEachPath(ctx, readPaths(h), func(ctx context.Context, p int16, promise level.Level) (*Verdict, error) {
+	all, err := judgeEachPath(ctx, c, readPaths(h), func(ctx context.Context, p int16, promise level.Level) (*Verdict, error) {
 		if h.Paths[p] == "p1" {
 			defer cancel()
 		}
-		return c.judgePath(ctx, p, promise)
+		return judgePath(ctx, c, p, promise)
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.judgeEachPath(t.Context(), readPaths(h), func(context.Context, int16, level.Level) (*Verdict, error) { return nil, ErrNothingChecked }); err == nil {
+	if _, err := judgeEachPath(t.Context(), c, readPaths(h), func(context.Context, int16, level.Level) (*Verdict, error) { return nil, ErrNothingChecked }); err == nil {
 		t.Error("the error of a path is dropped")
 	}
-	if last := all["p2"]; all["p0"].Kept != Holds || c.worst(all).Kept != Violated ||
+	if last := all["p2"]; all["p0"].Kept != Holds || worstOfPaths(c, all).Kept != Violated ||
 		last.Kept != Undecided || last.Operations != 0 || last.Levels[OrderedLag] != Undecided || last.Doubts[0].Code != CodeSearchLimit {
 		t.Errorf("%+v, %+v and %+v; want one that holds, a violation, and one that was not examined", all["p0"], all["p1"], last)
 	}
@@ -88,7 +88,7 @@ func TestVeryManyPathsAreCheckedAsOneHistory(t *testing.T) {
 	}
 	h := overPaths(t, 1500, -1)
 	for _, name := range []string{"p9", Together} {
-		if c := (&check{h: h, model: &descriptor{}, options: (&Options{Promise: OrderedLag, Promises: map[string]Level{name: Linearizable}}).forChecks()}); c.checksPathsOnlyTogether(readPaths(h)) {
+		if c := (&check{History: h, Model: &descriptor{}, Options: (&Options{Promise: OrderedLag, Promises: map[string]Level{name: Linearizable}}).forChecks()}); checksPathsOnlyTogether(c, readPaths(h)) {
 			t.Errorf("the promise of %s is dropped", name)
 		}
 	}

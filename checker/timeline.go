@@ -104,7 +104,7 @@ func NewTimeline(h *histories.History, o Options) (*Timeline, error) {
 	if len(paths) < 2 || tooManyPaths(h, paths) {
 		paths = []int16{order.EveryPath}
 	}
-	index := checkState{}.indexOf(h, modelRegister, o.forChecks())
+	index := checkState{}.IndexOf(h, modelRegister, o.forChecks())
 	for _, p := range paths {
 		t.measure(h, &s, onPath(index, p), p)
 	}

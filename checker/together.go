@@ -11,23 +11,23 @@ import (
 // togetherName names the result for the reads of several paths as one history.
 const togetherName = "together"
 
-// only returns a check of a history without the reads of other paths, if there are any.
-func (c *check) only(paths []int16, all bool) *check {
-	part, h := *c, *c.h
+// withOnlyReadsOf returns a check of a history without the reads of other paths, if there are any.
+func withOnlyReadsOf(c *check, paths []int16, all bool) *check {
+	part, h := *c, *c.History
 	if !all {
-		taken := pathSet(c.h, paths)
+		taken := pathSet(c.History, paths)
 		h.Operations = slices.DeleteFunc(slices.Clone(h.Operations), func(op histories.Operation) bool {
 			return op.F == histories.Read && !taken[op.Path]
 		})
 	}
-	part.h = &h
+	part.History = &h
 	return &part
 }
 
-// selected returns the paths that Options.Paths names.
-func (c *check) selected() (paths []int16) {
-	names := slices.Sorted(slices.Values(c.options.Paths))
-	for p, name := range c.h.Paths {
+// selectedPaths returns the paths that Options.Paths names.
+func selectedPaths(c *check) (paths []int16) {
+	names := slices.Sorted(slices.Values(c.Options.Paths))
+	for p, name := range c.History.Paths {
 		if _, named := slices.BinarySearch(names, pathName(name)); named {
 			paths = append(paths, int16(p))
 		}
@@ -37,20 +37,20 @@ func (c *check) selected() (paths []int16) {
 
 // answeredPaths returns the names of the paths over which results arrived; nil if none of
 // them has a name.
-func (c *check) answeredPaths() []string {
-	if len(c.options.Paths) > 0 || len(c.h.Paths) < 2 {
-		return c.options.Paths
+func answeredPaths(c *check) []string {
+	if len(c.Options.Paths) > 0 || len(c.History.Paths) < 2 {
+		return c.Options.Paths
 	}
-	paths := readPaths(c.h)
+	paths := readPaths(c.History)
 	if len(paths) == 0 {
-		listed := pathSet(c.h, nil)
-		roles := c.model.rolesIn(c.h)
-		for i := range c.h.Operations {
-			op := &c.h.Operations[i]
+		listed := pathSet(c.History, nil)
+		roles := c.Model.RolesIn(c.History)
+		for i := range c.History.Operations {
+			op := &c.History.Operations[i]
 			if op.Outcome != histories.Happened || listed[op.Path] {
 				continue
 			}
-			readInSteps := model.ReturnedRead(c.h, op) && (op.Path != 0 || recorded.OnlyReads(c.h, op))
+			readInSteps := model.ReturnedRead(c.History, op) && (op.Path != 0 || recorded.OnlyReads(c.History, op))
 			if readInSteps || (!op.F.HasSteps() && roles.Observes(op)) {
 				paths, listed[op.Path] = append(paths, op.Path), true
 			}
@@ -59,13 +59,13 @@ func (c *check) answeredPaths() []string {
 	if slices.Equal(paths, []int16{0}) {
 		return nil
 	}
-	return c.pathNames(paths)
+	return pathNames(c, paths)
 }
 
 // pathNames returns the sorted names of paths.
-func (c *check) pathNames(paths []int16) (names []string) {
+func pathNames(c *check, paths []int16) (names []string) {
 	for _, p := range paths {
-		names = append(names, pathName(c.h.Paths[p]))
+		names = append(names, pathName(c.History.Paths[p]))
 	}
 	slices.Sort(names)
 	return names

@@ -30,33 +30,33 @@ type transactional struct {
 
 // judgeAnyTransactions checks all transactions of a history against a level.
 func judgeAnyTransactions(ctx context.Context, c *check, promise level.Level) (*findings, error) {
-	if c.model.collectsElements {
-		return c.judgeLists(ctx, promise)
+	if c.Model.CollectsElements {
+		return judgeLists(ctx, c, promise)
 	}
-	return c.judgeRegisters(ctx, promise)
+	return judgeRegisters(ctx, c, promise)
 }
 
-func (c *check) judgeLists(ctx context.Context, promise level.Level) (*findings, error) {
-	v, err := c.judgeTransactions(ctx, promise, transactional{check: c.allowedForTransactions(promise).Check, addLost: (*check).addLostAppends})
-	if err == nil && c.h.Data.HasStepVersions() {
+func judgeLists(ctx context.Context, c *check, promise level.Level) (*findings, error) {
+	v, err := judgeTransactions(ctx, c, promise, transactional{check: allowedForTransactions(c, promise).Check, addLost: addLostAppends})
+	if err == nil && c.History.Data.HasStepVersions() {
 		v.Warn(codeVersionsUnused, "the versions in steps are not checked: lists show the order of their appends themselves")
 	}
 	return v, err
 }
 
-func (c *check) judgeRegisters(ctx context.Context, promise level.Level) (*findings, error) {
-	return c.judgeTransactions(ctx, promise, transactional{c.allowedForTransactions(promise).CheckRegisters, (*check).findOldFinalReads, (*check).addLostCommits})
+func judgeRegisters(ctx context.Context, c *check, promise level.Level) (*findings, error) {
+	return judgeTransactions(ctx, c, promise, transactional{allowedForTransactions(c, promise).CheckRegisters, findOldFinalReads, addLostCommits})
 }
 
 // judgeTransactions has the steps that lists and registers share.
-func (c *check) judgeTransactions(ctx context.Context, promise level.Level, of transactional) (*findings, error) {
+func judgeTransactions(ctx context.Context, c *check, promise level.Level, of transactional) (*findings, error) {
 	v := newFindings(promise, linear.EngineFast)
-	if err := c.countTransactions(v); err != nil {
+	if err := countTransactions(c, v); err != nil {
 		return nil, err
 	}
 	var limited atomic.Bool
-	found, err := of.check(c.h, func(held int64) string {
-		why := c.searchOptions().Exceeded(ctx, held)
+	found, err := of.check(c.History, func(held int64) string {
+		why := c.SearchOptions().Exceeded(ctx, held)
 		if why != "" {
 			limited.Store(true)
 		}
@@ -69,13 +69,13 @@ func (c *check) judgeTransactions(ctx context.Context, promise level.Level, of t
 		v.Levels[level.Level(l)] = level.Answer(a)
 	}
 	v.Levels[level.Linearizable], v.Levels[level.OrderedLag] = v.Levels[level.StrictSerializable], level.Answer(found.Lag)
-	x := &explainer{h: c.h, faults: c.faults, gone: c.state.lostInvocations}
+	x := &explainer{History: c.History, Faults: c.Faults, LostInvocations: c.State.LostInvocations}
 	var contradictory []int32
 	for _, a := range found.Anomalies {
 		if level.Kind(a.Kind).Divergent() {
-			contradictory = append(contradictory, incident.LastRead(c.h, a.Ops)...)
+			contradictory = append(contradictory, incident.LastRead(c.History, a.Ops)...)
 		}
-		told := foundAnomaly{Kind: level.Kind(a.Kind), Text: a.Text + x.whyFailed(a.Ops), Witness: x.witness(a.Ops...)}
+		told := foundAnomaly{Kind: level.Kind(a.Kind), Text: a.Text + whyFailed(x, a.Ops), Witness: x.Witness(a.Ops...)}
 		for _, l := range a.Cycle {
 			told.Cycle = append(told.Cycle, foundLink(l))
 		}
@@ -86,44 +86,44 @@ func (c *check) judgeTransactions(ctx context.Context, promise level.Level, of t
 	}
 	var stale []order.StaleRead
 	if found.Measured {
-		stale = c.measureTransactions(x, v, found.Stale)
+		stale = measureTransactions(c, x, v, found.Stale)
 	} else if of.unsettled != nil && v.Levels[level.OrderedLag] != level.Violated {
 		for _, s := range of.unsettled(c) {
-			c.addStuck(x, v, s.Stale)
+			addStuck(c, x, v, s.Stale)
 			contradictory = append(contradictory, s.Op)
 		}
 	}
 	kinds := slices.Collect(maps.Keys(v.AnomalyCounts))
-	if !found.Measured || !hasAllStaleReads(c.model, v.Levels[level.Linearizable], v.Levels[level.OrderedLag], v.Measured, kinds) {
-		stale = c.withStaleAtOldLeaders(stale, order.EveryPath, false)
+	if !found.Measured || !hasAllStaleReads(c.Model, v.Levels[level.Linearizable], v.Levels[level.OrderedLag], v.Measured, kinds) {
+		stale = withStaleAtOldLeaders(c, stale, order.EveryPath, false)
 	}
 	// A lost write breaks linearizability too, but perhaps by a cycle that is allowed.
-	if !c.partial && !c.allows(level.KindLostCommit) && (v.Levels[level.Linearizable] != level.Holds || len(c.options.Allowed) > 0) {
+	if !c.IsPartial && !c.Allows(level.KindLostCommit) && (v.Levels[level.Linearizable] != level.Holds || len(c.Options.Allowed) > 0) {
 		of.addLost(c, x, v)
 	}
 	if v.AnomalyCounts[level.KindStuck] > 0 && v.Levels[promise] == level.Holds {
 		v.Warn(codeMaybeLost, "a final read missed a write; that counts as lost only if every node returned the key at the end, and none had the write")
 	}
 	v.MayHide = len(v.Anomalies) > 0
-	x.wrong = sync.OnceValue(func() []incident.WrongRead { return c.cluster().WrongReads(stale, contradictory) })
-	c.setEpisodes(v, x)
+	x.WrongReads = sync.OnceValue(func() []incident.WrongRead { return c.Cluster().WrongReads(stale, contradictory) })
+	setEpisodes(c, v, x)
 	slices.SortStableFunc(v.Anomalies, func(a, b foundAnomaly) int { return a.Kind.Graver(b.Kind) })
-	reason, isCausalLimited := c.addCausalLevelsOfTransactions(ctx, v)
-	if v.Reads == 0 && !v.breaksAnyLevel() {
+	reason, isCausalLimited := addCausalLevelsOfTransactions(ctx, c, v)
+	if v.Reads == 0 && !v.BreaksAnyLevel() {
 		return nil, errNothingRead
 	}
 	v.Reason = reason
 	v.WhyUndecided = found.Reason
-	v.hitSearchLimit = limited.Load() || isCausalLimited
-	v.hasNoClients = !c.clients.IsShown
+	v.HitSearchLimit = limited.Load() || isCausalLimited
+	v.HasNoClients = !c.Clients.IsShown
 	return v, nil
 }
 
 // whyFailed explains, in clauses, the transactions of a proof that count as failed although no client heard so.
-func (x *explainer) whyFailed(ops []int32) (clauses string) {
+func whyFailed(x *explainer, ops []int32) (clauses string) {
 	for n, i := range ops {
-		switch op := &x.h.Operations[i]; {
-		case x.isLost(i):
+		switch op := &x.History.Operations[i]; {
+		case x.IsLost(i):
 			clauses += fmt.Sprintf("; T%d counts as failed, since it was acknowledged and lost later", n+1)
 		case op.Outcome == histories.Failed && op.Completed == histories.Open:
 			clauses += fmt.Sprintf("; T%d counts as failed, since none of its writes remained", n+1)
@@ -133,35 +133,35 @@ func (x *explainer) whyFailed(ops []int32) (clauses string) {
 }
 
 // measureTransactions adds how stale the reads were, and returns the stale ones.
-func (c *check) measureTransactions(x *explainer, v *findings, found []isolation.Stale) (stale []order.StaleRead) {
+func measureTransactions(c *check, x *explainer, v *findings, found []isolation.Stale) (stale []order.StaleRead) {
 	for _, s := range found {
-		stale = append(stale, order.StaleRead{Op: s.Op, Missed: s.Missed, Lag: order.Lag(c.h, s.Missed, s.Op), Behind: s.Behind})
-		if c.h.Operations[s.Op].Invoked > recorded.FinalReads(c.h) {
-			c.addStuck(x, v, s)
+		stale = append(stale, order.StaleRead{Op: s.Op, Missed: s.Missed, Lag: order.Lag(c.History, s.Missed, s.Op), Behind: s.Behind})
+		if c.History.Operations[s.Op].Invoked > recorded.FinalReads(c.History) {
+			addStuck(c, x, v, s)
 		}
 	}
-	all := order.NewView(c.h, order.EveryPath)
+	all := order.NewView(c.History, order.EveryPath)
 	v.Measured, v.StaleReads, v.Nodes = true, len(stale), byNode(&all, stale)
-	v.measure(stale)
-	v.Convergence = convergence(c.h, c.faults, stale)
+	v.MeasureStaleness(stale)
+	v.Convergence = convergence(c.History, c.Faults, stale)
 	return stale
 }
 
 // countTransactions fills in how much was checked.
-func (c *check) countTransactions(v *findings) error {
-	for i := range c.h.Operations {
-		op := &c.h.Operations[i]
+func countTransactions(c *check, v *findings) error {
+	for i := range c.History.Operations {
+		op := &c.History.Operations[i]
 		switch {
 		case op.Outcome == histories.Failed:
 			continue
 		case op.Outcome == histories.Unknown:
 			v.Unknown++
-		case model.ReturnedRead(c.h, op):
+		case model.ReturnedRead(c.History, op):
 			v.Reads++
 		}
 		v.Operations++
 	}
-	if v.Reads == 0 && !c.versions && !c.h.Data.HasStepVersions() { // versions may contradict each other
+	if v.Reads == 0 && !c.HasVersions && !c.History.Data.HasStepVersions() { // versions may contradict each other
 		return errNothingRead
 	}
 	return nil
@@ -172,10 +172,10 @@ var errNothingRead = fmt.Errorf("%w: no transaction returned anything that it re
 // allowedForTransactions returns the options with which package isolation checks transactions apart
 // from the allowed anomalies. A promise that is a level of single objects becomes the matching
 // isolation level.
-func (c *check) allowedForTransactions(promise level.Level) isolation.Apart {
-	a := isolation.Apart{Level: isolation.Level(promise), Initial: c.spec.InitialOfSteps}
+func allowedForTransactions(c *check, promise level.Level) isolation.Apart {
+	a := isolation.Apart{Level: isolation.Level(promise), Initial: c.Spec.InitialOfSteps}
 	// Reads after the system has settled must not be stale, unless the user accepts stuck nodes.
-	if final := recorded.FinalReads(c.h); final != histories.Open && !c.allows(level.KindStuck) {
+	if final := recorded.FinalReads(c.History); final != histories.Open && !c.Allows(level.KindStuck) {
 		a.Final = final
 	}
 	switch promise {
@@ -188,7 +188,7 @@ func (c *check) allowedForTransactions(promise level.Level) isolation.Apart {
 	case level.OrderedLag:
 		a.Level = "" // this is how isolation.Apart names ordered lag
 	}
-	for _, k := range c.options.Allowed {
+	for _, k := range c.Options.Allowed {
 		a.Allowed = append(a.Allowed, isolation.Kind(k))
 	}
 	return a
@@ -196,10 +196,10 @@ func (c *check) allowedForTransactions(promise level.Level) isolation.Apart {
 
 // addCausalLevelsOfTransactions adds the causal levels to a verdict on transactions. reason and
 // limited mean the same as for addCausalLevels.
-func (c *check) addCausalLevelsOfTransactions(ctx context.Context, v *findings) (reason string, limited bool) {
+func addCausalLevelsOfTransactions(ctx context.Context, c *check, v *findings) (reason string, limited bool) {
 	propagate := func() { level.ApplyImplications(v.Levels) }
 	decide := func(asked causal.Level, stop causal.Stop) causal.Result {
-		result := causal.CheckTransactions(c.h, &c.spec, asked, stop)
+		result := causal.CheckTransactions(c.History, &c.Spec, asked, stop)
 		// The level StrongSessionReadAtomic (causal.ReadAtomic) makes two demands:
 		//
 		//   - Transactions are read-atomic. Package isolation has already checked that, and its answer is in
@@ -218,7 +218,7 @@ func (c *check) addCausalLevelsOfTransactions(ctx context.Context, v *findings) 
 		// already checked. So only add an entry for the level. The call of propagate below fills it in.
 		v.Levels[level.Sequential] = level.Undecided
 	} else if v.Promise.IsAboutSessions() {
-		return c.addCausalLevels(ctx, v, decide, propagate)
+		return addCausalLevels(ctx, c, v, decide, propagate)
 	}
 	propagate()
 	// The causal check is not needed for the promise, but it can still help. Some isolation levels
@@ -230,12 +230,12 @@ func (c *check) addCausalLevelsOfTransactions(ctx context.Context, v *findings) 
 	//     every level that a flaw could refute is already violated.
 	//   - The user accepts some anomalies. The causal check could report an accepted anomaly again under
 	//     another name.
-	if v.Levels[level.Level(isolation.StrongSessionPrefixConsistent)] != level.Undecided || len(c.options.Allowed) > 0 {
+	if v.Levels[level.Level(isolation.StrongSessionPrefixConsistent)] != level.Undecided || len(c.Options.Allowed) > 0 {
 		return "", false
 	}
-	result := c.runCausalCheck(ctx, causal.Causal, decide)
+	result := runCausalCheck(ctx, c, causal.Causal, decide)
 	hitLimit := result.Held == causal.None && result.Flaw == nil && !result.IsBug
-	reason = c.addFlawOfOtherLevel(v, result.Flaw, propagate)
+	reason = addFlawOfOtherLevel(c, v, result.Flaw, propagate)
 	// The limit matters only if a flaw could have refuted the promise.
 	return reason, hitLimit && v.Promise.Implies(level.Causal)
 }

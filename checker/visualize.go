@@ -34,7 +34,7 @@ func visualize(h *histories.History, o *checkOptions, operations []int32) ([]byt
 	if err != nil {
 		return nil, err
 	}
-	if m.subject != level.OfObjects {
+	if m.Subject != level.OfObjects {
 		return nil, fmt.Errorf("porcupine cannot draw the model %s", s.Model)
 	}
 	h, _ = withDeletesAsWrites(h, &s)
@@ -163,9 +163,9 @@ func (d *drawing) model() porcupine.Model {
 			return ok, drawnState{next, true}
 		},
 		DescribeOperation: func(input, _ any) string {
-			x := explainer{h: d.h}
+			x := explainer{History: d.h}
 			c := input.(*drawn)
-			text := x.deed(&d.h.Operations[c.Op])
+			text := x.Deed(&d.h.Operations[c.Op])
 			if !c.Known {
 				text += ", outcome unknown"
 			}

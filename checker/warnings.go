@@ -27,17 +27,17 @@ func (v *Verdict) addHints(ctx context.Context, h *histories.History, o Options,
 		return // the other hints check the history again
 	}
 	recheck := func(ctx context.Context, guessed checkOptions) (hintResult, error) {
-		again, err := checkOnce(ctx, h, &guessed, state.forHint())
+		again, err := checkOnce(ctx, h, &guessed, state.ForHint())
 		if err != nil {
 			return hintResult{}, err
 		}
 		return again.forHints(), nil
 	}
-	guesser := &initialValueHints{h: h, model: o.modelOf(h, v), options: *o.forChecks(), state: state, verdict: v.forHints(), recheck: recheck}
-	if hint := guesser.find(ctx); hint != "" {
+	guesser := &initialValueHints{History: h, Model: o.modelOf(h, v), Options: *o.forChecks(), State: state, Result: v.forHints(), Recheck: recheck}
+	if hint := guesser.OtherInitialValues(ctx); hint != "" {
 		v.Warn(CodeTryInitial, hint)
 	}
-	if hint := guesser.otherQueue(ctx); hint != "" {
+	if hint := guesser.OtherQueue(ctx); hint != "" {
 		v.Warn(CodeTryModel, hint)
 	}
 }
@@ -97,9 +97,9 @@ func collectProofPositions(v *Verdict, positions map[int32]bool) {
 
 // reportIgnoredInput tells the user about versions and initial values that the model did not use.
 // Usually it adds a warning to v. It returns an error if v could be a false pass.
-func (c *check) reportIgnoredInput(v *Verdict) error {
-	s := &c.spec
-	if err := c.reportIgnoredVersions(v); err != nil {
+func reportIgnoredInput(c *check, v *Verdict) error {
+	s := &c.Spec
+	if err := reportIgnoredVersions(c, v); err != nil {
 		return err
 	}
 	// Own is set for a user-defined model, which uses initial values only through its Start.
@@ -111,9 +111,9 @@ func (c *check) reportIgnoredInput(v *Verdict) error {
 	}
 	// If the user named no model, the history may pass with the detected model and fail with another
 	// plausible one. The user then has to choose.
-	wasModelDetected := c.options.Model == nil
-	if c.model.errIfAmbiguous != nil && wasModelDetected && v.Levels[Linearizable] != Violated {
-		return c.model.errIfAmbiguous(c.h)
+	wasModelDetected := c.Options.Model == nil
+	if c.Model.ErrIfAmbiguous != nil && wasModelDetected && v.Levels[Linearizable] != Violated {
+		return c.Model.ErrIfAmbiguous(c.History)
 	}
 	return nil
 }
@@ -126,25 +126,25 @@ func (c *check) reportIgnoredInput(v *Verdict) error {
 //
 // The version went back, so a pass would mislead. For such a history, reportIgnoredVersions returns
 // an error instead of a warning, unless v fails anyway.
-func (c *check) reportIgnoredVersions(v *Verdict) error {
-	s := &c.spec
+func reportIgnoredVersions(c *check, v *Verdict) error {
+	s := &c.Spec
 	// First find out whether any version was ignored. That depends on the model:
 	//
 	//   - A register checks versions, except on keys whose versions do not identify their writes.
-	//     Those versions were moved to a copy of the history, c.withIgnoredVersions.
+	//     Those versions were moved to a copy of the history, c.WithIgnoredVersions.
 	//   - Some models of transactions apply a transaction's version to all its writes
-	//     (ordersByVersion), provided that the steps have no versions of their own.
+	//     (OrdersByVersion), provided that the steps have no versions of their own.
 	//   - Any other model ignores all versions. c.versions says whether the history has any.
 	//
 	// historyWithUnused is a history that has the ignored versions, or nil if there are none.
-	ordersTransactions := c.model.ordersByVersion && !c.h.Data.HasStepVersions()
-	historyWithUnused := c.withIgnoredVersions
-	if c.versions && !s.Model.Register && !ordersTransactions {
-		historyWithUnused = c.h
+	ordersTransactions := c.Model.OrdersByVersion && !c.History.Data.HasStepVersions()
+	historyWithUnused := c.WithIgnoredVersions
+	if c.HasVersions && !s.Model.Register && !ordersTransactions {
+		historyWithUnused = c.History
 	}
 	if historyWithUnused != nil {
 		// The versions of a user-defined model may mean anything, so they are never suspicious.
-		if i := c.findSuspiciousVersion(historyWithUnused); i != model.NoOp && !c.model.isUserDefined {
+		if i := c.FindSuspiciousVersion(historyWithUnused); i != model.NoOp && !c.Model.IsUserDefined {
 			if v.Kept != Violated {
 				return model.Malformed(historyWithUnused, i, "expected no field version, which the model %s cannot check, found %d, which is not newer than an earlier one; remove it", s.Model, historyWithUnused.Operations[i].Version)
 			}
@@ -166,16 +166,16 @@ func (c *check) reportIgnoredVersions(v *Verdict) error {
 //
 // A linearizable history has no such anomalies. So most warnings are given only if some read path
 // lags: it keeps ordered lag, but is not known to be linearizable.
-func (c *check) warnOfMissingClientsAndNodes(v *Verdict) {
-	knowsClientOrder := c.clients.IsShown // some client has two operations
+func warnOfMissingClientsAndNodes(c *check, v *Verdict) {
+	knowsClientOrder := c.Clients.IsShown // some client has two operations
 	lags := false
 	for _, part := range append(slices.Collect(maps.Values(v.Paths)), v) {
 		lags = lags || (part.Levels[OrderedLag] == Holds && part.Levels[Linearizable] != Holds)
 	}
-	if c.model.subject == level.OfMessages {
+	if c.Model.Subject == level.OfMessages {
 		// Only the consumer of a log has an offset that could skip or go back. A log's operations consist
 		// of steps, such as sends and polls, whereas a queue's operations have none.
-		isLog := c.h.Data.StepCount() > 0
+		isLog := c.History.Data.StepCount() > 0
 		if lags && isLog && !knowsClientOrder {
 			v.Warn(CodeNoClients, noClientsText+", so a consumer that skips messages or goes back is not noticed; "+recordClientsAdvice)
 		}
@@ -189,21 +189,21 @@ func (c *check) warnOfMissingClientsAndNodes(v *Verdict) {
 	//   - Coordination: always.
 	//   - Transactions: only if a path lags, since overlaps affect ordered lag but no isolation level.
 	//   - Registers, sets and counters: never, since the check of each read path has already warned.
-	needsOverlapWarning := c.model.subject == level.OfCoordination || (lags && c.model.subject == level.OfTransactions)
-	if len(c.clients.Overlaps) > 0 && needsOverlapWarning {
+	needsOverlapWarning := c.Model.Subject == level.OfCoordination || (lags && c.Model.Subject == level.OfTransactions)
+	if len(c.Clients.Overlaps) > 0 && needsOverlapWarning {
 		v.Warn(CodeClientsOverlap, clientsOverlapText)
 	}
-	if lags && c.hasReadWithoutNode() {
+	if lags && hasReadWithoutNode(c) {
 		v.Warn(CodeNoNodes, "reads do not name their node, so a node that goes back to an older state is noticed only if one client saw both")
 	}
 }
 
 // hasReadWithoutNode reports whether something was read from a node that the history does not name.
-func (c *check) hasReadWithoutNode() bool {
-	for i := range c.h.Operations {
-		op := &c.h.Operations[i]
+func hasReadWithoutNode(c *check) bool {
+	for i := range c.History.Operations {
+		op := &c.History.Operations[i]
 		// Node 0 is the unnamed node.
-		if op.Node == 0 && op.Outcome == histories.Happened && (op.F == histories.Read || model.ReturnedRead(c.h, op)) {
+		if op.Node == 0 && op.Outcome == histories.Happened && (op.F == histories.Read || model.ReturnedRead(c.History, op)) {
 			return true
 		}
 	}

@@ -29,15 +29,15 @@ import (
 // Operations that name no path belong to the path "". That path is returned only if it has a
 // read-only operation. A transaction that also writes is not enough, because its reads are checked on
 // every other path anyway (the last row of the table above).
-func (c *check) pathsWithReads() []int16 {
-	if len(c.h.Paths) <= 1 { // History.Paths always begins with the unnamed path
+func pathsWithReads(c *check) []int16 {
+	if len(c.History.Paths) <= 1 { // History.Paths always begins with the unnamed path
 		return nil
 	}
 	hasReads := map[int16]bool{}
-	for i := range c.h.Operations {
-		op := &c.h.Operations[i]
-		namesPath := c.h.Paths[op.Path] != ""
-		if model.ReturnedRead(c.h, op) && (namesPath || recorded.OnlyReads(c.h, op)) {
+	for i := range c.History.Operations {
+		op := &c.History.Operations[i]
+		namesPath := c.History.Paths[op.Path] != ""
+		if model.ReturnedRead(c.History, op) && (namesPath || recorded.OnlyReads(c.History, op)) {
 			hasReads[op.Path] = true
 		}
 	}
@@ -46,39 +46,39 @@ func (c *check) pathsWithReads() []int16 {
 
 // onlyReadsOver returns a copy of c whose history has only the reads on the given paths, as in the
 // table above.
-func (c *check) onlyReadsOver(paths []int16) *check {
+func onlyReadsOver(c *check, paths []int16) *check {
 	part := *c
-	h := *c.h
+	h := *c.History
 	h.Operations = nil
-	isSelected := pathSet(c.h, paths)
-	for _, op := range c.h.Operations {
+	isSelected := pathSet(c.History, paths)
+	for _, op := range c.History.Operations {
 		// Only transactions, which have steps, are ever dropped or changed.
 		isOnOtherPath := op.F.HasSteps() && !isSelected[op.Path]
-		if isOnOtherPath && recorded.OnlyReads(c.h, &op) {
-			part.partial = true // later checks must know that some reads are missing
+		if isOnOtherPath && recorded.OnlyReads(c.History, &op) {
+			part.IsPartial = true // later checks must know that some reads are missing
 			continue
 		}
-		if isOnOtherPath && c.h.Paths[op.Path] != "" {
-			forgetReads(c.h, &op)
+		if isOnOtherPath && c.History.Paths[op.Path] != "" {
+			forgetReads(c.History, &op)
 		}
 		h.Operations = append(h.Operations, op)
 	}
-	part.h = &h
+	part.History = &h
 	return &part
 }
 
 // promiseOfAll returns the level to check if the reads are not divided by path. That is
 // Options.Promise, or else the level that all of Options.Promises imply, or else the default.
-func (c *check) promiseOfAll() level.Level {
-	if c.options.Promise == "" && len(c.options.Promises) > 0 {
-		return c.commonPromise(slices.Collect(maps.Values(c.options.Promises)))
+func promiseOfAll(c *check) level.Level {
+	if c.Options.Promise == "" && len(c.Options.Promises) > 0 {
+		return commonPromise(c, slices.Collect(maps.Values(c.Options.Promises)))
 	}
-	return c.promise("")
+	return c.PromiseOf("")
 }
 
 // commonPromise returns the strongest level of the model that follows from each of the given
 // promises. If they are all equal, it returns that promise.
-func (c *check) commonPromise(promises []level.Level) level.Level {
+func commonPromise(c *check, promises []level.Level) level.Level {
 	if !slices.ContainsFunc(promises, func(p level.Level) bool { return p != promises[0] }) {
 		return promises[0]
 	}
@@ -86,7 +86,7 @@ func (c *check) commonPromise(promises []level.Level) level.Level {
 	// such as read-your-writes.
 	sessionLevels := slices.DeleteFunc(slices.Clone(promises), func(l level.Level) bool { return !l.IsAboutSessions() })
 	strongest := level.None
-	for _, l := range slices.Concat(c.model.subject.Levels(), sessionLevels) {
+	for _, l := range slices.Concat(c.Model.Subject.Levels(), sessionLevels) {
 		followsFromAll := !slices.ContainsFunc(promises, func(p level.Level) bool { return !p.Implies(l) })
 		if followsFromAll && l.Implies(strongest) {
 			strongest = l

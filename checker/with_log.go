@@ -56,22 +56,22 @@ func checkAgainstLog(ctx context.Context, seen *Verdict, h *histories.History, l
 	if lacking, acknowledged := findLost(h, log); log.Complete && acknowledged > 0 {
 		lost = lacking
 		for _, i := range lost {
-			state.lostInvocations = append(state.lostInvocations, h.Operations[i].Invoked)
+			state.LostInvocations = append(state.LostInvocations, h.Operations[i].Invoked)
 		}
 		if len(lost) > 0 {
 			if v, err = besidesLost(ctx, seen, h, lost, o, state); err != nil {
 				return nil, nil, err
 			}
-			r.lose(lost)
+			r.Lose(lost)
 		}
 		v.concludeLoss(Lost{len(lost), acknowledged})
 	}
-	contradictions, counts := r.contradictions(h)
+	contradictions, counts := r.Contradictions(h)
 	v.WithLog = &WithLog{
 		Complete: log.Complete, Writes: len(log.Writes), Happened: r.Happened, Never: r.Never, Open: r.Open,
 		Anomalies: append([]Anomaly{}, convertAll(contradictions, anomalyOf)...), AnomalyCounts: countsOf(counts),
 	}
-	if r.changed() {
+	if r.Changed() {
 		j, err := checkSeen(ctx, r.History, o, state)
 		switch {
 		case errors.Is(err, ErrNothingChecked): // every write was lost, or never happened

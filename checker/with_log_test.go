@@ -21,7 +21,7 @@ func TestALevelThatTheLogBreaksIsNotCalledHeld(t *testing.T) {
 
 func TestHeadlinesOfLostWrites(t *testing.T) {
 	const contradicts = "the system's own log contradicts what clients were told"
-	one, none := &Lost{1, 2}, &Lost{0, 2}
+	one, none := &Lost{Writes: 1, Acknowledged: 2}, &Lost{Writes: 0, Acknowledged: 2}
 	for _, c := range []struct {
 		kept        Answer
 		class       Class

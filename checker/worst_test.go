@@ -17,7 +17,7 @@ func TestTheWorstPathGivesTheReason(t *testing.T) {
 		return &Verdict{Verdict: class, Reason: "broken", Levels: map[Level]Answer{Linearizable: Violated}, StalenessMS: Spread{Max: lag}, ConfirmedBy: confirmed}
 	}
 	lags := func(lag float64) *Verdict { return broken(ClassOrderedLag, lag, EnginePorcupine) }
-	c := &check{h: script.History(t, "write 1"), model: modelRegister}
+	c := &check{History: script.History(t, "write 1"), Model: modelRegister}
 	for n, test := range []struct {
 		a, b      *Verdict
 		reason    string
@@ -32,7 +32,7 @@ func TestTheWorstPathGivesTheReason(t *testing.T) {
 		{open, lags(1), "path b: broken; path a: open", EnginePorcupine},
 		{linearizable, open, "path b: open", ""},
 	} {
-		if v := c.worst(map[string]*Verdict{"a": test.a, "b": test.b}); v.Reason != test.reason || v.ConfirmedBy != test.confirmed {
+		if v := worstOfPaths(c, map[string]*Verdict{"a": test.a, "b": test.b}); v.Reason != test.reason || v.ConfirmedBy != test.confirmed {
 			t.Errorf("row %d: %q, confirmed by %q, want %q and %q", n, v.Reason, v.ConfirmedBy, test.reason, test.confirmed)
 		}
 	}
@@ -66,7 +66,7 @@ func TestAVerdictNamesWhatItsFindingsLack(t *testing.T) {
 	f := newFindings(level.Linearizable, "")
 	f.Levels[level.Linearizable] = level.Violated
 	f.Levels[level.OrderedLag] = level.Violated
-	f.reportInternalError("a bug")
+	f.ReportInternalError("a bug")
 	v := conclude(f, modelCounter)
 	if v.Kept != Violated || !v.Warns(CodeInternalError) || !v.hasInternalError || !strings.HasSuffix(v.Reason, "a weaker level is broken") {
 		t.Errorf("got %s (%s) with the warnings %q", v.Kept, v.Reason, v.Warnings)
