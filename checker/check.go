@@ -4,8 +4,15 @@ import (
 	"context"
 	"errors"
 
+	"github.com/stalemate-io/stalemate/checker/internal/catalog"
+	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/loss"
 	"github.com/stalemate-io/stalemate/checker/internal/narrate"
+	"github.com/stalemate-io/stalemate/checker/internal/ownlog"
+	"github.com/stalemate-io/stalemate/checker/internal/prepare"
+	"github.com/stalemate-io/stalemate/checker/internal/readpath"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -15,7 +22,7 @@ import (
 
 // ErrNothingChecked is returned for a history without any operation that the checks could
 // examine. A check that examined nothing is not a pass.
-var ErrNothingChecked = errNothingChecked
+var ErrNothingChecked = prepare.ErrNothingChecked
 
 // Check judges a history. It returns an error, and no verdict, if the options are
 // invalid, if the history has nothing to check or an operation that the model does not
@@ -42,9 +49,9 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 	ctx, cancel := o.withTimeLimit(ctx)
 	defer cancel()
 	h = WithInferredTerms(h, o).Fork() // so that all steps share what is derived from its faults
-	state := newCheckState(h)
+	state := prepare.NewState(h)
 	if log == nil {
-		log = lastLists(h)
+		log = ownlog.LastLists(h)
 		state.HasOnlyLastLists = log != nil
 	}
 	state.HasLog = log != nil
@@ -58,7 +65,7 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 	// 2. Compare the history with the system's own log, and check it again with the outcomes found there.
 	lost := narrate.Losses{ByLog: state.HasLog}
 	if log != nil {
-		log = withKeyTypesOf(h, log)
+		log = ownlog.WithKeyTypesOf(h, log)
 		if v, lost.Writes, err = checkAgainstLog(ctx, v, h, log, o, state); err != nil {
 			return nil, err
 		}
@@ -68,18 +75,18 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 
 	// 3. Find the facts about the whole history, such as lost writes and stuck nodes.
 	d := o.modelOf(h, v)
-	finder := newSubject(h, d, o.forChecks(), state)
+	finder := loss.NewFinder(h, d, o.forChecks(), state)
 	facts := analyze(ctx, h, d, finder, v.orderFacts(h.Paths))
 
 	// 4. Apply the requirements to these facts.
 	v.decide(h, facts, &o)
 
 	// 5. Describe outages, failovers and divergences.
-	if !lacksRealTime(h) {
+	if !recorded.LacksRealTime(h) {
 		if len(facts.Proven.Writes) > 0 {
 			lost = narrate.Losses{Writes: facts.Proven.Writes, ByLog: facts.Proven.IsByStore}
 		}
-		v.measureOutages(h, d, finder.FindCutOffWrites(log, v.reportedLosses(), facts.losses))
+		v.measureOutages(h, d, finder.FindCutOffWrites(log, v.reportedLosses(), facts.Found))
 		v.describeHistory(h, d, o.forChecks(), state, lost)
 	}
 	v.completeFacts()
@@ -91,12 +98,12 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 }
 
 // checkSeen judges what clients saw, without any log.
-func checkSeen(ctx context.Context, h *histories.History, o Options, state checkState) (*Verdict, error) {
+func checkSeen(ctx context.Context, h *histories.History, o Options, state prepare.State) (*Verdict, error) {
 	v, err := checkOnce(ctx, h, o.forChecks(), state)
 	if err != nil {
 		return nil, err
 	}
-	if lacksRealTime(h) {
+	if recorded.LacksRealTime(h) {
 		v = v.withoutRealTime(h)
 		v.warnOfUnwritten(h, o)
 	} else {
@@ -108,8 +115,8 @@ func checkSeen(ctx context.Context, h *histories.History, o Options, state check
 }
 
 // checkOnce judges a history with exactly the given options.
-func checkOnce(ctx context.Context, h *histories.History, o *checkOptions, state checkState) (*Verdict, error) {
-	c, err := newCheck(h, o, state)
+func checkOnce(ctx context.Context, h *histories.History, o *prepare.Options, state prepare.State) (*Verdict, error) {
+	c, err := prepare.NewInput(h, o, state)
 	if err != nil {
 		return nil, err
 	}
@@ -133,21 +140,21 @@ func checkOnce(ctx context.Context, h *histories.History, o *checkOptions, state
 }
 
 // finishVerdict completes the verdict of any model.
-func finishVerdict(c *check, v *Verdict) (*Verdict, error) {
+func finishVerdict(c *prepare.Input, v *Verdict) (*Verdict, error) {
 	if err := reportIgnoredInput(c, v); err != nil {
 		return nil, err
 	}
 	warnOfMissingClientsAndNodes(c, v)
 	if len(v.Paths) == 0 {
-		v.ReadPaths = answeredPaths(c)
+		v.ReadPaths = readpath.Answered(c)
 	}
 	return v, nil
 }
 
 // describeHistory adds the failovers and the stories of divergences. lost has the writes that are known to be lost.
-func (v *Verdict) describeHistory(h *histories.History, d *descriptor, o *checkOptions, state checkState, lost narrate.Losses) {
+func (v *Verdict) describeHistory(h *histories.History, d *catalog.Descriptor, o *prepare.Options, state prepare.State, lost narrate.Losses) {
 	// Failovers and stories only explain the verdict, so a panic in them does not cost its levels.
-	if panicText := safely(func() { v.setFailovers(h, d, state.TimelineOf(h, d, o)) }); panicText != "" {
+	if panicText := findings.Safely(func() { v.setFailovers(h, d, state.TimelineOf(h, d, o)) }); panicText != "" {
 		v.reportInternalError("the failovers are not shown: " + panicText)
 	}
 	if d.ValuesAreLeaders {
@@ -156,7 +163,7 @@ func (v *Verdict) describeHistory(h *histories.History, d *descriptor, o *checkO
 	// v.Leaders has only the terms of the cluster's leaders, so any other term is of a single key.
 	v.KeysHaveLeaders = len(h.Terms()) > len(v.Leaders)
 	v.KeyNames = o.Names.Keys
-	if panicText := safely(func() { v.addDivergenceStories(h, d, o, state, lost) }); panicText != "" {
+	if panicText := findings.Safely(func() { v.addDivergenceStories(h, d, o, state, lost) }); panicText != "" {
 		v.reportInternalError("some divergences are not told: " + panicText)
 	}
 	v.Incident = v.IncidentBy(nil)

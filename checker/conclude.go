@@ -7,7 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker/internal/catalog"
+	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 )
@@ -51,7 +54,7 @@ func worseAnswer(a, b Answer) Answer {
 }
 
 // conclude returns the verdict that follows from the findings on one read path of a model.
-func conclude(f *findings, d *descriptor) *Verdict {
+func conclude(f *findings.Path, d *catalog.Descriptor) *Verdict {
 	v := unfinishedVerdict(f, d.Name)
 	if f.HasNoClients {
 		withholdClientLevels(v.Levels)
@@ -250,9 +253,9 @@ func (v *Verdict) concludeLoss(lost Lost) {
 // limitOrderedLag lowers ordered lag, and each level that implies it, for the reads of one path. With a
 // proof the levels are violated, and otherwise undecided. why becomes the reason.
 func (v *Verdict) limitOrderedLag(path string, why Note, proof *Anomaly) {
-	if own := v.Paths[pathName(path)]; own != nil {
+	if own := v.Paths[recorded.PathName(path)]; own != nil {
 		own.limitOrderedLag(path, why, proof)
-		if all := v.Paths[Together]; all != nil && slices.Contains(all.ReadPaths, pathName(path)) {
+		if all := v.Paths[Together]; all != nil && slices.Contains(all.ReadPaths, recorded.PathName(path)) {
 			all.limitOrderedLag(path, why, proof)
 		}
 		v.Levels = maps.Clone(v.Levels) // the verdict of a single path may share the map

@@ -1,6 +1,8 @@
 package checker
 
 import (
+	"github.com/stalemate-io/stalemate/checker/internal/explain"
+	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 )
@@ -17,7 +19,7 @@ func newVerdict(model string) *Verdict {
 
 // unfinishedVerdict returns an unfinished verdict with the findings on one read path. It has no class, overall answer,
 // reason or doubts.
-func unfinishedVerdict(f *findings, model string) *Verdict {
+func unfinishedVerdict(f *findings.Path, model string) *Verdict {
 	v := &Verdict{
 		Format: Format, Model: model, Promise: Level(f.Promise), Levels: convertAnswers[Level, Answer](f.Levels),
 		Engine: Engine(f.Engine), ConfirmedBy: Engine(f.ConfirmedBy), BoundUndecided: f.Bound == level.Undecided,
@@ -26,7 +28,7 @@ func unfinishedVerdict(f *findings, model string) *Verdict {
 		Measured: f.Measured, LowerBounds: f.LowerBounds, StaleReads: f.StaleReads, Untimed: f.Untimed,
 		StalenessMS: Spread(f.StalenessMS), VersionsBehind: Spread(f.VersionsBehind), StalenessMostMS: (*Spread)(f.StalenessMostMS),
 		Nodes: convertAll(f.Nodes, shareOf), Keys: convertAll(f.Keys, shareOf),
-		Convergence:  convertAll(f.Convergence, func(c foundConvergence) Convergence { return Convergence(c) }),
+		Convergence:  convertAll(f.Convergence, func(c findings.Convergence) Convergence { return Convergence(c) }),
 		MoreEpisodes: len(f.OmittedPeriods), Warnings: []string{}, hasInternalError: f.HasInternalError,
 	}
 	if e := f.Elements; e != nil {
@@ -51,20 +53,20 @@ func unfinishedVerdict(f *findings, model string) *Verdict {
 	return v
 }
 
-func anomalyOf(a foundAnomaly) Anomaly {
+func anomalyOf(a explain.Anomaly) Anomaly {
 	return Anomaly{
 		Kind: Kind(a.Kind), Key: a.Key, Node: a.Node, Text: a.Text, Claim: a.Claim,
-		Witness: convertAll(a.Witness, witnessOf), Cycle: convertAll(a.Cycle, func(l foundLink) Link { return Link(l) }),
+		Witness: convertAll(a.Witness, witnessOf), Cycle: convertAll(a.Cycle, func(l explain.Link) Link { return Link(l) }),
 	}
 }
 
-func witnessOf(w foundWitness) Witness { return Witness(w) }
+func witnessOf(w explain.Witness) Witness { return Witness(w) }
 
-func shareOf(s foundShare) Share {
+func shareOf(s findings.Share) Share {
 	return Share{Name: s.Name, Reads: s.Reads, StaleReads: s.StaleReads, StalenessMS: Spread(s.StalenessMS), VersionsBehind: Spread(s.VersionsBehind)}
 }
 
-func withinOf(w foundWithin) Within {
+func withinOf(w findings.Within) Within {
 	return Within{Node: w.Node, Behind: w.Behind, Ahead: w.Ahead, Reads: w.Reads, OlderReads: w.OlderReads, LagMS: Spread(w.LagMS)}
 }
 

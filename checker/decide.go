@@ -7,7 +7,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/checker/internal/catalog"
+	"github.com/stalemate-io/stalemate/checker/internal/explain"
+	"github.com/stalemate-io/stalemate/checker/internal/loss"
 	"github.com/stalemate-io/stalemate/checker/internal/missed"
+	"github.com/stalemate-io/stalemate/checker/internal/readpath"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
@@ -21,25 +25,25 @@ import (
 
 // analysis has the facts about a whole history. Nothing in it is shortened.
 type analysis struct {
-	losses
+	loss.Found
 	// silentReads counts, for each of History.Paths on which no read succeeded, the reads that were tried.
 	silentReads []int
 	// doubts say why the history shows less than it seems to, whatever is required.
 	doubts []Note
 }
 
-func analyze(ctx context.Context, h *histories.History, d *descriptor, finder subject, order orderFacts) analysis {
-	a := analysis{losses: finder.Find(ctx, order), silentReads: readsOfSilentPaths(h, d)}
-	if lacksRealTime(h) { // the doubts compare the times of operations
+func analyze(ctx context.Context, h *histories.History, d *catalog.Descriptor, finder loss.Finder, order loss.OrderFacts) analysis {
+	a := analysis{Found: finder.Find(ctx, order), silentReads: readpath.ReadsOfSilentPaths(h, d)}
+	if recorded.LacksRealTime(h) { // the doubts compare the times of operations
 		return a
 	}
-	if !settled(h) {
+	if !recorded.Settled(h) {
 		a.doubts = append(a.doubts, Note{Code: CodeUnsettled, Text: "the system had not settled before the final reads"})
 	}
 	// In the model Leadership, clients read from every node at the end. A node that does not answer then
 	// may hide a wrong state.
 	if final := recorded.FinalReads(h); final != histories.Open && d.ValuesAreLeaders {
-		for _, why := range nodesWithoutFinalAnswer(h, final) {
+		for _, why := range readpath.NodesWithoutFinalAnswer(h, final) {
 			a.doubts = append(a.doubts, Note{Code: CodeNoFinalAnswer, Text: why})
 		}
 	}
@@ -53,7 +57,7 @@ func (v *Verdict) decide(h *histories.History, a analysis, o *Options) {
 	v.Facts = &Facts{UnexplainedMisses: len(a.Misses.Unexplained), HasUncheckedWork: hasUncheckedWork(h)}
 	v.decideLostAtNextLeader(h, a.Misses, o)
 	v.addProvenLosses(a.Proven)
-	if !lacksRealTime(h) {
+	if !recorded.LacksRealTime(h) {
 		v.addLossDecision(a.Evidence)
 	}
 	v.decideSplit(h, a.Misses.Split, o)
@@ -72,7 +76,7 @@ func (v *Verdict) decideLostAtNextLeader(h *histories.History, misses *missed.Ac
 	if slices.Contains(o.Allowed, KindRolledBack) || slices.Contains(o.Allowed, KindFork) {
 		return
 	}
-	x := &explainer{History: h}
+	x := &explain.Explainer{History: h}
 	isBroken := map[int16]bool{}
 	for _, e := range misses.Lost {
 		path := h.Paths[e.Read.Path]
@@ -174,7 +178,7 @@ const minFailedReadsOfBrokenPath = 10
 //	read on quorum  fail
 //
 // A silent path gets a warning. If it is broken, and the options require a level or a limit on
-// staleness of it, the promise is undecided. silentReads is the result of readsOfSilentPaths.
+// staleness of it, the promise is undecided. silentReads is the result of ReadsOfSilentPaths.
 func (v *Verdict) decideSilentPaths(h *histories.History, silentReads []int, o *Options) {
 	for path, failed := range silentReads {
 		name := h.Paths[path]

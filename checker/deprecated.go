@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
+	"github.com/stalemate-io/stalemate/checker/internal/ownlog"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -31,7 +32,7 @@ type Resolution struct {
 //
 // Deprecated: Use [CheckWithLog].
 func Resolve(h *histories.History, log *histories.Log) *Resolution {
-	r := resolve(h, log)
+	r := ownlog.Resolve(h, log)
 	return &Resolution{r.History, r.Happened, r.Never, r.Open}
 }
 

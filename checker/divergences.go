@@ -8,10 +8,12 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/narrate"
+	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
@@ -152,7 +154,7 @@ func (s storyWriter) addEpisodeStory(e *Episode, splits splitEpisodes) (isMerged
 // proofOfRead returns a divergent anomaly of a path that includes the read invoked at position
 // index. If the verdict lists none, it returns an anomaly that consists only of that read.
 func (s storyWriter) proofOfRead(path string, index int) *Anomaly {
-	for _, a := range cmp.Or(s.v.Paths[pathName(path)], s.v).Anomalies {
+	for _, a := range cmp.Or(s.v.Paths[recorded.PathName(path)], s.v).Anomalies {
 		if a.Kind.Divergent() && slices.ContainsFunc(a.Witness, func(w Witness) bool { return w.Index == index }) {
 			return &a
 		}
@@ -375,15 +377,15 @@ func (s storyWriter) proofForNarrator(path string, a *Anomaly) narrate.Proof {
 // h. It does nothing if package narrate does not understand the data of the model d. For the model
 // Leadership, whose reads return who leads a Kafka partition, it also sets v.RecordsBehind: by how
 // many records of the metadata log the reads lagged.
-func (v *Verdict) addDivergenceStories(h *histories.History, d *descriptor, o *checkOptions, state checkState, lost narrate.Losses) {
+func (v *Verdict) addDivergenceStories(h *histories.History, d *catalog.Descriptor, o *prepare.Options, state prepare.State, lost narrate.Losses) {
 	data, hasStories := narratedData(d, h)
 	if !hasStories {
 		return
 	}
 	h = h.Fork() // so that values added here do not get into the caller's history
-	spec := specOf(h, d.Object, o)
-	h, _ = withDeletesAsWrites(h, &spec)
-	n := &narrate.Narrator{History: h, Index: state.IndexOf(h, d, o), Data: data, Spec: spec, Names: o.Names, Losses: lost, IsSettled: settled(h)}
+	spec := prepare.SpecOf(h, d.Object, o)
+	h, _ = prepare.WithDeletesAsWrites(h, &spec)
+	n := &narrate.Narrator{History: h, Index: state.IndexOf(h, d, o), Data: data, Spec: spec, Names: o.Names, Losses: lost, IsSettled: recorded.Settled(h)}
 	n.Losses.Any = v.ProvenLosses() > 0
 	if d.ValuesAreLeaders {
 		n.AsksBroker = leaders.ScopesOf(h, d.ValuesAreLeaders).AsBroker
@@ -394,7 +396,7 @@ func (v *Verdict) addDivergenceStories(h *histories.History, d *descriptor, o *c
 }
 
 // narratedData returns what the keys of a history hold, and whether there are stories about such data.
-func narratedData(d *descriptor, h *histories.History) (data narrate.Data, hasStories bool) {
+func narratedData(d *catalog.Descriptor, h *histories.History) (data narrate.Data, hasStories bool) {
 	switch kind := d.ValueKind(); {
 	case d.ValuesAreLeaders:
 		return narrate.Leaderships, true

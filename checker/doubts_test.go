@@ -1,4 +1,4 @@
-package checker
+package checker_test
 
 import (
 	"fmt"
@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -22,17 +24,17 @@ func finalReadsEvent(settled bool) string {
 func TestBrokersThatFellSilentAreNamed(t *testing.T) {
 	read := func(node, path string) string { return answeredAt(node, path, "read", `"b1/0"`) }
 	before := read("b1", "broker") + read("b2", "broker") + read("c1", "leader") + finalReadsEvent(true)
-	o := Options{Model: Leadership, Default: histories.String("b1/0")}
+	o := checker.Options{Model: checker.Leadership, Default: histories.String("b1/0")}
 	for _, test := range []struct{ rule, final, want string }{
 		{"all answer; nobody asks the controller again", read("b1", "broker") + read("b2", "broker"), ""},
 		{"one does not", read("b1", "broker"), "b2 answered none of the final reads over the path broker"},
 		{"none does", "", "no node answered the final reads"},
 	} {
-		answer, want := Holds, []Note(nil)
+		answer, want := checker.Holds, []checker.Note(nil)
 		if test.want != "" {
-			answer, want = Undecided, []Note{{Code: CodeNoFinalAnswer, Text: test.want}}
+			answer, want = checker.Undecided, []checker.Note{{Code: checker.CodeNoFinalAnswer, Text: test.want}}
 		}
-		if v := checkJSONL(t, before+test.final, nil, o); v.Answer() != answer || !slices.Equal(v.Doubts, want) {
+		if v := checktest.CheckJSONL(t, before+test.final, nil, o); v.Answer() != answer || !slices.Equal(v.Doubts, want) {
 			t.Errorf("%s: %s, doubts %v", test.rule, v.Answer(), v.Doubts)
 		}
 	}
@@ -42,54 +44,54 @@ func TestAHistoryThatNeverSettledDoesNotPass(t *testing.T) {
 	for _, test := range []struct {
 		name, before, final string
 		log                 *histories.Log
-		want                Answer
+		want                checker.Answer
 	}{
-		{"a register", answeredAt("n1", "", "write", "1"), answeredAt("n1", "", "read", "1"), nil, Undecided},
-		{"with a log", answeredAt("n1", "", "write", "1"), answeredAt("n1", "", "read", "1"), &histories.Log{}, Undecided},
-		{"two paths", answeredAt("n1", "", "write", "1"), answeredAt("n1", "a", "read", "1") + answeredAt("n1", "b", "read", "1"), nil, Undecided},
-		{"a set", answeredAt("n1", "", "add", "1"), answeredAt("n1", "", "read", "[1]"), nil, Undecided},
-		{"lists", answeredAt("n1", "", "txn", `[["append",1,1]]`), answeredAt("n1", "", "txn", `[["r",1,[1]]]`), nil, Undecided},
-		{"a violation", answeredAt("n1", "", "write", "1"), answeredAt("n1", "", "read", "2"), nil, Violated},
+		{"a register", answeredAt("n1", "", "write", "1"), answeredAt("n1", "", "read", "1"), nil, checker.Undecided},
+		{"with a log", answeredAt("n1", "", "write", "1"), answeredAt("n1", "", "read", "1"), &histories.Log{}, checker.Undecided},
+		{"two paths", answeredAt("n1", "", "write", "1"), answeredAt("n1", "a", "read", "1") + answeredAt("n1", "b", "read", "1"), nil, checker.Undecided},
+		{"a set", answeredAt("n1", "", "add", "1"), answeredAt("n1", "", "read", "[1]"), nil, checker.Undecided},
+		{"lists", answeredAt("n1", "", "txn", `[["append",1,1]]`), answeredAt("n1", "", "txn", `[["r",1,[1]]]`), nil, checker.Undecided},
+		{"a violation", answeredAt("n1", "", "write", "1"), answeredAt("n1", "", "read", "2"), nil, checker.Violated},
 	} {
-		v := checkJSONL(t, test.before+finalReadsEvent(false)+test.final, test.log, Options{})
-		doubted := slices.ContainsFunc(v.Doubts, func(n Note) bool { return n.Code == CodeUnsettled })
-		if v.Answer() != test.want || !v.Warns(CodeUnsettled) || doubted != (test.want == Undecided) || len(v.StrongestHeld) > 0 {
+		v := checktest.CheckJSONL(t, test.before+finalReadsEvent(false)+test.final, test.log, checker.Options{})
+		doubted := slices.ContainsFunc(v.Doubts, func(n checker.Note) bool { return n.Code == checker.CodeUnsettled })
+		if v.Answer() != test.want || !v.Warns(checker.CodeUnsettled) || doubted != (test.want == checker.Undecided) || len(v.StrongestHeld) > 0 {
 			t.Errorf("%s: %s, strongest held %v, doubts %v, warnings %v", test.name, v.Answer(), v.StrongestHeld, v.Doubts, v.Notes)
 		}
 		for name, path := range v.Paths {
-			if path.Kept != Undecided || len(path.Doubts) != 1 {
+			if path.Kept != checker.Undecided || len(path.Doubts) != 1 {
 				t.Errorf("%s: path %s: %s, doubts %v", test.name, name, path.Kept, path.Doubts)
 			}
 		}
-		if v := checkJSONL(t, test.before+finalReadsEvent(true)+test.final, test.log, Options{}); v.Answer() == Undecided || v.Warns(CodeUnsettled) {
+		if v := checktest.CheckJSONL(t, test.before+finalReadsEvent(true)+test.final, test.log, checker.Options{}); v.Answer() == checker.Undecided || v.Warns(checker.CodeUnsettled) {
 			t.Errorf("%s, settled: %s, warnings %v", test.name, v.Answer(), v.Notes)
 		}
 	}
 }
 
 func TestADoubtReachesTheJudgementWithTheLog(t *testing.T) {
-	second := &Verdict{Kept: Holds, Verdict: ClassLinearizable, Levels: map[Level]Answer{Linearizable: Holds}}
-	v := &Verdict{Kept: Undecided, Reason: "open", WithLog: &WithLog{Kept: Holds, Judgement: second}}
-	v.Doubt(CodeRunFailed, "it failed")
-	v.Doubt(CodeRunFailed, "it failed")
-	want := []Note{{Code: CodeRunFailed, Text: "it failed"}}
-	if v.Answer() != Undecided || v.Reason != "open" || !slices.Equal(v.Notes, want) || !slices.Equal(v.Doubts, []Note{{Code: CodeNotDecided, Text: "open"}, want[0]}) {
+	second := &checker.Verdict{Kept: checker.Holds, Verdict: checker.ClassLinearizable, Levels: map[checker.Level]checker.Answer{checker.Linearizable: checker.Holds}}
+	v := &checker.Verdict{Kept: checker.Undecided, Reason: "open", WithLog: &checker.WithLog{Kept: checker.Holds, Judgement: second}}
+	v.Doubt(checker.CodeRunFailed, "it failed")
+	v.Doubt(checker.CodeRunFailed, "it failed")
+	want := []checker.Note{{Code: checker.CodeRunFailed, Text: "it failed"}}
+	if v.Answer() != checker.Undecided || v.Reason != "open" || !slices.Equal(v.Notes, want) || !slices.Equal(v.Doubts, []checker.Note{{Code: checker.CodeNotDecided, Text: "open"}, want[0]}) {
 		t.Errorf("%s: %s, warnings %v, doubts %v", v.Answer(), v.Reason, v.Notes, v.Doubts)
 	}
-	if second.Kept != Undecided || second.Verdict != ClassUndecided || second.Levels[Linearizable] != Undecided || !slices.Equal(second.Doubts, want) {
+	if second.Kept != checker.Undecided || second.Verdict != checker.ClassUndecided || second.Levels[checker.Linearizable] != checker.Undecided || !slices.Equal(second.Doubts, want) {
 		t.Errorf("with the log: %+v", second)
 	}
 }
 
 func TestAStoredVerdictGetsItsCodes(t *testing.T) {
 	const unsettled = "the system had not settled before the final reads"
-	v, err := ParseVerdict([]byte(`{"format": 1, "holds": "undecided", "reason": "`+unsettled+`",
+	v, err := checker.ParseVerdict([]byte(`{"format": 1, "holds": "undecided", "reason": "`+unsettled+`",
 		"warnings": ["the history has no write, so nothing could be stale", "`+unsettled+`"],
 		"paths": {"a": {"holds": "undecided", "reason": "`+unsettled+`"}, "b": {"holds": "undecided", "reason": "out of time"}, "c": {"holds": "violated"}}}`), "verdict.json")
 	if err != nil {
 		t.Fatal(err)
 	}
-	codes := func(notes []Note) (all []Code) {
+	codes := func(notes []checker.Note) (all []checker.Code) {
 		for _, n := range notes {
 			all = append(all, n.Code)
 		}
@@ -104,8 +106,8 @@ func TestAStoredVerdictGetsItsCodes(t *testing.T) {
 func TestTheReasonNamesThePathThatIsUndecided(t *testing.T) {
 	history := answeredAt("n1", "", "write", "1") + answeredAt("n1", "free", "read", "2") +
 		answeredAt("n1", "late", "read", "1") + answeredAt("n1", "", "write", "3")
-	v := checkJSONL(t, history, nil, Options{Promises: map[string]Level{"free": None, "late": Eventual}})
-	if want := "; path late: " + v.Paths["late"].Reason; v.Kept != Undecided || v.Verdict != ClassDivergent || !strings.HasSuffix(v.Doubts[0].Text, want) {
+	v := checktest.CheckJSONL(t, history, nil, checker.Options{Promises: map[string]checker.Level{"free": checker.None, "late": checker.Eventual}})
+	if want := "; path late: " + v.Paths["late"].Reason; v.Kept != checker.Undecided || v.Verdict != checker.ClassDivergent || !strings.HasSuffix(v.Doubts[0].Text, want) {
 		t.Errorf("%s, %s: %v, want the end %q", v.Verdict, v.Kept, v.Doubts, want)
 	}
 }
@@ -117,7 +119,7 @@ func TestVeryManyPathsOfTransactionsAreCheckedAsOneHistory(t *testing.T) {
 			fmt.Fprintf(&text, `{"process":0,"type":%q,"f":"txn","path":"p%d","value":[["append",%[2]d,1],["r",%[2]d,[1]]]}`+"\n", kind, p)
 		}
 	}
-	if v := checkJSONL(t, text.String(), nil, Options{}); v.Kept != Holds || !v.Warns(CodeManyPaths) {
+	if v := checktest.CheckJSONL(t, text.String(), nil, checker.Options{}); v.Kept != checker.Holds || !v.Warns(checker.CodeManyPaths) {
 		t.Errorf("%s with the warnings %q", v.Kept, v.Warnings)
 	}
 }

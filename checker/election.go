@@ -6,7 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -88,7 +90,7 @@ func checkElection(h *histories.History, o Options) (*Verdict, error) {
 	v := &Verdict{
 		Format: Format, Facts: &Facts{}, Election: &measured.Election, Leaders: clusterTerms(h), Promise: None, Levels: map[Level]Answer{None: Holds},
 		Anomalies: []Anomaly{}, Warnings: []string{}, Episodes: []Episode{}, Outages: []Outage{},
-		MoreEpisodes:  max(0, len(measured.Overlaps)-maxEpisodes),
+		MoreEpisodes:  max(0, len(measured.Overlaps)-findings.MaxEpisodes),
 		LongestOutage: &LongestOutage{MS: words.MS(measured.LongestVacancy), MostMS: words.MS(measured.LongestPossibleVacancy)},
 	}
 	for _, overlap := range measured.Overlaps[:len(measured.Overlaps)-v.MoreEpisodes] {
@@ -119,7 +121,7 @@ func (v *Verdict) warnOfElection(h *histories.History, measured *leaders.Measure
 	isLeftVacant := measured.FinalVacancy == measured.LongestVacancy && measured.FinalVacancy > leaders.LongestElection
 	// A run waits for a leader after it has healed all faults. settled is false if the run recorded
 	// that it waited in vain.
-	if !settled(h) {
+	if !recorded.Settled(h) {
 		v.Doubt(CodeUnsettled, "no instance led at the end, although all faults were healed; look in their logs for why")
 	} else if isLeftVacant {
 		v.Doubt(CodeUnsettled, "no instance led in the last "+outageLength(words.MS(measured.FinalVacancy))+"; look in their logs for why")

@@ -1,4 +1,4 @@
-package checker
+package checker_test
 
 import (
 	"math/rand/v2"
@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
@@ -17,11 +18,11 @@ const (
 	unseenSteps = int(time.Second / electionStep)
 )
 
-func verdictOnDrawn(t *testing.T, e reference.Election, withTokens bool) *Verdict {
+func verdictOnDrawn(t *testing.T, e reference.Election, withTokens bool) *checker.Verdict {
 	t.Helper()
 	h := script.History(t, e.Story(withTokens))
 	h.ClockError = time.Duration(e.ClockError) * electionStep
-	v, err := Check(h, Options{})
+	v, err := checker.Check(h, checker.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,8 +32,8 @@ func verdictOnDrawn(t *testing.T, e reference.Election, withTokens bool) *Verdic
 // electionQuestion is a requirement, with what its answers say about every course of events.
 type electionQuestion struct {
 	name  string
-	about About
-	judge func(*Verdict, About, time.Duration) (Answer, string, Assumptions)
+	about checker.About
+	judge func(*checker.Verdict, checker.About, time.Duration) (checker.Answer, string, checker.Assumptions)
 	// A failure says that each course breaks it. A pass says that none forbids one, and on an exact record that none
 	// breaks it.
 	breaks, forbidsPass func(reference.ElectionTruth) bool
@@ -42,19 +43,19 @@ func electionQuestions(limit int) []electionQuestion {
 	type truth = reference.ElectionTruth
 	return []electionQuestion{
 		{
-			"the default", AboutOneLeader, (*Verdict).JudgeLeaders,
+			"the default", checker.AboutOneLeader, (*checker.Verdict).JudgeLeaders,
 			func(c truth) bool { return c.Unfenced }, func(c truth) bool { return c.LongestUnfenced > unseenSteps },
 		},
 		{
-			"stale-leader", AboutStaleLeader, (*Verdict).JudgeLeaders,
+			"stale-leader", checker.AboutStaleLeader, (*checker.Verdict).JudgeLeaders,
 			func(c truth) bool { return c.Overlapped }, func(c truth) bool { return c.Longest > unseenSteps || c.EndsInOverlap },
 		},
 		{
-			"max-overlap", AboutOverlap, (*Verdict).JudgeLeaders,
+			"max-overlap", checker.AboutOverlap, (*checker.Verdict).JudgeLeaders,
 			func(c truth) bool { return c.Longest > limit }, func(c truth) bool { return c.Longest > limit || c.EndsInOverlap || c.LongestHealed > unseenSteps },
 		},
 		{
-			"stale-leader by work", AboutStaleLeader, (*Verdict).JudgeWork,
+			"stale-leader by work", checker.AboutStaleLeader, (*checker.Verdict).JudgeWork,
 			func(c truth) bool { return c.DoubleWork }, func(c truth) bool { return c.LongestDoubleWork > unseenSteps },
 		},
 	}
@@ -78,13 +79,13 @@ func TestNoAnswerOnAnElectionContradictsACourseThatFits(t *testing.T) {
 				}
 			}
 		}
-		if v.Kept == Violated && verdictOnDrawn(t, e, false).Kept == Holds {
+		if v.Kept == checker.Violated && verdictOnDrawn(t, e, false).Kept == checker.Holds {
 			t.Fatalf("seed %d fails, and passes without its tokens: %s", seed, e.Story(true))
 		}
 	}
 	t.Log(counts)
 	for _, q := range electionQuestions(0) {
-		for _, answer := range []Answer{Holds, Violated, Undecided} {
+		for _, answer := range []checker.Answer{checker.Holds, checker.Violated, checker.Undecided} {
 			if n := counts[q.name+" "+string(answer)]; n < scale.Floor(t, 5000) {
 				t.Errorf("%s was %s only %d times", q.name, answer, n)
 			}
@@ -93,20 +94,20 @@ func TestNoAnswerOnAnElectionContradictsACourseThatFits(t *testing.T) {
 }
 
 // mistakeIn says how a course contradicts an answer, or returns "".
-func (q electionQuestion) mistakeIn(answer Answer, course reference.ElectionTruth, isExact bool) string {
+func (q electionQuestion) mistakeIn(answer checker.Answer, course reference.ElectionTruth, isExact bool) string {
 	switch {
-	case answer == Violated && !q.breaks(course):
+	case answer == checker.Violated && !q.breaks(course):
 		return "a false failure"
-	case answer == Holds && q.forbidsPass(course):
+	case answer == checker.Holds && q.forbidsPass(course):
 		return "a false pass"
 	case !isExact:
-	case answer == Holds && q.breaks(course):
+	case answer == checker.Holds && q.breaks(course):
 		return "a false pass of an exact record"
-	case answer == Holds && q.about == AboutOverlap && (course.Interrupted || course.LongestHealed > 0):
+	case answer == checker.Holds && q.about == checker.AboutOverlap && (course.Interrupted || course.LongestHealed > 0):
 		return "a pass of an overlap that a fault or a heal ended"
-	case answer == Undecided && !course.Overlapped:
+	case answer == checker.Undecided && !course.Overlapped:
 		return "no answer on an exact record without an overlap"
-	case answer == Undecided && q.about != AboutOneLeader && q.breaks(course):
+	case answer == checker.Undecided && q.about != checker.AboutOneLeader && q.breaks(course):
 		return "no answer on an exact record with a violation"
 	}
 	return ""

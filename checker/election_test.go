@@ -1,4 +1,4 @@
-package checker
+package checker_test
 
 import (
 	"bytes"
@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
@@ -41,7 +43,7 @@ func (r *electionRecorder) note(node, what string, token histories.Version, earl
 	}
 }
 
-func (r *electionRecorder) verdict(t *testing.T) *Verdict {
+func (r *electionRecorder) verdict(t *testing.T) *checker.Verdict {
 	t.Helper()
 	if err := r.Close(); err != nil {
 		t.Fatal(err)
@@ -50,7 +52,7 @@ func (r *electionRecorder) verdict(t *testing.T) *Verdict {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := Check(h, Options{})
+	v, err := checker.Check(h, checker.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,9 +60,9 @@ func (r *electionRecorder) verdict(t *testing.T) *Verdict {
 }
 
 // toldElection checks the story of an election among a, b and c.
-func toldElection(t *testing.T, story string) *Verdict {
+func toldElection(t *testing.T, story string) *checker.Verdict {
 	t.Helper()
-	return verdictOf(t, "members a b c role=instance; "+story, Options{})
+	return checktest.VerdictOf(t, "members a b c role=instance; "+story, checker.Options{})
 }
 
 func TestElections(t *testing.T) {
@@ -69,43 +71,43 @@ func TestElections(t *testing.T) {
 	const fenced = "0s a leads; 0.01s a works token=7; 4.3s b leads; "
 	for _, c := range []struct {
 		story               string
-		byDefault, within2s Answer
+		byDefault, within2s checker.Answer
 		says                string
 	}{
-		{cutOff + "5.4s a resigns", Violated, Holds, "a was cut off at 3.0 s. b took over at 4.3 s. a went on as leader until 5.4 s: two leaders for 1.1 s."},
-		{cutOff + "4.3s a resigns", Holds, Holds, "no two instances"},
-		{cutOff + "5s stop-isolate a; 5.01s a resigns", Violated, Undecided, "for at least 710 ms"},
-		{cutOff + "9s a resigns earliest=3s", Undecided, Undecided, "for up to 4.7 s"},
-		{cutOff + "9s a claims; 9s b claims", Violated, Violated, "a never gave up the lead"},
-		{cutOff + "9s stop-isolate a", Undecided, Undecided, "record when nodes resign"},
-		{"0s a leads; 1s a resigns; 2s a leads", Undecided, Holds, "the lead never moved"},
-		{"0s a leads; 1s start-kill a; 1.5s stop-kill a; 5s b leads; 9s b resigns", Holds, Holds, "no two instances"},
-		{"0s a leads; 1s start-kill a; 2s b leads; 3s stop-kill a; 4s a leads; 9s b resigns", Violated, Violated, "for 5.0 s"},
+		{cutOff + "5.4s a resigns", checker.Violated, checker.Holds, "a was cut off at 3.0 s. b took over at 4.3 s. a went on as leader until 5.4 s: two leaders for 1.1 s."},
+		{cutOff + "4.3s a resigns", checker.Holds, checker.Holds, "no two instances"},
+		{cutOff + "5s stop-isolate a; 5.01s a resigns", checker.Violated, checker.Undecided, "for at least 710 ms"},
+		{cutOff + "9s a resigns earliest=3s", checker.Undecided, checker.Undecided, "for up to 4.7 s"},
+		{cutOff + "9s a claims; 9s b claims", checker.Violated, checker.Violated, "a never gave up the lead"},
+		{cutOff + "9s stop-isolate a", checker.Undecided, checker.Undecided, "record when nodes resign"},
+		{"0s a leads; 1s a resigns; 2s a leads", checker.Undecided, checker.Holds, "the lead never moved"},
+		{"0s a leads; 1s start-kill a; 1.5s stop-kill a; 5s b leads; 9s b resigns", checker.Holds, checker.Holds, "no two instances"},
+		{"0s a leads; 1s start-kill a; 2s b leads; 3s stop-kill a; 4s a leads; 9s b resigns", checker.Violated, checker.Violated, "for 5.0 s"},
 
-		{paused + "9.005s a resigns earliest=0.99s; 12s b claims", Holds, Holds, "none can have lasted over 5 ms"},
-		{paused + "9.5s a resigns earliest=9.5s; 12s b claims", Violated, Holds, "a woke at 9.0 s, and went on as leader until 9.5 s: two leaders for 500 ms"},
-		{paused + "9.005s a works earliest=8.999s; 9.005s a resigns earliest=0.99s; 12s b claims", Violated, Holds, "for a moment"},
-		{paused + "9.005s a claims earliest=2s; 9.01s a resigns earliest=2s; 12s b claims", Violated, Holds, "for a moment"},
+		{paused + "9.005s a resigns earliest=0.99s; 12s b claims", checker.Holds, checker.Holds, "none can have lasted over 5 ms"},
+		{paused + "9.5s a resigns earliest=9.5s; 12s b claims", checker.Violated, checker.Holds, "a woke at 9.0 s, and went on as leader until 9.5 s: two leaders for 500 ms"},
+		{paused + "9.005s a works earliest=8.999s; 9.005s a resigns earliest=0.99s; 12s b claims", checker.Violated, checker.Holds, "for a moment"},
+		{paused + "9.005s a claims earliest=2s; 9.01s a resigns earliest=2s; 12s b claims", checker.Violated, checker.Holds, "for a moment"},
 
-		{fenced + "4.4s b works token=8; 5s a works token=7; 9s a resigns", Holds, Violated, "so a resource could refuse"},
-		{fenced + "4.4s b works token=8; 5.4s a resigns", Holds, Holds, "a last worked with token 7"},
-		{fenced + "4.4s b works token=7; 5.4s a resigns", Violated, Holds, "no resource could refuse"},
-		{fenced + "4.4s b works token=8; 5s a works token=9; 5.1s b works token=10; 5.4s a resigns", Violated, Holds, "with token 9, and b had 8"},
-		{fenced + "4.4s b works token=8; 5s a works; 5.4s a resigns", Violated, Holds, "had no token"},
-		{fenced + "5s a works token=7; 5.4s a resigns", Undecided, Holds, "their tokens do not show"},
-		{fenced + "4.4s b works token=1; 5s a works token=7; 5.4s a resigns; 9s b resigns", Violated, Holds, "no resource could refuse"},
-		{fenced + "4.4s b works token=6; 4.5s b resigns; 9s a resigns", Holds, Holds, "So b was the old leader"},
+		{fenced + "4.4s b works token=8; 5s a works token=7; 9s a resigns", checker.Holds, checker.Violated, "so a resource could refuse"},
+		{fenced + "4.4s b works token=8; 5.4s a resigns", checker.Holds, checker.Holds, "a last worked with token 7"},
+		{fenced + "4.4s b works token=7; 5.4s a resigns", checker.Violated, checker.Holds, "no resource could refuse"},
+		{fenced + "4.4s b works token=8; 5s a works token=9; 5.1s b works token=10; 5.4s a resigns", checker.Violated, checker.Holds, "with token 9, and b had 8"},
+		{fenced + "4.4s b works token=8; 5s a works; 5.4s a resigns", checker.Violated, checker.Holds, "had no token"},
+		{fenced + "5s a works token=7; 5.4s a resigns", checker.Undecided, checker.Holds, "their tokens do not show"},
+		{fenced + "4.4s b works token=1; 5s a works token=7; 5.4s a resigns; 9s b resigns", checker.Violated, checker.Holds, "no resource could refuse"},
+		{fenced + "4.4s b works token=6; 4.5s b resigns; 9s a resigns", checker.Holds, checker.Holds, "So b was the old leader"},
 
-		{"0s a leads; 1s a resigns; 2s b leads; 5s a works; 9s b resigns", Violated, Violated, "a had given up at 1.0 s, but still worked as leader at 5.0 s"},
-		{"0s a leads; 1s a resigns; 2s b leads; 4s b resigns; 5s a works; 5.5s a leads", Holds, Holds, "no two instances"},
-		{"0s a leads; 1s c works; 2s a resigns; 3s b leads", Violated, Undecided, "c worked as leader, without having said that it leads"},
+		{"0s a leads; 1s a resigns; 2s b leads; 5s a works; 9s b resigns", checker.Violated, checker.Violated, "a had given up at 1.0 s, but still worked as leader at 5.0 s"},
+		{"0s a leads; 1s a resigns; 2s b leads; 4s b resigns; 5s a works; 5.5s a leads", checker.Holds, checker.Holds, "no two instances"},
+		{"0s a leads; 1s c works; 2s a resigns; 3s b leads", checker.Violated, checker.Undecided, "c worked as leader, without having said that it leads"},
 	} {
 		v := toldElection(t, c.story)
 		said := v.Reason
 		if v.Incident != nil {
 			said += " " + v.Incident.Text
 		}
-		if within, _, _ := v.JudgeLeaders(AboutOverlap, 2*time.Second); v.Kept != c.byDefault || within != c.within2s || !strings.Contains(said, c.says) {
+		if within, _, _ := v.JudgeLeaders(checker.AboutOverlap, 2*time.Second); v.Kept != c.byDefault || within != c.within2s || !strings.Contains(said, c.says) {
 			t.Errorf("%s:\nexpected %s, %s and %q\nfound %s, %s: %s", c.story, c.byDefault, c.within2s, c.says, v.Kept, within, said)
 		}
 	}
@@ -204,7 +206,7 @@ func TestTheBoundsOfAnElectionHoldItsTruth(t *testing.T) {
 		outage := v.LongestOutage
 		isOutside := least > together || most < overlap || outage.MS > vacancy || outage.MostMS < vacancy
 		isLoose := lookEvery == 1 && (least < overlap-1 || most > together || outage.MS < vacancy)
-		if isOutside || isLoose || (v.Kept == Violated && overlap == 0) {
+		if isOutside || isLoose || (v.Kept == checker.Violated && overlap == 0) {
 			t.Fatalf("seed %d: an overlap of %v was measured as %v to %v, and an outage of %v as %+v: %s", seed, overlap, least, most, vacancy, outage, v.Reason)
 		}
 	}

@@ -1,10 +1,11 @@
-package checker
+package checker_test
 
 import (
 	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -33,7 +34,7 @@ func TestAFaultThatTookLongToBeginHasBothTimes(t *testing.T) {
 		"3100000000": "a was killed at 3.0 s.",
 		"5000000000": "a was killed between 3.0 s and 5.0 s.",
 	} {
-		v, err := Check(lostAfterKill(t, done), Options{})
+		v, err := checker.Check(lostAfterKill(t, done), checker.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -44,12 +45,12 @@ func TestAFaultThatTookLongToBeginHasBothTimes(t *testing.T) {
 }
 
 func TestNoInitialValueIsSuggestedIfKeysAreKnownToBeginEmpty(t *testing.T) {
-	for hinted, o := range map[bool]Options{true: {}, false: {Initial: map[histories.Value]histories.Value{}}} {
-		v, err := Check(lostAfterKill(t, "3100000000"), o)
+	for hinted, o := range map[bool]checker.Options{true: {}, false: {Initial: map[histories.Value]histories.Value{}}} {
+		v, err := checker.Check(lostAfterKill(t, "3100000000"), o)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if v.Answer() != Violated || v.Warns(CodeTryInitial) != hinted {
+		if v.Answer() != checker.Violated || v.Warns(checker.CodeTryInitial) != hinted {
 			t.Errorf("initial values %#v: %v, %q", o.Initial, v.Answer(), v.Warnings)
 		}
 	}
@@ -82,7 +83,7 @@ func TestANodeAnswersAsLeaderOnlyIfItWasSeenToClaimThat(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		v, err := Check(h, Options{})
+		v, err := checker.Check(h, checker.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

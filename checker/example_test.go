@@ -11,14 +11,14 @@ import (
 func Example() {
 	clock := int64(0)
 	rec := histories.NewRecorderAt(nil, func() int64 { clock += 1e6; return clock })
-	writer, reader := recorded.Client(), recorded.Client()
+	writer, reader := rec.Client(), rec.Client()
 
 	// Two writes, and a read of a replica that is behind.
 	writer.Invoke(histories.Event{F: "write", Value: histories.Int(1)}).OK(histories.Event{})
 	writer.Invoke(histories.Event{F: "write", Value: histories.Int(2)}).OK(histories.Event{})
 	reader.Invoke(histories.Event{F: "read", Node: "replica"}).OK(histories.Event{Value: histories.Int(1)})
 
-	h, err := recorded.History()
+	h, err := rec.History()
 	if err != nil {
 		fmt.Println(err)
 		return
@@ -42,7 +42,7 @@ func Example() {
 func ExampleCheck_transactions() {
 	rec := histories.NewRecorder(nil)
 	begin := func(reads, appends string) *histories.Pending {
-		return recorded.Client().Invoke(histories.Event{F: "txn", Value: histories.Transaction(
+		return rec.Client().Invoke(histories.Event{F: "txn", Value: histories.Transaction(
 			histories.TxnStep{F: "r", Key: histories.String(reads)},
 			histories.TxnStep{F: "append", Key: histories.String(appends), Value: histories.Int(1)},
 		)})
@@ -57,7 +57,7 @@ func ExampleCheck_transactions() {
 	end(ann, "bob off", "ann off")
 	end(bob, "ann off", "bob off")
 
-	h, err := recorded.History()
+	h, err := rec.History()
 	if err != nil {
 		fmt.Println(err)
 		return

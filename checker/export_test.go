@@ -1,8 +1,12 @@
 package checker
 
-import "github.com/stalemate-io/stalemate/histories"
+import (
+	"github.com/stalemate-io/stalemate/checker/internal/catalog"
+	"github.com/stalemate-io/stalemate/checker/internal/loss"
+	"github.com/stalemate-io/stalemate/histories"
+)
 
 // MeasureOutages sets the outages of a verdict on a history of any model, in which no write is lost.
 func MeasureOutages(v *Verdict, h *histories.History) {
-	v.measureOutages(h, unspecifiedModel, cutOffWrites{})
+	v.measureOutages(h, catalog.Unspecified, loss.CutOffWrites{})
 }

@@ -5,8 +5,12 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/catalog"
+	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/prepare"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
@@ -93,14 +97,14 @@ func (f *Failover) forConditions() leaders.Failover {
 // setFailovers sets v.Failovers, and the fields that say what the measurement assumes or could not
 // see. timeline says which node acted as leader when. v.Episodes, the periods in which a node
 // served wrong reads, must already be set. It does nothing if the history names no leaders.
-func (v *Verdict) setFailovers(h *histories.History, d *descriptor, timeline *leaders.Timeline) {
+func (v *Verdict) setFailovers(h *histories.History, d *catalog.Descriptor, timeline *leaders.Timeline) {
 	if !timeline.NamesLeaders() {
 		return
 	}
 	// measured says for each path whether all its stale reads are known.
 	var measured []bool
 	for _, path := range h.Paths {
-		measured = append(measured, cmp.Or(v.Paths[pathName(path)], v).hasAllStaleReads(d))
+		measured = append(measured, cmp.Or(v.Paths[recorded.PathName(path)], v).hasAllStaleReads(d))
 	}
 	// wrongReads has the episodes of deposed leaders, by the position of their last read. It also has
 	// the episodes whose node may or may not have been a deposed leader (e.Open is set). These get the
@@ -132,9 +136,9 @@ func (v *Verdict) setFailovers(h *histories.History, d *descriptor, timeline *le
 }
 
 // hasAllStaleReads reports whether the verdict is sure to know every stale read.
-func (v *Verdict) hasAllStaleReads(d *descriptor) bool {
+func (v *Verdict) hasAllStaleReads(d *catalog.Descriptor) bool {
 	kinds := convertNames[level.Kind](slices.Collect(maps.Keys(v.AnomalyCounts)))
-	return hasAllStaleReads(d, level.Answer(v.Levels[Linearizable]), level.Answer(v.Levels[OrderedLag]), v.Measured, kinds)
+	return findings.HasAllStaleReads(d, level.Answer(v.Levels[Linearizable]), level.Answer(v.Levels[OrderedLag]), v.Measured, kinds)
 }
 
 // WorstFailover returns the failover with the longest overlap, or nil if none was measured.
@@ -198,11 +202,11 @@ func WithInferredTerms(h *histories.History, o Options) *histories.History {
 	if !h.HasRoleAnswers() {
 		return h
 	}
-	m, err := chooseModel(h, o.Model.d)
+	m, err := catalog.Choose(h, o.Model.d)
 	if err != nil { // the check reports it
 		return h
 	}
-	values := func() *written.Index { return checkState{}.IndexOf(h, m, o.forChecks()) }
+	values := func() *written.Index { return prepare.State{}.IndexOf(h, m, o.forChecks()) }
 	return leaders.WithInferredTerms(h, m.RolesIn(h), values, m.ValuesAreLeaders)
 }
 

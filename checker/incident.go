@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 )
 
@@ -92,7 +93,9 @@ func (v *Verdict) rankPaths(episodes []Episode, answerOf func(path string) Answe
 }
 
 // verdictOfPath returns the verdict on one path, or v if the path has none of its own.
-func (v *Verdict) verdictOfPath(path string) *Verdict { return cmp.Or(v.Paths[pathName(path)], v) }
+func (v *Verdict) verdictOfPath(path string) *Verdict {
+	return cmp.Or(v.Paths[recorded.PathName(path)], v)
+}
 
 // episodesAndDivergences returns OtherDivergences followed by Episodes. A divergence goes to the
 // end instead if its path has an episode of a deposed leader (one with a Successor), which

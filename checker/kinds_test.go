@@ -1,9 +1,11 @@
-package checker
+package checker_test
 
 import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
 )
 
 func TestEveryKindIsDescribed(t *testing.T) {
@@ -16,7 +18,7 @@ func TestEveryKindIsDescribed(t *testing.T) {
 		about = append(about, text...)
 	}
 	titles := map[string]bool{}
-	for _, k := range Kinds() {
+	for _, k := range checker.Kinds() {
 		if k.Title() == string(k) || k.Text() == string(k) || titles[k.Title()] {
 			t.Errorf("%s: title %q, text %q; want words of its own", k, k.Title(), k.Text())
 		}
@@ -25,8 +27,8 @@ func TestEveryKindIsDescribed(t *testing.T) {
 			t.Errorf("the manual says nothing of %s", k)
 		}
 	}
-	for _, l := range []Level{MonotonicReads, ReadYourWrites, MonotonicWrites, WritesFollowReads} {
-		if !Kind(l).Breaks(l) || !Kind(l).Breaks(Linearizable) && l.Implies(Linearizable) {
+	for _, l := range []checker.Level{checker.MonotonicReads, checker.ReadYourWrites, checker.MonotonicWrites, checker.WritesFollowReads} {
+		if !checker.Kind(l).Breaks(l) || !checker.Kind(l).Breaks(checker.Linearizable) && l.Implies(checker.Linearizable) {
 			t.Errorf("%s does not break the level of its name", l)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 )
 
@@ -124,7 +125,7 @@ func (v *Verdict) whyEpisodesAreIncomplete() string {
 		}
 	}
 	onlyContradictions := !slices.ContainsFunc(v.Episodes, func(e Episode) bool { return e.ContradictoryReads == 0 })
-	if v.MoreEpisodes > 0 && (onlyContradictions || slices.Contains(slices.Collect(maps.Values(contradictions)), maxEpisodes)) {
+	if v.MoreEpisodes > 0 && (onlyContradictions || slices.Contains(slices.Collect(maps.Values(contradictions)), findings.MaxEpisodes)) {
 		return "the verdict has no room for all episodes"
 	}
 	return ""

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/implication"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
@@ -105,7 +106,7 @@ func ParseLevel(name string) (Level, error) {
 	if l := Level(name); slices.Contains(Levels(), l) {
 		return l, nil
 	}
-	return "", fmt.Errorf("unknown level %q; %s", name, suggest.Listed(name, Levels(), levelsCommand))
+	return "", fmt.Errorf("unknown level %q; %s", name, suggest.Listed(name, Levels(), catalog.LevelsCommand))
 }
 
 // edges returns the two boundaries of what a history satisfied: the strongest levels that

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/loss"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/internal/text/english"
@@ -56,14 +58,14 @@ type LossStatus string
 // The statuses, from worst to best.
 const (
 	// LossProven means that an acknowledged write is gone.
-	LossProven LossStatus = lossProven
+	LossProven LossStatus = loss.StatusProven
 	// LossSuspected means that the reads look like a loss, although lag could explain them too. A pass then has
 	// the warning CodeMaybeLost.
-	LossSuspected LossStatus = lossSuspected
+	LossSuspected LossStatus = loss.StatusSuspected
 	// LossUnknown means that the history cannot rule out a loss.
-	LossUnknown LossStatus = lossUnknown
+	LossUnknown LossStatus = loss.StatusUnknown
 	// LossNone means that the system's own record has every write, or that every write which a read lacked is accounted for.
-	LossNone LossStatus = lossNone
+	LossNone LossStatus = loss.StatusNone
 )
 
 // LossDecision is the answer to whether any acknowledged write was lost.
@@ -85,11 +87,11 @@ func (v *Verdict) JudgeLoss() LossDecision {
 		return *v.LossDecision
 	}
 	warns := func(v *Verdict) bool { return v.Warns(CodeMaybeLost) }
-	return v.decideLoss(lossEvidence{Order: order, IsSuspected: warns(v) || v.hasPath(warns), IsOpen: v.LossOpen})
+	return v.decideLoss(loss.Evidence{Order: order, IsSuspected: warns(v) || v.hasPath(warns), IsOpen: v.LossOpen})
 }
 
 // addProvenLosses sets v.Lost, unless the system's own log has done so.
-func (v *Verdict) addProvenLosses(lost provenLosses) {
+func (v *Verdict) addProvenLosses(lost loss.Proven) {
 	for _, text := range lost.Warnings {
 		v.Warn(CodeRolledBack, text)
 	}
@@ -100,7 +102,7 @@ func (v *Verdict) addProvenLosses(lost provenLosses) {
 }
 
 // addLossDecision sets v.LossDecision and v.LossOpen, and warns of a suspected loss.
-func (v *Verdict) addLossDecision(evidence lossEvidence) {
+func (v *Verdict) addLossDecision(evidence loss.Evidence) {
 	v.LossOpen = evidence.IsOpen
 	v.LossDecision = new(v.decideLoss(evidence))
 	// Many failing histories end with a stale read, and have more to say than that.
@@ -110,18 +112,18 @@ func (v *Verdict) addLossDecision(evidence lossEvidence) {
 }
 
 // decideLoss combines the evidence with the losses that v has counted.
-func (v *Verdict) decideLoss(evidence lossEvidence) LossDecision {
-	known := knownLosses{Count: (*lossCount)(v.Lost), Text: v.LostText(), Proven: v.ProvenLosses(), IsInDoubt: v.CompletedByLog().IsInDoubt()}
-	return lossDecisionOf(decideLoss(evidence, known))
+func (v *Verdict) decideLoss(evidence loss.Evidence) LossDecision {
+	known := loss.Known{Count: (*loss.Count)(v.Lost), Text: v.LostText(), Proven: v.ProvenLosses(), IsInDoubt: v.CompletedByLog().IsInDoubt()}
+	return lossDecisionOf(loss.Decide(evidence, known))
 }
 
-func lossDecisionOf(d lossDecision) LossDecision {
+func lossDecisionOf(d loss.Decision) LossDecision {
 	return LossDecision{Status: LossStatus(d.Status), Reason: d.Reason, Remedy: d.Remedy}
 }
 
 // reportedLosses returns what the search for the writes of cut-off nodes needs to know of v.
-func (v *Verdict) reportedLosses() reportedLosses {
-	reported := reportedLosses{AreCounted: v.Lost != nil, AreProven: v.JudgeLoss().Status == LossProven}
+func (v *Verdict) reportedLosses() loss.Reported {
+	reported := loss.Reported{AreCounted: v.Lost != nil, AreProven: v.JudgeLoss().Status == LossProven}
 	for _, part := range append(slices.Collect(maps.Values(v.Paths)), v) {
 		for _, a := range part.Anomalies {
 			// The first operation of the witness is the send of the lost message.
@@ -136,7 +138,7 @@ func (v *Verdict) reportedLosses() reportedLosses {
 // doubtLossDecision takes back a decision that nothing was lost.
 func (v *Verdict) doubtLossDecision() {
 	if v.LossDecision != nil && v.LossDecision.Status == LossNone {
-		v.LossDecision = new(lossDecisionOf(lossInDoubt))
+		v.LossDecision = new(lossDecisionOf(loss.InDoubt))
 	}
 }
 
@@ -146,15 +148,15 @@ func (v *Verdict) hasPath(matches func(*Verdict) bool) bool {
 
 // orderFacts returns what the search for losses needs to know of the checks of the levels.
 // paths is History.Paths.
-func (v *Verdict) orderFacts(paths []string) orderFacts {
+func (v *Verdict) orderFacts(paths []string) loss.OrderFacts {
 	logged := v.CompletedByLog()
-	f := orderFacts{
+	f := loss.OrderFacts{
 		Linearizable: level.Answer(v.Levels[Linearizable]), OrderedLag: level.Answer(v.Levels[OrderedLag]),
 		Logged: convertAnswers[level.Level, level.Answer](logged.Levels), IsOnlyStuck: v.Levels[OrderedLag] == Violated,
-		LostByLog: (*lossCount)(v.Lost), LostInAnomalies: max(v.ProvenLosses(), logged.ProvenLosses()), HasLog: v.WithLog != nil,
+		LostByLog: (*loss.Count)(v.Lost), LostInAnomalies: max(v.ProvenLosses(), logged.ProvenLosses()), HasLog: v.WithLog != nil,
 	}
 	for _, name := range paths {
-		own := logged.Paths[pathName(name)]
+		own := logged.Paths[recorded.PathName(name)]
 		f.IsPathLinearizable = append(f.IsPathLinearizable, own != nil && own.Levels[Linearizable] == Holds)
 		f.PathOnlyLags = append(f.PathOnlyLags, v.verdictOfPath(name).Levels[OrderedLag] == Holds)
 	}

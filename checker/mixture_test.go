@@ -1,4 +1,4 @@
-package checker
+package checker_test
 
 import (
 	"errors"
@@ -9,8 +9,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
 )
@@ -28,17 +31,17 @@ func eachMixture(t *testing.T, stream uint64, do func(seed int, events []histori
 
 // judgedEvents is Check's verdict on the history of some events, and the history;
 // nil where it holds nothing to check.
-func judgedEvents(t *testing.T, events []histories.Event, o Options) (*Verdict, *histories.History) {
+func judgedEvents(t *testing.T, events []histories.Event, o checker.Options) (*checker.Verdict, *histories.History) {
 	t.Helper()
 	h, err := reference.Build(events)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if o.Model == (Model{}) {
-		o.Model = CASRegister
+	if o.Model == (checker.Model{}) {
+		o.Model = checker.CASRegister
 	}
-	v, err := Check(h, o)
-	if errors.Is(err, ErrNothingChecked) {
+	v, err := checker.Check(h, o)
+	if errors.Is(err, checker.ErrNothingChecked) {
 		return nil, h
 	}
 	if err != nil {
@@ -52,10 +55,10 @@ func judgedEvents(t *testing.T, events []histories.Event, o Options) (*Verdict, 
 
 // byPath gives the verdict on each read path, by index into History.Paths; -1 stands
 // for all of them.
-func byPath(h *histories.History, v *Verdict) map[int]*Verdict {
-	all := map[int]*Verdict{-1: v}
+func byPath(h *histories.History, v *checker.Verdict) map[int]*checker.Verdict {
+	all := map[int]*checker.Verdict{-1: v}
 	for p, name := range h.Paths {
-		if of := v.Paths[pathName(name)]; of != nil {
+		if of := v.Paths[recorded.PathName(name)]; of != nil {
 			all[p] = of
 		}
 	}
@@ -63,19 +66,19 @@ func byPath(h *histories.History, v *Verdict) map[int]*Verdict {
 }
 
 func TestEveryMixtureAgreesWithTheDefinitions(t *testing.T) {
-	classes := map[Class]int{}
+	classes := map[checker.Class]int{}
 	eachMixture(t, 41, func(seed int, events []histories.Event, _ *histories.Log) {
-		v, h := judgedEvents(t, events, Options{})
+		v, h := judgedEvents(t, events, checker.Options{})
 		if v == nil {
 			return
 		}
 		classes[v.Verdict]++
 		for p, v := range byPath(h, v) {
-			for _, l := range []Level{Linearizable, OrderedLag} {
-				if v.Levels[l] == Undecided {
+			for _, l := range []checker.Level{checker.Linearizable, checker.OrderedLag} {
+				if v.Levels[l] == checker.Undecided {
 					continue
 				}
-				if want := reference.Holds(h, reference.Question{Lag: l == OrderedLag, Path: p}); want != (v.Levels[l] == Holds) {
+				if want := reference.Holds(h, reference.Question{Lag: l == checker.OrderedLag, Path: p}); want != (v.Levels[l] == checker.Holds) {
 					t.Fatalf("seed %d, path %d: %s is said to be %s (%s), trying every order says %v:\n%s", seed, p, l, v.Levels[l], v.Reason, want, modeltest.Show(h))
 				}
 			}
@@ -86,10 +89,10 @@ func TestEveryMixtureAgreesWithTheDefinitions(t *testing.T) {
 
 // A bound on staleness holds if one order keeps it.
 func TestBoundsOnStalenessAgreeWithTheDefinition(t *testing.T) {
-	answers := map[Answer]int{}
+	answers := map[checker.Answer]int{}
 	eachMixture(t, 47, func(seed int, events []histories.Event, _ *histories.Log) {
 		most := time.Duration(1+seed%5) * time.Millisecond
-		v, h := judgedEvents(t, events, Options{Promise: OrderedLag, MaxStaleness: most})
+		v, h := judgedEvents(t, events, checker.Options{Promise: checker.OrderedLag, MaxStaleness: most})
 		if v == nil {
 			return
 		}
@@ -99,7 +102,7 @@ func TestBoundsOnStalenessAgreeWithTheDefinition(t *testing.T) {
 			}
 			v := path
 			answers[v.Kept]++
-			if want := reference.Holds(h, reference.Question{Lag: true, MaxLag: int64(most), Path: p}); v.Kept != Undecided && want != (v.Kept == Holds) {
+			if want := reference.Holds(h, reference.Question{Lag: true, MaxLag: int64(most), Path: p}); v.Kept != checker.Undecided && want != (v.Kept == checker.Holds) {
 				t.Fatalf("seed %d, path %d: staleness of at most %s is said to be %s (%s), trying every order says %v:\n%s", seed, p, most, v.Kept, v.Reason, want, modeltest.Show(h))
 			}
 		}
@@ -119,8 +122,8 @@ func TestABoundOnStalenessNeedsTimes(t *testing.T) {
 		end.Type = histories.OK
 		events = append(events, e, end)
 	}
-	v, _ := judgedEvents(t, events, Options{Promise: OrderedLag, MaxStaleness: time.Second})
-	if v.Kept != Undecided || v.Untimed != 1 {
+	v, _ := judgedEvents(t, events, checker.Options{Promise: checker.OrderedLag, MaxStaleness: time.Second})
+	if v.Kept != checker.Undecided || v.Untimed != 1 {
 		t.Errorf("%s with %d reads without times: %v", v.Kept, v.Untimed, v.Warnings)
 	}
 }
@@ -129,15 +132,15 @@ func TestABoundOnStalenessNeedsTimes(t *testing.T) {
 func TestEveryEngineAgreesOnEveryMixture(t *testing.T) {
 	eachMixture(t, 43, func(seed int, events []histories.Event, _ *histories.Log) {
 		for _, m := range []*model.Model{model.CASRegister, model.VersionedRegister} {
-			for _, engine := range []Engine{EngineAuto, EngineWindowed, EnginePorcupine} {
-				v, h := judgedEvents(t, events, Options{Model: named(m), Engine: engine})
+			for _, engine := range []checker.Engine{checker.EngineAuto, checker.EngineWindowed, checker.EnginePorcupine} {
+				v, h := judgedEvents(t, events, checker.Options{Model: checktest.ModelOf(m), Engine: engine})
 				if v == nil {
 					return
 				}
 				for p, v := range byPath(h, v) {
 					want := reference.Holds(h, reference.Question{Path: p, Counted: m == model.VersionedRegister})
-					if want != (v.Levels[Linearizable] == Holds) || v.Levels[Linearizable] == Undecided {
-						t.Fatalf("seed %d, path %d: %s by engine %s is %s (%s), trying every order says %v:\n%s", seed, p, m, engine, v.Levels[Linearizable], v.Reason, want, modeltest.Show(h))
+					if want != (v.Levels[checker.Linearizable] == checker.Holds) || v.Levels[checker.Linearizable] == checker.Undecided {
+						t.Fatalf("seed %d, path %d: %s by engine %s is %s (%s), trying every order says %v:\n%s", seed, p, m, engine, v.Levels[checker.Linearizable], v.Reason, want, modeltest.Show(h))
 					}
 				}
 			}
@@ -148,24 +151,24 @@ func TestEveryEngineAgreesOnEveryMixture(t *testing.T) {
 // Longer histories than every order can be tried of: the search and porcupine share
 // nothing but the models.
 func TestEnginesAgreeOnLongMixtures(t *testing.T) {
-	answers := map[Answer]int{}
+	answers := map[checker.Answer]int{}
 	for seed := range modeltest.Histories(t) / 4 {
 		r := rand.New(rand.NewPCG(uint64(seed), 46))
 		m := reference.RandomMixture(r)
 		m.Keys, m.Paths, m.Operations, m.Wrong, m.Unknown = 1, 1, 12+r.IntN(20), m.Wrong/8, m.Unknown/5
 		events, _ := m.Events(r)
 		for _, of := range []*model.Model{model.CASRegister, model.VersionedRegister} {
-			var first *Verdict
-			for _, engine := range []Engine{EngineAuto, EnginePorcupine} {
-				v, h := judgedEvents(t, events, Options{Model: named(of), Engine: engine, MemoryMB: 32})
-				if v == nil || v.Levels[Linearizable] == Undecided { // porcupine soon needs much memory
+			var first *checker.Verdict
+			for _, engine := range []checker.Engine{checker.EngineAuto, checker.EnginePorcupine} {
+				v, h := judgedEvents(t, events, checker.Options{Model: checktest.ModelOf(of), Engine: engine, MemoryMB: 32})
+				if v == nil || v.Levels[checker.Linearizable] == checker.Undecided { // porcupine soon needs much memory
 					break
 				}
-				answers[v.Levels[Linearizable]]++
+				answers[v.Levels[checker.Linearizable]]++
 				if first == nil {
 					first = v
-				} else if first.Levels[Linearizable] != v.Levels[Linearizable] {
-					t.Fatalf("seed %d: %s is linearizable: %s (%s), by porcupine %s (%s):\n%s", seed, of, first.Levels[Linearizable], first.Reason, v.Levels[Linearizable], v.Reason, modeltest.Show(h))
+				} else if first.Levels[checker.Linearizable] != v.Levels[checker.Linearizable] {
+					t.Fatalf("seed %d: %s is linearizable: %s (%s), by porcupine %s (%s):\n%s", seed, of, first.Levels[checker.Linearizable], first.Reason, v.Levels[checker.Linearizable], v.Reason, modeltest.Show(h))
 				}
 			}
 		}
@@ -178,19 +181,19 @@ func TestEnginesAgreeOnLongMixtures(t *testing.T) {
 // can be undecided either way.
 func TestVersionsNeverMakeAnAnswerLessCertain(t *testing.T) {
 	eachMixture(t, 42, func(seed int, events []histories.Event, _ *histories.Log) {
-		with, h := judgedEvents(t, events, Options{})
-		without, _ := judgedEvents(t, changed(events, func(e *histories.Event) { e.Version = histories.Version{} }), Options{})
+		with, h := judgedEvents(t, events, checker.Options{})
+		without, _ := judgedEvents(t, changed(events, func(e *histories.Event) { e.Version = histories.Version{} }), checker.Options{})
 		if with == nil || without == nil {
 			return
 		}
 		after := byPath(h, with)
 		for p, before := range byPath(h, without) {
-			for _, l := range []Level{Linearizable, OrderedLag} {
+			for _, l := range []checker.Level{checker.Linearizable, checker.OrderedLag} {
 				a, b := before.Levels[l], after[p].Levels[l]
-				if b == Undecided && l == OrderedLag && len(h.Keys) > 1 {
+				if b == checker.Undecided && l == checker.OrderedLag && len(h.Keys) > 1 {
 					continue
 				}
-				if a == Violated && b != Violated || a == Holds && b == Undecided {
+				if a == checker.Violated && b != checker.Violated || a == checker.Holds && b == checker.Undecided {
 					t.Fatalf("seed %d, path %d: %s is %s without versions and %s with them (%s):\n%s", seed, p, l, a, b, after[p].Reason, modeltest.Show(h))
 				}
 			}
@@ -202,22 +205,22 @@ func TestVersionsNeverMakeAnAnswerLessCertain(t *testing.T) {
 func TestTheLogNeverHidesAViolation(t *testing.T) {
 	broken := 0
 	eachMixture(t, 44, func(seed int, events []histories.Event, log *histories.Log) {
-		v, h := judgedEvents(t, events, Options{})
+		v, h := judgedEvents(t, events, checker.Options{})
 		if v == nil {
 			return
 		}
-		with, err := CheckWithLog(t.Context(), h, log, Options{Model: CASRegister})
+		with, err := checker.CheckWithLog(t.Context(), h, log, checker.Options{Model: checker.CASRegister})
 		if err != nil {
 			t.Fatalf("seed %d: %v:\n%s", seed, err, modeltest.Show(h))
 		}
 		if with.WithLog.Judgement == nil {
 			return
 		}
-		for _, l := range []Level{Linearizable, OrderedLag} {
-			if v.Levels[l] != Violated {
+		for _, l := range []checker.Level{checker.Linearizable, checker.OrderedLag} {
+			if v.Levels[l] != checker.Violated {
 				continue
 			}
-			if broken++; with.WithLog.Judgement.Levels[l] == Holds || with.Answer() == Holds && l == Linearizable {
+			if broken++; with.WithLog.Judgement.Levels[l] == checker.Holds || with.Answer() == checker.Holds && l == checker.Linearizable {
 				t.Fatalf("seed %d: %s is violated, and %s once the log is believed:\n%s", seed, l, with.WithLog.Judgement.Levels[l], modeltest.Show(h))
 			}
 		}
@@ -232,26 +235,26 @@ func TestTheLogNeverHidesAViolation(t *testing.T) {
 // nothing; and each beginning of a linearizable history is linearizable.
 func TestVerdictsDoNotDependOnNames(t *testing.T) {
 	eachMixture(t, 45, func(seed int, events []histories.Event, _ *histories.Log) {
-		v, h := judgedEvents(t, events, Options{})
+		v, h := judgedEvents(t, events, checker.Options{})
 		if v == nil {
 			return
 		}
-		same := func(what string, other []histories.Event, levels ...Level) {
+		same := func(what string, other []histories.Event, levels ...checker.Level) {
 			t.Helper()
-			again, _ := judgedEvents(t, other, Options{})
+			again, _ := judgedEvents(t, other, checker.Options{})
 			for _, l := range levels {
 				if again == nil || again.Levels[l] != v.Levels[l] {
 					t.Fatalf("seed %d: %s is %s, and %s:\n%s", seed, l, v.Levels[l], what, modeltest.Show(h))
 				}
 			}
 		}
-		same("not so with other names", renamed(events), Levels()...)
-		same("not so without nodes", changed(events, func(e *histories.Event) { e.Node = "" }), Linearizable)
-		if v.Levels[Linearizable] != Holds {
+		same("not so with other names", renamed(events), checker.Levels()...)
+		same("not so without nodes", changed(events, func(e *histories.Event) { e.Node = "" }), checker.Linearizable)
+		if v.Levels[checker.Linearizable] != checker.Holds {
 			return
 		}
 		for n := 1; n < len(events); n++ {
-			if start, _ := judgedEvents(t, events[:n], Options{}); start != nil && start.Levels[Linearizable] != Holds {
+			if start, _ := judgedEvents(t, events[:n], checker.Options{}); start != nil && start.Levels[checker.Linearizable] != checker.Holds {
 				t.Fatalf("seed %d: linearizable, and its first %d events are not:\n%s", seed, n, modeltest.Show(h))
 			}
 		}

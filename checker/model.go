@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
@@ -14,72 +15,74 @@ import (
 // Model defines what an object does when operations come one at a time. Every key of a
 // history is a separate object. The zero Model means the one that the functions in the
 // history suggest. To define your own model, see NewModel.
-type Model struct{ d *descriptor }
+type Model struct{ d *catalog.Descriptor }
 
 // The built-in models.
 var (
 	// Register is a value that clients read and write.
-	Register = Model{modelRegister}
+	Register = Model{catalog.Register}
 	// CASRegister is a Register that also has compare-and-set.
-	CASRegister = Model{modelCASRegister}
+	CASRegister = Model{catalog.CASRegister}
 	// VersionedRegister is a CASRegister in which each change increases the version by one, and a
 	// read returns the value of its version.
-	VersionedRegister = Model{modelVersionedRegister}
+	VersionedRegister = Model{catalog.VersionedRegister}
 	// Leadership is a Register for each partition or similar, whose value is its leader and whose
 	// version is the epoch.
-	Leadership = Model{modelLeadership}
+	Leadership = Model{catalog.Leadership}
 	// Mutex is a lock that clients acquire and release.
-	Mutex = Model{modelMutex}
+	Mutex = Model{catalog.Mutex}
 	// Counter is a sum that clients add to and read. Amounts may be negative.
-	Counter = Model{modelCounter}
+	Counter = Model{catalog.Counter}
 	// Set is a set to which clients add elements. A read returns all of them.
-	Set = Model{modelSet}
+	Set = Model{catalog.Set}
 	// Queue is a queue in which a dequeue returns the oldest element.
-	Queue = Model{modelQueue}
+	Queue = Model{catalog.Queue}
 	// UnorderedQueue is a queue in which a dequeue may return any element.
-	UnorderedQueue = Model{modelUnorderedQueue}
+	UnorderedQueue = Model{catalog.UnorderedQueue}
 	// PriorityQueue is a queue of integers in which a dequeue returns the smallest.
-	PriorityQueue = Model{modelPriorityQueue}
+	PriorityQueue = Model{catalog.PriorityQueue}
 	// Stack is a collection in which a pop or a dequeue returns the newest element.
-	Stack = Model{modelStack}
+	Stack = Model{catalog.Stack}
 	// KeyValue is the value of a key that can be read, written, deleted and appended to:
 	// strings to strings, and elements to lists. A cas works as on a register. A history
 	// without appends gets all checks of a register, and a delete counts as a write of nil.
-	KeyValue = Model{modelKeyValue}
+	KeyValue = Model{catalog.KeyValue}
 	// Registers is all keys of a store together. An operation is a txn: a list of reads
 	// [:r key value] and writes [:w key value] that take effect at one moment.
-	Registers = Model{modelRegisters}
+	Registers = Model{catalog.Registers}
 	// FencedLock is a lock that its holder can lose, as when a lease expires. Each acquire
 	// returns a token, an integer greater than all before, so that a store can reject
 	// earlier holders of the lock. To check whether two clients ever held it at once, use
 	// Mutex.
-	FencedLock = Model{modelFencedLock}
+	FencedLock = Model{catalog.FencedLock}
 	// AckQueue is a queue that removes a message once it is acknowledged. Until then it
 	// may deliver the message again. The order of messages does not matter.
-	AckQueue = Model{modelAckQueue}
+	AckQueue = Model{catalog.AckQueue}
 	// Bank is a set of accounts between which money is moved: a transfer {:from a :to b
 	// :amount n}, and a read of all balances, as in Jepsen's bank workload. So the total
 	// never changes. An account cannot go below 0. If no initial balances are given, the
 	// first read and the transfers before it show them.
-	Bank = Model{modelBank}
+	Bank = Model{catalog.Bank}
 	// ListAppend is lists to which transactions append.
-	ListAppend = Model{modelListAppend}
+	ListAppend = Model{catalog.ListAppend}
 	// RWRegister is registers that transactions write; no value is written to a key twice.
-	RWRegister = Model{modelRWRegister}
+	RWRegister = Model{catalog.RWRegister}
 	// Log is logs that clients send messages to and poll them from.
-	Log = Model{modelLog}
+	Log = Model{catalog.Log}
 	// MessageQueue is queues that deliver each message to one consumer, in any order.
-	MessageQueue = Model{modelMessageQueue}
+	MessageQueue = Model{catalog.MessageQueue}
 	// UniqueIDs hands out ids: each generate returns one that no other returned. The initial
 	// value lists the ids that are already taken.
-	UniqueIDs = Model{modelUniqueIDs}
+	UniqueIDs = Model{catalog.UniqueIDs}
 	// Coordination is a service like ZooKeeper: folders of nodes, with sessions, watches and an
 	// election.
-	Coordination = Model{modelCoordination}
+	Coordination = Model{catalog.Coordination}
 )
 
 // Models lists the built-in models.
-func Models() []Model { return convertAll(models, func(d *descriptor) Model { return Model{d} }) }
+func Models() []Model {
+	return convertAll(catalog.All, func(d *catalog.Descriptor) Model { return Model{d} })
+}
 
 // ParseModel returns the model with the given name; "" means the zero Model.
 func ParseModel(name string) (Model, error) {
@@ -91,7 +94,7 @@ func ParseModel(name string) (Model, error) {
 	for _, m := range Models() {
 		known = append(known, m.String())
 	}
-	return Model{}, fmt.Errorf("unknown model %q; %s", name, suggest.Listed(name, known, modelsCommand))
+	return Model{}, fmt.Errorf("unknown model %q; %s", name, suggest.Listed(name, known, catalog.ModelsCommand))
 }
 
 func (m Model) String() string { return m.described().Name }
@@ -104,7 +107,7 @@ func (m Model) Subject() Subject { return Subject(m.described().Subject) }
 func (m Model) IsRegister() bool { return m.described().Object.Register }
 
 // described returns the descriptor. The zero Model may turn out to be any object.
-func (m Model) described() *descriptor { return cmp.Or(m.d, unspecifiedModel) }
+func (m Model) described() *catalog.Descriptor { return cmp.Or(m.d, catalog.Unspecified) }
 
 // Ask returns an error if histories of the model cannot be checked against a level, which
 // may be about something else. KeyValue has the levels of a register, of which Check refuses
@@ -150,5 +153,5 @@ func NewModel[S comparable](d Definition[S]) Model {
 	if d.Refuse != nil {
 		own.Refuse = func(op model.Op) error { return d.Refuse(Op(op)) }
 	}
-	return Model{userDefinedModel(&model.Model{Name: d.Name, Own: own, HiddenReads: true})}
+	return Model{catalog.UserDefined(&model.Model{Name: d.Name, Own: own, HiddenReads: true})}
 }

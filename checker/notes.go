@@ -3,6 +3,7 @@ package checker
 import (
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/stored/former"
 )
@@ -18,20 +19,20 @@ type Code = histories.Code
 // and docs/reference/verdict-json.md explains all codes.
 const (
 	CodeOther             Code = "other"
-	CodeInternalError     Code = codeInternalError
-	CodeNotMeasured       Code = codeNotMeasured
-	CodeOpenOrder         Code = codeOpenOrder
+	CodeInternalError     Code = findings.CodeInternalError
+	CodeNotMeasured       Code = findings.CodeNotMeasured
+	CodeOpenOrder         Code = findings.CodeOpenOrder
 	CodeOpenClass         Code = "class-open"
-	CodeBoundUndecided    Code = codeBoundUndecided
-	CodeNoWrite           Code = codeNoWrite
+	CodeBoundUndecided    Code = findings.CodeBoundUndecided
+	CodeNoWrite           Code = findings.CodeNoWrite
 	CodeNoOverlap         Code = "no-overlap"
 	CodeNoClients         Code = "no-clients"
 	CodeNoNodes           Code = "no-nodes"
-	CodeClientsOverlap    Code = codeClientsOverlap
+	CodeClientsOverlap    Code = findings.CodeClientsOverlap
 	CodeManyPaths         Code = "many-paths"
-	CodeSkew              Code = codeSkew
-	CodeLateWrite         Code = codeLateWrite
-	CodeVersionsUnused    Code = codeVersionsUnused
+	CodeSkew              Code = findings.CodeSkew
+	CodeLateWrite         Code = findings.CodeLateWrite
+	CodeVersionsUnused    Code = findings.CodeVersionsUnused
 	CodeInitialUnused     Code = "initial-unused"
 	CodeTryInitial        Code = "try-initial"
 	CodeChangedType       Code = "changed-type"
@@ -40,9 +41,9 @@ const (
 	CodeAssumed           Code = "assumed"
 	CodeUnrecorded        Code = "unrecorded"
 	CodeFilesUnread       Code = "files-unread"
-	CodeNoFinalReads      Code = codeNoFinalReads
+	CodeNoFinalReads      Code = findings.CodeNoFinalReads
 	CodeDeposedController Code = "deposed-controller"
-	CodeMaybeLost         Code = codeMaybeLost
+	CodeMaybeLost         Code = findings.CodeMaybeLost
 	CodeRolledBack        Code = "rolled-back"
 	CodeLostAsFailed      Code = "lost-as-failed"
 	CodeLastLists         Code = "last-lists"

@@ -7,8 +7,12 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/checker/internal/catalog"
+	"github.com/stalemate-io/stalemate/checker/internal/hints"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
+	"github.com/stalemate-io/stalemate/checker/internal/prepare"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -76,7 +80,7 @@ func (o *Options) withTimeLimit(ctx context.Context) (context.Context, context.C
 }
 
 // modelOf returns the model of a verdict that was made about a history with these options.
-func (o Options) modelOf(h *histories.History, v *Verdict) *descriptor {
+func (o Options) modelOf(h *histories.History, v *Verdict) *catalog.Descriptor {
 	m := o.Model
 	if m == (Model{}) {
 		m, _ = ParseModel(v.Model)
@@ -86,16 +90,16 @@ func (o Options) modelOf(h *histories.History, v *Verdict) *descriptor {
 
 // selects reports whether the reads of a path are to be checked.
 func (o *Options) selects(path string) bool {
-	return len(o.Paths) == 0 || slices.Contains(o.Paths, pathName(path))
+	return len(o.Paths) == 0 || slices.Contains(o.Paths, recorded.PathName(path))
 }
 
 // forChecks converts the options for the internal packages.
-func (o *Options) forChecks() *checkOptions {
+func (o *Options) forChecks() *prepare.Options {
 	promises := map[string]level.Level{}
 	for path, promise := range o.Promises {
 		promises[path] = level.Level(promise)
 	}
-	return &checkOptions{
+	return &prepare.Options{
 		Model: o.Model.d, Initial: o.Initial, Default: o.Default,
 		Promise: level.Level(o.Promise), Promises: promises, MaxStaleness: o.MaxStaleness, Paths: o.Paths, Allowed: convertNames[level.Kind](o.Allowed),
 		Names: o.Names, Engine: linear.Engine(o.Engine), Timeout: o.Timeout, MemoryMB: o.MemoryMB,
@@ -111,5 +115,5 @@ func (o *Options) forChecks() *checkOptions {
 // does not show that the key began as 2. So a read counts only if it ended before the first such change
 // of its key was sent.
 func FirstValues(h *histories.History) map[histories.Value]histories.Value {
-	return guessFirstValues(h)
+	return hints.FirstValues(h)
 }

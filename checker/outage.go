@@ -7,7 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/loss"
 	"github.com/stalemate-io/stalemate/checker/internal/outage"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
@@ -107,7 +109,7 @@ const maxFaultsInText = 3
 //
 // If few requests succeeded even without faults, the history shows little. v then gets the doubt
 // CodeStarved, which turns a pass into undecided.
-func (v *Verdict) measureOutages(h *histories.History, d *descriptor, cutOff cutOffWrites) {
+func (v *Verdict) measureOutages(h *histories.History, d *catalog.Descriptor, cutOff loss.CutOffWrites) {
 	cluster := outage.Cluster{History: h, Roles: d.RolesIn(h), ValuesAreLeaders: d.ValuesAreLeaders, HasBrokers: d.ValuesAreLeaders || d.Subject == level.OfMessages}
 	found, timed := cluster.Measure(cutOff.Lost)
 	if !timed {

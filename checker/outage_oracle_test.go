@@ -1,4 +1,4 @@
-package checker
+package checker_test
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
@@ -73,12 +74,12 @@ func slowStop(all []tried) int {
 }
 
 // slowSilences applies the definition to every tick, and returns the first and last of each silence.
-func slowSilences(all []tried, service Service, pause int, possible bool) (found [][2]int) {
+func slowSilences(all []tried, service checker.Service, pause int, possible bool) (found [][2]int) {
 	end := 0
 	for _, x := range all {
 		end = max(end, x.call, x.until)
 	}
-	all = slices.DeleteFunc(slices.Clone(all), func(x tried) bool { return (x.f == "read") != (service == Reads) })
+	all = slices.DeleteFunc(slices.Clone(all), func(x tried) bool { return (x.f == "read") != (service == checker.Reads) })
 	stop := math.MaxInt
 	if !possible {
 		stop = slowStop(all)
@@ -143,14 +144,14 @@ func TestOutagesAgreeWithTheDefinition(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		v := &Verdict{}
-		MeasureOutages(v, h)
+		v := &checker.Verdict{}
+		checker.MeasureOutages(v, h)
 		var got, want []string
-		var longest LongestOutage
+		var longest checker.LongestOutage
 		for _, o := range v.Outages {
 			got = append(got, fmt.Sprint(o.Of, " ", *o.FromMS, *o.ToMS))
 		}
-		for _, service := range []Service{Writes, Reads} {
+		for _, service := range []checker.Service{checker.Writes, checker.Reads} {
 			for _, s := range slowSilences(all, service, 50, false) {
 				longest.MS = max(longest.MS, float64(100*(s[1]-s[0])))
 				if s[1]-s[0] >= 10 {
@@ -237,7 +238,7 @@ func hasMajority(nodes int, faults []played, at int) bool {
 }
 
 func TestMajoritiesAgreeWithTheLinks(t *testing.T) {
-	answers := map[Majority]int{}
+	answers := map[checker.Majority]int{}
 	for seed := range scale.Count(t, 3000) {
 		r := rand.New(rand.NewPCG(uint64(seed), 2))
 		nodes := []string{"a", "b", "c", "d", "e"}[:2+r.IntN(4)]
@@ -272,21 +273,21 @@ func TestMajoritiesAgreeWithTheLinks(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		v := &Verdict{}
-		MeasureOutages(v, h)
-		truth := MajorityYes
+		v := &checker.Verdict{}
+		checker.MeasureOutages(v, h)
+		truth := checker.MajorityYes
 		for at := from; at < to; at++ {
 			if !hasMajority(len(nodes), faults, at) {
-				truth = MajorityNo
+				truth = checker.MajorityNo
 			}
 		}
 		got := v.Outages[0].Majority
-		if got != MajorityUnknown && got != truth {
+		if got != checker.MajorityUnknown && got != truth {
 			t.Fatalf("seed %d: %s, want %s: %+v", seed, got, truth, events)
 		}
 		answers[got]++
 	}
-	if min(answers[MajorityYes], answers[MajorityNo], answers[MajorityUnknown]) < scale.Floor(t, 100) {
+	if min(answers[checker.MajorityYes], answers[checker.MajorityNo], answers[checker.MajorityUnknown]) < scale.Floor(t, 100) {
 		t.Errorf("too few of some answer: %v", answers)
 	}
 }

@@ -1,4 +1,4 @@
-package checker
+package checker_test
 
 import (
 	"fmt"
@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
@@ -35,38 +37,38 @@ func TestWhatAnOutageSaysOfTheMajority(t *testing.T) {
 	roles := []string{"0s members c1 role=controller", three + " role=broker"}
 	for name, test := range map[string]struct {
 		events   []string
-		want     Majority
+		want     checker.Majority
 		headline bool
 	}{
-		"one of three is cut off":      {fault("isolate", "n1"), MajorityYes, true},
-		"one of three is partitioned":  {fault("partition", "n1"), MajorityYes, true},
-		"a partition names two":        {append(fault("partition", "n1 n2"), three), MajorityUnknown, false},
-		"a power loss dropped nothing": {append(fault("power-loss", `n1 n2 no-effect="only a kill"`), three), MajorityNo, false},
-		"two are shut down":            {append(fault("terminate", "n1 n2 shuts-down=true"), three), MajorityNo, false},
-		"there may be more nodes":      {fault("kill", "n1 n2"), MajorityUnknown, false},
-		"there are no more":            {append(fault("kill", "n1 n2"), three), MajorityNo, false},
-		"a fault without targets":      {append(fault("partition", ""), three), MajorityUnknown, false},
-		"a fault of unknown kind":      {fault("mystery", "n1"), MajorityUnknown, false},
-		"a node that no client uses":   {fault("kill", "db"), MajorityUnknown, false},
-		"a leader that no client uses": {append(fault("kill", "n1"), "0s c1 leads"), MajorityUnknown, false},
-		"the only controller":          {append(fault("kill", "c1"), roles...), MajorityUnknown, false},
-		"one broker":                   {append(fault("kill", "n1"), roles...), MajorityYes, true},
-		"faults may not be recorded":   {nil, MajorityUnknown, false},
-		"the fault lasts longer":       {[]string{"1.9s start-kill n1"}, MajorityYes, false},
+		"one of three is cut off":      {fault("isolate", "n1"), checker.MajorityYes, true},
+		"one of three is partitioned":  {fault("partition", "n1"), checker.MajorityYes, true},
+		"a partition names two":        {append(fault("partition", "n1 n2"), three), checker.MajorityUnknown, false},
+		"a power loss dropped nothing": {append(fault("power-loss", `n1 n2 no-effect="only a kill"`), three), checker.MajorityNo, false},
+		"two are shut down":            {append(fault("terminate", "n1 n2 shuts-down=true"), three), checker.MajorityNo, false},
+		"there may be more nodes":      {fault("kill", "n1 n2"), checker.MajorityUnknown, false},
+		"there are no more":            {append(fault("kill", "n1 n2"), three), checker.MajorityNo, false},
+		"a fault without targets":      {append(fault("partition", ""), three), checker.MajorityUnknown, false},
+		"a fault of unknown kind":      {fault("mystery", "n1"), checker.MajorityUnknown, false},
+		"a node that no client uses":   {fault("kill", "db"), checker.MajorityUnknown, false},
+		"a leader that no client uses": {append(fault("kill", "n1"), "0s c1 leads"), checker.MajorityUnknown, false},
+		"the only controller":          {append(fault("kill", "c1"), roles...), checker.MajorityUnknown, false},
+		"one broker":                   {append(fault("kill", "n1"), roles...), checker.MajorityYes, true},
+		"faults may not be recorded":   {nil, checker.MajorityUnknown, false},
+		"the fault lasts longer":       {[]string{"1.9s start-kill n1"}, checker.MajorityYes, false},
 		"a node did not come back": {append(fault("isolate", "n1"), three,
-			"0.5s start-kill n2", `1s stop-kill n2 error="no start"`), MajorityUnknown, false},
+			"0.5s start-kill n2", `1s stop-kill n2 error="no start"`), checker.MajorityUnknown, false},
 		"a node has left": {append(fault("isolate", "n1"), three,
-			"0.5s start-remove n2", "1s stop-remove n2"), MajorityUnknown, false},
+			"0.5s start-remove n2", "1s stop-remove n2"), checker.MajorityUnknown, false},
 	} {
-		v, err := Check(withOutage(t, "fail", test.events...), Options{})
+		v, err := checker.Check(withOutage(t, "fail", test.events...), checker.Options{})
 		if err != nil || len(v.Outages) != 1 {
 			t.Fatalf("%s: %+v, %v", name, v, err)
 		}
-		if o := v.Outages[0]; o.Majority != test.want || (o.Unexplained() != nil) != test.headline || o.LengthMS != 10000 || v.Answer() != Holds {
+		if o := v.Outages[0]; o.Majority != test.want || (o.Unexplained() != nil) != test.headline || o.LengthMS != 10000 || v.Answer() != checker.Holds {
 			t.Errorf("%s: %+v", name, o)
 		}
-		v.Doubt(CodeRunFailed, "a server crashed")
-		if o := v.Outages[0]; o.Majority == MajorityYes || o.Unexplained() != nil || strings.Contains(o.Text, "A majority was") {
+		v.Doubt(checker.CodeRunFailed, "a server crashed")
+		if o := v.Outages[0]; o.Majority == checker.MajorityYes || o.Unexplained() != nil || strings.Contains(o.Text, "A majority was") {
 			t.Errorf("%s, after a crash: %+v", name, o)
 		}
 	}
@@ -75,7 +77,7 @@ func TestWhatAnOutageSaysOfTheMajority(t *testing.T) {
 func TestAWriteOfUnknownOutcomeEndsNoOutage(t *testing.T) {
 	h := withOutage(t, "info")
 	h.Operations[30].Result = h.Operations[10].Argument // the read shows that one took effect
-	v, err := Check(h, Options{})
+	v, err := checker.Check(h, checker.Options{})
 	if err != nil || len(v.Outages) != 1 || v.Outages[0].LengthMS != 10000 {
 		t.Fatalf("%+v, %v", v, err)
 	}
@@ -85,20 +87,20 @@ func TestAnOutageNeedsClientsThatTry(t *testing.T) {
 	const served = "0ms 0: n1 write 1; 100ms..110ms 2: n2 read 1; "
 	for name, test := range map[string]struct {
 		events string
-		model  Model
-		want   Answer // for a limit of a second
+		model  checker.Model
+		want   checker.Answer // for a limit of a second
 	}{
-		"one node is slow":          {served + "200ms..5000ms 1: n1 read 1", Register, Undecided},
-		"both nodes are slow":       {served + "150ms 2: n2 read pending; 200ms..5000ms 1: n1 read 1", Register, Violated},
-		"n2 served long ago":        {served + "2000ms..5000ms 1: n1 read 1", Register, Violated},
-		"a client writes on":        {served + "200ms 2: n2 read pending; 5000ms 3: n1 write 1", Leadership, Violated},
-		"a move fails last":         {served + "150ms 3: n1 invoke write 1; 200ms 2: n2 read pending; 400ms final-reads; 5000ms 3: n1 fail write 1", Leadership, Undecided},
-		"the system settles":        {served + "200ms 2: n2 read fail; 3000ms final-reads; 3100ms 2: n2 read fail; 3200ms 2: n2 read 1", Leadership, Undecided},
-		"a change is seen late":     {served + "200ms..5000ms 3: write 1", Leadership, Undecided},
-		"only the system writes on": {served + "200ms 2: n2 read pending; 5000ms 3: write 1", Leadership, Holds},
+		"one node is slow":          {served + "200ms..5000ms 1: n1 read 1", checker.Register, checker.Undecided},
+		"both nodes are slow":       {served + "150ms 2: n2 read pending; 200ms..5000ms 1: n1 read 1", checker.Register, checker.Violated},
+		"n2 served long ago":        {served + "2000ms..5000ms 1: n1 read 1", checker.Register, checker.Violated},
+		"a client writes on":        {served + "200ms 2: n2 read pending; 5000ms 3: n1 write 1", checker.Leadership, checker.Violated},
+		"a move fails last":         {served + "150ms 3: n1 invoke write 1; 200ms 2: n2 read pending; 400ms final-reads; 5000ms 3: n1 fail write 1", checker.Leadership, checker.Undecided},
+		"the system settles":        {served + "200ms 2: n2 read fail; 3000ms final-reads; 3100ms 2: n2 read fail; 3200ms 2: n2 read 1", checker.Leadership, checker.Undecided},
+		"a change is seen late":     {served + "200ms..5000ms 3: write 1", checker.Leadership, checker.Undecided},
+		"only the system writes on": {served + "200ms 2: n2 read pending; 5000ms 3: write 1", checker.Leadership, checker.Holds},
 	} {
-		v := checkJSONL(t, script.JSONL(t, test.events), nil, Options{Model: test.model})
-		if got := v.LimitOutages(time.Second); got.Kept != test.want || (len(v.Outages) > 0) != (test.want == Violated) {
+		v := checktest.CheckJSONL(t, script.JSONL(t, test.events), nil, checker.Options{Model: test.model})
+		if got := v.LimitOutages(time.Second); got.Kept != test.want || (len(v.Outages) > 0) != (test.want == checker.Violated) {
 			t.Errorf("%s: %+v, with the outages %+v", name, got, v.Outages)
 		}
 	}
@@ -112,20 +114,20 @@ func TestALimitOnOutagesHoldsOnlyIfThatIsShown(t *testing.T) {
 	for name, test := range map[string]struct {
 		h     *histories.History
 		limit time.Duration
-		want  Answer
+		want  checker.Answer
 	}{
-		"as long as the limit":    {withOutage(t, "fail"), 10 * time.Second, Holds},
-		"longer":                  {withOutage(t, "fail"), 9999 * time.Millisecond, Violated},
-		"none":                    {withOutage(t, "ok"), time.Millisecond, Holds},
-		"a time is missing":       {untimed, time.Hour, Undecided},
-		"nobody tried in between": {seldom, time.Second, Undecided},
+		"as long as the limit":    {withOutage(t, "fail"), 10 * time.Second, checker.Holds},
+		"longer":                  {withOutage(t, "fail"), 9999 * time.Millisecond, checker.Violated},
+		"none":                    {withOutage(t, "ok"), time.Millisecond, checker.Holds},
+		"a time is missing":       {untimed, time.Hour, checker.Undecided},
+		"nobody tried in between": {seldom, time.Second, checker.Undecided},
 	} {
-		v, err := Check(test.h, Options{})
+		v, err := checker.Check(test.h, checker.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		v.OutageLimit = v.LimitOutages(test.limit)
-		if v.Answer() != test.want || v.PromiseAnswer() != Holds {
+		if v.Answer() != test.want || v.PromiseAnswer() != checker.Holds {
 			t.Errorf("%s: %+v", name, v.OutageLimit)
 		}
 	}
@@ -138,6 +140,6 @@ func BenchmarkOutages(b *testing.B) {
 		h.Operations = append(h.Operations, histories.Operation{Call: n * 1000, Return: n*1000 + n*7919%20000, F: histories.Func(n * 7919 % 13 % 2), Outcome: histories.Happened})
 	}
 	for b.Loop() {
-		MeasureOutages(new(Verdict), h)
+		checker.MeasureOutages(new(checker.Verdict), h)
 	}
 }

@@ -8,9 +8,18 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker/internal/catalog"
+	"github.com/stalemate-io/stalemate/checker/internal/coordination"
+	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
+	"github.com/stalemate-io/stalemate/checker/internal/messages"
+	"github.com/stalemate-io/stalemate/checker/internal/objects"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/prepare"
+	"github.com/stalemate-io/stalemate/checker/internal/readpath"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/transactions"
 )
 
 // This file checks each read path of a history, and then the reads of all paths together. Package readpath says which
@@ -18,11 +27,11 @@ import (
 
 // Together names the verdict on the reads of several paths as one history. Each path may
 // show one order, and yet they may contradict each other.
-const Together = togetherName
+const Together = readpath.Together
 
 // judgePath checks the reads of one path of a history of objects against a level.
-func judgePath(ctx context.Context, c *check, path int16, promise level.Level) (*Verdict, error) {
-	found, err := judgeOnePath(ctx, c, path, promise)
+func judgePath(ctx context.Context, c *prepare.Input, path int16, promise level.Level) (*Verdict, error) {
+	found, err := objects.Judge(ctx, c, path, promise)
 	if err != nil {
 		return nil, err
 	}
@@ -30,11 +39,11 @@ func judgePath(ctx context.Context, c *check, path int16, promise level.Level) (
 }
 
 // checkObjects judges a history in which every key is a separate object.
-func checkObjects(ctx context.Context, c *check) (*Verdict, error) {
+func checkObjects(ctx context.Context, c *prepare.Input) (*Verdict, error) {
 	if len(c.Options.Paths) > 0 {
-		c = withOnlyReadsOf(c, selectedPaths(c), false)
+		c = readpath.OnlyObjectReadsOver(c, readpath.Selected(c), false)
 	}
-	if err := validateOperations(c.History, &c.Spec, c.Options.Model != nil); err != nil {
+	if err := prepare.ValidateOperations(c.History, &c.Spec, c.Options.Model != nil); err != nil {
 		return nil, err
 	}
 	v, err := withoutIgnored(ctx, c)
@@ -46,13 +55,13 @@ func checkObjects(ctx context.Context, c *check) (*Verdict, error) {
 
 // withoutIgnored judges a history without the operations that its model ignores. If it is not
 // certain which these are, a violation counts only if the most lenient choice has one too.
-func withoutIgnored(ctx context.Context, c *check) (*Verdict, error) {
+func withoutIgnored(ctx context.Context, c *prepare.Input) (*Verdict, error) {
 	ignored, whole := c.Spec.Model.Ignored, c.History
 	if ignored == nil {
 		return objectPaths(ctx, c)
 	}
 	strict := ignored(whole, &c.Spec, false)
-	c.History = without(whole, strict)
+	c.History = recorded.Without(whole, strict)
 	v, err := objectPaths(ctx, c)
 	if err != nil || v.Levels[Linearizable] != Violated {
 		return v, err
@@ -61,7 +70,7 @@ func withoutIgnored(ctx context.Context, c *check) (*Verdict, error) {
 	if slices.Equal(strict, lenient) {
 		return v, nil
 	}
-	c.History = without(whole, lenient)
+	c.History = recorded.Without(whole, lenient)
 	if v, err = objectPaths(ctx, c); err == nil && v.Levels[Linearizable] == Holds {
 		v.Doubt(CodeNotDecided, "cannot tell whether the operations of unknown outcome explain all that was repeated")
 	}
@@ -69,14 +78,14 @@ func withoutIgnored(ctx context.Context, c *check) (*Verdict, error) {
 }
 
 // objectPaths judges each read path of a history of objects, and all of them together.
-func objectPaths(ctx context.Context, c *check) (*Verdict, error) {
+func objectPaths(ctx context.Context, c *prepare.Input) (*Verdict, error) {
 	if len(c.Options.Paths) > 0 {
-		return judgePath(ctx, c, order.EveryPath, promiseOfAll(c))
+		return judgePath(ctx, c, order.EveryPath, readpath.PromiseOfAll(c))
 	}
 	h := c.History
-	paths := readPaths(h)
-	if many := checksPathsOnlyTogether(c, paths); len(paths) < 2 || many {
-		promise := promiseOfAll(c)
+	paths := recorded.ReadPaths(h)
+	if many := readpath.AreCheckedOnlyTogether(c, paths); len(paths) < 2 || many {
+		promise := readpath.PromiseOfAll(c)
 		if len(paths) > 0 {
 			promise = c.PromiseOf(h.Paths[paths[0]])
 		}
@@ -108,7 +117,7 @@ func objectPaths(ctx context.Context, c *check) (*Verdict, error) {
 // checkTogether judges the reads of several paths as one history, and returns the verdict if
 // it breaks a level that each of these paths keeps, else nil. Paths that promise less do
 // not hide a contradiction between those that promise more.
-func checkTogether(ctx context.Context, c *check, paths []int16, alone map[string]*Verdict) (*Verdict, error) {
+func checkTogether(ctx context.Context, c *prepare.Input, paths []int16, alone map[string]*Verdict) (*Verdict, error) {
 	unbounded, o := *c, *c.Options
 	o.MaxStaleness, unbounded.Options = 0, &o // a limit on staleness is for each path alone
 	var judged []int16
@@ -124,17 +133,17 @@ func checkTogether(ctx context.Context, c *check, paths []int16, alone map[strin
 			continue
 		}
 		judged = group
-		v, err := judgePath(ctx, withOnlyReadsOf(&unbounded, group, len(group) == len(paths)), order.EveryPath, commonPromise(c, promises))
+		v, err := judgePath(ctx, readpath.OnlyObjectReadsOver(&unbounded, group, len(group) == len(paths)), order.EveryPath, readpath.CommonPromise(c, promises))
 		if err != nil {
 			return nil, err
 		}
 		worse := func(answer func(*Verdict) Answer) bool {
-			return answer(v) != Holds && !slices.ContainsFunc(group, func(p int16) bool { return answer(alone[pathName(c.History.Paths[p])]) != Holds })
+			return answer(v) != Holds && !slices.ContainsFunc(group, func(p int16) bool { return answer(alone[recorded.PathName(c.History.Paths[p])]) != Holds })
 		}
 		breaks := func(l Level) bool { return worse(func(v *Verdict) Answer { return v.Levels[l] }) }
 		// An allowed anomaly may break a level of a path that keeps its promise.
 		if breaks(Linearizable) || breaks(OrderedLag) || breaks(v.Promise) || worse(func(v *Verdict) Answer { return v.Kept }) {
-			v.ReadPaths = pathNames(c, group)
+			v.ReadPaths = readpath.Names(c, group)
 			return v, nil
 		}
 	}
@@ -143,27 +152,27 @@ func checkTogether(ctx context.Context, c *check, paths []int16, alone map[strin
 
 // judgeAsWhole judges a history whose keys cannot be checked separately: one of transactions, messages or
 // coordination.
-func judgeAsWhole(ctx context.Context, c *check) (*Verdict, error) {
+func judgeAsWhole(ctx context.Context, c *prepare.Input) (*Verdict, error) {
 	if err := c.ValidateWholeHistory(); err != nil {
 		return nil, err
 	}
 	if len(c.Options.Paths) > 0 {
-		return checkWholeHistory(ctx, onlyReadsOver(c, selectedPaths(c)), promiseOfAll(c))
+		return checkWholeHistory(ctx, readpath.OnlyTransactionReadsOver(c, readpath.Selected(c)), readpath.PromiseOfAll(c))
 	}
 	return judgePathsAsWhole(ctx, c)
 }
 
 // checkWholeHistory checks all operations of c.h against one level, without regard to their paths.
-func checkWholeHistory(ctx context.Context, c *check, promise level.Level) (*Verdict, error) {
-	var found *findings
+func checkWholeHistory(ctx context.Context, c *prepare.Input, promise level.Level) (*Verdict, error) {
+	var found *findings.Path
 	var err error
 	switch c.Model.Subject {
 	case level.OfTransactions:
-		found, err = judgeAnyTransactions(ctx, c, promise)
+		found, err = transactions.Judge(ctx, c, promise)
 	case level.OfMessages:
-		found, err = judgeMessages(c, promise)
+		found, err = messages.Judge(c, promise)
 	default:
-		found, err = checkCoordination(c, promise)
+		found, err = coordination.Judge(c, promise)
 	}
 	if err != nil {
 		return nil, err
@@ -173,8 +182,8 @@ func checkWholeHistory(ctx context.Context, c *check, promise level.Level) (*Ver
 }
 
 // judgePathsAsWhole checks each path on which something was read, and then all paths together.
-func judgePathsAsWhole(ctx context.Context, c *check) (*Verdict, error) {
-	paths := pathsWithReads(c)
+func judgePathsAsWhole(ctx context.Context, c *prepare.Input) (*Verdict, error) {
+	paths := readpath.WithReads(c)
 	hasOtherPromise := func(p int16) bool { return c.PromiseOf(c.History.Paths[p]) != c.PromiseOf(c.History.Paths[paths[0]]) }
 	if c.Model.Subject == level.OfMessages && !slices.ContainsFunc(paths, hasOtherPromise) {
 		// A message that was delivered on another path is not lost. So if all paths have the same
@@ -184,18 +193,18 @@ func judgePathsAsWhole(ctx context.Context, c *check) (*Verdict, error) {
 	}
 	switch len(paths) {
 	case 0:
-		return checkWholeHistory(ctx, c, promiseOfAll(c))
+		return checkWholeHistory(ctx, c, readpath.PromiseOfAll(c))
 	case 1:
 		return checkWholeHistory(ctx, c, c.PromiseOf(c.History.Paths[paths[0]]))
 	}
 	// With very many paths that share one promise, a check of each would cost too much.
-	if checksPathsOnlyTogether(c, paths) {
+	if readpath.AreCheckedOnlyTogether(c, paths) {
 		v, err := checkWholeHistory(ctx, c, c.PromiseOf(c.History.Paths[paths[0]]))
 		v.warnOfManyPaths(paths)
 		return v, err
 	}
 	all, err := judgeEachPath(ctx, c, paths, func(ctx context.Context, p int16, promise level.Level) (*Verdict, error) {
-		return checkWholeHistory(ctx, onlyReadsOver(c, []int16{p}), promise)
+		return checkWholeHistory(ctx, readpath.OnlyTransactionReadsOver(c, []int16{p}), promise)
 	})
 	if err != nil {
 		return nil, err
@@ -207,11 +216,11 @@ func judgePathsAsWhole(ctx context.Context, c *check) (*Verdict, error) {
 	for _, p := range paths {
 		promises = append(promises, c.PromiseOf(c.History.Paths[p]))
 	}
-	whole, err := checkWholeHistory(ctx, c, cmp.Or(c.Options.Promises[Together], commonPromise(c, promises)))
+	whole, err := checkWholeHistory(ctx, c, cmp.Or(c.Options.Promises[Together], readpath.CommonPromise(c, promises)))
 	if err != nil {
 		return nil, err
 	}
-	whole.ReadPaths = pathNames(c, paths)
+	whole.ReadPaths = readpath.Names(c, paths)
 	all[Together] = whole
 	// The worst of these verdicts decides, but the counts are for the whole history.
 	v := worstOfPaths(c, all)
@@ -224,11 +233,11 @@ func judgePathsAsWhole(ctx context.Context, c *check) (*Verdict, error) {
 // judgeEachPath calls judge for each read path with the level that the path promises, and returns
 // the verdicts by path name. A path may use half of the time that is left, so that a hard path does
 // not hide an obvious violation on the next. If no time is left, the remaining paths are undecided.
-func judgeEachPath(ctx context.Context, c *check, paths []int16, judge func(context.Context, int16, level.Level) (*Verdict, error)) (map[string]*Verdict, error) {
+func judgeEachPath(ctx context.Context, c *prepare.Input, paths []int16, judge func(context.Context, int16, level.Level) (*Verdict, error)) (map[string]*Verdict, error) {
 	all := make(map[string]*Verdict, len(paths))
 	var last *Verdict
 	for _, p := range paths {
-		name := pathName(c.History.Paths[p])
+		name := recorded.PathName(c.History.Paths[p])
 		promise := c.PromiseOf(c.History.Paths[p])
 		if why := c.SearchOptions().Exceeded(ctx, 0); why != "" && last != nil {
 			all[name] = unexaminedVerdict(last, c.Model, promise, why)
@@ -256,8 +265,8 @@ func withHalfOfTimeLeft(ctx context.Context, now time.Time) (context.Context, co
 
 // unexaminedVerdict returns an undecided verdict for a path that was skipped for the reason why. It
 // takes the list of levels from like, the verdict on another path.
-func unexaminedVerdict(like *Verdict, d *descriptor, promise level.Level, why string) *Verdict {
-	f := newFindings(promise, "")
+func unexaminedVerdict(like *Verdict, d *catalog.Descriptor, promise level.Level, why string) *Verdict {
+	f := findings.New(promise, "")
 	for l := range like.Levels {
 		f.Levels[level.Level(l)] = level.Undecided
 	}
@@ -274,12 +283,12 @@ func unexaminedVerdict(like *Verdict, d *descriptor, promise level.Level, why st
 }
 
 // worstOfPaths returns the verdict over several paths, with the sums of their numbers.
-func worstOfPaths(c *check, paths map[string]*Verdict) *Verdict {
+func worstOfPaths(c *prepare.Input, paths map[string]*Verdict) *Verdict {
 	names := slices.Sorted(maps.Keys(paths))
 	out := newVerdict(c.Model.Name)
 	out.Measured = true
 	out.Paths = paths
-	out.Within = convertAll(within(c.History), withinOf)
+	out.Within = convertAll(findings.ComparePathsOfNodes(c.History), withinOf)
 	out.warnOfAll(warningsOfHistory(c.History))
 	engines := map[linear.Engine]bool{}
 	for _, name := range names {

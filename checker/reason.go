@@ -6,8 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/checker/internal/catalog"
+	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/objects"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/internal/text/english"
@@ -17,7 +20,7 @@ import (
 // of each model, and for several paths.
 
 // reasonOf returns the reason for v, which has its class and its answer. f has the findings that v was made from.
-func (v *Verdict) reasonOf(f *findings, d *descriptor) string {
+func (v *Verdict) reasonOf(f *findings.Path, d *catalog.Descriptor) string {
 	switch {
 	case d.Subject == level.OfObjects:
 		return v.objectSentence(f, d.Object.Register)
@@ -60,7 +63,7 @@ func (v *Verdict) reasonOfPaths(names []string, decisive string) string {
 const undecidedClassSuffix = "; whether that is lag or divergence is not decided"
 
 // objectSentence explains the verdict on single objects in one sentence.
-func (v *Verdict) objectSentence(f *findings, isRegister bool) string {
+func (v *Verdict) objectSentence(f *findings.Path, isRegister bool) string {
 	switch v.Verdict {
 	case ClassLinearizable:
 		if !isRegister || v.Reads == 0 {
@@ -79,10 +82,10 @@ func (v *Verdict) objectSentence(f *findings, isRegister bool) string {
 	reason := cmp.Or(f.WhyUndecided, "what was observed does not decide it")
 	// Registers that are not linearizable may either lag or diverge.
 	if isRegister && v.Levels[Linearizable] == Violated && v.Levels[OrderedLag] == Undecided {
-		told := cmp.Or(describeWorstStaleEpisode(v), noOrderInRealTime)
+		told := cmp.Or(describeWorstStaleEpisode(v), objects.NoOrderInRealTime)
 		if v.Kept == Undecided { // the promise depends on it, and not on the node that lagged most
 			if len(v.Episodes) > 1 && v.Episodes[0].Kind == EpisodeLag {
-				told = were(v.StaleReads, "read") + " stale"
+				told = words.Were(v.StaleReads, "read") + " stale"
 			}
 			return told + undecidedClassSuffix + ": " + reason
 		}
@@ -115,7 +118,7 @@ func lagSentence(v *Verdict) string {
 }
 
 // divergence describes the anomaly that a divergent verdict rests on.
-func (v *Verdict) divergence(f *findings) string {
+func (v *Verdict) divergence(f *findings.Path) string {
 	for _, a := range v.Anomalies {
 		if a.Kind.Divergent() {
 			title := a.Kind.Title()

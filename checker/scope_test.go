@@ -1,10 +1,11 @@
-package checker
+package checker_test
 
 import (
 	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
@@ -38,7 +39,7 @@ func TestALeaderIsDeposedOnlyForWhatItLed(t *testing.T) {
 		},
 	} {
 		h := partitioned(t, begun+test.steps)
-		v, err := Check(h, Options{Model: Leadership, Promise: OrderedLag})
+		v, err := checker.Check(h, checker.Options{Model: checker.Leadership, Promise: checker.OrderedLag})
 		if err != nil {
 			t.Fatalf("%s: %v", test.name, err)
 		}
@@ -49,7 +50,7 @@ func TestALeaderIsDeposedOnlyForWhatItLed(t *testing.T) {
 				t.Errorf("%s: the text is %q", test.name, e.Text)
 			}
 		}
-		tested := Leadership.Tested(h)
+		tested := checker.Leadership.Tested(h)
 		for _, c := range tested.LeaderChanges {
 			changes = append(changes, fmt.Sprintf("%s>%s %s %d", c.Old, c.New, c.Key, c.Reads))
 		}
@@ -67,8 +68,8 @@ func TestOnlyItsLastLeaderHasToAnswerForAKeyWithData(t *testing.T) {
 	const steps = "nemesis: a leads key=x; a write x 1; a write m 1; a read x 1 path=fetch; " +
 		"a read m 1 path=broker; b read m 1 path=broker; " +
 		"nemesis: b leads key=x; final-reads; b read x 1 path=fetch; b read m 1 path=broker"
-	for more, want := range map[string]Answer{"; a read m 1 path=broker": Holds, "": Undecided} {
-		v, err := Check(partitioned(t, steps+more), Options{Model: Leadership})
+	for more, want := range map[string]checker.Answer{"; a read m 1 path=broker": checker.Holds, "": checker.Undecided} {
+		v, err := checker.Check(partitioned(t, steps+more), checker.Options{Model: checker.Leadership})
 		if err != nil || v.Answer() != want {
 			t.Errorf("with %q: got %+v, %v; want %s", more, v, err, want)
 		}
@@ -76,10 +77,10 @@ func TestOnlyItsLastLeaderHasToAnswerForAKeyWithData(t *testing.T) {
 }
 
 func TestTwoValuesAtOneOffsetAreNoDualLeader(t *testing.T) {
-	for key, want := range map[string]Kind{"x": KindConflict, "m": KindDualLeader} {
+	for key, want := range map[string]checker.Kind{"x": checker.KindConflict, "m": checker.KindDualLeader} {
 		h := partitioned(t, strings.ReplaceAll("a leads key=x; a write KEY 1; a write KEY 2; a read KEY 2 path=fetch", "KEY", key))
 		h.Operations[1].Version, h.Operations[2].Version = 1, 1
-		v, err := Check(h, Options{Model: Leadership})
+		v, err := checker.Check(h, checker.Options{Model: checker.Leadership})
 		if err != nil || v.AnomalyCounts[want] == 0 {
 			t.Errorf("%s: got %v, %v; want %s", key, v.AnomalyCounts, err, want)
 		}
@@ -100,7 +101,7 @@ func TestMessagesBelongToTheLeadersOfTheirLogs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := Log.Tested(h).LeaderChanges
+	c := checker.Log.Tested(h).LeaderChanges
 	if len(c) != 2 || c[0].FirstWriteEvent != nil || c[0].Reads != 0 || c[1].Key != "0" || c[1].FirstWriteEvent == nil || c[1].Reads != 1 {
 		t.Errorf("got %+v", c)
 	}

@@ -1,4 +1,4 @@
-package checker
+package checker_test
 
 import (
 	"context"
@@ -7,6 +7,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
@@ -19,8 +21,8 @@ func TestFinalReadsShowLostTransactions(t *testing.T) {
 		lost    = "violated, 1 lost-commit, none holds"
 		kept    = "holds, no lost-commit, no last lists"
 	)
-	o := Options{Promise: ReadUncommitted}
-	checkScripts(t, []scriptCase{
+	o := checker.Options{Promise: checker.ReadUncommitted}
+	checktest.CheckScripts(t, []checktest.Case{
 		{"txn [[:append 1 1]]; txn [[:append 1 2]]; final-reads; txn [[:r 1 [1]]]", o, "violated, last lists, none holds, serializable violated"},
 		{"txn [[:append 1 1]]; txn [[:append 1 2]]; final-reads; txn [[:r 1 [1 2]]]", o, kept},
 		{"a txn [[:append 1 1]]; b txn [[:append 1 2]]; final-reads; a txn [[:r 1 [1]]]", o, kept},
@@ -39,34 +41,34 @@ func TestFinalReadsShowLostTransactions(t *testing.T) {
 
 func TestTransactionsWhoseOrderIsOpenOrOld(t *testing.T) {
 	const stuck = "a txn [[:append 1 1]]; final-reads; 1: a txn [[:r 1 [1]]]; 2: b txn [[:r 1 []]]"
-	checkScripts(t, []scriptCase{
-		{stuck, Options{Promise: OrderedLag}, "violated, 1 stuck"},
-		{stuck, Options{Promise: OrderedLag, Allowed: []Kind{KindStuck}}, "holds"},
+	checktest.CheckScripts(t, []checktest.Case{
+		{stuck, checker.Options{Promise: checker.OrderedLag}, "violated, 1 stuck"},
+		{stuck, checker.Options{Promise: checker.OrderedLag, Allowed: []checker.Kind{checker.KindStuck}}, "holds"},
 		// Whichever write came last, the read missed half of it.
-		{byOwnClients("txn [[:w 1 1] [:w 2 1]]; txn [[:w 1 2] [:w 2 2]]; txn [[:r 1 1] [:r 2 2]]"), Options{Promise: ReadAtomic}, "no pass"},
+		{checktest.ByOwnClients("txn [[:w 1 1] [:w 2 1]]; txn [[:w 1 2] [:w 2 2]]; txn [[:r 1 1] [:r 2 2]]"), checker.Options{Promise: checker.ReadAtomic}, "no pass"},
 	})
 }
 
 func TestFinalReadsOfObjectsMustNotBeOld(t *testing.T) {
-	o := Options{Promise: OrderedLag}
-	checkScripts(t, []scriptCase{
+	o := checker.Options{Promise: checker.OrderedLag}
+	checktest.CheckScripts(t, []checktest.Case{
 		{"add 1; 1: read 0; final-reads; 1: read 1", o, "holds"},
 		{"add 1; final-reads; 1: read 0", o, "violated, 1 stuck"},
-		{"add 1; final-reads; 1: read 0", Options{Promise: OrderedLag, Allowed: []Kind{KindStuck}}, "holds"},
+		{"add 1; final-reads; 1: read 0", checker.Options{Promise: checker.OrderedLag, Allowed: []checker.Kind{checker.KindStuck}}, "holds"},
 		{"add 1; final-reads; 1: read []", o, "violated"},
 		{"add 1 info; 1: read 1; final-reads; 2: read 0", o, "violated"},
 		{"add 1 info; final-reads; 2: read 0", o, "holds"},
 		{"add 1; add 1; add 5 fail; 1: read 1", o, "holds"},
 		{"read {0 1 1 1}; read {0 1 1 2}; read nil info; transfer {:from 0 :to 1 :amount 1}; read {0 -1 1 3}; read {0 0 1 2}; read {0 0 1 2}", o, "violated, 2 phantom"},
-		{"add 1; add 1; 1: read 1", Options{Promise: MonotonicReads, Allowed: []Kind{KindStale}}, "undecided"},
+		{"add 1; add 1; 1: read 1", checker.Options{Promise: checker.MonotonicReads, Allowed: []checker.Kind{checker.KindStale}}, "undecided"},
 		{"write 1 key=1; write 1 key=2; 1: a read 1 key=2; 1: a read nil key=1", o, "violated, fork"},
-		{"write 1 key=1; write 1 key=2; 1: a read 1 key=2; 1: a read nil key=1", Options{Promise: OrderedLag, Allowed: []Kind{KindFork}}, "holds"},
+		{"write 1 key=1; write 1 key=2; 1: a read 1 key=2; 1: a read nil key=1", checker.Options{Promise: checker.OrderedLag, Allowed: []checker.Kind{checker.KindFork}}, "holds"},
 	})
 }
 
 func TestConvergenceOfRegisters(t *testing.T) {
-	o := Options{Promise: Eventual}
-	checkScripts(t, []scriptCase{
+	o := checker.Options{Promise: checker.Eventual}
+	checktest.CheckScripts(t, []checktest.Case{
 		{"write 1; write 2; final-reads; a read 1; b read 1", o, "holds"},
 		{"write 1; write 2; final-reads; a read 1; b read 2", o, "violated, unconverged"},
 		{"write 1; write 2 info; final-reads; a read 1; b read 2", o, "undecided"},
@@ -92,7 +94,7 @@ func TestConvergenceIsUndecidedIfThereAreTooManySums(t *testing.T) {
 	for n := range 22 {
 		script += fmt.Sprintf("add %d info; ", 2<<n)
 	}
-	checkScripts(t, []scriptCase{{script + "final-reads; read 1", Options{Promise: Eventual}, "undecided"}})
+	checktest.CheckScripts(t, []checktest.Case{{script + "final-reads; read 1", checker.Options{Promise: checker.Eventual}, "undecided"}})
 }
 
 func TestWhatALogDecides(t *testing.T) {
@@ -104,37 +106,37 @@ func TestWhatALogDecides(t *testing.T) {
 		script                string
 		log                   *histories.Log
 		happened, never, open int
-		want                  Answer
-		kinds                 []Kind
+		want                  checker.Answer
+		kinds                 []checker.Kind
 	}{
-		{second + "read 2 key=1 version=2", loggedAs(t, true, "1 1 1", "1 2 2"), 1, 0, 0, Holds, nil},
-		{second + "read 2 key=1 version=3", loggedAs(t, true, "1 1 1", "1 2 2"), 1, 0, 0, Violated, nil},
-		{second + "read 2 key=1 version=2", loggedAs(t, true, "1 1 1", "1 2"), 0, 0, 1, Holds, nil},
-		{second + "read 2 key=1 version=2", loggedAs(t, false, "1 1 1"), 0, 0, 1, Holds, nil},
-		{second + "read 2 key=1 version=2", loggedAs(t, true, "1 1 1"), 0, 1, 0, Violated, []Kind{KindLogLost}},
-		{second + "read 2 key=1", loggedAs(t, true, "1 1 1"), 0, 1, 0, Violated, nil},
-		{second + "read 1 key=1 version=1", loggedAs(t, true, "1 1 1", "9 2 2"), 0, 1, 0, Holds, nil},
-		{second + "read 2 key=1 version=2", loggedAs(t, false, "1 1 1", "1 3 2"), 0, 0, 1, Violated, []Kind{KindLogUnwritten, KindLogVersion}},
-		{"write 1 info key=1; read 1 key=1", loggedAs(t, true, "1 1"), 1, 0, 0, Holds, nil},
-		{txn, loggedAs(t, true, "1 1", "2 1"), 1, 0, 0, Holds, nil},
-		{txn, loggedAs(t, true, "1 1 uncertain", "2 1"), 0, 0, 1, Holds, nil},
-		{txn, loggedAs(t, true, "2 1"), 0, 1, 0, Holds, nil},
+		{second + "read 2 key=1 version=2", checktest.LoggedAs(t, true, "1 1 1", "1 2 2"), 1, 0, 0, checker.Holds, nil},
+		{second + "read 2 key=1 version=3", checktest.LoggedAs(t, true, "1 1 1", "1 2 2"), 1, 0, 0, checker.Violated, nil},
+		{second + "read 2 key=1 version=2", checktest.LoggedAs(t, true, "1 1 1", "1 2"), 0, 0, 1, checker.Holds, nil},
+		{second + "read 2 key=1 version=2", checktest.LoggedAs(t, false, "1 1 1"), 0, 0, 1, checker.Holds, nil},
+		{second + "read 2 key=1 version=2", checktest.LoggedAs(t, true, "1 1 1"), 0, 1, 0, checker.Violated, []checker.Kind{checker.KindLogLost}},
+		{second + "read 2 key=1", checktest.LoggedAs(t, true, "1 1 1"), 0, 1, 0, checker.Violated, nil},
+		{second + "read 1 key=1 version=1", checktest.LoggedAs(t, true, "1 1 1", "9 2 2"), 0, 1, 0, checker.Holds, nil},
+		{second + "read 2 key=1 version=2", checktest.LoggedAs(t, false, "1 1 1", "1 3 2"), 0, 0, 1, checker.Violated, []checker.Kind{checker.KindLogUnwritten, checker.KindLogVersion}},
+		{"write 1 info key=1; read 1 key=1", checktest.LoggedAs(t, true, "1 1"), 1, 0, 0, checker.Holds, nil},
+		{txn, checktest.LoggedAs(t, true, "1 1", "2 1"), 1, 0, 0, checker.Holds, nil},
+		{txn, checktest.LoggedAs(t, true, "1 1 uncertain", "2 1"), 0, 0, 1, checker.Holds, nil},
+		{txn, checktest.LoggedAs(t, true, "2 1"), 0, 1, 0, checker.Holds, nil},
 	} {
-		v, err := CheckWithLog(context.Background(), scripted(t, c.script), c.log, Options{})
+		v, err := checker.CheckWithLog(context.Background(), checktest.Scripted(t, c.script), c.log, checker.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		w := v.WithLog
-		var shown []Kind
+		var shown []checker.Kind
 		for _, a := range w.Anomalies {
 			shown = append(shown, a.Kind)
 		}
 		slices.Sort(shown)
-		if v.Kept != Holds || v.Answer() != c.want || w.Happened != c.happened || w.Never != c.never || w.Open != c.open ||
+		if v.Kept != checker.Holds || v.Answer() != c.want || w.Happened != c.happened || w.Never != c.never || w.Open != c.open ||
 			!slices.Equal(slices.Sorted(maps.Keys(w.AnomalyCounts)), c.kinds) || !slices.Equal(shown, c.kinds) {
 			t.Errorf("%s, with %+v:\n%s without the log, and with it %s: %+v", c.script, c.log, v.Kept, v.Answer(), w)
 		}
-		if d := v.Decided(); d.Kept != c.want || (d.Verdict == ClassLinearizable) != (c.want == Holds) {
+		if d := v.Decided(); d.Kept != c.want || (d.Verdict == checker.ClassLinearizable) != (c.want == checker.Holds) {
 			t.Errorf("%s, with %+v:\nthe headline is %s, %s", c.script, c.log, d.Kept, d.Verdict)
 		}
 	}
@@ -146,12 +148,12 @@ func TestALogDoesNotReplaceAViolation(t *testing.T) {
 		"write 1 key=1; write 2 key=1; 1: read 1 key=1",
 		"write 1 key=1; write 2 key=1; 1: read 1 key=1 path=a; 2: read 2 key=1 path=b",
 	} {
-		for _, log := range []*histories.Log{nil, loggedAs(t, false, "1 1", "1 2", "1 3")} {
-			v, err := CheckWithLog(context.Background(), scripted(t, script), log, Options{})
+		for _, log := range []*histories.Log{nil, checktest.LoggedAs(t, false, "1 1", "1 2", "1 3")} {
+			v, err := checker.CheckWithLog(context.Background(), checktest.Scripted(t, script), log, checker.Options{})
 			if err != nil {
 				t.Fatal(err)
 			}
-			if d := v.Decided(); d.Kept != Violated || d.Verdict != ClassOrderedLag || (v.WithLog == nil) != (log == nil) {
+			if d := v.Decided(); d.Kept != checker.Violated || d.Verdict != checker.ClassOrderedLag || (v.WithLog == nil) != (log == nil) {
 				t.Errorf("%s, with %+v: %s, %s: %s", script, log, d.Kept, d.Verdict, d.Reason)
 			}
 		}
@@ -159,12 +161,12 @@ func TestALogDoesNotReplaceAViolation(t *testing.T) {
 }
 
 func TestAViolationWithOrWithoutTheLogWins(t *testing.T) {
-	for _, c := range [][3]Answer{ // without the log, with it, and together
-		{Holds, Holds, Holds}, {Holds, Undecided, Holds}, {Holds, Violated, Violated},
-		{Undecided, Holds, Holds}, {Undecided, Undecided, Undecided}, {Undecided, Violated, Violated},
-		{Violated, Holds, Violated}, {Violated, Undecided, Violated},
+	for _, c := range [][3]checker.Answer{ // without the log, with it, and together
+		{checker.Holds, checker.Holds, checker.Holds}, {checker.Holds, checker.Undecided, checker.Holds}, {checker.Holds, checker.Violated, checker.Violated},
+		{checker.Undecided, checker.Holds, checker.Holds}, {checker.Undecided, checker.Undecided, checker.Undecided}, {checker.Undecided, checker.Violated, checker.Violated},
+		{checker.Violated, checker.Holds, checker.Violated}, {checker.Violated, checker.Undecided, checker.Violated},
 	} {
-		if got := (&Verdict{Kept: c[0], WithLog: &WithLog{Kept: c[1]}}).Answer(); got != c[2] {
+		if got := (&checker.Verdict{Kept: c[0], WithLog: &checker.WithLog{Kept: c[1]}}).Answer(); got != c[2] {
 			t.Errorf("%s, and with the log %s: got %s, want %s", c[0], c[1], got, c[2])
 		}
 	}

@@ -1,4 +1,4 @@
-package checker
+package checker_test
 
 import (
 	"context"
@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -16,33 +18,33 @@ func TestOptionsAndOddHistories(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	checkScripts(t, []scriptCase{
-		{"write 1; read 1", Options{Engine: "none", Allowed: []Kind{KindStale}}, "refused: engine"},
-		{twoPaths, Options{Engine: "none"}, "refused: engine"},
-		{twoPaths, Options{Paths: []string{"a", "b"}}, "violated, no path a, 2 reads"},
-		{"add 1 -> 5; read [1]", Options{}, "holds, model set"},
-		{"write 1; read 1", Options{Default: twins}, "holds"}, // a value, and not a map of keys
-		{"start-kill a; stop-kill a; start-pause b; write 1; read 1", Options{}, "holds, 1 healed"},
-		{"write 1 key=1; write 2 fail key=2; final-reads; read 1 key=1", Options{Promise: Eventual}, "holds"},
-		{"add 1; final-reads; read 3", Options{Promise: Eventual}, "violated, says additions make 1, no says of the others"},
-		{"add 1; add 1 info; final-reads; read 3", Options{Promise: Eventual}, "violated, says no choice of the others"},
-		{"add 1" + strings.Repeat("; read [1 1]", 4), Options{}, "violated, 4 duplicate-elements, 3 duplicate-elements shown"},
+	checktest.CheckScripts(t, []checktest.Case{
+		{"write 1; read 1", checker.Options{Engine: "none", Allowed: []checker.Kind{checker.KindStale}}, "refused: engine"},
+		{twoPaths, checker.Options{Engine: "none"}, "refused: engine"},
+		{twoPaths, checker.Options{Paths: []string{"a", "b"}}, "violated, no path a, 2 reads"},
+		{"add 1 -> 5; read [1]", checker.Options{}, "holds, model set"},
+		{"write 1; read 1", checker.Options{Default: twins}, "holds"}, // a value, and not a map of keys
+		{"start-kill a; stop-kill a; start-pause b; write 1; read 1", checker.Options{}, "holds, 1 healed"},
+		{"write 1 key=1; write 2 fail key=2; final-reads; read 1 key=1", checker.Options{Promise: checker.Eventual}, "holds"},
+		{"add 1; final-reads; read 3", checker.Options{Promise: checker.Eventual}, "violated, says additions make 1, no says of the others"},
+		{"add 1; add 1 info; final-reads; read 3", checker.Options{Promise: checker.Eventual}, "violated, says no choice of the others"},
+		{"add 1" + strings.Repeat("; read [1 1]", 4), checker.Options{}, "violated, 4 duplicate-elements, 3 duplicate-elements shown"},
 		// A sum that may overflow is not searched.
-		{"add 9223372036854775807 key=1; add 1 key=1; read 7 key=1; add 1 key=2; read 0 key=2", Options{Promise: OrderedLag}, "undecided"},
-		{"enqueue 1; enqueue 2; enqueue 3; dequeue 1; dequeue 3; dequeue 2; drain []", Options{}, "holds, 1 overtaken"},
+		{"add 9223372036854775807 key=1; add 1 key=1; read 7 key=1; add 1 key=2; read 0 key=2", checker.Options{Promise: checker.OrderedLag}, "undecided"},
+		{"enqueue 1; enqueue 2; enqueue 3; dequeue 1; dequeue 3; dequeue 2; drain []", checker.Options{}, "holds, 1 overtaken"},
 	})
-	if _, err := Check(scripted(t, "read nil fail"), Options{Model: Register}); err == nil || err.Error() != ErrNothingChecked.Error() {
+	if _, err := checker.Check(checktest.Scripted(t, "read nil fail"), checker.Options{Model: checker.Register}); err == nil || err.Error() != checker.ErrNothingChecked.Error() {
 		t.Errorf("without any answer, got the error %v", err)
 	}
-	h := scripted(t, "write 1; read 1")
+	h := checktest.Scripted(t, "write 1; read 1")
 	h.Warnings = []string{"odd"}
-	if v, err := Check(h, Options{}); err != nil || !slices.Contains(v.Warnings, "odd") {
+	if v, err := checker.Check(h, checker.Options{}); err != nil || !slices.Contains(v.Warnings, "odd") {
 		t.Errorf("the warning of the history is missing from %+v, %v", v, err)
 	}
 }
 
 func TestTheFirstValueMayBeOneThatASwapExpected(t *testing.T) {
-	got := FirstValues(scripted(t, "cas [5 1] key=1; read 6 key=2; write 1 key=2"))
+	got := checker.FirstValues(checktest.Scripted(t, "cas [5 1] key=1; read 6 key=2; write 1 key=2"))
 	if len(got) != 2 || got[histories.Int(1)] != histories.Int(5) || got[histories.Int(2)] != histories.Int(6) {
 		t.Errorf("got %v, want 5 and 6", got)
 	}
@@ -56,14 +58,14 @@ func TestWhatIsToldOfTransactions(t *testing.T) {
 		old   = "; 2: b txn [[:r 1 []]]"
 		two   = "txn [[:w 1 1]] lasts=15ms; 1: txn [[:w 1 2]]; final-reads; "
 	)
-	weak, lag := Options{Promise: ReadUncommitted}, Options{Promise: OrderedLag}
-	checkScripts(t, []scriptCase{
-		{fresh, Options{}, "holds, says one order of all transactions, strongest [strict-serializable], no warning maybe-lost"},
-		{"txn [[:append 1 1 7]]; txn [[:r 1 [1] 7]]", Options{}, "holds, versions unused"},
-		{"txn [[:append 1 1]]; txn [[:r 1 [1]] [:append 1 2]] path=a", Options{}, "holds, paths a"},
-		{stale, Options{}, "violated, says 1 of 2 reads stale, no episode contradiction"},
-		{stale, Options{Promises: map[string]Level{"a": OrderedLag}}, "holds"},
-		{"txn [[:append 1 1]]; txn [[:r 1 [1 7]]]", Options{}, "violated, episode contradiction"},
+	weak, lag := checker.Options{Promise: checker.ReadUncommitted}, checker.Options{Promise: checker.OrderedLag}
+	checktest.CheckScripts(t, []checktest.Case{
+		{fresh, checker.Options{}, "holds, says one order of all transactions, strongest [strict-serializable], no warning maybe-lost"},
+		{"txn [[:append 1 1 7]]; txn [[:r 1 [1] 7]]", checker.Options{}, "holds, versions unused"},
+		{"txn [[:append 1 1]]; txn [[:r 1 [1]] [:append 1 2]] path=a", checker.Options{}, "holds, paths a"},
+		{stale, checker.Options{}, "violated, says 1 of 2 reads stale, no episode contradiction"},
+		{stale, checker.Options{Promises: map[string]checker.Level{"a": checker.OrderedLag}}, "holds"},
+		{"txn [[:append 1 1]]; txn [[:r 1 [1 7]]]", checker.Options{}, "violated, episode contradiction"},
 		{stuck + old, weak, "holds, warning maybe-lost, says read an old state of 1"},
 		{stuck + strings.Repeat(old, 4), lag, "violated, 4 stuck, 3 stuck shown, no warning maybe-lost"},
 		{two + "txn [[:r 1 1]]; 1: txn [[:r 1 2]]", lag, "violated, says one of them is old"},
@@ -83,16 +85,16 @@ func TestWhatIsToldOfTransactions(t *testing.T) {
 func TestTransactionsThatRunOutOfTimeSaySo(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	v, err := CheckContext(ctx, scripted(t, "txn [[:append 1 1]]; txn [[:r 1 [1]]]"), Options{})
-	if err != nil || v.Kept != Undecided || v.Doubts[0].Code != CodeSearchLimit {
+	v, err := checker.CheckContext(ctx, checktest.Scripted(t, "txn [[:append 1 1]]; txn [[:r 1 [1]]]"), checker.Options{})
+	if err != nil || v.Kept != checker.Undecided || v.Doubts[0].Code != checker.CodeSearchLimit {
 		t.Errorf("got %+v, %v", v, err)
 	}
 }
 
 // The append of 2 may have taken effect after the last lists were read.
 func TestLastListsAreUncertainOfWhatALongReadSaw(t *testing.T) {
-	log := LastLists(scripted(t, "txn [[:append 1 1]]; txn [[:append 1 2]] info; 1: txn [[:r 1 [1 2]]] lasts=25ms; final-reads; txn [[:r 1 [1]]]"))
-	if want := loggedAs(t, true, "1 1", "1 2 uncertain"); !slices.Equal(log.Writes, want.Writes) {
+	log := checker.LastLists(checktest.Scripted(t, "txn [[:append 1 1]]; txn [[:append 1 2]] info; 1: txn [[:r 1 [1 2]]] lasts=25ms; final-reads; txn [[:r 1 [1]]]"))
+	if want := checktest.LoggedAs(t, true, "1 1", "1 2 uncertain"); !slices.Equal(log.Writes, want.Writes) {
 		t.Errorf("got %+v, want %+v", log.Writes, want.Writes)
 	}
 }
@@ -105,23 +107,23 @@ func TestWhatIsToldOfMessages(t *testing.T) {
 		next  = "2: poll [[:poll]] -> [[:poll {1 [[1 6]]}]]"
 		again = "; 1: poll [[:poll]] -> [[:poll {1 [[1 5]]}]]"
 	)
-	checkScripts(t, []scriptCase{
-		{sent + poll + "; " + poll, Options{}, "violated, says (nonmonotonic-poll), no says is broken"},
-		{sent + poll + "; " + poll + "; " + poll, Options{}, "violated, says 2 times)"},
-		{sent + poll + "; " + poll, Options{Promise: AtLeastOnce}, "holds, says at-most-once is broken: a consumer went back"},
-		{sent + poll + again, Options{}, "violated, says and client 1 polled 5 at offset 1 of log 1 at 0.021 s; it was sent once, no says through"},
-		{poll + "; " + sent + next, Options{}, "violated, says which no client had sent, says and only later client 0 sent 5"},
-		{poll + " node=n; " + six + next, Options{}, "violated, says of log 1 through n, says which no client had sent"},
-		{"send [[:send 1 5]] fail; " + six + poll + "; " + next, Options{}, "violated, says which failed"},
-		{sent + poll + "; poll [[:poll]] -> [[:poll {1 [[1 7]]}]] info", Options{}, "violated, says polled 7 at offset 1 of log 1 after 0.020 s"},
-		{sent + six + poll + "; 2: assign [1] seek-to-beginning?=true; " + next, Options{}, "violated, says went to the beginning"},
+	checktest.CheckScripts(t, []checktest.Case{
+		{sent + poll + "; " + poll, checker.Options{}, "violated, says (nonmonotonic-poll), no says is broken"},
+		{sent + poll + "; " + poll + "; " + poll, checker.Options{}, "violated, says 2 times)"},
+		{sent + poll + "; " + poll, checker.Options{Promise: checker.AtLeastOnce}, "holds, says at-most-once is broken: a consumer went back"},
+		{sent + poll + again, checker.Options{}, "violated, says and client 1 polled 5 at offset 1 of log 1 at 0.021 s; it was sent once, no says through"},
+		{poll + "; " + sent + next, checker.Options{}, "violated, says which no client had sent, says and only later client 0 sent 5"},
+		{poll + " node=n; " + six + next, checker.Options{}, "violated, says of log 1 through n, says which no client had sent"},
+		{"send [[:send 1 5]] fail; " + six + poll + "; " + next, checker.Options{}, "violated, says which failed"},
+		{sent + poll + "; poll [[:poll]] -> [[:poll {1 [[1 7]]}]] info", checker.Options{}, "violated, says polled 7 at offset 1 of log 1 after 0.020 s"},
+		{sent + six + poll + "; 2: assign [1] seek-to-beginning?=true; " + next, checker.Options{}, "violated, says went to the beginning"},
 		{
 			sent + "start-kill a; stop-kill a; 3: send [[:send 1 6]] -> [[:send 1 [0 6]]]; poll [[:poll]] -> [[:poll {1 [[0 6]]}]]",
-			Options{}, "violated, says 0.001 s at offset 0; fault meanwhile: kill",
+			checker.Options{}, "violated, says 0.001 s at offset 0; fault meanwhile: kill",
 		},
 	})
 	var rows []string
-	for _, w := range verdictOf(t, sent+poll+again, Options{}).Anomalies[0].Witness {
+	for _, w := range checktest.VerdictOf(t, sent+poll+again, checker.Options{}).Anomalies[0].Witness {
 		if w.Version != nil {
 			rows = append(rows, fmt.Sprint(w.F, " at ", *w.Version))
 		}
@@ -136,27 +138,27 @@ func TestWhatIsToldOfCoordination(t *testing.T) {
 		created = `create {:name "a"} -> {:zxid 1}; `
 		watched = `read {:zxid 0 :session "w"}; ` + created + `read {:zxid 1 :children ["a"] :session "w" :notified true}`
 	)
-	checkScripts(t, []scriptCase{
-		{watched, Options{}, "holds, says 1 watch that fired"},
-		{created + `read {:zxid 1 :children ["a" "b"]}`, Options{}, "violated, episode contradiction, says (phantom)"},
+	checktest.CheckScripts(t, []checktest.Case{
+		{watched, checker.Options{}, "holds, says 1 watch that fired"},
+		{created + `read {:zxid 1 :children ["a" "b"]}`, checker.Options{}, "violated, episode contradiction, says (phantom)"},
 	})
 }
 
 func TestStaleReadsByNodeAndKey(t *testing.T) {
-	one := Spread{1, 1, 1}
+	one := checker.Spread{1, 1, 1}
 	for _, c := range []struct {
 		script      string
-		nodes, keys []Share
+		nodes, keys []checker.Share
 	}{
 		{"write 1; read nil", nil, nil},
 		// The first read begins as the write ends.
-		{"write 1 lasts=10ms; a read nil; a read 1", []Share{{"a", 2, 1, Spread{}, one}}, nil},
+		{"write 1 lasts=10ms; a read nil; a read 1", []checker.Share{{"a", 2, 1, checker.Spread{}, one}}, nil},
 		{
 			"w write 1 key=1; a read nil key=1; a read nil key=2",
-			[]Share{{"a", 2, 1, Spread{9, 9, 9}, one}}, []Share{{"1", 1, 1, Spread{9, 9, 9}, one}},
+			[]checker.Share{{"a", 2, 1, checker.Spread{9, 9, 9}, one}}, []checker.Share{{"1", 1, 1, checker.Spread{9, 9, 9}, one}},
 		},
 	} {
-		if v := verdictOf(t, c.script, Options{}); !slices.Equal(v.Nodes, c.nodes) || !slices.Equal(v.Keys, c.keys) || v.Untimed > 0 {
+		if v := checktest.VerdictOf(t, c.script, checker.Options{}); !slices.Equal(v.Nodes, c.nodes) || !slices.Equal(v.Keys, c.keys) || v.Untimed > 0 {
 			t.Errorf("%s: nodes %+v, keys %+v, %d without a time", c.script, v.Nodes, v.Keys, v.Untimed)
 		}
 	}

@@ -1,4 +1,4 @@
-package checker
+package checker_test
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
@@ -203,9 +204,9 @@ func TestAFewMissingVersionsNeedNoSearch(t *testing.T) {
 			for _, values := range []int{0, 50} {
 				c := crowd{operations: 2000, values: values, unknown: 0.2, versions: true, silent: silent}
 				events := c.events(rand.New(rand.NewPCG(seed, 54)))
-				for _, m := range []Model{CASRegister, VersionedRegister} {
-					v, _ := judgedEvents(t, events, Options{Model: m})
-					if v.Verdict != ClassLinearizable || v.Engine != EngineFast {
+				for _, m := range []checker.Model{checker.CASRegister, checker.VersionedRegister} {
+					v, _ := judgedEvents(t, events, checker.Options{Model: m})
+					if v.Verdict != checker.ClassLinearizable || v.Engine != checker.EngineFast {
 						t.Fatalf("seed %d, %s of %+v: %s by %s: %s", seed, m, c, v.Verdict, v.Engine, v.Reason)
 					}
 				}
@@ -218,25 +219,25 @@ func TestOneWrongReadInACrowdNeedsNoSearch(t *testing.T) {
 	const client = 1 << 20
 	for _, c := range []struct {
 		wrong   []string
-		lag     Answer
+		lag     checker.Answer
 		witness int
 		kind    string
 	}{
-		{wrong: []string{"read 7"}, lag: Violated, witness: 1, kind: "value that was never written"},
-		{wrong: []string{"read 7", "write 7"}, lag: Violated, witness: 1, kind: "value that had not been written"},
+		{wrong: []string{"read 7"}, lag: checker.Violated, witness: 1, kind: "value that was never written"},
+		{wrong: []string{"read 7", "write 7"}, lag: checker.Violated, witness: 1, kind: "value that had not been written"},
 		{wrong: []string{"write 1", "write 2", "read 1"}, witness: 2, kind: model.ViolationStale},
 	} {
 		before := crowd{operations: 400, values: 5}.events(rand.New(rand.NewPCG(1, 55)))
-		v, _ := judgedEvents(t, slices.Concat(before, alone(t, client, c.wrong...)), Options{})
+		v, _ := judgedEvents(t, slices.Concat(before, alone(t, client, c.wrong...)), checker.Options{})
 		proof := v.Anomalies[len(v.Anomalies)-1]
-		if v.Kept != Violated || v.Engine != EngineFast || v.ConfirmedBy != EnginePorcupine {
+		if v.Kept != checker.Violated || v.Engine != checker.EngineFast || v.ConfirmedBy != checker.EnginePorcupine {
 			t.Errorf("%v: %s by %s, confirmed by %q", c.wrong, v.Kept, v.Engine, v.ConfirmedBy)
 		}
 		if len(proof.Witness) != c.witness || !strings.HasPrefix(proof.Text, c.kind) {
 			t.Errorf("%v: %d operations show %q", c.wrong, len(proof.Witness), proof.Text)
 		}
-		if c.lag == Violated && (v.Levels[OrderedLag] != Violated || v.AnomalyCounts[KindPhantom] != 1) {
-			t.Errorf("%v: ordered lag is %s, with %v", c.wrong, v.Levels[OrderedLag], v.AnomalyCounts)
+		if c.lag == checker.Violated && (v.Levels[checker.OrderedLag] != checker.Violated || v.AnomalyCounts[checker.KindPhantom] != 1) {
+			t.Errorf("%v: ordered lag is %s, with %v", c.wrong, v.Levels[checker.OrderedLag], v.AnomalyCounts)
 		}
 	}
 }
@@ -250,8 +251,8 @@ func TestAStaleTransactionHidesNoValueThatNobodyWrote(t *testing.T) {
 		txn := histories.List(histories.List(histories.Keyword(step.f), histories.Int(0), histories.Int(step.value)))
 		events = append(events, histories.Event{Type: histories.Invoke, F: "txn", Value: txn}, histories.Event{Type: histories.OK, F: "txn", Value: txn})
 	}
-	v, _ := judgedEvents(t, events, Options{Model: Registers})
-	if v.Verdict != ClassDivergent || v.AnomalyCounts[KindPhantom] != 1 {
+	v, _ := judgedEvents(t, events, checker.Options{Model: checker.Registers})
+	if v.Verdict != checker.ClassDivergent || v.AnomalyCounts[checker.KindPhantom] != 1 {
 		t.Errorf("%s with %v: %s", v.Verdict, v.AnomalyCounts, v.Reason)
 	}
 }
@@ -276,8 +277,8 @@ func TestAForkIsShownHoweverMuchFollowsIt(t *testing.T) {
 	for value := range 5000 {
 		events = append(events, alone(t, 1, fmt.Sprint("write ", 3+value))...)
 	}
-	v, _ := judgedEvents(t, events, Options{Model: Register})
-	if v.AnomalyCounts[KindFork] != 1 || len(v.Anomalies[0].Witness) > 6 {
+	v, _ := judgedEvents(t, events, checker.Options{Model: checker.Register})
+	if v.AnomalyCounts[checker.KindFork] != 1 || len(v.Anomalies[0].Witness) > 6 {
 		t.Errorf("%v: %+v", v.AnomalyCounts, v.Anomalies)
 	}
 }

@@ -1,4 +1,4 @@
-package checker
+package checker_test
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
@@ -24,23 +25,23 @@ func settledAt(events []histories.Event, at int) []histories.Event {
 
 func TestFinalReadsAgreeWithTheDefinition(t *testing.T) {
 	t.Parallel()
-	answers, stuck := map[Answer]int{}, 0
+	answers, stuck := map[checker.Answer]int{}, 0
 	eachMixture(t, 48, func(seed int, events []histories.Event, _ *histories.Log) {
 		at := 1 + seed%(len(events)-1)
-		v, h := judgedEvents(t, settledAt(events, at), Options{Promise: OrderedLag})
+		v, h := judgedEvents(t, settledAt(events, at), checker.Options{Promise: checker.OrderedLag})
 		if v == nil {
 			return
 		}
 		for p, v := range byPath(h, v) {
 			answers[v.Kept]++
-			stuck += v.AnomalyCounts[KindStuck]
+			stuck += v.AnomalyCounts[checker.KindStuck]
 			want := reference.Holds(h, reference.Question{Lag: true, Final: int32(at), Path: p})
-			if (v.Kept == Undecided && len(h.Keys) == 1) || (v.Kept != Undecided && want != (v.Kept == Holds)) {
+			if (v.Kept == checker.Undecided && len(h.Keys) == 1) || (v.Kept != checker.Undecided && want != (v.Kept == checker.Holds)) {
 				t.Fatalf("seed %d, path %d, settled at %d: ordered lag is said to be %s (%s), trying every order says %v:\n%s", seed, p, at, v.Kept, v.Reason, want, modeltest.Show(h))
 			}
 		}
 	})
-	if answers[Holds] == 0 || stuck == 0 {
+	if answers[checker.Holds] == 0 || stuck == 0 {
 		t.Errorf("%v, %d stuck", answers, stuck)
 	}
 }
@@ -49,13 +50,13 @@ func TestFinalReadsAgreeWithTheDefinition(t *testing.T) {
 func TestFinalReadsOfTransactionsWithoutVersions(t *testing.T) {
 	for _, c := range []struct {
 		second, final string
-		want          Answer
+		want          checker.Answer
 	}{
-		{"[:w :x 2]", "1", Holds},
-		{"[:w :x 2]", "2", Holds},
-		{"[:r :x 1] [:w :x 2]", "2", Holds},
-		{"[:r :x 1] [:w :x 2]", "1", Violated},
-		{"[:r :y 1] [:w :x 2]", "1", Undecided},
+		{"[:w :x 2]", "1", checker.Holds},
+		{"[:w :x 2]", "2", checker.Holds},
+		{"[:r :x 1] [:w :x 2]", "2", checker.Holds},
+		{"[:r :x 1] [:w :x 2]", "1", checker.Violated},
+		{"[:r :y 1] [:w :x 2]", "1", checker.Undecided},
 	} {
 		event := func(process int, kind, steps string) string {
 			return fmt.Sprintf("{:process %d :type :%s :f :txn :value [%s]}\n", process, kind, steps)
@@ -68,7 +69,7 @@ func TestFinalReadsOfTransactionsWithoutVersions(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		v, err := Check(h, Options{Promise: OrderedLag})
+		v, err := checker.Check(h, checker.Options{Promise: checker.OrderedLag})
 		if err != nil || v.Kept != c.want {
 			t.Errorf("%s, and %s at the end: %+v, %v", c.second, c.final, v, err)
 		}
@@ -79,13 +80,13 @@ func TestUndecidedVerdictsSayWhy(t *testing.T) {
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	h := script.History(t, script.Instant, "1s a write x; 2s a write y; 3s a read y")
-	for want, check := range map[Code]func() (*Verdict, error){
-		CodeSearchLimit: func() (*Verdict, error) { return CheckContext(ended, h, Options{}) },
-		CodeNotDecided: func() (*Verdict, error) {
-			return Check(script.History(t, script.Instant, "1s a write x; 2s a read x; 3s a write y"), Options{Promise: Eventual})
+	for want, check := range map[checker.Code]func() (*checker.Verdict, error){
+		checker.CodeSearchLimit: func() (*checker.Verdict, error) { return checker.CheckContext(ended, h, checker.Options{}) },
+		checker.CodeNotDecided: func() (*checker.Verdict, error) {
+			return checker.Check(script.History(t, script.Instant, "1s a write x; 2s a read x; 3s a write y"), checker.Options{Promise: checker.Eventual})
 		},
 	} {
-		if v, err := check(); err != nil || v.Kept != Undecided || !slices.Equal(v.Doubts, []Note{{Code: want, Text: v.Reason}}) {
+		if v, err := check(); err != nil || v.Kept != checker.Undecided || !slices.Equal(v.Doubts, []checker.Note{{Code: want, Text: v.Reason}}) {
 			t.Errorf("want %s, got %+v, %v", want, v, err)
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/stalemate-io/stalemate/checker/internal/outage"
+	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
@@ -148,10 +150,10 @@ func NewTested(h *histories.History) *Tested { return Model{}.Tested(h) }
 // functions, and for Leadership, where a read at a broker does not count as a read at the leader,
 // even if that broker is the controller.
 func (m Model) Tested(h *histories.History) *Tested {
-	writes, reads := availabilityOf(h, m.described().RolesIn(h))
+	writes, reads := outage.AvailabilityOf(h, m.described().RolesIn(h))
 	faults := recorded.Faults(h)
 	// The timeline says who led when. No check is under way, so it is built with an empty cache.
-	timeline := checkState{}.TimelineOf(WithInferredTerms(h, Options{Model: m}), m.described(), &checkOptions{})
+	timeline := prepare.State{}.TimelineOf(WithInferredTerms(h, Options{Model: m}), m.described(), &prepare.Options{})
 	changes := timeline.Failovers.Changes()
 	t := &Tested{Writes: outcomesOf(writes), Reads: outcomesOf(reads), Faults: []TestedFault{}, Stalled: (*Stall)(writes.TimeAfterLastSuccess(faults))}
 	if changes != nil {
@@ -180,7 +182,7 @@ func (m Model) Tested(h *histories.History) *Tested {
 	return t
 }
 
-func outcomesOf(a *availability) Outcomes {
+func outcomesOf(a *outage.Availability) Outcomes {
 	return Outcomes{OK: a.OK, Failed: a.Failed, Unknown: a.Unknown}
 }
 

@@ -7,8 +7,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker/internal/catalog"
+	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
+	"github.com/stalemate-io/stalemate/checker/internal/prepare"
+	"github.com/stalemate-io/stalemate/checker/internal/readpath"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
@@ -51,10 +55,10 @@ func overPaths(t *testing.T, paths, stale int) *histories.History {
 
 func TestPathsThatTimeDoesNotReachAreUndecided(t *testing.T) {
 	h := overPaths(t, 3, 1)
-	c, _ := newCheck(h, &checkOptions{}, checkState{})
+	c, _ := prepare.NewInput(h, &prepare.Options{}, prepare.State{})
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	all, err := judgeEachPath(ctx, c, readPaths(h), func(ctx context.Context, p int16, promise level.Level) (*Verdict, error) {
+	all, err := judgeEachPath(ctx, c, recorded.ReadPaths(h), func(ctx context.Context, p int16, promise level.Level) (*Verdict, error) {
 		if h.Paths[p] == "p1" {
 			defer cancel()
 		}
@@ -63,7 +67,7 @@ func TestPathsThatTimeDoesNotReachAreUndecided(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := judgeEachPath(t.Context(), c, readPaths(h), func(context.Context, int16, level.Level) (*Verdict, error) { return nil, ErrNothingChecked }); err == nil {
+	if _, err := judgeEachPath(t.Context(), c, recorded.ReadPaths(h), func(context.Context, int16, level.Level) (*Verdict, error) { return nil, ErrNothingChecked }); err == nil {
 		t.Error("the error of a path is dropped")
 	}
 	if last := all["p2"]; all["p0"].Kept != Holds || worstOfPaths(c, all).Kept != Violated ||
@@ -88,7 +92,7 @@ func TestVeryManyPathsAreCheckedAsOneHistory(t *testing.T) {
 	}
 	h := overPaths(t, 1500, -1)
 	for _, name := range []string{"p9", Together} {
-		if c := (&check{History: h, Model: &descriptor{}, Options: (&Options{Promise: OrderedLag, Promises: map[string]Level{name: Linearizable}}).forChecks()}); checksPathsOnlyTogether(c, readPaths(h)) {
+		if c := (&prepare.Input{History: h, Model: &catalog.Descriptor{}, Options: (&Options{Promise: OrderedLag, Promises: map[string]Level{name: Linearizable}}).forChecks()}); readpath.AreCheckedOnlyTogether(c, recorded.ReadPaths(h)) {
 			t.Errorf("the promise of %s is dropped", name)
 		}
 	}
@@ -121,13 +125,13 @@ func TestAFaultWithoutANameIsAFault(t *testing.T) {
 }
 
 func TestOnlyAFewPathsOfANodeAreCompared(t *testing.T) {
-	for paths, want := range map[int]bool{maxPathsAlwaysSeparate: true, maxPathsAlwaysSeparate + 1: false} {
+	for paths, want := range map[int]bool{readpath.MaxPathsAlwaysSeparate: true, readpath.MaxPathsAlwaysSeparate + 1: false} {
 		h := overPaths(t, paths, 9)
 		h.Nodes = []string{"", "a"}
 		for i := range h.Operations {
 			h.Operations[i].Node, h.Operations[i].Version = 1, int64(len(h.Operations)-i)
 		}
-		if got := within(h); len(got) > 0 != want {
+		if got := findings.ComparePathsOfNodes(h); len(got) > 0 != want {
 			t.Errorf("%d pairs of %d paths", len(got), paths)
 		}
 	}

@@ -1,8 +1,12 @@
 package checker
 
 import (
+	"github.com/stalemate-io/stalemate/checker/internal/catalog"
+	"github.com/stalemate-io/stalemate/checker/internal/drawing"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/prepare"
+	"github.com/stalemate-io/stalemate/checker/internal/readpath"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
@@ -81,7 +85,7 @@ type FaultWindow struct {
 // Models other than registers have no order of states; for them it contains only the
 // faults.
 func NewTimeline(h *histories.History, o Options) (*Timeline, error) {
-	_, s, err := newSpec(h, o.forChecks())
+	_, s, err := prepare.NewSpec(h, o.forChecks())
 	if err != nil {
 		return nil, err
 	}
@@ -98,15 +102,15 @@ func NewTimeline(h *histories.History, o Options) (*Timeline, error) {
 	if !s.Model.Register {
 		return t, nil
 	}
-	h, _ = withDeletesAsWrites(h, &s)
+	h, _ = prepare.WithDeletesAsWrites(h, &s)
 	t.place(h, &s)
-	paths := readPaths(h)
-	if len(paths) < 2 || tooManyPaths(h, paths) {
+	paths := recorded.ReadPaths(h)
+	if len(paths) < 2 || readpath.AreTooMany(h, paths) {
 		paths = []int16{order.EveryPath}
 	}
-	index := checkState{}.IndexOf(h, modelRegister, o.forChecks())
+	index := prepare.State{}.IndexOf(h, catalog.Register, o.forChecks())
 	for _, p := range paths {
-		t.measure(h, &s, onPath(index, p), p)
+		t.measure(h, &s, prepare.OnPath(index, p), p)
 	}
 	return t, nil
 }
@@ -160,7 +164,7 @@ func (t *Timeline) measure(h *histories.History, s *model.Spec, index *written.I
 }
 
 // ErrTooLarge is returned by Visualize if there are too many operations to draw.
-var ErrTooLarge = errTooLarge
+var ErrTooLarge = drawing.ErrTooLarge
 
 // Visualize returns porcupine's drawing of a few operations, with each key separate: an
 // HTML page with the orders that the search tried and where each of them ended.
@@ -168,5 +172,5 @@ var ErrTooLarge = errTooLarge
 // returned are added, since without them every read would return a value that was never
 // written. Times in the drawing are positions in the history.
 func Visualize(h *histories.History, o Options, operations []int32) ([]byte, error) {
-	return visualize(h, o.forChecks(), operations)
+	return drawing.Draw(h, o.forChecks(), operations)
 }

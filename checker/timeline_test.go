@@ -1,9 +1,11 @@
-package checker
+package checker_test
 
 import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/internal/drawing"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -34,17 +36,17 @@ func readLagging(t *testing.T) *histories.History {
 
 func TestTimelineAgreesWithTheVerdict(t *testing.T) {
 	h := readLagging(t)
-	v, err := Check(h, Options{})
+	v, err := checker.Check(h, checker.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	line, err := NewTimeline(h, Options{})
+	line, err := checker.NewTimeline(h, checker.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	stale := 0
 	for i := range line.Seen {
-		if line.Seen[i].Missed != NoPlace {
+		if line.Seen[i].Missed != checker.NoPlace {
 			stale++
 		}
 	}
@@ -54,7 +56,7 @@ func TestTimelineAgreesWithTheVerdict(t *testing.T) {
 	if got := line.Seen[2]; got.Place != 1 || got.Missed != 1 || got.Lag != 7_000_000 || got.Behind != 1 {
 		t.Errorf("the read through n2: %+v; expected state 1, 7 ms and one version behind the write 1", got)
 	}
-	if got := line.Broken[4]; got != KindRegress || len(line.Broken) != 1 {
+	if got := line.Broken[4]; got != checker.KindRegress || len(line.Broken) != 1 {
 		t.Errorf("broken: %v; expected the last read alone, as a regress", line.Broken)
 	}
 	if got := len(line.Orders[h.Operations[0].Key].States); got != 3 {
@@ -67,7 +69,7 @@ func TestTimelineAgreesWithTheVerdict(t *testing.T) {
 
 func TestVisualizeShowsValuesAsText(t *testing.T) {
 	h := readLagging(t)
-	page, err := Visualize(h, Options{}, []int32{1, 2})
+	page, err := checker.Visualize(h, checker.Options{}, []int32{1, 2})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,11 +87,11 @@ func TestVisualizeShowsValuesAsText(t *testing.T) {
 func TestVisualizeRefusesWhatIsTooMuchToDraw(t *testing.T) {
 	h := &histories.History{Keys: []histories.Value{histories.Nil}, Nodes: []string{""}, Paths: []string{""}, Functions: []string{"read", "write"}}
 	var all []int32
-	for i := range int32(maxVisualized + 1) {
+	for i := range int32(drawing.MaxOperations + 1) {
 		h.Operations = append(h.Operations, histories.Operation{F: histories.Write, Invoked: 2 * i, Completed: 2*i + 1, Outcome: histories.Happened, Argument: h.Data.Pack(histories.Int(int64(i)))})
 		all = append(all, i)
 	}
-	if _, err := Visualize(h, Options{}, all); err != ErrTooLarge {
+	if _, err := checker.Visualize(h, checker.Options{}, all); err != checker.ErrTooLarge {
 		t.Errorf("got %v, expected ErrTooLarge", err)
 	}
 }

@@ -192,7 +192,7 @@ type Verdict struct {
 	Holds Answer `json:"-"`
 
 	roleAdvice string // see AdviseOnRoles
-	// These are for Facts. omittedEpisodes has those beyond maxEpisodes whose node was or may have been a deposed leader.
+	// These are for Facts. omittedEpisodes has those beyond MaxEpisodes whose node was or may have been a deposed leader.
 	omittedEpisodes  []Episode
 	hasInternalError bool
 }

@@ -1,10 +1,11 @@
-package checker
+package checker_test
 
 import (
 	"errors"
 	"math/rand/v2"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
@@ -40,10 +41,10 @@ func eachLagHistory(t *testing.T, do func(t *testing.T, r *rand.Rand, h *histori
 }
 
 // judged is Check's verdict; nil where the history holds nothing to check.
-func judged(t *testing.T, h *histories.History) *Verdict {
+func judged(t *testing.T, h *histories.History) *checker.Verdict {
 	t.Helper()
-	v, err := Check(h, Options{Model: CASRegister})
-	if errors.Is(err, ErrNothingChecked) {
+	v, err := checker.Check(h, checker.Options{Model: checker.CASRegister})
+	if errors.Is(err, checker.ErrNothingChecked) {
 		return nil
 	}
 	if err != nil {
@@ -52,7 +53,7 @@ func judged(t *testing.T, h *histories.History) *Verdict {
 	return v
 }
 
-var objectLevels = []Level{Linearizable, OrderedLag, MonotonicReads, ReadYourWrites, MonotonicWrites, WritesFollowReads, None}
+var objectLevels = []checker.Level{checker.Linearizable, checker.OrderedLag, checker.MonotonicReads, checker.ReadYourWrites, checker.MonotonicWrites, checker.WritesFollowReads, checker.None}
 
 func TestVerdictAgreesWithEveryOrder(t *testing.T) {
 	eachLagHistory(t, func(t *testing.T, _ *rand.Rand, h *histories.History, versions bool) {
@@ -61,14 +62,14 @@ func TestVerdictAgreesWithEveryOrder(t *testing.T) {
 			return // what tells no version is held to its value
 		}
 		for _, c := range []struct {
-			level  Level
+			level  checker.Level
 			before func(a, b *histories.Operation) bool
-		}{{Linearizable, modeltest.RealTime}, {OrderedLag, modeltest.Lagging}} {
-			if v.Levels[c.level] == Undecided {
+		}{{checker.Linearizable, modeltest.RealTime}, {checker.OrderedLag, modeltest.Lagging}} {
+			if v.Levels[c.level] == checker.Undecided {
 				continue
 			}
 			want := (&modeltest.Sequence{History: h, Before: c.before, Versions: versions}).Exists()
-			if want != (v.Levels[c.level] == Holds) {
+			if want != (v.Levels[c.level] == checker.Holds) {
 				t.Fatalf("%s is said to be %s (%s), trying every order says %v:\n%s", c.level, v.Levels[c.level], v.Reason, want, modeltest.Show(h))
 			}
 		}
@@ -85,18 +86,18 @@ func TestVerdictAgreesWithItself(t *testing.T) {
 		}
 		for _, l := range objectLevels {
 			for _, m := range objectLevels {
-				if l.Implies(m) && v.Levels[l] == Holds && v.Levels[m] != Holds {
+				if l.Implies(m) && v.Levels[l] == checker.Holds && v.Levels[m] != checker.Holds {
 					t.Fatalf("%s holds and %s is %s:\n%s", l, m, v.Levels[m], modeltest.Show(h))
 				}
 			}
 		}
-		if v.Verdict == ClassLinearizable && v.StaleReads > 0 {
+		if v.Verdict == checker.ClassLinearizable && v.StaleReads > 0 {
 			t.Fatalf("linearizable with %d stale reads:\n%s", v.StaleReads, modeltest.Show(h))
 		}
-		if (v.Verdict == ClassDivergent) != (v.Levels[OrderedLag] == Violated) {
-			t.Fatalf("%s though ordered-lag is %s:\n%s", v.Verdict, v.Levels[OrderedLag], modeltest.Show(h))
+		if (v.Verdict == checker.ClassDivergent) != (v.Levels[checker.OrderedLag] == checker.Violated) {
+			t.Fatalf("%s though ordered-lag is %s:\n%s", v.Verdict, v.Levels[checker.OrderedLag], modeltest.Show(h))
 		}
-		if v.Levels[Linearizable] == Violated && len(v.Anomalies) == 0 {
+		if v.Levels[checker.Linearizable] == checker.Violated && len(v.Anomalies) == 0 {
 			t.Fatalf("a violation without a proof:\n%s", modeltest.Show(h))
 		}
 	})
@@ -203,9 +204,9 @@ func TestSessionsAgreeWithTheirDefinition(t *testing.T) {
 			}
 		}
 		got := sessionAnswers(res)
-		want := map[Level]Answer{}
-		for _, l := range []Level{MonotonicReads, ReadYourWrites, MonotonicWrites, WritesFollowReads} {
-			want[l] = Holds
+		want := map[checker.Level]checker.Answer{}
+		for _, l := range []checker.Level{checker.MonotonicReads, checker.ReadYourWrites, checker.MonotonicWrites, checker.WritesFollowReads} {
+			want[l] = checker.Holds
 		}
 		for i := range h.Operations {
 			for j := range h.Operations {
@@ -216,17 +217,17 @@ func TestSessionsAgreeWithTheirDefinition(t *testing.T) {
 				}
 				switch aRead, bRead := a.F == histories.Read, b.F == histories.Read; {
 				case aRead && bRead:
-					want[MonotonicReads] = Violated
+					want[checker.MonotonicReads] = checker.Violated
 				case bRead:
-					want[ReadYourWrites] = Violated
+					want[checker.ReadYourWrites] = checker.Violated
 				case aRead:
-					want[WritesFollowReads] = Violated
+					want[checker.WritesFollowReads] = checker.Violated
 				default:
-					want[MonotonicWrites] = Violated
+					want[checker.MonotonicWrites] = checker.Violated
 				}
 			}
 		}
-		for _, l := range []Level{MonotonicReads, ReadYourWrites, MonotonicWrites, WritesFollowReads} {
+		for _, l := range []checker.Level{checker.MonotonicReads, checker.ReadYourWrites, checker.MonotonicWrites, checker.WritesFollowReads} {
 			if got[l] != want[l] {
 				t.Fatalf("%s is said to be %s, want %s:\n%s", l, got[l], want[l], modeltest.Show(h))
 			}
@@ -248,7 +249,7 @@ func TestAStaleReadNeverImprovesTheVerdict(t *testing.T) {
 		})
 		h.Events += 2
 		after := judged(t, h)
-		if before.Verdict == ClassUndecided || after.Verdict == ClassUndecided {
+		if before.Verdict == checker.ClassUndecided || after.Verdict == checker.ClassUndecided {
 			return
 		}
 		if level.Class(after.Verdict).Rank() < level.Class(before.Verdict).Rank() {
@@ -260,11 +261,11 @@ func TestAStaleReadNeverImprovesTheVerdict(t *testing.T) {
 // Without versions a guarantee holds iff some order of the writes agrees with
 // everything observed and with that guarantee.
 func TestSessionsWithoutVersionsAgreeWithEveryOrder(t *testing.T) {
-	pairs := map[Level][2]bool{ // whether the first and the second are reads
-		MonotonicReads: {true, true}, ReadYourWrites: {false, true},
-		MonotonicWrites: {false, false}, WritesFollowReads: {true, false},
+	pairs := map[checker.Level][2]bool{ // whether the first and the second are reads
+		checker.MonotonicReads: {true, true}, checker.ReadYourWrites: {false, true},
+		checker.MonotonicWrites: {false, false}, checker.WritesFollowReads: {true, false},
 	}
-	decided := map[Answer]int{}
+	decided := map[checker.Answer]int{}
 	r := rand.New(rand.NewPCG(5, 5))
 	gen := modeltest.LagHistory{Clients: 2, Nodes: 2, Keys: 1, Operations: 6, Trouble: 2}
 	for range modeltest.Histories(t) {
@@ -276,19 +277,19 @@ func TestSessionsWithoutVersionsAgreeWithEveryOrder(t *testing.T) {
 		}
 		for l, answer := range sessionAnswers(res) {
 			decided[answer]++
-			if answer == Undecided {
+			if answer == checker.Undecided {
 				continue
 			}
 			before := func(a, b *histories.Operation) bool {
 				return modeltest.Lagging(a, b) || a.Process == b.Process && a.Precedes(b) &&
 					pairs[l] == [2]bool{a.F == histories.Read, b.F == histories.Read}
 			}
-			if want := (&modeltest.Sequence{History: h, Before: before}).Exists(); want != (answer == Holds) {
+			if want := (&modeltest.Sequence{History: h, Before: before}).Exists(); want != (answer == checker.Holds) {
 				t.Fatalf("%s is said to be %s, trying every order says %v:\n%s", l, answer, want, modeltest.Show(h))
 			}
 		}
 	}
-	if decided[Violated] == 0 || decided[Undecided] > decided[Holds]/10 {
+	if decided[checker.Violated] == 0 || decided[checker.Undecided] > decided[checker.Holds]/10 {
 		t.Errorf("answers %v: too few that show anything", decided)
 	}
 }
@@ -324,10 +325,10 @@ func TestStaleWithoutVersionsIsCertain(t *testing.T) {
 	}
 }
 
-func sessionAnswers(res *order.Result) map[Level]Answer {
-	answers := map[Level]Answer{}
+func sessionAnswers(res *order.Result) map[checker.Level]checker.Answer {
+	answers := map[checker.Level]checker.Answer{}
 	for l, a := range order.CheckSessions(res).Answers {
-		answers[Level(l)] = Answer(a)
+		answers[checker.Level(l)] = checker.Answer(a)
 	}
 	return answers
 }

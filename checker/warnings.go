@@ -7,10 +7,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker/internal/hints"
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/objects"
+	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
@@ -19,21 +22,21 @@ import (
 // This file adds the warnings that need a whole verdict: hints on what to try, and what the check could not see.
 
 // addHints adds what a reader of the verdict should know or try.
-func (v *Verdict) addHints(ctx context.Context, h *histories.History, o Options, state checkState) {
-	if v.Verdict == ClassLinearizable && !overlaps(h) {
+func (v *Verdict) addHints(ctx context.Context, h *histories.History, o Options, state prepare.State) {
+	if v.Verdict == ClassLinearizable && !hints.Overlaps(h) {
 		v.Warn(CodeNoOverlap, "no two operations overlapped in time, so this verdict says little; record several clients at once")
 	}
 	if ctx.Err() != nil {
 		return // the other hints check the history again
 	}
-	recheck := func(ctx context.Context, guessed checkOptions) (hintResult, error) {
+	recheck := func(ctx context.Context, guessed prepare.Options) (hints.Result, error) {
 		again, err := checkOnce(ctx, h, &guessed, state.ForHint())
 		if err != nil {
-			return hintResult{}, err
+			return hints.Result{}, err
 		}
 		return again.forHints(), nil
 	}
-	guesser := &initialValueHints{History: h, Model: o.modelOf(h, v), Options: *o.forChecks(), State: state, Result: v.forHints(), Recheck: recheck}
+	guesser := &hints.Guesser{History: h, Model: o.modelOf(h, v), Options: *o.forChecks(), State: state, Result: v.forHints(), Recheck: recheck}
 	if hint := guesser.OtherInitialValues(ctx); hint != "" {
 		v.Warn(CodeTryInitial, hint)
 	}
@@ -42,8 +45,8 @@ func (v *Verdict) addHints(ctx context.Context, h *histories.History, o Options,
 	}
 }
 
-func (v *Verdict) forHints() hintResult {
-	return hintResult{
+func (v *Verdict) forHints() hints.Result {
+	return hints.Result{
 		Class: level.Class(v.Verdict), Kept: level.Answer(v.Kept), Linearizable: level.Answer(v.Levels[Linearizable]),
 		Engine: linear.Engine(v.Engine), HasPhantomValue: hasPhantomValue(v),
 	}
@@ -64,13 +67,13 @@ func hasPhantomValue(v *Verdict) bool {
 }
 
 // warnOfChangedType warns if a proof may rest on a value whose type the recording has changed, such as 7 and "7".
-func (v *Verdict) warnOfChangedType(h *histories.History, o *checkOptions) {
+func (v *Verdict) warnOfChangedType(h *histories.History, o *prepare.Options) {
 	if v.Warns(CodeChangedType) {
 		return
 	}
 	positions := map[int32]bool{}
 	collectProofPositions(v, positions)
-	if hint := changedType(h, o, positions); hint != "" {
+	if hint := hints.ChangedType(h, o, positions); hint != "" {
 		v.Warn(CodeChangedType, hint)
 	}
 }
@@ -97,7 +100,7 @@ func collectProofPositions(v *Verdict, positions map[int32]bool) {
 
 // reportIgnoredInput tells the user about versions and initial values that the model did not use.
 // Usually it adds a warning to v. It returns an error if v could be a false pass.
-func reportIgnoredInput(c *check, v *Verdict) error {
+func reportIgnoredInput(c *prepare.Input, v *Verdict) error {
 	s := &c.Spec
 	if err := reportIgnoredVersions(c, v); err != nil {
 		return err
@@ -126,7 +129,7 @@ func reportIgnoredInput(c *check, v *Verdict) error {
 //
 // The version went back, so a pass would mislead. For such a history, reportIgnoredVersions returns
 // an error instead of a warning, unless v fails anyway.
-func reportIgnoredVersions(c *check, v *Verdict) error {
+func reportIgnoredVersions(c *prepare.Input, v *Verdict) error {
 	s := &c.Spec
 	// First find out whether any version was ignored. That depends on the model:
 	//
@@ -166,7 +169,7 @@ func reportIgnoredVersions(c *check, v *Verdict) error {
 //
 // A linearizable history has no such anomalies. So most warnings are given only if some read path
 // lags: it keeps ordered lag, but is not known to be linearizable.
-func warnOfMissingClientsAndNodes(c *check, v *Verdict) {
+func warnOfMissingClientsAndNodes(c *prepare.Input, v *Verdict) {
 	knowsClientOrder := c.Clients.IsShown // some client has two operations
 	lags := false
 	for _, part := range append(slices.Collect(maps.Values(v.Paths)), v) {
@@ -191,7 +194,7 @@ func warnOfMissingClientsAndNodes(c *check, v *Verdict) {
 	//   - Registers, sets and counters: never, since the check of each read path has already warned.
 	needsOverlapWarning := c.Model.Subject == level.OfCoordination || (lags && c.Model.Subject == level.OfTransactions)
 	if len(c.Clients.Overlaps) > 0 && needsOverlapWarning {
-		v.Warn(CodeClientsOverlap, clientsOverlapText)
+		v.Warn(CodeClientsOverlap, objects.ClientsOverlapText)
 	}
 	if lags && hasReadWithoutNode(c) {
 		v.Warn(CodeNoNodes, "reads do not name their node, so a node that goes back to an older state is noticed only if one client saw both")
@@ -199,7 +202,7 @@ func warnOfMissingClientsAndNodes(c *check, v *Verdict) {
 }
 
 // hasReadWithoutNode reports whether something was read from a node that the history does not name.
-func hasReadWithoutNode(c *check) bool {
+func hasReadWithoutNode(c *prepare.Input) bool {
 	for i := range c.History.Operations {
 		op := &c.History.Operations[i]
 		// Node 0 is the unnamed node.

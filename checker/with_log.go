@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 
+	"github.com/stalemate-io/stalemate/checker/internal/ownlog"
+	"github.com/stalemate-io/stalemate/checker/internal/prepare"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -50,10 +53,10 @@ func CheckWithLog(ctx context.Context, h *histories.History, log *histories.Log,
 
 // checkAgainstLog adds what the system's own log shows to seen, the verdict on what the clients saw. It also returns
 // the acknowledged writes that the log lacks, as indexes into History.Operations.
-func checkAgainstLog(ctx context.Context, seen *Verdict, h *histories.History, log *histories.Log, o Options, state checkState) (v *Verdict, lost []int32, err error) {
+func checkAgainstLog(ctx context.Context, seen *Verdict, h *histories.History, log *histories.Log, o Options, state prepare.State) (v *Verdict, lost []int32, err error) {
 	v = seen
-	r := resolve(h, log)
-	if lacking, acknowledged := findLost(h, log); log.Complete && acknowledged > 0 {
+	r := ownlog.Resolve(h, log)
+	if lacking, acknowledged := ownlog.FindLost(h, log); log.Complete && acknowledged > 0 {
 		lost = lacking
 		for _, i := range lost {
 			state.LostInvocations = append(state.LostInvocations, h.Operations[i].Invoked)
@@ -88,8 +91,8 @@ func checkAgainstLog(ctx context.Context, seen *Verdict, h *histories.History, l
 // besidesLost judges what clients read using only the writes that were not lost, each
 // path separately: lost writes contradict everything after them, and would make every
 // path look divergent. The result is never better than seen, the verdict with them.
-func besidesLost(ctx context.Context, seen *Verdict, h *histories.History, lost []int32, o Options, state checkState) (*Verdict, error) {
-	v, err := checkSeen(ctx, without(h, lost), o, state)
+func besidesLost(ctx context.Context, seen *Verdict, h *histories.History, lost []int32, o Options, state prepare.State) (*Verdict, error) {
+	v, err := checkSeen(ctx, recorded.Without(h, lost), o, state)
 	if errors.Is(err, ErrNothingChecked) {
 		return seen, nil
 	}
@@ -126,4 +129,4 @@ func onlyPath(h *histories.History) string {
 // not return their list, or they may have been appended after it did. LastLists returns nil
 // if the history does not record when the system had settled, or if no list was returned by
 // every node after that.
-func LastLists(h *histories.History) *histories.Log { return lastLists(h) }
+func LastLists(h *histories.History) *histories.Log { return ownlog.LastLists(h) }

@@ -4,7 +4,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/checker/internal/catalog"
+	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
@@ -17,7 +20,7 @@ func TestTheWorstPathGivesTheReason(t *testing.T) {
 		return &Verdict{Verdict: class, Reason: "broken", Levels: map[Level]Answer{Linearizable: Violated}, StalenessMS: Spread{Max: lag}, ConfirmedBy: confirmed}
 	}
 	lags := func(lag float64) *Verdict { return broken(ClassOrderedLag, lag, EnginePorcupine) }
-	c := &check{History: script.History(t, "write 1"), Model: modelRegister}
+	c := &prepare.Input{History: script.History(t, "write 1"), Model: catalog.Register}
 	for n, test := range []struct {
 		a, b      *Verdict
 		reason    string
@@ -63,11 +66,11 @@ func TestDoubtsFollowTheAnswer(t *testing.T) {
 }
 
 func TestAVerdictNamesWhatItsFindingsLack(t *testing.T) {
-	f := newFindings(level.Linearizable, "")
+	f := findings.New(level.Linearizable, "")
 	f.Levels[level.Linearizable] = level.Violated
 	f.Levels[level.OrderedLag] = level.Violated
 	f.ReportInternalError("a bug")
-	v := conclude(f, modelCounter)
+	v := conclude(f, catalog.Counter)
 	if v.Kept != Violated || !v.Warns(CodeInternalError) || !v.hasInternalError || !strings.HasSuffix(v.Reason, "a weaker level is broken") {
 		t.Errorf("got %s (%s) with the warnings %q", v.Kept, v.Reason, v.Warnings)
 	}

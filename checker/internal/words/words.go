@@ -87,3 +87,11 @@ func Leadership(v histories.Value) (leader, epoch string, ok bool) {
 	}
 	return leader, epoch, ok
 }
+
+// Were counts things in the past.
+func Were(n int, what string) string {
+	if n == 1 {
+		return "1 " + what + " was"
+	}
+	return english.Count(n, what) + " were"
+}

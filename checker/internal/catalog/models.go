@@ -1,0 +1,169 @@
+package catalog
+
+import (
+	"cmp"
+
+	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/text/functions"
+)
+
+// This file lists the models. A model says what the system stores, such as registers or queues, and
+// its descriptor has everything that the checks need to know about it. Other code reads the
+// descriptor instead of comparing models, so a new model is mostly a new entry here. choose.go
+// selects a model for a history, and descriptor.go explains the fields.
+//
+// Most models are about objects: each key is a separate object, such as a register, and is checked
+// alone. The others are about transactions, messages or coordination, and their histories are
+// checked as a whole. A level is a consistency guarantee, such as Linearizable or Eventual. Final
+// reads are the reads after all faults are healed and the system has settled.
+
+// The built-in models. Package checker defines each for its users.
+var (
+	Register          = objectModel(model.Register, registerDefaults)
+	CASRegister       = objectModel(model.CASRegister, registerDefaults)
+	VersionedRegister = objectModel(model.VersionedRegister, registerDefaults)
+	Leadership        = objectModel(model.Register, Descriptor{
+		Name:              "leadership",
+		ValuesAreLeaders:  true,
+		hasCausalLevels:   true,
+		NewFinalReadCheck: checkFinalRegister,
+	})
+	Mutex   = objectModel(model.Mutex, Descriptor{ErrIfAmbiguous: errIfTokensFall})
+	Counter = objectModel(model.Counter, Descriptor{
+		Values:            written.Counters,
+		OnlyAdds:          true,
+		NewFinalReadCheck: checkFinalCounter,
+		withSums:          objectModel(model.CounterWithSums, Descriptor{Values: written.Counters, NewFinalReadCheck: checkFinalCounter}),
+	})
+	Set = objectModel(model.Set, Descriptor{
+		Values:            written.Sets,
+		OnlyAdds:          true,
+		CollectsElements:  true,
+		NewFinalReadCheck: checkFinalSet,
+	})
+	Queue          = objectModel(model.Queue, Descriptor{Unordered: objectModel(model.UnorderedQueue, Descriptor{})})
+	UnorderedQueue = objectModel(model.UnorderedQueue, Descriptor{})
+	PriorityQueue  = objectModel(model.PriorityQueue, Descriptor{})
+	Stack          = objectModel(model.Stack, Descriptor{})
+	KeyValue       = objectModel(model.KeyValue, Descriptor{Values: written.Registers, HasStaleValues: true, MayBeZero: true, WithoutAppends: objectModel(model.KeyValueRegister, registerDefaults)})
+	Registers      = objectModel(model.Registers, Descriptor{Values: written.Registers, FirstState: guessInitialMapOfRegisters, hasCausalLevels: true})
+	FencedLock     = objectModel(model.FencedLock, Descriptor{})
+	AckQueue       = objectModel(model.AckQueue, Descriptor{})
+	Bank           = objectModel(model.Bank, Descriptor{})
+	ListAppend     = withElements(wholeHistoryModel("list-append", level.OfTransactions, nil, functions.Txn))
+	RWRegister     = withVersions(wholeHistoryModel("rw-register", level.OfTransactions, Registers, functions.Txn))
+	Log            = withOffsets(wholeHistoryModel("log", level.OfMessages, nil,
+		functions.Send, functions.Batch, functions.Poll, functions.Txn, functions.Assign, functions.Subscribe, functions.Crash, functions.DebugTopicPartitions))
+	MessageQueue = wholeHistoryModel("message-queue", level.OfMessages, nil,
+		functions.Enqueue, functions.Dequeue, functions.Drain, functions.Ack)
+	UniqueIDs    = objectModel(model.UniqueIDs, Descriptor{})
+	Coordination = wholeHistoryModel("coordination", level.OfCoordination, nil,
+		functions.Create, functions.Delete, functions.Elect, functions.Read, functions.Close)
+)
+
+// All lists the built-in models.
+var All = []*Descriptor{
+	Register, CASRegister, VersionedRegister, Leadership, Mutex, Counter, Set,
+	Queue, UnorderedQueue, PriorityQueue, Stack,
+	KeyValue, Registers, FencedLock, AckQueue, Bank, ListAppend, RWRegister, Log, MessageQueue, UniqueIDs, Coordination,
+}
+
+// Unspecified stands for a model that has not been chosen yet. It may turn out to be any object.
+var Unspecified = &Descriptor{Object: &model.Model{}, Subject: level.OfObjects, hasCausalLevels: true, NewFinalReadCheck: checkFinalRegister}
+
+// UserDefined returns the descriptor of an object that a user has defined.
+func UserDefined(object *model.Model) *Descriptor {
+	return objectModel(object, Descriptor{IsUserDefined: true})
+}
+
+// registerDefaults has the fields that the register models share.
+var registerDefaults = Descriptor{MayBeZero: true, hasCausalLevels: true, NewFinalReadCheck: checkFinalRegister}
+
+// withElements marks a model in which each change adds an element.
+func withElements(d *Descriptor) *Descriptor {
+	d.CollectsElements = true
+	return d
+}
+
+// withOffsets marks a model whose polls return single messages of a log. To relate polls to sends,
+// each message is treated like a value that was written to a register.
+func withOffsets(d *Descriptor) *Descriptor {
+	d.Values = written.Registers
+	return d
+}
+
+// withVersions marks a model whose transactions may be ordered by their versions.
+func withVersions(d *Descriptor) *Descriptor {
+	d.OrdersByVersion = true
+	return d
+}
+
+// objectModel completes the descriptor of a model in which every key is a separate object.
+func objectModel(object *model.Model, d Descriptor) *Descriptor {
+	d.Name = cmp.Or(d.Name, object.Name)
+	d.Subject = level.OfObjects
+	d.Object = object
+	return &d
+}
+
+// wholeHistoryModel returns the descriptor of a model whose keys cannot be checked separately. allowed
+// lists the functions that its histories may have. For fallback, which may be nil, see descriptor.
+func wholeHistoryModel(name string, subject level.Subject, fallback *Descriptor, allowed ...functions.Function) *Descriptor {
+	return &Descriptor{
+		Name: name, Subject: subject, Object: &model.Model{Name: name},
+		Functions: functions.Names(allowed...), Fallback: fallback,
+	}
+}
+
+// errIfTokensFall returns an error if a history of locks may pass as a mutex, but fail as a fenced
+// lock. For example, one acquire returns 7, and a later one returns 5. If these numbers are fencing
+// tokens, that is a violation, since tokens must increase. If they mean something else, it is
+// harmless. Only the user knows which. A number that is always the same is not taken for a token.
+func errIfTokensFall(h *histories.History) error {
+	last := make([]*histories.Operation, len(h.Keys))
+	firstNotIncreasing := model.NoOp
+	doTokensDiffer := false
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		token, isInteger := h.Data.Unpack(op.Result).AsInt()
+		// A response that only repeats the argument has no token.
+		if op.F != histories.Acquire || !isInteger || op.Result == op.Argument {
+			continue
+		}
+		if previous := last[op.Key]; previous != nil {
+			previousToken, _ := h.Data.Unpack(previous.Result).AsInt()
+			doTokensDiffer = doTokensDiffer || previousToken != token
+			if firstNotIncreasing == model.NoOp && token <= previousToken && previous.Precedes(op) {
+				firstNotIncreasing = int32(i)
+			}
+		}
+		last[op.Key] = op
+	}
+	if !doTokensDiffer || firstNotIncreasing == model.NoOp {
+		return nil
+	}
+	return model.Malformed(h, firstNotIncreasing, "returned a number that is not above the one before; set --model fenced-lock if these are tokens, or else --model mutex")
+}
+
+// guessInitialMapOfRegisters is descriptor.FirstState for the model Registers, which treats all
+// keys as one object whose state is a map. The guessed map has each key whose first use in a
+// transaction is a read of a value other than nil, with that value.
+func guessInitialMapOfRegisters(h *histories.History) histories.Value {
+	var pairs []histories.Pair
+	wasUsed := make([]bool, len(h.Data.StepKeys()))
+	for i := range h.Operations {
+		// Only transactions that happened have a result.
+		from, to, _ := h.Data.Steps(h.Operations[i].Result)
+		for n := from; n < to; n++ {
+			step := h.Data.Step(n)
+			if !wasUsed[step.Key] && step.Kind == histories.StepRead && step.Value != model.NilDatum {
+				pairs = append(pairs, histories.Pair{Key: h.Data.Unpack(h.Data.StepKeys()[step.Key]), Value: h.Data.Unpack(step.Value)})
+			}
+			wasUsed[step.Key] = true
+		}
+	}
+	return histories.Map(pairs...)
+}

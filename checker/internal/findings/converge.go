@@ -1,0 +1,47 @@
+package findings
+
+import (
+	"slices"
+	"sort"
+
+	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Convergence is how long reads stayed stale after a fault ended.
+type Convergence struct {
+	Fault                 string
+	HealedMS, ConvergedMS float64
+}
+
+// ConvergenceAfterFaults measures the time for every healed fault, in a history with times.
+func ConvergenceAfterFaults(h *histories.History, faults []recorded.Fault, stale []order.StaleRead) []Convergence {
+	var out []Convergence
+	reads := make([]int32, len(stale))
+	for i := range stale {
+		reads[i] = stale[i].Op
+	}
+	slices.Sort(reads) // operations are in order of invocation
+	for k := range faults {
+		f := &faults[k]
+		if f.Stop == histories.Open || f.To == histories.UnknownTime {
+			continue
+		}
+		until := recorded.NextFaultStart(faults, f.Stop)
+		c := Convergence{Fault: f.String(), HealedMS: words.MS(f.To)}
+		first := sort.Search(len(reads), func(i int) bool { return h.Operations[reads[i]].Invoked > f.Stop })
+		for _, read := range reads[first:] {
+			op := &h.Operations[read]
+			if op.Invoked >= until {
+				break
+			}
+			if op.Call != histories.UnknownTime {
+				c.ConvergedMS = max(c.ConvergedMS, words.MS(op.Call-f.To))
+			}
+		}
+		out = append(out, c)
+	}
+	return out
+}

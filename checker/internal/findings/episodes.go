@@ -1,0 +1,120 @@
+package findings
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/checker/internal/explain"
+	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/prepare"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// This file groups wrong reads into episodes, which are periods in which one node served such reads. An episode
+// may have thousands of them, so it also chooses one anomaly that stands for all.
+
+// Episode is a period of wrong reads with its description.
+type Episode struct {
+	Period      *incident.Period
+	Description incident.Description
+	// KeyName is the user's name for the period's key, if there is one.
+	KeyName string
+	// Proof is set for the worst episode of each path, and Story for an episode with contradictory reads.
+	Proof *explain.Anomaly
+	Story *divergence.Story
+}
+
+// proofOf returns an anomaly that has one of the wrong reads of the episode p, or nil.
+//
+// It prefers a contradictory read, which is a read that lag cannot explain. If v.Anomalies has no
+// anomaly with such a read yet, proofOf builds one and adds it. Otherwise it uses the stalest read.
+func proofOf(x *explain.Explainer, p *incident.Period, v *Path) *explain.Anomaly {
+	// A Witness is one operation of a proof, and is identified by the position of its invocation.
+	isOfEpisode := func(w explain.Witness) bool {
+		return slices.ContainsFunc(p.Contradictory, func(read int32) bool { return int(x.History.Operations[read].Invoked) == w.Index })
+	}
+	for _, a := range v.Anomalies {
+		if a.Kind.Divergent() && slices.ContainsFunc(a.Witness, isOfEpisode) {
+			return &a
+		}
+	}
+	if x.Contradiction != nil && len(p.Contradictory) > 0 {
+		if a := x.Contradiction(p.Contradictory[0]); a != nil {
+			// List the anomaly, because a run looks for the causes only of listed anomalies.
+			v.Anomalies = append(v.Anomalies, *a)
+			slices.SortStableFunc(v.Anomalies, func(a, b explain.Anomaly) int { return a.Kind.Graver(b.Kind) })
+			return a
+		}
+	}
+	s := p.Stalest
+	switch {
+	case p.StaleReads == 0:
+		return nil
+	case x.Order != nil: // the order of the writes is known, which allows a fuller description
+		return new(x.StaleRead(&s, level.KindStale))
+	}
+	read := &x.History.Operations[s.Op]
+	return &explain.Anomaly{
+		Kind: level.KindStale, Key: x.Key(read.Key), Node: x.History.Nodes[read.Node], Witness: x.Witness(s.Op, s.Missed),
+		Text: fmt.Sprintf("%s, missed what was known from the %s", x.Text(s.Op), x.Text(s.Missed)),
+	}
+}
+
+// MaxEpisodes is how many episodes a verdict lists for one path.
+const MaxEpisodes = 200
+
+// SetEpisodes sets the episodes of one read path. It gets the wrong reads from x.wrong,
+// which must not be nil, and the proofs from x.proofOf. A panic only adds a warning, since a bug in
+// an explanation must not cost the verdict.
+func SetEpisodes(c *prepare.Input, v *Path, x *explain.Explainer) {
+	failed := Safely(func() {
+		cluster := c.Cluster()
+		periods := cluster.Periods(x.WrongReads())
+		listed := min(len(periods), MaxEpisodes)
+		v.OmittedPeriods = periods[listed:]
+		// The conclusion that a node was not a deposed leader may need an assumption, such as "a
+		// killed leader comes back as a follower". The verdict must name these assumptions, even for
+		// the periods beyond MaxEpisodes.
+		for _, p := range periods {
+			if p.Kind != incident.DeposedLeader {
+				v.Cleared |= p.Assumes
+			}
+		}
+		// Periods come worst first, and only the first of each path gets a proof.
+		hasProof := map[string]bool{}
+		for _, p := range periods[:listed] {
+			// If staleness was not measured exactly, the true numbers may be higher.
+			p.LowerBounds = (v.LowerBounds || !v.Measured) && p.StaleReads > 0
+			description := cluster.Describe(p)
+			e := Episode{Period: p, Description: description, KeyName: cluster.KeyNames[p.Key]}
+			if len(p.Contradictory) > 0 {
+				// Contradictory reads are a divergence, so the episode needs a story. Start with a
+				// placeholder, which package checker replaces if it can explain the reads.
+				e.Story = placeholderStory(c.History, &c.History.Operations[p.Contradictory[0]])
+				e.Story.Before = description.Before
+				e.Story.After = description.After
+			}
+			if !hasProof[p.Path] {
+				e.Proof = proofOf(x, p, v)
+			}
+			hasProof[p.Path] = true
+			v.Episodes = append(v.Episodes, e)
+		}
+	})
+	if failed != "" {
+		v.ReportInternalError("some episodes are not shown: " + failed)
+	}
+}
+
+// placeholderStory returns a story that only says that a read fits no order. It stays if no better
+// story is found.
+func placeholderStory(h *histories.History, read *histories.Operation) *divergence.Story {
+	node := h.Nodes[read.Node]
+	return &divergence.Story{
+		Kind: divergence.Other, Summary: words.Node(node) + " " + incident.FitsNoOrder, Outcome: divergence.Unknown,
+		Facts: []divergence.Fact{{Role: divergence.Conflicting, Index: int(read.Invoked), Node: node, AtMS: words.KnownMS(read.Return)}},
+	}
+}

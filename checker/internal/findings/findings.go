@@ -1,0 +1,140 @@
+package findings
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/explain"
+	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
+	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Path is what the checks of a model found about the reads of one read path. Checks do not set
+// the result of a verdict themselves. They hand their findings to package checker, so that the rules for
+// passing and failing are in one place. checker.Verdict explains the fields that it has too.
+type Path struct {
+	// Promise is the level that the reads were checked against. Levels has the answer for each level.
+	Promise             level.Level
+	Levels              map[level.Level]level.Answer
+	Engine, ConfirmedBy linear.Engine
+	// Bound is whether reads stayed within the limit on staleness. It is "" if there is no such limit.
+	Bound level.Answer
+	// IgnoringAllowed is set if the user accepts some anomalies that Levels still counts. It then
+	// decides the overall answer.
+	IgnoringAllowed *IgnoringAllowed
+	// HitSearchLimit is set if a search ran out of steps, time or memory.
+	HitSearchLimit bool
+	// HasNoClients is set if no client has two operations. A level about the order of each client's
+	// operations then cannot be violated, so a pass would mean nothing.
+	HasNoClients bool
+
+	Operations, Reads, Unknown int
+	Anomalies                  []explain.Anomaly
+	AnomalyCounts              map[level.Kind]int
+	MayHide                    bool
+
+	// These say how stale the reads were.
+	Measured, LowerBounds       bool
+	StaleReads, Untimed         int
+	StalenessMS, VersionsBehind Spread
+	StalenessMostMS             *Spread
+	Nodes, Keys                 []Share
+	Convergence                 []Convergence
+	Elements                    *Elements
+
+	// Episodes has the worst periods of wrong reads, and OmittedPeriods the others. Cleared has the
+	// assumptions under which their nodes were not deposed leaders.
+	Episodes       []Episode
+	OmittedPeriods []*incident.Period
+	Cleared        leaders.Assumptions
+
+	// The verdict's reason is made from the next four texts, which may all be empty.
+	// Reason replaces the ordinary sentence. WhyUndecided says why some level is undecided. Summary says what was
+	// checked, for a pass. Violation is the kind of the first violation of linearizability.
+	Reason, WhyUndecided, Summary, Violation string
+
+	// Notes are the warnings.
+	Notes            []histories.Note
+	HasInternalError bool
+}
+
+// IgnoringAllowed says whether the promised level holds if the accepted anomalies are
+// ignored.
+type IgnoringAllowed struct {
+	Promise level.Answer
+	// Bound is like findings.bound, but is also "" if the user accepts reads that are too stale.
+	Bound level.Answer
+	// Reason replaces the reason of the verdict, unless it is "".
+	Reason string
+}
+
+// New returns the findings of a check that has found nothing yet.
+func New(promise level.Level, engine linear.Engine) *Path {
+	return &Path{
+		Promise: promise, Engine: engine, Levels: map[level.Level]level.Answer{level.None: level.Holds},
+		Anomalies: []explain.Anomaly{}, AnomalyCounts: map[level.Kind]int{},
+	}
+}
+
+// The codes of the warnings that the checks of the models give.
+const (
+	CodeInternalError  histories.Code = "internal-error"
+	CodeNotMeasured    histories.Code = "staleness-not-measured"
+	CodeOpenOrder      histories.Code = "order-open"
+	CodeBoundUndecided histories.Code = "bound-undecided"
+	CodeNoWrite        histories.Code = "no-write"
+	CodeClientsOverlap histories.Code = "clients-overlap"
+	CodeSkew           histories.Code = "skew"
+	CodeLateWrite      histories.Code = "late-write"
+	CodeVersionsUnused histories.Code = "versions-unused"
+	CodeNoFinalReads   histories.Code = "no-final-reads"
+	CodeMaybeLost      histories.Code = "maybe-lost"
+)
+
+// Warn adds a warning.
+func (v *Path) Warn(code histories.Code, text string) {
+	v.Notes = append(v.Notes, histories.Note{Code: code, Text: text})
+}
+
+// BreaksAnyLevel reports whether the findings show any level to be violated.
+func (v *Path) BreaksAnyLevel() bool {
+	return slices.Contains(slices.Collect(maps.Values(v.Levels)), level.Violated)
+}
+
+// Safely runs a step that a verdict does not depend on: a bug in an explanation or a
+// proof must not cost the answer. It returns what went wrong, if anything.
+func Safely(do func()) (failed string) {
+	defer func() {
+		if bug := recover(); bug != nil {
+			failed = fmt.Sprintf("internal error: %v; please report this history", bug)
+		}
+	}()
+	do()
+	return ""
+}
+
+// CountOperations fills in how much was checked.
+func (v *Path) CountOperations(view *order.View) {
+	for _, op := range view.Operations {
+		switch {
+		case op.Outcome == histories.Failed, op.F == histories.Read && op.Outcome != histories.Happened:
+			continue
+		case op.F == histories.Read:
+			v.Reads++
+		case op.Outcome == histories.Unknown:
+			v.Unknown++
+		}
+		v.Operations++
+	}
+}
+
+// ReportInternalError records a panic that safely has caught.
+func (v *Path) ReportInternalError(text string) {
+	v.HasInternalError = true
+	v.Warn(CodeInternalError, text)
+}

@@ -1,0 +1,203 @@
+package loss
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/missed"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Count says how many of the acknowledged writes are lost.
+type Count struct{ Writes, Acknowledged int }
+
+// Proven is what a history proves about lost writes without the system's own log.
+type Proven struct {
+	// Count is nil if nothing was counted. IsLowerBound is set if more writes may be lost.
+	Count        *Count
+	IsLowerBound bool
+	// Writes has the lost writes as sorted indexes into History.Operations, if it is known which they are.
+	// IsByStore is set if the event "store-has" lists them all.
+	Writes    []int32
+	IsByStore bool
+	Warnings  []string
+	// unproven is a change of leader that the final reads lack, and that the store may still have.
+	unproven *histories.Operation
+}
+
+// proveLosses combines the proofs of package missed with the ones that need final reads, versions or the
+// event "store-has".
+func (s Finder) proveLosses(order OrderFacts, misses *missed.Account) (found Proven) {
+	atNextLeader := map[int32]int32{} // from each write to a read that lacks it
+	for _, e := range slices.Backward(misses.Lost) {
+		for _, write := range e.Lost {
+			atNextLeader[recorded.IndexOf(s.h, write)] = recorded.IndexOf(s.h, e.Read)
+		}
+	}
+	switch {
+	case order.HasLog:
+	case s.model.HasRegistersAsKeys():
+		found = s.countLostWrites(order, atNextLeader)
+	case s.model.OnlyAdds && order.Linearizable == level.Violated:
+		found = s.countLostAdds()
+	}
+	hasCount := found.Count != nil || (order.LostByLog != nil && order.LostByLog.Writes > 0)
+	if len(atNextLeader) > 0 && !hasCount {
+		roles := s.model.RolesIn(s.h)
+		found = Proven{Count: &Count{Writes: len(atNextLeader)}, IsLowerBound: true, Writes: slices.Sorted(maps.Keys(atNextLeader))}
+		for i := range s.h.Operations {
+			if op := &s.h.Operations[i]; op.Outcome == histories.Happened && roles.Writes(op) {
+				found.Count.Acknowledged++
+			}
+		}
+	}
+	return found
+}
+
+// Evidence is what a history shows about lost writes, short of a proof.
+type Evidence struct {
+	Order OrderFacts
+	// Sign describes a write that is unaccounted for. It is empty if there is none.
+	Sign string
+	// IsSuspected is set if more than a follower's lag points to a loss. IsOnlyAtEnd is set if all that does
+	// is the stale last read of a node.
+	IsSuspected, IsOnlyAtEnd bool
+	// apparent has the writes that a node went on without, or took back.
+	apparent map[*histories.Operation]bool
+	// Remedy says what the user can record to decide whether writes were lost. It may be empty.
+	Remedy string
+	// IsOpen is the result of leavesLossOpen.
+	IsOpen bool
+	// endsWithAllWrites is set if the final reads rule out a loss, although the history is divergent.
+	endsWithAllWrites bool
+}
+
+func (s Finder) collectLossEvidence(order OrderFacts, misses *missed.Account, lost Proven) Evidence {
+	e := Evidence{Order: order, apparent: map[*histories.Operation]bool{}}
+	if order.Linearizable == level.Holds || (s.model.Subject != level.OfObjects && s.model.Subject != level.OfTransactions) {
+		return e
+	}
+	e.Remedy = s.lossRemedy()
+	if order.Logged[level.OrderedLag] != level.Holds {
+		e.IsOpen = slices.Contains(order.IsPathLinearizable, true) && leavesLossOpen(s.h, s.index(), order.IsPathLinearizable)
+		e.endsWithAllWrites = s.finalReadsRuleOutLoss(order)
+	}
+	// Choose the strongest sign. A node that shows changes of leader may be only a cache of the store.
+	scopes := leaders.ScopesOf(s.h, s.model.ValuesAreLeaders)
+	var wentOn, atEnd, first *missed.Entry
+	for _, entry := range misses.Unexplained {
+		first = cmp.Or(first, entry)
+		switch {
+		case scopes.NamesLeaders(entry.Read):
+		case entry.Had != nil, entry.Reader != leaders.Follows && (entry.WritesOn || entry.Read.Node != entry.Write().Node):
+			wentOn = cmp.Or(wentOn, entry)
+			if s.model.ValueKind() == written.Counters { // a sum does not show which additions it lacks
+				continue
+			}
+			for write := range entry.Acknowledged {
+				e.apparent[write] = true
+			}
+		case entry.Next == nil:
+			atEnd = cmp.Or(atEnd, entry)
+		}
+	}
+	switch {
+	case lost.unproven != nil:
+		e.Sign = fmt.Sprintf("later answers lack the change of leader in event %d; the history does not show whether the store behind the nodes still has it", lost.unproven.Completed)
+	case wentOn != nil:
+		e.Sign = s.describeApparentLoss(wentOn, len(e.apparent))
+	case first != nil:
+		e.Sign = s.describeLackedWrite(cmp.Or(atEnd, first))
+	}
+	e.IsOnlyAtEnd = lost.unproven == nil && wentOn == nil
+	e.IsSuspected = !e.IsOnlyAtEnd || atEnd != nil
+	if e.IsOnlyAtEnd && atEnd != nil && recorded.FinalReads(s.h) == histories.Open {
+		e.Remedy = finalReadsAdvice
+	}
+	return e
+}
+
+const (
+	finalReadsAdvice = "to tell, record the event final-reads, and read again after it"
+	setOrLogAdvice   = "to prove a loss, add elements to a set (--workload set), or send messages to a log (--workload log)"
+)
+
+func (s Finder) lossRemedy() string {
+	switch {
+	case s.model.ValuesAreLeaders:
+		return "to tell, record which changes the store has, with the event store-has"
+	case s.model.HasRegistersAsKeys(): // the next write of a register hides a loss
+		return setOrLogAdvice
+	case recorded.FinalReads(s.h) == histories.Open:
+		return finalReadsAdvice
+	}
+	return ""
+}
+
+// finalReadsRuleOutLoss reports whether every written key has a fresh final read, in which a lost write
+// would be missing. That is so if writes only add to their keys, or if nothing contradicts one order of
+// the writes of registers. Nodes that show changes of leader say nothing about the store behind them.
+func (s Finder) finalReadsRuleOutLoss(order OrderFacts) bool {
+	final := recorded.FinalReads(s.h)
+	grows := s.model.OnlyAdds
+	if final == histories.Open || s.model.ValuesAreLeaders || !(grows || (order.IsOnlyStuck && s.model.HasRegistersAsKeys())) {
+		return false
+	}
+	// After a removal or a subtraction, a missing amount no longer shows what was lost.
+	mayHideLoss := func(change written.Entry) bool {
+		return grows && (change.F != histories.Add || isSubtraction(s.model, s.h.Data.Unpack(change.Argument)))
+	}
+	index := s.index()
+	isFreshAndFinal := func(read written.Entry) bool { return read.Invoked > final && !index.AnyMayBeStale(read.Operation) }
+	for key := range written.Key(len(s.h.Keys)) {
+		changes := index.Writes(key)
+		if len(changes) > 0 && (!slices.ContainsFunc(index.Reads(key), isFreshAndFinal) || slices.ContainsFunc(changes, mayHideLoss)) {
+			return false
+		}
+	}
+	return true
+}
+
+// describeApparentLoss counts the writes that a node went on without or took back, and describes the first entry.
+func (s Finder) describeApparentLoss(e *missed.Entry, writes int) string {
+	if s.model.ValueKind() == written.Counters {
+		return s.describeLackedWrite(e)
+	}
+	h := s.h
+	count := fmt.Sprintf("%d acknowledged writes appear", writes)
+	if writes == 1 {
+		count = "1 acknowledged write appears"
+	}
+	if e.Had == nil || !s.model.HasRegistersAsKeys() {
+		write := e.Write()
+		return fmt.Sprintf("%s to be lost. At %s, %s acknowledged the first. At %s, %s lacked it, and never returned it", count,
+			words.Moment(write.Return, write.Completed), words.Node(h.Nodes[write.Node]), words.Moment(e.Read.Call, e.Read.Invoked), words.Node(h.Nodes[e.Read.Node]))
+	}
+	subject := "the value"
+	if key := h.Keys[e.Read.Key]; !key.IsNil() {
+		subject = h.KeyLabel(key)
+	}
+	return fmt.Sprintf("%s to be lost. At %s, %s went back from %s to %s, and the newer values were never read again",
+		count, words.Moment(e.First.Return, e.First.Completed), subject, h.Label(h.Data.Unpack(e.Had.Result)), h.Label(h.Data.Unpack(e.Read.Result)))
+}
+
+// describeLackedWrite describes a write that may be lost, with the read that lacked it.
+func (s Finder) describeLackedWrite(e *missed.Entry) string {
+	reader := "a read" + words.Prefixed(" at ", s.h.Nodes[e.Read.Node])
+	readAt := words.Moment(e.Read.Call, e.Read.Invoked)
+	if e.Key >= 0 && !s.h.Keys[e.Key].IsNil() {
+		reader = "a read of " + s.h.KeyLabel(s.h.Keys[e.Key]) + words.Prefixed(" at ", s.h.Nodes[e.Read.Node])
+	}
+	if s.model.ValueKind() == written.Counters {
+		return fmt.Sprintf("an acknowledged addition may be lost: at %s, %s still returned too small a sum, and no later read shows that the addition was kept", readAt, reader)
+	}
+	return fmt.Sprintf("a write that was acknowledged at %s may be lost: at %s, %s still lacked it, and no later read shows that it was kept",
+		words.Moment(e.Write().Return, e.Write().Completed), readAt, reader)
+}

@@ -1,0 +1,148 @@
+package loss
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/catalog"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
+	"github.com/stalemate-io/stalemate/checker/internal/missed"
+	"github.com/stalemate-io/stalemate/checker/internal/prepare"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Finder looks for lost writes in a history. It knows the model and the initial values, but no promise.
+type Finder struct {
+	h     *histories.History
+	model *catalog.Descriptor
+	// given has only the options that say what the history means, and how long a search may take.
+	given *prepare.Options
+	state prepare.State
+}
+
+func NewFinder(h *histories.History, d *catalog.Descriptor, o *prepare.Options, state prepare.State) Finder {
+	given := &prepare.Options{Model: d, Initial: o.Initial, Default: o.Default, Engine: o.Engine, Timeout: o.Timeout, MemoryMB: o.MemoryMB}
+	return Finder{h: h, model: d, given: given, state: state}
+}
+
+func (s Finder) index() *written.Index { return s.state.IndexOf(s.h, s.model, s.given) }
+
+// OrderFacts is what the checks of the levels have found, without the answer to any promise.
+type OrderFacts struct {
+	// Linearizable and OrderedLag are the answers for what the clients saw. logged has the levels after the
+	// system's own log has resolved unknown outcomes.
+	Linearizable, OrderedLag level.Answer
+	Logged                   map[level.Level]level.Answer
+	// These have an element for each of History.Paths.
+	IsPathLinearizable, PathOnlyLags []bool
+	// HasLinearizablePath is set if the history, or any one of its paths, is linearizable.
+	HasLinearizablePath bool
+	// IsOnlyStuck is set if ordered lag is broken, but only by stale final reads.
+	IsOnlyStuck bool
+	// LostByLog is nil unless a complete log was compared with the history. LostInAnomalies counts the
+	// losses that the checks of messages and transactions have proved.
+	LostByLog       *Count
+	LostInAnomalies int
+	HasLog          bool
+}
+
+// Found is all that a history shows about lost writes. Nothing in it is shortened.
+type Found struct {
+	// Misses accounts for the writes that reads lacked.
+	Misses   *missed.Account
+	Proven   Proven
+	Evidence Evidence
+}
+
+// Find lists the writes that reads lacked, proves as many losses as it can, and collects the signs of others.
+func (s Finder) Find(ctx context.Context, order OrderFacts) Found {
+	found := Found{Misses: &missed.Account{}}
+	if recorded.LacksRealTime(s.h) { // all steps compare the times of operations
+		return found
+	}
+	if order.Linearizable != level.Holds && (s.model.Subject == level.OfObjects || s.model.Subject == level.OfTransactions) {
+		found.Misses = s.accountForMisses(ctx, order)
+	}
+	found.Proven = s.proveLosses(order, found.Misses)
+	found.Evidence = s.collectLossEvidence(order, found.Misses, found.Proven)
+	return found
+}
+
+func (s Finder) accountForMisses(ctx context.Context, order OrderFacts) *missed.Account {
+	search := s.newStaleSearch()
+	return missed.NewAccount(missed.Input{
+		History: search.History, Index: s.index(), Roles: s.model.RolesIn(s.h), Timeline: s.state.TimelineOf(s.h, s.model, s.given),
+		Kind: s.model.ValueKind(), HasLists: s.model.CollectsElements && s.model.Subject == level.OfTransactions,
+		IsOnRecord: s.keysOnRecord(order), IsLinearizable: order.IsPathLinearizable,
+		MayBeStale: func(read, first *histories.Operation, changes []written.Entry) bool {
+			return search.mayBeStale(ctx, read, first, changes)
+		},
+	})
+}
+
+// keysOnRecord returns a function that reports whether the system itself has said which writes to a key it
+// kept. It can say so in its own log, or in an event "store-has".
+func (s Finder) keysOnRecord(order OrderFacts) func(written.Key) bool {
+	// A complete log covers all keys, unless it was only made up from the lists in the final reads.
+	if order.HasLog && order.LostByLog != nil && !s.state.HasOnlyLastLists {
+		return func(written.Key) bool { return true }
+	}
+	named := map[histories.Value]bool{}
+	for _, key := range s.h.StoreHas().Keys {
+		named[key] = true
+	}
+	return func(key written.Key) bool { return key >= 0 && len(named) > 0 && named[s.h.Keys[key]] }
+}
+
+// staleSearch decides whether single reads are stale, for the objects whose values do not show that.
+type staleSearch struct {
+	*prepare.Input
+	// work counts the changes that were searched so far.
+	work int
+}
+
+// The searches are limited by work and by bytes of memory, so that their results do not depend on the machine's speed.
+const (
+	maxStaleSearchWork     = 1 << 22
+	minStaleSearchMemory   = 8 << 20
+	staleSearchMemoryPerOp = 1 << 10
+)
+
+func (s Finder) newStaleSearch() *staleSearch {
+	c := &prepare.Input{History: s.h.Fork(), Model: s.model, Options: s.given} // a fork, since SpecOf adds values
+	if s.model.Object != nil {
+		c.Spec = prepare.SpecOf(c.History, s.model.Object, s.given)
+	}
+	return &staleSearch{Input: c}
+}
+
+// mayBeStale reports whether a read is not shown to be linearizable together with the changes of its key.
+// The other reads are left out, since they may be stale too.
+func (s *staleSearch) mayBeStale(ctx context.Context, read, first *histories.Operation, changes []written.Entry) bool {
+	if s.work > maxStaleSearchWork {
+		return true
+	}
+	s.work += len(changes)
+	index := recorded.IndexOf(s.History, read)
+	ops := []int32{index}
+	// The initial state may be unknown, as in a bank. The key's first read shows it, unless it came after a change.
+	if !slices.ContainsFunc(changes, func(change written.Entry) bool { return change.Precedes(first) }) {
+		ops = append(ops, recorded.IndexOf(s.History, first))
+	}
+	for _, change := range changes {
+		ops = append(ops, recorded.IndexOf(s.History, change.Operation))
+	}
+	slices.Sort(ops)
+	limits := s.SearchOptions()
+	limits.Memory = min(cmp.Or(limits.Memory, linear.DefaultMemory), int64(minStaleSearchMemory+staleSearchMemoryPerOp*len(ops)))
+	found := linear.CheckKey(ctx, s.History, read.Key, slices.Compact(ops), s.SearchedSpec(), limits)
+	if found.Answer == linear.Undecided { // the other reads would be as costly
+		s.work += maxStaleSearchWork
+	}
+	// The changes may also contradict each other, so the read must be among the operations of the proof.
+	return found.Answer == linear.Undecided || (len(found.Failures) > 0 && slices.Contains(found.Failures[0].Witness, index))
+}

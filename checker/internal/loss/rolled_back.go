@@ -1,0 +1,253 @@
+package loss
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"sort"
+
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/prepare"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// This file proves from the clients' history alone that acknowledged writes are lost, for use when
+// the system's own log is not available. The result goes into Verdict.Lost.
+//
+// Operations are given as indexes into History.Operations. Operation.Invoked and Operation.Completed
+// are positions: the numbers of events in the history, which order them in real time.
+
+// countLostAdds is proveLosses for sets and counters.
+func (s Finder) countLostAdds() (found Proven) {
+	h := s.h.Fork()
+	spec := prepare.SpecOf(h, s.model.Object, s.given)
+	lost := countMissingAdds(h, &spec, s.model)
+	if lost.Writes == 0 {
+		return found
+	}
+	countsEachLoss := spec.Model == model.Set // a sum does not show which additions are missing
+	if countsEachLoss {
+		found.Warnings = describeLostAddsByNode(h)
+	}
+	found.Count = &lost
+	found.IsLowerBound = lost.Writes < lost.Acknowledged && !countsEachLoss
+	return found
+}
+
+// describeFirstLoss returns a warning about the earliest lost write. r is the result of
+// findRolledBack, and must have found a loss. namesLeaders reports whether an operation writes
+// the name of a leader, as in Kafka's metadata, in which case the warning speaks of a change of
+// leader.
+func (r *rollbackFinder) describeFirstLoss(namesLeaders func(*histories.Operation) bool) string {
+	first := histories.Open
+	for write := range r.lost {
+		first = min(first, write)
+	}
+	h := r.h
+	write := &h.Operations[first]
+	read := &h.Operations[r.lost[first]]
+	if namesLeaders(write) {
+		return fmt.Sprintf("the change of leader in event %d counts as a lost write, since later answers lack it; the store behind the nodes may still have it", write.Completed)
+	}
+	if read.F != histories.Read { // the proof is a write that reused the version
+		return fmt.Sprintf(
+			"the first lost write has the value %s, and was acknowledged in event %d with version %d; after a change of leader, event %d gave that version to the write of %s",
+			h.Data.Unpack(model.Written(write)), write.Completed, write.Version, read.Completed, h.Data.Unpack(model.Written(read)))
+	}
+	return fmt.Sprintf(
+		"the first lost write has the value %s, and began in event %d; the read that began in event %d shows that it was rolled back to %s. More may be lost: without the system's own log, a write that was overwritten leaves no trace",
+		h.Data.Unpack(model.Written(write)), write.Invoked, read.Invoked, h.Data.Unpack(read.Result))
+}
+
+// rollbackFinder finds writes to registers that were rolled back. Consider this history:
+//
+//	write x 1; write x 2; read x 1
+//
+// The read does not prove that the 2 is lost. The node may lag, answer from a cache, or still be
+// replaying its log. So a write counts as lost only if one of three rules gives further evidence. The
+// comment of each rule has an example.
+//
+//   - findLostAtFinalReads: the system has settled after the faults, and all the reads made then (the
+//     final reads) return an older value.
+//   - findLostAfterFault: after a fault, the node that acknowledged the write goes back to an older
+//     value. All other nodes return an older value too, and the system goes on without the write.
+//   - findLostAtReusedVersions: the next leader gives the write's version to another write.
+type rollbackFinder struct {
+	h *histories.History
+	// writes has the acknowledged writes of each key.
+	writes [][]int32
+	// reads has the reads that returned the initial value or a value that was written.
+	reads []int32
+	// values says how old the value of each of these reads and writes is. It is indexed like
+	// History.Operations. An entry has two positions: the value's write was sent at Begun, and had
+	// certainly taken effect by Known. So the value x is certainly older than y if x.Known < y.Begun.
+	values []written.State
+	// lastSwaps maps a write to the start of the last successful compare-and-set that expected its
+	// value. A successful "cas 1 to 3" shows that the system went on from the value 1.
+	// findLostAfterFault uses that as evidence that a newer write of 2 was dropped.
+	lastSwaps map[*written.Write]int32
+	// acknowledged counts the acknowledged writes.
+	acknowledged int
+	// lost is the result. It maps each lost write to a read or write that proves the loss.
+	lost map[int32]int32
+	// disruptions is indexed by node. findDisruptions fills it in before the rules run.
+	disruptions [][]histories.Moment
+}
+
+// findRolledBack applies all rules of rollbackFinder. The result's field lost has the writes that
+// were rolled back.
+func findRolledBack(h *histories.History, index *written.Index) *rollbackFinder {
+	r := &rollbackFinder{h: h, writes: make([][]int32, len(h.Keys)), lost: map[int32]int32{}, lastSwaps: map[*written.Write]int32{}}
+	// Every rule needs a fault, a change of leader or the event "final-reads". History.Faults has
+	// the events of all three kinds.
+	if len(h.Faults) == 0 {
+		return r
+	}
+	r.values = make([]written.State, len(h.Operations))
+	// Without faults or changes of leader, only the final reads can prove a loss.
+	if len(h.FaultSpans()) == 0 && len(h.Terms()) <= 1 {
+		r.addKeysThatMayEndStale(index)
+		r.findLostAtFinalReads()
+		return r
+	}
+	for i := range int32(len(h.Operations)) {
+		r.addOperation(index, i)
+	}
+	r.findDisruptions()
+	r.findLostAfterFault()
+	r.findLostAtFinalReads()
+	r.findLostAtReusedVersions()
+	return r
+}
+
+// addKeysThatMayEndStale prepares the tables of r when findLostAtFinalReads is the only rule to run.
+// That rule needs only writes and final reads. It finds nothing on a key whose last acknowledged
+// write was returned by a final read, so such keys are skipped to save time. If just one node is
+// stuck, the other nodes return the last writes, and nearly all keys are skipped.
+func (r *rollbackFinder) addKeysThatMayEndStale(index *written.Index) {
+	ops := r.h.Operations
+	final := recorded.FinalReads(r.h)
+	// First pass: find the keys that end fresh, because a final read returned their last write.
+	lastWrites := make([]*histories.Operation, len(r.h.Keys))
+	endsFresh := make([]bool, len(r.h.Keys))
+	for i := range ops {
+		op := &ops[i]
+		last := lastWrites[op.Key]
+		switch {
+		case op.Outcome != histories.Happened:
+		case op.F != histories.Read:
+			lastWrites[op.Key] = op
+			endsFresh[op.Key] = false
+		case op.Invoked > final && returnsValueOf(op, last) && index.IsInformative(op):
+			endsFresh[op.Key] = index.Register(written.Key(op.Key)) != nil
+		}
+	}
+	// Second pass: add the operations of the other keys. Of the fresh keys, only count the writes.
+	for i := range int32(len(ops)) {
+		op := &ops[i]
+		isRead := op.F == histories.Read
+		switch {
+		case !endsFresh[op.Key] && (!isRead || op.Invoked > final):
+			r.addOperation(index, i)
+		case !isRead && op.Outcome == histories.Happened:
+			r.acknowledged++
+		}
+	}
+}
+
+// returnsValueOf reports whether a read returned the value that write wrote. write may be nil.
+func returnsValueOf(read, write *histories.Operation) bool {
+	return write != nil && order.Writes(write) && read.Result == order.WroteOrSaw(write)
+}
+
+// addOperation looks up what a successful operation on a register wrote or returned, and adds it to
+// the tables of r. It ignores all other operations, and reads of values that nobody wrote.
+func (r *rollbackFinder) addOperation(index *written.Index, i int32) {
+	op := &r.h.Operations[i]
+	register := index.Register(written.Key(op.Key))
+	if op.Outcome != histories.Happened || register == nil {
+		return
+	}
+	if op.F == histories.CAS {
+		if swapped := register.Candidates(written.Entry{Operation: op, Datum: op.Argument}).Only(); swapped != nil {
+			r.lastSwaps[swapped] = op.Invoked
+		}
+	}
+	if write := register.WriteOf(op); write != nil {
+		r.values[i] = write.State()
+		r.acknowledged++
+		r.writes[op.Key] = append(r.writes[op.Key], i)
+		return
+	}
+	read := written.Entry{Operation: op, Datum: op.Result}
+	if op.F == histories.Read && index.IsInformative(op) && register.Explains(read) {
+		r.values[i] = register.StateReadBy(read)
+		r.reads = append(r.reads, i)
+	}
+}
+
+// markLost records the writes that a read shows to be lost. For "write 1, write 2, write 3, read 1",
+// these are the writes of 2 and 3. A write is marked only if it is certainly newer than the value
+// that was read, and was acknowledged before the position given by the parameter before.
+//
+// The function survived lets the calling rule say that a write was not lost. markLost goes from the
+// newest write backwards, and stops at the first survivor: if the 3 survived, the 2 may simply have
+// been overwritten. It also stops at a write that is already marked.
+func (r *rollbackFinder) markLost(read, before int32, survived func(*written.Write) bool) {
+	writes := r.writes[r.h.Operations[read].Key]
+	n := sort.Search(len(writes), func(i int) bool { return r.h.Operations[writes[i]].Invoked > before })
+	for _, i := range slices.Backward(writes[:n]) {
+		write := r.values[i].Write
+		_, isMarked := r.lost[i]
+		isNewerThanRead := write.Begun > r.values[read].Known
+		if isMarked || !isNewerThanRead || survived(write) {
+			return
+		}
+		if write.Completed < before {
+			r.lost[i] = read
+		}
+	}
+}
+
+// findLostAtFinalReads finds the writes that are newer than all final reads of a system that has settled.
+//
+//	write x 1
+//	write x 2
+//	the system settles
+//	read x 1
+//
+// Nothing lags once the system has settled. No write can have replaced 2 by 1 either, since every write
+// of 1 took effect before the write of 2 began.
+func (r *rollbackFinder) findLostAtFinalReads() {
+	if !recorded.Settled(r.h) {
+		return
+	}
+	final := recorded.FinalReads(r.h)
+	newest := map[int32]int32{} // by key: the final read of the newest value
+	for _, i := range r.reads {
+		if op := &r.h.Operations[i]; op.Invoked > final {
+			if other, ok := newest[op.Key]; ok {
+				i = r.maybeNewerRead(i, other)
+			}
+			newest[op.Key] = i
+		}
+	}
+	// No final read has a newer value, so no newer write survived. The position final itself is
+	// included, since the event "final-reads" may share it with an acknowledgement.
+	noneSurvived := func(*written.Write) bool { return false }
+	for _, read := range newest {
+		r.markLost(read, final+1, noneSurvived)
+	}
+}
+
+// maybeNewerRead returns whichever of two reads returned the value that became known later, and so
+// may be the newer value. In a tie it returns the read that began first.
+func (r *rollbackFinder) maybeNewerRead(a, b int32) int32 {
+	if cmp.Or(cmp.Compare(r.values[a].Known, r.values[b].Known), cmp.Compare(b, a)) > 0 {
+		return a
+	}
+	return b
+}

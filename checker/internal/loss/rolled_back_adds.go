@@ -1,0 +1,162 @@
+package loss
+
+import (
+	"fmt"
+
+	"github.com/stalemate-io/stalemate/checker/internal/catalog"
+	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// This file counts and describes the lost additions to sets and counters, for rolled_back.go. These
+// objects only grow, so an acknowledged addition is lost if no final read includes it. Final reads
+// are the reads after the event "final-reads", which says that the system has settled.
+
+// countMissingAdds counts the acknowledged additions that no final read includes. For counters,
+// that is the smallest number of additions that explains the missing amount. The result is zero if
+// the history has no final reads, or if the system did not settle.
+func countMissingAdds(h *histories.History, s *model.Spec, d *catalog.Descriptor) (lost Count) {
+	final := recorded.FinalReads(h)
+	if final == histories.Open || !recorded.Settled(h) {
+		return lost
+	}
+	type object struct {
+		adds, finals []histories.Value
+		// shrinks is set if the key had a change that could explain a missing amount, such as a
+		// subtraction.
+		shrinks bool
+	}
+	objects := make([]object, len(h.Keys))
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		switch o := &objects[op.Key]; {
+		case op.Outcome == histories.Failed:
+		case op.F != histories.Read:
+			added := h.Data.Unpack(op.Argument)
+			o.shrinks = o.shrinks || op.F != histories.Add || isSubtraction(d, added)
+			// Count the additions that were acknowledged before the final reads. The comparison is <=
+			// because the reader of a file may have inserted the event "final-reads", which then has the
+			// same position as the event before it.
+			if op.Completed <= final {
+				o.adds = append(o.adds, added)
+			}
+		case op.Outcome == histories.Happened && op.Invoked > final && !model.SkipsRead(s, op, model.ActRead):
+			// This is a final read, and not a read of nil that the user has told us to ignore.
+			o.finals = append(o.finals, h.Data.Unpack(op.Result))
+		}
+	}
+	for key, o := range objects {
+		lost.Acknowledged += len(o.adds)
+		switch {
+		case o.shrinks || len(o.finals) == 0:
+		case d.Values == written.Sets:
+			lost.Writes += countMissingElements(o.adds, o.finals)
+		default:
+			lost.Writes += countMissingAmounts(h.Data.Unpack(s.Start(int32(key))), o.adds, o.finals)
+		}
+	}
+	return lost
+}
+
+// describeLostAddsByNode returns one warning for each of the first few nodes that acknowledged lost
+// elements of sets. It names the faults that may have caused that node's first loss. The result is
+// empty if the history names no nodes.
+func describeLostAddsByNode(h *histories.History) (texts []string) {
+	var firstLosses []*histories.Operation // the first lost addition of each node
+	counts := map[int16]int{}
+	final := recorded.FinalReads(h)
+	for _, i := range addsInNoFinalRead(h) {
+		op := &h.Operations[i]
+		isAcknowledged := op.Outcome == histories.Happened && op.Completed <= final
+		namesNode := op.Node != 0
+		if !isAcknowledged || !namesNode {
+			continue
+		}
+		if counts[op.Node] == 0 {
+			firstLosses = append(firstLosses, op)
+		}
+		counts[op.Node]++
+	}
+	faults := recorded.Faults(h)
+	for _, add := range firstLosses[:min(len(firstLosses), incident.MaxNamed)] {
+		node := h.Nodes[add.Node]
+		// The element was lost between its addition and the first read that lacks it, so the cause
+		// is among the faults that touched the node in that period.
+		missed := firstMiss(h, add, final)
+		period := incident.OnsetBetween(add.Invoked, missed, node)
+		texts = append(texts, fmt.Sprintf("%s acknowledged %d of the lost writes, the first at %s%s",
+			words.Node(node), counts[add.Node], words.Moment(add.Return, add.Completed), lossCauseClause(period.Candidates(faults), add)))
+	}
+	return texts
+}
+
+// firstMiss returns the position at which the node that acknowledged an addition first returned a
+// set without the element. It returns end if the node never did.
+func firstMiss(h *histories.History, add *histories.Operation, end int32) int32 {
+	element := h.Data.Unpack(add.Argument)
+	later := recorded.InvokedAfter(h, add.Completed)
+	for i := range later {
+		read := &later[i]
+		if read.F != histories.Read || read.Outcome != histories.Happened || read.Key != add.Key || read.Node != add.Node {
+			continue
+		}
+		has := false
+		h.Data.Unpack(read.Result).EachElement(func(e histories.Value) { has = has || e == element })
+		if !has {
+			return read.Completed
+		}
+	}
+	return end
+}
+
+// lossCauseClause names the faults that may have caused the loss of a write. Unlike
+// incident.CauseClause, it allows for a fault that began only after the write, and then undid it.
+func lossCauseClause(candidates []*recorded.Fault, write *histories.Operation) string {
+	if len(candidates) == 1 && candidates[0].Start > write.Completed {
+		return "; before " + candidates[0].Phrase()
+	}
+	return incident.CauseClause(candidates, write)
+}
+
+// isSubtraction reports whether an addition makes a counter smaller. No addition makes a set smaller.
+func isSubtraction(d *catalog.Descriptor, added histories.Value) bool {
+	n, _ := added.AsInt()
+	return d.Values == written.Counters && n < 0
+}
+
+// countMissingAmounts returns how many additions, at least, are missing from the highest final read. Suppose
+// that the additions make 20, the largest of them is 3, and the highest final read is 13. The gap of 7
+// takes at least 3 additions. So the result is the gap divided by the largest addition, rounded up.
+func countMissingAmounts(start histories.Value, adds, finals []histories.Value) int {
+	sum, _ := start.AsInt()
+	highest := sum
+	largest := int64(1)
+	for _, add := range adds {
+		n, _ := add.AsInt()
+		sum += n
+		largest = max(largest, n)
+	}
+	for _, final := range finals {
+		n, _ := final.AsInt()
+		highest = max(highest, n)
+	}
+	return int(max(0, sum-highest+largest-1) / largest)
+}
+
+// countMissingElements counts the added elements that are in none of the final reads.
+func countMissingElements(adds, finals []histories.Value) (missing int) {
+	isPresent := map[histories.Value]bool{}
+	for _, set := range finals {
+		set.EachElement(func(e histories.Value) { isPresent[e] = true })
+	}
+	for _, e := range adds {
+		if !isPresent[e] {
+			missing++
+		}
+	}
+	return missing
+}

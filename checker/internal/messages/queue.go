@@ -1,0 +1,289 @@
+package messages
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/explain"
+	"github.com/stalemate-io/stalemate/checker/internal/findings"
+	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/prepare"
+	"github.com/stalemate-io/stalemate/checker/logs"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// A message queue delivers each message to one consumer, in any order. This file follows
+// each message, while the models of queues only check whether one order of all operations
+// explains them.
+
+// queued records the operations that enqueued a message, or tried to, and those that took
+// it. Equal messages count as one.
+type queued struct{ puts, taken []int32 }
+
+// match finds the enqueue that each delivery came from: one that began before the delivery
+// ended, and a different one for each. It prefers acknowledged ones, the first to end
+// first, then those of unknown outcome, and last failed ones. So as few messages as
+// possible are missing, delivered again or from a failed enqueue. Deliveries are sorted by
+// their ends; from has noOp for those without an enqueue. left lists the acknowledged
+// enqueues whose message was not delivered.
+func (m *queued) match(h *histories.History) (from, left []int32) {
+	ops := h.Operations
+	slices.SortFunc(m.taken, func(a, b int32) int { return cmp.Compare(ops[a].Completed, ops[b].Completed) })
+	better := func(a, b int32) int {
+		class := func(i int32) int {
+			return slices.Index([]histories.Outcome{histories.Happened, histories.Unknown, histories.Failed}, ops[i].Outcome)
+		}
+		return cmp.Or(cmp.Compare(class(a), class(b)), cmp.Compare(ops[a].Completed, ops[b].Completed), cmp.Compare(a, b))
+	}
+	var free []int32 // the best first
+	puts := m.puts
+	for _, i := range m.taken {
+		for ; len(puts) > 0 && ops[puts[0]].Invoked < ops[i].Completed; puts = puts[1:] {
+			at, _ := slices.BinarySearchFunc(free, puts[0], better)
+			free = slices.Insert(free, at, puts[0])
+		}
+		if len(free) == 0 {
+			from = append(from, model.NoOp)
+			continue
+		}
+		from, free = append(from, free[0]), free[1:]
+	}
+	for _, i := range slices.Concat(free, puts) {
+		if ops[i].Outcome == histories.Happened {
+			left = append(left, i)
+		}
+	}
+	return from, left
+}
+
+// queue records what happened to a queue.
+type queue struct {
+	messages map[histories.Datum]*queued
+	order    []histories.Datum // order of first appearance
+	// empty lists the operations that found the queue empty, unknown those that may have
+	// taken a message without returning it.
+	empty, unknown []int32
+	drained        int32 // start of an operation that may have taken all, or Open
+}
+
+func (q *queue) message(x histories.Datum) *queued {
+	m := q.messages[x]
+	if m == nil {
+		m = &queued{}
+		q.messages[x] = m
+		q.order = append(q.order, x)
+	}
+	return m
+}
+
+// followQueues checks messages in queues.
+func followQueues(c *prepare.Input, v *findings.Path) (*account, error) {
+	queues := make([]queue, len(c.History.Keys))
+	for i := range c.History.Operations {
+		op := &c.History.Operations[i]
+		q, name := &queues[op.Key], model.FunctionName(c.History, op.F)
+		if q.messages == nil {
+			q.messages, q.drained = make(map[histories.Datum]*queued), histories.Open
+		}
+		if op.Outcome != histories.Failed {
+			v.Operations++
+			if op.Outcome == histories.Unknown {
+				v.Unknown++
+			} else if name != "enqueue" && name != "ack" {
+				v.Reads++
+			}
+		}
+		if err := q.add(c.History, int32(i), name); err != nil {
+			return nil, err
+		}
+	}
+	a := &account{counts: map[level.Kind]int{}}
+	x := &explain.Explainer{History: c.History, Faults: c.Faults}
+	for key := range queues {
+		queues[key].settle(x, a)
+	}
+	return a, nil
+}
+
+// add records an operation.
+func (q *queue) add(h *histories.History, i int32, name string) error {
+	op := &h.Operations[i]
+	switch {
+	case name == "ack":
+	case name == "enqueue":
+		m := q.message(op.Argument)
+		m.puts = append(m.puts, i)
+	case op.Outcome == histories.Failed:
+	case op.Outcome == histories.Unknown:
+		q.unknown = append(q.unknown, i)
+		if name == "drain" {
+			q.drained = min(q.drained, op.Invoked)
+		}
+	case name == "drain":
+		q.empty = append(q.empty, i)
+		taken := h.Data.Unpack(op.Result)
+		if !taken.IsNil() && !taken.EachElement(func(v histories.Value) {
+			m := q.message(h.Data.Pack(v))
+			m.taken = append(m.taken, i)
+		}) {
+			return fmt.Errorf("event %d: expected a drain to return the list of what was left, found %v", op.Invoked, taken)
+		}
+	case op.Result == model.NilDatum:
+		q.empty = append(q.empty, i)
+	default:
+		m := q.message(op.Result)
+		m.taken = append(m.taken, i)
+	}
+	return nil
+}
+
+// settle decides what became of each message.
+func (q *queue) settle(x *explain.Explainer, a *account) {
+	h := x.History
+	tell := func(kind level.Kind, format string, ops ...int32) {
+		if a.counts[kind]++; a.counts[kind] > explain.MaxAnomalies {
+			return
+		}
+		var texts []any
+		for _, i := range ops {
+			texts = append(texts, x.Text(i))
+		}
+		last := &h.Operations[ops[len(ops)-1]]
+		a.anomalies = append(a.anomalies, explain.Anomaly{
+			Kind: kind, Key: x.Key(last.Key), Node: h.Nodes[last.Node], Text: fmt.Sprintf(format, texts...) + queueCause(x, kind, ops), Witness: x.Witness(ops...),
+		})
+	}
+	var missing []absent
+	var passed []transit
+	for _, value := range q.order {
+		m := q.messages[value]
+		from, left := m.match(h)
+		for _, i := range m.puts {
+			if h.Operations[i].Outcome == histories.Happened {
+				a.sent++
+			}
+		}
+		for _, i := range left {
+			missing = append(missing, absent{i, model.NoOp})
+		}
+		if len(m.taken) == 0 {
+			continue
+		}
+		a.polled++
+		first, again := m.taken[0], slices.Index(from[1:], model.NoOp)+1
+		failed := slices.IndexFunc(from, func(i int32) bool { return i != model.NoOp && h.Operations[i].Outcome == histories.Failed })
+		switch {
+		case len(m.puts) == 0:
+			tell(level.Kind(logs.Unsent), "%s, which nobody had put in", first)
+		case from[0] == model.NoOp:
+			tell(level.Kind(logs.Unsent), "%s, and only later %s", first, m.puts[0])
+		}
+		if again > 0 {
+			tell(level.Kind(logs.Duplicate), "%s, and again %s", first, m.taken[again])
+		}
+		if failed >= 0 {
+			tell(level.Kind(logs.AbortedRead), "%s, and yet there was a %s", from[failed], m.taken[failed])
+		} else if len(m.taken) == 1 && len(m.puts) == 1 && from[0] != model.NoOp {
+			passed = append(passed, transit{m.puts[0], first})
+		}
+	}
+	most := q.lost(h, missing)
+	for n, m := range missing {
+		isRepeated := len(q.messages[h.Operations[m.put].Argument].taken) > 0
+		switch {
+		case n < most && isRepeated:
+			tell(level.Kind(logs.LostWrite), "%s, and no delivery of that value is left for it, though the queue was found empty: %s", m.put, m.empty)
+		case n < most:
+			tell(level.Kind(logs.LostWrite), "%s, and nobody took it, though the queue was found empty: %s", m.put, m.empty)
+		case isRepeated:
+			tell(level.Kind(logs.Unseen), "%s, and no delivery of that value was left for it when the history ended", m.put)
+		default:
+			tell(level.Kind(logs.Unseen), "%s, and nobody had taken it when the history ended", m.put)
+		}
+	}
+	overtaken(h, passed, func(late, early transit) {
+		tell(level.KindOvertaken, "%s, after %s, which had been put in later", late.took, early.took)
+		if a.counts[level.KindOvertaken] <= explain.MaxAnomalies {
+			a.anomalies[len(a.anomalies)-1].Witness = x.Witness(late.put, early.put, late.took, early.took)
+		}
+	})
+}
+
+// queueCause names the faults that may have caused what became of a message. One that nobody took may
+// have vanished at any time until the end.
+func queueCause(x *explain.Explainer, kind level.Kind, ops []int32) string {
+	last := slices.Max(ops)
+	if kind != level.Kind(logs.Unseen) {
+		return x.CauseClause(last, ops...)
+	}
+	o := x.OnsetOf([]int32{last, int32(len(x.History.Operations) - 1)})
+	return incident.CauseClause(o.Candidates(x.Faults), &x.History.Operations[last])
+}
+
+// absent is a message that was acknowledged but never taken, with the operation that
+// ended first among those that began later and found the queue empty; noOp if there is
+// none.
+type absent struct{ put, empty int32 }
+
+// lost returns how many of the missing messages are certainly lost: too few operations of
+// unknown outcome began before the queue was found empty to have taken all of them. It
+// sorts these first.
+func (q *queue) lost(h *histories.History, missing []absent) (most int) {
+	ends := slices.Clone(q.empty) // the first to end among this and all later ones
+	for n := len(ends) - 2; n >= 0; n-- {
+		if h.Operations[ends[n+1]].Completed < h.Operations[ends[n]].Completed {
+			ends[n] = ends[n+1]
+		}
+	}
+	for n := range missing {
+		m := &missing[n]
+		later, _ := slices.BinarySearchFunc(q.empty, h.Operations[m.put].Completed, func(e, at int32) int { return cmp.Compare(h.Operations[e].Invoked, at) })
+		if later < len(ends) {
+			m.empty = ends[later]
+		}
+	}
+	end := func(m absent) int32 {
+		if m.empty == model.NoOp {
+			return histories.Open
+		}
+		return h.Operations[m.empty].Completed
+	}
+	slices.SortStableFunc(missing, func(a, b absent) int { return cmp.Compare(end(a), end(b)) })
+	for n, m := range missing {
+		if end(m) > q.drained || m.empty == model.NoOp {
+			break
+		}
+		takers, _ := slices.BinarySearchFunc(q.unknown, end(m), func(u, at int32) int { return cmp.Compare(h.Operations[u].Invoked, at) })
+		most = max(most, n+1-takers)
+	}
+	return most
+}
+
+// transit records how a message went through a queue.
+type transit struct{ put, took int32 }
+
+// overtaken reports each message that was taken after another one that had been enqueued
+// later, as real time shows.
+func overtaken(h *histories.History, passed []transit, tell func(late, early transit)) {
+	byEnd := slices.Clone(passed)
+	slices.SortFunc(byEnd, func(a, b transit) int {
+		return cmp.Compare(h.Operations[a.took].Completed, h.Operations[b.took].Completed)
+	})
+	slices.SortFunc(passed, func(a, b transit) int {
+		return cmp.Compare(h.Operations[a.took].Invoked, h.Operations[b.took].Invoked)
+	})
+	newest, next := transit{model.NoOp, model.NoOp}, 0 // the one enqueued last among those taken so far
+	for _, m := range passed {
+		for ; next < len(byEnd) && h.Operations[byEnd[next].took].Completed < h.Operations[m.took].Invoked; next++ {
+			if newest.put == model.NoOp || h.Operations[byEnd[next].put].Invoked > h.Operations[newest.put].Invoked {
+				newest = byEnd[next]
+			}
+		}
+		if newest.put != model.NoOp && h.Operations[m.put].Completed < h.Operations[newest.put].Invoked {
+			tell(m, newest)
+		}
+	}
+}

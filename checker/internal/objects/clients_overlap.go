@@ -1,0 +1,262 @@
+package objects
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+
+	"github.com/stalemate-io/stalemate/checker/internal/causal"
+	"github.com/stalemate-io/stalemate/checker/internal/findings"
+	"github.com/stalemate-io/stalemate/checker/internal/implication"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
+	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// This file handles histories whose clocks are coarse or may differ. Two consecutive operations of one
+// client can then seem to overlap, although their order is certain. A pair of consecutive operations of
+// one client is called a turn (recorded.Turn).
+//
+// The linearizability search cannot be given the turns directly. It knows only when each operation
+// begins and ends, and intervals cannot express every order:
+//
+//	client 1: A1, then A2
+//	client 2: B1, then B2     all four within the clock error
+//
+// Suppose that we shorten A1 to end before A2 begins, and B1 to end before B2 begins. Then A1 also ends
+// before B2 begins, or B1 ends before A2 begins. Neither is known to be true.
+//
+// So such a history is checked in up to three steps:
+//
+//  1. The strict search (searchInClientOrder) shortens the operations anyway. That is stricter than the
+//     truth, so a pass counts, but a failure does not.
+//  2. If the strict search does not pass, the caller runs the lenient search, on the history as it was
+//     recorded. That search ignores the turns, so a failure counts, but a pass may be wrong.
+//  3. addClientOrderViolations and addSequentialOrder look for violations that were missed.
+//
+// Two flags of the judgement tell step 3 what happened before. valuesFitTurns means that the strict
+// search passed. lacksClientOrder means that step 3 must run:
+//
+//	the strict search                    valuesFitTurns   lacksClientOrder
+//	did not pass                         false            true
+//	passed, on registers with versions   true             true
+//	passed, on anything else             true             false
+//
+// The second row needs step 3 because the search normally compares only values, and the versions may
+// still contradict a client's order.
+
+// searchInClientOrder is the strict search. If it finds a linearization, it stores the result in j
+// and returns true.
+func (j *judgement) searchInClientOrder(ctx context.Context) (found bool) {
+	result := linear.Check(ctx, withClientOrderEnforced(j.History, recorded.ClientOrderOf(j.History).Overlaps), j.view.Keys, j.SearchedSpec(), j.SearchOptions())
+	if result.Err != nil || result.Answer != linear.Holds {
+		return false
+	}
+	j.linear = result
+	j.valuesFitTurns = true
+	// j.versions is set if the system returned versions. This is the second row of the table above.
+	j.lacksClientOrder = j.HasVersions && j.Spec.Model.Register
+	return true
+}
+
+// withClientOrderEnforced returns a copy of h in which the earlier operation of each turn ends
+// before the later one begins. Positions are renumbered to make room for the moved completions.
+func withClientOrderEnforced(h *histories.History, turns []recorded.Turn) *histories.History {
+	ordered := *h
+	ordered.Operations = slices.Clone(h.Operations)
+	ops := ordered.Operations
+	// inserted counts, for each position, the completions that move to before it.
+	inserted := make([]int32, h.Events)
+	for _, t := range turns {
+		inserted[ops[t.Later].Invoked]++
+	}
+	for at := 1; at < len(inserted); at++ {
+		inserted[at] += inserted[at-1]
+	}
+	ordered.Events += len(turns)
+	for i := range ops {
+		ops[i].Invoked += inserted[ops[i].Invoked]
+		if ops[i].Completed != histories.Open {
+			ops[i].Completed += inserted[ops[i].Completed]
+		}
+	}
+	for _, t := range turns {
+		if earlier := &ops[t.Earlier]; earlier.Completed != histories.Open {
+			earlier.Completed = min(earlier.Completed, ops[t.Later].Invoked-1)
+		}
+	}
+	return &ordered
+}
+
+// undisturbedTurns returns the overlapping turns that can be enforced without adding a false order.
+// Take three operations on one key:
+//
+//	A1  |----------|
+//	A2       |----------|
+//	B1         |--|          another client
+//
+// If A1 is shortened to end before A2 begins, A1 also ends before B1 begins, which may be false. So B1
+// disturbs the turn. A turn is undisturbed if no other client begins an operation on the key between
+// the start of A2 and the end of A1. A violation that is found with only undisturbed turns enforced is
+// real.
+func (j *judgement) undisturbedTurns() (turns []recorded.Turn) {
+	ops := j.History.Operations
+	// onKey lists the operations of one key in order of invocation, as indexes into ops.
+	for _, onKey := range j.view.Keys {
+		// The loop runs backwards. nextOfClient has, for each client, the index in onKey of its next
+		// operation.
+		nextOfClient := map[int32]int{}
+		// otherBeginsAt has, for each index in onKey, the position at which another client next begins
+		// an operation.
+		otherBeginsAt := make([]int32, len(onKey))
+		for at, i := range slices.Backward(onKey) {
+			op := &ops[i]
+			switch {
+			case at == len(onKey)-1:
+				otherBeginsAt[at] = histories.Open
+			case ops[onKey[at+1]].Process == op.Process:
+				otherBeginsAt[at] = otherBeginsAt[at+1]
+			default:
+				otherBeginsAt[at] = ops[onKey[at+1]].Invoked
+			}
+			if later, hasNext := nextOfClient[op.Process]; hasNext {
+				isUndisturbed := op.Completed < otherBeginsAt[later]
+				isOverlapping := !op.Precedes(&ops[onKey[later]])
+				if isUndisturbed && isOverlapping {
+					turns = append(turns, recorded.Turn{Earlier: i, Later: onKey[later]})
+				}
+			}
+			nextOfClient[op.Process] = at
+		}
+	}
+	return turns
+}
+
+// addClientOrderViolations corrects j.answers, the answer for each consistency level, after a search
+// that may have missed violations of a client's order. It adds such violations, and withdraws the
+// passes that are no longer justified.
+func (j *judgement) addClientOrderViolations(ctx context.Context) {
+	// First, find clients that read a new value and then an older one. j.sessions already lists them as
+	// violations of monotonic reads. If one node served both reads, that node went back, which violates
+	// ordered lag too. The observer of a read is its node, or its client if nodes are not named.
+	for _, f := range j.sessions.Flaws {
+		first := &j.History.Operations[f.First]
+		second := &j.History.Operations[f.Second]
+		if level.Level(f.Level) == level.MonotonicReads && j.answers[level.OrderedLag] != level.Violated && order.ObserverOf(j.History, first) == order.ObserverOf(j.History, second) {
+			j.addFlaw(level.KindRegress, "a client read an older value after a newer one", f.First, f.Second)
+		}
+	}
+	// Second, withdraw the passes that rest on a doubtful order of the writes.
+	if j.Spec.Model.Register && (j.answers[level.MonotonicWrites] == level.Undecided || j.answers[level.WritesFollowReads] == level.Undecided) {
+		// The check of registers chooses one order of the writes, and judges all session guarantees by
+		// it. Suppose that a client wrote 1 and then 2, but the chosen order has 2 before 1. The check
+		// then leaves MonotonicWrites undecided. It does the same with WritesFollowReads if the order
+		// contradicts a client's read and later write. The chosen order may be wrong in either case, so
+		// it cannot show that any session guarantee holds.
+		for _, l := range level.SessionGuarantees {
+			if j.answers[l] != level.Violated {
+				j.answers[l] = level.Undecided
+			}
+		}
+	}
+	// Third, check the session guarantees of sets and counters, the models that only add.
+	// Normally they follow from linearizability, but a pass of the lenient search does not prove them.
+	if j.linear.Answer == linear.Holds && j.growth != nil {
+		j.growth.judgeSessions(j)
+	}
+	j.applyImplications()
+	passedOnlyLenientSearch := j.answers[level.Linearizable] == level.Holds && !j.valuesFitTurns
+	if !passedOnlyLenientSearch {
+		return
+	}
+	// Fourth, test a pass of the lenient search: search once more, with the turns that can safely be
+	// enforced.
+	if turns := j.undisturbedTurns(); len(turns) > 0 {
+		for _, f := range linear.Check(ctx, withClientOrderEnforced(j.History, turns), j.view.Keys, j.SearchedSpec(), j.SearchOptions()).Failures {
+			if len(f.Witness) > 0 {
+				j.addFlaw(level.KindNotLinearizable, "no order of the operations keeps both real time and the order of each client, up to", f.Witness...)
+			}
+		}
+	}
+	// Only reads can lag. In a model without reads, such as a queue, lag cannot explain the new
+	// violation, so ordered lag no longer counts as holding.
+	if j.answers[level.Linearizable] == level.Violated && !j.HasReads() {
+		j.answers[level.OrderedLag] = level.Undecided
+	}
+}
+
+// addSequentialOrder checks registers for sequential consistency: is there one order of all operations
+// that keeps each client's order? This search ignores real time, so it can take every turn into
+// account. Either result is useful:
+//
+//   - If there is no such order, the history is not linearizable either.
+//   - If there is one, and ordered lag holds too, the undecided session guarantees hold.
+//
+// The function runs while the verdict v is being built, and v.Levels is the same map as j.answers. If
+// it refutes the level that the user requires, it returns the text of the violation. Otherwise it
+// returns "".
+func (j *judgement) addSequentialOrder(ctx context.Context, v *findings.Path) (reason string) {
+	isUndecided := func(l level.Level) bool { return v.Levels[l] == level.Undecided }
+	// Search only if the result can change an answer. A pass of linearizability may still be wrong if it
+	// came from the lenient search. It may also be wrong if all keys share one sequence of versions
+	// (History.Revisions), since the strict search ignores the order that this gives across keys.
+	mayRefutePass := v.Levels[level.Linearizable] == level.Holds && (!j.valuesFitTurns || j.History.Revisions)
+	mayDecideGuarantee := slices.ContainsFunc(level.SessionGuarantees, isUndecided) && v.Levels[level.OrderedLag] == level.Holds
+	if !j.Spec.Model.Register || (!mayRefutePass && !mayDecideGuarantee) {
+		return ""
+	}
+	decide := j.decideCausal
+	if !mayRefutePass && !slices.Contains(level.SessionGuarantees, v.Promise) {
+		decide = withSmallBudget(decide, len(j.History.Operations))
+	}
+	result := findings.RunCausalCheck(ctx, j.Input, causal.Sequential, decide)
+	if result.Held == causal.Sequential && v.Levels[level.OrderedLag] == level.Holds {
+		for _, l := range level.SessionGuarantees {
+			if isUndecided(l) {
+				v.Levels[l] = level.Holds
+			}
+		}
+	}
+	if v.Levels[level.Linearizable] != level.Holds {
+		return ""
+	}
+	// result.Flaw is the violation of sequential consistency, or nil. A violation refutes the pass.
+	return findings.AddFlawOfOtherLevel(j.Input, v, result.Flaw, j.applyImplications)
+}
+
+// minUnrequiredSteps is how often a search for levels that nobody has required may ask whether to go on,
+// in addition to once for each operation.
+const minUnrequiredSteps = 5000
+
+// withSmallBudget limits a search by steps and not by time, so that its result is the same on every machine.
+func withSmallBudget(decide findings.CausalCheck, operations int) findings.CausalCheck {
+	return func(asked causal.Level, stop causal.Stop) causal.Result {
+		var steps atomic.Int64
+		return decide(asked, func(memory int64) string {
+			if steps.Add(1) > int64(minUnrequiredSteps+operations) {
+				return "the search gave up early, since the level is not required"
+			}
+			return stop(memory)
+		})
+	}
+}
+
+// applyImplications propagates answers between levels: if a level holds, so do all weaker ones, and if
+// it is violated, so are all stronger ones.
+//
+// There is one exception. Linearizability implies read your writes only because real time includes each
+// client's order. If lacksClientOrder is set, the search did not keep that order. So a pass then does
+// not carry over from a level about real time to a level about clients (needsClients).
+func (j *judgement) applyImplications() {
+	implication.Apply(j.answers, func(stronger, weaker level.Level) bool {
+		isFromRealTimeToClients := j.lacksClientOrder && weaker.NeedsClients() && !stronger.NeedsClients()
+		// A violation of the weaker level still refutes the stronger one.
+		isUnfounded := isFromRealTimeToClients && j.answers[weaker] != level.Violated
+		return stronger.Implies(weaker) && !isUnfounded
+	})
+}
+
+// ClientsOverlapText is the text of CodeClientsOverlap.
+const ClientsOverlapText = "some operations of one client are closer than the clocks can tell; a violation that takes both their order and real time to show may be missed"

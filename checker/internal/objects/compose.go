@@ -1,0 +1,285 @@
+package objects
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/stalemate-io/stalemate/checker/internal/causal"
+	"github.com/stalemate-io/stalemate/checker/internal/explain"
+	"github.com/stalemate-io/stalemate/checker/internal/findings"
+	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
+	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/prepare"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// findings combines the results of the checks.
+func (j *judgement) findings(ctx context.Context, promise level.Level) *findings.Path {
+	reason := ""
+	if promise == level.Eventual {
+		reason = j.judgeEventual()
+	}
+	v := findings.New(promise, j.linear.Engine)
+	v.Levels = j.answers
+	v.ConfirmedBy = j.linear.ConfirmedBy
+	v.Measured = j.stale.Measured
+	v.StaleReads = len(j.stale.Stale)
+	v.MayHide = j.mayHideOtherKinds()
+	v.CountOperations(j.view)
+	v.MeasureStaleness(j.stale.Stale)
+	v.LowerBounds = v.StaleReads > 0 && !(j.stale.Exact && j.stale.Measured)
+	if most, _ := findings.Summary(j.stale.StaleInFoundOrder); most != v.StalenessMS {
+		v.StalenessMostMS = &most
+	}
+	if j.stale.Measured {
+		v.Nodes, v.Keys = findings.ByNode(j.view, j.stale.Stale), findings.ByKey(j.view, j.stale.Stale)
+		v.Convergence = findings.ConvergenceAfterFaults(j.History, j.Faults, j.stale.Stale)
+	}
+	if j.set != nil {
+		v.Elements = &j.set.Elements
+	}
+	x := &explain.Explainer{History: j.History, Faults: j.Faults, Order: j.order, Index: j.pathIndex, LostInvocations: j.State.LostInvocations}
+	x.WrongReads = sync.OnceValue(func() []incident.WrongRead { return j.Cluster().WrongReads(j.staleReads(), j.contradictoryReads()) })
+	if j.order != nil {
+		x.Contradiction = func(read int32) *explain.Anomaly { return j.contradictionOf(x, read) }
+	}
+	if failed := findings.Safely(func() { j.explain(v, x) }); failed != "" {
+		v.ReportInternalError("some anomalies are not shown: " + failed)
+	}
+	limited := j.linear.Answer == linear.Undecided
+	if promise.IsAboutSessions() {
+		reason, limited = findings.AddCausalLevels(ctx, j.Input, v, j.decideCausal, j.applyImplications)
+	} else if j.lacksClientOrder {
+		reason = cmp.Or(reason, j.addSequentialOrder(ctx, v))
+	}
+	findings.SetEpisodes(j.Input, v, x)
+	j.warn(v)
+	v.Reason = reason
+	v.WhyUndecided = j.reason
+	if len(j.linear.Failures) > 0 {
+		v.Violation = j.linear.Failures[0].Kind
+	}
+	v.Bound = j.bound()
+	v.HitSearchLimit = limited
+	v.HasNoClients = !j.Clients.IsShown
+	return v
+}
+
+// staleReads returns those that episodes tell of.
+func (j *judgement) staleReads() []order.StaleRead {
+	// This is hasAllStaleReads, before there is a verdict.
+	splitsVersions := func(f order.Flaw) bool { return findings.MayShowTwoBranches(level.Kind(f.Kind)) }
+	hasOneBranch := j.answers[level.OrderedLag] != level.Violated || (j.order != nil && !slices.ContainsFunc(j.order.Flaws, splitsVersions))
+	isMeasured := j.answers[level.Linearizable] == level.Holds || (j.stale.Measured && hasOneBranch)
+	if isMeasured && j.readPath == order.EveryPath {
+		return j.stale.Stale
+	}
+	return findings.WithStaleAtOldLeaders(j.Input, j.stale.Stale, j.readPath, isMeasured)
+}
+
+// bound returns whether the reads stayed within the limit on staleness, or "" if there is none.
+func (j *judgement) bound() level.Answer {
+	switch {
+	case j.Options.MaxStaleness <= 0:
+		return ""
+	case len(j.tooStale) > 0:
+		return level.Violated
+	case j.fitsBound:
+		return level.Holds
+	case !j.stale.Measured || j.stale.NoOrder != "" || j.boundOpen != "":
+		return level.Undecided
+	}
+	return level.Holds
+}
+
+// explain adds the anomalies, the most serious first.
+func (j *judgement) explain(v *findings.Path, x *explain.Explainer) {
+	// show adds a kind with its total count, and describes some of the anomalies that are
+	// available.
+	show := func(kind level.Kind, count, atHand int, describe func(int) explain.Anomaly) {
+		if count == 0 {
+			return
+		}
+		v.AnomalyCounts[kind] = count
+		for i := range min(atHand, explain.MaxAnomalies) {
+			v.Anomalies = append(v.Anomalies, describe(i))
+		}
+	}
+	if j.order != nil {
+		for _, kind := range []level.Kind{level.KindConflict, level.KindDualLeader, level.KindPhantom, level.KindFork, level.KindRegress} {
+			var flaws []order.Flaw
+			for _, f := range j.order.Flaws {
+				if kindOf(j.Input, &f) == kind {
+					flaws = append(flaws, f)
+				}
+			}
+			show(kind, len(flaws), len(flaws), func(i int) explain.Anomaly { return x.Flaw(&flaws[i], kind) })
+		}
+		show(level.KindStuck, len(j.stuck), len(j.stuck), func(i int) explain.Anomaly {
+			return x.StaleRead(&j.stuck[i].StaleRead, level.KindStuck, j.stuck[i].Proof...)
+		})
+	}
+	j.explainObjects(v)
+	worst := worstByNode(j.History, j.tooStale)
+	show(level.KindTooStale, len(j.tooStale), len(worst), func(i int) explain.Anomaly { return x.StaleRead(&worst[i], level.KindTooStale) })
+	for _, l := range level.SessionGuarantees {
+		var flaws []order.SessionFlaw
+		for _, f := range j.sessions.Flaws {
+			if level.Level(f.Level) == l {
+				flaws = append(flaws, f)
+			}
+		}
+		show(level.Kind(l), len(flaws), len(flaws), func(i int) explain.Anomaly { return x.SessionFlaw(&flaws[i]) })
+	}
+	worst = worstByNode(j.History, j.stale.Stale)
+	show(level.KindStale, len(j.stale.Stale), len(worst), func(i int) explain.Anomaly { return x.StaleRead(&worst[i], level.KindStale) })
+	failures := j.linear.Failures
+	atHand := len(failures)
+	if len(v.Anomalies) > 0 {
+		atHand = min(atHand, 1) // the order check's finding is more informative
+	}
+	show(level.KindNotLinearizable, len(failures), atHand, func(i int) explain.Anomaly { return x.LinearizabilityFailure(&failures[i]) })
+	if j.set != nil {
+		show(level.KindLost, len(j.set.lost), len(j.set.lost), func(i int) explain.Anomaly { return describeLostElement(x, j.set.lost[i]) })
+	}
+}
+
+// kindOf returns the kind of a flaw in the order of writes.
+func kindOf(c *prepare.Input, f *order.Flaw) level.Kind {
+	if kind := level.Kind(f.Kind); kind != level.KindConflict || !namesLeaders(c, f.Ops) || !hasVersionWithTwoValues(c, f.Ops) {
+		return kind
+	}
+	return level.KindDualLeader
+}
+
+// hasVersionWithTwoValues reports whether two of some operations on a key disagree about one version. Other conflicts,
+// such as epochs that fall, show no two leaders.
+func hasVersionWithTwoValues(c *prepare.Input, ops []int32) bool {
+	values := map[int64]histories.Datum{}
+	for _, i := range ops {
+		op := &c.History.Operations[i]
+		if value, isTaken := values[op.Version]; isTaken && value != order.WroteOrSaw(op) {
+			return true
+		}
+		if op.Version != histories.UnknownVersion {
+			values[op.Version] = order.WroteOrSaw(op)
+		}
+	}
+	return false
+}
+
+// namesLeaders reports whether some operations are on a key whose values are leaders.
+func namesLeaders(c *prepare.Input, ops []int32) bool {
+	if !c.Model.ValuesAreLeaders || len(ops) == 0 {
+		return c.Model.ValuesAreLeaders
+	}
+	return c.Scopes().NamesLeaders(&c.History.Operations[ops[0]])
+}
+
+// worstByNode returns the read of each node that lagged most, the worst first.
+func worstByNode(h *histories.History, stale []order.StaleRead) []order.StaleRead {
+	worst := make(map[int32]order.StaleRead)
+	for _, s := range stale {
+		id := int32(h.Operations[s.Op].Node)
+		if w, ok := worst[id]; !ok || s.Lag > w.Lag || s.Lag == w.Lag && s.Behind > w.Behind {
+			worst[id] = s
+		}
+	}
+	var out []order.StaleRead
+	for _, id := range slices.Sorted(maps.Keys(worst)) {
+		out = append(out, worst[id])
+	}
+	slices.SortStableFunc(out, func(a, b order.StaleRead) int { return cmp.Compare(b.Lag, a.Lag) })
+	return out
+}
+
+// warn adds what a reader of the numbers has to know.
+func (j *judgement) warn(v *findings.Path) {
+	if !j.stale.Measured && j.stale.Reason != "" {
+		v.Warn(findings.CodeNotMeasured, "staleness not measured on every key: "+j.stale.Reason)
+	}
+	if j.stale.Unplaced != "" {
+		v.Warn(findings.CodeNotMeasured, "staleness not measured of every read: "+j.stale.Unplaced)
+	}
+	if j.stale.Measured && !j.stale.Exact && !j.unclassified() { // which has its own warning on the order
+		v.Warn(findings.CodeOpenOrder, cmp.Or(j.stale.NoOrder, j.openOrder())+"; the real lags and numbers of versions may be higher")
+	}
+	if j.boundOpen != "" {
+		v.Warn(findings.CodeBoundUndecided, "the bound on staleness is not decided: "+j.boundOpen)
+	}
+	if j.lacksClientOrder && v.Levels[level.OrderedLag] != level.Violated && !v.Promise.IsAboutSessions() {
+		v.Warn(findings.CodeClientsOverlap, ClientsOverlapText)
+	}
+	if v.Reads == v.Operations {
+		v.Warn(findings.CodeNoWrite, "the history has no write, so nothing could be stale")
+	}
+	if late := j.lateWrite(); late != "" {
+		v.Warn(findings.CodeLateWrite, late)
+	}
+	if j.order != nil && j.order.Skew != nil && v.Levels[level.OrderedLag] != level.Violated {
+		v.Warn(findings.CodeSkew, j.describeSkew(j.order.Skew))
+	}
+}
+
+// openOrder reports that the writes may have several orders, and why.
+func (j *judgement) openOrder() string {
+	if j.HasVersions {
+		return "the order of some writes is open, as not every acknowledged write has a version"
+	}
+	return "the order of some writes is open, as there are no versions"
+}
+
+// unclassified reports whether registers are not linearizable, and may either lag or diverge.
+func (j *judgement) unclassified() bool {
+	return j.Spec.Model.Register && j.answers[level.Linearizable] == level.Violated && j.answers[level.OrderedLag] == level.Undecided
+}
+
+// contradictoryReads returns the reads of registers that lag cannot explain, as indexes into
+// History.Operations. These are the last read of each proof that no single order exists, and each
+// read that was still stale after the system had settled.
+func (j *judgement) contradictoryReads() (reads []int32) {
+	if j.order == nil {
+		return nil
+	}
+	for i := range j.order.Flaws {
+		reads = append(reads, incident.LastRead(j.History, j.order.Flaws[i].Ops)...)
+	}
+	for _, s := range j.stuck {
+		reads = append(reads, s.Op)
+	}
+	return reads
+}
+
+// contradictionOf returns the anomaly that makes a read of a register contradictory, or nil. It
+// looks for a flaw in the order of the writes that ends with this read, and then for a proof that
+// the read was still stale after the system had settled.
+func (j *judgement) contradictionOf(x *explain.Explainer, read int32) *explain.Anomaly {
+	for i := range j.order.Flaws {
+		if f := &j.order.Flaws[i]; slices.Contains(incident.LastRead(j.History, f.Ops), read) {
+			return new(x.Flaw(f, kindOf(j.Input, f)))
+		}
+	}
+	for i := range j.stuck {
+		if s := &j.stuck[i]; s.Op == read {
+			return new(x.StaleRead(&s.StaleRead, level.KindStuck, s.Proof...))
+		}
+	}
+	return nil
+}
+
+// decideCausal is the CausalCheck for models of single objects. It decides registers, and returns
+// undecided for any other object.
+//
+// The message speaks of transactions because of one special case. A history of transactions that
+// writes a value twice is checked as if all its keys were a single object, and so arrives here.
+func (j *judgement) decideCausal(asked causal.Level, stop causal.Stop) causal.Result {
+	if !j.Spec.Model.Register {
+		return causal.Result{Undecided: "transactions that write a value twice are checked only for linearizability; write each value once"}
+	}
+	return causal.CheckRegisters(j.view, &j.Spec, asked, stop)
+}

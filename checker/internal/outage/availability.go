@@ -1,0 +1,122 @@
+package outage
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Outcomes counts operations by their outcome.
+type Outcomes struct{ OK, Failed, Unknown int }
+
+// Stall is the time from the last successful write to the last attempt, as checker.Stall defines it.
+type Stall struct {
+	FromMS, ToMS float64
+	Attempts     int
+	HealthyMS    float64
+}
+
+// Availability counts the outcomes of either the reads or the writes of a history. It also keeps their
+// times, to measure for how long none succeeded.
+type Availability struct {
+	Outcomes
+	// successes has the times at which successful operations returned.
+	successes []int64
+	// failures has the times at which all other operations were invoked.
+	failures []int64
+	// first and last are the times of the first and the last invocation.
+	first, last int64
+	// Operations after the position end are counted but not timed, because clients pause before the
+	// final reads, which would look like an outage.
+	end int32
+}
+
+// AvailabilityOf returns the availability of the writes and of the reads of a history.
+func AvailabilityOf(h *histories.History, roles *recorded.Roles) (writes, reads *Availability) {
+	writes = &Availability{end: histories.Open} // Open is later than every position
+	reads = &Availability{end: recorded.FinalReads(h)}
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		if roles.Writes(op) {
+			writes.add(op)
+		} else if roles.Reads(op) {
+			reads.add(op)
+		}
+	}
+	slices.Sort(writes.successes)
+	slices.Sort(reads.successes)
+	return writes, reads
+}
+
+// add counts an operation. Operations must be added in order of invocation.
+func (s *Availability) add(op *histories.Operation) {
+	if s.Outcomes == (Outcomes{}) {
+		s.first = op.Call
+	}
+	switch op.Outcome {
+	case histories.Happened:
+		s.OK++
+	case histories.Failed:
+		s.Failed++
+	default:
+		s.Unknown++
+	}
+	if op.Invoked > s.end {
+		return
+	}
+	s.last = max(s.last, op.Call)
+	if op.Outcome == histories.Happened {
+		s.successes = append(s.successes, op.Return)
+	} else {
+		s.failures = append(s.failures, op.Call)
+	}
+}
+
+// LongestWithoutSuccess returns the longest gap between successes that overlaps a fault, in
+// nanoseconds. s.successes must be sorted.
+func (s *Availability) LongestWithoutSuccess(f *recorded.Fault) (longest int64) {
+	// i is the first success since the fault began, so the first gap to measure ends there.
+	i, _ := slices.BinarySearch(s.successes, f.From)
+	clientsHadStopped := i == len(s.successes) && f.From > s.last
+	if f.To < s.first || clientsHadStopped {
+		return 0
+	}
+	since := s.first
+	if i > 0 {
+		since = s.successes[i-1]
+	}
+	for _, at := range s.successes[i:] {
+		longest = max(longest, at-since)
+		since = at
+		if at >= f.To {
+			return longest
+		}
+	}
+	// No success came after the fault, so the last gap lasts until the last invocation.
+	return max(longest, s.last-since)
+}
+
+// TimeAfterLastSuccess returns the period after the last success in which clients went on trying,
+// or nil if they did not.
+func (s *Availability) TimeAfterLastSuccess(faults []recorded.Fault) *Stall {
+	since := s.first
+	if n := len(s.successes); n > 0 {
+		since = s.successes[n-1]
+	}
+	earlierFailures, _ := slices.BinarySearch(s.failures, since)
+	attempts := len(s.failures) - earlierFailures
+	if attempts == 0 || since == histories.UnknownTime {
+		return nil
+	}
+	// Add up the time between faults, which are in order of their start. at is the time up to which
+	// the period has been covered.
+	healthy := int64(0)
+	at := since
+	for i := range faults {
+		healthy += max(0, min(faults[i].From, s.last)-at)
+		at = max(at, min(faults[i].To, s.last))
+	}
+	return &Stall{FromMS: words.MS(since), ToMS: words.MS(s.last), Attempts: attempts, HealthyMS: words.MS(healthy + s.last - at)}
+}

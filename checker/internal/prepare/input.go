@@ -1,0 +1,180 @@
+package prepare
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/stalemate-io/stalemate/checker/internal/catalog"
+	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/leaders"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Input is one history being judged.
+type Input struct {
+	History  *histories.History
+	Model    *catalog.Descriptor
+	Spec     model.Spec
+	Options  *Options
+	State    State
+	Faults   []recorded.Fault
+	Scopes   func() *leaders.Scopes
+	Timeline func() *leaders.Timeline
+	// Clients is about the whole history. Its indexes do not fit a part.
+	Clients recorded.ClientOrder
+	// HasVersions reports whether the system returned any.
+	HasVersions bool
+	// WithIgnoredVersions has the versions that WithDeletesAsWrites took out of h. It is nil if there are none.
+	WithIgnoredVersions *histories.History
+	// IsPartial is set if the reads of some paths are left out of transactions.
+	IsPartial bool
+}
+
+// NewInput chooses the model of a history, and validates the options for it. It does not change h.
+func NewInput(h *histories.History, o *Options, state State) (*Input, error) {
+	fork := h.Fork()
+	d, spec, err := NewSpec(fork, o)
+	if err != nil {
+		return nil, err
+	}
+	prepared, withIgnoredVersions := WithDeletesAsWrites(fork, &spec)
+	c := &Input{
+		History: prepared, Model: d, Spec: spec, Options: o, State: state, WithIgnoredVersions: withIgnoredVersions,
+		Faults: recorded.Faults(prepared), HasVersions: recorded.HasVersions(prepared), Clients: recorded.ClientOrderOf(prepared),
+		Scopes:   sync.OnceValue(func() *leaders.Scopes { return leaders.ScopesOf(prepared, d.ValuesAreLeaders) }),
+		Timeline: sync.OnceValue(func() *leaders.Timeline { return state.TimelineOf(h, d, o) }),
+	}
+	return c, cmp.Or(c.validateOptions(), errIfKeysDifferOnlyInType(prepared, o.Default))
+}
+
+// PromiseOf returns the level that reads over a path must satisfy.
+func (c *Input) PromiseOf(path string) level.Level {
+	if l, ok := c.Options.Promises[path]; ok && l != "" {
+		return l
+	}
+	if c.Options.Promise == "" && c.Model.Subject == level.OfMessages {
+		return level.ExactlyOnce
+	}
+	return cmp.Or(c.Options.Promise, level.Linearizable)
+}
+
+// Allows reports whether the user accepts a kind of anomaly.
+func (c *Input) Allows(kind level.Kind) bool { return slices.Contains(c.Options.Allowed, kind) }
+
+// HasReads reports whether the model has operations that change nothing.
+func (c *Input) HasReads() bool { return slices.Contains(c.Spec.Actions(c.History)[:], model.ActRead) }
+
+// Index returns the index of the history that c checks.
+func (c *Input) Index() *written.Index { return c.State.IndexOf(c.History, c.Model, c.Options) }
+
+// OnPath restricts an index to the reads of one read path, given as an index into History.Paths.
+// For order.EveryPath it returns the whole index.
+func OnPath(index *written.Index, path int16) *written.Index {
+	if path == order.EveryPath {
+		return index
+	}
+	return index.OnPath(path)
+}
+
+// Cluster returns what package incident needs to describe wrong reads.
+func (c *Input) Cluster() *incident.Cluster {
+	return &incident.Cluster{
+		History: c.History, Index: c.Index(), Faults: c.Faults, Timeline: c.Timeline, Roles: c.Model.RolesIn(c.History), ValuesAreLeaders: c.Model.ValuesAreLeaders,
+		OfRegisters: c.Spec.Model != nil && c.Spec.Model.Register, HasVersions: c.HasVersions, KeyNames: c.Options.Names.Keys,
+	}
+}
+
+// SearchedSpec returns the specification for the linearizability search. A versioned register
+// is searched by its values alone, where the fast engine may apply; the order check then
+// verifies that reads and writes agree with their versions, and the versions with real
+// time. An engine that was requested by name gets the whole model.
+func (c *Input) SearchedSpec() model.Spec {
+	s := c.Spec
+	if c.Options.Engine == "" || c.Options.Engine == linear.EngineAuto {
+		s.Model = cmp.Or(s.Model.ByValue, s.Model)
+	}
+	return s
+}
+
+// SpecWithVersions returns the specification of a register that is searched by both versions
+// and values.
+func (c *Input) SpecWithVersions() model.Spec {
+	s := c.Spec
+	s.Model = cmp.Or(s.Model.WithVersions, s.Model)
+	return s
+}
+
+// SearchOptions returns the limits of a search.
+func (c *Input) SearchOptions() linear.Options {
+	return linear.Options{Engine: c.Options.Engine, Timeout: c.Options.Timeout, Memory: int64(c.Options.MemoryMB) << 20}
+}
+
+// NewSpec returns the model and the specification that the options request.
+func NewSpec(h *histories.History, o *Options) (*catalog.Descriptor, model.Spec, error) {
+	m, err := catalog.Choose(h, o.Model)
+	if err != nil {
+		return nil, model.Spec{}, err
+	}
+	if o.MaxStaleness > 0 && !m.Object.Register && !m.HasStaleValues {
+		return nil, model.Spec{}, fmt.Errorf("a bound on staleness is about registers, and a %s is none", m)
+	}
+	d := m.VariantFor(h)
+	return d, SpecOf(h, d.Object, o), nil
+}
+
+// SpecOf adds the initial values to an object. It may add them to the data of h.
+func SpecOf(h *histories.History, object *model.Model, o *Options) model.Spec {
+	s := model.Spec{Model: object, Fallback: h.Data.Pack(o.Default), NilReads: model.NilAbsent}
+	if deletes := s.Model.Erases != "" && slices.Contains(h.Functions, s.Model.Erases); !o.Default.IsNil() && !deletes {
+		s.NilReads = model.NilUnconstrained
+	}
+	s.Initial = make(map[int32]histories.Datum, len(o.Initial))
+	for k, key := range h.Keys {
+		if v, ok := o.Initial[key]; ok {
+			s.Initial[int32(k)] = h.Data.Pack(v)
+		}
+	}
+	s.InitialOfSteps = initialOfSteps(h, o)
+	if object == model.Registers && s.InitialOfSteps != nil { // its state is one map of all keys
+		var pairs []histories.Pair
+		for key, value := range s.InitialOfSteps {
+			pairs = append(pairs, histories.Pair{Key: h.Data.Unpack(h.Data.StepKeys()[key]), Value: h.Data.Unpack(value)})
+		}
+		s.Fallback = h.Data.Pack(histories.Map(pairs...))
+	}
+	return s
+}
+
+// initialOfSteps returns the initial values of the keys of transactions, unless they are nil. A default that is a map
+// gives each key its own value.
+func initialOfSteps(h *histories.History, o *Options) map[int32]histories.Datum {
+	if len(h.Data.StepKeys()) == 0 || (o.Default.IsNil() && len(o.Initial) == 0) {
+		return nil
+	}
+	byKey := map[histories.Value]histories.Value{}
+	pairs, isMap := o.Default.Pairs()
+	for _, p := range pairs {
+		byKey[p.Key] = p.Value
+	}
+	maps.Copy(byKey, o.Initial)
+	initial := map[int32]histories.Datum{}
+	for k, key := range h.Data.StepKeys() {
+		value, isGiven := byKey[h.Data.Unpack(key)]
+		if !isGiven && !isMap {
+			value = o.Default
+		}
+		if !value.IsNil() {
+			initial[int32(k)] = h.Data.Pack(value)
+		}
+	}
+	return initial
+}

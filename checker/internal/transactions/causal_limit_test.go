@@ -1,0 +1,29 @@
+package transactions
+
+import (
+	"context"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker/internal/findings"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
+	"github.com/stalemate-io/stalemate/checker/internal/prepare"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+func TestACausalCheckOfTransactionsSaysThatItReachedItsLimit(t *testing.T) {
+	e := histories.Event{Type: histories.Invoke, F: "txn", Value: histories.List(histories.List(histories.Keyword("w"), histories.Int(1), histories.Int(1)))}
+	h, err := histories.FromEvents([]histories.Event{e})
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	for _, promise := range []level.Level{level.StrongSessionReadAtomic, level.Causal} {
+		v := findings.New(promise, linear.EngineFast)
+		c := &prepare.Input{History: h, Options: &prepare.Options{}}
+		if reason, limited := addCausalLevelsOfTransactions(ctx, c, v); !limited || reason == "" || v.Levels[promise] != level.Undecided {
+			t.Errorf("%s is %s (%s), limited: %v", promise, v.Levels[promise], reason, limited)
+		}
+	}
+}
