@@ -8,38 +8,24 @@
 // It is a library of pure functions: a History in, a Verdict out. It reads the clock only
 // to keep its time budget, writes nothing and logs nothing.
 //
-// Check runs all checks and combines their results in one Verdict; each file holds one
-// check. An answer is never a guess: what could not be decided is Undecided, with a
-// reason, and a history in which nothing could be checked is an error.
+// Check runs all checks and combines their results in one Verdict. An answer is never a guess:
+// what could not be decided is Undecided, with a reason, and a history in which nothing could be
+// checked is an error.
 //
 // # For those who change it
 //
-// models.go lists the models. A descriptor there names the judge of a model, and all else that
-// differs between models. choose.go selects one, and contract.go refuses what it cannot check.
+// This package has the public types, and the rules that turn findings into a verdict. The checks
+// themselves are in the packages below internal, each of which answers one question.
+// docs/architecture.md lists them.
 //
-// Check examines each read path separately, and then the reads of all paths as one history
-// (together.go, whole.go). A view holds all operations that change something and the reads of one path.
+//	check.go              the steps of a check, in the function checkInSteps
+//	paths.go, with_log.go which checks are run: for each read path, and with the system's own log
+//	convert_findings.go   from the types of the internal packages to the public ones
+//	conclude.go           the only file that sets the class and the answer of a verdict
+//	decide.go             applies the requirements to the facts about the whole history
+//	reason.go, warnings.go, divergences.go   put the result into words
 //
-//   - Linearizability: package internal/linear has the engines, and internal/model the objects
-//     with their exact rules. objects.go finds the weaker levels of objects other than registers:
-//     by a rule for those that only grow (growing*.go), else by a search (objects_lag.go).
-//   - One order of the writes to registers, their staleness and their sessions: package internal/order.
-//   - Sequential and causal consistency, if they are the promise (causal.go): package internal/causal.
-//   - Lag that never ends (stuck.go), eventual consistency (eventual*.go), elements of sets (set.go),
-//     and convergence after each heal (converge.go).
-//   - Transactions (transactions.go) are checked by package isolation, messages in logs
-//     (messages.go) by package logs, and messages in queues by message_queue.go. Nodes, sessions,
-//     watches and elections (coordination.go) are checked by package internal/coordination.
-//   - resolve.go settles unknown outcomes with the system's own log, and with_log.go gives the
-//     verdicts with and without it. lost.go counts acknowledged writes that the log lacks.
-//     Without a log, last_lists.go and rolled_back.go use the final reads.
-//   - analysis.go finds the facts about the whole history without seeing a promise, and has package
-//     internal/missed account for every write that a read lacked. decide.go applies the requirements.
-//   - compose.go builds the verdict, explain.go puts it into words, and hints.go suggests what to
-//     try first. kinds.go describes the kinds of anomalies; a new kind is one row.
-//
-// What only describes is apart from what decides. Package internal/incident finds episodes, deposed leaders,
-// causes and failovers, and internal/outage measures outages. Neither can see a verdict or a level.
+// Each other file declares public types, with their methods.
 //
 // # Staleness without versions
 //
@@ -54,7 +40,7 @@
 // lost if all of its writes are missing, or any element that it appended.
 //
 // Without a log, [Check] uses the final reads. For lists, [LastLists] makes a log from them.
-// For registers with unique values, rolled_back.go lists what proves that a write was rolled back.
+// For registers with unique values, package internal/loss lists what proves that a write was rolled back.
 // An old answer alone is no proof, because the node may still be applying its log. The system must
 // have settled or gone on without the write.
 //

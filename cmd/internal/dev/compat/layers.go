@@ -14,23 +14,63 @@ import (
 const modulePath = "github.com/stalemate-io/stalemate/"
 
 // layers has the parts of the module from top to bottom. A part is a package, or with /... a directory and all
-// below it that belongs to no other part. It may import only the parts of later layers.
-var layers = []string{
-	"cmd/internal/dev/...",
-	"cmd/...",
-	"internal/hunt/servers",
-	"experiment/... internal/testing/accesstest internal/testing/owntest",
-	". internal/hunt toys/scenarios",
-	"internal/judging/judge internal/hunt/lab internal/simfaults",
-	"toys/... fromfile fromporcupine internal/judging/runcheck internal/reading/folders",
-	"systems/... reports/...",
-	"internal/troubles internal/driving/overlap internal/driving/rolelines internal/driving/kafkacompare",
-	"workloads/... nemesis policy internal/reading/formats internal/driving/release internal/reading/serverlog internal/driving/preflight",
-	"places/... internal/driving/keyops internal/driving/roles internal/driving/settle",
-	"systems checker/... runs internal/machine/nodeclock",
-	"systems/clock systems/protocol internal/stored/former internal/stored/repeat internal/testing/reference internal/testing/script",
-	"histories/...",
-	"internal/...",
+// below it that belongs to no other part. It may import only the parts of later layers. A new package in cmd or
+// checker, and a new folder of internal, is in no layer until it is added here.
+var layers = slices.Concat(
+	[]string{
+		"cmd/internal/dev/...",
+		// Only tests import these.
+		"checker/internal/checktest checker/internal/modeltest cmd/internal/formatstest experiment/internal/place/placetest " +
+			"checker/internal/divergencetest checker/internal/prooftest checker/internal/requirementtest checker/internal/storytest cmd/internal/migrationtest",
+		"internal/testing/...",
+	},
+	commandLayers,
+	[]string{
+		"experiment/inprocess/...",
+		"internal/hunt/...",
+		"experiment/...",
+		". toys/scenarios",
+		"internal/judging/... internal/simfaults",
+		"toys/... fromfile fromporcupine",
+		"systems/... reports/...",
+		"internal/troubles",
+		"workloads/... nemesis",
+		"internal/driving/...",
+		"policy places/... internal/reading/...",
+		"systems runs checker/forensics",
+	},
+	checkerLayers,
+	[]string{
+		"systems/protocol internal/stored/...",
+		"histories/...",
+		"internal/metadata/... internal/machine/...",
+		"internal/text/... internal/algorithms/... systems/clock",
+	},
+)
+
+var commandLayers = []string{
+	"cmd/stalemate",
+	"cmd/internal/rootcmd",
+	"cmd/internal/comparecmd",
+	"cmd/internal/checkcmd cmd/internal/runcmd cmd/internal/watchcmd cmd/internal/labcmd",
+	"cmd/internal/commandline",
+	"cmd/internal/cli cmd/internal/diff cmd/internal/notify cmd/internal/zkcompare",
+}
+
+var checkerLayers = []string{
+	"checker",
+	"checker/internal/objects checker/internal/transactions checker/internal/messages checker/internal/coordination " +
+		"checker/internal/loss/... checker/internal/hints checker/internal/drawing",
+	"checker/internal/findings checker/internal/ownlog",
+	"checker/internal/readpath checker/internal/explain",
+	"checker/internal/prepare",
+	"checker/internal/catalog",
+	"checker/internal/level",
+	"checker/internal/causal checker/internal/incident checker/internal/narrate checker/internal/outage checker/isolation checker/logs",
+	"checker/internal/order checker/internal/leaders",
+	"checker/internal/linear checker/internal/written",
+	"checker/internal/recorded",
+	"checker/internal/model checker/internal/words checker/internal/implication checker/divergence checker/cycle",
 }
 
 // keptFrom has the parts that a package must not import, not even through other packages. A run knows no

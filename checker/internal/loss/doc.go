@@ -1,0 +1,15 @@
+// Package loss answers the question: was an acknowledged write lost?
+//
+// A [Finder] receives a history and what the checks of the levels have found, but no promise. It returns the proven
+// losses, and the evidence of others. [Decide] turns these into one status. A new rule about losses goes into one of
+// these places:
+//
+//	missed/rules.go        a read lacks a write: was the write kept or lost? Start here.
+//	rolled_back*.go        proofs from final reads, faults and versions
+//	registers.go           the event "store-has"
+//	evidence.go, open.go   signs of a loss that are no proof
+//	decision.go            from the evidence to the status
+//
+// cut_off.go finds the lost writes that would hide an outage. If the system has a log of its own, package ownlog
+// counts the losses.
+package loss

@@ -1,0 +1,15 @@
+// Package objects answers the question: which levels do the reads of registers, sets, counters, queues and other
+// single objects keep?
+//
+// [Judge] receives a prepare.Input, a read path and its promise, and returns a findings.Path. It combines the
+// searches of the packages linear, order and causal, and has the rules that need more than one of them:
+//
+//	judge.go               the order of the checks, and registers
+//	objects*.go            ordered lag and staleness of other objects, by a search
+//	growing*.go, set.go    the same for sets and counters, by rules
+//	stuck.go               lag that never ends
+//	eventual*.go           eventual consistency
+//	clients_overlap.go     histories with coarse clocks
+//	allowed.go             anomalies that the user accepts
+//	compose.go             from these results to the findings
+package objects
