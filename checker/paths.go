@@ -55,6 +55,7 @@ func checkObjects(ctx context.Context, c *prepare.Input) (*Verdict, error) {
 
 // withoutIgnored judges a history without the operations that its model ignores. If it is not
 // certain which these are, a violation counts only if the most lenient choice has one too.
+// It leaves the history that it checked last in c, so that the caller looks for evidence in the same operations.
 func withoutIgnored(ctx context.Context, c *prepare.Input) (*Verdict, error) {
 	ignored, whole := c.Spec.Model.Ignored, c.History
 	if ignored == nil {

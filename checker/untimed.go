@@ -66,7 +66,7 @@ func (v *Verdict) withoutRealTime(h *histories.History) *Verdict {
 }
 
 // warnOfUnwritten suggests initial values for a failing history without real time. The usual hints
-// (hints_initial.go) do not work here, because they compare classes such as linearizable, which
+// of package hints do not work here, because they compare classes such as linearizable, which
 // need real time.
 func (v *Verdict) warnOfUnwritten(h *histories.History, o Options) {
 	hasInitialValues := !o.Default.IsNil() || o.Initial != nil

@@ -115,13 +115,13 @@ func cleanRun(ctx context.Context, file string, w io.Writer) error {
 // describe, and reports to w what it does. name is the name that the run gave its data, such as
 // stalemate-dno2peiv1xxe. The prefix may be left out.
 func RemoveData(ctx context.Context, s systems.System, name string, w io.Writer) error {
-	return removeLeftover(ctx, connected.Place{System: s}, load.Leftover{Name: name}, w)
+	return removeLeftover(ctx, connected.Deployment{System: s}, load.Leftover{Name: name}, w)
 }
 
 // dataName matches the names that runs and watches give their data. They contain a time.
 var dataName = regexp.MustCompile(`^/?(?:stalemate[-_])?((?:` + canaryKey + `)?[0-9a-z]{12,13})[/:]?$`)
 
-func removeLeftover(ctx context.Context, in place.Place, l load.Leftover, w io.Writer) error {
+func removeLeftover(ctx context.Context, in place.Deployment, l load.Leftover, w io.Writer) error {
 	name := dataName.FindStringSubmatch(l.Name)
 	if name == nil {
 		return &RefusedError{fmt.Errorf("%q: expected a name such as stalemate-dno2peiv1xxe or canarydno2peiv1xxe", l.Name)}

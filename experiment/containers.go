@@ -46,20 +46,20 @@ func (x *Experiment) adoptionSettings() []systems.Setting {
 }
 
 // containersPlace returns the place of an experiment whose settings or whose file name containers.
-func (x Experiment) containersPlace() (_ containers.Place, contained bool, _ error) {
+func (x Experiment) containersPlace() (_ containers.Deployment, contained bool, _ error) {
 	if x.Compose != "" || x.Containers != "" {
 		in, err := x.namedContainers()
 		return in, true, err
 	}
 	if file := x.systemFromFile(); file != nil {
 		choice, ok := file.Choice()
-		return containers.Place{Guest: guestOf(file, x.Place), Chosen: choice}, ok, nil
+		return containers.Deployment{Guest: guestOf(file, x.Place), Chosen: choice}, ok, nil
 	}
-	return containers.Place{}, false, nil
+	return containers.Deployment{}, false, nil
 }
 
 // namedContainers is containersPlace for the settings.
-func (x Experiment) namedContainers() (in containers.Place, err error) {
+func (x Experiment) namedContainers() (in containers.Deployment, err error) {
 	g, ok := guest.BuiltIn(x.System, x.clientPort)
 	switch {
 	case !ok:
@@ -80,7 +80,7 @@ func (x Experiment) namedContainers() (in containers.Place, err error) {
 	if slices.Contains(slices.Concat(linesOf(x.Compose), choice.Profiles, choice.EnvFiles), "") {
 		return in, errors.New("--compose, --profile and --env-file: expected a name, found nothing")
 	}
-	return containers.Place{Guest: g, Chosen: choice}, nil
+	return containers.Deployment{Guest: g, Chosen: choice}, nil
 }
 
 // linesOf splits the value of a setting of type systems.Lines.

@@ -34,7 +34,7 @@ func (x Experiment) killedContainers() (_ docker.Choice, kills bool, _ error) {
 	if err != nil {
 		return docker.Choice{}, false, &RefusedError{err}
 	}
-	contained, ok := in.(containers.Place)
+	contained, ok := in.(containers.Deployment)
 	if !ok || !x.killsNodes() {
 		return docker.Choice{}, false, nil
 	}

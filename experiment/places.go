@@ -15,7 +15,7 @@ import (
 )
 
 // chosenPlace returns the place that the settings choose. No other file knows all places.
-func (x Experiment) chosenPlace() (place.Place, error) {
+func (x Experiment) chosenPlace() (place.Deployment, error) {
 	if x.Pods != "" {
 		return x.podsPlace()
 	}
@@ -24,11 +24,11 @@ func (x Experiment) chosenPlace() (place.Place, error) {
 	}
 	switch x.Place {
 	case systems.Simulator:
-		return simulator.Place{System: x.System}, nil
+		return simulator.Deployment{System: x.System}, nil
 	case systems.Connected:
-		return connected.Place{System: x.System}, nil
+		return connected.Deployment{System: x.System}, nil
 	}
-	return started.Place{System: x.System, Kind: x.Place}, nil
+	return started.Deployment{System: x.System, Kind: x.Place}, nil
 }
 
 // resolveNodes looks up what the settings of the place only name, so that a plan is made for the real nodes.
@@ -38,7 +38,7 @@ func (x *Experiment) resolveNodes(ctx context.Context) error {
 }
 
 // placeOf returns the place in which a run has left data.
-func placeOf(ctx context.Context, s systems.System, hosts load.Hosts) (place.Place, error) {
+func placeOf(ctx context.Context, s systems.System, hosts load.Hosts) (place.Deployment, error) {
 	g, isGuest := guest.BuiltIn(s, 0)
 	switch {
 	case isGuest && hosts.Pods != nil:
@@ -46,5 +46,5 @@ func placeOf(ctx context.Context, s systems.System, hosts load.Hosts) (place.Pla
 	case isGuest && hosts.Containers != nil:
 		return containers.Recorded(g, hosts), nil
 	}
-	return connected.Place{System: s}, nil
+	return connected.Deployment{System: s}, nil
 }

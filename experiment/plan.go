@@ -25,7 +25,7 @@ func (x Experiment) Check() error {
 }
 
 // plan checks the experiment for its place. Its error is a RefusedError.
-func (x Experiment) plan() (*plan.Plan, place.Place, error) {
+func (x Experiment) plan() (*plan.Plan, place.Deployment, error) {
 	if err := simulator.CheckTrouble(x.Trouble); err != nil {
 		return nil, nil, &RefusedError{err}
 	}

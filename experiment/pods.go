@@ -73,7 +73,7 @@ func (x *Experiment) UsePods(found *kubernetes.Pods) {
 }
 
 // podsPlace returns the place of an experiment that names pods.
-func (x Experiment) podsPlace() (in pods.Place, err error) {
+func (x Experiment) podsPlace() (in pods.Deployment, err error) {
 	if err := x.podChoice().Check(); err != nil {
 		return in, fmt.Errorf("--pods: %w", err)
 	}
@@ -81,13 +81,13 @@ func (x Experiment) podsPlace() (in pods.Place, err error) {
 		return in, errors.New("--pods cannot be used with --compose or --containers")
 	}
 	if file := x.fileInPods(); file != nil {
-		return pods.Place{Guest: guestOf(file, systems.Connected), Pods: x.pods}, nil
+		return pods.Deployment{Guest: guestOf(file, systems.Connected), Pods: x.pods}, nil
 	}
 	g, ok := guest.BuiltIn(x.System, x.clientPort)
 	if !ok {
 		return in, fmt.Errorf("%s cannot run in pods", x.System.Describe().Name)
 	}
-	return pods.Place{Guest: g, Pods: x.pods}, nil
+	return pods.Deployment{Guest: g, Pods: x.pods}, nil
 }
 
 // PodNeeds returns what a run may do to its pods, and whether it has any fault. Further faults count
@@ -98,7 +98,7 @@ func (x Experiment) PodNeeds(further ...nemesis.Fault) (n kubernetes.Needs, hasF
 		return n, false, err
 	}
 	faults := append(p.PossibleFaults(), further...)
-	if inPods, ok := in.(pods.Place); ok {
+	if inPods, ok := in.(pods.Deployment); ok {
 		n = inPods.NeedsOf(faults)
 	}
 	return n, len(faults) > 0, nil

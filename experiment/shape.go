@@ -21,7 +21,7 @@ func Shapes(s systems.System) (all []systems.Shape) {
 		all = append(all, systems.ShapeIn(s, p))
 	}
 	if g, ok := guest.BuiltIn(s, 0); ok {
-		all = append(all, pods.Place{Guest: g}.Describe().Shape)
+		all = append(all, pods.Deployment{Guest: g}.Describe().Shape)
 	}
 	keyLeaders := slices.ContainsFunc(s.Describe().Workloads, func(w systems.Workload) bool { return w.KeyLeaders })
 	for i := range all {
@@ -53,7 +53,7 @@ func (x Experiment) Shape(ctx context.Context) (systems.Shape, error) {
 }
 
 // withRunningSystem starts a system outside of a run, calls use, and ends it.
-func withRunningSystem(ctx context.Context, in place.Place, needs place.Needs, use func(*place.Cluster) error) error {
+func withRunningSystem(ctx context.Context, in place.Deployment, needs place.Needs, use func(*place.Cluster) error) error {
 	dir, err := os.MkdirTemp("", "stalemate-visit-")
 	if err != nil {
 		return err

@@ -45,7 +45,8 @@ func TestOnlyFailedRunsAreTriedAgain(t *testing.T) {
 				return test.ends[tries-1]
 			}})
 			root := cli.WithJudgingFlags(run)
-			cli.RetryFailedRuns(root.Commands()...)
+			once := root.Commands()[0]
+			once.RunE = cli.WithRetries(once.RunE)
 			var out bytes.Buffer
 			root.SetOut(&out)
 			root.SetErr(&out)

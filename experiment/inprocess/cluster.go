@@ -159,8 +159,8 @@ var (
 var validName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]*$`)
 
 // virtualStore returns the cluster as its place takes it.
-func (c Cluster[S]) virtualStore() (virtual.Store, error) {
-	store := virtual.Store{
+func (c Cluster[S]) virtualStore() (virtual.System, error) {
+	store := virtual.System{
 		Nodes: c.Nodes, Controllers: c.Controllers, Label: c.Label,
 		Claims: c.Leads != nil || c.Patterns.Leads != "", IsElection: c.Do == nil, Patterns: rolelines.Patterns(c.Patterns),
 		StartsInOrder: c.StartInOrder, HasReady: c.Ready != nil, HasSetup: c.Setup != nil,
@@ -211,7 +211,7 @@ func newNode(m virtual.Machine, all []string) *Node {
 	}
 }
 
-// nodeStarter returns a virtual.Store.StartNode.
+// nodeStarter returns a virtual.System.StartNode.
 func (c Cluster[S]) nodeStarter(all []string) func(context.Context, virtual.Machine) (virtual.Server, error) {
 	words := keyops.Of(c.workloadModel())
 	return func(ctx context.Context, m virtual.Machine) (virtual.Server, error) {

@@ -100,7 +100,7 @@ func (p Program) argsAndEnv(n *Node) (args, env []string) {
 }
 
 // startByName returns the default of [Cluster.Start].
-func startByName[S any](store *virtual.Store) (func(context.Context, *Node) (S, error), error) {
+func startByName[S any](store *virtual.System) (func(context.Context, *Node) (S, error), error) {
 	for _, name := range slices.Concat(store.Nodes, store.Controllers) {
 		switch isOwnTool := func(p virtual.Program) bool { return p.Once && slices.Contains(p.Nodes, name) }; {
 		case store.ProgramOf(name) != nil:

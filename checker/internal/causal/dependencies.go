@@ -35,13 +35,19 @@ type dependencies struct {
 	lastOfClient map[int32]int32
 }
 
-type read struct{ key, source int32 }
+type read struct {
+	key    int32
+	source node
+}
+
+// A node is an operation, numbered as in History.Operations, or a state of a list, numbered after all operations.
+type node = int32
 
 // An edge says that one node comes before another. It may rest on the order of two writes, of which the first
 // is older. That order may rest on a read, via, which has older in its past and returned the other.
-type edge struct{ from, to, older, via int32 }
+type edge struct{ from, to, older, via node }
 
-func plainEdge(from, to int32) edge { return edge{from, to, none, none} }
+func plainEdge(from, to node) edge { return edge{from: from, to: to, older: none, via: none} }
 
 func newDependencies(h *histories.History, keys int) *dependencies {
 	n := len(h.Operations)

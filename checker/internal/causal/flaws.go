@@ -65,11 +65,11 @@ func (d *dependencies) operationsOn(path []edge) (ops []int32) {
 	for _, e := range path {
 		ops = append(ops, e.from, e.to)
 	}
-	return slices.Compact(slices.DeleteFunc(ops, func(n int32) bool { return n == none || !d.isOperation(n) }))
+	return slices.Compact(slices.DeleteFunc(ops, func(n node) bool { return n == none || !d.isOperation(n) }))
 }
 
 // newFlaw returns the flaw that consists of some edges and operations, and of all that is needed to show them.
-func (d *dependencies) newFlaw(breaks Level, shape Shape, edges []edge, ops ...int32) *Flaw {
+func (d *dependencies) newFlaw(breaks Level, shape Shape, edges []edge, ops ...node) *Flaw {
 	var causes *graph
 	for _, e := range edges {
 		ops = append(ops, e.from, e.to, e.older)
@@ -84,7 +84,7 @@ func (d *dependencies) newFlaw(breaks Level, shape Shape, edges []edge, ops ...i
 			ops = append(ops, step.from, step.to)
 		}
 	}
-	ops = slices.DeleteFunc(ops, func(n int32) bool { return n == none || !d.isOperation(n) })
+	ops = slices.DeleteFunc(ops, func(n node) bool { return n == none || !d.isOperation(n) })
 	shown := map[int32]bool{}
 	for i := 0; i < len(ops); i++ {
 		if by, ok := d.shownBy[ops[i]]; ok && !shown[ops[i]] {

@@ -45,7 +45,7 @@ func (d *dependencies) withOverwrites(passedOver []edge) *graph {
 			}
 			next := later(r.source)
 			for _, e := range next[:min(len(next), maxOverwriteEdges)] {
-				overwrites = appendUnlessLoop(overwrites, edge{n, e.to, r.source, e.via})
+				overwrites = appendUnlessLoop(overwrites, edge{from: n, to: e.to, older: r.source, via: e.via})
 			}
 		}
 	}

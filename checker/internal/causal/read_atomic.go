@@ -42,7 +42,7 @@ func checkReadAtomic(d *dependencies, stop Stop) Result {
 type overwriteCollector struct {
 	*dependencies
 	passedOver []edge
-	lastWrite  map[clientKey]int32
+	lastWrite  map[clientKey]node
 	// length has the number of elements of each state of a list, and appendedAt the length after an appender's last one.
 	length     []int32
 	appendedAt map[read]int32
@@ -51,8 +51,8 @@ type overwriteCollector struct {
 type clientKey struct{ client, key int32 }
 
 func newOverwriteCollector(d *dependencies) *overwriteCollector {
-	s := &overwriteCollector{dependencies: d, lastWrite: map[clientKey]int32{}, length: make([]int32, d.nodeCount()), appendedAt: map[read]int32{}}
-	for state := int32(len(d.history.Operations)); state < d.nodeCount(); state++ {
+	s := &overwriteCollector{dependencies: d, lastWrite: map[clientKey]node{}, length: make([]int32, d.nodeCount()), appendedAt: map[read]int32{}}
+	for state := node(len(d.history.Operations)); state < d.nodeCount(); state++ {
 		s.length[state] = 1
 		if shorter := d.previous[state]; shorter != none {
 			s.length[state] += s.length[shorter]
@@ -63,15 +63,15 @@ func newOverwriteCollector(d *dependencies) *overwriteCollector {
 }
 
 // compare notes a write that a reader saw, unless its read of that key returned it.
-func (s *overwriteCollector) compare(writer, reader int32, r read) {
+func (s *overwriteCollector) compare(writer, reader node, r read) {
 	at, isListed := s.appendedAt[read{r.key, writer}]
 	if r.source != writer && (r.source == none || !isListed || at > s.length[r.source]) {
-		s.passedOver = append(s.passedOver, edge{writer, r.source, writer, reader})
+		s.passedOver = append(s.passedOver, edge{from: writer, to: r.source, older: writer, via: reader})
 	}
 }
 
 // followSession compares each read with the last write of its client to that key. Earlier ones come before that anyway.
-func (s *overwriteCollector) followSession(n int32) {
+func (s *overwriteCollector) followSession(n node) {
 	op := &s.history.Operations[n]
 	for _, r := range s.readsOf(n) {
 		if writer, ok := s.lastWrite[clientKey{op.Process, r.key}]; ok {
@@ -87,9 +87,9 @@ func (s *overwriteCollector) followSession(n int32) {
 }
 
 // followSources compares the reads of registers with all writes of their sources. Lists show these orders themselves.
-func (s *overwriteCollector) followSources(n int32) {
+func (s *overwriteCollector) followSources(n node) {
 	reads := slices.SortedFunc(slices.Values(s.readsOf(n)), func(a, b read) int { return cmp.Compare(a.key, b.key) })
-	var sources []int32
+	var sources []node
 	for _, r := range reads {
 		if r.source != none && s.isOperation(r.source) {
 			sources = append(sources, r.source)

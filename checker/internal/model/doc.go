@@ -18,5 +18,5 @@
 //
 // The models from bank on are written as a [Definition], as the models of users are (own.go).
 //
-// To add a model, write a file like ids.go, and add a line to checker/models.go.
+// To add a model, write a file like ids.go, and add a line to models.go in package catalog.
 package model

@@ -47,18 +47,10 @@ import (
 // The second row needs step 3 because the search normally compares only values, and the versions may
 // still contradict a client's order.
 
-// searchInClientOrder is the strict search. If it finds a linearization, it stores the result in j
-// and returns true.
-func (j *judgement) searchInClientOrder(ctx context.Context) (found bool) {
-	result := linear.Check(ctx, withClientOrderEnforced(j.History, recorded.ClientOrderOf(j.History).Overlaps), j.view.Keys, j.SearchedSpec(), j.SearchOptions())
-	if result.Err != nil || result.Answer != linear.Holds {
-		return false
-	}
-	j.linear = result
-	j.valuesFitTurns = true
-	// j.versions is set if the system returned versions. This is the second row of the table above.
-	j.lacksClientOrder = j.HasVersions && j.Spec.Model.Register
-	return true
+// searchInClientOrder is the strict search. Its result counts only if it has found a linearization.
+func (j *judgement) searchInClientOrder(ctx context.Context) (result linear.Result, found bool) {
+	result = linear.Check(ctx, withClientOrderEnforced(j.History, recorded.ClientOrderOf(j.History).Overlaps), j.view.Keys, j.SearchedSpec(), j.SearchOptions())
+	return result, result.Err == nil && result.Answer == linear.Holds
 }
 
 // withClientOrderEnforced returns a copy of h in which the earlier operation of each turn ends

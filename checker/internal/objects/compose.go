@@ -64,7 +64,7 @@ func (j *judgement) findings(ctx context.Context, promise level.Level) *findings
 	if len(j.linear.Failures) > 0 {
 		v.Violation = j.linear.Failures[0].Kind
 	}
-	v.Bound = j.bound()
+	v.Bound = j.limit.answer
 	v.HitSearchLimit = limited
 	v.HasNoClients = !j.Clients.IsShown
 	return v
@@ -80,21 +80,6 @@ func (j *judgement) staleReads() []order.StaleRead {
 		return j.stale.Stale
 	}
 	return findings.WithStaleAtOldLeaders(j.Input, j.stale.Stale, j.readPath, isMeasured)
-}
-
-// bound returns whether the reads stayed within the limit on staleness, or "" if there is none.
-func (j *judgement) bound() level.Answer {
-	switch {
-	case j.Options.MaxStaleness <= 0:
-		return ""
-	case len(j.tooStale) > 0:
-		return level.Violated
-	case j.fitsBound:
-		return level.Holds
-	case !j.stale.Measured || j.stale.NoOrder != "" || j.boundOpen != "":
-		return level.Undecided
-	}
-	return level.Holds
 }
 
 // explain adds the anomalies, the most serious first.
@@ -125,8 +110,8 @@ func (j *judgement) explain(v *findings.Path, x *explain.Explainer) {
 		})
 	}
 	j.explainObjects(v)
-	worst := worstByNode(j.History, j.tooStale)
-	show(level.KindTooStale, len(j.tooStale), len(worst), func(i int) explain.Anomaly { return x.StaleRead(&worst[i], level.KindTooStale) })
+	worst := worstByNode(j.History, j.limit.tooStale)
+	show(level.KindTooStale, len(j.limit.tooStale), len(worst), func(i int) explain.Anomaly { return x.StaleRead(&worst[i], level.KindTooStale) })
 	for _, l := range level.SessionGuarantees {
 		var flaws []order.SessionFlaw
 		for _, f := range j.sessions.Flaws {
@@ -209,8 +194,8 @@ func (j *judgement) warn(v *findings.Path) {
 	if j.stale.Measured && !j.stale.Exact && !j.unclassified() { // which has its own warning on the order
 		v.Warn(findings.CodeOpenOrder, cmp.Or(j.stale.NoOrder, j.openOrder())+"; the real lags and numbers of versions may be higher")
 	}
-	if j.boundOpen != "" {
-		v.Warn(findings.CodeBoundUndecided, "the bound on staleness is not decided: "+j.boundOpen)
+	if j.limit.whyUndecided != "" {
+		v.Warn(findings.CodeBoundUndecided, "the bound on staleness is not decided: "+j.limit.whyUndecided)
 	}
 	if j.lacksClientOrder && v.Levels[level.OrderedLag] != level.Violated && !v.Promise.IsAboutSessions() {
 		v.Warn(findings.CodeClientsOverlap, ClientsOverlapText)

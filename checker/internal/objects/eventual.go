@@ -17,7 +17,7 @@ import (
 // final reads of each key must pass three tests:
 //
 //   - They are complete: no node was left out (eventual_reads.go).
-//   - Each returns a state that the key's writes or additions can produce (eventual_states.go).
+//   - Each returns a state that the key's writes or additions can produce (see package catalog).
 //   - They agree with each other (compareFinalReads).
 //
 // Operations are passed around as indexes into History.Operations.

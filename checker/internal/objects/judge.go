@@ -40,10 +40,15 @@ func runChecks(ctx context.Context, c *prepare.Input, path int16) (*judgement, e
 		// The order of versions is needed whatever the search finds, so both run at once.
 		found.Go(func() { j.findOrder(ctx) })
 	}
-	if overlap := len(c.Clients.Overlaps) > 0; !overlap || !j.searchInClientOrder(ctx) {
-		j.lacksClientOrder = overlap
+	hasOverlappingTurns := len(c.Clients.Overlaps) > 0
+	if hasOverlappingTurns {
+		j.linear, j.valuesFitTurns = j.searchInClientOrder(ctx)
+	}
+	if !j.valuesFitTurns {
 		j.linear = linear.Check(ctx, c.History, v.Keys, c.SearchedSpec(), c.SearchOptions())
 	}
+	// The table in clients_overlap.go explains this.
+	j.lacksClientOrder = hasOverlappingTurns && (!j.valuesFitTurns || (c.HasVersions && c.Spec.Model.Register))
 	found.Wait()
 	if j.linear.Err != nil {
 		return nil, j.linear.Err
@@ -61,7 +66,8 @@ func runChecks(ctx context.Context, c *prepare.Input, path int16) (*judgement, e
 	return j, nil
 }
 
-// judgement collects the results of all checks on one path.
+// judgement collects the results of all checks on one path. The functions of this file run the checks, and store
+// their results.
 type judgement struct {
 	*prepare.Input
 	growth    growth // nil unless the model only adds
@@ -82,10 +88,7 @@ type judgement struct {
 	set      *setResult
 	flaws    []objectFlaw
 	stuck    []order.Stuck
-	tooStale []order.StaleRead
-	// fitsBound is set if a search has shown that no read was too stale.
-	fitsBound bool
-	boundOpen string // why it is not known whether a read was too stale
+	limit    limitResult
 }
 
 // judgeRegister runs the checks on the order of writes. A linearizable history satisfies
@@ -97,6 +100,7 @@ func (j *judgement) judgeRegister(ctx context.Context) {
 			j.answers[l] = level.Holds
 		}
 		j.stale = order.Staleness{Measured: true, Exact: true}
+		j.limit = compareWithLimit(j.stale, j.Options.MaxStaleness)
 		return
 	}
 	if j.order == nil {
@@ -114,9 +118,8 @@ func (j *judgement) judgeRegister(ctx context.Context) {
 		j.answers[level.Level(l)] = level.Answer(a)
 	}
 	j.findStuck(ctx)
-	j.findTooStale()
 	j.byVersions(ctx)
-	j.searchWithinBound(ctx)
+	j.limit = j.judgeLimit(ctx, j.stale)
 	j.byRevisions()
 	if j.linear.Answer == linear.Undecided {
 		j.reason = j.linear.Reason
@@ -191,28 +194,6 @@ func (j *judgement) byRevisions() {
 			return
 		}
 		lastInvoked = max(lastInvoked, i)
-	}
-}
-
-func (j *judgement) findTooStale() {
-	if j.Options.MaxStaleness <= 0 {
-		return
-	}
-	for _, s := range j.stale.Stale {
-		if s.Lag > j.Options.MaxStaleness.Nanoseconds() {
-			j.tooStale = append(j.tooStale, s)
-		}
-	}
-	if len(j.tooStale) > 0 || j.stale.NoOrder != "" {
-		return
-	}
-	for _, s := range j.stale.StaleInFoundOrder {
-		switch {
-		case s.Lag < 0:
-			j.boundOpen = "a stale read has no time, so nothing shows how stale it was"
-		case s.Lag > j.Options.MaxStaleness.Nanoseconds():
-			j.boundOpen = cmp.Or(j.boundOpen, "in some orders of the writes a read was too stale")
-		}
 	}
 }
 

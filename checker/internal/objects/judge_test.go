@@ -126,10 +126,8 @@ func TestTheWorstReadOfEachNode(t *testing.T) {
 }
 
 func TestAReadThatBeganAsTheWriteEndedKeepsAnyLimit(t *testing.T) {
-	j := &judgement{Input: &prepare.Input{Options: &prepare.Options{MaxStaleness: time.Second}}, stale: order.Staleness{StaleInFoundOrder: []order.StaleRead{{Lag: 0}}}}
-	j.findTooStale()
-	if j.boundOpen != "" {
-		t.Error(j.boundOpen)
+	if got := compareWithLimit(order.Staleness{Measured: true, StaleInFoundOrder: []order.StaleRead{{Lag: 0}}}, time.Second); got.answer != level.Holds {
+		t.Errorf("got %+v", got)
 	}
 }
 

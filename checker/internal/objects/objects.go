@@ -39,7 +39,7 @@ func (j *judgement) judgeObject(ctx context.Context) {
 		j.judgeOrderedLag(ctx)
 	}
 	if j.Model.HasStaleValues {
-		j.measureStalenessByValue(ctx)
+		j.stale, j.limit = j.measureStalenessByValue(ctx)
 	}
 	if checkInvariant := j.invariant(); checkInvariant != nil {
 		checkInvariant(ctx)

@@ -15,7 +15,7 @@ import (
 // This file finds nodes that never catch up. The level ordered lag allows stale reads, but only
 // until the event "final-reads" says that all faults are healed and the system has settled. Reads
 // after that event are called final reads, and a stale final read is an anomaly of KindStuck.
-// stuck_transactions.go does the same for transactions.
+// Package transactions does the same for transactions.
 //
 // There are two entry points, which share one search:
 //

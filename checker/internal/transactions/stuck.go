@@ -15,7 +15,7 @@ import (
 )
 
 // This file finds nodes that never catch up, in histories of transactions. Reads after all faults
-// are healed and the system has settled are called final reads, and must be fresh. stuck.go does
+// are healed and the system has settled are called final reads, and must be fresh. Package objects does
 // the same for single objects.
 //
 // A transaction consists of steps, each of which reads or writes one key. Transactions are given as

@@ -25,9 +25,8 @@ type Write struct {
 	// Begun is when the write was sent. Known is when Shown completed, or histories.Open. Both are -1
 	// for the initial value.
 	Begun, Known int32
-	// LastRead is when the last read began that may have returned this write. LastReadElsewhere is
-	// the same for reads at any node other than the write's. Each is 0 if there is no such read.
-	LastRead, LastReadElsewhere int32
+	// LastRead is when the last read began that may have returned this write. It is 0 if there is no such read.
+	LastRead int32
 
 	index int32 // into Register.writes, or -1 for the initial value
 }
@@ -161,65 +160,26 @@ func (r *Register) buildTable() []Write {
 	return table
 }
 
-// noteLastReads fills in LastRead and LastReadElsewhere. A read that may have returned a write may
+// noteLastReads fills in LastRead. A read that may have returned a write may
 // also have returned every earlier write of the same value. So each read is noted only at its newest
 // candidate, and then passed on to the earlier ones, which keeps the work linear when values repeat.
 func (r *Register) noteLastReads(table []Write) {
-	last := make([]lastReads, len(r.writes))
-	// newest has an index into table for each read. last is indexed like r.writes, which lacks the
-	// initial value, so its indexes are lower by 1.
+	// newest has an index into table for each read.
 	newest := r.newestCandidates()
 	for i, read := range r.reads() {
 		if read.Datum == r.initial {
 			table[0].LastRead = read.Invoked
 		}
 		if newest[i] > 0 {
-			last[newest[i]-1].add(read.Invoked, read.Node)
+			table[newest[i]].LastRead = max(table[newest[i]].LastRead, read.Invoked)
 		}
 	}
-	// r.repeated lists the writes of each value that has several. Pass the reads backwards along it.
+	// r.repeated lists the writes of each value that has several. Pass the reads backwards along it. Its
+	// indexes are into r.writes, which lacks the initial value, and so are lower by 1.
 	for _, list := range r.repeated {
 		for i, n := range slices.Backward(list[:len(list)-1]) {
-			last[n].addAll(last[list[i+1]])
+			table[n+1].LastRead = max(table[n+1].LastRead, table[list[i+1]+1].LastRead)
 		}
 	}
-	for n, reads := range last {
-		write := &table[n+1]
-		write.LastRead = reads.position
-		write.LastReadElsewhere = reads.lastOutside(write.Node)
-	}
-}
 
-// lastReads tracks the position and the node of the last of some reads, and the same for the last
-// read at any other node. That is enough to find the last read outside any one node.
-type lastReads struct {
-	position, positionElsewhere int32
-	node, nodeElsewhere         int16
-}
-
-// add includes one read.
-func (l *lastReads) add(position int32, node int16) {
-	switch {
-	case node == l.node:
-		l.position = max(l.position, position)
-	case position > l.position:
-		*l = lastReads{position: position, node: node, positionElsewhere: l.position, nodeElsewhere: l.node}
-	case position > l.positionElsewhere:
-		l.positionElsewhere = position
-		l.nodeElsewhere = node
-	}
-}
-
-// addAll includes the reads that another lastReads tracks.
-func (l *lastReads) addAll(other lastReads) {
-	l.add(other.position, other.node)
-	l.add(other.positionElsewhere, other.nodeElsewhere)
-}
-
-// lastOutside returns when the last read began that was not at the given node, or 0.
-func (l *lastReads) lastOutside(node int16) int32 {
-	if node == l.node {
-		return l.positionElsewhere
-	}
-	return l.position
 }

@@ -56,7 +56,7 @@ func TestTableOfWritesFollowsItsDefinitions(t *testing.T) {
 		for _, entry := range index.Writes(0) {
 			got := *register.WriteOf(entry.Operation)
 			want := writeByDefinition(register, entry, index.Reads(0))
-			if got.Known != want.Known || got.Shown != want.Shown || got.LastRead != want.LastRead || got.LastReadElsewhere != want.LastReadElsewhere {
+			if got.Known != want.Known || got.Shown != want.Shown || got.LastRead != want.LastRead {
 				t.Fatalf("seed %d: the write at %d is %+v, want %+v", seed, entry.Invoked, got, want)
 			}
 		}
@@ -86,9 +86,6 @@ func writeByDefinition(register *written.Register, entry written.Entry, reads []
 			continue
 		}
 		write.LastRead = read.Invoked
-		if read.Node != entry.Node {
-			write.LastReadElsewhere = read.Invoked
-		}
 		if register.Candidates(read).Len() == 1 {
 			write.Shown = written.FirstToComplete(write.Shown, read.Operation)
 		}

@@ -17,7 +17,7 @@ import (
 )
 
 // This file has the flags that say how to parse a history, and the functions that read a history
-// from the command's inputs (see input.go). Package formats detects most layouts by itself. The
+// from the command's inputs (see inputs.go). Package formats detects most layouts by itself. The
 // flags are for what it cannot detect, such as unusual names of fields.
 
 // readFlags holds the values of these flags.

@@ -55,6 +55,10 @@ The exit code is 0 if the reports were written, even if a promise was broken.`,
 	c.Flags().StringSliceVar(&formats, "format", []string{"html"}, "formats to write, separated by commas: "+cli.FormatNames())
 	c.Flags().StringVarP(&out, "output", "o", "", `file to write, "-" for standard output`)
 	c.Flags().Var(&cli.PolicyValue{}, "policy", `policy file, "none" for none (default: stalemate.yaml if it exists)`)
+	cli.SetFlagGroup(c.Flags(), cli.GroupInput, "history-format")
+	cli.SetFlagGroup(c.Flags(), cli.GroupCheck, "policy")
+	cli.AddConditionFlags(c, c.Flags())
+	cli.SetFlagGroup(c.Flags(), cli.GroupOutput, "format", "output")
 	return c
 }
 

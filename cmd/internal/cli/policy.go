@@ -62,28 +62,28 @@ func JudgeOptions(c *cobra.Command, check checker.Options) (o judge.Options, err
 	return o, err
 }
 
-// RetryFailedRuns makes commands repeat a run that itself failed, as often as the policy says.
+// RunFunc is the function with which cobra runs a command.
+type RunFunc = func(c *cobra.Command, args []string) error
+
+// WithRetries returns a function that repeats a run that itself failed, as often as the policy says.
 // A run with a result is never repeated: a violation that only shows in one run of
 // three still is one.
-func RetryFailedRuns(runs ...*cobra.Command) {
-	for _, run := range runs {
-		once := run.RunE
-		run.RunE = func(c *cobra.Command, args []string) error {
-			p, err := PolicyOf(c)
-			if err != nil {
-				return err
+func WithRetries(once RunFunc) RunFunc {
+	return func(c *cobra.Command, args []string) error {
+		p, err := PolicyOf(c)
+		if err != nil {
+			return err
+		}
+		tries := 1
+		if p != nil {
+			tries += p.Retries
+		}
+		for n := 1; ; n++ {
+			err = once(c, args)
+			if n == tries || !withoutVerdict(err) || c.Context().Err() != nil {
+				return errors.Join(err, ReportFailure(c, err))
 			}
-			tries := 1
-			if p != nil {
-				tries += p.Retries
-			}
-			for n := 1; ; n++ {
-				err = once(c, args)
-				if n == tries || !withoutVerdict(err) || c.Context().Err() != nil {
-					return errors.Join(err, ReportFailure(c, err))
-				}
-				fmt.Fprintf(c.ErrOrStderr(), "the run failed: %v\ntrying again, as allowed by the policy %s (%d of %d)\n", err, p.Name, n+1, tries)
-			}
+			fmt.Fprintf(c.ErrOrStderr(), "the run failed: %v\ntrying again, as allowed by the policy %s (%d of %d)\n", err, p.Name, n+1, tries)
 		}
 	}
 }

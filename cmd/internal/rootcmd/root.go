@@ -17,7 +17,7 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// New returns the command tree for a command line. Each command has its own file.
+// New returns the command tree for a command line.
 func New(args []string) *cobra.Command {
 	// The flags of all systems take a tenth of the start-up time, so they are only built
 	// if they may be needed.
@@ -76,19 +76,12 @@ that the system is expected to keep, or that you ask for with --require.
 			return cli.ValidateFlags(c.Flags())
 		},
 	}
-	runs := cli.WithJudgingFlags(runcmd.NewRun(systemsOf("run")))
-	cli.RetryFailedRuns(runs.Commands()...)
-	report := checkcmd.NewReport()
-	cli.SetFlagGroup(report.Flags(), cli.GroupInput, "history-format")
-	cli.SetFlagGroup(report.Flags(), cli.GroupCheck, "policy")
-	cli.AddConditionFlags(report, report.Flags())
-	cli.SetFlagGroup(report.Flags(), cli.GroupOutput, "format", "output")
 	root.AddCommand(
 		runcmd.NewInit(),
-		runs,
+		cli.WithJudgingFlags(runcmd.NewRun(systemsOf("run"))),
 		runcmd.NewHunt(systemsOf("hunt")),
 		cli.WithJudgingFlags(checkcmd.NewCheck()),
-		report,
+		checkcmd.NewReport(),
 		checkcmd.NewLogs(),
 		checkcmd.NewDiff(),
 		checkcmd.NewServe(),

@@ -13,8 +13,8 @@ import (
 	"github.com/stalemate-io/stalemate/nemesis"
 )
 
-// This file warns about flags that have no effect. Normally such a flag is an error (see effective
-// in flags.go), because whoever sets a flag relies on it. The exceptions here keep working the
+// This file warns about flags that have no effect. Normally such a flag is an error (see
+// cli.ValidateFlags), because whoever sets a flag relies on it. The exceptions here keep working the
 // scripts that were written for earlier releases.
 
 // toleratedFlags lists, for each command, the flags that an earlier release accepted even where

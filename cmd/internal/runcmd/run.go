@@ -72,13 +72,15 @@ recorded. Press it twice to kill everything at once.
 		DisableFlagParsing: true,
 		RunE: commandline.WithFile(func(x experiment.Experiment) *cobra.Command {
 			of := NewRunOfFile(x)
-			cli.RetryFailedRuns(of)
+			of.RunE = cli.WithRetries(of.RunE)
 			return of
 		}),
 	}
 	for _, s := range all {
 		x := experiment.New(s)
-		c.AddCommand(newRunOf(&x))
+		of := newRunOf(&x)
+		of.RunE = cli.WithRetries(of.RunE)
+		c.AddCommand(of)
 	}
 	return c
 }

@@ -66,6 +66,9 @@ func Find(o Options, s systems.System, place systems.Place) (Spec, error) {
 }
 
 // withPromises returns a workload whose read paths have the promises that the options give them.
+//
+// Require does not apply to a cached path that is tested only because of "--read all". A cache is expected to lag, so
+// "--require linearizable" would otherwise fail on every healthy system that has one.
 func (o Options) withPromises(w systems.Workload) systems.Workload {
 	w.Paths = slices.Clone(w.Paths)
 	for i, path := range w.Paths {

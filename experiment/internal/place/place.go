@@ -6,8 +6,8 @@
 //	containers  containers of the user
 //	pods        pods of the user
 //	simulator   the toys in virtual time
-//	virtual     the user's Go code in virtual time
 //
+// Virtual time is a place too, in experiment/inprocess/internal/virtual. Each place implements [Deployment].
 // Package guest has what containers and pods share. CONTRIBUTING.md says how to add a place.
 package place
 
@@ -22,9 +22,9 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// Place is a system together with where it runs. It has no state, so it may be started many times.
-type Place interface {
-	plan.Place
+// Deployment is a system together with where it runs. It has no state, so it may be started many times.
+type Deployment interface {
+	plan.Deployment
 	// Find returns why this machine cannot meet the needs of a run, or nil. It changes nothing.
 	Find(context.Context, Needs) error
 	// Start returns once the nodes serve. Closing the cluster leaves the place as it was found, and so

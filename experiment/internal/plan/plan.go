@@ -50,8 +50,8 @@ type Settings struct {
 	FixedFaults bool
 }
 
-// Place is what a plan needs to know about the place of a system. It is part of place.Place.
-type Place interface {
+// Deployment is what a plan needs to know about a system in its place. It is part of place.Deployment.
+type Deployment interface {
 	Describe() Site
 	// Check returns what is wrong with the settings of the system and the place.
 	Check() error
@@ -113,13 +113,13 @@ type Plan struct {
 	given Settings
 	// withUsualFaults is not nil if the usual faults had to be left out. It is given as it was with them.
 	withUsualFaults *Settings
-	place           Place
+	place           Deployment
 }
 
 // Make returns the plan of an experiment, or a RefusedError.
-func Make(s Settings, in Place) (*Plan, error) { return makeAt(s, in, in.Describe()) }
+func Make(s Settings, in Deployment) (*Plan, error) { return makeAt(s, in, in.Describe()) }
 
-func makeAt(s Settings, in Place, site Site) (*Plan, error) {
+func makeAt(s Settings, in Deployment, site Site) (*Plan, error) {
 	s.Faults = nemesis.Canonical(s.Faults, nemesis.Settings{Own: nemesis.OwnFaultsOf(site.System)})
 	site.Shape = ShapeUnder(s.Workload, site.System, site.Shape)
 	p := &Plan{Settings: s, Site: site, given: s, place: in}
@@ -137,7 +137,7 @@ func makeAt(s Settings, in Place, site Site) (*Plan, error) {
 }
 
 // makeWithoutFaults plans a run without the usual faults, which it cannot have for a reason.
-func makeWithoutFaults(s Settings, in Place, site Site, why error) (*Plan, error) {
+func makeWithoutFaults(s Settings, in Deployment, site Site, why error) (*Plan, error) {
 	asked := s
 	s.Faults = "none"
 	s.OptionalFaults = false

@@ -19,7 +19,7 @@ const rollingRestartTimeout = 10 * time.Minute
 
 // Fit lengthens Load until each requested fault has room once, if the system takes long to replace its
 // leader. A run with a schedule lasts as long as that needs.
-func Fit(s Settings, in Place) Settings { return fitAt(s, in, in.Describe()) }
+func Fit(s Settings, in Deployment) Settings { return fitAt(s, in, in.Describe()) }
 
 // HasDefaultLoad reports whether the length of the run was left open. With a schedule, the default
 // value means that even if it was given: hunts rely on it, and so do the commands that replay their findings.
@@ -27,7 +27,7 @@ func (s Settings) HasDefaultLoad(system systems.System) bool {
 	return s.Load == system.Describe().Usual.Load && (!s.LoadChosen || s.Schedule != "")
 }
 
-func fitAt(s Settings, in Place, site Site) Settings {
+func fitAt(s Settings, in Deployment, site Site) Settings {
 	if s.Schedule != "" {
 		return fitSchedule(s, in, site)
 	}
@@ -47,7 +47,7 @@ func fitAt(s Settings, in Place, site Site) Settings {
 
 // fitRollingRestart makes a run with a rolling restart last until each fault has been injected once. Nothing tells in
 // advance how long the nodes take to stop, to start and to catch up.
-func fitRollingRestart(s Settings, in Place, site Site) Settings {
+func fitRollingRestart(s Settings, in Deployment, site Site) Settings {
 	p, err := makeAt(s, in, site)
 	if err != nil {
 		return s
@@ -63,7 +63,7 @@ func fitRollingRestart(s Settings, in Place, site Site) Settings {
 }
 
 // fitFailovers gives each fault at a leader the time that the system needs to replace it.
-func fitFailovers(s Settings, in Place, site Site) Settings {
+func fitFailovers(s Settings, in Deployment, site Site) Settings {
 	s.Fitted = true
 	usual := s.Usual(site.System)
 	if s.FaultFor == 0 && usual.Session > 0 {
@@ -87,7 +87,7 @@ func fitFailovers(s Settings, in Place, site Site) Settings {
 
 // fitElection makes a run of the default length last until each fault has been injected once. Nothing tells in
 // advance how long a lease is.
-func fitElection(s Settings, in Place, site Site) Settings {
+func fitElection(s Settings, in Deployment, site Site) Settings {
 	long := s
 	long.Load = 10 * max(s.Load, s.FaultFor, s.FaultEvery, s.Healthy)
 	p, err := makeAt(long, in, site)
@@ -105,7 +105,7 @@ func fitElection(s Settings, in Place, site Site) Settings {
 }
 
 // fitSchedule makes a run of the default length last as long as its schedule needs.
-func fitSchedule(s Settings, in Place, site Site) Settings {
+func fitSchedule(s Settings, in Deployment, site Site) Settings {
 	endless := s
 	endless.Load = 1 << 62
 	if p, err := makeAt(endless, in, site); err == nil && p.Script != nil && s.HasDefaultLoad(site.System) {

@@ -25,7 +25,7 @@ import (
 
 type memory struct{}
 
-var _ place.Place = memory{}
+var _ place.Deployment = memory{}
 
 const inMemory systems.Place = "memory"
 

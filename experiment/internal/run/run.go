@@ -1,6 +1,6 @@
 // Package run records one experiment. It starts the system in its place, lets clients work while the
 // nemesis injects faults, heals, waits for the system to settle, and has everything read once more. It
-// knows a place only as a place.Place, and make lint checks that it imports none.
+// knows a place only as a place.Deployment, and make lint checks that it imports none.
 //
 // In Kafka, compare_metadata.go then compares all copies of the metadata, before the run's topic is removed.
 //
@@ -46,7 +46,7 @@ import (
 // Job is an experiment that is ready to be recorded.
 type Job struct {
 	Plan  *plan.Plan
-	Place place.Place
+	Place place.Deployment
 	// Store is where the run's folder is created.
 	Store string
 	Watch Watch

@@ -292,7 +292,7 @@ func (f *file) convertRecord(rec record) error {
 		f.observer.sawRecord(f, f.now[:n])
 	}
 	if n == 2 && f.trial == nil {
-		if err := f.placeFinalReads(); err != nil {
+		if err := f.placeFinalReads(f.now[0].Time); err != nil {
 			return err
 		}
 	}

@@ -24,27 +24,23 @@ func markerOf(word string) (function string, process histories.Process) {
 	return function, histories.Cluster
 }
 
-// isMarker reports whether the present record is a marker. If so, it gives its event the right process and function.
-func (f *file) isMarker() bool {
-	it := &f.now[0]
+// isMarker reports whether the record from which an event was begun is a marker.
+func (f *file) isMarker(it *item) bool {
 	if f.called.marker == "" || (f.KeepsFunctions && it.Process != nobody) {
 		return false
 	}
-	if isOfFaults(f.cols) && f.called.marker != finalReads { // such a record may span a fault or a term
-		return false
-	}
-	it.F = f.called.marker
-	it.Process = f.called.markerProcess
-	return true
+	return !isOfFaults(f.cols) || f.called.marker == finalReads // a record about a fault or a term may span it
 }
 
-// convertMarker converts the present record to one event. The marker of the final reads may lack a time, and
+// convertMarker completes the event of a marker. The marker of the final reads may lack a time, and
 // then waits for the next operation.
-func (f *file) convertMarker() (n int, err error) {
+func (f *file) convertMarker(it *item) (n int, err error) {
+	it.F = f.called.marker
+	it.Process = f.called.markerProcess
 	clock := f.layout.clockRole()
-	if f.now[0].F == finalReads && f.cols.get(clock).IsNil() {
+	if it.F == finalReads && f.cols.get(clock).IsNil() {
 		f.awaitsFinalReads = true
-		f.finalReadsEvent = f.now[0]
+		f.finalReadsEvent = *it
 		f.finalReadsEvent.Type = histories.Info
 		f.finalReadsEvent.Extra = f.markerFields()
 		return 0, nil
@@ -56,10 +52,9 @@ func (f *file) convertMarker() (n int, err error) {
 	return f.eventInRow(at, at)
 }
 
-// placeFinalReads passes on a marker without a time, just before the operation of the present record. Earlier
+// placeFinalReads passes on a marker without a time, just before an operation that was called at a time. Earlier
 // records must not become final reads, so it also comes after all of their calls.
-func (f *file) placeFinalReads() error {
-	call := f.now[0].Time
+func (f *file) placeFinalReads(call int64) error {
 	previous := f.latestCall
 	f.latestCall = max(previous, call)
 	if !f.awaitsFinalReads {

@@ -20,8 +20,8 @@ func (f *file) convertOperation() (n int, err error) {
 	if isWanted, err := f.beginOperation(); !isWanted || err != nil {
 		return 0, err
 	}
-	if f.isMarker() {
-		return f.convertMarker()
+	if first := &f.now[0]; f.isMarker(first) {
+		return f.convertMarker(first)
 	}
 	if c.hasDurations {
 		return f.operationWithDuration()

@@ -27,7 +27,7 @@ func TestGoroutinesOfEachGoAreRead(t *testing.T) {
 		`goroutine 7 gp=0x1 m=nil [sync.Mutex.Lock, synctest bubble 1] {own: "[x]", stalemate.node: "n1", stalemate.start: 3}:`,
 	} {
 		g := parseGoroutine(header + "\nexample.com/store.Put(0x1)\n\t/src/node.go:17 +0x45\n")
-		if waitOf(g) != onMutex || !g.inBubble || g.start != (virtual.Start{Node: "n1", Number: 3}) || len(g.frames) != 1 {
+		if waitOf(g) != onMutex || !g.inBubble || g.start != (virtual.IncarnationID{Node: "n1", Number: 3}) || len(g.frames) != 1 {
 			t.Errorf("%s: %#v", header, g)
 		}
 	}

@@ -22,7 +22,7 @@ import (
 // workerCrash is the end of a worker that a node has caused.
 type workerCrash struct {
 	// start is zero if it is not known which node did.
-	start virtual.Start
+	start virtual.IncarnationID
 	// line says why in one line, and text has the stack too.
 	line, text string
 }
@@ -40,7 +40,7 @@ func (a *requestOutcome) causeOfDeath() workerCrash {
 		return workerCrash{parseGoroutine(text).start, line, strings.Join(lines[:min(len(lines), maxLines)], "")}
 	}
 	if a.exiting != nil {
-		return workerCrash{a.exiting.Start, a.exiting.Line, a.exiting.Text}
+		return workerCrash{a.exiting.IncarnationID, a.exiting.Line, a.exiting.Text}
 	}
 	return workerCrash{line: crash.Line(printed, crash.Status(a.exit)), text: a.outputTail()}
 }
@@ -53,7 +53,7 @@ func (a *requestOutcome) outputTail() string {
 // fatalCall returns the call whose injected error may have led to a death, or "".
 func (a *requestOutcome) fatalCall(d workerCrash) string {
 	for _, e := range slices.Backward(a.erred) {
-		if e.Start == d.start || (d.start == virtual.Start{} && !a.crashed[e.Start]) {
+		if e.IncarnationID == d.start || (d.start == virtual.IncarnationID{} && !a.crashed[e.IncarnationID]) {
 			return e.Call
 		}
 	}

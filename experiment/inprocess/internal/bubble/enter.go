@@ -25,7 +25,7 @@ var (
 // In the test's own process it calls do with a lab, and returns the result. In a worker it serves that
 // lab, and does not return. To get there, the worker runs the test from its beginning. An earlier call
 // then returns what it returned in the test's own process, with again set.
-func Enter(t *testing.T, store virtual.Store, flags []lab.Flag, do func(*Lab) string) (result string, again bool) {
+func Enter(t *testing.T, store virtual.System, flags []lab.Flag, do func(*Lab) string) (result string, again bool) {
 	t.Helper()
 	number := countCalls(t)
 	text, isWorker := os.LookupEnv(workerVariable)

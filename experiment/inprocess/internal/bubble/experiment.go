@@ -19,7 +19,7 @@ import (
 
 // experiment is a store with the settings of one run.
 type experiment struct {
-	store *virtual.Store
+	store *virtual.System
 	plan.Settings
 	conditions    virtual.Conditions
 	skipPreflight bool
@@ -34,7 +34,7 @@ type experiment struct {
 }
 
 // newExperiment returns the default experiment on a copy of a store, changed by flags.
-func newExperiment(store virtual.Store, flags []lab.Flag) (*experiment, error) {
+func newExperiment(store virtual.System, flags []lab.Flag) (*experiment, error) {
 	d := store.Describe()
 	usual := d.Usual
 	x := &experiment{
@@ -164,9 +164,9 @@ func roundToOneDigit(d time.Duration) time.Duration {
 }
 
 // checkedPlan checks the experiment. supervisor may be nil unless it is going to run.
-func (x *experiment) checkedPlan(supervisor virtual.Supervisor) (*plan.Plan, virtual.Place, error) {
-	in := virtual.Place{
-		Store: x.store, Conditions: x.conditions, Seed: x.Seed, Supervisor: supervisor,
+func (x *experiment) checkedPlan(supervisor virtual.Supervisor) (*plan.Plan, virtual.Deployment, error) {
+	in := virtual.Deployment{
+		System: x.store, Conditions: x.conditions, Seed: x.Seed, Supervisor: supervisor,
 		InvariantInterval: x.invariantInterval, LeadsInterval: x.leadsInterval, EarlyCrash: x.earlyCrash,
 	}
 	settings := x.Settings

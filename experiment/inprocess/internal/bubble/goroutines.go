@@ -28,7 +28,7 @@ type goroutine struct {
 	id       uint64
 	state    string
 	inBubble bool
-	start    virtual.Start // zero if it belongs to no node
+	start    virtual.IncarnationID // zero if it belongs to no node
 	// frames have a function and its line each. The last one says where the goroutine was created.
 	frames []string
 }
@@ -65,7 +65,7 @@ func parseGoroutine(text string) (g goroutine) {
 
 // checkDumps returns an error unless the dumps of this Go can be read. It is called within the bubble.
 func checkDumps() error {
-	want := virtual.Start{Node: "n1", Number: 1}
+	want := virtual.IncarnationID{Node: "n1", Number: 1}
 	dump := make([]byte, 4096)
 	pprof.Do(context.Background(), pprof.Labels(virtual.NodeLabel, want.Node, virtual.NumberLabel, "1"), func(context.Context) {
 		dump = dump[:runtime.Stack(dump, false)]
@@ -77,10 +77,10 @@ func checkDumps() error {
 }
 
 // allGoroutines returns the goroutines of the synctest bubble.
-func allGoroutines() []goroutine { return parseDump(seeded.AllStacks(), virtual.Start{}) }
+func allGoroutines() []goroutine { return parseDump(seeded.AllStacks(), virtual.IncarnationID{}) }
 
 // parseDump returns the goroutines of a bubble. In the dump of a program they have no labels, and get its start.
-func parseDump(dump string, program virtual.Start) (all []goroutine) {
+func parseDump(dump string, program virtual.IncarnationID) (all []goroutine) {
 	for text := range strings.SplitSeq(dump, "\n\n") {
 		if g := parseGoroutine(text); g.inBubble && !g.isCourier() {
 			g.start = cmp.Or(program, g.start)
@@ -159,7 +159,7 @@ func distinctGoroutines(all []goroutine) string {
 // whatDidNotStop describes the goroutines that nodes have left, or returns "". A library may start one
 // goroutine for the whole process. So they count only if the same statement has left some for two starts.
 func whatDidNotStop(all []goroutine) string {
-	firstStart := map[string]virtual.Start{} // by the frame that created a goroutine
+	firstStart := map[string]virtual.IncarnationID{} // by the frame that created a goroutine
 	var left []goroutine
 	for _, g := range all {
 		if g.start.Node == "" || len(g.frames) == 0 {

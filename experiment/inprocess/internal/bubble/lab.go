@@ -24,7 +24,7 @@ import (
 
 // Lab does the runs of one call of Enter. It implements lab.Lab.
 type Lab struct {
-	store      virtual.Store
+	store      virtual.System
 	flags      []lab.Flag // the user's
 	assignment assignment
 	dir        string // for temporary files

@@ -66,7 +66,7 @@ type requestOutcome struct {
 	// ready is set if the worker has reached its call, and dir if the run has begun.
 	ready   bool
 	dir     string
-	crashed map[virtual.Start]bool
+	crashed map[virtual.IncarnationID]bool
 	// erred has the calls that got an injected error, in their order.
 	erred      []erredCall
 	exiting    *virtual.Exit
@@ -96,7 +96,7 @@ func (p *workerProcess) serveRequest(ctx context.Context, r request, enough func
 	if enough != nil {
 		asking.Go(func() { p.endEarly(enough, ended) })
 	}
-	a := &requestOutcome{crashed: map[virtual.Start]bool{}}
+	a := &requestOutcome{crashed: map[virtual.IncarnationID]bool{}}
 	for a.done == nil {
 		line, err := p.output.ReadBytes('\n')
 		a.takeLine(line)

@@ -34,7 +34,7 @@ type request struct {
 	Searching bool
 	// Ignore has the known symptoms. A broken invariant among them does not end the run.
 	Ignore lab.Ignored
-	// Mains has the built program for each of virtual.Store.Programs.
+	// Mains has the built program for each of virtual.System.Programs.
 	Mains []seeded.Main
 	// Now is the real time.
 	Now time.Time
@@ -63,10 +63,10 @@ type workerMessage struct {
 	// Dir is the folder of the run that has begun.
 	Dir string `json:",omitempty"`
 	// EarlyCrash tells of a crash before the load.
-	EarlyCrash *earlyCrash    `json:",omitempty"`
-	Crashed    *virtual.Start `json:",omitempty"`
-	Erred      *erredCall     `json:",omitempty"`
-	Exiting    *virtual.Exit  `json:",omitempty"`
+	EarlyCrash *earlyCrash            `json:",omitempty"`
+	Crashed    *virtual.IncarnationID `json:",omitempty"`
+	Erred      *erredCall             `json:",omitempty"`
+	Exiting    *virtual.Exit          `json:",omitempty"`
 	// LoadBegan tells that the cluster has formed.
 	LoadBegan bool           `json:",omitempty"`
 	Remark    *kernel.Remark `json:",omitempty"`
@@ -78,7 +78,7 @@ type earlyCrash struct{ Node, Story string }
 
 // erredCall is about to get an injected error.
 type erredCall struct {
-	virtual.Start
+	virtual.IncarnationID
 	Call string
 }
 
@@ -86,7 +86,7 @@ type erredCall struct {
 type clockStall struct {
 	Why string
 	// Start identifies the node start to which the blamed goroutine belongs, if it is known.
-	Start virtual.Start
+	Start virtual.IncarnationID
 	// OnDisk is set if some call waited for a disk.
 	OnDisk bool
 }

@@ -15,7 +15,7 @@ import (
 
 func (w *worker) DiskWaits() *atomic.Int64 { return &w.diskWaits }
 
-func (w *worker) Crashed(s virtual.Start) {
+func (w *worker) Crashed(s virtual.IncarnationID) {
 	w.mu.Lock()
 	delete(w.running, s)
 	w.mu.Unlock()
@@ -41,20 +41,20 @@ func (w *worker) Exited(e virtual.Exit) {
 	os.Exit(e.Status)
 }
 
-func (*worker) StackOfStart(s virtual.Start) string {
+func (*worker) StackOfStart(s virtual.IncarnationID) string {
 	starter := reflect.TypeFor[seeded.Process]().PkgPath()
-	place := reflect.TypeFor[virtual.Place]().PkgPath()
+	place := reflect.TypeFor[virtual.Deployment]().PkgPath()
 	for _, g := range allGoroutines() {
 		ours := slices.IndexFunc(g.frames, func(frame string) bool { return seeded.PackageOf(frame) == place })
 		if g.start == s && seeded.PackageOf(g.creatorFrame()) == starter && ours > 1 {
-			g.frames = g.frames[:ours-1] // the one before is Store.StartNode
+			g.frames = g.frames[:ours-1] // the one before is System.StartNode
 			return "  " + g.String()
 		}
 	}
 	return ""
 }
 
-func (w *worker) Began(s virtual.Start, log io.Writer) io.Writer {
+func (w *worker) Began(s virtual.IncarnationID, log io.Writer) io.Writer {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.running[s] = true

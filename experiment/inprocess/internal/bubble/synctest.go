@@ -27,7 +27,7 @@ type synctestTime struct {
 	earlySockets int
 
 	mu         sync.Mutex
-	outputs    map[virtual.Start]io.Writer
+	outputs    map[virtual.IncarnationID]io.Writer
 	fatalCalls []string
 }
 
@@ -49,21 +49,21 @@ func (v *synctestTime) serveAll(w *worker, requests <-chan request) {
 func (v *synctestTime) beginRun(r request) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.outputs = map[virtual.Start]io.Writer{}
+	v.outputs = map[virtual.IncarnationID]io.Writer{}
 	v.fatalCalls = r.FatalCalls
 }
 
-func (v *synctestTime) outputOf(s virtual.Start, log io.Writer) io.Writer {
+func (v *synctestTime) outputOf(s virtual.IncarnationID, log io.Writer) io.Writer {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.outputs[s] = nodeOutput{s, log}
 	return v.outputs[s]
 }
 
-func (*synctestTime) noteCrash(s virtual.Start) { sendNote(workerMessage{Crashed: &s}) }
-func (*synctestTime) repeatsRuns() bool         { return false }
-func (*synctestTime) stopsForLocks() bool       { return true }
-func (*synctestTime) minStalledChecks() int     { return diskLooks }
+func (*synctestTime) noteCrash(s virtual.IncarnationID) { sendNote(workerMessage{Crashed: &s}) }
+func (*synctestTime) repeatsRuns() bool                 { return false }
+func (*synctestTime) stopsForLocks() bool               { return true }
+func (*synctestTime) minStalledChecks() int             { return diskLooks }
 
 func (*synctestTime) awaitNodes(goroutines int) string {
 	if awaitGoroutines(goroutines) {
@@ -72,7 +72,7 @@ func (*synctestTime) awaitNodes(goroutines int) string {
 	return whatDidNotStop(allGoroutines())
 }
 
-func (v *synctestTime) MayFail(s virtual.Start) bool {
+func (v *synctestTime) MayFail(s virtual.IncarnationID) bool {
 	call := callerOfDisk()
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -101,7 +101,7 @@ func callerOfDisk() string {
 
 // nodeOutput is what a node logs to. It notices a line after which package log exits.
 type nodeOutput struct {
-	start virtual.Start
+	start virtual.IncarnationID
 	log   io.Writer
 }
 
@@ -113,7 +113,7 @@ func (o nodeOutput) Write(b []byte) (int, error) {
 	for frame := range seeded.CallerFrames(5) {
 		if slices.Contains(exitsAfterLogging, frame.Function) {
 			line := strings.TrimSpace(string(b))
-			sendNote(workerMessage{Exiting: &virtual.Exit{Start: o.start, Line: line, Text: line}})
+			sendNote(workerMessage{Exiting: &virtual.Exit{IncarnationID: o.start, Line: line, Text: line}})
 		}
 	}
 	return o.log.Write(b)

@@ -17,11 +17,11 @@ type virtualTime interface {
 	serveAll(w *worker, requests <-chan request)
 	beginRun(r request)
 	// outputOf returns what a node logs to.
-	outputOf(s virtual.Start, log io.Writer) io.Writer
-	noteCrash(s virtual.Start)
+	outputOf(s virtual.IncarnationID, log io.Writer) io.Writer
+	noteCrash(s virtual.IncarnationID)
 	// MayFail is called before a goroutine gets an injected disk error. If it returns false, the node
 	// crashes instead. See virtual.Supervisor.
-	MayFail(s virtual.Start) bool
+	MayFail(s virtual.IncarnationID) bool
 	// remarkOnRealResources is called when the load begins, and before each crash.
 	remarkOnRealResources()
 	// awaitNodes waits until only some goroutines are left, and otherwise describes the others.
@@ -54,12 +54,12 @@ func (seededTime) serveAll(w *worker, requests <-chan request) {
 	}
 }
 
-func (seededTime) beginRun(request)                                  {}
-func (seededTime) outputOf(_ virtual.Start, log io.Writer) io.Writer { return log }
-func (seededTime) noteCrash(virtual.Start)                           {}
-func (seededTime) MayFail(virtual.Start) bool                        { return true }
-func (seededTime) remarkOnRealResources()                            {}
-func (seededTime) awaitNodes(int) string                             { return "" }
-func (seededTime) repeatsRuns() bool                                 { return true }
-func (seededTime) stopsForLocks() bool                               { return false }
-func (seededTime) minStalledChecks() int                             { return seededLooks }
+func (seededTime) beginRun(request)                                          {}
+func (seededTime) outputOf(_ virtual.IncarnationID, log io.Writer) io.Writer { return log }
+func (seededTime) noteCrash(virtual.IncarnationID)                           {}
+func (seededTime) MayFail(virtual.IncarnationID) bool                        { return true }
+func (seededTime) remarkOnRealResources()                                    {}
+func (seededTime) awaitNodes(int) string                                     { return "" }
+func (seededTime) repeatsRuns() bool                                         { return true }
+func (seededTime) stopsForLocks() bool                                       { return false }
+func (seededTime) minStalledChecks() int                                     { return seededLooks }

@@ -39,7 +39,7 @@ func (w *worker) describeWaits() string {
 		}
 		holders = addHolders(holders, locksThatBlock(locking[first:], all, locks), all, running)
 	}
-	for _, s := range slices.SortedFunc(maps.Keys(running), func(a, b virtual.Start) int { return cmp.Compare(a.Node, b.Node) }) {
+	for _, s := range slices.SortedFunc(maps.Keys(running), func(a, b virtual.IncarnationID) int { return cmp.Compare(a.Node, b.Node) }) {
 		dump, locks := w.kernel.GoroutinesOfProgram(seeded.Process(s.Number))
 		addProcess(parseDump(dump, s), locks)
 	}
@@ -60,7 +60,7 @@ type lock struct {
 }
 
 // addHolders says who has taken some locks.
-func addHolders(texts []string, locks []lock, all []goroutine, running map[virtual.Start]bool) []string {
+func addHolders(texts []string, locks []lock, all []goroutine, running map[virtual.IncarnationID]bool) []string {
 	const maxTexts = 4
 	for _, l := range locks {
 		text := "\nThe holder has locked it at " + l.place

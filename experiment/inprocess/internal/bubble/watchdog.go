@@ -85,7 +85,7 @@ func exitAsStalled(all []goroutine, onDisk bool) {
 	os.Exit(1)
 }
 
-func (w *worker) ProgramEnded(s virtual.Start, lastWords string) {
+func (w *worker) ProgramEnded(s virtual.IncarnationID, lastWords string) {
 	if !seeded.IsQuittingGuests() {
 		return
 	}
@@ -132,10 +132,10 @@ var stallTexts = map[waitKind]string{
 }
 
 // whyStalled says which goroutines stop the clock, and what to do.
-func whyStalled(all []goroutine) (string, virtual.Start) {
+func whyStalled(all []goroutine) (string, virtual.IncarnationID) {
 	awake := slices.DeleteFunc(slices.Clone(all), goroutine.letsTimePass)
 	if len(awake) == 0 {
-		return "virtual time stands still: goroutines keep waking each other, and none waits for a time", virtual.Start{}
+		return "virtual time stands still: goroutines keep waking each other, and none waits for a time", virtual.IncarnationID{}
 	}
 	blamed := waitOf(slices.MinFunc(awake, func(a, b goroutine) int { return cmp.Compare(waitOf(a), waitOf(b)) }))
 	if slices.ContainsFunc(awake, func(g goroutine) bool { return waitOf(g) == noWait }) {

@@ -34,7 +34,7 @@ import (
 // worker does the runs that the test's own process asks for. It implements virtual.Supervisor.
 type worker struct {
 	t     *testing.T
-	store virtual.Store
+	store virtual.System
 	virtualTime
 	// busy is set during a run, and enough once that is to end early.
 	busy, enough atomic.Bool
@@ -48,12 +48,12 @@ type worker struct {
 
 	mu           sync.Mutex
 	violations   violations
-	running      map[virtual.Start]bool
+	running      map[virtual.IncarnationID]bool
 	historyBegan time.Time
 }
 
 // serveRequests returns when the test's own process has no more requests.
-func serveRequests(t *testing.T, store virtual.Store) {
+func serveRequests(t *testing.T, store virtual.System) {
 	runtime.GOMAXPROCS(1)
 	if os.Getenv("GOGC") == "" && len(store.Programs) == 0 { // clients make little garbage
 		debug.SetGCPercent(400)
@@ -115,7 +115,7 @@ func (w *worker) recordAndAwaitNodes(r request) (result runEnd) {
 	defer endRun()
 	w.beginRun(r)
 	w.mu.Lock()
-	w.running = map[virtual.Start]bool{}
+	w.running = map[virtual.IncarnationID]bool{}
 	w.violations = violations{ignore: r.Ignore}
 	if r.Surveyed { // the trials need all that a survey finds
 		w.violations.endRun = endRun
@@ -164,7 +164,7 @@ func (w *worker) recordRun(ctx context.Context, r request, result *runEnd) error
 	in.Dir = nodesDir
 	in.DebuggedNode = os.Getenv(nodeVariable)
 	job := run.Job{
-		Plan: p, Place: announcingPlace{in, w, r.Surveyed && !r.Searching}, Store: r.Store, WritesInBatches: r.Searching, Watch: w.watchOf(r, x, &result.Progress),
+		Plan: p, Place: announcingDeployment{in, w, r.Surveyed && !r.Searching}, Store: r.Store, WritesInBatches: r.Searching, Watch: w.watchOf(r, x, &result.Progress),
 		HistoryBegins: w.beginHistory,
 		Info: func(p *plan.Plan) runs.Info {
 			info := x.runInfo(testreports.Name(w.t), p)
@@ -264,21 +264,21 @@ var nodesDir = func() string {
 	return filepath.Join(os.Getenv("GOTMPDIR"), fmt.Sprint("nodes-", os.Getpid()))
 }()
 
-// announcingPlace is a place that names the run's folder before any node can end the process.
-type announcingPlace struct {
-	virtual.Place
+// announcingDeployment is a place that names the run's folder before any node can end the process.
+type announcingDeployment struct {
+	virtual.Deployment
 	worker        *worker
 	listsMessages bool
 }
 
-func (a announcingPlace) Start(ctx context.Context, needs place.Needs) (*place.Cluster, error) {
+func (a announcingDeployment) Start(ctx context.Context, needs place.Needs) (*place.Cluster, error) {
 	dir := filepath.Dir(needs.Dir)
 	sendNote(workerMessage{Dir: dir})
 	if a.listsMessages {
-		a.worker.messages = recordMessages(dir, a.Store.Label, &a.worker.ticks)
+		a.worker.messages = recordMessages(dir, a.System.Label, &a.worker.ticks)
 		a.Observer = a.worker.messages.observeMessage
 	}
-	return a.Place.Start(ctx, needs)
+	return a.Deployment.Start(ctx, needs)
 }
 
 // nodeStopTimeout is how long a node may take to stop, in virtual time.

@@ -39,7 +39,7 @@ func newKeys(c *cluster, model string) *keySpace {
 	return k
 }
 
-func (k *keySpace) Nodes() []string            { return slices.Clone(k.cluster.place.Store.Nodes) }
+func (k *keySpace) Nodes() []string            { return slices.Clone(k.cluster.deployment.System.Nodes) }
 func (*keySpace) Remove(context.Context) error { return nil }
 func (*keySpace) Close() error                 { return nil }
 
@@ -55,7 +55,7 @@ const minRequestLatency = 100 * time.Microsecond
 // at a node that is paused, and gets no answer from one that has crashed.
 func (k *keySpace) askNode(ctx context.Context, name string, op systems.Op) systems.Outcome {
 	sent := time.Now()
-	time.Sleep(max(minRequestLatency, k.cluster.network.UpTo(k.cluster.place.Conditions.Latency)))
+	time.Sleep(max(minRequestLatency, k.cluster.network.UpTo(k.cluster.deployment.Conditions.Latency)))
 	o := k.deliverToNode(ctx, k.cluster.nodes[name], op)
 	o.Node = name
 	switch changes := keyops.Changes(op.F, op.Value); {
@@ -176,7 +176,7 @@ func (k *keySpace) OpenAt(_ context.Context, node, path string) (systems.Client,
 }
 
 func (k *keySpace) newClient(node, path string) *client {
-	follows := slices.Contains(k.cluster.place.Store.Facts.LeaderOnly, path)
+	follows := slices.Contains(k.cluster.deployment.System.Facts.LeaderOnly, path)
 	return &client{keys: k, home: node, node: node, path: path, follows: follows}
 }
 
@@ -210,7 +210,7 @@ func (c *client) chooseNode(refused bool) {
 	switch leader := c.keys.cluster.writer.nodeFor(c.path); {
 	case c.path == "" && time.Since(c.left) > homeRetryInterval:
 		next = c.home
-	case leader != "" && leader != c.node && slices.Contains(c.keys.cluster.place.Store.Facts.LeaderOnly, ""):
+	case leader != "" && leader != c.node && slices.Contains(c.keys.cluster.deployment.System.Facts.LeaderOnly, ""):
 		next = leader
 	case refused:
 		next = c.nextNode()
@@ -220,7 +220,7 @@ func (c *client) chooseNode(refused bool) {
 
 // nextNode returns the node that follows the client's in the list of nodes.
 func (c *client) nextNode() string {
-	nodes := c.keys.cluster.place.Store.Nodes
+	nodes := c.keys.cluster.deployment.System.Nodes
 	return nodes[(slices.Index(nodes, c.node)+1)%len(nodes)]
 }
 

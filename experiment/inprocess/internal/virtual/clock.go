@@ -41,7 +41,7 @@ func (n *node) setSkews(skews []*clockSkew) {
 	n.clock = n.clock.Skewed(sum.offset, sum.rate)
 	if n.current != nil {
 		n.current.seededProcess().SetClock(n.clock)
-		n.cluster.place.Kernel.NoteClock(&n.current.Process)
+		n.cluster.deployment.Kernel.NoteClock(&n.current.Process)
 	}
 }
 

@@ -19,21 +19,21 @@ import (
 
 // cluster implements systems.Running.
 type cluster struct {
-	place     Place
-	network   *memnet.Network
-	nodes     map[string]*node
-	writer    writeFollower
-	claimants roles.Claimants
-	inspector *invariantInspector // nil until the nodes have started
-	troubled  atomic.Bool
-	starting  atomic.Int64
+	deployment Deployment
+	network    *memnet.Network
+	nodes      map[string]*node
+	writer     writeFollower
+	claimants  roles.Claimants
+	inspector  *invariantInspector // nil until the nodes have started
+	troubled   atomic.Bool
+	starting   atomic.Int64
 	electionState
 }
 
 // newCluster returns a cluster whose nodes are down. It has to be closed even if there is an error.
-func newCluster(p Place, needs place.Needs) (*cluster, error) {
-	members := p.Store.memberNames()
-	c := &cluster{place: p, nodes: map[string]*node{}, writer: writeFollower{refused: map[string]time.Time{}, tookOver: make(chan struct{}, 1)}}
+func newCluster(p Deployment, needs place.Needs) (*cluster, error) {
+	members := p.System.memberNames()
+	c := &cluster{deployment: p, nodes: map[string]*node{}, writer: writeFollower{refused: map[string]time.Time{}, tookOver: make(chan struct{}, 1)}}
 	p.Conditions.NoWaiting = !seeded.Active()
 	c.network = memnet.New(members, p.Conditions.Conditions, workloads.Rand(uint64(p.Seed), "network"))
 	c.network.Observe(p.Observer)
@@ -52,7 +52,7 @@ func newCluster(p Place, needs place.Needs) (*cluster, error) {
 }
 
 func (c *cluster) abilities() systems.ClusterAbilities {
-	store := c.place.Store
+	store := c.deployment.System
 	can := systems.ClusterAbilities{
 		Registers:  func(_, model string) systems.Registers { return newKeys(c, model) },
 		Lists:      func(string) systems.Keys { return newKeys(c, "list-append") },
@@ -98,7 +98,7 @@ func (c *cluster) noteStarting(more int64) {
 func (c *cluster) updatePreemption() {
 	var p seeded.Preemption
 	if c.troubled.Load() && c.starting.Load() == 0 {
-		p = seeded.Preemption{Share: c.place.Conditions.Preempt, Longest: int64(c.place.Conditions.PreemptFor)}
+		p = seeded.Preemption{Share: c.deployment.Conditions.Preempt, Longest: int64(c.deployment.Conditions.PreemptFor)}
 	}
 	seeded.SetPreemption(p)
 }
@@ -106,10 +106,10 @@ func (c *cluster) updatePreemption() {
 // leaderOnly returns what the survey has found. A path that one node serves says nothing about the leader
 // of a store that has none.
 func (c *cluster) leaderOnly() (l histories.LeaderOnly) {
-	if c.place.Store.Shape("").Leaderless {
+	if c.deployment.System.Shape("").Leaderless {
 		return l
 	}
-	for _, path := range c.place.Store.Facts.LeaderOnly {
+	for _, path := range c.deployment.System.Facts.LeaderOnly {
 		if path == "" {
 			l.Writes = true
 		} else {
@@ -121,7 +121,7 @@ func (c *cluster) leaderOnly() (l histories.LeaderOnly) {
 
 // warnings says what happened to messages and disks besides the faults of the history.
 func (c *cluster) warnings() (all []string) {
-	conditions := c.place.Conditions
+	conditions := c.deployment.Conditions
 	if conditions.Late > 0 && conditions.LateBy > 0 {
 		all = append(all, fmt.Sprintf("while any fault was in force, %.3g %% of all messages were up to %v late", 100*conditions.Late, conditions.LateBy))
 	}
@@ -134,17 +134,17 @@ func (c *cluster) warnings() (all []string) {
 	if conditions.Preempt > 0 && seeded.Active() {
 		all = append(all, fmt.Sprintf("while any fault was in force, goroutines were preempted for up to %v before some locks, sends and selects", conditions.PreemptFor))
 	}
-	for _, name := range c.place.Store.memberNames() {
+	for _, name := range c.deployment.System.memberNames() {
 		all = append(all, c.nodes[name].exitsWarning()...)
 	}
 	return append(all, c.patternWarnings()...)
 }
 
 func (c *cluster) Nodes() []string {
-	if c.place.Store.IsElection {
-		return slices.Clone(c.place.Store.Nodes)
+	if c.deployment.System.IsElection {
+		return slices.Clone(c.deployment.System.Nodes)
 	}
-	return c.place.Store.memberNames()
+	return c.deployment.System.memberNames()
 }
 
 func (c *cluster) Links() systems.Links      { return c.network }
@@ -158,7 +158,7 @@ func (c *cluster) Close() (err error) {
 }
 
 func (c *cluster) Died() (err error) {
-	for _, name := range c.place.Store.memberNames() {
+	for _, name := range c.deployment.System.memberNames() {
 		err = errors.Join(err, c.nodes[name].deathError())
 	}
 	return err

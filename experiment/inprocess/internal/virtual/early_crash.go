@@ -27,7 +27,7 @@ const earlyCrashTimeout = time.Second
 var earlyActions = map[string]*systems.PowerCut{"kill": nil, "power-loss": {}, "folder-power-loss": {Names: true}}
 
 // parseEarlyCrash reads a text such as "power-loss n2 3". The result is zero for "" and "none".
-func (s *Store) parseEarlyCrash(text string) (earlyCrash, error) {
+func (s *System) parseEarlyCrash(text string) (earlyCrash, error) {
 	if text == "" || text == "none" {
 		return earlyCrash{}, nil
 	}
@@ -42,7 +42,7 @@ func (s *Store) parseEarlyCrash(text string) (earlyCrash, error) {
 
 // EarlyCrashes lists the crashes during a first start from which a hunt chooses, as texts such as "kill
 // n1 3", given the actions that it may use.
-func (s *Store) EarlyCrashes(actions []string) (all []string) {
+func (s *System) EarlyCrashes(actions []string) (all []string) {
 	targets := s.memberNames()
 	if s.IsElection { // its store has faults of its own, which the test may have left out
 		targets = s.Nodes
@@ -62,8 +62,8 @@ func (s *Store) EarlyCrashes(actions []string) (all []string) {
 
 // startFirst starts a node for the first time, and again if an early crash hits it.
 func (n *node) startFirst(ctx context.Context) error {
-	place := n.cluster.place
-	crash, err := place.Store.parseEarlyCrash(place.EarlyCrash)
+	place := n.cluster.deployment
+	crash, err := place.System.parseEarlyCrash(place.EarlyCrash)
 	if err != nil {
 		return err
 	}
@@ -77,7 +77,7 @@ func (n *node) startFirst(ctx context.Context) error {
 	}
 	err = n.start(ctx)
 	if died, ok := errors.AsType[*local.DiedError](err); ok { // the same start has succeeded in the survey, so this is a finding
-		place.Supervisor.Exited(Exit{Start: Start{Node: n.name}, Status: 1, Line: died.Line, Text: died.Tail})
+		place.Supervisor.Exited(Exit{IncarnationID: IncarnationID{Node: n.name}, Status: 1, Line: died.Line, Text: died.Tail})
 	}
 	return err
 }
@@ -90,9 +90,9 @@ func (n *node) crashEarly(ctx context.Context, crash earlyCrash) error {
 		defer release()
 		moment = fmt.Sprintf("just before sync %d of its first start", crash.Sync)
 	}
-	story := fmt.Sprintf("before the load, %s hit %s %s, by the setting first-start=%q", crash.Action, n.name, moment, n.cluster.place.EarlyCrash)
+	story := fmt.Sprintf("before the load, %s hit %s %s, by the setting first-start=%q", crash.Action, n.name, moment, n.cluster.deployment.EarlyCrash)
 	n.log.writeLine("stalemate: " + story)
-	n.cluster.place.Supervisor.CrashedEarly(n.name, story)
+	n.cluster.deployment.Supervisor.CrashedEarly(n.name, story)
 	cut := earlyActions[crash.Action]
 	if cut == nil {
 		return n.kill()

@@ -23,13 +23,13 @@ type electionState struct {
 }
 
 func (n *node) isInstance() bool {
-	store := n.cluster.place.Store
+	store := n.cluster.deployment.System
 	return store.IsElection && slices.Contains(store.Nodes, n.name)
 }
 
 // followRoleLines applies the patterns, if there are any. A line arrives at the instant at which it is printed.
 func (c *cluster) followRoleLines() {
-	store := c.place.Store
+	store := c.deployment.System
 	c.application = rolelines.NewApplication(store.Patterns)
 	if store.Patterns == (rolelines.Patterns{}) {
 		return
@@ -59,7 +59,7 @@ func (c *cluster) patternWarnings() []string {
 	if c.hadTwoLeaders.Load() {
 		all = append(all, c.application.ResignsWarning())
 	}
-	if c.hadTwoLeaders.Load() && c.place.Store.Patterns.Resigns == "" {
+	if c.hadTwoLeaders.Load() && c.deployment.System.Patterns.Resigns == "" {
 		all = append(all, "without the pattern Resigns, only an exit ends a role")
 	}
 	return slices.DeleteFunc(all, func(text string) bool { return text == "" })
@@ -67,8 +67,8 @@ func (c *cluster) patternWarnings() []string {
 
 // forElection makes the nodes the instances of an application, and the controllers their store.
 func (c *cluster) forElection(can *systems.ClusterAbilities) {
-	servers := c.place.Store.Controllers
-	c.place.Store.Facts.Surveyed = true // there are no operations to survey
+	servers := c.deployment.System.Controllers
+	c.deployment.System.Facts.Surveyed = true // there are no operations to survey
 	can.RoleSigns = c.roleSigns
 	can.DoubtfulSigns = func() string { return c.application.Doubt("Let the program flush each line") }
 	can.Dependencies = func() []string { return slices.Clone(servers) }
@@ -89,11 +89,11 @@ func (c *cluster) roleSigns(_ context.Context, name string) []systems.RoleSign {
 	}
 	c.loadBegins.Do(c.forgetEarlierLines)
 	signs := lines.Signs(time.Now())
-	if c.place.Store.Patterns.Leads == "" {
+	if c.deployment.System.Patterns.Leads == "" {
 		return append(signs, c.askedSigns(name)...)
 	}
 	leadsToo := func(other string) bool { return other != name && c.nodes[other].roleLines.Leads() }
-	if lines.Leads() && slices.ContainsFunc(c.place.Store.Nodes, leadsToo) {
+	if lines.Leads() && slices.ContainsFunc(c.deployment.System.Nodes, leadsToo) {
 		c.hadTwoLeaders.Store(true)
 	}
 	return signs
@@ -101,7 +101,7 @@ func (c *cluster) roleSigns(_ context.Context, name string) []systems.RoleSign {
 
 // forgetEarlierLines keeps only the present roles. A history has no times for what came before its load.
 func (c *cluster) forgetEarlierLines() {
-	for _, name := range c.place.Store.Nodes {
+	for _, name := range c.deployment.System.Nodes {
 		c.nodes[name].roleLines.Signs(time.Now())
 		c.nodes[name].roleLines.BeginRun()
 	}

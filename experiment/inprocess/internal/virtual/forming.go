@@ -28,7 +28,7 @@ type FormingError struct{ error }
 func (e FormingError) Unwrap() error { return e.error }
 
 func (c *cluster) startAndSetUp(ctx context.Context) error {
-	store := c.place.Store
+	store := c.deployment.System
 	if !store.StartsInOrder {
 		if err := systems.Each(c.nodes, func(n *node) error { return n.startFirst(ctx) }); err != nil {
 			return err
@@ -41,7 +41,7 @@ func (c *cluster) startAndSetUp(ctx context.Context) error {
 }
 
 func (c *cluster) setUp(ctx context.Context) (err error) {
-	store := c.place.Store
+	store := c.deployment.System
 	tools := slices.DeleteFunc(slices.Clone(store.Programs), func(p Program) bool { return !p.Once })
 	switch {
 	case store.StartsInOrder:
@@ -72,7 +72,7 @@ func (c *cluster) setUp(ctx context.Context) (err error) {
 
 // atEachNode does all steps at one node after another. Controllers come first, since the other nodes need them.
 func (c *cluster) atEachNode(ctx context.Context, steps ...func(*node, context.Context) error) error {
-	for _, name := range slices.Concat(c.place.Store.Controllers, c.place.Store.Nodes) {
+	for _, name := range slices.Concat(c.deployment.System.Controllers, c.deployment.System.Nodes) {
 		for _, step := range steps {
 			if err := step(c.nodes[name], ctx); err != nil {
 				return err
@@ -113,7 +113,7 @@ func (n *node) callSetup(ctx context.Context) error {
 }
 
 func (n *node) awaitReady(ctx context.Context) error {
-	if !n.cluster.place.Store.HasReady {
+	if !n.cluster.deployment.System.HasReady {
 		return nil
 	}
 	return n.awaitCheck(ctx, "become ready", func() error {
@@ -150,7 +150,7 @@ func (n *node) runTool(ctx context.Context, tool *Program) error {
 		program.Output = printed
 		program.Rests = func() {}
 		program.Ended = func(status int, lastWords string) {
-			n.cluster.place.Supervisor.ProgramEnded(p.Start, lastWords)
+			n.cluster.deployment.Supervisor.ProgramEnded(p.IncarnationID, lastWords)
 			fmt.Fprint(printed, lastWords)
 			printed.flush()
 			if status != 0 {

@@ -28,7 +28,7 @@ func startInspector(c *cluster) *invariantInspector {
 	ctx, stop := context.WithCancel(context.Background())
 	i := &invariantInspector{cluster: c, stop: stop}
 	i.running.Go(func() {
-		if c.place.Store.NewInvariant != nil {
+		if c.deployment.System.NewInvariant != nil {
 			i.run(ctx)
 		}
 	})
@@ -42,8 +42,8 @@ func (i *invariantInspector) close() error {
 }
 
 func (i *invariantInspector) run(ctx context.Context) {
-	i.check = i.cluster.place.Store.NewInvariant()
-	ticker := time.NewTicker(i.cluster.place.InvariantInterval)
+	i.check = i.cluster.deployment.System.NewInvariant()
+	ticker := time.NewTicker(i.cluster.deployment.InvariantInterval)
 	defer ticker.Stop()
 	for awaitTick(ctx, ticker) {
 		seeded.AwaitQuiet()
@@ -64,8 +64,8 @@ func awaitTick(ctx context.Context, ticker *time.Ticker) bool {
 
 // restingProcesses returns the serving processes, without the processes that are paused or wait for
 // their disks. They may be in the middle of a change.
-func (c *cluster) restingProcesses() (all []*process) {
-	for _, name := range c.place.Store.memberNames() {
+func (c *cluster) restingProcesses() (all []*incarnation) {
+	for _, name := range c.deployment.System.memberNames() {
 		n := c.nodes[name]
 		if p := n.servingProcess(); p != nil && n.gate.whenOpened() == nil && !p.Files.IsBusy() {
 			all = append(all, p)
@@ -79,11 +79,11 @@ const invariantHangTimeout = time.Second
 
 // checkInvariant calls the invariant once. That may wait for a lock whose holder is then killed. Such a call is
 // given up, together with its state.
-func (i *invariantInspector) checkInvariant(ctx context.Context, ticker *time.Ticker, seen []*process) {
+func (i *invariantInspector) checkInvariant(ctx context.Context, ticker *time.Ticker, seen []*incarnation) {
 	began := time.Now()
 	result := make(chan error, 1)
 	go callInvariant(i.check, seen, result)
-	anyCrashed := func() bool { return slices.ContainsFunc(seen, func(p *process) bool { return p.crashed.Load() }) }
+	anyCrashed := func() bool { return slices.ContainsFunc(seen, func(p *incarnation) bool { return p.crashed.Load() }) }
 	for !anyCrashed() {
 		select {
 		case err := <-result:
@@ -99,10 +99,10 @@ func (i *invariantInspector) checkInvariant(ctx context.Context, ticker *time.Ti
 			return
 		}
 	}
-	i.check = i.cluster.place.Store.NewInvariant()
+	i.check = i.cluster.deployment.System.NewInvariant()
 }
 
-func callInvariant(check Invariant, seen []*process, result chan<- error) {
+func callInvariant(check Invariant, seen []*incarnation, result chan<- error) {
 	nodes := make(map[string]*Server, len(seen))
 	for _, p := range seen {
 		nodes[p.Node] = p.server
@@ -125,5 +125,5 @@ func (i *invariantInspector) reportViolation(err error, waited time.Duration) {
 	if waited >= minRequestLatency {
 		text += fmt.Sprintf("\nIts function has waited for %v of virtual time, so it has seen the nodes at different moments.", waited)
 	}
-	i.cluster.place.Supervisor.Violated(text)
+	i.cluster.deployment.Supervisor.Violated(text)
 }

@@ -40,7 +40,7 @@ func (c *cluster) checkRival(rival, name string, said leaderClaim) {
 		return
 	}
 	if other, _ := c.claimOf(rival); other == said { // a node that is silent does not lead
-		c.place.Supervisor.Violated(fmt.Sprintf("%s and %s both lead in term %d", min(name, rival), max(name, rival), said.term))
+		c.deployment.Supervisor.Violated(fmt.Sprintf("%s and %s both lead in term %d", min(name, rival), max(name, rival), said.term))
 	}
 }
 
@@ -50,10 +50,10 @@ const claimTimeout = 200 * time.Millisecond
 func (c *cluster) claimOf(name string) (leaderClaim, error) {
 	n := c.nodes[name]
 	p := n.servingProcess()
-	if p == nil || n.gate.whenOpened() != nil || !slices.Contains(c.place.Store.Nodes, name) {
+	if p == nil || n.gate.whenOpened() != nil || !slices.Contains(c.deployment.System.Nodes, name) {
 		return leaderClaim{}, errSilent
 	}
-	if c.place.Store.Patterns.Leads != "" {
+	if c.deployment.System.Patterns.Leads != "" {
 		return leaderClaim{leads: n.roleLines.Leads()}, nil
 	}
 	answer := make(chan leaderClaim, 1)
@@ -74,18 +74,18 @@ var errSilent = errors.New("the node does not answer")
 
 // Leader returns the newest claimant, or else the one that last began to accept writes.
 func (c *cluster) Leader(ctx context.Context) (leader string, err error) {
-	if !c.place.Store.Claims {
+	if !c.deployment.System.Claims {
 		if leader = c.writer.currentNode(); leader == "" {
 			return "", errors.New("no node accepts writes")
 		}
 		return leader, nil
 	}
 	// They are asked in turn. Asking all at once would be another run, in which stored findings may not show.
-	for _, name := range c.place.Store.Nodes {
+	for _, name := range c.deployment.System.Nodes {
 		_, _, _ = c.askClaim(ctx, name) // the claimants get the answer
 	}
 	leader, err = c.claimants.NewestAnswering()
-	if err != nil && c.place.Store.Patterns.Leads != "" {
+	if err != nil && c.deployment.System.Patterns.Leads != "" {
 		return "", ErrNoLineLeads
 	}
 	return leader, err

@@ -40,7 +40,7 @@ func (c *client) searchForLeader(hasFailed bool) {
 // needsSearch reports whether a writer cannot count on refusals to lead it to a node that accepts writes.
 func (c *client) needsSearch() bool {
 	cluster := c.keys.cluster
-	if cluster.place.Store.Facts.VagueFollowers {
+	if cluster.deployment.System.Facts.VagueFollowers {
 		return true
 	}
 	return c.failedWrites >= failuresBeforeSearch && !cluster.troubled.Load() && cluster.writer.stalledFor() >= stallBeforeSearch

@@ -38,7 +38,7 @@ func (c *cluster) addMember(ctx context.Context, name string) error {
 		return fmt.Errorf("AddMember of %s has failed at each node:\n%w", name, err)
 	}
 	c.setTroubled(false) // a server may give up if its first request to the others is late
-	time.Sleep(c.place.Conditions.LateBy)
+	time.Sleep(c.deployment.Conditions.LateBy)
 	return n.start(ctx)
 }
 

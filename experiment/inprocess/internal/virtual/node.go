@@ -42,8 +42,8 @@ type node struct {
 	joined      atomic.Bool
 
 	mu      sync.Mutex
-	current *process // nil while it is down
-	died    error    // why its last start failed
+	current *incarnation // nil while it is down
+	died    error        // why its last start failed
 	// exits counts the exits after which a supervisor has started the node again.
 	exits    int
 	lastExit Exit
@@ -59,16 +59,16 @@ type node struct {
 }
 
 func newNode(c *cluster, name string, needs place.Needs) (*node, error) {
-	dir, err := makeDirectory(c.place.Dir, name)
+	dir, err := makeDirectory(c.deployment.Dir, name)
 	if err != nil {
 		return nil, err
 	}
-	n := &node{cluster: c, name: name, dir: dir, host: c.network.Host(name), program: c.place.Store.ProgramOf(name)}
+	n := &node{cluster: c, name: name, dir: dir, host: c.network.Host(name), program: c.deployment.System.ProgramOf(name)}
 	options := memdisk.Options{
-		Node: name, Dir: dir.real, Waiting: c.place.Supervisor.DiskWaits(), MayFail: n.mayFail,
-		SyncTime: func() time.Duration { return c.network.UpTo(c.place.Conditions.SyncTime) },
+		Node: name, Dir: dir.real, Waiting: c.deployment.Supervisor.DiskWaits(), MayFail: n.mayFail,
+		SyncTime: func() time.Duration { return c.network.UpTo(c.deployment.Conditions.SyncTime) },
 	}
-	if c.place.Store.Facts.LocksDisk {
+	if c.deployment.System.Facts.LocksDisk {
 		options.Freeze = n.freeze
 	}
 	n.disk = memdisk.New(options)
@@ -87,11 +87,11 @@ func (n *node) start(ctx context.Context) error {
 	}
 	n.cluster.noteStarting(1)
 	defer n.cluster.noteStarting(-1)
-	output := n.cluster.place.Supervisor.Began(p.Start, p.newOutput())
+	output := n.cluster.deployment.Supervisor.Began(p.IncarnationID, p.newOutput())
 	started := make(chan error, 1)
 	p.machine = Machine{
 		Name: n.name, Sockets: p.Sockets, Files: p.Files, Dir: dir, Output: output,
-		Joined: n.joined.Load(), Forming: !n.cluster.place.Supervisor.HasLoadBegun(),
+		Joined: n.joined.Load(), Forming: !n.cluster.deployment.Supervisor.HasLoadBegun(),
 	}
 	p.runUserCode(func() {
 		if n.program == nil {
@@ -114,31 +114,31 @@ func (n *node) start(ctx context.Context) error {
 	}
 }
 
-func (n *node) logStackOfStart(p *process) string {
-	stack := n.cluster.place.Supervisor.StackOfStart(p.Start)
+func (n *node) logStackOfStart(p *incarnation) string {
+	stack := n.cluster.deployment.Supervisor.StackOfStart(p.IncarnationID)
 	fmt.Fprintf(p.newOutput(), "stalemate: Start has not returned\n%s\n", stack)
 	return stack
 }
 
 // bootProcess returns a new process and the path of its directory, or nil if the node has a process or no power.
-func (n *node) bootProcess() (p *process, dir string) {
+func (n *node) bootProcess() (p *incarnation, dir string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.current != nil || n.powerLosses.Load() > 0 {
 		return nil, ""
 	}
-	n.current = newProcess(n)
+	n.current = newIncarnation(n)
 	return n.current, n.dir.shown
 }
 
 // afterStart treats an error of the user's function as the exit of a process.
-func (n *node) afterStart(p *process, err error) error {
+func (n *node) afterStart(p *incarnation, err error) error {
 	if err == nil || p.crashed.Load() {
 		return nil
 	}
 	line := strings.Join(strings.Fields(err.Error()), " ")
 	n.log.writeLine("Start failed: " + line)
-	n.crashProcess(p)
+	n.crashIncarnation(p)
 	if p.mayEnd.Load() { // the fault of the disk starts it again
 		return nil
 	}
@@ -157,14 +157,14 @@ func (n *node) deathError() error {
 	return n.died
 }
 
-func (n *node) runningProcess() *process {
+func (n *node) runningProcess() *incarnation {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.current
 }
 
 // servingProcess returns the process if it has started, and otherwise nil.
-func (n *node) servingProcess() *process {
+func (n *node) servingProcess() *incarnation {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.current == nil || n.current.server == nil {
@@ -195,7 +195,7 @@ func (n *node) kill() error {
 		seeded.AwaitQuiet()
 	}
 	if p := n.runningProcess(); p != nil {
-		n.crashProcess(p)
+		n.crashIncarnation(p)
 	}
 	return nil
 }
@@ -205,7 +205,7 @@ func (n *node) terminate() error {
 	const gracePeriod = systems.DefaultGracePeriod
 	if p := n.runningProcess(); p != nil {
 		p.terminated.Store(true)
-		p.runUserCode(n.cluster.place.Kernel.Terminate)
+		p.runUserCode(n.cluster.deployment.Kernel.Terminate)
 		if sleep.For(p.ctx, gracePeriod) {
 			n.log.writeLine(fmt.Sprintf("stalemate: the node is killed, since it still runs %v after SIGTERM", gracePeriod))
 			return cmp.Or[error](n.kill(), &systems.ShutdownTimeoutError{Node: n.name, GracePeriod: gracePeriod})
@@ -214,16 +214,16 @@ func (n *node) terminate() error {
 	return n.kill()
 }
 
-// crashProcess fences a process, and then tells it to stop. The order matters. On the detached disk, every sync
+// crashIncarnation fences a process, and then tells it to stop. The order matters. On the detached disk, every sync
 // succeeds without an effect. So by then, no node and no client may hear from the process any more.
-func (n *node) crashProcess(p *process) {
+func (n *node) crashIncarnation(p *incarnation) {
 	n.mu.Lock()
 	if n.current != p {
 		n.mu.Unlock()
 		return
 	}
 	p.crashed.Store(true)
-	n.cluster.place.Supervisor.Crashed(p.Start)
+	n.cluster.deployment.Supervisor.Crashed(p.IncarnationID)
 	if n.powerLosses.Load() > 0 {
 		p.Sockets.LosePower()
 		n.bootedAt = n.clock.Monotonic()
@@ -232,7 +232,7 @@ func (n *node) crashProcess(p *process) {
 	}
 	p.Files.Detach()
 	p.seededProcess().Kill()
-	habits := n.cluster.place.Kernel.End(&p.Process)
+	habits := n.cluster.deployment.Kernel.End(&p.Process)
 	if habits.LockedRecords {
 		n.died = errors.Join(n.died, n.dir.addPath(p.Number))
 	}
@@ -254,12 +254,12 @@ func (n *node) mayFail() bool {
 	if p == nil {
 		return false
 	}
-	if n.cluster.place.Supervisor.MayFail(p.Start) {
+	if n.cluster.deployment.Supervisor.MayFail(p.IncarnationID) {
 		p.mayEnd.Store(true)
 		return true
 	}
 	n.log.writeLine("stalemate: the node ends here, as it did before when its disk returned an error to this call")
-	n.crashProcess(p)
+	n.crashIncarnation(p)
 	return false
 }
 
@@ -288,7 +288,7 @@ func (n *node) pause() error {
 		p.seededProcess().Pause()
 		return nil
 	}
-	if n.cluster.place.Store.Facts.LocksDisk {
+	if n.cluster.deployment.System.Facts.LocksDisk {
 		n.setPaused(n.freeze())
 		return nil
 	}

@@ -32,7 +32,7 @@ type Program struct {
 }
 
 // ProgramOf returns the program that a node runs, or nil.
-func (s *Store) ProgramOf(node string) *Program {
+func (s *System) ProgramOf(node string) *Program {
 	for i, p := range s.Programs {
 		if !p.Once && slices.Contains(p.Nodes, node) {
 			return &s.Programs[i]
@@ -57,7 +57,7 @@ const (
 )
 
 // runProgram starts the program, reports that, and makes its client. A server may not listen before it has found its peers.
-func (p *process) runProgram(started chan<- error) {
+func (p *incarnation) runProgram(started chan<- error) {
 	err := p.startProgram()
 	started <- err
 	for err == nil && p.callStart() != nil {
@@ -65,7 +65,7 @@ func (p *process) runProgram(started chan<- error) {
 	}
 }
 
-func (p *process) startProgram() error {
+func (p *incarnation) startProgram() error {
 	program := p.commandOf(p.node.program)
 	starting, rests := context.WithTimeout(context.Background(), assumeStartedAfter)
 	defer rests()
@@ -80,7 +80,7 @@ func (p *process) startProgram() error {
 }
 
 // commandOf asks the user's functions how to start a program.
-func (p *process) commandOf(main *Program) kernel.Program {
+func (p *incarnation) commandOf(main *Program) kernel.Program {
 	m := p.machine
 	var args, env []string
 	p.Files.Install(func() { args, env = main.Command(m) })
@@ -96,8 +96,8 @@ func (p *process) commandOf(main *Program) kernel.Program {
 	return program
 }
 
-func (p *process) execProgram(program kernel.Program) (err error) {
-	place := p.node.cluster.place
+func (p *incarnation) execProgram(program kernel.Program) (err error) {
+	place := p.node.cluster.deployment
 	isFirst := false
 	seeded.AsKernel(func() { isFirst, err = installProgram(program) })
 	if err != nil {
@@ -176,8 +176,8 @@ var (
 	address         = regexp.MustCompile(`0x[0-9a-f]{6,}`)
 )
 
-func (p *process) programEnded(status int, lastWords string) {
-	p.node.cluster.place.Supervisor.ProgramEnded(p.Start, lastWords)
+func (p *incarnation) programEnded(status int, lastWords string) {
+	p.node.cluster.deployment.Supervisor.ProgramEnded(p.IncarnationID, lastWords)
 	p.printed.flush()
 	start := crashStart.FindStringIndex(lastWords)
 	if start == nil {
@@ -186,7 +186,7 @@ func (p *process) programEnded(status int, lastWords string) {
 		return
 	}
 	before := address.ReplaceAllString(lastWords[:start[0]], "0x…")
-	e := Exit{Start: p.Start, Status: status, Text: before + repeatableCrash(lastWords[start[0]:]), IsCrash: true}
+	e := Exit{IncarnationID: p.IncarnationID, Status: status, Text: before + repeatableCrash(lastWords[start[0]:]), IsCrash: true}
 	e.Line, _, _ = strings.Cut(e.Text[len(before):], "\n")
 	fmt.Fprint(p.printed, e.Text)
 	p.endByItself(e)

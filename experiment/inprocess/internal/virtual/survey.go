@@ -19,7 +19,7 @@ import (
 // preflight, unless that is skipped. It is meant for run.Job.Preflight.
 func Survey(ctx context.Context, data load.Data, spec load.Spec, skipPreflight bool) error {
 	k := data.(*keySpace)
-	store := k.cluster.place.Store
+	store := k.cluster.deployment.System
 	k.creator = k.newClient(store.Nodes[0], "")
 	k.awaitWrites(ctx)
 	tries := []systems.Op{k.Writing(probeKey, histories.Int(1))}

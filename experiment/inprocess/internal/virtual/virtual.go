@@ -25,8 +25,8 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// Store is the user's code. It implements systems.System.
-type Store struct {
+// System is the user's code under test. It implements systems.System.
+type System struct {
 	// Nodes serve clients. If there are Controllers too, Nodes have the role broker.
 	Nodes, Controllers []string
 	Paths              []systems.Path
@@ -94,7 +94,7 @@ type Facts struct {
 const Name = "in-process"
 
 // Describe offers each workload on keys. The workload on logs needs more than one function can give.
-func (s *Store) Describe() systems.Description {
+func (s *System) Describe() systems.Description {
 	d := systems.Description{
 		Name: Name, Places: []systems.Place{systems.InProcess},
 		Usual: systems.Usual{
@@ -115,27 +115,27 @@ func (s *Store) Describe() systems.Description {
 	return d
 }
 
-func (*Store) Settings() []systems.Setting               { return nil }
-func (*Store) Bear(time.Duration)                        {}
-func (*Store) Check(systems.Place) error                 { return nil }
-func (*Store) Find(context.Context, systems.Place) error { return nil }
+func (*System) Settings() []systems.Setting               { return nil }
+func (*System) Bear(time.Duration)                        {}
+func (*System) Check(systems.Place) error                 { return nil }
+func (*System) Find(context.Context, systems.Place) error { return nil }
 
-func (*Store) Start(context.Context, systems.Place, string) (systems.Running, error) {
+func (*System) Start(context.Context, systems.Place, string) (systems.Running, error) {
 	return nil, errors.New("only its place can start a store in virtual time")
 }
 
 // Phrases implements systems.Phrasing.
-func (s *Store) Phrases() systems.Phrases { return s.Patterns.Phrases() }
+func (s *System) Phrases() systems.Phrases { return s.Patterns.Phrases() }
 
 // Lacks implements systems.Equipped.
-func (s *Store) Lacks(_ systems.Place, h systems.Hardware) error {
+func (s *System) Lacks(_ systems.Place, h systems.Hardware) error {
 	if h&systems.Clocks != 0 && !s.Seeded {
 		return errors.New("without the seeded runtime, all nodes share one clock")
 	}
 	return nil
 }
 
-func (s *Store) Shape(systems.Place) systems.Shape {
+func (s *System) Shape(systems.Place) systems.Shape {
 	shape := systems.Shape{Nodes: len(s.memberNames()), Links: systems.CutAndSlowed, Reconfigurable: s.Reconfigurable, Terminable: s.Seeded}
 	shape.Leaderless = !s.Claims && s.Facts.Surveyed && !slices.Contains(s.Facts.LeaderOnly, "")
 	if s.IsElection {
@@ -151,7 +151,7 @@ func (s *Store) Shape(systems.Place) systems.Shape {
 	return shape
 }
 
-func (s *Store) memberNames() []string { return slices.Concat(s.Nodes, s.Controllers) }
+func (s *System) memberNames() []string { return slices.Concat(s.Nodes, s.Controllers) }
 
 // Conditions say how the network and the disks behave while no fault breaks them.
 type Conditions struct {
@@ -164,9 +164,10 @@ type Conditions struct {
 	PreemptFor time.Duration
 }
 
-// Start names one start of a node. Its goroutines carry it as the labels NodeLabel and NumberLabel of
+// IncarnationID names an incarnation: the life of a node from one start to the next crash or exit.
+// Its goroutines carry it as the labels NodeLabel and NumberLabel of
 // runtime/pprof. The number is unique in the process.
-type Start struct {
+type IncarnationID struct {
 	Node   string
 	Number int64
 }
@@ -180,33 +181,33 @@ const (
 // Supervisor is told what the process must have reported before a node can end it.
 type Supervisor interface {
 	// Began returns the output that the node is given, which passes its lines on to log.
-	Began(s Start, log io.Writer) io.Writer
+	Began(s IncarnationID, log io.Writer) io.Writer
 	// StandardOutput is like Began, for what the node prints under the seeded runtime.
 	StandardOutput(log io.Writer) io.Writer
 	// Exited ends the process, since a node has ended without a reason.
 	Exited(Exit)
 	// ProgramEnded is told the last words of each program that has ended by itself.
-	ProgramEnded(s Start, lastWords string)
+	ProgramEnded(s IncarnationID, lastWords string)
 	// Violated is told what the nodes have done that must never happen.
 	Violated(invariant string)
 	// StackOfStart says where the function waits that starts a node.
-	StackOfStart(Start) string
+	StackOfStart(IncarnationID) string
 	// Crashed is called before the node is told to stop.
-	Crashed(Start)
+	Crashed(IncarnationID)
 	// CrashedEarly is told of a crash that no history shows.
 	CrashedEarly(node, story string)
 	// HasLoadBegun reports whether the history has reached 0 s.
 	HasLoadBegun() bool
 	// MayFail is called by a goroutine that is about to get an injected error from its disk. If it returns
 	// false, the node crashes instead.
-	MayFail(Start) bool
+	MayFail(IncarnationID) bool
 	// DiskWaits counts the calls that wait for a disk.
 	DiskWaits() *atomic.Int64
 }
 
-// Place implements place.Place. It must be started in a bubble.
-type Place struct {
-	Store             *Store
+// Deployment implements place.Deployment. It must be started in a bubble.
+type Deployment struct {
+	System            *System
 	Conditions        Conditions
 	Seed              int64
 	Supervisor        Supervisor
@@ -224,10 +225,10 @@ type Place struct {
 	Observer memnet.Observer
 }
 
-var _ place.Place = Place{}
+var _ place.Deployment = Deployment{}
 
-func (p Place) Describe() plan.Site {
-	site := plan.SiteOf(p.Store, systems.InProcess)
+func (p Deployment) Describe() plan.Site {
+	site := plan.SiteOf(p.System, systems.InProcess)
 	site.Where = "in virtual time"
 	site.HandsOverLines = true
 	site.RolesInterval = p.LeadsInterval
@@ -235,7 +236,7 @@ func (p Place) Describe() plan.Site {
 	return site
 }
 
-func (p Place) Check() error {
+func (p Deployment) Check() error {
 	c := p.Conditions
 	if min(c.Latency, c.LateBy, c.SyncTime, c.CalmAfter, c.PreemptFor, p.LeadsInterval) < 0 {
 		return errors.New("latency, late-by, sync-time, calm-after, preempt-for and leads-every: expected 0 or more")
@@ -245,17 +246,17 @@ func (p Place) Check() error {
 			return errors.New("late, loss, duplicates and preempt: expected a share from 0 to 1")
 		}
 	}
-	if p.Store.NewInvariant != nil && p.InvariantInterval < minRequestLatency {
+	if p.System.NewInvariant != nil && p.InvariantInterval < minRequestLatency {
 		return fmt.Errorf("invariant-every: expected at least %v", minRequestLatency)
 	}
-	_, err := p.Store.parseEarlyCrash(p.EarlyCrash)
+	_, err := p.System.parseEarlyCrash(p.EarlyCrash)
 	return err
 }
 
-func (Place) Schedule(run *plan.Plan) error           { return run.DrawFaults() }
-func (Place) Find(context.Context, place.Needs) error { return nil }
+func (Deployment) Schedule(run *plan.Plan) error           { return run.DrawFaults() }
+func (Deployment) Find(context.Context, place.Needs) error { return nil }
 
-func (p Place) Start(ctx context.Context, needs place.Needs) (*place.Cluster, error) {
+func (p Deployment) Start(ctx context.Context, needs place.Needs) (*place.Cluster, error) {
 	c, err := newCluster(p, needs)
 	if err == nil {
 		err = c.startAndSetUp(ctx)

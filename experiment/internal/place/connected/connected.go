@@ -11,22 +11,22 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// Place is systems.Connected.
-type Place struct{ System systems.System }
+// Deployment is systems.Connected.
+type Deployment struct{ System systems.System }
 
-var _ place.Place = Place{}
+var _ place.Deployment = Deployment{}
 
-func (p Place) Describe() plan.Site {
+func (p Deployment) Describe() plan.Site {
 	site := plan.SiteOf(p.System, systems.Connected)
 	site.Starting = "connecting to"
 	site.Remote = true
 	return site
 }
 
-func (p Place) Check() error { return p.System.Check(systems.Connected) }
+func (p Deployment) Check() error { return p.System.Check(systems.Connected) }
 
 // Schedule ignores the faults of a system that has none of its own.
-func (Place) Schedule(run *plan.Plan) error {
+func (Deployment) Schedule(run *plan.Plan) error {
 	if run.Site.OwnFaults != nil {
 		return run.DrawFaults()
 	}
@@ -35,14 +35,14 @@ func (Place) Schedule(run *plan.Plan) error {
 	return nil
 }
 
-func (p Place) Find(ctx context.Context, _ place.Needs) error {
+func (p Deployment) Find(ctx context.Context, _ place.Needs) error {
 	if err := p.System.Find(ctx, systems.Connected); !errors.Is(err, systems.ErrToFetch) {
 		return err
 	}
 	return nil
 }
 
-func (p Place) Start(ctx context.Context, needs place.Needs) (*place.Cluster, error) {
+func (p Deployment) Start(ctx context.Context, needs place.Needs) (*place.Cluster, error) {
 	running, err := p.System.Start(ctx, systems.Connected, needs.Dir)
 	if err != nil {
 		return nil, err

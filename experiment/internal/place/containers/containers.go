@@ -18,24 +18,24 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// Place is a system in such containers.
-type Place struct {
+// Deployment is a system in such containers.
+type Deployment struct {
 	guest.Guest
 	// Chosen names the containers. What it says about the system is filled in from the guest.
 	Chosen docker.Choice
 }
 
-var _ place.Place = Place{}
+var _ place.Deployment = Deployment{}
 
 // Recorded returns the containers that Start has recorded for an earlier run.
-func Recorded(g guest.Guest, recorded load.Hosts) Place {
-	return Place{Guest: g, Chosen: docker.Choice{Containers: recorded.Containers}}
+func Recorded(g guest.Guest, recorded load.Hosts) Deployment {
+	return Deployment{Guest: g, Chosen: docker.Choice{Containers: recorded.Containers}}
 }
 
 // Choice returns the containers, and how the nodes are found among them.
-func (p Place) Choice() docker.Choice { return p.choiceFor(p.AdoptionIn("")) }
+func (p Deployment) Choice() docker.Choice { return p.choiceFor(p.AdoptionIn("")) }
 
-func (p Place) choiceFor(adoption systems.Adoption) docker.Choice {
+func (p Deployment) choiceFor(adoption systems.Adoption) docker.Choice {
 	choice := p.Chosen.Of(adoption)
 	if marks := systems.SystemAbilitiesOf(p.System).Marks; marks != nil {
 		choice.Marks = marks()
@@ -43,12 +43,12 @@ func (p Place) choiceFor(adoption systems.Adoption) docker.Choice {
 	return choice
 }
 
-func (p Place) Describe() plan.Site {
+func (p Deployment) Describe() plan.Site {
 	named := len(p.Chosen.Services) + len(p.Chosen.Containers)
 	return p.Site("in these containers", systems.Shape{Nodes: max(guest.EnoughNodes, named)})
 }
 
-func (p Place) Check() error {
+func (p Deployment) Check() error {
 	if err := p.Guest.Check(); err != nil {
 		return err
 	}
@@ -61,7 +61,7 @@ func (p Place) Check() error {
 }
 
 // Find also refuses a run that the Compose file shows to be impossible, since a cluster may take minutes to start.
-func (p Place) Find(ctx context.Context, needs place.Needs) error {
+func (p Deployment) Find(ctx context.Context, needs place.Needs) error {
 	if err := docker.Find(ctx); err != nil {
 		return err
 	}
@@ -77,7 +77,7 @@ func (p Place) Find(ctx context.Context, needs place.Needs) error {
 	return needs.Accepts(Narrow(shape, preview.Containers, ""))
 }
 
-func (p Place) Start(ctx context.Context, needs place.Needs) (*place.Cluster, error) {
+func (p Deployment) Start(ctx context.Context, needs place.Needs) (*place.Cluster, error) {
 	adoption, err := p.Prepare(needs.Dir)
 	if err != nil {
 		return nil, err

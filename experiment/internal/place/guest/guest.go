@@ -91,7 +91,7 @@ func (g Guest) Check() error {
 	return errors.Join(addr.Set("container:1"), g.System.Check(g.Kind), addr.Set(""))
 }
 
-// Schedule implements place.Place. It has the plan choose when faults happen, or read its schedule.
+// Schedule implements place.Deployment. It has the plan choose when faults happen, or read its schedule.
 func (Guest) Schedule(run *plan.Plan) error { return run.DrawFaults() }
 
 // Prepare returns the adoption for the files of the nodes in dir, once the clients' own files are in order.

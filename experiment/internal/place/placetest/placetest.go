@@ -29,7 +29,7 @@ const runTimeout = 5 * time.Minute
 
 // Run tests a place with a correct system in it. settings describe an experiment without faults, whose
 // clients write and read.
-func Run(t *testing.T, in place.Place, settings plan.Settings) {
+func Run(t *testing.T, in place.Deployment, settings plan.Settings) {
 	s := suite{in, settings}
 	t.Run("describes itself", s.describesItself)
 	t.Run("starts with all abilities of its system", s.startsWithAllAbilities)
@@ -38,7 +38,7 @@ func Run(t *testing.T, in place.Place, settings plan.Settings) {
 }
 
 type suite struct {
-	place    place.Place
+	place    place.Deployment
 	settings plan.Settings
 }
 

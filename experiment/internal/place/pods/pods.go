@@ -16,26 +16,26 @@ import (
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// Place is a system in such pods.
-type Place struct {
+// Deployment is a system in such pods.
+type Deployment struct {
 	guest.Guest
 	// Pods is nil until they were found, which a plan does not need.
 	Pods *kubernetes.Pods
 }
 
-var _ place.Place = Place{}
+var _ place.Deployment = Deployment{}
 
 // Recorded finds the pods that Start has recorded for an earlier run.
-func Recorded(ctx context.Context, g guest.Guest, recorded load.Hosts) (Place, error) {
+func Recorded(ctx context.Context, g guest.Guest, recorded load.Hosts) (Deployment, error) {
 	var choice kubernetes.Choice
 	if err := json.Unmarshal(recorded.Pods, &choice); err != nil {
-		return Place{}, err
+		return Deployment{}, err
 	}
 	found, err := kubernetes.Find(ctx, choice)
-	return Place{Guest: g, Pods: found}, err
+	return Deployment{Guest: g, Pods: found}, err
 }
 
-func (p Place) Describe() plan.Site {
+func (p Deployment) Describe() plan.Site {
 	shape := systems.Shape{Nodes: guest.EnoughNodes, Pods: true}
 	if p.Pods != nil {
 		shape.Nodes = len(p.Pods.Names())
@@ -44,7 +44,7 @@ func (p Place) Describe() plan.Site {
 }
 
 // NeedsOf returns what some faults do to the pods.
-func (p Place) NeedsOf(faults []nemesis.Fault) kubernetes.Needs {
+func (p Deployment) NeedsOf(faults []nemesis.Fault) kubernetes.Needs {
 	adoption := p.AdoptionIn("")
 	n := kubernetes.Needs{Port: adoption.Port, ReadsFiles: adoption.ReadsFiles}
 	if len(adoption.Instances.Names) > 0 {
@@ -64,11 +64,11 @@ func (p Place) NeedsOf(faults []nemesis.Fault) kubernetes.Needs {
 }
 
 // Find returns why Kubernetes would not allow the run, or nil.
-func (p Place) Find(ctx context.Context, needs place.Needs) error {
+func (p Deployment) Find(ctx context.Context, needs place.Needs) error {
 	return p.Pods.Check(ctx, p.NeedsOf(needs.Faults))
 }
 
-func (p Place) Start(ctx context.Context, needs place.Needs) (*place.Cluster, error) {
+func (p Deployment) Start(ctx context.Context, needs place.Needs) (*place.Cluster, error) {
 	if p.Pods == nil {
 		return nil, errors.New("the pods were not looked for: see FindPods")
 	}

@@ -53,7 +53,7 @@ func CheckTrouble(name string) error {
 }
 
 // Schedule draws when the faults are to be in force.
-func (Place) Schedule(p *plan.Plan) error {
+func (Deployment) Schedule(p *plan.Plan) error {
 	if p.SimulateFaults {
 		return drawPlayable(p)
 	}

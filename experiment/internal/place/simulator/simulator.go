@@ -26,24 +26,24 @@ import (
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
-// Place is systems.Simulator.
-type Place struct{ System systems.System }
+// Deployment is systems.Simulator.
+type Deployment struct{ System systems.System }
 
-var _ place.Place = Place{}
+var _ place.Deployment = Deployment{}
 
 // simulatedSystem is a system that the simulator supports.
 type simulatedSystem interface{ Simulated() toys.Config }
 
 var _ simulatedSystem = (*toys.System)(nil)
 
-func (p Place) Describe() plan.Site { return plan.SiteOf(p.System, systems.Simulator) }
-func (p Place) Check() error        { return p.System.Check(systems.Simulator) }
+func (p Deployment) Describe() plan.Site { return plan.SiteOf(p.System, systems.Simulator) }
+func (p Deployment) Check() error        { return p.System.Check(systems.Simulator) }
 
-func (p Place) Find(ctx context.Context, _ place.Needs) error {
+func (p Deployment) Find(ctx context.Context, _ place.Needs) error {
 	return p.System.Find(ctx, systems.Simulator)
 }
 
-func (Place) Start(_ context.Context, needs place.Needs) (*place.Cluster, error) {
+func (Deployment) Start(_ context.Context, needs place.Needs) (*place.Cluster, error) {
 	say := func(text string) {
 		if needs.Say != nil {
 			needs.Say(text)

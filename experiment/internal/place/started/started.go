@@ -15,25 +15,25 @@ import (
 	"github.com/stalemate-io/stalemate/toys"
 )
 
-// Place is systems.Processes or systems.Containers.
-type Place struct {
+// Deployment is systems.Processes or systems.Containers.
+type Deployment struct {
 	System systems.System
 	Kind   systems.Place
 }
 
-var _ place.Place = Place{}
+var _ place.Deployment = Deployment{}
 
-func (p Place) Describe() plan.Site {
+func (p Deployment) Describe() plan.Site {
 	site := plan.SiteOf(p.System, p.Kind)
 	site.Starting = "starting"
 	return site
 }
 
-func (p Place) Check() error                { return p.System.Check(p.Kind) }
-func (Place) Schedule(run *plan.Plan) error { return run.DrawFaults() }
+func (p Deployment) Check() error                { return p.System.Check(p.Kind) }
+func (Deployment) Schedule(run *plan.Plan) error { return run.DrawFaults() }
 
 // Find looks for the system's software, and for what gives the nodes their own clocks and disks.
-func (p Place) Find(ctx context.Context, needs place.Needs) error {
+func (p Deployment) Find(ctx context.Context, needs place.Needs) error {
 	if err := p.System.Find(ctx, p.Kind); err != nil && !errors.Is(err, systems.ErrToFetch) {
 		return err
 	}
@@ -49,7 +49,7 @@ func (p Place) Find(ctx context.Context, needs place.Needs) error {
 }
 
 // Start passes the hardware in the context, since System.Start has no argument for it.
-func (p Place) Start(ctx context.Context, needs place.Needs) (*place.Cluster, error) {
+func (p Deployment) Start(ctx context.Context, needs place.Needs) (*place.Cluster, error) {
 	running, err := p.System.Start(places.WithHardware(ctx, needs.Hardware), p.Kind, needs.Dir)
 	if err != nil {
 		return nil, err

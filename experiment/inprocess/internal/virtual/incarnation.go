@@ -17,9 +17,10 @@ import (
 	"github.com/stalemate-io/stalemate/places/local"
 )
 
-// process is one start of a node.
-type process struct {
-	Start
+// incarnation is the life of a node from one start to its next crash or exit. The simulated kernel sees it as one
+// process, whose goroutines the seeded runtime knows by seededProcess.
+type incarnation struct {
+	IncarnationID
 	kernel.Process
 	node    *node
 	machine Machine
@@ -39,16 +40,17 @@ type process struct {
 	startError error
 }
 
-var starts atomic.Int64
+// lastNumber is the number of the newest incarnation.
+var lastNumber atomic.Int64
 
-func newProcess(n *node) *process {
-	place := n.cluster.place
-	p := &process{node: n, Start: Start{Node: n.name, Number: starts.Add(1)}, earlierLines: n.log.countLines()}
+func newIncarnation(n *node) *incarnation {
+	place := n.cluster.deployment
+	p := &incarnation{node: n, IncarnationID: IncarnationID{Node: n.name, Number: lastNumber.Add(1)}, earlierLines: n.log.countLines()}
 	p.printed = p.newOutput()
 	p.Process = kernel.Process{
 		Hostname: n.name, Sockets: n.host.Boot(), Files: n.disk.Mount(), Dir: n.dir.real, BootedAt: n.bootedAt,
 		Stdout: place.Supervisor.StandardOutput(p.printed), Stderr: p.printed, Exit: p.recordExit, Panic: p.recordPanic,
-		Habits: kernel.Habits{Bypassed: n.bypassed}, ClosedInput: place.Store.Facts.ClosedInput,
+		Habits: kernel.Habits{Bypassed: n.bypassed}, ClosedInput: place.System.Facts.ClosedInput,
 	}
 	labels := pprof.Labels(NodeLabel, n.name, NumberLabel, strconv.FormatInt(p.Number, 10))
 	p.ctx, p.cancel = context.WithCancel(pprof.WithLabels(context.Background(), labels))
@@ -57,16 +59,16 @@ func newProcess(n *node) *process {
 	return p
 }
 
-func (p *process) newOutput() *lineSplitter {
+func (p *incarnation) newOutput() *lineSplitter {
 	return &lineSplitter{print: p.node.takeLine, muted: &p.crashed}
 }
 
-func (p *process) seededProcess() seeded.Process { return seeded.Process(p.Number) }
+func (p *incarnation) seededProcess() seeded.Process { return seeded.Process(p.Number) }
 
 // runUserCode runs the user's code. The goroutines that it starts inherit the labels.
-func (p *process) runUserCode(f func()) { p.runAmong(p.seededProcess(), f) }
+func (p *incarnation) runUserCode(f func()) { p.runAmong(p.seededProcess(), f) }
 
-func (p *process) runAmong(goroutines seeded.Process, f func()) {
+func (p *incarnation) runAmong(goroutines seeded.Process, f func()) {
 	goroutines.Go(func() {
 		pprof.SetGoroutineLabels(p.ctx)
 		f()
@@ -74,8 +76,8 @@ func (p *process) runAmong(goroutines seeded.Process, f func()) {
 }
 
 // callStart calls the user's function.
-func (p *process) callStart() error {
-	server, err := p.node.cluster.place.Store.StartNode(p.ctx, p.machine)
+func (p *incarnation) callStart() error {
+	server, err := p.node.cluster.deployment.System.StartNode(p.ctx, p.machine)
 	if err == nil {
 		p.Files.NoteServing()
 	}
@@ -91,12 +93,12 @@ func (p *process) callStart() error {
 // cleanupTimeout is for how long the functions of context.AfterFunc may run, under the seeded runtime.
 const cleanupTimeout = 10 * time.Second
 
-// endContext cancels the context of a process which has crashed. A test may have asked
+// endContext cancels the context of an incarnation that has crashed. A test may have asked
 // context.AfterFunc to take the node out of some package variable then. So these callbacks get new
 // goroutines, which reach no other node and no disk.
-func (p *process) endContext() {
-	cleaners := seeded.Process(starts.Add(1))
-	p.node.cluster.place.Kernel.Add(cleaners, &p.Process)
+func (p *incarnation) endContext() {
+	cleaners := seeded.Process(lastNumber.Add(1))
+	p.node.cluster.deployment.Kernel.Add(cleaners, &p.Process)
 	p.runAmong(cleaners, p.cancel)
 	if seeded.Active() {
 		time.AfterFunc(cleanupTimeout, cleaners.Kill)
@@ -105,7 +107,7 @@ func (p *process) endContext() {
 
 // Exit is the end of a node by its own doing.
 type Exit struct {
-	Start
+	IncarnationID
 	Status int
 	// Line says why in one line. Text has the stack of a panic, or else the end of the log.
 	Line, Text string
@@ -115,18 +117,18 @@ type Exit struct {
 	IsCrash bool
 }
 
-func (p *process) recordExit(status int) {
+func (p *incarnation) recordExit(status int) {
 	p.printed.flush()
 	tail := ""
 	if own := p.node.log.countLines() - p.earlierLines; own > 0 {
 		tail = local.Tail(p.node.log.path, min(own, tailLines))
 	}
-	p.endByItself(Exit{Start: p.Start, Status: status, Line: crash.Line(tail, status), Text: tail})
+	p.endByItself(Exit{IncarnationID: p.IncarnationID, Status: status, Line: crash.Line(tail, status), Text: tail})
 }
 
-func (p *process) recordPanic(value any) {
+func (p *incarnation) recordPanic(value any) {
 	const statusOfPanic = 2
-	e := Exit{Start: p.Start, Status: statusOfPanic, IsCrash: true, Text: fmt.Sprintf("panic: %v\n%s", value, stackOfPanic())}
+	e := Exit{IncarnationID: p.IncarnationID, Status: statusOfPanic, IsCrash: true, Text: fmt.Sprintf("panic: %v\n%s", value, stackOfPanic())}
 	e.Line, _, _ = strings.Cut(e.Text, "\n")
 	if err, ok := value.(error); ok {
 		e.WrongType = errors.As(err, new(*runtime.TypeAssertionError))
@@ -153,15 +155,15 @@ func stackOfPanic() string {
 }
 
 // endByItself ends the run, unless the node had a reason: the fault that gave it one starts it again.
-func (p *process) endByItself(e Exit) {
+func (p *incarnation) endByItself(e Exit) {
 	switch n := p.node; {
 	case p.crashed.Load(), p.mayEnd.Load(), p.terminated.Load() && !e.IsCrash:
-		n.crashProcess(p)
+		n.crashIncarnation(p)
 	case n.program != nil && n.program.RestartAfter > 0 && !e.IsCrash:
 		n.log.writeLine(fmt.Sprintf("stalemate: the program has exited with status %d, and is started again in %v", e.Status, n.program.RestartAfter))
 		n.restartLater(e)
-		n.crashProcess(p)
+		n.crashIncarnation(p)
 	default:
-		n.cluster.place.Supervisor.Exited(e)
+		n.cluster.deployment.Supervisor.Exited(e)
 	}
 }
