@@ -28,11 +28,11 @@ linters:
       # The printer of reports writes to memory.
       - {linters: [errcheck], path: '^reports/\w+\.go', text: '`p\.(Paint|WriteByte|WriteString)`'}
       # These keep deprecated API working.
-      - {text: SA1019, path: '^cmd/stalemate/(released_api_test|routes)\.go'}
+      - {text: SA1019, path: '^cmd/(stalemate/released_api_test|internal/rootcmd/routes)\.go'}
       # Files of 148db75 stay as they are. Add none that cmd/internal/dev/compat/released/files.txt does not have.
       - linters: [errcheck, exhaustive, ineffassign]
-        path: "^(checker/(compose|isolation/bounds_test)|cmd/internal/dev/bench/overhead\
-          |cmd/stalemate/(action_steps_test|demo|doctor_test|killed_run_test|run_compose_test|run_sim_test)\
+        path: "^(checker/(internal/objects/compose|isolation/bounds_test)|cmd/internal/(dev/bench/overhead|comparecmd/demo)\
+          |cmd/stalemate/(action_steps_test|doctor_test|killed_run_test|run_compose_test|run_sim_test)\
           |histories/acceptance_test|places/(docker/image_test|links/mesh_test|links/stream_test|local/process)\
           |reports/(anomalies|compare_rows|html/cycle_test|html/page|junit|text)\
           |systems/zookeeper/(ensemble_test|fourletter|fourletter_test|txnlog_test)|workloads/load)\\.go"

@@ -88,8 +88,8 @@ func TestMutantsAreChosenByFileOrFolder(t *testing.T) {
 func TestWhatOnlyDescribesIsMutatedOnRequest(t *testing.T) {
 	all := []*mutant{
 		{number: 0, file: "checker/new.go", function: "f"},
-		{number: 1, file: "checker/hints_initial.go", function: "FirstValues"},
-		{number: 2, file: "checker/hints_initial.go", function: "initialZero"},
+		{number: 1, file: "checker/internal/hints/initial.go", function: "FirstValues"},
+		{number: 2, file: "checker/internal/hints/initial.go", function: "initialZero"},
 	}
 	for _, c := range []struct {
 		o    options
@@ -97,7 +97,7 @@ func TestWhatOnlyDescribesIsMutatedOnRequest(t *testing.T) {
 	}{
 		{options{}, all[:2]},
 		{options{names: []string{"checker"}}, all[:2]},
-		{options{names: []string{"./checker/hints_initial.go"}}, all[1:]},
+		{options{names: []string{"./checker/internal/hints/initial.go"}}, all[1:]},
 		{options{all: true}, all},
 	} {
 		c.o.part = "1/1"
