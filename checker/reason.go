@@ -78,6 +78,7 @@ func (v *Verdict) objectSentence(f *findings.Path, isRegister bool) string {
 			reason += ": " + why
 		}
 		return reason
+	case ClassUndecided, ClassOneLeader, ClassTwoLeaders:
 	}
 	reason := cmp.Or(f.WhyUndecided, "what was observed does not decide it")
 	// Registers that are not linearizable may either lag or diverge.

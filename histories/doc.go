@@ -20,6 +20,22 @@
 //
 // # For those who change it
 //
+// The files, by what they are about:
+//
+//	values      value*.go, version.go, elements.go, quote.go, intern.go, names.go; datum.go packs them
+//	history     event.go, operation.go, history.go, transaction*.go, messages.go, offsets.go, labels.go,
+//	            notes.go, time_order.go, huge_pages_*.go
+//	faults      fault*.go
+//	leaders     term.go, role_*.go, repeated_claims.go, election.go, shards.go
+//	cluster     what further events say: members.go, cluster_names.go, guarantees.go, leader_only.go,
+//	            ordered_per_key.go, revisions.go, store_has.go
+//	building    builder.go pairs events, with answers.go, chunks.go, clients.go, draft.go, keyed.go,
+//	            named_processes.go and final_reads.go
+//	reading     read*.go, parse_*.go, format.go, source.go, stream.go, scan.go, records.go, fields.go,
+//	            text_columns.go; errors are in input_error.go, misspelt.go and ambiguous_input.go
+//	writing     recorder.go, writer.go, write_events.go; log.go has a system's own log of writes
+//	releases    deprecated*.go, v1_leader_moves.go
+//
 //   - Operations are small and contain no pointers: names and values are indexes into the
 //     history's tables. So many millions of them cost the garbage collector nothing. A Datum is
 //     a value in eight bytes, and == on data compares values.

@@ -240,7 +240,7 @@ func (d *demo) printTroubleTable() error {
 	if len(r.Troubles) == 0 {
 		return nil
 	}
-	inStore := cli.ReportTarget{"html", filepath.Join(d.store, "troubles.html")} // "stalemate serve" lists pages here
+	inStore := cli.ReportTarget{Format: "html", File: filepath.Join(d.store, "troubles.html")} // "stalemate serve" lists pages here
 	var page bytes.Buffer
 	err := pageFormats[inStore.Format](&page, r)
 	if err := inStore.Save(page.Bytes(), err); err != nil {

@@ -1,4 +1,4 @@
-package ownlog_test
+package checker_test
 
 import (
 	"slices"
