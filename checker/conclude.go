@@ -76,6 +76,25 @@ func conclude(f *findings.Path, d *catalog.Descriptor) *Verdict {
 	return v
 }
 
+// unexaminedVerdict returns an undecided verdict for a path that was skipped for the reason why. It
+// takes the list of levels from like, the verdict on another path.
+func unexaminedVerdict(like *Verdict, d *catalog.Descriptor, promise level.Level, why string) *Verdict {
+	f := findings.New(promise, "")
+	for l := range like.Levels {
+		f.Levels[level.Level(l)] = level.Undecided
+	}
+	f.Levels[promise] = level.Undecided
+	f.Levels[level.None] = level.Holds
+	// The path is undecided even if it promised nothing, since its limit on staleness was not
+	// examined either.
+	f.Bound = level.Undecided
+	f.HitSearchLimit = true
+	f.Reason = why
+	v := conclude(f, d)
+	v.BoundUndecided = false // there may be no such limit
+	return v
+}
+
 // concludeElection takes the place of conclude for an election. An election whose leader never
 // changed has tested nothing, and so is undecided.
 func (v *Verdict) concludeElection() {

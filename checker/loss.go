@@ -92,7 +92,7 @@ func (v *Verdict) JudgeLoss() LossDecision {
 
 // addProvenLosses sets v.Lost, unless the system's own log has done so.
 func (v *Verdict) addProvenLosses(lost loss.Proven) {
-	for _, text := range lost.Warnings {
+	for _, text := range lost.Remarks {
 		v.Warn(CodeRolledBack, text)
 	}
 	if lost.Count != nil {

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/coordination"
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
@@ -262,25 +261,6 @@ func withHalfOfTimeLeft(ctx context.Context, now time.Time) (context.Context, co
 		return context.WithDeadline(ctx, now.Add(end.Sub(now)/2))
 	}
 	return context.WithCancel(ctx)
-}
-
-// unexaminedVerdict returns an undecided verdict for a path that was skipped for the reason why. It
-// takes the list of levels from like, the verdict on another path.
-func unexaminedVerdict(like *Verdict, d *catalog.Descriptor, promise level.Level, why string) *Verdict {
-	f := findings.New(promise, "")
-	for l := range like.Levels {
-		f.Levels[level.Level(l)] = level.Undecided
-	}
-	f.Levels[promise] = level.Undecided
-	f.Levels[level.None] = level.Holds
-	// The path is undecided even if it promised nothing, since its limit on staleness was not
-	// examined either.
-	f.Bound = level.Undecided
-	f.HitSearchLimit = true
-	f.Reason = why
-	v := conclude(f, d)
-	v.BoundUndecided = false // there may be no such limit
-	return v
 }
 
 // worstOfPaths returns the verdict over several paths, with the sums of their numbers.

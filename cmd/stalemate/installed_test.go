@@ -27,7 +27,7 @@ func TestNoHelpPageNeedsACheckout(t *testing.T) {
 
 func TestDoctorNoticesAProgramThatContainersCannotRun(t *testing.T) {
 	machine(t, true, true, true)
-	t.Setenv(docker.ProgramVariable, "doctor.go")
+	t.Setenv(docker.ProgramVariable, "main.go")
 	if f := runcmd.FindDocker(t.Context(), nil); f.Found || !strings.Contains(f.Note, "not a Linux program") {
 		t.Errorf("%+v", f)
 	}

@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"bytes"
+	"errors"
 	"io"
 	"os"
 	"os/exec"
@@ -288,7 +289,7 @@ func exitCodeOf(err error) int {
 	if err == nil {
 		return exitHolds
 	}
-	if e, ok := err.(*cli.ExitError); ok {
+	if e, ok := errors.AsType[*cli.ExitError](err); ok {
 		return e.Code
 	}
 	return exitUsage

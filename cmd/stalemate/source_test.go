@@ -95,7 +95,10 @@ func TestEveryCodeIsDocumented(t *testing.T) {
 	seen := map[string]bool{}
 	forbid(t, "give this code a name of its own, and add it to docs/reference/verdict-json.md", func(n ast.Node) bool {
 		s, ok := n.(*ast.ValueSpec)
-		if !ok || s.Type == nil || types.ExprString(s.Type) != "Code" || len(s.Values) != 1 {
+		if !ok || s.Type == nil || strings.TrimPrefix(types.ExprString(s.Type), "histories.") != "Code" || len(s.Values) != 1 {
+			return false
+		}
+		if _, isLiteral := s.Values[0].(*ast.BasicLit); !isLiteral { // a public name for a code of an internal package
 			return false
 		}
 		code := strings.Trim(types.ExprString(s.Values[0]), `"`)
@@ -103,7 +106,7 @@ func TestEveryCodeIsDocumented(t *testing.T) {
 		seen[code] = true
 		return twice || !strings.Contains(pages, "`"+code+"`")
 	}, "histories/input_error.go", "toys/", "systems/") // whose codes are in no verdict
-	if !seen["cut-off"] || !seen["unsettled"] {
+	if !seen["cut-off"] || !seen["unsettled"] || !seen["skew"] {
 		t.Errorf("found only the codes %v", seen)
 	}
 }

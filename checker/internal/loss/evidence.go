@@ -27,7 +27,8 @@ type Proven struct {
 	// IsByStore is set if the event "store-has" lists them all.
 	Writes    []int32
 	IsByStore bool
-	Warnings  []string
+	// Remarks become warnings of the verdict.
+	Remarks []string
 	// unproven is a change of leader that the final reads lack, and that the store may still have.
 	unproven *histories.Operation
 }

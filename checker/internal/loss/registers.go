@@ -86,7 +86,7 @@ func (s Finder) countLostWrites(order OrderFacts, atNextLeader map[int32]int32) 
 		maps.Insert(r.lost, maps.All(atNextLeader))
 		found.unproven = s.keepProvenRollbacks(r, store)
 		if len(r.lost) > 0 {
-			found.Warnings = []string{r.describeFirstLoss(leaders.ScopesOf(h, s.model.ValuesAreLeaders).NamesLeaders)}
+			found.Remarks = []string{r.describeFirstLoss(leaders.ScopesOf(h, s.model.ValuesAreLeaders).NamesLeaders)}
 		}
 		found.Writes = append(found.Writes, slices.Sorted(maps.Keys(r.lost))...)
 		acknowledged = max(acknowledged, r.acknowledged) // a source that had no need to count leaves 0

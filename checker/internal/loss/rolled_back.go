@@ -30,7 +30,7 @@ func (s Finder) countLostAdds() (found Proven) {
 	}
 	countsEachLoss := spec.Model == model.Set // a sum does not show which additions are missing
 	if countsEachLoss {
-		found.Warnings = describeLostAddsByNode(h)
+		found.Remarks = describeLostAddsByNode(h)
 	}
 	found.Count = &lost
 	found.IsLowerBound = lost.Writes < lost.Acknowledged && !countsEachLoss

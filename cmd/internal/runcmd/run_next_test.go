@@ -34,7 +34,9 @@ var nextCommand = regexp.MustCompile(`(?m)^(?:next)? +(stalemate .*)`)
 
 func TestNextDoesNotGoBackToAShorterRun(t *testing.T) {
 	t.Parallel()
-	c, flags, err := NewRun(experiment.Systems()).Find(strings.Fields("kraft --faults isolate-leader --time 2m"))
+	root := &cobra.Command{Use: "stalemate"}
+	root.AddCommand(NewRun(experiment.Systems()))
+	c, flags, err := root.Find(strings.Fields("run kraft --faults isolate-leader --time 2m"))
 	if err := errors.Join(err, c.ParseFlags(flags)); err != nil {
 		t.Fatal(err)
 	}
