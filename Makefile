@@ -8,11 +8,10 @@ build: ## build the program into bin
 	@test -e $(BIN) || echo "The first build takes a few minutes."
 	CGO_ENABLED=0 GOGC=400 $(GO) build -o $(BIN) ./cmd/stalemate
 
-demo: build ## get what is needed, and show stale leaders and divergence
-	$(GET) java,zookeeper
+demo: zookeeper ## get what is needed, and show stale leaders and divergence
 	$(BIN) demo
 
-test: servers $(GOTESTSUM) ## get what is needed, and run the quick tests; SLOW=1 adds the slow ones and the other stores
+test: $(if $(SLOW),servers,zookeeper) $(GOTESTSUM) ## get what is needed, and run the quick tests of the core; SLOW=1 tests all packages
 	$(run-tests)
 
 unit: ## run the tests that need no server

@@ -2,9 +2,11 @@
 
 test-containers test-kafka-short test-migration bench-watch: export CGO_ENABLED = 0
 
-# Only Java and ZooKeeper are required. The others come from the distribution's packages, which doctor cannot get on every system.
-servers: build ## get the servers that make test uses
+zookeeper: build ## get Java and ZooKeeper
 	$(GET) java,zookeeper
+
+# Only Java and ZooKeeper are required. The others come from the distribution's packages, which doctor cannot get on every system.
+servers: zookeeper ## get the servers that make test SLOW=1 uses
 	@for name in etcd postgres redis nats libfaketime; do $(GET) $$name || echo "The tests that need $$name will be skipped."; done
 
 kafka: build ## get Kafka with ZooKeeper and with KRaft

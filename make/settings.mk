@@ -14,11 +14,12 @@ IN_PROCESS := ./experiment/inprocess
 TOOLS := ./cmd/internal/dev/...
 # Tests start in the order of their packages. The slowest come first, so that no processor is idle while they end.
 SLOWEST := ./cmd/stalemate ./systems/zookeeper ./experiment
-# Only make test SLOW=1 tests these: other stores than ZooKeeper and Kafka, containers, disks and searches for bugs.
-FURTHER := ./systems/etcd ./systems/own/... ./systems/postgres ./systems/redis ./systems/nats ./places/docker ./places/kubernetes \
-  ./places/internal/disk ./places/internal/fleet ./internal/hunt ./toys/explore ./workloads/canary
-TESTED = $(SLOWEST) $(if $(SLOW),$(FURTHER)) \
-  $(filter-out $(shell $(GO) list $(IN_PROCESS) $(TOOLS) $(SLOWEST) $(FURTHER)),$(shell $(GO) list ./...))
+# make test tests only the core: the checks, faults and workloads, ZooKeeper, and the two toys. The tests of the command
+# reach most other packages. Each further package costs a second or more to compile and link, so SLOW=1 adds those.
+CORE := . ./checker ./checker/internal/... ./histories ./internal/judging/... ./internal/metadata/... ./nemesis ./places/local \
+  ./policy ./reports ./toys/kraft ./toys/push ./toys/sim ./workloads ./workloads/leadership ./workloads/register
+ALL_BUT_SLOWEST = $(filter-out $(shell $(GO) list $(IN_PROCESS) $(TOOLS) $(SLOWEST)),$(shell $(GO) list ./...))
+TESTED = $(SLOWEST) $(if $(SLOW),$(ALL_BUT_SLOWEST),$(CORE))
 
 # Property tests use a fixed seed, so they give the same result everywhere. make fuzz uses
 # another seed each time.
@@ -60,7 +61,7 @@ define run-tests
   $(GO) test -json $(QUICK_TEST_FLAGS) $(TESTED); \
 status=$$?; \
 $(GOTESTSUM) --format none --hide-summary failed,errors --raw-command -- cat $(TEST_EVENTS) >$(SKIPPED); \
-echo "$(SKIPPED) says why each test was skipped.$(if $(SLOW),, make test SLOW=1 adds the slow tests and the other stores.) make test-long runs the rest."; \
+echo "$(SKIPPED) says why each test was skipped.$(if $(SLOW),, make test SLOW=1 adds the slow tests and the other packages.) make test-long runs the rest."; \
 exit $$status
 endef
 

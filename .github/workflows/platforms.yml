@@ -24,7 +24,7 @@ jobs:
         with:
           go-version: 1.26.x
       - run: make demo
-      - run: make test
+      - run: make test unit
         if: ${{ !cancelled() }}
   imitated-mac:
     runs-on: ubuntu-latest

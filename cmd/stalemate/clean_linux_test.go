@@ -6,9 +6,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 func TestCleanRemovesOnlyTheDatabasesOfKilledRuns(t *testing.T) {
+	scale.Slow(t)
 	const noProcess = 1<<22 + 1 // above the largest pid_max
 	dir := t.TempDir()
 	killed, running := fmt.Sprintf("stalemate-postgres-%d-1", noProcess), fmt.Sprintf("stalemate-postgres-%d-1", os.Getpid())

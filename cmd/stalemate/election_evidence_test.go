@@ -41,12 +41,14 @@ const (
 )
 
 func TestATerminalBringsTheLinesThatABufferWouldKeep(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	c := electionRun(t, twoInstances+"python3 -E SCRIPTS/instance.py ${dir}/../terms\nterminal: true", "--faults pause-leader")
 	expectWithoutSecrets(t, c, exitViolated, "had two leaders at once")
 }
 
 func TestALogFileIsReadAndKeptWithoutSecrets(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	const command = "python3 SCRIPTS/instance.py ${dir}/../terms --password hunter2b >${dir}/app.log\n"
 	c := electionRun(t, twoInstances+command+"log-file: ${dir}/app.log\nworks: worked", "--faults pause-leader --by-work")
@@ -54,6 +56,7 @@ func TestALogFileIsReadAndKeptWithoutSecrets(t *testing.T) {
 }
 
 func TestProcessesThatOutliveTheirInstanceAreTold(t *testing.T) {
+	scale.Slow(t)
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux shows them")
 	}
@@ -63,6 +66,7 @@ func TestProcessesThatOutliveTheirInstanceAreTold(t *testing.T) {
 }
 
 func TestACutBehindAProxyThatMovesNoLeadIsUndecided(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	c := electionRun(t, queued+" forever", "--faults isolate-leader --depose-within 1s")
 	expectWithoutSecrets(t, c, exitUndecided, "isolate-leader moved no lead", "${ip}")

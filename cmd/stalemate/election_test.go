@@ -86,12 +86,14 @@ func TestAnInstanceThatWakesAsLeaderFails(t *testing.T) {
 }
 
 func TestAFencedInstancePasses(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	c := electionCommand(t, "run", "leads: became leader\n"+`works: token (\d+)`, "--max-outage 10m")
 	expectWithoutSecrets(t, c, exitHolds, "had a lower token", "2 of 2 took effect", "outage at most 10m")
 }
 
 func TestAPatternThatNeverMatchesIsAnError(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	c := electionCommand(t, "run", "leads: elected\nstart-within: 3s", "--try")
 	expectWithoutSecrets(t, c, exitFailed, "app.yaml:4: no instance leads", "raise start-within")

@@ -54,6 +54,7 @@ func optionsOf(flags []string) (o checker.Options, ok bool) {
 }
 
 func TestTheLibraryAndTheCommandAgree(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	rows := slices.Concat(rowsOf("testdata/exit-codes/cases.tsv"), rowsOf(corpus+"/verdicts/MANIFEST.tsv"),
 		rowsOf(corpus+"/around-the-checks/MANIFEST.tsv"), rowsOf(corpus+"/defects/MANIFEST.tsv"))

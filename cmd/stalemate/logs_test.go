@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/testing/owntest"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -22,6 +23,7 @@ time: 2s
 `
 
 func TestLogsAreOnTheClockOfTheHistory(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	c := program(t, "run", "printing.yaml")
 	c.Env = append(c.Environ(), "LOG_TOKEN=hunter2")

@@ -111,6 +111,7 @@ echo '{"level":"fatal","msg":"entry 7 is missing"}'; echo bye; exit 5
 }
 
 func TestAScheduleThatWasNotCarriedOutIsNoPass(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	dir := withSchedule(t, "at 0s for 10ms pause-node\nat 0s for 10ms pause-node on db log never\n")
 	out, said, code := outcome(t, in(t, dir, "run", "x.yaml", "--time=2s"))

@@ -43,6 +43,7 @@ func TestWriteThenCrashOnRealZooKeeper(t *testing.T) {
 }
 
 func TestARealRunPassesOnlyIfItsMomentCame(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts real processes; left out with -short")

@@ -105,7 +105,7 @@ func TestEveryCodeIsDocumented(t *testing.T) {
 		twice := seen[code]
 		seen[code] = true
 		return twice || !strings.Contains(pages, "`"+code+"`")
-	}, "histories/input_error.go", "toys/", "systems/") // whose codes are in no verdict
+	}, "histories/input_error.go", "toys/", "systems/", "internal/") // whose codes are in no verdict, or repeat a public one
 	if !seen["cut-off"] || !seen["unsettled"] || !seen["skew"] {
 		t.Errorf("found only the codes %v", seen)
 	}

@@ -51,12 +51,6 @@ var systemLists = []systemList{
 		except:  []string{"redis"}, // in an experiment file it names a protocol, which needs no containers
 	},
 	{
-		name: "FURTHER", file: "make/settings.mk",
-		pattern: `FURTHER :=(.*\\\n)*.*`,
-		entry:   systemFolder,
-		except:  []string{"systems/zookeeper", "systems/kafka"}, // among the quick tests
-	},
-	{
 		name: "the target servers", file: "make/servers.mk",
 		pattern: `\nservers:.*(\n\t.*)*`,
 		entry:   onlyIf(runsOn(systems.Processes), systemName),
