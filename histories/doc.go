@@ -36,6 +36,8 @@
 //	writing     recorder.go, writer.go, write_events.go; log.go has a system's own log of writes
 //	releases    deprecated*.go, v1_leader_moves.go
 //
+// Why they are built as they are:
+//
 //   - Operations are small and contain no pointers: names and values are indexes into the
 //     history's tables. So many millions of them cost the garbage collector nothing. A Datum is
 //     a value in eight bytes, and == on data compares values.

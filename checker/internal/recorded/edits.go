@@ -14,7 +14,8 @@ func Without(h *histories.History, writes []int32) *histories.History {
 	left.Operations = slices.Clone(h.Operations)
 	for _, i := range writes {
 		op := &left.Operations[i]
-		if op.Outcome = histories.Failed; op.F == histories.Txn {
+		op.Outcome = histories.Failed
+		if op.F == histories.Txn {
 			ForgetReads(h, op)
 		}
 	}

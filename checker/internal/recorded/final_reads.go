@@ -23,7 +23,7 @@ func LastReads(h *histories.History) map[int32][]int32 {
 	final, last, nodes := FinalReads(h), map[int32][]int32{}, map[int16]bool{}
 	for i := range h.Operations {
 		op := &h.Operations[i]
-		if op.Outcome == histories.Happened || op.Outcome == histories.Unknown && op.Node != 0 { // a node that is not known never answered
+		if op.Outcome == histories.Happened || (op.Outcome == histories.Unknown && op.Node != 0) { // a node that is not known never answered
 			nodes[op.Node] = true
 		}
 		for n, to, _ := h.Data.Steps(op.Result); n < to && op.Invoked > final; n++ {
