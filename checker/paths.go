@@ -162,7 +162,7 @@ func judgeAsWhole(ctx context.Context, c *prepare.Input) (*Verdict, error) {
 	return judgePathsAsWhole(ctx, c)
 }
 
-// checkWholeHistory checks all operations of c.h against one level, without regard to their paths.
+// checkWholeHistory checks all operations of a history against one level, without regard to their paths.
 func checkWholeHistory(ctx context.Context, c *prepare.Input, promise level.Level) (*Verdict, error) {
 	var found *findings.Path
 	var err error

@@ -187,7 +187,7 @@ func warnOfMissingClientsAndNodes(c *prepare.Input, v *Verdict) {
 	if lags && !knowsClientOrder {
 		v.Warn(CodeNoClients, noClientsText+", so a client that goes back or misses its own write is not noticed; "+recordClientsAdvice)
 	}
-	// c.clients.Overlaps lists the consecutive operations of a client that seem to overlap, so that
+	// c.Clients.Overlaps lists the consecutive operations of a client that seem to overlap, so that
 	// their order is unknown. Whether that needs a warning here depends on the model:
 	//   - Coordination: always.
 	//   - Transactions: only if a path lags, since overlaps affect ordered lag but no isolation level.

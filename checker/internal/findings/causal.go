@@ -26,7 +26,7 @@ import (
 // A CausalCheck decides a level of package causal for one history.
 type CausalCheck func(causal.Level, causal.Stop) causal.Result
 
-// AddCausalLevels decides v.Promise, which must be one of the causalLevels, and adds the answers to
+// AddCausalLevels decides v.Promise, which must be one of the causal levels, and adds the answers to
 // v.Levels. decide is called only if the promise does not already follow from the other levels.
 //
 // reason replaces the verdict's ordinary reason, unless it is "". limited is set if the promise

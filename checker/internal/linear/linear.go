@@ -92,7 +92,7 @@ type Failure struct {
 	// contradicts itself whenever these took effect, or if they never did. In order of
 	// invocation.
 	Loose []int32
-	// Part, if not nil, limits the proof to a part of the history: see rule.go.
+	// Part, if not nil, limits the proof to a part of the history: see rule.go in package model.
 	Part *model.Part
 	// AsWrite lists the compare-and-sets in Witness of which the proof uses the value
 	// they left, but not the one they expected.

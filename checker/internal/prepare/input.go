@@ -33,7 +33,7 @@ type Input struct {
 	Clients recorded.ClientOrder
 	// HasVersions reports whether the system returned any.
 	HasVersions bool
-	// WithIgnoredVersions has the versions that WithDeletesAsWrites took out of h. It is nil if there are none.
+	// WithIgnoredVersions has the versions that WithDeletesAsWrites took out of History. It is nil if there are none.
 	WithIgnoredVersions *histories.History
 	// IsPartial is set if the reads of some paths are left out of transactions.
 	IsPartial bool
