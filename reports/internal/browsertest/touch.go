@@ -2,7 +2,15 @@
 
 package browsertest
 
-import "github.com/chromedp/cdproto/input"
+import (
+	"time"
+
+	"github.com/chromedp/cdproto/input"
+)
+
+// restBeforeLifting is long enough for Chromium to take a finger to have stopped. A finger that is
+// lifted while it moves makes the page scroll on, and the next touch then misses its target.
+const restBeforeLifting = 200 * time.Millisecond
 
 // Point is a place on the screen, in CSS pixels from its upper left corner.
 type Point struct{ X, Y float64 }
@@ -28,5 +36,6 @@ func (tab *Tab) Touch(fingers ...[2]Point) {
 	for step := 1; step <= steps; step++ {
 		touch(input.DispatchTouchEventTypeTouchMove, at(step))
 	}
+	time.Sleep(restBeforeLifting)
 	touch(input.DispatchTouchEventTypeTouchEnd, []*input.TouchPoint{})
 }
