@@ -87,7 +87,7 @@ func TestMutantsAreChosenByFileOrFolder(t *testing.T) {
 
 func TestWhatOnlyDescribesIsMutatedOnRequest(t *testing.T) {
 	all := []*mutant{
-		{number: 0, file: "checker/new.go", function: "f"},
+		{number: 0, file: "checker/internal/hints/new.go", function: "f"},
 		{number: 1, file: "checker/internal/hints/initial.go", function: "FirstValues"},
 		{number: 2, file: "checker/internal/hints/initial.go", function: "initialZero"},
 	}
@@ -96,7 +96,7 @@ func TestWhatOnlyDescribesIsMutatedOnRequest(t *testing.T) {
 		want []*mutant
 	}{
 		{options{}, all[:2]},
-		{options{names: []string{"checker"}}, all[:2]},
+		{options{names: []string{"checker/internal/hints"}}, all[:2]},
 		{options{names: []string{"./checker/internal/hints/initial.go"}}, all[1:]},
 		{options{all: true}, all},
 	} {
