@@ -261,7 +261,7 @@ func TestTheStepsOfTheAction(t *testing.T) {
 			outputs: map[string]string{"exit-code": "1", "answer": "broken"}, summary: "## FAIL: "},
 		{name: "logs of Kafka's have reports too",
 			inputs: map[string]string{"command": "check answer-1.txt answer-2.txt"},
-			code:   2, outputs: map[string]string{"exit-code": "2", "answer": "undecided"}, summary: "## UNDECIDED: the answers differ on o-0.\n", kept: "stalemate-reports\nstore\n"},
+			code:   2, outputs: map[string]string{"exit-code": "2", "answer": "undecided"}, summary: "## UNDECIDED: the copies differ on the leader of o-0: ", kept: "stalemate-reports\nstore\n"},
 		{name: "reports go where the workflow says",
 			inputs:  map[string]string{"command": "check good.jsonl --require ordered-lag", "reports": "out of the way", "store": "runs"},
 			outputs: map[string]string{"exit-code": "0", "answer": "held", "junit": "out of the way/junit.xml", "sarif": "out of the way/report.sarif"}, summary: "## PASS", kept: "out of the way\nruns\n"},
