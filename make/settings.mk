@@ -16,7 +16,7 @@ TOOLS := ./cmd/internal/dev/...
 SLOWEST := ./cmd/stalemate ./systems/zookeeper ./experiment
 # make test tests only the core: the checks, faults and workloads, ZooKeeper, and the two toys. The tests of the command
 # reach most other packages. Each further package costs a second or more to compile and link, so SLOW=1 adds those.
-CORE := . ./checker ./checker/internal/... ./histories ./internal/judging/... ./internal/metadata/... ./nemesis ./places/local \
+CORE := . ./checker/... ./histories ./internal/judging/... ./internal/metadata/... ./nemesis ./places/local \
   ./policy ./reports ./toys/kraft ./toys/push ./toys/sim ./workloads ./workloads/leadership ./workloads/register
 ALL_BUT_SLOWEST = $(filter-out $(shell $(GO) list $(IN_PROCESS) $(TOOLS) $(SLOWEST)),$(shell $(GO) list ./...))
 TESTED = $(SLOWEST) $(if $(SLOW),$(ALL_BUT_SLOWEST),$(CORE))
