@@ -27,8 +27,7 @@ bench: ## measure the speed of checks; BENCH="-only 'model bank'" measures some 
 	CGO_ENABLED=0 $(GO) run ./cmd/internal/dev/bench $(BENCH)
 	$(if $(BENCH),,CGO_ENABLED=0 $(GO) test -run '^$$' -bench Epochs ./checker/forensics)
 
-compare: build ## compare all real systems under the same faults: four minutes
-	$(GET) java,zookeeper
+compare: zookeeper ## compare all real systems under the same faults: four minutes
 	$(BIN) compare --on local
 
 picture: ## draw the pictures of the README and the manual again

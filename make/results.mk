@@ -2,8 +2,7 @@
 
 # If a page has a file .jsonl beside it, only the runs that are missing there are done.
 
-troubles: build kafka ## each trouble on the models and on Kafka: 35 minutes; TROUBLES="-only kafka-zk" does a part
-	$(GET) java,zookeeper
+troubles: zookeeper kafka ## each trouble on the models and on Kafka: 35 minutes; TROUBLES="-only kafka-zk" does a part
 	CGO_ENABLED=0 $(GO) run ./cmd/internal/dev/troubles $(TROUBLES)
 
 # Distributions have an old NATS, whose conditional writes are broken.

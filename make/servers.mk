@@ -32,8 +32,7 @@ MIGRATION_TIME ?= 1m
 test-migration: kafka ## watch kafka beside a real migration to KRaft: a quarter of an hour; ONLY=Logins does a part
 	STALEMATE_MIGRATION=1 STALEMATE_MIGRATION_TIME=$(MIGRATION_TIME) $(GO) test -vet=off -count 1 -timeout 90m -v -run '$(ONLY)' ./cmd/internal/migrationtest
 
-bench-watch: build ## watch kafka --once on 10,000 and 100,000 partitions, with a real ZooKeeper
-	$(GET) java,zookeeper
+bench-watch: zookeeper ## watch kafka --once on 10,000 and 100,000 partitions, with a real ZooKeeper
 	$(GO) test -vet=off -run '^$$' -bench WatchOnce -benchtime 1x ./internal/driving/kafkacompare
 
 test-kafka-short: kafka ## one failover of real Kafka: half a minute
@@ -64,8 +63,7 @@ test-kubernetes: build ## pods, on a Kubernetes of their own: 15 minutes; ONLY=L
 	$(GET) java,zookeeper,etcd,redis
 	GO=$(GO) scripts/test-kubernetes "$(ONLY)"
 
-scenarios: build ## every scenario as processes, compared with the simulator: eight minutes
-	$(GET) java,zookeeper
+scenarios: zookeeper ## every scenario as processes, compared with the simulator: eight minutes
 	STALEMATE_SCENARIOS=1 $(GO) test -timeout 30m -run ProcessesBehave -v ./toys/scenarios
 
 scenarios-docker: build ## the same in containers
@@ -81,8 +79,7 @@ TIME ?= 10m
 SEED ?= 1
 
 # Nothing recorded may be lost, stalemate's memory must stay flat, and kraft must keep its promise. The runs are kept in store.
-endurance: build ## push and kraft under all faults, for TIME each
-	$(GET) java,zookeeper
+endurance: zookeeper ## push and kraft under all faults, for TIME each
 	STALEMATE_ENDURANCE=$(TIME) STALEMATE_ENDURANCE_STORE="$(CURDIR)/store" $(GO) test -count=1 -timeout 90m -run TestEndurance -v ./experiment
 
 # It fails if an alarm had no cause, or if a problem was not found in time. KAFKA=kafka-zk, kafka-kraft or upgrade does one
