@@ -133,7 +133,7 @@ func (v *Path) CountOperations(view *order.View) {
 	}
 }
 
-// ReportInternalError records a panic that safely has caught.
+// ReportInternalError records a panic that Safely has caught.
 func (v *Path) ReportInternalError(text string) {
 	v.HasInternalError = true
 	v.Warn(CodeInternalError, text)

@@ -17,7 +17,7 @@ var ReportFormats = cli.ReportWriters[*reports.Comparison]{
 	"junit": reports.CompareJUnit, "markdown": reports.CompareMarkdown, "html": html.WriteComparison,
 }
 
-// pageFormats are those of them that tell the story of each trouble.
+// pageFormats are the report formats that tell the story of each trouble.
 var pageFormats = cli.ReportWriters[*reports.Comparison]{"html": html.WriteComparison, "markdown": reports.CompareMarkdown}
 
 // comparing adds flags to compare: for a policy to compare runs with, and for reports
