@@ -4,9 +4,12 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 func TestAComparisonIsHeldAgainstAPolicy(t *testing.T) {
+	scale.Slow(t)
 	const lag = "require: {push: {broker: ordered-lag}}\n"
 	for _, test := range []struct {
 		rule, policy string

@@ -80,6 +80,7 @@ func expectWithoutSecrets(t *testing.T, c *exec.Cmd, want int, says ...string) {
 }
 
 func TestAnInstanceThatWakesAsLeaderFails(t *testing.T) {
+	scale.Slow(t)
 	t.Parallel()
 	c := electionCommand(t, "run", "leads: became leader\nworks: worked", "--faults pause-leader --report markdown=r.md")
 	expectWithoutSecrets(t, c, exitViolated, "had two leaders at once", "exited and had to be started again")

@@ -78,6 +78,7 @@ func compareAll(t *testing.T, moves int, recordings []reference.Recording) {
 }
 
 func TestAllStoriesOfOneMoveAgreeWithTheEnumeration(t *testing.T) {
+	scale.Slow(t)
 	compareAll(t, 1, reference.Recordings())
 }
 
@@ -88,6 +89,7 @@ func TestAllStoriesOfTwoMovesAgreeWithTheEnumeration(t *testing.T) {
 
 // If no term can be missing, there are few courses of events, so the stories can be longer.
 func TestAllStoriesOfRunsAgreeWithTheEnumeration(t *testing.T) {
+	scale.Slow(t)
 	moves := 2
 	if scale.Count(t, 100) >= 100 {
 		moves = 3

@@ -75,6 +75,7 @@ func TestRequirementsDoNotHoldOnceADefectIsShown(t *testing.T) {
 }
 
 func TestIrrelevantOperationsChangeNoAnswer(t *testing.T) {
+	scale.Slow(t)
 	for name, simulate := range systems {
 		t.Run(name, func(t *testing.T) {
 			failed := failures{}
