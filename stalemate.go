@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/driving/overlap"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
 	"github.com/stalemate-io/stalemate/internal/reading/formats"
 	"github.com/stalemate-io/stalemate/runs"
@@ -103,7 +104,7 @@ func CheckFile(ctx context.Context, name string, o Options) (*Result, error) {
 	if folders.IsFolder(name) {
 		return checkRun(ctx, name, required)
 	}
-	options, err := required.Reading(formats.Options{Strict: o.StrictInput}).WithMappingFile(o.Mapping)
+	options, err := required.Reading(convert.Options{Strict: o.StrictInput}).WithMappingFile(o.Mapping)
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,9 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/formats"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 )
 
 // Options settle what a file leaves open. The zero value detects everything.
@@ -57,10 +59,10 @@ func Read(ctx context.Context, name string, o Options) (*histories.History, erro
 	return got.History, nil
 }
 
-func (o Options) forReading() (formats.Options, error) {
-	options := formats.Options{Keyed: o.Keyed, Strict: o.Strict}.ForCheck(o.Check)
+func (o Options) forReading() (convert.Options, error) {
+	options := convert.Options{Keyed: o.Keyed, Strict: o.Strict}.ForCheck(o.Check)
 	if o.ByTime {
-		options.Order = formats.ByTime
+		options.Order = mapping.ByTime
 	}
 	return options.WithMappingFile(o.Mapping)
 }

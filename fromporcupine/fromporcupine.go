@@ -20,7 +20,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/reading/formats"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/reports/html"
 )
@@ -51,7 +51,7 @@ func Check(ctx context.Context, m porcupine.Model, operations []porcupine.Operat
 		return nil, errors.New("expected a model with Init and Step")
 	}
 	a := &adapter{model: m, operations: map[histories.Value]porcupine.Operation{}, alike: map[any][]*state{}}
-	h, err := formats.FromIntervals(a.toIntervals(operations, o.ReadOnly))
+	h, err := convert.FromIntervals(a.toIntervals(operations, o.ReadOnly))
 	if err != nil {
 		return nil, err
 	}
@@ -152,7 +152,7 @@ func (a *adapter) describeOperation(op porcupine.Operation) histories.Value {
 }
 
 // toIntervals returns the events of the operations, with times from 0.
-func (a *adapter) toIntervals(operations []porcupine.Operation, readOnly func(porcupine.Operation) bool) (all []formats.Interval) {
+func (a *adapter) toIntervals(operations []porcupine.Operation, readOnly func(porcupine.Operation) bool) (all []convert.Interval) {
 	first, last := int64(math.MaxInt64), int64(math.MinInt64)
 	for _, op := range operations {
 		first, last = min(first, op.Call), max(last, op.Call)
@@ -178,7 +178,7 @@ func (a *adapter) toIntervals(operations []porcupine.Operation, readOnly func(po
 			if readOnly != nil && readOnly(op) {
 				call.F, done.F, done.Value = "read", "read", call.Value
 			}
-			all = append(all, formats.Interval{Call: call, Return: done})
+			all = append(all, convert.Interval{Call: call, Return: done})
 		}
 	}
 	return all

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/formatstest"
-	"github.com/stalemate-io/stalemate/internal/reading/formats"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
@@ -110,13 +110,13 @@ func TestExplainingTheInput(t *testing.T) {
 	t.Parallel()
 	const text = "client,op,key,value,sqlstate,start_ms,end_ms\n0,put,k,1,00000,10,20\n1,put,k,2,40001,30,40\n2,get,k,2,00000,50,60\n"
 	out, code := stalemate(t, text, "check", "-", "--explain-input", "--json")
-	var e formats.Explanation
+	var e convert.Explanation
 	if err := json.Unmarshal([]byte(out), &e); err != nil || code != exitHolds {
 		t.Fatalf("%d, %v:\n%s", code, err, out)
 	}
-	hasRoles := len(e.Fields) == 7 && slices.Contains(e.Fields, formats.FieldRole{Name: "sqlstate", Role: "ignored"}) &&
-		slices.Contains(e.Fields, formats.FieldRole{Name: "start_ms", Role: "call"})
-	hasWords := slices.Contains(e.Words, formats.Word{Field: "op", Value: "put", Meaning: "write"})
+	hasRoles := len(e.Fields) == 7 && slices.Contains(e.Fields, convert.FieldRole{Name: "sqlstate", Role: "ignored"}) &&
+		slices.Contains(e.Fields, convert.FieldRole{Name: "start_ms", Role: "call"})
+	hasWords := slices.Contains(e.Words, convert.Word{Field: "op", Value: "put", Meaning: "write"})
 	hasExample := len(e.Examples) == 2 && e.Examples[1].Line == 4 && e.Examples[1].Became == `client 2: read of key "k" returned 2`
 	if !hasRoles || !hasWords || !hasExample || e.Format != "csv" || !strings.HasPrefix(e.Times, "milliseconds") || len(e.Questions) != 1 {
 		t.Errorf("got\n%s", out)

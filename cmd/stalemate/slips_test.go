@@ -15,7 +15,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
-	"github.com/stalemate-io/stalemate/internal/reading/formats"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
@@ -64,7 +64,7 @@ func setsOfNames() [][]string {
 	for _, f := range nemesis.Catalog(nemesis.Settings{}) {
 		faults = append(faults, f.Name())
 	}
-	sets := [][]string{faults, plainly(checker.Levels()), plainly(checker.Kinds()), printed(checker.Models()), formats.Roles(), own.Keys()}
+	sets := [][]string{faults, plainly(checker.Levels()), plainly(checker.Kinds()), printed(checker.Models()), mapping.AllRoles(), own.Keys()}
 	for _, s := range experiment.Systems() {
 		for _, w := range s.Describe().Workloads {
 			var paths []string

@@ -13,7 +13,9 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/formats"
+	"github.com/stalemate-io/stalemate/internal/reading/split"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/policy"
 )
@@ -153,15 +155,15 @@ func (t removalTrial) brokenDemand(s fullStory, file savedFile, random *rand.Ran
 
 // judgeFiles reads and judges files as the command does.
 func (t removalTrial) judgeFiles(d demand, texts ...string) judge.Result {
-	var sources []formats.Source
+	var sources []split.Source
 	for n, text := range texts {
 		plain, err := histories.Decompress(strings.NewReader(text))
 		if err != nil {
 			t.Fatal(err)
 		}
-		sources = append(sources, formats.Source{Name: fmt.Sprint("file", n), Text: plain})
+		sources = append(sources, split.Source{Name: fmt.Sprint("file", n), Text: plain})
 	}
-	read, err := formats.Read(d.options.Reading(formats.Options{}), sources...)
+	read, err := formats.Read(d.options.Reading(convert.Options{}), sources...)
 	if err != nil {
 		return judge.Failed("", err)
 	}

@@ -13,8 +13,9 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
-	"github.com/stalemate-io/stalemate/internal/reading/formats"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/reports"
 )
 
@@ -211,7 +212,7 @@ func (f *checkFlags) check(c *cobra.Command, args []string) error {
 
 // options converts the flags and the policy to options for judging and for reading. The error has
 // the exit code.
-func (f *checkFlags) options(c *cobra.Command, several bool) (judge.Options, formats.Options, error) {
+func (f *checkFlags) options(c *cobra.Command, several bool) (judge.Options, convert.Options, error) {
 	check, read, err := f.checkOptions(several)
 	if err != nil {
 		return judge.Options{}, read, cli.ExitWith(cli.ExitUsage, err)
@@ -224,7 +225,7 @@ func (f *checkFlags) options(c *cobra.Command, several bool) (judge.Options, for
 }
 
 // checkOptions converts the flags to the checker's options.
-func (f *checkFlags) checkOptions(several bool) (checker.Options, formats.Options, error) {
+func (f *checkFlags) checkOptions(several bool) (checker.Options, convert.Options, error) {
 	o := checker.Options{
 		MaxStaleness: f.maxStaleness,
 		Engine:       checker.Engine(f.engine), Timeout: f.timeout, MemoryMB: f.memory,
@@ -258,10 +259,10 @@ func (f *checkFlags) checkOptions(several bool) (checker.Options, formats.Option
 	if f.log != "" && several {
 		return o, read, errors.New("--log applies to one history, found several")
 	}
-	if f.merge && read.Order == formats.ByFile {
+	if f.merge && read.Order == mapping.ByFile {
 		return o, read, errors.New("--merge orders by time, and cannot be used with --order file")
 	} else if f.merge {
-		read.Order = formats.ByTime
+		read.Order = mapping.ByTime
 	}
 	return o, read, nil
 }

@@ -10,7 +10,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
-	"github.com/stalemate-io/stalemate/internal/reading/formats"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
 )
@@ -21,7 +21,7 @@ import (
 
 // explainInput prints how each history would be read. A source is one history that the arguments
 // name (see check_folders.go). If one history cannot be read, the rest are still explained.
-func (f *checkFlags) explainInput(in *inputs, sources []source, parse formats.Options) error {
+func (f *checkFlags) explainInput(in *inputs, sources []source, parse convert.Options) error {
 	if f.saveMapping != "" && len(sources) > 1 {
 		return cli.ExitWith(cli.ExitUsage, fmt.Errorf("--save-mapping applies to one history, found %d", len(sources)))
 	}
@@ -43,7 +43,7 @@ func (f *checkFlags) explainInput(in *inputs, sources []source, parse formats.Op
 
 // explainSource prints how one history would be read, and saves its mapping if --save-mapping is
 // set. If followsAnother is set, an empty line separates the text from the previous history's.
-func (f *checkFlags) explainSource(in *inputs, s source, parse formats.Options, followsAnother bool) error {
+func (f *checkFlags) explainSource(in *inputs, s source, parse convert.Options, followsAnother bool) error {
 	switch {
 	case s.err != nil:
 		return s.err
@@ -57,7 +57,7 @@ func (f *checkFlags) explainSource(in *inputs, s source, parse formats.Options, 
 	defer done()
 	// Explain may return both an explanation and an error. The explanation is then printed anyway,
 	// but the mapping is not saved.
-	explanation, readErr := formats.Explain(s.readOptions(parse), files...)
+	explanation, readErr := convert.Explain(s.readOptions(parse), files...)
 	if explanation == nil {
 		return readErr
 	}
@@ -96,7 +96,7 @@ func createNewFile(name string, text []byte) error {
 
 // explanationText formats the explanation of the file with the given name as tables for a terminal.
 // Names and values come from the user's file, so inert.Line escapes their control characters.
-func explanationText(name string, explanation *formats.Explanation) string {
+func explanationText(name string, explanation *convert.Explanation) string {
 	var text strings.Builder
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	row := func(cells ...string) {

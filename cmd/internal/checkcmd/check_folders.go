@@ -14,8 +14,8 @@ import (
 	"github.com/stalemate-io/stalemate/checker/forensics"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
-	"github.com/stalemate-io/stalemate/internal/reading/formats"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
 	"github.com/stalemate-io/stalemate/runs"
 )
@@ -182,7 +182,7 @@ func singleSource(all []source, name string) (source, error) {
 // historyFile returns the history file that an argument refers to. If the argument is a folder, it
 // must contain exactly one history in one file. Unless that history is a run's, the user is told
 // which file was chosen.
-func historyFile(c *cobra.Command, name string, o formats.Options) (string, error) {
+func historyFile(c *cobra.Command, name string, o convert.Options) (string, error) {
 	if !folders.IsFolder(name) {
 		return name, nil
 	}

@@ -13,7 +13,8 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
-	"github.com/stalemate-io/stalemate/internal/reading/formats"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 )
 
 // This file handles histories that are spread over several files, such as one file per client. With
@@ -55,7 +56,7 @@ type fileGroups struct {
 	c       *cobra.Command
 	sources []source
 	options judge.Options
-	read    formats.Options
+	read    convert.Options
 	// groupsBySource maps an index in sources to the groups that contain that source. It is nil
 	// until findGroups has run.
 	groupsBySource map[int][]*fileGroup
@@ -68,7 +69,7 @@ type fileGroup struct {
 	mergedResult func() judge.Result
 }
 
-func (f *checkFlags) newFileGroups(c *cobra.Command, all []source, o judge.Options, read formats.Options) *fileGroups {
+func (f *checkFlags) newFileGroups(c *cobra.Command, all []source, o judge.Options, read convert.Options) *fileGroups {
 	return &fileGroups{flags: f, c: c, sources: all, options: o, read: read}
 }
 
@@ -78,7 +79,7 @@ func (f *checkFlags) newFileGroups(c *cobra.Command, all []source, o judge.Optio
 func (g *fileGroups) adjustResult(index int, r judge.Result) judge.Result {
 	foundInFolder := g.sources[index].foundInFolder
 	// Files are merged by their timestamps, which "--order file" says not to use.
-	userRulesOutMerge := g.flags.unrelated || g.read.Order == formats.ByFile
+	userRulesOutMerge := g.flags.unrelated || g.read.Order == mapping.ByFile
 	if len(g.sources) < 2 || userRulesOutMerge || !r.MayBePart(foundInFolder) {
 		return r
 	}
@@ -153,7 +154,7 @@ func (g *fileGroups) judgeMerged(parts []source) judge.Result {
 	in := newInputs(g.c, g.flags.timeout)
 	defer in.Close()
 	byTime := g.read
-	byTime.Order = formats.ByTime
+	byTime.Order = mapping.ByTime
 	r := g.flags.judgeSource(in, mergeSources(parts), g.options, byTime).Result
 	r.Release() // only the verdict is needed, so free the history
 	return r

@@ -9,7 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
-	"github.com/stalemate-io/stalemate/internal/reading/formats"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
 )
@@ -21,7 +21,7 @@ import (
 
 // judgeSource reads and checks one history or run. Errors are returned in the result's Err, so that
 // the caller can go on with other sources.
-func (f *checkFlags) judgeSource(in *inputs, s source, o judge.Options, parse formats.Options) *cli.Reported {
+func (f *checkFlags) judgeSource(in *inputs, s source, o judge.Options, parse convert.Options) *cli.Reported {
 	if s.err != nil {
 		return &cli.Reported{Result: judge.Failed(s.Name, s.err)}
 	}
@@ -41,7 +41,7 @@ func (f *checkFlags) judgeSource(in *inputs, s source, o judge.Options, parse fo
 }
 
 // judgeHistory checks a history that is given as files, not as a run.
-func (f *checkFlags) judgeHistory(in *inputs, s source, o judge.Options, parse formats.Options) *cli.Reported {
+func (f *checkFlags) judgeHistory(in *inputs, s source, o judge.Options, parse convert.Options) *cli.Reported {
 	subject := s.subject()
 	if s.Name == "-" {
 		subject.Name = reports.StandardInput
@@ -66,7 +66,7 @@ func (f *checkFlags) judgeHistory(in *inputs, s source, o judge.Options, parse f
 
 // readOptions returns parse, adjusted by what Jepsen or Maelstrom recorded about the test that
 // produced the source. An explicit --keyed takes precedence.
-func (s *source) readOptions(parse formats.Options) formats.Options {
+func (s *source) readOptions(parse convert.Options) convert.Options {
 	if s.Test.Keyed && parse.Keyed == nil {
 		parse.Keyed = &s.Test.Keyed
 	}
@@ -77,7 +77,7 @@ func (s *source) readOptions(parse formats.Options) formats.Options {
 
 // judgeFiles reads a history from files and checks it. direct is set if the history has exactly the
 // events of the file, in the file's order, so that reports can refer to line numbers.
-func judgeFiles(in *inputs, s judge.Subject, files []string, o judge.Options, parse formats.Options) (_ judge.Result, direct bool) {
+func judgeFiles(in *inputs, s judge.Subject, files []string, o judge.Options, parse convert.Options) (_ judge.Result, direct bool) {
 	got, err := in.readHistory(files, parse)
 	if err != nil {
 		return judge.Failed(s.Name, err), false
@@ -101,7 +101,7 @@ func (all *inputs) readWriteLog(name string) (*histories.Log, error) {
 // judgeRun checks a run. If that changes the answer that is stored in the run's folder, the reports
 // in the folder are rewritten to match. In the result, the field "again" has the command that
 // repeats this check.
-func (f *checkFlags) judgeRun(in *inputs, s source, o judge.Options, parse formats.Options) *cli.Reported {
+func (f *checkFlags) judgeRun(in *inputs, s source, o judge.Options, parse convert.Options) *cli.Reported {
 	subject := s.subject()
 	var err error
 	if subject.Run, err = f.openRun(in, s.Name, o, parse); err == nil {
@@ -121,7 +121,7 @@ func (f *checkFlags) judgeRun(in *inputs, s source, o judge.Options, parse forma
 
 // openRun opens the folder of a run. A run records how its history is to be read, so the flags for
 // reading a history are refused. Only --format and --keyed get a warning instead.
-func (f *checkFlags) openRun(in *inputs, name string, o judge.Options, parse formats.Options) (*runs.Run, error) {
+func (f *checkFlags) openRun(in *inputs, name string, o judge.Options, parse convert.Options) (*runs.Run, error) {
 	if f.merge {
 		return nil, errMergedRun
 	}

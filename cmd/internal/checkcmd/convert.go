@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/formats"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
@@ -46,7 +47,7 @@ sets, and only strings as keys. EDN writes the steps of transactions as Elle doe
 				return err
 			}
 			o.Keyed = &read.keyed // other tools expect the pairs
-			return convert(c, file, o, out, target)
+			return convertFile(c, file, o, out, target)
 		},
 	}
 	c.Flags().StringVar(&to, "to", "jsonl", "format to write: jsonl, edn or json")
@@ -59,7 +60,7 @@ sets, and only strings as keys. EDN writes the steps of transactions as Elle doe
 	return c
 }
 
-func convert(c *cobra.Command, path string, o formats.Options, out string, to histories.Format) (err error) {
+func convertFile(c *cobra.Command, path string, o convert.Options, out string, to histories.Format) (err error) {
 	in, err := cli.OpenInput(c, path)
 	if err != nil {
 		return err
@@ -86,7 +87,7 @@ func convert(c *cobra.Command, path string, o formats.Options, out string, to hi
 	return err
 }
 
-func convertTo(c *cobra.Command, in *cli.Input, o formats.Options, out io.Writer, to histories.Format) error {
+func convertTo(c *cobra.Command, in *cli.Input, o convert.Options, out io.Writer, to histories.Format) error {
 	w, err := histories.NewWriter(out, to)
 	if err != nil {
 		return cli.ExitWith(cli.ExitUsage, err)

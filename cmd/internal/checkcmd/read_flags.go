@@ -12,7 +12,11 @@ import (
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/formats"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/split"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 )
 
@@ -61,14 +65,14 @@ func (f *readFlags) bind(command *pflag.FlagSet) {
 // options validates the flags and converts them to options for package formats. format is the
 // history's format as the user named it, or "auto". Flags are applied on top of the file of
 // --mapping.
-func (f *readFlags) options(format string) (o formats.Options, err error) {
-	o = formats.Options{CSV: format == "csv", Order: formats.Order(f.order), ClockError: f.clockError}
+func (f *readFlags) options(format string) (o convert.Options, err error) {
+	o = convert.Options{CSV: format == "csv", Order: mapping.Order(f.order), ClockError: f.clockError}
 	if o, err = o.WithMappingFile(f.mapping); err != nil {
 		return o, fmt.Errorf("--mapping %w", err)
 	}
-	o.Mapping = o.With(formats.Mapping{
+	o.Mapping = o.With(mapping.Mapping{
 		Fields: f.fields.byName(), Functions: f.functions.byName(), Words: f.words.byName(), Returns: f.returns.byName(), Ignore: f.ignore, Skip: f.skip,
-		IgnoreFiles: f.ignoreFiles, DurationUnit: f.durationUnit, LeaderPer: formats.LeaderScope(f.leaderPer),
+		IgnoreFiles: f.ignoreFiles, DurationUnit: f.durationUnit, LeaderPer: mapping.LeaderScope(f.leaderPer),
 	})
 	if f.set.Changed("keyed") {
 		o.Keyed = &f.keyed
@@ -76,15 +80,15 @@ func (f *readFlags) options(format string) (o formats.Options, err error) {
 	if o.Format, err = histories.ParseFormat(format); err != nil && !o.CSV {
 		return o, fmt.Errorf("no format %q; %s", format, suggest.Among(format, append(strings.Split(historyFormats, ", "), f.otherFormats...)))
 	}
-	if o.Unit, err = formats.ParseUnit(f.unit); err != nil {
+	if o.Unit, err = vocab.ParseUnit(f.unit); err != nil {
 		return o, fmt.Errorf("--time-unit: %w", err)
 	}
 	switch {
-	case !slices.Contains([]formats.Order{"", formats.ByFile, formats.ByTime}, o.Order):
-		err = fmt.Errorf("--order %s: %s", f.order, suggest.Among(f.order, []formats.Order{formats.ByFile, formats.ByTime}))
+	case !slices.Contains([]mapping.Order{"", mapping.ByFile, mapping.ByTime}, o.Order):
+		err = fmt.Errorf("--order %s: %s", f.order, suggest.Among(f.order, []mapping.Order{mapping.ByFile, mapping.ByTime}))
 	case o.ClockError < 0 || o.ClockError > 24*time.Hour:
 		err = fmt.Errorf("--clock-error: expected 0 to 24h, found %v", o.ClockError)
-	case o.ClockError > 0 && o.Order == formats.ByFile:
+	case o.ClockError > 0 && o.Order == mapping.ByFile:
 		err = errors.New("--clock-error orders by time, and cannot be used with --order file")
 	}
 	return o, err
@@ -99,7 +103,7 @@ func (p *pairsValue) String() string { return strings.Join(*p, ",") }
 func (p *pairsValue) Type() string   { return "pairs" }
 
 func (p *pairsValue) Set(text string) error {
-	_, err := formats.ParsePairs(text)
+	_, err := mapping.ParsePairs(text)
 	if err == nil {
 		*p = append(*p, text)
 	}
@@ -110,14 +114,14 @@ func (p *pairsValue) Set(text string) error {
 func (p *pairsValue) byName() map[string]string {
 	all := map[string]string{}
 	for _, text := range *p {
-		pairs, _ := formats.ParsePairs(text) // Set has checked it
+		pairs, _ := mapping.ParsePairs(text) // Set has checked it
 		maps.Copy(all, pairs)
 	}
 	return all
 }
 
 // readHistory reads one history from the named files. "-" is the standard input.
-func (all *inputs) readHistory(names []string, o formats.Options) (formats.Result, error) {
+func (all *inputs) readHistory(names []string, o convert.Options) (formats.Result, error) {
 	sources, done, err := all.openSources(names)
 	if err != nil {
 		return formats.Result{}, err
@@ -128,7 +132,7 @@ func (all *inputs) readHistory(names []string, o formats.Options) (formats.Resul
 
 // openSources opens the files of one history for package formats. Unless there is an error, the
 // caller must call done to close them.
-func (all *inputs) openSources(names []string) (sources []formats.Source, done func(), err error) {
+func (all *inputs) openSources(names []string) (sources []split.Source, done func(), err error) {
 	var taken []*cli.Input
 	done = func() {
 		for _, text := range taken {

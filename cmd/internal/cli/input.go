@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/reading/formats"
+	"github.com/stalemate-io/stalemate/internal/reading/split"
 	"github.com/stalemate-io/stalemate/reports"
 )
 
@@ -98,8 +98,8 @@ func ReadSmall(c *cobra.Command, name string) ([]byte, error) {
 
 // AsSource converts an opened input for package formats. If the input is a regular file, the reader
 // can use open to read it a second time.
-func (in *Input) AsSource(open func(name string) (*Input, error)) formats.Source {
-	s := formats.Source{Name: in.Name, Text: in.Plaintext}
+func (in *Input) AsSource(open func(name string) (*Input, error)) split.Source {
+	s := split.Source{Name: in.Name, Text: in.Plaintext}
 	if in.IsFile {
 		s.Reopen = func() (*histories.Plaintext, io.Closer, error) {
 			again, err := open(in.Name)

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
-	"github.com/stalemate-io/stalemate/internal/reading/formats"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
@@ -62,7 +62,7 @@ func (o *Options) NamedPolicy() string {
 //   - AllowsUntimed accepts operations without start times. It is never set together with a fail-on
 //     condition. With a policy and no --require, the policy chooses the levels later, and these may
 //     not need real time.
-func (o *Options) Reading(parse formats.Options) formats.Options {
+func (o *Options) Reading(parse convert.Options) convert.Options {
 	parse = parse.ForCheck(o.Check)
 	parse.Timed = parse.Timed || o.MaxOutage > 0 || o.MaxOverlap > 0
 	if p := o.Policy; p != nil {

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
-	"github.com/stalemate-io/stalemate/internal/reading/formats"
 )
 
 // The folder of a Jepsen or Maelstrom test says which workload produced its history (folders.Test).
@@ -46,7 +46,7 @@ func maySupportLevel(m checker.Model, level checker.Level) bool {
 // such reads and the history has not marked them itself. Final reads come after the system has had
 // time to settle, and must show its final state.
 func (s *Subject) markFinalReads() (notes []string) {
-	if formats.MarkLastReads(s.History, s.Test.FinalReads) {
+	if convert.MarkLastReads(s.History, s.Test.FinalReads) {
 		return []string{"the test ends with a pause and one read by each client, so these reads must show the final state"}
 	}
 	return nil

@@ -16,7 +16,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/stalemate-io/stalemate/internal/reading/formats"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -44,7 +44,7 @@ type Found struct {
 // Options say what to search for.
 type Options struct {
 	// Read is how histories are going to be read.
-	Read formats.Options
+	Read convert.Options
 	// PreferLogs takes Kafka's logs. Without it, they are taken only if there is no history.
 	PreferLogs bool
 }

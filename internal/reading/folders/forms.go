@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/formats"
+	"github.com/stalemate-io/stalemate/internal/reading/split"
 )
 
 // Jepsen writes the events of a run up to three times: as history.edn, as history.txt and in its
@@ -126,7 +127,7 @@ func (s *search) readForm(path string, test Test) form {
 // readEvents passes the events of clients in a file to take.
 func (s *search) readEvents(path string, take func(*histories.Event)) error {
 	return s.withText(path, func(text *histories.Plaintext) error {
-		_, _, err := formats.Events(s.Read, formats.Source{Name: path, Text: text}, nil, func(e *histories.Event) error {
+		_, _, err := formats.Events(s.Read, split.Source{Name: path, Text: text}, nil, func(e *histories.Event) error {
 			if e.Process.IsClient() {
 				take(e)
 			}

@@ -3,7 +3,6 @@ package formats
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
@@ -47,17 +46,6 @@ func AnswerOf(a checker.Answer, err error) Answer {
 	return undecided
 }
 
-// ForCheck returns the options with what a check needs to know about the files.
-func (o Options) ForCheck(check checker.Options) Options {
-	o.Initial = check.Default
-	o.Timed = check.MaxStaleness > 0
-	o.BySession = check.Promise != "" && !check.Promise.Implies(checker.Linearizable)
-	o.AllowsUntimed = checker.Sequential.Implies(check.Promise)
-	o.Tokens = check.Model == checker.FencedLock
-	o.KeepsFunctions = check.Model != (checker.Model{}) && !slices.Contains(checker.Models(), check.Model)
-	return o
-}
-
 // Checking returns the judge that only checks a history, without a policy.
 func Checking(ctx context.Context, o checker.Options) Judge {
 	return func(h *histories.History, initial histories.Value) (Judgement, error) {
@@ -72,10 +60,10 @@ func Checking(ctx context.Context, o checker.Options) Judge {
 
 // ConfirmWith is like Confirm, but checks the first reading too, if there are others.
 func (r Result) ConfirmWith(judge Judge) (Agreement, error) {
-	if len(r.questions) == 0 {
+	if len(r.Questions) == 0 {
 		return Agreement{}, nil
 	}
-	first, err := judge(r.History, r.initial)
+	first, err := judge(r.History, r.Initial)
 	if err != nil {
 		return Agreement{}, err
 	}

@@ -10,6 +10,8 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
@@ -28,7 +30,7 @@ func blur(t *testing.T, random *rand.Rand, events []histories.Event) blurredHist
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := Options{Order: ByTime, ClockError: time.Duration(random.IntN(8)) * time.Millisecond}
+	o := convert.Options{Order: mapping.ByTime, ClockError: time.Duration(random.IntN(8)) * time.Millisecond}
 	perTick := 1 + random.IntN(4)
 	for i := range events {
 		events[i].Time = int64(i/perTick) * 1e6
@@ -137,7 +139,7 @@ func TestAClientOfOtherObjectsKeepsItsOrderWithinTheClockError(t *testing.T) {
 		"1,add,1,0,1\n1,read,0,2,3\n2,read,0,3,4\n2,read,1,50,51\n":                checker.Violated,
 		"1,read,1,2,3\n1,write,1,2,2\n":                                            checker.Holds,
 	} {
-		v := verdict(t, spelling{Options{ClockError: 5 * time.Millisecond}, []string{"client,op,value,call_ms,return_ms\n" + rows}})
+		v := verdict(t, spelling{convert.Options{ClockError: 5 * time.Millisecond}, []string{"client,op,value,call_ms,return_ms\n" + rows}})
 		if v.Kept != want {
 			t.Errorf("got %s (%s), want %s for\n%s", v.Kept, v.Reason, want, rows)
 		}

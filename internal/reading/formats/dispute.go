@@ -5,6 +5,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
@@ -24,18 +25,18 @@ type Dispute struct {
 }
 
 // compareClasses notes the first dispute. other is the branch that follows from parent by the choice c.
-func (s *readingSearch) compareClasses(q *question, c choice, parent, other branch) {
+func (s *readingSearch) compareClasses(q *mapping.Question, c mapping.Choice, parent, other branch) {
 	if s.dispute != nil {
 		return
 	}
-	first := Reading{s.first.History, s.first.initial, s.first.Notes}
-	ifFirst := fmt.Sprintf("if %s (%s)", q.choices[0].text, parent.departing.With(q.choices[0].Mapping).formatFlags())
-	ifOther := fmt.Sprintf("if %s (%s)", c.text, other.departing.formatFlags())
+	first := Reading{s.first.History, s.first.Initial, s.first.Notes}
+	ifFirst := fmt.Sprintf("if %s (%s)", q.Choices[0].Text, parent.departing.With(q.Choices[0].Mapping).FormatFlags())
+	ifOther := fmt.Sprintf("if %s (%s)", c.Text, other.departing.FormatFlags())
 	const text = "%s. It only lags %s, and it diverges %s"
 	switch {
 	case s.class == checker.ClassOrderedLag && other.class == checker.ClassDivergent:
-		s.dispute = &Dispute{fmt.Sprintf(text, english.Capitalized(q.text), ifFirst, ifOther), first, other.reading}
+		s.dispute = &Dispute{fmt.Sprintf(text, english.Capitalized(q.Text), ifFirst, ifOther), first, other.reading}
 	case s.class == checker.ClassDivergent && other.class == checker.ClassOrderedLag:
-		s.dispute = &Dispute{fmt.Sprintf(text, english.Capitalized(q.text), ifOther, ifFirst), other.reading, first}
+		s.dispute = &Dispute{fmt.Sprintf(text, english.Capitalized(q.Text), ifOther, ifFirst), other.reading, first}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
 )
 
 // rows puts each word of a text on its own line.
@@ -86,7 +87,7 @@ func TestLogsOfScripts(t *testing.T) {
 			for _, file := range test.files {
 				texts = append(texts, rows(file))
 			}
-			got := mustRead(t, Options{}, texts...)
+			got := mustRead(t, convert.Options{}, texts...)
 			o := got.CheckOptions(checker.Options{Promise: test.promise})
 			judged, err := Checking(t.Context(), o)(got.History, o.Default)
 			if err != nil || judged.Answer != test.want {
@@ -111,7 +112,7 @@ func TestLogsThatCannotDecide(t *testing.T) {
 		"ts_ms,instance,event,lock,lease 0,a,acquired,x,71 1000,b,acquired,x,72 3000,a,released,x,71 4000,b,released,x,72": "--ignore lease",
 		"ts_ms,op,topic,offset,value 1,send,t,,a 2,send,t,,b 3,send,t,,c 5,poll,t,0,a 6,poll,t,1,c":                        "no-offset=ok",
 	} {
-		got, err := read(Options{}, rows(text))
+		got, err := read(convert.Options{}, rows(text))
 		if err == nil {
 			o := got.CheckOptions(checker.Options{})
 			judge := Checking(t.Context(), o)
@@ -133,7 +134,7 @@ func TestAssumptionsAboutLogsOfScripts(t *testing.T) {
 		"ts_ms,broker,leader,epoch 0,1,1,4 10,1,2,0":                         "went back to 0",
 		"ts_ms,instance,event,lock 0,a,acquired,x 1,b,acquired,y 2,b,work,x": "work was done only under its lock",
 	} {
-		if notes := strings.Join(mustRead(t, Options{}, rows(text)).Notes, "\n"); !strings.Contains(notes, want) {
+		if notes := strings.Join(mustRead(t, convert.Options{}, rows(text)).Notes, "\n"); !strings.Contains(notes, want) {
 			t.Errorf("%s: want %s in %s", text, want, notes)
 		}
 	}
@@ -142,11 +143,11 @@ func TestAssumptionsAboutLogsOfScripts(t *testing.T) {
 func TestReadsThatBeginAfterTheSample(t *testing.T) {
 	text := "start,end,query,id,data\n"
 	for _, verb := range []string{"INSERT", "SELECT"} {
-		for i := range sampleSize + 1 {
+		for i := range convert.SampleSize + 1 {
 			text += fmt.Sprintf("%d,%[1]d,%s,r%d,%[3]d\n", len(text), verb, i)
 		}
 	}
-	if h := mustRead(t, Options{}, text).History; len(h.Keys) <= sampleSize {
+	if h := mustRead(t, convert.Options{}, text).History; len(h.Keys) <= convert.SampleSize {
 		t.Errorf("got %d keys", len(h.Keys))
 	}
 }
@@ -160,7 +161,7 @@ func TestAdviceOnLogsOfScripts(t *testing.T) {
 		"start,end,query,sku,qty,tag 0,1,bump,a,1,x 2,3,peek,a,1,y":         "--field f=query,value=NAME --function bump=FUNCTION,peek=FUNCTION",
 		"start,end,op,sku,qty 0,1,update,a,1 2,3,update,b,2 4,5,select,a,9": "--field value=NAME",
 	} {
-		if _, err := read(Options{}, rows(text)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := read(convert.Options{}, rows(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %s", text, err, want)
 		}
 	}

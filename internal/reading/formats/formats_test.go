@@ -13,17 +13,20 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/split"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
-func read(o Options, texts ...string) (Result, error) {
-	var sources []Source
+func read(o convert.Options, texts ...string) (Result, error) {
+	var sources []split.Source
 	for i, s := range texts {
 		text, err := histories.Decompress(strings.NewReader(s))
 		if err != nil {
 			return Result{}, err
 		}
-		sources = append(sources, Source{Name: fmt.Sprint("f", i), Text: text})
+		sources = append(sources, split.Source{Name: fmt.Sprint("f", i), Text: text})
 	}
 	return Read(o, sources...)
 }
@@ -95,7 +98,7 @@ func scaled(from, by int64) func(int64) string {
 }
 
 type spelling struct {
-	o     Options
+	o     convert.Options
 	texts []string
 }
 
@@ -116,23 +119,23 @@ func spellings(all []deed) []spelling {
 			alike = append(alike, asEvents(own, strings.Replace(ours, "$P", "0", 1), scaled(epoch, 1)))
 		}
 	}
-	one := func(o Options, text string) spelling { return spelling{o, []string{text}} }
-	auto := func(text string) spelling { return one(Options{}, text) }
+	one := func(o convert.Options, text string) spelling { return spelling{o, []string{text}} }
+	auto := func(text string) spelling { return one(convert.Options{}, text) }
 	list := strings.TrimSuffix(asRows(all, `{"ClientId":$P,"Input":{"Op":"$F","Key":$K,"Value":"$I"},"Call":$C,"Output":{"Value":"$O"},"Return":$R},`, ns), ",\n")
 	return []spelling{
 		auto(asEvents(all, ours, ns)),
 		auto("# recorded today\n//x\n#y\n" + asEvents(all, ours, ns)),
 		auto(asEvents(all, ours, scaled(epoch, 1))), auto(asEvents(all, ours, scaled(epoch, 1e3))), auto(asEvents(all, ours, scaled(epoch, 1e6))),
 		auto(asEvents(all, ours, seconds(0, "."))), auto(asEvents(all, ours, seconds(epoch/1000, "."))), auto(asEvents(all, ours, iso)),
-		one(Options{Unit: time.Millisecond}, asEvents(all, ours, scaled(0, 1))),
+		one(convert.Options{Unit: time.Millisecond}, asEvents(all, ours, scaled(0, 1))),
 		auto(asEvents(all, `{"Timestamp":$T,"client_id":"c$P","Type":"$Y","Op":"$F","Key":$K,"Value":$J}`, ns)),
 		auto(asEvents(all, strings.Replace(ours, "value", "$W", 1), ns)),
 		auto(asEvents(all, strings.Replace(ours, "key", "k", 1), ns)),
 		auto(asRows(all, `{"Input":{"Op":"$F","Value":"$I"},"Call":$C,"Output":{"Client":$P,"Key":$K,"Value":"$O","Error":"None"},"Return":$R}`, ns)),
 		auto(asEvents(all, `{:time $T, :process $P, :type :$y, :f :$f, :value [$K $E]}`, ns)),
-		one(Options{Order: ByTime}, strings.Join(files, "")), {Options{}, files}, {Options{}, alike},
+		one(convert.Options{Order: mapping.ByTime}, strings.Join(files, "")), {convert.Options{}, files}, {convert.Options{}, alike},
 		auto("[" + list + "]"), auto(`{"name":"x","operations":[` + list + "]}"),
-		one(Options{Mapping: Mapping{Fields: map[string]string{"call": "t0", "return": "t1", "output": "got.data"}, Functions: map[string]string{"0": "get", "1": "put"}}},
+		one(convert.Options{Mapping: mapping.Mapping{Fields: map[string]string{"call": "t0", "return": "t1", "output": "got.data"}, Functions: map[string]string{"0": "get", "1": "put"}}},
 			asRows(all, `{"client":$P,"op":$N,"key":$K,"value":"$I","got":{"data":"$O"},"t0":$C,"t1":$R}`, ns)),
 		auto("call_ms,return_ms,client_id,op,key,value,output\n" + asRows(all, "$C,$R,$P,$F,$K,$I,$O", scaled(-9000, 1))),
 		auto("\ufeffRun 7;;\r\n\r\nClient;Op;Key;Input;Output;Call;Return\r\n" + asRows(all, "$P;$f;$K;$I;$O;$C;$R\r\n;;;;;;\r", seconds(0, ","))),
@@ -196,7 +199,7 @@ func TestTiesAndClockErrors(t *testing.T) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		all, clockError := randomDeeds(random, true), random.Int64N(3)
 		holds := func(header, row string) bool {
-			o := Options{ClockError: time.Duration(clockError) * time.Millisecond}
+			o := convert.Options{ClockError: time.Duration(clockError) * time.Millisecond}
 			return verdict(t, spelling{o, []string{header + "op,key,value,call_ms,return_ms\n" + asRows(all, row+"$f,$K,$J,$C,$R", scaled(1, 1))}}).Kept == checker.Holds
 		}
 		if want := linearizable(all, clockError); holds("", "") != want || (holds("client,", "$P,") && !want) {
@@ -235,7 +238,7 @@ func TestOutcomesOfOperations(t *testing.T) {
 		`"op":"cas","value":[1,2],"return":4,"output":{"Ok":false}`:                histories.Failed,
 		`"op":"cas","value":[1,2],"return":4,"output":{"Ok":false,"Unknown":true}`: histories.Unknown,
 	} {
-		got, err := read(Options{}, first+`{"client":1,"call":3,`+fields+"}")
+		got, err := read(convert.Options{}, first+`{"client":1,"call":3,`+fields+"}")
 		if err != nil || got.History.Operations[1].Outcome != want {
 			t.Errorf("%s: %v, %v", fields, got.History, err)
 		}
@@ -243,7 +246,7 @@ func TestOutcomesOfOperations(t *testing.T) {
 }
 
 func TestResultsOfDifferentShapes(t *testing.T) {
-	got, err := read(Options{}, `{"op":"get","call":1,"return":2,"output":{"result":{"a":1}}}{"op":"get","call":3,"return":4,"output":7}`)
+	got, err := read(convert.Options{}, `{"op":"get","call":1,"return":2,"output":{"result":{"a":1}}}{"op":"get","call":3,"return":4,"output":7}`)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -262,7 +265,7 @@ func TestWhereAnOperationWentIsFoundOnEverySide(t *testing.T) {
 	for _, first := range sides {
 		for _, second := range sides {
 			text := fmt.Sprintf(record+record, append(first[:], second[:]...)...)
-			got, err := read(Options{}, text)
+			got, err := read(convert.Options{}, text)
 			if err != nil {
 				t.Fatalf("%s: %v", text, err)
 			}
@@ -273,7 +276,7 @@ func TestWhereAnOperationWentIsFoundOnEverySide(t *testing.T) {
 			}
 		}
 	}
-	got, err := read(Options{}, `{"op":"put","input":{"Version":1,"Value":5},"output":{"Version":2,"Value":null},"call":1,"return":2}`)
+	got, err := read(convert.Options{}, `{"op":"put","input":{"Version":1,"Value":5},"output":{"Version":2,"Value":null},"call":1,"return":2}`)
 	if err != nil || got.History.Operations[0].Version != 2 {
 		t.Errorf("got %+v, %v; want the version of the answer", got.History, err)
 	}
@@ -300,7 +303,7 @@ func TestVersionsThatAreExpectedOrUnused(t *testing.T) {
 		for i, f := range []string{"put", "put", "get"} {
 			text += fmt.Sprintf(`{"input":{"op":%q,"value":5,"version":%d},"output":{"value":5,"version":%d},"call":%d1,"return":%[4]d2}`, f, c.in[i], c.out[i], i+1)
 		}
-		got, err := read(Options{Mapping: Mapping{Fields: c.fields}}, strings.ReplaceAll(text, `,"version":-1`, ""))
+		got, err := read(convert.Options{Mapping: mapping.Mapping{Fields: c.fields}}, strings.ReplaceAll(text, `,"version":-1`, ""))
 		var versions []int64
 		if err == nil {
 			for _, op := range got.History.Operations {
@@ -315,7 +318,7 @@ func TestVersionsThatAreExpectedOrUnused(t *testing.T) {
 
 func TestAnInitialValueThatLooksLikeNone(t *testing.T) {
 	for _, initial := range []histories.Value{histories.Nil, histories.String("")} {
-		got, err := read(Options{Initial: initial}, `{"op":"get","output":"","call":1,"return":2}`)
+		got, err := read(convert.Options{Initial: initial}, `{"op":"get","output":"","call":1,"return":2}`)
 		if err != nil || got.History.Data.Unpack(got.History.Operations[0].Result) != initial {
 			t.Errorf("from %s: got %+v, %v", initial.EDN(), got.History, err)
 		}
@@ -323,10 +326,10 @@ func TestAnInitialValueThatLooksLikeNone(t *testing.T) {
 }
 
 // refusal returns why a text cannot be read, or else an error that lists what is open about it.
-func refusal(t *testing.T, o Options, text string) error {
+func refusal(t *testing.T, o convert.Options, text string) error {
 	t.Helper()
 	got, err := read(o, text)
-	if err == nil && len(openQuestions(got.questions)) > 0 {
+	if err == nil && len(mapping.OpenQuestions(got.Questions)) > 0 {
 		return got.refuseAll("open")
 	}
 	return err
@@ -357,14 +360,14 @@ func TestWhatIsAmbiguousNamesItsFlag(t *testing.T) {
 		`{:process 0 :value ` + strings.Repeat("7", 10001) + "}":                           "at most 10000 characters",
 		"op,call,return\n" + strings.Repeat("x", 3<<20):                                    "at most 1 MB",
 	} {
-		if err := refusal(t, Options{Timed: true}, text); err == nil || !strings.Contains(err.Error(), want) {
+		if err := refusal(t, convert.Options{Timed: true}, text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.200s: got %v, want %s", text, err, want)
 		}
 	}
 }
 
 func TestPointsThatBeginFractions(t *testing.T) {
-	for times, o := range map[string]Options{
+	for times, o := range map[string]convert.Options{
 		"0.500;1.000": {}, "0;1.000": {}, "1;1.25": {}, "1.000;1.250": {}, "1;1.250": {Unit: time.Second},
 	} {
 		got, err := read(o, "op;value;call;return\nput;5;"+times+"\nget;5;2.000;2.500\n")
@@ -376,11 +379,11 @@ func TestPointsThatBeginFractions(t *testing.T) {
 
 func FuzzRead(f *testing.F) {
 	for _, s := range spellings(randomDeeds(rand.New(rand.NewPCG(1, 0)), false)[:3]) {
-		f.Add(s.texts[0], s.o.Order == ByTime)
+		f.Add(s.texts[0], s.o.Order == mapping.ByTime)
 	}
 	f.Add("{:type :ok :process 0 :value [[:r :a [1]]] :final? true}", false)
 	f.Fuzz(func(t *testing.T, text string, byTime bool) {
-		got, err := read(Options{Order: Order(either(byTime, "time", ""))}, text)
+		got, err := read(convert.Options{Order: mapping.Order(either(byTime, "time", ""))}, text)
 		if err != nil {
 			return
 		}

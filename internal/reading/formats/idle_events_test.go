@@ -5,7 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 )
 
 // withEvent returns a history in several formats. Line 4 has an event with one more field.
@@ -23,18 +25,18 @@ func withEvent(process, function, field, value string) []string {
 }
 
 func TestWhatNoCheckReadsInEventsIsListedOrRefused(t *testing.T) {
-	ignore := func(field string) Mapping { return Mapping{Ignore: []string{field}} }
-	rename := func(from, to string) Mapping { return Mapping{Functions: map[string]string{from: to}} }
+	ignore := func(field string) mapping.Mapping { return mapping.Mapping{Ignore: []string{field}} }
+	rename := func(from, to string) mapping.Mapping { return mapping.Mapping{Functions: map[string]string{from: to}} }
 	for _, c := range []struct {
 		texts  []string
 		want   string
-		remedy Mapping
+		remedy mapping.Mapping
 	}{
-		{withEvent("nemesis", "final_reads", "settled", "true"), "final_reads (did you mean final-reads?)", rename("final_reads", finalReads)},
-		{withEvent("nemesis", "strat-kill", "deposes", "true"), "(did you mean start-kill?)", rename("strat-kill", none)},
+		{withEvent("nemesis", "final_reads", "settled", "true"), "final_reads (did you mean final-reads?)", rename("final_reads", convert.FinalReads)},
+		{withEvent("nemesis", "strat-kill", "deposes", "true"), "(did you mean start-kill?)", rename("strat-kill", vocab.None)},
 		{withEvent("cluster", "elected", "epoch", "1"), "elected (did you mean leads?)", rename("elected", "leads")},
-		{withEvent("monitor", "gc", "size", "1"), "the event gc", rename("gc", none)},
-		{withEvent("cluster", "members", "role", `"voter"`), "a list of nodes", rename("members", none)},
+		{withEvent("monitor", "gc", "size", "1"), "the event gc", rename("gc", vocab.None)},
+		{withEvent("cluster", "members", "role", `"voter"`), "a list of nodes", rename("members", vocab.None)},
 		{withEvent("cluster", "leads", "term", "1"), "term of the event leads (did you mean epoch?)", ignore("term")},
 		{withEvent("cluster", "leads", "version", "1"), "(did you mean epoch?)", ignore("version")},
 		{withEvent("cluster", "claims", "epoch", `"e1"`), "(expected an integer)", ignore("epoch")},
@@ -42,31 +44,19 @@ func TestWhatNoCheckReadsInEventsIsListedOrRefused(t *testing.T) {
 		{withEvent("nemesis", "kill", "depose", "true"), "(did you mean deposes?)", ignore("depose")},
 	} {
 		for _, text := range c.texts {
-			for _, order := range []Order{"", ByTime} {
-				got, err := read(Options{Order: order}, text)
+			for _, order := range []mapping.Order{"", mapping.ByTime} {
+				got, err := read(convert.Options{Order: order}, text)
 				if err != nil || !strings.Contains(fmt.Sprint(got.Notes), c.want) {
 					t.Errorf("%s\nwant %s, got %q, %v", text, c.want, got.Notes, err)
 				}
-				_, err = read(Options{Order: order, Strict: true}, text)
-				if refusal := fmt.Sprint(err); !strings.HasPrefix(refusal, "f0:4:") || !strings.Contains(refusal, c.want) || !strings.Contains(refusal, c.remedy.formatFlags()) {
+				_, err = read(convert.Options{Order: order, Strict: true}, text)
+				if refusal := fmt.Sprint(err); !strings.HasPrefix(refusal, "f0:4:") || !strings.Contains(refusal, c.want) || !strings.Contains(refusal, c.remedy.FormatFlags()) {
 					t.Errorf("%s\nwant %s, got %v", text, c.want, err)
 				}
-				if _, err = read(Options{Order: order, Strict: true, Mapping: c.remedy}, text); err != nil {
-					t.Errorf("%s\nwith %s: %v", text, c.remedy.formatFlags(), err)
+				if _, err = read(convert.Options{Order: order, Strict: true, Mapping: c.remedy}, text); err != nil {
+					t.Errorf("%s\nwith %s: %v", text, c.remedy.FormatFlags(), err)
 				}
 			}
-		}
-	}
-}
-
-func TestOurOwnEventsHaveNothingIdle(t *testing.T) {
-	fault := histories.Fault{What: "kill", Declared: true, Deposes: true, NoEffect: "none", Leaked: true, Disks: []histories.DiskLoss{{}}}
-	for _, e := range []histories.Event{
-		fault.Event("stop-kill", nil), histories.Leads("a", histories.At(1), 1), histories.Claims("a", 1), histories.Resigns("a", 1),
-		histories.LeaderOnly{Writes: true}.Event(), histories.Group{Role: "broker", Nodes: []string{"a"}}.Event(),
-	} {
-		if parts := idlePartsOf(&e); parts != nil {
-			t.Errorf("%s: %v", e.F, parts)
 		}
 	}
 }
@@ -74,14 +64,14 @@ func TestOurOwnEventsHaveNothingIdle(t *testing.T) {
 func TestADroppedResultIsListedOrRefused(t *testing.T) {
 	for _, cells := range []string{"0,", "1,", "2,", "NotFound,", ",false"} {
 		text := "client,op,value,start_ms,end_ms,result,found\n1,put,7,0,1,OK,\n1,del,,2,3," + cells + "\n2,get,,4,5,,\n"
-		if got, err := read(Options{}, text); !strings.Contains(fmt.Sprint(got.Notes), "what delete returns") {
+		if got, err := read(convert.Options{}, text); !strings.Contains(fmt.Sprint(got.Notes), "what delete returns") {
 			t.Errorf("%s: %q, %v", cells, got.Notes, err)
 		}
-		strict := Options{Strict: true}
+		strict := convert.Options{Strict: true}
 		if _, err := read(strict, text); !IsDoubtful(err) {
 			t.Errorf("%s: %v", cells, err)
 		}
-		strict.Returns = map[string]string{"delete": none}
+		strict.Returns = map[string]string{"delete": vocab.None}
 		if _, err := read(strict, text); err != nil {
 			t.Errorf("%s: %v", cells, err)
 		}

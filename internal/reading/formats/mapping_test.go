@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 )
 
 // described lists the operations of a history, as in "write a 1 ok; read a nil ok".
@@ -65,7 +67,7 @@ func TestShapesThatAreDetected(t *testing.T) {
 		"EDN": `{:client 0 :call 1 :return 2 :input {:op :put :key "a" :value 1}} {:client 0 :call 3 :return 4 :input {:op :put :key "a" :value 2} :output {:status :timeout}}
 			{:client 0 :call 5 :return 6 :input {:op :get :key "a"} :output {:value 1}} {:client 0 :call 7 :return 8 :input {:op :get :key "b"} :output {:found false}}`,
 	} {
-		if got, err := read(Options{}, text); err != nil {
+		if got, err := read(convert.Options{}, text); err != nil {
 			t.Errorf("%s: %v", name, err)
 		} else if described(got.History) != want {
 			t.Errorf("%s: got %s", name, described(got.History))
@@ -74,14 +76,14 @@ func TestShapesThatAreDetected(t *testing.T) {
 }
 
 func TestUnusedFieldsOfGo(t *testing.T) {
-	got, err := read(Options{}, operations(
+	got, err := read(convert.Options{}, operations(
 		`"input":{"op":"put","value":1},"output":{"ok":false,"exists":false,"value":0}`, `"input":{"op":"get","value":0},"output":{"ok":false,"exists":true,"value":1}`,
 		`"input":{"op":"cas","old":2,"new":3},"output":{"ok":false,"exists":false,"value":0}`, `"input":{"op":"cas","old":1,"new":3},"output":{"ok":true,"exists":false,"value":0}`))
 	if want := "write nil 1 ok; read nil 1 ok; cas nil 2>3 fail; cas nil 1>3 ok"; err != nil || described(got.History) != want {
 		t.Fatalf("got %s, %v", described(got.History), err)
 	}
 	for _, versions := range [][2]int64{{0, 1}, {1, 0}} {
-		got, err := read(Options{}, operations(fmt.Sprintf(`"op":"put","value":5,"version":%d`, versions[0]), fmt.Sprintf(`"op":"get","value":5,"version":%d`, versions[1])))
+		got, err := read(convert.Options{}, operations(fmt.Sprintf(`"op":"put","value":5,"version":%d`, versions[0]), fmt.Sprintf(`"op":"get","value":5,"version":%d`, versions[1])))
 		if err != nil || got.History.Operations[versions[0]].Version != histories.UnknownVersion || got.History.Operations[versions[1]].Version != 1 {
 			t.Errorf("%v: got %+v, %v", versions, got.History, err)
 		}
@@ -91,7 +93,7 @@ func TestUnusedFieldsOfGo(t *testing.T) {
 // What comes after the first records is read as if it had been among them, or is refused.
 func TestFieldsThatAppearLate(t *testing.T) {
 	var early []string
-	for i := range sampleSize {
+	for i := range convert.SampleSize {
 		early = append(early, fmt.Sprintf(`"input":{"op":"put","key":"a","value":%d},"output":null`, i+1))
 	}
 	for late, want := range map[string]string{
@@ -103,8 +105,8 @@ func TestFieldsThatAppearLate(t *testing.T) {
 		`"input":{"op":"cas","key":"a","old":1,"new":2},"swapped":false`:      "cas a 1>2 fail",
 		`"input":{"op":"put","key":"a","value":0},"timed_out":"Y"`:            "write a 0 unknown",
 	} {
-		got, err := read(Options{}, operations(append(early, late)...))
-		if err == nil && len(openQuestions(got.questions)) > 0 {
+		got, err := read(convert.Options{}, operations(append(early, late)...))
+		if err == nil && len(mapping.OpenQuestions(got.Questions)) > 0 {
 			err = got.refuseAll("open")
 		}
 		if (err == nil && !strings.HasSuffix(described(got.History), want)) || (err != nil && !strings.Contains(err.Error(), want)) {
@@ -128,17 +130,17 @@ func TestEtcdsOperations(t *testing.T) {
 		record(6, `"Type":"range","Range":{"Start":"a","End":""}`, `"Range":{"KVs":[]}`)
 	const want = "write a 77 ok; write a 2 fail; read a 77 ok; delete a nil unknown; read a nil ok"
 	several := record(7, `"Type":"range","Range":{"Start":"a","End":"b"}`, `"Range":{"KVs":[]}`)
-	got, err := read(Options{Mapping: Mapping{Skip: []string{"Input.Range.End"}}}, text+several)
+	got, err := read(convert.Options{Mapping: mapping.Mapping{Skip: []string{"Input.Range.End"}}}, text+several)
 	if err != nil || described(got.History) != want {
 		t.Errorf("got %+v, %v", got.History, err)
 	}
 	found := record(8, `"Type":"range","Range":{"Start":"a","End":"z"}`, `"Range":{"KVs":[{"Key":"b","Value":{"Value":"3"}},{"Key":"c","Value":{"Hash":4}}]}`)
-	got, err = read(Options{Mapping: Mapping{Fields: map[string]string{"each": "Output.Range.KVs"}}}, text+several+found)
+	got, err = read(convert.Options{Mapping: mapping.Mapping{Fields: map[string]string{"each": "Output.Range.KVs"}}}, text+several+found)
 	if err != nil || described(got.History) != want+"; read b 3 ok; read c 4 ok" {
 		t.Errorf("got %+v, %v", got.History, err)
 	}
 	for more, want := range map[string]string{several: "--field each=Output.Range.KVs", record(7, `"Type":"leaseRevoke","LeaseRevoke":{"LeaseID":3}`, `"Error":""`): "Input.LeaseRevoke"} {
-		if _, err := read(Options{}, text+more); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := read(convert.Options{}, text+more); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
 		}
 	}
@@ -152,7 +154,7 @@ func TestLimitsAreNamed(t *testing.T) {
 		`{"meta":{},"ops":[` + "\n" + `{"op":"get","call":1,"return":2},` + "\n" + `{"op":"get"}]}`: "f0:3: expected a time in the field call",
 		`{"time":"2026-01-05T09:00:00Z","process":0,"type":"invoke","f":write}` + "\n":              "expected a JSON value",
 	} {
-		if _, err := read(Options{}, text); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := read(convert.Options{}, text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.100q: got %v, want %s", text, err, want)
 		}
 	}

@@ -8,36 +8,23 @@ import (
 	"os"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
+	"github.com/stalemate-io/stalemate/internal/reading/split"
 )
 
 // ReadFile is like Read for one file, which may be compressed.
-func ReadFile(ctx context.Context, name string, o Options) (Result, error) {
+func ReadFile(ctx context.Context, name string, o convert.Options) (Result, error) {
 	text, file, err := openFile(ctx, name)
 	if err != nil {
 		return Result{}, err
 	}
 	defer file.Close()
 	defer text.Close()
-	source := Source{Name: name, Text: text}
+	source := split.Source{Name: name, Text: text}
 	if info, err := os.Lstat(name); err == nil && info.Mode().IsRegular() {
 		source.Reopen = func() (*histories.Plaintext, io.Closer, error) { return openFile(ctx, name) }
 	}
 	return Read(o, source)
-}
-
-// WithMappingFile returns the options with the mapping in a file, unless its name is empty.
-func (o Options) WithMappingFile(name string) (Options, error) {
-	if name == "" {
-		return o, nil
-	}
-	text, err := os.ReadFile(name)
-	if err == nil {
-		o.Mapping, err = ParseMapping(text)
-	}
-	if err != nil {
-		return o, fmt.Errorf("%s: %w", name, err)
-	}
-	return o, nil
 }
 
 func openFile(ctx context.Context, name string) (*histories.Plaintext, io.Closer, error) {

@@ -8,18 +8,18 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
+	"github.com/stalemate-io/stalemate/internal/reading/infer/suspects"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 )
 
 // A reading of a history is one choice for each of its questions. An answer counts only if all
 // readings give it that the values support.
 
-// CodeDoubtful is the code of the error about a history whose answer depends on its reading.
-const CodeDoubtful histories.Code = "doubtful"
-
 // IsDoubtful reports whether an error says that an answer depends on the reading.
 func IsDoubtful(err error) bool {
 	bad, ok := errors.AsType[*histories.InputError](err)
-	return ok && bad.Code == CodeDoubtful
+	return ok && bad.Code == mapping.CodeDoubtful
 }
 
 // maxReadings limits how often one history is read and checked for supported choices, and separately
@@ -40,7 +40,7 @@ type Agreement struct {
 // another answer, the error names the flags which select a reading.
 func (r Result) Confirm(first Judgement, judge Judge) (Agreement, error) {
 	search := readingSearch{first: r, answer: cmp.Or(first.Answer, refusedInput), class: first.Class, judge: judge, tried: 1, agreed: 1}
-	queue := []branch{{questions: r.questions}}
+	queue := []branch{{questions: r.Questions}}
 	for i := 0; i < len(queue); i++ {
 		more, err := search.tryOtherChoices(queue[i])
 		if err != nil {
@@ -57,10 +57,10 @@ func (r Result) Confirm(first Judgement, judge Judge) (Agreement, error) {
 
 // A branch is a reading that gave the first answer, and the questions that it left open.
 type branch struct {
-	chosen        Mapping // all choices so far
-	departing     Mapping // only the choices that are not the first of their question
-	isUnsupported bool    // one of the choices is unsupported
-	questions     []*question
+	chosen        mapping.Mapping // all choices so far
+	departing     mapping.Mapping // only the choices that are not the first of their question
+	isUnsupported bool            // one of the choices is unsupported
+	questions     []*mapping.Question
 	// These are set when it has been checked. The queue does not keep them, since a history is large.
 	reading Reading
 	class   checker.Class
@@ -84,7 +84,7 @@ func (s *readingSearch) tryOtherChoices(b branch) (agreeing []branch, err error)
 	for _, q := range b.questions {
 		answers := []Answer{s.answer}
 		differs := false
-		for _, c := range q.choices[1:] {
+		for _, c := range q.Choices[1:] {
 			next := branch{chosen: b.chosen.With(c.Mapping), departing: b.departing.With(c.Mapping), isUnsupported: b.isUnsupported}
 			answer, err := s.tryBranch(&next, c)
 			if err != nil {
@@ -94,7 +94,7 @@ func (s *readingSearch) tryOtherChoices(b branch) (agreeing []branch, err error)
 			case answer == "":
 			case answer == s.answer:
 				agreeing = append(agreeing, branch{chosen: next.chosen, departing: next.departing, isUnsupported: next.isUnsupported, questions: next.questions})
-			case next.isUnsupported && !(s.first.isStrict && s.answer == passes):
+			case next.isUnsupported && !(s.first.IsStrict && s.answer == passes):
 				s.addAssumption(q, c, answer, next.departing)
 				answer = ""
 			default:
@@ -107,33 +107,33 @@ func (s *readingSearch) tryOtherChoices(b branch) (agreeing []branch, err error)
 			answers = append(answers, answer)
 		}
 		if differs {
-			return nil, q.ambiguityError(answers, b.departing)
+			return nil, ambiguityError(q, answers, b.departing)
 		}
-		b.chosen = b.chosen.With(q.choices[0].Mapping)
+		b.chosen = b.chosen.With(q.Choices[0].Mapping)
 	}
 	return agreeing, nil
 }
 
 // tryBranch returns the answer for a branch, and completes the branch. The answer is "" if the branch is ruled out.
-func (s *readingSearch) tryBranch(b *branch, c choice) (Answer, error) {
+func (s *readingSearch) tryBranch(b *branch, c mapping.Choice) (Answer, error) {
 	passed := s.answer == passes
 	isAboutSessions := c.Fields["node"] != "" || c.Fields["process"] != ""
-	if ((c.support == excuse || c.support == unlikelyExcuse) && passed) || (isAboutSessions && s.class == checker.ClassLinearizable && passed) {
+	if ((c.Support == mapping.Excuse || c.Support == mapping.UnlikelyExcuse) && passed) || (isAboutSessions && s.class == checker.ClassLinearizable && passed) {
 		return "", nil
 	}
-	b.isUnsupported = b.isUnsupported || c.support >= unlikelyExcuse || (c.support == weakExcuse && passed) || s.isRefutedEarly(b, c)
+	b.isUnsupported = b.isUnsupported || c.Support >= mapping.UnlikelyExcuse || (c.Support == mapping.WeakExcuse && passed) || s.isRefutedEarly(b, c)
 	if b.isUnsupported && !s.mayTryUnsupported() {
 		return notTried, nil
 	}
-	if s.first.again == nil {
+	if s.first.Again == nil {
 		return "", s.first.refuseAll("the input cannot be read a second time")
 	}
-	got, err := s.first.again(b.chosen, wholeFiles)
+	got, err := s.first.Again(b.chosen, convert.WholeFiles)
 	_, isUnfit := errors.AsType[*histories.InputError](err)
 	if err != nil && !isUnfit {
 		return "", err
 	}
-	b.isUnsupported = b.isUnsupported || (!isUnfit && c.isRefuted != nil && c.isRefuted(s.first.History, got.History))
+	b.isUnsupported = b.isUnsupported || (!isUnfit && c.IsRefuted != nil && c.IsRefuted(s.first.History, got.History))
 	switch {
 	case b.isUnsupported && !s.mayTryUnsupported():
 		return notTried, nil
@@ -145,43 +145,43 @@ func (s *readingSearch) tryBranch(b *branch, c choice) (Answer, error) {
 		s.tried++
 	}
 	if isUnfit {
-		return c.answerIfUnfit(), nil
+		return answerIfUnfit(c), nil
 	}
-	b.questions = got.questions
-	b.reading = Reading{got.History, got.initial, got.Notes}
-	judged, err := s.judge(got.History, got.initial)
+	b.questions = got.Questions
+	b.reading = Reading{got.History, got.Initial, got.Notes}
+	judged, err := s.judge(got.History, got.Initial)
 	b.class = judged.Class
-	return cmp.Or(judged.Answer, c.answerIfUnfit()), err
+	return cmp.Or(judged.Answer, answerIfUnfit(c)), err
 }
 
 // isLong reports whether a history is so long that it is read again only if the answer may depend on that.
-func (s *readingSearch) isLong() bool { return len(s.first.History.Operations) > sampleSize }
+func (s *readingSearch) isLong() bool { return len(s.first.History.Operations) > convert.SampleSize }
 
 func (s *readingSearch) mayTryUnsupported() bool {
-	isAffordable := !s.isLong() || (s.first.isStrict && s.answer == passes)
-	return isAffordable && s.first.again != nil && s.triedUnsupported < maxReadings
+	isAffordable := !s.isLong() || (s.first.IsStrict && s.answer == passes)
+	return isAffordable && s.first.Again != nil && s.triedUnsupported < maxReadings
 }
 
 // isRefutedEarly reports whether the beginning of a long history refutes a choice. If the rows are not in
 // the order of time, the beginning lacks the writes that its reads saw, and cannot refute a key.
-func (s *readingSearch) isRefutedEarly(b *branch, c choice) bool {
-	if c.isRefuted == nil || !s.isLong() || s.first.again == nil {
+func (s *readingSearch) isRefutedEarly(b *branch, c mapping.Choice) bool {
+	if c.IsRefuted == nil || !s.isLong() || s.first.Again == nil {
 		return false
 	}
-	first, firstErr := s.first.again(Mapping{}, sampleSize)
-	this, err := s.first.again(b.chosen, sampleSize)
+	first, firstErr := s.first.Again(mapping.Mapping{}, convert.SampleSize)
+	this, err := s.first.Again(b.chosen, convert.SampleSize)
 	if firstErr != nil || err != nil {
 		return false
 	}
-	stale, unwritten := countSuspiciousReads(first.History)
-	makesSense := stale+unwritten <= sampleSize/50
-	return (makesSense || c.Fields["key"] == "") && c.isRefuted(first.History, this.History)
+	stale, unwritten := suspects.CountSuspiciousReads(first.History)
+	makesSense := stale+unwritten <= convert.SampleSize/50
+	return (makesSense || c.Fields["key"] == "") && c.IsRefuted(first.History, this.History)
 }
 
 // answerIfUnfit returns the answer for a choice with which a history cannot be read or checked. That rules a
 // key out. An outcome may well be right even so, and the user has to look at the error.
-func (c choice) answerIfUnfit() Answer {
-	if c.mayNotFit {
+func answerIfUnfit(c mapping.Choice) Answer {
+	if c.MayNotFit {
 		return ""
 	}
 	return refusedInput
@@ -189,21 +189,21 @@ func (c choice) answerIfUnfit() Answer {
 
 // ambiguityError returns the error for a question whose choices have different answers. Choices without an
 // answer are left out. beside are the other choices that lead to this difference.
-func (q *question) ambiguityError(answers []Answer, beside Mapping) error {
+func ambiguityError(q *mapping.Question, answers []Answer, beside mapping.Mapping) error {
 	var text strings.Builder
-	fmt.Fprintf(&text, "%s, and the answer depends on that; choose an interpretation with its flag", q.text)
-	q.writeExample(&text)
-	for i, c := range q.choices {
+	fmt.Fprintf(&text, "%s, and the answer depends on that; choose an interpretation with its flag", q.Text)
+	writeExample(q, &text)
+	for i, c := range q.Choices {
 		if answers[i] != "" {
-			fmt.Fprintf(&text, "\n  %s if %s:\n    %s", answers[i], c.text, beside.With(c.Mapping).formatFlags())
+			fmt.Fprintf(&text, "\n  %s if %s:\n    %s", answers[i], c.Text, beside.With(c.Mapping).FormatFlags())
 		}
 	}
-	return &histories.InputError{File: q.example.file, Line: q.example.line, Message: text.String(), Code: CodeDoubtful}
+	return &histories.InputError{File: q.Example.File, Line: q.Example.Line, Message: text.String(), Code: mapping.CodeDoubtful}
 }
 
-func (q *question) writeExample(text *strings.Builder) {
-	if len(q.example.fields) > 0 {
-		fmt.Fprintf(text, "\n  the record: %s", q.example)
+func writeExample(q *mapping.Question, text *strings.Builder) {
+	if len(q.Example.Fields) > 0 {
+		fmt.Fprintf(text, "\n  the record: %s", q.Example)
 	}
 }
 
@@ -212,14 +212,14 @@ func (r Result) refuseAll(why string) error {
 	const maxQuestionsInMessage = 5
 	var text strings.Builder
 	fmt.Fprintf(&text, "%s; settle these questions with their flags, or see --explain-input", why)
-	open := openQuestions(r.questions)
+	open := mapping.OpenQuestions(r.Questions)
 	for _, q := range open[:min(len(open), maxQuestionsInMessage)] {
-		fmt.Fprintf(&text, "\n%s", q.text)
-		q.writeExample(&text)
-		for _, c := range q.choices {
-			fmt.Fprintf(&text, "\n  if %s:\n    %s", c.text, c.formatFlags())
+		fmt.Fprintf(&text, "\n%s", q.Text)
+		writeExample(q, &text)
+		for _, c := range q.Choices {
+			fmt.Fprintf(&text, "\n  if %s:\n    %s", c.Text, c.FormatFlags())
 		}
 	}
-	first := open[0].example
-	return &histories.InputError{File: first.file, Line: first.line, Message: text.String(), Code: CodeDoubtful}
+	first := open[0].Example
+	return &histories.InputError{File: first.File, Line: first.Line, Message: text.String(), Code: mapping.CodeDoubtful}
 }

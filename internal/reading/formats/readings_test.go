@@ -11,11 +11,14 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // answer returns the answer for some files, or "REFUSED".
-func answer(t *testing.T, o Options, texts ...string) Answer {
+func answer(t *testing.T, o convert.Options, texts ...string) Answer {
 	t.Helper()
 	got, err := read(o, texts...)
 	if err != nil {
@@ -36,9 +39,9 @@ func TestFlagsAsPeopleWriteThem(t *testing.T) {
 		set, unset, _ := strings.Cut(pair, ",")
 		text := strings.NewReplacer("+", set, "-", unset).Replace("op,key,value,old,swapped,found,timed_out,call,return\n" +
 			"put,a,0,,,,-,1,2\nput,a,5,,,,+,3,4\ncas,a,6,0,+,,-,5,6\ncas,a,7,0,-,,-,7,8\nget,a,6,,,+,-,9,10\nget,b,0,,,-,-,11,12\n")
-		got, err := read(Options{}, text)
+		got, err := read(convert.Options{}, text)
 		const want = "write a 0 ok; write a 5 unknown; cas a 0>6 ok; cas a 0>7 fail; read a 6 ok; read b nil ok"
-		if err != nil || described(got.History) != want || len(openQuestions(got.questions)) > 0 {
+		if err != nil || described(got.History) != want || len(mapping.OpenQuestions(got.Questions)) > 0 {
 			t.Errorf("%s: got %+v, %v", pair, got, err)
 		}
 	}
@@ -47,7 +50,7 @@ func TestFlagsAsPeopleWriteThem(t *testing.T) {
 func TestTheLargestNumbersMarkAnOpenOperation(t *testing.T) {
 	for _, never := range []string{"2147483647", "4294967295", "9007199254740991", "9223372036854775807", "9223372036854775808", "9.223372036854776e18",
 		"18446744073709551615", "1.7976931348623157e308", `"Infinity"`, `"9999-12-31T23:59:59Z"`} {
-		got, err := read(Options{}, `{"op":"put","value":1,"call":1,"return":2}{"op":"put","value":2,"call":3,"return":`+never+"}")
+		got, err := read(convert.Options{}, `{"op":"put","value":1,"call":1,"return":2}{"op":"put","value":2,"call":3,"return":`+never+"}")
 		if err != nil || got.History.Operations[1].Outcome != histories.Unknown {
 			t.Errorf("%s: got %+v, %v", never, got.History, err)
 		}
@@ -56,7 +59,7 @@ func TestTheLargestNumbersMarkAnOpenOperation(t *testing.T) {
 
 func TestUnitsInTheNamesOfFields(t *testing.T) {
 	for name, want := range map[string]int64{"t_us": 1e3, "tMicros": 1e3, "Sent (ms)": 1e6, "at_ms_utc": 1e6, "t_sec": 1e9, "items": 1, "t_ns": 1} {
-		got, err := read(Options{Mapping: Mapping{Fields: map[string]string{"call": "a" + name, "return": "b" + name}}}, "op,value,a"+name+",b"+name+"\nput,1,1,3\n")
+		got, err := read(convert.Options{Mapping: mapping.Mapping{Fields: map[string]string{"call": "a" + name, "return": "b" + name}}}, "op,value,a"+name+",b"+name+"\nput,1,1,3\n")
 		if err != nil || got.History.Operations[0].Return != 3*want {
 			t.Errorf("%s: got %+v, %v", name, got.History, err)
 		}
@@ -66,17 +69,17 @@ func TestUnitsInTheNamesOfFields(t *testing.T) {
 // A flag that is left out where it is false shows that only with its first true, however late that comes.
 func TestAllRecordsDecide(t *testing.T) {
 	var records []string
-	for i := range sampleSize + 10 {
+	for i := range convert.SampleSize + 10 {
 		records = append(records, fmt.Sprintf(`"op":"cas","key":"a","old":%d,"new":7`, 100+i))
 	}
 	records = append(records, `"op":"put","key":"a","value":1`, `"op":"cas","key":"a","old":1,"new":2,"swapped":true`, `"op":"get","key":"a","value":2`)
 	text := operations(records...)
-	if got := answer(t, Options{}, text); got != passes {
+	if got := answer(t, convert.Options{}, text); got != passes {
 		t.Errorf("got %s", got)
 	}
 	lines := strings.SplitAfter(text, "\n")
 	early, late := strings.Join(lines[:5], ""), strings.Join(lines[len(lines)-4:], "")
-	if a, b := answer(t, Options{}, early, late), answer(t, Options{}, late, early); a != passes || b != passes {
+	if a, b := answer(t, convert.Options{}, early, late), answer(t, convert.Options{}, late, early); a != passes || b != passes {
 		t.Errorf("merged: got %s and %s", a, b)
 	}
 }
@@ -88,9 +91,9 @@ func TestEveryFieldAndRecordIsAccountedFor(t *testing.T) {
 		},
 		lines(`"process":0,"type":"invoke","f":"write","value":1,"ttl":5`, `"process":0,"type":"info","f":"write","stack":"…"`): {"ignored fields: ttl, stack;"},
 	} {
-		o := Options{}
+		o := convert.Options{}
 		if strings.Contains(text, "scan") {
-			o.Mapping = Mapping{Functions: map[string]string{"scan": none}, Skip: []string{"input.dry"}}
+			o.Mapping = mapping.Mapping{Functions: map[string]string{"scan": vocab.None}, Skip: []string{"input.dry"}}
 		}
 		got, err := read(o, text)
 		for _, want := range wants {
@@ -119,7 +122,7 @@ func TestOrdinaryFieldsRaiseNoDoubt(t *testing.T) {
 			text += fmt.Sprintf("%d,%s,v%d,%d,%d,s%d,%t,%d,%s,%d,%d,500,%[2]s(%[3]d)\n", random.IntN(3), f, value, 10*i, 10*i+5,
 				random.IntN(3), random.IntN(2) == 0, random.IntN(3), either(random.IntN(2) == 0, "fast", "slow"), 1+random.IntN(2), random.IntN(2))
 		}
-		if got := answer(t, Options{}, text); got != Answer(either(isStale, "FAIL", "PASS")) {
+		if got := answer(t, convert.Options{}, text); got != Answer(either(isStale, "FAIL", "PASS")) {
 			t.Fatalf("seed %d: got %s\n%s", seed, got, text)
 		}
 	}
@@ -132,10 +135,10 @@ func TestTheOrderOfRowsDoesNotBreakTies(t *testing.T) {
 		text := func() string {
 			return "client,op,key,value,call_ms,return_ms\n" + asRows(all, "$P,$f,$K,$J,$C,$R", scaled(1, 1))
 		}
-		want := answer(t, Options{}, text())
+		want := answer(t, convert.Options{}, text())
 		// Two operations of one client that take no time have only the order of their rows.
 		slices.SortStableFunc(all, func(a, b deed) int { return b.client - a.client })
-		if got := answer(t, Options{}, text()); got != want {
+		if got := answer(t, convert.Options{}, text()); got != want {
 			t.Fatalf("seed %d: got %s and %s\n%s", seed, want, got, text())
 		}
 	}
@@ -151,7 +154,7 @@ func TestAPipeIsReadAgainWithItsCut(t *testing.T) {
 	if _, err := w.Write([]byte(text.String())); err != nil || w.Flush() != nil {
 		t.Fatal(err)
 	}
-	got, err := read(Options{}, packed.String())
+	got, err := read(convert.Options{}, packed.String())
 	if err != nil || len(got.History.Operations) != 30_000 || !slices.ContainsFunc(got.History.Notes, func(n histories.Note) bool { return n.Code == histories.CodeCutOff }) {
 		t.Fatalf("got %v, %v", got.Notes, err)
 	}
@@ -169,7 +172,7 @@ func TestZeroMayStandForNoValue(t *testing.T) {
 		"get,,,0,1,2\ncas,5,0,true,3,4\nget,,,5,5,6\n":         passes,
 		"get,,,,1,2\ncas,5,0,true,3,4\nget,,,5,5,6\n":          "REFUSED",
 	} {
-		if got := answer(t, Options{}, header+rows); got != want {
+		if got := answer(t, convert.Options{}, header+rows); got != want {
 			t.Errorf("%sgot %s, want %s", rows, got, want)
 		}
 	}
@@ -202,7 +205,7 @@ func TestFilesThatInviteAWrongGuess(t *testing.T) {
 		table("value,result", "enqueue,q,1,ok", "dequeue,q,,timeout", "dequeue,q,,1", "dequeue,q,,empty"):             passes,
 		operations(`"op":"put","value":1,`+noError, `"op":"put","value":2,`+noError, `"op":"get","value":1,`+noError): fails,
 	} {
-		if got := answer(t, Options{}, text); got != want {
+		if got := answer(t, convert.Options{}, text); got != want {
 			t.Errorf("%sgot %s, want %s", text, got, want)
 		}
 	}
@@ -211,7 +214,7 @@ func TestFilesThatInviteAWrongGuess(t *testing.T) {
 func TestAnErrorStaysOneIfResultsAreChecked(t *testing.T) {
 	const text = "op,result,call,return\nincr,1,1,2\nincr,deadline_exceeded,3,4\nincr,2,5,6\nget,2,7,8\n"
 	for _, returns := range []map[string]string{nil, {"incr": "new"}} {
-		if got := answer(t, Options{Mapping: Mapping{Returns: returns}}, text); got != passes {
+		if got := answer(t, convert.Options{Mapping: mapping.Mapping{Returns: returns}}, text); got != passes {
 			t.Errorf("with %v: got %s", returns, got)
 		}
 	}

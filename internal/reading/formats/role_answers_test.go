@@ -7,9 +7,11 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 )
 
-func checkRead(t *testing.T, o Options, text string) *checker.Verdict {
+func checkRead(t *testing.T, o convert.Options, text string) *checker.Verdict {
 	t.Helper()
 	got := mustRead(t, o, text)
 	v, err := checker.CheckContext(t.Context(), got.History, got.CheckOptions(checker.Options{}))
@@ -52,7 +54,7 @@ func TestTermsThatAnswersImply(t *testing.T) {
 		"a much later catching up":  {failover + "a leader write y 1; b leader write x 3; b leader write x 4; a leader read x 4", "a b a", "holds", "violated answer-order"},
 		"a forwarded write is none": {"a leader write x 1; c follower write y 1; b leader write x 2; a leader read y 1", "a b", "holds", "violated answer-order"},
 	} {
-		v := checkRead(t, Options{Mapping: Mapping{LeaderPer: LeaderPerCluster}}, roleLog(test.steps))
+		v := checkRead(t, convert.Options{Mapping: mapping.Mapping{LeaderPer: mapping.LeaderPerCluster}}, roleLog(test.steps))
 		var leaders []string
 		for _, term := range v.Leaders {
 			leaders = append(leaders, term.Node)
@@ -86,7 +88,7 @@ func TestTermsThatPollsImply(t *testing.T) {
 		"1,1,4 2,1,4; 2,1,5; 1,1,4":             "holds", // 1 still leads
 		"1,1,4 2,1,4; 1,2,5 2,2,5; 1,2,5 2,2,5": "holds",
 	} {
-		v := checkRead(t, Options{}, pollLog("broker,leader,leader_epoch", rounds))
+		v := checkRead(t, convert.Options{}, pollLog("broker,leader,leader_epoch", rounds))
 		if got, why, _ := v.JudgeLeaders(checker.AboutStaleLeader, 0); string(got) != want {
 			t.Errorf("%s: got %s, want %s: %s", rounds, got, want, why)
 		}
@@ -100,7 +102,7 @@ func TestAPolledLeaderThatIsDown(t *testing.T) {
 		failover + "; a,replica b,primary": "holds down-is-stopped",
 		failover + "; a,primary b,primary; a,replica b,primary": "violated",
 	} {
-		v := checkRead(t, Options{}, pollLog("node,role", rounds))
+		v := checkRead(t, convert.Options{}, pollLog("node,role", rounds))
 		if got := judged(v, checker.AboutOneLeader, 0); got != want {
 			t.Errorf("%s: got %s, want %s", rounds, got, want)
 		}
@@ -113,8 +115,8 @@ func TestNodesThatLeadDifferentKeys(t *testing.T) {
 		"a leader write x 1; b leader write y 1; a leader write x 2; b leader write y 2": false,
 		"a leader write x 1; b leader write y 1; a follower read y 1; a leader read x 1": false,
 	} {
-		if got := mustRead(t, Options{}, roleLog(steps)); len(openQuestions(got.questions)) > 0 != isOpen {
-			t.Errorf("%s: got the questions %+v", steps, got.questions)
+		if got := mustRead(t, convert.Options{}, roleLog(steps)); len(mapping.OpenQuestions(got.Questions)) > 0 != isOpen {
+			t.Errorf("%s: got the questions %+v", steps, got.Questions)
 		}
 	}
 }

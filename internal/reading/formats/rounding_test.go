@@ -7,6 +7,10 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
+	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 )
 
 // A trueOperation is an operation on one register with its exact times. It takes effect at one instant between them.
@@ -43,13 +47,13 @@ func generateLinearizable(random *rand.Rand, scale time.Duration) (all []trueOpe
 // A logStyle is a way in which a script writes times and durations.
 type logStyle struct {
 	timeStep, durationStep time.Duration
-	side                   stampedSide
+	side                   timeline.StampedSide
 	timeForm, durationForm int
 }
 
 func randomLogStyle(random *rand.Rand) logStyle {
 	steps := []time.Duration{time.Second, time.Millisecond, time.Microsecond}
-	return logStyle{steps[random.IntN(3)], steps[random.IntN(3)], stampedSide(random.IntN(3)), random.IntN(3), random.IntN(3)}
+	return logStyle{steps[random.IntN(3)], steps[random.IntN(3)], timeline.StampedSide(random.IntN(3)), random.IntN(3), random.IntN(3)}
 }
 
 func (s logStyle) formatTime(since time.Duration) string {
@@ -69,9 +73,9 @@ func (s logStyle) formatDuration(d time.Duration) (name, cell string) {
 	d = d.Truncate(s.durationStep)
 	switch s.durationForm {
 	case 0:
-		return "took", fmt.Sprint(int64(d/s.durationStep), unitSymbols[s.durationStep])
+		return "took", fmt.Sprint(int64(d/s.durationStep), vocab.UnitSymbols[s.durationStep])
 	case 1:
-		return "took_" + unitSymbols[s.durationStep], fmt.Sprint(int64(d / s.durationStep))
+		return "took_" + vocab.UnitSymbols[s.durationStep], fmt.Sprint(int64(d / s.durationStep))
 	}
 	decimals := map[time.Duration]int{time.Millisecond: 3, time.Microsecond: 6}[s.durationStep]
 	return "took_s", fmt.Sprintf("%.*f", decimals, d.Seconds())
@@ -102,14 +106,14 @@ func TestRoundedLogsNeverFailFalsely(t *testing.T) {
 			}
 			return texts
 		}
-		if texts := formatFiles(healthy); answer(t, Options{}, texts...) == fails {
+		if texts := formatFiles(healthy); answer(t, convert.Options{}, texts...) == fails {
 			t.Fatalf("seed %d: a linearizable history fails:\n%s", seed, texts)
 		}
 		const took = 1234567 * time.Nanosecond
 		stale := append(healthy,
 			trueOperation{client: 0, isWrite: true, value: 99, start: 100 * time.Second, end: 100*time.Second + took},
 			trueOperation{client: 1, value: 1, start: 110 * time.Second, end: 110*time.Second + took})
-		if texts := formatFiles(stale); answer(t, Options{}, texts...) != fails {
+		if texts := formatFiles(stale); answer(t, convert.Options{}, texts...) != fails {
 			t.Fatalf("seed %d: a read that is 10 s stale does not fail:\n%s", seed, texts)
 		}
 	}
@@ -118,7 +122,7 @@ func TestRoundedLogsNeverFailFalsely(t *testing.T) {
 func TestDurationsAreKeptAsWritten(t *testing.T) {
 	for _, side := range []string{"start", "end"} {
 		for _, at := range []string{"2026-12-23T04:26:12Z", "2026-12-23T04:26:12.000Z", "2026-12-23T04:26:12.001Z", "1772445600"} {
-			op := mustRead(t, Options{}, "client,op,value,"+side+",took_ms\n0,write,1,"+at+",4.2\n").History.Operations[0]
+			op := mustRead(t, convert.Options{}, "client,op,value,"+side+",took_ms\n0,write,1,"+at+",4.2\n").History.Operations[0]
 			if took := time.Duration(op.Return - op.Call).Round(time.Microsecond); took != 4200*time.Microsecond {
 				t.Errorf("%s %s: took %v", side, at, took)
 			}
@@ -142,7 +146,7 @@ func TestDurationsInMergedFiles(t *testing.T) {
 			"client,op,value,end_ms,took_ms\n0,write,1,5000,\n0,write,2,6000,3\n0,write,3,7000,3\n", "client,op,value,end_ms,took_ms\n1,read,1,1000,3\n", passes,
 		},
 	} {
-		if got := answer(t, Options{}, test.first, test.second); got != test.want {
+		if got := answer(t, convert.Options{}, test.first, test.second); got != test.want {
 			t.Errorf("%s: got %s, want %s", name, got, test.want)
 		}
 	}

@@ -9,9 +9,11 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 )
 
-func mustRead(t *testing.T, o Options, texts ...string) Result {
+func mustRead(t *testing.T, o convert.Options, texts ...string) Result {
 	t.Helper()
 	got, err := read(o, texts...)
 	if err != nil {
@@ -32,7 +34,7 @@ func TestUsualNamesForTheNode(t *testing.T) {
 			 {:process 0, :type :invoke, :f :read, :NAME "b"} {:process 0, :type :ok, :f :read, :value 1}`,
 		} {
 			text = strings.ReplaceAll(text, "NAME", name)
-			if h := mustRead(t, Options{}, text).History; !slices.Equal(h.Nodes, []string{"", "a", "b"}) {
+			if h := mustRead(t, convert.Options{}, text).History; !slices.Equal(h.Nodes, []string{"", "a", "b"}) {
 				t.Errorf("got the nodes %q of\n%s", h.Nodes, text)
 			}
 		}
@@ -41,7 +43,7 @@ func TestUsualNamesForTheNode(t *testing.T) {
 
 func TestValuesThatNameNoNode(t *testing.T) {
 	for _, field := range []string{`"replica":true`, `"endpoint":"/kv/a"`, `"server":{"up":1}`, `"host":"laptop"`} {
-		if h := mustRead(t, Options{}, operations(`"op":"write","value":1,`+field, `"op":"read","value":1,`+field)).History; len(h.Nodes) > 1 {
+		if h := mustRead(t, convert.Options{}, operations(`"op":"write","value":1,`+field, `"op":"read","value":1,`+field)).History; len(h.Nodes) > 1 {
 			t.Errorf("%s: got the nodes %q", field, h.Nodes)
 		}
 	}
@@ -59,7 +61,7 @@ func TestTimesWithDurations(t *testing.T) {
 		{"start,elapsed", "1772445600.000,.012", "1772445600.100,.012"},
 		{"start,duration", "1772445600000,12000000", "1772445600100,12000000"},
 	} {
-		ops := mustRead(t, Options{}, "client,op,value,"+test.names+"\n0,write,1,"+test.first+"\n0,read,1,"+test.second+"\n").History.Operations
+		ops := mustRead(t, convert.Options{}, "client,op,value,"+test.names+"\n0,write,1,"+test.first+"\n0,read,1,"+test.second+"\n").History.Operations
 		took := time.Duration(ops[0].Return - ops[0].Call).Round(time.Microsecond)
 		pause := time.Duration(ops[1].Call - ops[0].Call).Round(time.Microsecond)
 		if took != 12*time.Millisecond || pause != 100*time.Millisecond {
@@ -74,30 +76,30 @@ func TestOpenTimingsAreReadings(t *testing.T) {
 	const rounded = "client,op,value,start_ms,latency_ms\n0,write,1,0,0\n0,write,2,100,0\n1,read,1,101,0\n"
 	for _, test := range []struct {
 		text    string
-		options Options
+		options convert.Options
 		want    Answer
 	}{
-		{fmt.Sprintf(unit, 120), Options{}, "REFUSED"},
-		{fmt.Sprintf(unit, 120), Options{Mapping: Mapping{DurationUnit: "ms"}}, passes},
-		{fmt.Sprintf(unit, 120), Options{Mapping: Mapping{DurationUnit: "us"}}, fails},
-		{fmt.Sprintf(unit, 300), Options{}, fails},
-		{side, Options{}, "REFUSED"},
-		{side, Options{Mapping: Mapping{Fields: map[string]string{"call": "ts_ms"}}}, passes},
-		{side, Options{Mapping: Mapping{Fields: map[string]string{"return": "ts_ms"}}}, fails},
-		{side + "0,read,2,210,5\n", Options{}, fails}, // client 0 would overlap itself if ts_ms were the start
-		{rounded, Options{}, "REFUSED"},
-		{rounded, Options{ClockError: time.Nanosecond}, fails},
-		{strings.ReplaceAll(rounded, "latency_ms", "spent_ms"), Options{ClockError: time.Millisecond, Mapping: Mapping{Fields: map[string]string{"duration": "spent_ms"}}}, passes},
+		{fmt.Sprintf(unit, 120), convert.Options{}, "REFUSED"},
+		{fmt.Sprintf(unit, 120), convert.Options{Mapping: mapping.Mapping{DurationUnit: "ms"}}, passes},
+		{fmt.Sprintf(unit, 120), convert.Options{Mapping: mapping.Mapping{DurationUnit: "us"}}, fails},
+		{fmt.Sprintf(unit, 300), convert.Options{}, fails},
+		{side, convert.Options{}, "REFUSED"},
+		{side, convert.Options{Mapping: mapping.Mapping{Fields: map[string]string{"call": "ts_ms"}}}, passes},
+		{side, convert.Options{Mapping: mapping.Mapping{Fields: map[string]string{"return": "ts_ms"}}}, fails},
+		{side + "0,read,2,210,5\n", convert.Options{}, fails}, // client 0 would overlap itself if ts_ms were the start
+		{rounded, convert.Options{}, "REFUSED"},
+		{rounded, convert.Options{ClockError: time.Nanosecond}, fails},
+		{strings.ReplaceAll(rounded, "latency_ms", "spent_ms"), convert.Options{ClockError: time.Millisecond, Mapping: mapping.Mapping{Fields: map[string]string{"duration": "spent_ms"}}}, passes},
 	} {
 		if got := answer(t, test.options, test.text); got != test.want {
-			t.Errorf("got %s, want %s with %s for\n%s", got, test.want, test.options.formatFlags(), test.text)
+			t.Errorf("got %s, want %s with %s for\n%s", got, test.want, test.options.FormatFlags(), test.text)
 		}
 	}
 }
 
 func TestCoarseTimesKeepTheOrderOfAClient(t *testing.T) {
 	const text = "client,op,value,start,latency_ms\n0,write,1,1772445600,30\n0,write,2,1772445600,20\n0,read,%d,1772445600,10\n"
-	if answer(t, Options{}, fmt.Sprintf(text, 2)) != passes || answer(t, Options{}, fmt.Sprintf(text, 1)) != fails {
+	if answer(t, convert.Options{}, fmt.Sprintf(text, 2)) != passes || answer(t, convert.Options{}, fmt.Sprintf(text, 1)) != fails {
 		t.Error("the rows of one second were not taken in their order")
 	}
 }
@@ -161,7 +163,7 @@ func TestRolesOnAnswers(t *testing.T) {
 		"partitions swap leaders":   {partitions + "b leader write x 3; a leader write y 3; b leader read x 3; a leader read y 3", holds, holds},
 		"old leader of partition":   {partitions + "c leader write x 3; b leader read y 2; a leader read x 2", violated, violated},
 	} {
-		staleLeader, overlap := judgeLeaders(t, mustRead(t, Options{}, roleLog(test.steps)).History)
+		staleLeader, overlap := judgeLeaders(t, mustRead(t, convert.Options{}, roleLog(test.steps)).History)
 		if staleLeader != test.staleLeader || (test.overlap != "" && overlap != test.overlap) {
 			t.Errorf("%s: got %s for stale leaders and %s for the overlap, want %s and %s", name, staleLeader, overlap, test.staleLeader, test.overlap)
 		}
@@ -183,11 +185,11 @@ func TestWaysToWriteARole(t *testing.T) {
 				`"process":0,"type":"invoke","f":"write","value":2,"node":"b"`, `"process":0,"type":"ok","f":"write",`+way[1],
 				`"process":0,"type":"invoke","f":"read","node":"a"`, `"process":0,"type":"ok","f":"read","value":1,`+last)
 			for _, text := range []string{oneRecord, twoRecords} {
-				if got, _ := judgeLeaders(t, mustRead(t, Options{}, text).History); got != want {
+				if got, _ := judgeLeaders(t, mustRead(t, convert.Options{}, text).History); got != want {
 					t.Errorf("got %s, want %s for\n%s", got, want, text)
 				}
 			}
-			if got, _ := judgeLeaders(t, mustRead(t, Options{ClockError: 2}, oneRecord).History); got != want {
+			if got, _ := judgeLeaders(t, mustRead(t, convert.Options{ClockError: 2}, oneRecord).History); got != want {
 				t.Errorf("got %s with a clock error, want %s for\n%s", got, want, oneRecord)
 			}
 		}
@@ -196,18 +198,18 @@ func TestWaysToWriteARole(t *testing.T) {
 
 func TestFollowingTheAdviceOnRoles(t *testing.T) {
 	const table = "client;op;value;start_ms;end_ms\n0;write;1;0;5\n"
-	advice := mustRead(t, Options{}, table).RoleAdvice
+	advice := mustRead(t, convert.Options{}, table).RoleAdvice
 	const header, row = "client;op;value;start_ms;end_ms;node;role", "0;write;1;0;5;n1;leader"
 	if !strings.HasSuffix(advice, "as in the header "+header+" and the row "+row) {
 		t.Errorf("got the advice %q", advice)
 	}
 	followed := header + "\n" + row + "\n0;write;2;10;15;n2;leader\n0;read;1;20;25;n1;leader\n"
-	if got, _ := judgeLeaders(t, mustRead(t, Options{}, followed).History); got != checker.Violated {
+	if got, _ := judgeLeaders(t, mustRead(t, convert.Options{}, followed).History); got != checker.Violated {
 		t.Errorf("got %s after following the advice", got)
 	}
 
-	_, line, _ := strings.Cut(mustRead(t, Options{}, operations(`"op":"write","value":1,"server":"a"`)).RoleAdvice, "as in ")
-	if terms := checker.WithInferredTerms(mustRead(t, Options{}, line).History, checker.Options{}).Terms(); len(terms) != 1 || terms[0].Node != "a" {
+	_, line, _ := strings.Cut(mustRead(t, convert.Options{}, operations(`"op":"write","value":1,"server":"a"`)).RoleAdvice, "as in ")
+	if terms := checker.WithInferredTerms(mustRead(t, convert.Options{}, line).History, checker.Options{}).Terms(); len(terms) != 1 || terms[0].Node != "a" {
 		t.Errorf("got the terms %+v from %s", terms, line)
 	}
 }
@@ -225,14 +227,14 @@ func TestAppendedEventsGetATranslation(t *testing.T) {
 			`"client":1,"op":"read","value":1,"start_ms":5000,"end_ms":5005,"node":"a"`),
 	} {
 		for _, event := range events {
-			_, err := read(Options{}, text+event+"\n")
+			_, err := read(convert.Options{}, text+event+"\n")
 			_, line, found := strings.Cut(fmt.Sprint(err), "\n  ")
 			if !found {
 				t.Fatalf("got %v for %s", err, event)
 			}
 			text += line + "\n"
 		}
-		if got, _ := judgeLeaders(t, mustRead(t, Options{}, text).History); got != checker.Violated {
+		if got, _ := judgeLeaders(t, mustRead(t, convert.Options{}, text).History); got != checker.Violated {
 			t.Errorf("got %s for\n%s", got, text)
 		}
 	}
@@ -241,7 +243,7 @@ func TestAppendedEventsGetATranslation(t *testing.T) {
 func TestLinesOfAStructuredLogger(t *testing.T) {
 	text := lines(`"time":"2026-03-02T10:00:00.012345Z","level":"INFO","msg":"put","client":0,"key":"a","value":1,"duration":12034567`,
 		`"time":"2026-03-02T10:00:00.016345Z","level":"INFO","msg":"get","client":0,"key":"a","value":1,"duration":3034567`)
-	if got := answer(t, Options{}, text); got != passes {
+	if got := answer(t, convert.Options{}, text); got != passes {
 		t.Errorf("got %s", got)
 	}
 }
@@ -249,11 +251,11 @@ func TestLinesOfAStructuredLogger(t *testing.T) {
 func TestTheScopeOfLeadersMayBeOpen(t *testing.T) {
 	// Either a is deposed and still serves y, or only the partition of x has moved.
 	text := roleLog("a leader write x 1; a leader write y 1; b leader write x 2; a leader read y 1")
-	if got := mustRead(t, Options{}, text); len(openQuestions(got.questions)) != 1 {
-		t.Errorf("got the questions %+v", got.questions)
+	if got := mustRead(t, convert.Options{}, text); len(mapping.OpenQuestions(got.Questions)) != 1 {
+		t.Errorf("got the questions %+v", got.Questions)
 	}
-	for scope, want := range map[LeaderScope]checker.Answer{LeaderPerCluster: checker.Violated, LeaderPerKey: checker.Holds} {
-		if _, got := judgeLeaders(t, mustRead(t, Options{Mapping: Mapping{LeaderPer: scope}}, text).History); got != want {
+	for scope, want := range map[mapping.LeaderScope]checker.Answer{mapping.LeaderPerCluster: checker.Violated, mapping.LeaderPerKey: checker.Holds} {
+		if _, got := judgeLeaders(t, mustRead(t, convert.Options{Mapping: mapping.Mapping{LeaderPer: scope}}, text).History); got != want {
 			t.Errorf("%s: got %s for the overlap, want %s", scope, got, want)
 		}
 	}
@@ -270,7 +272,7 @@ func TestAHostWithRolesIsTheNode(t *testing.T) {
 		for i, cells := range strings.Fields(answers) {
 			text += fmt.Sprintf("%d,%d,write,%d,%s\n", 10*i, 10*i+1, i, cells)
 		}
-		if nodes := mustRead(t, Options{}, text).History.Nodes; len(nodes) > 1 != isNode {
+		if nodes := mustRead(t, convert.Options{}, text).History.Nodes; len(nodes) > 1 != isNode {
 			t.Errorf("%s: got the nodes %q", answers, nodes)
 		}
 	}
@@ -278,14 +280,14 @@ func TestAHostWithRolesIsTheNode(t *testing.T) {
 
 func TestMergedLogfmtGetsTheHint(t *testing.T) {
 	const line = `time=2026-12-23T04:26:41.000Z level=info msg="kv request" method=put key=cfg val=1 took=3ms` + "\n"
-	if _, err := read(Options{}, line, line); err == nil || !strings.Contains(err.Error(), "logfmt") {
+	if _, err := read(convert.Options{}, line, line); err == nil || !strings.Contains(err.Error(), "logfmt") {
 		t.Errorf("got %v", err)
 	}
 }
 
 func TestTheNoteOnClientsHasTheNumbersOfTheHistory(t *testing.T) {
 	const header = "client,op,value,start_ms,end_ms\n"
-	got := mustRead(t, Options{}, header+"writer,write,1,5,6\n", header+"late,read,1,7,8\nearly,read,,0,1\n")
+	got := mustRead(t, convert.Options{}, header+"writer,write,1,5,6\n", header+"late,read,1,7,8\nearly,read,,0,1\n")
 	if !slices.Contains(got.Notes, `client 0 is "writer", 1 is "late", 2 is "early"`) || got.History.Operations[0].Process != 2 {
 		t.Errorf("got %q and %+v", got.Notes, got.History.Operations)
 	}

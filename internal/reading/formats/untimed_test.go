@@ -9,12 +9,13 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 func checkText(text string, level checker.Level) (*checker.Verdict, error) {
 	o := checker.Options{Promise: level}
-	got, err := read(Options{}.ForCheck(o), text)
+	got, err := read(convert.Options{}.ForCheck(o), text)
 	if err != nil {
 		return nil, err
 	}

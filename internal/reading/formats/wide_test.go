@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
@@ -36,7 +37,7 @@ func TestMemoryIsLinearInColumns(t *testing.T) {
 	allocated := func(text string) uint64 {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		if _, err := read(Options{}, text); err != nil {
+		if _, err := read(convert.Options{}, text); err != nil {
 			t.Fatal(err)
 		}
 		runtime.ReadMemStats(&after)

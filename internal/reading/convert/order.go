@@ -1,0 +1,103 @@
+package convert
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/split"
+)
+
+// checkOrder returns an error if the times contradict the order of the file.
+func (r *reading) checkOrder(h *histories.History) error {
+	if r.Order != "" || r.Intervals {
+		return nil
+	}
+	switch how := h.TimeContradiction(); {
+	case how == "":
+	case r.indexed:
+		r.addNote("the events are judged in the order of their indexes, which their times contradict: %s; see --order time", how)
+	default:
+		return fmt.Errorf("the times contradict the order of the file: %s; set --order time if clients' records were joined (with --clock-error if their clocks differ), or --order file if the times are wrong", how)
+	}
+	return nil
+}
+
+// askAboutOrder doubts the order of lines whose times run backwards. Clients that race for a file cause that too, so it
+// matters only if the two orders give different answers.
+func (r *reading) askAboutOrder(h *histories.History, source *split.Source) {
+	backwards := slices.ContainsFunc(h.Notes, func(n histories.Note) bool { return n.Code == histories.CodeTimeBackwards })
+	if !backwards || r.Order != "" || r.Intervals || r.indexed {
+		return
+	}
+	byTime := mapping.Choice{Text: "the times give the order of events", Mapping: mapping.Mapping{ChosenOrder: mapping.ByTime}, MayNotFit: true}
+	if source.Reopen == nil { // a long stream is gone, so a pass can only name its assumption
+		byTime.Support = mapping.Unsupported
+	}
+	r.questions.Add(&mapping.Question{
+		ID: "order", Text: "the lines are not in the order of their times", Example: mapping.Example{File: source.Name},
+		Choices: []mapping.Choice{{Text: "the lines give the order of events", Mapping: mapping.Mapping{ChosenOrder: mapping.ByFile}}, byTime},
+	})
+}
+
+// Interval is an operation with the times of its two events.
+type Interval struct{ Call, Return histories.Event }
+
+// FromIntervals returns the history of operations that only their times order, as porcupine does:
+// operations that touch are concurrent, even if they belong to one client.
+func FromIntervals(all []Interval) (*histories.History, error) {
+	r := new(input).newReading(Options{Unit: time.Nanosecond})
+	r.Intervals = true
+	r.touching = true
+	r.timeline = new(timeline.Timeline)
+	r.timeline.BeginFile("", timeline.BothStamped)
+	for _, op := range all {
+		if err := cmp.Or(r.timeline.AddEvent(&timeline.Item{Event: op.Call}, true), r.timeline.AddEvent(&timeline.Item{Event: op.Return}, true)); err != nil {
+			return nil, err
+		}
+	}
+	return r.buildHistory(r.byTime)
+}
+
+// byTime passes the events of the timeline to r.take, in the order of their times.
+func (r *reading) byTime() error {
+	o := timeline.Ordering{ClockError: r.ClockError, Rounding: r.precision.MaxError(), AreRows: r.Intervals, Touching: r.touching}
+	found, err := r.timeline.InOrder(o, func(it *timeline.Item) error {
+		r.normalizeAbsentValue(it)
+		it.Time -= r.clock.earliest
+		return r.deliverEvent(it)
+	})
+	if err != nil {
+		return err
+	}
+	r.hasParallelClients = found.HasParallelClients
+	r.hasCloseOperations = found.HasCloseOperations
+	r.timeline = nil
+	r.clock.earliest = 0
+	if r.ClockError > 0 {
+		r.addNote("ordered by time; operations at most %v apart count as concurrent", r.ClockError)
+	} else {
+		r.addNote("ordered by time, as from one clock; for several, set --clock-error")
+	}
+	switch {
+	case found.Split == 0:
+	case r.converts || r.touching:
+		r.addNote("operations that count as concurrent with their client's previous one, and have a new client number: %d", found.Split)
+	default:
+		r.sessions = found.Sessions
+	}
+	return nil
+}
+
+// rejoinClients gives each operation the number of its client, if byTime had to split some.
+func (r *reading) rejoinClients(h *histories.History) {
+	for i, session := range r.sessions {
+		h.Operations[i].Process = session
+	}
+	h.ClientsOverlap = len(r.sessions) > 0
+	r.sessions = nil
+}

@@ -1,0 +1,74 @@
+package convert
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
+	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+)
+
+// This file reads what each answer says about the role of its node, and passes that on with the answer. Who was elected
+// when is left to the checker.
+
+// roleAnswers numbers the different answers from 1, so that an event needs only a number for its own.
+type roleAnswers struct {
+	all     []histories.RoleAnswer
+	fields  [][]histories.Field // that record each of all
+	numbers map[histories.RoleAnswer]int32
+}
+
+func (t *roleAnswers) numberOf(a histories.RoleAnswer) int32 {
+	if t.numbers[a] == 0 {
+		if t.numbers == nil {
+			t.numbers = map[histories.RoleAnswer]int32{}
+		}
+		t.all = append(t.all, a)
+		t.fields = append(t.fields, slices.Clip(a.Fields()))
+		t.numbers[a] = int32(len(t.all))
+	}
+	return t.numbers[a]
+}
+
+func (t *roleAnswers) haveEpochs() bool {
+	return slices.ContainsFunc(t.all, func(a histories.RoleAnswer) bool { return a.Epoch != histories.Version{} })
+}
+
+// numberRoleAnswer returns the number of what the present record says about who leads, or 0 if it says nothing.
+func (f *file) numberRoleAnswer() int32 {
+	c := f.cols
+	state := f.states.Get(c.Get(layout.StateRole), func(v histories.Value) cell.NodeState {
+		state := cmp.Or(cell.StateOfWord(v), cell.StateOfFlag(v, cell.Leading))
+		if state == cell.UnknownState && cell.IsFilled(v) && len(f.notes) < maxWords {
+			f.addNote("the role is not known where %s", cell.DescribeValue(f.layout.FirstField("role"), v))
+		}
+		return state
+	})
+	a := histories.RoleAnswer{Role: cmp.Or(state, cell.StateOfFlag(c.Get(layout.FollowerRole), cell.Following)), Leader: cell.Word(c.Get(layout.LeaderRole))}
+	if a == (histories.RoleAnswer{}) {
+		return 0
+	}
+	if epoch, ok := c.Get(layout.EpochRole).AsInt(); ok && epoch >= 0 {
+		a.Epoch = histories.At(epoch)
+	}
+	a.IsOfKey = f.leaderScope == mapping.LeaderPerKey
+	return f.roleAnswers.numberOf(a)
+}
+
+// deliverEvent passes an event to r.take. A completion gets the fields for what its record says about who leads.
+func (r *reading) deliverEvent(it *timeline.Item) error {
+	if it.RoleAnswer == 0 || it.Type == histories.Invoke || !it.Process.IsClient() {
+		return r.take(it)
+	}
+	own := it.Extra
+	it.Extra = r.roleAnswers.fields[it.RoleAnswer-1]
+	if len(own) > 0 {
+		it.Extra = slices.Concat(own, it.Extra)
+	}
+	err := r.take(it)
+	it.Extra = own
+	return err
+}

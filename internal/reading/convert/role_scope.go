@@ -1,0 +1,117 @@
+package convert
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+)
+
+// A node that answers as leader may mean the cluster, or only the key of the operation. This file finds out which.
+
+// usesRoleAnswers reports whether the checks learn who leads from the roles that this reading has found on answers.
+func (r *reading) usesRoleAnswers(h *histories.History) bool {
+	return len(r.roleAnswers.all) > 0 && h.HasRoleAnswers() && r.flatKind == notFlat && !hasEvent(h, "leads")
+}
+
+func countAnswersWithoutRole(h *histories.History) (count int) {
+	for i := range h.Operations {
+		if op := &h.Operations[i]; op.Outcome == histories.Happened && h.RoleAnswerOf(op).Role == cell.UnknownState {
+			count++
+		}
+	}
+	return count
+}
+
+// detectLeaderScope tells one leader for all keys from leaders of partitions. If the other scope would explain the
+// answers too, other says how plausible it is.
+//
+//	a leads x; a follows for y; a leads x       partitions, unless some key changed its leader in between
+//	a and b go on writing their own keys        partitions, unless some key changed its leader before; a split brain is unlikely
+//	a leads x; b leads y; a leads x             and no key ever changes its leader: partitions, or a split brain
+//	a leads x and y; b leads y; a leads x       a deposed leader, or a partition that has moved
+func detectLeaderScope(h *histories.History) (scope mapping.LeaderScope, other *mapping.Support) {
+	var newest int16
+	lastChange := int32(-1) // the position at which some key last changed its leader
+	leaderOfKey := map[int32]*histories.Operation{}
+	firstLeading := map[int16]*histories.Operation{}
+	lastFollowing := map[int16]*histories.Operation{}
+	// goesOn has the nodes that led a key again after another node had led, and writesOn those that wrote it then.
+	goesOn := map[int16]bool{}
+	writesOn := map[int16]bool{}
+	beganAsPartitions := false
+	for _, op := range answersWithRoles(h) {
+		if h.RoleAnswerOf(op).Role == cell.Following {
+			lastFollowing[op.Node] = op
+			continue
+		}
+		switch previous := leaderOfKey[op.Key]; {
+		case previous == nil:
+		case previous.Node != op.Node:
+			lastChange = op.Completed
+		default:
+			follows := lastFollowing[op.Node]
+			followedInBetween := follows != nil && follows.Key != op.Key && previous.Precedes(follows) && follows.Precedes(op)
+			if followedInBetween && lastChange < previous.Completed {
+				return mapping.LeaderPerKey, nil
+			}
+			if op.Node != newest && firstLeading[newest].Precedes(op) {
+				goesOn[op.Node] = true
+			}
+			if lastChange < 0 && goesOn[op.Node] && vocab.MakesNewVersion(h.Functions[op.F]) {
+				writesOn[op.Node] = true
+			}
+			beganAsPartitions = beganAsPartitions || (len(goesOn) > 1 && lastChange < 0)
+		}
+		leaderOfKey[op.Key] = op
+		firstLeading[op.Node] = cmp.Or(firstLeading[op.Node], op)
+		newest = op.Node
+	}
+	switch {
+	case len(goesOn) == 0:
+		return mapping.LeaderPerCluster, nil
+	case len(writesOn) > 1:
+		return mapping.LeaderPerKey, new(mapping.Unsupported)
+	case beganAsPartitions || lastChange < 0:
+		return mapping.LeaderPerKey, new(mapping.Supported)
+	}
+	return mapping.LeaderPerCluster, new(mapping.Supported)
+}
+
+// answersWithRoles returns the operations whose answers tell a role, in the order of their completions.
+func answersWithRoles(h *histories.History) (answers []*histories.Operation) {
+	for i := range h.Operations {
+		if op := &h.Operations[i]; h.RoleAnswerOf(op).Role != cell.UnknownState {
+			answers = append(answers, op)
+		}
+	}
+	slices.SortFunc(answers, func(a, b *histories.Operation) int { return cmp.Compare(a.Completed, b.Completed) })
+	return answers
+}
+
+// explainRoleAnswers notes how the roles were read, and asks about the scope if that is open.
+func (r *reading) explainRoleAnswers(h *histories.History, file string) {
+	if !r.usesRoleAnswers(h) {
+		return
+	}
+	choices := []mapping.Choice{
+		{Text: "one node should lead all keys", Mapping: mapping.Mapping{LeaderPer: mapping.LeaderPerCluster}},
+		{Text: "each key has its own leader", Mapping: mapping.Mapping{LeaderPer: mapping.LeaderPerKey}},
+	}
+	if r.leaderScope == mapping.LeaderPerKey {
+		r.addNote("each answer tells whether its node leads its key; if one node leads all keys, set --leader-per cluster")
+		slices.Reverse(choices)
+	} else {
+		r.addNote("each answer tells whether its node leads")
+	}
+	if count := countAnswersWithoutRole(h); count > 0 {
+		r.addNote("answers without a role: %d", count)
+	}
+	if r.input.otherScope != nil {
+		choices[1].Support = *r.input.otherScope
+		r.questions.Add(&mapping.Question{ID: "leader scope", Text: "two nodes answer as leader by turns, for different keys", Example: mapping.Example{File: file}, Choices: choices})
+	}
+}

@@ -1,0 +1,2 @@
+// Package timeline orders the events of one or more files by their times.
+package timeline

@@ -1,0 +1,235 @@
+package layout
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/split"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
+)
+
+// A script that tests a database logs in that database's words: the function is UPDATE in a field called query, the key
+// is row_id, and the value is balance. This file finds such fields by their values. It fills only the roles that no
+// field has by its name, and only if the values support one choice.
+
+// registerSample is the first operations of a history, by what they do.
+type registerSample struct {
+	mapping.Mapping
+	names         []string
+	reads, writes []split.Record
+}
+
+// InferRegisterWords returns what the values show about a file with one record per operation, and notes for the user.
+// others has the first records of the files that it is merged with. laterReads is called if the first records are
+// only writes, and returns the first reads of the file.
+func InferRegisterWords(m mapping.Mapping, raw []split.Record, others [][]split.Record, laterReads func(isRead func(split.Record) bool) []split.Record) (inferred mapping.Mapping, notes []string) {
+	operations := slices.DeleteFunc(slices.Clone(raw), split.IsOwnEvent)
+	if len(operations) == 0 || HasCallsOrRequests(m, operations) {
+		return inferred, nil
+	}
+	names := split.FieldNames(operations)
+	function := findFunctionField(m, operations)
+	if function == "" {
+		return inferred, nil
+	}
+	s := registerSample{Mapping: m}
+	s.addOperations(operations, function)
+	for _, other := range others {
+		s.addOperations(other, findFunctionField(m, other))
+	}
+	mayHaveOtherKey := m.BestNameForRole("key", names) == "" && slices.ContainsFunc(names, func(name string) bool { return vocab.IsCalled(name, vocab.OtherKeyNames...) })
+	if len(s.reads) == 0 && (mayHaveOtherKey || m.BestNameForRole("value", names) == "") {
+		s.reads = laterReads(func(rec split.Record) bool { return m.RegisterFunctionOf(rec.Get(function)) == "read" })
+	}
+	s.names = split.FieldNames(slices.Concat(s.writes, s.reads))
+	inferred = mapping.Mapping{Fields: map[string]string{}}
+	if m.BestNameForRole("f", names) == "" {
+		inferred.Fields["f"] = function
+	}
+	key := s.BestNameForRole("key", s.names)
+	written, returned := s.findValueFields(key)
+	if written != "" && s.BestNameForRole("value", s.names) == "" {
+		inferred.Fields["value"] = written
+		if returned != written || vocab.IsCalled(returned, vocab.Roles["output"]...) {
+			inferred.Fields["output"] = returned
+		}
+		notes = append(notes, fmt.Sprintf("the values are in %s, since reads return there what was written; if not, set --field value=NAME", strings.Join(slices.Compact([]string{written, returned}), " and ")))
+	}
+	if _, given := m.Fields["key"]; key == "" && !given {
+		key = s.findKeyField(written, returned)
+		if slices.Contains(names, key) {
+			inferred.Fields["key"] = key
+			notes = append(notes, fmt.Sprintf("%s is the key, since reads return only values that were written under their own; if not, set --field key=NAME or key=none", key))
+		}
+	}
+	inferred.KnowsVerbs = len(s.writes) > 0 && s.fitsRegisters(written, returned) && (key != "" || !hasSeveralStatements(s.reads, function))
+	return inferred, notes
+}
+
+// findFunctionField returns the field with the function, or "" unless most of its values are functions of registers.
+func findFunctionField(m mapping.Mapping, operations []split.Record) string {
+	names := split.FieldNames(operations)
+	candidates := m.FindAll("f", names)
+	if _, given := m.Fields["f"]; !given && len(candidates) == 0 {
+		candidates = vocab.FilterNames(names, func(name string) bool {
+			return !m.AssignsRoleTo(name) && !mapping.HasRelation(m.Ignore, name, mapping.Same)
+		})
+	}
+	fitting := vocab.FilterNames(candidates, func(name string) bool {
+		values := split.ValuesIn(operations, name)
+		others := slices.DeleteFunc(values, func(v histories.Value) bool { return m.RegisterFunctionOf(v) == "" })
+		return 2*len(others) > len(operations) || (len(others) > 0 && vocab.IsCalled(name, slices.Concat(vocab.Roles["f"], vocab.OtherFunctionNames)...))
+	})
+	if len(fitting) > 1 {
+		fitting = vocab.FilterNames(fitting, func(name string) bool {
+			return vocab.IsCalled(name, slices.Concat(vocab.Roles["f"], vocab.OtherFunctionNames)...)
+		})
+	}
+	return cmp.Or(fitting...)
+}
+
+func (s *registerSample) addOperations(records []split.Record, function string) {
+	for _, rec := range records {
+		switch s.RegisterFunctionOf(rec.Get(function)) {
+		case "read":
+			s.reads = append(s.reads, rec)
+		case "write":
+			s.writes = append(s.writes, rec)
+		}
+	}
+}
+
+// hasSeveralStatements reports whether reads differ in the text of their function, which may then hold the key.
+func hasSeveralStatements(reads []split.Record, function string) bool {
+	statements := slices.DeleteFunc(split.ValuesIn(reads, function), func(v histories.Value) bool { return !strings.Contains(cell.Word(v), " ") })
+	return len(slices.Compact(statements)) > 1
+}
+
+// fitsRegisters is false if plain values are inserted and reads return lists, as in a set.
+func (s *registerSample) fitsRegisters(written, returned string) bool {
+	isList := func(v histories.Value) bool { return v.Kind() == histories.ListKind || v.Kind() == histories.SetKind }
+	returned = cmp.Or(returned, s.BestNameForRole("output", s.names), written)
+	return !slices.ContainsFunc(split.ValuesIn(s.reads, returned), isList) || slices.ContainsFunc(split.ValuesIn(s.writes, written), isList)
+}
+
+// mayHoldValues reports whether nothing but its values could give a field a role.
+func (s *registerSample) mayHoldValues(name string) bool {
+	hasOtherRole := slices.ContainsFunc(mapping.AllRoles(), func(role string) bool {
+		return role != "output" && role != "input" && s.BestNameForRole(role, []string{name}) != ""
+	})
+	isTaken := s.AssignsRoleTo(name) || mapping.HasRelation(s.Ignore, name, mapping.Same)
+	hint := lexicon.HintOf(name)
+	isAboutOthers := vocab.IsMeasurement(name) || vocab.IsCalled(name, slices.Concat(vocab.OtherKeyNames, vocab.OtherFunctionNames, vocab.HostNames)...) ||
+		hint == lexicon.Code || hint == lexicon.Failure || hint == lexicon.Condition
+	return !hasOtherRole && !isTaken && (isNamedLikeValue(name) || !(isAboutOthers || lexicon.NamesCircumstance(name)))
+}
+
+func isNamedLikeValue(name string) bool {
+	words := lexicon.Words(name)
+	return len(words) > 0 && slices.Contains(vocab.ValueWords, words[len(words)-1]) && lexicon.HintOf(name) != lexicon.Condition
+}
+
+// findValueFields returns the field with what writes wrote, and the field with what reads returned. Both are "" unless
+// exactly one pair fits. If a field has the role value, it is returned even if no field of reads fits.
+func (s *registerSample) findValueFields(key string) (written, returned string) {
+	free := vocab.FilterNames(s.names, func(name string) bool { return name != key && s.mayHoldValues(name) })
+	if _, given := s.Fields["value"]; given || s.BestNameForRole("value", s.names) != "" {
+		written = s.BestNameForRole("value", s.names)
+		outputs := slices.Concat([]string{written}, s.FindAll("output", s.names), free)
+		return written, cmp.Or(vocab.FilterNames(outputs, func(name string) bool { return s.returnsWritten(written, name) })...)
+	}
+	// A field that is not named like a value might be the key, while the true value is never returned. That would pass
+	// a store that loses everything. So such a field counts only if writes have no other that varies.
+	inputs := vocab.FilterNames(free, func(name string) bool {
+		values := split.ValuesIn(s.writes, name)
+		varies := len(slices.Compact(slices.Clone(values))) > 1 || (len(s.writes) == 1 && len(values) == 1)
+		return varies && slices.ContainsFunc(values, func(v histories.Value) bool { return cell.IsNumber(v) || !cell.LooksLikeOutcome(v) })
+	})
+	if len(inputs) > 1 {
+		inputs = vocab.FilterNames(inputs, isNamedLikeValue)
+	}
+	pairs := 0
+	for _, input := range inputs {
+		for _, output := range free {
+			if s.returnsWritten(input, output) {
+				written = input
+				returned = output
+				pairs++
+			}
+		}
+	}
+	if pairs != 1 {
+		return "", ""
+	}
+	return written, returned
+}
+
+// returnsWritten reports whether at least half of what reads have in one field is what writes have in another.
+func (s *registerSample) returnsWritten(input, output string) bool {
+	written := map[histories.Value]bool{}
+	for _, v := range split.ValuesIn(s.writes, input) {
+		written[v] = true
+	}
+	results := slices.DeleteFunc(split.ValuesIn(s.reads, output), func(v histories.Value) bool { return !cell.IsFilled(v) })
+	all := len(results)
+	matching := len(slices.DeleteFunc(results, func(v histories.Value) bool { return !written[v] }))
+	return matching > 0 && 2*matching >= all
+}
+
+// findKeyField returns a field with a name such as id, if every operation has it and no read returned a value that
+// was written only under another id. That rules out the id of a request.
+func (s *registerSample) findKeyField(written, returned string) string {
+	for _, usual := range vocab.OtherKeyNames {
+		for _, name := range s.names {
+			isFree := !s.AssignsRoleTo(name) && !mapping.HasRelation(s.Ignore, name, mapping.Same)
+			isEverywhere := len(split.ValuesIn(s.writes, name)) == len(s.writes) && len(split.ValuesIn(s.reads, name)) == len(s.reads)
+			if vocab.Fold(name) == usual && isFree && isEverywhere && s.keepsValuesApart(name, written, returned) {
+				return name
+			}
+		}
+	}
+	return ""
+}
+
+func (s *registerSample) keepsValuesApart(key, written, returned string) bool {
+	isWritten := map[histories.Value]bool{}
+	isWrittenTo := map[[2]histories.Value]bool{}
+	for _, write := range s.writes {
+		isWritten[write.Get(written)] = true
+		isWrittenTo[[2]histories.Value{write.Get(key), write.Get(written)}] = true
+	}
+	witnesses := 0
+	for _, read := range s.reads {
+		result := read.Get(returned)
+		switch {
+		case !cell.IsFilled(result) || !isWritten[result]:
+		case !isWrittenTo[[2]histories.Value{read.Get(key), result}]:
+			return false
+		default:
+			witnesses++
+		}
+	}
+	return witnesses > 0
+}
+
+// HasCallsOrRequests reports whether some records are events with invokes, or keep their requests in objects.
+func HasCallsOrRequests(m mapping.Mapping, records []split.Record) bool {
+	names := split.FieldNames(records)
+	kinds := slices.Concat(m.FindAll("type", names), vocab.FilterNames(names, func(name string) bool { return vocab.IsCalled(name, "phase", "stage", "ev", "eventkind") }))
+	for _, name := range kinds {
+		values := split.ValuesIn(records, name)
+		hasCalls := slices.ContainsFunc(values, func(v histories.Value) bool { return m.MeaningOf(v) == vocab.Called })
+		// In a lock log, "start" may be a line about the process, and "request" one about waiting.
+		if hasCalls && !slices.ContainsFunc(values, func(v histories.Value) bool { return vocab.LockEvents[vocab.Fold(cell.Word(v))] == vocab.TakesLead }) {
+			return true
+		}
+	}
+	requests := slices.Concat(m.FindAll("input", names), m.FindAll("f", names))
+	return slices.ContainsFunc(requests, func(name string) bool { return slices.ContainsFunc(split.ValuesIn(records, name), cell.IsMap) })
+}

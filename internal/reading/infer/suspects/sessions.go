@@ -1,0 +1,88 @@
+package suspects
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
+)
+
+// Who asked and who answered matters only for levels that allow stale reads, but no steps back.
+
+// suspectClient returns the suspicion that a field is the client, in a file that names none.
+func (ev *Evidence) suspectClient(idle *IdleField, h *histories.History) (s suspicion) {
+	if !ev.NeedsSessions || !ev.Anonymous {
+		return s
+	}
+	e, ok := ev.dividesLikeKey([]string{idle.Name}, h)
+	if !ok {
+		return s
+	}
+	c := mapping.WithRole("it is the client", "process", idle.Name)
+	c.IsRefuted = func(_, this *histories.History) bool {
+		return everyoneGoesBack(this, func(op *histories.Operation) int32 { return op.Process })
+	}
+	return suspicion{"the client", e, []mapping.Choice{c}}
+}
+
+// suspectNode returns the suspicion that a field is the node that answered a read.
+func (ev *Evidence) suspectNode(idle *IdleField, h *histories.History) (s suspicion) {
+	u := ev.Survey.FieldUsage("read", idle.Name)
+	if calls := ev.Survey.FindGroup("read", true); u.All == 0 && calls != nil && calls.Fields[idle.Name] != nil {
+		u = calls.Fields[idle.Name]
+	}
+	isLabel := func(v histories.Value) bool { return cell.IsNumber(v) || (cell.Word(v) != v.EDN() && !cell.IsFlag(v)) }
+	// Even without such a level, the node tells lag from divergence.
+	namesMachine := vocab.IsCalled(idle.Name, vocab.ServerNames...) || vocab.IsCalled(idle.Name, vocab.HostNames...) || lexicon.NamesMachine(vocab.LastPart(idle.Name))
+	if (!ev.NeedsSessions && !namesMachine) || h == nil || len(h.Nodes) > 1 || !u.HasOnly(isLabel) || (len(u.Values) == u.All && !vocab.IsCalled(idle.Name, vocab.HostNames...)) {
+		return s
+	}
+	c := mapping.WithRole(IsServerText, "node", idle.Name)
+	c.IsRefuted = func(_, this *histories.History) bool {
+		return everyoneGoesBack(this, func(op *histories.Operation) int32 { return int32(op.Node) })
+	}
+	if !vocab.IsCalled(idle.Name, vocab.ServerNames...) && !ev.tellsOperationsApart(idle.Name) {
+		c.Support = mapping.Unsupported
+	}
+	return suspicion{"the node", u.Values[0].First, []mapping.Choice{c}}
+}
+
+// tellsOperationsApart reports whether a field has several values, or only reads have it.
+func (ev *Evidence) tellsOperationsApart(field string) bool {
+	ofReads := ev.Survey.FieldUsage("read", field).Values
+	return len(ofReads) != 1 || ev.Survey.FieldUsage("write", field).TallyOf(ofReads[0].Value).All < max(1, ev.Survey.CountReturns("write").All)
+}
+
+// everyoneGoesBack reports whether the reads of several clients or nodes all step back to an older write at
+// some time. That happens if an unrelated field is taken for them. This is an estimate, and no check.
+func everyoneGoesBack(h *histories.History, who func(*histories.Operation) int32) bool {
+	type view struct{ who, key int32 }
+	writtenAt := map[KeyedValue]int32{}
+	newest := map[view]int32{}
+	goesBack := map[int32]bool{}
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		if op.F != histories.Read {
+			writtenAt[KeyedValue{op.Key, writtenBy(op)}] = op.Invoked
+		} else if op.Outcome == histories.Happened {
+			at := writtenAt[KeyedValue{op.Key, op.Result}]
+			v := view{who(op), op.Key}
+			goesBack[v.who] = goesBack[v.who] || at < newest[v]
+			newest[v] = max(newest[v], at)
+		}
+	}
+	return len(goesBack) > 1 && !slices.Contains(slices.Collect(maps.Values(goesBack)), false)
+}
+
+const (
+	IsServerText        = "it is the node that answered"
+	IsClientMachineText = "it is the client's machine"
+)
+
+func HostQuestionText(field string) string {
+	return "the values of the field " + field + " do not show whether it is the node that answered or the client's machine"
+}

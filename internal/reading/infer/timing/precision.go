@@ -1,0 +1,50 @@
+package timing
+
+import (
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/cell"
+)
+
+// Precision describes the steps in which the times and the durations of all files are written.
+type Precision struct {
+	CoarsestTime, FinestTime time.Duration
+	// CoarsestDuration is 0 if no file has durations.
+	CoarsestDuration, FinestDuration time.Duration
+	// HiddenOverlaps estimates how many pairs of operations overlapped although times in whole seconds order them.
+	HiddenOverlaps float64
+}
+
+// MaxError returns by how much two operations that seem to follow each other may have overlapped.
+func (p Precision) MaxError() time.Duration {
+	if p.CoarsestDuration == 0 && p.CoarsestTime == p.FinestTime {
+		return 0 // rounding all times alike keeps their order, or makes them equal
+	}
+	// The errors add up. But if no number is finer than the smaller step, all differences are multiples of that
+	// step, and the sum is never reached.
+	if min(p.CoarsestTime, p.CoarsestDuration) <= min(p.FinestTime, p.FinestDuration) {
+		return max(p.CoarsestTime, p.CoarsestDuration)
+	}
+	return p.CoarsestTime + p.CoarsestDuration
+}
+
+// WidenRange makes a range of steps include another. Zeros are an empty range.
+func WidenRange(finest, coarsest *time.Duration, step time.Duration) {
+	if *finest == 0 || step < *finest {
+		*finest = step
+	}
+	*coarsest = max(*coarsest, step)
+}
+
+// RepeatsTime reports whether some client has two operations with the same time.
+func RepeatsTime(operations []TimedOperation) bool {
+	last := map[histories.Process]cell.Stamp{}
+	for _, op := range operations {
+		if op.Client != cell.Nobody && last[op.Client] == op.At {
+			return true
+		}
+		last[op.Client] = op.At
+	}
+	return false
+}

@@ -1,0 +1,173 @@
+package mapping
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/suggest"
+	"github.com/stalemate-io/stalemate/internal/text/yamltabs"
+)
+
+// Mapping says what the fields and words of a file mean. What it leaves open is detected.
+//
+// A field within another is named like input.key, and an element of a list like args.0. A * stands
+// for any one name. Case does not matter.
+type Mapping struct {
+	// Fields maps roles to fields. Of several fields with | between them, the first that is filled
+	// counts. The field none unsets a role.
+	Fields map[string]string `yaml:"field,omitempty"`
+	// Functions maps the file's functions to ours, or to none to leave their operations out.
+	Functions map[string]string `yaml:"function,omitempty"`
+	// Words maps the file's words for events and outcomes to the keys of meanings. A word of the form
+	// FIELD:VALUE or FUNCTION:FIELD:VALUE is scoped: it counts only there, and needs no role for the field.
+	Words map[string]string `yaml:"word,omitempty"`
+	// Returns says of a function that changes a key whether it returns the old value, the new one,
+	// or none that is checked.
+	Returns map[string]string `yaml:"returns,omitempty"`
+	// Ignore lists fields that do not affect the verdict.
+	Ignore []string `yaml:"ignore,omitempty"`
+	// Skip lists fields that mark operations which are left out.
+	Skip []string `yaml:"skip,omitempty"`
+	// TimeUnit is the name of the unit of times that are numbers. Options.Unit takes precedence.
+	TimeUnit string `yaml:"time-unit,omitempty"`
+	// DurationUnit is the same for durations.
+	DurationUnit string `yaml:"duration-unit,omitempty"`
+	// LeaderPer says what a node leads if its answer has the role of the leader.
+	LeaderPer LeaderScope `yaml:"leader-per,omitempty"`
+	// IgnoreFiles has patterns for the files in a folder that are no histories, as for path.Match.
+	IgnoreFiles []string `yaml:"ignore-files,omitempty"`
+
+	// ChosenInitial is the initial value of the keys. Only a choice has one.
+	ChosenInitial histories.Value `yaml:"-"`
+	// ChosenKeyed is like convert.Options.Keyed. Only a choice has it.
+	ChosenKeyed *bool `yaml:"-"`
+	// ChosenOrder is like convert.Options.Order. Only a choice has it.
+	ChosenOrder Order `yaml:"-"`
+	// ChosenClockError is like convert.Options.ClockError. Only a choice has it.
+	ChosenClockError time.Duration `yaml:"-"`
+	// ConstantLabel is a field that looks like the node but has only one value, for the detection of a layout.
+	ConstantLabel string `yaml:"-"`
+	// KnowsVerbs is set if words such as SELECT are functions of registers. Only InferRegisterWords sets it.
+	KnowsVerbs bool `yaml:"-"`
+	// Consulted receives the keys of the Words that were found. It may be nil.
+	Consulted map[string]bool `yaml:"-"`
+}
+
+// ParseMapping reads a mapping from YAML or JSON. A key may be repeated, like its flag, so that the answer to an
+// open question is one more line.
+func ParseMapping(text []byte) (m Mapping, err error) {
+	const expected = "expected the maps field, function, word and returns, the lists ignore, skip and ignore-files, and time-unit, duration-unit and leader-per: %w"
+	if err := yamltabs.RefuseOddSpaces(text); err != nil {
+		return m, err
+	}
+	var file yaml.Node
+	if err := yaml.Unmarshal(text, &file); err != nil {
+		return m, fmt.Errorf(expected, err)
+	}
+	if len(file.Content) == 0 {
+		return m, nil
+	}
+	parts, err := splitEntries(file.Content[0])
+	if err != nil {
+		return m, err
+	}
+	for _, part := range parts {
+		var more Mapping
+		if err := part.Decode(&more); err != nil {
+			return m, fmt.Errorf(expected, err)
+		}
+		m = m.With(more)
+	}
+	return m, m.Validate()
+}
+
+// splitEntries returns each entry of a mapping file as a map of its own. It refuses unknown keys.
+func splitEntries(root *yaml.Node) (parts []*yaml.Node, err error) {
+	if root.Kind != yaml.MappingNode {
+		return []*yaml.Node{root}, nil
+	}
+	var known []string
+	for field := range reflect.TypeFor[Mapping]().Fields() {
+		if key, _, ok := strings.Cut(field.Tag.Get("yaml"), ","); ok {
+			known = append(known, key)
+		}
+	}
+	for entry := range slices.Chunk(root.Content, 2) {
+		key := entry[0]
+		if !slices.Contains(known, key.Value) && key.Tag != "!!merge" {
+			return nil, fmt.Errorf("line %d: no key %q; %s", key.Line, key.Value, suggest.Among(key.Value, known))
+		}
+		parts = append(parts, &yaml.Node{Kind: yaml.MappingNode, Content: entry})
+	}
+	return parts, nil
+}
+
+// IsSet reports whether a mapping says anything about fields or words.
+func (m Mapping) IsSet() bool {
+	return len(m.Fields)+len(m.Functions)+len(m.Words)+len(m.Returns)+len(m.Ignore)+len(m.Skip) > 0 || m.DurationUnit != "" || m.LeaderPer != ""
+}
+
+// With returns a mapping in which another one takes precedence.
+func (m Mapping) With(other Mapping) Mapping {
+	both := func(a, b map[string]string) map[string]string {
+		all := map[string]string{}
+		maps.Copy(all, a)
+		maps.Copy(all, b)
+		return all
+	}
+	return Mapping{
+		Fields: both(m.Fields, other.Fields), Functions: both(m.Functions, other.Functions), Words: both(m.Words, other.Words), Returns: both(m.Returns, other.Returns),
+		Ignore: slices.Concat(m.Ignore, other.Ignore), Skip: slices.Concat(m.Skip, other.Skip), IgnoreFiles: slices.Concat(m.IgnoreFiles, other.IgnoreFiles),
+		TimeUnit: cmp.Or(other.TimeUnit, m.TimeUnit), ChosenInitial: cmp.Or(other.ChosenInitial, m.ChosenInitial), ChosenKeyed: cmp.Or(other.ChosenKeyed, m.ChosenKeyed),
+		ChosenOrder: cmp.Or(other.ChosenOrder, m.ChosenOrder), ChosenClockError: cmp.Or(other.ChosenClockError, m.ChosenClockError),
+		DurationUnit: cmp.Or(other.DurationUnit, m.DurationUnit), LeaderPer: cmp.Or(other.LeaderPer, m.LeaderPer),
+		KnowsVerbs: m.KnowsVerbs || other.KnowsVerbs, ConstantLabel: cmp.Or(other.ConstantLabel, m.ConstantLabel),
+	}
+}
+
+// AllRoles lists the roles that a mapping can give to fields.
+func AllRoles() []string { return slices.Sorted(maps.Keys(vocab.Roles)) }
+
+func (m Mapping) Validate() error {
+	if _, err := vocab.ParseUnit(m.TimeUnit); err != nil && m.TimeUnit != "" {
+		return fmt.Errorf("time-unit: %w", err)
+	}
+	if _, err := vocab.ParseUnit(m.DurationUnit); err != nil && m.DurationUnit != "" {
+		return fmt.Errorf("--duration-unit: %w", err)
+	}
+	if scopes := []LeaderScope{LeaderPerCluster, LeaderPerKey}; m.LeaderPer != "" && !slices.Contains(scopes, m.LeaderPer) {
+		return fmt.Errorf("--leader-per %s: %s", m.LeaderPer, suggest.Among(string(m.LeaderPer), scopes))
+	}
+	for _, pattern := range m.IgnoreFiles {
+		if _, err := path.Match(pattern, ""); err != nil {
+			return fmt.Errorf("--ignore-files %s: %w", pattern, err)
+		}
+	}
+	for _, role := range slices.Sorted(maps.Keys(m.Fields)) {
+		if vocab.Roles[role] == nil {
+			return fmt.Errorf("--field %s=%s: no role %q; %s", role, m.Fields[role], role, suggest.Listed(role, AllRoles(), "stalemate help fields"))
+		}
+	}
+	for _, w := range slices.Sorted(maps.Keys(m.Words)) {
+		if vocab.Meanings[m.Words[w]] == 0 {
+			hint := suggest.Or(m.Words[w], slices.Sorted(maps.Keys(vocab.Meanings)), "expected call, return, ok, fail, unknown or absent after the =")
+			return fmt.Errorf("--word %s=%s: %s", w, m.Words[w], hint)
+		}
+	}
+	for _, f := range slices.Sorted(maps.Keys(m.Returns)) {
+		if choices := vocab.PossibleReturns(m.ModelFunction(histories.String(f))); !slices.Contains(choices, m.Returns[f]) {
+			return fmt.Errorf("--returns %s=%s: %s", f, m.Returns[f], suggest.Or(m.Returns[f], choices, "expected "+strings.Join(choices, " or ")+" after the ="))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,101 @@
+package mapping
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
+)
+
+// BestNameForRole returns the best name that has a role, or "".
+func (m Mapping) BestNameForRole(role string, names []string) string {
+	return cmp.Or(m.FindAll(role, names)...)
+}
+
+// FindAll returns the names that have a role, the best first.
+func (m Mapping) FindAll(role string, names []string) (all []string) {
+	if patterns, given := m.PatternsForRole(role); given {
+		for _, pattern := range patterns {
+			all = append(all, vocab.FilterNames(names, func(name string) bool { return RelationOf(pattern, name) == Same })...)
+		}
+		return all
+	}
+	timed := role == "time" || role == "call" || role == "return" || role == "duration"
+	folded := make([]string, len(names))
+	for i, name := range names {
+		folded[i] = vocab.Fold(vocab.LastPart(name))
+	}
+	for _, usual := range vocab.Roles[role] {
+		var found []string
+		for i, name := range names {
+			rest, ok := strings.CutPrefix(folded[i], usual)
+			fits := ok && (rest == "" || (timed && lexicon.Units[rest] != 0))
+			if fits && !m.AssignsRoleTo(name) && !HasRelation(m.Ignore, name, Same|Within) {
+				found = append(found, name)
+			}
+		}
+		if i := slices.Index(found, role); i > 0 {
+			found[0], found[i] = found[i], found[0]
+		}
+		all = append(all, found...)
+	}
+	return all
+}
+
+// PatternsForRole returns the fields that the mapping gives a role.
+func (m Mapping) PatternsForRole(role string) (patterns []string, given bool) {
+	text, given := m.Fields[role]
+	if !given || text == vocab.None {
+		return nil, given
+	}
+	for pattern := range strings.SplitSeq(text, "|") {
+		patterns = append(patterns, strings.TrimSpace(pattern))
+	}
+	return patterns, true
+}
+
+// AssignsRoleTo reports whether the mapping gives a field its role.
+func (m Mapping) AssignsRoleTo(name string) bool {
+	for role := range m.Fields {
+		if patterns, _ := m.PatternsForRole(role); HasRelation(patterns, name, Same) {
+			return true
+		}
+	}
+	return false
+}
+
+// relation is how a field stands to the one that a pattern names.
+type relation uint8
+
+const (
+	Same relation = 1 << iota
+	Within
+	Around
+)
+
+func RelationOf(pattern, name string) relation {
+	for {
+		p, patterns, deeper := strings.Cut(pattern, ".")
+		n, names, nested := strings.Cut(name, ".")
+		switch {
+		case p != "*" && !strings.EqualFold(p, strings.TrimSpace(n)):
+			return 0
+		case deeper && nested:
+			pattern = patterns
+			name = names
+		case deeper:
+			return Around
+		case nested:
+			return Within
+		default:
+			return Same
+		}
+	}
+}
+
+// HasRelation reports whether a field stands in one of some relations to any of the patterns.
+func HasRelation(patterns []string, name string, how relation) bool {
+	return slices.ContainsFunc(patterns, func(p string) bool { return p != "" && RelationOf(p, name)&how != 0 })
+}

@@ -1,0 +1,38 @@
+package mapping
+
+import "maps"
+
+// A LeaderScope says what a node leads if it answers as leader. The zero value is detected.
+type LeaderScope string
+
+// The scopes.
+const (
+	LeaderPerCluster LeaderScope = "cluster"
+	LeaderPerKey     LeaderScope = "key"
+)
+
+// Order says what decides which of two events came first. The zero value is the file, unless
+// its times contradict it.
+type Order string
+
+// The orders.
+const (
+	ByFile Order = "file"
+	ByTime Order = "time"
+)
+
+// HasRevisions reports whether the mapping names a field with revisions.
+func (m Mapping) HasRevisions() bool {
+	patterns, _ := m.PatternsForRole("revision")
+	return patterns != nil
+}
+
+// WithRevisionAsVersion returns the mapping by which records are read.
+func (m Mapping) WithRevisionAsVersion() Mapping {
+	m.Fields = maps.Clone(m.Fields)
+	if m.HasRevisions() {
+		m.Fields["version"] = m.Fields["revision"]
+	}
+	delete(m.Fields, "revision")
+	return m
+}

@@ -1,0 +1,151 @@
+package split
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"strconv"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
+)
+
+// A Splitter finds out the format of a text, and splits the text into records. It interprets no field. It needs the
+// mapping only to recognize the header of a table, and the list with the records in a document.
+type Splitter struct {
+	Format  histories.Format
+	CSV     bool
+	Mapping mapping.Mapping
+	// Opens reports whether the entries of an object may be passed on as fields; see histories.ScanOptions.
+	Opens func(field string) bool
+	// Begin is called with the syntax of the text, before the first record.
+	Begin func(Syntax)
+	// Take receives each record, which is valid until Take returns.
+	Take func(Record) error
+}
+
+// Syntax is how a text writes its records.
+type Syntax struct {
+	// Comma is the separator of a table, where an empty cell is like a missing field. It is 0 for other formats.
+	Comma rune
+	IsEDN bool
+	// IsForeign is set if package histories alone would not find the records.
+	IsForeign bool
+	// IsUntimed is set if the format has no invokes.
+	IsUntimed bool
+	// Note describes the format to the user. It may be empty.
+	Note string
+	// List names the member with the records, if the text is one object around them.
+	List string
+}
+
+// Summary is what is known about a text after its last record.
+type Summary struct {
+	Format   string
+	Warnings []histories.Note
+	// IsWhole is set if the text is known to be complete.
+	IsWhole bool
+	// Members has what a document has beside its records. Of a list, only the first element is kept.
+	Members []histories.Field
+}
+
+// firstKeyword matches a text whose first map begins with a keyword, as in EDN.
+var firstKeyword = regexp.MustCompile(`^[^{"]*\{\s*:`)
+
+// Split passes the records of a text to s.Take. The summary is valid even after an error.
+func (s Splitter) Split(t Text) (Summary, error) {
+	if (s.Format == histories.Auto || s.Format == histories.Text) && !s.CSV && firstStep.Match(t.Head()) {
+		return Summary{Format: histories.Text.String()}, s.splitSteps(t)
+	}
+	header, isTable := s.findTable(t.Head())
+	switch {
+	case isTable && header.line > maxTitleLines:
+		s.Begin(Syntax{IsForeign: true})
+		return Summary{}, t.errorAt(header.line+1, "expected at most %d lines above the header, found %d", maxTitleLines, header.line)
+	case isTable:
+		return Summary{Format: "csv"}, s.splitRows(t, header)
+	case s.CSV:
+		return Summary{}, t.errorAt(0, "expected a header with the columns call and return, or process and type; name others with --field, such as --field call=begin,return=done")
+	}
+	return s.splitObjects(t)
+}
+
+// splitObjects is Split for the formats that package histories can parse: JSON, EDN and Jepsen's text.
+func (s Splitter) splitObjects(t Text) (summary Summary, err error) {
+	o := histories.ScanOptions{ReadOptions: histories.ReadOptions{Format: s.Format, Name: t.Name}, Opens: s.Opens}
+	s.unwrapDocument(t.Head(), &o, &summary)
+	s.Begin(Syntax{IsEDN: s.Format == histories.EDN || firstKeyword.Match(t.Head()), IsForeign: o.List != "", List: o.List})
+	head := bytes.Clone(t.Head()) // scanning overwrites it
+	declared := int64(-1)         // the events that closing lines count, or -1 without such a line
+	var count int64
+	scanned, err := histories.ScanRecords(t.Plaintext, o, func(line int, fields []histories.Field) error {
+		rec := Record{Line: line, Fields: fields}
+		if len(fields) == 2 && rec.Get("end") == cell.Yes {
+			if events := rec.Get("events"); events.IsWholeNumber() {
+				n, _ := strconv.ParseFloat(cell.Word(events), 64) // it reads each form of a whole number
+				declared = max(declared, 0) + int64(n)
+				return nil
+			}
+		}
+		count++
+		return s.Take(rec)
+	})
+	if err == nil && count == 0 && scanned.Format == histories.Text {
+		return summary, s.explainTextWithoutEvents(t, head)
+	}
+	summary.Format = scanned.Format.String()
+	summary.Warnings = scanned.Notes
+	summary.IsWhole = scanned.Whole || declared == count
+	if declared >= 0 && declared != count {
+		miscounted := fmt.Sprintf("the closing line says %d events, but there are %d; some are missing or extra", declared, count)
+		summary.Warnings = append(summary.Warnings, histories.Note{Code: histories.CodeMiscounted, Text: miscounted})
+	}
+	return summary, err
+}
+
+// unwrapDocument makes a scan read the lists of records, if a text begins like {"operations": [{. The scan then adds
+// the other members to the summary.
+func (s Splitter) unwrapDocument(head []byte, o *histories.ScanOptions, summary *Summary) {
+	isList := func(name string) bool { return s.Mapping.BestNameForRole("list", []string{name}) != "" }
+	d := json.NewDecoder(bytes.NewReader(head))
+	if first, _ := d.Token(); first != json.Delim('{') {
+		return
+	}
+	for d.More() && o.List == "" {
+		token, _ := d.Token()
+		name, _ := token.(string)
+		if isList(name) {
+			if next, _ := d.Token(); next != json.Delim('[') {
+				return
+			}
+			o.List = name
+		} else if name == "type" || name == "process" || d.Decode(new(json.RawMessage)) != nil {
+			return
+		}
+	}
+	if _, given := s.Mapping.Fields["list"]; given {
+		o.IsList = isList
+	}
+	o.Member = func(f histories.Field) {
+		if cell.IsListOfObjects(f.Value) {
+			elements, _ := f.Value.Elements()
+			f.Value = histories.List(elements[0])
+		}
+		if len(summary.Members) < maxColumns {
+			summary.Members = append(summary.Members, f)
+		}
+	}
+}
+
+// explainTextWithoutEvents returns the error about a file in no known format, given its beginning.
+func (s Splitter) explainTextWithoutEvents(t Text, head []byte) error {
+	if columns := columnsOfUnknownTable(head); columns != nil && s.Format == histories.Auto {
+		s.Begin(Syntax{IsForeign: true})
+		return t.errorAt(0, "this is a table with the columns %s, which do not show what it records. %s", vocab.ListFirstNames(columns), knownTables)
+	}
+	return t.errorAt(0, "expected a history, found no event (read as text); %s", lexicon.HintForText(head))
+}

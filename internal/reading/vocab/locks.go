@@ -1,0 +1,37 @@
+package vocab
+
+import "strings"
+
+// A LockEvent is what a line says about its instance.
+type LockEvent uint8
+
+const (
+	TakesLead LockEvent = iota + 1
+	GivesUpLead
+	// EndsOrFollows gives up the lead if the instance has it. Otherwise it says nothing.
+	EndsOrFollows
+	WorksAsLeader
+	// IsDown is what a poller logs in place of a role.
+	IsDown
+)
+
+// LockEvents has the meanings of folded words.
+var LockEvents = func() map[string]LockEvent {
+	all := map[string]LockEvent{}
+	for event, words := range map[LockEvent]string{
+		TakesLead: `leads acquire acquired lock locked lockacquired acquiredlock gotlock granted lockgranted obtained leaseacquired acquiredlease
+			elected electedleader leaderelected becameleader becomeleader isleader leader leading startedleading onstartedleading promoted won
+			wonelection takeleadership tookleadership gainedleadership leadershipgained leadershipacquired acquiredleadership becameprimary becamemaster`,
+		GivesUpLead: `resigns release released unlock unlocked lockreleased releasedlock leasereleased releasedlease resign resigned
+			lostleadership leadershiplost lostlock locklost lostlease leaselost stoppedleading onstoppedleading stepdown steppeddown demoted
+			revoked leadershiprevoked relinquished leadershipreleased releasedleadership`,
+		EndsOrFollows: `lost expired leaseexpired lockexpired sessionexpired sessionlost follower becamefollower notleader standby
+			crash crashed killed died exit exited shutdown stopped`,
+		WorksAsLeader: "works work worked working didwork",
+	} {
+		for word := range strings.FieldsSeq(words) {
+			all[word] = event
+		}
+	}
+	return all
+}()
