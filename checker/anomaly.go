@@ -1,6 +1,9 @@
 package checker
 
 import (
+	"cmp"
+	"strconv"
+
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -96,4 +99,13 @@ type Witness struct {
 	ReturnMS *float64 `json:"return_ms,omitempty"`
 	Version  *int64   `json:"version,omitempty"`
 	Text     string   `json:"text"`
+	// Client is the source's name for the client, if that is not the number in Process.
+	Client string `json:"client,omitempty"`
+	// File, Line and Function are the operation's [histories.Origin], if the history was converted from a log.
+	File     string `json:"file,omitempty"`
+	Line     int    `json:"line,omitempty"`
+	Function string `json:"function,omitempty"`
 }
+
+// ClientName returns the source's name for the client, or else its number.
+func (w *Witness) ClientName() string { return cmp.Or(w.Client, strconv.Itoa(w.Process)) }

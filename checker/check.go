@@ -36,7 +36,11 @@ func Check(h *histories.History, o Options) (*Verdict, error) {
 // then is Undecided.
 func CheckContext(ctx context.Context, h *histories.History, o Options) (*Verdict, error) {
 	if h.Instances() != nil {
-		return checkElection(h, o)
+		v, err := checkElection(h, o)
+		if err == nil {
+			v.doubtInconclusiveLog(h)
+		}
+		return v, err
 	}
 	if len(h.Operations) == 0 && len(h.Groups()) == 0 && len(h.RoleReports()) > 0 {
 		return nil, errNoInstances
@@ -93,6 +97,7 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 	if state.HasOnlyLastLists {
 		v.concludeLastLists(&o)
 	}
+	v.doubtInconclusiveLog(h)
 	v.setHolds()
 	return v, nil
 }

@@ -127,6 +127,15 @@ func (v *Verdict) warnOfAll(notes []Note) {
 	}
 }
 
+// doubtInconclusiveLog withholds a pass if the reader of the history has seen a sign of a fault that no event expresses.
+func (v *Verdict) doubtInconclusiveLog(h *histories.History) {
+	for _, note := range h.Notes {
+		if note.Code == histories.CodeInconclusiveLog {
+			v.Doubt(note.Code, note.Text)
+		}
+	}
+}
+
 // warningsOfHistory returns the warnings that arose when the history was read. It also warns if the history has
 // both operations and "works" events. It is then not checked as an election, so these events are ignored.
 func warningsOfHistory(h *histories.History) []Note {

@@ -38,6 +38,11 @@ type History struct {
 	Warnings []string
 	// Notes has each warning again, with its code.
 	Notes []Note
+	// ClientNames has the source's name for each client whose number is not that name. A client gets a new number
+	// after an unknown outcome, so several numbers may have one name.
+	ClientNames map[int32]string
+	// Origins is nil unless the history was converted from a log; see OriginOf.
+	Origins Origins
 
 	// waits says how long clients waited before they recorded an unknown outcome, by Invoked.
 	waits map[int32]int64

@@ -20,6 +20,9 @@ const (
 	// known. Checks then cannot decide a consistency level that depends on real time, such as
 	// linearizability.
 	CodeNoRealTime Code = "no-real-time"
+	// CodeInconclusiveLog marks a history whose source shows a sign of a fault that no event can
+	// express. A check of it may fail, but never passes.
+	CodeInconclusiveLog Code = "inconclusive-log"
 )
 
 // A Note is a warning or a doubt, with its code. A doubt is a reason why a pass cannot be trusted.

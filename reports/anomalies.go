@@ -3,6 +3,7 @@ package reports
 import (
 	"cmp"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -256,7 +257,11 @@ const maxProof = 20
 // start, which client asked which node for what, and the version that the system
 // returned.
 func witnessTable(v *checker.Verdict, ops []checker.Witness) *Table {
-	t := NewTable("event", "called s", "returned s", "client", "node", "operation", "version")
+	place := "event"
+	if len(ops) > 0 {
+		place = PlaceHeading(&ops[0])
+	}
+	t := NewTable(place, "called s", "returned s", "client", "node", "operation", "version")
 	nodes := naming.ShortenNodes(v, ops, maxNodeWidth)
 	ops, show := naming.ShortenOperations(ops, maxKeyAndValueWidth)
 	for _, op := range ops {
@@ -264,10 +269,29 @@ func witnessTable(v *checker.Verdict, ops []checker.Witness) *Table {
 		if op.Version != nil {
 			version = strconv.FormatInt(*op.Version, 10)
 		}
-		t.Row(strconv.Itoa(op.Index), secondsCell(op.CallMS), secondsCell(op.ReturnMS),
-			strconv.Itoa(op.Process), nodes.Of(op.Node), Deed(&op, " -> ", show, nil), version)
+		t.Row(PlaceCell(&op), secondsCell(op.CallMS), secondsCell(op.ReturnMS),
+			op.ClientName(), nodes.Of(op.Node), Deed(&op, " -> ", show, nil), version)
 	}
 	return t
+}
+
+// PlaceHeading says what PlaceCell returns for an operation: "line" or "event".
+func PlaceHeading(op *checker.Witness) string {
+	if op.Line > 0 {
+		return "line"
+	}
+	return "event"
+}
+
+// PlaceCell returns where an operation stands: its line in the user's log, or else its position in the history.
+func PlaceCell(op *checker.Witness) string {
+	switch {
+	case op.Line == 0:
+		return strconv.Itoa(op.Index)
+	case op.File != "":
+		return fmt.Sprintf("%s:%d", filepath.Base(op.File), op.Line)
+	}
+	return strconv.Itoa(op.Line)
 }
 
 func secondsCell(ms *float64) string {
@@ -281,7 +305,7 @@ func secondsCell(ms *float64) string {
 // show formats values. If keys is not empty, the steps of a transaction for other keys are only
 // counted.
 func Deed(op *checker.Witness, arrow string, show func(histories.Value) string, keys map[histories.Value]bool) string {
-	text := op.F
+	text := cmp.Or(op.Function, op.F)
 	if op.Key != "" {
 		text += " " + op.Key
 	}

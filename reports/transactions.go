@@ -39,11 +39,11 @@ func transactions(a *checker.Anomaly, o TextOptions, indent string) string {
 			break
 		}
 		w := &a.Witness[n]
-		by := fmt.Sprintf("client %d", w.Process)
+		by := histories.DescribeClient(w.ClientName())
 		if w.Node != "" {
 			by += " through " + w.Node
 		}
-		by += fmt.Sprintf(", event %d", w.Index)
+		by += ", " + PlaceHeading(w) + " " + PlaceCell(w)
 		if w.CallMS != nil {
 			by += ", " + secondsCell(w.CallMS) + " to " + secondsCell(w.ReturnMS) + " s"
 		}

@@ -15,7 +15,8 @@ var unsupportedAnswers = []struct {
 	{"NodeId", "LogEndOffset", insteadOfQuorum},
 	{`"server_state"`, "", insteadOfAdminServer},
 	{"{", `"server_state"`, insteadOfAdminServer},
-	{`"leaderEpoch" :`, "", "the output of kafka-metadata-shell is not read; bring the output of kafka-dump-log --cluster-metadata-decoder instead"},
+	{`"leaderEpoch" :`, "", insteadOfMetadataShell},
+	{`"leaderEpoch":`, "", insteadOfMetadataShell},
 	{"{", `"leader_epoch"`, "the state of a partition is not read without its path; bring the line `get /brokers/topics/T/partitions/N/state` above it"},
 	{"{", `"partitions":{"`, "the assignment of a topic is not read without its path; bring the line `get /brokers/topics/T` above it"},
 	{`payload: {"type"`, `_RECORD"`, "records are not read without their offsets; run kafka-dump-log without --skip-record-metadata"},
@@ -23,8 +24,9 @@ var unsupportedAnswers = []struct {
 }
 
 const (
-	insteadOfQuorum      = "the output of kafka-metadata-quorum is not read; bring server.log and controller.log of each controller instead"
-	insteadOfAdminServer = "the JSON of ZooKeeper's AdminServer is not read; bring the output of srvr from each server instead"
+	insteadOfQuorum        = "the output of kafka-metadata-quorum is not read; bring server.log and controller.log of each controller instead"
+	insteadOfMetadataShell = "the output of kafka-metadata-shell is not read; bring the output of kafka-dump-log --cluster-metadata-decoder instead"
+	insteadOfAdminServer   = "the JSON of ZooKeeper's AdminServer is not read; bring the output of srvr from each server instead"
 )
 
 // adviceOnUnsupported returns the advice for a line of unsupported output, or "" for any other

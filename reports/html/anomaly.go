@@ -31,6 +31,8 @@ type anomaly struct {
 	FromLog bool // the system's own log contradicts the clients
 	Severe  bool // contradicts one order, or more than its promise allows
 	Rows    []witnessRow
+	// PlaceHeading says whether the rows have lines or events.
+	PlaceHeading string
 	Diagram *diagram
 	// Pictured is true if the page's picture shows it, HasDrawing if porcupine drew the
 	// witness.
@@ -143,6 +145,7 @@ func newAnomaly(in Input, line *checker.Timeline, c *clock, path string, from *c
 			row.What, row.Label = name+row.What, name+row.Label
 		}
 		a.Rows = append(a.Rows, row)
+		a.PlaceHeading = reports.PlaceHeading(w)
 		if at, ok := operationAt(in.History, int32(w.Index)); ok {
 			a.operations = append(a.operations, at)
 		}
@@ -191,8 +194,8 @@ func (a *anomaly) locate(h *histories.History, c *clock) {
 
 func newRow(w *checker.Witness, show func(histories.Value) string) witnessRow {
 	r := witnessRow{
-		Event: strconv.Itoa(w.Index), Called: seconds(w.CallMS), Returned: seconds(w.ReturnMS),
-		Client: strconv.Itoa(w.Process), Node: w.Node, What: reports.Deed(w, " → ", show, nil),
+		Event: reports.PlaceCell(w), Called: seconds(w.CallMS), Returned: seconds(w.ReturnMS),
+		Client: w.ClientName(), Node: w.Node, What: reports.Deed(w, " → ", show, nil),
 	}
 	if w.Version != nil {
 		r.Version = strconv.FormatInt(*w.Version, 10)

@@ -78,7 +78,7 @@ func newDiagram(h *histories.History, line *checker.Timeline, c *clock, a *anoma
 		}
 		r := diagramRow{
 			Y: diagramHead + rowHeight*(float64(n)+0.5), X: x, W: max(end-x, 4),
-			Who: "client " + a.Rows[n].Client, Open: !over,
+			Who: histories.DescribeClient(a.Rows[n].Client), Open: !over,
 			Write: op.F != histories.Read, Stale: line.Seen[i].Missed != checker.NoPlace || line.Broken[i] != "",
 		}
 		if r.What = a.Rows[n].Label; op.F == histories.Txn {

@@ -2,7 +2,6 @@ package html
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -68,7 +67,7 @@ func (p *picture) operationRows(e checker.Episode, which string, position int) [
 	}
 	op := &h.Operations[i]
 	_, returned, _ := p.span(op)
-	row := outlineRow{At: returned, Node: h.Nodes[op.Node], Label: which + " stale read", Text: fmt.Sprintf("client %d: %s", op.Process, p.describeResult(op)), Class: "stale"}
+	row := outlineRow{At: returned, Node: h.Nodes[op.Node], Label: which + " stale read", Text: h.DescribeClient(op.Process) + ": " + p.describeResult(op), Class: "stale"}
 	if path := h.Paths[op.Path]; path != "" {
 		row.Text += ", path " + path
 	}

@@ -31,4 +31,7 @@ type Witness struct {
 	CallMS, ReturnMS *float64
 	Version          *int64
 	Text             string
+	Client, File     string
+	Line             int
+	Function         string
 }

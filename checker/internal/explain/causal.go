@@ -28,11 +28,12 @@ func (x *Explainer) CausalAnomaly(f *causal.Flaw) Anomaly {
 	var conclusion string
 	switch f.Shape {
 	case causal.UnexplainedRead:
-		conclusion = "no write that may have happened explains the read of client " + fmt.Sprint(x.History.Operations[f.Read].Process)
+		conclusion = "no write that may have happened explains the read of " + x.History.DescribeClient(x.History.Operations[f.Read].Process)
 	case causal.CircularReads:
 		conclusion = "so a read comes before the write that it returned"
 	case causal.MissedWrite:
-		conclusion = fmt.Sprintf("so client %d missed that client %d %s", x.History.Operations[f.Read].Process, x.History.Operations[f.Missed].Process, x.describeAction(&x.History.Operations[f.Missed]))
+		conclusion = fmt.Sprintf("so %s missed that %s %s", x.History.DescribeClient(x.History.Operations[f.Read].Process),
+			x.History.DescribeClient(x.History.Operations[f.Missed].Process), x.describeAction(&x.History.Operations[f.Missed]))
 	case causal.NoOrderOfWrites:
 		conclusion = "no order of these writes" + byVersions + " makes each read return the last one in its past"
 	case causal.NoOrderOfAll:
@@ -102,7 +103,7 @@ func (x *Explainer) describeOpsByClient(ops []int32) string {
 		switch before := last[op.Process]; {
 		case before == nil:
 			clients = append(clients, op.Process)
-			textByClient[op.Process] = fmt.Sprintf("client %d %s", op.Process, x.describeAction(op))
+			textByClient[op.Process] = x.History.DescribeClient(op.Process) + " " + x.describeAction(op)
 		case before.F == op.F:
 			textByClient[op.Process] += ", then " + x.describeKeyAndValue(op)
 		default:

@@ -58,6 +58,11 @@ func (x *Explainer) one(i int32) Witness {
 // Frame returns who did an operation, where, when, and its outcome.
 func (x *Explainer) Frame(op *histories.Operation) Witness {
 	w := Witness{Index: int(op.Invoked), Process: int(op.Process), Node: x.History.Nodes[op.Node], Outcome: outcomeName(op.Outcome)}
+	origin := x.History.OriginOf(op)
+	w.Client = x.History.ClientNames[op.Process]
+	w.File = origin.File
+	w.Line = origin.Line
+	w.Function = origin.Function
 	if op.Call != histories.UnknownTime {
 		c := words.MS(op.Call)
 		w.CallMS = &c
@@ -117,7 +122,7 @@ func (x *Explainer) Text(i int32) string {
 	} else {
 		b.WriteString(x.Deed(op))
 	}
-	fmt.Fprintf(&b, " by client %d", op.Process)
+	b.WriteString(" by " + x.History.DescribeClient(op.Process))
 	if op.Node > 0 {
 		fmt.Fprintf(&b, " through %s", x.History.Nodes[op.Node])
 	}
@@ -221,7 +226,7 @@ func (x *Explainer) StaleRead(s *order.StaleRead, kind level.Kind, proof ...int3
 		known += " acknowledged"
 	}
 	b.WriteString(known)
-	fmt.Fprintf(&b, " by client %d", missed.Process)
+	b.WriteString(" by " + h.DescribeClient(missed.Process))
 	if missed.Node > 0 {
 		fmt.Fprintf(&b, " through %s", h.Nodes[missed.Node])
 	}

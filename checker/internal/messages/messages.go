@@ -276,7 +276,7 @@ func (x *messenger) meanwhile(a, b logs.Message) string {
 
 // client describes who did an operation.
 func (x *messenger) client(op int32) string {
-	return fmt.Sprintf("client %d", x.History.Operations[op].Process)
+	return x.History.DescribeClient(x.History.Operations[op].Process)
 }
 
 // what describes a message by its value and its offset.

@@ -47,7 +47,7 @@ func (sb *StoryBuilder) bothCopyNames(a, b *access) string {
 	if a.observer() == b.observer() {
 		return "two reads of " + sb.copyName(a)
 	}
-	if a.Node == 0 && b.Node == 0 {
+	if a.Node == 0 && b.Node == 0 && len(sb.History.ClientNames) == 0 {
 		return fmt.Sprintf("clients %d and %d", a.Process, b.Process)
 	}
 	return sb.copyName(a) + " and " + sb.copyName(b)

@@ -160,8 +160,8 @@ func describeLostElement(x *explain.Explainer, e element) explain.Anomaly {
 	}
 	return explain.Anomaly{
 		Kind: level.KindLost, Key: x.Key(missed.Key), Node: x.History.Nodes[missed.Node],
-		Text: fmt.Sprintf("the element %s was there and is gone: %s; a read by client %d%s did not return it, nor did any later one%s%s",
-			x.History.Label(value), x.Text(e.known), missed.Process, x.At(", asked at ", missed.Call, missed.Invoked), where, incident.CauseClause(loss.Candidates(x.Faults), missed)),
+		Text: fmt.Sprintf("the element %s was there and is gone: %s; a read by %s%s did not return it, nor did any later one%s%s",
+			x.History.Label(value), x.Text(e.known), x.History.DescribeClient(missed.Process), x.At(", asked at ", missed.Call, missed.Invoked), where, incident.CauseClause(loss.Candidates(x.Faults), missed)),
 		Witness: x.Witness(ops...),
 	}
 }

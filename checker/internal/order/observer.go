@@ -1,7 +1,6 @@
 package order
 
 import (
-	"fmt"
 	"math"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -23,11 +22,11 @@ func ObserverOf(h *histories.History, op *histories.Operation) Observer {
 	return path | Observer(int64(len(h.Nodes))+int64(op.Process))
 }
 
-// Name returns the name of the node, or the number of the client.
+// Name returns the name of the node, or of the client.
 func (o Observer) Name(h *histories.History) string {
 	id := int(o & math.MaxUint32)
 	if id < len(h.Nodes) {
 		return h.Nodes[id]
 	}
-	return fmt.Sprintf("client %d", id-len(h.Nodes))
+	return h.DescribeClient(int32(id - len(h.Nodes)))
 }

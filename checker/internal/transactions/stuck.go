@@ -42,7 +42,7 @@ func addStuck(c *prepare.Input, x *explain.Explainer, v *findings.Path, s isolat
 	read := &c.History.Operations[s.Op]
 	missed := &c.History.Operations[s.Missed]
 	key := c.History.KeyLabel(c.History.Data.Unpack(c.History.Data.StepKeys()[s.Key]))
-	text := fmt.Sprintf("%s, and read an old state of %s: a newer one had been known%s to client %d", x.Text(s.Op), key, x.At(" since ", missed.Return, missed.Completed), missed.Process)
+	text := fmt.Sprintf("%s, and read an old state of %s: a newer one had been known%s to %s", x.Text(s.Op), key, x.At(" since ", missed.Return, missed.Completed), x.History.DescribeClient(missed.Process))
 	// Behind counts the writes that the read is known to have missed. It is 0 if Op and Missed are two
 	// final reads that differ, and either may be the stale one.
 	if s.Behind == 0 {

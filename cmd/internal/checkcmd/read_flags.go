@@ -30,6 +30,7 @@ type readFlags struct {
 	unit, order       string
 	durationUnit      string
 	leaderPer         string
+	offsetReset string
 	clockError        time.Duration
 	fields, functions pairsValue
 	words, returns    pairsValue
@@ -48,6 +49,7 @@ func (f *readFlags) bind(command *pflag.FlagSet) {
 	f.set.StringVar(&f.unit, "time-unit", "auto", "unit of the times: auto, ns, us, ms or s")
 	f.set.StringVar(&f.durationUnit, "duration-unit", "", "unit of a field such as latency: ns, us, ms or s (default: detected)")
 	f.set.StringVar(&f.leaderPer, "leader-per", "", "what a node leads if it answers as leader: cluster or key (default: detected)")
+	f.set.StringVar(&f.offsetReset, "offset-reset", "", "where the consumers in a log of messages began: earliest or latest (default: asked if it matters)")
 	f.set.StringVar(&f.order, "order", "", "what orders the events: file or time (default: the file, unless times contradict it)")
 	f.set.DurationVar(&f.clockError, "clock-error", 0, "largest difference between the clients' clocks; events are then ordered by time")
 	f.set.Var(&f.fields, "field", "where to find fields that have unusual names, such as call=t0,output=reply.data; see docs/check-a-history.md")
@@ -57,8 +59,8 @@ func (f *readFlags) bind(command *pflag.FlagSet) {
 	f.set.StringSliceVar(&f.ignore, "ignore", nil, "fields that do not affect the verdict")
 	f.set.StringSliceVar(&f.ignoreFiles, "ignore-files", nil, "files in a folder that are no histories, such as *.md")
 	f.set.StringSliceVar(&f.skip, "skip", nil, "leave out the operations in which one of these fields is set")
-	f.set.StringVar(&f.mapping, "mapping", "", "YAML file with what --field, --function, --word, --returns, --ignore, --ignore-files, --skip, --time-unit, --duration-unit and --leader-per would say")
-	cli.SetFlagGroup(f.set, cli.GroupInput, "keyed", "time-unit", "duration-unit", "leader-per", "order", "clock-error", "field", "function", "word", "returns", "ignore", "ignore-files", "skip", "mapping")
+	f.set.StringVar(&f.mapping, "mapping", "", "YAML file with what --field, --function, --word, --returns, --ignore, --ignore-files, --skip, --time-unit, --duration-unit, --leader-per and --offset-reset would say")
+	cli.SetFlagGroup(f.set, cli.GroupInput, "keyed", "time-unit", "duration-unit", "leader-per", "offset-reset", "order", "clock-error", "field", "function", "word", "returns", "ignore", "ignore-files", "skip", "mapping")
 	command.AddFlagSet(f.set)
 }
 
@@ -72,7 +74,7 @@ func (f *readFlags) options(format string) (o convert.Options, err error) {
 	}
 	o.Mapping = o.With(mapping.Mapping{
 		Fields: f.fields.byName(), Functions: f.functions.byName(), Words: f.words.byName(), Returns: f.returns.byName(), Ignore: f.ignore, Skip: f.skip,
-		IgnoreFiles: f.ignoreFiles, DurationUnit: f.durationUnit, LeaderPer: mapping.LeaderScope(f.leaderPer),
+		IgnoreFiles: f.ignoreFiles, DurationUnit: f.durationUnit, LeaderPer: mapping.LeaderScope(f.leaderPer), OffsetReset: mapping.OffsetReset(f.offsetReset),
 	})
 	if f.set.Changed("keyed") {
 		o.Keyed = &f.keyed

@@ -164,3 +164,9 @@ func AreFlags(values []histories.Value) bool {
 
 // Nobody is the process of an event that names none.
 var Nobody = histories.Process{Client: -1}
+
+// LooksLikeSuccess reports whether programs write a value for success: nothing, 0, 200 or a word such as ok.
+func LooksLikeSuccess(v histories.Value) bool {
+	code, _ := v.AsInt()
+	return IsSuccess(v) || (code >= 200 && code < 300) || vocab.UsualWords[vocab.Fold(Word(v))] == vocab.Happened
+}

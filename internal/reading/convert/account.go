@@ -45,22 +45,6 @@ func (r *reading) idleFieldsNote() string {
 	return "ignored fields: " + list + "; --field gives one a role"
 }
 
-// noteClientNames says which numbers the first named clients got, since proofs show only numbers.
-func (r *reading) noteClientNames() {
-	const maxListed = 5
-	if len(r.clients) == 0 || r.hasInventedClients {
-		return
-	}
-	var parts []string
-	for i, name := range r.clients[:min(len(r.clients), maxListed)] {
-		parts = append(parts, fmt.Sprintf("%d is %.40q", r.clientNumbers[i], name))
-	}
-	if len(r.clients) > maxListed {
-		parts = append(parts, fmt.Sprintf("and %d more follow in the order in which they appear", len(r.clients)-maxListed))
-	}
-	r.addNote("client %s", strings.Join(parts, ", "))
-}
-
 // noteIdleEntries lists what the mapping says about functions, words and fields that the files do not have.
 func (r *reading) noteIdleEntries() {
 	idle := r.With(mapping.Mapping{})
@@ -68,6 +52,7 @@ func (r *reading) noteIdleEntries() {
 	idle.TimeUnit = ""
 	idle.DurationUnit = ""
 	idle.LeaderPer = ""
+	idle.OffsetReset = ""
 	isInFiles := func(pattern string) bool {
 		return slices.ContainsFunc(r.names, func(name string) bool { return mapping.RelationOf(pattern, name) != 0 })
 	}
@@ -165,6 +150,9 @@ func (r *reading) noteEndings() {
 		if len(reasons) > 0 {
 			r.addNote("%s: %s", kind.text, strings.Join(reasons, ", "))
 		}
+	}
+	if r.remarkCount > 0 {
+		r.addNote("lines that are skipped because they are no requests: %d, first in line %d", r.remarkCount, r.firstRemark)
 	}
 	var reasons []string
 	for _, o := range r.omitted {

@@ -47,7 +47,7 @@ func (f *file) adviseOnRoles(s *layout.Sample) string {
 	}
 	added = append(added, histories.Field{Name: unusedName(s, "role", "node_role"), Value: histories.String("leader")})
 	advice := fmt.Sprintf("give each answer %s (leader or follower)", what)
-	if f.isTable {
+	if f.comma != 0 {
 		header := slices.Concat(f.raw[0].Fields, added)
 		if row := f.formatRow(header, slices.Concat(answer, added)); len(row) <= maxAdvisedLine {
 			return fmt.Sprintf("%s, as in the header %s and the row %s", advice, f.formatCells(split.FieldNames([]split.Record{{Fields: header}})), row)
@@ -71,7 +71,7 @@ func (f *file) exampleOfResignation(s *layout.Sample) string {
 	var fields []histories.Field
 	for _, field := range leads[1].Fields {
 		switch {
-		case field.Name == epochField || field.Name == l.FirstField("index"):
+		case field.Name == vocab.EpochField || field.Name == l.FirstField("index"):
 			continue
 		case field.Name == l.FirstField("f"):
 			field.Value = histories.String("resigns")
@@ -85,7 +85,7 @@ func (f *file) exampleOfResignation(s *layout.Sample) string {
 
 // formatRecord writes some fields as a record of the file.
 func (f *file) formatRecord(fields []histories.Field) string {
-	if f.isTable {
+	if f.comma != 0 {
 		return f.formatRow(f.raw[0].Fields, fields)
 	}
 	return f.formatObject(fields)
@@ -111,8 +111,11 @@ func (f *file) firstAnswer(s *layout.Sample) []histories.Field {
 	return nil
 }
 
-// formatObject writes some fields as an object of JSON, or as a map if the file is EDN.
+// formatObject writes some fields as an object of JSON, or as the file has them if it is EDN or logfmt.
 func (f *file) formatObject(fields []histories.Field) string {
+	if f.isTable {
+		return split.FormatLogfmt(fields)
+	}
 	var entries []string
 	for _, field := range fields {
 		if f.isEDN {
@@ -195,7 +198,7 @@ func translateEvent(l *layout.Layout, event split.Record, clock layout.Role) (fi
 		if role == "time" {
 			role = layout.RoleNames[clock]
 		}
-		if field.Name == "time" || field.Name == earliestField {
+		if field.Name == "time" || field.Name == vocab.EarliestField {
 			field.Value = inUnit(field.Value, l.Units[clock])
 		}
 		if l.Intervals && (role == "type" || (role == "process" && len(l.Of[role]) == 0)) {

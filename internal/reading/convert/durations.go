@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/timing"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 )
 
 // Many scripts log one time and a duration for each operation. This file turns these into a call and a return.
@@ -23,7 +24,7 @@ func (f *file) operationWithDuration() (n int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	if !call.Process.IsClient() && namedEvents[call.F] != nil {
+	if !call.Process.IsClient() && vocab.NamedEvents[call.F] != nil {
 		return f.eventInRow(at, at)
 	}
 	took, err := cell.ParseDuration(f.cols.Get(layout.DurationRole))

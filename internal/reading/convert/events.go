@@ -11,17 +11,17 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
-	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 )
 
 // A namedFunction is what the word of a file for a function means.
 type namedFunction struct {
 	name string
+	word string // as the file has it
 	bit  uint64 // see shapes
 	// use is called when an operation has the function. It notes how the word is read.
 	use func()
-	// These are set if the word stands for an event that is no operation; see markerOf.
+	// These are set if the word stands for an event that is no operation; see vocab.MarkerOf.
 	marker        string
 	markerProcess histories.Process
 }
@@ -32,8 +32,8 @@ func (f *file) nameFunction(v histories.Value) *namedFunction {
 	meant := f.layout.ModelFunction(v)
 	f.usedFunctions[name] = true
 	f.usedFunctions[meant] = true
-	named := &namedFunction{name: meant, bit: f.cols.Shapes.ReturnBit(meant)}
-	named.marker, named.markerProcess = markerOf(meant)
+	named := &namedFunction{name: meant, word: name, bit: f.cols.Shapes.ReturnBit(meant)}
+	named.marker, named.markerProcess = vocab.MarkerOf(meant)
 	switch _, asked := f.layout.Functions[name]; {
 	case asked || meant == name || name == "get" || name == "put": // the builder knows these
 	case meant == vocab.Fold(name) || vocab.Fold(name) == "get" || vocab.Fold(name) == "put":
@@ -142,13 +142,12 @@ func (f *file) convertEvent(skip string) (n int, err error) {
 		if kind.IsNil() {
 			return 0, fmt.Errorf("expected a type (invoke, ok, fail or info) in the field %s, found an event without one", f.layout.FirstField("type"))
 		}
-		likely := "return"
 		f.changed = true
-		if it.Line == f.raw[0].Line && kind == f.raw[0].Get(f.layout.FirstField("type")) {
-			likely = "call"
+		if f.trial == nil && f.failure == nil {
+			f.suggestWords(kind)
+			f.lacking = f
 		}
-		return 0, fmt.Errorf("expected the type to be invoke, ok, fail or info, found %.40q; say whether it means call, return, ok, fail or unknown, as in %s",
-			cell.Word(kind), mapping.Mapping{Words: map[string]string{cell.Word(kind): likely}}.FormatFlags())
+		return 0, fmt.Errorf("expected the type to be invoke, ok, fail or info, found %.40q in the field %s", cell.Word(kind), f.layout.FirstField("type"))
 	}
 	it.Type, it.Value, it.Extra = vocab.EventTypes[m], c.Get(layout.ValueRole), c.Extra
 	f.changed = f.changed || cell.Word(kind) != it.Type.String()

@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
+	"github.com/stalemate-io/stalemate/internal/reading/flatlog"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/outcome"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
@@ -91,10 +92,6 @@ func (in *input) explain(o Options) (*Explanation, error) {
 	if len(r.observer.fields) == 0 {
 		return nil, err
 	}
-	if r.flatKind != notFlat { // a mapping is about the file's own fields, and not about the fields of the translation
-		clear(r.observer.roles)
-		clear(r.observer.functions)
-	}
 	e := r.explanation()
 	if err == nil {
 		e.Operations = len(got.History.Operations)
@@ -112,6 +109,9 @@ func (r *reading) explanation() *Explanation {
 	if r.Intervals {
 		e.Records = "operations"
 	}
+	if r.translation != nil {
+		e.describeTranslation(r.translation)
+	}
 	slices.SortStableFunc(e.Words, func(a, b Word) int { return cmp.Or(cmp.Compare(a.Field, b.Field), cmp.Compare(a.Function, b.Function)) })
 	for _, q := range mapping.OpenQuestions(r.questions) {
 		open := Question{Text: q.Text, Line: q.Example.Line}
@@ -121,6 +121,19 @@ func (r *reading) explanation() *Explanation {
 		e.Questions = append(e.Questions, open)
 	}
 	return e
+}
+
+// describeTranslation replaces the fields and words of translated records by those of the log itself.
+func (e *Explanation) describeTranslation(t *flatlog.Translation) {
+	e.Fields = nil
+	e.Words = slices.DeleteFunc(e.Words, func(w Word) bool { return t.Roles[w.Field] != "outcome" })
+	for _, name := range t.Names {
+		e.Fields = append(e.Fields, FieldRole{Name: name, Role: cmp.Or(t.Roles[name], "ignored")})
+	}
+	for _, key := range slices.Sorted(maps.Keys(t.Inferred.Words)) {
+		field, value, _ := strings.Cut(key, ":")
+		e.Words = append(e.Words, Word{Field: field, Value: value, Meaning: t.Inferred.Words[key]})
+	}
 }
 
 // observer collects what an explanation shows.
@@ -171,7 +184,7 @@ func (o *observer) sawRecord(f *file, events []timeline.Item) {
 	}
 	if !events[0].Process.IsClient() {
 		for _, field := range events[0].Extra {
-			_, isRead := fieldsOfEvent(events[0].F)[field.Name]
+			_, isRead := vocab.FieldsOfEvent(events[0].F)[field.Name]
 			o.ofFaults[field.Name] = o.ofFaults[field.Name] || isRead
 		}
 		return

@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
+	"github.com/stalemate-io/stalemate/internal/reading/flatlog"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/outcome"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
@@ -34,8 +35,10 @@ type file struct {
 	// inferred is what their values showed before the layout was detected; see InferRegisterWords.
 	inferred mapping.Mapping
 	// logKind is set while raw collects all lines of a flat log, and isTranslated once their translation is converted.
-	logKind      logKind
+	logKind      flatlog.Kind
 	isTranslated bool
+	wordOfLine   map[int]string // of a flat log
+	remarks      layout.Remarks
 	// samples is set if records are only collected in raw. It chooses them.
 	samples func(split.Record) bool
 
@@ -81,6 +84,9 @@ func (f *file) readSource(t split.Text) error {
 	f.FormatName = cmp.Or(summary.Format, f.FormatName)
 	f.warnings = append(f.warnings, summary.Warnings...)
 	f.partial = f.partial || !summary.IsWhole
+	for _, line := range summary.Remarks {
+		f.countRemark(line)
+	}
 	f.addMembers(t.Name, summary.Members)
 	if stray, ok := errors.AsType[*split.EventInTableError](err); ok {
 		return cmp.Or(f.refuseIfForeign(stray.Event, f.raw), f.newItemAt(stray.Event).Errorf("%v", err))
@@ -90,7 +96,7 @@ func (f *file) readSource(t split.Text) error {
 
 func (f *file) adoptSyntax(s split.Syntax) {
 	f.comma = s.Comma
-	f.isTable = s.Comma != 0
+	f.isTable = s.Comma != 0 || s.IsLogfmt
 	f.isEDN = s.IsEDN
 	f.changed = f.changed || s.IsForeign
 	f.untimed = f.untimed || s.IsUntimed
@@ -121,6 +127,9 @@ func (f *file) addRecord(rec split.Record) error {
 	if f.layout != nil && f.input.records != WholeFiles && f.converted >= f.input.records {
 		return errEnough
 	}
+	if f.layout != nil && f.skipsRemark(rec) {
+		return nil
+	}
 	if f.layout != nil && f.layout.Intervals && isUntimedFinalReads(rec) {
 		rec = renameFinalReads(f.layout, rec)
 	}
@@ -128,7 +137,7 @@ func (f *file) addRecord(rec split.Record) error {
 		return f.convertOrDeferError(rec)
 	}
 	f.raw = append(f.raw, split.Record{Line: rec.Line, Fields: slices.Clone(rec.Fields)})
-	if len(f.raw) < SampleSize || f.logKind != notFlat {
+	if len(f.raw) < SampleSize || f.logKind != flatlog.NotFlat {
 		return nil
 	}
 	if f.samples != nil {
@@ -160,7 +169,7 @@ func (f *file) finishFile() error {
 		return &histories.InputError{File: f.name, Message: "expected a history, found no event"}
 	}
 	if f.layout == nil {
-		if err := f.startConverting(true); err != nil || f.logKind != notFlat {
+		if err := f.startConverting(true); err != nil || f.logKind != flatlog.NotFlat {
 			return err
 		}
 	}
@@ -196,15 +205,19 @@ func (f *file) newItemAt(rec split.Record) *timeline.Item {
 
 // startConverting detects how the file is spelt, and converts the records so far. They may be all.
 func (f *file) startConverting(all bool) error {
-	if len(f.raw) == 0 || f.logKind != notFlat {
+	if len(f.raw) == 0 || f.logKind != flatlog.NotFlat {
 		return nil
 	}
-	f.logKind = f.recognizeFlatLog()
-	if f.logKind != notFlat {
+	if !f.isTranslated {
+		f.logKind = flatlog.Recognize(f.Mapping, f.raw, f.merging)
+	}
+	if f.logKind != flatlog.NotFlat {
 		f.changed = true
 		f.understood = len(f.raw)
 		return nil
 	}
+	f.findRecipe()
+	f.dropRemarks()
 	f.inferWords()
 	f.adoptFinalReads()
 	if err := f.refuseForeignEvents(); err != nil {
@@ -222,7 +235,9 @@ func (f *file) startConverting(all bool) error {
 	}
 	if err != nil {
 		f.explainNames(s)
-		return f.withMissingParts(f.newItemAt(f.raw[0]).WithLocation(err))
+		f.suggestList()
+		f.lacking = f
+		return f.newItemAt(f.raw[0]).WithLocation(err)
 	}
 	hasTimes := l.Intervals && !l.Untimed
 	if hasTimes && f.Order == mapping.ByFile {
@@ -257,7 +272,7 @@ func (f *file) detectFileLayout() (*layout.Layout, *layout.Sample, error) {
 // layoutMapping returns the user's mapping, completed by what the values of the file have shown.
 func (f *file) layoutMapping() mapping.Mapping {
 	if f.isTranslated {
-		return f.inferred.With(forTranslatedRecords(f.reading.Options.Mapping))
+		return f.inferred
 	}
 	return f.inferred.With(f.found).With(f.Mapping).With(mapping.Mapping{ConstantLabel: f.input.constantLabel})
 }
@@ -278,6 +293,10 @@ func (f *file) adoptLayout(l *layout.Layout, s *layout.Sample) {
 	f.Ignored = append(slices.Clip(f.Ignored), l.Ignore...)
 	f.Outputs = l.Of["output"]
 	f.ValueFields = l.Of["value"]
+	f.FieldOfRole = map[string]string{}
+	for role := range l.Of {
+		f.FieldOfRole[role] = l.FirstField(role)
+	}
 	if l.Intervals && len(f.Outputs) == 0 && s.ReadsHaveValues(l) {
 		f.Outputs = f.ValueFields
 	}
@@ -421,6 +440,7 @@ func (f *file) forwardEvent(it *timeline.Item) error {
 	if it.Process.IsClient() {
 		f.values.observeEvent(it)
 		f.countStep(it)
+		it.Word = f.ownWord(it)
 		if f.completes {
 			call := f.invokeOf(it)
 			if err := f.holdOrEmit(&call); err != nil {

@@ -69,9 +69,9 @@ func (r *reading) findIdleParts(it *timeline.Item) {
 		p.file = it.File
 		p.line = it.Line
 		if p.field == "" {
-			p.likely = likelyEvent(it.F)
+			p.likely = vocab.LikelyEvent(it.F)
 		} else {
-			p.likely = likelyName(p.field, fieldsOfEvent(it.F))
+			p.likely = vocab.LikelyName(p.field, vocab.FieldsOfEvent(it.F))
 		}
 		if p.expected != "" {
 			p.likely = ""
@@ -82,24 +82,24 @@ func (r *reading) findIdleParts(it *timeline.Item) {
 
 // idlePartsOf sets only field and expected.
 func idlePartsOf(e *histories.Event) (parts []idlePart) {
-	known := fieldsOfEvent(e.F)
+	known := vocab.FieldsOfEvent(e.F)
 	switch {
 	case known == nil:
 		return []idlePart{{}}
-	case reportsRole(e.F) && e.Node == "":
+	case vocab.ReportsRole(e.F) && e.Node == "":
 		return []idlePart{{expected: "the field node"}}
-	case e.F == membersEvent && histories.Groups([]histories.Event{*e}) == nil:
+	case e.F == vocab.MembersEvent && histories.Groups([]histories.Event{*e}) == nil:
 		return []idlePart{{expected: "the process cluster, and a list of nodes in value"}}
-	case e.F == guaranteesEvent && !namesAssumptions(e):
+	case e.F == vocab.GuaranteesEvent && !namesAssumptions(e):
 		return []idlePart{{expected: "a value that lists only some of " + strings.Join(lexicon.Assumptions(), ", ")}}
 	}
-	if _, hasVersion := e.Version.Get(); hasVersion && reportsRole(e.F) {
+	if _, hasVersion := e.Version.Get(); hasVersion && vocab.ReportsRole(e.F) {
 		parts = append(parts, idlePart{field: "version"})
 	}
 	for _, f := range e.Extra {
 		form, isKnown := known[f.Name]
-		if !f.Value.IsNil() && f.Name != "error" && !(isKnown && form.fits(f.Value)) {
-			parts = append(parts, idlePart{field: f.Name, expected: form.name})
+		if !f.Value.IsNil() && f.Name != "error" && !(isKnown && form.Fits(f.Value)) {
+			parts = append(parts, idlePart{field: f.Name, expected: form.Name})
 		}
 	}
 	return parts
@@ -122,7 +122,7 @@ func (r *reading) noteIdleParts() {
 // fields, like its operations, unless these look like ours.
 func (r *reading) unexplainedParts() []idlePart {
 	return slices.DeleteFunc(slices.Clone(r.idleParts), func(p idlePart) bool {
-		return r.IsJepsen() && p.field != "" && namedEvents[p.event] == nil && p.likely == "" && p.expected == ""
+		return r.IsJepsen() && p.field != "" && vocab.NamedEvents[p.event] == nil && p.likely == "" && p.expected == ""
 	})
 }
 
@@ -158,7 +158,7 @@ func (f *file) nameEvent(it *timeline.Item) (n int) {
 	case meant == vocab.None:
 		f.addNote("events that are left out: %s", it.F)
 		return 0
-	case fieldsOfEvent(meant) != nil:
+	case vocab.FieldsOfEvent(meant) != nil:
 		it.F = meant
 	}
 	return 1

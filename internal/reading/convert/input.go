@@ -31,6 +31,7 @@ type input struct {
 	detectedScope mapping.LeaderScope
 	// otherScope is set if the other scope would explain the answers too.
 	otherScope *mapping.Support
+	isTrial    bool // see getsFurther
 	isObserved bool // see Explain
 	records    int  // how many of each source are read, or WholeFiles
 }
@@ -83,7 +84,7 @@ func (in *input) readHistory(o Options) (Result, *reading, error) {
 		h, r, err = in.readRecords(o)
 	}
 	if err != nil {
-		return Result{}, r, r.withFlagAdvice(err)
+		return Result{}, r, r.withAdvice(o, r.withFlagAdvice(err))
 	}
 	r.resolveRevisions(h, in.sources[0].Name)
 	r.acceptShards(h)
@@ -129,7 +130,7 @@ func (in *input) confirmReadings(o Options, confirm confirmer) (notes []string, 
 		return r.readEvents(in.sources)
 	})
 	if err != nil {
-		return nil, r.withFlagAdvice(err)
+		return nil, r.withAdvice(o, r.withFlagAdvice(err))
 	}
 	r.AskAboutIdleFields(nil, &r.questions)
 	r.askAboutMembers()

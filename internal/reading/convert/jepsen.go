@@ -6,6 +6,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 )
 
 // looksKeyed reports whether all values are [key value]. A register may hold pairs, so the
@@ -56,7 +57,7 @@ func (r *reading) invokeOf(it *timeline.Item) timeline.Item {
 var finalMark = histories.Field{Name: "final?", Value: cell.Yes}
 
 func (r *reading) noteFinalReads(h *histories.History) {
-	if slices.ContainsFunc(h.Faults, func(e histories.Event) bool { return e.F == FinalReads && slices.Contains(e.Extra, finalMark) }) {
+	if slices.ContainsFunc(h.Faults, func(e histories.Event) bool { return e.F == vocab.FinalReads && slices.Contains(e.Extra, finalMark) }) {
 		r.addNote("the last reads have :final?, so they must show the final state")
 	}
 }
@@ -79,15 +80,13 @@ func MarkLastReads(h *histories.History, n int) bool {
 	return true
 }
 
-const FinalReads = "final-reads"
-
 func hasFinal(h *histories.History) bool {
-	return slices.ContainsFunc(h.Faults, func(e histories.Event) bool { return e.F == FinalReads })
+	return slices.ContainsFunc(h.Faults, func(e histories.Event) bool { return e.F == vocab.FinalReads })
 }
 
 // markBefore adds the event final-reads before an operation.
 func markBefore(h *histories.History, first *histories.Operation) {
-	e := histories.Event{Index: int(first.Invoked) - 1, Time: first.Call, Process: histories.Nemesis, Type: histories.Info, F: FinalReads}
+	e := histories.Event{Index: int(first.Invoked) - 1, Time: first.Call, Process: histories.Nemesis, Type: histories.Info, F: vocab.FinalReads}
 	at, _ := slices.BinarySearchFunc(h.Faults, e.Index+1, func(f histories.Event, index int) int { return f.Index - index })
 	h.Faults = slices.Insert(h.Faults, at, e)
 }

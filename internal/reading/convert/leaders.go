@@ -14,17 +14,11 @@ import (
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
 
-// This file has the additional fields that relate operations to leaders.
-
-const (
-	shardField    = "shard"
-	earliestField = "earliest"
-	lateField     = "late_ns"
-)
+// This file reads the additional fields that relate operations to leaders.
 
 // mattersForRegisters reports whether package histories looks at an additional field of a read or a write.
 func mattersForRegisters(f histories.Field) bool {
-	return f == finalMark || f.Name == shardField || histories.IsRoleAnswerField(f.Name)
+	return f == finalMark || f.Name == vocab.ShardField || histories.IsRoleAnswerField(f.Name)
 }
 
 // acceptShards removes the field shard from the list of fields without a role, if leaders lead its
@@ -35,14 +29,14 @@ func (r *reading) acceptShards(h *histories.History) {
 	}
 	outdated := r.idleFieldsNote()
 	r.notes = slices.DeleteFunc(r.notes, func(note string) bool { return note == outdated })
-	r.Idle = slices.DeleteFunc(r.Idle, func(idle *suspects.IdleField) bool { return idle.Name == shardField })
+	r.Idle = slices.DeleteFunc(r.Idle, func(idle *suspects.IdleField) bool { return idle.Name == vocab.ShardField })
 	r.noteIdleFields()
 }
 
 // convertEarliest converts the field earliest of an event as its time was converted. A value that does not fit
 // the file's clock stays as it is, and counts nanoseconds since the start.
 func (f *file) convertEarliest(it *timeline.Item, clock layout.Role) {
-	i := slices.IndexFunc(it.Extra, func(x histories.Field) bool { return x.Name == earliestField })
+	i := slices.IndexFunc(it.Extra, func(x histories.Field) bool { return x.Name == vocab.EarliestField })
 	if i < 0 || it.Time == histories.UnknownTime {
 		return
 	}
@@ -81,7 +75,7 @@ func (f *file) eventInRow(from, to cell.Stamp) (n int, err error) {
 // markerFields returns the additional fields that checks read in the present record, which is no operation.
 func (f *file) markerFields() (fields []histories.Field) {
 	for _, col := range f.cols.InTurn[:f.cols.Filled] {
-		if _, isRead := fieldsOfEvent(f.now[0].F)[vocab.Fold(col.Name)]; isRead && !col.Value.IsNil() {
+		if _, isRead := vocab.FieldsOfEvent(f.now[0].F)[vocab.Fold(col.Name)]; isRead && !col.Value.IsNil() {
 			fields = append(fields, histories.Field{Name: vocab.Fold(col.Name), Value: col.Value})
 		} else if col.Idle && !col.Value.IsNil() {
 			f.IdleField(col.Name)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -70,6 +71,13 @@ func (r Result) canBeReadWith(c mapping.Choice) bool {
 func (r *reading) detectedMapping() mapping.Mapping {
 	seen := r.observer
 	m := mapping.Mapping{Fields: map[string]string{}, Functions: map[string]string{}, Words: map[string]string{}, Returns: map[string]string{}}
+	if t := r.translation; t != nil { // the mapping is about the file's own fields, and not about those of the translation
+		m = m.With(t.Inferred)
+		maps.DeleteFunc(m.Fields, func(role, names string) bool { return r.isOpen(role, strings.Split(names, "|")) })
+		maps.DeleteFunc(m.Functions, func(word, _ string) bool { return r.hasOpenQuestion("word " + word) })
+		maps.DeleteFunc(m.Words, func(word, _ string) bool { return r.hasOpenQuestion(word) })
+		seen = &observer{unit: seen.unit}
+	}
 	for role, names := range seen.roles {
 		if !r.isOpen(role, names) {
 			m.Fields[role] = strings.Join(names, " | ")
@@ -86,7 +94,7 @@ func (r *reading) detectedMapping() mapping.Mapping {
 		}
 	}
 	for key, meant := range r.unexplained.Words {
-		if !slices.ContainsFunc(mapping.OpenQuestions(r.questions), func(q *mapping.Question) bool { return q.ID == key }) {
+		if !r.hasOpenQuestion(key) {
 			m.Words[key] = meant
 		}
 	}
@@ -106,13 +114,17 @@ func (r *reading) detectedMapping() mapping.Mapping {
 	if !r.questions.Has("unit") && r.Strict && r.timings.GuessedUnit == 0 {
 		m.TimeUnit = cmp.Or(m.TimeUnit, r.unexplained.TimeUnit)
 	}
-	if !slices.ContainsFunc(mapping.OpenQuestions(r.questions), func(q *mapping.Question) bool { return q.ID == timing.AboutTiming }) {
+	if !r.hasOpenQuestion(timing.AboutTiming) {
 		m = m.With(r.timings.Guessed)
 		if len(r.timings.Guessed.Fields) > 0 { // the field is then the call or the return
 			delete(m.Fields, "time")
 		}
 	}
 	return m
+}
+
+func (r *reading) hasOpenQuestion(id string) bool {
+	return mapping.QuestionList(mapping.OpenQuestions(r.questions)).Has(id)
 }
 
 // isOpen reports whether a question is about a role, or about one of some fields.

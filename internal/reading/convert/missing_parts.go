@@ -51,7 +51,7 @@ func (f *file) findMissingParts() (missing missingParts) {
 	}
 	needsValues := function == ""
 	for _, v := range split.ValuesIn(operations, function) {
-		marker, _ := markerOf(cell.Word(v))
+		marker, _ := vocab.MarkerOf(cell.Word(v))
 		isUnknown := marker == "" && m.Functions[cell.Word(v)] == "" && !functions.Named(m.ModelFunction(v)).Known()
 		if isUnknown && len(missing.flags.Functions) < maxWords {
 			missing.flags.Functions[cell.Word(v)] = "FUNCTION"

@@ -42,7 +42,7 @@ func (f *file) convertOperation() (n int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	if !call.Process.IsClient() && namedEvents[call.F] != nil {
+	if !call.Process.IsClient() && vocab.NamedEvents[call.F] != nil {
 		return f.eventInRow(from, to)
 	}
 	return 2, cmp.Or(f.completeOperation(returns, layout.ReturnRole), f.setTime(call, from), f.setTime(done, to))

@@ -22,6 +22,8 @@ type Options struct {
 	Unit time.Duration
 	// Timed is set if a verdict depends on durations, so that their unit must be certain.
 	Timed bool
+	// MaxStaleness is the limit on the age of reads, or 0.
+	MaxStaleness time.Duration
 	// AllowsUntimed is set if what is required may be decided without real time, so that operations need no invokes.
 	AllowsUntimed bool
 	// BySession is set if a verdict may depend on which client asked and which node answered.
@@ -43,6 +45,7 @@ type Options struct {
 // ForCheck returns the options with what a check needs to know about the files.
 func (o Options) ForCheck(check checker.Options) Options {
 	o.Initial = check.Default
+	o.MaxStaleness = check.MaxStaleness
 	o.Timed = check.MaxStaleness > 0
 	o.BySession = check.Promise != "" && !check.Promise.Implies(checker.Linearizable)
 	o.AllowsUntimed = checker.Sequential.Implies(check.Promise)

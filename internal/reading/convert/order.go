@@ -75,6 +75,7 @@ func (r *reading) byTime() error {
 		return err
 	}
 	r.hasParallelClients = found.HasParallelClients
+	r.clientLabels = found.Labels
 	r.hasCloseOperations = found.HasCloseOperations
 	r.timeline = nil
 	r.clock.earliest = 0

@@ -41,6 +41,7 @@ func (f *file) readSignal(s *layout.Signal, done *timeline.Item, kind vocab.Mean
 		return u, false // the type of the event says the outcome
 	}
 	u.HasResult = vocab.IsCalledForResult(u.Function) && cell.HasResult(done.Value)
+	u.IsPlaceholder = done.Value == histories.Int(-1)
 	return u, true
 }
 
@@ -111,7 +112,11 @@ func (f *file) askMeaning(e operationEnding) {
 	q := &mapping.Question{ID: scope, Field: e.signal.Name, Example: f.currentExample()}
 	q.Text = fmt.Sprintf("it is not clear how %s ended if %s", vocab.WithArticle(e.Function), cell.DescribeValue(e.signal.Name, e.Value))
 	offer := func(m vocab.Meaning, s mapping.Support) {
-		q.Choices = append(q.Choices, mapping.Choice{Text: vocab.DescribeMeaning(m), Support: s, Mapping: mapping.Mapping{Words: map[string]string{scope: vocab.MeaningNames[m]}}})
+		text := vocab.DescribeMeaning(m)
+		if m == vocab.Happened && e.HasResult {
+			text = "it returned the value in its record"
+		}
+		q.Choices = append(q.Choices, mapping.Choice{Text: text, Support: s, Mapping: mapping.Mapping{Words: map[string]string{scope: vocab.MeaningNames[m]}}})
 	}
 	for _, m := range slices.Concat([]vocab.Meaning{e.Meaning}, e.Others) {
 		offer(m, mapping.Supported)

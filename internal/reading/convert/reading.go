@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
+	"github.com/stalemate-io/stalemate/internal/reading/flatlog"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/survey"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/suspects"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/timing"
@@ -26,23 +27,24 @@ type reading struct {
 	warnings []histories.Note
 
 	// What the files are like.
-	flatKind  logKind
-	changed   bool     // package histories alone would read something else
-	indexed   bool     // the file numbers its events
-	touching  bool     // see FromIntervals
-	unitKnown bool     // of the times
-	fractions bool     // the times are read as seconds because they have some
-	untimed   bool     // nothing shows when operations were invoked
-	clients   []string // see Result.ClientNames
-	hasDates  bool
-	partial   bool // some source is not known to be complete
-	merging   bool // there are several sources
-	values    valueKinds
-	clock     clock
-	unread    error // why the beginning of a source cannot be parsed
+	flatKind    flatlog.Kind
+	translation *flatlog.Translation // of a flat log
+	changed     bool                 // package histories alone would read something else
+	indexed     bool                 // the file numbers its events
+	touching    bool                 // see FromIntervals
+	unitKnown   bool                 // of the times
+	fractions   bool                 // the times are read as seconds because they have some
+	untimed     bool                 // nothing shows when operations were invoked
+	clients     []string             // see Result.ClientNames
+	hasDates    bool
+	partial     bool // some source is not known to be complete
+	merging     bool // there are several sources
+	values      valueKinds
+	clock       clock
+	unread      error // why the beginning of a source cannot be parsed
 
-	clientNumbers      []int // one for each name in clients
-	hasInventedClients bool  // the names come from the translation of a flat log
+	clientLabels  map[int32]int // see timeline.Findings.Labels
+	clientNumbers []int         // one for each name in clients
 
 	// How records with a duration are read.
 	timings            timing.Chooser
@@ -74,13 +76,21 @@ type reading struct {
 	survey.Premises
 	questions mapping.QuestionList
 	endings   endings
-	omitted   omissions
-	unchecked error // about a result that no choice would check
+	// remarkCount counts the lines that are no requests, and firstRemark is the number of the first.
+	remarkCount, firstRemark int
+	omitted                  omissions
+	unchecked                error // about a result that no choice would check
 	// outdated is set if the pass has to be repeated, and failure is the first error about a record. In
 	// both cases the remaining records are only surveyed. sawAll is set once all are.
 	outdated, sawAll bool
 	failure          error
-	lastFile         *file // for advice on what the files lack
+	lastFile         *file
+
+	// For the advice after an error. lacking is the file whose missing parts may have caused it.
+	lacking        *file
+	suggestion     *suggestion
+	recipe         string
+	recipeIsNeeded bool
 
 	steps     cell.Memo[string, string]
 	absences  cell.Memo[histories.Value, bool]
@@ -151,7 +161,7 @@ func (r *reading) readEvents(sources []split.Source) error {
 		if err != nil {
 			return cmp.Or(r.failure, err)
 		}
-		if f.logKind != notFlat {
+		if f.logKind != flatlog.NotFlat {
 			flatLogs = append(flatLogs, f)
 		}
 		r.lastFile = f
@@ -170,7 +180,6 @@ func (r *reading) readEvents(sources []split.Source) error {
 	if err := r.checkAsked(&timeline.Item{File: sources[0].Name}, slices.Compact(r.names)); err != nil {
 		return err
 	}
-	r.noteClientNames()
 	r.noteIdleFields()
 	r.noteIdleEntries()
 	r.noteEndings()
@@ -193,12 +202,17 @@ func (r *reading) buildHistory(read func() error) (*histories.History, error) {
 	var write timeline.Item // the last one, while none has a value
 	valued := false
 	position := 0
+	origins := &origins{numbers: map[wording]int32{}}
 	r.take = func(it *timeline.Item) error {
 		if position == 0 && r.timeline != nil {
 			b.Expect(r.timeline.N)
+			origins.operations = make([]origin, 0, r.timeline.N)
 		}
 		if err := b.AddAt(&it.Event, it.Line); err != nil {
 			return it.WithLocation(err)
+		}
+		if it.Type == histories.Invoke && it.Process.IsClient() && it.Line > 0 {
+			origins.add(position, it, r.merging)
 		}
 		position++
 		if !it.Process.IsClient() {
@@ -214,13 +228,16 @@ func (r *reading) buildHistory(read func() error) (*histories.History, error) {
 		return nil, err
 	}
 	if write.F != "" && !valued {
-		return nil, r.lastFile.withMissingParts(write.Errorf("expected a value, but no write has one; name its field with --field value=NAME"))
+		r.lacking = r.lastFile
+		return nil, write.Errorf("expected a value, but no write has one; name its field with --field value=NAME")
 	}
 	h, err := b.History()
 	if err != nil {
 		return nil, err
 	}
 	r.rejoinClients(h)
+	r.nameClients(h, r.clientLabels)
+	h.Origins = origins
 	h.ClockError = r.ClockError
 	r.clock.rebaseTimes(h)
 	h.Whole = !r.partial

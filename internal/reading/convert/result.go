@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/flatlog"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
@@ -27,8 +28,10 @@ type Result struct {
 	Resignation string
 	// FunctionAdvice says how to explain the functions that no built-in model has. It may be empty.
 	FunctionAdvice string
+	// Recipe says how to read the files, if a known tool wrote them. It may be empty.
+	Recipe string
 
-	flatKind  logKind
+	flatKind  flatlog.Kind
 	Initial   histories.Value
 	origin    int64 // the time in the files that is time 0 of the history
 	IsStrict  bool  // no pass may rest on an assumption
@@ -55,7 +58,7 @@ func (r Result) UnixTimes() (first, last int64, ok bool) {
 // CheckOptions completes the options of a check with what the kind of the files implies. Nodes learn of a new
 // leader one after another, so polls of leaders promise only ordered lag.
 func (r Result) CheckOptions(o checker.Options) checker.Options {
-	if r.flatKind != leaderPolls {
+	if r.flatKind != flatlog.LeaderPolls {
 		return o
 	}
 	o.Model = cmp.Or(o.Model, checker.Leadership)
@@ -69,11 +72,11 @@ func (in *input) buildResult(o Options, h *histories.History, r *reading, direct
 	got := Result{
 		History: h, Notes: r.notes, Direct: direct, ClientNames: r.clients, Anonymous: r.Anonymous,
 		Initial: o.Initial, origin: r.clock.origin, IsStrict: o.Strict && !r.IsJepsen(), Questions: r.questions,
-		flatKind: r.flatKind, FunctionAdvice: r.adviseOnFunctions(h),
+		flatKind: r.flatKind, FunctionAdvice: r.adviseOnFunctions(h), Recipe: r.recipe,
 	}
 	switch {
 	case r.FormatName == histories.Text.String(): // its lines have no named fields
-	case r.flatKind == leaderPolls:
+	case r.flatKind == flatlog.LeaderPolls:
 		got.RoleAdvice = adviceOnPolls
 	case r.usesRoleAnswers(h) && countAnswersWithoutRole(h) == 0 && !r.roleAnswers.haveEpochs():
 		got.RoleAdvice = adviceOnTerms

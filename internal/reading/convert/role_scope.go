@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/flatlog"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 )
@@ -14,7 +15,7 @@ import (
 
 // usesRoleAnswers reports whether the checks learn who leads from the roles that this reading has found on answers.
 func (r *reading) usesRoleAnswers(h *histories.History) bool {
-	return len(r.roleAnswers.all) > 0 && h.HasRoleAnswers() && r.flatKind == notFlat && !hasEvent(h, "leads")
+	return len(r.roleAnswers.all) > 0 && h.HasRoleAnswers() && r.flatKind == flatlog.NotFlat && !hasEvent(h, "leads")
 }
 
 func countAnswersWithoutRole(h *histories.History) (count int) {

@@ -1,8 +1,10 @@
 package convert
 
 import (
+	"cmp"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
 )
@@ -44,4 +46,34 @@ func (f *file) inferWords() {
 	for _, note := range notes {
 		f.addNote("%s", note)
 	}
+}
+
+// dropRemarks removes the lines that are plainly no requests from the first records, unless all are like that.
+func (f *file) dropRemarks() {
+	remarks := layout.FindRemarks(f.Mapping, f.raw)
+	if !f.isTranslated && slices.ContainsFunc(f.raw, func(rec split.Record) bool { return !remarks.Has(rec) }) {
+		f.remarks = remarks
+		columns := f.raw[0].Fields // the first row of a table names all columns
+		f.raw = slices.DeleteFunc(f.raw, f.skipsRemark)
+		for i := 0; i < len(columns) && f.comma != 0; i++ {
+			if i == len(f.raw[0].Fields) || f.raw[0].Fields[i].Name != columns[i].Name {
+				f.raw[0].Fields = slices.Insert(f.raw[0].Fields, i, histories.Field{Name: columns[i].Name})
+			}
+		}
+	}
+}
+
+// skipsRemark reports whether a record is plainly no request, and counts it if so.
+func (f *file) skipsRemark(rec split.Record) bool {
+	isRemark := f.remarks.Has(rec)
+	if isRemark {
+		f.countRemark(rec.Line)
+	}
+	return isRemark
+}
+
+func (r *reading) countRemark(line int) {
+	r.changed = true
+	r.remarkCount++
+	r.firstRemark = min(cmp.Or(r.firstRemark, line), line)
 }

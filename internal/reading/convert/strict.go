@@ -102,7 +102,7 @@ func (r *reading) refuseUnexplained() error {
 		open = append(open, "the field "+r.unexplained.Fields[role])
 	}
 	for _, name := range r.idleNames() {
-		isInCertainEvents := r.Explicit && !r.Survey.Known[name] // which failed, or whose outcome is unknown
+		isInCertainEvents := r.Explicit && r.translation == nil && !r.Survey.Known[name] // which failed, or whose outcome is unknown
 		if !r.IdleByName[name].IsIgnored && !r.IsJepsen() && !isInCertainEvents {
 			open = append(open, "the field "+name)
 		}
@@ -110,6 +110,9 @@ func (r *reading) refuseUnexplained() error {
 	open = append(open, vocab.FilterNames(r.idleMembers(), func(name string) bool { return !mapping.HasRelation(r.Ignore, name, mapping.Same) })...)
 	for _, key := range slices.Sorted(maps.Keys(r.unexplained.Words)) {
 		open = append(open, "the word "+key)
+	}
+	for _, word := range slices.Sorted(maps.Keys(r.unexplained.Functions)) {
+		open = append(open, "the word "+word)
 	}
 	for _, function := range slices.Sorted(maps.Keys(r.unexplained.Returns)) {
 		open = append(open, "what "+function+" returns")

@@ -128,11 +128,9 @@ func TestLogsThatCannotDecide(t *testing.T) {
 func TestAssumptionsAboutLogsOfScripts(t *testing.T) {
 	const sends = "ts_ms,op,client,group,topic,offset,value 1,send,p,,t,0,a 2,send,p,,t,1,b "
 	for text, want := range map[string]string{
-		sends + "5,poll,c,g,t,1,b":                                           "began at the earliest offset",
-		sends + "5,poll,c,g,t,0,a 6,poll,d,g,t,0,a":                          "went to several consumers",
-		sends + "5,poll,c,g,t,0,a 6,poll,d,h,t,1,b":                          "a group read past",
-		"ts_ms,broker,leader,epoch 0,1,1,4 10,1,2,0":                         "went back to 0",
-		"ts_ms,instance,event,lock 0,a,acquired,x 1,b,acquired,y 2,b,work,x": "work was done only under its lock",
+		sends + "5,poll,c,g,t,0,a 6,poll,d,g,t,0,a":                         "went to several consumers",
+		sends + "5,poll,c,g,t,0,a 6,poll,d,h,t,1,b":                         "--offset-reset earliest",
+		"ts_ms,instance,event,lock 0,a,acquired,x 1,b,acquired,y 2,b,work,": "only under its lock",
 	} {
 		if notes := strings.Join(mustRead(t, convert.Options{}, rows(text)).Notes, "\n"); !strings.Contains(notes, want) {
 			t.Errorf("%s: want %s in %s", text, want, notes)

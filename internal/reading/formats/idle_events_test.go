@@ -32,7 +32,7 @@ func TestWhatNoCheckReadsInEventsIsListedOrRefused(t *testing.T) {
 		want   string
 		remedy mapping.Mapping
 	}{
-		{withEvent("nemesis", "final_reads", "settled", "true"), "final_reads (did you mean final-reads?)", rename("final_reads", convert.FinalReads)},
+		{withEvent("nemesis", "final_reads", "settled", "true"), "final_reads (did you mean final-reads?)", rename("final_reads", vocab.FinalReads)},
 		{withEvent("nemesis", "strat-kill", "deposes", "true"), "(did you mean start-kill?)", rename("strat-kill", vocab.None)},
 		{withEvent("cluster", "elected", "epoch", "1"), "elected (did you mean leads?)", rename("elected", "leads")},
 		{withEvent("monitor", "gc", "size", "1"), "the event gc", rename("gc", vocab.None)},

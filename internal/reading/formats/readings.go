@@ -43,6 +43,9 @@ func (r Result) Confirm(first Judgement, judge Judge) (Agreement, error) {
 	queue := []branch{{questions: r.Questions}}
 	for i := 0; i < len(queue); i++ {
 		more, err := search.tryOtherChoices(queue[i])
+		if bad, ok := errors.AsType[*histories.InputError](err); ok && r.Recipe != "" {
+			bad.Message = r.Recipe + "\nWithout that, " + bad.Message
+		}
 		if err != nil {
 			return Agreement{}, err
 		}

@@ -277,18 +277,3 @@ func TestAHostWithRolesIsTheNode(t *testing.T) {
 		}
 	}
 }
-
-func TestMergedLogfmtGetsTheHint(t *testing.T) {
-	const line = `time=2026-12-23T04:26:41.000Z level=info msg="kv request" method=put key=cfg val=1 took=3ms` + "\n"
-	if _, err := read(convert.Options{}, line, line); err == nil || !strings.Contains(err.Error(), "logfmt") {
-		t.Errorf("got %v", err)
-	}
-}
-
-func TestTheNoteOnClientsHasTheNumbersOfTheHistory(t *testing.T) {
-	const header = "client,op,value,start_ms,end_ms\n"
-	got := mustRead(t, convert.Options{}, header+"writer,write,1,5,6\n", header+"late,read,1,7,8\nearly,read,,0,1\n")
-	if !slices.Contains(got.Notes, `client 0 is "writer", 1 is "late", 2 is "early"`) || got.History.Operations[0].Process != 2 {
-		t.Errorf("got %q and %+v", got.Notes, got.History.Operations)
-	}
-}

@@ -26,14 +26,8 @@ func (m Mapping) FormatFlags() string {
 	add("returns", formatPairs(m.Returns))
 	add("ignore", quoteListItems(m.Ignore))
 	add("skip", quoteListItems(m.Skip))
-	if m.TimeUnit != "" {
-		add("time-unit", []string{m.TimeUnit})
-	}
-	if m.DurationUnit != "" {
-		add("duration-unit", []string{m.DurationUnit})
-	}
-	if m.LeaderPer != "" {
-		add("leader-per", []string{string(m.LeaderPer)})
+	for _, s := range m.settings() {
+		add(s.name, []string{s.value})
 	}
 	if m.ChosenClockError != 0 {
 		add("clock-error", []string{strings.Replace(m.ChosenClockError.String(), "µ", "u", 1)})
@@ -48,6 +42,14 @@ func (m Mapping) FormatFlags() string {
 		all = append(all, fmt.Sprintf("--keyed=%t", *m.ChosenKeyed))
 	}
 	return strings.Join(all, " ")
+}
+
+type setting struct{ name, value string }
+
+// settings returns the parts of a mapping that are set and have one value.
+func (m Mapping) settings() []setting {
+	all := []setting{{"time-unit", m.TimeUnit}, {"duration-unit", m.DurationUnit}, {"leader-per", string(m.LeaderPer)}, {"offset-reset", string(m.OffsetReset)}}
+	return slices.DeleteFunc(all, func(s setting) bool { return s.value == "" })
 }
 
 // FieldFlag returns the flag that gives a role to a field.
@@ -122,14 +124,8 @@ func (m Mapping) FlowYAML() (lines []string) {
 	if len(ignored) > 0 {
 		lines = append(lines, "ignore: ["+strings.Join(ignored, ", ")+"]")
 	}
-	if m.TimeUnit != "" {
-		lines = append(lines, "time-unit: "+m.TimeUnit)
-	}
-	if m.DurationUnit != "" {
-		lines = append(lines, "duration-unit: "+m.DurationUnit)
-	}
-	if m.LeaderPer != "" {
-		lines = append(lines, "leader-per: "+string(m.LeaderPer))
+	for _, s := range m.settings() {
+		lines = append(lines, s.name+": "+s.value)
 	}
 	return lines
 }

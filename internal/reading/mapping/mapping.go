@@ -44,6 +44,8 @@ type Mapping struct {
 	DurationUnit string `yaml:"duration-unit,omitempty"`
 	// LeaderPer says what a node leads if its answer has the role of the leader.
 	LeaderPer LeaderScope `yaml:"leader-per,omitempty"`
+	// OffsetReset says where the consumers in a log of messages began.
+	OffsetReset OffsetReset `yaml:"offset-reset,omitempty"`
 	// IgnoreFiles has patterns for the files in a folder that are no histories, as for path.Match.
 	IgnoreFiles []string `yaml:"ignore-files,omitempty"`
 
@@ -66,7 +68,7 @@ type Mapping struct {
 // ParseMapping reads a mapping from YAML or JSON. A key may be repeated, like its flag, so that the answer to an
 // open question is one more line.
 func ParseMapping(text []byte) (m Mapping, err error) {
-	const expected = "expected the maps field, function, word and returns, the lists ignore, skip and ignore-files, and time-unit, duration-unit and leader-per: %w"
+	const expected = "expected the maps field, function, word and returns, the lists ignore, skip and ignore-files, and time-unit, duration-unit, leader-per and offset-reset: %w"
 	if err := yamltabs.RefuseOddSpaces(text); err != nil {
 		return m, err
 	}
@@ -114,7 +116,7 @@ func splitEntries(root *yaml.Node) (parts []*yaml.Node, err error) {
 
 // IsSet reports whether a mapping says anything about fields or words.
 func (m Mapping) IsSet() bool {
-	return len(m.Fields)+len(m.Functions)+len(m.Words)+len(m.Returns)+len(m.Ignore)+len(m.Skip) > 0 || m.DurationUnit != "" || m.LeaderPer != ""
+	return len(m.Fields)+len(m.Functions)+len(m.Words)+len(m.Returns)+len(m.Ignore)+len(m.Skip) > 0 || m.DurationUnit != "" || m.LeaderPer != "" || m.OffsetReset != ""
 }
 
 // With returns a mapping in which another one takes precedence.
@@ -130,7 +132,7 @@ func (m Mapping) With(other Mapping) Mapping {
 		Ignore: slices.Concat(m.Ignore, other.Ignore), Skip: slices.Concat(m.Skip, other.Skip), IgnoreFiles: slices.Concat(m.IgnoreFiles, other.IgnoreFiles),
 		TimeUnit: cmp.Or(other.TimeUnit, m.TimeUnit), ChosenInitial: cmp.Or(other.ChosenInitial, m.ChosenInitial), ChosenKeyed: cmp.Or(other.ChosenKeyed, m.ChosenKeyed),
 		ChosenOrder: cmp.Or(other.ChosenOrder, m.ChosenOrder), ChosenClockError: cmp.Or(other.ChosenClockError, m.ChosenClockError),
-		DurationUnit: cmp.Or(other.DurationUnit, m.DurationUnit), LeaderPer: cmp.Or(other.LeaderPer, m.LeaderPer),
+		DurationUnit: cmp.Or(other.DurationUnit, m.DurationUnit), LeaderPer: cmp.Or(other.LeaderPer, m.LeaderPer), OffsetReset: cmp.Or(other.OffsetReset, m.OffsetReset),
 		KnowsVerbs: m.KnowsVerbs || other.KnowsVerbs, ConstantLabel: cmp.Or(other.ConstantLabel, m.ConstantLabel),
 	}
 }
@@ -147,6 +149,9 @@ func (m Mapping) Validate() error {
 	}
 	if scopes := []LeaderScope{LeaderPerCluster, LeaderPerKey}; m.LeaderPer != "" && !slices.Contains(scopes, m.LeaderPer) {
 		return fmt.Errorf("--leader-per %s: %s", m.LeaderPer, suggest.Among(string(m.LeaderPer), scopes))
+	}
+	if resets := []OffsetReset{ResetToEarliest, ResetToLatest}; m.OffsetReset != "" && !slices.Contains(resets, m.OffsetReset) {
+		return fmt.Errorf("--offset-reset %s: %s", m.OffsetReset, suggest.Among(string(m.OffsetReset), resets))
 	}
 	for _, pattern := range m.IgnoreFiles {
 		if _, err := path.Match(pattern, ""); err != nil {

@@ -36,3 +36,12 @@ func (m Mapping) WithRevisionAsVersion() Mapping {
 	delete(m.Fields, "revision")
 	return m
 }
+
+// An OffsetReset says where a consumer without a committed offset begins, as Kafka's auto.offset.reset does.
+type OffsetReset string
+
+// The places at which a consumer may begin.
+const (
+	ResetToEarliest OffsetReset = "earliest"
+	ResetToLatest   OffsetReset = "latest"
+)

@@ -174,7 +174,7 @@ func (r *rowReader) next() (row []string, line int, err error) {
 }
 
 // splitRows reads the rows below the header, except empty ones and repeated headers.
-func (s Splitter) splitRows(source Text, t table) error {
+func (s Splitter) splitRows(source Text, t table, summary *Summary) error {
 	s.Begin(Syntax{Comma: t.comma, IsForeign: true, Note: fmt.Sprintf("CSV with %q between the columns, and the header in line %d", t.comma, t.line+1)})
 	if _, err := io.CopyN(io.Discard, source.Plaintext, int64(t.offset)); err != nil {
 		return err
@@ -222,6 +222,8 @@ func (s Splitter) splitRows(source Text, t table) error {
 		case len(row) == 0 || slices.Equal(row, header) || (cells == 1 && row[0][0] == '#'):
 		case cells == 1 && strings.HasPrefix(row[0], "```"):
 			return source.errorAt(line, "expected a row, found a Markdown code fence; remove the lines with ```")
+		case len(row) == 1 && len(header) > 1 && isRemarkLine([]byte(row[0])):
+			summary.Remarks = append(summary.Remarks, line)
 		case cells < len(header) || len(row) > len(header):
 			return source.errorAt(line, "expected %d columns as in the header, found %d", len(header), cells)
 		default:

@@ -1,9 +1,11 @@
 package split
 
 import (
+	"bufio"
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"io"
 	"regexp"
 	"strconv"
 
@@ -31,8 +33,8 @@ type Splitter struct {
 // Syntax is how a text writes its records.
 type Syntax struct {
 	// Comma is the separator of a table, where an empty cell is like a missing field. It is 0 for other formats.
-	Comma rune
-	IsEDN bool
+	Comma           rune
+	IsEDN, IsLogfmt bool
 	// IsForeign is set if package histories alone would not find the records.
 	IsForeign bool
 	// IsUntimed is set if the format has no invokes.
@@ -49,6 +51,8 @@ type Summary struct {
 	Warnings []histories.Note
 	// IsWhole is set if the text is known to be complete.
 	IsWhole bool
+	// Remarks has the numbers of the lines that were skipped, because they are plain text and no requests.
+	Remarks []int
 	// Members has what a document has beside its records. Of a list, only the first element is kept.
 	Members []histories.Field
 }
@@ -67,7 +71,11 @@ func (s Splitter) Split(t Text) (Summary, error) {
 		s.Begin(Syntax{IsForeign: true})
 		return Summary{}, t.errorAt(header.line+1, "expected at most %d lines above the header, found %d", maxTitleLines, header.line)
 	case isTable:
-		return Summary{Format: "csv"}, s.splitRows(t, header)
+		summary := Summary{Format: "csv"}
+		err := s.splitRows(t, header, &summary)
+		return summary, err
+	case s.Format == histories.Auto && !s.CSV && isLogfmt(t.Head()):
+		return s.splitLogfmt(t)
 	case s.CSV:
 		return Summary{}, t.errorAt(0, "expected a header with the columns call and return, or process and type; name others with --field, such as --field call=begin,return=done")
 	}
@@ -77,12 +85,18 @@ func (s Splitter) Split(t Text) (Summary, error) {
 // splitObjects is Split for the formats that package histories can parse: JSON, EDN and Jepsen's text.
 func (s Splitter) splitObjects(t Text) (summary Summary, err error) {
 	o := histories.ScanOptions{ReadOptions: histories.ReadOptions{Format: s.Format, Name: t.Name}, Opens: s.Opens}
+	var source io.Reader = t.Plaintext
+	filter := &remarkFilter{lines: bufio.NewReaderSize(t.Plaintext, 1<<16)}
+	isProgramOutput := (s.Format == histories.Auto || s.Format == histories.JSONL) && isForeignJSONL(t.Head())
+	if isProgramOutput {
+		source = filter
+	}
 	s.unwrapDocument(t.Head(), &o, &summary)
 	s.Begin(Syntax{IsEDN: s.Format == histories.EDN || firstKeyword.Match(t.Head()), IsForeign: o.List != "", List: o.List})
 	head := bytes.Clone(t.Head()) // scanning overwrites it
 	declared := int64(-1)         // the events that closing lines count, or -1 without such a line
 	var count int64
-	scanned, err := histories.ScanRecords(t.Plaintext, o, func(line int, fields []histories.Field) error {
+	scanned, err := histories.ScanRecords(source, o, func(line int, fields []histories.Field) error {
 		rec := Record{Line: line, Fields: fields}
 		if len(fields) == 2 && rec.Get("end") == cell.Yes {
 			if events := rec.Get("events"); events.IsWholeNumber() {
@@ -98,7 +112,11 @@ func (s Splitter) splitObjects(t Text) (summary Summary, err error) {
 		return summary, s.explainTextWithoutEvents(t, head)
 	}
 	summary.Format = scanned.Format.String()
+	summary.Remarks = filter.blanked
 	summary.Warnings = scanned.Notes
+	if isProgramOutput && t.IsCut() {
+		summary.Warnings = append(summary.Warnings, histories.Note{Code: histories.CodeCutOff, Text: "the compressed file is cut off; everything before the cut was read"})
+	}
 	summary.IsWhole = scanned.Whole || declared == count
 	if declared >= 0 && declared != count {
 		miscounted := fmt.Sprintf("the closing line says %d events, but there are %d; some are missing or extra", declared, count)

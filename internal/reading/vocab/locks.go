@@ -1,6 +1,10 @@
 package vocab
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
+)
 
 // A LockEvent is what a line says about its instance.
 type LockEvent uint8
@@ -35,3 +39,10 @@ var LockEvents = func() map[string]LockEvent {
 	}
 	return all
 }()
+
+// SaysNotHolding reports whether a word of a lock's log is one of an instance that has no lock, such as "waiting"
+// or "acquire_failed".
+func SaysNotHolding(word string) bool {
+	contending := strings.Fields("wait waiting try trying attempt attempting retry retrying acquiring campaign campaigning restart restarted")
+	return IsAboutLifecycle(word) || lexicon.MayBeFailure(word) || hasAnyWord(word, contending)
+}

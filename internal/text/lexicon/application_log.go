@@ -2,23 +2,12 @@ package lexicon
 
 import "regexp"
 
-var (
-	markdownFence = regexp.MustCompile("(?m)^\\s*(```|~~~)")
-	// logfmtLine matches a line with at least three pairs in a row, such as: level=info msg="kv request" key=a
-	logfmtLine = regexp.MustCompile(`(?m)(^|\s)([\w.@-]+=("(\\.|[^"\\\n])*"|[^\s"]*) +){2}[\w.@-]+=`)
-)
-
-// logfmtToJSON is a shell command that converts logfmt on its standard input to JSON lines.
-const logfmtToJSON = `python3 -c 'import sys,shlex,json; [print(json.dumps(dict(p.split("=",1) for p in shlex.split(l) if "=" in p))) for l in sys.stdin if "=" in l]'`
+var markdownFence = regexp.MustCompile("(?m)^\\s*(```|~~~)")
 
 // HintForText says what to do about a text without any event, given its beginning.
 func HintForText(head []byte) string {
-	switch {
-	case markdownFence.Match(head):
+	if markdownFence.Match(head) {
 		return "the text has a Markdown code fence; remove the lines with ``` or ~~~, and any text around them"
-	case logfmtLine.Match(head):
-		return "lines of the form name=value (logfmt) are not read; convert each file to JSON lines, and check the result:\n  " +
-			logfmtToJSON + " < app.log > app.jsonl"
 	}
 	return "a table with unusual names of columns needs a mapping. " + ApplicationLogHint
 }

@@ -19,6 +19,9 @@ func subjectOf(words []string) string {
 	return last
 }
 
+// SubjectOf returns the word that says what a name is about, in lower case.
+func SubjectOf(name string) string { return subjectOf(Words(name)) }
+
 // NamesMachine reports whether a name suggests a server.
 func NamesMachine(name string) bool { return machineWords.matchesAny(Words(name)) }
 

@@ -12,6 +12,8 @@ type Item struct {
 	histories.Event
 	File string
 	Line int
+	// Word is the word of its file for its function, if proofs should show that.
+	Word string
 	// RoleAnswer is the number of what its record says about leaders, or 0.
 	RoleAnswer int32
 }

@@ -26,17 +26,18 @@ type Timeline struct {
 
 	HasUnknownStarts bool // see UnknownStart
 
-	file     string
-	stamped  StampedSide     // in this file
-	byNumber map[int]*client // the clients of this file
-	taken    map[int]bool    // the numbers of all files
-	Unused   int             // above all of them
+	file          string
+	stamped       StampedSide     // in this file
+	byNumber      map[int]*client // the clients of this file
+	taken         map[int]bool    // the numbers of all files
+	Unused        int             // above all of them
+	labelOfNumber map[int32]int   // see Findings.Labels
 }
 
 // label is what many events have in common.
 type label struct {
-	f, node, path, err string
-	roleAnswer         int32
+	f, word, node, path, err string
+	roleAnswer               int32
 }
 
 // span is an operation. If it has no completion, outcome is 0.
@@ -162,7 +163,7 @@ func (t *Timeline) AddEvent(it *Item, extras bool) error {
 		s.outcome = it.Type
 	}
 	c.open = 1 - side
-	s.events[side] = half{it.Time, t.data.Pack(it.Value), t.internLabel(label{it.F, it.Node, it.Path, it.Error, it.RoleAnswer}), int32(it.Line)}
+	s.events[side] = half{it.Time, t.data.Pack(it.Value), t.internLabel(label{it.F, it.Word, it.Node, it.Path, it.Error, it.RoleAnswer}), int32(it.Line)}
 	if v, known := it.Version.Get(); known {
 		s.version = v + 1
 	}
@@ -184,6 +185,7 @@ func (t *Timeline) unpackEvent(it *Item, e edge) {
 	it.File = t.clients[s.client].file
 	it.Line = int(h.line)
 	it.RoleAnswer = l.roleAnswer
+	it.Word = l.word
 	if e.id%2 == 1 {
 		it.Type = s.outcome
 	}
@@ -302,6 +304,8 @@ type Findings struct {
 	// operation as if none did.
 	Split    int
 	Sessions []int32
+	// Labels has, for each new number of a client, the number that the client has in its file.
+	Labels map[int32]int
 }
 
 // InOrder passes on the events in the order of their times. An operation precedes another only if
@@ -326,6 +330,8 @@ func (t *Timeline) InOrder(o Ordering, take func(*Item) error) (found Findings, 
 	}
 	found.HasCloseOperations = o.Rounding > 0 && t.hasCallSoonAfterReturn(edges, o.Rounding)
 	found.Sessions = make([]int32, 0, t.N)
+	t.labelOfNumber = map[int32]int{}
+	found.Labels = t.labelOfNumber
 	it := new(Item)
 	for _, e := range edges {
 		if e.id < 0 {
@@ -381,6 +387,7 @@ func (t *Timeline) assignClientNumber(e edge) (split bool) {
 	c.open++
 	if len(c.free) == 0 {
 		c.free = append(c.free, t.Unused)
+		t.labelOfNumber[int32(t.Unused)] = c.label
 		t.Unused++
 	}
 	n := c.free[len(c.free)-1]

@@ -252,7 +252,9 @@ func detectAs(untimed bool, m mapping.Mapping, raw, late []split.Record) (*Layou
 	l.Intervals = (hasBothTimes || hasDurations) && !s.anyValue(kind, l.hasMeaning(vocab.Called))
 	if l.Intervals && hasDurations {
 		l.StampRole = stampRole
-		l.assignRole("duration", l.BestNameForRole("duration", s.Names))
+		// JMeter has both elapsed and Latency, and some samplers leave Latency at 0.
+		measured := vocab.FilterNames(l.FindAll("duration", s.Names), func(name string) bool { return s.anyValue(name, cell.IsFilled) })
+		l.assignRole("duration", cmp.Or(append(measured, l.BestNameForRole("duration", s.Names))...))
 		l.assignRole(RoleNames[stampRole], l.BestNameForRole(RoleNames[stampRole], s.Names))
 	}
 	if untimed {
@@ -275,9 +277,7 @@ func detectAs(untimed bool, m mapping.Mapping, raw, late []split.Record) (*Layou
 	case kind == "":
 		l.Changed = !slices.Contains(s.Names, "process")
 		err = fmt.Errorf("expected the field type, or call and return, found %s; name them with --field, such as --field call=NAME,return=NAME or call=NAME,duration=NAME", vocab.ListFirstNames(s.Names))
-		if list := cmp.Or(vocab.FilterNames(s.Names, func(name string) bool { return s.anyValue(name, cell.IsListOfObjects) })...); list != "" {
-			err = fmt.Errorf("%w; if %s has the records, set %s", err, list, mapping.FieldFlag("list", list))
-		} else if slices.ContainsFunc(s.Names, lexicon.IsMessageField) {
+		if slices.ContainsFunc(s.Names, lexicon.IsMessageField) {
 			err = fmt.Errorf("%w. %s", err, lexicon.ApplicationLogHint)
 		}
 	default:

@@ -17,6 +17,8 @@ type SignalValue struct {
 	Function  string
 	Value     histories.Value // Nil if the record lacks the field
 	HasResult bool            // the record is a read that returned a value
+	// IsPlaceholder is set if that value is -1, which programs return beside an error.
+	IsPlaceholder bool
 }
 
 // A SignalMeaning is what a SignalValue means.
@@ -85,12 +87,43 @@ func (in *Interpreter) InterpretSignal(s *layout.Signal, u SignalValue) *SignalM
 	default:
 		st = NewSignalMeaning(weightOfError, vocab.Happened)
 	}
+	in.doubtDiscardedRead(s, u, &st)
 	// A word keeps the weight that it has without the mapping. So each meaning that a question offers
 	// gives the same history as if it had been the first.
 	if m := in.layout.ScopedMeaning(u.Function, s.Name, u.Value); m != 0 {
 		st = SignalMeaning{Meaning: m, Weight: cmp.Or(st.Weight, weightOfFlag), Stated: true}
 	}
 	return &st
+}
+
+// doubtDiscardedRead adds the meaning that a read did return what its record has, although a signal says that it
+// failed. A script that compares each read with what it wrote logs ok=false beside the very value that is stale. After a
+// timeout, the value is more likely left over from an earlier request.
+func (in *Interpreter) doubtDiscardedRead(s *layout.Signal, u SignalValue, st *SignalMeaning) {
+	text := cell.Word(u.Value)
+	isStated := in.layout.Words[text] != "" || s.Role == layout.FailedRole
+	if !vocab.IsCalledForResult(u.Function) || st.Meaning < vocab.Refused || isStated || s.Role == layout.OutputRole {
+		return
+	}
+	code, _ := u.Value.AsInt()
+	isMismatch := vocab.IsCalled(text, "mismatch") || (cell.IsTrue(u.Value) && vocab.IsCalled(s.Name, "mismatch"))
+	other := vocab.Happened
+	switch {
+	case isMismatch && u.HasResult:
+		*st = NoObjection
+		return
+	case isMismatch:
+		other = vocab.Absent
+	case !u.HasResult || u.IsPlaceholder:
+		return
+	case slices.Contains(st.Others, vocab.Happened):
+	case s.Role == layout.UnknownRole || lexicon.BlamesServer(text) || code == 408 || code >= 500:
+		st.Unlikely = vocab.Happened
+		return
+	}
+	if !slices.Contains(st.Others, other) {
+		st.Others = append(slices.Clip(st.Others), other)
+	}
 }
 
 func understandUnknown(u SignalValue) SignalMeaning {

@@ -25,6 +25,8 @@ type Evidence struct {
 	OwnNames       bool // and their fields have our names
 	Anonymous      bool // operations do not say whose they are
 
+	// FieldOfRole has the first field of each role.
+	FieldOfRole     map[string]string
 	Inputs, Answers []string // the objects with the request, and with the answer
 	Outputs         []string // the fields with results
 	ValueFields     []string

@@ -57,6 +57,13 @@ func (ev *Evidence) suspectKey(idle *IdleField, h *histories.History) (s suspici
 	if !ok || names[0] != idle.Name || (hasKeys && ev.Explicit) {
 		return s
 	}
+	isFunction := func(c *survey.ValueCount) bool { return ev.Given.RegisterFunctionOf(c.Value) != "" }
+	if _, hasScope := ev.Given.Fields["scope"]; hasKeys && hasScope {
+		return s // a key has at most two parts
+	}
+	if hasKeys && !slices.ContainsFunc(ev.listedValues(idle.Name), func(c *survey.ValueCount) bool { return !isFunction(c) }) {
+		return s // it repeats the function, as the name of a span does
+	}
 	c := mapping.WithRole("it is the key", "key", names...)
 	if hasKeys {
 		c = mapping.WithRole("it is a part of the key", "scope", names...)

@@ -125,7 +125,7 @@ func (ev *Evidence) withOtherWords(odd []oddValue, field string) []oddValue {
 		}
 		for _, c := range u.Values {
 			isListed := slices.ContainsFunc(odd, func(o oddValue) bool { return o.ValueCount == c })
-			isOther := cell.IsMessage(c.Value) && !cell.IsFlag(c.Value) && !looksLikeSuccess(c.Value) && !ev.Survey.Written[c.Value]
+			isOther := cell.IsMessage(c.Value) && !cell.IsFlag(c.Value) && !cell.LooksLikeSuccess(c.Value) && !ev.Survey.Written[c.Value]
 			isRefusal := c.Happened > 0 && cell.IsFalse(c.Value) && vocab.IsConditional(g.Function)
 			if !isListed && c.Results == 0 && ((isOther && c.Happened+c.Refused > 0) || isRefusal) {
 				odd = append(odd, oddValue{function: g.Function, ValueCount: c})
@@ -186,22 +186,16 @@ func (ev *Evidence) successCandidates(idle *IdleField, varying []*survey.Group) 
 			return []histories.Value{cell.Yes}
 		}
 		return []histories.Value{cell.Yes, cell.No}
-	case !hasNo(looksLikeSuccess) && len(ofReads) == 0:
-		return valuesWhere(looksLikeSuccess)[:1]
+	case !hasNo(cell.LooksLikeSuccess) && len(ofReads) == 0:
+		return valuesWhere(cell.LooksLikeSuccess)[:1]
 	case many:
 		return nil
-	case len(ofReads) == 1 && (looksLikeSuccess(ofReads[0]) || cell.IsMessage(ofReads[0]) || idle.hint == lexicon.Code):
+	case len(ofReads) == 1 && (cell.LooksLikeSuccess(ofReads[0]) || cell.IsMessage(ofReads[0]) || idle.hint == lexicon.Code):
 		return ofReads
 	case len(ofReads) == 0 && len(values) <= maxCandidates && (idle.hint == lexicon.Code || len(valuesWhere(cell.IsMessage)) == len(values)):
 		return values
 	}
 	return nil
-}
-
-// looksLikeSuccess reports whether programs write a value for success: nothing, 0, 200 or a word such as ok.
-func looksLikeSuccess(v histories.Value) bool {
-	code, _ := v.AsInt()
-	return cell.IsSuccess(v) || (code >= 200 && code < 300) || vocab.UsualWords[vocab.Fold(cell.Word(v))] == vocab.Happened
 }
 
 // allBut returns the values of a field that are not the one for success.
@@ -210,8 +204,8 @@ func (ev *Evidence) allBut(success histories.Value, field string, varying []*sur
 		switch {
 		case cell.IsBool(success):
 			return cell.IsSet(v) == cell.IsSet(success)
-		case looksLikeSuccess(success):
-			return looksLikeSuccess(v) && (cell.IsSet(v) || !cell.IsSet(success))
+		case cell.LooksLikeSuccess(success):
+			return cell.LooksLikeSuccess(v) && (cell.IsSet(v) || !cell.IsSet(success))
 		}
 		return v == success
 	}
@@ -280,7 +274,7 @@ func (s *suspicion) addFailureChoices(field string, odd []oddValue) {
 func (o oddValue) addOtherWords(words map[string]string, field string, m vocab.Meaning) {
 	words[mapping.ScopedWord(o.function, field, mapping.AnyWord)] = vocab.MeaningNames[m]
 	for _, c := range o.among.Values {
-		if cell.IsSet(c.Value) && looksLikeSuccess(c.Value) {
+		if cell.IsSet(c.Value) && cell.LooksLikeSuccess(c.Value) {
 			words[mapping.ScopedWord(o.function, field, cell.Word(c.Value))] = vocab.MeaningNames[vocab.Happened]
 		}
 	}

@@ -45,7 +45,7 @@ func (ev *Evidence) AskAboutIdleFields(h *histories.History, questions *mapping.
 		ignore := mapping.Mapping{Ignore: ev.variantsOf(idle.Name)}
 		q := &mapping.Question{ID: "field " + idle.Name, Field: idle.Name, IsAboutRole: true, Choices: []mapping.Choice{{Text: "it does not matter", Mapping: ignore}}}
 		var roles []string
-		for _, suspect := range ev.suspectsFor(idle.Name) {
+		for _, suspect := range append(ev.suspectsFor(idle.Name), ev.suspectSecondField) {
 			s := suspect(idle, h)
 			if len(s.choices) == 0 {
 				continue

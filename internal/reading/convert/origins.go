@@ -1,0 +1,92 @@
+package convert
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+)
+
+// origins implements histories.Origins. An operation takes 12 bytes.
+type origins struct {
+	operations []origin // in the order of their invokes
+	wordings   []wording
+	numbers    map[wording]int32
+	recent     cell.Memo[wording, int32]
+}
+
+type origin struct{ invoked, line, wording int32 }
+
+// A wording is what many operations have in common: their file, and the word for their function.
+type wording struct{ file, function string }
+
+func (o *origins) add(position int, call *timeline.Item, isMerged bool) {
+	w := wording{function: call.Word}
+	if isMerged {
+		w.file = call.File
+	}
+	number := o.recent.Get(w, func(w wording) int32 {
+		if _, isKnown := o.numbers[w]; !isKnown {
+			o.numbers[w] = int32(len(o.wordings))
+			o.wordings = append(o.wordings, w)
+		}
+		return o.numbers[w]
+	})
+	o.operations = append(o.operations, origin{int32(position), int32(call.Line), number})
+}
+
+func (o *origins) Of(invoked int32) histories.Origin {
+	i, found := slices.BinarySearchFunc(o.operations, invoked, func(op origin, at int32) int { return cmp.Compare(op.invoked, at) })
+	if !found {
+		return histories.Origin{}
+	}
+	w := o.wordings[o.operations[i].wording]
+	return histories.Origin{File: w.file, Line: int(o.operations[i].line), Function: w.function}
+}
+
+// ownWord returns the file's word for the function of the present call, or "" if a proof should use ours. That is so
+// for a whole statement, and if the operation has become another one, as a conditional write becomes a cas.
+func (f *file) ownWord(call *timeline.Item) string {
+	word := f.called.word
+	if f.isTranslated {
+		word = f.wordOfLine[call.Line]
+	}
+	if word == call.F || call.F != f.called.name || vocab.IsDigits(word) || strings.ContainsRune(word, ' ') {
+		return ""
+	}
+	return word
+}
+
+// nameClients gives the clients of a history the names that they have in the files. labels has the number in its
+// file for each number that the builder got, if the two differ.
+func (r *reading) nameClients(h *histories.History, labels map[int32]int) {
+	names := map[int]string{}
+	for i, number := range r.clientNumbers {
+		names[number] = r.clients[i]
+	}
+	if len(names)+len(labels) == 0 {
+		return
+	}
+	named := map[int32]string{}
+	isSeen := map[int32]bool{}
+	for i := range h.Operations {
+		process := h.Operations[i].Process
+		if isSeen[process] {
+			continue
+		}
+		isSeen[process] = true
+		number, _ := strconv.Atoi(h.ClientName(process)) // the builder may have renumbered it too
+		if label, ok := labels[int32(number)]; ok && label != cell.Nobody.Client {
+			number = label
+		}
+		if name := cmp.Or(names[number], strconv.Itoa(number)); name != strconv.Itoa(int(process)) {
+			named[process] = name
+		}
+	}
+	h.ClientNames = named
+}

@@ -1,0 +1,123 @@
+package convert
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/split"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+)
+
+// An error about a file may end with flags that would help. These are tried on the first records before they are
+// printed, because advice that leads to the same refusal is worse than none.
+
+// A suggestion is a mapping that may get past an error.
+type suggestion struct {
+	// text comes before the flags.
+	text string
+	mapping.Mapping
+}
+
+// suggestWords suggests what the unknown types of events mean. A file of events has about as many calls as returns.
+func (f *file) suggestWords(unknown histories.Value) {
+	field := f.layout.FirstField("type")
+	types := append(split.ValuesIn(f.raw, field), unknown)
+	isCall := func(v histories.Value) bool { return f.layout.EventMeaning(v) == vocab.Called }
+	words := map[string]string{}
+	if !slices.ContainsFunc(types, isCall) && f.layout.EventMeaning(types[0]) == 0 {
+		words[cell.Word(types[0])] = vocab.MeaningNames[vocab.Called]
+	}
+	calls := 0
+	for _, v := range types {
+		word := cell.Word(v)
+		if f.layout.EventMeaning(v) == 0 && words[word] == "" && len(words) < maxWords {
+			words[word] = vocab.MeaningNames[vocab.Returned]
+		}
+		if isCall(v) || words[word] == vocab.MeaningNames[vocab.Called] {
+			calls++
+		}
+	}
+	if returns := len(types) - calls; returns > 0 && calls <= 3*returns && returns <= 3*calls {
+		f.suggest("say whether each word means call, return, ok, fail or unknown, as in", mapping.Mapping{Words: words})
+	}
+}
+
+// suggestList suggests a field with a list of objects as the one that has the records.
+func (f *file) suggestList() {
+	for _, field := range f.raw[0].Fields {
+		if cell.IsListOfObjects(field.Value) {
+			f.suggest("if "+field.Name+" has the records, set", mapping.Mapping{Fields: map[string]string{"list": field.Name}})
+			return
+		}
+	}
+}
+
+func (r *reading) suggest(text string, m mapping.Mapping) {
+	if r.suggestion == nil {
+		r.suggestion = &suggestion{text, m}
+	}
+}
+
+// withAdvice adds to an error of a pass what to do about it: to follow the recipe for a known tool, or to set the
+// flags that get further, or else to name the parts that the file lacks.
+func (r *reading) withAdvice(o Options, err error) error {
+	bad, ok := errors.AsType[*histories.InputError](err)
+	switch {
+	case !ok || r.input.isTrial:
+	case r.recipeIsNeeded && !o.IsSet():
+		bad.Message = r.recipe
+	case r.recipe != "":
+		bad.Message += "\n" + r.recipe
+	case r.suggestion != nil && r.input.getsFurther(o, r.suggestion.Mapping, bad):
+		bad.Message += "; " + r.suggestion.text + " " + r.suggestion.FormatFlags()
+	case r.lacking != nil:
+		return r.lacking.withMissingParts(err)
+	}
+	return err
+}
+
+// getsFurther reports whether a further mapping removes an error, and does not just lead to the next suggestion.
+func (in *input) getsFurther(o Options, m mapping.Mapping, before *histories.InputError) bool {
+	if in.sources[0].Reopen == nil {
+		return false
+	}
+	o.Mapping = o.With(m)
+	trial := &input{sources: in.sources, late: make([][]split.Record, len(in.sources)), records: SampleSize, isTrial: true}
+	_, r, err := trial.readHistory(o)
+	after, isRefused := errors.AsType[*histories.InputError](err)
+	return err == nil || (isRefused && after.Message != before.Message && r.suggestion == nil)
+}
+
+// A recipe says how to read what another tool saves.
+type recipe struct {
+	// signs are fields of which each record of the tool has all.
+	signs []string
+	text  string
+	// isNeeded is set if no flag can help, because each record needs to be taken apart.
+	isNeeded bool
+}
+
+const spansRecipe = "these are spans of OpenTelemetry; convert them with jq -c -f examples/logs/otel.jq, as examples/logs/README.md explains"
+
+var recipes = []recipe{
+	{signs: []string{"timeStamp", "elapsed", "label"}, text: "for the results of JMeter, set --mapping examples/logs/jmeter.yaml, as examples/logs/README.md explains"},
+	{signs: []string{"metric", "type", "data"}, text: "this is the output of k6; convert it with jq -c -f examples/logs/k6.jq, as examples/logs/README.md explains", isNeeded: true},
+	{signs: []string{"resourceSpans"}, text: spansRecipe, isNeeded: true},
+	{signs: []string{"context", "attributes", "start_time"}, text: spansRecipe, isNeeded: true},
+	{signs: []string{"startTimeUnixNano"}, text: spansRecipe},
+}
+
+// findRecipe notes the recipe for the tool that wrote a file, unless the user already gives a mapping.
+func (f *file) findRecipe() {
+	names := split.FieldNames(f.raw[:1])
+	for _, r := range recipes {
+		if !slices.ContainsFunc(r.signs, func(sign string) bool { return !slices.Contains(names, sign) }) && (r.isNeeded || !f.IsSet()) {
+			f.recipe = r.text
+			f.recipeIsNeeded = r.isNeeded
+			return
+		}
+	}
+}

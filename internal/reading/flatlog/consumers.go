@@ -1,0 +1,207 @@
+package flatlog
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/text/english"
+)
+
+// The model of logs knows neither consumer groups nor rebalances. This file arranges messages so that it needs none.
+
+// dropOlderMessages leaves out the consumed messages that were in a log before the first send.
+func (g *flatLog) dropOlderMessages(messages []message) []message {
+	firstOffset := map[string]int64{}
+	wasSent := map[histories.Value]bool{}
+	for _, m := range messages {
+		if !m.isSend {
+			continue
+		}
+		wasSent[m.value] = true
+		offset, ok := m.offset.AsInt()
+		if first, seen := firstOffset[m.log]; ok && (!seen || offset < first) {
+			firstOffset[m.log] = offset
+		}
+	}
+	before := len(messages)
+	messages = slices.DeleteFunc(messages, func(m message) bool {
+		offset, ok := m.offset.AsInt()
+		return ok && offset < firstOffset[m.log] && !wasSent[m.value]
+	})
+	if len(messages) < before {
+		g.addNote("consumed messages that are left out, because they precede the first produced offset: %d", before-len(messages))
+	}
+	return messages
+}
+
+// dropSendsBeforeReset leaves out the messages that consumers skipped because they began at the latest offset.
+func (g *flatLog) dropSendsBeforeReset(messages []message) []message {
+	if g.OffsetReset != mapping.ResetToLatest {
+		return messages
+	}
+	isSkipped := map[[2]histories.Value]bool{}
+	for _, m := range findSendsBeforeFirstPoll(messages) {
+		isSkipped[[2]histories.Value{histories.String(m.log), m.offset}] = true
+	}
+	g.addNote("produced messages that are left out, because consumers began after them: %d", len(isSkipped))
+	return slices.DeleteFunc(messages, func(m message) bool { return isSkipped[[2]histories.Value{histories.String(m.log), m.offset}] })
+}
+
+// A subscription is one consumer group's reading of one log.
+type subscription struct{ group, log string }
+
+// findGroupsWithGaps returns the subscriptions that have read past a message which only other groups got, and for
+// each the offset from which it should have got all. A group may begin late, unless it was already polling.
+func (g *flatLog) findGroupsWithGaps(messages []message) map[subscription]int64 {
+	received := map[subscription]map[int64]bool{}
+	groupsOf := map[string][]string{} // by log
+	first := map[subscription]int64{}
+	last := map[subscription]int64{}
+	firstPoll := map[string]int{} // by group
+	for i, m := range slices.Backward(messages) {
+		offset, ok := m.offset.AsInt()
+		if !ok || m.isSend {
+			continue
+		}
+		s := subscription{m.group, m.log}
+		if received[s] == nil {
+			received[s] = map[int64]bool{}
+			groupsOf[m.log] = append(groupsOf[m.log], m.group)
+			first[s] = offset
+		}
+		received[s][offset] = true
+		first[s] = min(first[s], offset)
+		last[s] = max(last[s], offset)
+		firstPoll[m.group] = i
+	}
+	withGaps := map[subscription]int64{}
+	beginsLate := false
+	for i, m := range messages {
+		offset, ok := m.offset.AsInt()
+		gotIt := func(group string) bool { return received[subscription{group, m.log}][offset] }
+		if !ok || !m.isSend || !slices.ContainsFunc(groupsOf[m.log], gotIt) {
+			continue
+		}
+		for _, group := range groupsOf[m.log] {
+			s := subscription{group, m.log}
+			_, isKnown := withGaps[s]
+			switch {
+			case gotIt(group) || offset > last[s] || isKnown:
+			case offset > first[s] || i > firstPoll[group] || g.OffsetReset == mapping.ResetToEarliest:
+				withGaps[s] = min(offset, first[s])
+			default:
+				beginsLate = true
+			}
+		}
+	}
+	if beginsLate && g.OffsetReset == "" {
+		g.addNote("a group lacks messages from before its first poll, and the answer assumes that it began after them; if not, set --offset-reset earliest")
+	}
+	return withGaps
+}
+
+// separateGroupsWithGaps gives each group with a gap its own copy of the log. The model knows no groups, and would
+// take it as enough that anybody got the message.
+func (g *flatLog) separateGroupsWithGaps(messages []message) (separated []message) {
+	withGaps := g.findGroupsWithGaps(messages)
+	subscriptions := slices.SortedFunc(maps.Keys(withGaps), func(a, b subscription) int { return cmp.Compare(a.group, b.group) })
+	for _, m := range messages {
+		if _, hasGap := withGaps[subscription{m.group, m.log}]; m.isSend || !hasGap {
+			separated = append(separated, m)
+		}
+		offset, hasOffset := m.offset.AsInt()
+		for _, s := range subscriptions {
+			isForGroup := (m.isSend && (!hasOffset || offset >= withGaps[s])) || (!m.isSend && m.group == s.group)
+			if s.log == m.log && isForGroup {
+				own := m
+				own.log = fmt.Sprintf("%s for group %s", m.log, s.group)
+				separated = append(separated, own)
+			}
+		}
+	}
+	return separated
+}
+
+// noteSharedMessages says if several consumers of one group got a message, which the model allows.
+func (g *flatLog) noteSharedMessages(messages []message) {
+	type delivery struct {
+		group, log string
+		offset     histories.Value
+	}
+	readers := map[delivery]string{}
+	repeated := 0
+	for _, m := range messages {
+		if m.isSend || m.offset.IsNil() {
+			continue
+		}
+		d := delivery{m.group, m.log, m.offset}
+		if reader, seen := readers[d]; seen && reader != m.client {
+			repeated++
+		}
+		readers[d] = m.client
+	}
+	if repeated > 0 {
+		g.addNote("messages that went to several consumers, which the answer assumes to be allowed: %d; "+
+			"to check a whole group as one consumer, set --field process=NAME to the field of the group", repeated)
+	}
+}
+
+// assignSessions sets the client of each message. A flat log does not record rebalances, so a consumer that gets a
+// partition back would seem to skip what others consumed in between:
+//
+//	c1 consumes offset 0; c2 consumes offset 1; c1 consumes offset 2
+//
+// Such a consumer continues as a new client. A message that nobody consumed is still found as lost.
+func (g *flatLog) assignSessions(messages []message) {
+	type position struct{ reader, log string }
+	offsets := map[position]int64{}
+	lastReader := map[position]string{} // by group and log
+	generations := map[string]int{}
+	rebalances := 0
+	redeliveries := 0
+	for i := range messages {
+		m := &messages[i]
+		isUnnamed := m.client == ""
+		name := "consumer " + strings.Trim(m.group+"/"+m.client, "/")
+		if m.isSend {
+			name = "producer " + m.client
+		}
+		offset, hasOffset := m.offset.AsInt()
+		previous, hasPrevious := offsets[position{name, m.log}]
+		switch {
+		case !hasOffset || !hasPrevious:
+		case m.isSend && isUnnamed && offset <= previous: // there may be several producers
+			generations[name]++
+		case m.isSend:
+		case offset <= previous:
+			redeliveries++
+		case offset > previous+1 && lastReader[position{m.group, m.log}] != name:
+			generations[name]++
+			rebalances++
+		}
+		if hasOffset {
+			offsets[position{name, m.log}] = offset
+		}
+		if !m.isSend {
+			lastReader[position{m.group, m.log}] = name
+		}
+		if isUnnamed && !m.isSend && !hasPrevious && len(generations) == 0 {
+			g.addNote("consumers have no names, so they count as one; if there are several, set --field process=NAME")
+		}
+		m.client = strings.TrimSpace(name)
+		if generations[name] > 0 {
+			m.client += fmt.Sprintf(" (%d)", generations[name]+1)
+		}
+	}
+	if rebalances > 0 {
+		g.addNote("%s in which a consumer went on after another one had read its partition; these count as rebalances, not as skips", english.Count(rebalances, "case"))
+	}
+	if redeliveries > 0 {
+		g.addNote("a consumer went back to an earlier offset; if redelivery is allowed, set --require at-least-once")
+	}
+}

@@ -1,0 +1,320 @@
+package flatlog
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/split"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/functions"
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
+)
+
+// This file infers the mapping of a log in which instances say when they got and lost a lock, or the lead. A table
+// of polled roles is such a log too.
+
+var (
+	instanceNames = slices.Concat(
+		strings.Fields("instance instanceid holder owner candidate identity member participant"), vocab.Roles["process"],
+		strings.Fields("node nodeid nodename pod podname host hostname server serverid replica app service who name pid id"),
+	)
+	lockNames = strings.Fields("lock lockname lockpath lockid lockkey lease leasename election resource key path znode")
+)
+
+// findLockField returns the field that says who leads. It has words such as "acquired", or else the roles that a
+// poller saw, whatever its name.
+func (g *flatLog) findLockField() string {
+	field := g.findWordField(func(word string) bool {
+		return vocab.LockEvents[word] != 0 && vocab.LockEvents[word] != vocab.WorksAsLeader
+	})
+	if _, isSet := g.Fields["f"]; field == "" && !isSet {
+		return cmp.Or(vocab.FilterNames(g.names, g.holdsRoles)...)
+	}
+	return field
+}
+
+func (g *flatLog) holdsRoles(field string) bool {
+	var values []histories.Value
+	for _, line := range g.lines {
+		if v := line.Get(field); cell.IsFilled(v) {
+			values = append(values, v)
+		}
+	}
+	return cell.AreRoles(values) && !mapping.HasRelation(g.Ignore, field, mapping.Same)
+}
+
+func (g *flatLog) isLockLog() bool {
+	word := g.findLockField()
+	hasRoles := g.holdsRoles(word)
+	takes := false
+	for _, line := range g.lines {
+		function := g.foldedFunction(line.Get(word))
+		// A request for a lock begins while another client still holds it. Such operations need the model mutex.
+		isRequest := len(g.times) > 1 && (slices.Contains(requestWords, function) || g.times[1] != g.BestNameForRole("duration", g.names))
+		if isRequest || (split.IsOwnEvent(line.Record) && line.Get("f") == line.Get(word)) {
+			return false
+		}
+		event := lockEventOf(function, hasRoles)
+		takes = takes || event == vocab.TakesLead || event == vocab.GivesUpLead
+	}
+	// Operations on registers, and polls of leaders, may have a role such as "leader" on each answer.
+	function := g.findField("f", slices.Concat(vocab.Roles["f"], vocab.OtherFunctionNames)...)
+	isOperation := func(w string) bool { return vocab.RegisterFunction(w) != "" || functions.Named(w).Known() }
+	hasOperations := function != "" && (g.findWordField(isOperation) != "" || len(g.times) > 1)
+	hasOtherSubject := (vocab.IsCalled(word, "role", "state", "status") || (word != function && hasRoles)) &&
+		(hasOperations || g.findField("leader", vocab.Roles["leader"]...) != "" || g.findField("value", vocab.Roles["value"]...) != "")
+	isQuery := func(w string) bool { return vocab.RegisterFunction(w) == "read" || functions.Named(w).Reads() }
+	return takes && !hasOtherSubject && g.findWordField(isQuery) == ""
+}
+
+func (g *flatLog) inferLocks() error {
+	g.assign("f", g.findLockField())
+	g.useOneTime(g.times[0])
+	if err := g.sortLines(); err != nil {
+		return err
+	}
+	if len(g.fieldsOf("process")) > 0 {
+		g.assign("process")
+	} else {
+		g.assign("node", g.findInstanceField())
+	}
+	g.assign("scope")
+	g.assign("key", g.findFields(lockNames...)...)
+	if flag := g.findField("value", vocab.Roles["value"]...); slices.ContainsFunc(g.lines, func(line Line) bool { return line.Get(flag) == cell.No }) {
+		g.assign("value", flag) // as in event=is_leader value=false
+	}
+	g.takeStandardField("token", "token", "fencingtoken", "fence")
+	g.takeStandardField("term", "term", "raftterm", "currentterm", "leaderterm", "leaderepoch")
+	g.inferRequestWords()
+
+	hasRoles := g.holdsRoles(g.fieldOf("f"))
+	known := slices.DeleteFunc(slices.Clone(g.lines), func(line Line) bool { return lockEventOf(line.function, hasRoles) == 0 })
+	g.inferFailures(known)
+	trace := g.traceLocks(hasRoles)
+	g.askAboutLockWords(trace)
+	g.askAboutLockFields(trace.changes)
+	g.askAboutLockColumns(known, trace)
+	g.askAboutLockOutcomes(known, trace)
+	return nil
+}
+
+// findInstanceField returns the best field with a name such as instance or host. A field with one value comes last,
+// because a worker may have the same number on each host.
+func (g *flatLog) findInstanceField() string {
+	candidates := g.findFields(instanceNames...)
+	isOneFile := !slices.ContainsFunc(g.lines, func(line Line) bool { return line.File != g.lines[0].File })
+	varying := vocab.FilterNames(candidates, func(name string) bool {
+		return slices.ContainsFunc(g.lines, func(line Line) bool { return line.Get(name) != g.lines[0].Get(name) })
+	})
+	if len(varying) > 0 && (isOneFile || !vocab.IsCalled(varying[0], "id", "name")) && !slices.Contains(varying, candidates[0]) {
+		g.Guessed = g.Guessed.With(withFields("node", varying[0]))
+		return varying[0]
+	}
+	return cmp.Or(candidates...)
+}
+
+// instanceRole returns the role of the fields that name the instance.
+func (g *flatLog) instanceRole() string {
+	if len(g.fieldsOf("process")) > 0 {
+		return "process"
+	}
+	return "node"
+}
+
+// requestWords are the folded words for asking for a lock, or for getting it.
+var requestWords = []string{"acquire", "lock"}
+
+// inferRequestWords leaves out the first line of "acquire, acquired". It is only a request, which an instance may log
+// while another one still holds the lock.
+func (g *flatLog) inferRequestWords() {
+	instance := g.fieldsOf(g.instanceRole())
+	requests := mapping.Mapping{Functions: map[string]string{}}
+	hasRequested := map[[2]string]bool{}
+	answer := ""
+	for _, line := range g.lines {
+		writer := [2]string{line.File, joinKey(line, instance)}
+		switch {
+		case slices.Contains(requestWords, line.function):
+			hasRequested[writer] = true
+			requests.Functions[line.Word] = vocab.None
+		case hasRequested[writer] && vocab.LockEvents[line.function] == vocab.TakesLead && !describesState(line.function):
+			answer = cmp.Or(answer, line.Word)
+		}
+	}
+	if answer != "" {
+		g.addNote("lines with acquire or lock are left out as requests, since %s follows them", answer)
+		g.infer(requests)
+	}
+}
+
+// askAboutLockWords asks about the unknown words that may be a change of the lock, or that only a holder may log.
+func (g *flatLog) askAboutLockWords(trace lockTrace) {
+	g.askAboutWords(trace.unknownLines, func(word string) (choices []mapping.Choice) {
+		use := trace.unknownWords[word]
+		if use.mayResign {
+			choices = append(choices, withFunction("it means resigns", word, "resigns"))
+		}
+		if use.mayLead {
+			choices = append(choices, withFunction("it means leads", word, "leads"))
+		}
+		isRenewal := lexicon.MayBeRenewal(word)
+		if use.duringOtherHolding == 0 || use.precedesFirstHolding || vocab.SaysNotHolding(word) || (use.byHolders == 0 && !isRenewal) {
+			return choices
+		}
+		work := withFunction("only a holder logs it", word, "works")
+		if use.byHolders < use.byOthers && !isRenewal {
+			work.Support = mapping.Unsupported
+		}
+		return append(choices, work)
+	})
+}
+
+// askAboutLockFields doubts each field of the lock's name in which no two instances share a value. It may hold the id
+// of a lease, or the path of a contender's znode. Each holder would then have its own lock, and nothing could fail.
+func (g *flatLog) askAboutLockFields(changes []lockChange) {
+	if _, isGiven := g.given.Fields["key"]; isGiven || !hasSeveralLocks(changes) {
+		return
+	}
+	locks := g.fieldsOf("key")
+	for _, field := range locks {
+		c := column{name: field}
+		var instances []string
+		for _, change := range changes {
+			c.values = append(c.values, cell.Word(change.Get(field)))
+			instances = append(instances, change.instance)
+		}
+		if isShared, _ := c.relateTo(instances); isShared {
+			continue
+		}
+		asID := mapping.Choice{Text: "it only identifies a holder or its lease", Mapping: mapping.Mapping{Ignore: []string{field}}}
+		if vocab.IsCalled(field, "lock", "lockname", "leasename", "election", "resource") {
+			asID.Support = mapping.Unsupported
+		}
+		g.Questions.Add(&mapping.Question{
+			ID: "field " + field, Field: field, Example: changes[0].example(),
+			Text:    fmt.Sprintf("no two instances share a value of the field %s, so it may not name the lock", field),
+			Choices: []mapping.Choice{{Text: "it names the lock", Mapping: withFields("key", locks...)}, asID},
+		})
+	}
+}
+
+// askAboutLockOutcomes tries each value of a field with few values as the opposite of what it was taken for. For
+// example, result=held may say that an attempt was turned down.
+func (g *flatLog) askAboutLockOutcomes(lines []Line, trace lockTrace) {
+	const maxOutcomes = 8
+	for _, name := range g.names {
+		if trace.hasRoles || (!g.isFree(name) && g.Roles[name] != "outcome") {
+			continue
+		}
+		first := map[histories.Value]Line{}
+		var values []histories.Value
+		for _, line := range lines {
+			v := line.Get(name)
+			if _, isKnown := first[v]; !isKnown && !v.IsNil() && len(values) <= maxOutcomes {
+				first[v] = line
+				values = append(values, v)
+			}
+		}
+		isOutcome := namesOutcome(name) || g.Roles[name] == "outcome" || slices.ContainsFunc(values, func(v histories.Value) bool {
+			return vocab.UsualWords[vocab.Fold(cell.Word(v))] == vocab.Happened
+		})
+		c := column{name: name}
+		isLabel := c.namesGroup() || c.namesThing() || c.namesCircumstance()
+		for _, v := range values {
+			mayBeOutcome := isOutcome || (!isLabel && (cell.IsMessage(v) || cell.IsFlag(v)))
+			if len(values) <= maxOutcomes && mayBeOutcome && g.given.ScopedMeaning("", name, v) == 0 && g.given.Words[cell.Word(v)] == "" {
+				g.askAboutLockOutcome(name, first[v], isOutcome, trace)
+			}
+		}
+	}
+}
+
+// askAboutLockOutcome asks about the value that a field has in a line. isOutcome is set if the name of the field, or
+// another of its values, shows that it has outcomes.
+func (g *flatLog) askAboutLockOutcome(name string, line Line, isOutcome bool, trace lockTrace) {
+	v := line.Get(name)
+	word := name + ":" + cell.Word(v)
+	means := func(m vocab.Meaning) mapping.Choice {
+		return mapping.Choice{Text: vocab.DescribeMeaning(m), Mapping: mapping.Mapping{Words: map[string]string{word: vocab.MeaningNames[m]}}}
+	}
+	isFailure := g.Words[word] != ""
+	choices := []mapping.Choice{means(vocab.Happened), means(vocab.Refused)}
+	if isFailure {
+		slices.Reverse(choices)
+	}
+	other := g.withChoice(choices[1].Mapping).traceLocks(false)
+	isSuccess := vocab.UsualWords[vocab.Fold(cell.Word(v))] == vocab.Happened || cell.LooksLikeSuccess(v)
+	if cell.IsFlag(v) {
+		isSuccess = cell.IsTrue(v) == (lexicon.HintOf(name) != lexicon.Failure)
+	}
+	switch {
+	case !isFailure && isSuccess && isOutcome, other.takes == 0, other.misfits > trace.misfits:
+		return
+	case other.misfits == trace.misfits && (isFailure || !isOutcome || other.takes == trace.takes):
+		return
+	case isFailure && vocab.IsCalled(name, slices.Concat(vocab.Roles["outcome"], vocab.Roles["error"], vocab.Roles["output"])...):
+		choices[1].Support = mapping.Unsupported // a script may release in any case, even after a failed attempt
+	case !isFailure && other.takes < trace.takes:
+		choices[1].Support = mapping.Excuse
+	}
+	g.Questions.Add(&mapping.Question{
+		ID: word, Field: name, Text: "it is not clear how a request ended if " + cell.DescribeValue(name, v), Example: line.example(), Choices: choices,
+	})
+}
+
+// askAboutLockColumns tries each free column as a part of the lock's name, and as a part of the instance's name.
+func (g *flatLog) askAboutLockColumns(lines []Line, trace lockTrace) {
+	instance := g.fieldsOf(g.instanceRole())
+	var instances []string
+	for _, line := range lines {
+		instances = append(instances, cmp.Or(joinKey(line, instance), line.File))
+	}
+	for _, c := range g.freeColumns(lines) {
+		isShared, splitsInstance := c.relateTo(instances)
+		var choices []mapping.Choice
+		offer := func(choice mapping.Choice, support mapping.Support) {
+			misfits := g.withChoice(choice.Mapping).traceLocks(trace.hasRoles).misfits
+			choice.Support = support
+			if misfits < trace.misfits {
+				choice.Support = mapping.Supported
+			}
+			if misfits <= trace.misfits {
+				choices = append(choices, choice)
+			}
+		}
+		if !trace.hasRoles || c.namesGroup() || c.isPolledInTurn(instances) {
+			offer(g.asKey(c, "each of its values has its own lock or leader"), supportAsLock(c, isShared, trace.hasRoles))
+		}
+		if splitsInstance && (!trace.hasRoles || c.isPolledInTurn(instances)) {
+			// A process that is restarted gets another pid, but stays the same instance.
+			support := mapping.Unsupported
+			if lexicon.NamesMachine(c.name) && (trace.hasRoles || vocab.IsCalled(c.name, "host", "hostname")) {
+				support = mapping.Supported
+			}
+			offer(mapping.Choice{Text: "it is a part of the instance's name", Mapping: withFields(g.instanceRole(), append(slices.Clip(instance), c.name)...)}, support)
+		}
+		g.askAboutColumn(c, lines[0], choices)
+	}
+}
+
+// supportAsLock says how plausible a column is as the name of the lock, if it leaves as many misfits as before. In a
+// log of changes, more locks can then only explain an overlap. Polled roles have no misfits, so there they may also show one.
+func supportAsLock(c column, isShared, hasRoles bool) mapping.Support {
+	isIDOfHolding := true // as in job=1041, job=1042
+	for value, count := range c.counts {
+		const linesOfHolding = 2
+		isIDOfHolding = isIDOfHolding && count <= linesOfHolding && strings.ContainsAny(value, "0123456789")
+	}
+	switch {
+	case !c.namesGroup() && (c.namesCircumstance() || (!isShared && (!c.namesThing() || isIDOfHolding))):
+		return mapping.UnlikelyExcuse
+	case hasRoles:
+		return mapping.Supported
+	}
+	return mapping.Excuse
+}

@@ -1,0 +1,204 @@
+package flatlog
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+)
+
+// This file follows who holds which lock, as a mapping says.
+
+var downWords = strings.Fields("down dead offline unreachable unavailable notrunning refused connectionrefused")
+
+// lockEventOf returns what a folded word says, or 0. hasRoles is set if its field has the roles that a poller saw.
+func lockEventOf(word string, hasRoles bool) vocab.LockEvent {
+	switch {
+	case vocab.LockEvents[word] != 0 || !hasRoles:
+		return vocab.LockEvents[word]
+	case slices.Contains(downWords, word):
+		return vocab.IsDown
+	case cell.StateOfWord(histories.String(word)) == cell.Leading:
+		return vocab.TakesLead
+	case cell.StateOfWord(histories.String(word)) == cell.Following:
+		return vocab.EndsOrFollows
+	}
+	return 0
+}
+
+// describesState reports whether a folded word for leading is one that a holder may log again and again.
+func describesState(word string) bool {
+	return vocab.LockEvents[word] != vocab.TakesLead || slices.Contains([]string{"leader", "isleader", "leading"}, word)
+}
+
+type holder struct{ instance, lock string }
+
+// A lockChange is a line that says who has a lock.
+type lockChange struct {
+	Line
+	holder
+	event     vocab.LockEvent
+	wasHolder bool
+}
+
+func hasSeveralLocks(changes []lockChange) bool {
+	return slices.ContainsFunc(changes, func(c lockChange) bool { return c.lock != changes[0].lock })
+}
+
+// A lockTrace is what the lines of a log say under one mapping.
+type lockTrace struct {
+	hasRoles  bool
+	changes   []lockChange
+	instances []string
+	// takes counts how often an instance got a lock, and failedTakes how often a line reports a failed attempt.
+	takes, failedTakes int
+	// misfits counts the takes and releases that lack their partner. Polled roles have none.
+	misfits      int
+	unknownLines []Line
+	unknownWords map[string]*wordUse
+}
+
+// wordUse is where an unknown word occurs.
+type wordUse struct {
+	// byHolders and byOthers count its lines. duringOtherHolding counts those of byOthers while another instance held the lock.
+	byHolders, byOthers, duringOtherHolding int
+	// precedesFirstHolding is set if an instance logged it before it ever had a lock.
+	precedesFirstHolding bool
+	// mayResign and mayLead are set if such a change is missing where the word stands, as in "acquired, evicted, acquired".
+	mayResign, mayLead bool
+}
+
+type lockTracer struct {
+	lockTrace
+	holders map[string][]string // by lock
+	locksOf map[string][]string // all that an instance has ever taken
+	// unexplained has the unknown words of each instance since its last change, if they could be a change.
+	unexplained map[string][]*wordUse
+	// failedRelease has the index in changes of a holder's last change, if that was a release that reported a failure.
+	failedRelease map[holder]int
+}
+
+func (g *flatLog) traceLocks(hasRoles bool) lockTrace {
+	t := lockTracer{
+		lockTrace: lockTrace{hasRoles: hasRoles, unknownWords: map[string]*wordUse{}},
+		holders:   map[string][]string{}, locksOf: map[string][]string{}, unexplained: map[string][]*wordUse{}, failedRelease: map[holder]int{},
+	}
+	instance := g.fieldsOf(g.instanceRole())
+	locks := g.keyFields()
+	flag := g.fieldOf("value")
+	reportsFailure := g.failureTest()
+	lastLock := map[string]string{}
+	for _, line := range g.lines {
+		c := lockChange{Line: line, event: lockEventOf(line.function, hasRoles)}
+		if line.Word == "" && len(instance) > 0 && joinKey(line, instance) == "" { // a remark of the program
+			continue
+		}
+		c.instance = cmp.Or(joinKey(line, instance), line.File)
+		namedLock := joinKey(line, locks)
+		c.lock = cmp.Or(namedLock, lastLock[c.instance])
+		lastLock[c.instance] = c.lock
+		c.wasHolder = t.holds(c.holder)
+		if c.event == vocab.TakesLead && line.Get(flag) == cell.No {
+			c.event = vocab.EndsOrFollows
+		}
+		isRenamedWork := c.event == vocab.WorksAsLeader && g.Functions[line.Word] != ""
+		switch {
+		case g.Functions[line.Word] == vocab.None || (isRenamedWork && reportsFailure(line)):
+		case c.event == 0:
+			t.addUnknownWord(c)
+		case c.event == vocab.TakesLead && reportsFailure(line):
+			t.failedTakes++
+		case c.event == vocab.EndsOrFollows && len(locks) > 0 && namedLock == "":
+			for _, lock := range t.locksOf[c.instance] { // an instance that crashes loses all of its locks
+				c.lock = lock
+				c.wasHolder = t.holds(c.holder)
+				t.addChange(c, false)
+			}
+		default:
+			t.addChange(c, c.event == vocab.GivesUpLead && reportsFailure(line))
+		}
+	}
+	for _, instances := range t.holders {
+		for _, name := range instances {
+			t.countMisfit(name, true)
+		}
+	}
+	t.instances = slices.Sorted(maps.Keys(lastLock))
+	t.changes = slices.DeleteFunc(t.changes, func(c lockChange) bool { return c.event == 0 })
+	return t.lockTrace
+}
+
+func (t *lockTracer) holds(h holder) bool { return slices.Contains(t.holders[h.lock], h.instance) }
+
+func (t *lockTracer) addUnknownWord(c lockChange) {
+	use := t.unknownWords[c.Word]
+	if use == nil {
+		use = new(wordUse)
+		t.unknownWords[c.Word] = use
+	}
+	t.unknownLines = append(t.unknownLines, c.Line)
+	hasRival := slices.ContainsFunc(t.holders[c.lock], func(name string) bool { return name != c.instance })
+	if c.wasHolder {
+		use.byHolders++
+	} else {
+		use.byOthers++
+	}
+	if hasRival && !c.wasHolder {
+		use.duringOtherHolding++
+	}
+	use.precedesFirstHolding = use.precedesFirstHolding || len(t.locksOf[c.instance]) == 0
+	// In "a acquired, b acquired, a acquire_failed", the last line shows that a had stopped, but not when.
+	isLateSign := hasRival && c.wasHolder && vocab.SaysNotHolding(c.Word)
+	if !isLateSign && !slices.Contains(t.unexplained[c.instance], use) {
+		t.unexplained[c.instance] = append(t.unexplained[c.instance], use)
+	}
+}
+
+// countMisfit notes that an instance lacks a release, or else a take. One of its unknown words may be that change.
+func (t *lockTracer) countMisfit(instance string, lacksRelease bool) {
+	for _, use := range t.unexplained[instance] {
+		use.mayResign = use.mayResign || lacksRelease
+		use.mayLead = use.mayLead || !lacksRelease
+	}
+	if !t.hasRoles {
+		t.misfits++
+	}
+}
+
+// addChange adds a line with a known word. A release that has failed still ends the holding, since the instance
+// may have found that its lease had expired. But if a second release succeeds, the instance held the lock until then.
+func (t *lockTracer) addChange(c lockChange, isFailedRelease bool) {
+	if at, ok := t.failedRelease[c.holder]; ok && c.event == vocab.GivesUpLead && !isFailedRelease {
+		t.changes[at].event = 0
+		c.wasHolder = true
+	}
+	switch {
+	case (c.event == vocab.EndsOrFollows || c.event == vocab.IsDown || isFailedRelease) && !c.wasHolder:
+		return
+	case c.event == vocab.WorksAsLeader || c.event == vocab.IsDown:
+		t.changes = append(t.changes, c)
+		return
+	case c.event == vocab.TakesLead && c.wasHolder:
+		t.countMisfit(c.instance, true)
+	case c.event == vocab.TakesLead:
+		t.takes++
+		t.holders[c.lock] = append(t.holders[c.lock], c.instance)
+		if !slices.Contains(t.locksOf[c.instance], c.lock) {
+			t.locksOf[c.instance] = append(t.locksOf[c.instance], c.lock)
+		}
+	case !c.wasHolder:
+		t.countMisfit(c.instance, false)
+	default:
+		t.holders[c.lock] = slices.DeleteFunc(t.holders[c.lock], func(name string) bool { return name == c.instance })
+	}
+	delete(t.unexplained, c.instance)
+	delete(t.failedRelease, c.holder)
+	if isFailedRelease {
+		t.failedRelease[c.holder] = len(t.changes)
+	}
+	t.changes = append(t.changes, c)
+}

@@ -1,0 +1,295 @@
+package flatlog
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/split"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+)
+
+// A Kind is a kind of flat log.
+type Kind uint8
+
+// The kinds.
+const (
+	NotFlat Kind = iota
+	Messages
+	LeaderPolls
+	Locks
+)
+
+// A Line is a record and the file that it is from.
+type Line struct {
+	split.Record
+	File string
+	// Word is the log's own word for what happened, such as "acquired". It may be empty.
+	Word string
+
+	function string // the folded word, after the user's mapping has renamed it
+	at       cell.Stamp
+}
+
+func (line Line) errorf(format string, a ...any) error {
+	return &histories.InputError{File: line.File, Line: line.Line, Message: fmt.Sprintf(format, a...)}
+}
+
+func (line Line) example() mapping.Example {
+	return mapping.Example{File: line.File, Line: line.Line, Fields: line.Fields}
+}
+
+// A Translation is a flat log as ordinary records.
+type Translation struct {
+	Records []Line
+	// RecordMapping says how to read the records.
+	RecordMapping mapping.Mapping
+	// AreEvents is set if the records are events, which need to be ordered by time. Otherwise they are operations.
+	AreEvents bool
+
+	// Inferred is what was added to the user's mapping. Guessed is the part of it that has no standard meaning.
+	Inferred, Guessed mapping.Mapping
+	// Names lists all fields of the log, and Roles has the role of each field that was used.
+	Names []string
+	Roles map[string]string
+	// Unused lists the fields of the translated lines that have no role.
+	Unused []string
+
+	Notes     []string
+	Questions mapping.QuestionList
+	// Doubts are reasons why the log cannot show that all was well.
+	Doubts []string
+}
+
+// Options say what the caller knows beyond the lines.
+type Options struct {
+	mapping.Mapping
+	// MaxStaleness is the limit that the check is going to apply, or 0.
+	MaxStaleness time.Duration
+}
+
+// flatLog has the lines of all files of a history. Its mapping is the user's at first, and grows during inference.
+type flatLog struct {
+	Options
+	*Translation
+	given mapping.Mapping
+	lines []Line
+	names []string
+	// times has the fields that say when a line happened. The first one orders the lines.
+	times []string
+}
+
+// Translate infers the mapping of some lines, and converts them with it.
+func Translate(kind Kind, o Options, lines []Line) (*Translation, error) {
+	g := newFlatLog(o, lines)
+	g.Names = g.names
+	steps := map[Kind][]func() error{
+		Messages:    {g.inferMessages, g.translateMessages},
+		LeaderPolls: {g.inferPolls, g.translatePolls},
+		Locks:       {g.inferLocks, g.translateLocks},
+	}
+	for _, step := range steps[kind] {
+		if err := step(); err != nil {
+			return nil, err
+		}
+	}
+	for _, role := range []string{"call", "return", "time", "duration"} {
+		if name, isGiven := g.given.Fields[role]; isGiven {
+			g.RecordMapping = g.RecordMapping.With(mapping.Mapping{Fields: map[string]string{role: name}})
+		}
+	}
+	g.RecordMapping.TimeUnit = o.TimeUnit
+	g.RecordMapping.DurationUnit = o.DurationUnit
+	for _, name := range g.times {
+		g.Roles[name] = "time"
+	}
+	g.Unused = vocab.FilterNames(g.names, func(name string) bool { return g.Roles[name] == "" })
+	return g.Translation, nil
+}
+
+func newFlatLog(o Options, lines []Line) *flatLog {
+	g := &flatLog{Options: o, Translation: &Translation{Roles: map[string]string{}}, given: o.Mapping, lines: lines, names: namesOf(lines)}
+	call := o.BestNameForRole("call", g.names)
+	end := o.BestNameForRole("return", g.names)
+	duration := o.BestNameForRole("duration", g.names)
+	only := cmp.Or(call, end, o.BestNameForRole("time", g.names))
+	switch {
+	case call != "" && end != "" && call != end:
+		g.times = []string{call, end}
+	case only != "" && duration != "":
+		g.times = []string{only, duration}
+	default:
+		g.useOneTime(cmp.Or(only, g.findField("", vocab.OtherTimeNames...)))
+	}
+	return g
+}
+
+func namesOf(lines []Line) []string {
+	records := make([]split.Record, len(lines))
+	for i, line := range lines {
+		records[i] = line.Record
+	}
+	return split.FieldNames(slices.DeleteFunc(records, split.IsOwnEvent))
+}
+
+// useOneTime makes each operation begin and end at the time in one field. An empty name changes nothing.
+func (g *flatLog) useOneTime(name string) {
+	if name != "" {
+		g.times = []string{name}
+		g.RecordMapping.Fields = map[string]string{"call": name, "return": name}
+	}
+}
+
+// Recognize returns the kind of a file, given its first records. isOneOfSeveral is set if other files may have the
+// columns that this one lacks.
+func Recognize(m mapping.Mapping, records []split.Record, isOneOfSeveral bool) Kind {
+	if layout.HasCallsOrRequests(m, records) {
+		return NotFlat
+	}
+	g := newFlatLog(Options{Mapping: m}, LinesOf("", records))
+	switch {
+	case len(g.times) == 0:
+		return NotFlat
+	case g.isMessageLog(isOneOfSeveral):
+		return Messages
+	case g.isLockLog():
+		return Locks
+	case g.isLeaderPolls():
+		return LeaderPolls
+	}
+	return NotFlat
+}
+
+// LinesOf returns the records of a file as lines.
+func LinesOf(file string, records []split.Record) []Line {
+	lines := make([]Line, len(records))
+	for i, rec := range records {
+		lines[i] = Line{Record: rec, File: file}
+	}
+	return lines
+}
+
+// fieldsOf returns the fields to which the mapping gives a role.
+func (g *flatLog) fieldsOf(role string) []string {
+	if _, isSet := g.Fields[role]; !isSet {
+		return nil
+	}
+	return g.FindAll(role, g.names)
+}
+
+func (g *flatLog) fieldOf(role string) string { return cmp.Or(g.fieldsOf(role)...) }
+
+// keyFields returns the fields that together name a partition or a lock.
+func (g *flatLog) keyFields() []string { return slices.Concat(g.fieldsOf("scope"), g.fieldsOf("key")) }
+
+// joinKey returns a name such as orders-0 for the values of some fields.
+func joinKey(line Line, fields []string) string {
+	var parts []string
+	for _, name := range fields {
+		if part := cell.Word(line.Get(name)); part != "" {
+			parts = append(parts, part)
+		}
+	}
+	return strings.Join(parts, "-")
+}
+
+// parseCount returns an offset or an epoch. ok is false for Kafka's -1, and for anything but a whole number.
+func parseCount(v histories.Value) (n int64, ok bool) {
+	if text, isText := v.Name(); isText && text != "" {
+		v = cell.Parse(text)
+	}
+	if x, isFloat := v.AsFloat(); isFloat && x == float64(int64(x)) { // data frames write a column with gaps so
+		v = histories.Int(int64(x))
+	}
+	n, ok = v.AsInt()
+	return n, ok && n >= 0
+}
+
+// sortLines orders the lines by time, and sets their words. Markers are translated at once, and leave the list. The
+// marker of the final reads may take its time from the next line.
+func (g *flatLog) sortLines() error {
+	wordField := g.fieldOf("f")
+	var kept []Line
+	for i, line := range g.lines {
+		word := line.Get(wordField)
+		if split.IsOwnEvent(line.Record) {
+			word = line.Get("f")
+		}
+		line.Word = cell.Word(word)
+		line.function = g.foldedFunction(word)
+		marker, process := vocab.MarkerOf(cmp.Or(g.Functions[line.Word], line.Word))
+		if marker == vocab.FinalReads && line.Get(g.times[0]).IsNil() && i+1 < len(g.lines) {
+			line.Fields = slices.Concat(g.timesOf(g.lines[i+1]), line.Fields)
+		}
+		at, err := cell.ParseStamp(line.Get(g.times[0]), 0)
+		if err != nil {
+			return line.errorf("%v", err)
+		}
+		line.at = at
+		isLeftOut := g.Functions[line.Word] == vocab.None
+		switch {
+		case !at.Known && (isLeftOut || layout.SaysLifecycle(line.Record)):
+		case !at.Known:
+			return line.errorf("expected a time in the field %s of this record, found none", g.times[0])
+		case !isLeftOut && (split.IsOwnEvent(line.Record) || process == histories.Nemesis):
+			g.addMarker(line, cmp.Or(marker, line.Word), cmp.Or(process, histories.Nemesis))
+		default:
+			kept = append(kept, line)
+		}
+	}
+	slices.SortStableFunc(kept, func(a, b Line) int {
+		return cmp.Or(cmp.Compare(a.at.Whole, b.at.Whole), cmp.Compare(a.at.Part, b.at.Part))
+	})
+	if len(kept) == 0 {
+		return g.lines[0].errorf("expected a history, found no event")
+	}
+	g.lines = kept
+	return nil
+}
+
+// foldedFunction returns the folded word for what happened, after the user's mapping has renamed it.
+func (g *flatLog) foldedFunction(v histories.Value) string {
+	return vocab.Fold(cmp.Or(g.given.Functions[cell.Word(v)], cell.Word(v)))
+}
+
+// addMarker adds an event about a fault or the final reads.
+func (g *flatLog) addMarker(line Line, function string, process histories.Process) {
+	node := cmp.Or(g.fieldOf("node"), g.findField("", slices.Concat(instanceNames, vocab.Roles["node"])...))
+	g.addRecord(line, append(eventRecord(process, function, line.Get("value")), histories.Field{Name: "node", Value: line.Get(node)})...)
+}
+
+// eventRecord returns the fields of an event that is no operation.
+func eventRecord(process histories.Process, function string, value histories.Value) []histories.Field {
+	return []histories.Field{textField("process", process.Name), textField("f", function), {Name: "value", Value: value}}
+}
+
+func textField(name, text string) histories.Field {
+	return histories.Field{Name: name, Value: histories.String(text)}
+}
+
+// addRecord adds a translated record, which has the place and the times of a line.
+func (g *flatLog) addRecord(line Line, fields ...histories.Field) {
+	line.Fields = slices.Concat(g.timesOf(line), fields)
+	g.Records = append(g.Records, line)
+}
+
+func (g *flatLog) timesOf(line Line) (fields []histories.Field) {
+	for _, name := range g.times {
+		fields = append(fields, histories.Field{Name: name, Value: line.Get(name)})
+	}
+	return fields
+}
+
+func (g *flatLog) addNote(format string, a ...any) {
+	g.Notes = append(g.Notes, fmt.Sprintf(format, a...))
+}
+
+func (g *flatLog) addDoubt(format string, a ...any) {
+	g.Doubts = append(g.Doubts, fmt.Sprintf(format, a...))
+}

@@ -1,0 +1,241 @@
+package flatlog
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/split"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
+)
+
+// This file translates a log with one line for each produced or consumed message to the sends and polls of the model log.
+
+// A message is one line of such a log.
+type message struct {
+	Line
+	isSend bool
+	// isAcknowledged is set for a send whose offset or word shows that it succeeded.
+	isAcknowledged     bool
+	client, group, log string
+	offset, value      histories.Value // offset is Nil if it is not known
+}
+
+func (g *flatLog) translateMessages() error {
+	messages, err := g.parseMessages()
+	if err != nil {
+		return err
+	}
+	g.addNote("a log of messages: %s tells sends from polls, and %s identifies a message; for another field, set --field value=NAME", g.fieldOf("f"), g.fieldOf("value"))
+	if logs := g.keyFields(); len(logs) > 0 {
+		g.addNote("each %s is one log", strings.Join(logs, " and "))
+	}
+	messages = g.dropOlderMessages(g.dropRetriedSends(messages))
+	if !slices.ContainsFunc(messages, func(m message) bool { return m.isSend }) {
+		return g.lines[0].errorf("expected produced messages too, found only consumed ones; " +
+			"if the producer has its own log, give both files with --merge; if it uses another word, set --function WORD=send")
+	}
+	outcomes := vocab.FilterNames(g.names, func(name string) bool { return g.Roles[name] == "outcome" })
+	g.RecordMapping = g.RecordMapping.With(mapping.Mapping{Words: g.Words, Ignore: vocab.FilterNames(outcomes, func(name string) bool {
+		return mapping.HasRelation(g.Ignore, name, mapping.Same)
+	})})
+	for _, role := range []string{"outcome", "error", "failed", "unknown"} {
+		if name, isGiven := g.Fields[role]; isGiven {
+			g.RecordMapping.Fields[role] = name
+		}
+	}
+	messages = g.separateGroupsWithGaps(g.dropSendsBeforeReset(messages))
+	g.noteSharedMessages(messages)
+	g.assignSessions(messages)
+	unacknowledged := g.chooseWordForUnacknowledged(messages, outcomes)
+	if len(g.times) == 1 {
+		g.backdateSends(messages)
+	}
+	for len(messages) > 0 {
+		n := 1
+		for n < len(messages) && g.areInOnePoll(messages[0], messages[n], outcomes) {
+			n++
+		}
+		g.addMessageOperation(messages[:n], outcomes, unacknowledged)
+		messages = messages[n:]
+	}
+	return nil
+}
+
+// parseMessages returns the lines that have a message.
+func (g *flatLog) parseMessages() (messages []message, err error) {
+	offset := g.fieldOf("version")
+	value := g.fieldOf("value")
+	group := g.fieldWithRole("group")
+	logs := g.keyFields()
+	clients := g.fieldsOf("process")
+	for _, line := range g.lines {
+		m := message{
+			Line: line, isSend: slices.Contains(sendWords, line.function), client: joinKey(line, clients), group: cell.Word(line.Get(group)),
+			log: cmp.Or(joinKey(line, logs), "log"), value: line.Get(value),
+		}
+		if n, ok := parseCount(line.Get(offset)); ok {
+			m.offset = histories.Int(n)
+		}
+		m.isAcknowledged = m.isSend && (!m.offset.IsNil() || line.function == "ack" || line.function == "acked")
+		switch {
+		case !isMessageWord(line.function):
+		case !m.isSend && m.offset.IsNil() && cell.Word(m.value) == "": // an empty or failed poll
+		case m.value.IsNil():
+			return nil, line.errorf("expected a message in the field %s, found none; if another field identifies it, set --field value=NAME", value)
+		default:
+			messages = append(messages, m)
+		}
+	}
+	return messages, nil
+}
+
+// dropRetriedSends keeps one send of a message that was sent again after an attempt without an offset, because the
+// model allows only one. If both attempts took effect, the polls still show the message twice. A send without an
+// offset may also lack its partition, so it gets one in which its message turned up, and
+// preferably one to which no other send has brought it.
+func (g *flatLog) dropRetriedSends(messages []message) (kept []message) {
+	type sent struct {
+		log   string
+		value histories.Value
+	}
+	placed := map[sent]bool{}
+	isSent := map[sent]bool{}
+	logsOf := map[histories.Value][]string{}
+	for _, m := range messages {
+		if !m.offset.IsNil() {
+			placed[sent{m.log, m.value}] = true
+			isSent[sent{m.log, m.value}] = isSent[sent{m.log, m.value}] || m.isSend
+			logsOf[m.value] = append(logsOf[m.value], m.log)
+		}
+	}
+	lastSend := map[sent]int{}
+	for i := range messages {
+		m := &messages[i]
+		if m.isSend && m.offset.IsNil() && !placed[sent{m.log, m.value}] {
+			topic := strings.TrimSuffix(m.log, "--1") + "-"
+			partitions := vocab.FilterNames(logsOf[m.value], func(log string) bool { return strings.HasPrefix(log, topic) })
+			unexplained := vocab.FilterNames(partitions, func(log string) bool { return !isSent[sent{log, m.value}] })
+			m.log = cmp.Or(cmp.Or(unexplained...), cmp.Or(partitions...), m.log)
+			isSent[sent{m.log, m.value}] = true
+		}
+		if earlier, ok := lastSend[sent{m.log, m.value}]; m.isSend && (!ok || messages[earlier].offset.IsNil()) {
+			lastSend[sent{m.log, m.value}] = i
+		}
+	}
+	for i, m := range messages {
+		if !m.isSend || !m.offset.IsNil() || lastSend[sent{m.log, m.value}] == i {
+			kept = append(kept, m)
+		}
+	}
+	if len(kept) < len(messages) {
+		g.addNote("sends without an offset that are left out, because their message has another send: %d", len(messages)-len(kept))
+	}
+	return kept
+}
+
+// backdateSends is for lines with one time. A producer logs a message when it is acknowledged, and a consumer may
+// have it sooner. The send then gets the time of that poll.
+func (g *flatLog) backdateSends(messages []message) {
+	polled := map[[2]histories.Value]split.Record{}
+	for i, m := range messages {
+		id := [2]histories.Value{histories.String(m.log), m.value}
+		poll, wasPolled := polled[id]
+		switch {
+		case m.isSend && wasPolled:
+			// record.get finds the first field with a name.
+			messages[i].Fields = slices.Concat(g.timesOf(Line{Record: poll}), m.Fields)
+		case !m.isSend && !wasPolled:
+			polled[id] = m.Record
+		}
+	}
+}
+
+// areInOnePoll reports whether two lines are messages that one poll returned.
+func (g *flatLog) areInOnePoll(a, b message, outcomes []string) bool {
+	differs := func(name string) bool { return a.Get(name) != b.Get(name) }
+	return !a.isSend && a.client == b.client && a.File == b.File && !slices.ContainsFunc(g.times, differs) && !slices.ContainsFunc(outcomes, differs)
+}
+
+// addMessageOperation adds the send of one message, or the poll of several. unacknowledged is the outcome of a send
+// about which its line says nothing, or "" to leave that to the fields in outcomes.
+func (g *flatLog) addMessageOperation(messages []message, outcomes []string, unacknowledged string) {
+	first := messages[0]
+	function := "poll"
+	request := histories.List(histories.String(function))
+	response := histories.List(histories.String(function), messagesByLog(messages))
+	if first.isSend {
+		function = "send"
+		request = histories.List(histories.String(function), histories.String(first.log), first.value)
+		response = histories.List(histories.String(function), histories.String(first.log), histories.List(first.offset, first.value))
+	}
+	fields := []histories.Field{
+		textField("process", first.client), textField("f", function),
+		{Name: "value", Value: histories.List(request)}, {Name: "output", Value: histories.List(response)},
+	}
+	isOpen := first.isSend && !first.isAcknowledged && unacknowledged != "" &&
+		!slices.ContainsFunc(outcomes, func(name string) bool { return cell.Word(first.Get(name)) != "" })
+	switch {
+	case len(outcomes) > 0:
+	case isOpen:
+		fields = append(fields, textField("outcome", unacknowledged))
+	default:
+		fields = append(fields, textField("outcome", "ok"))
+	}
+	for _, name := range outcomes {
+		outcome := histories.Field{Name: name, Value: first.Get(name)}
+		if isOpen && lexicon.HintOf(name) == lexicon.Failure { // an empty error would count as a success
+			outcome.Value = histories.String(unacknowledged)
+		}
+		if vocab.IsCalled(name, vocab.Roles["output"]...) {
+			outcome.Name += "_status" // the response has taken its role
+		}
+		fields = append(fields, outcome)
+	}
+	g.addRecord(first.Line, fields...)
+}
+
+// chooseWordForUnacknowledged returns the outcome of sends that have no offset, and no result in another field. If
+// other sends have offsets, these got no answer. If none has, the producer may log only what was acknowledged, or
+// all that it tried. It returns "" if the fields in outcomes decide that.
+func (g *flatLog) chooseWordForUnacknowledged(messages []message, outcomes []string) string {
+	const word = "no-offset"
+	switch {
+	case slices.ContainsFunc(messages, func(m message) bool { return m.isAcknowledged }):
+		return "unknown"
+	case len(outcomes) > 0:
+		return ""
+	case g.Words[word] != "":
+		return word
+	}
+	g.Questions.Add(&mapping.Question{
+		ID: "word " + word, Example: messages[0].example(),
+		Text: "no produced message has an offset or an outcome, so it is not clear whether they were acknowledged",
+		Choices: []mapping.Choice{
+			{Text: "they may have failed", Mapping: mapping.Mapping{Words: map[string]string{word: "unknown"}}},
+			{Text: "they were all acknowledged", Mapping: mapping.Mapping{Words: map[string]string{word: "ok"}}},
+		},
+	})
+	return "unknown"
+}
+
+// messagesByLog returns the result of a poll, such as {"orders-0": [[17, "m17"]]}.
+func messagesByLog(messages []message) histories.Value {
+	var logs []string
+	byLog := map[string][]histories.Value{}
+	for _, m := range messages {
+		if byLog[m.log] == nil {
+			logs = append(logs, m.log)
+		}
+		byLog[m.log] = append(byLog[m.log], histories.List(m.offset, m.value))
+	}
+	var pairs []histories.Pair
+	for _, log := range logs {
+		pairs = append(pairs, histories.Pair{Key: histories.String(log), Value: histories.List(byLog[log]...)})
+	}
+	return histories.Map(pairs...)
+}

@@ -1,0 +1,261 @@
+package flatlog
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
+)
+
+// This file infers the mapping of a log with one line for each produced or consumed message.
+
+// Kafka's verifiable producer and consumer have the words producer_send_success, producer_send_error and record_data.
+var (
+	sendWords    = strings.Fields("send sent produce produced producer publish published pub write append ack acked producersendsuccess producersenderror")
+	receiveWords = strings.Fields("poll polled consume consumed consumer fetch fetched receive received recv read recorddata")
+	// progressWords are the words of those two programs for lines without a message.
+	progressWords = strings.Fields("recordsconsumed offsetscommitted partitionsassigned partitionsrevoked tooldata")
+
+	payloadNames = strings.Fields("value val v message payload msg data body")
+	messageNames = append(payloadNames, "messageid", "msgid", "id", "seq", "sequence", "key")
+	logNames     = strings.Fields("topic topicname stream topicpartition tp partition partitionid part shard")
+	clientNames  = strings.Fields("producer producerid consumer consumerid member memberid instance")
+)
+
+func isMessageWord(word string) bool {
+	return slices.Contains(sendWords, word) || slices.Contains(receiveWords, word)
+}
+
+func (g *flatLog) findMessageWordField() string {
+	return g.findWordField(func(word string) bool { return isMessageWord(word) || slices.Contains(progressWords, word) })
+}
+
+// isMessageLog reports whether the lines are about messages. mayLackOffsets is set if another file may have these.
+func (g *flatLog) isMessageLog(mayLackOffsets bool) bool {
+	hasTopics := len(g.findFields(logNames[:len(logNames)-1]...)) > 0
+	// A register that is read and written at an offset has neither topics nor producers.
+	hasWordsOfMessages := g.findWordField(func(w string) bool {
+		return isMessageWord(w) && !slices.Contains([]string{"read", "write", "append", "fetch", "ack"}, w)
+	}) != ""
+	hasSteps := slices.ContainsFunc(g.lines, func(line Line) bool { return line.Get("value").Kind() == histories.ListKind })
+	switch {
+	case g.findMessageWordField() == "" || hasSteps:
+		return false
+	case g.findField("version", "offset") != "":
+		return hasTopics || hasWordsOfMessages
+	}
+	return (mayLackOffsets && hasTopics && hasWordsOfMessages) || g.findWordField(func(w string) bool { return slices.Contains(progressWords, w) }) != ""
+}
+
+func (g *flatLog) inferMessages() error {
+	g.assign("f", g.findMessageWordField())
+	if err := g.sortLines(); err != nil {
+		return err
+	}
+	var known, unknown []Line
+	for _, line := range g.lines {
+		switch {
+		case isMessageWord(line.function):
+			known = append(known, line)
+		case line.function != vocab.None && !slices.Contains(progressWords, line.function):
+			unknown = append(unknown, line)
+		}
+	}
+	if err := g.errIfOnlyProgressIsLogged(known); err != nil {
+		return err
+	}
+	g.names = namesOf(known)
+	g.assign("version", g.findField("version", "offset"))
+	g.assign("value", g.findField("value", messageNames...))
+	switch {
+	case g.fieldOf("version") == "":
+		return g.lines[0].errorf("expected a field with the offset of each message, found %s; name it with --field version=NAME", vocab.ListFirstNames(g.names))
+	case g.fieldOf("value") == "":
+		return g.lines[0].errorf("expected a field that identifies each message, such as value, found %s; name it with --field value=NAME", vocab.ListFirstNames(g.names))
+	}
+	g.assign("scope")
+	g.assign("key", g.findFields(logNames...)...)
+	g.takeStandardField("group", "group", "groupid", "consumergroup")
+	g.assign("process", slices.Concat(g.FindAll("process", g.names), g.findFields(clientNames...))...)
+	g.takeOutcomeFields(known)
+	g.askAboutMessageWords(unknown)
+
+	messages, err := g.parseMessages()
+	if err != nil {
+		return err
+	}
+	g.askAboutMessageColumns(messages)
+	g.askAboutOffsetReset(messages)
+	return nil
+}
+
+// errIfOnlyProgressIsLogged refuses the output of a verifiable consumer that has only counted its messages.
+func (g *flatLog) errIfOnlyProgressIsLogged(known []Line) error {
+	hasMessages := map[string]bool{}
+	for _, line := range known {
+		hasMessages[line.File] = hasMessages[line.File] || slices.Contains(receiveWords, line.function)
+	}
+	for _, line := range g.lines {
+		if line.function == "recordsconsumed" && cell.IsFilled(line.Get("count")) && !hasMessages[line.File] {
+			return line.errorf("expected a line for each consumed message, found only their number; run kafka-verifiable-consumer with --verbose")
+		}
+	}
+	return nil
+}
+
+// takeOutcomeFields finds the fields that may say how a request ended. They stay in the translated records, where the
+// rules for all operations interpret them.
+func (g *flatLog) takeOutcomeFields(lines []Line) {
+	for _, name := range g.names {
+		if g.Roles[name] != "" || slices.Contains(g.times, name) {
+			continue
+		}
+		hint := lexicon.HintOf(name)
+		hasOutcomes := slices.ContainsFunc(lines, func(line Line) bool { return !cell.IsNumber(line.Get(name)) && cell.LooksLikeOutcome(line.Get(name)) })
+		isNamed := hint == lexicon.Success || hint == lexicon.Failure || hint == lexicon.Code || g.AssignsRoleTo(name) || g.HasWordsFor(name)
+		if isNamed || (hasOutcomes && !vocab.IsCalled(name, vocab.Roles["key"]...)) {
+			g.Roles[name] = "outcome"
+		}
+	}
+	if key := g.findField("", "key"); key != "" { // the key of a message only chooses its partition
+		g.Roles[key] = "key of the message"
+	}
+}
+
+func (g *flatLog) askAboutMessageWords(unknown []Line) {
+	value := g.fieldOf("value")
+	hasMessage := map[string]bool{}
+	for _, line := range unknown {
+		hasMessage[line.Word] = hasMessage[line.Word] || !line.Get(value).IsNil()
+	}
+	g.askAboutWords(unknown, func(word string) []mapping.Choice {
+		if !hasMessage[word] || (vocab.IsAboutLifecycle(word) && !vocab.IsCalled(value, "value", "val", "payload")) {
+			return nil
+		}
+		return []mapping.Choice{withFunction("it means send", word, "send"), withFunction("it means poll", word, "poll")}
+	})
+}
+
+// askAboutMessageColumns tries each free column as a part of the log's name, as a part of the client's, and as the message.
+func (g *flatLog) askAboutMessageColumns(messages []message) {
+	var lines, consumed []Line
+	for _, m := range messages {
+		lines = append(lines, m.Line)
+		if !m.isSend {
+			consumed = append(consumed, m.Line)
+		}
+	}
+	misfits := countMessageMisfits(messages)
+	misfitsWith := func(m mapping.Mapping) int {
+		other, err := g.withChoice(m).parseMessages()
+		if err != nil {
+			return len(messages) + misfits
+		}
+		return countMessageMisfits(other)
+	}
+	columns := g.freeColumns(lines)
+	onAllLines := len(columns)
+	columns = append(columns, g.freeColumns(consumed)...)
+	for i, c := range columns {
+		var choices []mapping.Choice
+		offer := func(choice mapping.Choice, isPlausible bool) {
+			if !isPlausible {
+				choice.Support = mapping.UnlikelyExcuse
+			}
+			choices = append(choices, choice)
+		}
+		repeats := len(c.counts) < len(c.values)
+		if asLog := g.asKey(c, "each of its values has its own logs"); i < onAllLines && repeats && misfitsWith(asLog.Mapping) < misfits {
+			offer(asLog, !c.namesCircumstance())
+		}
+		asClient := mapping.Choice{Text: "it is a part of the client's name", Mapping: withFields("process", append(g.fieldsOf("process"), c.name)...)}
+		if repeats && misfitsWith(asClient.Mapping) < misfits {
+			offer(asClient, vocab.IsCalled(c.name, slices.Concat(instanceNames, []string{"subscriber", "subscription", "reader"})...) && !vocab.IsCalled(c.name, "pid", "id", "server", "node"))
+		}
+		// If most messages arrive with the payload that was sent, the others were damaged.
+		if _, isGiven := g.given.Fields["value"]; !isGiven && i < onAllLines && vocab.IsCalled(c.name, payloadNames...) {
+			asValue := mapping.Choice{Text: "it is the message", Mapping: withFields("value", c.name), MayNotFit: true}
+			if other := misfitsWith(asValue.Mapping); other > misfits && 2*other <= len(consumed) {
+				offer(asValue, true)
+			}
+		}
+		g.askAboutColumn(c, lines[0], choices)
+	}
+}
+
+// countMessageMisfits counts the messages that are sent twice, that share their offset with another one, that nobody
+// sent, or that their consumer already had.
+func countMessageMisfits(messages []message) (misfits int) {
+	type place struct {
+		log   string
+		entry histories.Value
+	}
+	isSent := map[histories.Value]bool{}
+	for _, m := range messages {
+		isSent[m.value] = isSent[m.value] || m.isSend
+	}
+	valueAt := map[place]histories.Value{}
+	isPlaced := map[place]bool{}
+	received := map[view]int64{}
+	for _, m := range messages {
+		offset, hasOffset := m.offset.AsInt()
+		if !hasOffset {
+			continue
+		}
+		at := place{m.log, m.offset}
+		valueAt[at] = cmp.Or(valueAt[at], m.value)
+		reader := view{m.group + " " + m.client, m.log}
+		next := received[reader]
+		if valueAt[at] != m.value || !isSent[m.value] || (m.isSend && isPlaced[place{m.log, m.value}]) || (!m.isSend && offset < next) {
+			misfits++
+		}
+		if m.isSend {
+			isPlaced[place{m.log, m.value}] = true
+		} else {
+			received[reader] = offset + 1
+		}
+	}
+	return misfits
+}
+
+// askAboutOffsetReset asks where consumers began, if they lack the first messages of a log. A consumer that was
+// already running when these were sent must have got them in any case.
+func (g *flatLog) askAboutOffsetReset(messages []message) {
+	skipped := findSendsBeforeFirstPoll(messages)
+	if g.OffsetReset != "" || len(skipped) == 0 {
+		return
+	}
+	latest := mapping.Choice{Text: "consumers began at the latest offset", Mapping: mapping.Mapping{OffsetReset: mapping.ResetToLatest}, Support: mapping.Excuse}
+	if skipped[0].function == "producersendsuccess" { // the verifiable consumer begins at the earliest by default
+		latest.Support = mapping.UnlikelyExcuse
+	}
+	g.Questions.Add(&mapping.Question{
+		ID: "offset reset", Text: "nobody consumed the first messages, which were sent before any consumer logged a line", Example: skipped[0].example(),
+		Choices: []mapping.Choice{{Text: "consumers began at the earliest offset", Mapping: mapping.Mapping{OffsetReset: mapping.ResetToEarliest}}, latest},
+	})
+}
+
+// findSendsBeforeFirstPoll returns the sends that precede the first poll of all, and the first consumed offset of their log.
+func findSendsBeforeFirstPoll(messages []message) (skipped []message) {
+	firstConsumed := map[string]int64{}
+	for _, m := range messages {
+		offset, ok := m.offset.AsInt()
+		if first, seen := firstConsumed[m.log]; ok && !m.isSend && (!seen || offset < first) {
+			firstConsumed[m.log] = offset
+		}
+	}
+	for _, m := range messages {
+		if !m.isSend {
+			break
+		}
+		if offset, ok := m.offset.AsInt(); ok && offset < firstConsumed[m.log] {
+			skipped = append(skipped, m)
+		}
+	}
+	return skipped
+}

@@ -1,0 +1,231 @@
+package flatlog
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/split"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
+	"github.com/stalemate-io/stalemate/internal/text/timetext"
+)
+
+// This file translates a table of what each node said about leaders to the model leadership. Each line is a read.
+// The table has no writes, but somebody must have elected each leader in it, at an unknown time. So each pair of a
+// leader and an epoch becomes a write of unknown outcome, which begins with the first poll. Each read also says whom
+// its node took for the leader, from which the checker infers the terms.
+
+// A view is one node's knowledge about one key.
+type view struct{ node, key string }
+
+type keyEpoch struct {
+	key   string
+	epoch int64
+}
+
+const noEpoch = -1
+
+// A poll is the answer of one node.
+type poll struct {
+	Line
+	view
+	leader string // "" if the node named none
+	epoch  int64  // or noEpoch
+}
+
+func (p poll) isComplete() bool { return p.leader != "" && p.epoch != noEpoch }
+
+// parsePolls returns the lines in which a node answered, even if it named no leader.
+func (g *flatLog) parsePolls() (polls []poll) {
+	nodes := g.fieldsOf("node")
+	keys := g.keyFields()
+	leader := g.fieldOf("leader")
+	epoch := g.fieldOf("epoch")
+	reportsFailure := g.failureTest()
+	// Raft libraries such as etcd's report the leader 0 while there is none. In Kafka, 0 is a broker like any other.
+	isZeroNobody := slices.Contains(lexicon.Words(epoch), "term") && !slices.ContainsFunc(g.lines, func(line Line) bool { return joinKey(line, nodes) == "0" })
+	areBrokers := len(nodes) == 1 && strings.Contains(vocab.Fold(nodes[0]), "broker")
+	for _, line := range g.lines {
+		p := poll{Line: line, leader: nodeName(cell.Word(line.Get(leader)), areBrokers), epoch: noEpoch}
+		p.view = view{nodeName(joinKey(line, nodes), areBrokers), cmp.Or(joinKey(line, keys), "leader")}
+		if number, ok := parseCount(line.Get(epoch)); ok {
+			p.epoch = number
+		}
+		if p.leader == "0" && isZeroNobody {
+			p.leader = ""
+		}
+		isEmpty := cell.Word(line.Get(leader)) == "" && cell.Word(line.Get(epoch)) == ""
+		// A failed poll may be logged with zeros. Any other epoch is an answer, whatever else its line reports.
+		if !isEmpty && line.function != vocab.None && (p.epoch > 0 || !reportsFailure(line)) {
+			polls = append(polls, p)
+		}
+	}
+	return polls
+}
+
+// nodeName returns the name of a node, or "" for the ways to say that there is none. Brokers that have only a
+// number are called b1 and so on, as in runs.
+func nodeName(name string, isBroker bool) string {
+	switch {
+	case name == "-1" || vocab.IsAbsence(name):
+		return ""
+	case vocab.IsDigits(name) && isBroker:
+		return "b" + name
+	}
+	return name
+}
+
+func (g *flatLog) translatePolls() error {
+	polls := g.parsePolls()
+	if !slices.ContainsFunc(polls, poll.isComplete) {
+		return g.lines[0].errorf("expected a leader in the field %s and a number in %s, found no line with both", g.fieldOf("leader"), g.fieldOf("epoch"))
+	}
+	g.addNote("polls of leaders: each line is what one %s said about %s and %s; each election counts as a write of unknown outcome",
+		g.fieldOf("node"), g.fieldOf("leader"), g.fieldOf("epoch"))
+	g.RecordMapping = g.RecordMapping.With(mapping.Mapping{Fields: map[string]string{"leader": "leader", "epoch": "epoch"}, LeaderPer: mapping.LeaderPerCluster})
+	if keys := g.keyFields(); len(keys) > 0 {
+		g.RecordMapping.LeaderPer = mapping.LeaderPerKey
+		g.addNote("each %s has its own leader, and the order across them is not checked", strings.Join(keys, " and "))
+	}
+	g.continueEpochs(polls)
+	g.doubtLeaderlessNodes(polls)
+	// A poller may ask for the keys one after another, and log them with one time. So the order across keys is not checked.
+	g.addRecord(g.lines[0], eventRecord(histories.Cluster, "ordered-per-key", histories.List(histories.String("")))...)
+	states := newElectedStates(polls)
+	isWritten := map[[2]string]bool{}
+	var reads []Line
+	for _, p := range polls {
+		leader, epoch, isEvidence := states.stateShownBy(p)
+		if !isEvidence {
+			continue
+		}
+		if p.node == "" {
+			return p.errorf("expected the node that answered in the field %s, found none", g.fieldOf("node"))
+		}
+		value := fmt.Sprintf("%s/%d", cmp.Or(leader, vocab.None), epoch)
+		answer := []histories.Field{textField("key", p.key), textField("value", value), {Name: "version", Value: histories.Int(epoch)}}
+		if !isWritten[[2]string{p.key, value}] {
+			isWritten[[2]string{p.key, value}] = true
+			election := Line{Record: split.Record{Line: p.Line.Line, Fields: g.lines[0].Fields}, File: p.File}
+			g.addRecord(election, append(answer, textField("process", fmt.Sprintf("election %d", len(isWritten))), textField("f", "write"), textField("outcome", "unknown"))...)
+		}
+		read := []histories.Field{textField("process", "the poller of "+p.node), textField("f", "read"), textField("outcome", "ok"), textField("node", p.node)}
+		said := []histories.Field{textField("leader", p.leader), {Name: "epoch", Value: histories.Int(epoch)}}
+		p.Fields = slices.Concat(g.timesOf(p.Line), answer, read, said)
+		reads = append(reads, p.Line)
+	}
+	g.Records = append(g.Records, reads...)
+	g.addNote("to fail on a node that stays behind, set a limit such as --max-staleness 10s")
+	if len(reads) < len(g.lines) {
+		g.addNote("polls that are left out, because they failed, or show neither a leader nor a lag: %d", len(g.lines)-len(reads))
+	}
+	return nil
+}
+
+// electedStates knows which leader each epoch had, and follows the polls in their order.
+type electedStates struct {
+	leaders   map[keyEpoch]string
+	lastEpoch map[view]int64 // of each leader
+	// newest and shown have the newest epoch with a leader so far: of each key, and in each view.
+	newest map[string]int64
+	shown  map[view]poll
+}
+
+func newElectedStates(polls []poll) *electedStates {
+	s := &electedStates{leaders: map[keyEpoch]string{}, lastEpoch: map[view]int64{}, newest: map[string]int64{}, shown: map[view]poll{}}
+	for _, p := range polls {
+		if p.isComplete() {
+			s.leaders[keyEpoch{p.key, p.epoch}] = cmp.Or(s.leaders[keyEpoch{p.key, p.epoch}], p.leader)
+			s.lastEpoch[view{p.leader, p.key}] = max(s.lastEpoch[view{p.leader, p.key}], p.epoch)
+		}
+	}
+	return s
+}
+
+// stateShownBy returns the state that a node had in the next poll. An answer that lacks the leader or the epoch is
+// evidence only if it shows a lag: another node has already named the leader of a later epoch. Otherwise the node may
+// be ahead, as a candidate of Raft is that raises its term in vain.
+func (s *electedStates) stateShownBy(p poll) (leader string, epoch int64, isEvidence bool) {
+	if p.isComplete() {
+		s.newest[p.key] = max(s.newest[p.key], p.epoch)
+		s.shown[p.view] = p
+		return p.leader, p.epoch, true
+	}
+	epoch = p.epoch
+	if last, hasLed := s.lastEpoch[view{p.leader, p.key}]; hasLed {
+		epoch = last
+	}
+	previous, hasPrevious := s.shown[p.view]
+	leader = s.leaders[keyEpoch{p.key, epoch}]
+	switch {
+	case epoch == noEpoch || epoch >= s.newest[p.key]:
+		return "", 0, false
+	case hasPrevious && epoch < previous.epoch: // a node that starts up may answer with zeros
+		return "", 0, false
+	case hasPrevious && epoch == previous.epoch:
+		leader = previous.leader
+	}
+	return leader, epoch, leader != "" || epoch > 0
+}
+
+// doubtLeaderlessNodes doubts a log in which a node names no leader until the end, while another node keeps naming
+// one. No read can stand for such an answer, because it is not an older state.
+func (g *flatLog) doubtLeaderlessNodes(polls []poll) {
+	const defaultPatience = 10 * time.Second
+	patience := cmp.Or(g.MaxStaleness, defaultPatience)
+	type gap struct {
+		first poll
+		// from is the first time at which another node named a leader, and until is this node's latest answer after one.
+		from, until int64
+		isContested bool
+	}
+	gaps := map[string]map[string]*gap{} // by key and node
+	clock := g.nanosecondsOf()
+	for _, p := range polls {
+		if gaps[p.key] == nil {
+			gaps[p.key] = map[string]*gap{}
+		}
+		switch own := gaps[p.key][p.node]; {
+		case p.leader != "":
+			delete(gaps[p.key], p.node)
+			for _, other := range gaps[p.key] {
+				other.from = cmp.Or(other.from, clock(p.Line))
+				other.isContested = true
+			}
+		case own == nil:
+			gaps[p.key][p.node] = &gap{first: p}
+		case own.isContested:
+			own.until = clock(p.Line)
+			own.isContested = false
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(gaps)) {
+		for _, node := range slices.Sorted(maps.Keys(gaps[key])) {
+			if found := gaps[key][node]; found.until != 0 && time.Duration(found.until-found.from) > patience {
+				g.addDoubt("from line %d to the end, %s names no leader, although another node does for %s; the log cannot show that %[2]s caught up",
+					found.first.Line.Line, node, timetext.Lag(time.Duration(found.until-found.from)))
+				return
+			}
+		}
+	}
+}
+
+// nanosecondsOf returns a function that gives the time of a line, which is never 0. Numbers without any sign of
+// their unit count as seconds, so that a long time is not overlooked.
+func (g *flatLog) nanosecondsOf() func(Line) int64 {
+	first := g.lines[0].at
+	given, _ := vocab.ParseUnit(g.TimeUnit)
+	unit := cmp.Or(time.Duration(first.Unit), given, vocab.UnitOfField(g.times[0], vocab.Roles["time"]), vocab.UnixUnit([]int64{first.Whole}), time.Second)
+	return func(line Line) int64 {
+		line.at.Whole -= first.Whole - 1
+		n, _ := line.at.ToNanoseconds(unit)
+		return n
+	}
+}

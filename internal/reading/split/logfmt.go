@@ -1,0 +1,132 @@
+package split
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/go-logfmt/logfmt"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/cell"
+)
+
+// This file reads logfmt, which the TextHandler of Go's log/slog writes:
+//
+//	time=2026-01-01T10:00:00.012Z level=INFO msg="request done" op=get key=a
+//
+// Without a handler, slog writes the time, the level and the message without names:
+//
+//	2026/01/01 10:00:00.012345 INFO request done op=get key=a
+
+var (
+	// threePairs matches a line with at least three pairs in a row.
+	threePairs = regexp.MustCompile(`(^|\s)([\w.@-]+=("(\\.|[^"\\\n])*"|[^\s"]*)\s+){2}[\w.@-]+=`)
+	// unnamedPrefix matches the time, the level and the message at the beginning of such a line.
+	unnamedPrefix = regexp.MustCompile(`^(\d{4}[/-]\d\d[/-]\d\d[ T]\d\d:\d\d:\d\d\S*) +(?:(DEBUG|INFO|WARN|ERROR) +)?((?:[^\s=]+(?: +|$))*)`)
+)
+
+// isLogfmt reports whether most lines at the beginning of a text have pairs, and none is an event in Jepsen's log.
+func isLogfmt(head []byte) bool {
+	const maxLines = 100
+	lines := 0
+	withPairs := 0
+	for line := range bytes.Lines(head) {
+		text := bytes.TrimSpace(line)
+		if len(text) == 0 || lines == maxLines {
+			continue
+		}
+		lines++
+		if !bytes.ContainsAny(text[:1], `{[("`) && threePairs.Match(text) {
+			withPairs++
+		}
+	}
+	return 2*withPairs > lines && !bytes.Contains(head, []byte(":invoke"))
+}
+
+func (s Splitter) splitLogfmt(t Text) (Summary, error) {
+	s.Begin(Syntax{IsLogfmt: true, IsForeign: true})
+	summary := Summary{Format: "logfmt"}
+	lines := bufio.NewScanner(t.Plaintext)
+	lines.Buffer(nil, maxRowBytes)
+	var rec Record
+	for lines.Scan() {
+		rec.Line++
+		line := bytes.TrimSpace(lines.Bytes())
+		hasPairs := bytes.ContainsRune(line, '=')
+		var err error
+		switch {
+		case len(line) == 0 || line[0] == '#':
+			continue
+		case !hasPairs && isRemarkLine(line):
+			summary.Remarks = append(summary.Remarks, rec.Line)
+			continue
+		case !hasPairs:
+			return summary, t.errorAt(rec.Line, "expected pairs such as key=value, found %.60q; remove the line if it is no request", line)
+		}
+		if rec.Fields, err = parseLogfmt(line, rec.Fields[:0]); err != nil {
+			return summary, t.errorAt(rec.Line, "expected logfmt: %v", err)
+		}
+		if err := s.Take(rec); err != nil {
+			return summary, err
+		}
+	}
+	switch err := lines.Err(); {
+	case errors.Is(err, bufio.ErrTooLong):
+		return summary, t.errorAt(rec.Line+1, "expected a line of at most %d MB, found a longer one", maxRowBytes>>20)
+	case err == nil && t.IsCut():
+		return summary, t.errorAt(rec.Line, "expected the rest of the compressed file, which is cut off")
+	default:
+		return summary, err
+	}
+}
+
+// parseLogfmt appends the pairs of a line. As in a table, an empty value is like a missing field. A name without a
+// value is a flag that is set.
+func parseLogfmt(line []byte, fields []histories.Field) ([]histories.Field, error) {
+	add := func(name string, v histories.Value) {
+		for slices.ContainsFunc(fields, func(f histories.Field) bool { return f.Name == name }) {
+			name += "'" // slog lets an attribute have the name of another, such as time
+		}
+		fields = append(fields, histories.Field{Name: name, Value: v})
+	}
+	if prefix := unnamedPrefix.FindSubmatch(line); prefix != nil {
+		for i, name := range []string{"time", "level", "msg"} {
+			if text := bytes.TrimSpace(prefix[i+1]); len(text) > 0 {
+				add(name, histories.String(string(text)))
+			}
+		}
+		line = line[len(prefix[0]):]
+	}
+	pairs := logfmt.NewDecoderSize(bytes.NewReader(line), len(line)+1)
+	for pairs.ScanRecord() {
+		for pairs.ScanKeyval() {
+			switch name := string(pairs.Key()); {
+			case len(fields) == maxColumns:
+				return nil, fmt.Errorf("more than %d pairs", maxColumns)
+			case len(pairs.Value()) > 0:
+				add(name, cell.Parse(string(pairs.Value())))
+			case !bytes.Contains(line, []byte(name+"=")):
+				add(name, cell.Yes)
+			}
+		}
+	}
+	if bad, ok := errors.AsType[*logfmt.SyntaxError](pairs.Err()); ok {
+		return nil, errors.New(bad.Msg)
+	}
+	return fields, pairs.Err()
+}
+
+// FormatLogfmt writes some fields as a line of logfmt.
+func FormatLogfmt(fields []histories.Field) string {
+	var line strings.Builder
+	encoder := logfmt.NewEncoder(&line)
+	for _, f := range fields {
+		_ = encoder.EncodeKeyval(f.Name, cell.Word(f.Value)) // it leaves out a field with an impossible name
+	}
+	return line.String()
+}

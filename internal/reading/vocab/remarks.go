@@ -1,0 +1,28 @@
+package vocab
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/text/functions"
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
+)
+
+var lifecycleWords = strings.Fields(`start started starting startup init initialized initializing boot launch launched listening ready
+	connected connecting config configuration settings shutdown shutting stopping exiting finished summary`)
+
+// IsAboutLifecycle reports whether a text says that a program starts or ends, as "starting drill" does.
+func IsAboutLifecycle(text string) bool { return hasAnyWord(text, lifecycleWords) }
+
+// IsRemark reports whether the text of a line is plainly no request. "flushed cache" is none, but "GET k failed" may be one.
+func IsRemark(text string) bool {
+	namesRequest := slices.ContainsFunc(lexicon.Words(text), func(word string) bool {
+		return RegisterFunction(word) != "" || functions.Named(word).Known() || LockEvents[word] == TakesLead || LockEvents[word] == GivesUpLead
+	})
+	marker, _ := MarkerOf(text)
+	return marker == "" && (!namesRequest || IsAboutLifecycle(text))
+}
+
+func hasAnyWord(text string, words []string) bool {
+	return slices.ContainsFunc(lexicon.Words(text), func(word string) bool { return slices.Contains(words, word) })
+}
