@@ -1,5 +1,7 @@
 package histories
 
+import "github.com/stalemate-io/stalemate/internal/machine/hugepages"
+
 // chunks is a list of operations that grows without moving them.
 type chunks struct {
 	full [][]Operation
@@ -47,7 +49,7 @@ func (c *chunks) reserve(n int) {
 		return
 	}
 	all := make([]Operation, 0, max(n, c.n))
-	preferHugePages(all)
+	hugepages.Prefer(all)
 	for i, chunk := range c.full {
 		all = append(all, chunk...)
 		c.full[i] = nil

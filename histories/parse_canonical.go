@@ -55,6 +55,13 @@ func canonicalEvent(line []byte, in *interner, e *Event, d *draft) (ok bool) {
 	if s.has(`,"version":`) {
 		e.Version = At(s.integer())
 	}
+	switch {
+	case len(s.rest) == 1:
+	case s.has(`,"said-role":"leader"`):
+		e.Extra = []Field{{fieldSaidRole, Value{kind: StringKind, text: roleNames[LeaderRole]}}}
+	case s.has(`,"said-role":"follower"`):
+		e.Extra = []Field{{fieldSaidRole, Value{kind: StringKind, text: roleNames[FollowerRole]}}}
+	}
 	return s.ok && len(s.rest) == 1 && s.rest[0] == '}'
 }
 

@@ -66,10 +66,16 @@ type roleTable struct {
 	byPosition []int32
 	answers    []RoleAnswer
 	index      map[RoleAnswer]int32 // from an answer to 1 + its index into answers
+	// lastFields are the additional fields of the last event with an answer. The next event often has the same.
+	lastFields []Field
 }
 
 // recordEvent stores the answer of e, if it has one. Positions must increase from call to call.
 func (t *roleTable) recordEvent(e *Event, position int32) {
+	if e.Type != Invoke && slices.Equal(e.Extra, t.lastFields) {
+		t.setAnswer(position, t.byPosition[len(t.byPosition)-1])
+		return
+	}
 	role, _ := e.extraField(fieldSaidRole).Name()
 	leader, _ := e.extraField(fieldSaidLeader).Name()
 	if e.Type == Invoke || (role == "" && leader == "") {
@@ -88,8 +94,16 @@ func (t *roleTable) recordEvent(e *Event, position int32) {
 		t.answers = append(t.answers, a)
 		t.index[a] = int32(len(t.answers))
 	}
-	t.byPosition = append(t.byPosition, make([]int32, int(position)-len(t.byPosition))...)
-	t.byPosition = append(t.byPosition, t.index[a])
+	t.lastFields = append(t.lastFields[:0], e.Extra...)
+	t.setAnswer(position, t.index[a])
+}
+
+func (t *roleTable) setAnswer(position, number int32) {
+	if int(position) >= cap(t.byPosition) { // append would grow a large table by only a quarter, and so copy it often
+		t.byPosition = slices.Grow(t.byPosition, int(position)+1)
+	}
+	t.byPosition = t.byPosition[:position+1]
+	t.byPosition[position] = number
 }
 
 // HasRoleAnswers reports whether any answer says who leads.

@@ -24,26 +24,6 @@ import (
 // assumedFlag is the field of an inferred election which says that it rests on answerOrder.
 const assumedFlag = "assumed"
 
-// A sighting is an answer that shows the role of a node.
-type sighting struct {
-	*histories.Operation
-	histories.RoleAnswer
-	// isHearsay is set if it is about the node Leader, whom the operation's node has named.
-	isHearsay bool
-}
-
-func (s sighting) leads() bool { return s.Role == histories.LeaderRole }
-
-// position returns where the sighting takes effect.
-func (s sighting) position() int32 {
-	if s.leads() {
-		return s.Completed
-	}
-	return s.Invoked
-}
-
-func byPosition(a, b sighting) int { return cmp.Compare(a.position(), b.position()) }
-
 // WithInferredTerms returns a fork of a history that also has the events which the roles on its answers
 // imply. These share their positions with other events, so that none is renumbered. It returns h itself
 // if h has terms already. The other parameters are as for NewTimeline.
@@ -72,58 +52,6 @@ func WithInferredTerms(h *histories.History, roles *recorded.Roles, values func(
 	return fork
 }
 
-// collectSightings returns the sightings of each leadership in order, and whether some answer has no role.
-func collectSightings(h *histories.History, roles *recorded.Roles, valuesAreLeaders bool) (byKey map[histories.Value][]sighting, lacksRoles bool) {
-	byNode := make([][]sighting, len(h.Nodes))
-	var writesWithoutRole []*histories.Operation
-	for i := range h.Operations {
-		op := &h.Operations[i]
-		if answer := h.RoleAnswerOf(op); answer.Role != histories.UnknownRole {
-			byNode[op.Node] = append(byNode[op.Node], sighting{Operation: op, RoleAnswer: answer})
-		} else if op.Outcome == histories.Happened {
-			lacksRoles = true
-			if roles.Writes(op) {
-				writesWithoutRole = append(writesWithoutRole, op)
-			}
-		}
-	}
-	byKey = map[histories.Value][]sighting{}
-	add := func(s sighting) {
-		key := histories.Nil
-		if s.IsOfKey {
-			key = h.Keys[s.Key]
-		}
-		byKey[key] = append(byKey[key], s)
-	}
-	// The leader that a poll names may never be polled itself. But if no node names itself, the polls may
-	// spell leaders in another way than nodes.
-	usesHearsay := valuesAreLeaders && slices.ContainsFunc(byNode, func(own []sighting) bool { return slices.ContainsFunc(own, sighting.leads) })
-	for _, own := range byNode {
-		slices.SortFunc(own, byPosition)
-		for _, s := range own {
-			add(s)
-			if usesHearsay && !s.leads() && s.Leader != "" {
-				s.Role = histories.LeaderRole
-				s.isHearsay = true
-				add(s)
-			}
-		}
-	}
-	// Some scripts log the role only for reads. A write then counts as a leader's if its node next answers as
-	// leader, and did not last answer as follower.
-	for _, write := range writesWithoutRole {
-		own := byNode[write.Node]
-		next, _ := slices.BinarySearchFunc(own, write.Completed, func(s sighting, at int32) int { return cmp.Compare(s.position(), at) })
-		if next < len(own) && own[next].leads() && (next == 0 || own[next-1].leads()) {
-			add(sighting{Operation: write, RoleAnswer: own[next].RoleAnswer})
-		}
-	}
-	for _, all := range byKey {
-		slices.SortFunc(all, byPosition)
-	}
-	return byKey, lacksRoles
-}
-
 // termTracer turns the sightings of one leadership into events.
 type termTracer struct {
 	h        *histories.History
@@ -143,7 +71,7 @@ type termTracer struct {
 type tracedNode struct {
 	name string
 	// pending has its own answers from the present one on. The first ledAhead of them are as leader.
-	pending  []sighting
+	pending  []sightingRef
 	ledAhead int
 	// These are its last answers as leader and as follower, and the one that showed its last resignation. Each may be nil.
 	lastLeading, lastFollowing, resignedBy *histories.Operation
@@ -172,20 +100,25 @@ func (t *termTracer) node(name string) *tracedNode {
 	return t.nodes[name]
 }
 
-func (t *termTracer) trace(sightings []sighting) []histories.Event {
-	for _, s := range sightings {
-		if !s.isHearsay {
-			n := t.node(t.h.Nodes[s.Node])
-			n.pending = append(n.pending, s)
+func (t *termTracer) trace(sightings []sightingRef) []histories.Event {
+	if len(sightings) == 0 {
+		return nil
+	}
+	nodes := make([]*tracedNode, len(t.h.Nodes))
+	for i, own := range groupByNode(t.h, sightings) {
+		if len(own) > 0 {
+			nodes[i] = t.node(t.h.Nodes[i])
+			nodes[i].pending = own
 		}
 	}
-	for _, s := range sightings {
-		if s.isHearsay {
+	for _, ref := range sightings {
+		s := ref.resolve(t.h)
+		if ref.isHearsay {
 			t.heardOfLeader(t.node(s.Leader), s)
 			continue
 		}
-		n := t.node(t.h.Nodes[s.Node])
-		if s.leads() {
+		n := nodes[s.Node]
+		if ref.leads {
 			t.sawLeader(n, s)
 		} else {
 			t.resign(n, s)
@@ -270,7 +203,7 @@ func (t *termTracer) hasReturned(n *tracedNode, s sighting) bool {
 	case !successor.hasRole:
 		return true
 	case own.has != nil && own.has.Invoked < s.Completed:
-		return tookWrite || !successor.leadsNext() || successor.pending[0].position() > own.until
+		return tookWrite || !successor.leadsNext() || successor.pending[0].position > own.until
 	case !tookWrite:
 		return false
 	}
@@ -290,31 +223,31 @@ func (n *tracedNode) earliestElection() (earliest int64) {
 	return earliest
 }
 
-func (n *tracedNode) leadsNext() bool { return len(n.pending) > 0 && n.pending[0].leads() }
+func (n *tracedNode) leadsNext() bool { return len(n.pending) > 0 && n.pending[0].leads }
 
 // leadsUntil returns the position up to which a node goes on answering as leader, or -1. It updates ledAhead.
 func (n *tracedNode) leadsUntil() int32 {
-	for n.ledAhead < len(n.pending) && n.pending[n.ledAhead].leads() {
+	for n.ledAhead < len(n.pending) && n.pending[n.ledAhead].leads {
 		n.ledAhead++
 	}
 	if n.ledAhead == 0 {
 		return -1
 	}
-	return n.pending[n.ledAhead-1].position()
+	return n.pending[n.ledAhead-1].position
 }
 
 // lookAhead returns the first finding in a node's next answers as leader. It remembers the result, so that
 // no answer is examined twice.
 func (t *termTracer) lookAhead(n *tracedNode) readFinding {
-	if n.leadsNext() && n.pending[0].position() <= n.finding.until {
+	if n.leadsNext() && n.pending[0].position <= n.finding.until {
 		return n.finding
 	}
 	n.finding = readFinding{}
 	for _, s := range n.pending {
-		if !s.leads() || cmp.Or(n.finding.has, n.finding.lacks) != nil {
+		if !s.leads || cmp.Or(n.finding.has, n.finding.lacks) != nil {
 			break
 		}
-		n.finding = t.examine(n, s.Operation)
+		n.finding = t.examine(n, &t.h.Operations[s.operation])
 	}
 	return n.finding
 }

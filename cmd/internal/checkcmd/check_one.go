@@ -82,6 +82,9 @@ func judgeFiles(in *inputs, s judge.Subject, files []string, o judge.Options, pa
 	if err != nil {
 		return judge.Failed(s.Name, err), false
 	}
+	if !got.Direct {
+		cli.CollectIfLarge(got.History)
+	}
 	defer cli.LimitMemory(o.Check)()
 	defer cli.UseDefaultGCUnlessLarge(got.History)()
 	return judge.Files(in.Context(), s, got, o), got.Direct

@@ -50,6 +50,14 @@ func UseDefaultGCUnlessLarge(h *histories.History) (restore func()) {
 	return SetGCPercent(defaultGCPercent)
 }
 
+// CollectIfLarge collects garbage if a history is large. Converting a log leaves as much garbage as the history
+// takes, and the check can then use that memory instead of new memory.
+func CollectIfLarge(h *histories.History) {
+	if len(h.Operations) >= minLargeHistory/10 {
+		runtime.GC()
+	}
+}
+
 // SetGCPercent is like debug.SetGCPercent, but GOGC in the environment takes precedence. The returned
 // function restores the old setting.
 func SetGCPercent(percent int) (restore func()) {

@@ -59,6 +59,7 @@ type file struct {
 	converted                 int // records
 	functions                 cell.Memo[histories.Value, *namedFunction]
 	states                    cell.Memo[histories.Value, cell.NodeState]
+	answersByState            cell.Memo[histories.Value, int32]
 	meanings, kinds           cell.Memo[histories.Value, vocab.Meaning]
 
 	// The present record: its function and type, its events, the column with its result, and whether that repeats its value.
@@ -440,7 +441,10 @@ func (f *file) forwardEvent(it *timeline.Item) error {
 	if it.Process.IsClient() {
 		f.values.observeEvent(it)
 		f.countStep(it)
-		it.Word = f.ownWord(it)
+		it.Word = ""
+		if it.Type == histories.Invoke {
+			it.Word = f.ownWord(it)
+		}
 		if f.completes {
 			call := f.invokeOf(it)
 			if err := f.holdOrEmit(&call); err != nil {

@@ -40,7 +40,15 @@ func (t *roleAnswers) haveEpochs() bool {
 // numberRoleAnswer returns the number of what the present record says about who leads, or 0 if it says nothing.
 func (f *file) numberRoleAnswer() int32 {
 	c := f.cols
-	state := f.states.Get(c.Get(layout.StateRole), func(v histories.Value) cell.NodeState {
+	if c.HasRole(layout.FollowerRole) || c.HasRole(layout.LeaderRole) || c.HasRole(layout.EpochRole) {
+		return f.parseRoleAnswer(c.Get(layout.StateRole))
+	}
+	return f.answersByState.Get(c.Get(layout.StateRole), f.parseRoleAnswer)
+}
+
+func (f *file) parseRoleAnswer(role histories.Value) int32 {
+	c := f.cols
+	state := f.states.Get(role, func(v histories.Value) cell.NodeState {
 		state := cmp.Or(cell.StateOfWord(v), cell.StateOfFlag(v, cell.Leading))
 		if state == cell.UnknownState && cell.IsFilled(v) && len(f.notes) < maxWords {
 			f.addNote("the role is not known where %s", cell.DescribeValue(f.layout.FirstField("role"), v))

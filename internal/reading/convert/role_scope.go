@@ -35,6 +35,9 @@ func countAnswersWithoutRole(h *histories.History) (count int) {
 //	a leads x; b leads y; a leads x             and no key ever changes its leader: partitions, or a split brain
 //	a leads x and y; b leads y; a leads x       a deposed leader, or a partition that has moved
 func detectLeaderScope(h *histories.History) (scope mapping.LeaderScope, other *mapping.Support) {
+	if !hasRivalRoles(h) {
+		return mapping.LeaderPerCluster, nil
+	}
 	var newest int16
 	lastChange := int32(-1) // the position at which some key last changed its leader
 	leaderOfKey := map[int32]*histories.Operation{}
@@ -80,6 +83,20 @@ func detectLeaderScope(h *histories.History) (scope mapping.LeaderScope, other *
 		return mapping.LeaderPerKey, new(mapping.Supported)
 	}
 	return mapping.LeaderPerCluster, new(mapping.Supported)
+}
+
+// hasRivalRoles reports whether several nodes answer as leader, or one answers in both roles.
+func hasRivalRoles(h *histories.History) bool {
+	leads := make([]bool, len(h.Nodes))
+	follows := make([]bool, len(h.Nodes))
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		role := h.RoleAnswerOf(op).Role
+		leads[op.Node] = leads[op.Node] || role == cell.Leading
+		follows[op.Node] = follows[op.Node] || role == cell.Following
+	}
+	leader := slices.Index(leads, true)
+	return leader >= 0 && (follows[leader] || slices.Contains(leads[leader+1:], true))
 }
 
 // answersWithRoles returns the operations whose answers tell a role, in the order of their completions.

@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
@@ -124,35 +125,81 @@ const knownTables = `These kinds of table can be read:
 If your columns have other names, give them with --field, such as --field call=begin,return=done,f=verb.
 See docs/reference/file-formats.md`
 
-// rowReader reads the rows of a table. Most have no quotes, and are split without package csv,
-// which takes three times as long.
+// rowReader reads the rows of a table. Most are plain, and are split without package csv, which takes several times as long.
 type rowReader struct {
 	table
 	limited  io.LimitedReader
 	buffered *bufio.Reader
 	quoted   *csv.Reader
 	counted  int // the lines that it has read
-	row      []string
+	// recent has the values of the latest texts, by their hash. A log repeats its words and keys all the time.
+	recent [1024]parsedCell
+}
+
+type parsedCell struct {
+	text    string
+	value   histories.Value
+	isBlank bool
+}
+
+// nextPlain appends the fields of the next row, if that has a cell for each name and no quotes, and is plainly
+// no header or remark. Otherwise it consumes nothing, and returns nil.
+func (r *rowReader) nextPlain(names []string, fields []histories.Field) []histories.Field {
+	const maxDigits = 18
+	ahead, _ := r.buffered.Peek(r.buffered.Buffered())
+	end := bytes.IndexByte(ahead, '\n')
+	if end <= 0 || ahead[0] == '{' || ahead[0] >= utf8.RuneSelf || bytes.IndexByte(ahead[:end], '"') >= 0 {
+		return nil
+	}
+	line := ahead[:end]
+	at := 0
+	for _, name := range names {
+		if at > len(line) {
+			return nil
+		}
+		from := at
+		number := int64(0)
+		for ; at < len(line) && line[at]-'0' <= 9; at++ {
+			number = 10*number + int64(line[at]-'0')
+		}
+		digits := at - from
+		hash := uint32(number)
+		for ; at < len(line) && line[at] != byte(r.comma); at++ {
+			hash = 31*hash + uint32(line[at])
+		}
+		text := line[from:at]
+		at++
+		if digits == len(text) && digits > 0 && digits <= maxDigits && (text[0] != '0' || digits == 1) {
+			fields = append(fields, histories.Field{Name: name, Value: histories.Int(number)})
+		} else if parsed := r.parseCell(text, hash); !parsed.isBlank {
+			fields = append(fields, histories.Field{Name: name, Value: parsed.value})
+		}
+	}
+	if at <= len(line) || len(fields) < 2 {
+		return nil
+	}
+	if first, _ := fields[0].Value.AsString(); first == fields[0].Name {
+		return nil
+	}
+	r.line++
+	_, _ = r.buffered.Discard(end + 1) // these bytes are buffered
+	return fields
+}
+
+func (r *rowReader) parseCell(text []byte, hash uint32) *parsedCell {
+	parsed := &r.recent[hash%uint32(len(r.recent))]
+	if parsed.text != string(text) || len(text) == 0 {
+		*parsed = parsedCell{text: string(text), isBlank: true}
+		if trimmed := strings.TrimSpace(parsed.text); trimmed != "" {
+			parsed.value = cell.Parse(trimmed)
+			parsed.isBlank = false
+		}
+	}
+	return parsed
 }
 
 // next returns the next row, which may be empty, and its line.
 func (r *rowReader) next() (row []string, line int, err error) {
-	ahead, _ := r.buffered.Peek(r.buffered.Buffered())
-	if n := bytes.IndexByte(ahead, '\n'); n >= 0 && bytes.IndexByte(ahead[:n], '"') < 0 {
-		text := string(ahead[:n])
-		from := 0
-		r.row = r.row[:0]
-		for i := range n {
-			if text[i] == byte(r.comma) {
-				r.row = append(r.row, text[from:i])
-				from = i + 1
-			}
-		}
-		r.line++
-		_, err = r.buffered.Discard(n + 1)
-		r.row = append(r.row, text[from:])
-		return r.row, r.line, err
-	}
 	r.limited.N = 2 * maxRowBytes // the reader reads ahead
 	from := r.quoted.InputOffset()
 	row, err = r.quoted.Read()
@@ -185,6 +232,15 @@ func (s Splitter) splitRows(source Text, t table, summary *Summary) error {
 	var header, names []string
 	var rec Record
 	for {
+		if rec.Line > 0 { // the first record also has the empty columns
+			if fields := in.nextPlain(names, rec.Fields[:0]); fields != nil {
+				rec = Record{Line: in.line, Fields: fields}
+				if err := s.Take(rec); err != nil {
+					return err
+				}
+				continue
+			}
+		}
 		if fields := in.eventAhead(); fields != nil && header != nil {
 			return &EventInTableError{Record{Line: in.line + 1, Fields: fields}}
 		}
@@ -203,9 +259,7 @@ func (s Splitter) splitRows(source Text, t table, summary *Summary) error {
 		cells := len(row)
 		row[0] = strings.TrimPrefix(row[0], "\ufeff")
 		for i, text := range row {
-			if n := len(text); n > 0 && (text[0]-'!' > '~'-'!' || text[n-1]-'!' > '~'-'!') {
-				row[i] = strings.TrimSpace(text)
-			}
+			row[i] = strings.TrimSpace(text)
 		}
 		for len(row) > 0 && row[len(row)-1] == "" {
 			row = row[:len(row)-1]

@@ -3,6 +3,7 @@ package split
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -26,7 +27,8 @@ type Splitter struct {
 	Opens func(field string) bool
 	// Begin is called with the syntax of the text, before the first record.
 	Begin func(Syntax)
-	// Take receives each record, which is valid until Take returns.
+	// Take receives each record, which is valid until Take returns. It may run in another goroutine, but never
+	// at the same time as the other functions.
 	Take func(Record) error
 }
 
@@ -62,6 +64,14 @@ var firstKeyword = regexp.MustCompile(`^[^{"]*\{\s*:`)
 
 // Split passes the records of a text to s.Take. The summary is valid even after an error.
 func (s Splitter) Split(t Text) (Summary, error) {
+	ahead := &readAhead{take: s.Take, opens: s.Opens}
+	s.Take = ahead.add
+	s.Opens = ahead.opensField
+	summary, err := s.splitByFormat(t)
+	return summary, cmp.Or(ahead.finish(), err) // the receiver's error is about an earlier line
+}
+
+func (s Splitter) splitByFormat(t Text) (Summary, error) {
 	if (s.Format == histories.Auto || s.Format == histories.Text) && !s.CSV && firstStep.Match(t.Head()) {
 		return Summary{Format: histories.Text.String()}, s.splitSteps(t)
 	}

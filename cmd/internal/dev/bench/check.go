@@ -84,8 +84,9 @@ func (r fileRow) measureCheck(binary, file string) (cost, error) {
 func (b *bench) checkFiles() error {
 	rows := slices.DeleteFunc(fileRows(), func(r fileRow) bool { return !b.only.MatchString("file " + r.name) })
 	formats := slices.DeleteFunc(slices.Clone(spellings[1:]), func(s fileFormat) bool { return !b.only.MatchString("format " + s.name) })
+	logs := slices.DeleteFunc(slices.Clone(scriptLogs), func(s scriptLog) bool { return !b.only.MatchString("format " + s.name) })
 	levels := slices.DeleteFunc(slices.Clone(levelRows), func(r levelRow) bool { return !b.only.MatchString("level " + r.name) })
-	if len(rows)+len(formats)+len(levels) == 0 {
+	if len(rows)+len(formats)+len(logs)+len(levels) == 0 {
 		return nil
 	}
 	dir, err := os.MkdirTemp("", "stalemate-bench")
@@ -98,6 +99,9 @@ func (b *bench) checkFiles() error {
 		return fmt.Errorf("building the command: %w\n%s", err, out)
 	}
 	if err := b.checkLevels(binary, dir, levels); err != nil {
+		return err
+	}
+	if err := b.checkScriptLogs(binary, dir, logs); err != nil {
 		return err
 	}
 	if err := b.checkFormats(binary, dir, formats); err != nil {

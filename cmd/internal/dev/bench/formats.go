@@ -211,4 +211,4 @@ func inTurns(rounds int, first, second func() (cost, error)) (ofFirst, ofSecond 
 	return medianCost(costs[0]), medianCost(costs[1]), nil
 }
 
-func formatRatio[N ~int64](n, base N) string { return fmt.Sprintf("%.1f", float64(n)/float64(base)) }
+func formatRatio[N ~int64](n, base N) string { return fmt.Sprintf("%.2f", float64(n)/float64(base)) }

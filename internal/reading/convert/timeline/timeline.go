@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/algorithms/nearlysorted"
+	"github.com/stalemate-io/stalemate/internal/machine/hugepages"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 )
 
@@ -15,6 +17,7 @@ import (
 // operation takes 80 bytes and has no pointers.
 type Timeline struct {
 	chunks  [][]span
+	spare   []span // for further chunks
 	N       int
 	faults  []Item
 	clients []*client
@@ -29,6 +32,7 @@ type Timeline struct {
 	file          string
 	stamped       StampedSide     // in this file
 	byNumber      map[int]*client // the clients of this file
+	lastClient    *client         // the one of the last event
 	taken         map[int]bool    // the numbers of all files
 	Unused        int             // above all of them
 	labelOfNumber map[int32]int   // see Findings.Labels
@@ -36,8 +40,8 @@ type Timeline struct {
 
 // label is what many events have in common.
 type label struct {
+	roleAnswer               int32 // it comes first, because it is the cheapest to compare
 	f, word, node, path, err string
-	roleAnswer               int32
 }
 
 // span is an operation. If it has no completion, outcome is 0.
@@ -58,15 +62,18 @@ type half struct {
 
 // client is a process of one file.
 type client struct {
-	file        string
-	stamped     StampedSide
-	index       int32
-	label       int // its number in its file
-	spans       []int32
-	open        int   // while the file is read: whether its last operation is; later: how many are
-	parallel    bool  // its operations overlap, so it is no session
-	session     int32 // its number in the history, or noSession
-	retired     int32 // the numbers of the turns before this one are not used again
+	file     string
+	stamped  StampedSide
+	index    int32
+	label    int // its number in its file
+	spans    []int32
+	open     int   // while the file is read: whether its last operation is; later: how many are
+	parallel bool  // its operations overlap, so it is no session
+	session  int32 // its number in the history, or noSession
+	retired  int32 // the numbers of the turns before this one are not used again
+	// needsTurns is set unless each of its calls comes after its previous event. lastTime is the time of that event.
+	needsTurns  bool
+	lastTime    int64
 	isReordered bool  // its turns are not in the order of its file
 	free        []int // its numbers that have no open operation
 }
@@ -85,10 +92,22 @@ const spansPerChunk = 1 << 12
 
 func (t *Timeline) span(i int32) *span { return &t.chunks[i/spansPerChunk][i%spansPerChunk] }
 
+// addChunk makes room for more spans. A long timeline allocates many chunks at once, so that they can get huge pages.
+func (t *Timeline) addChunk() {
+	const maxChunksAtOnce = 32
+	if len(t.spare) == 0 {
+		t.spare = make([]span, spansPerChunk*min(1+len(t.chunks), maxChunksAtOnce))
+		hugepages.Prefer(t.spare)
+	}
+	t.chunks = append(t.chunks, t.spare[:spansPerChunk])
+	t.spare = t.spare[spansPerChunk:]
+}
+
 // BeginFile starts the next file. Clients keep their numbers unless another file has the same.
 func (t *Timeline) BeginFile(file string, stamped StampedSide) {
 	t.stamped = stamped
 	t.file = file
+	t.lastClient = nil
 	t.byNumber = map[int]*client{}
 	if t.taken == nil {
 		t.taken = map[int]bool{cell.Nobody.Client: true}
@@ -98,6 +117,9 @@ func (t *Timeline) BeginFile(file string, stamped StampedSide) {
 }
 
 func (t *Timeline) clientFor(number int) *client {
+	if t.lastClient != nil && t.lastClient.label == number {
+		return t.lastClient
+	}
 	c := t.byNumber[number]
 	if c == nil {
 		c = (&client{file: t.file, stamped: t.stamped, index: int32(len(t.clients)), label: number, session: noSession, parallel: number == cell.Nobody.Client})
@@ -109,6 +131,7 @@ func (t *Timeline) clientFor(number int) *client {
 		t.clients = append(t.clients, c)
 		t.Unused = max(t.Unused, number+1)
 	}
+	t.lastClient = c
 	return c
 }
 
@@ -138,7 +161,7 @@ func (t *Timeline) AddEvent(it *Item, extras bool) error {
 			return it.Errorf("the history has more than %d operations, which is as many as can be ordered by time", t.N)
 		}
 		if t.N%spansPerChunk == 0 {
-			t.chunks = append(t.chunks, make([]span, spansPerChunk))
+			t.addChunk()
 		}
 		c.spans = append(c.spans, int32(t.N))
 		t.N++
@@ -152,7 +175,10 @@ func (t *Timeline) AddEvent(it *Item, extras bool) error {
 	s := t.span(last)
 	switch call := &s.events[0]; {
 	case side == 0:
-		s.client, s.key = c.index, t.data.Pack(it.Key)
+		s.client = c.index
+		s.key = t.data.Pack(it.Key)
+		s.turn = int32(len(c.spans) - 1)
+		c.needsTurns = c.needsTurns || (s.turn > 0 && it.Time <= c.lastTime)
 	case it.Type == histories.Invoke:
 		return it.Errorf("process %d invokes %q while its operation of line %d is still open", n, it.F, call.line)
 	case it.Time < call.time:
@@ -163,7 +189,8 @@ func (t *Timeline) AddEvent(it *Item, extras bool) error {
 		s.outcome = it.Type
 	}
 	c.open = 1 - side
-	s.events[side] = half{it.Time, t.data.Pack(it.Value), t.internLabel(label{it.F, it.Word, it.Node, it.Path, it.Error, it.RoleAnswer}), int32(it.Line)}
+	c.lastTime = it.Time
+	s.events[side] = half{it.Time, t.data.Pack(it.Value), t.internLabel(label{it.RoleAnswer, it.F, it.Word, it.Node, it.Path, it.Error}), int32(it.Line)}
 	if v, known := it.Version.Get(); known {
 		s.version = v + 1
 	}
@@ -180,7 +207,10 @@ func (t *Timeline) unpackEvent(it *Item, e edge) {
 	l := &t.labels[h.label]
 	it.Event = histories.Event{
 		Time: e.time, Process: histories.Process{Client: int(s.number)}, Type: histories.Invoke,
-		F: l.f, Key: t.data.Unpack(s.key), Value: t.data.Unpack(h.value), Node: l.node, Path: l.path, Error: l.err, Extra: t.extras[e.id],
+		F: l.f, Key: t.data.Unpack(s.key), Value: t.data.Unpack(h.value), Node: l.node, Path: l.path, Error: l.err,
+	}
+	if len(t.extras) > 0 {
+		it.Extra = t.extras[e.id]
 	}
 	it.File = t.clients[s.client].file
 	it.Line = int(h.line)
@@ -216,6 +246,10 @@ func (t *Timeline) takeTurns(c *client, rows bool, rounding time.Duration) {
 		}
 		return cmp.Compare(start(a), start(b))
 	}
+	if !c.needsTurns && !t.HasUnknownStarts {
+		c.open = 0
+		return
+	}
 	sorted := slices.IsSortedFunc(c.spans, order)
 	if !sorted {
 		slices.SortStableFunc(c.spans, order)
@@ -244,6 +278,7 @@ func (t *Timeline) takeTurns(c *client, rows bool, rounding time.Duration) {
 // sortedEdges returns all events in the order of time, with each completion later by the clock error.
 func (t *Timeline) sortedEdges(clockError time.Duration) []edge {
 	all := make([]edge, 0, 2*t.N+len(t.faults))
+	hugepages.Prefer(all)
 	for i := range t.faults {
 		all = append(all, edge{time: t.faults[i].Time, id: edgeID(-1 - i)})
 	}
@@ -253,6 +288,9 @@ func (t *Timeline) sortedEdges(clockError time.Duration) []edge {
 		if s.outcome != 0 {
 			all = append(all, edge{time: s.events[1].time + int64(clockError), id: edgeID(2*i + 1)})
 		}
+	}
+	if nearlysorted.Sort(all, func(e edge) int64 { return e.time }) {
+		return all
 	}
 	return sortEdges(all)
 }

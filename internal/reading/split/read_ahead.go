@@ -1,0 +1,105 @@
+package split
+
+import (
+	"runtime"
+	"slices"
+	"sync"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// A readAhead lets the parser of a long text run on one core, while the receiver of its records runs on another.
+type readAhead struct {
+	take  func(Record) error
+	opens func(field string) bool
+	count int
+	// hasOpened is set once the parser has opened an object. It then keeps asking the receiver, and so cannot run ahead.
+	hasOpened bool
+
+	// These are set once it runs ahead. failed is closed after the receiver has set err.
+	filling    *batch
+	full, free chan *batch
+	failed     chan struct{}
+	err        error
+	receiver   sync.WaitGroup
+}
+
+// A batch is some records, whose fields lie in one list.
+type batch struct {
+	records []Record
+	fields  []histories.Field
+}
+
+const (
+	// recordsBeforeReadingAhead is enough for the receiver to have seen its sample, and to have said what it opens.
+	recordsBeforeReadingAhead = 4096
+	// A batch and the batches ahead are small enough to stay in a cache.
+	fieldsPerBatch = 4096
+	batchesAhead   = 4
+)
+
+func (a *readAhead) opensField(field string) bool {
+	if a.filling != nil || a.opens == nil || !a.opens(field) {
+		return false
+	}
+	a.hasOpened = true
+	return true
+}
+
+func (a *readAhead) add(rec Record) error {
+	a.count++
+	if a.count == recordsBeforeReadingAhead && !a.hasOpened && runtime.GOMAXPROCS(0) > 1 {
+		a.start()
+	}
+	if a.filling == nil {
+		return a.take(rec)
+	}
+	b := a.filling
+	b.fields = append(b.fields, rec.Fields...)
+	b.records = append(b.records, Record{Line: rec.Line, Fields: slices.Clip(b.fields[len(b.fields)-len(rec.Fields):])})
+	if len(b.fields) < fieldsPerBatch && len(b.records) < fieldsPerBatch {
+		return nil
+	}
+	a.full <- b
+	select {
+	case a.filling = <-a.free:
+		return nil
+	case <-a.failed:
+		a.filling = new(batch)
+		return a.err
+	}
+}
+
+func (a *readAhead) start() {
+	a.filling = new(batch)
+	a.full = make(chan *batch, batchesAhead+2)
+	a.free = make(chan *batch, batchesAhead+2)
+	a.failed = make(chan struct{})
+	for range batchesAhead {
+		a.free <- new(batch)
+	}
+	a.receiver.Go(func() {
+		for b := range a.full {
+			for _, rec := range b.records {
+				if a.err = a.take(rec); a.err != nil {
+					close(a.failed)
+					return
+				}
+			}
+			b.records = b.records[:0]
+			b.fields = b.fields[:0]
+			a.free <- b
+		}
+	})
+}
+
+// finish waits until the receiver has all records, and returns its error.
+func (a *readAhead) finish() error {
+	if a.filling == nil {
+		return nil
+	}
+	a.full <- a.filling
+	close(a.full)
+	a.receiver.Wait()
+	return a.err
+}
