@@ -79,11 +79,13 @@ type fieldNode struct {
 	children    map[string]*fieldNode
 	first, next fieldPrediction // predict the first child, and the field that follows this one
 	lastAttempt int             // the last attempt that saw this field, to detect duplicates
+	// lastString is the field's last value, if that was a string without escapes. Many fields repeat it.
+	lastString string
 }
 
 // fieldPrediction says which field came at some point of a record last time.
 type fieldPrediction struct {
-	text  string // the input from the end of the previous value through the field's colon
+	text  string // the input from the end of the previous value up to the field's value
 	field *fieldNode
 }
 
@@ -122,7 +124,9 @@ func (r *jsonRecords) readObject(p *jsonParser, outer *fieldNode) error {
 			if err != nil || !hasField { // without a further field, the object has ended
 				return err
 			}
-			*prediction = fieldPrediction{text: string(p.buf[start:p.pos]), field: r.findOrAddField(outer, name)}
+			field := r.findOrAddField(outer, name)
+			p.skip() // so that the prediction includes the space after the colon
+			*prediction = fieldPrediction{text: string(p.buf[start:p.pos]), field: field}
 		}
 		field := prediction.field
 		firstByte, _ := p.skip() // skips white space
@@ -136,10 +140,16 @@ func (r *jsonRecords) readObject(p *jsonParser, outer *fieldNode) error {
 			if err := r.readObject(p, field); err != nil {
 				return err
 			}
+		case firstByte == '"' && p.skipString(field.lastString):
+			r.fields = append(r.fields, Field{field.path, Value{kind: StringKind, text: field.lastString}})
 		default:
+			start := p.pos
 			v, err := p.parseValueFast(firstByte)
 			if err != nil {
 				return err
+			}
+			if v.kind == StringKind && p.pos-start == len(v.text)+len(`""`) && len(v.text) <= longestInterned {
+				field.lastString = v.text
 			}
 			r.fields = append(r.fields, Field{field.path, v})
 		}
@@ -153,6 +163,16 @@ func (r *jsonRecords) readObject(p *jsonParser, outer *fieldNode) error {
 // single value that JSON has no type for.
 func (r *jsonRecords) shouldFlatten(p *jsonParser, field *fieldNode) bool {
 	return r.Opens != nil && r.Opens(field.path) && !bytes.HasPrefix(p.buf[p.pos:], []byte(`{"#`))
+}
+
+// skipString consumes the string at p's position, if it is exactly a text between quotes.
+func (p *jsonParser) skipString(text string) bool {
+	end := p.pos + 1 + len(text)
+	if end >= len(p.buf) || p.buf[end] != '"' || string(p.buf[p.pos+1:end]) != text {
+		return false
+	}
+	p.pos = end + 1
+	return true
 }
 
 // parseValueFast parses the next value, whose first byte is c. It has a fast path for integers and

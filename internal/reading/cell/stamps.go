@@ -164,6 +164,9 @@ type DateCache struct {
 // fraction of a second.
 func (s *DateCache) Parse(v histories.Value, unit time.Duration) (Stamp, error) {
 	const n = len("2006-01-02T15:04:05.")
+	if number, isInt := v.AsInt(); isInt {
+		return Stamp{Whole: number, Unit: int32(unit), Known: true}, nil
+	}
 	text, _ := v.AsString()
 	if len(text) <= n || text[n-1] != '.' {
 		return ParseStamp(v, unit)
@@ -185,6 +188,10 @@ func (s *DateCache) Parse(v histories.Value, unit time.Duration) (Stamp, error) 
 
 // ToNanoseconds converts a stamp, and reports whether it fits.
 func (s Stamp) ToNanoseconds(unit time.Duration) (int64, bool) {
+	const maxInAnyUnit = math.MaxInt32
+	if s.Part == 0 && 0 <= s.Whole && s.Whole <= maxInAnyUnit && unit <= time.Second {
+		return s.Whole * int64(unit), true
+	}
 	return s.Whole*int64(unit) + int64(s.Part)*int64(unit)/1e9, math.Abs(float64(s.Whole)*float64(unit)) < math.MaxInt64/2-2e9
 }
 

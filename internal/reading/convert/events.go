@@ -73,46 +73,51 @@ func (f *file) setEventOrigin(e *histories.Event) error {
 			continue
 		}
 		v := f.cols.Get(r)
-		if v.IsNil() {
-			continue
-		}
 		n, isInt := v.AsInt()
 		name, isName := v.Name()
-		if isInt && n >= 0 && r == layout.ProcessRole {
-			e.Process.Client = int(n)
-			continue
-		} else if isInt && n >= 0 && r == layout.IndexRole {
-			e.Index = int(n)
-			continue
+		if isInt && (r == layout.NodeRole || r == layout.PathRole) {
+			name = strconv.FormatInt(n, 10)
+			isName = true
 		}
-		parsed := histories.Event{Index: int(n), Process: histories.Process{Client: int(n)}, Node: name, Path: name, Version: histories.At(n)}
-		switch named := r == layout.NodeRole || r == layout.PathRole; {
-		case (named && isName) || (!named && isInt && n >= 0):
-		case named && isInt:
-			parsed.Node = strconv.FormatInt(n, 10)
-			parsed.Path = strconv.FormatInt(n, 10)
+		isCount := isInt && n >= 0
+		switch {
+		case v.IsNil():
+		case r == layout.ProcessRole && isCount:
+			e.Process.Client = int(n)
 		case r == layout.ProcessRole && isName && name > "A":
-			parsed.Process = histories.Process{Name: name}
+			e.Process = histories.Process{Name: name}
+		case r == layout.NodeRole && isName:
+			e.Node = name
+		case r == layout.PathRole && isName:
+			e.Path = name
+		case r == layout.IndexRole && isCount:
+			e.Index = int(n)
+		case r == layout.VersionRole && isCount:
+			e.Version = histories.At(n)
 		default:
-			var err error
-			if parsed, err = parseField(layout.RoleNames[r], v); err != nil {
+			if err := setUnusualOrigin(e, r, v); err != nil {
 				return err
 			}
 		}
-		switch r {
-		case layout.IndexRole:
-			e.Index = parsed.Index
-		case layout.ProcessRole:
-			e.Process = parsed.Process
-		case layout.NodeRole:
-			e.Node = parsed.Node
-		case layout.PathRole:
-			e.Path = parsed.Path
-		default:
-			e.Version = parsed.Version
-		}
 	}
 	return nil
+}
+
+func setUnusualOrigin(e *histories.Event, r layout.Role, v histories.Value) error {
+	parsed, err := parseField(layout.RoleNames[r], v)
+	switch r {
+	case layout.IndexRole:
+		e.Index = parsed.Index
+	case layout.ProcessRole:
+		e.Process = parsed.Process
+	case layout.NodeRole:
+		e.Node = parsed.Node
+	case layout.PathRole:
+		e.Path = parsed.Path
+	default:
+		e.Version = parsed.Version
+	}
+	return err
 }
 
 func parseField(name string, v histories.Value) (histories.Event, error) {

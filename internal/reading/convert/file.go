@@ -128,7 +128,7 @@ func (f *file) addRecord(rec split.Record) error {
 	if f.layout != nil && f.input.records != WholeFiles && f.converted >= f.input.records {
 		return errEnough
 	}
-	if f.layout != nil && f.skipsRemark(rec) {
+	if f.layout != nil && !f.cols.HasRequestInUsualPlace(rec) && f.skipsRemark(rec) {
 		return nil
 	}
 	if f.layout != nil && f.layout.Intervals && isUntimedFinalReads(rec) {

@@ -136,7 +136,13 @@ func (f *file) setClock(stamps []placedStamp) error {
 }
 
 func (f *file) stampToNanoseconds(s cell.Stamp) (int64, error) {
-	unit := cmp.Or(f.Unit, time.Duration(s.Unit), f.unit, time.Nanosecond)
+	unit := f.Unit // cmp.Or is too slow here
+	if unit == 0 {
+		unit = time.Duration(s.Unit)
+	}
+	if unit == 0 {
+		unit = max(f.unit, time.Nanosecond)
+	}
 	if s.Date {
 		unit = time.Second
 	} else if s.Part != 0 && s.Unit == 0 && !f.unitKnown {

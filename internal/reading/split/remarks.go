@@ -1,11 +1,12 @@
 package split
 
 import (
-	"bufio"
 	"bytes"
 	"encoding/json"
 	"errors"
+	"io"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -38,40 +39,44 @@ func isForeignJSONL(head []byte) bool {
 	return false
 }
 
-// A remarkFilter replaces the remarks in a text by empty lines.
+// A remarkFilter replaces the remarks in a text by spaces.
 type remarkFilter struct {
-	lines    *bufio.Reader
-	rest     []byte // of the current line
-	isInLine bool   // the current line is longer than the buffer
+	source   io.Reader
+	rest     []byte // a line that did not fit into the last read
+	isInLine bool   // the last read ended within a line
 	count    int
 	blanked  []int // the numbers of the remarks
 }
 
-func (f *remarkFilter) Read(into []byte) (n int, err error) {
-	for n < len(into) {
-		if len(f.rest) == 0 {
-			if err := f.nextLine(); len(f.rest) == 0 {
-				return n, err
-			}
+func (f *remarkFilter) Read(into []byte) (int, error) {
+	n := copy(into, f.rest)
+	f.rest = f.rest[n:]
+	more, err := io.ReadFull(f.source, into[n:])
+	n += more
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		err = io.EOF
+	}
+	for at := 0; at < n; {
+		length := bytes.IndexByte(into[at:n], '\n')
+		isWhole := length >= 0 || err != nil
+		if length < 0 {
+			length = n - at
 		}
-		copied := copy(into[n:], f.rest)
-		f.rest = f.rest[copied:]
-		n += copied
+		line := into[at : at+length]
+		mayBeRemark := !f.isInLine && length > 0 && line[0] != '{'
+		if mayBeRemark && !isWhole && at > 0 { // the next read gets all of it
+			f.rest = slices.Concat(line, f.rest)
+			return at, nil
+		}
+		if mayBeRemark && isWhole && isRemarkLine(line) {
+			f.blanked = append(f.blanked, f.count+1)
+			copy(line, bytes.Repeat([]byte{' '}, length))
+		}
+		if isWhole {
+			f.count++
+		}
+		f.isInLine = !isWhole
+		at += length + 1
 	}
-	return n, nil
-}
-
-func (f *remarkFilter) nextLine() (err error) {
-	wasInLine := f.isInLine
-	f.rest, err = f.lines.ReadSlice('\n')
-	f.isInLine = errors.Is(err, bufio.ErrBufferFull)
-	if wasInLine || len(f.rest) == 0 {
-		return err
-	}
-	f.count++
-	if f.rest[0] != '{' && !f.isInLine && isRemarkLine(f.rest) {
-		f.blanked = append(f.blanked, f.count)
-		f.rest = []byte{'\n'}
-	}
-	return err
+	return n, err
 }

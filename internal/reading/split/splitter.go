@@ -1,7 +1,6 @@
 package split
 
 import (
-	"bufio"
 	"bytes"
 	"cmp"
 	"encoding/json"
@@ -96,7 +95,7 @@ func (s Splitter) splitByFormat(t Text) (Summary, error) {
 func (s Splitter) splitObjects(t Text) (summary Summary, err error) {
 	o := histories.ScanOptions{ReadOptions: histories.ReadOptions{Format: s.Format, Name: t.Name}, Opens: s.Opens}
 	var source io.Reader = t.Plaintext
-	filter := &remarkFilter{lines: bufio.NewReaderSize(t.Plaintext, 1<<16)}
+	filter := &remarkFilter{source: t.Plaintext}
 	isProgramOutput := (s.Format == histories.Auto || s.Format == histories.JSONL) && isForeignJSONL(t.Head())
 	if isProgramOutput {
 		source = filter

@@ -198,6 +198,17 @@ func (c *Columns) SignalOf(r Role, name string) *Signal {
 	return nil
 }
 
+// HasRequestInUsualPlace reports whether a record has its key or value where the present record has that. It is a quick
+// sign that the record is a request.
+func (c *Columns) HasRequestInUsualPlace(rec split.Record) bool {
+	for i, col := range c.InTurn[:min(c.Filled, len(rec.Fields))] {
+		if col == c.sole[KeyRole] || col == c.sole[ValueRole] {
+			return rec.Fields[i].Name == col.Name && !rec.Fields[i].Value.IsNil()
+		}
+	}
+	return false
+}
+
 // LoadRecord makes a record the present one.
 func (c *Columns) LoadRecord(rec split.Record) error {
 	c.Row++
