@@ -1,6 +1,6 @@
 # Converts the output of k6 run --out json=FILE to one line for each request.
-# k6 stamps a point when the response has arrived. Its duration leaves out the time for connecting.
-select(.type == "Point" and .metric == "http_req_duration" and .data.tags.key != null)
+# It takes the points that have the tag key. k6 stamps each of them when the response has arrived.
+select(.type == "Point" and (.metric == "kv_request" or .metric == "http_req_duration") and .data.tags.key != null)
 | .data as $point
 | $point.tags
 | {
@@ -14,4 +14,4 @@ select(.type == "Point" and .metric == "http_req_duration" and .data.tags.key !=
     status: (if .status == "0" then "unknown" else .status | tonumber end),
     error
   }
-| with_entries(select(.value != null))
+| with_entries(select(.value != null and .value != ""))

@@ -30,7 +30,7 @@ type readFlags struct {
 	unit, order       string
 	durationUnit      string
 	leaderPer         string
-	offsetReset string
+	offsetReset       string
 	clockError        time.Duration
 	fields, functions pairsValue
 	words, returns    pairsValue

@@ -88,6 +88,9 @@ func (f *file) readSource(t split.Text) error {
 	for _, line := range summary.Remarks {
 		f.countRemark(line)
 	}
+	if len(f.raw) == 0 { // a span has a list of events, and so looks like a document
+		f.findRecipe(split.Record{Fields: summary.Members})
+	}
 	f.addMembers(t.Name, summary.Members)
 	if stray, ok := errors.AsType[*split.EventInTableError](err); ok {
 		return cmp.Or(f.refuseIfForeign(stray.Event, f.raw), f.newItemAt(stray.Event).Errorf("%v", err))
@@ -217,7 +220,7 @@ func (f *file) startConverting(all bool) error {
 		f.understood = len(f.raw)
 		return nil
 	}
-	f.findRecipe()
+	f.findRecipe(f.raw[0])
 	f.dropRemarks()
 	f.inferWords()
 	f.adoptFinalReads()

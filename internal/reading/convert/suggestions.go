@@ -24,7 +24,10 @@ type suggestion struct {
 // suggestWords suggests what the unknown types of events mean. A file of events has about as many calls as returns.
 func (f *file) suggestWords(unknown histories.Value) {
 	field := f.layout.FirstField("type")
-	types := append(split.ValuesIn(f.raw, field), unknown)
+	types := split.ValuesIn(f.raw, field)
+	if !slices.Contains(types, unknown) { // it came after the first records
+		types = append(types, unknown)
+	}
 	isCall := func(v histories.Value) bool { return f.layout.EventMeaning(v) == vocab.Called }
 	words := map[string]string{}
 	if !slices.ContainsFunc(types, isCall) && f.layout.EventMeaning(types[0]) == 0 {
@@ -111,8 +114,8 @@ var recipes = []recipe{
 }
 
 // findRecipe notes the recipe for the tool that wrote a file, unless the user already gives a mapping.
-func (f *file) findRecipe() {
-	names := split.FieldNames(f.raw[:1])
+func (f *file) findRecipe(first split.Record) {
+	names := split.FieldNames([]split.Record{first})
 	for _, r := range recipes {
 		if !slices.ContainsFunc(r.signs, func(sign string) bool { return !slices.Contains(names, sign) }) && (r.isNeeded || !f.IsSet()) {
 			f.recipe = r.text

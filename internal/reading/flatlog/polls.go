@@ -3,7 +3,6 @@ package flatlog
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -179,53 +178,41 @@ func (s *electedStates) stateShownBy(p poll) (leader string, epoch int64, isEvid
 // one. No read can stand for such an answer, because it is not an older state.
 func (g *flatLog) doubtLeaderlessNodes(polls []poll) {
 	const defaultPatience = 10 * time.Second
-	patience := cmp.Or(g.MaxStaleness, defaultPatience)
-	type gap struct {
-		first poll
-		// from is the first time at which another node named a leader, and until is this node's latest answer after one.
-		from, until int64
-		isContested bool
-	}
-	gaps := map[string]map[string]*gap{} // by key and node
-	clock := g.nanosecondsOf()
-	for _, p := range polls {
-		if gaps[p.key] == nil {
-			gaps[p.key] = map[string]*gap{}
-		}
-		switch own := gaps[p.key][p.node]; {
+	// A gap has the first and the last of a node's answers without a leader, since its last one with a leader. Only
+	// answers count before which some other node has named one again.
+	type gap struct{ first, last poll }
+	gaps := map[view]*gap{}
+	var views []view
+	lastNamed := map[string]int{} // the number of the poll, by key
+	lastAnswer := map[view]int{}
+	for i, p := range polls {
+		switch {
 		case p.leader != "":
-			delete(gaps[p.key], p.node)
-			for _, other := range gaps[p.key] {
-				other.from = cmp.Or(other.from, clock(p.Line))
-				other.isContested = true
-			}
-		case own == nil:
-			gaps[p.key][p.node] = &gap{first: p}
-		case own.isContested:
-			own.until = clock(p.Line)
-			own.isContested = false
+			lastNamed[p.key] = i + 1
+			delete(gaps, p.view)
+		case lastNamed[p.key] <= lastAnswer[p.view]:
+		case gaps[p.view] == nil:
+			gaps[p.view] = &gap{p, p}
+			views = append(views, p.view)
+		default:
+			gaps[p.view].last = p
 		}
+		lastAnswer[p.view] = i + 1
 	}
-	for _, key := range slices.Sorted(maps.Keys(gaps)) {
-		for _, node := range slices.Sorted(maps.Keys(gaps[key])) {
-			if found := gaps[key][node]; found.until != 0 && time.Duration(found.until-found.from) > patience {
-				g.addDoubt("from line %d to the end, %s names no leader, although another node does for %s; the log cannot show that %[2]s caught up",
-					found.first.Line.Line, node, timetext.Lag(time.Duration(found.until-found.from)))
-				return
-			}
+	for _, v := range views {
+		if found := gaps[v]; found != nil && g.timeBetween(found.first.Line, found.last.Line) > cmp.Or(g.MaxStaleness, defaultPatience) {
+			g.addDoubt("from line %d to the end, %s names no leader, although another node does for %s; the log cannot show that %[2]s caught up",
+				found.first.Line.Line, v.node, timetext.Lag(g.timeBetween(found.first.Line, found.last.Line)))
+			return
 		}
 	}
 }
 
-// nanosecondsOf returns a function that gives the time of a line, which is never 0. Numbers without any sign of
-// their unit count as seconds, so that a long time is not overlooked.
-func (g *flatLog) nanosecondsOf() func(Line) int64 {
-	first := g.lines[0].at
+// timeBetween returns the time from one line to another. Numbers without any sign of their unit count as seconds, so
+// that a long time is not overlooked.
+func (g *flatLog) timeBetween(from, to Line) time.Duration {
 	given, _ := vocab.ParseUnit(g.TimeUnit)
-	unit := cmp.Or(time.Duration(first.Unit), given, vocab.UnitOfField(g.times[0], vocab.Roles["time"]), vocab.UnixUnit([]int64{first.Whole}), time.Second)
-	return func(line Line) int64 {
-		line.at.Whole -= first.Whole - 1
-		n, _ := line.at.ToNanoseconds(unit)
-		return n
-	}
+	unit := cmp.Or(time.Duration(from.at.Unit), given, vocab.UnitOfField(g.times[0], vocab.Roles["time"]), vocab.UnixUnit([]int64{from.at.Whole}), time.Second)
+	n, _ := cell.Stamp{Whole: to.at.Whole - from.at.Whole, Part: to.at.Part - from.at.Part}.ToNanoseconds(unit)
+	return time.Duration(n)
 }

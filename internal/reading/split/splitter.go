@@ -1,6 +1,7 @@
 package split
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
 	"encoding/json"
@@ -98,7 +99,7 @@ func (s Splitter) splitObjects(t Text) (summary Summary, err error) {
 	filter := &remarkFilter{source: t.Plaintext}
 	isProgramOutput := (s.Format == histories.Auto || s.Format == histories.JSONL) && isForeignJSONL(t.Head())
 	if isProgramOutput {
-		source = filter
+		source = bufio.NewReaderSize(filter, 1<<16) // so that the filter always has room for whole lines
 	}
 	s.unwrapDocument(t.Head(), &o, &summary)
 	s.Begin(Syntax{IsEDN: s.Format == histories.EDN || firstKeyword.Match(t.Head()), IsForeign: o.List != "", List: o.List})

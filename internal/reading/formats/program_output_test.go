@@ -1,0 +1,139 @@
+package formats
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
+)
+
+func TestWhatSlogWritesIsRead(t *testing.T) {
+	var text strings.Builder
+	handler := slog.NewTextHandler(&text, nil)
+	log := func(second int, message string, attributes ...slog.Attr) {
+		record := slog.NewRecord(time.Date(2026, 1, 1, 10, 0, second, 0, time.UTC), slog.LevelInfo, message, 0)
+		record.AddAttrs(attributes...)
+		if err := handler.Handle(t.Context(), record); err != nil {
+			t.Fatal(err)
+		}
+	}
+	request := func(second int, op, value string, err error) {
+		log(second, "request done", slog.Group("req", slog.String("op", op), slog.String("key", "a b")), slog.String("value", value),
+			slog.Duration("took", 1500*time.Microsecond), slog.Any("err", err))
+	}
+	log(0, "starting", slog.Int("workers", 1))
+	request(1, "put", `say "hi"`, nil)
+	request(2, "put", "x=1", nil)
+	request(3, "get", "", errors.New("i/o timeout"))
+	log(4, "drill finished", slog.Duration("took", 4*time.Second))
+	if got, err := answerAsCommand(t, convert.Options{}, 0, text.String()); got != nothingChecked && got != passes {
+		t.Errorf("got %s (%v) for\n%s", got, err, &text)
+	}
+	request(5, "get", `say "hi"`, nil)
+	if got, err := answerAsCommand(t, convert.Options{}, 0, text.String()); got != fails {
+		t.Errorf("got %s (%v) for\n%s", got, err, &text)
+	}
+}
+
+func TestLinesOfSlogWithoutAHandlerAreRead(t *testing.T) {
+	const line = "2026/01/01 10:00:0%d.000120 INFO request done op=%s key=a value=%d took=2ms\n"
+	text := "2026/01/01 10:00:00.000100 INFO starting\n" + fmt.Sprintf(line, 1, "put", 1) + fmt.Sprintf(line, 2, "put", 2) + fmt.Sprintf(line, 3, "get", 1)
+	if got, err := answerAsCommand(t, convert.Options{}, 0, text); got != fails {
+		t.Errorf("got %s (%v)", got, err)
+	}
+}
+
+func TestLinesThatMayBeRequestsAreNotSkipped(t *testing.T) {
+	const object = `{"op":"put","key":"a","value":1,"start_ms":1,"end_ms":2}` + "\n"
+	const pairs = "op=put key=a value=1 start_ms=1 end_ms=2\n"
+	const table = "op,key,value,start_ms,end_ms\nput,a,1,1,2\n"
+	for _, text := range []string{
+		object + "GET a returned 0\n",
+		object + `"key":"a","value":0,"start_ms":3,"end_ms":4}` + "\n",
+		object + `{"msg":"done","key":"a","value":0,"start_ms":3,"end_ms":4}` + "\n",
+		object + `{"msg":"get failed","start_ms":3}` + "\n",
+		object + `{"start_ms":3,"end_ms":4}` + "\n",
+		pairs + pairs + "GET a returned 0\n",
+		pairs + pairs + `op=get key="a` + "\n",
+		table + "GET a returned 0\n",
+		table + "get,a\n",
+	} {
+		if _, err := read(convert.Options{}, text); err == nil || !strings.Contains(err.Error(), fmt.Sprint("f0:", strings.Count(text, "\n"))) {
+			t.Errorf("got %v for\n%s", err, text)
+		}
+	}
+}
+
+// A long log is parsed ahead of its conversion, in pieces.
+func TestALongLogKeepsItsLineNumbers(t *testing.T) {
+	const requests = 9000
+	for _, format := range []struct{ head, line, remark, broken string }{
+		{"op,key,value,start_ms,end_ms\n", "%s,a,%d,%d,%d\n", "a remark of the script\n", "put,a,1,soon,2\n"},
+		{"", `{"op":"%s","key":"a","value":%d,"start_ms":%d,"end_ms":%d}` + "\n", "a remark of the script\n", `{"op":"put","value":1}` + "\n"},
+		{"", "op=%s key=a value=%d start_ms=%d end_ms=%d\n", `msg="still running"` + "\n", "op=put value=1\n"},
+	} {
+		var text strings.Builder
+		text.WriteString(format.head)
+		lines := strings.Count(format.head, "\n")
+		var want []int
+		for i := range requests {
+			if i%3 == 2 {
+				text.WriteString(format.remark)
+				lines++
+			}
+			fmt.Fprintf(&text, format.line, either(i%2 == 0, "put", "get"), i/2+1, 10*i, 10*i+5)
+			lines++
+			want = append(want, lines)
+		}
+		got := mustRead(t, convert.Options{}, text.String())
+		var found []int
+		for i := range got.History.Operations {
+			found = append(found, got.History.OriginOf(&got.History.Operations[i]).Line)
+		}
+		if !slices.Equal(found, want) || !strings.Contains(strings.Join(got.Notes, "\n"), fmt.Sprint("no requests: ", requests/3)) {
+			t.Errorf("%q: got %d operations, and the notes %q", format.line, len(found), got.Notes)
+		}
+		// The first error counts, although the parser has already met the next one.
+		_, err := read(convert.Options{}, text.String()+format.broken+"GET a \"\n")
+		if err == nil || !strings.Contains(err.Error(), fmt.Sprint("f0:", lines+1, ":")) {
+			t.Errorf("%q: got %v, want an error in line %d", format.line, err, lines+1)
+		}
+	}
+}
+
+func TestSuggestedFlagsGetFurther(t *testing.T) {
+	const events = `{"client":1,"type":"REQ","op":"put","value":1} {"client":1,"type":"RESP","op":"put"} `
+	for text, want := range map[string]string{
+		events: "--word REQ=call,RESP=return",
+		`{"steps":[{"op":"put","value":1,"start":1,"end":2}]}`:                                         "--field list=steps",
+		`{"runs":[{"steps":[{"op":"put","value":1,"start":1,"end":2}]}]}`:                              "",
+		`{"type":"Header"} {"type":"Row"} {"type":"Row"} {"type":"Row"} {"type":"Row"} {"type":"Row"}`: "",
+	} {
+		_, err := read(convert.Options{}, rows(text))
+		if err == nil || !strings.Contains(err.Error(), want) || (want == "" && (strings.Contains(err.Error(), "--word") || strings.Contains(err.Error(), "list="))) {
+			t.Errorf("%s: got %v, want %q", text, err, want)
+		}
+	}
+}
+
+func TestLogsThatShowOnlyASignOfAFaultAreUndecided(t *testing.T) {
+	const polls = "ts_s,broker,topic,leader,leader_epoch 0,1,t,1,4 0,2,t,1,4 "
+	for text, want := range map[string]Answer{
+		polls + "5,1,t,1,4 5,2,t,-1,4 50,1,t,1,4 50,2,t,-1,4":           undecided,
+		polls + "5,1,t,1,4 5,2,t,-1,4 8,1,t,1,4 8,2,t,-1,4":             passes,
+		polls + "5,1,t,-1,5 5,2,t,-1,5 50,1,t,-1,5 50,2,t,-1,5":         passes,
+		polls + "5,1,t,2,0 5,2,t,1,4 6,1,t,2,0 6,2,t,2,0":               undecided,
+		polls + "5,1,t,2,0 5,2,t,1,4 6,1,t,2,0 6,2,t,1,4":               fails,
+		"ts_s,node,leader,term 0,a,a,4 0,b,a,4 5,a,b,0 5,b,b,0":         fails,
+		"ts_s,node,leader,term 0,a,a,4 0,b,a,4 5,a,a,4 5,b,,9 9,b,a,10": passes,
+	} {
+		if got, err := answerAsCommand(t, convert.Options{}, 0, rows(text)); got != want {
+			t.Errorf("%s: got %s (%v), want %s", text, got, err, want)
+		}
+	}
+}
