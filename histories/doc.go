@@ -24,7 +24,7 @@
 //
 //	values      value*.go, version.go, elements.go, quote.go, intern.go, names.go; datum.go packs them
 //	history     event.go, operation.go, history.go, transaction*.go, messages.go, offsets.go, labels.go,
-//	            notes.go, time_order.go, huge_pages_*.go
+//	            notes.go, time_order.go, origin.go
 //	faults      fault*.go
 //	leaders     term.go, role_*.go, repeated_claims.go, election.go, shards.go
 //	cluster     what further events say: members.go, cluster_names.go, guarantees.go, leader_only.go,

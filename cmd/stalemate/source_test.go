@@ -66,7 +66,7 @@ func TestEveryWarningHasACode(t *testing.T) {
 	t.Parallel()
 	forbid(t, "add a warning with Warn, which also records its code", assigns(`\.Warnings$`),
 		"checker/notes.go", "runs/info.go", // which define Warn
-		"histories/", "internal/reading/formats/", // which derive Warnings from Notes
+		"histories/", "internal/reading/convert/", // which derive Warnings from Notes
 		"checker/forensics/", "reports/html/") // whose Warnings are not those of a verdict
 }
 

@@ -8,7 +8,10 @@ require (
 	go.etcd.io/etcd/server/v3 v3.7.5
 )
 
-require github.com/creack/pty v1.1.24 // indirect
+require (
+	github.com/creack/pty v1.1.24 // indirect
+	github.com/go-logfmt/logfmt v0.6.1 // indirect
+)
 
 require (
 	example.com/in-process v0.0.0

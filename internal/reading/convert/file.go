@@ -83,7 +83,7 @@ func (f *file) readSource(t split.Text) error {
 	s := split.Splitter{Format: f.Format, CSV: f.CSV, Mapping: f.Mapping, Opens: f.opensField, Begin: f.adoptSyntax, Take: f.addRecord}
 	summary, err := s.Split(t)
 	f.FormatName = cmp.Or(summary.Format, f.FormatName)
-	f.warnings = append(f.warnings, summary.Warnings...)
+	f.warnings = append(f.warnings, summary.Notes...)
 	f.partial = f.partial || !summary.IsWhole
 	for _, line := range summary.Remarks {
 		f.countRemark(line)

@@ -47,7 +47,7 @@ func (r *reading) adoptTranslation(t *flatlog.Translation, lines []flatlog.Line)
 	for _, q := range t.Questions {
 		r.questions.Add(q)
 	}
-	for _, text := range t.Doubts {
+	for _, text := range t.Inconclusive {
 		r.warnings = append(r.warnings, histories.Note{Code: histories.CodeInconclusiveLog, Text: text})
 	}
 	if t.AreEvents {

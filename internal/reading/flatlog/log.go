@@ -63,8 +63,8 @@ type Translation struct {
 
 	Notes     []string
 	Questions mapping.QuestionList
-	// Doubts are reasons why the log cannot show that all was well.
-	Doubts []string
+	// Inconclusive has reasons why the log cannot show that all was well.
+	Inconclusive []string
 }
 
 // Options say what the caller knows beyond the lines.
@@ -291,5 +291,5 @@ func (g *flatLog) addNote(format string, a ...any) {
 }
 
 func (g *flatLog) addDoubt(format string, a ...any) {
-	g.Doubts = append(g.Doubts, fmt.Sprintf(format, a...))
+	g.Inconclusive = append(g.Inconclusive, fmt.Sprintf(format, a...))
 }

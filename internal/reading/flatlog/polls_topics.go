@@ -31,7 +31,7 @@ func (g *flatLog) continueEpochs(polls []poll) {
 			continue
 		}
 		restart := incarnations[1][0].Line.Line
-		if idField == "" && len(g.Doubts) == 0 {
+		if idField == "" && len(g.Inconclusive) == 0 {
 			g.addDoubt("from line %d on, the epoch of %s begins again at every node; the log cannot show whether the topic was created again, so record its topic_id", restart, key)
 		}
 		g.addNote("the epochs of a topic that is created again are counted on from those of the deleted one")

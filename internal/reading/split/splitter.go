@@ -49,8 +49,8 @@ type Syntax struct {
 
 // Summary is what is known about a text after its last record.
 type Summary struct {
-	Format   string
-	Warnings []histories.Note
+	Format string
+	Notes  []histories.Note
 	// IsWhole is set if the text is known to be complete.
 	IsWhole bool
 	// Remarks has the numbers of the lines that were skipped, because they are plain text and no requests.
@@ -123,14 +123,14 @@ func (s Splitter) splitObjects(t Text) (summary Summary, err error) {
 	}
 	summary.Format = scanned.Format.String()
 	summary.Remarks = filter.blanked
-	summary.Warnings = scanned.Notes
+	summary.Notes = scanned.Notes
 	if isProgramOutput && t.IsCut() {
-		summary.Warnings = append(summary.Warnings, histories.Note{Code: histories.CodeCutOff, Text: "the compressed file is cut off; everything before the cut was read"})
+		summary.Notes = append(summary.Notes, histories.Note{Code: histories.CodeCutOff, Text: "the compressed file is cut off; everything before the cut was read"})
 	}
 	summary.IsWhole = scanned.Whole || declared == count
 	if declared >= 0 && declared != count {
 		miscounted := fmt.Sprintf("the closing line says %d events, but there are %d; some are missing or extra", declared, count)
-		summary.Warnings = append(summary.Warnings, histories.Note{Code: histories.CodeMiscounted, Text: miscounted})
+		summary.Notes = append(summary.Notes, histories.Note{Code: histories.CodeMiscounted, Text: miscounted})
 	}
 	return summary, err
 }

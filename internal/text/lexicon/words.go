@@ -1,5 +1,5 @@
 // Package lexicon knows how programs name the fields of their histories, and how they write flags
-// and outcomes. It knows only text, so that both package histories and package formats can ask it.
+// and outcomes. It knows only text, so that both package histories and the readers of logs can ask it.
 package lexicon
 
 import (
