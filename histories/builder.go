@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strconv"
 )
 
 // errBuilt is returned by Builder.Add after the history was built.
@@ -46,9 +45,8 @@ type Builder struct {
 	parser     jsonParser // for drafts
 
 	clients    clientTable
-	highest    int32   // the highest client number seen
-	renumbered int32   // how many new numbers were assigned
-	oldNumbers []int32 // of the clients that got these
+	highest    int32 // the highest client number seen
+	renumbered int32 // how many new numbers were assigned
 	events     int
 	lastTime   int64
 	valued     bool // some client's event has a value
@@ -199,7 +197,6 @@ func (b *Builder) invoke(e *Event, d *draft, c *client, position int32, line int
 	case c.retired:
 		b.reused.note(place(line, int(position)))
 		b.renumbered++
-		b.oldNumbers = append(b.oldNumbers, number)
 		c.retired, c.alias = false, b.renumbered
 		fallthrough
 	case c.alias > 0:
@@ -491,10 +488,6 @@ func (b *Builder) History() (*History, error) {
 	if b.renumbered > 0 {
 		if int64(b.highest)+int64(b.renumbered) > math.MaxInt32 {
 			return nil, &InputError{Message: fmt.Sprintf("expected client numbers that leave room for %d new ones, found one of %d", b.renumbered, b.highest)}
-		}
-		h.ClientNames = map[int32]string{}
-		for i, old := range b.oldNumbers {
-			h.ClientNames[b.highest+int32(i)+1] = strconv.Itoa(int(old))
 		}
 		for i := range h.Operations {
 			if p := &h.Operations[i].Process; *p < 0 {

@@ -38,8 +38,8 @@ type History struct {
 	Warnings []string
 	// Notes has each warning again, with its code.
 	Notes []Note
-	// ClientNames has the source's name for each client whose number is not that name. A client gets a new number
-	// after an unknown outcome, so several numbers may have one name.
+	// ClientNames has the name that a converted log has for each client, unless that is the client's number. A client
+	// gets a new number after an unknown outcome, so several numbers may have one name.
 	ClientNames map[int32]string
 	// Origins is nil unless the history was converted from a log; see OriginOf.
 	Origins Origins

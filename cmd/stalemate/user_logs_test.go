@@ -31,7 +31,7 @@ func TestUserLogsGetTheRightAnswerOrAQuestion(t *testing.T) {
 	}{
 		{"read-marked-mismatch.jsonl", "", exitViolated, "get k -> 1"},
 		{"polls-no-leader.csv", "--max-staleness 10s", exitViolated, "54000 ms"},
-		{"release-failed.csv", "", exitViolated, "4.0 s"},
+		{"release-failed.csv", "", exitViolated, `a logs "released" in line 5, after b has logged "acquired" in line 4`},
 		{"crash-then-failed-attempt.csv", "", exitUsage, "had died"},
 		{"blames-the-successor.jsonl", "--require none --fail-on stale-leader", exitUndecided, ""},
 		{"retry-in-another-partition.csv", "--require at-least-once", exitHolds, ""},

@@ -33,7 +33,7 @@ type anomaly struct {
 	Rows    []witnessRow
 	// PlaceHeading says whether the rows have lines or events.
 	PlaceHeading string
-	Diagram *diagram
+	Diagram      *diagram
 	// Pictured is true if the page's picture shows it, HasDrawing if porcupine drew the
 	// witness.
 	Pictured, HasDrawing bool

@@ -165,7 +165,7 @@ func confirmLostElement(p *proof) bool {
 			isLater := func(op *operation) bool {
 				return op.isRead() && op.key == read.key && op.Invoked >= read.Invoked && (op.Path == read.Path || !p.says("on that path"))
 			}
-			return read.isRead() && known.precedes(read) && p.says("a read by %s", read.client) &&
+			return read.isRead() && known.precedes(read) && p.says("a read by client %d", read.Process) &&
 				!some(filter(p.all, isLater), func(op *operation) bool { return has(op.result, element) })
 		})
 	})

@@ -103,7 +103,7 @@ func (p *proof) isTrueRow(row checker.Witness, op *operation) bool {
 	if strings.Contains(row.Text, "which failed") && op.recorded != histories.Failed {
 		return false
 	}
-	if !strings.Contains(row.Text, op.client) || !strings.Contains(row.Text, op.node) {
+	if !strings.Contains(row.Text, fmt.Sprint("client ", op.Process)) || !strings.Contains(row.Text, op.node) {
 		return false
 	}
 	if p.options.Model == checker.Log {

@@ -13,9 +13,9 @@ type value = histories.Value
 // operation is an operation of a history, with its names and values looked up.
 type operation struct {
 	histories.Operation
-	function, node, client string
-	key, argument, result  value
-	steps                  []step
+	function, node        string
+	key, argument, result value
+	steps                 []step
 	// recorded is the outcome that the client got. Outcome differs from it if the system's log overrules that.
 	recorded histories.Outcome
 }
@@ -34,7 +34,7 @@ const noVersion = histories.UnknownVersion
 func operationsOf(h *histories.History) (all []*operation) {
 	for _, raw := range h.Operations {
 		op := &operation{
-			Operation: raw, function: h.Functions[raw.F], node: h.Nodes[raw.Node], client: h.DescribeClient(raw.Process), recorded: raw.Outcome,
+			Operation: raw, function: h.Functions[raw.F], node: h.Nodes[raw.Node], recorded: raw.Outcome,
 			key: h.Keys[raw.Key], argument: h.Data.Unpack(raw.Argument), result: h.Data.Unpack(raw.Result),
 		}
 		op.steps = stepsOf(h, op)

@@ -62,31 +62,27 @@ func (f *file) ownWord(call *timeline.Item) string {
 	return word
 }
 
-// nameClients gives the clients of a history the names that they have in the files. labels has the number in its
-// file for each number that the builder got, if the two differ.
-func (r *reading) nameClients(h *histories.History, labels map[int32]int) {
+// nameClients gives the clients of a history the names that they have in the files. callers has the number with
+// which each operation was passed to the builder, which renumbers a client after an unknown outcome.
+func (r *reading) nameClients(h *histories.History, callers []int32) {
 	names := map[int]string{}
 	for i, number := range r.clientNumbers {
 		names[number] = r.clients[i]
 	}
-	if len(names)+len(labels) == 0 {
-		return
-	}
-	named := map[int32]string{}
-	isSeen := map[int32]bool{}
-	for i := range h.Operations {
+	h.ClientNames = map[int32]string{}
+	for i, caller := range callers {
 		process := h.Operations[i].Process
-		if isSeen[process] {
+		if process == caller && len(names)+len(r.clientLabels) == 0 {
 			continue
 		}
-		isSeen[process] = true
-		number, _ := strconv.Atoi(h.ClientName(process)) // the builder may have renumbered it too
-		if label, ok := labels[int32(number)]; ok && label != cell.Nobody.Client {
+		number := int(caller)
+		if label, ok := r.clientLabels[caller]; ok && label != cell.Nobody.Client {
 			number = label
 		}
-		if name := cmp.Or(names[number], strconv.Itoa(number)); name != strconv.Itoa(int(process)) {
-			named[process] = name
+		if name, isNamed := names[number]; isNamed {
+			h.ClientNames[process] = name
+		} else if number != int(process) {
+			h.ClientNames[process] = strconv.Itoa(number)
 		}
 	}
-	h.ClientNames = named
 }

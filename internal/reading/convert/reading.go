@@ -202,17 +202,20 @@ func (r *reading) buildHistory(read func() error) (*histories.History, error) {
 	var write timeline.Item // the last one, while none has a value
 	valued := false
 	position := 0
+	var callers []int32
 	origins := &origins{numbers: map[wording]int32{}}
 	r.take = func(it *timeline.Item) error {
 		if position == 0 && r.timeline != nil {
 			b.Expect(r.timeline.N)
 			origins.operations = make([]origin, 0, r.timeline.N)
+			callers = make([]int32, 0, r.timeline.N)
 		}
 		if err := b.AddAt(&it.Event, it.Line); err != nil {
 			return it.WithLocation(err)
 		}
 		if it.Type == histories.Invoke && it.Process.IsClient() && it.Line > 0 {
 			origins.add(position, it, r.merging)
+			callers = append(callers, int32(it.Process.Client))
 		}
 		position++
 		if !it.Process.IsClient() {
@@ -236,7 +239,7 @@ func (r *reading) buildHistory(read func() error) (*histories.History, error) {
 		return nil, err
 	}
 	r.rejoinClients(h)
-	r.nameClients(h, r.clientLabels)
+	r.nameClients(h, callers)
 	h.Origins = origins
 	h.ClockError = r.ClockError
 	r.clock.rebaseTimes(h)

@@ -55,13 +55,12 @@ func (g *flatLog) dropSendsBeforeReset(messages []message) []message {
 // A subscription is one consumer group's reading of one log.
 type subscription struct{ group, log string }
 
-// findGroupsWithGaps returns the subscriptions that have read past a message which only other groups got, and for
+// findGroupsWithGaps returns the subscriptions that lack a message of their topic which only other groups got, and for
 // each the offset from which it should have got all. A group may begin late, unless it was already polling.
 func (g *flatLog) findGroupsWithGaps(messages []message) map[subscription]int64 {
 	received := map[subscription]map[int64]bool{}
-	groupsOf := map[string][]string{} // by log
+	groupsOf := map[string][]string{} // by topic
 	first := map[subscription]int64{}
-	last := map[subscription]int64{}
 	firstPoll := map[string]int{} // by group
 	for i, m := range slices.Backward(messages) {
 		offset, ok := m.offset.AsInt()
@@ -71,12 +70,13 @@ func (g *flatLog) findGroupsWithGaps(messages []message) map[subscription]int64 
 		s := subscription{m.group, m.log}
 		if received[s] == nil {
 			received[s] = map[int64]bool{}
-			groupsOf[m.log] = append(groupsOf[m.log], m.group)
 			first[s] = offset
+		}
+		if !slices.Contains(groupsOf[m.topic], m.group) {
+			groupsOf[m.topic] = append(groupsOf[m.topic], m.group)
 		}
 		received[s][offset] = true
 		first[s] = min(first[s], offset)
-		last[s] = max(last[s], offset)
 		firstPoll[m.group] = i
 	}
 	withGaps := map[subscription]int64{}
@@ -84,14 +84,16 @@ func (g *flatLog) findGroupsWithGaps(messages []message) map[subscription]int64 
 	for i, m := range messages {
 		offset, ok := m.offset.AsInt()
 		gotIt := func(group string) bool { return received[subscription{group, m.log}][offset] }
-		if !ok || !m.isSend || !slices.ContainsFunc(groupsOf[m.log], gotIt) {
+		if !ok || !m.isSend || !slices.ContainsFunc(groupsOf[m.topic], gotIt) {
 			continue
 		}
-		for _, group := range groupsOf[m.log] {
+		for _, group := range groupsOf[m.topic] {
 			s := subscription{group, m.log}
 			_, isKnown := withGaps[s]
 			switch {
-			case gotIt(group) || offset > last[s] || isKnown:
+			case gotIt(group) || isKnown:
+			case received[s] == nil:
+				withGaps[s] = offset
 			case offset > first[s] || i > firstPoll[group] || g.OffsetReset == mapping.ResetToEarliest:
 				withGaps[s] = min(offset, first[s])
 			default:
@@ -146,8 +148,8 @@ func (g *flatLog) noteSharedMessages(messages []message) {
 		readers[d] = m.client
 	}
 	if repeated > 0 {
-		g.addNote("messages that went to several consumers, which the answer assumes to be allowed: %d; "+
-			"to check a whole group as one consumer, set --field process=NAME to the field of the group", repeated)
+		g.addNote("messages that went to several consumers, which the answer assumes to be allowed: %d; to check a whole group as one consumer, set %s",
+			repeated, mapping.FieldFlag("process", cmp.Or(g.fieldOf("group"), "NAME")))
 	}
 }
 

@@ -180,9 +180,14 @@ func (c column) isPolledInTurn(owners []string) bool {
 }
 
 // groupWords are the words in the names of things that each have their own leader, lock or log.
-var groupWords = strings.Fields("shard partition cluster group replicaset rs set ensemble ring range tablet tenant namespace db database table queue topic channel")
+var groupWords = strings.Fields("shard partition cluster group replicaset rs set ensemble ring range part tablet tenant env environment namespace db database table queue topic channel")
 
 func (c column) namesGroup() bool { return slices.Contains(groupWords, lexicon.SubjectOf(c.name)) }
+
+// isSetting reports whether the column has a number for each owner, as ttl or timeline may, and no name of a group.
+func (c column) isSetting(splitsOwner bool) bool {
+	return !splitsOwner && !c.namesThing() && !slices.ContainsFunc(c.values, func(value string) bool { return value != "" && !vocab.IsDigits(value) })
+}
 
 // namesThing reports whether the column has a name such as job, which may be the name of a lock or the id of one run.
 func (c column) namesThing() bool {
@@ -191,7 +196,7 @@ func (c column) namesThing() bool {
 
 // namesCircumstance reports whether the name of the column describes a line or its machine, as region and pid do.
 func (c column) namesCircumstance() bool {
-	isDescriptive := slices.Contains(strings.Fields("pid level severity msg message isr replicas controller"), lexicon.SubjectOf(c.name))
+	isDescriptive := slices.Contains(strings.Fields("pid dc datacenter level severity msg message isr replicas controller"), lexicon.SubjectOf(c.name))
 	hint := lexicon.HintOf(c.name)
 	return isDescriptive || (hint != lexicon.Key && !c.namesGroup() && (hint != lexicon.NoHint || lexicon.NamesCircumstance(c.name)))
 }
@@ -263,7 +268,7 @@ func (g *flatLog) inferFailures(lines []Line) {
 		}
 		words := map[string]string{}
 		seen := map[histories.Value]bool{}
-		isExplained := true // all values are flags or usual words
+		isExplained := true // all values plainly say success or failure
 		for _, line := range lines {
 			v := line.Get(name)
 			if v.IsNil() || seen[v] {
@@ -275,7 +280,7 @@ func (g *flatLog) inferFailures(lines []Line) {
 			case g.saysFailure(name, v):
 				words[name+":"+cell.Word(v)] = vocab.MeaningNames[vocab.Refused]
 			default:
-				isExplained = isExplained && (cell.IsFlagOrEmpty(v) || cell.LooksLikeSuccess(v) || g.MeaningOf(v) == vocab.Happened)
+				isExplained = isExplained && (isCertainSuccess(name, v) || cell.Word(v) == "")
 			}
 		}
 		g.infer(mapping.Mapping{Words: words})
@@ -283,6 +288,19 @@ func (g *flatLog) inferFailures(lines []Line) {
 			g.Roles[name] = "outcome"
 		}
 	}
+}
+
+// isCertainSuccess reports whether a value says that a request succeeded. In a field such as rc that is 0, in a flag
+// such as ok it is 1, and in a status it may be either.
+func isCertainSuccess(name string, v histories.Value) bool {
+	hint := lexicon.HintOf(name)
+	switch {
+	case !cell.IsFlag(v):
+		return cell.LooksLikeSuccess(v)
+	case hint == lexicon.Code && cell.IsNumber(v):
+		return v == cell.Zero && !vocab.IsCalled(name, "status", "state", "outcome")
+	}
+	return cell.IsTrue(v) == (hint != lexicon.Failure)
 }
 
 func namesOutcome(name string) bool {

@@ -24,6 +24,9 @@ func (g *flatLog) translateLocks() error {
 	if trace.failedTakes > 0 {
 		g.addNote("attempts that are left out, because their line reports a failure: %d", trace.failedTakes)
 	}
+	if trace.failedReleases > 0 {
+		g.addNote("releases that report a failure: %d; the answer assumes that the instance stopped using the lock even so", trace.failedReleases)
+	}
 	if err := g.errIfHolderMayHaveDied(trace.changes, word); err != nil {
 		return err
 	}
@@ -35,8 +38,24 @@ func (g *flatLog) translateLocks() error {
 	}
 	instance := cmp.Or(strings.Join(g.fieldsOf(g.instanceRole()), " with "), "each file")
 	g.addNote("a log of a lock or an election: %s names the instance, and %s says when it took and gave up the lead", instance, word)
+	g.noteFirstOverlap(trace.changes)
 	g.addElectionEvents(trace)
 	return nil
+}
+
+// noteFirstOverlap names the lines in which two instances first seem to lead, since the story of an election has only times.
+func (g *flatLog) noteFirstOverlap(changes []lockChange) {
+	var latest *lockChange // takeover
+	for i, c := range changes {
+		isActing := c.event == vocab.WorksAsLeader || (c.wasHolder && (c.event == vocab.TakesLead || c.event == vocab.GivesUpLead))
+		switch {
+		case c.event == vocab.TakesLead && !c.wasHolder:
+			latest = &changes[i]
+		case latest != nil && latest.instance != c.instance && isActing && latest.at != c.at:
+			g.addNote("%s logs %q in line %d, after %s has logged %q in line %d", c.instance, c.Word, c.Line.Line, latest.instance, latest.Word, latest.Line.Line)
+			return
+		}
+	}
 }
 
 // doubtSharedTerms doubts a log in which two instances led in the same term, even one after the other. Raft forbids

@@ -41,7 +41,7 @@ func (g *flatLog) findLockField() string {
 func (g *flatLog) holdsRoles(field string) bool {
 	var values []histories.Value
 	for _, line := range g.lines {
-		if v := line.Get(field); cell.IsFilled(v) {
+		if v := g.wordIn(line, field); cell.IsFilled(v) {
 			values = append(values, v)
 		}
 	}
@@ -53,7 +53,7 @@ func (g *flatLog) isLockLog() bool {
 	hasRoles := g.holdsRoles(word)
 	takes := false
 	for _, line := range g.lines {
-		function := g.foldedFunction(line.Get(word))
+		function := g.foldedFunction(g.wordIn(line, word))
 		// A request for a lock begins while another client still holds it. Such operations need the model mutex.
 		isRequest := len(g.times) > 1 && (slices.Contains(requestWords, function) || g.times[1] != g.BestNameForRole("duration", g.names))
 		if isRequest || (split.IsOwnEvent(line.Record) && line.Get("f") == line.Get(word)) {
@@ -104,14 +104,15 @@ func (g *flatLog) inferLocks() error {
 }
 
 // findInstanceField returns the best field with a name such as instance or host. A field with one value comes last,
-// because a worker may have the same number on each host.
+// because a worker may have the same number on each host, and all servers may be on localhost.
 func (g *flatLog) findInstanceField() string {
 	candidates := g.findFields(instanceNames...)
+	addresses := g.findFields("addr", "address", "endpoint", "url", "port")
 	isOneFile := !slices.ContainsFunc(g.lines, func(line Line) bool { return line.File != g.lines[0].File })
-	varying := vocab.FilterNames(candidates, func(name string) bool {
+	varying := vocab.FilterNames(slices.Concat(candidates, addresses), func(name string) bool {
 		return slices.ContainsFunc(g.lines, func(line Line) bool { return line.Get(name) != g.lines[0].Get(name) })
 	})
-	if len(varying) > 0 && (isOneFile || !vocab.IsCalled(varying[0], "id", "name")) && !slices.Contains(varying, candidates[0]) {
+	if len(varying) > 0 && isOneFile && varying[0] != cmp.Or(candidates...) {
 		g.Guessed = g.Guessed.With(withFields("node", varying[0]))
 		return varying[0]
 	}
@@ -161,6 +162,13 @@ func (g *flatLog) askAboutLockWords(trace lockTrace) {
 		}
 		if use.mayLead {
 			choices = append(choices, withFunction("it means leads", word, "leads"))
+		}
+		if trace.hasRoles && !use.mayLead && use.duringOtherHolding > 0 && !vocab.SaysNotHolding(word) {
+			leads := withFunction("it is the role of a leader", word, "leader")
+			if !vocab.IsCalled(word, strings.Fields("standalone single solo writer writable readwrite rw source main coordinator owner")...) {
+				leads.Support = mapping.Unsupported
+			}
+			return append(choices, leads)
 		}
 		isRenewal := lexicon.MayBeRenewal(word)
 		if use.duringOtherHolding == 0 || use.precedesFirstHolding || vocab.SaysNotHolding(word) || (use.byHolders == 0 && !isRenewal) {
@@ -226,7 +234,7 @@ func (g *flatLog) askAboutLockOutcomes(lines []Line, trace lockTrace) {
 		c := column{name: name}
 		isLabel := c.namesGroup() || c.namesThing() || c.namesCircumstance()
 		for _, v := range values {
-			mayBeOutcome := isOutcome || (!isLabel && (cell.IsMessage(v) || cell.IsFlag(v)))
+			mayBeOutcome := isOutcome || lexicon.MayBeFailure(cell.Word(v)) || (!isLabel && (cell.IsMessage(v) || cell.IsFlag(v)))
 			if len(values) <= maxOutcomes && mayBeOutcome && g.given.ScopedMeaning("", name, v) == 0 && g.given.Words[cell.Word(v)] == "" {
 				g.askAboutLockOutcome(name, first[v], isOutcome, trace)
 			}
@@ -248,12 +256,8 @@ func (g *flatLog) askAboutLockOutcome(name string, line Line, isOutcome bool, tr
 		slices.Reverse(choices)
 	}
 	other := g.withChoice(choices[1].Mapping).traceLocks(false)
-	isSuccess := vocab.UsualWords[vocab.Fold(cell.Word(v))] == vocab.Happened || cell.LooksLikeSuccess(v)
-	if cell.IsFlag(v) {
-		isSuccess = cell.IsTrue(v) == (lexicon.HintOf(name) != lexicon.Failure)
-	}
 	switch {
-	case !isFailure && isSuccess && isOutcome, other.takes == 0, other.misfits > trace.misfits:
+	case !isFailure && isOutcome && isCertainSuccess(name, v), other.takes == 0, other.misfits > trace.misfits:
 		return
 	case other.misfits == trace.misfits && (isFailure || !isOutcome || other.takes == trace.takes):
 		return
@@ -288,7 +292,7 @@ func (g *flatLog) askAboutLockColumns(lines []Line, trace lockTrace) {
 			}
 		}
 		if !trace.hasRoles || c.namesGroup() || c.isPolledInTurn(instances) {
-			offer(g.asKey(c, "each of its values has its own lock or leader"), supportAsLock(c, isShared, trace.hasRoles))
+			offer(g.asKey(c, "each of its values has its own lock or leader"), supportAsLock(c, isShared, splitsInstance, trace.hasRoles))
 		}
 		if splitsInstance && (!trace.hasRoles || c.isPolledInTurn(instances)) {
 			// A process that is restarted gets another pid, but stays the same instance.
@@ -304,14 +308,14 @@ func (g *flatLog) askAboutLockColumns(lines []Line, trace lockTrace) {
 
 // supportAsLock says how plausible a column is as the name of the lock, if it leaves as many misfits as before. In a
 // log of changes, more locks can then only explain an overlap. Polled roles have no misfits, so there they may also show one.
-func supportAsLock(c column, isShared, hasRoles bool) mapping.Support {
+func supportAsLock(c column, isShared, splitsInstance, hasRoles bool) mapping.Support {
 	isIDOfHolding := true // as in job=1041, job=1042
 	for value, count := range c.counts {
 		const linesOfHolding = 2
 		isIDOfHolding = isIDOfHolding && count <= linesOfHolding && strings.ContainsAny(value, "0123456789")
 	}
 	switch {
-	case !c.namesGroup() && (c.namesCircumstance() || (!isShared && (!c.namesThing() || isIDOfHolding))):
+	case !c.namesGroup() && (c.namesCircumstance() || c.isSetting(splitsInstance) || (!isShared && (!c.namesThing() || isIDOfHolding))):
 		return mapping.UnlikelyExcuse
 	case hasRoles:
 		return mapping.Supported

@@ -56,6 +56,8 @@ type lockTrace struct {
 	instances []string
 	// takes counts how often an instance got a lock, and failedTakes how often a line reports a failed attempt.
 	takes, failedTakes int
+	// failedReleases counts the releases that report a failure, and after which the instance did not release again.
+	failedReleases int
 	// misfits counts the takes and releases that lack their partner. Polled roles have none.
 	misfits      int
 	unknownLines []Line
@@ -174,6 +176,7 @@ func (t *lockTracer) countMisfit(instance string, lacksRelease bool) {
 func (t *lockTracer) addChange(c lockChange, isFailedRelease bool) {
 	if at, ok := t.failedRelease[c.holder]; ok && c.event == vocab.GivesUpLead && !isFailedRelease {
 		t.changes[at].event = 0
+		t.failedReleases--
 		c.wasHolder = true
 	}
 	switch {
@@ -198,6 +201,7 @@ func (t *lockTracer) addChange(c lockChange, isFailedRelease bool) {
 	delete(t.unexplained, c.instance)
 	delete(t.failedRelease, c.holder)
 	if isFailedRelease {
+		t.failedReleases++
 		t.failedRelease[c.holder] = len(t.changes)
 	}
 	t.changes = append(t.changes, c)

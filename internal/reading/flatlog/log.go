@@ -217,7 +217,7 @@ func (g *flatLog) sortLines() error {
 	wordField := g.fieldOf("f")
 	var kept []Line
 	for i, line := range g.lines {
-		word := line.Get(wordField)
+		word := g.wordIn(line, wordField)
 		if split.IsOwnEvent(line.Record) {
 			word = line.Get("f")
 		}
@@ -251,6 +251,24 @@ func (g *flatLog) sortLines() error {
 	}
 	g.lines = kept
 	return nil
+}
+
+// wordIn returns the value of a field in a line. For a flag such as is_leader, it returns the word for the role.
+func (g *flatLog) wordIn(line Line, field string) histories.Value {
+	v := line.Get(field)
+	if len(g.times) > 1 || !cell.IsFlag(v) {
+		return v
+	}
+	var role cell.NodeState
+	switch {
+	case vocab.IsCalled(field, "isleader", "isprimary", "ismaster", "iswritableprimary"):
+		role = cell.StateOfFlag(v, cell.Leading)
+	case vocab.IsCalled(field, vocab.Roles["follower"]...) && !vocab.IsCalled(field, "replica", "follower", "standby"): // which may number the node
+		role = cell.StateOfFlag(v, cell.Following)
+	default:
+		return v
+	}
+	return histories.String(map[cell.NodeState]string{cell.Leading: "leader", cell.Following: "follower"}[role])
 }
 
 // foldedFunction returns the folded word for what happened, after the user's mapping has renamed it.

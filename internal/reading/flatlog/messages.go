@@ -20,9 +20,9 @@ type message struct {
 	Line
 	isSend bool
 	// isAcknowledged is set for a send whose offset or word shows that it succeeded.
-	isAcknowledged     bool
-	client, group, log string
-	offset, value      histories.Value // offset is Nil if it is not known
+	isAcknowledged            bool
+	client, group, topic, log string
+	offset, value             histories.Value // offset is Nil if it is not known
 }
 
 func (g *flatLog) translateMessages() error {
@@ -70,13 +70,13 @@ func (g *flatLog) translateMessages() error {
 func (g *flatLog) parseMessages() (messages []message, err error) {
 	offset := g.fieldOf("version")
 	value := g.fieldOf("value")
-	group := g.fieldWithRole("group")
+	group := g.fieldOf("group")
 	logs := g.keyFields()
 	clients := g.fieldsOf("process")
 	for _, line := range g.lines {
 		m := message{
 			Line: line, isSend: slices.Contains(sendWords, line.function), client: joinKey(line, clients), group: cell.Word(line.Get(group)),
-			log: cmp.Or(joinKey(line, logs), "log"), value: line.Get(value),
+			log: cmp.Or(joinKey(line, logs), "log"), topic: cell.Word(line.Get(cmp.Or(logs...))), value: line.Get(value),
 		}
 		if n, ok := parseCount(line.Get(offset)); ok {
 			m.offset = histories.Int(n)

@@ -80,7 +80,7 @@ func (g *flatLog) inferMessages() error {
 	}
 	g.assign("scope")
 	g.assign("key", g.findFields(logNames...)...)
-	g.takeStandardField("group", "group", "groupid", "consumergroup")
+	g.assign("group", g.findField("group", strings.Fields("group groupid groupname consumergroup consumergroupid cg subscription")...))
 	g.assign("process", slices.Concat(g.FindAll("process", g.names), g.findFields(clientNames...))...)
 	g.takeOutcomeFields(known)
 	g.askAboutMessageWords(unknown)
@@ -159,9 +159,13 @@ func (g *flatLog) askAboutMessageColumns(messages []message) {
 		return countMessageMisfits(other)
 	}
 	columns := g.freeColumns(lines)
-	onAllLines := len(columns)
-	columns = append(columns, g.freeColumns(consumed)...)
-	for i, c := range columns {
+	for _, c := range g.freeColumns(consumed) {
+		if !slices.ContainsFunc(columns, func(other column) bool { return other.name == c.name }) {
+			columns = append(columns, c)
+		}
+	}
+	for _, c := range columns {
+		isOnAllLines := len(c.values) == len(lines)
 		var choices []mapping.Choice
 		offer := func(choice mapping.Choice, isPlausible bool) {
 			if !isPlausible {
@@ -170,15 +174,18 @@ func (g *flatLog) askAboutMessageColumns(messages []message) {
 			choices = append(choices, choice)
 		}
 		repeats := len(c.counts) < len(c.values)
-		if asLog := g.asKey(c, "each of its values has its own logs"); i < onAllLines && repeats && misfitsWith(asLog.Mapping) < misfits {
+		if asLog := g.asKey(c, "each of its values has its own logs"); isOnAllLines && repeats && misfitsWith(asLog.Mapping) < misfits {
 			offer(asLog, !c.namesCircumstance())
 		}
 		asClient := mapping.Choice{Text: "it is a part of the client's name", Mapping: withFields("process", append(g.fieldsOf("process"), c.name)...)}
 		if repeats && misfitsWith(asClient.Mapping) < misfits {
 			offer(asClient, vocab.IsCalled(c.name, slices.Concat(instanceNames, []string{"subscriber", "subscription", "reader"})...) && !vocab.IsCalled(c.name, "pid", "id", "server", "node"))
 		}
+		if asGroup := withFields("group", c.name); g.fieldOf("group") == "" && repeats && g.withChoice(asGroup).isEachMessageForEachGroup() {
+			offer(mapping.Choice{Text: "it is the consumer group", Mapping: asGroup}, true)
+		}
 		// If most messages arrive with the payload that was sent, the others were damaged.
-		if _, isGiven := g.given.Fields["value"]; !isGiven && i < onAllLines && vocab.IsCalled(c.name, payloadNames...) {
+		if _, isGiven := g.given.Fields["value"]; !isGiven && isOnAllLines && vocab.IsCalled(c.name, payloadNames...) {
 			asValue := mapping.Choice{Text: "it is the message", Mapping: withFields("value", c.name), MayNotFit: true}
 			if other := misfitsWith(asValue.Mapping); other > misfits && 2*other <= len(consumed) {
 				offer(asValue, true)
@@ -186,6 +193,33 @@ func (g *flatLog) askAboutMessageColumns(messages []message) {
 		}
 		g.askAboutColumn(c, lines[0], choices)
 	}
+}
+
+// isEachMessageForEachGroup reports whether each consumer stays in one group, and most consumed messages went to all groups.
+func (g *flatLog) isEachMessageForEachGroup() bool {
+	messages, _ := g.parseMessages()
+	groupOf := map[string]string{}
+	receivers := map[[2]histories.Value]map[string]bool{}
+	groups := map[string]bool{}
+	for _, m := range slices.DeleteFunc(messages, func(m message) bool { return m.isSend }) {
+		groupOf[m.client] = cmp.Or(groupOf[m.client], m.group)
+		if m.client != "" && groupOf[m.client] != m.group {
+			return false
+		}
+		at := [2]histories.Value{histories.String(m.log), m.offset}
+		if receivers[at] == nil {
+			receivers[at] = map[string]bool{}
+		}
+		receivers[at][m.group] = true
+		groups[m.group] = true
+	}
+	forAll := 0
+	for _, own := range receivers {
+		if len(own) == len(groups) {
+			forAll++
+		}
+	}
+	return len(groups) > 1 && 2*forAll > len(receivers)
 }
 
 // countMessageMisfits counts the messages that are sent twice, that share their offset with another one, that nobody

@@ -62,11 +62,20 @@ func (g *flatLog) parsePolls() (polls []poll) {
 		}
 		isEmpty := cell.Word(line.Get(leader)) == "" && cell.Word(line.Get(epoch)) == ""
 		// A failed poll may be logged with zeros. Any other epoch is an answer, whatever else its line reports.
-		if !isEmpty && line.function != vocab.None && (p.epoch > 0 || !reportsFailure(line)) {
+		if !isEmpty && line.function != vocab.None && (p.epoch > 0 || !reportsFailure(line) || saysNoLeader(line)) {
 			polls = append(polls, p)
 		}
 	}
 	return polls
+}
+
+// saysNoLeader reports whether the error of a line is a broker's answer that it knows no leader.
+func saysNoLeader(line Line) bool {
+	const leaderNotAvailable = 5 // Kafka's code
+	return slices.ContainsFunc(line.Fields, func(f histories.Field) bool {
+		isAboutLeader := slices.Contains(lexicon.Words(cell.Word(f.Value)), "leader") || (f.Value == histories.Int(leaderNotAvailable) && lexicon.SubjectOf(f.Name) == "code")
+		return namesOutcome(f.Name) && isAboutLeader
+	})
 }
 
 // nodeName returns the name of a node, or "" for the ways to say that there is none. Brokers that have only a
@@ -121,7 +130,9 @@ func (g *flatLog) translatePolls() error {
 		reads = append(reads, p.Line)
 	}
 	g.Records = append(g.Records, reads...)
-	g.addNote("to fail on a node that stays behind, set a limit such as --max-staleness 10s")
+	if g.MaxStaleness == 0 {
+		g.addNote("to fail on a node that stays behind, set a limit such as --max-staleness 10s")
+	}
 	if len(reads) < len(g.lines) {
 		g.addNote("polls that are left out, because they failed, or show neither a leader nor a lag: %d", len(g.lines)-len(reads))
 	}

@@ -88,7 +88,7 @@ func (g *flatLog) askAboutPollColumns(polls []poll) {
 			choices = append(choices, choice)
 		}
 		if c.namesGroup() || c.isPolledInTurn(nodes) {
-			offer(g.asKey(c, "each of its values has its own leader"), c.namesGroup() || (!c.namesCircumstance() && (isShared || splitsNode)))
+			offer(g.asKey(c, "each of its values has its own leader"), c.namesGroup() || (!c.namesCircumstance() && !c.isSetting(splitsNode) && (isShared || splitsNode)))
 		}
 		if splitsNode && c.isPolledInTurn(nodes) {
 			asNode := withFields("node", append(g.fieldsOf("node"), c.name)...)

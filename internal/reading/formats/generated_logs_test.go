@@ -18,12 +18,11 @@ import (
 // This file simulates systems whose defect is known, and saves the logs of their scripts as people do. It shares no
 // code with the readers.
 
-// A scriptLog is a table, and the truth about the system that it describes.
+// A scriptLog is the table that a script has written.
 type scriptLog struct {
 	columns []string
 	rows    []map[string]string
-	isWrong bool
-	// maxStaleness is the limit that the truth is about, and explanation says what the twist of the log means.
+	// maxStaleness is the limit with which it is checked, and explanation says what the twist of the log means.
 	maxStaleness time.Duration
 	explanation  mapping.Mapping
 }

@@ -137,3 +137,39 @@ func TestLogsThatShowOnlyASignOfAFaultAreUndecided(t *testing.T) {
 		}
 	}
 }
+
+func TestColumnsAndLinesThatScriptsAdd(t *testing.T) {
+	const (
+		sends    = "ts_ms,op,client,%s,topic,partition,offset,value 1,send,p,,t,0,0,a 2,send,p,,t,0,1,b 3,send,p,,t,0,2,c 4,send,p,,t,1,0,d "
+		complete = "5,poll,c,g,t,0,0,a 6,poll,c,g,t,0,1,b 7,poll,c,g,t,0,2,c 8,poll,c,g,t,1,0,d "
+		handover = "9,poll,d,h,t,0,0,a 10,poll,e,h,t,0,2,c 11,poll,e,h,t,1,0,d"
+		release  = "ts_ms,instance,event,%s 0,a,acquired,%s 1000,a,released,%s 2000,b,acquired,%[2]s 4000,a,released,%[2]s 5000,b,released,%[2]s"
+		overlap  = "ts_ms,instance,event,%s 0,a,acquired,30 1000,b,acquired,15 3000,a,released,30 4000,b,released,15 5000,c,acquired,15 6000,c,released,15"
+		polls    = "ts_s,broker,leader,epoch,error 0,1,1,4, 0,2,1,4, 5,1,1,4, 5,2,-1,-1,%s 50,1,1,4, 50,2,-1,-1,%[1]s"
+		roles    = "ts_s,node,role 0,a,primary 0,b,replica 1,a,replica 2,b,primary 3,a,%s 3,b,primary 5,a,%[1]s 5,b,primary 6,a,replica 6,b,primary"
+	)
+	for text, want := range map[string]Answer{
+		fmt.Sprintf(sends, "subscription") + complete + handover:                                            fails,
+		fmt.Sprintf(sends, "app") + complete + handover:                                                     asksUser,
+		fmt.Sprintf(sends, "group") + complete + "9,poll,d,h,t,0,0,a 9,poll,d,h,t,0,1,b 9,poll,d,h,t,0,2,c": undecided,
+
+		fmt.Sprintf(release, "rc", "0", "1"):           asksUser,
+		fmt.Sprintf(release, "level", "INFO", "ERROR"): asksUser,
+		fmt.Sprintf(overlap, "ttl"):                    fails,
+		fmt.Sprintf(overlap, "shard"):                  asksUser,
+		fmt.Sprintf(polls, "LEADER_NOT_AVAILABLE"):     undecided,
+		fmt.Sprintf(polls, "timeout"):                  passes,
+		fmt.Sprintf(roles, "standalone"):               asksUser,
+		fmt.Sprintf(roles, "recovering"):               passes,
+
+		"ts_s,node,is_leader 0,a,true 0,b,false 1,a,true 1,b,true 3,a,true 3,b,true 4,a,false":                                                fails,
+		"ts_s,host,port,role 0,h,1,primary 0,h,2,replica 1,h,1,replica 2,h,2,primary 3,h,2,primary":                                           passes,
+		"start_ms,op,value,duration_ms,elapsed_ms 0,set,1,5,5 100,set,2,5,105 150,get,1,5,155":                                                fails,
+		`{"time_ms":10,"op":"put","value":1,"took_ms":1} {"time_ms":15,"msg":"reconnecting"} {"time_ms":20,"op":"get","value":1,"took_ms":1}`: passes,
+		`{"time_ms":10,"op":"put","value":1,"took_ms":1} {"time_ms":15,"msg":"mismatch"} {"time_ms":20,"op":"get","value":1,"took_ms":1}`:     refusedInput,
+	} {
+		if got, err := answerAsCommand(t, convert.Options{}, 0, rows(text)); got != want {
+			t.Errorf("%s: got %s (%v), want %s", text, got, err, want)
+		}
+	}
+}

@@ -28,6 +28,7 @@ var Roles = map[string][]string{
 	"failed":    {}, // by its name alone it could also mean unknown
 	"condition": {},
 	"scope":     {},
+	"group":     {}, // of consumers
 	"each":      {},
 	"list":      {"operations", "ops", "history", "events"},
 	"time":      {"time", "timestamp", "ts"},

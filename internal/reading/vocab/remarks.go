@@ -14,13 +14,15 @@ var lifecycleWords = strings.Fields(`start started starting startup init initial
 // IsAboutLifecycle reports whether a text says that a program starts or ends, as "starting drill" does.
 func IsAboutLifecycle(text string) bool { return hasAnyWord(text, lifecycleWords) }
 
-// IsRemark reports whether the text of a line is plainly no request. "flushed cache" is none, but "GET k failed" may be one.
+// IsRemark reports whether the text of a line is plainly no request. "reconnecting" is none, but "GET k failed"
+// may be one, and so may "mismatch".
 func IsRemark(text string) bool {
 	namesRequest := slices.ContainsFunc(lexicon.Words(text), func(word string) bool {
 		return RegisterFunction(word) != "" || functions.Named(word).Known() || LockEvents[word] == TakesLead || LockEvents[word] == GivesUpLead
 	})
 	marker, _ := MarkerOf(text)
-	return marker == "" && (!namesRequest || IsAboutLifecycle(text))
+	reportsFault := hasAnyWord(text, strings.Fields("mismatch stale wrong inconsistent violation"))
+	return marker == "" && !reportsFault && (!namesRequest || IsAboutLifecycle(text))
 }
 
 func hasAnyWord(text string, words []string) bool {

@@ -30,7 +30,10 @@ func FindRemarks(m mapping.Mapping, records []split.Record) Remarks {
 	for _, role := range []string{"key", "value", "input", "output", "expected", "new", "id"} {
 		r.requestFields = append(r.requestFields, m.FindAll(role, names)...)
 	}
-	r.lengthFields = slices.Concat(m.FindAll("duration", names), m.FindAll("return", names))
+	r.lengthFields = m.FindAll("duration", names)
+	if len(r.lengthFields) == 0 { // otherwise the return is the time that every line has
+		r.lengthFields = m.FindAll("return", names)
+	}
 	return r
 }
 

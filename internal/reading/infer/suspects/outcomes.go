@@ -87,7 +87,8 @@ func (ev *Evidence) failureLikeValues(idle *IdleField) (odd []oddValue) {
 			isRefusal := ev.Explicit && idle.hint == lexicon.Result && c.Value == cell.No && vocab.MakesNewVersion(g.Function)
 			isUnknown := c.All > c.Happened+c.Refused
 			matters := c.Happened > 0 || (c.Refused > 0 && ev.mayMeanUnknown(idle, c.Value)) || (isUnknown && !vocab.IsCalledForResult(g.Function) && lexicon.MayBeRefusal(text))
-			if matters && (isFailure || isRefusal) && !ev.Survey.Written[c.Value] && !cell.IsMap(c.Value) && (usesFlag || !cell.IsFalse(c.Value)) {
+			isHarmlessLevel := vocab.IsCalled(idle.Name, levelNames...) && vocab.IsCalled(text, harmlessLevels...)
+			if matters && !isHarmlessLevel && (isFailure || isRefusal) && !ev.Survey.Written[c.Value] && !cell.IsMap(c.Value) && (usesFlag || !cell.IsFalse(c.Value)) {
 				odd = append(odd, newOddValue(g, idle.Name, c))
 			}
 		}

@@ -54,7 +54,8 @@ func (ev *Evidence) listedValues(field string) (values []*survey.ValueCount) {
 func (ev *Evidence) growsLikeClock(field string) bool {
 	values := ev.listedValues(field)
 	slices.SortFunc(values, func(a, b *survey.ValueCount) int { return cmp.Compare(a.First.Line, b.First.Line) })
-	return len(values) >= survey.Frequent && slices.IsSortedFunc(values, func(a, b *survey.ValueCount) int {
+	repeats := slices.ContainsFunc(values, func(c *survey.ValueCount) bool { return c.All > 1 })
+	return len(values) > 2 && !repeats && slices.IsSortedFunc(values, func(a, b *survey.ValueCount) int {
 		x, _ := cell.ParseDuration(a.Value)
 		y, _ := cell.ParseDuration(b.Value)
 		return cmp.Or(cmp.Compare(x.Whole, y.Whole), cmp.Compare(x.Part, y.Part))

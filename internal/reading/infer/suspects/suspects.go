@@ -22,14 +22,19 @@ func (ev *Evidence) IsRemark(name string) bool {
 	return ev.OwnNames && slices.Contains([]string{"expect", "final", "offset", "request", "target", "op-index"}, name)
 }
 
+var (
+	levelNames     = []string{"level", "lvl", "loglevel", "levelname", "severity"}
+	harmlessLevels = []string{"info", "debug", "trace"}
+)
+
 // isLogLevel reports whether a field is the level that a logger adds to each line, and is harmless wherever an
 // operation seems to have succeeded. INFO does not mean an unknown outcome there, as it does in Jepsen.
 func (ev *Evidence) isLogLevel(name string) bool {
-	if !vocab.IsCalled(name, "level", "lvl", "loglevel", "levelname", "severity") {
+	if !vocab.IsCalled(name, levelNames...) {
 		return false
 	}
 	isAlarming := func(c *survey.ValueCount) bool {
-		return c.Happened > 0 && !slices.Contains([]string{"info", "debug", "trace"}, vocab.Fold(cell.Word(c.Value)))
+		return c.Happened > 0 && !slices.Contains(harmlessLevels, vocab.Fold(cell.Word(c.Value)))
 	}
 	return !slices.ContainsFunc(ev.Survey.Groups, func(g *survey.Group) bool {
 		return g.Fields[name] != nil && slices.ContainsFunc(g.Fields[name].Values, isAlarming)
