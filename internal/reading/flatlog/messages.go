@@ -20,7 +20,9 @@ type message struct {
 	Line
 	isSend bool
 	// isAcknowledged is set for a send whose offset or word shows that it succeeded.
-	isAcknowledged            bool
+	isAcknowledged bool
+	// lacksPartition is set if the line names only a part of its log.
+	lacksPartition            bool
 	client, group, topic, log string
 	offset, value             histories.Value // offset is Nil if it is not known
 }
@@ -81,6 +83,7 @@ func (g *flatLog) parseMessages() (messages []message, err error) {
 		if n, ok := parseCount(line.Get(offset)); ok {
 			m.offset = histories.Int(n)
 		}
+		m.lacksPartition = slices.ContainsFunc(logs, func(name string) bool { return cell.Word(line.Get(name)) == "" })
 		m.isAcknowledged = m.isSend && (!m.offset.IsNil() || line.function == "ack" || line.function == "acked")
 		switch {
 		case !isMessageWord(line.function):
@@ -95,8 +98,8 @@ func (g *flatLog) parseMessages() (messages []message, err error) {
 }
 
 // dropRetriedSends keeps one send of a message that was sent again after an attempt without an offset, because the
-// model allows only one. If both attempts took effect, the polls still show the message twice. A send without an
-// offset may also lack its partition, so it gets one in which its message turned up, and
+// model allows only one. If both attempts took effect, the polls still show the message twice. A send may also
+// lack its partition, and then gets one in which its message turned up, and
 // preferably one to which no other send has brought it.
 func (g *flatLog) dropRetriedSends(messages []message) (kept []message) {
 	type sent struct {
@@ -107,7 +110,7 @@ func (g *flatLog) dropRetriedSends(messages []message) (kept []message) {
 	isSent := map[sent]bool{}
 	logsOf := map[histories.Value][]string{}
 	for _, m := range messages {
-		if !m.offset.IsNil() {
+		if !m.offset.IsNil() && !(m.isSend && m.lacksPartition) {
 			placed[sent{m.log, m.value}] = true
 			isSent[sent{m.log, m.value}] = isSent[sent{m.log, m.value}] || m.isSend
 			logsOf[m.value] = append(logsOf[m.value], m.log)
@@ -116,7 +119,7 @@ func (g *flatLog) dropRetriedSends(messages []message) (kept []message) {
 	lastSend := map[sent]int{}
 	for i := range messages {
 		m := &messages[i]
-		if m.isSend && m.offset.IsNil() && !placed[sent{m.log, m.value}] {
+		if m.isSend && (m.offset.IsNil() || m.lacksPartition) && !placed[sent{m.log, m.value}] {
 			topic := strings.TrimSuffix(m.log, "--1") + "-"
 			partitions := vocab.FilterNames(logsOf[m.value], func(log string) bool { return strings.HasPrefix(log, topic) })
 			unexplained := vocab.FilterNames(partitions, func(log string) bool { return !isSent[sent{log, m.value}] })

@@ -78,11 +78,12 @@ func saysNoLeader(line Line) bool {
 	})
 }
 
-// nodeName returns the name of a node, or "" for the ways to say that there is none. Brokers that have only a
+// nodeName returns the name of a node, or "" for the ways to say that there is none, such as a spreadsheet's -1.
+// Brokers that have only a
 // number are called b1 and so on, as in runs.
 func nodeName(name string, isBroker bool) string {
 	switch {
-	case name == "-1" || vocab.IsAbsence(name):
+	case slices.Contains([]string{"-1", "−1", "(1)", "1-"}, name) || vocab.IsAbsence(name):
 		return ""
 	case vocab.IsDigits(name) && isBroker:
 		return "b" + name

@@ -162,6 +162,7 @@ func TestColumnsAndLinesThatScriptsAdd(t *testing.T) {
 		fmt.Sprintf(roles, "standalone"):               asksUser,
 		fmt.Sprintf(roles, "recovering"):               passes,
 
+		"ts_ms,op,topic,partition,offset,value 1,send,t,,0,a 2,send,t,,0,b 3,poll,t,0,0,a 4,poll,t,1,0,b":                                     passes,
 		"ts_s,node,is_leader 0,a,true 0,b,false 1,a,true 1,b,true 3,a,true 3,b,true 4,a,false":                                                fails,
 		"ts_s,host,port,role 0,h,1,primary 0,h,2,replica 1,h,1,replica 2,h,2,primary 3,h,2,primary":                                           passes,
 		"start_ms,op,value,duration_ms,elapsed_ms 0,set,1,5,5 100,set,2,5,105 150,get,1,5,155":                                                fails,

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/survey"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
 
@@ -57,7 +58,7 @@ func (ev *Evidence) suspectKey(idle *IdleField, h *histories.History) (s suspici
 	if !ok || names[0] != idle.Name || (hasKeys && ev.Explicit) {
 		return s
 	}
-	isFunction := func(c *survey.ValueCount) bool { return ev.Given.RegisterFunctionOf(c.Value) != "" }
+	isFunction := func(c *survey.ValueCount) bool { return vocab.RegisterFunction(cell.Word(c.Value)) != "" }
 	if _, hasScope := ev.Given.Fields["scope"]; hasKeys && hasScope {
 		return s // a key has at most two parts
 	}
