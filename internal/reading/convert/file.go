@@ -15,6 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/flatlog"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/outcome"
+	"github.com/stalemate-io/stalemate/internal/reading/infer/values"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
@@ -42,9 +43,9 @@ type file struct {
 	// samples is set if records are only collected in raw. It chooses them.
 	samples func(split.Record) bool
 
-	layout   *layout.Layout
-	cols     *layout.Columns
-	outcomes *outcome.Interpreter
+	layout *layout.Layout
+	cols   *layout.Columns
+	values *values.Interpreter
 	// statements remembers what the values of each signal mean. Inferring that takes far longer than looking it up.
 	statements []cell.Memo[outcome.SignalValue, *outcome.SignalMeaning]
 	trial      *trial // set while the first records are tried out
@@ -62,12 +63,10 @@ type file struct {
 	answersByState            cell.Memo[histories.Value, int32]
 	meanings, kinds           cell.Memo[histories.Value, vocab.Meaning]
 
-	// The present record: its function and type, its events, the column with its result, and whether that repeats its value.
+	// The present record: its function and type, and its events.
 	called *namedFunction
 	kind   vocab.Meaning
 	now    [2]timeline.Item
-	result *layout.Column
-	isEcho bool
 
 	// See placeFinalReads.
 	awaitsFinalReads bool
@@ -287,9 +286,8 @@ func (f *file) adoptLayout(l *layout.Layout, s *layout.Sample) {
 	f.shareSignals(s)
 	f.explainFields(l, s)
 	f.cols = layout.CompileColumns(l, s.Names)
-	f.outcomes = outcome.NewInterpreter(&f.Premises, f.cols, f.Initial)
-	f.statements = nil
-	f.values.blanks = f.values.blanks || !l.Explicit
+	f.resetInterpreters()
+	f.valueKinds.blanks = f.valueKinds.blanks || !l.Explicit
 	f.Explicit = l.Explicit
 	f.functionField = l.FirstField("f")
 	f.OwnNames = l.Explicit && l.FirstField("type") == "type" && (l.FirstField("process") == "process" || l.FirstField("process") == "")
@@ -318,6 +316,15 @@ func (f *file) adoptLayout(l *layout.Layout, s *layout.Sample) {
 	}
 	for _, text := range l.Notes {
 		f.addNote("%s", text)
+	}
+}
+
+// resetInterpreters prepares the inference of outcomes and values for the present columns.
+func (f *file) resetInterpreters() {
+	f.statements = nil
+	f.values = &values.Interpreter{
+		Absences: f.absences, Columns: f.cols, Outcomes: outcome.NewInterpreter(&f.Premises, f.cols, f.Initial),
+		IsTable: f.isTable, IsStrict: f.Strict, Questions: &f.questions, Example: f.currentExample,
 	}
 }
 
@@ -442,7 +449,7 @@ func (f *file) forwardEvent(it *timeline.Item) error {
 		return err
 	}
 	if it.Process.IsClient() {
-		f.values.observeEvent(it)
+		f.valueKinds.observeEvent(it)
 		f.countStep(it)
 		it.Word = ""
 		if it.Type == histories.Invoke {

@@ -1,12 +1,12 @@
 package convert
 
 import (
-	"errors"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/survey"
+	"github.com/stalemate-io/stalemate/internal/reading/infer/suspects"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
 )
@@ -51,7 +51,7 @@ func newInput(o Options, sources []split.Source) (*input, error) {
 
 // mayBeReadAgain reports whether a history may need a second pass, or have a second reading.
 func (in *input) mayBeReadAgain(o Options) bool {
-	return !in.needsNoChange(o) || in.head.hasIdleFields() || in.head.values.appends || o.Timed || o.Strict || in.isShort()
+	return !in.needsNoChange(o) || in.head.hasIdleFields() || in.head.valueKinds.appends || o.Timed || o.Strict || in.isShort()
 }
 
 // isShort reports whether the first source costs next to nothing to keep.
@@ -86,20 +86,9 @@ func (in *input) readHistory(o Options) (Result, *reading, error) {
 	if err != nil {
 		return Result{}, r, r.withAdvice(o, r.withFlagAdvice(err))
 	}
-	r.resolveRevisions(h, in.sources[0].Name)
-	r.acceptShards(h)
-	r.noteIdleParts()
-	r.AskAboutIdleFields(h, &r.questions)
-	r.askAboutHost(in.sources[0].Name)
-	r.explainRoleAnswers(h, in.sources[0].Name)
-	r.askAboutRounding(h, in.sources[0].Name)
-	r.askAboutMembers()
-	r.askAboutAppends(h, in.sources[0].Name)
-	r.askAboutUnit(h, in.sources[0].Name)
-	if err := errors.Join(r.unchecked, r.checkOrder(h)); err != nil {
+	if err := r.reviewHistory(h); err != nil {
 		return Result{}, r, err
 	}
-	r.askAboutOrder(h, &in.sources[0])
 	r.noteFinalReads(h)
 	return in.buildResult(o, h, r, direct), r, nil
 }
@@ -114,7 +103,7 @@ func (in *input) readRecords(o Options) (h *histories.History, r *reading, err e
 	if err != nil || r.leaderScope != "" || !r.usesRoleAnswers(h) {
 		return h, r, err
 	}
-	in.detectedScope, in.otherScope = detectLeaderScope(h)
+	in.detectedScope, in.otherScope = suspects.DetectLeaderScope(h)
 	if in.detectedScope == mapping.LeaderPerCluster {
 		return h, r, nil
 	}

@@ -12,8 +12,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/outcome"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/survey"
-	"github.com/stalemate-io/stalemate/internal/reading/infer/suspects"
-	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 )
 
@@ -129,11 +127,11 @@ func (f *file) setCallValue(call *timeline.Item) error {
 		return fmt.Errorf("expected the name of a function in %s, found %q; name the codes with --function, such as --function 0=get,1=put", l.FirstField("f"), name)
 	case name == "cas" && c.HasRole(layout.ExpectedRole) && (l.Intervals || call.Value.Kind() != histories.ListKind):
 		f.zeroAsNil = !c.Get(layout.ExpectedRole).IsNil()
-		call.Value = histories.List(f.expectedValue(c.Get(layout.ExpectedRole)), f.writtenValue(name, cmp.Or(c.Get(layout.NewRole), call.Value)))
+		call.Value = histories.List(f.values.ExpectedValue(c.Get(layout.ExpectedRole)), f.values.WrittenValue(name, cmp.Or(c.Get(layout.NewRole), call.Value)))
 	case name == "cas" && !l.Explicit && call.Value.Kind() != histories.ListKind:
 		return errors.New("expected a cas to have the pair [expected new] as its value, or a field such as expected; name that with --field expected=NAME")
 	case name == "write":
-		call.Value = f.writtenValue(name, cmp.Or(call.Value, c.Get(layout.NewRole)))
+		call.Value = f.values.WrittenValue(name, cmp.Or(call.Value, c.Get(layout.NewRole)))
 		if c.HasRole(layout.ConditionRole) || c.HasRole(layout.ExpectedRole) {
 			f.convertConditionalWrite(call)
 		}
@@ -152,18 +150,10 @@ func (f *file) setCallValue(call *timeline.Item) error {
 
 // convertConditionalWrite turns a write into a cas if its record has the value that it expected.
 func (f *file) convertConditionalWrite(call *timeline.Item) {
-	c := f.cols
-	if expected := c.Get(layout.ConditionRole); !expected.IsNil() && (cell.IsFilled(expected) || f.Holds(survey.Fact{Test: survey.WasWritten, Value: expected})) {
-		if expected == cell.Yes { // as in if_absent=true
-			expected = histories.Nil
-		}
+	if expected, isConditional := f.values.ConditionOf(); isConditional {
 		f.addNote("a write with %s counts as a cas", f.layout.FirstField("condition"))
 		call.F = "cas"
 		call.Value = histories.List(expected, call.Value)
-		return
-	}
-	if cell.IsFilled(c.Get(layout.ExpectedRole)) && !f.layout.IsRoleGiven("condition") && !f.questions.Has("condition") {
-		f.questions.Add(suspects.AskCondition(f.layout.FirstField("expected"), f.currentExample(), mapping.Mapping{Fields: map[string]string{"condition": vocab.None}}))
 	}
 }
 
@@ -172,16 +162,16 @@ func (f *file) setResponse(call, done *timeline.Item, kind vocab.Meaning) error 
 	function, output := call.F, f.readOutput(call, done)
 	changes := vocab.MakesNewVersion(function)
 	switch {
-	case changes && (!call.Value.IsNil() || f.meaningOfZero(function, layout.ValueRole) == vocab.Absent):
+	case changes && (!call.Value.IsNil() || f.values.MeaningOfZero(function, layout.ValueRole) == vocab.Absent):
 		done.Value = call.Value
-	case !changes && f.result != nil:
+	case !changes && f.values.Result != nil:
 		done.Value = output
 	}
 	record := survey.Tally{All: 1}
 	switch {
 	case vocab.IsCalledForResult(function) && cell.HasResult(output):
 		record.Results = 1
-	case vocab.SignOf(function) != 0 && cell.IsNumber(output) && cell.IsFilled(output) && !f.isEcho:
+	case vocab.SignOf(function) != 0 && cell.IsNumber(output) && cell.IsFilled(output) && !f.values.IsEcho:
 		record.Sums = 1
 	}
 	f.setOutcome(done, kind)
@@ -198,11 +188,11 @@ func (f *file) setResponse(call, done *timeline.Item, kind vocab.Meaning) error 
 	switch {
 	case done.Type != histories.OK:
 	case function == "read":
-		done.Value = f.resultOfRead(done.Value)
+		done.Value = f.values.ResultOfRead(done.Value)
 	case function == "delete" || vocab.SignOf(function) != 0 || (changes && !call.Value.IsNil()):
 		return f.handleChangeResult(call, done, output)
-	case function == "acquire" && f.Tokens && cell.IsNumber(output) && f.outcomes.TellsOutcomeOf(function):
-	case vocab.IsConditional(function) && f.result != nil && f.outcomes.IsOutcome(f.cols.SignalOf(layout.OutputRole, f.result.Name), outcome.SignalValue{Function: function, Value: output}):
+	case function == "acquire" && f.Tokens && cell.IsNumber(output) && f.values.Outcomes.TellsOutcomeOf(function):
+	case vocab.IsConditional(function) && f.values.Result != nil && f.values.Outcomes.IsOutcome(f.cols.SignalOf(layout.OutputRole, f.values.Result.Name), outcome.SignalValue{Function: function, Value: output}):
 		done.Value = histories.Nil // it is no token
 	}
 	return nil
@@ -213,18 +203,18 @@ func (f *file) readOutput(call, done *timeline.Item) (output histories.Value) {
 	c := f.cols
 	l := f.layout
 	output = c.Get(layout.OutputRole)
-	f.result = c.ColumnOf(layout.OutputRole)
+	f.values.Result = c.ColumnOf(layout.OutputRole)
 	isInValue := !c.HasRole(layout.OutputRole) || (!l.Intervals && output.IsNil() && l.Input == "" && !done.Value.IsNil())
 	if isInValue {
 		output = done.Value
-		f.result = c.ColumnOf(layout.ValueRole)
+		f.values.Result = c.ColumnOf(layout.ValueRole)
 	}
-	if f.result != nil && !f.result.HasResults {
-		f.result = nil
+	if f.values.Result != nil && !f.values.Result.HasResults {
+		f.values.Result = nil
 	}
 	isNoValue := call.Value.IsNil() && output == cell.Zero && vocab.WritesItsValue(call.F) // see writtenValue
 	isArgument := isInValue && (l.Intervals || isNoValue || (call.F == "cas" && c.HasRole(layout.ExpectedRole) && !cell.IsBool(output) && f.meaningOf(output) == 0))
-	f.isEcho = !vocab.IsCalledForResult(call.F) && (isArgument || (!output.IsNil() && output == call.Value))
+	f.values.IsEcho = !vocab.IsCalledForResult(call.F) && (isArgument || (!output.IsNil() && output == call.Value))
 	return output
 }
 

@@ -3,13 +3,10 @@ package convert
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
-	"github.com/stalemate-io/stalemate/internal/reading/mapping"
-	"github.com/stalemate-io/stalemate/internal/reading/split"
 )
 
 // checkOrder returns an error if the times contradict the order of the file.
@@ -25,23 +22,6 @@ func (r *reading) checkOrder(h *histories.History) error {
 		return fmt.Errorf("the times contradict the order of the file: %s; set --order time if clients' records were joined (with --clock-error if their clocks differ), or --order file if the times are wrong", how)
 	}
 	return nil
-}
-
-// askAboutOrder doubts the order of lines whose times run backwards. Clients that race for a file cause that too, so it
-// matters only if the two orders give different answers.
-func (r *reading) askAboutOrder(h *histories.History, source *split.Source) {
-	backwards := slices.ContainsFunc(h.Notes, func(n histories.Note) bool { return n.Code == histories.CodeTimeBackwards })
-	if !backwards || r.Order != "" || r.Intervals || r.indexed {
-		return
-	}
-	byTime := mapping.Choice{Text: "the times give the order of events", Mapping: mapping.Mapping{ChosenOrder: mapping.ByTime}, MayNotFit: true}
-	if source.Reopen == nil { // a long stream is gone, so a pass can only name its assumption
-		byTime.Support = mapping.Unsupported
-	}
-	r.questions.Add(&mapping.Question{
-		ID: "order", Text: "the lines are not in the order of their times", Example: mapping.Example{File: source.Name},
-		Choices: []mapping.Choice{{Text: "the lines give the order of events", Mapping: mapping.Mapping{ChosenOrder: mapping.ByFile}}, byTime},
-	})
 }
 
 // Interval is an operation with the times of its two events.

@@ -29,7 +29,7 @@ func (f *file) readSignal(s *layout.Signal, done *timeline.Item, kind vocab.Mean
 		u.Value = cmp.Or(s.Tag, s.Value)
 	}
 	switch {
-	case s.Role == layout.OutputRole && f.isEcho:
+	case s.Role == layout.OutputRole && f.values.IsEcho:
 		return u, false
 	case s.Role == layout.OutputRole && vocab.IsCalledForResult(u.Function):
 		text, isText := u.Value.Name()
@@ -52,7 +52,7 @@ func (f *file) decideEnding(done *timeline.Item, kind vocab.Meaning) (e operatio
 		f.statements = append(f.statements, cell.Memo[outcome.SignalValue, *outcome.SignalMeaning]{})
 	}
 	for i, s := range f.cols.Signals {
-		if s.Role == layout.OutputRole && s.Column != f.result {
+		if s.Role == layout.OutputRole && s.Column != f.values.Result {
 			continue
 		}
 		u, counts := f.readSignal(s, done, kind)
@@ -60,7 +60,7 @@ func (f *file) decideEnding(done *timeline.Item, kind vocab.Meaning) (e operatio
 			continue
 		}
 		st := f.statements[i].Get(u, func(u outcome.SignalValue) *outcome.SignalMeaning {
-			st := f.outcomes.InterpretSignal(s, u)
+			st := f.values.Outcomes.InterpretSignal(s, u)
 			f.explainWord(s, u, st)
 			return st
 		})

@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/infer/survey"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/suspects"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/timing"
+	"github.com/stalemate-io/stalemate/internal/reading/infer/values"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
@@ -39,7 +40,7 @@ type reading struct {
 	hasDates    bool
 	partial     bool // some source is not known to be complete
 	merging     bool // there are several sources
-	values      valueKinds
+	valueKinds  valueKinds
 	clock       clock
 	unread      error // why the beginning of a source cannot be parsed
 
@@ -93,7 +94,7 @@ type reading struct {
 	recipeIsNeeded bool
 
 	steps     cell.Memo[string, string]
-	absences  cell.Memo[histories.Value, bool]
+	absences  *values.Absences
 	zeroAsNil bool                       // the present cas has an expected value, which may have been read as none
 	timeline  *timeline.Timeline         // nil while events keep the file's order
 	sessions  []int32                    // see rejoinClients
@@ -131,7 +132,7 @@ func (r *reading) resetLearned() {
 	r.usedFunctions = map[string]bool{}
 	r.usedWords = map[string]bool{}
 	r.unexplained = mapping.Mapping{}
-	r.absences = cell.Memo[histories.Value, bool]{}
+	r.absences = &values.Absences{Premises: &r.Premises, Initial: r.Initial, Note: r.addNote}
 }
 
 func (r *reading) addNote(format string, a ...any) {
@@ -277,16 +278,4 @@ func (r *reading) findConstantLabel() string {
 		return ""
 	}
 	return r.possibleLabel
-}
-
-// askAboutHost doubts that a field such as host is the server, if clients overlap themselves. Each machine may then
-// number its own clients from 0, which only looks like a client that moves between hosts.
-func (r *reading) askAboutHost(file string) {
-	if r.hostField == "" || !r.hasParallelClients {
-		return
-	}
-	r.questions.Add(&mapping.Question{
-		ID: "field " + r.hostField, Field: r.hostField, Text: suspects.HostQuestionText(r.hostField), Example: mapping.Example{File: file},
-		Choices: []mapping.Choice{mapping.WithRole(suspects.IsServerText, "node", r.hostField), {Text: suspects.IsClientMachineText, Mapping: mapping.Mapping{Ignore: []string{r.hostField}}}},
-	})
 }

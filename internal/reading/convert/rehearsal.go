@@ -8,7 +8,6 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
-	"github.com/stalemate-io/stalemate/internal/reading/infer/outcome"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/survey"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/timing"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
@@ -76,7 +75,8 @@ func (f *file) runTrial() (*trial, *reading) {
 	scratch.omitted = nil
 	scratch.roleAnswers = roleAnswers{}
 	scratch.observer = nil
-	rehearsal := &file{reading: &scratch, name: f.name, number: f.number, raw: f.raw, isTable: f.isTable, outcomes: outcome.NewInterpreter(&scratch.Premises, f.cols, f.Initial), layout: f.layout, cols: f.cols, trial: t, splits: f.splits}
+	rehearsal := &file{reading: &scratch, name: f.name, number: f.number, raw: f.raw, isTable: f.isTable, layout: f.layout, cols: f.cols, trial: t, splits: f.splits}
+	rehearsal.resetInterpreters()
 	f.understood = -1
 	for _, rec := range f.raw {
 		if rehearsal.convertRecord(rec) != nil && f.understood < 0 {

@@ -7,6 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
+	"github.com/stalemate-io/stalemate/internal/reading/flatlog"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 )
@@ -79,4 +80,42 @@ func (r *reading) deliverEvent(it *timeline.Item) error {
 	err := r.take(it)
 	it.Extra = own
 	return err
+}
+
+// usesRoleAnswers reports whether the checks learn who leads from the roles that this reading has found on answers.
+func (r *reading) usesRoleAnswers(h *histories.History) bool {
+	return len(r.roleAnswers.all) > 0 && h.HasRoleAnswers() && r.flatKind == flatlog.NotFlat && !hasEvent(h, "leads")
+}
+
+func countAnswersWithoutRole(h *histories.History) (count int) {
+	for i := range h.Operations {
+		if op := &h.Operations[i]; op.Outcome == histories.Happened && h.RoleAnswerOf(op).Role == cell.UnknownState {
+			count++
+		}
+	}
+	return count
+}
+
+// explainRoleAnswers notes how the roles were read, and asks about the scope if that is open.
+func (r *reading) explainRoleAnswers(h *histories.History, file string) {
+	if !r.usesRoleAnswers(h) {
+		return
+	}
+	choices := []mapping.Choice{
+		{Text: "one node should lead all keys", Mapping: mapping.Mapping{LeaderPer: mapping.LeaderPerCluster}},
+		{Text: "each key has its own leader", Mapping: mapping.Mapping{LeaderPer: mapping.LeaderPerKey}},
+	}
+	if r.leaderScope == mapping.LeaderPerKey {
+		r.addNote("each answer tells whether its node leads its key; if one node leads all keys, set --leader-per cluster")
+		slices.Reverse(choices)
+	} else {
+		r.addNote("each answer tells whether its node leads")
+	}
+	if count := countAnswersWithoutRole(h); count > 0 {
+		r.addNote("answers without a role: %d", count)
+	}
+	if r.input.otherScope != nil {
+		choices[1].Support = *r.input.otherScope
+		r.questions.Add(&mapping.Question{ID: "leader scope", Text: "two nodes answer as leader by turns, for different keys", Example: mapping.Example{File: file}, Choices: choices})
+	}
 }

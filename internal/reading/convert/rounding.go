@@ -1,7 +1,6 @@
 package convert
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -9,7 +8,6 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/timing"
-	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 )
 
 // Times and durations are used as they are written. This file finds out how coarse they are, and doubts a violation
@@ -81,26 +79,4 @@ func (f *file) stepOfDurations(operations []timing.TimedOperation) time.Duration
 		}
 	}
 	return step
-}
-
-// askAboutRounding doubts a violation that depends on the last digit of a time. A write that is logged with the
-// start 100 ms and the duration 0 ms may have run from 100.9 ms to 101.8 ms. A read with the start 101 ms then need
-// not see it. With logged ends this cannot happen, since the end would be 101 ms too, unless the read is in a file
-// with finer times.
-func (r *reading) askAboutRounding(h *histories.History, file string) {
-	if !r.hasCloseOperations || r.ClockError > 0 {
-		return
-	}
-	const negligibleOverlaps = 0.02
-	p := r.precision
-	rounded := mapping.Choice{Text: fmt.Sprintf("they are rounded to %v", max(p.CoarsestTime, p.CoarsestDuration)), Mapping: mapping.Mapping{ChosenClockError: p.MaxError()}, Support: mapping.Excuse}
-	hasOnlyCoarseTimes := p.FinestTime == time.Second && p.CoarsestDuration < time.Second
-	if hasOnlyCoarseTimes && p.HiddenOverlaps < negligibleOverlaps && len(h.Operations) <= SampleSize {
-		rounded.Support = mapping.UnlikelyExcuse
-	}
-	r.questions.Add(&mapping.Question{
-		ID: "rounding", Example: mapping.Example{File: file},
-		Text:    fmt.Sprintf("some operations begin within %v after the computed end of another", p.MaxError()),
-		Choices: []mapping.Choice{{Text: "times and durations are exact", Mapping: mapping.Mapping{ChosenClockError: time.Nanosecond}}, rounded},
-	})
 }

@@ -20,7 +20,7 @@ func (f *file) surveyRecord(it *timeline.Item, calls bool, record survey.Tally) 
 		switch {
 		case col.Value.IsNil():
 		case calls && col.IsSignal && !col.Idle:
-		case col.IsResult && (col != f.result || f.isEcho || record.Results > 0):
+		case col.IsResult && (col != f.values.Result || f.values.IsEcho || record.Results > 0):
 		case col.Idle && hasMeaningInEvents(col.Name) && !f.layout.Intervals:
 		case col.Idle:
 			f.SurveyIdle(g, histories.Field{Name: col.Name, Value: col.Value}, it.Value, record, f.currentExample)

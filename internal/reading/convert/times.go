@@ -5,15 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
-	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
-	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
 
 // unitOf returns the unit of one file's numbers, and whether it is more than the default.
@@ -170,57 +167,4 @@ func (f *file) setTime(it *timeline.Item, s cell.Stamp) error {
 		f.clock.earliest = min(f.clock.earliest, it.Time)
 	}
 	return err
-}
-
-// askAboutUnit doubts times that count as nanoseconds or seconds only by default, if operations would take
-// a usual time in another unit. It asks if the verdict depends on durations.
-func (r *reading) askAboutUnit(h *histories.History, file string) {
-	if r.Unit != 0 || r.untimed || (r.unitKnown && !r.fractions) || (r.indexed && h.Whole && !r.fractions) { // a recorder wrote it
-		return
-	}
-	var took []int64
-	for i := range h.Operations[:min(len(h.Operations), SampleSize)] {
-		if op := &h.Operations[i]; op.Outcome == histories.Happened && op.Call >= 0 && op.Return >= 0 {
-			took = append(took, op.Return-op.Call)
-		}
-	}
-	if len(took) == 0 {
-		return
-	}
-	slices.Sort(took)
-	typical := took[len(took)/2]
-	const (
-		fasterThanNetworks = 10_000 // nanoseconds
-		slowInMicroseconds = 200_000
-		slowInSeconds      = 10
-	)
-	if !r.Timed {
-		if typical < fasterThanNetworks && !r.indexed && !r.fractions {
-			r.addNote("times are read as nanoseconds, though a typical operation then took only %d; if not, set --time-unit", typical)
-		}
-		return
-	}
-	q := &mapping.Question{ID: "unit", Example: mapping.Example{File: file}}
-	offer := func(name string, s mapping.Support, isPossible bool) {
-		if isPossible {
-			q.Choices = append(q.Choices, mapping.Choice{Text: "times are " + vocab.UnitNames[lexicon.Units[name]], Support: s, Mapping: mapping.Mapping{TimeUnit: name}})
-		}
-	}
-	asWritten := float64(typical)
-	if r.fractions {
-		asWritten /= 1e9
-		offer("s", mapping.Supported, true)
-		offer("ms", mapping.Supported, asWritten >= 1)
-		offer("ms", mapping.Unsupported, asWritten < 1 && asWritten >= 0.01)
-		offer("us", mapping.Supported, asWritten >= slowInSeconds)
-	} else {
-		offer("ns", mapping.Supported, true)
-		offer("us", mapping.Supported, typical < slowInMicroseconds && !(r.IsJepsen() && typical >= fasterThanNetworks))
-		offer("ms", mapping.Supported, typical < fasterThanNetworks)
-		offer("s", mapping.Supported, typical < slowInSeconds)
-	}
-	q.Text = fmt.Sprintf("the unit of the times is not known (a typical operation took %v)", asWritten)
-	if len(q.Choices) > 1 {
-		r.questions.Add(q)
-	}
 }

@@ -99,8 +99,7 @@ func (g *flatLog) parseMessages() (messages []message, err error) {
 
 // dropRetriedSends keeps one send of a message that was sent again after an attempt without an offset, because the
 // model allows only one. If both attempts took effect, the polls still show the message twice. A send may also
-// lack its partition, and then gets one in which its message turned up, and
-// preferably one to which no other send has brought it.
+// lack its partition. It then gets one in which its message turned up, preferably one to which no other send has brought it.
 func (g *flatLog) dropRetriedSends(messages []message) (kept []message) {
 	type sent struct {
 		log   string

@@ -79,8 +79,7 @@ func saysNoLeader(line Line) bool {
 }
 
 // nodeName returns the name of a node, or "" for the ways to say that there is none, such as a spreadsheet's -1.
-// Brokers that have only a
-// number are called b1 and so on, as in runs.
+// Brokers that have only a number are called b1 and so on, as in runs.
 func nodeName(name string, isBroker bool) string {
 	switch {
 	case slices.Contains([]string{"-1", "−1", "(1)", "1-"}, name) || vocab.IsAbsence(name):

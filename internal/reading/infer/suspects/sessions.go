@@ -41,7 +41,7 @@ func (ev *Evidence) suspectNode(idle *IdleField, h *histories.History) (s suspic
 	if (!ev.NeedsSessions && !namesMachine) || h == nil || len(h.Nodes) > 1 || !u.HasOnly(isLabel) || (len(u.Values) == u.All && !vocab.IsCalled(idle.Name, vocab.HostNames...)) {
 		return s
 	}
-	c := mapping.WithRole(IsServerText, "node", idle.Name)
+	c := mapping.WithRole(isServerText, "node", idle.Name)
 	c.IsRefuted = func(_, this *histories.History) bool {
 		return everyoneGoesBack(this, func(op *histories.Operation) int32 { return int32(op.Node) })
 	}
@@ -79,10 +79,19 @@ func everyoneGoesBack(h *histories.History, who func(*histories.Operation) int32
 }
 
 const (
-	IsServerText        = "it is the node that answered"
-	IsClientMachineText = "it is the client's machine"
+	isServerText        = "it is the node that answered"
+	isClientMachineText = "it is the client's machine"
 )
 
-func HostQuestionText(field string) string {
+func hostQuestionText(field string) string {
 	return "the values of the field " + field + " do not show whether it is the node that answered or the client's machine"
+}
+
+// AskAboutHost doubts that a field such as host is the server, in a history whose clients overlap themselves. Each
+// machine may then number its own clients from 0, which only looks like a client that moves between hosts.
+func AskAboutHost(field string) *mapping.Question {
+	return &mapping.Question{
+		ID: "field " + field, Field: field, Text: hostQuestionText(field),
+		Choices: []mapping.Choice{mapping.WithRole(isServerText, "node", field), {Text: isClientMachineText, Mapping: mapping.Mapping{Ignore: []string{field}}}},
+	}
 }

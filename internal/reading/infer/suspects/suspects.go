@@ -64,8 +64,8 @@ func (ev *Evidence) AskAboutIdleFields(h *histories.History, questions *mapping.
 		if len(roles) > 0 {
 			q.Text = fmt.Sprintf("the field %s may be %s", idle.Name, strings.Join(roles, " or "))
 			if vocab.IsCalled(idle.Name, vocab.HostNames...) && slices.Equal(roles, []string{"the node"}) {
-				q.Text = HostQuestionText(idle.Name)
-				q.Choices[0].Text = IsClientMachineText
+				q.Text = hostQuestionText(idle.Name)
+				q.Choices[0].Text = isClientMachineText
 			}
 			questions.Add(q)
 		}

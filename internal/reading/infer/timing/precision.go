@@ -1,10 +1,12 @@
 package timing
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 )
 
 // Precision describes the steps in which the times and the durations of all files are written.
@@ -47,4 +49,22 @@ func RepeatsTime(operations []TimedOperation) bool {
 		last[op.Client] = op.At
 	}
 	return false
+}
+
+// AskAboutRounding doubts a violation that depends on the last digit of a time. A write that is logged with the
+// start 100 ms and the duration 0 ms may have run from 100.9 ms to 101.8 ms. A read with the start 101 ms then need
+// not see it. With logged ends this cannot happen, since the end would be 101 ms too, unless the read is in a file
+// with finer times.
+func (p Precision) AskAboutRounding(isShort bool) *mapping.Question {
+	const negligibleOverlaps = 0.02
+	rounded := mapping.Choice{Text: fmt.Sprintf("they are rounded to %v", max(p.CoarsestTime, p.CoarsestDuration)), Mapping: mapping.Mapping{ChosenClockError: p.MaxError()}, Support: mapping.Excuse}
+	hasOnlyCoarseTimes := p.FinestTime == time.Second && p.CoarsestDuration < time.Second
+	if hasOnlyCoarseTimes && p.HiddenOverlaps < negligibleOverlaps && isShort {
+		rounded.Support = mapping.UnlikelyExcuse
+	}
+	return &mapping.Question{
+		ID:      "rounding",
+		Text:    fmt.Sprintf("some operations begin within %v after the computed end of another", p.MaxError()),
+		Choices: []mapping.Choice{{Text: "times and durations are exact", Mapping: mapping.Mapping{ChosenClockError: time.Nanosecond}}, rounded},
+	}
 }

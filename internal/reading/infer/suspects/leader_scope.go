@@ -1,4 +1,4 @@
-package convert
+package suspects
 
 import (
 	"cmp"
@@ -6,35 +6,20 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
-	"github.com/stalemate-io/stalemate/internal/reading/flatlog"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 )
 
 // A node that answers as leader may mean the cluster, or only the key of the operation. This file finds out which.
 
-// usesRoleAnswers reports whether the checks learn who leads from the roles that this reading has found on answers.
-func (r *reading) usesRoleAnswers(h *histories.History) bool {
-	return len(r.roleAnswers.all) > 0 && h.HasRoleAnswers() && r.flatKind == flatlog.NotFlat && !hasEvent(h, "leads")
-}
-
-func countAnswersWithoutRole(h *histories.History) (count int) {
-	for i := range h.Operations {
-		if op := &h.Operations[i]; op.Outcome == histories.Happened && h.RoleAnswerOf(op).Role == cell.UnknownState {
-			count++
-		}
-	}
-	return count
-}
-
-// detectLeaderScope tells one leader for all keys from leaders of partitions. If the other scope would explain the
+// DetectLeaderScope tells one leader for all keys from leaders of partitions. If the other scope would explain the
 // answers too, other says how plausible it is.
 //
 //	a leads x; a follows for y; a leads x       partitions, unless some key changed its leader in between
 //	a and b go on writing their own keys        partitions, unless some key changed its leader before; a split brain is unlikely
 //	a leads x; b leads y; a leads x             and no key ever changes its leader: partitions, or a split brain
 //	a leads x and y; b leads y; a leads x       a deposed leader, or a partition that has moved
-func detectLeaderScope(h *histories.History) (scope mapping.LeaderScope, other *mapping.Support) {
+func DetectLeaderScope(h *histories.History) (scope mapping.LeaderScope, other *mapping.Support) {
 	if !hasRivalRoles(h) {
 		return mapping.LeaderPerCluster, nil
 	}
@@ -108,28 +93,4 @@ func answersWithRoles(h *histories.History) (answers []*histories.Operation) {
 	}
 	slices.SortFunc(answers, func(a, b *histories.Operation) int { return cmp.Compare(a.Completed, b.Completed) })
 	return answers
-}
-
-// explainRoleAnswers notes how the roles were read, and asks about the scope if that is open.
-func (r *reading) explainRoleAnswers(h *histories.History, file string) {
-	if !r.usesRoleAnswers(h) {
-		return
-	}
-	choices := []mapping.Choice{
-		{Text: "one node should lead all keys", Mapping: mapping.Mapping{LeaderPer: mapping.LeaderPerCluster}},
-		{Text: "each key has its own leader", Mapping: mapping.Mapping{LeaderPer: mapping.LeaderPerKey}},
-	}
-	if r.leaderScope == mapping.LeaderPerKey {
-		r.addNote("each answer tells whether its node leads its key; if one node leads all keys, set --leader-per cluster")
-		slices.Reverse(choices)
-	} else {
-		r.addNote("each answer tells whether its node leads")
-	}
-	if count := countAnswersWithoutRole(h); count > 0 {
-		r.addNote("answers without a role: %d", count)
-	}
-	if r.input.otherScope != nil {
-		choices[1].Support = *r.input.otherScope
-		r.questions.Add(&mapping.Question{ID: "leader scope", Text: "two nodes answer as leader by turns, for different keys", Example: mapping.Example{File: file}, Choices: choices})
-	}
 }
