@@ -76,8 +76,9 @@ type wordUse struct {
 
 type lockTracer struct {
 	lockTrace
-	holders map[string][]string // by lock
-	locksOf map[string][]string // all that an instance has ever taken
+	// locksOf has the locks that each instance holds. An instance gets its entry when it first takes a lock.
+	locksOf map[string]map[string]bool
+	holders map[string]int // how many hold each lock
 	// unexplained has the unknown words of each instance since its last change, if they could be a change.
 	unexplained map[string][]*wordUse
 	// failedRelease has the index in changes of a holder's last change, if that was a release that reported a failure.
@@ -87,7 +88,7 @@ type lockTracer struct {
 func (g *flatLog) traceLocks(hasRoles bool) lockTrace {
 	t := lockTracer{
 		lockTrace: lockTrace{hasRoles: hasRoles, unknownWords: map[string]*wordUse{}},
-		holders:   map[string][]string{}, locksOf: map[string][]string{}, unexplained: map[string][]*wordUse{}, failedRelease: map[holder]int{},
+		holders:   map[string]int{}, locksOf: map[string]map[string]bool{}, unexplained: map[string][]*wordUse{}, failedRelease: map[holder]int{},
 	}
 	instance := g.fieldsOf(g.instanceRole())
 	locks := g.keyFields()
@@ -103,7 +104,7 @@ func (g *flatLog) traceLocks(hasRoles bool) lockTrace {
 		namedLock := joinKey(line, locks)
 		c.lock = cmp.Or(namedLock, lastLock[c.instance])
 		lastLock[c.instance] = c.lock
-		c.wasHolder = t.holds(c.holder)
+		c.wasHolder = t.locksOf[c.instance][c.lock]
 		if c.event == vocab.TakesLead && line.Get(flag) == cell.No {
 			c.event = vocab.EndsOrFollows
 		}
@@ -115,17 +116,17 @@ func (g *flatLog) traceLocks(hasRoles bool) lockTrace {
 		case c.event == vocab.TakesLead && reportsFailure(line):
 			t.failedTakes++
 		case c.event == vocab.EndsOrFollows && len(locks) > 0 && namedLock == "":
-			for _, lock := range t.locksOf[c.instance] { // an instance that crashes loses all of its locks
+			for _, lock := range slices.Sorted(maps.Keys(t.locksOf[c.instance])) { // an instance that crashes loses all of its locks
 				c.lock = lock
-				c.wasHolder = t.holds(c.holder)
+				c.wasHolder = true
 				t.addChange(c, false)
 			}
 		default:
 			t.addChange(c, c.event == vocab.GivesUpLead && reportsFailure(line))
 		}
 	}
-	for _, instances := range t.holders {
-		for _, name := range instances {
+	for name, locks := range t.locksOf {
+		for range locks {
 			t.countMisfit(name, true)
 		}
 	}
@@ -134,8 +135,6 @@ func (g *flatLog) traceLocks(hasRoles bool) lockTrace {
 	return t.lockTrace
 }
 
-func (t *lockTracer) holds(h holder) bool { return slices.Contains(t.holders[h.lock], h.instance) }
-
 func (t *lockTracer) addUnknownWord(c lockChange) {
 	use := t.unknownWords[c.Word]
 	if use == nil {
@@ -143,7 +142,7 @@ func (t *lockTracer) addUnknownWord(c lockChange) {
 		t.unknownWords[c.Word] = use
 	}
 	t.unknownLines = append(t.unknownLines, c.Line)
-	hasRival := slices.ContainsFunc(t.holders[c.lock], func(name string) bool { return name != c.instance })
+	hasRival := t.holders[c.lock] > 1 || (t.holders[c.lock] == 1 && !c.wasHolder)
 	if c.wasHolder {
 		use.byHolders++
 	} else {
@@ -152,7 +151,7 @@ func (t *lockTracer) addUnknownWord(c lockChange) {
 	if hasRival && !c.wasHolder {
 		use.duringOtherHolding++
 	}
-	use.precedesFirstHolding = use.precedesFirstHolding || len(t.locksOf[c.instance]) == 0
+	use.precedesFirstHolding = use.precedesFirstHolding || t.locksOf[c.instance] == nil
 	// In "a acquired, b acquired, a acquire_failed", the last line shows that a had stopped, but not when.
 	isLateSign := hasRival && c.wasHolder && vocab.SaysNotHolding(c.Word)
 	if !isLateSign && !slices.Contains(t.unexplained[c.instance], use) {
@@ -189,14 +188,16 @@ func (t *lockTracer) addChange(c lockChange, isFailedRelease bool) {
 		t.countMisfit(c.instance, true)
 	case c.event == vocab.TakesLead:
 		t.takes++
-		t.holders[c.lock] = append(t.holders[c.lock], c.instance)
-		if !slices.Contains(t.locksOf[c.instance], c.lock) {
-			t.locksOf[c.instance] = append(t.locksOf[c.instance], c.lock)
+		t.holders[c.lock]++
+		if t.locksOf[c.instance] == nil {
+			t.locksOf[c.instance] = map[string]bool{}
 		}
+		t.locksOf[c.instance][c.lock] = true
 	case !c.wasHolder:
 		t.countMisfit(c.instance, false)
-	default:
-		t.holders[c.lock] = slices.DeleteFunc(t.holders[c.lock], func(name string) bool { return name == c.instance })
+	case t.locksOf[c.instance][c.lock]:
+		t.holders[c.lock]--
+		delete(t.locksOf[c.instance], c.lock)
 	}
 	delete(t.unexplained, c.instance)
 	delete(t.failedRelease, c.holder)

@@ -174,11 +174,12 @@ func (g *flatLog) askAboutMessageColumns(messages []message) {
 			choices = append(choices, choice)
 		}
 		repeats := len(c.counts) < len(c.values)
-		if asLog := g.asKey(c, "each of its values has its own logs"); isOnAllLines && repeats && misfitsWith(asLog.Mapping) < misfits {
+		mayExplain := repeats && misfits > 0
+		if asLog := g.asKey(c, "each of its values has its own logs"); isOnAllLines && mayExplain && misfitsWith(asLog.Mapping) < misfits {
 			offer(asLog, !c.namesCircumstance())
 		}
 		asClient := mapping.Choice{Text: "it is a part of the client's name", Mapping: withFields("process", append(g.fieldsOf("process"), c.name)...)}
-		if repeats && misfitsWith(asClient.Mapping) < misfits {
+		if mayExplain && misfitsWith(asClient.Mapping) < misfits {
 			offer(asClient, vocab.IsCalled(c.name, slices.Concat(instanceNames, []string{"subscriber", "subscription", "reader"})...) && !vocab.IsCalled(c.name, "pid", "id", "server", "node"))
 		}
 		if asGroup := withFields("group", c.name); g.fieldOf("group") == "" && repeats && g.withChoice(asGroup).isEachMessageForEachGroup() {

@@ -79,6 +79,9 @@ func (g *flatLog) askAboutPollColumns(polls []poll) {
 		var choices []mapping.Choice
 		// Each misfit is a violation. So a choice matters only if it removes some, or if it can show another kind.
 		offer := func(choice mapping.Choice, isPlausible bool) {
+			if !isPlausible && misfits == 0 {
+				return
+			}
 			switch other := countPollMisfits(g.withChoice(choice.Mapping).parsePolls()); {
 			case other > misfits || (other == misfits && !isPlausible):
 				return
