@@ -87,7 +87,7 @@ type lockTracer struct {
 
 func (g *flatLog) traceLocks(hasRoles bool) lockTrace {
 	t := lockTracer{
-		lockTrace: lockTrace{hasRoles: hasRoles, unknownWords: map[string]*wordUse{}},
+		lockTrace: lockTrace{hasRoles: hasRoles, changes: make([]lockChange, 0, len(g.lines)), unknownWords: map[string]*wordUse{}},
 		holders:   map[string]int{}, locksOf: map[string]map[string]bool{}, unexplained: map[string][]*wordUse{}, failedRelease: map[holder]int{},
 	}
 	instance := g.fieldsOf(g.instanceRole())

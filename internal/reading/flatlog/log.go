@@ -190,6 +190,9 @@ func (g *flatLog) keyFields() []string { return slices.Concat(g.fieldsOf("scope"
 
 // joinKey returns a name such as orders-0 for the values of some fields.
 func joinKey(line Line, fields []string) string {
+	if len(fields) == 1 {
+		return cell.Word(line.Get(fields[0]))
+	}
 	var parts []string
 	for _, name := range fields {
 		if part := cell.Word(line.Get(name)); part != "" {
@@ -215,7 +218,7 @@ func parseCount(v histories.Value) (n int64, ok bool) {
 // marker of the final reads may take its time from the next line.
 func (g *flatLog) sortLines() error {
 	wordField := g.fieldOf("f")
-	var kept []Line
+	kept := make([]Line, 0, len(g.lines))
 	for i, line := range g.lines {
 		word := g.wordIn(line, wordField)
 		if split.IsOwnEvent(line.Record) {

@@ -75,6 +75,7 @@ func (g *flatLog) parseMessages() (messages []message, err error) {
 	group := g.fieldOf("group")
 	logs := g.keyFields()
 	clients := g.fieldsOf("process")
+	messages = make([]message, 0, len(g.lines))
 	for _, line := range g.lines {
 		m := message{
 			Line: line, isSend: slices.Contains(sendWords, line.function), client: joinKey(line, clients), group: cell.Word(line.Get(group)),

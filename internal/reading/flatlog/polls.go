@@ -51,6 +51,7 @@ func (g *flatLog) parsePolls() (polls []poll) {
 	// Raft libraries such as etcd's report the leader 0 while there is none. In Kafka, 0 is a broker like any other.
 	isZeroNobody := slices.Contains(lexicon.Words(epoch), "term") && !slices.ContainsFunc(g.lines, func(line Line) bool { return joinKey(line, nodes) == "0" })
 	areBrokers := len(nodes) == 1 && strings.Contains(vocab.Fold(nodes[0]), "broker")
+	polls = make([]poll, 0, len(g.lines))
 	for _, line := range g.lines {
 		p := poll{Line: line, leader: nodeName(cell.Word(line.Get(leader)), areBrokers), epoch: noEpoch}
 		p.view = view{nodeName(joinKey(line, nodes), areBrokers), cmp.Or(joinKey(line, keys), "leader")}
