@@ -17,7 +17,7 @@ import (
 // A namedFunction is what the word of a file for a function means.
 type namedFunction struct {
 	name string
-	word string // as the file has it
+	word string // see wordForProofs
 	bit  uint64 // see shapes
 	// use is called when an operation has the function. It notes how the word is read.
 	use func()
@@ -32,7 +32,7 @@ func (f *file) nameFunction(v histories.Value) *namedFunction {
 	meant := f.layout.ModelFunction(v)
 	f.usedFunctions[name] = true
 	f.usedFunctions[meant] = true
-	named := &namedFunction{name: meant, word: name, bit: f.cols.Shapes.ReturnBit(meant)}
+	named := &namedFunction{name: meant, word: wordForProofs(name, meant), bit: f.cols.Shapes.ReturnBit(meant)}
 	named.marker, named.markerProcess = vocab.MarkerOf(meant)
 	switch _, asked := f.layout.Functions[name]; {
 	case asked || meant == name || name == "get" || name == "put": // the builder knows these

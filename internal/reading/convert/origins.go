@@ -50,13 +50,20 @@ func (o *origins) Of(invoked int32) histories.Origin {
 }
 
 // ownWord returns the file's word for the function of the present call, or "" if a proof should use ours. That is so
-// for a whole statement, and if the operation has become another one, as a conditional write becomes a cas.
+// if the operation has become another one, as a conditional write becomes a cas.
 func (f *file) ownWord(call *timeline.Item) string {
-	word := f.called.word
-	if f.isTranslated {
-		word = f.wordOfLine[call.Line]
+	switch {
+	case call.F != f.called.name:
+		return ""
+	case f.isTranslated:
+		return wordForProofs(f.wordOfLine[call.Line], call.F)
 	}
-	if word == call.F || call.F != f.called.name || vocab.IsDigits(word) || strings.ContainsRune(word, ' ') {
+	return f.called.word
+}
+
+// wordForProofs returns a file's word for a function, or "" if it is our own word, a code or a whole statement.
+func wordForProofs(word, function string) string {
+	if word == function || vocab.IsDigits(word) || strings.ContainsRune(word, ' ') {
 		return ""
 	}
 	return word

@@ -53,11 +53,12 @@ type reading struct {
 	hasCloseOperations bool // one is called so soon after the end of another that rounding may hide an overlap
 
 	// What answers say about leaders.
-	roleAnswers roleAnswers
-	leaderScope mapping.LeaderScope // what they are about, or "" if that is still to be detected
-	roleFields  []string
-	roleAdvice  string // see Result.RoleAdvice
-	resignation string // see Result.Resignation
+	roleAnswers        roleAnswers
+	leaderScope        mapping.LeaderScope // what they are about, or "" if that is still to be detected
+	answersWithoutRole int
+	roleFields         []string
+	roleAdvice         string // see Result.RoleAdvice
+	resignation        string // see Result.Resignation
 
 	hostField          string // see layout.hostField
 	possibleLabel      string // see layout.possibleLabel

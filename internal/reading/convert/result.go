@@ -78,7 +78,7 @@ func (in *input) buildResult(o Options, h *histories.History, r *reading, direct
 	case r.FormatName == histories.Text.String(): // its lines have no named fields
 	case r.flatKind == flatlog.LeaderPolls:
 		got.RoleAdvice = adviceOnPolls
-	case r.usesRoleAnswers(h) && countAnswersWithoutRole(h) == 0 && !r.roleAnswers.haveEpochs():
+	case r.usesRoleAnswers(h) && r.answersWithoutRole == 0 && !r.roleAnswers.haveEpochs():
 		got.RoleAdvice = adviceOnTerms
 	case !hasEvent(h, "leads"):
 		got.RoleAdvice = r.roleAdvice

@@ -111,8 +111,9 @@ func (r *reading) explainRoleAnswers(h *histories.History, file string) {
 	} else {
 		r.addNote("each answer tells whether its node leads")
 	}
-	if count := countAnswersWithoutRole(h); count > 0 {
-		r.addNote("answers without a role: %d", count)
+	r.answersWithoutRole = countAnswersWithoutRole(h)
+	if r.answersWithoutRole > 0 {
+		r.addNote("answers without a role: %d", r.answersWithoutRole)
 	}
 	if r.input.otherScope != nil {
 		choices[1].Support = *r.input.otherScope

@@ -33,9 +33,9 @@ type batch struct {
 const (
 	// recordsBeforeReadingAhead is enough for the receiver to have seen its sample, and to have said what it opens.
 	recordsBeforeReadingAhead = 4096
-	// A batch and the batches ahead are small enough to stay in a cache.
-	fieldsPerBatch = 4096
-	batchesAhead   = 4
+	// With smaller batches, the two cores spend more time on waiting for each other.
+	fieldsPerBatch = 1 << 15
+	batchesAhead   = 2
 )
 
 func (a *readAhead) opensField(field string) bool {
