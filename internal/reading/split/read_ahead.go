@@ -30,6 +30,9 @@ type batch struct {
 	fields  []histories.Field
 }
 
+// newBatch has room for the record that fills the batch too.
+func newBatch() *batch { return &batch{fields: make([]histories.Field, 0, fieldsPerBatch+maxColumns)} }
+
 const (
 	// recordsBeforeReadingAhead is enough for the receiver to have seen its sample, and to have said what it opens.
 	recordsBeforeReadingAhead = 4096
@@ -71,12 +74,12 @@ func (a *readAhead) add(rec Record) error {
 }
 
 func (a *readAhead) start() {
-	a.filling = new(batch)
+	a.filling = newBatch()
 	a.full = make(chan *batch, batchesAhead+2)
 	a.free = make(chan *batch, batchesAhead+2)
 	a.failed = make(chan struct{})
 	for range batchesAhead {
-		a.free <- new(batch)
+		a.free <- newBatch()
 	}
 	a.receiver.Go(func() {
 		for b := range a.full {

@@ -14,18 +14,19 @@ import (
 )
 
 // Timeline holds operations until all are known, and their events can be ordered by time. An
-// operation takes 80 bytes and has no pointers.
+// operation takes 72 bytes and has no pointers.
 type Timeline struct {
-	chunks  [][]span
-	spare   []span // for further chunks
-	N       int
-	faults  []Item
-	clients []*client
-	extras  map[edgeID][]histories.Field
-	data    histories.Data
-	labels  []label
-	labelOf map[label]int32
-	recent  cell.Memo[label, int32]
+	chunks   [][]span
+	spare    []span  // for further chunks
+	versions []int64 // of each span, plus one; it ends at the last span that has one
+	N        int
+	faults   []Item
+	clients  []*client
+	extras   map[edgeID][]histories.Field
+	data     histories.Data
+	labels   []label
+	labelOf  map[label]int32
+	recent   cell.Memo[label, int32]
 
 	HasUnknownStarts bool // see UnknownStart
 
@@ -48,7 +49,6 @@ type label struct {
 type span struct {
 	events       [2]half // the call and the completion
 	key          histories.Datum
-	version      int64 // plus one
 	client, turn int32 // turn is its place among the client's operations
 	number       int32 // the client's number in the history
 	outcome      histories.Type
@@ -192,7 +192,8 @@ func (t *Timeline) AddEvent(it *Item, extras bool) error {
 	c.lastTime = it.Time
 	s.events[side] = half{it.Time, t.data.Pack(it.Value), t.internLabel(label{it.RoleAnswer, it.F, it.Word, it.Node, it.Path, it.Error}), int32(it.Line)}
 	if v, known := it.Version.Get(); known {
-		s.version = v + 1
+		t.versions = append(t.versions, make([]int64, max(0, int(last)+1-len(t.versions)))...)
+		t.versions[last] = v + 1
 	}
 	if extras && len(it.Extra) > 0 {
 		t.extras[edgeID(2*last)+edgeID(side)] = slices.Clone(it.Extra)
@@ -219,8 +220,8 @@ func (t *Timeline) unpackEvent(it *Item, e edge) {
 	if e.id%2 == 1 {
 		it.Type = s.outcome
 	}
-	if s.version != 0 && (e.id%2 == 1 || s.outcome == 0) {
-		it.Version = histories.At(s.version - 1)
+	if i := int(e.id / 2); i < len(t.versions) && t.versions[i] != 0 && (e.id%2 == 1 || s.outcome == 0) {
+		it.Version = histories.At(t.versions[i] - 1)
 	}
 }
 
