@@ -28,6 +28,7 @@ func parseFlag(v histories.Value) (set, ok bool) {
 	return lexicon.Flag(text)
 }
 
+// IsFlag reports whether a value is a way to write true or false.
 func IsFlag(v histories.Value) bool {
 	_, ok := parseFlag(v)
 	return ok
@@ -36,11 +37,13 @@ func IsFlag(v histories.Value) bool {
 // IsFlagOrEmpty is for the values of a flag that is written as Y or as nothing.
 func IsFlagOrEmpty(v histories.Value) bool { return IsFlag(v) || !IsFilled(v) }
 
+// IsTrue reports whether a value is a flag that is set.
 func IsTrue(v histories.Value) bool {
 	set, _ := parseFlag(v)
 	return set
 }
 
+// IsFalse reports whether a value is a flag that is not set.
 func IsFalse(v histories.Value) bool {
 	set, ok := parseFlag(v)
 	return ok && !set
@@ -61,6 +64,7 @@ func LooksLikeOutcome(v histories.Value) bool {
 	return text == "" || vocab.UsualWords[vocab.Fold(text)] != 0 || lexicon.MayBeFailure(text)
 }
 
+// IsListOfObjects reports whether a value is a list that begins with an object.
 func IsListOfObjects(v histories.Value) bool {
 	elements, _ := v.Elements()
 	return len(elements) > 0 && IsMap(elements[0])
@@ -72,6 +76,7 @@ var (
 	emptyList = histories.List()
 )
 
+// IsNumber reports whether a value is an integer.
 func IsNumber(v histories.Value) bool { return v.Kind() == histories.IntKind }
 
 // Word returns a name or number as text.
@@ -96,10 +101,13 @@ func IsSuccess(failure histories.Value) bool {
 	return !IsSet(failure) || failure == emptyList || lexicon.SaysNoError(Word(failure))
 }
 
+// IsMap reports whether a value is an object.
 func IsMap(v histories.Value) bool { return v.Kind() == histories.MapKind }
 
+// IsBool reports whether a value is true or false, and not a text or a number for these.
 func IsBool(v histories.Value) bool { return v.Kind() == histories.BoolKind }
 
+// EmptyMap stands for an object whose entries follow as fields.
 var EmptyMap = histories.Map()
 
 // HasResult reports whether a read returned a value, and not just what stands for none.
@@ -156,8 +164,10 @@ func WithoutReadResults(v histories.Value) histories.Value {
 	return histories.List(steps...)
 }
 
+// IsSteps reports whether a value is the steps of a transaction.
 func IsSteps(v histories.Value) bool { return !WithoutReadResults(v).IsNil() }
 
+// AreFlags reports whether some values are flags, and the others are empty.
 func AreFlags(values []histories.Value) bool {
 	return slices.ContainsFunc(values, IsFlag) && !slices.ContainsFunc(values, func(v histories.Value) bool { return !IsFlagOrEmpty(v) })
 }

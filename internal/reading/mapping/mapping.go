@@ -140,6 +140,7 @@ func (m Mapping) With(other Mapping) Mapping {
 // AllRoles lists the roles that a mapping can give to fields.
 func AllRoles() []string { return slices.Sorted(maps.Keys(vocab.Roles)) }
 
+// Validate returns an error about the first unknown role, meaning or unit.
 func (m Mapping) Validate() error {
 	if _, err := vocab.ParseUnit(m.TimeUnit); err != nil && m.TimeUnit != "" {
 		return fmt.Errorf("time-unit: %w", err)

@@ -75,6 +75,7 @@ const (
 	Around
 )
 
+// RelationOf returns how a field stands to a pattern such as input.*, or 0 if they are unrelated.
 func RelationOf(pattern, name string) relation {
 	for {
 		p, patterns, deeper := strings.Cut(pattern, ".")

@@ -69,6 +69,7 @@ func (q *Question) isOpen() bool {
 	return slices.ContainsFunc(q.Choices[1:], func(c Choice) bool { return c.Support < UnlikelyExcuse })
 }
 
+// OpenQuestions returns the questions for which a file may be refused.
 func OpenQuestions(all []*Question) []*Question {
 	return slices.DeleteFunc(slices.Clone(all), func(q *Question) bool { return !q.isOpen() })
 }

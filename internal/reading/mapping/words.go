@@ -98,6 +98,7 @@ func (m *Mapping) ModelFunction(v histories.Value) string {
 	return name
 }
 
+// RegisterFunctionOf is like vocab.RegisterFunction, after the mapping has renamed the word.
 func (m Mapping) RegisterFunctionOf(v histories.Value) string {
 	name, _ := v.Name()
 	return vocab.RegisterFunction(cmp.Or(m.Functions[cell.Word(v)], name))

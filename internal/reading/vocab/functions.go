@@ -36,6 +36,7 @@ var Synonyms = map[string]string{
 	"addandget": functions.AddAndGet.Name(), "compareandset": "cas", "compareandswap": "cas", "broadcast": "add",
 }
 
+// SynonymOf returns the models' name for a folded function, or the function itself.
 func SynonymOf(function string) string { return cmp.Or(Synonyms[function], function) }
 
 // WritesItsValue reports whether the value of a function is what it writes.

@@ -19,6 +19,7 @@ const (
 	Uncertain
 )
 
+// Meanings has the meanings by the words with which a mapping may say them.
 var Meanings = map[string]Meaning{
 	"call": Called, "invoke": Called, "return": Returned, "ok": Happened, "absent": Absent, "fail": Refused, "unknown": Uncertain, "info": Uncertain,
 }
@@ -26,6 +27,7 @@ var Meanings = map[string]Meaning{
 // MeaningNames are the words with which a mapping says the meanings of outcomes.
 var MeaningNames = map[Meaning]string{Called: "call", Returned: "return", Happened: "ok", Absent: "absent", Refused: "fail", Uncertain: "unknown"}
 
+// EventTypes has the type of the event for each meaning.
 var EventTypes = [...]histories.Type{
 	Called: histories.Invoke, Returned: histories.OK, Happened: histories.OK, Absent: histories.OK, Refused: histories.Fail, Uncertain: histories.Info,
 }

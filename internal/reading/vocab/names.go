@@ -86,6 +86,7 @@ var OtherTimeNames = []string{"t", "at", "when", "date", "datetime", "asctime", 
 // such as applied says more: whether the change took effect.
 var PlainSuccessNames = []string{"ok", "isok", "success", "succeeded", "successful", "status", "outcome", "type", "kind", "acked", "ack", "acknowledged", "done", "completed"}
 
+// Fold keeps only the letters and digits of a name, in lower case.
 func Fold(name string) string { return lexicon.Fold(name) }
 
 // LastPart returns the name of a field without the names of the enclosing objects: "key" for
@@ -97,6 +98,7 @@ func IsCalled(name string, usual ...string) bool {
 	return slices.Contains(usual, Fold(LastPart(name)))
 }
 
+// FilterNames returns a new list with the names that keep accepts.
 func FilterNames(names []string, keep func(string) bool) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !keep(name) })
 }
@@ -106,10 +108,12 @@ func ListFirstNames(names []string) string {
 	return cmp.Or(fmt.Sprintf("%.300s", strings.Join(names, ", ")), "no field")
 }
 
+// IsMeasurement reports whether a field has a name such as latency, or a unit of time.
 func IsMeasurement(name string) bool {
 	return IsCalled(name, measurementNames...) || lexicon.Unit(LastPart(name)) != 0
 }
 
+// IsDigits reports whether a text has digits, and nothing else.
 func IsDigits(text string) bool {
 	for i := range len(text) {
 		if text[i]-'0' > 9 {

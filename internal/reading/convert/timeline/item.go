@@ -18,6 +18,7 @@ type Item struct {
 	RoleAnswer int32
 }
 
+// Errorf returns an error with the item's place.
 func (it *Item) Errorf(format string, a ...any) error {
 	return &histories.InputError{File: it.File, Line: it.Line, Message: fmt.Sprintf(format, a...)}
 }

@@ -56,6 +56,7 @@ const (
 	wordRole
 )
 
+// RoleNames has the name of each role, as --field takes it.
 var RoleNames = [roleCount]string{
 	"index", "time", "process", "type", "f", "key", "value", "node", "path", "version", "error",
 	"id", "outcome", "output", "expected", "new", "found", "missing", "unknown", "failed", "condition", "scope", "call", "return", "each",
@@ -121,6 +122,7 @@ type columnUse struct {
 // MaxFieldNames limits the different names of fields in one file.
 const MaxFieldNames = 100_000
 
+// CompileColumns returns the columns of a layout for some names. Further names are added as they appear.
 func CompileColumns(l *Layout, names []string) *Columns {
 	c := &Columns{Layout: l, ByName: map[string]*Column{}, Shapes: newShapes(), HasDurations: l.hasDurations(), TellsRoles: l.TellsRoles()}
 	c.Joins = !l.Explicit || l.Steps || len(l.Returns)+len(l.Skip) > 0 || slices.Contains(slices.Collect(maps.Values(l.Functions)), vocab.None) ||

@@ -204,6 +204,7 @@ func (l *Layout) IsRoleGiven(role string) bool {
 	return given
 }
 
+// FirstField returns the best field that has a role, or "".
 func (l *Layout) FirstField(role string) string { return cmp.Or(l.Of[role]...) }
 
 // assignRole gives a role to fields, unless the mapping does that.

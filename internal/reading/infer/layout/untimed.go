@@ -33,6 +33,7 @@ func (l *Layout) findRegisters(s *Sample) (found bool, others []string) {
 	return found, others
 }
 
+// IsOfFaults reports whether the record in the columns is about a fault or a leader.
 func IsOfFaults(c *Columns) bool { return cell.IsFaultProcess(c.Get(ProcessRole)) }
 
 // mayShowCalls returns the fields without a role, which may be times or tell calls from returns. With

@@ -48,8 +48,10 @@ const (
 	weightOfUnknown
 )
 
+// NoObjection is the meaning of a signal that says nothing against a success.
 var NoObjection = SignalMeaning{Meaning: vocab.Happened}
 
+// NewSignalMeaning returns the meaning m, with the others that are possible.
 func NewSignalMeaning(w weight, m vocab.Meaning, others ...vocab.Meaning) SignalMeaning {
 	return SignalMeaning{Meaning: m, Weight: w, Others: others}
 }
@@ -62,6 +64,7 @@ type Interpreter struct {
 	initial histories.Value
 }
 
+// NewInterpreter returns an interpreter for a history whose keys begin with the value initial.
 func NewInterpreter(p *survey.Premises, c *layout.Columns, initial histories.Value) *Interpreter {
 	return &Interpreter{Premises: p, layout: c.Layout, cols: c, initial: initial}
 }

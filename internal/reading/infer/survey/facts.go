@@ -67,6 +67,7 @@ const (
 // Frequent is the number of records from which a function IsFrequent.
 const Frequent = 4
 
+// FactTests has the function that decides each kind of fact.
 var FactTests = [...]func(*Survey, Fact) bool{
 	SetsField:      func(s *Survey, f Fact) bool { return s.FieldUsage(f.Function, f.Field).HasValue(cell.IsSet) },
 	WritesSetField: func(s *Survey, f Fact) bool { return s.AnyReturnHas(vocab.WritesItsValue, f.Field, cell.IsSet) },

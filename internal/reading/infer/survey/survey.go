@@ -50,6 +50,7 @@ type Usage struct {
 	Many   bool // some values are not listed
 }
 
+// ValueCount counts the records in which a field has one value.
 type ValueCount struct {
 	Value histories.Value
 	Tally
@@ -64,6 +65,7 @@ const (
 	firstWritten = 1000
 )
 
+// Add adds the counts of another tally.
 func (t *Tally) Add(other Tally) {
 	t.All += other.All
 	t.Happened += other.Happened
@@ -78,6 +80,7 @@ func (t Tally) minus(other Tally) Tally {
 	return Tally{t.All - other.All, t.Happened - other.Happened, t.Refused - other.Refused, t.Results - other.Results, t.Nothing - other.Nothing, t.Sums - other.Sums, 0}
 }
 
+// New returns an empty survey.
 func New() *Survey {
 	return &Survey{Known: map[string]bool{}, Written: map[histories.Value]bool{}}
 }
@@ -173,6 +176,7 @@ func (s *Survey) AnyReturnHas(kind func(function string) bool, field string, suc
 	})
 }
 
+// AnyFunction accepts every function.
 func AnyFunction(string) bool { return true }
 
 // HasValue reports whether some listed value satisfies a predicate.

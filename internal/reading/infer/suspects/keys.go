@@ -112,6 +112,7 @@ func isWitnessed(h *histories.History, n int) bool {
 	return reads >= n && len(keys) >= min(n, 2)
 }
 
+// ReturnsValue reports whether an operation is a read that found a value.
 func ReturnsValue(h *histories.History, op *histories.Operation) bool {
 	return op.F == histories.Read && op.Outcome == histories.Happened && !h.Data.Unpack(op.Result).IsNil()
 }
@@ -182,6 +183,7 @@ func writtenBy(op *histories.Operation) histories.Datum {
 	return op.Argument
 }
 
+// KeyedValue is a value under one key.
 type KeyedValue struct {
 	Key   int32
 	Value histories.Datum

@@ -36,6 +36,7 @@ type TimedOperation struct {
 	Succeeded bool
 }
 
+// TimeOf returns a time in nanoseconds.
 func (t Timing) TimeOf(at cell.Stamp) int64 {
 	unit := t.stampUnit
 	if at.Date {
@@ -45,6 +46,7 @@ func (t Timing) TimeOf(at cell.Stamp) int64 {
 	return n
 }
 
+// LengthOf returns a duration in nanoseconds.
 func (t Timing) LengthOf(took cell.Stamp) (nanoseconds int64, fits bool) {
 	return took.ToNanoseconds(cmp.Or(time.Duration(took.Unit), t.DurationUnit, time.Nanosecond))
 }
@@ -67,6 +69,7 @@ func (t ratedTiming) isPossible() bool {
 	return t.typicalLength == 0 || (t.typicalLength >= time.Microsecond && t.typicalLength <= 10*time.Minute)
 }
 
+// AboutTiming is the id of the question about times and durations.
 const AboutTiming = "timing"
 
 var timeUnits = []time.Duration{time.Millisecond, time.Second, time.Microsecond, time.Nanosecond}
