@@ -7,6 +7,7 @@ type Memo[K comparable, V any] struct {
 	n      int
 }
 
+// Get returns the result for a key, and computes it unless it is remembered.
 func (m *Memo[K, V]) Get(k K, compute func(K) V) V {
 	for i := range min(m.n, len(m.keys)) {
 		if m.keys[i] == k {

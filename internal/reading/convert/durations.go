@@ -13,7 +13,7 @@ import (
 )
 
 // Many scripts log one time and a duration for each operation. This file turns these into a call and a return.
-// timing.go chooses how to read them if the names of the fields leave that open.
+// Package timing chooses how to read them if the names of the fields leave that open.
 
 // operationWithDuration is like operation for the rest of a record that has one time and a duration.
 func (f *file) operationWithDuration() (n int, err error) {

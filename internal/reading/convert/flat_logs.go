@@ -60,8 +60,11 @@ func (r *reading) adoptTranslation(t *flatlog.Translation, lines []flatlog.Line)
 		r.IdleField(name).HasWords = false // words for some of its values leave the others unexplained
 	}
 	for name, role := range t.Roles {
-		for i := 0; i < len(lines) && role == "f"; i++ {
-			r.usedFunctions[cell.Word(lines[i].Get(name))] = true
+		if role != "f" {
+			continue
+		}
+		for _, line := range lines {
+			r.usedFunctions[cell.Word(line.Get(name))] = true
 		}
 	}
 }

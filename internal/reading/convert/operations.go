@@ -212,7 +212,7 @@ func (f *file) readOutput(call, done *timeline.Item) (output histories.Value) {
 	if f.values.Result != nil && !f.values.Result.HasResults {
 		f.values.Result = nil
 	}
-	isNoValue := call.Value.IsNil() && output == cell.Zero && vocab.WritesItsValue(call.F) // see writtenValue
+	isNoValue := call.Value.IsNil() && output == cell.Zero && vocab.WritesItsValue(call.F) // see values.Interpreter.WrittenValue
 	isArgument := isInValue && (l.Intervals || isNoValue || (call.F == "cas" && c.HasRole(layout.ExpectedRole) && !cell.IsBool(output) && f.meaningOf(output) == 0))
 	f.values.IsEcho = !vocab.IsCalledForResult(call.F) && (isArgument || (!output.IsNil() && output == call.Value))
 	return output

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/layout"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
 )
@@ -51,16 +50,19 @@ func (f *file) inferWords() {
 // dropRemarks removes the lines that are plainly no requests from the first records, unless all are like that.
 func (f *file) dropRemarks() {
 	remarks := layout.FindRemarks(f.Mapping, f.raw)
-	if !f.isTranslated && slices.ContainsFunc(f.raw, func(rec split.Record) bool { return !remarks.Has(rec) }) {
-		f.remarks = remarks
-		columns := f.raw[0].Fields // the first row of a table names all columns
-		f.raw = slices.DeleteFunc(f.raw, f.skipsRemark)
-		for i := 0; i < len(columns) && f.comma != 0; i++ {
-			if i == len(f.raw[0].Fields) || f.raw[0].Fields[i].Name != columns[i].Name {
-				f.raw[0].Fields = slices.Insert(f.raw[0].Fields, i, histories.Field{Name: columns[i].Name})
-			}
-		}
+	if f.isTranslated || !slices.ContainsFunc(f.raw, func(rec split.Record) bool { return !remarks.Has(rec) }) {
+		return
 	}
+	f.remarks = remarks
+	first := f.raw[0]
+	f.raw = slices.DeleteFunc(f.raw, f.skipsRemark)
+	if f.comma == 0 || f.raw[0].Line == first.Line {
+		return
+	}
+	for i := range first.Fields { // the first row of a table names all columns
+		first.Fields[i].Value = f.raw[0].Get(first.Fields[i].Name)
+	}
+	f.raw[0].Fields = first.Fields
 }
 
 // skipsRemark reports whether a record is plainly no request, and counts it if so.

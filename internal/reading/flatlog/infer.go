@@ -284,7 +284,7 @@ func (g *flatLog) inferFailures(lines []Line) {
 			}
 		}
 		g.infer(mapping.Mapping{Words: words})
-		if isGiven || (isExplained && (g.HasWordsFor(name) || (len(seen) > 0 && namesOutcome(name)))) {
+		if isGiven || (isExplained && (g.HasWordsFor(name) || namesOutcome(name))) {
 			g.Roles[name] = "outcome"
 		}
 	}

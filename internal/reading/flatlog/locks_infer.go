@@ -48,10 +48,11 @@ func (g *flatLog) holdsRoles(field string) bool {
 	return cell.AreRoles(values) && !mapping.HasRelation(g.Ignore, field, mapping.Same)
 }
 
-func (g *flatLog) isLockLog() bool {
+// isLockLog reports whether the lines say who leads. mayOnlyFollow is set if the leader's lines may be in another file.
+func (g *flatLog) isLockLog(mayOnlyFollow bool) bool {
 	word := g.findLockField()
 	hasRoles := g.holdsRoles(word)
-	takes := false
+	takes := mayOnlyFollow && hasRoles && len(g.times) == 1
 	for _, line := range g.lines {
 		function := g.foldedFunction(g.wordIn(line, word))
 		// A request for a lock begins while another client still holds it. Such operations need the model mutex.
@@ -107,6 +108,11 @@ func (g *flatLog) inferLocks() error {
 // because a worker may have the same number on each host, and all servers may be on localhost.
 func (g *flatLog) findInstanceField() string {
 	candidates := g.findFields(instanceNames...)
+	// In a table of polled roles, a thread or a client is the poller.
+	isPolled := func(name string) bool { return !vocab.IsCalled(name, "thread", "threadid", "client", "clientid") }
+	if polled := vocab.FilterNames(candidates, isPolled); len(polled) > 0 && !vocab.IsCalled(polled[0], "pid", "id") && g.holdsRoles(g.fieldOf("f")) {
+		candidates = polled
+	}
 	addresses := g.findFields("addr", "address", "endpoint", "url", "port")
 	isOneFile := !slices.ContainsFunc(g.lines, func(line Line) bool { return line.File != g.lines[0].File })
 	varying := vocab.FilterNames(slices.Concat(candidates, addresses), func(name string) bool {
@@ -292,7 +298,7 @@ func (g *flatLog) askAboutLockColumns(lines []Line, trace lockTrace) {
 			}
 		}
 		if !trace.hasRoles || c.namesGroup() || c.isPolledInTurn(instances) {
-			offer(g.asKey(c, "each of its values has its own lock or leader"), supportAsLock(c, isShared, splitsInstance, trace.hasRoles))
+			offer(g.asKey(c, "each of its values has its own lock or leader"), g.supportAsLock(c, isShared, splitsInstance, trace.hasRoles))
 		}
 		if splitsInstance && (!trace.hasRoles || c.isPolledInTurn(instances)) {
 			// A process that is restarted gets another pid, but stays the same instance.
@@ -308,14 +314,16 @@ func (g *flatLog) askAboutLockColumns(lines []Line, trace lockTrace) {
 
 // supportAsLock says how plausible a column is as the name of the lock, if it leaves as many misfits as before. In a
 // log of changes, more locks can then only explain an overlap. Polled roles have no misfits, so there they may also show one.
-func supportAsLock(c column, isShared, splitsInstance, hasRoles bool) mapping.Support {
+func (g *flatLog) supportAsLock(c column, isShared, splitsInstance, hasRoles bool) mapping.Support {
 	isIDOfHolding := true // as in job=1041, job=1042
 	for value, count := range c.counts {
 		const linesOfHolding = 2
 		isIDOfHolding = isIDOfHolding && count <= linesOfHolding && strings.ContainsAny(value, "0123456789")
 	}
+	// If each instance has its own value, that is mostly a label. But two instances may also run the jobs billing and mail.
+	mayBeOwnLock := c.namesThing() && !isIDOfHolding && (splitsInstance || (!hasRoles && g.fieldOf("key") == "" && !vocab.IsCalled(c.name, "name")))
 	switch {
-	case !c.namesGroup() && (c.namesCircumstance() || c.isSetting(splitsInstance) || (!isShared && (!c.namesThing() || isIDOfHolding))):
+	case !c.namesGroup() && (c.namesCircumstance() || c.isSetting(splitsInstance) || (!isShared && !mayBeOwnLock)):
 		return mapping.UnlikelyExcuse
 	case hasRoles:
 		return mapping.Supported

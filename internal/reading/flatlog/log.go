@@ -158,7 +158,7 @@ func Recognize(m mapping.Mapping, records []split.Record, isOneOfSeveral bool) K
 		return NotFlat
 	case g.isMessageLog(isOneOfSeveral):
 		return Messages
-	case g.isLockLog():
+	case g.isLockLog(isOneOfSeveral):
 		return Locks
 	case g.isLeaderPolls():
 		return LeaderPolls

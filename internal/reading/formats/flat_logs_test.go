@@ -64,6 +64,7 @@ func TestLogsOfScripts(t *testing.T) {
 		{"two holders", []string{lock + "1000,b,acquired,x 3000,a,released,x 4000,b,released,x"}, "", fails, ""},
 		{"a file for each instance", []string{"ts_ms,event 0,became_leader 3000,lost_leadership", "ts_ms,event 1000,became_leader 4000,lost_leadership"}, "", fails, ""},
 		{"polled roles", []string{"ts_ms,node,role 0,a,leader 0,b,follower 1000,a,leader 1000,b,follower 2000,b,leader 2500,a,follower 3000,b,leader"}, "", passes, ""},
+		{"a file for each node", []string{"ts_ms,role 0,leader 1000,follower", "ts_ms,role 0,follower 2000,leader", "ts_ms,role 0,follower 2000,follower"}, "", passes, ""},
 		{"roles under any name", []string{"ts_ms,server,zk_state 0,a,leader 0,b,follower 1000,a,follower 1001,b,leader 2000,a,follower 2001,b,leader"}, "", passes, ""},
 		{"two primaries", []string{"ts_ms,host,pg 0,a,primary 0,b,replica 1000,a,primary 1001,b,primary 3000,a,primary 3001,b,primary 4000,a,replica"}, "", fails, ""},
 		{"a leader is polled once", []string{"ts_ms,node,role 0,a,leader 0,b,follower 3000,b,leader 5000,b,leader 6000,a,follower 6000,b,leader"}, "", undecided, ""},

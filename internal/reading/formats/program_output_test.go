@@ -163,6 +163,9 @@ func TestColumnsAndLinesThatScriptsAdd(t *testing.T) {
 		fmt.Sprintf(roles, "recovering"):               passes,
 
 		"ts_ms,op,topic,partition,offset,value 1,send,t,,0,a 2,send,t,,0,b 3,poll,t,0,0,a 4,poll,t,1,0,b":                                     passes,
+		"ts_s,node,role,thread 0,a,primary,t1 0,b,replica,t2 1,a,primary,t2 1,b,replica,t1 2,a,replica,t3 3,b,primary,t1":                     passes,
+		"ts_ms,instance,event,lock,task 0,a,acquired,x,red 1000,b,acquired,x,blue 3000,a,released,x,red 4000,b,released,x,blue":               fails,
+		"start_ms,op,key,value,end_ms 0,startup,,, 1,put,k,1,2 3,put,k,2,4 5,get,k,1,6":                                                       fails,
 		"ts_s,node,is_leader 0,a,true 0,b,false 1,a,true 1,b,true 3,a,true 3,b,true 4,a,false":                                                fails,
 		"ts_s,host,port,role 0,h,1,primary 0,h,2,replica 1,h,1,replica 2,h,2,primary 3,h,2,primary":                                           passes,
 		"start_ms,op,value,duration_ms,elapsed_ms 0,set,1,5,5 100,set,2,5,105 150,get,1,5,155":                                                fails,

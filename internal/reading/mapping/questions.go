@@ -11,7 +11,7 @@ import (
 // This file defines how the reader records an ambiguity in a history file, so that no answer rests
 // on a guess. For example, some clients write 0, and a read returns 0. Either 0 is only ever a
 // written value, or clients also log 0 for a missing key. The reader records this as a question
-// with two choices. readings.go checks the history under each choice, and compares the
+// with two choices. Package formats checks the history under each choice, and compares the
 // answers (pass, fail or undecided).
 
 // A Question is one ambiguity in the input. stalemate reads the history with the first choice, and
