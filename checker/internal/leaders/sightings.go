@@ -120,7 +120,8 @@ func groupByNode(h *histories.History, all []sightingRef) [][]sightingRef {
 		byNode[node] = make([]sightingRef, 0, count)
 	}
 	for _, ref := range all {
-		if node := h.Operations[ref.operation].Node; !ref.isHearsay {
+		if !ref.isHearsay {
+			node := h.Operations[ref.operation].Node
 			byNode[node] = append(byNode[node], ref)
 		}
 	}

@@ -78,7 +78,7 @@ func simulateLocks(random *rand.Rand, twist string, isWrong bool) (l scriptLog) 
 		jobs = append(jobs, "mail")
 	}
 	const turns = 7
-	faultyTurn := 1 + random.IntN(turns-2)
+	faultyTurn := 1 + random.IntN(turns-3)
 	for j, job := range jobs {
 		for turn := range turns {
 			from := 1000 + 5000*turn + 1300*j + random.IntN(500)
@@ -97,7 +97,7 @@ func simulateLocks(random *rand.Rand, twist string, isWrong bool) (l scriptLog) 
 			if j == 0 {
 				who = turn
 			}
-			overlaps := isWrong && j == 0 && turn == faultyTurn && twist != "hosts" || isWrong && twist == "hosts" && turn == min(faultyTurn, turns-3)
+			overlaps := isWrong && j == 0 && turn == faultyTurn
 			switch twist {
 			case "turned down":
 				line(from+500, who+1, "acquire", "result", refusal)
