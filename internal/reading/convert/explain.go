@@ -123,7 +123,8 @@ func (r *reading) explanation() *Explanation {
 	return e
 }
 
-// describeTranslation replaces the fields and words of translated records by those of the log itself.
+// describeTranslation makes the explanation of a flat log list the fields and words that the user wrote. Without it,
+// the explanation would list those of the records that package flatlog made from the log.
 func (e *Explanation) describeTranslation(t *flatlog.Translation) {
 	e.Fields = nil
 	e.Words = slices.DeleteFunc(e.Words, func(w Word) bool { return t.Roles[w.Field] != "outcome" })

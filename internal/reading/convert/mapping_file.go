@@ -71,7 +71,9 @@ func (r Result) canBeReadWith(c mapping.Choice) bool {
 func (r *reading) detectedMapping() mapping.Mapping {
 	seen := r.observer
 	m := mapping.Mapping{Fields: map[string]string{}, Functions: map[string]string{}, Words: map[string]string{}, Returns: map[string]string{}}
-	if t := r.translation; t != nil { // the mapping is about the file's own fields, and not about those of the translation
+	// For a flat log, the observer has seen only the records that package flatlog made. A saved mapping must name the
+	// fields that the user wrote.
+	if t := r.translation; t != nil {
 		m = m.With(t.Inferred)
 		maps.DeleteFunc(m.Fields, func(role, names string) bool { return r.isOpen(role, strings.Split(names, "|")) })
 		maps.DeleteFunc(m.Functions, func(word, _ string) bool { return r.hasOpenQuestion("word " + word) })

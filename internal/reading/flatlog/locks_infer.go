@@ -53,10 +53,11 @@ func (g *flatLog) isLockLog(mayOnlyFollow bool) bool {
 	word := g.findLockField()
 	hasRoles := g.holdsRoles(word)
 	takes := mayOnlyFollow && hasRoles && len(g.times) == 1
+	hasReturnTime := len(g.times) > 1 && g.times[1] != g.BestNameForRole("duration", g.names)
 	for _, line := range g.lines {
 		function := g.foldedFunction(g.wordIn(line, word))
 		// A request for a lock begins while another client still holds it. Such operations need the model mutex.
-		isRequest := len(g.times) > 1 && (slices.Contains(requestWords, function) || g.times[1] != g.BestNameForRole("duration", g.names))
+		isRequest := hasReturnTime || (len(g.times) > 1 && slices.Contains(requestWords, function))
 		if isRequest || (split.IsOwnEvent(line.Record) && line.Get("f") == line.Get(word)) {
 			return false
 		}

@@ -66,8 +66,10 @@ type lockTrace struct {
 
 // wordUse is where an unknown word occurs.
 type wordUse struct {
-	// byHolders and byOthers count its lines. duringOtherHolding counts those of byOthers while another instance held the lock.
-	byHolders, byOthers, duringOtherHolding int
+	// byHolders counts the lines with the word whose instance held the lock, and byOthers counts the remaining lines.
+	byHolders, byOthers int
+	// duringOtherHolding counts the lines whose instance did not hold the lock while another instance did.
+	duringOtherHolding int
 	// precedesFirstHolding is set if an instance logged it before it ever had a lock.
 	precedesFirstHolding bool
 	// mayResign and mayLead are set if such a change is missing where the word stands, as in "acquired, evicted, acquired".

@@ -9,10 +9,11 @@ import (
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
 
-// The epochs of a topic begin again at 0 when it is deleted and created again. This file counts them on instead. A
-// node that stays with the deleted topic then lags, and a node that returns to it goes back.
+// The epochs of a topic begin again at 0 when it is deleted and created again. This file renumbers them so that they
+// keep rising. A node that stays with the deleted topic then lags, and a node that returns to it goes back.
 
-// continueEpochs raises the epochs of each later incarnation of a key above those of the earlier ones.
+// continueEpochs renumbers the epochs of each topic that was created again. If the deleted topic reached epoch 4, the
+// new topic's epoch 0 becomes 5. An incarnation is the polls of one key between a creation and the next one.
 func (g *flatLog) continueEpochs(polls []poll) {
 	byKey := map[string][]*poll{}
 	for i := range polls {
@@ -61,7 +62,8 @@ func groupByTopicID(polls []*poll, field string) (incarnations [][]*poll) {
 			order = append(order, id)
 		}
 		// The first poll may already show the new id, while another node is still to move there.
-		from, to := slices.Index(order, previous), slices.Index(order, id)
+		from := slices.Index(order, previous)
+		to := slices.Index(order, id)
 		if previous != "" && to < from && !hasMoved[[2]string{id, previous}] {
 			order[from], order[to] = order[to], order[from]
 		}
