@@ -108,6 +108,7 @@ func killLeader(t *testing.T, place systems.Place) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	open(survivor, pathWatch) // a watch must start although a server is down
 	if err := c.Start(ctx, leader); err != nil {
 		t.Fatal(err)
 	}

@@ -383,7 +383,7 @@ func (r *registers) openCache(ctx context.Context, node string) (*cache, error) 
 	c := &cache{conn: conn, last: map[string]systems.Outcome{}}
 	kv, err := r.bind(ctx, js)
 	if err == nil {
-		c.watch, err = kv.WatchAll(context.Background())
+		c.watch, err = r.startWatch(ctx, kv)
 	}
 	if err != nil {
 		conn.Close()
@@ -391,6 +391,16 @@ func (r *registers) openCache(ctx context.Context, node string) (*cache, error) 
 	}
 	go c.follow()
 	return c, nil
+}
+
+// startWatch watches all keys. A watch needs a new consumer. The request for one is never answered if the cluster is
+// electing its leader, or puts the consumer on a server that is down, so the request is repeated.
+func (r *registers) startWatch(ctx context.Context, kv jetstream.KeyValue) (watch jetstream.KeyWatcher, err error) {
+	err = systems.Await(ctx, r.cluster, "a watch of the bucket to start", func() (err error) {
+		watch, err = kv.WatchAll(context.WithoutCancel(ctx)) // the watch ends with this context
+		return err
+	})
+	return watch, err
 }
 
 func (c *cache) close() {
