@@ -1,6 +1,6 @@
 ##@ Real servers and containers
 
-test-containers test-kafka-short test-migration bench-watch: export CGO_ENABLED = 0
+test-containers test-kafka-short test-migration test-broken-kafka bench-watch: export CGO_ENABLED = 0
 
 zookeeper: build ## get Java and ZooKeeper
 	$(GET) java,zookeeper
@@ -30,7 +30,10 @@ test-kafka: kafka ## real Kafka
 # MIGRATION_TIME is how long each test for false alarms keeps its cluster busy.
 MIGRATION_TIME ?= 1m
 test-migration: kafka ## watch kafka beside a real migration to KRaft: a quarter of an hour; ONLY=Logins does a part
-	STALEMATE_MIGRATION=1 STALEMATE_MIGRATION_TIME=$(MIGRATION_TIME) $(GO) test -vet=off -count 1 -timeout 90m -v -run '$(ONLY)' ./cmd/internal/migrationtest
+	STALEMATE_MIGRATION=1 STALEMATE_MIGRATION_TIME=$(MIGRATION_TIME) $(GO) test -vet=off -count 1 -timeout 90m -v -run '$(ONLY)' -skip Broken ./cmd/internal/migrationtest
+
+test-broken-kafka: kafka ## watch kafka on real clusters that are broken on purpose, and its remedies: 25 minutes; ONLY=Quorum does a part
+	STALEMATE_MIGRATION=1 $(GO) test -vet=off -count 1 -timeout 90m -v -run 'Broken$(ONLY)' ./cmd/internal/migrationtest
 
 bench-watch: zookeeper ## watch kafka --once on 10,000 and 100,000 partitions, with a real ZooKeeper
 	$(GO) test -vet=off -run '^$$' -bench WatchOnce -benchtime 1x ./internal/driving/kafkacompare

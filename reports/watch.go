@@ -24,9 +24,62 @@ type WatchResult struct {
 	PhaseDescription string `json:"-"`
 	// Rollback completes the sentence "a rollback now …", once for each effect.
 	Rollback []string `json:"rollback,omitempty"`
-	// Hazards are states of ZooKeeper that break a migration or its rollback.
+	// Hazards are states that break the cluster, a migration or its rollback.
 	Hazards     []WatchHazard          `json:"hazards,omitempty"`
 	Differences []kafkameta.Difference `json:"differences,omitempty"`
+	// Reservations are what a pass must not hide.
+	Reservations []WatchReservation `json:"reservations,omitempty"`
+}
+
+// WatchReservation is something that is stuck, or a check that could not be made.
+type WatchReservation struct {
+	Kind   string      `json:"kind"`
+	Text   string      `json:"text"`
+	Remedy string      `json:"remedy,omitempty"`
+	Items  []StuckItem `json:"items,omitempty"`
+}
+
+// StuckItem is a partition, a topic or a node, with how long it has been stuck at least.
+type StuckItem struct {
+	Name    string  `json:"name"`
+	Seconds float64 `json:"seconds"`
+}
+
+// WatchHeadline is one of the sentences with which the result of a watch begins.
+type WatchHeadline struct {
+	// Label is the result, such as "FAIL" or "PASS, but", or else "Also".
+	Label, Text string
+}
+
+const passWithReservation = "PASS, but"
+
+// String returns the headline as one line.
+func (h WatchHeadline) String() string {
+	if h.Label == passWithReservation {
+		return h.Label + " " + h.Text
+	}
+	return h.Label + ": " + h.Text
+}
+
+// Headlines returns the reasons and the reservations. In a pass the reservations come first.
+func (r *WatchResult) Headlines() []WatchHeadline {
+	var reasons, reservations []WatchHeadline
+	for _, reason := range r.Reasons {
+		reasons = append(reasons, WatchHeadline{Result(r.Answer), reason})
+	}
+	label := "Also"
+	if r.Answer == checker.Holds {
+		label = passWithReservation
+	}
+	for _, reservation := range r.Reservations {
+		if !slices.Contains(r.Reasons, reservation.Text) {
+			reservations = append(reservations, WatchHeadline{label, reservation.Text})
+		}
+	}
+	if r.Answer == checker.Holds {
+		return append(reservations, reasons...)
+	}
+	return append(reasons, reservations...)
 }
 
 // WatchHazard is a problem that is no difference between copies. Its text is also among the reasons.
@@ -39,17 +92,25 @@ type WatchHazard struct {
 // Table returns the table of the differences, and the sentences that follow it. These end with the usual remedies.
 func (r *WatchResult) Table() (table *Table, notes []string) {
 	table, notes = differencesTable(r.Differences)
-	return table, append(notes, r.hazardRemedies()...)
+	return table, append(notes, r.otherRemedies()...)
 }
 
-// hazardRemedies leaves out the remedies that already follow the table.
-func (r *WatchResult) hazardRemedies() (remedies []string) {
-	for _, hazard := range r.Hazards {
-		if !slices.Contains(kafkameta.Remedies(r.Differences), hazard.Remedy) {
-			remedies = append(remedies, remedyPrefix+hazard.Remedy)
+// otherRemedies returns the remedies of the hazards and reservations, but not those that already follow the table.
+func (r *WatchResult) otherRemedies() (lines []string) {
+	shown := kafkameta.Remedies(r.Differences)
+	add := func(remedy string) {
+		if remedy != "" && !slices.Contains(shown, remedy) {
+			shown = append(shown, remedy)
+			lines = append(lines, remedyPrefix+remedy)
 		}
 	}
-	return remedies
+	for _, hazard := range r.Hazards {
+		add(hazard.Remedy)
+	}
+	for _, reservation := range r.Reservations {
+		add(reservation.Remedy)
+	}
+	return lines
 }
 
 // Context returns the lines with which a report ends: the phase, the effects of a rollback, and what was not checked.
@@ -74,17 +135,18 @@ func WatchText(w io.Writer, r *WatchResult, o TextOptions) error {
 }
 
 func (p *printer) watchResult(r *WatchResult) {
-	for _, reason := range r.Reasons {
-		fmt.Fprintf(p, "%s: %s\n", Result(r.Answer), reason)
+	for _, headline := range r.Headlines() {
+		fmt.Fprintln(p, headline)
 	}
 	p.writeDifferences(r.Differences)
-	if len(r.Differences) == 0 && len(r.Hazards) > 0 {
+	remedies := r.otherRemedies()
+	if len(r.Differences) == 0 && len(remedies) > 0 {
 		p.WriteByte('\n')
 	}
-	for _, remedy := range r.hazardRemedies() {
+	for _, remedy := range remedies {
 		p.wrap("", 2, remedy)
 	}
-	if len(r.Differences) > 0 || len(r.Hazards) > 0 {
+	if len(r.Differences) > 0 || len(remedies) > 0 {
 		p.WriteByte('\n')
 	}
 	for _, line := range r.Context() {
@@ -95,12 +157,13 @@ func (p *printer) watchResult(r *WatchResult) {
 // WatchMarkdown writes the result as a job summary.
 func WatchMarkdown(w io.Writer, r *WatchResult) error {
 	m := &markdown{room: MaxMarkdown - roomForEnd}
-	m.part(fmt.Sprintf("## %s: %s\n\n", Result(r.Answer), inline(r.Reasons[0])))
-	for _, reason := range r.Reasons[1:] {
-		m.part("Also: " + inline(reason) + "\n\n")
+	headlines := r.Headlines()
+	m.part("## " + inline(headlines[0].String()) + "\n\n")
+	for _, headline := range headlines[1:] {
+		m.part("Also: " + inline(headline.Text) + "\n\n")
 	}
 	m.writeDifferences(r.Differences)
-	for _, remedy := range r.hazardRemedies() {
+	for _, remedy := range r.otherRemedies() {
 		m.part(inline(remedy) + "\n\n")
 	}
 	m.part("- cluster: " + inline(r.Cluster) + "\n")

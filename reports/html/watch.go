@@ -17,7 +17,8 @@ var watchText string
 type watchPage struct {
 	*reports.WatchResult
 	Style        template.CSS
-	Word         string
+	First        reports.WatchHeadline
+	Others       []reports.WatchHeadline
 	Heads, Notes []string
 	Rows         [][]string
 }
@@ -29,8 +30,9 @@ func WriteWatch(w io.Writer, r *reports.WatchResult) error {
 		return err
 	}
 	table, notes := r.Table()
+	headlines := r.Headlines()
 	page := watchPage{
-		WatchResult: r, Style: template.CSS(style), Word: reports.Result(r.Answer),
+		WatchResult: r, Style: template.CSS(style), First: headlines[0], Others: headlines[1:],
 		Heads: table.Rows()[0], Rows: table.Rows()[1:], Notes: notes,
 	}
 	var out bytes.Buffer

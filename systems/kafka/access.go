@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -150,7 +151,7 @@ func (s clientSettings) login() (sasl.Mechanism, error) {
 	}
 	user, password := cmp.Or(s["sasl.username"], jaas["username"]), cmp.Or(s["sasl.password"], jaas["password"])
 	name := strings.ToUpper(cmp.Or(s.first("sasl.mechanism", "sasl.mechanisms"), "GSSAPI")) // Kafka's default
-	if name != oauthBearer && name != "GSSAPI" && user == "" {
+	if slices.Contains(mechanisms, name) && name != oauthBearer && user == "" {
 		return nil, fmt.Errorf("sasl.mechanism=%s: expected a user in sasl.jaas.config or sasl.username", abbreviateValue(name))
 	}
 	switch name {

@@ -141,7 +141,7 @@ func newBrokerCopies(at map[protocol.ID]string, access *Access, mainTopic string
 		copies.BrokerNames[id.Number()] = string(id)
 	}
 	copies.OwnTopics = func(name string) bool { return strings.HasPrefix(name, mainTopic) }
-	copies.ConnectBroker = func(address string) kafkacompare.BrokerConnection {
+	copies.ConnectBroker = func(address string) kafkacompare.Connection {
 		return NewReadConnection(address, access, access.scaleTimeout(connectTimeout))
 	}
 	return copies

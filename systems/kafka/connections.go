@@ -3,7 +3,9 @@ package kafka
 import (
 	"bufio"
 	"context"
+	"encoding/binary"
 	"errors"
+	"fmt"
 	"net"
 	"os"
 	"time"
@@ -19,8 +21,8 @@ const (
 	// lateResponseTimeout is how long a connection is kept open for the response to a request that
 	// has timed out.
 	lateResponseTimeout = 10 * time.Second
-	// maxResponseSize is in bytes.
-	maxResponseSize = 16 << 20
+	// maxResponseSize is in bytes. It is enough for the metadata of about a million partitions, which has no pages.
+	maxResponseSize = 128 << 20
 )
 
 // connection is a connection to a broker with at most one request in flight.
@@ -28,6 +30,8 @@ type connection struct {
 	net.Conn
 	address   string
 	responses chan []byte // closed when the connection has ended
+	// oversize is the size of a response above maxResponseSize that has ended the connection. Read it only after responses is closed.
+	oversize int64
 	// setupDuration is how long it took to connect, including TLS and the login.
 	setupDuration time.Duration
 	idleSince     time.Time
@@ -39,6 +43,7 @@ func (c *connection) receiveResponses() {
 	defer close(c.responses)
 	r := bufio.NewReader(c)
 	for {
+		c.oversize = peekOversize(r)
 		response, err := protocol.ReadFrame(r, maxResponseSize)
 		if err != nil {
 			return
@@ -49,6 +54,21 @@ func (c *connection) receiveResponses() {
 			return // the broker sent two responses to one request
 		}
 	}
+}
+
+// peekOversize returns the size of the next response if that is above the limit, and otherwise 0. It also checks the
+// correlation id, because the first bytes of TLS or HTTP look like a large size too.
+func peekOversize(r *bufio.Reader) int64 {
+	const sizeLength, headerLength = 4, 8
+	header, err := r.Peek(sizeLength)
+	if err != nil || binary.BigEndian.Uint32(header) <= maxResponseSize {
+		return 0
+	}
+	header, _ = r.Peek(min(headerLength, r.Buffered())) // without waiting for more
+	if len(header) < headerLength || binary.BigEndian.Uint32(header[sizeLength:]) != 1 {
+		return 0
+	}
+	return int64(binary.BigEndian.Uint32(header))
 }
 
 // isClosed reports whether an idle connection can no longer be used. That is so if the channel is
@@ -128,6 +148,9 @@ func (cs *connections) exchange(ctx context.Context, to protocol.ID, frame []byt
 	}
 	select {
 	case response, open := <-c.responses:
+		if !open && c.oversize > 0 {
+			return nil, fmt.Errorf("its response has %d MiB, and stalemate reads at most %d MiB, or about a million partitions", c.oversize>>20, maxResponseSize>>20)
+		}
 		if !open { // the connection has ended, and the pool closes it
 			return nil, protocol.ErrReset
 		}

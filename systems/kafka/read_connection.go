@@ -52,6 +52,8 @@ func (c *ReadConnection) Versions(ctx context.Context) (*kmsg.ApiVersionsRespons
 
 // Leads reports, by partition index, whether the broker acts as the leader of each partition,
 // whatever its metadata says. Partitions for which the response is inconclusive are left out.
+//
+// Deprecated: send a ListOffsets request through Request, which can name many topics at once.
 func (c *ReadConnection) Leads(ctx context.Context, topic string, indexes []int32) (map[int32]bool, error) {
 	var partitions []protocol.Partition
 	for _, index := range indexes {
@@ -78,7 +80,7 @@ func (c *ReadConnection) Close() error { return c.node.Close() }
 // that no majority has.
 func isReadOnly(request kmsg.Request) bool {
 	switch r := request.(type) {
-	case *kmsg.ApiVersionsRequest, *kmsg.DescribeQuorumRequest, *kmsg.DescribeLogDirsRequest:
+	case *kmsg.ApiVersionsRequest, *kmsg.DescribeQuorumRequest, *kmsg.DescribeLogDirsRequest, *kmsg.DescribeClusterRequest, *kmsg.ListOffsetsRequest:
 		return true
 	case *kmsg.MetadataRequest:
 		// Before version 4, a request that names a topic may create it.

@@ -68,6 +68,8 @@ const (
 	watcherName = "stalemate"
 	// watchTimeout is how long to wait for a broker.
 	watchTimeout = 1500 * time.Millisecond
+	// secondTimeout is how long the second try to find the brokers waits.
+	secondTimeout = 10 * time.Second
 	// goneAfter is the silence after which a broker that no other broker names is considered
 	// removed.
 	goneAfter = time.Minute
@@ -84,7 +86,14 @@ const (
 func NewWatcher(ctx context.Context, o WatchOptions) (*Watcher, error) {
 	o.Interval = cmp.Or(o.Interval, time.Second)
 	w := &Watcher{options: o, judge: watch.Judge{PageAfter: o.PageAfter}, Began: time.Now(), brokers: map[int32]*watched{}}
-	if err := w.find(ctx); err != nil {
+	err := w.find(ctx)
+	// A busy broker, or one with very many partitions, needs longer.
+	if errors.Is(err, protocol.ErrTimeout) && o.FirstTimeout < secondTimeout {
+		w.options.FirstTimeout = secondTimeout
+		err = w.find(ctx)
+		w.options.FirstTimeout = o.FirstTimeout
+	}
+	if err != nil {
 		return nil, errors.Join(err, w.Close())
 	}
 	for address, ids := range w.sharing() {
@@ -187,6 +196,10 @@ func (w *Watcher) know(id int32, address string) {
 	}
 }
 
+// AddBroker tells the watcher of a broker that the others may not name, such as a fenced one. While Run is running, call it
+// only from the function that Run was given.
+func (w *Watcher) AddBroker(id int32, address string) { w.know(id, address) }
+
 // Addresses returns the address of each broker that the watcher knows, or "" for a broker that did not answer in the
 // last round. While Run is running, call it only from the function that Run was given.
 func (w *Watcher) Addresses() map[int32]string {
@@ -242,8 +255,10 @@ func (w *Watcher) round(ctx context.Context) (s *watch.State, size int) {
 		switch others := shared[b.address]; {
 		case b.address == "":
 			answers[i].Silence = "no other broker tells its address"
+			answers[i].NotAsked = true
 		case others != nil:
 			answers[i].Silence = fmt.Sprintf("brokers %d and %d have the same address", others[0], others[1])
+			answers[i].NotAsked = true
 		default:
 			wg.Go(func() { told[i] = b.tell(ctx, &answers[i], part, suspects, w.options.Topics) })
 		}

@@ -93,6 +93,8 @@ func TestDivergencesUpToTheHybridPhase(t *testing.T) {
 		_, err = c.zooKeeper.Create(c.znodePath("/migration"), migration, 0, zk.WorldACL(zk.PermAll))
 		c.must("create /migration again", err)
 		watchOnce(t, fail, c.addrFlag(), c.zooKeeperFlag()).expectHazards(t, "migration-leftover")
+		c.must("delete /migration", c.zooKeeper.Delete(c.znodePath("/migration"), anyVersion))
+		expectCleanPass(t, c.addrFlag(), c.zooKeeperFlag())
 	})
 }
 

@@ -1,8 +1,8 @@
-// Package migrationtest tests "stalemate watch kafka" against a real Kafka 3.9 while that migrates
-// from ZooKeeper to KRaft. It has only tests and their fixture.
+// Package migrationtest tests "stalemate watch kafka" against real clusters: Kafka 3.9 while it migrates from ZooKeeper
+// to KRaft, and clusters of either kind that are broken on purpose. It has only tests and their fixture.
 //
 // The tests take minutes and start up to seven Java processes, so they are skipped unless
-// STALEMATE_MIGRATION=1 is set. Run them with "make test-migration".
+// STALEMATE_MIGRATION=1 is set. Run them with "make test-migration" and "make test-broken-kafka".
 //
 // To explore a cluster by hand, let TestHold bring it to a phase and keep it there:
 //

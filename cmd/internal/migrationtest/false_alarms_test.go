@@ -67,3 +67,26 @@ func TestNoFalseAlarmThroughAMigration(t *testing.T) {
 	watchOnce(t, pass, c.allCopies()...)
 	expectNoAlarm(t, stopWatch(), "waiting", "hybrid", "dual-write", "finalized")
 }
+
+// The voters change after a third of the time and after two thirds. The watch is told only of the first controller, which is
+// replaced and stopped.
+func TestNoFalseAlarmWithKRaft(t *testing.T) {
+	c := startKRaft(t, 3)
+	stopWatch := startWatch(t, c.addrFlag(), "--controllers="+c.controllers[0].address)
+	stopWatchOfBrokers := startWatch(t, c.addrFlag(), "--all-metadata")
+	stopChurn := c.startChurn()
+	restarts := c.restartBrokersFor(churnTime(t) / 3)
+	c.addVoter(c.spareController())
+	c.removeVoter(c.controllers[0])
+	c.stopController(c.controllers[0].id)
+	restarts += c.restartBrokersFor(churnTime(t) / 3)
+	for _, member := range c.controllers[1:] {
+		c.restartController(member.id)
+	}
+	restarts += c.restartBrokersFor(churnTime(t) / 3)
+	t.Logf("%d restarts of brokers, and %v", restarts, stopChurn())
+	c.awaitFullISRs()
+	expectCleanPass(t, c.addrFlag(), "--controllers="+c.controllers[0].address)
+	expectNoAlarm(t, stopWatch(), "kraft")
+	expectNoAlarm(t, stopWatchOfBrokers())
+}

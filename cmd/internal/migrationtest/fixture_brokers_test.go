@@ -30,6 +30,8 @@ type broker struct {
 	mode            brokerMode
 	// direct sends requests to this broker and no other.
 	direct *kgo.Broker
+	// toControllers and toBrokers carry its connections to those nodes, in a cluster from startKRaft.
+	toControllers, toBrokers []*proxy
 }
 
 func (c *cluster) newBroker(id int32, address, internalAddress string) *broker {

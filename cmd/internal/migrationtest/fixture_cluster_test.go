@@ -49,6 +49,9 @@ type cluster struct {
 	// dir has a folder for each node. It is kept if the test fails.
 	dir string
 
+	// isKRaftOnly is set in a cluster from startKRaft, which never starts its ZooKeeper.
+	isKRaftOnly bool
+
 	zooKeeperServer *node
 	// zooKeeperPeerAddress is host:quorumPort:electionPort.
 	zooKeeperPeerAddress string
@@ -68,9 +71,7 @@ type cluster struct {
 // The cluster is stopped when the test ends.
 func start(t *testing.T, o options) *cluster {
 	t.Helper()
-	if os.Getenv("STALEMATE_MIGRATION") != "1" {
-		t.Skip("this test migrates a real Kafka; run it with make test-migration")
-	}
+	skipUnlessAskedFor(t)
 	if o.Controllers == 0 {
 		o.Controllers = 1
 	}
@@ -87,6 +88,17 @@ func start(t *testing.T, o options) *cluster {
 
 	c.zooKeeper = c.connectToZooKeeper()
 	c.startZooKeeper()
+	c.startAllBrokers()
+	c.createInitialMetadata()
+	if o.Secure {
+		c.grantRights()
+		c.storeSecrets()
+	}
+	return c
+}
+
+func (c *cluster) startAllBrokers() {
+	c.t.Helper()
 	c.admin = kadm.NewClient(c.newKafkaClient(superUser, c.brokerAddresses()...))
 	for _, b := range c.brokers {
 		c.launchBroker(b)
@@ -94,12 +106,13 @@ func start(t *testing.T, o options) *cluster {
 	for _, b := range c.brokers {
 		c.awaitBroker(b)
 	}
-	c.createInitialMetadata()
-	if o.Secure {
-		c.grantRights()
-		c.storeSecrets()
+}
+
+func skipUnlessAskedFor(t *testing.T) {
+	t.Helper()
+	if os.Getenv("STALEMATE_MIGRATION") != "1" {
+		t.Skip("this test starts a real Kafka; run it with make test-migration or make test-broken-kafka")
 	}
-	return c
 }
 
 // createNodes gives every node its folder and its ports, without starting it.
@@ -129,7 +142,7 @@ func (c *cluster) createNodes() {
 	for i := range int32(c.options.Controllers) {
 		c.controllers = append(c.controllers, c.newController(firstControllerID+i, nextAddress()))
 	}
-	c.zooKeeperProxy, err = startProxy(c.zooKeeperServer.address)
+	c.zooKeeperProxy, err = startProxy(loopbackAddress(0), c.zooKeeperServer.address)
 	c.must("start the proxy of ZooKeeper", err)
 	c.t.Cleanup(c.zooKeeperProxy.close)
 }

@@ -2,9 +2,13 @@ package migrationtest
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/places/local"
@@ -18,6 +22,9 @@ type node struct {
 	address string
 	// process is nil while the node is meant to be down.
 	process *local.Process
+	// overrides replace the usual settings, and hostsFile the usual addresses of host names.
+	overrides properties
+	hostsFile string
 }
 
 func (n *node) dataDir() string { return filepath.Join(n.dir, "data") }
@@ -51,25 +58,58 @@ log4j.appender.stdout.layout.ConversionPattern=[%d] %p %m (%c)%n
 log4j.logger.org.apache.zookeeper=WARN
 `
 
+// log4j2Properties is the same for Kafka 4.
+const log4j2Properties = `appender.out.type=Console
+appender.out.name=out
+appender.out.layout.type=PatternLayout
+appender.out.layout.pattern=[%d] %p %m (%c)%n
+rootLogger.level=INFO
+rootLogger.appenderRef.out.ref=out
+`
+
+// writeSettings writes a node's server.properties, and returns its path.
+func (c *cluster) writeSettings(n *node, settings properties) string {
+	c.t.Helper()
+	maps.Copy(settings, n.overrides)
+	return c.writeFile(filepath.Join(n.dir, "server.properties"), settings.String())
+}
+
+func (c *cluster) javaArguments() []string {
+	return []string{
+		"-cp", filepath.Join(c.installation.Libs, "*"),
+		// A test restarts many nodes on few cores, so these flags favor a quick start.
+		"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData",
+		"-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote",
+	}
+}
+
+// runTool runs one of Kafka's command-line tools, and fails the test if that fails.
+func (c *cluster) runTool(mainClass string, arguments ...string) {
+	c.t.Helper()
+	command := exec.CommandContext(c.t.Context(), c.installation.Java, slices.Concat(c.javaArguments(), []string{mainClass}, arguments)...)
+	output, err := command.CombinedOutput()
+	if err != nil {
+		c.t.Fatalf("%s %v: %v\n%s", mainClass, arguments, err, output)
+	}
+}
+
 // launch starts a node's process with a main class and its settings. It does not wait for the node.
 func (c *cluster) launch(n *node, mainClass string, settings properties) {
 	c.t.Helper()
 	if n.isRunning() {
 		c.t.Fatalf("%s is already running", n.name)
 	}
-	loggingPath := c.writeFile(filepath.Join(n.dir, "log4j.properties"), log4jProperties)
-	settingsPath := c.writeFile(filepath.Join(n.dir, "server.properties"), settings.String())
-	arguments := []string{
-		"-cp", filepath.Join(c.installation.Libs, "*"),
-		// A migration restarts many nodes on few cores, so these flags favor a quick start.
-		"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData",
-		"-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote",
-		"-Dlog4j.configuration=file:" + loggingPath,
+	arguments := append(c.javaArguments(),
+		"-Dlog4j.configuration=file:"+c.writeFile(filepath.Join(n.dir, "log4j.properties"), log4jProperties),
+		"-Dlog4j2.configurationFile="+c.writeFile(filepath.Join(n.dir, "log4j2.properties"), log4j2Properties),
+	)
+	if n.hostsFile != "" {
+		arguments = append(arguments, "-Djdk.net.hosts.file="+n.hostsFile)
 	}
 	if c.options.Secure {
 		arguments = append(arguments, c.securityArguments(n)...)
 	}
-	arguments = append(arguments, mainClass, settingsPath)
+	arguments = append(arguments, mainClass, c.writeSettings(n, settings))
 
 	process, err := local.Start(local.Command{Path: c.installation.Java, Args: arguments, Dir: n.dir, Log: n.logPath()})
 	c.must("start "+n.name, err)
@@ -143,4 +183,14 @@ func (c *cluster) writeFile(path, content string) string {
 	c.must("create a folder", os.MkdirAll(filepath.Dir(path), 0o700))
 	c.must("write a file", os.WriteFile(path, []byte(content), 0o600))
 	return path
+}
+
+func (c *cluster) awaitLogLine(n *node, text string) {
+	c.t.Helper()
+	c.await(fmt.Sprintf("%q in the log of %s", text, n.name), func(context.Context) error {
+		if c.logLines(n, text) == nil {
+			return errors.New("it is not there")
+		}
+		return nil
+	})
 }

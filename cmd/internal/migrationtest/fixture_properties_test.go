@@ -98,14 +98,19 @@ func (c *cluster) quorumProperties() properties {
 	for _, member := range c.controllers {
 		voters = append(voters, fmt.Sprintf("%d@%s", member.id, member.address))
 	}
-	return properties{
+	p := properties{
 		"controller.listener.names": "CONTROLLER",
-		"controller.quorum.voters":  strings.Join(voters, ","),
 		// The defaults cause needless elections on a busy machine.
 		"controller.quorum.fetch.timeout.ms":    "8000",
 		"controller.quorum.request.timeout.ms":  "5000",
 		"controller.quorum.election.timeout.ms": "2000",
 	}
+	if c.isKRaftOnly {
+		p["controller.quorum.bootstrap.servers"] = byHostName(strings.Join(c.controllerAddresses(), ","))
+	} else {
+		p["controller.quorum.voters"] = strings.Join(voters, ",")
+	}
+	return p
 }
 
 func (c *cluster) brokerProperties(b *broker) properties {

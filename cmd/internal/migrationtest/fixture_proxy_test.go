@@ -19,8 +19,8 @@ type proxy struct {
 	cancelOpen context.CancelFunc
 }
 
-func startProxy(target string) (*proxy, error) {
-	listener, err := net.Listen("tcp", loopbackAddress(0))
+func startProxy(address, target string) (*proxy, error) {
+	listener, err := net.Listen("tcp", address)
 	if err != nil {
 		return nil, err
 	}

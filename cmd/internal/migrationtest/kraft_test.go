@@ -1,7 +1,6 @@
 package migrationtest
 
 import (
-	"os"
 	"strings"
 	"testing"
 
@@ -15,9 +14,7 @@ import (
 
 // This is the newest Kafka, which has no ZooKeeper, and newer versions of the log's records.
 func TestABrokerOfKRaftThatIsCutOffOnlyLags(t *testing.T) {
-	if os.Getenv("STALEMATE_MIGRATION") != "1" {
-		t.Skip("this test starts a real Kafka; run it with make test-migration")
-	}
+	skipUnlessAskedFor(t)
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -36,8 +33,6 @@ func TestABrokerOfKRaftThatIsCutOffOnlyLags(t *testing.T) {
 	controllersFlag := "--controllers=" + strings.Join(addresses, ",")
 	watchOnce(t, pass, addrFlag, controllersFlag).expectPhase(t, "kraft")
 
-	// The watch has to know broker 3 before the others stop listing it.
-	addrFlag += "," + c.ClientAddr("b3")
 	for _, name := range controllers {
 		must(c.Links().Cut("b3", name))
 	}

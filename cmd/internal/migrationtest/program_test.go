@@ -26,12 +26,13 @@ const shortDelay = "--page-after=8s"
 
 // result is what a test needs of the JSON of a watch, and everything that the watch printed.
 type result struct {
-	Phase       string
-	Rollback    []string
-	Hazards     []struct{ Kind string }
-	Differences []difference
-	printed     string
-	exitCode    int
+	Phase        string
+	Rollback     []string
+	Hazards      []struct{ Kind string }
+	Differences  []difference
+	Reservations []struct{ Kind string }
+	printed      string
+	exitCode     int
 }
 
 type difference struct {
@@ -103,6 +104,32 @@ func (r result) expectHazards(t *testing.T, want ...string) {
 	if !slices.Equal(kinds, want) {
 		t.Errorf("the hazards are %v, want %v", kinds, want)
 	}
+}
+
+func (r result) expectReservations(t *testing.T, want ...string) {
+	t.Helper()
+	var kinds []string
+	for _, reservation := range r.Reservations {
+		kinds = append(kinds, reservation.Kind)
+	}
+	if !slices.Equal(kinds, want) {
+		t.Errorf("the reservations are %v, want %v", kinds, want)
+	}
+}
+
+// expectRemedy checks that the result advises what the test does next.
+func (r result) expectRemedy(t *testing.T, advice string) {
+	t.Helper()
+	_, remedies, _ := strings.Cut(strings.Join(strings.Fields(r.printed), " "), "Usual remedy:")
+	if !strings.Contains(remedies, advice) {
+		t.Errorf("no remedy says %q", advice)
+	}
+}
+
+// expectCleanPass expects a pass without any reservation.
+func expectCleanPass(t *testing.T, flags ...string) {
+	t.Helper()
+	watchOnce(t, pass, flags...).expectReservations(t)
 }
 
 func (r result) expectDifference(t *testing.T, want difference) {

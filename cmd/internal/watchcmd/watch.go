@@ -60,18 +60,20 @@ func newWatchKafka() *cobra.Command {
 that are behind, that went back to an old leader, or that serve a partition that
 they no longer lead.
 
-All brokers can agree and still be wrong. --zookeeper and --controllers compare
-them with ZooKeeper and with KRaft's metadata log: topics, ids, replicas, ISRs,
-leaders and brokers. During a migration from ZooKeeper to KRaft, give both. The
+All brokers can agree and still be wrong. --all-metadata also checks that each
+broker acts on its metadata, and that there is an active controller. --zookeeper
+and --controllers do the same, and compare the brokers with ZooKeeper and with
+KRaft's metadata log. During a migration from ZooKeeper to KRaft, give both. The
 watch then compares configs, ACLs and quotas too, and --once says what a
 rollback would lose or break.
 
 It only reads, and needs permission to describe topics. --controllers also needs
-ClusterAction on the cluster. It supports Kafka 2.1 to 4.x.
+ClusterAction on the cluster, and the result names what else is missing. It
+supports Kafka 2.1 to 4.x.
 
 ` + watchEnds + cli.ExitCodesHelp(map[int]string{
 			cli.ExitHolds:     "the copies agree; with --time, one may have been behind for less than --page-after",
-			cli.ExitViolated:  "the copies disagree, or a migration has stalled or is unsafe to roll back",
+			cli.ExitViolated:  "the copies disagree, a broker acts against them, there is not exactly one controller, or a migration is unsafe",
 			cli.ExitUndecided: "undecided", cli.ExitFailed: "no broker answered, or --zookeeper or --controllers cannot be used",
 		}),
 		Example: `  stalemate watch kafka --addr broker1:9092
@@ -162,7 +164,7 @@ func (w *kafkaWatcher) step(ctx context.Context, s *watch.State) step {
 		w.copies.afterRound(ctx, s)
 	}
 	now := step{
-		lines: w.story.Next(s), ready: w.rounds >= onceAtLeast && !s.Pending,
+		lines: w.story.Next(s), ready: w.rounds >= onceAtLeast && !s.Pending, isPending: s.Pending,
 		screen:  func(lasted time.Duration) string { return screen(w.brokers, s, lasted) },
 		metrics: func(to io.Writer) error { return s.WriteMetrics(to, w.brokers.Cluster, w.brokers.Began.Add(s.At)) },
 	}
@@ -213,7 +215,7 @@ func (w *kafkaWatcher) verdict() watchVerdict {
 	if w.copies != nil {
 		w.copies.addToVerdict(&v, !w.flags.once)
 	} else {
-		v.notChecked = append(v.notChecked, "replicas, ISRs and the brokers' addresses (--all-metadata)")
+		v.notChecked = append(v.notChecked, "replicas, ISRs, the brokers' addresses, what brokers do, and the controller (--all-metadata)")
 	}
 	if !comparesOtherCopy {
 		v.notChecked = append(v.notChecked, "whether the brokers agree with ZooKeeper (--zookeeper) or with the metadata log (--controllers)")

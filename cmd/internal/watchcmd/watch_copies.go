@@ -47,11 +47,32 @@ func (w *copyWatch) afterRound(ctx context.Context, s *watch.State) {
 	if w.hasOtherCopy && singleBrokerAnswers && s.Topics > 0 {
 		s.Blind = ""
 	}
-	w.comparison.SetBrokers(w.brokers.Addresses())
+	w.exchangeBrokers(s)
 	if w.stop == nil {
 		ctx, w.stop = context.WithCancel(ctx)
 		w.running.Go(func() { w.comparison.Run(ctx) })
 	}
+}
+
+// exchangeBrokers lets the rounds and the comparison ask the same brokers. The rounds know those that other brokers name, and
+// the comparison finds the fenced ones.
+func (w *copyWatch) exchangeBrokers(s *watch.State) {
+	roster := kafkacompare.Roster{Addresses: w.brokers.Addresses(), Unlocated: map[int32]bool{}, ChoosesLeadersPerClient: s.ChoosesLeadersPerClient}
+	answering, silent := w.comparison.UnlistedBrokers()
+	for i := range s.Brokers {
+		broker := &s.Brokers[i]
+		if broker.NotAsked {
+			roster.Unlocated[broker.ID] = true
+		}
+		if broker.NotAsked && silent[broker.ID] {
+			broker.NotAsked = false
+			broker.Silence = "it was asked at its registered address"
+		}
+	}
+	for id, address := range answering {
+		w.brokers.AddBroker(id, address)
+	}
+	w.comparison.SetRoster(roster)
 }
 
 // addToStep adds the comparison's results to current, which holds what the watch is about to show
@@ -68,6 +89,7 @@ func (w *copyWatch) addToStep(current *step, lasted time.Duration) {
 	// latest. The comparison has no such limit, so the field waiting tells the user how far it is.
 	roundsAreDone := current.ready || lasted >= onceAtMost
 	current.ready = roundsAreDone && w.comparison.IsReady()
+	current.isPending = current.isPending || w.comparison.IsPending()
 	current.waiting = w.comparison.Progress()
 	current.err = w.comparison.Err()
 	// Append the comparison's metrics and screen to the rounds' own. The new functions call the old
@@ -119,5 +141,12 @@ func (w *copyWatch) addToVerdict(v *watchVerdict, sinceStart bool) {
 	v.details.Differences = compared.Differences
 	for _, h := range compared.Hazards {
 		v.details.Hazards = append(v.details.Hazards, reports.WatchHazard{Kind: string(h.Kind), Text: h.Text, Remedy: h.Remedy})
+	}
+	for _, r := range compared.Reservations {
+		reservation := reports.WatchReservation{Kind: string(r.Kind), Text: r.Text, Remedy: r.Remedy}
+		for _, item := range r.Items {
+			reservation.Items = append(reservation.Items, reports.StuckItem{Name: item.Name, Seconds: item.Age.Round(time.Second).Seconds()})
+		}
+		v.details.Reservations = append(v.details.Reservations, reservation)
 	}
 }

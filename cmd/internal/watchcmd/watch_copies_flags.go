@@ -37,7 +37,7 @@ type copyFlags struct {
 
 func (f *copyFlags) bind(c *cobra.Command) {
 	fs := c.Flags()
-	fs.BoolVar(&f.allMetadata, "all-metadata", false, "also compare topic ids, partition counts, replicas, ISRs and brokers' addresses among the brokers")
+	fs.BoolVar(&f.allMetadata, "all-metadata", false, "also compare all metadata among the brokers and with what they do, and examine the controller")
 	fs.StringVar(&f.zooKeeperConnect, "zookeeper", "", "also compare with ZooKeeper at these `addresses`, host:port,…[/chroot] as in zookeeper.connect; implies --all-metadata")
 	fs.StringSliceVar(&f.controllers, "controllers", nil, "also compare with the metadata log of the KRaft controllers at these `addresses`, host:port,…; implies --all-metadata")
 	fs.Float64Var(&f.znodeRate, "compare-rate", kafkacompare.DefaultZnodeRate, "maximum number of requests per second to ZooKeeper")
@@ -73,7 +73,7 @@ func (f *copyFlags) options(c *cobra.Command, brokers kafka.WatchOptions) (*kafk
 	}
 	o := &kafkacompare.Options{
 		Topics: brokers.Topics, Interval: brokers.Interval, MaxDelay: brokers.PageAfter, ZnodeRate: f.znodeRate,
-		ConnectBroker: func(address string) kafkacompare.BrokerConnection {
+		ConnectBroker: func(address string) kafkacompare.Connection {
 			return kafka.NewReadConnection(address, brokers.Access, metadataRequestTimeout)
 		},
 	}

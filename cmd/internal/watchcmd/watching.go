@@ -37,6 +37,8 @@ type step struct {
 	ready   bool            // --once can answer now
 	screen  func(lasted time.Duration) string
 	metrics func(io.Writer) error
+	// isPending means that something differs, but may be over in a moment.
+	isPending bool
 	// waiting says why --once has no answer yet, if that will take a while.
 	waiting string
 	// err ends the watch without a verdict.
@@ -62,6 +64,9 @@ and its exit code is the verdict.
 // onceAtMost is the time after which --once always answers, even if something should be asked
 // again.
 const onceAtMost = 15 * time.Second
+
+// maxOvertime is how much longer than --time a watch waits to see whether a difference that has just begun is over.
+const maxOvertime = 5 * time.Second
 
 func (f *watching) bind(c *cobra.Command) {
 	fs := c.Flags()
@@ -155,7 +160,7 @@ func (f *watching) follow(c *cobra.Command, w watcher) error {
 		if out.Terminal {
 			out.Write("%s", s.screen(lasted))
 		}
-		return f.length > 0 && lasted >= f.length
+		return f.length > 0 && lasted >= f.length && (!s.isPending || lasted >= f.length+maxOvertime)
 	})
 	out.End()
 	notifier.Close()

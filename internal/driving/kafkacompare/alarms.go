@@ -98,7 +98,7 @@ func (a *alarmTracker) next(s *passStatus, changes *Changes) {
 			a.differences[d.Item] = d
 		}
 	}
-	for _, field := range kafkameta.Fields() {
+	for _, field := range kafkameta.AllFields() {
 		if byField[field] != nil {
 			raise(noticeOfDifferences(field, byField[field]), "the copies agree again on "+field.Plural())
 		}
@@ -113,6 +113,9 @@ func (a *alarmTracker) next(s *passStatus, changes *Changes) {
 		raise(Notice{Event: Alarm, Key: string(h.Kind), Text: h.Text, Hazards: []Hazard{h}}, hazardEndings[h.Kind])
 	}
 	gaps := s.describeGaps()
+	for _, kind := range controllerHazardKinds { // only a pass that has read everything shows that such a hazard is over
+		stillOpen[string(kind)] = stillOpen[string(kind)] || gaps != nil || len(s.copies) == 0
+	}
 	if gaps == nil {
 		a.knownAt = s.at
 	} else if s.at-a.knownAt >= a.maxDelay {
@@ -129,9 +132,12 @@ func (a *alarmTracker) next(s *passStatus, changes *Changes) {
 }
 
 var hazardEndings = map[HazardKind]string{
-	MigrationStalled:     "the migration is no longer stalled",
-	MigrationLeftover:    "/migration is no longer left over",
-	ControllerEpochAhead: "the controller epochs are safe again",
+	MigrationStalled:         "the migration is no longer stalled",
+	MigrationLeftover:        "/migration is no longer left over",
+	ControllerEpochAhead:     "the controller epochs are safe again",
+	NoActiveController:       "there is an active controller again",
+	SeveralActiveControllers: "there is only one active controller again",
+	LogNotFollowed:           "the brokers follow the metadata log again",
 }
 
 func alarmKey(field kafkameta.Field) string { return "metadata-" + string(field) }
@@ -157,7 +163,7 @@ func (c *Changes) add(n Notice) {
 	}
 }
 
-// describeChanges adds lines for what raises no alarm: a new phase, and copies that cannot be compared.
+// describeChanges adds lines for what raises no alarm: a new phase, copies that cannot be compared, and reservations.
 func (a *alarmTracker) describeChanges(s *passStatus, changes *Changes) {
 	before := a.previous
 	if before == nil {
@@ -171,8 +177,31 @@ func (a *alarmTracker) describeChanges(s *passStatus, changes *Changes) {
 	if len(gaps) > len(before.describeGaps()) {
 		changes.Lines = append(changes.Lines, gaps...)
 	}
+	changes.Lines = append(changes.Lines, describeNewReservations(before, s)...)
 	isFirstOrComplete := a.previous == nil || (gaps == nil && before.describeGaps() != nil)
 	if isFirstOrComplete && len(s.copies) > 1 && a.open[unknownKey] == "" {
 		changes.Lines = append(changes.Lines, "comparing "+kafkameta.NameCopies(s.copies))
 	}
+}
+
+// describeNewReservations returns a line when things of one kind get stuck or more of them do, and when none is left.
+func describeNewReservations(before, now *passStatus) (lines []string) {
+	countsBefore := before.stuck.countByKind()
+	counts := now.stuck.countByKind()
+	for _, reservation := range now.stuck.reservations() {
+		if counts[reservation.Kind] > countsBefore[reservation.Kind] {
+			lines = append(lines, reservation.Text)
+		}
+	}
+	for _, kind := range stuckKinds {
+		if countsBefore[kind] > 0 && counts[kind] == 0 && now.failures == nil {
+			lines = append(lines, stuckSentences[kind].over)
+		}
+	}
+	if len(now.unchecked) > len(before.unchecked) {
+		for _, reservation := range now.unchecked {
+			lines = append(lines, reservation.Text)
+		}
+	}
+	return lines
 }

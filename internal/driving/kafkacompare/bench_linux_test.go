@@ -35,7 +35,7 @@ func BenchmarkWatchOnce(b *testing.B) {
 			for b.Loop() {
 				command := exec.CommandContext(b.Context(), "../../../bin/stalemate", flags...)
 				printed, err := command.CombinedOutput()
-				if err != nil || !strings.Contains(string(printed), fmt.Sprintf("(%d partitions)", partitions)) {
+				if err != nil || !strings.Contains(string(printed), fmt.Sprintf("(%d partitions); the topic ids on disk, acting leaders, replicas on disk and", partitions)) {
 					b.Fatalf("%v:\n%s", err, printed)
 				}
 				state := command.ProcessState
@@ -66,8 +66,8 @@ func startSimulatedBrokers(b *testing.B, partitions int) *fakeBroker {
 		listeners = append(listeners, listener)
 		broker.brokers = append(broker.brokers, kmsg.MetadataResponseBroker{NodeID: id + 1, Host: "127.0.0.1", Port: int32(listener.Addr().(*net.TCPAddr).Port)})
 	}
-	for _, listener := range listeners {
-		go broker.accept(listener)
+	for i, listener := range listeners {
+		go (&fakeBroker{id: int32(i + 1), controller: 1, brokers: broker.brokers, topics: broker.topics, followsMetadata: true}).accept(listener)
 	}
 	return broker
 }
@@ -86,7 +86,7 @@ func (b *fakeBroker) accept(listener net.Listener) {
 	}
 }
 
-// answerOne answers an ApiVersions or a Metadata request in a flexible version.
+// answerOne answers a request in a flexible version.
 func (b *fakeBroker) answerOne(conn net.Conn) error {
 	frame, err := protocol.ReadFrame(conn, 1<<24)
 	if err != nil {
@@ -146,6 +146,7 @@ func startFilledZooKeeper(b *testing.B, broker *fakeBroker) string {
 	}
 	create("/cluster/id", `{"id":"`+testClusterID+`"}`)
 	create("/controller_epoch", "1")
+	create("/controller", `{"brokerid":1}`)
 	for _, member := range broker.brokers {
 		create(fmt.Sprint("/brokers/ids/", member.NodeID), fmt.Sprintf(`{"endpoints":["PLAINTEXT://%s:%d"]}`, member.Host, member.Port))
 	}

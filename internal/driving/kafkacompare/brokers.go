@@ -9,6 +9,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -24,54 +25,120 @@ const (
 	// brokers together.
 	bytesPerPartition       = 48
 	maxBrokerBytesPerSecond = 4 << 20
+	// denialLifetime is how long a refused request is not repeated. Kafka writes each refusal to its audit log.
+	denialLifetime = time.Hour
 )
 
-var errNoAddress = errors.New("the broker has no address")
+// Roster is what is known of the brokers before a pass.
+type Roster struct {
+	// Addresses has the address of each broker by its id, or "" for a broker that has just failed to answer.
+	Addresses map[int32]string
+	// Unlocated are the brokers among those that were not asked, because they have no known address of their own.
+	Unlocated map[int32]bool
+	// ChoosesLeadersPerClient is set for products such as WarpStream, whose brokers need not name the same leaders.
+	ChoosesLeadersPerClient bool
+}
 
-// brokerReader asks the brokers for their metadata, one after another.
+// brokerReader asks the brokers for their metadata and about their replicas, one after another.
 type brokerReader struct {
 	options     Options
-	connections map[string]BrokerConnection // by address
+	connections map[string]Connection // by address
+	// The user may not read unreadableTopics, or list logs if isLogListDenied. Both are forgotten at denialsExpire.
+	unreadableTopics map[string]bool
+	isLogListDenied  bool
+	denialsExpire    time.Time
 }
 
 // brokerAnswers is what the brokers said in one pass.
 type brokerAnswers struct {
 	copies []*kafkameta.Copy
-	// unread are the brokers that did not answer.
-	unread []kafkameta.Source
-	// deniedTopics are the topics that the user may not describe.
-	deniedTopics map[string]bool
-	// kraftBroker is the connection to any broker that follows the metadata log, or nil if none answered.
-	kraftBroker Connection
+	// sessions has the brokers that answered, in the order of copies.
+	sessions []*brokerSession
+	// silent are the brokers that did not answer, and unlocated the brokers that could not be asked.
+	silent, unlocated []int32
+	// deniedTopics are the topics that the user may not describe, and unreadableTopics those that the user may not read.
+	deniedTopics, unreadableTopics map[string]bool
 }
 
-func (r *brokerReader) sourceOf(id int32) kafkameta.Source {
-	return kafkameta.Source{Kind: kafkameta.Broker, Name: cmp.Or(r.options.BrokerNames[id], fmt.Sprint("broker ", id))}
+// brokerSession is one broker during one pass.
+type brokerSession struct {
+	Connection
+	id        int32
+	address   string
+	supported *kmsg.ApiVersionsResponse
+	held      *kafkameta.Copy
+	// controller is the broker that this one names as the controller. That has a meaning only with ZooKeeper.
+	controller int32
+	// offline has the broker's own replicas that its metadata shows in a failed log folder.
+	offline partitionSet
+	listing logListing
 }
 
-// read asks each broker that has an address. expected are the topics that ZooKeeper or the log have.
-func (r *brokerReader) read(ctx context.Context, addresses map[int32]string, within passScope, expected map[string]bool) *brokerAnswers {
-	r.closeAllBut(slices.Collect(maps.Values(addresses)))
-	answers := &brokerAnswers{deniedTopics: map[string]bool{}}
-	for _, id := range slices.Sorted(maps.Keys(addresses)) {
-		held := &kafkameta.Copy{Source: r.sourceOf(id), Topics: map[string]*kafkameta.Topic{}, HasAllTopics: within.isFull}
-		err := errNoAddress
-		if addresses[id] != "" {
-			err = answers.readBroker(ctx, r.connect(addresses[id]), held, within, expected)
-		}
-		if err == nil && r.options.OwnTopics != nil {
-			held.Replicas, err = readReplicas(ctx, r.connect(addresses[id]), id, held, r.options.OwnTopics)
-		}
-		if err == nil {
-			answers.copies = append(answers.copies, held)
-		} else {
-			answers.unread = append(answers.unread, held.Source)
+// usesKRaft reports whether the broker follows the metadata log. Only then can it describe that log's quorum.
+func (b *brokerSession) usesKRaft() bool { return newestVersion(b.supported, kmsg.DescribeQuorum) >= 0 }
+
+// listsItself reports whether the broker believes that it is a live member of the cluster.
+func (b *brokerSession) listsItself() bool {
+	_, isListed := b.held.Brokers[b.id]
+	return isListed
+}
+
+// kraftBrokers returns the brokers that follow the metadata log. Those that are furthest in it come first.
+func (a *brokerAnswers) kraftBrokers() []*brokerSession {
+	brokers := slices.DeleteFunc(slices.Clone(a.sessions), func(b *brokerSession) bool { return !b.usesKRaft() })
+	slices.SortStableFunc(brokers, func(a, b *brokerSession) int { return cmp.Compare(b.held.NextOffset, a.held.NextOffset) })
+	return brokers
+}
+
+func (a *brokerAnswers) hasKRaftBroker() bool {
+	return slices.ContainsFunc(a.sessions, (*brokerSession).usesKRaft)
+}
+
+// highestOffset returns the highest NextOffset of any broker.
+func (a *brokerAnswers) highestOffset() (offset int64) {
+	for _, held := range a.copies {
+		offset = max(offset, held.NextOffset)
+	}
+	return offset
+}
+
+// describeUnread says for each broker that was not read why not.
+func (a *brokerAnswers) describeUnread(o Options) map[int32]string {
+	texts := map[int32]string{}
+	for _, id := range a.silent {
+		texts[id] = "the metadata of " + o.brokerSource(id).Name + " was not compared, because it did not answer"
+	}
+	for _, id := range a.unlocated {
+		texts[id] = "the metadata of " + o.brokerSource(id).Name + " was not compared, because no address of its own is known"
+	}
+	return texts
+}
+
+func (o Options) brokerSource(id int32) kafkameta.Source {
+	return kafkameta.Source{Kind: kafkameta.Broker, Name: cmp.Or(o.BrokerNames[id], fmt.Sprint("broker ", id))}
+}
+
+// read asks each broker of the roster that has an address. expected are the topics that ZooKeeper or the log have.
+func (r *brokerReader) read(ctx context.Context, roster Roster, within passScope, expected map[string]bool) *brokerAnswers {
+	if time.Now().After(r.denialsExpire) {
+		r.unreadableTopics = map[string]bool{}
+		r.isLogListDenied = false
+		r.denialsExpire = time.Now().Add(denialLifetime)
+	}
+	r.closeAllBut(slices.Collect(maps.Values(roster.Addresses)))
+	answers := &brokerAnswers{deniedTopics: map[string]bool{}, unreadableTopics: r.unreadableTopics}
+	for _, id := range slices.Sorted(maps.Keys(roster.Addresses)) {
+		switch {
+		case roster.Unlocated[id]:
+			answers.unlocated = append(answers.unlocated, id)
+		case roster.Addresses[id] == "" || r.readBroker(ctx, answers, id, roster.Addresses[id], within, expected) != nil:
+			answers.silent = append(answers.silent, id)
 		}
 	}
 	return answers
 }
 
-func (r *brokerReader) connect(address string) BrokerConnection {
+func (r *brokerReader) connect(address string) Connection {
 	if r.connections[address] == nil {
 		r.connections[address] = r.options.ConnectBroker(address)
 	}
@@ -87,33 +154,107 @@ func (r *brokerReader) closeAllBut(addresses []string) {
 	}
 }
 
-func (a *brokerAnswers) readBroker(ctx context.Context, broker Connection, held *kafkameta.Copy, within passScope, expected map[string]bool) error {
-	supported, err := broker.Versions(ctx)
+// readBroker adds one broker to the answers, unless it fails.
+func (r *brokerReader) readBroker(ctx context.Context, answers *brokerAnswers, id int32, address string, within passScope, expected map[string]bool) (err error) {
+	broker := &brokerSession{Connection: r.connect(address), id: id, address: address, offline: partitionSet{}}
+	broker.held = &kafkameta.Copy{Source: r.options.brokerSource(id), Topics: map[string]*kafkameta.Topic{}, HasAllTopics: within.isFull}
+	broker.supported, err = broker.Versions(ctx)
 	if err != nil {
 		return err
 	}
-	// Only brokers with a metadata log can describe its quorum. For them, the epoch of the features is the offset of the
-	// last record that they have applied. It is read first, so it is a lower bound.
-	if newestVersion(supported, kmsg.DescribeQuorum) >= 0 {
-		held.NextOffset = max(0, supported.FinalizedFeaturesEpoch+1)
-		a.kraftBroker = broker
+	// With KRaft, the epoch of the features is the offset of the last record that the broker has applied. It is read first,
+	// so it is a lower bound.
+	if broker.usesKRaft() {
+		broker.held.NextOffset = max(0, broker.supported.FinalizedFeaturesEpoch+1)
 	}
-	version := min(newestVersion(supported, kmsg.Metadata), maxMetadataVersion)
+	var topics []kmsg.MetadataRequestTopic
 	if !within.isFull {
-		return a.readMetadata(ctx, broker, version, topicsByName(within.topics), held)
+		topics = topicsByName(within.topics)
 	}
-	err = a.readMetadata(ctx, broker, version, nil, held)
+	err = r.readMetadata(ctx, answers, broker, topics)
+	// A broker that knows that it is fenced has no duties. Nor is it certain then who answers at its address.
+	if err == nil && broker.listsItself() {
+		broker.held.Replicas, err = r.readReplicas(ctx, broker, within)
+	}
+	if err == nil && within.isFull {
+		err = r.readUnlistedTopics(ctx, answers, broker, expected)
+	}
 	if err != nil {
 		return err
 	}
-	// A list of all topics silently leaves out the topics that the user may not describe. Only a
-	// request by name tells them from topics that the broker really lacks.
+	answers.copies = append(answers.copies, broker.held)
+	answers.sessions = append(answers.sessions, broker)
+	return nil
+}
+
+// readUnlistedTopics asks by name for the topics that are expected or on disk, but not in the broker's list. That list silently
+// leaves out the topics that the user may not describe, and only a request by name tells them from topics that the broker lacks.
+func (r *brokerReader) readUnlistedTopics(ctx context.Context, answers *brokerAnswers, broker *brokerSession, expected map[string]bool) error {
 	unlisted := maps.Clone(expected)
-	maps.DeleteFunc(unlisted, func(name string, _ bool) bool { return held.Topics[name] != nil })
+	if broker.held.Replicas != nil {
+		for name := range broker.held.Replicas.Logs {
+			unlisted[name.Topic] = true
+		}
+	}
+	maps.DeleteFunc(unlisted, func(name string, _ bool) bool { return broker.held.Topics[name] != nil })
 	if len(unlisted) == 0 {
 		return nil
 	}
-	return a.readMetadata(ctx, broker, version, topicsByName(unlisted), held)
+	return r.readMetadata(ctx, answers, broker, topicsByName(unlisted))
+}
+
+// readReplicas asks a broker about its logs and roles, after its metadata was read.
+func (r *brokerReader) readReplicas(ctx context.Context, broker *brokerSession, within passScope) (_ *kafkameta.Replicas, err error) {
+	listed := partitionSet{}
+	assigned := partitionSet{}
+	outOfSync := partitionSet{}
+	for name, p := range broker.held.PartitionsOf(r.options.comparesReplicas) {
+		listed[name] = true
+		if slices.Contains(p.Replicas, broker.id) {
+			assigned[name] = true
+		}
+		if assigned[name] && !slices.Contains(p.ISR, broker.id) {
+			outOfSync[name] = true
+		}
+	}
+	maps.Copy(listed, within.partitions)
+	replicas := &kafkameta.Replicas{Broker: broker.id, Offline: broker.offline}
+	replicas.Logs, err = r.readSelectedLogs(ctx, broker, listed, within)
+	if err != nil || newestVersion(broker.supported, kmsg.ListOffsets) < minListOffsetsVersion {
+		return replicas, err
+	}
+	// A broker may lead any partition of which it has a log, even one that its metadata no longer has.
+	mayLead := listed
+	if replicas.Logs != nil {
+		mayLead = replicas.Logs
+	}
+	replicas.Leads, err = readLeads(ctx, broker, mayLead)
+	if err == nil {
+		replicas.EndOffsets, err = readEndOffsets(ctx, broker, outOfSync)
+	}
+	if err != nil || newestVersion(broker.supported, kmsg.Fetch) < fetchVersion {
+		return replicas, err
+	}
+	maps.DeleteFunc(assigned, func(name kafkameta.PartitionName, _ bool) bool {
+		return broker.held.Topics[name.Topic].ID == "" || r.unreadableTopics[name.Topic]
+	})
+	replicas.HasSameTopicID, err = checkTopicIDs(ctx, broker, assigned, r.unreadableTopics)
+	return replicas, err
+}
+
+// readSelectedLogs returns a broker's logs of the topics whose replicas are compared, or nil if it does not list them all.
+func (r *brokerReader) readSelectedLogs(ctx context.Context, broker *brokerSession, listed partitionSet, within passScope) (logs partitionSet, err error) {
+	if r.isLogListDenied {
+		broker.listing = logsDenied
+		return nil, nil
+	}
+	if within.isFull {
+		listed = nil
+	}
+	logs, broker.listing, err = readLogs(ctx, broker, listed)
+	r.isLogListDenied = broker.listing == logsDenied
+	maps.DeleteFunc(logs, func(name kafkameta.PartitionName, _ bool) bool { return !r.options.comparesReplicas(name.Topic) })
+	return logs, err
 }
 
 // topicsByName never returns nil, which would stand for all topics.
@@ -125,19 +266,28 @@ func topicsByName(names map[string]bool) []kmsg.MetadataRequestTopic {
 	return topics
 }
 
-func (a *brokerAnswers) readMetadata(ctx context.Context, broker Connection, version int16, topics []kmsg.MetadataRequestTopic, held *kafkameta.Copy) error {
+func joinAddress(host string, port int32) string {
+	return net.JoinHostPort(host, strconv.Itoa(int(port)))
+}
+
+func (r *brokerReader) readMetadata(ctx context.Context, answers *brokerAnswers, broker *brokerSession, topics []kmsg.MetadataRequestTopic) error {
 	request := kmsg.NewPtrMetadataRequest()
-	request.Version = version
+	request.Version = min(newestVersion(broker.supported, kmsg.Metadata), maxMetadataVersion)
 	request.Topics = topics
 	response, err := request.RequestWith(ctx, broker)
 	if err != nil {
 		return err
 	}
+	if response.ClusterID != nil && r.options.ClusterID != "" && *response.ClusterID != r.options.ClusterID {
+		return errors.New("a broker of another cluster has this address now")
+	}
+	held := broker.held
 	held.HasAllBrokers = true
 	held.Brokers = map[int32]kafkameta.Registration{}
 	for _, b := range response.Brokers {
-		held.Brokers[b.NodeID] = kafkameta.Registration{Addresses: map[string]string{"": net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))}}
+		held.Brokers[b.NodeID] = kafkameta.Registration{Addresses: map[string]string{"": joinAddress(b.Host, b.Port)}}
 	}
+	broker.controller = response.ControllerID
 	partitions := 0
 	for i := range response.Topics {
 		described := &response.Topics[i]
@@ -147,9 +297,10 @@ func (a *brokerAnswers) readMetadata(ctx context.Context, broker Connection, ver
 		partitions += len(described.Partitions)
 		switch name := *described.Topic; described.ErrorCode {
 		case 0:
-			held.Topics[name] = a.deduplicateTopic(name, convertTopic(described, version))
+			held.Topics[name] = answers.deduplicateTopic(name, convertTopic(described, request.Version))
+			broker.noteOfflineReplicas(described)
 		case kerr.TopicAuthorizationFailed.Code:
-			a.deniedTopics[name] = true
+			answers.deniedTopics[name] = true
 		case kerr.UnknownTopicOrPartition.Code, kerr.InvalidTopicException.Code, kerr.LeaderNotAvailable.Code:
 			held.Topics[name] = nil
 		default:
@@ -157,6 +308,14 @@ func (a *brokerAnswers) readMetadata(ctx context.Context, broker Connection, ver
 		}
 	}
 	return pauseAfter(ctx, partitions*bytesPerPartition, maxBrokerBytesPerSecond)
+}
+
+func (b *brokerSession) noteOfflineReplicas(described *kmsg.MetadataResponseTopic) {
+	for i := range described.Partitions {
+		if slices.Contains(described.Partitions[i].OfflineReplicas, b.id) {
+			b.offline[kafkameta.PartitionName{Topic: *described.Topic, Index: described.Partitions[i].Partition}] = true
+		}
+	}
 }
 
 // deduplicateTopic returns the previous broker's topic if it is equal. Brokers nearly always agree, so the memory then does not grow
@@ -190,16 +349,4 @@ func convertTopic(described *kmsg.MetadataResponseTopic, version int16) *kafkame
 		topic.SetPartition(p)
 	}
 	return topic
-}
-
-// quorumEpoch asks a broker for the epoch of the active controller. That needs the ACL Describe on the cluster.
-func quorumEpoch(ctx context.Context, broker Connection) (epoch int32, isKnown bool) {
-	request := kmsg.NewPtrDescribeQuorumRequest()
-	request.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: metadataTopic, Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
-	response, err := request.RequestWith(ctx, broker)
-	if err != nil || response.ErrorCode != 0 || len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
-		return 0, false
-	}
-	partition := &response.Topics[0].Partitions[0]
-	return partition.LeaderEpoch, partition.ErrorCode == 0
 }

@@ -6,11 +6,12 @@
 // differed, until each difference has vanished or is confirmed.
 //
 //   - zookeeper.go, znodes.go and znode_settings.go read ZooKeeper.
-//   - log_fetch.go follows the metadata log, and log_records.go and log_settings.go decode it.
-//   - brokers.go asks the brokers for their metadata.
+//   - controllers.go finds the active controller of KRaft, and quorum.go reads its voters.
+//   - log_fetch.go follows the metadata log, and log_records.go, log_settings.go and log_waits.go apply its records.
+//   - brokers.go asks the brokers for their metadata, replicas.go what they do, and registrations.go finds the fenced ones.
 //   - reading.go puts these together, phase.go decides which copy the others must follow, and pass.go compares them.
-//   - hazards.go and rollback.go have what is particular to a migration from ZooKeeper to KRaft.
+//   - controller_hazards.go finds a missing or second controller. stuck.go and reservations.go have what a pass must not hide.
+//   - migration_hazards.go and rollback.go have what is particular to a migration from ZooKeeper to KRaft.
 //   - watch.go schedules the passes, alarms.go reports what changes, and verdict.go how the watch ended.
-//   - settled.go schedules the passes at the end of a run. Only these use replicas.go, which asks the brokers for their logs
-//     and roles.
+//   - settled.go schedules the passes at the end of a run.
 package kafkacompare

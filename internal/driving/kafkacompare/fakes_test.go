@@ -1,6 +1,7 @@
 package kafkacompare
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -27,6 +28,8 @@ type fakeZooKeeper struct {
 	// hiddenPath is a subtree that an ACL hides.
 	hiddenPath string
 	isDown     bool
+	// writtenAt is the time of every znode.
+	writtenAt time.Time
 }
 
 func (z *fakeZooKeeper) Sync(path string) (string, error) { return path, z.check(path) }
@@ -47,7 +50,7 @@ func (z *fakeZooKeeper) Get(path string) ([]byte, *zk.Stat, error) {
 	if !exists {
 		return nil, nil, zk.ErrNoNode
 	}
-	return []byte(data), &zk.Stat{Version: z.versions[path]}, z.check(path)
+	return []byte(data), &zk.Stat{Version: z.versions[path], Ctime: z.writtenAt.UnixMilli(), Mtime: z.writtenAt.UnixMilli()}, z.check(path)
 }
 
 func (z *fakeZooKeeper) Children(path string) ([]string, *zk.Stat, error) {
@@ -66,87 +69,6 @@ func (z *fakeZooKeeper) setMigrationOffset(offset int64) {
 	z.data["/migration"] = fmt.Sprintf(`{"version":0,"kraft_metadata_offset":%d}`, offset)
 }
 
-// fakeBroker answers Metadata from a list of topics.
-type fakeBroker struct {
-	brokers []kmsg.MetadataResponseBroker
-	topics  []kmsg.MetadataResponseTopic
-	denied  string // a topic that the user may not describe
-	// offset is positive in a broker of KRaft.
-	offset int64
-	// logs has the size of the log of partition 0, by topic. If it is nil, the user may not list the logs.
-	logs map[string]int64
-	// ledTopic is the topic whose partition 0 the broker serves as leader.
-	ledTopic string
-	isDown   bool
-}
-
-func (b *fakeBroker) Leads(_ context.Context, topic string, partitions []int32) (map[int32]bool, error) {
-	leads := map[int32]bool{}
-	for _, index := range partitions {
-		leads[index] = topic == b.ledTopic && index == 0
-	}
-	return leads, nil
-}
-
-func (b *fakeBroker) describeLogDirs() *kmsg.DescribeLogDirsResponse {
-	if b.logs == nil {
-		return &kmsg.DescribeLogDirsResponse{}
-	}
-	var dir kmsg.DescribeLogDirsResponseDir
-	for topic, size := range b.logs {
-		dir.Topics = append(dir.Topics, kmsg.DescribeLogDirsResponseDirTopic{Topic: topic, Partitions: []kmsg.DescribeLogDirsResponseDirTopicPartition{{Size: size}}})
-	}
-	return &kmsg.DescribeLogDirsResponse{Dirs: []kmsg.DescribeLogDirsResponseDir{dir}}
-}
-
-func (b *fakeBroker) Close() error { return nil }
-
-func (b *fakeBroker) Versions(context.Context) (*kmsg.ApiVersionsResponse, error) {
-	if b.isDown {
-		return nil, errors.New("connection refused")
-	}
-	response := kmsg.NewPtrApiVersionsResponse()
-	response.ApiKeys = []kmsg.ApiVersionsResponseApiKey{{ApiKey: kmsg.Metadata.Int16(), MaxVersion: 12}, {ApiKey: kmsg.Produce.Int16()}, {ApiKey: kmsg.DescribeLogDirs.Int16()}}
-	if b.offset > 0 {
-		response.ApiKeys = append(response.ApiKeys, kmsg.ApiVersionsResponseApiKey{ApiKey: kmsg.DescribeQuorum.Int16()})
-		response.FinalizedFeaturesEpoch = b.offset
-	}
-	return response, nil
-}
-
-func (b *fakeBroker) Request(_ context.Context, request kmsg.Request) (kmsg.Response, error) {
-	if request.Key() == kmsg.DescribeLogDirs.Int16() {
-		return b.describeLogDirs(), nil
-	}
-	asked, isMetadata := request.(*kmsg.MetadataRequest)
-	if !isMetadata {
-		return nil, kerr.ClusterAuthorizationFailed
-	}
-	response := kmsg.NewPtrMetadataResponse()
-	response.ClusterID = new(testClusterID)
-	response.Brokers = b.brokers
-	visible := map[string]kmsg.MetadataResponseTopic{}
-	for _, topic := range b.topics {
-		if *topic.Topic != b.denied {
-			visible[*topic.Topic] = topic
-		}
-	}
-	if asked.Topics == nil {
-		response.Topics = slices.Collect(maps.Values(visible))
-	}
-	for _, name := range asked.Topics {
-		topic, exists := visible[*name.Topic]
-		if !exists {
-			topic = kmsg.MetadataResponseTopic{Topic: name.Topic, ErrorCode: kerr.UnknownTopicOrPartition.Code}
-		}
-		if *name.Topic == b.denied {
-			topic.ErrorCode = kerr.TopicAuthorizationFailed.Code
-		}
-		response.Topics = append(response.Topics, topic)
-	}
-	return response, nil
-}
-
 // fakeController serves the batches of a log as the leader of an epoch. It always returns all of them, as a real one may.
 type fakeController struct {
 	t             *testing.T
@@ -155,16 +77,32 @@ type fakeController struct {
 	nextOffset    int64
 	highWatermark int64
 	errorCode     int16
+	// id is its own node. follows is the leader that it names if it does not lead itself, with that leader's address.
+	id      int32
+	follows *kmsg.FetchResponseBroker
+	// voters is nil if it does not support DescribeQuorum. It has how long ago each voter has fetched, and has caught up.
+	voters         map[int32][2]time.Duration
+	mayNotDescribe bool
+	isDown         bool
 }
 
 func (c *fakeController) Close() error { return nil }
 
 func (c *fakeController) Versions(context.Context) (*kmsg.ApiVersionsResponse, error) {
+	if c.isDown {
+		return nil, errors.New("connection refused")
+	}
 	keys := []kmsg.ApiVersionsResponseApiKey{{ApiKey: kmsg.Fetch.Int16(), MaxVersion: 17}, {ApiKey: kmsg.FetchSnapshot.Int16()}}
+	if c.voters != nil {
+		keys = append(keys, kmsg.ApiVersionsResponseApiKey{ApiKey: kmsg.DescribeQuorum.Int16(), MaxVersion: 2})
+	}
 	return &kmsg.ApiVersionsResponse{ApiKeys: keys}, nil
 }
 
 func (c *fakeController) Request(_ context.Context, request kmsg.Request) (kmsg.Response, error) {
+	if request.Key() == kmsg.DescribeQuorum.Int16() {
+		return c.describeQuorum(), nil
+	}
 	fetch, isFetch := request.(*kmsg.FetchRequest)
 	if !isFetch || fetch.ReplicaID != -1 || *fetch.ClusterID != testClusterID {
 		c.t.Errorf("the controller got %+v", request)
@@ -172,14 +110,39 @@ func (c *fakeController) Request(_ context.Context, request kmsg.Request) (kmsg.
 	}
 	partition := kmsg.NewFetchResponseTopicPartition()
 	partition.CurrentLeader.LeaderEpoch = c.epoch
-	partition.ErrorCode = kerr.FencedLeaderEpoch.Code
-	if fetch.Topics[0].Partitions[0].CurrentLeaderEpoch == c.epoch {
-		partition.ErrorCode = 0
+	partition.CurrentLeader.LeaderID = c.id
+	response := &kmsg.FetchResponse{ErrorCode: c.errorCode}
+	switch {
+	case c.follows != nil:
+		partition.ErrorCode = kerr.NotLeaderForPartition.Code
+		partition.CurrentLeader.LeaderID = c.follows.NodeID
+		if c.follows.Host != "" && fetch.Version >= fetchVersionWithLeaderAddress {
+			response.Brokers = append(response.Brokers, *c.follows)
+		}
+	case fetch.Topics[0].Partitions[0].CurrentLeaderEpoch != c.epoch:
+		partition.ErrorCode = kerr.FencedLeaderEpoch.Code
+	default:
 		partition.HighWatermark = c.highWatermark
 		partition.RecordBatches = c.batches
 	}
-	topics := []kmsg.FetchResponseTopic{{Partitions: []kmsg.FetchResponseTopicPartition{partition}}}
-	return &kmsg.FetchResponse{ErrorCode: c.errorCode, Topics: topics}, nil
+	response.Topics = []kmsg.FetchResponseTopic{{Partitions: []kmsg.FetchResponseTopicPartition{partition}}}
+	return response, nil
+}
+
+func (c *fakeController) describeQuorum() *kmsg.DescribeQuorumResponse {
+	if c.mayNotDescribe {
+		return &kmsg.DescribeQuorumResponse{ErrorCode: kerr.ClusterAuthorizationFailed.Code}
+	}
+	partition := kmsg.DescribeQuorumResponseTopicPartition{LeaderID: c.id, LeaderEpoch: c.epoch, HighWatermark: c.highWatermark}
+	for id, ago := range c.voters {
+		partition.CurrentVoters = append(partition.CurrentVoters, kmsg.DescribeQuorumResponseTopicPartitionReplicaState{
+			ReplicaID: id, LastFetchTimestamp: time.Now().Add(-ago[0]).UnixMilli(), LastCaughtUpTimestamp: time.Now().Add(-ago[1]).UnixMilli(),
+		})
+	}
+	return &kmsg.DescribeQuorumResponse{
+		Topics: []kmsg.DescribeQuorumResponseTopic{{Partitions: []kmsg.DescribeQuorumResponseTopicPartition{partition}}},
+		Nodes:  []kmsg.DescribeQuorumResponseNode{{NodeID: c.id, Listeners: []kmsg.DescribeQuorumResponseNodeListener{{Host: fmt.Sprint("c", c.id), Port: 9093}}}},
+	}
 }
 
 // appendUncommitted adds a batch with one record.
@@ -187,6 +150,7 @@ func (c *fakeController) appendUncommitted(recordType, version byte, fields []by
 	record := kmsg.Record{Value: slices.Concat([]byte{1, recordType, version}, fields)}
 	record.Length = int32(len(record.AppendTo(nil)) - 1)
 	batch := kmsg.RecordBatch{FirstOffset: c.nextOffset, PartitionLeaderEpoch: c.epoch, Magic: 2, ProducerID: -1, NumRecords: 1, Records: record.AppendTo(nil)}
+	batch.FirstTimestamp = time.Now().UnixMilli()
 	encoded := batch.AppendTo(nil)
 	const lengthAt, checksumAt = 8, 17
 	binary.BigEndian.PutUint32(encoded[lengthAt:], uint32(len(encoded)-lengthAt-4))
@@ -209,9 +173,16 @@ type fakeCluster struct {
 	t          *testing.T
 	zooKeeper  *fakeZooKeeper
 	brokers    map[string]*fakeBroker // by address
-	controller *fakeController        // nil unless the log is compared
-	watch      *Watch
-	comparer   *comparer
+	controller *fakeController        // at c1:9093; nil unless the log is compared
+	// otherControllers are by address, and namedControllers are those among them that the user has named too.
+	otherControllers map[string]*fakeController
+	namedControllers []string
+	// roster, if it has addresses, replaces the usual one, which has all brokers.
+	roster Roster
+	// configure, if it is not nil, changes the options.
+	configure func(*Options)
+	watch     *Watch
+	comparer  *comparer
 }
 
 const ordersState = "/brokers/topics/orders/partitions/0/state"
@@ -227,25 +198,30 @@ func newFakeCluster(t *testing.T) *fakeCluster {
 		"/brokers/topics/orders": `{"partitions":{"0":[1,2]},"topic_id":"AQAAAAAAAAAAAAAAAAAAAA"}`,
 		ordersState:              `{"controller_epoch":3,"leader":1,"leader_epoch":4,"isr":[1,2]}`,
 	}}
-	for _, address := range []string{"b1:9092", "b2:9092"} {
+	for i, address := range []string{"b1:9092", "b2:9092"} {
 		partition := kmsg.MetadataResponseTopicPartition{Leader: 1, LeaderEpoch: 4, Replicas: []int32{1, 2}, ISR: []int32{2, 1}}
 		c.brokers[address] = &fakeBroker{
+			id: int32(i + 1), controller: 1, logs: map[string]int64{"orders": 100},
 			brokers: []kmsg.MetadataResponseBroker{{NodeID: 1, Host: "b1", Port: 9092}, {NodeID: 2, Host: "b2", Port: 9092}},
 			topics:  []kmsg.MetadataResponseTopic{{Topic: new("orders"), TopicID: [16]byte{1}, Partitions: []kmsg.MetadataResponseTopicPartition{partition}}},
 		}
 	}
+	c.brokers["b1:9092"].ledTopic = "orders"
 	return c
 }
 
 func (c *fakeCluster) options() Options {
 	o := Options{
 		ClusterID: testClusterID, ZnodeRate: 5000, Interval: time.Second, MaxDelay: 45 * time.Second,
-		ConnectBroker:    func(address string) BrokerConnection { return c.brokers[address] },
+		ConnectBroker:    func(address string) Connection { return cmp.Or(c.brokers[address], &fakeBroker{isDown: true}) },
 		ConnectZooKeeper: func(context.Context) (Session, error) { return c.zooKeeper, nil },
 	}
 	if c.controller != nil {
-		o.Controllers = []string{"c1:9093"}
-		o.ConnectController = func(string) Connection { return c.controller }
+		o.Controllers = append([]string{"c1:9093"}, c.namedControllers...)
+		o.ConnectController = func(address string) Connection { return cmp.Or(c.otherControllers[address], c.controller) }
+	}
+	if c.configure != nil {
+		c.configure(&o)
 	}
 	return o
 }
@@ -254,11 +230,14 @@ func (c *fakeCluster) options() Options {
 func (c *fakeCluster) watchFor(seconds int, beforeEachPass func()) Verdict {
 	if c.watch == nil {
 		c.watch = NewWatch(c.options())
-		c.comparer = newComparer(c.options())
+		c.comparer = newWatchComparer(c.options())
 	}
-	addresses := map[int32]string{}
-	for i, address := range slices.Sorted(maps.Keys(c.brokers)) {
-		addresses[int32(i+1)] = address
+	roster := c.roster
+	if roster.Addresses == nil {
+		roster.Addresses = map[int32]string{}
+		for i, address := range slices.Sorted(maps.Keys(c.brokers)) {
+			roster.Addresses[int32(i+1)] = address
+		}
 	}
 	for second := 0; second <= seconds; second++ {
 		if beforeEachPass != nil {
@@ -266,7 +245,7 @@ func (c *fakeCluster) watchFor(seconds int, beforeEachPass func()) Verdict {
 		}
 		within := c.comparer.openScope()
 		within.isFull = second == 0 || c.comparer.last.needsFullPass
-		if !c.watch.publishStatus(c.comparer.runPass(c.t.Context(), addresses, within)) {
+		if !c.watch.publishStatus(c.comparer.runPass(c.t.Context(), roster, within)) {
 			break
 		}
 		time.Sleep(time.Second)
@@ -285,8 +264,21 @@ func (c *fakeCluster) expectOutcome(v Verdict, want string) {
 		got = "FAIL: " + strings.Join(v.Wrong, "; ")
 	case v.Open != nil:
 		got = "UNDECIDED: " + strings.Join(v.Open, "; ")
+	case v.Reservations != nil:
+		got = "PASS, but " + v.Reservations[0].Text
 	}
 	if !strings.HasPrefix(got, want) {
 		c.t.Errorf("got %q, want it to begin with %q", got, want)
+	}
+}
+
+// assign changes orders-0 in all copies.
+func (c *fakeCluster) assign(replicas, isr []int32) {
+	asJSON := func(ids []int32) string { return strings.ReplaceAll(fmt.Sprint(ids), " ", ",") }
+	c.zooKeeper.data["/brokers/topics/orders"] = `{"partitions":{"0":` + asJSON(replicas) + `},"topic_id":"AQAAAAAAAAAAAAAAAAAAAA"}`
+	c.zooKeeper.data[ordersState] = `{"controller_epoch":3,"leader":1,"leader_epoch":4,"isr":` + asJSON(isr) + `}`
+	for _, broker := range c.brokers {
+		broker.topics[0].Partitions[0].Replicas = replicas
+		broker.topics[0].Partitions[0].ISR = isr
 	}
 }

@@ -4,11 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -29,63 +26,16 @@ var metadataTopicID = [16]byte{15: 1}
 // logReader follows the committed part of the metadata log. Its fetches have no replica id, so the quorum does not know
 // it as a voter or an observer.
 type logReader struct {
-	clusterID string
-	// controllers are tried in this order. The last one that served the log comes first.
-	controllers []controller
-	state       *logState
+	state *logState
 	// nextOffset is the first record to fetch, and lastEpoch the epoch of the record before it.
 	nextOffset int64
 	lastEpoch  int32
-	// leaderEpoch is the newest epoch of the quorum that any controller has named. A leader of an older epoch refuses
-	// a fetch that names it, so the reader never goes back to a deposed leader.
-	leaderEpoch int32
 }
 
-type controller struct {
-	Connection
-	address string
-}
-
-func newLogReader(o Options) *logReader {
-	r := &logReader{clusterID: o.ClusterID, state: newLogState()}
-	for _, address := range o.Controllers {
-		r.controllers = append(r.controllers, controller{o.ConnectController(address), address})
-	}
-	return r
-}
-
-func (r *logReader) close() {
-	for _, c := range r.controllers {
-		_ = c.Close() // nothing was written that could be lost
-	}
-}
-
-// catchUp applies all records that were committed when it was called.
-func (r *logReader) catchUp(ctx context.Context) error {
-	var failures []string
-	for range r.controllers {
-		c := r.controllers[0]
-		err := r.catchUpFrom(ctx, c)
-		if err == nil {
-			return nil
-		}
-		if isUnusable(err) {
-			return fmt.Errorf("%s: %w", c.address, err)
-		}
-		failures = append(failures, fmt.Sprintf("%s: %v", c.address, err))
-		r.tryNextController()
-	}
-	return fmt.Errorf("no controller serves it (%s)", strings.Join(failures, "; "))
-}
-
-func (r *logReader) tryNextController() {
-	r.controllers = slices.Concat(r.controllers[1:], r.controllers[:1])
-}
-
-func (r *logReader) catchUpFrom(ctx context.Context, c controller) error {
-	err := checkController(ctx, c)
-	if err != nil {
-		return err
+// catchUp applies all records that a leader had committed when it was called.
+func (r *logReader) catchUp(ctx context.Context, c *controllerView) error {
+	if c.epoch < r.lastEpoch {
+		return fmt.Errorf("it leads in epoch %d, but the log has had epoch %d; it was deposed, or has lost its log", c.epoch, r.lastEpoch)
 	}
 	end := int64(-1)
 	for end < 0 || r.nextOffset < end {
@@ -104,81 +54,27 @@ func (r *logReader) catchUpFrom(ctx context.Context, c controller) error {
 	return nil
 }
 
-func checkController(ctx context.Context, c controller) error {
-	supported, err := c.Versions(ctx)
-	switch {
-	case err != nil:
-		return err
-	case newestVersion(supported, kmsg.FetchSnapshot) < 0:
-		return unusableError{errors.New("this is not the listener of a KRaft controller; take the addresses from controller.quorum.voters")}
-	case newestVersion(supported, kmsg.Fetch) < fetchVersion:
-		return unusableError{errors.New("this controller is too old; reading the log needs Kafka 3.3 or later")}
-	}
-	return nil
-}
-
-// fetchRecords returns the next records. A controller reveals the quorum's epoch by refusing a fetch with an older one.
-func (r *logReader) fetchRecords(ctx context.Context, c controller) (*kmsg.FetchResponseTopicPartition, error) {
-	partition, err := r.fetchOnce(ctx, c)
-	if err == nil && partition.CurrentLeader.LeaderEpoch > r.leaderEpoch {
-		r.leaderEpoch = partition.CurrentLeader.LeaderEpoch
-		partition, err = r.fetchOnce(ctx, c)
-	}
+func (r *logReader) fetchRecords(ctx context.Context, c *controllerView) (*kmsg.FetchResponseTopicPartition, error) {
+	response, err := c.fetch(ctx, fetchVersion, fetchPosition{leaderEpoch: c.epoch, offset: r.nextOffset, lastEpoch: r.lastEpoch})
 	if err != nil {
 		return nil, err
 	}
-	err = r.explainCode(partition.ErrorCode)
+	partition := &response.Topics[0].Partitions[0]
+	err = c.explainCode(partition.ErrorCode)
 	if err == nil && partition.HighWatermark < 0 {
 		err = errors.New("it was just elected, and does not know yet what is committed")
 	}
 	return partition, err
 }
 
-func (r *logReader) fetchOnce(ctx context.Context, c controller) (*kmsg.FetchResponseTopicPartition, error) {
-	partition := kmsg.NewFetchRequestTopicPartition()
-	partition.CurrentLeaderEpoch = r.leaderEpoch
-	partition.FetchOffset = r.nextOffset
-	partition.LastFetchedEpoch = r.lastEpoch
-	partition.PartitionMaxBytes = maxFetchBytes
-	request := kmsg.NewPtrFetchRequest()
-	request.Version = fetchVersion
-	request.ClusterID = &r.clusterID
-	request.ReplicaID = -1
-	request.MaxBytes = maxFetchBytes
-	request.Topics = []kmsg.FetchRequestTopic{{TopicID: metadataTopicID, Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
-	response, err := request.RequestWith(ctx, c)
-	if err == nil {
-		err = r.explainCode(response.ErrorCode)
-	}
-	if err != nil {
-		return nil, err
-	}
-	if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
-		return nil, errors.New("its response to a fetch does not have one partition")
-	}
-	return &response.Topics[0].Partitions[0], nil
-}
-
-func (r *logReader) explainCode(code int16) error {
-	switch code {
-	case kerr.ClusterAuthorizationFailed.Code:
-		return unusableError{errors.New("this user may not read the metadata log; it needs the ACL ClusterAction on the cluster")}
-	case kerr.InconsistentClusterID.Code:
-		return unusableError{fmt.Errorf("this controller belongs to another cluster than the brokers, which are in %s", r.clusterID)}
-	case kerr.NotLeaderForPartition.Code, kerr.UnknownLeaderEpoch.Code, kerr.FencedLeaderEpoch.Code:
-		return errors.New("it is not the active controller")
-	}
-	return kerr.ErrorForCode(code)
-}
-
-func (r *logReader) applyResponse(ctx context.Context, c controller, partition *kmsg.FetchResponseTopicPartition) error {
+func (r *logReader) applyResponse(ctx context.Context, c *controllerView, partition *kmsg.FetchResponseTopicPartition) error {
 	if partition.SnapshotID.EndOffset >= 0 {
 		return r.loadSnapshot(ctx, c, partition.SnapshotID.EndOffset, partition.SnapshotID.Epoch)
 	}
 	if partition.DivergingEpoch.EndOffset >= 0 {
 		// Only committed records were applied, so this is not the log that they came from.
 		offset := r.nextOffset
-		*r = logReader{clusterID: r.clusterID, controllers: r.controllers, state: newLogState()}
+		*r = logReader{state: newLogState()}
 		return fmt.Errorf("its log lacks records below offset %d that were committed before; it is read again from the start", offset)
 	}
 	records, err := decodeBatches(partition.RecordBatches, r.nextOffset)
@@ -204,6 +100,7 @@ func (r *logReader) applyResponse(ctx context.Context, c controller, partition *
 }
 
 func (s *logState) applyFetchedRecord(record *kgo.Record) error {
+	s.since.now = record.Timestamp
 	if record.Attrs.IsControl() {
 		s.skipRecord(record.Offset)
 		return nil
@@ -225,8 +122,8 @@ func pauseAfter(ctx context.Context, bytes, bytesPerSecond int) error {
 }
 
 // loadSnapshot replaces the state by a snapshot of the records below endOffset.
-func (r *logReader) loadSnapshot(ctx context.Context, c controller, endOffset int64, epoch int32) error {
-	batches, err := r.downloadSnapshot(ctx, c, endOffset, epoch)
+func (r *logReader) loadSnapshot(ctx context.Context, c *controllerView, endOffset int64, epoch int32) error {
+	batches, err := downloadSnapshot(ctx, c, endOffset, epoch)
 	if err != nil {
 		return fmt.Errorf("snapshot at offset %d: %w", endOffset, err)
 	}
@@ -245,19 +142,19 @@ func (r *logReader) loadSnapshot(ctx context.Context, c controller, endOffset in
 	return nil
 }
 
-func (r *logReader) downloadSnapshot(ctx context.Context, c controller, endOffset int64, epoch int32) (batches []byte, err error) {
+func downloadSnapshot(ctx context.Context, c *controllerView, endOffset int64, epoch int32) (batches []byte, err error) {
 	for {
 		partition := kmsg.NewFetchSnapshotRequestTopicPartition()
-		partition.CurrentLeaderEpoch = r.leaderEpoch
+		partition.CurrentLeaderEpoch = c.epoch
 		partition.SnapshotID.EndOffset = endOffset
 		partition.SnapshotID.Epoch = epoch
 		partition.Position = int64(len(batches))
 		request := kmsg.NewPtrFetchSnapshotRequest()
-		request.ClusterID = &r.clusterID
+		request.ClusterID = &c.clusterID
 		request.ReplicaID = -1
 		request.MaxBytes = maxFetchBytes
 		request.Topics = []kmsg.FetchSnapshotRequestTopic{{Topic: metadataTopic, Partitions: []kmsg.FetchSnapshotRequestTopicPartition{partition}}}
-		part, err := r.fetchSnapshotPart(ctx, c, request)
+		part, err := fetchSnapshotPart(ctx, c, request)
 		if err != nil {
 			return nil, err
 		}
@@ -272,10 +169,10 @@ func (r *logReader) downloadSnapshot(ctx context.Context, c controller, endOffse
 	}
 }
 
-func (r *logReader) fetchSnapshotPart(ctx context.Context, c controller, request *kmsg.FetchSnapshotRequest) (*kmsg.FetchSnapshotResponseTopicPartition, error) {
+func fetchSnapshotPart(ctx context.Context, c *controllerView, request *kmsg.FetchSnapshotRequest) (*kmsg.FetchSnapshotResponseTopicPartition, error) {
 	response, err := request.RequestWith(ctx, c)
 	if err == nil {
-		err = r.explainCode(response.ErrorCode)
+		err = c.explainCode(response.ErrorCode)
 	}
 	if err != nil {
 		return nil, err
@@ -284,7 +181,7 @@ func (r *logReader) fetchSnapshotPart(ctx context.Context, c controller, request
 		return nil, errors.New("the response does not have one partition")
 	}
 	part := &response.Topics[0].Partitions[0]
-	err = r.explainCode(part.ErrorCode)
+	err = c.explainCode(part.ErrorCode)
 	if err == nil && len(part.Bytes) == 0 {
 		err = errors.New("the response is empty")
 	}

@@ -2,8 +2,6 @@ package kafkacompare
 
 import (
 	"fmt"
-	"net"
-	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kbin"
 
@@ -32,13 +30,13 @@ const (
 	abortTransactionRecord = 25
 )
 
-// maxRecordVersions has the newest version of each type of record up to Kafka 4.3. The types without a name are
+// maxRecordVersions has the newest version of each type of record up to Kafka 4.4. The types without a name are
 // never decoded. Among them are SCRAM credentials (11, 22) and delegation tokens (10, 26).
 var maxRecordVersions = map[uint32]uint32{
 	registerBrokerRecord: 4, unregisterBrokerRecord: 0, topicRecord: 0, partitionRecord: 2, configRecord: 0, partitionChangeRecord: 2,
 	fenceBrokerRecord: 0, unfenceBrokerRecord: 0, removeTopicRecord: 0, quotaRecord: 0, brokerChangeRecord: 3, aclRecord: 0,
 	removeACLRecord: 0, migrationStateRecord: 0, beginTransactionRecord: 0, endTransactionRecord: 0, abortTransactionRecord: 0,
-	10: 0, 11: 0, 12: 0, 15: 0, 20: 0, 22: 0, 26: 0, 27: 0, 28: 0,
+	10: 0, 11: 0, 12: 0, 15: 0, 20: 0, 22: 0, 26: 0, 27: 0, 28: 0, 29: 0,
 }
 
 // migrationState is the value of the last ZkMigrationStateRecord.
@@ -55,6 +53,7 @@ const (
 type logState struct {
 	*kafkameta.Log
 	migration migrationState
+	since     waitingSince
 	// acls has each rule by its id. Two ids may stand for the same rule, so aclCounts says how many do.
 	acls      map[[16]byte]kafkameta.Item
 	aclCounts map[kafkameta.Item]int
@@ -68,7 +67,7 @@ type pendingChange struct {
 }
 
 func newLogState() *logState {
-	return &logState{Log: kafkameta.NewLog(logSource.Name), acls: map[[16]byte]kafkameta.Item{}, aclCounts: map[kafkameta.Item]int{}}
+	return &logState{Log: kafkameta.NewLog(logSource.Name), since: newWaitingSince(), acls: map[[16]byte]kafkameta.Item{}, aclCounts: map[kafkameta.Item]int{}}
 }
 
 // skipRecord passes a record that changes nothing, such as one of Raft's own.
@@ -86,7 +85,7 @@ func (s *logState) applyRecord(offset int64, value []byte) error {
 	version := r.Uvarint()
 	maxVersion, isKnown := maxRecordVersions[recordType]
 	if r.Ok() && (frameVersion != 1 || !isKnown || version > maxVersion) {
-		return unusableError{fmt.Errorf("record %d has type %d and version %d, which this stalemate does not know; it knows the records of Kafka 3.3 to 4.3",
+		return unusableError{fmt.Errorf("record %d has type %d and version %d, which this stalemate does not know; it knows the records of Kafka 3.3 to 4.4",
 			offset, recordType, version)}
 	}
 	change := s.decode(recordType, version, r)
@@ -124,7 +123,7 @@ func (s *logState) decode(recordType, version uint32, r *kbin.Reader) func() {
 		return func() { s.CreateTopic(name, id) }
 	case removeTopicRecord:
 		id := kafkameta.FormatTopicID(r.Uuid())
-		return func() { s.RemoveTopic(id) }
+		return func() { s.removeTopic(id) }
 	case partitionRecord:
 		return s.decodePartition(r)
 	case partitionChangeRecord:
@@ -133,10 +132,13 @@ func (s *logState) decode(recordType, version uint32, r *kbin.Reader) func() {
 		return s.decodeRegistration(version, r)
 	case unregisterBrokerRecord:
 		id := r.Int32()
-		return func() { s.UnregisterBroker(id) }
+		return func() {
+			s.UnregisterBroker(id)
+			s.noteBroker(id)
+		}
 	case fenceBrokerRecord, unfenceBrokerRecord:
 		id := r.Int32()
-		return func() { s.SetFenced(id, recordType == fenceBrokerRecord) }
+		return func() { s.setFenced(id, recordType == fenceBrokerRecord) }
 	case brokerChangeRecord:
 		return s.decodeBrokerChange(r)
 	case configRecord:
@@ -184,15 +186,18 @@ func readTaggedFields(r *kbin.Reader, each func(tag uint32, field *kbin.Reader))
 
 func (s *logState) decodePartition(r *kbin.Reader) func() {
 	p := kafkameta.NewPartition(r.Int32())
-	topicID := r.Uuid()
+	topicID := kafkameta.FormatTopicID(r.Uuid())
 	p.Replicas = readBrokerIDs(r)
 	p.ISR = readBrokerIDs(r)
-	readBrokerIDs(r) // replicas that a reassignment removes
-	readBrokerIDs(r) // replicas that it adds
+	removing := readBrokerIDs(r)
+	adding := readBrokerIDs(r)
 	p.Leader = r.Int32()
 	p.LeaderEpoch = r.Int32()
 	p.PartitionEpoch = r.Int32()
-	return func() { s.SetPartition(kafkameta.FormatTopicID(topicID), p) }
+	return func() {
+		s.SetPartition(topicID, p)
+		s.notePartition(topicID, p.Index, adding, removing)
+	}
 }
 
 func (s *logState) decodePartitionChange(r *kbin.Reader) func() {
@@ -200,10 +205,13 @@ func (s *logState) decodePartitionChange(r *kbin.Reader) func() {
 		isrTag         = 0
 		leaderTag      = 1
 		replicasTag    = 2
+		removingTag    = 3
+		addingTag      = 4
 		noLeaderChange = -2
 	)
+	var adding, removing []int32
 	change := kafkameta.NewPartition(r.Int32())
-	topicID := r.Uuid()
+	topicID := kafkameta.FormatTopicID(r.Uuid())
 	readTaggedFields(r, func(tag uint32, field *kbin.Reader) {
 		switch tag {
 		case isrTag:
@@ -212,12 +220,19 @@ func (s *logState) decodePartitionChange(r *kbin.Reader) func() {
 			change.Leader = field.Int32()
 		case replicasTag:
 			change.Replicas = readBrokerIDs(field)
+		case removingTag:
+			removing = readBrokerIDs(field)
+		case addingTag:
+			adding = readBrokerIDs(field)
 		}
 	})
 	if change.Leader == noLeaderChange {
 		change.Leader = kafkameta.Unknown
 	}
-	return func() { s.ChangePartition(kafkameta.FormatTopicID(topicID), change) }
+	return func() {
+		s.ChangePartition(topicID, change)
+		s.notePartition(topicID, change.Index, adding, removing)
+	}
 }
 
 func (s *logState) decodeRegistration(version uint32, r *kbin.Reader) func() {
@@ -231,7 +246,7 @@ func (s *logState) decodeRegistration(version uint32, r *kbin.Reader) func() {
 	for range r.CompactArrayLen() {
 		listener := r.CompactString()
 		host := r.CompactString()
-		registration.Addresses[listener] = net.JoinHostPort(host, strconv.Itoa(int(r.Uint16())))
+		registration.Addresses[listener] = joinAddress(host, int32(r.Uint16()))
 		r.Int16() // security protocol
 		readTaggedFields(r, nil)
 	}
@@ -243,7 +258,10 @@ func (s *logState) decodeRegistration(version uint32, r *kbin.Reader) func() {
 	}
 	r.CompactNullableString() // rack
 	registration.IsFenced = r.Bool()
-	return func() { s.RegisterBroker(id, registration) }
+	return func() {
+		s.RegisterBroker(id, registration)
+		s.noteBroker(id)
+	}
 }
 
 func (s *logState) decodeBrokerChange(r *kbin.Reader) func() {
@@ -259,5 +277,5 @@ func (s *logState) decodeBrokerChange(r *kbin.Reader) func() {
 	if fenced == 0 {
 		return nil
 	}
-	return func() { s.SetFenced(id, fenced > 0) }
+	return func() { s.setFenced(id, fenced > 0) }
 }

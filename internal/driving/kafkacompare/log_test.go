@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -19,10 +20,13 @@ import (
 func TestOnlyCommittedRecordsCount(t *testing.T) {
 	c := newFakeCluster(t)
 	c.controller = &fakeController{t: t, epoch: 3}
-	reader := newLogReader(c.options())
+	reader := &logReader{state: newLogState()}
 	expectTopics := func(nextOffset int64, want ...string) {
 		t.Helper()
-		err := reader.catchUp(t.Context())
+		active, err := newControllerFinder(c.options()).poll(t.Context()).active()
+		if err == nil {
+			err = reader.catchUp(t.Context(), active)
+		}
 		state := reader.state.Copy()
 		if got := slices.Sorted(maps.Keys(state.Topics)); err != nil || !slices.Equal(got, want) || state.NextOffset != nextOffset {
 			t.Errorf("got %v below offset %d and %v, want %v below %d", got, state.NextOffset, err, want, nextOffset)
@@ -127,10 +131,15 @@ func loadRecording(t *testing.T, dir string) *fakeCluster {
 			t.Fatal(err)
 		}
 		last := records[len(records)-1]
-		c.controller = &fakeController{t: t, epoch: last.LeaderEpoch, batches: batches, highWatermark: last.Offset + 1}
+		c.controller = &fakeController{t: t, epoch: last.LeaderEpoch, batches: batches, highWatermark: last.Offset + 1, voters: map[int32][2]time.Duration{0: {}}}
 	}
+	var controller struct {
+		ID int32 `json:"brokerid"`
+	}
+	_ = json.Unmarshal([]byte(c.zooKeeper.data["/controller"]), &controller) // one recording has no ZooKeeper
 	for id := 1; id <= 3; id++ {
 		c.brokers[fmt.Sprint("b", id)] = loadBroker(t, filepath.Join(dir, fmt.Sprintf("broker-%d.json", id)))
+		c.brokers[fmt.Sprint("b", id)].controller = controller.ID
 	}
 	return c
 }
@@ -145,7 +154,7 @@ func loadBroker(t *testing.T, file string) *fakeBroker {
 	if err != nil {
 		t.Fatal(err)
 	}
-	broker := &fakeBroker{}
+	broker := &fakeBroker{onlyMetadata: true}
 	for id := int32(1); id <= 3; id++ {
 		broker.brokers = append(broker.brokers, kmsg.MetadataResponseBroker{NodeID: id, Host: "127.0.0.1", Port: 27000 + id})
 	}

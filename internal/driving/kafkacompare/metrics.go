@@ -21,15 +21,24 @@ func (w *Watch) WriteMetrics(to io.Writer) error {
 		counts[item.Field] += oneIf(isConfirmed)
 	}
 	out.Begin("metadata_differences", "gauge", "Number of items on which the copies of the metadata have differed for long enough to raise an alarm, by field.")
-	for _, field := range kafkameta.Fields() {
+	for _, field := range kafkameta.AllFields() {
 		out.Put(counts[field], "field", string(field))
 	}
 	out.Begin("metadata_comparison_complete", "gauge", "Whether everything that was asked for could be read (1) or not (0), apart from brokers that do not answer.")
 	out.Put(oneIf(s.describeGaps() == nil))
 	out.Begin("metadata_last_comparison_timestamp_seconds", "gauge", "Unix time at which all metadata was last compared.")
 	out.Put(float64(s.finishedAt.UnixMilli()) / 1000)
+	out.Begin("controller_hazard", "gauge", "Whether the brokers have lacked exactly one controller for long enough to raise an alarm (1) or not (0), by kind.")
+	for _, kind := range controllerHazardKinds {
+		out.Put(oneIf(s.hasHazard(kind)), "kind", string(kind))
+	}
+	out.Begin("stuck", "gauge", "Number of partitions, topics or nodes that are stuck, by kind.")
+	stuck := s.stuck.countByKind()
+	for _, kind := range stuckKinds {
+		out.Put(float64(stuck[kind]), "kind", string(kind))
+	}
 	out.Begin("migration_hazard", "gauge", "Whether ZooKeeper is in a state that breaks a migration to KRaft or its rollback (1) or not (0), by kind.")
-	for _, kind := range hazardKinds {
+	for _, kind := range migrationHazardKinds {
 		out.Put(oneIf(s.hasHazard(kind)), "kind", string(kind))
 	}
 	out.Begin("migration_phase", "gauge", "1 for the present phase between ZooKeeper and KRaft, and 0 for the others.")

@@ -17,7 +17,7 @@ import (
 type Options struct {
 	// ClusterID is what the brokers call their cluster. ZooKeeper and the controllers must belong to the same one.
 	ClusterID     string
-	ConnectBroker func(address string) BrokerConnection
+	ConnectBroker func(address string) Connection
 	// BrokerNames has what reports call the brokers, by id. The default is "broker 1" and so on.
 	BrokerNames map[int32]string
 
@@ -33,8 +33,7 @@ type Options struct {
 
 	// Topics, if it is not nil, selects the topics to compare.
 	Topics *regexp.Regexp
-	// OwnTopics, if it is not nil, selects the topics for which the brokers' logs and roles are compared with the
-	// assignment too, and whose ISRs must be full.
+	// OwnTopics, if it is not nil, limits the topics for which the brokers' logs and roles are compared with the assignment.
 	OwnTopics func(name string) bool
 	// Interval is the shortest time between two passes.
 	Interval time.Duration
@@ -42,19 +41,17 @@ type Options struct {
 	MaxDelay time.Duration
 }
 
+func (o Options) selects(topic string) bool { return o.Topics == nil || o.Topics.MatchString(topic) }
+
+func (o Options) comparesReplicas(topic string) bool {
+	return o.selects(topic) && (o.OwnTopics == nil || o.OwnTopics(topic))
+}
+
 // Connection sends requests to one broker or controller.
 type Connection interface {
 	kmsg.Requestor
 	Versions(context.Context) (*kmsg.ApiVersionsResponse, error)
 	Close() error
-}
-
-// BrokerConnection is a connection to a broker.
-type BrokerConnection interface {
-	Connection
-	// Leads says for some partitions whether the broker serves them as their leader, whatever its
-	// metadata says. It leaves out the partitions for which the answer does not show that.
-	Leads(ctx context.Context, topic string, partitions []int32) (map[int32]bool, error)
 }
 
 // Session is a session with ZooKeeper. It has no method that writes.
@@ -88,6 +85,8 @@ type passScope struct {
 	// topics and fields say what a partial pass reads. Only the fields of settings matter.
 	topics map[string]bool
 	fields map[kafkameta.Field]bool
+	// partitions are asked about even if no metadata has them, as is so for a stray log.
+	partitions partitionSet
 }
 
 // newestVersion returns the newest version of a request that a node supports, or -1.

@@ -19,12 +19,23 @@ type passStatus struct {
 	passCoverage
 	differences []kafkameta.Difference
 	hazards     []Hazard
+	// suspicions are the hazards that have not lasted long enough yet.
+	suspicions []suspicion
+	stuck      stuckThings
+	// unchecked are the checks that could not be made, and needsRetry is set if another pass may be able to.
+	unchecked  []Reservation
+	needsRetry bool
+	// controller says which controller is active, if that is known. unreadControllers did not say whether they lead too.
+	controller        string
+	unreadControllers []string
 	// openItems are the items that differ, or did when their copies were last read, and whether each is confirmed.
 	openItems map[kafkameta.Item]bool
-	// failures say why ZooKeeper or the log was not compared in this pass, and unreadBrokers which brokers were not.
+	// failures say why ZooKeeper, the log or the quorum was not read in this pass, and unreadBrokers why each of some brokers was not.
 	failures      []error
-	unreadBrokers []kafkameta.Source
-	stall         stallState
+	unreadBrokers map[int32]string
+	// unlisted is what this pass has learned about the brokers that have no address in the roster.
+	unlisted unlistedBrokers
+	stall    stallState
 	// copies lists the copies that both this pass and the last full pass have read.
 	copies []kafkameta.Source
 	// needsFullPass is set if a copy or a phase has appeared that the last full pass did not cover.
@@ -37,8 +48,13 @@ type passCoverage struct {
 	partitions int
 	fields     []kafkameta.Field
 	// hidden says what the user may not read.
-	hidden           []error
-	deniedTopics     int
+	hidden       []error
+	deniedTopics int
+	// unreadableTopics counts the topics that the user may describe, but not read.
+	unreadableTopics int
+	usesKRaft        bool
+	// untold are the fields of replicas about which some broker has no way to tell.
+	untold           []kafkameta.Field
 	unsettledTopics  []string
 	lowVersions      []string
 	skippedAddresses bool
@@ -53,14 +69,26 @@ func (s *passStatus) hasHazard(kind HazardKind) bool {
 
 // isPending reports whether something may still turn out to be wrong.
 func (s *passStatus) isPending() bool {
-	return s.stall == offsetMayStand || slices.ContainsFunc(s.differences, func(d kafkameta.Difference) bool { return !d.IsConfirmed })
+	return s.stall == offsetMayStand || s.suspicions != nil || len(s.pendingDifferences()) > 0
+}
+
+// pendingDifferences leaves out the replicas that are seen to catch up, which may rightly take hours.
+func (s *passStatus) pendingDifferences() []kafkameta.Difference {
+	return slices.DeleteFunc(slices.Clone(s.differences), func(d kafkameta.Difference) bool { return d.IsConfirmed || d.IsCatchingUp })
+}
+
+// isIncomplete reports whether a node has not answered, which it may do soon.
+func (s *passStatus) isIncomplete() bool {
+	return s.failures != nil || len(s.unreadBrokers) > 0 || s.needsRetry
 }
 
 // comparer does one pass after another.
 type comparer struct {
 	*copyReaders
-	tracker kafkameta.Tracker
-	stall   stallDetector
+	tracker           kafkameta.Tracker
+	stall             stallDetector
+	controllerWatcher controllerWatcher
+	stuckWatcher      stuckWatcher
 	// newestPartition is kept from the last full pass, because a partial pass reads few partitions.
 	newestPartition partitionStamp
 	last            passStatus
@@ -70,28 +98,67 @@ func newComparer(o Options) *comparer {
 	return &comparer{copyReaders: newReaders(o), tracker: kafkameta.Tracker{MaxDelay: o.MaxDelay}}
 }
 
+// newWatchComparer returns a comparer that looks for the brokers that its roster lacks.
+func newWatchComparer(o Options) *comparer {
+	c := newComparer(o)
+	c.unlisted = &unlistedBrokers{}
+	return c
+}
+
 // openScope returns the scope of a partial pass.
 func (c *comparer) openScope() passScope {
-	within := passScope{topics: map[string]bool{}, fields: map[kafkameta.Field]bool{}}
+	within := passScope{topics: map[string]bool{}, fields: map[kafkameta.Field]bool{}, partitions: partitionSet{}}
 	for item := range c.last.openItems {
 		within.fields[item.Field] = true
 		if item.Topic != "" {
 			within.topics[item.Topic] = true
 		}
+		if slices.Contains(kafkameta.ReplicaFields(), item.Field) {
+			within.partitions[kafkameta.PartitionName{Topic: item.Topic, Index: item.Number}] = true
+		}
+	}
+	for thing := range c.last.stuck {
+		if thing.topic != "" {
+			within.topics[thing.topic] = true
+		}
 	}
 	return within
 }
 
-// runPass reads and compares the copies once.
-func (c *comparer) runPass(ctx context.Context, addresses map[int32]string, within passScope) *passStatus {
-	return c.compare(ctx, c.read(ctx, addresses, within))
+// runPass does one pass of a watch. Beyond comparing the copies, it examines the controller and what is stuck.
+func (c *comparer) runPass(ctx context.Context, roster Roster, within passScope) *passStatus {
+	r := c.read(ctx, roster, within)
+	r.readQuorum(ctx)
+	if c.log != nil && r.quorum != nil {
+		c.controllers.namedByBrokers = r.quorum.leaderAddresses
+	}
+	s := c.compare(r)
+	for _, suspected := range c.controllerWatcher.next(r) {
+		if suspected.lasted >= c.options.MaxDelay {
+			s.hazards = append(s.hazards, suspected.Hazard)
+		} else {
+			s.suspicions = append(s.suspicions, suspected)
+		}
+	}
+	stuck := r.findStuck(c.options, r.buildObservation(c.options).Authority, c.unlisted)
+	addCatchingUp(stuck, s.differences)
+	s.stuck = c.stuckWatcher.next(stuck, r)
+	s.unchecked = r.findUnchecked()
+	s.needsRetry = r.hasUnexplainedQuorumError()
+	s.controller = r.describeController()
+	if r.quorum != nil && r.log != nil {
+		s.unreadControllers = r.controllers.unread()
+	}
+	s.unlisted = *c.unlisted
+	c.last = *s
+	return s
 }
 
 // compare is the second half of a pass.
-func (c *comparer) compare(ctx context.Context, r *passData) *passStatus {
+func (c *comparer) compare(r *passData) *passStatus {
 	within := r.scope
-	s := passStatus{at: r.ended, phase: r.phase, passCoverage: c.last.passCoverage, unreadBrokers: r.brokers.unread}
-	c.findHazards(ctx, r, &s)
+	s := passStatus{at: r.ended, phase: r.phase, passCoverage: c.last.passCoverage, unreadBrokers: r.brokers.describeUnread(c.options)}
+	c.findHazards(r, &s)
 	if s.stall == stalledOrFinalized {
 		r.zooKeeper = nil
 		r.zooKeeperErr = errors.New("the offset in /migration stands still, so the migration is finalized or has stalled; only the metadata log shows which (--controllers)")
@@ -116,12 +183,12 @@ func (c *comparer) compare(ctx context.Context, r *passData) *passStatus {
 	return &s
 }
 
-func (c *comparer) findHazards(ctx context.Context, r *passData, s *passStatus) {
+func (c *comparer) findHazards(r *passData, s *passStatus) {
 	z := r.zooKeeper
 	if z == nil {
 		c.stall.pause(r.ended)
 		if r.zooKeeperErr != nil { // what was wrong may still be
-			s.hazards = c.last.hazards
+			s.hazards = slices.DeleteFunc(slices.Clone(c.last.hazards), func(h Hazard) bool { return !slices.Contains(migrationHazardKinds, h.Kind) })
 		}
 		return
 	}
@@ -129,7 +196,7 @@ func (c *comparer) findHazards(ctx context.Context, r *passData, s *passStatus) 
 		c.newestPartition = z.newestPartition
 	}
 	if r.phase.writesToBoth() {
-		s.stall = c.stall.next(ctx, r, c.options.MaxDelay)
+		s.stall = c.stall.next(r, c.options.MaxDelay)
 	} else {
 		c.stall = stallDetector{}
 	}
@@ -152,10 +219,18 @@ func (c *comparer) findHazards(ctx context.Context, r *passData, s *passStatus) 
 }
 
 func (r *passData) computeCoverage(result kafkameta.Result) passCoverage {
-	c := passCoverage{partitions: result.Compared[kafkameta.FieldLeader], skippedAddresses: result.SkippedAddresses, finishedAt: time.Now()}
-	for _, field := range append(kafkameta.Fields(), kafkameta.ReplicaFields()...) {
+	c := passCoverage{
+		partitions: result.Compared[kafkameta.FieldReplicas], skippedAddresses: result.SkippedAddresses, finishedAt: time.Now(),
+		unreadableTopics: len(r.brokers.unreadableTopics), usesKRaft: r.brokers.hasKRaftBroker(),
+	}
+	c.untold = r.brokers.findUntoldFields()
+	isPartlyHidden := map[kafkameta.Field]bool{
+		kafkameta.FieldReplicaTopicID: c.unreadableTopics > 0,
+		kafkameta.FieldReplicaLog:     r.brokers.namesWithListing(logsDenied, logFolderOffline) != nil,
+	}
+	for _, field := range kafkameta.AllFields() {
 		isReadSetting := r.zooKeeper != nil && r.log != nil && r.phase.writesToBoth() && slices.Contains(r.zooKeeper.SettingFields, field)
-		if result.Compared[field] > 0 || isReadSetting {
+		if (result.Compared[field] > 0 && !isPartlyHidden[field] && !slices.Contains(c.untold, field)) || isReadSetting {
 			c.fields = append(c.fields, field)
 		}
 	}
@@ -174,4 +249,19 @@ func (r *passData) computeCoverage(result kafkameta.Result) passCoverage {
 		c.lowVersions = findLowVersions(r.zooKeeper, r.log)
 	}
 	return c
+}
+
+// findUntoldFields returns what some broker is too old to tell about its replicas, or what its product does not support.
+func (a *brokerAnswers) findUntoldFields() []kafkameta.Field {
+	isUntold := map[kafkameta.Field]bool{kafkameta.FieldReplicaLog: a.namesWithListing(logsUnsupported) != nil}
+	for _, held := range a.copies {
+		if held.Replicas != nil && held.Replicas.Leads == nil {
+			isUntold[kafkameta.FieldActingLeader] = true
+			isUntold[kafkameta.FieldShortISR] = true
+		}
+		if held.Replicas != nil && held.Replicas.HasSameTopicID == nil {
+			isUntold[kafkameta.FieldReplicaTopicID] = true
+		}
+	}
+	return slices.DeleteFunc(kafkameta.ReplicaFields(), func(field kafkameta.Field) bool { return !isUntold[field] })
 }

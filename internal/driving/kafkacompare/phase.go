@@ -59,7 +59,7 @@ func (r *passData) findPhase() Phase {
 func (r *passData) findPhaseInZooKeeper() Phase {
 	z := r.zooKeeper
 	logIsEmpty := r.log != nil && r.log.migration == preMigration
-	kraftDecides := z.isCopiedToLog() && !logIsEmpty && (z.kraftEpoch > 0 || r.brokers.kraftBroker != nil)
+	kraftDecides := z.isCopiedToLog() && !logIsEmpty && (z.kraftEpoch > 0 || r.brokers.hasKRaftBroker())
 	switch {
 	case kraftDecides && len(z.Brokers) > 0:
 		return PhaseHybrid

@@ -10,13 +10,16 @@ import (
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 )
 
-// copyReaders has the connections to all copies. zooKeeper and log are nil if the user did not ask for them.
+// copyReaders has the connections to all copies. zooKeeper, and controllers and log, are nil if the user did not ask for them.
 type copyReaders struct {
-	options   Options
-	start     time.Time
-	zooKeeper *zooKeeperReader
-	log       *logReader
-	brokers   *brokerReader
+	options     Options
+	start       time.Time
+	zooKeeper   *zooKeeperReader
+	controllers *controllerFinder
+	log         *logReader
+	brokers     *brokerReader
+	// unlisted is nil at the end of a run, which knows all its brokers.
+	unlisted *unlistedBrokers
 }
 
 // passData is what one pass has read.
@@ -24,20 +27,27 @@ type passData struct {
 	scope        passScope
 	began, ended time.Duration
 	phase        Phase
-	// zooKeeper and log are nil if they were not asked for, or could not be read. Then their error says why.
-	zooKeeper            *zooKeeperState
-	log                  *logState
-	zooKeeperErr, logErr error
-	brokers              *brokerAnswers
+	// zooKeeper, log and quorum are nil if they were not asked for, or could not be read. Then their error says why.
+	zooKeeper                       *zooKeeperState
+	log                             *logState
+	quorum                          *quorum
+	zooKeeperErr, logErr, quorumErr error
+	// activeController is the one among controllers that the log was requested from, or nil.
+	controllers      controllerViews
+	activeController *controllerView
+	brokers          *brokerAnswers
+	// skipsLeaders is Roster.ChoosesLeadersPerClient.
+	skipsLeaders bool
 }
 
 func newReaders(o Options) *copyReaders {
-	r := &copyReaders{options: o, start: time.Now(), brokers: &brokerReader{options: o, connections: map[string]BrokerConnection{}}}
+	r := &copyReaders{options: o, start: time.Now(), brokers: &brokerReader{options: o, connections: map[string]Connection{}}}
 	if o.ConnectZooKeeper != nil {
 		r.zooKeeper = &zooKeeperReader{options: o}
 	}
 	if o.Controllers != nil {
-		r.log = newLogReader(o)
+		r.controllers = newControllerFinder(o)
+		r.log = &logReader{state: newLogState()}
 	}
 	return r
 }
@@ -58,7 +68,7 @@ func (r *copyReaders) closeZooKeeper() {
 
 func (r *copyReaders) closeLog() {
 	if r.log != nil {
-		r.log.close()
+		r.controllers.close()
 		r.log = nil
 	}
 }
@@ -70,38 +80,65 @@ func (r *copyReaders) setClusterID(id string) {
 		r.zooKeeper.options.ClusterID = id
 	}
 	if r.log != nil {
-		r.log.clusterID = id
+		r.controllers.close()
+		r.controllers = newControllerFinder(r.options)
 	}
 }
 
 // read reads the log last, so that it has every record that another copy can reflect. It also reads the log first: the
 // first load may take long, and after it the log's history reaches back to the offsets of the other copies.
-func (r *copyReaders) read(ctx context.Context, addresses map[int32]string, within passScope) *passData {
-	result := &passData{scope: within, began: time.Since(r.start)}
+func (r *copyReaders) read(ctx context.Context, roster Roster, within passScope) *passData {
+	result := &passData{scope: within, began: time.Since(r.start), skipsLeaders: roster.ChoosesLeadersPerClient}
 	if r.log != nil {
-		result.readLog(ctx, r.log)
+		r.findAndReadLog(ctx, result)
 	}
 	isFinalized := result.log != nil && result.log.migration == postMigration
 	if r.zooKeeper != nil && !isFinalized {
 		result.zooKeeper, result.zooKeeperErr = r.zooKeeper.read(ctx, within)
 	}
-	result.brokers = r.brokers.read(ctx, addresses, within, result.expectedTopics(r.options))
+	r.readBrokers(ctx, roster, result)
 	if result.log != nil {
 		result.readLog(ctx, r.log)
+		if result.log == nil { // there may have been an election, and a full pass is too costly to waste
+			r.findAndReadLog(ctx, result)
+		}
 	}
 	result.phase = result.findPhase()
-	result.dropOutdatedLog(r.log)
+	result.dropOutdatedLog()
 	result.dropAbandonedZooKeeper()
 	result.ended = time.Since(r.start)
 	return result
 }
 
+func (r *copyReaders) readBrokers(ctx context.Context, roster Roster, result *passData) {
+	expected := result.expectedTopics(r.options)
+	if r.unlisted == nil {
+		result.brokers = r.brokers.read(ctx, roster, result.scope, expected)
+		return
+	}
+	result.brokers = r.brokers.read(ctx, r.unlisted.addTo(roster), result.scope, expected)
+	if result.scope.isFull {
+		r.unlisted.read(ctx, r.brokers, roster, result)
+	}
+	r.unlisted.remember(roster, result.brokers)
+}
+
+func (r *copyReaders) findAndReadLog(ctx context.Context, result *passData) {
+	result.controllers = r.controllers.poll(ctx)
+	result.activeController, result.logErr = result.controllers.active()
+	if result.logErr == nil {
+		result.readLog(ctx, r.log)
+	}
+}
+
 func (r *passData) readLog(ctx context.Context, reader *logReader) {
 	r.log = nil
-	r.logErr = reader.catchUp(ctx)
-	if r.logErr == nil {
-		r.log = reader.state
+	err := reader.catchUp(ctx, r.activeController)
+	if err != nil {
+		r.logErr = fmt.Errorf("%s: %w", r.activeController.address, err)
+		return
 	}
+	r.log = reader.state
 }
 
 // expectedTopics returns the selected topics that ZooKeeper or the log have, for a full pass.
@@ -109,7 +146,7 @@ func (r *passData) expectedTopics(o Options) map[string]bool {
 	names := map[string]bool{}
 	add := func(held *kafkameta.Copy) {
 		for name := range held.Topics {
-			if o.Topics == nil || o.Topics.MatchString(name) {
+			if o.selects(name) {
 				names[name] = true
 			}
 		}
@@ -125,23 +162,19 @@ func (r *passData) expectedTopics(o Options) map[string]bool {
 
 // dropOutdatedLog distrusts a log that ends before another copy. A controller that is cut off from the quorum goes on
 // serving its log for a while, and everything newer would look like a divergence.
-func (r *passData) dropOutdatedLog(reader *logReader) {
+func (r *passData) dropOutdatedLog() {
 	if r.log == nil {
 		return
 	}
 	end := r.log.Copy().NextOffset
-	furthest := end
-	for _, broker := range r.brokers.copies {
-		furthest = max(furthest, broker.NextOffset)
-	}
+	furthest := r.brokers.highestOffset()
 	if r.zooKeeper != nil && r.phase.writesToBoth() {
 		furthest = max(furthest, r.zooKeeper.migrationOffset+1)
 	}
 	if furthest > end {
 		r.log = nil
-		r.logErr = fmt.Errorf("it ends at offset %d on %s, but another copy has reached %d; that controller may have been deposed",
-			end-1, reader.controllers[0].address, furthest-1)
-		reader.tryNextController()
+		r.logErr = fmt.Errorf("it ends at offset %d on %s, but another copy has reached %d; that controller may have been deposed, or have lost its log",
+			end-1, r.activeController.address, furthest-1)
 	}
 }
 
@@ -151,7 +184,7 @@ func (r *passData) dropAbandonedZooKeeper() {
 	case r.zooKeeper == nil:
 	case r.phase == PhaseFinalized:
 		r.zooKeeper = nil
-	case r.phase == PhaseKRaft || (r.brokers.kraftBroker != nil && !r.phase.writesToBoth()):
+	case r.phase == PhaseKRaft || (r.brokers.hasKRaftBroker() && !r.phase.writesToBoth()):
 		r.zooKeeper = nil
 		r.zooKeeperErr = errors.New("the brokers use KRaft, and no migration writes to this ZooKeeper; leave out --zookeeper")
 		if r.phase != PhaseKRaft {
@@ -168,13 +201,20 @@ func (r *passData) readFailures() (errs []error) {
 	if r.logErr != nil {
 		errs = append(errs, fmt.Errorf("the metadata log was not compared: %w", r.logErr))
 	}
+	if reachedNoController(r.quorumErr) && r.logErr == nil {
+		errs = append(errs, fmt.Errorf("the active controller did not describe its quorum: %w", r.quorumErr))
+	}
 	return errs
 }
 
 // buildObservation chooses the copies to compare, and the authority among them.
 func (r *passData) buildObservation(o Options) kafkameta.Observation {
 	observation := kafkameta.Observation{
-		IsOwn: o.OwnTopics, MayHaveProxy: true, Unread: slices.Clone(r.brokers.unread), Includes: func(topic string) bool { return r.includesTopic(o, topic) },
+		ComparesReplicas: o.comparesReplicas, SkipsLeaders: r.skipsLeaders, MayHaveProxy: true,
+		Includes: func(topic string) bool { return r.includesTopic(o, topic) },
+	}
+	for _, id := range slices.Concat(r.brokers.silent, r.brokers.unlocated) {
+		observation.Unread = append(observation.Unread, o.brokerSource(id))
 	}
 	if r.zooKeeperErr != nil {
 		observation.Unread = append(observation.Unread, zooKeeperSource)
@@ -211,5 +251,5 @@ func (r *passData) includesTopic(o Options, topic string) bool {
 	case r.zooKeeper != nil && r.zooKeeper.unsettledTopics[topic]:
 		return false
 	}
-	return o.Topics == nil || o.Topics.MatchString(topic)
+	return o.selects(topic)
 }

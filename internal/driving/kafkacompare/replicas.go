@@ -1,78 +1,224 @@
 package kafkacompare
 
 import (
+	"cmp"
 	"context"
+	"encoding/base64"
+	"maps"
+	"math"
+	"slices"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 )
 
-const maxLogDirsVersion = 4
+// This file asks a broker what it does with its partitions. None of these requests returns a record.
 
-// readReplicas asks a broker for its logs and roles in the selected topics. held is the metadata that it has just returned.
-func readReplicas(ctx context.Context, broker BrokerConnection, id int32, held *kafkameta.Copy, isSelected func(string) bool) (*kafkameta.Replicas, error) {
-	sizes, err := readLogSizes(ctx, broker, isSelected)
-	if err != nil {
-		return nil, err
-	}
-	// A broker may lead a partition that its metadata no longer has, so the logs count too.
-	names := held.PartitionsOf(isSelected)
-	for name := range sizes {
-		names[name] = true
-	}
-	indexes := map[string][]int32{}
-	for name := range names {
-		indexes[name.Topic] = append(indexes[name.Topic], name.Index)
-	}
-	replicas := &kafkameta.Replicas{Broker: id, LogSizes: sizes, Leads: map[kafkameta.PartitionName]bool{}}
-	for topic := range indexes {
-		leads, err := broker.Leads(ctx, topic, indexes[topic])
-		if err != nil {
-			return nil, err
-		}
-		for index, isLeader := range leads {
-			replicas.Leads[kafkameta.PartitionName{Topic: topic, Index: index}] = isLeader
-		}
-	}
-	return replicas, nil
-}
+const (
+	maxLogDirsVersion = 4
+	// ListOffsets checks the leader epoch from version 4 on.
+	minListOffsetsVersion = 4
+	maxListOffsetsVersion = 7
+	// maxPartitionsPerRequest keeps one request from occupying a broker's thread for long.
+	maxPartitionsPerRequest = 2000
 
-// readLogSizes returns nil if the broker does not list all its logs: the user lacks the ACL Describe on the cluster, or a
-// folder is offline. Kafka lists no folder that it has renamed to end in -delete or -stray (LogManager.allLogs).
-func readLogSizes(ctx context.Context, broker Connection, isSelected func(string) bool) (map[kafkameta.PartitionName]int64, error) {
-	supported, err := broker.Versions(ctx)
-	if err != nil {
-		return nil, err
-	}
-	request := kmsg.NewPtrDescribeLogDirsRequest() // for all topics, because no metadata may name a stray log
-	request.Version = min(newestVersion(supported, kmsg.DescribeLogDirs), maxLogDirsVersion)
+	// A request as a consumer is served only by the leader, and one for debugging by any replica.
+	asConsumer   = -1
+	forDebugging = -2
+	anyEpoch     = -1
+	endOfLog     = -1
+)
+
+type partitionSet = map[kafkameta.PartitionName]bool
+
+// logListing says whether a broker has listed its logs, or why not.
+type logListing uint8
+
+const (
+	logsUnsupported logListing = iota
+	logsDenied
+	logFolderOffline
+	logsListed
+)
+
+// readLogs returns the partitions of which a broker has a log. asked is nil for all of them, because no metadata may name a stray
+// log. Kafka lists no folder that it has renamed to end in -delete or -stray (LogManager.allLogs).
+func readLogs(ctx context.Context, broker *brokerSession, asked partitionSet) (partitionSet, logListing, error) {
+	request := kmsg.NewPtrDescribeLogDirsRequest()
+	request.Version = min(newestVersion(broker.supported, kmsg.DescribeLogDirs), maxLogDirsVersion)
 	if request.Version < 0 {
-		return nil, nil
+		return nil, logsUnsupported, nil
+	}
+	if asked != nil {
+		request.Topics = []kmsg.DescribeLogDirsRequestTopic{}
+	}
+	for topic, indexes := range groupByTopic(slices.Collect(maps.Keys(asked))) {
+		request.Topics = append(request.Topics, kmsg.DescribeLogDirsRequestTopic{Topic: topic, Partitions: indexes})
 	}
 	response, err := request.RequestWith(ctx, broker)
-	if err != nil {
-		return nil, err
+	switch {
+	case err != nil:
+		return nil, logsUnsupported, err
+	case response.ErrorCode == kerr.ClusterAuthorizationFailed.Code, response.ErrorCode == 0 && len(response.Dirs) == 0:
+		return nil, logsDenied, nil // before version 3, a refusal is an empty list of folders
+	case response.ErrorCode != 0:
+		return nil, logsUnsupported, nil
 	}
-	// Before version 3, a refusal is an empty list of folders.
-	if response.ErrorCode != 0 || len(response.Dirs) == 0 {
-		return nil, nil
-	}
-	sizes := map[kafkameta.PartitionName]int64{}
-	listed := 0
+	logs := partitionSet{}
 	for _, dir := range response.Dirs {
 		if dir.ErrorCode != 0 {
-			return nil, nil
+			return nil, logFolderOffline, nil
 		}
 		for _, topic := range dir.Topics {
-			listed += len(topic.Partitions)
 			for _, p := range topic.Partitions {
 				// A future log is the second copy of a replica that moves to another folder of the same broker.
-				if isSelected(topic.Topic) && !p.IsFuture {
-					sizes[kafkameta.PartitionName{Topic: topic.Topic, Index: p.Partition}] = p.Size
+				if !p.IsFuture {
+					logs[kafkameta.PartitionName{Topic: topic.Topic, Index: p.Partition}] = true
 				}
 			}
 		}
 	}
-	return sizes, pauseAfter(ctx, listed*bytesPerPartition, maxBrokerBytesPerSecond)
+	return logs, logsListed, pauseAfter(ctx, len(logs)*bytesPerPartition, maxBrokerBytesPerSecond)
+}
+
+func groupByTopic(partitions []kafkameta.PartitionName) map[string][]int32 {
+	indexes := map[string][]int32{}
+	for _, name := range partitions {
+		indexes[name.Topic] = append(indexes[name.Topic], name.Index)
+	}
+	return indexes
+}
+
+// inBatches calls send for a limited number of partitions at a time, within the limit on the brokers' responses.
+func inBatches(ctx context.Context, partitions partitionSet, send func(indexesByTopic map[string][]int32) error) error {
+	sorted := slices.SortedFunc(maps.Keys(partitions), comparePartitionNames)
+	for batch := range slices.Chunk(sorted, maxPartitionsPerRequest) {
+		err := send(groupByTopic(batch))
+		if err == nil {
+			err = pauseAfter(ctx, len(batch)*bytesPerPartition, maxBrokerBytesPerSecond)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func comparePartitionNames(a, b kafkameta.PartitionName) int {
+	return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Index, b.Index))
+}
+
+// readLeads returns which of some partitions a broker serves as their leader. Where its own metadata says that it leads, it must
+// do so in that leader epoch, or else it would refuse the clients that follow this metadata.
+func readLeads(ctx context.Context, broker *brokerSession, partitions partitionSet) (partitionSet, error) {
+	epochOf := func(name kafkameta.PartitionName) int32 {
+		p := broker.held.Topics[name.Topic].Partition(name.Index)
+		if p == nil || p.Leader != broker.id || p.LeaderEpoch == kafkameta.Unknown {
+			return anyEpoch
+		}
+		return p.LeaderEpoch
+	}
+	leads := partitionSet{}
+	err := listEndOffsets(ctx, broker, asConsumer, partitions, epochOf, func(name kafkameta.PartitionName, p *kmsg.ListOffsetsResponseTopicPartition) {
+		// The two errors come from a new leader whose high watermark has not caught up yet.
+		if p.ErrorCode == 0 || p.ErrorCode == kerr.OffsetNotAvailable.Code || p.ErrorCode == kerr.LeaderNotAvailable.Code {
+			leads[name] = true
+		}
+	})
+	return leads, err
+}
+
+// readEndOffsets returns where a broker's logs of some partitions end, whether it leads them or not.
+func readEndOffsets(ctx context.Context, broker *brokerSession, partitions partitionSet) (map[kafkameta.PartitionName]int64, error) {
+	ends := map[kafkameta.PartitionName]int64{}
+	epochOf := func(kafkameta.PartitionName) int32 { return anyEpoch }
+	err := listEndOffsets(ctx, broker, forDebugging, partitions, epochOf, func(name kafkameta.PartitionName, p *kmsg.ListOffsetsResponseTopicPartition) {
+		if p.ErrorCode == 0 {
+			ends[name] = p.Offset
+		}
+	})
+	return ends, err
+}
+
+func listEndOffsets(
+	ctx context.Context, broker *brokerSession, replicaID int32, partitions partitionSet,
+	epochOf func(kafkameta.PartitionName) int32, each func(kafkameta.PartitionName, *kmsg.ListOffsetsResponseTopicPartition),
+) error {
+	return inBatches(ctx, partitions, func(indexesByTopic map[string][]int32) error {
+		request := kmsg.NewPtrListOffsetsRequest()
+		request.Version = min(newestVersion(broker.supported, kmsg.ListOffsets), maxListOffsetsVersion)
+		request.ReplicaID = replicaID
+		for name, indexes := range indexesByTopic {
+			topic := kmsg.ListOffsetsRequestTopic{Topic: name}
+			for _, index := range indexes {
+				epoch := epochOf(kafkameta.PartitionName{Topic: name, Index: index})
+				topic.Partitions = append(topic.Partitions, kmsg.ListOffsetsRequestTopicPartition{Partition: index, CurrentLeaderEpoch: epoch, Timestamp: endOfLog})
+			}
+			request.Topics = append(request.Topics, topic)
+		}
+		response, err := request.RequestWith(ctx, broker)
+		if err != nil {
+			return err
+		}
+		for _, topic := range response.Topics {
+			for i := range topic.Partitions {
+				each(kafkameta.PartitionName{Topic: topic.Topic, Index: topic.Partitions[i].Partition}, &topic.Partitions[i])
+			}
+		}
+		return nil
+	})
+}
+
+// checkTopicIDs asks whether the logs of some replicas have the topic ids that are in the broker's metadata. No request returns the
+// id of a log, but a fetch compares it before the leader epoch (ReplicaManager.readFromLog). So a fetch in an epoch that
+// never comes is refused either way, and its error is the answer. It needs the ACL Read, and the topics without that are added to denied.
+func checkTopicIDs(ctx context.Context, broker *brokerSession, replicas partitionSet, denied map[string]bool) (isSame partitionSet, err error) {
+	isSame = partitionSet{}
+	err = inBatches(ctx, replicas, func(indexesByTopic map[string][]int32) error {
+		request := kmsg.NewPtrFetchRequest()
+		request.Version = fetchVersion
+		request.ReplicaID = asConsumer
+		request.SessionEpoch = -1 // the broker keeps no session
+		names := map[[16]byte]string{}
+		for name, indexes := range indexesByTopic {
+			topic := kmsg.FetchRequestTopic{TopicID: parseTopicID(broker.held.Topics[name].ID)}
+			names[topic.TopicID] = name
+			for _, index := range indexes {
+				partition := kmsg.NewFetchRequestTopicPartition()
+				partition.Partition = index
+				partition.CurrentLeaderEpoch = math.MaxInt32
+				partition.FetchOffset = math.MaxInt64
+				topic.Partitions = append(topic.Partitions, partition)
+			}
+			request.Topics = append(request.Topics, topic)
+		}
+		response, err := request.RequestWith(ctx, broker)
+		if err != nil {
+			return err
+		}
+		for _, topic := range response.Topics {
+			for i := range topic.Partitions {
+				name := kafkameta.PartitionName{Topic: names[topic.TopicID], Index: topic.Partitions[i].Partition}
+				switch topic.Partitions[i].ErrorCode {
+				case kerr.UnknownLeaderEpoch.Code:
+					isSame[name] = true
+				case kerr.InconsistentTopicID.Code:
+					isSame[name] = false
+				case kerr.TopicAuthorizationFailed.Code:
+					denied[name.Topic] = true
+				}
+			}
+		}
+		return nil
+	})
+	return isSame, err
+}
+
+// parseTopicID reverses kafkameta.FormatTopicID.
+func parseTopicID(text string) (id [16]byte) {
+	decoded, _ := base64.RawURLEncoding.DecodeString(text) // this package has encoded it
+	copy(id[:], decoded)
+	return id
 }

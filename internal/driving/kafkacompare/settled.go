@@ -41,9 +41,9 @@ type settledComparison struct {
 	*comparer
 	cluster Cluster
 	result  kafkameta.Settled
-	// ownTopics has the run's own topics that any copy or log has had. Every pass reads them, so a pass
-	// without a difference shows that they all agree at once.
-	ownTopics map[string]bool
+	// ownPartitions has the partitions of the run's own topics that any copy or log has had. Every pass reads them, so a
+	// pass without a difference shows that they all agree at once.
+	ownPartitions partitionSet
 	// answered has the copies that were read at least once.
 	answered map[kafkameta.Source]bool
 }
@@ -51,21 +51,22 @@ type settledComparison struct {
 // CompareSettled implements kafkameta.Cluster. If the first pass finds that all copies agree, it is the only one.
 func CompareSettled(ctx context.Context, cluster Cluster, o kafkameta.SettledOptions) *kafkameta.Settled {
 	cluster.MaxDelay = o.MaxDelay
-	s := &settledComparison{comparer: newComparer(cluster.Options), cluster: cluster, ownTopics: map[string]bool{}, answered: map[kafkameta.Source]bool{}}
+	s := &settledComparison{cluster: cluster, ownPartitions: partitionSet{}, answered: map[kafkameta.Source]bool{}}
+	s.result.NotCompared = slices.Clone(cluster.NotCompared)
+	s.comparer = newComparer(cluster.Options)
 	defer s.close()
 	s.tracker.IsHealed = true
 	s.tracker.HealedFor = o.HealedFor
-	s.result.NotCompared = slices.Clone(cluster.NotCompared)
 	s.learnClusterID(ctx)
 	within := passScope{isFull: true}
 	for {
-		r := s.read(ctx, cluster.Brokers, within)
+		r := s.read(ctx, Roster{Addresses: cluster.Brokers}, within)
 		if ctx.Err() != nil {
 			return nil
 		}
 		s.noteWhatWasRead(r)
 		s.leaveOutUnreachableStores(r)
-		status := s.compare(ctx, r)
+		status := s.compare(r)
 		awaited := s.reasonForAnotherPass(r, status)
 		if awaited == "" {
 			return s.finalResult(r, status)
@@ -76,7 +77,10 @@ func CompareSettled(ctx context.Context, cluster Cluster, o kafkameta.SettledOpt
 		sleep.For(ctx, settledInterval)
 		within = s.openScope()
 		within.isFull = status.needsFullPass
-		maps.Copy(within.topics, s.ownTopics)
+		for name := range s.ownPartitions {
+			within.topics[name.Topic] = true
+			within.partitions[name] = true
+		}
 	}
 }
 
@@ -106,12 +110,10 @@ func (s *settledComparison) noteWhatWasRead(r *passData) {
 	for _, held := range r.buildObservation(s.options).Copies {
 		s.answered[held.Source] = true
 		for name := range held.PartitionsOf(s.options.OwnTopics) {
-			s.ownTopics[name.Topic] = true
+			s.ownPartitions[name] = true
 		}
-	}
-	for _, held := range r.brokers.copies {
-		for name := range held.Replicas.LogSizes {
-			s.ownTopics[name.Topic] = true
+		if held.Replicas != nil {
+			maps.Copy(s.ownPartitions, held.Replicas.Logs)
 		}
 	}
 }
@@ -142,7 +144,7 @@ func (s *settledComparison) reasonForAnotherPass(r *passData, status *passStatus
 	if status.at >= 2*max(s.options.MaxDelay, kafkameta.MaxISRDelay) {
 		return ""
 	}
-	pending := pendingDifferences(status)
+	pending := unconfirmedDifferences(status)
 	gaps := s.describeGaps(r, status)
 	switch {
 	case len(pending) > 0:
@@ -155,7 +157,7 @@ func (s *settledComparison) reasonForAnotherPass(r *passData, status *passStatus
 	return ""
 }
 
-func pendingDifferences(status *passStatus) []kafkameta.Difference {
+func unconfirmedDifferences(status *passStatus) []kafkameta.Difference {
 	return slices.DeleteFunc(slices.Clone(status.differences), func(d kafkameta.Difference) bool { return d.IsConfirmed })
 }
 
@@ -164,9 +166,7 @@ func (s *settledComparison) describeGaps(r *passData, status *passStatus) (gaps 
 	for _, err := range status.failures {
 		gaps = append(gaps, err.Error())
 	}
-	for _, broker := range status.unreadBrokers {
-		gaps = append(gaps, "the metadata of "+broker.Name+" was not compared, because it did not answer")
-	}
+	gaps = append(gaps, sortedValues(status.unreadBrokers)...)
 	if r.zooKeeper == nil {
 		return gaps
 	}
@@ -195,7 +195,7 @@ func (s *settledComparison) finalResult(r *passData, status *passStatus) *kafkam
 		result.Gaps = append(result.Gaps, "a copy answered too late to be compared in full")
 	}
 	// Other users of a busy cluster always cause young differences. Nobody changes the run's own topics any more.
-	unconfirmed := slices.DeleteFunc(pendingDifferences(status), func(d kafkameta.Difference) bool {
+	unconfirmed := slices.DeleteFunc(unconfirmedDifferences(status), func(d kafkameta.Difference) bool {
 		return d.For < minNoteworthyDuration && !s.options.OwnTopics(d.Item.Topic)
 	})
 	if len(unconfirmed) > 0 {
@@ -210,12 +210,7 @@ func describeHidden(r *passData, status *passStatus) (texts []string) {
 	if status.deniedTopics > 0 {
 		texts = append(texts, english.Count(status.deniedTopics, "topic")+" that this user may not describe")
 	}
-	var silent []string
-	for _, held := range r.brokers.copies {
-		if held.Replicas.LogSizes == nil {
-			silent = append(silent, held.Name)
-		}
-	}
+	silent := r.brokers.namesWithListing(logsUnsupported, logsDenied, logFolderOffline)
 	if silent != nil {
 		texts = append(texts, "the replicas on the disks of "+english.List(silent)+" (that needs the ACL Describe on the cluster, and no offline log folder)")
 	}

@@ -3,7 +3,6 @@ package kafkacompare
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"reflect"
 	"strings"
 	"testing"
@@ -32,21 +31,7 @@ func newEndedRun(t *testing.T) *endedRun {
 	r.ClusterID = ""
 	r.BrokerNames = map[int32]string{1: "b1", 2: "b2"}
 	r.OwnTopics = func(name string) bool { return strings.HasPrefix(name, "orders") }
-	r.b1.ledTopic = "orders"
-	r.b1.logs = map[string]int64{"orders": 100}
-	r.b2.logs = map[string]int64{"orders": 100}
 	return r
-}
-
-// assign changes orders-0 in all copies.
-func (r *endedRun) assign(replicas, isr []int32) {
-	asJSON := func(ids []int32) string { return strings.ReplaceAll(fmt.Sprint(ids), " ", ",") }
-	r.zooKeeper.data["/brokers/topics/orders"] = `{"partitions":{"0":` + asJSON(replicas) + `},"topic_id":"AQAAAAAAAAAAAAAAAAAAAA"}`
-	r.zooKeeper.data[ordersState] = `{"controller_epoch":3,"leader":1,"leader_epoch":4,"isr":` + asJSON(isr) + `}`
-	for _, broker := range r.brokers {
-		broker.topics[0].Partitions[0].Replicas = replicas
-		broker.topics[0].Partitions[0].ISR = isr
-	}
 }
 
 func (b *fakeBroker) addTopic(name string) {
@@ -118,6 +103,7 @@ func TestTheEndOfARun(t *testing.T) {
 			r.assign([]int32{1, 2}, []int32{1})
 			r.betweenPasses = func(time.Duration) { r.b2.logs["orders"]++ }
 		}, "UNDECIDED: the copies never agreed on the in-sync replicas of orders-0", 130},
+		{"a replica has another topic id", func(r *endedRun) { r.b2.hasOtherID = true }, "FAIL: b2 has another topic id on disk for orders-0", 35},
 		{"a replica is on a broker that is gone", func(r *endedRun) { r.assign([]int32{1, 2, 7}, []int32{1, 2}) }, pass, 0},
 		{"a broker does not answer", func(r *endedRun) {
 			r.assign([]int32{1, 2}, []int32{1})

@@ -20,10 +20,11 @@ const minNoteworthyDuration = 3 * time.Second
 type Verdict struct {
 	Holds, Wrong, Open, NotChecked []string
 	// Gaps are the part of Open that says which copies could not be read.
-	Gaps        []string
-	Phase       Phase
-	Differences []kafkameta.Difference
-	Hazards     []Hazard
+	Gaps         []string
+	Phase        Phase
+	Differences  []kafkameta.Difference
+	Hazards      []Hazard
+	Reservations []Reservation
 	// Rollback completes the sentence "a rollback now …", once for each effect.
 	Rollback []string
 }
@@ -53,14 +54,33 @@ func (w *Watch) Verdict(sinceStart bool) Verdict {
 			v.Wrong[i] += " (this was over when the watch ended)"
 		}
 	}
-	v.Gaps = describeGaps(s)
-	v.Open = slices.Clone(v.Gaps)
+	v.Gaps = describeGaps(s, s.unreadBrokers)
+	// Whoever has made the roster reports the brokers that have not answered there.
+	unreported := maps.Clone(s.unreadBrokers)
+	maps.DeleteFunc(unreported, func(id int32, _ string) bool {
+		address, isListed := w.roster.Addresses[id]
+		return isListed && address == ""
+	})
+	v.Open = describeGaps(s, unreported)
+	v.Reservations = slices.Concat(s.stuck.reservations(), s.unchecked)
+	for _, reservation := range v.Reservations {
+		// No broker acts on a partition without a leader, so nothing shows that all would agree on one.
+		if reservation.Kind == NoLeader {
+			v.Open = append(v.Open, reservation.Text)
+		}
+	}
+	isTooYoung := func(age time.Duration) bool {
+		return sinceStart && age < minNoteworthyDuration && w.passes > idlePasses
+	}
+	for _, suspected := range s.suspicions {
+		if !isTooYoung(suspected.lasted) {
+			v.Open = append(v.Open, suspected.Text)
+		}
+	}
 	if sinceStart && w.alarms.longGap != "" && s.describeGaps() == nil {
 		v.Open = append(v.Open, w.alarms.longGap)
 	}
-	pending := slices.DeleteFunc(slices.Clone(s.differences), func(d kafkameta.Difference) bool {
-		return d.IsConfirmed || (sinceStart && d.For < minNoteworthyDuration && w.passes > idlePasses)
-	})
+	pending := slices.DeleteFunc(s.pendingDifferences(), func(d kafkameta.Difference) bool { return isTooYoung(d.For) })
 	if len(pending) > 0 && v.Wrong == nil {
 		v.Open = append(v.Open, fmt.Sprintf("%s when the watch ended, but not for long enough to count", describeCount(len(pending))))
 		v.Differences = pending
@@ -76,13 +96,17 @@ func describeCount(differences int) string { return english.Count(differences, "
 // Screen returns the present state in a few lines, for a terminal.
 func (w *Watch) Screen() string {
 	v := w.Verdict(false)
-	switch {
-	case v.Wrong != nil:
-		return "metadata:\n  " + strings.Join(v.Wrong, "\n  ")
-	case v.Gaps != nil:
-		return "metadata:\n  " + strings.Join(v.Gaps, "\n  ")
+	lines := v.Wrong
+	if lines == nil {
+		lines = v.Gaps
 	}
-	return "metadata: no lasting difference"
+	for _, reservation := range v.Reservations {
+		lines = append(lines, reservation.Text)
+	}
+	if lines == nil {
+		return "metadata: no lasting difference"
+	}
+	return "metadata:\n  " + strings.Join(lines, "\n  ")
 }
 
 // Progress says what the watch is waiting for, or returns "".
@@ -92,18 +116,26 @@ func (w *Watch) Progress() string {
 	if w.last == nil || !w.last.isPending() || w.last.at-w.first.at < minNoteworthyDuration {
 		return ""
 	}
-	finding := describeCount(len(w.last.differences))
-	if len(w.last.differences) == 0 {
-		finding = "the offset in /migration stands still"
+	finding := "the offset in /migration stands still"
+	pending := w.last.pendingDifferences()
+	switch {
+	case w.last.suspicions != nil:
+		finding = w.last.suspicions[0].Text
+	case len(pending) > 0:
+		finding = describeCount(len(pending))
 	}
 	return fmt.Sprintf("%s; waiting to see whether that lasts for %s (--page-after)", finding, w.options.MaxDelay)
 }
 
-func describeGaps(s *passStatus) []string {
-	gaps := s.describeGaps()
-	for _, broker := range s.unreadBrokers {
-		gaps = append(gaps, "the metadata of "+broker.Name+" was not compared, because it did not answer")
+func sortedValues(texts map[int32]string) (sorted []string) {
+	for _, id := range slices.Sorted(maps.Keys(texts)) {
+		sorted = append(sorted, texts[id])
 	}
+	return sorted
+}
+
+func describeGaps(s *passStatus, unreadBrokers map[int32]string) []string {
+	gaps := append(s.describeGaps(), sortedValues(unreadBrokers)...)
 	switch {
 	case gaps != nil:
 	case s.needsFullPass:
@@ -116,11 +148,13 @@ func describeGaps(s *passStatus) []string {
 
 // describeAgreement names only the fields that were compared, with the copies that had them.
 func describeAgreement(s *passStatus) (sentences []string) {
-	var common, settings []string
+	var common, settings, behaviour []string
 	for _, field := range s.fields {
 		switch {
 		case slices.Contains(kafkameta.SettingFields(), field):
 			settings = append(settings, field.Plural())
+		case slices.Contains(kafkameta.ReplicaFields(), field):
+			behaviour = append(behaviour, field.Plural())
 		case field != kafkameta.FieldBroker || !s.hasRead(zooKeeperSource) || !s.phase.writesToBoth():
 			common = append(common, field.Plural())
 		}
@@ -128,6 +162,12 @@ func describeAgreement(s *passStatus) (sentences []string) {
 	sentences = append(sentences, fmt.Sprintf("%s agree on %s (%s)", kafkameta.NameCopies(s.copies), english.List(common), english.Count(s.partitions, "partition")))
 	if settings != nil {
 		sentences = append(sentences, "ZooKeeper and the log also agree on "+english.List(settings))
+	}
+	if behaviour != nil {
+		sentences = append(sentences, "the "+english.List(behaviour)+" match that")
+	}
+	if s.controller != "" {
+		sentences = append(sentences, s.controller)
 	}
 	return sentences
 }
@@ -156,7 +196,31 @@ func describeUnchecked(s *passStatus, o Options) (texts []string) {
 		texts = append(texts, "whether the brokers name the addresses that they have registered; they name none of them, as behind a proxy")
 	}
 	if len(s.unsettledTopics) > 0 {
-		texts = append(texts, fmt.Sprintf("%s, such as %s, whose deletion or creation is still under way", english.Count(len(s.unsettledTopics), "topic"), s.unsettledTopics[0]))
+		texts = append(texts, fmt.Sprintf("%s, such as %s, whose deletion or creation has not ended", english.Count(len(s.unsettledTopics), "topic"), s.unsettledTopics[0]))
+	}
+	return append(texts, describeUncheckedBehaviour(s)...)
+}
+
+// describeUncheckedBehaviour names what the nodes were not asked, or did not tell, about what they do.
+func describeUncheckedBehaviour(s *passStatus) (texts []string) {
+	if s.unreadableTopics > 0 {
+		texts = append(texts, fmt.Sprintf("the topic ids on disk of %s, for which this user lacks the ACL Read", english.Count(s.unreadableTopics, "topic")))
+	}
+	var untold []string
+	for _, field := range s.untold {
+		untold = append(untold, field.Plural())
+	}
+	if untold != nil {
+		texts = append(texts, "the "+english.List(untold)+", which not all brokers can tell")
+	}
+	if s.usesKRaft && !s.unlisted.areKnown {
+		texts = append(texts, "fenced brokers that are not in --addr; finding them needs Kafka 4.0, or --controllers and no proxy")
+	}
+	if s.controller == "" {
+		texts = append(texts, "whether there is exactly one active controller")
+	}
+	if s.unreadControllers != nil {
+		texts = append(texts, "whether the controller at "+english.List(s.unreadControllers)+" claims to lead too; it gave no usable answer")
 	}
 	return texts
 }

@@ -23,8 +23,8 @@ const (
 type Watch struct {
 	options Options
 
-	mu        sync.Mutex
-	addresses map[int32]string
+	mu     sync.Mutex
+	roster Roster
 	// first and last are nil until a pass has ended.
 	first, last *passStatus
 	passes      int
@@ -38,23 +38,34 @@ func NewWatch(o Options) *Watch {
 	return &Watch{options: o, alarms: newAlarms(o.MaxDelay)}
 }
 
-// SetBrokers says which brokers the next pass asks. An empty address stands for a broker that does not answer.
-func (w *Watch) SetBrokers(addresses map[int32]string) {
+// SetRoster says which brokers the next pass asks.
+func (w *Watch) SetRoster(roster Roster) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.addresses = addresses
+	w.roster = roster
+}
+
+// UnlistedBrokers returns what the last pass has learned about registered brokers that have no address in the roster: the
+// addresses of those that answer, and the ids of those that do not.
+func (w *Watch) UnlistedBrokers() (answering map[int32]string, silent map[int32]bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.last == nil {
+		return nil, nil
+	}
+	return w.last.unlisted.answering, w.last.unlisted.silent
 }
 
 // Run does passes until ctx is over, or until the first pass shows that the options are wrong.
 func (w *Watch) Run(ctx context.Context) {
-	c := newComparer(w.options)
+	c := newWatchComparer(w.options)
 	defer c.close()
 	var nextFullPass time.Time
 	for {
 		began := time.Now()
 		within := c.openScope()
 		within.isFull = c.last.needsFullPass || !began.Before(nextFullPass)
-		s := c.runPass(ctx, w.brokerAddresses(), within)
+		s := c.runPass(ctx, w.currentRoster(), within)
 		if ctx.Err() != nil || !w.publishStatus(s) {
 			return
 		}
@@ -63,7 +74,7 @@ func (w *Watch) Run(ctx context.Context) {
 			nextFullPass = began.Add(max(idleTime, fullPassShare*time.Since(began)))
 		}
 		pause := idleTime
-		if s.isPending() || s.failures != nil || s.unreadBrokers != nil || s.needsFullPass {
+		if s.isPending() || s.isIncomplete() || s.needsFullPass || s.stuck.hasYoungThing() {
 			pause = w.options.Interval
 		}
 		if !sleep.For(ctx, pause) {
@@ -72,10 +83,10 @@ func (w *Watch) Run(ctx context.Context) {
 	}
 }
 
-func (w *Watch) brokerAddresses() map[int32]string {
+func (w *Watch) currentRoster() Roster {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.addresses
+	return w.roster
 }
 
 // publishStatus publishes a status, and reports whether the watch can go on.
@@ -124,6 +135,13 @@ func (w *Watch) IsReady() bool {
 		// Differences that keep changing are never confirmed. The verdict is then undecided.
 		return w.passes > idlePasses && waited > 2*max(w.options.MaxDelay, kafkameta.MaxISRDelay)
 	}
-	isComplete := w.last.failures == nil && w.last.unreadBrokers == nil
+	isComplete := !w.last.isIncomplete() && !w.last.stuck.hasYoungThing()
 	return !w.last.needsFullPass && (isComplete || waited >= retryTimeout)
+}
+
+// IsPending reports whether the last pass has found something that may still turn out to be wrong.
+func (w *Watch) IsPending() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.last != nil && w.last.isPending()
 }

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
+	"time"
 
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 )
@@ -22,11 +24,16 @@ type zooKeeperState struct {
 	// kraftEpoch is the epoch of the KRaft controller that holds /controller. It is not positive if none does.
 	kraftEpoch      int32
 	controllerEpoch int32 // in /controller_epoch
+	// controller is the node that /controller names, or -1.
+	controller      int32
 	newestPartition partitionStamp
 	// unsettledTopics are being deleted, or wait for their first live replica. Brokers need not know them.
 	unsettledTopics map[string]bool
 	// hidden has an error for each kind of setting that an ACL hides.
 	hidden []error
+	// since is guarded by mu while topics and partitions are read concurrently.
+	mu    sync.Mutex
+	since waitingSince
 }
 
 // partitionStamp is the controller epoch in the znode of a partition.
@@ -45,7 +52,8 @@ func readKafkaZnodes(ctx context.Context, t *znodeTree, o Options, within passSc
 	if err != nil {
 		return nil, err
 	}
-	s := &zooKeeperState{unsettledTopics: map[string]bool{}}
+	s := &zooKeeperState{unsettledTopics: map[string]bool{}, since: newWaitingSince()}
+	s.since.now = time.Now()
 	s.Copy = kafkameta.Copy{Source: zooKeeperSource, Topics: map[string]*kafkameta.Topic{}, HasAllTopics: within.isFull}
 	err = s.readMigration(ctx, t)
 	if err == nil {
@@ -121,10 +129,15 @@ func (s *zooKeeperState) readMigration(ctx context.Context, t *znodeTree) error 
 		s.hasMigration = true
 		s.migrationOffset = *migration.Offset
 	}
-	controller, _, err := readJSON[struct {
+	controller, stat, err := readJSON[struct {
+		ID         int32 `json:"brokerid"`
 		KRaftEpoch int32 `json:"kraftControllerEpoch"`
 	}](ctx, t, "/controller")
 	s.kraftEpoch = controller.KRaftEpoch
+	s.controller = -1
+	if stat != nil {
+		s.controller = controller.ID
+	}
 	return err
 }
 
@@ -147,8 +160,12 @@ func (s *zooKeeperState) readBrokers(ctx context.Context, t *znodeTree) error {
 		if err != nil {
 			return t.unexpectedData(path)
 		}
-		if stat != nil {
-			s.Brokers[int32(id)] = kafkameta.Registration{Addresses: parseEndpoints(broker.Endpoints)}
+		if stat == nil {
+			continue
+		}
+		s.Brokers[int32(id)] = kafkameta.Registration{Addresses: parseEndpoints(broker.Endpoints)}
+		if stat.EphemeralOwner == 0 {
+			s.since.registrations[int32(id)] = time.UnixMilli(stat.Ctime)
 		}
 	}
 	return nil
@@ -175,11 +192,11 @@ func (s *zooKeeperState) readTopics(ctx context.Context, t *znodeTree, o Options
 			return err
 		}
 	}
-	names = slices.DeleteFunc(names, func(name string) bool { return o.Topics != nil && !o.Topics.MatchString(name) })
+	names = slices.DeleteFunc(names, func(name string) bool { return !o.selects(name) })
 	slices.Sort(names)
 	topics := make([]*kafkameta.Topic, len(names))
 	err = forEach(ctx, len(names), func(ctx context.Context, i int) (err error) {
-		topics[i], err = readAssignment(ctx, t, names[i])
+		topics[i], err = s.readAssignment(ctx, t, names[i])
 		return err
 	})
 	if err != nil {
@@ -192,18 +209,40 @@ func (s *zooKeeperState) readTopics(ctx context.Context, t *znodeTree, o Options
 	if err != nil {
 		return err
 	}
-	deleted, err := t.listChildren(ctx, "/admin/delete_topics")
-	for _, name := range deleted {
-		s.unsettledTopics[name] = true
+	return s.readDeletions(ctx, t, o)
+}
+
+func (s *zooKeeperState) readDeletions(ctx context.Context, t *znodeTree, o Options) error {
+	const parent = "/admin/delete_topics"
+	deleted, err := t.listChildren(ctx, parent)
+	if err != nil {
+		return err
 	}
-	return err
+	for _, name := range deleted {
+		if o.selects(name) {
+			s.unsettledTopics[name] = true
+		}
+		if s.Topics[name] == nil {
+			continue
+		}
+		_, stat, err := t.read(ctx, parent+"/"+name)
+		if err != nil {
+			return err
+		}
+		if stat != nil {
+			s.since.deletions[name] = time.UnixMilli(stat.Ctime)
+		}
+	}
+	return nil
 }
 
 // readAssignment returns a topic with the replicas of its partitions, or nil if it does not exist.
-func readAssignment(ctx context.Context, t *znodeTree, name string) (*kafkameta.Topic, error) {
+func (s *zooKeeperState) readAssignment(ctx context.Context, t *znodeTree, name string) (*kafkameta.Topic, error) {
 	assignment, stat, err := readJSON[struct {
 		ID       string            `json:"topic_id"`
 		Replicas map[int32][]int32 `json:"partitions"`
+		Adding   map[int32][]int32 `json:"adding_replicas"`
+		Removing map[int32][]int32 `json:"removing_replicas"`
 	}](ctx, t, "/brokers/topics/"+name)
 	if stat == nil {
 		return nil, err
@@ -213,6 +252,12 @@ func readAssignment(ctx context.Context, t *znodeTree, name string) (*kafkameta.
 		p := kafkameta.NewPartition(index)
 		p.Replicas = assignment.Replicas[index]
 		topic.SetPartition(p)
+		move := reassignment{began: time.UnixMilli(stat.Mtime), adding: assignment.Adding[index], removing: assignment.Removing[index]}
+		if len(move.adding)+len(move.removing) > 0 {
+			s.mu.Lock()
+			s.since.reassignments[kafkameta.PartitionName{Topic: name, Index: index}] = move
+			s.mu.Unlock()
+		}
 	}
 	return topic, nil
 }
@@ -231,7 +276,7 @@ func (s *zooKeeperState) readPartitionStates(ctx context.Context, t *znodeTree, 
 		}
 	}
 	err := forEach(ctx, len(reads), func(ctx context.Context, i int) (err error) {
-		reads[i].controllerEpoch, err = readPartitionState(ctx, t, reads[i].topic, reads[i].partition)
+		reads[i].controllerEpoch, err = s.readPartitionState(ctx, t, reads[i].topic, reads[i].partition)
 		return err
 	})
 	for _, read := range reads {
@@ -252,7 +297,7 @@ func (s *zooKeeperState) isRegistered(broker int32) bool {
 }
 
 // readPartitionState completes a partition, and returns the epoch of the controller that wrote its state.
-func readPartitionState(ctx context.Context, t *znodeTree, topic string, p *kafkameta.Partition) (controllerEpoch int32, err error) {
+func (s *zooKeeperState) readPartitionState(ctx context.Context, t *znodeTree, topic string, p *kafkameta.Partition) (controllerEpoch int32, err error) {
 	path := fmt.Sprintf("/brokers/topics/%s/partitions/%d/state", topic, p.Index)
 	state, stat, err := readJSON[struct {
 		Leader          *int32  `json:"leader"`
@@ -271,5 +316,10 @@ func readPartitionState(ctx context.Context, t *znodeTree, topic string, p *kafk
 	p.LeaderEpoch = *state.LeaderEpoch
 	p.PartitionEpoch = stat.Version
 	p.ISR = state.ISR
+	if p.Leader == kafkameta.NoLeader {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.since.leaderless[kafkameta.PartitionName{Topic: topic, Index: p.Index}] = time.UnixMilli(stat.Mtime)
+	}
 	return state.ControllerEpoch, nil
 }

@@ -156,22 +156,30 @@ func (t *znodeTree) listChildren(ctx context.Context, path string) ([]string, er
 	return names, nil
 }
 
-// readJSON decodes a znode. The stat is nil if the znode does not exist, or has no data. An error never quotes the
-// data, which may hold a secret.
-func readJSON[T any](ctx context.Context, t *znodeTree, path string) (value T, stat *zk.Stat, err error) {
-	err = t.waitForTurn(ctx)
+// read returns a nil stat for a znode that does not exist.
+func (t *znodeTree) read(ctx context.Context, path string) ([]byte, *zk.Stat, error) {
+	err := t.waitForTurn(ctx)
 	if err != nil {
-		return value, nil, err
+		return nil, nil, err
 	}
 	defer t.closeAfterTimeout().Stop()
 	data, stat, err := t.session.Get(t.chroot + path)
 	switch {
 	case errors.Is(err, zk.ErrNoNode):
-		return value, nil, nil
+		return nil, nil, nil
 	case err != nil:
-		return value, nil, t.wrapError(path, err)
+		return nil, nil, t.wrapError(path, err)
+	}
+	return data, stat, nil
+}
+
+// readJSON decodes a znode. The stat is nil if the znode does not exist, or has no data. An error never quotes the
+// data, which may hold a secret.
+func readJSON[T any](ctx context.Context, t *znodeTree, path string) (value T, stat *zk.Stat, err error) {
+	data, stat, err := t.read(ctx, path)
+	switch {
 	case len(data) == 0:
-		return value, nil, nil
+		return value, nil, err
 	case json.Unmarshal(data, &value) != nil:
 		return value, nil, t.unexpectedData(path)
 	}

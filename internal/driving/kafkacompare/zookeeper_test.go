@@ -109,6 +109,7 @@ func (c *fakeCluster) moveBrokersToKRaft(offset int64) {
 	delete(c.zooKeeper.data, "/brokers/ids/2")
 	for _, broker := range c.brokers {
 		broker.offset = offset
+		broker.quorum = &fakeController{mayNotDescribe: true}
 	}
 }
 

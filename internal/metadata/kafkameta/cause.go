@@ -29,7 +29,7 @@ var causes = [...]struct {
 	outlastedDelay:    {Divergent, "the difference has lasted longer than Kafka needs to pass on a change"},
 	twoISRsInVersion:  {Divergent, "one version of the znode has two ISRs"},
 	neverCaughtUp:     {Divergent, "the copy has stayed behind, although all faults were healed"},
-	neverInSync:       {Divergent, "the ISR has not filled up, although the brokers of all replicas are up"},
+	neverInSync:       {Divergent, "the replica copies no records, although its broker and the leader are up"},
 	outOfSync:         {Undecided, "the replica may still be catching up"},
 	olderVersion:      {Lag, "the version of the znode is an older one"},
 	olderEpoch:        {Lag, "the leader epoch is an older one"},

@@ -14,8 +14,10 @@ type Observation struct {
 	Authority *Copy
 	// Includes, if it is not nil, says which topics to compare.
 	Includes func(topic string) bool
-	// IsOwn, if it is not nil, selects the topics for which the Replicas of each copy are compared with the assignment.
-	IsOwn func(topic string) bool
+	// ComparesReplicas, if it is not nil, selects the topics for which the Replicas of each copy are compared with the assignment.
+	ComparesReplicas func(topic string) bool
+	// SkipsLeaders is for products whose brokers choose a leader for each client.
+	SkipsLeaders bool
 	// MayHaveProxy means that the brokers may have been asked through a proxy that rewrites addresses. If no address in
 	// their answers is a registered one, addresses are then left out. Otherwise that is a difference.
 	MayHaveProxy bool
@@ -76,7 +78,7 @@ func Compare(o Observation) Result {
 			c.compareItem(item, o.Copies)
 		}
 	}
-	if o.IsOwn != nil {
+	if o.ComparesReplicas != nil && !o.SkipsLeaders {
 		c.compareReplicas()
 	}
 	for _, held := range o.Copies {
@@ -120,7 +122,9 @@ func (c *comparison) compareTopic(name string) []*Copy {
 	}
 	for index := range indexes {
 		for _, field := range partitionFields {
-			c.compareItem(Item{Field: field, Topic: name, Number: index}, copies)
+			if field != FieldLeader || !c.SkipsLeaders {
+				c.compareItem(Item{Field: field, Topic: name, Number: index}, copies)
+			}
 		}
 	}
 	return copies
@@ -142,7 +146,7 @@ func (c *comparison) compareItem(item Item, copies []*Copy) copyValue {
 	if len(views) == 0 {
 		return copyValue{}
 	}
-	reference := c.chooseReference(views)
+	reference := c.chooseReference(item, views)
 	if len(views) == 1 {
 		return reference
 	}
@@ -151,7 +155,8 @@ func (c *comparison) compareItem(item Item, copies []*Copy) copyValue {
 	for _, v := range views {
 		c.wasCompared[v.Copy] = true
 		if !c.agreesWithReference(item, v, reference) {
-			d.deviations = append(d.deviations, deviation{Cell: Cell{v.Source, v.value}, cause: c.findCause(item, v, reference)})
+			isCaughtUp := v.Kind == Broker && reference.Kind != ZooKeeper && v.NextOffset > 0 && !v.IsBehind
+			d.deviations = append(d.deviations, deviation{Cell: Cell{v.Source, v.value}, cause: c.findCause(item, v, reference), isCaughtUp: isCaughtUp})
 		}
 	}
 	if d.deviations == nil {
@@ -167,7 +172,7 @@ func (c *comparison) compareItem(item Item, copies []*Copy) copyValue {
 
 // chooseReference returns the authority's value. Without an authority it returns the value that is most likely right:
 // one from a copy that is not behind, with the highest leader epoch, and held by most of the copies that remain.
-func (c *comparison) chooseReference(views []copyValue) copyValue {
+func (c *comparison) chooseReference(item Item, views []copyValue) copyValue {
 	position := slices.IndexFunc(views, func(v copyValue) bool { return v.Copy == c.Authority })
 	if position >= 0 {
 		return views[position]
@@ -182,8 +187,13 @@ func (c *comparison) chooseReference(views []copyValue) copyValue {
 		votes[v.value]++
 	}
 	return slices.MaxFunc(candidates, func(a, b copyValue) int {
+		byDetail := compareBools(a.value != Exists, b.value != Exists)
+		byVotes := cmp.Compare(votes[a.value], votes[b.value])
 		// "Exists" agrees with every address of a broker, so as the reference it would hide that two addresses differ.
-		return cmp.Or(compareBools(a.value != Exists, b.value != Exists), cmp.Compare(votes[a.value], votes[b.value]))
+		if item.Field == FieldBroker {
+			return cmp.Or(byDetail, byVotes)
+		}
+		return cmp.Or(byVotes, byDetail)
 	})
 }
 

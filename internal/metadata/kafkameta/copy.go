@@ -3,6 +3,7 @@ package kafkameta
 import (
 	"cmp"
 	"encoding/base64"
+	"iter"
 	"math"
 	"slices"
 )
@@ -53,6 +54,22 @@ type Copy struct {
 
 	// history is set only in the copy of a Log.
 	history *replacedValues
+}
+
+// PartitionsOf returns the partitions of the selected topics in a copy.
+func (c *Copy) PartitionsOf(isSelected func(topic string) bool) iter.Seq2[PartitionName, *Partition] {
+	return func(yield func(PartitionName, *Partition) bool) {
+		for name, topic := range c.Topics {
+			if topic == nil || !isSelected(name) {
+				continue
+			}
+			for i := range topic.Partitions {
+				if !yield(PartitionName{name, topic.Partitions[i].Index}, &topic.Partitions[i]) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // Topic is a topic in one copy.

@@ -39,6 +39,10 @@ type Difference struct {
 	// healthy cluster, or that a proof of divergence was seen twice.
 	For         time.Duration
 	IsConfirmed bool
+	// IsCatchingUp means that the difference is an ISR whose missing replicas a Tracker has lately seen to copy records.
+	IsCatchingUp bool
+	// HasOtherLog means that a broker differs although it has applied as many records as the others, so they were other records.
+	HasOtherLog bool
 
 	deviations []deviation
 }
@@ -55,6 +59,8 @@ type deviation struct {
 	cause deviationCause
 	// progress changes while the copy works towards agreement, although its value stays the same.
 	progress int64
+	// isCaughtUp is set for the metadata of a broker that follows the metadata log, and is not behind in it.
+	isCaughtUp bool
 }
 
 // classifyByWorstDeviation describes the difference by its most serious deviations.

@@ -14,8 +14,8 @@
 //
 // A [Tracker] follows differences over several observations, and confirms the differences that last
 // longer than Kafka needs to pass on a change. An undecided difference then becomes divergent. At the
-// end of a run, lasting lag does too, and the result is kept as a [Settled]. There, the logs and roles
-// of the brokers ([Replicas]) are also compared with the assignment.
+// end of a run, lasting lag does too, and the result is kept as a [Settled]. The logs and roles
+// of the brokers ([Replicas]) are compared with the assignment in the same way.
 //
 // # What may differ in a healthy cluster
 //

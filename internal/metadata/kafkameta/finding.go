@@ -36,6 +36,8 @@ func (d *Difference) Finding() string {
 	case field == FieldPartitionCount:
 		count, _ := strconv.Atoi(value) // Topic.valueOf has made it from a number
 		return say("lists", "list", "%s of topic %s, but %s has %s", english.Count(count, "partition"), subject, reference, expected)
+	case field == FieldReplicaTopicID:
+		return say("has", "have", "another topic id on disk for %s than %s has", subject, reference)
 	case field == FieldActingLeader && value == leads:
 		return say("still acts", "still act", "as the leader of %s, %s", subject, describeRightfulLeader(expected))
 	case field == FieldActingLeader:
@@ -55,7 +57,7 @@ func (d *Difference) Finding() string {
 func describeRightfulLeader(expected string) string {
 	switch expected {
 	case unassigned:
-		return "which was deleted"
+		return "which does not exist"
 	case noLeaderText:
 		return "which has no leader"
 	}

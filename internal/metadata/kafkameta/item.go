@@ -3,6 +3,7 @@ package kafkameta
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 )
 
@@ -24,16 +25,22 @@ const (
 	FieldQuota          Field = "quota"
 )
 
-// These fields compare what brokers do with what the metadata assigns to them: see Observation.IsOwn.
+// These fields compare what brokers do with what the metadata assigns to them: see Observation.ComparesReplicas.
 const (
-	FieldActingLeader Field = "acting-leader" // which brokers serve a partition as its leader
-	FieldReplicaLog   Field = "replica-log"   // which brokers have a log of a partition
-	FieldShortISR     Field = "short-isr"     // which replicas are in sync
+	FieldReplicaTopicID Field = "replica-topic-id" // whether the logs of a partition have the id of its topic
+	FieldActingLeader   Field = "acting-leader"    // which brokers serve a partition as its leader
+	FieldReplicaLog     Field = "replica-log"      // which brokers have a log of a partition
+	FieldShortISR       Field = "short-isr"        // which replicas are in sync
 )
 
 // ReplicaFields returns the fields that compare what brokers do with their assignment. In a table they
 // follow all others.
-func ReplicaFields() []Field { return []Field{FieldActingLeader, FieldReplicaLog, FieldShortISR} }
+func ReplicaFields() []Field {
+	return []Field{FieldReplicaTopicID, FieldActingLeader, FieldReplicaLog, FieldShortISR}
+}
+
+// AllFields returns Fields and ReplicaFields.
+func AllFields() []Field { return append(Fields(), ReplicaFields()...) }
 
 // Fields returns the fields of the metadata itself, in the order of the rows of a table.
 func Fields() []Field {
@@ -61,6 +68,7 @@ var fieldNames = map[Field]struct{ one, all string }{
 	FieldBrokerConfig:   {"config", "broker configs"},
 	FieldACL:            {"ACL", "ACLs"},
 	FieldQuota:          {"quota", "quotas"},
+	FieldReplicaTopicID: {"topic id on disk", "topic ids on disk"},
 	FieldActingLeader:   {"acting leader", "acting leaders"},
 	FieldReplicaLog:     {"log", "replicas on disk"},
 	FieldShortISR:       {"in-sync replicas", "in-sync replicas"},
@@ -70,8 +78,10 @@ var fieldNames = map[Field]struct{ one, all string }{
 func (f Field) Plural() string { return fieldNames[f].all }
 
 func (f Field) isOfPartition() bool {
-	return f == FieldLeader || f == FieldReplicas || f == FieldISR || f == FieldActingLeader || f == FieldReplicaLog || f == FieldShortISR
+	return f == FieldLeader || f == FieldReplicas || f == FieldISR || f.isOfReplica()
 }
+
+func (f Field) isOfReplica() bool { return slices.Contains(ReplicaFields(), f) }
 
 // Item is one thing that each copy has a value for.
 type Item struct {
@@ -115,7 +125,7 @@ func (i Item) nameSubject() string {
 	case i.Alias != "":
 		return i.Alias
 	case i.Field.isOfPartition():
-		return fmt.Sprintf("%s-%d", i.Topic, i.Number)
+		return PartitionName{i.Topic, i.Number}.String()
 	case i.Field == FieldBroker:
 		return strconv.Itoa(int(i.Number))
 	}
@@ -131,7 +141,7 @@ func compareItems(a, b Item) int {
 
 var fieldRanks = func() map[Field]int {
 	ranks := map[Field]int{}
-	for rank, field := range append(Fields(), ReplicaFields()...) {
+	for rank, field := range AllFields() {
 		ranks[field] = rank
 	}
 	return ranks

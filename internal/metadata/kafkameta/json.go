@@ -28,6 +28,7 @@ type differenceJSON struct {
 	Reason    string   `json:"reason"`
 	Seconds   float64  `json:"seconds,omitempty"`
 	Confirmed bool     `json:"confirmed,omitempty"`
+	OtherLog  bool     `json:"other_log,omitempty"`
 	Reference Source   `json:"reference"`
 	Differing []Source `json:"differing"`
 	Values    []Cell   `json:"values"`
@@ -38,7 +39,7 @@ func (d Difference) MarshalJSON() ([]byte, error) {
 	x := differenceJSON{
 		Item: d.Item.String(), Field: d.Item.Field, Topic: d.Item.Topic, Owner: d.Item.Owner, Key: d.Item.Key, Class: d.Class, Reason: d.Reason,
 		Seconds: d.For.Round(time.Millisecond).Seconds(), Confirmed: d.IsConfirmed, Reference: d.Reference, Differing: d.Differing, Values: d.Cells,
-		Alias: d.Item.Alias,
+		Alias: d.Item.Alias, OtherLog: d.HasOtherLog,
 	}
 	if d.Item.Field.isOfPartition() {
 		x.Partition = &d.Item.Number
@@ -57,7 +58,7 @@ func (d *Difference) UnmarshalJSON(text []byte) error {
 	}
 	*d = Difference{
 		Item: Item{Field: x.Field, Topic: x.Topic, Owner: x.Owner, Key: x.Key, Alias: x.Alias}, Cells: x.Values, Reference: x.Reference, Differing: x.Differing,
-		Class: x.Class, Reason: x.Reason, For: time.Duration(x.Seconds * float64(time.Second)), IsConfirmed: x.Confirmed,
+		Class: x.Class, Reason: x.Reason, For: time.Duration(x.Seconds * float64(time.Second)), IsConfirmed: x.Confirmed, HasOtherLog: x.OtherLog,
 	}
 	if x.Partition != nil {
 		d.Item.Number = *x.Partition

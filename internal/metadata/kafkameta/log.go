@@ -65,6 +65,9 @@ func (l *Log) RemoveTopic(id string) {
 	maps.DeleteFunc(l.copy.Settings, func(item Item, _ string) bool { return item.Topic == name })
 }
 
+// TopicName returns the name of the topic with an id, or "".
+func (l *Log) TopicName(id string) string { return l.topicNames[id] }
+
 // SetPartition adds a partition to a topic, or replaces it.
 func (l *Log) SetPartition(topicID string, p Partition) {
 	name := l.topicNames[topicID]

@@ -2,32 +2,49 @@ package kafkameta
 
 import "slices"
 
+// The tests in cmd/internal/migrationtest apply each remedy of this file to a real cluster.
+
 // RemedyForZooKeeperInMigration applies whenever ZooKeeper does not follow the metadata log.
 const RemedyForZooKeeperInMigration = "Check that the KRaft controllers have a leader, and that it reaches ZooKeeper. Then restart it: " +
 	"its successor writes everything to ZooKeeper again. Do not roll back before ZooKeeper agrees with the log."
+
+// RemedyForAllBrokersBehindLog applies if no broker follows the metadata log.
+const RemedyForAllBrokersBehindLog = "Check that the brokers reach the active controller. During a migration, also check that the controller " +
+	"reaches ZooKeeper: it tells ZooKeeper brokers of a change only after it has written the change there."
 
 // The other remedies.
 const (
 	remedyForMissingTopicID = "Write the brokers' id back into the field topic_id of /brokers/topics/TOPIC before the controller changes. " +
 		"The next controller would make a new id, and the brokers would refuse the topic. " +
 		"Admin tools older than Kafka 2.8 remove the id when they write to ZooKeeper."
-	remedyForOtherTopicID = "If the topic was created again, restart the broker that kept the old one. Otherwise stop each broker that has " +
-		"the old id in turn, delete partition.metadata in its folders of this topic, and start it again."
+	remedyForOtherTopicID = "With ZooKeeper, stop each broker that has the other id in turn, delete partition.metadata in its folders of this " +
+		"topic, and start it again. If the topic was deleted and created again, delete those whole folders instead. " +
+		"With KRaft, a broker needs that file: search its server.log for the topic's name."
 	remedyForAllBrokersBehindZooKeeper = "The controller has not passed on what ZooKeeper has, or somebody edited a znode. If ZooKeeper is right, " +
 		"restart the active controller: its successor reads ZooKeeper again and tells all brokers."
-	remedyForAllBrokersBehindLog = "Check that the brokers reach the active controller. During a migration, also check that the controller " +
-		"reaches ZooKeeper: it tells ZooKeeper brokers of a change only after it has written the change there."
-	remedyForSomeBrokers  = "Check that the broker that differs reaches the controller. If it does, restart that broker."
+	remedyForSomeBrokers = "Check that the broker that differs reaches the controller. If it does, restart that broker."
+	remedyForOtherLog    = "The broker that differs has kept other records than the controllers have, and a restart does not replace them. " +
+		"Stop it, delete its folder __cluster_metadata-0, and start it again. Never do that on a node that is also a controller."
 	remedyForActingLeader = "Restart the broker that has the wrong role. Until then, a deposed leader accepts messages with acks=1 that no consumer sees."
 	remedyForStrayLog     = "Stop the broker, delete the folder of the partition in its log.dirs, and start it again."
-	remedyForShortISR     = "Search the log of the broker that is out of sync for errors about the partition, and restart that broker."
+	remedyForMissingLog   = "No remedy is known. Search the broker's server.log and state-change.log for the name of the partition."
+	remedyForShortISR     = "Check that the broker that is out of sync reaches the leader. If it does, search its server.log for ReplicaFetcher, " +
+		"and the leader's server.log for the name of the partition."
 )
 
 // Remedies returns what is usually done about some differences, each remedy once.
 func Remedies(differences []Difference) (remedies []string) {
+	// If a broker's metadata is wrong, the remedy for that also ends what the broker does wrong.
+	misinformed := map[Source]bool{}
+	for _, d := range differences {
+		for _, source := range d.Differing {
+			misinformed[source] = misinformed[source] || !d.Item.Field.isOfReplica()
+		}
+	}
 	for _, d := range bySeriousness(differences) {
+		isConsequence := d.Item.Field == FieldActingLeader && !slices.ContainsFunc(d.Differing, func(s Source) bool { return !misinformed[s] })
 		remedy := d.usualRemedy()
-		if remedy != "" && !slices.Contains(remedies, remedy) {
+		if remedy != "" && !isConsequence && !slices.Contains(remedies, remedy) {
 			remedies = append(remedies, remedy)
 		}
 	}
@@ -53,20 +70,24 @@ func (d *Difference) usualRemedy() string {
 	}
 	allBrokersDiffer := brokers > 0 && agreeingBrokers == 0
 	switch {
+	case d.HasOtherLog:
+		return remedyForOtherLog
 	case d.Item.Field == FieldActingLeader:
 		return remedyForActingLeader
 	case d.Item.Field == FieldReplicaLog && d.ValueIn(d.Differing[0]) == Exists:
 		return remedyForStrayLog
-	case d.Item.Field == FieldReplicaLog, d.Item.Field == FieldShortISR:
+	case d.Item.Field == FieldReplicaLog:
+		return remedyForMissingLog
+	case d.Item.Field == FieldShortISR:
 		return remedyForShortISR
 	case d.Reference.Kind == MetadataLog && differs(ZooKeeper):
 		return RemedyForZooKeeperInMigration
 	case lacksID:
 		return remedyForMissingTopicID
-	case d.Item.Field == FieldTopicID && d.Class != Lag:
+	case d.Item.Field == FieldReplicaTopicID, d.Item.Field == FieldTopicID && d.Class != Lag:
 		return remedyForOtherTopicID
 	case allBrokersDiffer && d.Reference.Kind == MetadataLog:
-		return remedyForAllBrokersBehindLog
+		return RemedyForAllBrokersBehindLog
 	case allBrokersDiffer && d.Reference.Kind != Broker:
 		return remedyForAllBrokersBehindZooKeeper
 	case differs(Broker):

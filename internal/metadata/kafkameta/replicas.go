@@ -16,94 +16,147 @@ type PartitionName struct {
 	Index int32
 }
 
-// Replicas is what one broker does with the partitions of some topics.
+// String returns the name as Kafka writes it, such as "orders-0".
+func (n PartitionName) String() string { return n.Topic + "-" + strconv.Itoa(int(n.Index)) }
+
+// Replicas is what one broker does with the partitions of some topics. A nil map means that the broker does not tell.
 type Replicas struct {
 	Broker int32
-	// LogSizes has each partition of which the broker has a log. It is nil if the broker does not tell.
-	LogSizes map[PartitionName]int64
-	// Leads says whether the broker serves a partition as its leader. A partition has no entry if that is not known.
+	// Logs has the partitions of which the broker has a log.
+	Logs map[PartitionName]bool
+	// Leads has the partitions that the broker serves as their leader.
 	Leads map[PartitionName]bool
+	// HasSameTopicID says for some replicas whether their logs have the topic id that is in the broker's metadata.
+	HasSameTopicID map[PartitionName]bool
+	// EndOffsets has the end of the log of each replica that is out of sync.
+	EndOffsets map[PartitionName]int64
+	// Offline has the replicas that the metadata knows to be in a failed log folder. Nothing is expected of them.
+	Offline map[PartitionName]bool
 }
 
-// The values of brokers for FieldActingLeader and FieldShortISR.
+// The values of brokers for the ReplicaFields.
 const (
 	leads       = "leads"
 	doesNotLead = "does not lead"
 	inSync      = "in sync"
 	notInSync   = "out of sync"
+	sameID      = "the same"
+	otherID     = "another"
 )
 
 // unassigned is the reference's value for a partition that does not exist.
 const unassigned = "no such partition"
 
-// brokersMetadata is the reference if there is no authority: the assignment on which all brokers agree.
+// brokersMetadata is the reference if there is no authority: the assignment that the brokers have.
 var brokersMetadata = Source{Controller, "metadata"}
 
 // assignment is what the metadata says about a partition.
 type assignment struct {
 	PartitionName
 	source Source
-	// state is nil if the partition does not exist.
+	// topic and state are nil if the topic or the partition does not exist.
+	topic *Topic
 	state *Partition
+	// misinformed has the deviation of each broker whose own metadata is wrong about the partition. What such a broker
+	// does wrong is only a consequence.
+	misinformed map[Source]deviation
+}
+
+// wholeTopic is the index under which metadataDifferences keeps the differences that concern all partitions of a topic.
+const wholeTopic = -1
+
+// metadataDifferences has the differences between the copies by the partition that they concern.
+type metadataDifferences map[PartitionName][]Difference
+
+func indexByPartition(differences []Difference) metadataDifferences {
+	index := metadataDifferences{}
+	for _, d := range differences {
+		switch {
+		case d.Item.Field.isOfPartition():
+			name := PartitionName{d.Item.Topic, d.Item.Number}
+			index[name] = append(index[name], d)
+		case d.Item.Field == FieldTopic, d.Item.Field == FieldTopicID, d.Item.Field == FieldPartitionCount:
+			name := PartitionName{d.Item.Topic, wholeTopic}
+			index[name] = append(index[name], d)
+		}
+	}
+	return index
 }
 
 // compareReplicas compares the logs and roles of the brokers with the assignment.
 func (c *comparison) compareReplicas() {
 	brokers := slices.DeleteFunc(slices.Clone(c.Copies), func(held *Copy) bool { return held.Replicas == nil })
-	// Without an authority, nothing shows which assignment is right if the brokers differ on it. That is reported anyway.
-	disputed := map[string]bool{}
-	for _, d := range c.result.Differences {
-		disputed[d.Item.Topic] = true
-	}
-	for name := range c.ownPartitions(brokers) {
-		assigned := assignment{PartitionName: name}
-		switch {
-		case c.Authority != nil:
-			assigned.source = c.Authority.Source
-			assigned.state = c.Authority.Topics[name.Topic].Partition(name.Index)
-		case disputed[name.Topic]:
-			continue
-		default:
-			assigned.source = brokersMetadata
-			assigned.state = brokers[0].Topics[name.Topic].Partition(name.Index)
-		}
-		c.compareActingLeaders(assigned, brokers)
+	differences := indexByPartition(c.result.Differences)
+	for name := range c.partitionsWithReplicas(brokers) {
+		assigned := c.findAssignment(name, slices.Concat(differences[PartitionName{name.Topic, wholeTopic}], differences[name]), brokers[0])
+		// Kafka ignores the controller's orders for a replica with another topic id, so its role would only repeat that.
+		idsAgree := c.compareTopicIDs(assigned, brokers)
+		hasActingLeader := c.compareActingLeaders(assigned, brokers, idsAgree)
 		c.compareLogs(assigned, brokers)
-		c.compareISR(assigned, brokers)
+		// A follower cannot be blamed for being out of sync if there is no leader to follow.
+		if idsAgree && hasActingLeader {
+			c.compareISR(assigned, brokers)
+		}
 	}
 }
 
-// ownPartitions returns the partitions to compare: the partitions of the run's own topics that a broker
-// lists, or has a log of.
-func (c *comparison) ownPartitions(brokers []*Copy) map[PartitionName]bool {
-	names := map[PartitionName]bool{}
-	for _, held := range brokers {
-		maps.Copy(names, held.PartitionsOf(c.IsOwn))
-		for name := range held.Replicas.LogSizes {
-			names[name] = true
+// findAssignment takes a partition from the authority. Without one, it takes the copy that is most likely right.
+func (c *comparison) findAssignment(name PartitionName, differences []Difference, anyBroker *Copy) assignment {
+	assigned := assignment{PartitionName: name, source: brokersMetadata}
+	reference := anyBroker
+	switch {
+	case c.Authority != nil:
+		reference = c.Authority
+		assigned.source = c.Authority.Source
+	case len(differences) > 0:
+		reference = c.Copies[slices.IndexFunc(c.Copies, func(held *Copy) bool { return held.Source == differences[0].Reference })]
+	}
+	assigned.topic = reference.Topics[name.Topic]
+	assigned.state = assigned.topic.Partition(name.Index)
+	if len(differences) > 0 {
+		assigned.misinformed = map[Source]deviation{}
+	}
+	for _, d := range slices.Backward(differences) { // so that the first difference wins
+		for _, v := range d.deviations {
+			assigned.misinformed[v.Source] = v
 		}
 	}
+	return assigned
+}
+
+// partitionsWithReplicas returns the partitions to compare: those that a broker lists, or has a log of.
+func (c *comparison) partitionsWithReplicas(brokers []*Copy) map[PartitionName]bool {
+	names := map[PartitionName]bool{}
+	for _, held := range brokers {
+		for name := range held.PartitionsOf(c.ComparesReplicas) {
+			names[name] = true
+		}
+		maps.Copy(names, held.Replicas.Logs)
+	}
 	maps.DeleteFunc(names, func(name PartitionName, _ bool) bool {
-		return !c.IsOwn(name.Topic) || (c.Includes != nil && !c.Includes(name.Topic))
+		return !c.ComparesReplicas(name.Topic) || (c.Includes != nil && !c.Includes(name.Topic))
 	})
 	return names
 }
 
-// PartitionsOf returns the partitions of the selected topics in a copy.
-func (c *Copy) PartitionsOf(isSelected func(topic string) bool) map[PartitionName]bool {
-	names := map[PartitionName]bool{}
-	for name, topic := range c.Topics {
-		if topic == nil || !isSelected(name) {
-			continue
-		}
-		for _, p := range topic.Partitions {
-			names[PartitionName{name, p.Index}] = true
+// compareTopicIDs reports whether no replica is known to have another topic id than the metadata.
+func (c *comparison) compareTopicIDs(assigned assignment, brokers []*Copy) bool {
+	if !assigned.topic.hasID() {
+		return true
+	}
+	d := assigned.newDifference(FieldReplicaTopicID, assigned.topic.ID)
+	for _, held := range brokers {
+		isSame, isKnown := held.Replicas.HasSameTopicID[assigned.PartitionName]
+		if isKnown && !assigned.hasMisinformed(held) {
+			d.addCell(Cell{held.Source, choose(isSame, sameID, otherID)}, isSame)
 		}
 	}
-	return names
+	c.addResult(d)
+	return d.deviations == nil
 }
 
-func (c *comparison) compareActingLeaders(assigned assignment, brokers []*Copy) {
+// compareActingLeaders reports whether the partition has a leader, and nothing shows that this broker refuses its role.
+func (c *comparison) compareActingLeaders(assigned assignment, brokers []*Copy, expectsLeader bool) (hasActingLeader bool) {
 	leader := NoLeader
 	expected := unassigned
 	if assigned.state != nil {
@@ -112,23 +165,38 @@ func (c *comparison) compareActingLeaders(assigned assignment, brokers []*Copy) 
 	}
 	if leader >= 0 {
 		expected = strconv.Itoa(int(leader))
+		hasActingLeader = true
 	}
+	// If not even the elected broker knows of its election, nobody was deposed yet.
+	electionIsUnknown := slices.ContainsFunc(brokers, func(held *Copy) bool {
+		return held.Replicas.Broker == leader && assigned.hasMisinformed(held) && !held.Replicas.Leads[assigned.PartitionName]
+	})
 	d := assigned.newDifference(FieldActingLeader, expected)
 	for _, held := range brokers {
-		isLeader, isKnown := held.Replicas.Leads[assigned.PartitionName]
-		if !isKnown {
+		if held.Replicas.Leads == nil {
 			continue
 		}
-		cell := Cell{held.Source, doesNotLead}
-		if isLeader {
-			cell.Value = leads
+		isLeader := held.Replicas.Leads[assigned.PartitionName]
+		isElected := held.Replicas.Broker == leader
+		cell := Cell{held.Source, choose(isLeader, leads, doesNotLead)}
+		if isElected && !isLeader {
+			hasActingLeader = false
 		}
-		d.Cells = append(d.Cells, cell)
-		if isLeader != (held.Replicas.Broker == leader) {
-			d.deviations = append(d.deviations, deviation{Cell: cell, cause: orderUnknown})
+		switch {
+		case assigned.hasMisinformed(held) && (!isLeader || isElected || electionIsUnknown):
+			d.addCell(cell, true)
+		case assigned.hasMisinformed(held):
+			// A deposed leader is reported even so, because it loses writes. It has the class of its metadata.
+			v := assigned.misinformed[held.Source]
+			v.Cell = cell
+			d.Cells = append(d.Cells, cell)
+			d.deviations = append(d.deviations, v)
+		default:
+			d.addCell(cell, isLeader == isElected || (isElected && !expectsLeader))
 		}
 	}
 	c.addResult(d)
+	return hasActingLeader
 }
 
 func (c *comparison) compareLogs(assigned assignment, brokers []*Copy) {
@@ -140,53 +208,65 @@ func (c *comparison) compareLogs(assigned assignment, brokers []*Copy) {
 	}
 	d := assigned.newDifference(FieldReplicaLog, expected)
 	for _, held := range brokers {
-		if held.Replicas.LogSizes == nil {
+		if held.Replicas.Logs == nil || !assigned.isExpectedOf(held) {
 			continue
 		}
-		_, hasLog := held.Replicas.LogSizes[assigned.PartitionName]
-		cell := Cell{held.Source, Missing}
-		if hasLog {
-			cell.Value = Exists
-		}
-		d.Cells = append(d.Cells, cell)
-		if hasLog != slices.Contains(replicas, held.Replicas.Broker) {
-			d.deviations = append(d.deviations, deviation{Cell: cell, cause: orderUnknown})
-		}
+		hasLog := held.Replicas.Logs[assigned.PartitionName]
+		d.addCell(Cell{held.Source, choose(hasLog, Exists, Missing)}, hasLog == slices.Contains(replicas, held.Replicas.Broker))
 	}
 	c.addResult(d)
 }
 
-// compareISR finds the replicas that are out of sync. It expects a full ISR only if the brokers of all replicas have answered.
+// compareISR finds the replicas that are out of sync, although their brokers and the leader have answered.
 func (c *comparison) compareISR(assigned assignment, brokers []*Copy) {
 	p := assigned.state
-	if p == nil || p.ISR == nil {
+	if p.ISR == nil || !slices.ContainsFunc(brokers, func(held *Copy) bool { return held.Replicas.Broker == p.Leader }) {
 		return
 	}
 	d := assigned.newDifference(FieldShortISR, formatBrokerSet(p.ISR)+" of "+formatBrokerSet(p.Replicas))
-	answered := 0
 	for _, held := range brokers {
 		id := held.Replicas.Broker
-		if !slices.Contains(p.Replicas, id) {
+		if held.Replicas.EndOffsets == nil || !slices.Contains(p.Replicas, id) || !assigned.isExpectedOf(held) {
 			continue
 		}
-		answered++
 		cell := Cell{held.Source, inSync}
 		if !slices.Contains(p.ISR, id) {
 			cell.Value = notInSync
-			// A follower whose log grows is catching up, however slowly.
-			size := held.Replicas.LogSizes[assigned.PartitionName]
-			d.deviations = append(d.deviations, deviation{Cell: cell, cause: outOfSync, progress: size})
+			d.deviations = append(d.deviations, deviation{Cell: cell, cause: outOfSync, progress: held.Replicas.EndOffsets[assigned.PartitionName]})
 		}
 		d.Cells = append(d.Cells, cell)
 	}
-	if answered == len(p.Replicas) {
-		c.addResult(d)
-	}
+	c.addResult(d)
+}
+
+func (a assignment) hasMisinformed(broker *Copy) bool {
+	_, isMisinformed := a.misinformed[broker.Source]
+	return isMisinformed
+}
+
+// isExpectedOf reports whether a broker knows the assignment, and is able to follow it.
+func (a assignment) isExpectedOf(broker *Copy) bool {
+	return !a.hasMisinformed(broker) && !broker.Replicas.Offline[a.PartitionName]
 }
 
 // newDifference returns a difference that has only the cell of the reference so far.
 func (a assignment) newDifference(field Field, expected string) Difference {
 	return Difference{Item: Item{Field: field, Topic: a.Topic, Number: a.Index}, Reference: a.source, Cells: []Cell{{a.source, expected}}}
+}
+
+// addCell adds what a broker does, and a deviation unless that is right.
+func (d *Difference) addCell(cell Cell, isRight bool) {
+	d.Cells = append(d.Cells, cell)
+	if !isRight {
+		d.deviations = append(d.deviations, deviation{Cell: cell, cause: orderUnknown})
+	}
+}
+
+func choose(condition bool, ifTrue, ifFalse string) string {
+	if condition {
+		return ifTrue
+	}
+	return ifFalse
 }
 
 // addResult counts an item as compared if a broker has a value for it, and keeps the difference if one deviates.

@@ -76,23 +76,40 @@ func (d *Difference) itemInSentence() string {
 }
 
 // Summaries returns one sentence for all differences that have the same class and concern the same copies, the most
-// serious first.
+// serious first. Each way in which brokers act against the metadata has a sentence of its own, before the others.
 func Summaries(differences []Difference) (sentences []string) {
-	var groups [][]Difference
+	var ofReplicas, ofMetadata [][]Difference
 	for _, d := range bySeriousness(differences) {
-		position := slices.IndexFunc(groups, func(group []Difference) bool {
-			return group[0].Class == d.Class && group[0].Reference == d.Reference && slices.Equal(group[0].Differing, d.Differing)
-		})
-		if position < 0 {
-			groups = append(groups, []Difference{d})
+		if d.Item.Field.isOfReplica() {
+			ofReplicas = addToGroup(ofReplicas, d)
 		} else {
-			groups[position] = append(groups[position], d)
+			ofMetadata = addToGroup(ofMetadata, d)
 		}
 	}
-	for _, group := range groups {
+	for _, group := range ofReplicas {
+		finding := group[0].Finding()
+		if len(group) > 1 {
+			finding += " (and " + english.Count(len(group)-1, "more partition") + ")"
+		}
+		sentences = append(sentences, group[0].withDurationAndClass(finding))
+	}
+	for _, group := range ofMetadata {
 		sentences = append(sentences, summarizeGroup(group))
 	}
 	return sentences
+}
+
+func addToGroup(groups [][]Difference, d Difference) [][]Difference {
+	position := slices.IndexFunc(groups, func(group []Difference) bool {
+		first := &group[0]
+		isSameKind := !d.Item.Field.isOfReplica() || (first.Item.Field == d.Item.Field && first.ValueIn(first.Differing[0]) == d.ValueIn(d.Differing[0]))
+		return isSameKind && first.Class == d.Class && first.Reference == d.Reference && slices.Equal(first.Differing, d.Differing)
+	})
+	if position < 0 {
+		return append(groups, []Difference{d})
+	}
+	groups[position] = append(groups[position], d)
+	return groups
 }
 
 func summarizeGroup(group []Difference) string {
@@ -110,18 +127,21 @@ func summarizeGroup(group []Difference) string {
 	case len(first.Differing) > 1:
 		verb = "differ from"
 	}
-	sentence := fmt.Sprintf("%s %s %s on %s", nameSources(first.Differing), verb, first.Reference.nameInSentence(), items)
-	if first.For >= minDurationInText {
-		sentence += ", for at least " + first.For.Round(time.Second).String()
+	return first.withDurationAndClass(fmt.Sprintf("%s %s %s on %s", nameSources(first.Differing), verb, first.Reference.nameInSentence(), items))
+}
+
+func (d *Difference) withDurationAndClass(sentence string) string {
+	if d.For >= minDurationInText {
+		sentence += ", for at least " + d.For.Round(time.Second).String()
 	}
-	if first.Class == Divergent {
+	if d.Class == Divergent {
 		return "divergent: " + sentence
 	}
 	return sentence
 }
 
 func (s Source) nameInSentence() string {
-	if s == LiveLog {
+	if s == LiveLog || s == brokersMetadata {
 		return "the " + s.Name
 	}
 	return s.Name

@@ -15,6 +15,8 @@ const (
 	MaxISRDelay = 65 * time.Second
 	// minSettledDelay is what Tracker.HealedFor leaves of the delays, for a change that is made late on a busy machine.
 	minSettledDelay = 10 * time.Second
+	// maxCatchUpPause is how long a follower that is catching up may copy nothing. A throttle pauses it for up to 11 s.
+	maxCatchUpPause = 15 * time.Second
 )
 
 // Tracker follows differences from one observation to the next. Each observation must cover the items that differed
@@ -29,6 +31,8 @@ type Tracker struct {
 	HealedFor time.Duration
 
 	open map[deviationKey]*trackedDeviation
+	// copiedAt has the last time at which a broker was seen to copy records to a replica that is out of sync.
+	copiedAt map[Source]time.Duration
 	// previousEnd is when the previous observation ended, and previousOffset the highest offset that any copy had by then.
 	previousEnd    time.Duration
 	previousOffset int64
@@ -54,6 +58,7 @@ type trackedDeviation struct {
 func (t *Tracker) Next(o Observation, began, ended time.Duration) Result {
 	t.markCopiesBehind(o.Copies)
 	result := Compare(o)
+	t.noteCopying(result.Differences, ended)
 	open := map[deviationKey]*trackedDeviation{}
 	for i := range result.Differences {
 		d := &result.Differences[i]
@@ -63,10 +68,15 @@ func (t *Tracker) Next(o Observation, began, ended time.Duration) Result {
 			if tracked == nil || tracked.value != v.Value || tracked.progress != v.progress {
 				tracked = &trackedDeviation{value: v.Value, progress: v.progress, since: ended}
 			}
+			// A broker that catches up on many partitions takes them in turns, so its progress on any of them counts.
+			if v.cause == outOfSync && !tracked.isConfirmed {
+				tracked.since = max(tracked.since, t.copiedAt[v.Source])
+			}
 			tracked.reference = d.Reference
 			open[key] = tracked
 		}
 		t.countSighting(d, open, began)
+		d.IsCatchingUp = !d.IsConfirmed && !slices.ContainsFunc(d.deviations, func(v deviation) bool { return !t.isCatchingUp(v, began) })
 	}
 	for key, tracked := range t.open {
 		wasNotCompared := slices.Contains(o.Unread, key.source) || slices.Contains(o.Unread, tracked.reference)
@@ -78,6 +88,26 @@ func (t *Tracker) Next(o Observation, began, ended time.Duration) Result {
 	t.open = open
 	t.previousEnd = ended
 	return result
+}
+
+// noteCopying updates copiedAt.
+func (t *Tracker) noteCopying(differences []Difference, now time.Duration) {
+	if t.copiedAt == nil {
+		t.copiedAt = map[Source]time.Duration{}
+	}
+	for _, d := range differences {
+		for _, v := range d.deviations {
+			tracked := t.open[deviationKey{d.Item, v.Source}]
+			if tracked != nil && v.progress > tracked.progress {
+				t.copiedAt[v.Source] = now
+			}
+		}
+	}
+}
+
+func (t *Tracker) isCatchingUp(v deviation, now time.Duration) bool {
+	copiedAt, hasCopied := t.copiedAt[v.Source]
+	return v.cause == outOfSync && hasCopied && now-copiedAt <= maxCatchUpPause
 }
 
 // markCopiesBehind compares offsets with the previous observation only. Within one observation they always differ a
@@ -108,6 +138,7 @@ func (t *Tracker) countSighting(d *Difference, open map[deviationKey]*trackedDev
 		if !tracked.isConfirmed {
 			continue
 		}
+		d.HasOtherLog = d.HasOtherLog || (v.isCaughtUp && causes[v.cause].class != Lag)
 		v.cause = t.lastingCause(v.cause)
 		confirmed = append(confirmed, v)
 	}

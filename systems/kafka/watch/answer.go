@@ -11,6 +11,8 @@ type Answer struct {
 	Broker int32
 	// Silence is why the broker did not answer. It is empty if it did.
 	Silence string
+	// NotAsked means that the broker got no request, because it has no known address of its own. Silence then says so.
+	NotAsked bool
 	// Version is the version of Kafka's Metadata response. It has leader epochs from 7
 	// on.
 	Version int16

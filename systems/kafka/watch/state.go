@@ -49,6 +49,8 @@ const (
 	// longSilence is how long a broker may give no answer until its wrong answers count anew.
 	longSilence = 30 * time.Second
 	backPage    = 10 * time.Second
+	// minLasting is how long an answer must have been wrong at the end of a watch to leave it undecided.
+	minLasting = 3 * time.Second
 )
 
 func (j *Judge) patience(k Kind) patience {
@@ -81,6 +83,10 @@ type State struct {
 	Blind string
 	// Pending reports that something was wrong that has to be confirmed before it counts.
 	Pending bool
+	// LastingPending reports that some of that has lasted longer than the differences that any busy cluster has.
+	LastingPending bool
+	// ChoosesLeadersPerClient reports a product whose brokers name leaders that depend on who asks.
+	ChoosesLeadersPerClient bool
 	// Restored counts the partitions so far whose epochs went down on all brokers at
 	// once.
 	Restored int
@@ -92,6 +98,8 @@ type State struct {
 type Broker struct {
 	ID      int32
 	Silence string
+	// NotAsked is Answer.NotAsked.
+	NotAsked bool
 	// Wrong is for how long it has given wrong answers without interruption.
 	Wrong time.Duration
 	// Lag is how old its answer was, at least, and LagRecords the number of records of the
@@ -132,7 +140,7 @@ func (j *Judge) state(answers []Answer, heard []*Answer) *State {
 	s := &State{At: j.now, Restored: j.restored}
 	at := map[int32]int{}
 	for i := range answers {
-		s.Brokers = append(s.Brokers, Broker{ID: answers[i].Broker, Silence: answers[i].Silence})
+		s.Brokers = append(s.Brokers, Broker{ID: answers[i].Broker, Silence: answers[i].Silence, NotAsked: answers[i].NotAsked})
 	}
 	slices.SortFunc(s.Brokers, func(a, b Broker) int { return cmp.Compare(a.ID, b.ID) })
 	for i, b := range s.Brokers {
@@ -165,6 +173,7 @@ func (j *Judge) state(answers []Answer, heard []*Answer) *State {
 		s.Blind = "leaders depend on who asks, so brokers of this product cannot contradict each other"
 	}
 	s.Found = j.found
+	s.ChoosesLeadersPerClient = j.guesses
 	return s
 }
 
@@ -200,6 +209,7 @@ func (j *Judge) gather(s *State, at map[int32]int, asked int) {
 		}
 		if w.times < p.rounds || lasts < p.shown {
 			s.Pending = true
+			s.LastingPending = s.LastingPending || lasts >= minLasting || w.times == j.round
 			continue
 		}
 		if !w.shown {

@@ -29,8 +29,12 @@ func (s *Story) Next(now *State) (lines []string) {
 		b := &now.Brokers[i]
 		was := slices.IndexFunc(before.Brokers, func(x Broker) bool { return x.ID == b.ID })
 		switch silent := was >= 0 && before.Brokers[was].Silence != ""; {
-		case b.Silence != "" && !silent:
+		case b.NotAsked && !silent:
+			lines = append(lines, fmt.Sprintf("broker %d was not asked: %s", b.ID, b.Silence))
+		case b.Silence != "" && !b.NotAsked && (!silent || before.Brokers[was].NotAsked):
 			lines = append(lines, fmt.Sprintf("broker %d does not answer: %s", b.ID, b.Silence))
+		case b.Silence == "" && silent && before.Brokers[was].NotAsked:
+			lines = append(lines, fmt.Sprintf("broker %d answers", b.ID))
 		case b.Silence == "" && silent:
 			lines = append(lines, fmt.Sprintf("broker %d answers again", b.ID))
 		}
@@ -138,6 +142,9 @@ func (s *Story) Verdict() (wrong, open []string) {
 		}
 	}
 	open = append(open, s.last.open()...)
+	if s.last.LastingPending {
+		open = append(open, "some answers were wrong when the time was over, but not for long enough to count")
+	}
 	if s.last.Restored > 0 {
 		open = append(open, "all brokers went back to old leaders at once")
 	}

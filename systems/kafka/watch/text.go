@@ -3,6 +3,7 @@ package watch
 import (
 	"encoding/json"
 	"fmt"
+	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
@@ -22,21 +23,28 @@ func (s *State) Headline() string {
 	return "brokers agree"
 }
 
-// silent names the brokers that do not answer.
+// silent names the brokers that do not answer, and those that could not be asked.
 func (s *State) silent() string {
-	var ids []string
+	var silent, notAsked, parts []string
 	for _, b := range s.Brokers {
-		if b.Silence != "" {
-			ids = append(ids, fmt.Sprint(b.ID))
+		switch {
+		case b.NotAsked:
+			notAsked = append(notAsked, fmt.Sprint(b.ID))
+		case b.Silence != "":
+			silent = append(silent, fmt.Sprint(b.ID))
 		}
 	}
-	switch len(ids) {
-	case 0:
-		return ""
-	case 1:
-		return "broker " + ids[0] + " does not answer"
+	add := func(ids []string, ofOne, ofSeveral string) {
+		if len(ids) == 1 {
+			parts = append(parts, "broker "+ids[0]+ofOne)
+		} else if len(ids) > 1 {
+			parts = append(parts, "brokers "+english.List(ids)+ofSeveral)
+		}
 	}
-	return "brokers " + english.List(ids) + " do not answer"
+	add(silent, " does not answer", " do not answer")
+	add(notAsked, " was not asked, because no address of its own is known; if it runs, add it to --addr",
+		" were not asked, because no addresses of their own are known; if they run, add them to --addr")
+	return strings.Join(parts, "; ")
 }
 
 // String says in a sentence what is wrong, and for how long.

@@ -1,7 +1,6 @@
 package kafkacompare
 
 import (
-	"context"
 	"fmt"
 	"time"
 
@@ -11,16 +10,16 @@ import (
 // HazardKind is the kind of a Hazard. Its text is also the key of its alarm.
 type HazardKind string
 
-// The kinds of hazards.
+// The kinds of hazards that concern a migration.
 const (
 	MigrationStalled     HazardKind = "migration-stalled"
 	MigrationLeftover    HazardKind = "migration-leftover"
 	ControllerEpochAhead HazardKind = "controller-epoch-ahead"
 )
 
-var hazardKinds = []HazardKind{MigrationStalled, MigrationLeftover, ControllerEpochAhead}
+var migrationHazardKinds = []HazardKind{MigrationStalled, MigrationLeftover, ControllerEpochAhead}
 
-// Hazard is a state of ZooKeeper that breaks a migration or its rollback, although all copies may agree.
+// Hazard is a state that breaks the cluster, a migration or its rollback, although all copies may agree.
 type Hazard struct {
 	Kind   HazardKind `json:"kind"`
 	Text   string     `json:"text"`
@@ -102,12 +101,10 @@ func (d *stallDetector) pause(now time.Duration) {
 	}
 }
 
-func (d *stallDetector) next(ctx context.Context, r *passData, maxDelay time.Duration) stallState {
-	for _, broker := range r.brokers.copies {
-		if broker.NextOffset > d.brokerOffset {
-			d.brokerOffset = broker.NextOffset
-			d.brokersMovedAt = r.began
-		}
+func (d *stallDetector) next(r *passData, maxDelay time.Duration) stallState {
+	if r.brokers.highestOffset() > d.brokerOffset {
+		d.brokerOffset = r.brokers.highestOffset()
+		d.brokersMovedAt = r.began
 	}
 	offset := r.zooKeeper.migrationOffset
 	hasMoved := d.hasOffset && offset != d.offset
@@ -124,7 +121,7 @@ func (d *stallDetector) next(ctx context.Context, r *passData, maxDelay time.Dur
 		return offsetMoves
 	case standstill < min(minStandstill, maxDelay):
 		return offsetMayStand
-	case d.mayBeFinalized(ctx, r):
+	case d.mayBeFinalized(r):
 		return stalledOrFinalized
 	case standstill < maxDelay:
 		return offsetMayStand
@@ -136,18 +133,17 @@ func (d *stallDetector) next(ctx context.Context, r *passData, maxDelay time.Dur
 // mayBeFinalized reports whether the end of the migration can explain a standing offset. Finalizing restarts the
 // controllers, so it cannot if the controller that claimed ZooKeeper is still active. Nor can it if the whole log stands
 // still.
-func (d *stallDetector) mayBeFinalized(ctx context.Context, r *passData) bool {
+func (d *stallDetector) mayBeFinalized(r *passData) bool {
 	if r.log != nil || r.phase != PhaseDualWrite {
 		return false
 	}
-	if r.brokers.kraftBroker == nil {
+	if !r.brokers.hasKRaftBroker() {
 		return true
 	}
 	if r.began-d.brokersMovedAt >= minStandstill {
 		return false
 	}
-	epoch, isKnown := quorumEpoch(ctx, r.brokers.kraftBroker)
-	return !isKnown || epoch != r.zooKeeper.kraftEpoch
+	return r.quorum == nil || r.quorum.epoch != r.zooKeeper.kraftEpoch
 }
 
 func (d *stallDetector) stallHazard(r *passData) *Hazard {

@@ -1,0 +1,255 @@
+package migrationtest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// Each test of this file breaks a cluster with KRaft, applies the remedy that the watch prints, and sees the watch pass.
+
+// viaBroker1 returns the flags of a watch that is told of no other broker.
+func (c *cluster) viaBroker1(more ...string) []string {
+	return append([]string{"--addr=" + c.broker(1).address}, more...)
+}
+
+// firstControllerFlag names one controller, which need not be the active one.
+func (c *cluster) firstControllerFlag() string { return "--controllers=" + c.controllers[0].address }
+
+// bothWays calls a test with the flags for the controllers, and again with the flags for the brokers alone.
+func (c *cluster) bothWays(test func(flags ...string)) {
+	test(c.viaBroker1(c.firstControllerFlag())...)
+	test(c.viaBroker1("--all-metadata")...)
+}
+
+func (c *cluster) expectCleanPasses() {
+	c.t.Helper()
+	c.bothWays(func(flags ...string) { expectCleanPass(c.t, flags...) })
+}
+
+func TestBrokenLinks(t *testing.T) {
+	c := startKRaft(t, 1)
+	c.expectCleanPasses()
+	c.run("a fenced broker still leads", func(t *testing.T) {
+		c.createPartition("contested", 3, 1, 2)
+		heal := cut(c.broker(3).toControllers...)
+		c.awaitUnlisted(3)
+		deposed := difference{"acting-leader", "contested", "lag", []string{"broker 3"}}
+		c.produce(c.broker(3), "contested", kgo.LeaderAck(), 1)
+		watchOnce(t, fail, c.viaBroker1(c.firstControllerFlag(), shortDelay)...).expectDifference(t, deposed)
+		watchOnce(t, undecided, c.viaBroker1()...).expectText(t, "broker 3 was not asked")
+
+		// No other broker names broker 3 once its replicas are gone.
+		c.await("the replicas to leave broker 3", func(ctx context.Context) error {
+			topics, err := c.admin.ListTopics(ctx)
+			topics.EachPartition(func(p kadm.PartitionDetail) {
+				if slices.Contains(p.Replicas, 3) {
+					err = errors.Join(err, errors.New("it still has one"), c.tryReassign(ctx, p.Topic, p.Partition, []int32{1, 2}))
+				}
+			})
+			return err
+		})
+		c.produce(c.broker(3), "contested", kgo.LeaderAck(), 1)
+		c.bothWays(func(flags ...string) {
+			r := watchOnce(t, fail, append(flags, shortDelay)...)
+			r.expectDifference(t, deposed)
+			r.expectNoDivergence(t)
+			r.expectRemedy(t, "Check that the broker that differs reaches the controller")
+		})
+		heal()
+		c.awaitFullISRs()
+		c.expectCleanPasses()
+	})
+	c.run("a registration is left over", func(t *testing.T) {
+		c.stopBroker(3)
+		c.bothWays(func(flags ...string) {
+			r := watchOnce(t, pass, flags...)
+			r.expectReservations(t, "registration")
+			r.expectRemedy(t, "kafka-cluster.sh unregister")
+		})
+		c.runTool(clusterTool, "unregister", "--bootstrap-server", c.broker(1).address, "--id", "3")
+		c.expectCleanPasses()
+		c.startBroker(3)
+	})
+	c.run("no broker reaches the controller", func(t *testing.T) {
+		heal := cut(slices.Concat(c.broker(1).toControllers, c.broker(2).toControllers, c.broker(3).toControllers)...)
+		watchOnce(t, fail, c.viaBroker1("--all-metadata", shortDelay)...).expectHazards(t, "no-active-controller")
+		r := watchOnce(t, fail, c.viaBroker1(c.firstControllerFlag(), shortDelay)...)
+		r.expectHazards(t, "log-not-followed")
+		r.expectRemedy(t, "Check that the brokers reach the active controller")
+		heal()
+		c.awaitFullISRs()
+		c.expectCleanPasses()
+	})
+	c.run("a follower does not reach its leader", func(t *testing.T) {
+		c.createPartition("unreplicated", 1, 3)
+		heal := cut(c.broker(3).toBrokers...)
+		c.produce(c.broker(1), "unreplicated", kgo.LeaderAck(), 1)
+		c.awaitPartition(c.broker(1), "unreplicated", func(p kmsg.MetadataResponseTopicPartition) bool { return len(p.ISR) == 1 })
+		r := watchOnce(t, fail, c.viaBroker1(c.firstControllerFlag())...)
+		r.expectDifference(t, difference{"short-isr", "unreplicated", "divergent", []string{"broker 3"}})
+		r.expectRemedy(t, "Check that the broker that is out of sync reaches the leader")
+		heal()
+		c.expectCleanPasses()
+	})
+	c.run("a throttled reassignment is not stuck", func(t *testing.T) {
+		c.createPartition("large", 1)
+		for range 60 {
+			c.produce(c.broker(1), "large", kgo.LeaderAck(), 900_000)
+		}
+		set := func(name, value string) []kadm.AlterConfig { return []kadm.AlterConfig{{Name: name, Value: &value}} }
+		c.must("throttle broker 2", configError(c.admin.AlterBrokerConfigs(t.Context(), set("follower.replication.throttled.rate", "100000"), 2)))
+		c.must("throttle the topic", configError(c.admin.AlterTopicConfigs(t.Context(), set("follower.replication.throttled.replicas", "*"), "large")))
+		c.must("reassign", c.tryReassign(t.Context(), "large", 0, []int32{2}))
+		stopWatch := startWatch(t, c.viaBroker1(c.firstControllerFlag())...)
+		for range 3 {
+			c.bothWays(func(flags ...string) { watchOnce(t, pass, flags...).expectReservations(t, "catching-up") })
+		}
+		expectNoAlarm(t, stopWatch())
+	})
+}
+
+func TestBrokenQuorum(t *testing.T) {
+	c := startKRaft(t, 3)
+	leader := c.controller(c.awaitQuorum().leaderID)
+	followers := slices.DeleteFunc(slices.Clone(c.controllers[:3]), func(member *controller) bool { return member == leader })
+	c.run("the leader is found from a follower", func(t *testing.T) {
+		r := watchOnce(t, pass, c.viaBroker1("--controllers="+followers[0].address)...)
+		r.expectText(t, "the metadata log and 3 brokers agree", fmt.Sprintf("controller %d is active, with 3 of 3 voters", leader.id))
+	})
+	c.run("voters are paused", func(t *testing.T) {
+		c.must("pause a follower", followers[0].process.Pause())
+		c.bothWays(func(flags ...string) {
+			r := watchOnce(t, pass, flags...)
+			r.expectText(t, fmt.Sprintf("PASS, but the quorum has no spare voter: controller %d has not fetched", followers[0].id))
+			r.expectRemedy(t, "Start or reconnect that controller")
+		})
+		c.must("pause the other follower", followers[1].process.Pause())
+		c.bothWays(func(flags ...string) {
+			r := watchOnce(t, fail, append(flags, shortDelay)...)
+			r.expectHazards(t, "no-active-controller")
+			r.expectRemedy(t, "until a majority of the voters reach each other")
+		})
+		c.must("resume the followers", errors.Join(followers[0].process.Resume(), followers[1].process.Resume()))
+		c.awaitQuorum()
+		c.awaitFullISRs()
+		c.expectCleanPasses()
+	})
+	c.run("a controller is unregistered", func(t *testing.T) {
+		if strings.HasPrefix(c.installation.Version, "4.3") {
+			t.Skip("that needs Kafka 4.4")
+		}
+		spare := c.spareController()
+		c.startObserver(spare)
+		c.kill(spare.node)
+		c.runTool(clusterTool, "unregister-controller", "--bootstrap-server", c.broker(1).address, "--id", fmt.Sprint(spare.id))
+		c.expectCleanPasses()
+	})
+	c.run("a controller leads a quorum of its own", func(t *testing.T) {
+		spare := c.spareController()
+		c.formatVoter(spare, spare)
+		c.startController(spare.id)
+		r := watchOnce(t, fail, c.viaBroker1(c.controllersFlag(), shortDelay)...)
+		r.expectHazards(t, "several-active-controllers")
+		r.expectRemedy(t, "Stop each controller that leads without the brokers")
+		c.stopController(spare.id)
+		expectCleanPass(t, c.viaBroker1(c.controllersFlag())...)
+	})
+}
+
+func TestBrokenDiskAndAReplacedVoter(t *testing.T) {
+	c := newKRaft(t, 1)
+	owner := c.broker(2)
+	secondDisk := filepath.Join(owner.dir, "second")
+	c.formatFolder(secondDisk, owner.id, directoryID(100))
+	owner.overrides["log.dirs"] = owner.dataDir() + "," + secondDisk
+	c.startVoters()
+	c.startAllBrokers()
+	c.createInitialMetadata()
+	c.run("a disk fails", func(t *testing.T) {
+		for n := range 4 {
+			c.createPartition(fmt.Sprint("single", n), owner.id)
+		}
+		c.expectCleanPasses()
+		lost, err := filepath.Glob(filepath.Join(secondDisk, "single*"))
+		if len(lost) == 0 {
+			t.Fatalf("the second disk has no partition: %v", err)
+		}
+		c.must("take the disk away", os.Rename(secondDisk, secondDisk+".failed"))
+		c.writeFile(secondDisk, "")
+		partition := filepath.Base(lost[0])
+		c.awaitLeaderOnAllBrokers(strings.TrimSuffix(partition, "-0"), 0, -1)
+		c.bothWays(func(flags ...string) {
+			r := watchOnce(t, undecided, flags...)
+			r.expectReservations(t, "no-leader", "unchecked")
+			r.expectText(t, "UNDECIDED: "+partition, "had no leader for at least")
+			r.expectRemedy(t, "repair its disk and restart it")
+		})
+		c.whileStopped(owner.id, func(*broker) {
+			c.must("repair the disk", errors.Join(os.Remove(secondDisk), os.Rename(secondDisk+".failed", secondDisk)))
+		})
+		c.expectCleanPasses()
+	})
+	c.run("the only voter is replaced", func(t *testing.T) {
+		stopWatch := startWatch(t, c.viaBroker1(c.firstControllerFlag(), shortDelay, "--notify=cat")...)
+		c.addVoter(c.spareController())
+		c.removeVoter(c.controllers[0])
+		c.expectCleanPasses()
+		c.stopController(c.controllers[0].id)
+		c.expectCleanPasses()
+		// A watch that had lost the log could not see this.
+		c.createPartition("contested", 3, 1)
+		cut(c.broker(3).toControllers...)
+		c.awaitUnlisted(3)
+		watchOnce(t, fail, c.viaBroker1(c.firstControllerFlag())...)
+		printed := stopWatch()
+		if !strings.Contains(printed, "ALARM: broker 3 is behind the metadata log") || strings.Contains(printed, `"event":"unknown"`) {
+			t.Error("the watch did not follow the log to the new leader")
+		}
+	})
+}
+
+// The cluster is set up again with the same id, but broker 3 keeps its disk.
+func TestBrokenByAnOldMetadataLog(t *testing.T) {
+	c := newKRaft(t, 1)
+	c.startVoters()
+	c.startBroker(3)
+	c.createPartition("old", 3)
+	c.kill(c.broker(3).node)
+	oldEnd := c.awaitQuorum().highWatermark
+	c.killController(c.controllers[0].id)
+
+	c.startVoters()
+	c.startBroker(1)
+	c.startBroker(2)
+	c.createPartition("orders", 1, 2)
+	c.await("the new log to pass the old one", func(context.Context) error {
+		if c.awaitQuorum().highWatermark <= oldEnd {
+			return errors.New("it is still shorter")
+		}
+		return nil
+	})
+	c.startBroker(3)
+	c.bothWays(func(flags ...string) {
+		r := watchOnce(t, fail, append(flags, shortDelay)...)
+		r.expectDifference(t, difference{"topic", "old", "divergent", []string{"broker 3"}})
+		if slices.ContainsFunc(r.Differences, func(d difference) bool { return !slices.Equal(d.Differing, []string{"broker 3"}) }) {
+			t.Error("a healthy broker is blamed")
+		}
+		r.expectRemedy(t, "delete its folder __cluster_metadata-0")
+		if strings.Count(r.printed, "Usual remedy") != 1 {
+			t.Error("there is a second remedy")
+		}
+	})
+	c.whileStopped(3, c.removeFiles("__cluster_metadata-0"))
+	c.expectCleanPasses()
+}

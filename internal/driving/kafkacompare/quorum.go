@@ -1,0 +1,180 @@
+package kafkacompare
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+const (
+	// quorumVersionWithAddresses is the version of DescribeQuorum in Kafka 3.9.
+	quorumVersionWithAddresses = 2
+	maxBrokersAskedForQuorum   = 2
+	// maxVoterDelay is three times as long as a healthy voter takes from one fetch to the next.
+	maxVoterDelay = 1500 * time.Millisecond
+)
+
+var (
+	errQuorumDenied      = errors.New("this user lacks the ACL Describe on the cluster")
+	errQuorumUnsupported = errors.New("this Kafka does not say when they last fetched")
+)
+
+// quorum is what the leader of the controllers says about its voters.
+type quorum struct {
+	leader, epoch int32
+	// committed is the offset below which all records are committed.
+	committed int64
+	voters    []voter
+	// leaderAddresses are empty before Kafka 3.9.
+	leaderAddresses []string
+}
+
+// voter is a controller whose vote counts. Its times are by the leader's clock.
+type voter struct {
+	id int32
+	// isGone means that the voter has stopped fetching the log, and isBehind that it fetches but does not reach the end.
+	isGone, isBehind bool
+	// age is for how long that has been so, at least.
+	age time.Duration
+}
+
+// countVoters returns the number of voters that fetch the log, and of those that also keep up with it.
+func (q *quorum) countVoters() (fetching, upToDate int) {
+	for _, v := range q.voters {
+		if !v.isGone {
+			fetching++
+		}
+		if !v.isGone && !v.isBehind {
+			upToDate++
+		}
+	}
+	return fetching, upToDate
+}
+
+func (q *quorum) majority() int { return len(q.voters)/2 + 1 }
+
+// describeQuorum asks the active controller, or a broker, which passes the request on. It returns errNoAnswerInTime or
+// errNotActive if the request has reached no active controller.
+func describeQuorum(ctx context.Context, node Connection, supported *kmsg.ApiVersionsResponse) (*quorum, error) {
+	request := kmsg.NewPtrDescribeQuorumRequest()
+	request.Version = min(newestVersion(supported, kmsg.DescribeQuorum), quorumVersionWithAddresses)
+	if request.Version < 1 {
+		return nil, errQuorumUnsupported
+	}
+	request.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: metadataTopic, Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	response, err := request.RequestWith(ctx, node)
+	switch {
+	case ctx.Err() != nil:
+		return nil, errNoAnswerInTime
+	case err != nil:
+		return nil, err
+	case response.ErrorCode != 0:
+		return nil, explainQuorumCode(response.ErrorCode)
+	case len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1:
+		return nil, errors.New("the response does not have one partition")
+	case response.Topics[0].Partitions[0].ErrorCode != 0:
+		return nil, explainQuorumCode(response.Topics[0].Partitions[0].ErrorCode)
+	}
+	return convertQuorum(&response.Topics[0].Partitions[0], response.Nodes), nil
+}
+
+func explainQuorumCode(code int16) error {
+	switch code {
+	case kerr.ClusterAuthorizationFailed.Code:
+		return errQuorumDenied
+	case kerr.RequestTimedOut.Code:
+		return errNoAnswerInTime
+	case kerr.NotLeaderForPartition.Code, kerr.NotController.Code:
+		return errNotActive
+	}
+	return kerr.ErrorForCode(code)
+}
+
+func reachedNoController(err error) bool {
+	return errors.Is(err, errNoAnswerInTime) || errors.Is(err, errNotActive)
+}
+
+func convertQuorum(described *kmsg.DescribeQuorumResponseTopicPartition, nodes []kmsg.DescribeQuorumResponseNode) *quorum {
+	q := &quorum{leader: described.LeaderID, epoch: described.LeaderEpoch, committed: described.HighWatermark}
+	// The leader gives the present time as that of its own last fetch. It is an observer while it is being removed.
+	var now int64
+	for _, replica := range slices.Concat(described.CurrentVoters, described.Observers) {
+		now = max(now, replica.LastFetchTimestamp)
+	}
+	// A time of -1 means "not under this leader", which may be new.
+	since := func(timestamp int64) (age time.Duration, isLate bool) {
+		if timestamp < 0 {
+			return 0, true
+		}
+		age = time.Duration(now-timestamp) * time.Millisecond
+		return age, age > maxVoterDelay
+	}
+	for _, replica := range described.CurrentVoters {
+		v := voter{id: replica.ReplicaID}
+		v.age, v.isGone = since(replica.LastFetchTimestamp)
+		if !v.isGone {
+			v.age, v.isBehind = since(replica.LastCaughtUpTimestamp)
+		}
+		q.voters = append(q.voters, v)
+	}
+	slices.SortFunc(q.voters, func(a, b voter) int { return int(a.id) - int(b.id) })
+	for _, node := range nodes {
+		for _, listener := range node.Listeners {
+			if node.NodeID == q.leader {
+				q.leaderAddresses = append(q.leaderAddresses, joinAddress(listener.Host, int32(listener.Port)))
+			}
+		}
+	}
+	return q
+}
+
+// describeQuorumThrough asks several brokers at once, because one of them may be cut off.
+func describeQuorumThrough(ctx context.Context, brokers []*brokerSession) (*quorum, error) {
+	brokers = brokers[:min(len(brokers), maxBrokersAskedForQuorum)]
+	quorums := make([]*quorum, len(brokers))
+	errs := make([]error, len(brokers))
+	var requests sync.WaitGroup
+	for i, broker := range brokers {
+		requests.Go(func() { quorums[i], errs[i] = describeQuorum(ctx, broker, broker.supported) })
+	}
+	requests.Wait()
+	// Even a refusal comes from the active controller.
+	best := max(0, slices.IndexFunc(errs, func(err error) bool { return err == nil || errors.Is(err, errQuorumDenied) }))
+	return quorums[best], errs[best]
+}
+
+// readQuorum asks the controller that has served the log, or else the brokers. It leaves out a quorum that does not decide yet.
+func (r *passData) readQuorum(ctx context.Context) {
+	switch {
+	case r.log != nil && r.phase != PhaseWaiting && r.phase != PhaseZooKeeper:
+		r.quorum, r.quorumErr = describeQuorum(ctx, r.activeController, r.activeController.supported)
+	case r.brokers.hasKRaftBroker():
+		r.quorum, r.quorumErr = describeQuorumThrough(ctx, r.brokers.kraftBrokers())
+	}
+}
+
+// describeController says which controller is active, or returns "".
+func (r *passData) describeController() string {
+	switch {
+	case r.quorum != nil:
+		_, upToDate := r.quorum.countVoters()
+		return fmt.Sprintf("controller %d is active, with %d of %d voters", r.quorum.leader, upToDate, len(r.quorum.voters))
+	case r.usesZooKeeperController():
+		return fmt.Sprintf("broker %d is the controller", r.zooKeeper.controller)
+	case r.log != nil && r.quorumErr != nil:
+		return fmt.Sprintf("controller %d is active", r.activeController.leader)
+	}
+	return ""
+}
+
+func (r *passData) usesZooKeeperController() bool {
+	return r.zooKeeper != nil && r.zooKeeper.kraftEpoch <= 0 && (r.phase == PhaseZooKeeper || r.phase == PhaseWaiting)
+}

@@ -1,0 +1,124 @@
+package kafkacompare
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/stalemate-io/stalemate/internal/text/english"
+)
+
+// Reservation is something that a pass must not hide: a thing that is stuck, or a check that could not be made.
+type Reservation struct {
+	Kind ReservationKind
+	// Text can follow "PASS, but". Remedy may be empty.
+	Text, Remedy string
+	Items        []StuckItem
+}
+
+// StuckItem is a partition, a topic or a node, with how long it has been stuck at least.
+type StuckItem struct {
+	Name string
+	Age  time.Duration
+}
+
+// ReservationKind is the kind of a Reservation. Its text appears in JSON and in metrics.
+type ReservationKind string
+
+// The kinds of reservations. All but Unchecked are about things that are stuck.
+const (
+	NoLeader     ReservationKind = "no-leader"
+	VoterGone    ReservationKind = "voter-gone"
+	VoterBehind  ReservationKind = "voter-behind"
+	Reassignment ReservationKind = "reassignment"
+	Deletion     ReservationKind = "deletion"
+	Creation     ReservationKind = "creation"
+	Registration ReservationKind = "registration"
+	FencedBroker ReservationKind = "fenced-broker"
+	CatchingUp   ReservationKind = "catching-up"
+	Unchecked    ReservationKind = "unchecked"
+)
+
+// stuckKinds are in the order of a result.
+var stuckKinds = []ReservationKind{NoLeader, VoterGone, VoterBehind, Reassignment, Deletion, Creation, Registration, FencedBroker, CatchingUp}
+
+// stuckSentences has the sentences for one thing and for several, and what is said when there are none any more.
+var stuckSentences = map[ReservationKind]struct{ one, several, over string }{
+	NoLeader:     {"{names} has had no leader {age}", "{names} have had no leader {age}", "every partition has a leader again"},
+	VoterGone:    {"{detail}: {names} has not fetched the log {age}", "{detail}: {names} have not fetched the log {age}", "all voters fetch the log again"},
+	VoterBehind:  {"{detail}: {names} has been behind {age}", "{detail}: {names} have been behind {age}", "no voter is behind any more"},
+	Reassignment: {"the reassignment of {names} has been open {age}, and waits for {detail}", "the reassignments of {names} have been open {age}, and wait for {detail}", "no reassignment waits for a broker any more"},
+	Deletion:     {"the deletion of {names} has been open {age}, and waits for {detail}", "the deletions of {names} have been open {age}, and wait for {detail}", "no deletion is stuck any more"},
+	Creation:     {"the creation of {names} has been open {age}, and waits for {detail}", "the creations of {names} have been open {age}, and wait for {detail}", "no creation is stuck any more"},
+	Registration: {"{names} has been a registration without a broker {age}: nothing answers, and {detail}", "{names} have been registrations without a broker {age}: nothing answers, and {detail}", "every registration has a broker again"},
+	FencedBroker: {"{names} answers, but has been fenced {age}", "{names} answer, but have been fenced {age}", "no broker that answers is fenced any more"},
+	CatchingUp:   {"{detail} has been catching up on {names} {age}", "{detail} has been catching up on {names} {age}", "no replica is catching up any more"},
+}
+
+const maxNamesInSentence = 5
+
+// describeStuck gives the age of the youngest item, which holds for all of them.
+func describeStuck(way stuckThing, items []StuckItem) string {
+	age := items[0].Age
+	var names []string
+	for _, item := range items {
+		age = min(age, item.Age)
+		names = append(names, item.Name)
+	}
+	if len(names) > maxNamesInSentence {
+		names = append(names[:maxNamesInSentence-1], fmt.Sprint(len(items)-maxNamesInSentence+1, " more"))
+	}
+	sentence := stuckSentences[way.kind].several
+	if len(items) == 1 {
+		sentence = stuckSentences[way.kind].one
+	}
+	return strings.NewReplacer("{names}", english.List(names), "{detail}", way.detail, "{age}", "for at least "+age.Round(time.Second).String()).Replace(sentence)
+}
+
+const remedyForDeniedCluster = "Grant this user the ACL Describe on the cluster."
+
+// findUnchecked returns the checks that a pass could not make, although this Kafka supports them.
+func (r *passData) findUnchecked() (reservations []Reservation) {
+	add := func(remedy, format, detail string) {
+		reservations = append(reservations, Reservation{Kind: Unchecked, Text: fmt.Sprintf(format, detail), Remedy: remedy})
+	}
+	var denied []string
+	if r.brokers.namesWithListing(logsDenied) != nil {
+		denied = append(denied, "the replicas on disk")
+	}
+	if errors.Is(r.quorumErr, errQuorumDenied) {
+		denied = append(denied, "the voters of the quorum")
+	}
+	if denied != nil {
+		add(remedyForDeniedCluster, "%s were not checked, because "+errQuorumDenied.Error(), english.List(denied))
+	}
+	if r.hasUnexplainedQuorumError() || errors.Is(r.quorumErr, errQuorumUnsupported) {
+		add("", "the voters of the quorum were not checked: %s", r.quorumErr.Error())
+	}
+	// If the leader has described its voters, they show better than this whether a controller is missing.
+	unread := r.controllers.unread()
+	if r.quorum == nil && r.log != nil && unread != nil {
+		add(remedyForLateVoter, "the controller at %s does not answer", english.List(unread))
+	}
+	offline := r.brokers.namesWithListing(logFolderOffline)
+	if offline != nil {
+		add("Repair the disk, and restart the broker.", "the replicas on the disks of %s were not checked, because a log folder is offline", english.List(offline))
+	}
+	return reservations
+}
+
+func (r *passData) hasUnexplainedQuorumError() bool {
+	return r.quorumErr != nil && !reachedNoController(r.quorumErr) && !errors.Is(r.quorumErr, errQuorumDenied) && !errors.Is(r.quorumErr, errQuorumUnsupported)
+}
+
+// namesWithListing returns the brokers whose answer about their logs was of one kind.
+func (a *brokerAnswers) namesWithListing(listings ...logListing) (names []string) {
+	for _, broker := range a.sessions {
+		if broker.held.Replicas != nil && slices.Contains(listings, broker.listing) {
+			names = append(names, broker.held.Name)
+		}
+	}
+	return names
+}

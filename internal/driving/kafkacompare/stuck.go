@@ -1,0 +1,281 @@
+package kafkacompare
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
+	"github.com/stalemate-io/stalemate/internal/text/english"
+)
+
+// This file finds what waits for something that may never come. All copies agree on such a state, so it raises no alarm.
+
+// waitingSince has the times at which ZooKeeper or the log recorded states that should not last.
+type waitingSince struct {
+	// now is the present by the clock that has given these times.
+	now           time.Time
+	leaderless    map[kafkameta.PartitionName]time.Time
+	reassignments map[kafkameta.PartitionName]reassignment
+	deletions     map[string]time.Time
+	// registrations has the brokers that are fenced, or whose znodes belong to no session.
+	registrations map[int32]time.Time
+}
+
+type reassignment struct {
+	began            time.Time
+	adding, removing []int32
+}
+
+func newWaitingSince() waitingSince {
+	return waitingSince{
+		leaderless: map[kafkameta.PartitionName]time.Time{}, reassignments: map[kafkameta.PartitionName]reassignment{},
+		deletions: map[string]time.Time{}, registrations: map[int32]time.Time{},
+	}
+}
+
+// age returns 0 for a time that is not known.
+func (w *waitingSince) age(since time.Time) time.Duration {
+	if since.UnixMilli() <= 0 {
+		return 0
+	}
+	return max(0, w.now.Sub(since))
+}
+
+// stuckThing identifies one partition, topic or node that is stuck in one way.
+type stuckThing struct {
+	kind ReservationKind
+	// name is what a sentence calls it, and topic the topic that the next pass must read for it, if any.
+	name, topic string
+	// detail is the part of the sentence that says why, and remedy what to do.
+	detail, remedy string
+}
+
+// stuckThings has the age of each thing, at least.
+type stuckThings map[stuckThing]time.Duration
+
+// stuckWatcher measures the ages that no copy records.
+type stuckWatcher struct {
+	firstSeen map[stuckThing]time.Duration
+}
+
+func (w *stuckWatcher) next(found stuckThings, r *passData) stuckThings {
+	firstSeen := map[stuckThing]time.Duration{}
+	for thing, age := range found {
+		seen, isOld := w.firstSeen[thing]
+		if !isOld {
+			seen = r.ended
+		}
+		firstSeen[thing] = seen
+		found[thing] = max(age, r.began-seen)
+	}
+	w.firstSeen = firstSeen
+	return found
+}
+
+const (
+	remedyForNoLeader = "Bring back a replica that was in sync last: start its broker, or repair its disk and restart it. " +
+		"The controller's log says why it elects no other."
+	remedyForMissingBroker = "Start the missing broker. If it is lost, start an empty one with its id."
+	remedyForSlowDeletion  = "No remedy is known. Search controller.log on the controller for the name of the topic."
+	remedyForOrphanedZnode = "Delete the broker's znode in /brokers/ids. Clients are sent to its address until then."
+	remedyForLeftover      = "If the broker is gone for good, remove it with kafka-cluster.sh unregister. Its registration can block an upgrade."
+	remedyForFencedBroker  = "No remedy is known. Search the broker's server.log for BrokerLifecycleManager."
+	remedyForLateVoter     = "Start or reconnect that controller before you restart another. If it runs, search its log for RaftManager."
+)
+
+// findStuck returns what one pass shows to be stuck. authority may be nil.
+func (r *passData) findStuck(o Options, authority *kafkameta.Copy, unlisted *unlistedBrokers) stuckThings {
+	since := newWaitingSince()
+	switch {
+	case authority == nil:
+	case authority.Kind == kafkameta.MetadataLog:
+		since = r.log.since
+	default:
+		since = r.zooKeeper.since
+	}
+	found := stuckThings{}
+	r.addLeaderless(found, o, authority, &since)
+	r.addRegistrations(found, &since, unlisted)
+	r.addLateVoters(found)
+	if authority != nil {
+		addReassignments(found, o, authority, &since)
+	}
+	if authority != nil && authority.Kind == kafkameta.ZooKeeper {
+		r.addUnsettledTopics(found, o)
+	}
+	return found
+}
+
+// addLeaderless takes the authority's word. Without one, no broker may know a leader.
+func (r *passData) addLeaderless(found stuckThings, o Options, authority *kafkameta.Copy, since *waitingSince) {
+	copies := r.brokers.copies
+	if authority != nil {
+		copies = []*kafkameta.Copy{authority}
+	}
+	if len(copies) == 0 {
+		return
+	}
+	for name, p := range copies[0].PartitionsOf(func(topic string) bool { return r.includesTopic(o, topic) }) {
+		knowsLeader := func(held *kafkameta.Copy) bool {
+			other := held.Topics[name.Topic].Partition(name.Index)
+			return other != nil && other.Leader >= 0
+		}
+		if p.Leader == kafkameta.NoLeader && !slices.ContainsFunc(copies, knowsLeader) {
+			found[stuckThing{kind: NoLeader, name: name.String(), topic: name.Topic, remedy: remedyForNoLeader}] = since.age(since.leaderless[name])
+		}
+	}
+}
+
+// describeMissingBrokers names those of some brokers that the authority does not count as alive, or returns "".
+func describeMissingBrokers(authority *kafkameta.Copy, brokers []int32) string {
+	var names []string
+	for _, id := range slices.Compact(slices.Sorted(slices.Values(brokers))) {
+		registration, isRegistered := authority.Brokers[id]
+		if !isRegistered || registration.IsFenced {
+			names = append(names, fmt.Sprint("broker ", id))
+		}
+	}
+	if names == nil {
+		return ""
+	}
+	return english.List(names)
+}
+
+// addReassignments leaves out a reassignment whose brokers are alive. If its new replica copies nothing, that is a difference.
+func addReassignments(found stuckThings, o Options, authority *kafkameta.Copy, since *waitingSince) {
+	for name, move := range since.reassignments {
+		p := authority.Topics[name.Topic].Partition(name.Index)
+		if p == nil || !o.selects(name.Topic) {
+			continue
+		}
+		targets := slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return slices.Contains(move.removing, id) })
+		missing := describeMissingBrokers(authority, targets)
+		if missing != "" {
+			found[stuckThing{kind: Reassignment, name: name.String(), topic: name.Topic, detail: missing, remedy: remedyForMissingBroker}] = since.age(move.began)
+		}
+	}
+}
+
+// addUnsettledTopics is for a controller with ZooKeeper, which needs all replicas to delete a topic, and one to create it.
+func (r *passData) addUnsettledTopics(found stuckThings, o Options) {
+	z := r.zooKeeper
+	for name := range z.unsettledTopics {
+		topic := z.Topics[name]
+		if topic == nil {
+			continue
+		}
+		var replicas []int32
+		for _, p := range topic.Partitions {
+			replicas = append(replicas, p.Replicas...)
+		}
+		thing := stuckThing{kind: Creation, name: name, topic: name, detail: describeMissingBrokers(&z.Copy, replicas), remedy: remedyForMissingBroker}
+		began, isDeleted := z.since.deletions[name]
+		if isDeleted {
+			thing.kind = Deletion
+		}
+		age := z.since.age(began)
+		if thing.detail != "" {
+			found[thing] = age
+		} else if age >= o.MaxDelay {
+			thing.detail = "the controller"
+			thing.remedy = remedyForSlowDeletion
+			found[thing] = age
+		}
+	}
+}
+
+func (r *passData) addRegistrations(found stuckThings, since *waitingSince, unlisted *unlistedBrokers) {
+	add := func(kind ReservationKind, id int32, detail, remedy string) {
+		found[stuckThing{kind: kind, name: fmt.Sprint("broker ", id), detail: detail, remedy: remedy}] = since.age(since.registrations[id])
+	}
+	if r.usesZooKeeperController() {
+		for _, id := range r.brokers.silent {
+			_, hasNoSession := since.registrations[id]
+			if hasNoSession {
+				add(Registration, id, "no process holds the znode", remedyForOrphanedZnode)
+			}
+		}
+		return
+	}
+	for id := range unlisted.silent {
+		if !slices.Contains(r.brokers.silent, id) {
+			add(Registration, id, "no replica is assigned there", remedyForLeftover)
+		}
+	}
+	for _, broker := range r.brokers.sessions {
+		if broker.usesKRaft() && !broker.listsItself() {
+			add(FencedBroker, broker.id, "", remedyForFencedBroker)
+		}
+	}
+}
+
+func (r *passData) addLateVoters(found stuckThings) {
+	if r.quorum == nil {
+		return
+	}
+	_, upToDate := r.quorum.countVoters()
+	detail := "the quorum has no spare voter"
+	if upToDate > r.quorum.majority() {
+		detail = "the quorum can lose only " + english.Count(upToDate-r.quorum.majority(), "more voter")
+	}
+	for _, v := range r.quorum.voters {
+		thing := stuckThing{kind: VoterGone, name: fmt.Sprint("controller ", v.id), detail: detail, remedy: remedyForLateVoter}
+		if v.isBehind {
+			thing.kind = VoterBehind
+		}
+		if v.isGone || v.isBehind {
+			found[thing] = v.age
+		}
+	}
+}
+
+// addCatchingUp adds the replicas that are out of sync, but are seen to copy records.
+func addCatchingUp(found stuckThings, differences []kafkameta.Difference) {
+	for _, d := range differences {
+		if !d.IsCatchingUp {
+			continue
+		}
+		name := kafkameta.PartitionName{Topic: d.Item.Topic, Index: d.Item.Number}
+		for _, broker := range d.Differing {
+			found[stuckThing{kind: CatchingUp, name: name.String(), topic: name.Topic, detail: broker.Name}] = 0
+		}
+	}
+}
+
+// hasYoungThing reports whether something has not been stuck for long enough to be named.
+func (things stuckThings) hasYoungThing() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(things)), func(age time.Duration) bool { return age < minNoteworthyDuration })
+}
+
+// countByKind counts the things that have been stuck for long enough to be named.
+func (things stuckThings) countByKind() map[ReservationKind]int {
+	counts := map[ReservationKind]int{}
+	for thing, age := range things {
+		if age >= minNoteworthyDuration {
+			counts[thing.kind]++
+		}
+	}
+	return counts
+}
+
+// reservations returns one reservation for all things that are stuck in the same way, and have been for long enough.
+func (things stuckThings) reservations() (reservations []Reservation) {
+	groups := map[stuckThing][]StuckItem{}
+	for thing, age := range things {
+		if age >= minNoteworthyDuration {
+			way := stuckThing{kind: thing.kind, detail: thing.detail, remedy: thing.remedy}
+			groups[way] = append(groups[way], StuckItem{Name: thing.name, Age: age})
+		}
+	}
+	for way, items := range groups {
+		slices.SortFunc(items, func(a, b StuckItem) int { return cmp.Compare(a.Name, b.Name) })
+		reservations = append(reservations, Reservation{Kind: way.kind, Text: describeStuck(way, items), Remedy: way.remedy, Items: items})
+	}
+	slices.SortFunc(reservations, func(a, b Reservation) int {
+		return cmp.Or(cmp.Compare(slices.Index(stuckKinds, a.Kind), slices.Index(stuckKinds, b.Kind)), cmp.Compare(a.Text, b.Text))
+	})
+	return reservations
+}
