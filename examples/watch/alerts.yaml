@@ -32,13 +32,28 @@ groups:
           summary: Broker {{ $labels.broker }} lists other topics than most brokers
           description: It missed that a topic was created or deleted. Restart the broker.
 
-      # The next three need --all-metadata, --zookeeper or --controllers. The watch has already waited for --page-after.
+      # The next five need --all-metadata, --zookeeper or --controllers. The watch has already waited for --page-after.
       - alert: KafkaMetadataDiffers
         expr: stalemate_kafka_metadata_differences > 0
         labels: {severity: page}
         annotations:
           summary: The copies of Kafka's metadata differ on {{ $value }} items of the kind {{ $labels.field }}
           description: Run the same watch with --once to see the differences and the usual remedy.
+
+      - alert: KafkaControllerHazard
+        expr: stalemate_kafka_controller_hazard > 0
+        labels: {severity: page}
+        annotations:
+          summary: The brokers do not have exactly one controller ({{ $labels.kind }})
+          description: Run the same watch with --once to see the cause and the usual remedy.
+
+      - alert: KafkaStuck
+        expr: stalemate_kafka_stuck{kind!="catching-up"} > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: Something in Kafka is stuck ({{ $labels.kind }})
+          description: Run the same watch with --once to see its name and the usual remedy.
 
       - alert: KafkaMigrationHazard
         expr: stalemate_kafka_migration_hazard > 0

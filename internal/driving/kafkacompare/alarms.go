@@ -112,10 +112,10 @@ func (a *alarmTracker) next(s *passStatus, changes *Changes) {
 		a.hazards[h.Kind] = h
 		raise(Notice{Event: Alarm, Key: string(h.Kind), Text: h.Text, Hazards: []Hazard{h}}, hazardEndings[h.Kind])
 	}
-	gaps := s.describeGaps()
-	for _, kind := range controllerHazardKinds { // only a pass that has read everything shows that such a hazard is over
-		stillOpen[string(kind)] = stillOpen[string(kind)] || gaps != nil || len(s.copies) == 0
+	for _, kind := range controllerHazardKinds { // only a controller that is seen to be active ends such an alarm
+		stillOpen[string(kind)] = stillOpen[string(kind)] || s.controller == ""
 	}
+	gaps := s.describeGaps()
 	if gaps == nil {
 		a.knownAt = s.at
 	} else if s.at-a.knownAt >= a.maxDelay {

@@ -104,3 +104,37 @@ func TestTheVerdictOfAMoment(t *testing.T) {
 		}
 	}
 }
+
+// Without topic ids, two leaders in one epoch are shown only after 45 s.
+func TestADifferenceThatIsStillOpenAtTheEndIsNoPass(t *testing.T) {
+	for _, test := range []struct {
+		rounds []string
+		isOpen bool
+	}{
+		{[]string{"14x 1@5 2@5"}, true},
+		{[]string{"1@5 2@5"}, true},
+		{[]string{"9x 1@5 1@5", "5x 1@5 2@5"}, true},
+		{[]string{"9x 1@5 1@5", "1@5 2@5"}, false},
+		{[]string{"9x 1@5 2@5", "1@5 1@5"}, false},
+	} {
+		const versionWithoutIDs = 9
+		_, last := talk(t, &Judge{}, versionWithoutIDs, test.rounds...)
+		var s Story
+		s.Next(last)
+		if wrong, open := s.Verdict(); wrong != nil || (open != nil) != test.isOpen {
+			t.Errorf("%v: got %q and %q", test.rounds, wrong, open)
+		}
+	}
+}
+
+func TestOnlyABrokerThatWasAskedDoesNotAnswer(t *testing.T) {
+	var s Story
+	notAsked := Answer{Broker: 3, Silence: "no address", NotAsked: true}
+	answers := []Answer{answerOf(t, 1, 12, "1@5"), answerOf(t, 2, 12, "1@5"), notAsked}
+	lines := s.Next(new(Judge).Round(0, 0, answers))
+	_, open := s.Verdict()
+	told := strings.Join(append(lines, open...), "\n")
+	if open == nil || !strings.Contains(open[0], "broker 3 was not asked") || strings.Contains(told, "does not answer") {
+		t.Errorf("got %q", told)
+	}
+}
