@@ -111,7 +111,7 @@ func TestBrokenLinks(t *testing.T) {
 		c.must("throttle the topic", configError(c.admin.AlterTopicConfigs(t.Context(), set("follower.replication.throttled.replicas", "*"), "large")))
 		c.must("reassign", c.tryReassign(t.Context(), "large", 0, []int32{2}))
 		stopWatch := startWatch(t, c.viaBroker1(c.firstControllerFlag())...)
-		for range 3 {
+		for range 4 { // for longer than an ISR may stay short
 			c.bothWays(func(flags ...string) { watchOnce(t, pass, flags...).expectReservations(t, "catching-up") })
 		}
 		expectNoAlarm(t, stopWatch())

@@ -170,8 +170,11 @@ func (views controllerViews) leaders() (leaders controllerViews) {
 // active returns the controller whose log counts, or why there is none.
 func (views controllerViews) active() (*controllerView, error) {
 	leaders := views.leaders()
-	if len(leaders) > 0 {
+	if len(leaders) == 1 {
 		return &leaders[0], nil
+	}
+	if len(leaders) > 1 { // epochs would not tell, because each may lead a quorum of its own
+		return nil, errors.New("several controllers claim to lead")
 	}
 	var failures []string
 	for _, view := range views {

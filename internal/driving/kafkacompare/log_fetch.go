@@ -34,8 +34,8 @@ type logReader struct {
 
 // catchUp applies all records that a leader had committed when it was called.
 func (r *logReader) catchUp(ctx context.Context, c *controllerView) error {
-	if c.epoch < r.lastEpoch {
-		return fmt.Errorf("it leads in epoch %d, but the log has had epoch %d; it was deposed, or has lost its log", c.epoch, r.lastEpoch)
+	if c.epoch < r.lastEpoch { // this is not the log that was read so far
+		*r = logReader{state: newLogState()}
 	}
 	end := int64(-1)
 	for end < 0 || r.nextOffset < end {

@@ -28,6 +28,8 @@ type passStatus struct {
 	// controller says which controller is active, if that is known. unreadControllers did not say whether they lead too.
 	controller        string
 	unreadControllers []string
+	// hasQuorum is set if the active controller has described its voters.
+	hasQuorum bool
 	// openItems are the items that differ, or did when their copies were last read, and whether each is confirmed.
 	openItems map[kafkameta.Item]bool
 	// failures say why ZooKeeper, the log or the quorum was not read in this pass, and unreadBrokers why each of some brokers was not.
@@ -146,7 +148,8 @@ func (c *comparer) runPass(ctx context.Context, roster Roster, within passScope)
 	s.unchecked = r.findUnchecked()
 	s.needsRetry = r.hasUnexplainedQuorumError()
 	s.controller = r.describeController()
-	if r.quorum != nil && r.log != nil {
+	s.hasQuorum = r.quorum != nil
+	if s.hasQuorum && r.log != nil {
 		s.unreadControllers = r.controllers.unread()
 	}
 	s.unlisted = *c.unlisted

@@ -222,7 +222,7 @@ func TestASecondLeaderRaisesAnAlarmOnlyIfItStays(t *testing.T) {
 		c.otherControllers = map[string]*fakeController{"c2:9093": deposed}
 		c.namedControllers = []string{"c2:9093", "the-first-under-another-name:9093"}
 		const finding = "there is more than one active controller: controller 1 leads in epoch 7 and controller 2 leads in epoch 6"
-		c.expectOutcome(c.watchFor(10, c.tick), "UNDECIDED: "+finding)
+		c.expectOutcome(c.watchFor(10, c.tick), "UNDECIDED: the metadata log was not compared: several controllers claim to lead; "+finding)
 		c.expectOutcome(c.watchFor(40, c.tick), "FAIL: "+finding)
 		deposed.follows = &kmsg.FetchResponseBroker{NodeID: 1}
 		c.expectOutcome(c.watchFor(1, c.tick), "PASS: ")
@@ -230,7 +230,7 @@ func TestASecondLeaderRaisesAnAlarmOnlyIfItStays(t *testing.T) {
 		for _, n := range c.watch.TakeChanges().Notices {
 			notices = append(notices, string(n.Event)+" "+n.Key)
 		}
-		if want := []string{"alarm several-active-controllers", "resolved several-active-controllers"}; !slices.Equal(notices, want) {
+		if want := []string{"alarm several-active-controllers", "unknown metadata-state", "resolved metadata-state", "resolved several-active-controllers"}; !slices.Equal(notices, want) {
 			t.Errorf("got %v, want %v", notices, want)
 		}
 	})
@@ -263,4 +263,28 @@ func TestTheControllerWithZooKeeper(t *testing.T) {
 			c.expectOutcome(c.watchFor(50, nil), "FAIL: there is "+want)
 		})
 	}
+}
+
+func TestBrokersAreNotToldToDeleteTheirLogsIfTheControllerHasLostItsOwn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newFakeKRaft(t, true)
+		c.b1().addTopic("forgotten")
+		c.b2().addTopic("forgotten")
+		remedies := kafkameta.Remedies(c.watchFor(50, c.tick).Differences)
+		if len(remedies) != 1 || !strings.Contains(remedies[0], "Delete nothing on the brokers") {
+			t.Errorf("got %q", remedies)
+		}
+	})
+}
+
+func TestOnceWaitsUntilAStoppedVoterWouldShow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newFakeKRaft(t, true)
+		c.watchFor(0, c.tick)
+		isReadyAtOnce := c.watch.IsReady()
+		c.watchFor(1, c.tick)
+		if isReadyAtOnce || !c.watch.IsReady() {
+			t.Errorf("ready after one pass: %t, and after two seconds: %t", isReadyAtOnce, c.watch.IsReady())
+		}
+	})
 }

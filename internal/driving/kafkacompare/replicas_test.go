@@ -114,7 +114,7 @@ func TestABrokerThatCatchesUpInTurnsRaisesNoAlarmUntilItStops(t *testing.T) {
 		c.assign([]int32{1, 2}, []int32{1})
 		c.addSecondTopic("waits-for-its-turn")
 		v := c.watchFor(200, func() { c.b2().logs["orders"]++ })
-		c.expectOutcome(v, "PASS, but broker 2 has been catching up on orders-0 and waits-for-its-turn-0 for at least 3m")
+		c.expectOutcome(v, "PASS, but broker 2 is still catching up on orders-0 and waits-for-its-turn-0")
 		if !c.watch.IsReady() {
 			t.Error("--once would wait for the end of the reassignment")
 		}

@@ -54,7 +54,7 @@ var stuckSentences = map[ReservationKind]struct{ one, several, over string }{
 	Creation:     {"the creation of {names} has been open {age}, and waits for {detail}", "the creations of {names} have been open {age}, and wait for {detail}", "no creation is stuck any more"},
 	Registration: {"{names} has been a registration without a broker {age}: nothing answers, and {detail}", "{names} have been registrations without a broker {age}: nothing answers, and {detail}", "every registration has a broker again"},
 	FencedBroker: {"{names} answers, but has been fenced {age}", "{names} answer, but have been fenced {age}", "no broker that answers is fenced any more"},
-	CatchingUp:   {"{detail} has been catching up on {names} {age}", "{detail} has been catching up on {names} {age}", "no replica is catching up any more"},
+	CatchingUp:   {"{detail} is still catching up on {names}", "{detail} is still catching up on {names}", "no replica is catching up any more"},
 }
 
 const maxNamesInSentence = 5

@@ -3,7 +3,6 @@ package kafkacompare
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -218,8 +217,11 @@ func (r *passData) addLateVoters(found stuckThings) {
 	}
 	_, upToDate := r.quorum.countVoters()
 	detail := "the quorum has no spare voter"
-	if upToDate > r.quorum.majority() {
-		detail = "the quorum can lose only " + english.Count(upToDate-r.quorum.majority(), "more voter")
+	switch spare := upToDate - r.quorum.majority(); {
+	case spare > 0:
+		detail = "the quorum can lose only " + english.Count(spare, "more voter")
+	case spare < 0:
+		detail = "the quorum has lost its majority"
 	}
 	for _, v := range r.quorum.voters {
 		thing := stuckThing{kind: VoterGone, name: fmt.Sprint("controller ", v.id), detail: detail, remedy: remedyForLateVoter}
@@ -245,16 +247,26 @@ func addCatchingUp(found stuckThings, differences []kafkameta.Difference) {
 	}
 }
 
+// isNamed reports whether a thing has been stuck for long enough to be named. Catching up has already taken two passes to see.
+func (t stuckThing) isNamed(age time.Duration) bool {
+	return age >= minNoteworthyDuration || t.kind == CatchingUp
+}
+
 // hasYoungThing reports whether something has not been stuck for long enough to be named.
 func (things stuckThings) hasYoungThing() bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(things)), func(age time.Duration) bool { return age < minNoteworthyDuration })
+	for thing, age := range things {
+		if !thing.isNamed(age) {
+			return true
+		}
+	}
+	return false
 }
 
 // countByKind counts the things that have been stuck for long enough to be named.
 func (things stuckThings) countByKind() map[ReservationKind]int {
 	counts := map[ReservationKind]int{}
 	for thing, age := range things {
-		if age >= minNoteworthyDuration {
+		if thing.isNamed(age) {
 			counts[thing.kind]++
 		}
 	}
@@ -265,7 +277,7 @@ func (things stuckThings) countByKind() map[ReservationKind]int {
 func (things stuckThings) reservations() (reservations []Reservation) {
 	groups := map[stuckThing][]StuckItem{}
 	for thing, age := range things {
-		if age >= minNoteworthyDuration {
+		if thing.isNamed(age) {
 			way := stuckThing{kind: thing.kind, detail: thing.detail, remedy: thing.remedy}
 			groups[way] = append(groups[way], StuckItem{Name: thing.name, Age: age})
 		}

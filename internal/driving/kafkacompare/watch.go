@@ -74,7 +74,7 @@ func (w *Watch) Run(ctx context.Context) {
 			nextFullPass = began.Add(max(idleTime, fullPassShare*time.Since(began)))
 		}
 		pause := idleTime
-		if s.isPending() || s.isIncomplete() || s.needsFullPass || s.stuck.hasYoungThing() {
+		if s.isPending() || s.isIncomplete() || s.needsFullPass || s.stuck.hasYoungThing() || w.awaitsVoters() {
 			pause = w.options.Interval
 		}
 		if !sleep.For(ctx, pause) {
@@ -123,6 +123,12 @@ func (w *Watch) TakeChanges() Changes {
 	return changes
 }
 
+// awaitsVoters reports whether a voter that was stopped just before the watch could still look healthy. Only Run may call it
+// without holding mu.
+func (w *Watch) awaitsVoters() bool {
+	return w.last.hasQuorum && w.last.at-w.first.at <= maxVoterDelay
+}
+
 // IsReady reports whether the present state has a verdict that more passes would not improve.
 func (w *Watch) IsReady() bool {
 	w.mu.Lock()
@@ -135,7 +141,7 @@ func (w *Watch) IsReady() bool {
 		// Differences that keep changing are never confirmed. The verdict is then undecided.
 		return w.passes > idlePasses && waited > 2*max(w.options.MaxDelay, kafkameta.MaxISRDelay)
 	}
-	isComplete := !w.last.isIncomplete() && !w.last.stuck.hasYoungThing()
+	isComplete := !w.last.isIncomplete() && !w.last.stuck.hasYoungThing() && !w.awaitsVoters()
 	return !w.last.needsFullPass && (isComplete || waited >= retryTimeout)
 }
 

@@ -2,7 +2,7 @@ package kafkameta
 
 import "slices"
 
-// The tests in cmd/internal/migrationtest apply each remedy of this file to a real cluster.
+// The tests in cmd/internal/migrationtest apply the remedies of this file to real clusters. Add none without such a test.
 
 // RemedyForZooKeeperInMigration applies whenever ZooKeeper does not follow the metadata log.
 const RemedyForZooKeeperInMigration = "Check that the KRaft controllers have a leader, and that it reaches ZooKeeper. Then restart it: " +
@@ -24,7 +24,10 @@ const (
 		"restart the active controller: its successor reads ZooKeeper again and tells all brokers."
 	remedyForSomeBrokers = "Check that the broker that differs reaches the controller. If it does, restart that broker."
 	remedyForOtherLog    = "The broker that differs has kept other records than the controllers have, and a restart does not replace them. " +
-		"Stop it, delete its folder __cluster_metadata-0, and start it again. Never do that on a node that is also a controller."
+		"Stop it, delete its folder __cluster_metadata-0, and start it again. It then drops the replicas that the controllers do not know. " +
+		"Never do that on a node that is also a controller."
+	remedyForOtherController = "No remedy is known. This controller has lost its log, or leads another quorum than the brokers followed. " +
+		"Delete nothing on the brokers, and search the controller's log for RaftManager."
 	remedyForActingLeader = "Restart the broker that has the wrong role. Until then, a deposed leader accepts messages with acks=1 that no consumer sees."
 	remedyForStrayLog     = "Stop the broker, delete the folder of the partition in its log.dirs, and start it again."
 	remedyForMissingLog   = "No remedy is known. Search the broker's server.log and state-change.log for the name of the partition."
@@ -70,6 +73,8 @@ func (d *Difference) usualRemedy() string {
 	}
 	allBrokersDiffer := brokers > 0 && agreeingBrokers == 0
 	switch {
+	case d.HasOtherLog && allBrokersDiffer:
+		return remedyForOtherController
 	case d.HasOtherLog:
 		return remedyForOtherLog
 	case d.Item.Field == FieldActingLeader:
