@@ -13,12 +13,14 @@ import (
 // their facts themselves, or have stored them, and then the facts lack the details that package kafkalogs adds.
 func addMissingDetails(facts []kafkalogs.Fact) {
 	var answer, dump *logfact.Detail
+	answers := map[*logfact.SavedCopy]bool{}
 	seed := maphash.MakeSeed()
 	for i := range facts {
 		switch f := &facts[i]; {
 		case f.Detail != nil:
 		case f.Kind == kafkalogs.Shown || f.Kind == kafkalogs.Listed || f.Kind == kafkalogs.Listing:
 			answer = addToAnswer(answer, f)
+			answers[answer.Copy] = true
 			f.Detail = answer
 		case f.Kind == kafkalogs.Decided && f.Offset >= 0:
 			if dump == nil || dump.Dump.File != f.File || f.Offset < dump.Dump.NextOffset() {
@@ -30,6 +32,9 @@ func addMissingDetails(facts []kafkalogs.Fact) {
 			})
 			f.Detail = dump
 		}
+	}
+	for saved := range answers {
+		saved.SortPartitions()
 	}
 }
 
@@ -59,9 +64,8 @@ func addToAnswer(answer *logfact.Detail, f *kafkalogs.Fact) *logfact.Detail {
 		p := kafkameta.NewPartition(subject.Number)
 		p.Leader = f.State.Leader
 		p.ISR = f.State.ISR
-		topic := saved.AddTopic(subject.Topic)
-		topic.ID = f.TopicID
-		topic.SetPartition(p)
+		saved.AddTopic(subject.Topic).ID = f.TopicID
+		saved.PutPartition(subject.Topic, p)
 	}
 	return answer
 }

@@ -103,7 +103,7 @@ func (a *analysis) copyOfLogs(facts []kafkalogs.Fact, deletedIDs map[string]bool
 	c := &metadataCopy{SavedCopy: *logfact.NewSavedCopy(0, "", 0), isFromLogs: true, quotes: map[logfact.Subject]Quote{}}
 	c.Source = sourceOfLogs(states.lines)
 	newest := states.newestByPartition()
-	for _, f := range states.lines { // in their order, because the partitions of a topic are added faster if they are sorted
+	for _, f := range states.lines {
 		subject := states.subjects[f]
 		if newest[subject] != f {
 			continue
@@ -111,10 +111,11 @@ func (a *analysis) copyOfLogs(facts []kafkalogs.Fact, deletedIDs map[string]bool
 		p := kafkameta.NewPartition(subject.Number)
 		p.Leader = f.State.Leader
 		p.LeaderEpoch = f.State.LeaderEpoch
-		c.AddTopic(subject.Topic).SetPartition(p)
+		c.PutPartition(subject.Topic, p)
 		c.quotes[subject] = quote(f)
 		c.quotes[logfact.TopicSubject(subject.Topic)] = quote(f)
 	}
+	c.SortPartitions()
 	for name, f := range states.idLines {
 		c.AddTopic(name).ID = f.TopicID
 		c.quotes[logfact.TopicSubject(name)] = quote(f)

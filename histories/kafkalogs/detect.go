@@ -20,15 +20,17 @@ func Detect(head []byte) bool {
 	}
 	for {
 		text, err := readLine(in)
-		reader.lines++
-		reader.line(text)
+		reader.nextLine(text)
+		if err != nil {
+			reader.unwrapper.flush()
+		}
 		if _, own := splitLine(cleanLine(text)); len(text) > len(head)/2 && len(head) >= 1<<16 && (own || indexOfSpeaker(text) >= 0) {
 			return true // the logger is at the end of the line, which the head does not reach
 		}
 		if l, _, ok := parseAnyLayout(cleanLine(text)); ok && ofKafka(l.logger) || reader.others[logBatches] != nil || reader.others[logRecords] != nil {
 			found = true
 		}
-		found = found || (len(head) < 1<<16 && (reader.advice != "" || (reader.unread > 0 && endsWithLogger(text))))
+		found = found || (len(head) < 1<<16 && (reader.advice != "" || reader.transcript.hasFailure || (reader.unread > 0 && endsWithLogger(text))))
 		if found || err != nil {
 			break
 		}

@@ -17,7 +17,7 @@
 //   - server.log: what followers fetch and truncate, when a broker starts and stops, and whether
 //     it is registered;
 //   - what kafka-dump-log prints with --cluster-metadata-decoder (KIP-631);
-//   - what kafka-topics --describe and kcat -L print, the latter also with -J;
+//   - what kafka-topics --describe or --list and kcat -L print, the latter also with -J;
 //   - what ZooKeeper's shell prints about the znodes below /brokers: topics, the states of
 //     partitions, and brokers;
 //   - the errors of nodes whose topic id or cluster id differs from a peer's;

@@ -98,6 +98,7 @@ func (r *reader) dumpedRecord(text string, f *Fact) bool {
 		if strings.Contains(payload, `"PARTITION_`) || strings.Contains(payload, `TOPIC_RECORD"`) {
 			r.unread = cmp.Or(r.unread, r.lines)
 		}
+		r.transcript.NotUnderstood.Add(r.lines)
 		r.other(logRecords)
 		return true
 	}

@@ -33,7 +33,7 @@ import (
 var (
 	kcatHead      = lazyRegexp(`Metadata for (.+) \(from broker (-?\d+): ([^\s)]*)`)
 	kcatCount     = lazyRegexp(`(\d+) (brokers|topics):$`)
-	kcatBroker    = lazyRegexp(`broker (\d+) at (\S+:\d+)(?: \(controller\))?$`)
+	kcatBroker    = lazyRegexp(`broker (\d+) at (\S+:\d+)( \(controller\))?$`)
 	kcatTopic     = lazyRegexp(`topic "([^"]+)" with (\d+) partitions:(.*)`)
 	kcatPartition = lazyRegexp(`partition (\d+), leader (-?\d+), replicas: ([\d,]*), isrs:([\d, ]*)`)
 )
@@ -41,7 +41,8 @@ var (
 // kcatText is the parser's state. A line belongs to the answer and the topic that were begun above
 // it.
 type kcatText struct {
-	answers openAnswers[kcatTextAnswer]
+	answers    openAnswers[kcatTextAnswer]
+	transcript *transcriptReader
 }
 
 // kcatTextAnswer is an answer that is being read. Its lists of brokers and topics count as complete
@@ -68,6 +69,8 @@ func (k *kcatText) readLine(text string, f *Fact) lineResult {
 	case strings.Contains(text, ", leader ") && (strings.HasPrefix(text, "partition ") || strings.Contains(text, ", replicas:")):
 		expected, handle = kcatPartition(), k.readPartitionLine
 		resultIfNoMatch = damagedResult
+	case strings.Contains(text, "% ERROR: "):
+		return k.readErrorLine(text, f)
 	case strings.Contains(text, " partitions:"):
 		expected, handle = kcatTopic(), k.readTopicLine
 		if k.answers.last != nil && !expected.MatchString(text) {
@@ -86,9 +89,22 @@ func (k *kcatText) readLine(text string, f *Fact) lineResult {
 	if m == nil {
 		return resultIfNoMatch
 	}
-	prefix, _, _ := strings.Cut(text, m[0])
+	prefix, rest, _ := strings.Cut(text, m[0])
+	if strings.Contains(prefix, " partitions:") || strings.Contains(prefix, "isrs:") || strings.Contains(rest, ", leader ") {
+		return damagedResult // several lines have run together
+	}
 	m[0] = text // reports quote the whole line as evidence
 	return handle(withoutTimes(prefix), m, f)
+}
+
+// readErrorLine handles the line with which kcat gives up.
+func (k *kcatText) readErrorLine(text string, f *Fact) lineResult {
+	prefix, message, _ := strings.Cut(text, "% ERROR: ")
+	if k.transcript.command == nil && !strings.Contains(message, "metadata") {
+		return lineResult{} // kcat may have been producing or consuming
+	}
+	k.transcript.noteFailure(f.Line, hostIn(withoutTimes(prefix)))
+	return lineResult{kind: toolErrors}
 }
 
 // newKcatAnswer returns an empty answer from the given broker. If kcat asked the address given with
@@ -147,13 +163,16 @@ func (k *kcatText) readCountLine(prefix string, m []string, f *Fact) lineResult 
 	return lineResult{kind: "kcat: numbers of brokers and topics"}
 }
 
-// readBrokerLine adds a broker to an answer. m has the broker's id and address.
+// readBrokerLine adds a broker to an answer. m has the broker's id, its address, and the mark of the controller.
 func (k *kcatText) readBrokerLine(prefix string, m []string, f *Fact) lineResult {
 	answer := k.findAnswer(prefix)
 	if answer.listedTopics > 0 { // brokers come before topics, so the next answer has begun
 		answer = k.beginWithoutHead(prefix, f)
 	}
 	answer.Copy.SetBroker(number(m[1]), map[string]string{"": m[2]}, quoteLine(f, m[0])) // kcat does not name the listener
+	if m[3] != "" {
+		answer.Copy.SetController(number(m[1]), quoteLine(f, m[0]))
+	}
 	answer.fillFact(f)
 	return factResult
 }
@@ -183,8 +202,11 @@ func (k *kcatText) readPartitionLine(prefix string, m []string, f *Fact) lineRes
 	if answer == nil || answer.topic == "" || p.Index == Unknown || p.Leader == Unknown {
 		return damagedResult
 	}
+	if dropCutValues(&p, m[0]) {
+		k.transcript.CutShort.Add(f.Line)
+	}
 	topic := answer.topic
-	if answer.Copy.Topics[topic].Partition(p.Index) != nil {
+	if answer.Copy.Partition(topic, p.Index) != nil {
 		answer = k.beginWithoutHead(prefix, f)
 		answer.topic = topic
 	}

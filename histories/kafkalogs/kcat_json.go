@@ -24,6 +24,8 @@ type kcatJSON struct {
 	text  strings.Builder
 	first int // the number of the object's first line, or 0 outside an object
 	depth int // the number of open braces
+	// isOfKcat means that one of the object's lines so far has kcatMark.
+	isOfKcat bool
 }
 
 // addLine collects a line if it begins or continues an object, and reports whether the object is
@@ -42,6 +44,7 @@ func (k *kcatJSON) addLine(text string, line int) bool {
 	if k.text.Len() <= longestAnswer { // bound the memory; the truncated text will fail to parse
 		k.text.WriteString(text)
 	}
+	k.isOfKcat = k.isOfKcat || strings.Contains(text, kcatMark)
 	k.depth += strings.Count(text, "{") - strings.Count(text, "}")
 	return k.depth <= 0
 }
@@ -52,8 +55,9 @@ type kcatAnswer struct {
 		ID   *int32
 		Name string
 	} `json:"originating_broker"`
-	Query   struct{ Topic string }
-	Brokers []struct {
+	Query        struct{ Topic string }
+	ControllerID *int32
+	Brokers      []struct {
 		ID   int32
 		Name string
 	}
@@ -116,6 +120,9 @@ func (a *kcatAnswer) toFacts(blank Fact) (facts []Fact, isComplete bool) {
 	for _, b := range a.Brokers {
 		brokers = append(brokers, b.ID)
 		answer.Copy.SetBroker(b.ID, map[string]string{"": b.Name}, quoteLine(&blank, fmt.Sprintf("%sbroker %d at %s", from, b.ID, b.Name)))
+	}
+	if id := valueOr(a.ControllerID, NoLeader); id >= 0 { // old brokers name none
+		answer.Copy.SetController(id, quoteLine(&blank, fmt.Sprint(from, "controller ", id)))
 	}
 	answer.Copy.HasAllBrokers = a.Brokers != nil
 	answer.Copy.Lines[logfact.AllBrokers] = quoteLine(&blank, fmt.Sprint(from, "brokers ", brokers))

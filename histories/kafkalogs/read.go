@@ -41,6 +41,8 @@ type Reading struct {
 	LastTime string
 	// LastTimes has the latest time of each writer.
 	LastTimes map[Writer]string
+	// Transcript has what else package forensics needs to know about saved output, or is nil. Its content is not part of the API.
+	Transcript *logfact.Transcript `json:"-"`
 }
 
 // Other is a kind of line without information about leadership.
@@ -76,8 +78,7 @@ func Read(r io.Reader, name string, each func(*Fact)) (*Reading, error) {
 	for {
 		l, err := readLine(in)
 		if l != "" || err == nil {
-			reader.lines++
-			reader.line(l)
+			reader.nextLine(l)
 		}
 		if errors.Is(err, io.EOF) {
 			break
@@ -85,15 +86,12 @@ func Read(r io.Reader, name string, each func(*Fact)) (*Reading, error) {
 		if err != nil {
 			var fault *histories.InputError
 			if errors.As(err, &fault) {
-				fault.Line = reader.lines + 1
+				fault.Line = reader.linesRead + 1
 			}
 			return nil, withName(name, err)
 		}
 	}
-	if reader.answer.first > 0 {
-		reader.answered()
-	}
-	reader.unread = cmp.Or(reader.unread, reader.shell.unfinishedLine)
+	reader.finishSavedOutput()
 	for _, f := range reader.statuses.finish(reader.lines) {
 		if f.Server.Znodes == fourletter.Unknown { // otherwise the answer has been counted
 			reader.facts++
@@ -140,20 +138,25 @@ const (
 )
 
 type reader struct {
-	name   string
-	each   func(*Fact)
-	lines  int
-	facts  int
-	layout string
-	unread int
-	advice string
-	others map[string]*Other
-	log    metadataLog
-	shell  zooKeeperShell
-	topics described
-	kcat   kcatText
-	answer kcatJSON
-	time   string // of the last line that had one
+	name string
+	each func(*Fact)
+	// linesRead counts all lines. lines is the number of the line that is being parsed, and lastPiece that of its end, if it is wrapped.
+	linesRead, lines, lastPiece int
+	facts                       int
+	layout                      string
+	unread                      int
+	advice                      string
+	others                      map[string]*Other
+	log                         metadataLog
+	shell                       zooKeeperShell
+	topics                      described
+	kcat                        kcatText
+	answer                      kcatJSON
+	time                        string // of the last line that had one
+
+	unwrapper  unwrapper
+	transcript transcriptReader
+	copies     map[*logfact.SavedCopy]bool
 
 	heading   string // the file that the last heading named
 	lastTimes map[Writer]string
@@ -168,10 +171,62 @@ type reader struct {
 }
 
 func newReader(name string, each func(*Fact)) *reader {
-	return &reader{
-		name: name, each: each, others: map[string]*Other{}, activity: map[int32]logfact.Activity{},
+	r := &reader{
+		name: name, copies: map[*logfact.SavedCopy]bool{}, others: map[string]*Other{}, activity: map[int32]logfact.Activity{},
 		fetchers: fetchers{hasRoles: map[int32]bool{}, removed: map[replica]bool{}}, lastTimes: map[Writer]string{},
 		statuses: statusReader{open: map[string]*statusAnswer{}}, settings: map[string]string{},
+	}
+	r.each = func(f *Fact) {
+		r.noteSavedOutput(f.Detail)
+		each(f)
+	}
+	r.unwrapper.emit = r.wholeLine
+	r.shell.transcript = &r.transcript
+	r.topics.transcript = &r.transcript
+	r.kcat.transcript = &r.transcript
+	return r
+}
+
+// nextLine takes the next line of the file. It may be parsed only later, once it is known to be whole.
+func (r *reader) nextLine(text string) {
+	r.linesRead++
+	r.unwrapper.add(r.linesRead, cleanLine(text))
+}
+
+// wholeLine parses a line that begins at a line of the file, and has some pieces.
+func (r *reader) wholeLine(first int, text string, pieces int) {
+	r.lines = first
+	r.lastPiece = first + pieces - 1
+	r.line(text)
+	for r.lines < r.lastPiece {
+		r.lines++
+		r.other("continuations of wrapped lines")
+	}
+}
+
+// noteSavedOutput records the detail of a fact, which may be nil.
+func (r *reader) noteSavedOutput(detail *logfact.Detail) {
+	if detail == nil || (detail.Copy == nil && detail.Dump == nil) {
+		return
+	}
+	r.transcript.noteAnswer()
+	if detail.Copy != nil {
+		r.copies[detail.Copy] = true
+	}
+}
+
+// finishSavedOutput completes what the end of the file has left open.
+func (r *reader) finishSavedOutput() {
+	r.unwrapper.flush()
+	if r.answer.first > 0 {
+		r.answered()
+	}
+	r.unread = cmp.Or(r.unread, r.shell.unfinishedLine)
+	if r.transcript.isSavedOutput {
+		r.unread = cmp.Or(r.unread, r.transcript.firstFragment)
+	}
+	for saved := range r.copies {
+		saved.SortPartitions()
 	}
 }
 
@@ -194,12 +249,11 @@ func (r *reader) answered() bool {
 	return len(facts) > 0
 }
 
-// line processes one line.
+// line processes one line, which cleanLine has cleaned.
 func (r *reader) line(text string) {
 	f := &r.current
 	*f = r.blank()
 	kind := ""
-	text = cleanLine(text)
 	if name, found := parseFileHeading(text); found {
 		r.heading = name
 	}
@@ -222,6 +276,7 @@ func (r *reader) line(text string) {
 		return
 	}
 	if l, layout, ok := parseAnyLayout(text); ok {
+		r.transcript.hasLogLines = true
 		f.Time, r.time = l.time, cmp.Or(l.time, r.time)
 		s, message := splitSpeaker(l.message)
 		f.Source = cmp.Or(l.source, f.Source)
@@ -364,6 +419,7 @@ func (r *reader) other(kind string) {
 
 func (r *reader) reading(cut bool) *Reading {
 	out := &Reading{File: r.name, Lines: r.lines, Facts: r.facts, Cut: cut, Layout: r.layout, Unread: r.unread, Advice: r.advice, LastTime: r.time, LastTimes: r.lastTimes}
+	out.Transcript = r.transcript.finish(r.shell.open.finish())
 	if r.facts == 0 {
 		out.Client = r.client
 	}

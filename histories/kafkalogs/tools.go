@@ -32,6 +32,9 @@ var (
 
 // readToolOutput parses a line that is not a log line, by trying each tool's parser in turn.
 func (r *reader) readToolOutput(text string, f *Fact) lineResult {
+	if namesTool(text) {
+		return r.readCommandLine(text)
+	}
 	isStatusFact, isDamagedStatus := r.statuses.readLine(text, f)
 	if isStatusFact {
 		return lineResult{isFact: true, isDamaged: isDamagedStatus}
@@ -51,6 +54,20 @@ func (r *reader) readToolOutput(text string, f *Fact) lineResult {
 	return result
 }
 
+// readCommandLine parses a line that starts kafka-topics or kcat.
+func (r *reader) readCommandLine(text string) lineResult {
+	command := parseToolCommand(r.lines, text)
+	command.lastLine = r.lastPiece
+	r.topics.beginCommand(command)
+	if command.expectsAnswer {
+		r.transcript.noteCommand(r.lines, command.server)
+	} else {
+		r.transcript.endCommand()
+		r.transcript.takeHeading()
+	}
+	return lineResult{kind: commandLines}
+}
+
 // kindOfOtherLine returns the category of a line that none of these parsers accepted. It also
 // passes the headings of kafka-dump-log to r.log, and notes the output of unsupported tools.
 func (r *reader) kindOfOtherLine(text string) string {
@@ -60,6 +77,7 @@ func (r *reader) kindOfOtherLine(text string) string {
 	case r.log.heading(text):
 		return "metadata log: headings"
 	case isStatusLine(text):
+		r.transcript.takeHeading()
 		return "ZooKeeper: other lines of srvr and mntr"
 	case text == "":
 		return "empty lines"
@@ -67,11 +85,14 @@ func (r *reader) kindOfOtherLine(text string) string {
 		return "stack traces"
 	}
 	r.noteUnsupported(withoutPrompt(text))
+	if !r.answer.isOfKcat {
+		r.transcript.noteOtherLine(r.lines, withoutPrompt(text))
+	}
 	switch {
 	case strings.Contains(text, `payload: {"type"`):
 		return logRecords
 	case r.shell.isDetected || strings.Contains(text, `"config":{`):
-		return "ZooKeeper: other lines of the shell"
+		return shellOtherLines
 	case strings.Contains(text, "kcat ") || strings.Contains(text, "kafkacat "):
 		return commandLines
 	}
@@ -82,11 +103,15 @@ func (r *reader) kindOfOtherLine(text string) string {
 // their options may include passwords.
 const commandLines = "command lines"
 
+// toolErrors is the category for errors in place of an answer.
+const toolErrors = "errors of tools"
+
 // newCopyDetail returns an empty copy of Kafka's metadata, as one server has it. The copy begins at
 // the line of f, and the parser fills it from the following lines.
 func newCopyDetail(kind kafkameta.Kind, host string, f *Fact) *logfact.Detail {
 	saved := logfact.NewSavedCopy(kind, f.File, f.Line)
 	saved.Host = host
+	saved.Heading = f.Source
 	return &logfact.Detail{Copy: saved}
 }
 

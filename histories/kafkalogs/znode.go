@@ -86,5 +86,6 @@ type znodeData struct {
 	Host      string   `json:"host"`
 	Port      int      `json:"port"`
 
-	KRaftControllerEpoch int32 `json:"kraftControllerEpoch"`
+	BrokerID             *int32 `json:"brokerid"`
+	KRaftControllerEpoch int32  `json:"kraftControllerEpoch"`
 }

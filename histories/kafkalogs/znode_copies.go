@@ -114,7 +114,9 @@ func (z *znodeCopies) recordData(node znode, text string, isSet bool, f *Fact) l
 	case brokerZnode:
 		z.copyFor(node, f).SetBroker(node.number, data.addresses(), line)
 	case controllerZnode:
-		z.copyFor(node, f).IsMigrating = data.KRaftControllerEpoch > 0 // from ZooKeeper to KRaft
+		saved := z.copyFor(node, f)
+		saved.IsMigrating = data.KRaftControllerEpoch > 0 // from ZooKeeper to KRaft
+		saved.SetController(valueOr(data.BrokerID, Unknown), line)
 	}
 	return lineResult{isFact: true, quote: quote}
 }
@@ -130,7 +132,7 @@ func (z *znodeCopies) recordState(node znode, data znodeData, isSet bool, line l
 	p.LeaderEpoch = *data.LeaderEpoch
 	p.ISR = data.ISR
 	saved.SetPartition(node.topic, p, line)
-	z.lastState = saved.Topics[node.topic].Partition(node.number)
+	z.lastState = saved.Partition(node.topic, node.number)
 
 	f.Kind = Decided
 	f.Partition = partitionName(node.topic, node.number)
@@ -146,7 +148,7 @@ func (z *znodeCopies) changesLeaderWithinEpoch(node znode, data znodeData) bool 
 	if current == nil {
 		return false
 	}
-	old := current.Copy.Topics[node.topic].Partition(node.number)
+	old := current.Copy.Partition(node.topic, node.number)
 	return old != nil && old.LeaderEpoch == *data.LeaderEpoch && old.Leader != *data.Leader
 }
 
@@ -154,7 +156,7 @@ func (z *znodeCopies) changesLeaderWithinEpoch(node znode, data znodeData) bool 
 // already known. They come from the topic's znode, so a new state does not affect them.
 func partitionWithReplicas(saved *logfact.SavedCopy, node znode) kafkameta.Partition {
 	p := kafkameta.NewPartition(node.number)
-	if old := saved.Topics[node.topic].Partition(node.number); old != nil {
+	if old := saved.Partition(node.topic, node.number); old != nil {
 		p.Replicas = old.Replicas
 	}
 	return p
@@ -174,11 +176,11 @@ func setAssignment(saved *logfact.SavedCopy, name string, data znodeData, line l
 	topic.PartitionCount = len(data.Partitions)
 	for _, index := range slices.Sorted(maps.Keys(data.Partitions)) {
 		p := kafkameta.NewPartition(index)
-		if old := topic.Partition(index); old != nil {
+		if old := saved.Partition(name, index); old != nil {
 			p = *old
 		}
 		p.Replicas = data.Partitions[index]
-		topic.SetPartition(p)
+		saved.PutPartition(name, p)
 	}
 	saved.Lines[logfact.TopicSubject(name)] = line
 }
@@ -203,7 +205,7 @@ var withoutBrackets = strings.NewReplacer("[", "", "]", "")
 // recordChildren records the response to "ls", which lists the names of a znode's children.
 func (z *znodeCopies) recordChildren(node znode, names []string, text string, f *Fact) lineResult {
 	if !node.isFolder() {
-		return lineResult{}
+		return lineResult{kind: shellOtherLines}
 	}
 	z.lastState = nil
 	saved := z.copyFor(node, f)
@@ -262,6 +264,8 @@ func (z *znodeCopies) recordMissing(node znode, text string, f *Fact) lineResult
 		z.copyFor(node, f).RemoveBroker(node.number, line)
 	case stateZnode:
 		removeState(z.copyFor(node, f), node, line)
+	case controllerZnode:
+		z.copyFor(node, f).SetController(NoLeader, line)
 	default:
 		return lineResult{kind: shellCommands}
 	}
@@ -288,11 +292,8 @@ func removeState(saved *logfact.SavedCopy, node znode, line logfact.Line) {
 	}
 }
 
-// recordRefusal records that the shell was not allowed to read a znode.
+// recordRefusal records that the shell was not allowed to read a znode of a topic.
 func (z *znodeCopies) recordRefusal(node znode, message string, f *Fact) lineResult {
-	if node.topic == "" {
-		return lineResult{kind: shellCommands}
-	}
 	z.copyFor(node, f).RefusedTopics[node.topic] = message
 	return factResult
 }

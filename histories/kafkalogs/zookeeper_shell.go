@@ -3,6 +3,8 @@ package kafkalogs
 import (
 	"slices"
 	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 )
 
 // This file parses transcripts of ZooKeeper's shell (zkCli.sh or zookeeper-shell), with which
@@ -31,14 +33,17 @@ var (
 	// shellCommand matches a command with a path. It may also be an argument of zookeeper-shell, or be piped into it.
 	shellCommand = lazyRegexp(`(?:^|[\s"'])(get|ls2?|stat|set|create|delete|deleteall|rmr)(?: +-\w(?: +\d+)?)* +["']?(/[^\s"']*)`)
 	// barePath matches a path without a command, as a script may print it before a znode's data.
-	barePath     = lazyRegexp(`/brokers/(?:topics|ids)[\w./-]*`)
-	shellFailure = lazyRegexp(`(Node does not exist|Insufficient permission|Authentication is not valid) ?: (/\S*)`)
+	barePath = lazyRegexp(`/brokers/(?:topics|ids)[\w./-]*`)
+	// shellFailure matches an error about a znode, in the shell's own words or in those of a KeeperException.
+	shellFailure = lazyRegexp(`(?:(Node ?does ?not ?exist|Insufficient permission|Authentication is not valid) ?:|KeeperErrorCode ?= ?([\w ]+?) ?for) (/\S*)`)
 	childList    = lazyRegexp(`^(?:\S+ +)?\[([\w., -]*)\](?:cZxid.*)?$`)
 )
 
 const (
 	// shellCommands is the category under which lines with commands are counted.
 	shellCommands = "ZooKeeper: paths"
+	// shellOtherLines is the category of the shell's other lines without a fact.
+	shellOtherLines = "ZooKeeper: other lines of the shell"
 	// maxAnswerLines limits the length of an answer that jq or a terminal has spread over several
 	// lines.
 	maxAnswerLines = 100_000
@@ -63,6 +68,10 @@ type zooKeeperShell struct {
 	unfinished     []string
 	unfinishedLine int
 	openBrackets   int
+	// open has the commands to report if they get no answer. isAtPrompt means that the current line has a prompt.
+	open       openReads
+	isAtPrompt bool
+	transcript *transcriptReader
 }
 
 // shellRequest is an "ls" (isList) or a "get" of a znode. The type znode is a parsed path. Its kind
@@ -93,9 +102,10 @@ func (s *zooKeeperShell) readLine(text string, f *Fact) lineResult {
 		s.isBatch = len(s.pending) > 1
 		s.nextPrompt = 0
 		s.copies.beginSession(server)
-		return lineResult{}
+		return lineResult{kind: shellOtherLines}
 	}
-	if strings.Contains(text, "[zk: ") {
+	s.isAtPrompt = strings.Contains(text, "[zk: ")
+	if s.isAtPrompt {
 		text = s.readPrompt(text)
 	}
 	if s.unfinished != nil {
@@ -137,9 +147,9 @@ func (s *zooKeeperShell) readPrompt(text string) string {
 // reads it. The znode's data may follow on the same line.
 func (s *zooKeeperShell) readLineWithPath(text string, f *Fact) lineResult {
 	beforeData, _, hasData := strings.Cut(text, "{")
-	if strings.Contains(beforeData, ": /") {
+	if strings.Contains(beforeData, ": /") || strings.Contains(beforeData, "for /") {
 		if m := shellFailure().FindStringSubmatch(beforeData); m != nil {
-			return s.readFailure(m[1], parseZnode(m[2]), text, f)
+			return s.readFailure(m[1]+m[2], parseZnode(m[3]), text, f)
 		}
 	}
 	verb, path := parseShellCommand(beforeData)
@@ -153,14 +163,22 @@ func (s *zooKeeperShell) readLineWithPath(text string, f *Fact) lineResult {
 	// A transcript does not confirm a deletion, so we assume that it worked. But a plain "delete"
 	// fails for a znode with children. It is trusted only for a partition's state, which has none.
 	isDeletion := verb == "deleteall" || verb == "rmr" || (verb == "delete" && node.kind == stateZnode)
+	if verb != "" {
+		s.transcript.endCommand()
+	}
 	switch {
 	case hasData:
+		s.open.close(node)
 		isSet := verb == "set"
 		return s.copies.recordData(node, text, isSet, f)
 	case isDeletion:
 		return s.copies.recordMissing(node, text, f)
 	case verb == "" || verb == "get" || strings.HasPrefix(verb, "ls"):
 		s.addRequest(verb, node)
+		if verb != "" || !s.transcript.hasLogLines { // a stack trace may name a path too
+			read := openRead{logfact.Request{Line: f.Line}, text, s.copies.session}
+			s.open.add(s.pending[len(s.pending)-1], read, s.isAtPrompt)
+		}
 	}
 	return lineResult{kind: shellCommands}
 }
@@ -197,6 +215,12 @@ func parseShellCommand(text string) (verb, path string) {
 // readFailure handles an error about a znode, which takes the place of the answer to a pending
 // command.
 func (s *zooKeeperShell) readFailure(message string, node znode, text string, f *Fact) lineResult {
+	// Brokers log the same exceptions, and often as a matter of course.
+	wasAsked := s.open.close(node)
+	isOfShell := wasAsked || s.copies.session > 0 || !s.transcript.hasLogLines
+	if strings.Contains(text, "KeeperErrorCode") && (!isOfShell || node.kind == otherZnode) {
+		return lineResult{kind: shellCommands}
+	}
 	s.isDetected = true
 	position := slices.IndexFunc(s.pending, func(r shellRequest) bool { return r.znode == node })
 	if s.isBatch && position >= 0 {
@@ -204,10 +228,18 @@ func (s *zooKeeperShell) readFailure(message string, node znode, text string, f 
 	} else if !s.isBatch {
 		s.pending = nil
 	}
-	if message == "Node does not exist" {
+	isMissing := strings.HasPrefix(message, "Node") || message == "NoNode"
+	isForbidden := message == "NoAuth" || strings.Contains(message, "permission") || strings.HasPrefix(message, "Authentication")
+	switch {
+	case node.kind == otherZnode, isMissing && node.kind == deletionsZnode:
+		return lineResult{kind: shellCommands}
+	case isMissing && !node.isFolder(): // a missing folder suggests a wrong chroot
 		return s.copies.recordMissing(node, text, f)
+	case isForbidden && node.topic != "":
+		return s.copies.recordRefusal(node, message, f)
 	}
-	return s.copies.recordRefusal(node, message, f)
+	s.transcript.noteFailure(f.Line, s.copies.server)
+	return lineResult{kind: toolErrors}
 }
 
 // readAnswer parses a line that may be the answer to a pending command.
@@ -234,8 +266,11 @@ func (s *zooKeeperShell) readAnswer(text string, f *Fact) lineResult {
 	// data only with a "get" of that kind.
 	kind := kindOfData(text)
 	node, found := s.takeRequest(func(r shellRequest) bool { return !r.isList && r.znode.kind == kind })
-	if !found || kind == otherZnode {
+	if !found {
 		return lineResult{}
+	}
+	if kind == otherZnode {
+		return lineResult{kind: shellOtherLines}
 	}
 	const isSet = false // this is the answer to a "get"
 	return s.copies.recordData(node, text, isSet, f)
@@ -254,6 +289,7 @@ func (s *zooKeeperShell) takeRequest(fits func(shellRequest) bool) (node znode, 
 		return znode{}, false
 	}
 	node = s.pending[position].znode
+	s.open.close(node)
 	s.pending = slices.Delete(s.pending, position, position+1)
 	return node, true
 }

@@ -12,6 +12,14 @@ type SavedCopy struct {
 	Broker int32
 	// Host is the server that was asked, or the prefix of the lines. It may be empty.
 	Host string
+	// Heading is the name that tail printed above the copy, if several files were joined.
+	Heading string
+	// IsFromAnyBroker means that the tool used Host only to find the cluster, and then asked a broker of its own choice.
+	IsFromAnyBroker bool
+	// IsList means that the copy has only the names of topics.
+	IsList bool
+	// Controller is the broker that the copy names as controller, kafkameta.NoLeader or kafkameta.Unknown.
+	Controller int32
 
 	// AssumedTopics have an entry in Topics, although the copy does not show that they exist. For example, a missing
 	// znode for a partition's state says nothing about the znode of its topic.
@@ -27,6 +35,9 @@ type SavedCopy struct {
 
 	// Lines has the evidence for each subject.
 	Lines map[Subject]Line
+
+	// unsorted has the position of each partition in the topics that SortPartitions has yet to sort.
+	unsorted map[*kafkameta.Topic]map[int32]int
 }
 
 // Subject is what a line of a saved copy is about: a partition, a topic, a broker or a whole list.
@@ -35,10 +46,11 @@ type Subject struct {
 	Number int32
 }
 
-// The subjects of the lines that list all topics and all brokers.
+// The subjects of the lines that list all topics and all brokers, and of the line that names the controller.
 var (
-	AllTopics  = Subject{Number: -1}
-	AllBrokers = Subject{Number: -2}
+	AllTopics     = Subject{Number: -1}
+	AllBrokers    = Subject{Number: -2}
+	TheController = Subject{Number: -3}
 )
 
 // TopicSubject returns the subject of a topic.
@@ -54,7 +66,7 @@ func NewSavedCopy(kind kafkameta.Kind, file string, line int) *SavedCopy {
 			Source: kafkameta.Source{Kind: kind}, Topics: map[string]*kafkameta.Topic{}, Brokers: map[int32]kafkameta.Registration{},
 			AbsentBrokers: map[int32]bool{},
 		},
-		File: file, FirstLine: line, Broker: kafkameta.Unknown,
+		File: file, FirstLine: line, Broker: kafkameta.Unknown, Controller: kafkameta.Unknown,
 		AssumedTopics: map[string]bool{}, RefusedTopics: map[string]string{}, Lines: map[Subject]Line{},
 	}
 }
@@ -77,7 +89,7 @@ func (c *SavedCopy) RemoveTopic(name string, line Line) {
 
 // SetPartition records the state of a partition.
 func (c *SavedCopy) SetPartition(topic string, p kafkameta.Partition, line Line) {
-	c.AddTopic(topic).SetPartition(p)
+	c.PutPartition(topic, p)
 	c.Lines[Subject{topic, p.Index}] = line
 }
 
@@ -86,6 +98,12 @@ func (c *SavedCopy) SetBroker(id int32, addresses map[string]string, line Line) 
 	c.Brokers[id] = kafkameta.Registration{Addresses: addresses}
 	c.Lines[BrokerSubject(id)] = line
 	delete(c.AbsentBrokers, id)
+}
+
+// SetController records which broker the copy names as controller.
+func (c *SavedCopy) SetController(id int32, line Line) {
+	c.Controller = id
+	c.Lines[TheController] = line
 }
 
 // RemoveBroker records that a broker is not registered.
