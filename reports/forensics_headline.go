@@ -57,9 +57,13 @@ func logsHeadline(r *forensics.Report, final checker.Final) (summary string, res
 		}
 	}
 	clauses := conditionsOnLogs(r, final)
+	introduction := "a divergence is not ruled out: "
+	if r.Verdict == forensics.Divergent {
+		introduction = "there may be further divergences: "
+	}
 	for _, text := range r.Doubts {
 		if !isTold[text] {
-			clauses = append(clauses, "a divergence is not ruled out: "+text)
+			clauses = append(clauses, introduction+text)
 		}
 	}
 	for _, clause := range slices.Concat(clauses, others, r.Reservations) {

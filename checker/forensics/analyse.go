@@ -15,7 +15,9 @@ import (
 // Judge judges the facts of some files. The facts of one file must be in its order; files
 // may be in any order. If nothing can be judged, the error is ErrNothing.
 func Judge(facts []kafkalogs.Fact, files []kafkalogs.Reading) (*Report, error) {
+	files, unrecognized := withoutUnrecognized(files)
 	a := newAnalysis(files)
+	a.unrecognized = unrecognized
 	servers := factsOfServers(facts)
 	facts = inOrder(distinct(facts))
 	addMissingDetails(facts)
@@ -107,7 +109,8 @@ func evidence(f kafkalogs.Fact) bool {
 
 // newAnalysis begins a report with what is known of the files.
 func newAnalysis(files []kafkalogs.Reading) *analysis {
-	a := &analysis{report: Report{Counts: map[Kind]int{}, Compared: map[Kind]int{}}}
+	a := &analysis{report: Report{Counts: map[Kind]int{}, Compared: map[Kind]int{}}, transcripts: map[string]*logfact.Transcript{}}
+	a.reportTranscripts(files)
 	unsupported := map[string][]string{} // places, by what to bring instead
 	notes, told := map[string][]string{}, map[string]bool{}
 	for _, f := range files {
@@ -227,6 +230,10 @@ type analysis struct {
 	findings []Finding
 	unread   []string // places of lines that were not understood
 	left     []string // why files may have had no facts
+
+	// transcripts has those of the files with saved output, by name. unrecognized are the files of folders that were not read.
+	transcripts  map[string]*logfact.Transcript
+	unrecognized []string
 }
 
 // version names one state of a partition. Each change of the ISR makes a new one.

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"maps"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
@@ -23,6 +25,12 @@ type metadataCopy struct {
 	hasGaps bool
 	// quotes has the lines of a copy that was built from several files. They replace the Lines.
 	quotes map[logfact.Subject]Quote
+	// transcript is that of the copy's file, or nil.
+	transcript *logfact.Transcript
+	// listener is the number that assignListeners gave a broker's answer, or 0.
+	listener int
+	// series is the result of seriesKey.
+	series seriesKey
 }
 
 // savedIn returns the saved copies and the dumps to which some facts belong.
@@ -50,8 +58,11 @@ func hasSeveralCopies(facts []kafkalogs.Fact) bool {
 	return len(copies)+len(dumps) > 1
 }
 
-func copyOfSaved(saved *logfact.SavedCopy) *metadataCopy {
-	c := &metadataCopy{SavedCopy: *saved}
+func copyOfSaved(saved *logfact.SavedCopy, transcript *logfact.Transcript) *metadataCopy {
+	c := &metadataCopy{SavedCopy: *saved, transcript: transcript}
+	if c.Broker == kafkameta.Unknown {
+		c.Broker = c.brokerAtHost()
+	}
 	c.Topics = maps.Clone(saved.Topics)
 	c.HasAllBrokers = saved.HasAllBrokers && !saved.IsMigrating
 	if saved.IsMigrating {
@@ -63,6 +74,37 @@ func copyOfSaved(saved *logfact.SavedCopy) *metadataCopy {
 		}
 	}
 	return c
+}
+
+// loopback matches an address that means another server on each machine.
+var loopback = regexp.MustCompile(`^(?:localhost\b|127\.|0\.0\.0\.0|\[?::1)`)
+
+// askedAddress returns the address at which the copy was read, or "" if that is unknown or says nothing about the server.
+func (c *metadataCopy) askedAddress() string {
+	address := c.Host
+	if _, afterProtocol, found := strings.Cut(address, "://"); found {
+		address = afterProtocol
+	}
+	if loopback.MatchString(address) {
+		return ""
+	}
+	return address
+}
+
+// brokerAtHost returns the one broker that an answer lists at the address at which it was asked, or kafkameta.Unknown. kcat
+// prints no id if the answer came through its first connection.
+func (c *metadataCopy) brokerAtHost() int32 {
+	var found []int32
+	asked := c.askedAddress()
+	for id, r := range c.Brokers {
+		if asked != "" && r.Addresses[""] == asked {
+			found = append(found, id)
+		}
+	}
+	if len(found) != 1 {
+		return kafkameta.Unknown
+	}
+	return found[0]
 }
 
 // lacksTopic reports whether the copy is known to lack a topic.
@@ -121,10 +163,12 @@ func (c *metadataCopy) possibleNames() []string {
 		role = "metadata log"
 	case c.Broker != kafkameta.Unknown:
 		role = nodeName(c.Broker)
+	case c.IsFromAnyBroker && c.Host != "":
+		role = "a broker via " + c.Host
 	}
 	base := filepath.Base(c.File)
 	places := []string{c.Host, base, c.File, fmt.Sprintf("%s:%d", base, c.FirstLine), fmt.Sprintf("%s:%d", c.File, c.FirstLine)}
-	if c.Broker != kafkameta.Unknown || c.Host == "" {
+	if c.Broker != kafkameta.Unknown || c.IsFromAnyBroker || c.Host == "" {
 		places = places[1:]
 	}
 	if role == "" {

@@ -100,7 +100,7 @@ func TestPartialAnswers(t *testing.T) {
 	}
 	play(t, []scene{
 		{"a filter", texts(both, lines(command+" --under-replicated-partitions", partitionLine)), OneOrder, "only one copy shows the topic audit"},
-		{"no filter", texts(both, lines(command, payDescribed)), oneDifference, "missing in b2:9092"},
+		{"no filter", texts(both, lines(command, payDescribed)), oneDifference, "missing in a broker via b2:9092"},
 		{"an unknown topic", texts(payDescribed, "Error while executing topic command : Topic 'Optional[pay]' does not exist as expected"), oneDifference, ""},
 		{"an old version", texts(payDescribed, "Topic:pay\tPartitionCount:2\tReplicationFactor:2\tConfigs:\n"+partitionLine), oneDifference, "partition count"},
 		{"a reassignment", texts(payDescribed, strings.Replace(payDescribed, "\tElr", "\tAdding Replicas: 2\tRemoving Replicas: 1\tElr", 1)), OneOrder, ""},
@@ -109,7 +109,7 @@ func TestPartialAnswers(t *testing.T) {
 		{"kcat and grep", texts(kcatAnswer(1, payOnBroker), strings.Replace(kcatAnswer(2, payOnBroker), "broker 2 at", "", 1)), OneOrder, ""},
 		{"kcat and pdsh", texts(lines(mixed...)), oneDifference, "1 in broker 1; 2 in broker 2"},
 		{"no permission", texts(kcatAnswer(1, payOnBroker), kcatAnswer(2, `topic "pay" with 0 partitions: Broker: Topic authorization failed`)), Undecided, "authorization failed"},
-		{"a broker is down", texts(kcatAnswer(1, payOnBroker), payDescribed, "% ERROR: Failed to acquire metadata"), OneOrder, "no answer to compare in t2"},
+		{"a broker is down", texts(kcatAnswer(1, payOnBroker), payDescribed, "% ERROR: Failed to acquire metadata"), OneOrder, "a copy did not answer&in place of an answer at t2:1"},
 		{"only brokers agree", texts(kcatAnswer(1), kcatAnswer(2)), Undecided, ""},
 	})
 }

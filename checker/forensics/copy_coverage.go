@@ -1,6 +1,7 @@
 package forensics
 
 import (
+	"fmt"
 	"iter"
 	"maps"
 	"slices"
@@ -69,7 +70,7 @@ func coverageOfCopies(copies []*metadataCopy) copyCoverage {
 	topics := map[string]bool{}
 	var owners []string
 	for _, c := range copies {
-		if owner := c.ownerName(); groupOf[owner] == "" {
+		if owner := c.ownerName(); groupOf[owner] == "" && !c.IsList {
 			groupOf[owner] = owner
 			owners = append(owners, owner)
 		}
@@ -136,6 +137,8 @@ func (a *analysis) describeCoverage(c *copyComparison) {
 	case len(c.copies) == 1:
 		a.report.hasUncomparedCopies = true
 		a.reserve("the only copy of the metadata is in %s, so nothing shows that another agrees with it", c.copies[0].File)
+	case shared == 0 && slices.ContainsFunc(c.copies, func(held *metadataCopy) bool { return held.IsList }):
+		a.unmatched = "the lists of topics agree, but no two copies show the same partition; add the output of `kcat -L` from each broker, or of `kafka-topics --describe`"
 	case len(coverage.groups) == 1 && len(coverage.groups[0]) == 1:
 		a.unmatched = "the answers are all from " + coverage.groups[0][0] + "; ask the other brokers too, each by its own address"
 	case len(coverage.groups) > 1 && shared == 0:
@@ -145,7 +148,9 @@ func (a *analysis) describeCoverage(c *copyComparison) {
 		a.reserveUncompared(c, coverage.groups)
 	}
 	a.reportRefusedTopics(c)
-	a.reserveEmptyFiles(c)
+	a.reserveFilesWithoutAnswers(c)
+	a.reserveUnknownBrokers(c)
+	a.reserveUnmatchedAddresses(c.copies)
 	differing := map[string]bool{}
 	for _, d := range c.Differences {
 		differing[d.Item.Topic] = true
@@ -195,27 +200,27 @@ func (a *analysis) reserveUncompared(c *copyComparison, groups [][]string) {
 	}
 }
 
-// reserveEmptyFiles names the files without an answer, as a failed command leaves them. Beside logs they are normal, because Kafka
-// creates several logs that stay empty.
-func (a *analysis) reserveEmptyFiles(c *copyComparison) {
-	if slices.ContainsFunc(c.copies, func(held *metadataCopy) bool { return held.isFromLogs }) {
-		return
-	}
-	var empty []string
-	for _, f := range a.report.Files {
-		if f.Facts == 0 {
-			empty = append(empty, f.Name)
+// reserveUnknownBrokers keeps the answers of kafka-topics from being taken for those of the hosts that it was given.
+func (a *analysis) reserveUnknownBrokers(c *copyComparison) {
+	const anyBroker = "`kafka-topics` asks any broker, not only the one whose address it was given. "
+	isFromAnyBroker := func(held *metadataCopy) bool { return held.IsFromAnyBroker }
+	for i := range c.Differences {
+		if slices.ContainsFunc(c.Differences[i].Differing, func(s kafkameta.Source) bool { return isFromAnyBroker(c.bySource[s]) }) {
+			a.reserve(anyBroker + "Before you restart a broker, find the one that differs with `kcat -L`, which names the broker that answered")
+			return
 		}
 	}
-	if empty != nil {
+	answers := len(slices.DeleteFunc(slices.Clone(c.copies), func(held *metadataCopy) bool { return !isFromAnyBroker(held) }))
+	if answers > 1 && len(c.Differences) == 0 {
 		a.report.hasUncomparedCopies = true
-		a.reserve("there is no answer to compare in %s", some(empty))
+		a.reserve(anyBroker + "So one broker may have given all of its answers. `kcat -L` names the broker that answered")
 	}
 }
 
 // reportRefusedTopics says where an error came in place of a topic. If another copy has that topic, the user meant to
 // compare the two, so the check must not pass.
 func (a *analysis) reportRefusedTopics(c *copyComparison) {
+	var refused []string
 	for _, held := range c.copies {
 		for _, name := range slices.Sorted(maps.Keys(held.RefusedTopics)) {
 			isShownElsewhere := slices.ContainsFunc(c.copies, func(other *metadataCopy) bool {
@@ -225,8 +230,13 @@ func (a *analysis) reportRefusedTopics(c *copyComparison) {
 				a.doubt("%s answered %q for the topic %s, so that was not compared; ask again when the error is gone", held.Name, held.RefusedTopics[name], name)
 			} else {
 				a.notChecked("the topic %s, for which %s answered %q", name, held.Name, held.RefusedTopics[name])
+				refused = append(refused, fmt.Sprintf("%s in %s", name, held.Name))
 			}
 		}
+	}
+	if refused != nil {
+		a.report.lacksAnswers = true
+		a.reserve("there is an error in place of the topic %s", some(refused))
 	}
 }
 
@@ -262,7 +272,11 @@ func (a *analysis) listMissingCopies(c *copyComparison) {
 	if inZooKeeper[kafkameta.FieldTopic] && !inZooKeeper[kafkameta.FieldReplicas] {
 		missing = append(missing, "the topic ids and replicas in ZooKeeper; add `get /brokers/topics/T`")
 	}
-	missing = append(missing, "the copies' configs, ACLs and quotas, and which controller they name")
+	if c.hasComparedControllers {
+		missing = append(missing, "the copies' configs, ACLs and quotas")
+	} else {
+		missing = append(missing, "the copies' configs, ACLs and quotas, and which controller they name")
+	}
 	for _, text := range missing {
 		if !slices.Contains(a.report.NotChecked, text) {
 			a.notChecked("%s", text)

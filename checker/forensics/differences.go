@@ -17,14 +17,21 @@ type copyComparison struct {
 	bySource map[kafkameta.Source]*metadataCopy
 	dumps    *dumpSet
 	kafkameta.Result
+	// caughtUp has the differences that later readings have ended, and advice says how to decide each undecided one.
+	caughtUp []caughtUp
+	advice   map[kafkameta.Item]string
+	// hasElectionInZooKeeper and hasElectionInQuorum say how the logs show controllers to be elected.
+	hasElectionInZooKeeper, hasElectionInQuorum bool
+	// hasComparedControllers is the result of compareNamedControllers.
+	hasComparedControllers bool
 }
 
 // compareMetadata compares the saved output of tools, and the newest states in the logs with it. It returns nil if
 // there is no such output.
 func (a *analysis) compareMetadata(facts []kafkalogs.Fact, saved []*logfact.SavedCopy, dumps *dumpSet) *copyComparison {
-	c := &copyComparison{copies: dumps.finalStates(), dumps: dumps, bySource: map[kafkameta.Source]*metadataCopy{}}
+	c := &copyComparison{copies: dumps.finalStates(), dumps: dumps, bySource: map[kafkameta.Source]*metadataCopy{}, advice: map[kafkameta.Item]string{}}
 	for _, s := range saved {
-		c.copies = append(c.copies, copyOfSaved(s))
+		c.copies = append(c.copies, copyOfSaved(s, a.transcripts[s.File]))
 	}
 	if c.copies == nil {
 		return nil
@@ -33,10 +40,17 @@ func (a *analysis) compareMetadata(facts []kafkalogs.Fact, saved []*logfact.Save
 		c.copies = append(c.copies, logs)
 	}
 	slices.SortStableFunc(c.copies, func(x, y *metadataCopy) int { return int(x.Kind) - int(y.Kind) })
+	for i := range facts {
+		isElection := facts[i].Kind == kafkalogs.Elected
+		c.hasElectionInZooKeeper = c.hasElectionInZooKeeper || (isElection && !facts[i].OfQuorum)
+		c.hasElectionInQuorum = c.hasElectionInQuorum || (isElection && facts[i].OfQuorum)
+	}
 	nameCopies(c.copies)
 	dropAssumedTopics(c.copies)
+	assignListeners(c.copies)
 	for _, held := range c.copies {
 		c.bySource[held.Source] = held
+		held.series = held.seriesKey()
 	}
 	c.Result = compareCopies(c.copies)
 	hasConflict := a.partitionsWith(Conflict)
@@ -44,18 +58,26 @@ func (a *analysis) compareMetadata(facts []kafkalogs.Fact, saved []*logfact.Save
 		c.reclassifyDifference(&c.Differences[i], hasConflict)
 	}
 	c.compareAtSameOffsets()
+	c.applyRounds(a.unread == nil, hasConflict)
 	return c
 }
 
 // compareCopies passes some copies to kafkameta. Saved files have no known order, so none of them is the authority.
 func compareCopies(copies []*metadataCopy) kafkameta.Result {
-	var deleting []string
+	isDeleting := map[string]bool{}
 	var all []*kafkameta.Copy
 	for _, c := range copies {
-		deleting = append(deleting, c.DeletingTopics...)
+		for _, topic := range c.DeletingTopics {
+			isDeleting[topic] = true
+		}
 		all = append(all, &c.Copy)
 	}
-	return kafkameta.Compare(kafkameta.Observation{Copies: all, Includes: func(topic string) bool { return !slices.Contains(deleting, topic) }})
+	result := kafkameta.Compare(kafkameta.Observation{Copies: all, Includes: func(topic string) bool { return !isDeleting[topic] }})
+	if len(answersByListener(copies)) > 1 {
+		result.Differences = slices.DeleteFunc(result.Differences, func(d kafkameta.Difference) bool { return d.Item.Field == kafkameta.FieldBroker })
+		result.Differences = append(result.Differences, brokerDifferences(copies)...)
+	}
+	return result
 }
 
 // partitionsWith returns the partitions that have a finding of a kind.
@@ -199,14 +221,20 @@ func (a *analysis) reportDifferences(c *copyComparison) {
 		}
 		isReported[key] = true
 		a.findings = append(a.findings, c.findingOf(key.kind, d))
-		if key.kind == Differ {
+		switch {
+		case key.kind != Differ:
+		case hasFinding[Conflict][partitionOf(d.Item)] || isReported[findingKey{Conflict, key.subject}]: // more rounds would add nothing
+			a.doubt("the copies also differ on the %s", d.Item)
+		default:
 			a.doubt("%s", c.adviceOn(d))
 		}
 	}
 	if len(c.unreceivedChanges()) > 0 {
 		a.reserve("the logs may end before the newest change. To see whether the brokers still lack it, add the output of `kcat -L` from each")
 	}
+	a.reportCaughtUp(c)
 	a.report.Differences = append(a.report.Differences, c.Differences...)
+	c.hasComparedControllers = a.compareNamedControllers(c)
 	a.describeCoverage(c)
 }
 
@@ -215,8 +243,7 @@ func (c *copyComparison) adviceOn(d *kafkameta.Difference) string {
 	if slices.ContainsFunc(c.copiesWithItem(d), isEdited) {
 		return "brokers may not have taken the state that was set by hand. Save the output of `kcat -L` from each, and the znode again"
 	}
-	return "one reading of each copy cannot tell lag from divergence. Save the same output again after a minute, " +
-		"or use `stalemate watch kafka`: a difference that lasts is a divergence"
+	return c.advice[d.Item]
 }
 
 func isEdited(c *metadataCopy) bool { return c.IsEdited }
@@ -225,6 +252,9 @@ func (c *copyComparison) findingOf(k Kind, d *kafkameta.Difference) Finding {
 	f := newFinding(k, partitionOf(d.Item), d.Sentence()).withDetails("; %s", d.Reason)
 	if k == Behind {
 		f.Summary = cmp.Or(c.unreceivedChange(d), fmt.Sprintf("%s is behind %s (%s)", d.Differing[0].Name, d.Reference.Name, d.Item))
+	}
+	if d.For > 0 {
+		f.Summary = fmt.Sprintf("for %s, %s", d.For, f.Summary)
 	}
 	f.Lines = []Quote{}
 	isQuoted := map[string]bool{}

@@ -116,7 +116,7 @@ func TestAnswersOfTools(t *testing.T) {
 		{"one broker that changes", texts(kcat(1, "o", o), kcat(1, "o", topic("o", 2, "2"))), "undecided differ:1", "1 in broker 1 (t0); 2 in broker 1 (t1)"},
 		{"addresses given with -b", texts(kcat(-1, "o", o), kcat(-1, "o", o)), OneOrder, ""},
 		{"a topic is missing", texts(kcat(1, all, o, p) + "\n" + kcat(2, all, o)), "undecided differ:1", "topic p: exists in broker 1; missing in broker 2"},
-		{"it is only in another file", texts(kcat(1, all, o), kcat(2, "p", p)), "undecided differ:1", "again after a minute"},
+		{"it is only in another file", texts(kcat(1, all, o), kcat(2, "p", p)), "undecided differ:1", "after two minutes"},
 		{"it was not asked for", texts(kcat(1, all, o, p), kcat(2, "o", o)), OneOrder, ""},
 		{"it is unknown", texts(kcat(1, "o", o), kcat(2, "o", `topic "o" with 0 partitions: Broker: Unknown topic or partition`)), "undecided differ:1", ""},
 		{"another topic id", texts(described("A", ""), described("B", "")), "undecided differ:1", "topic id of o: A in t0; B in t1&!judged for each topic id"},

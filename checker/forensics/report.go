@@ -70,6 +70,8 @@ type Report struct {
 
 	// hasUncomparedCopies keeps the summary from speaking for all nodes.
 	hasUncomparedCopies bool
+	// lacksAnswers and hasUnreadOutput are gaps in saved output, which the summary of a pass names.
+	lacksAnswers, hasUnreadOutput bool
 }
 
 // MaxFindings is the maximum number of findings of a kind in a Report.

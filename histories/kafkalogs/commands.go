@@ -96,30 +96,38 @@ func isOption(word string) bool {
 // joinCommand is joinPieces for a command line, which may also be continued with backslashes.
 func joinCommand(pieces []string) (line string, used int) {
 	line = pieces[0]
-	for used = 1; used < len(pieces); used++ {
-		next := strings.TrimPrefix(pieces[used], "> ") // the shell's second prompt, or a quote in a mail
-		lastWord := line[strings.LastIndexByte(line, ' ')+1:]
-		firstWord, _, _ := strings.Cut(next, " ")
-		switch {
-		case strings.HasSuffix(line, `\`):
-			line = strings.TrimSuffix(line, `\`) + " " + next
-		case next == "":
-			return line, used
-		case isOption(lastWord + firstWord):
-			line += next
-		case isOption(firstWord) || slices.Contains(optionsWithValue, lastWord):
-			line += " " + next
-		case !wholeValue().MatchString(lastWord) && !isOption(lastWord) && endsCutValue(lastWord, next):
-			line += next
-		default:
-			return line, used
+	used = 1
+	for i := 1; i < len(pieces); i++ {
+		next := strings.TrimLeft(pieces[i], "> ") // the shell's second prompt, or a quote in a mail
+		if next == "" {
+			continue
 		}
+		joined, continues := continueCommand(line, next)
+		if !continues {
+			break
+		}
+		line = joined
+		used = i + 1
 	}
 	return line, used
 }
 
-// endsCutValue reports whether a line begins with the rest of an option's value.
-func endsCutValue(cut, next string) bool {
-	words := strings.Fields(next)
-	return wholeValue().MatchString(cut+words[0]) || (len(words) > 1 && isOption(words[1]))
+// continueCommand appends the next line to a command if it is a part of it.
+func continueCommand(line, next string) (joined string, continues bool) {
+	last := line[strings.LastIndexByte(line, ' ')+1:]
+	first, rest, _ := strings.Cut(next, " ")
+	second, _, _ := strings.Cut(rest, " ")
+	switch {
+	case strings.HasSuffix(line, `\`):
+		return strings.TrimSuffix(line, `\`) + " " + next, true
+	case isOption(last + first):
+		return line + next, true
+	case isOption(first) || slices.Contains(optionsWithValue, last):
+		return line + " " + next, true
+	case isOption(last) || wholeValue().MatchString(last):
+		return "", false
+	}
+	// The break may be within a value. A single word below --list is a topic, but no answer to --describe.
+	endsTopic := rest == "" && strings.HasSuffix(line, "--topic "+last) && strings.Contains(line, "--describe") && listedTopic().MatchString(next)
+	return line + next, endsTopic || wholeValue().MatchString(last+first) || isOption(second)
 }

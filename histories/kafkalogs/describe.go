@@ -112,7 +112,11 @@ func (d *described) newAnswer(prefix string, f *Fact) *logfact.Detail {
 	if d.command.asksZooKeeper {
 		kind = kafkameta.ZooKeeper
 	}
-	answer := newCopyDetail(kind, cmp.Or(d.command.server, hostIn(prefix), f.Source), f)
+	host := cmp.Or(d.command.server, hostIn(prefix), f.Source)
+	if strings.HasPrefix(host, "localhost:") { // pdsh runs one command on each host
+		host = cmp.Or(hostIn(prefix), host)
+	}
+	answer := newCopyDetail(kind, host, f)
 	answer.Copy.IsFromAnyBroker = kind == kafkameta.Broker
 	answer.Copy.HasAllTopics = d.command.hasAllTopics
 	d.latest = answer.Copy

@@ -14,11 +14,13 @@ import (
 
 var (
 	// harmlessLine matches what shells, Java, librdkafka and ZooKeeper's shell print beside the answers.
-	harmlessLine = lazyRegexp(`^(?:[^\pL\d]*$|[$+#❯] |\S*@\S+(?: \S+)? ?[$#%](?: |$)|(?:ba)?sh-[\d.]+[$#]|(?:EOF|quit|exit|close|done|null|\^C)$|addauth )|` +
+	harmlessLine = lazyRegexp(`^(?:[^\pL\d]*$|[$+#❯] |\S*@\S+(?: \S+)? ?[$#%](?: |$)|(?:ba)?sh-[\d.]+[$#]|[> ]*(?:EOF|quit|exit|close|done|null|get|ls|\^C)$|addauth )|` +
 		`zookeeper-shell|zkCli|kafka-dump-log|SLF4J|Picked up \w*JAVA|Default(?:ed|ing) container|%\d\|\d+\.\d+\||^\(org\.apache\.[\w.$]+\)$|^\.\.\. \d+ more|` +
 		`Welcome to ZooKeeper|JLine support|WATCHER::|WatchedEvent |\b(?:[cmp]Zxid|[cm]time|cversion|(?:data|acl)Version|ephemeralOwner|dataLength|numChildren) = `)
 	// decoratedHeading matches a line such as "=== second round ===".
 	decoratedHeading = lazyRegexp(`^[-=#*]{2,}.*[-=#*]{2,}$`)
+	// pathEnd matches what a wrap may have cut off a znode's path.
+	pathEnd = lazyRegexp(`^[\w./-]+$`)
 	// answerFragment matches a piece of a line about a partition or a topic.
 	answerFragment = lazyRegexp(`(?:Isr|Replicas|PartitionCount|TopicId|isrs|replicas):|(?:Leader|Partition): *(?:-?\d|none)|, leader -?\d|` +
 		`"(?:isr|leader_epoch)"|(?:PARTITION|PARTITION_CHANGE|TOPIC)_RECORD"|^[> ]*\d*,[\d,]*$`)
@@ -33,6 +35,8 @@ type transcriptReader struct {
 	hasLogLines bool
 	// firstFragment is the first line that seems to be a piece of an answer, or 0.
 	firstFragment int
+	// lastPathLine is the last line that names a znode with Kafka's metadata, or 0.
+	lastPathLine int
 
 	// command and heading are the last command line and the last name of a host, until something answers them.
 	command, heading *logfact.Request
@@ -73,6 +77,12 @@ func (t *transcriptReader) noteFailure(line int, server string) {
 	t.Unanswered = append(t.Unanswered, logfact.Request{Line: line, Server: cmp.Or(server, t.takeHeading())})
 }
 
+func (t *transcriptReader) notePath(line int, node znode) {
+	if node.kind != otherZnode {
+		t.lastPathLine = line
+	}
+}
+
 // takeHeading returns the host in the last heading, or "" if something has followed that heading before.
 func (t *transcriptReader) takeHeading() string {
 	if t.heading == nil {
@@ -103,9 +113,10 @@ func (t *transcriptReader) noteOtherLine(line int, text string) {
 		t.heading = &logfact.Request{Line: line, Server: host}
 		return
 	}
+	mayEndPath := t.lastPathLine > 0 && line == t.lastPathLine+1 && pathEnd().MatchString(text)
 	switch {
 	case isSetting(text) || harmlessLine().MatchString(text):
-	case answerFragment().MatchString(text):
+	case mayEndPath || answerFragment().MatchString(text):
 		t.firstFragment = cmp.Or(t.firstFragment, line)
 	case !decoratedHeading().MatchString(text):
 		t.NotUnderstood.Add(line)

@@ -28,7 +28,7 @@ type lineForm struct {
 	template string
 	// isPlausible, if it is not nil, rejects the groups of a wrong join.
 	isPlausible func(groups []string) bool
-	// isAmbiguous means that a whole line would also fit with a further word, so it is never continued.
+	// isAmbiguous means that a whole line would also fit with a further word, so only a slash continues it.
 	isAmbiguous bool
 }
 
@@ -37,8 +37,8 @@ const (
 	// afterPrefix allows what pdsh, Compose or a mail program puts before a line.
 	afterPrefix    = `^(?:[> ]*|\S+\s*[:|]\s+)`
 	furtherColumns = `(?:\s*(?:Elr|LastKnownElr|(?:Adding|Removing)\s*Replicas|Offline|Observers|MarkedForDeletion):\s*(?:[\d,]*|N/A|true))*`
-	statePath      = `/\S*brokers/topics/[\w.-]+/partitions/\d+/state`
-	anyPath        = `/\S*(?:brokers/(?:ids(?:/\d+)?|topics(?:/[\w.-]+(?:/partitions)?)?)|controller)`
+	statePath      = `(?:/[\w.-]+)?/brokers/topics/[\w.-]+/partitions/\d+/state`
+	anyPath        = `(?:/[\w.-]+)?/(?:brokers/(?:ids(?:/\d+)?|topics(?:/[\w.-]+(?:/partitions)?)?)|controller)`
 	znodeError     = `(Node\s*does\s*not\s*exist:|KeeperErrorCode\s*=\s*\w+?\s*for)`
 )
 
@@ -125,6 +125,10 @@ func (form *lineForm) join(pieces []string) (line string, used int) {
 	for i, piece := range pieces {
 		if i > 0 {
 			piece = withoutPrefix(piece, prefix)
+			isNextPath := strings.HasPrefix(piece, "/brokers/") && strings.Contains(joined, "/")
+			if isNextPath || (form.isAmbiguous && used > 0 && !strings.HasPrefix(piece, "/")) {
+				break
+			}
 			joined += piece
 		}
 		groups := form.whole().FindStringSubmatch(joined)
@@ -133,9 +137,6 @@ func (form *lineForm) join(pieces []string) (line string, used int) {
 		}
 		line = prefix + strings.TrimSpace(form.whole().ReplaceAllString(joined, form.template))
 		used = i + 1
-		if form.isAmbiguous {
-			break
-		}
 	}
 	return line, used
 }

@@ -17,17 +17,19 @@ type openRead struct {
 	logfact.Request
 	text    string
 	session int
+	// isAtPrompt means that the shell itself has printed the command.
+	isAtPrompt bool
 }
 
-// add records the command in a line. isAtPrompt means that the shell has printed it.
-func (o *openReads) add(request shellRequest, read openRead, isAtPrompt bool) {
+func (o *openReads) add(request shellRequest, read openRead) {
 	node := request.znode
 	if node.kind == otherZnode || request.isList != node.isFolder() || strings.Contains(node.topic, "$") {
 		return
 	}
-	// A command may be shown twice, by a script and then by the shell. Those lines differ.
+	// One command may be shown twice: by a script, and then in another form or by the shell.
 	earlier, isOpen := o.byZnode[node]
-	if isOpen && (earlier.text == read.text || (earlier.session != read.session && !isAtPrompt)) {
+	isEcho := read.isAtPrompt && !earlier.isAtPrompt
+	if isOpen && !isEcho && (earlier.text == read.text || earlier.session != read.session) {
 		o.unanswered = append(o.unanswered, earlier.Request)
 	}
 	if o.byZnode == nil {

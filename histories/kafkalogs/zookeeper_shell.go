@@ -160,6 +160,7 @@ func (s *zooKeeperShell) readLineWithPath(text string, f *Fact) lineResult {
 	// A version after this line no longer belongs to the state that was read before it.
 	s.copies.lastState = nil
 	node := parseZnode(path)
+	s.transcript.notePath(f.Line, node)
 	// A transcript does not confirm a deletion, so we assume that it worked. But a plain "delete"
 	// fails for a znode with children. It is trusted only for a partition's state, which has none.
 	isDeletion := verb == "deleteall" || verb == "rmr" || (verb == "delete" && node.kind == stateZnode)
@@ -176,8 +177,8 @@ func (s *zooKeeperShell) readLineWithPath(text string, f *Fact) lineResult {
 	case verb == "" || verb == "get" || strings.HasPrefix(verb, "ls"):
 		s.addRequest(verb, node)
 		if verb != "" || !s.transcript.hasLogLines { // a stack trace may name a path too
-			read := openRead{logfact.Request{Line: f.Line}, text, s.copies.session}
-			s.open.add(s.pending[len(s.pending)-1], read, s.isAtPrompt)
+			read := openRead{logfact.Request{Line: f.Line}, text, s.copies.session, s.isAtPrompt}
+			s.open.add(s.pending[len(s.pending)-1], read)
 		}
 	}
 	return lineResult{kind: shellCommands}
@@ -222,13 +223,14 @@ func (s *zooKeeperShell) readFailure(message string, node znode, text string, f 
 		return lineResult{kind: shellCommands}
 	}
 	s.isDetected = true
+	s.transcript.notePath(f.Line, node)
 	position := slices.IndexFunc(s.pending, func(r shellRequest) bool { return r.znode == node })
 	if s.isBatch && position >= 0 {
 		s.pending = slices.Delete(s.pending, position, position+1)
 	} else if !s.isBatch {
 		s.pending = nil
 	}
-	isMissing := strings.HasPrefix(message, "Node") || message == "NoNode"
+	isMissing := strings.ReplaceAll(message, " ", "") == "Nodedoesnotexist" || message == "NoNode" // a wrap may have dropped a space
 	isForbidden := message == "NoAuth" || strings.Contains(message, "permission") || strings.HasPrefix(message, "Authentication")
 	switch {
 	case node.kind == otherZnode, isMissing && node.kind == deletionsZnode:
@@ -258,6 +260,9 @@ func (s *zooKeeperShell) readAnswer(text string, f *Fact) lineResult {
 		if found {
 			return s.copies.recordChildren(node, strings.FieldsFunc(m[1], func(c rune) bool { return c == ',' || c == ' ' }), text, f)
 		}
+	}
+	if !mayBeMetadata && text != "" && leadingDigits(text) == text && !isTimeLine(text) { // such as the content of /controller_epoch
+		return lineResult{kind: shellOtherLines}
 	}
 	if !strings.Contains(text, "{") {
 		return lineResult{}

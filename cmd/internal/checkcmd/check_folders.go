@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/forensics"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
@@ -107,7 +108,8 @@ func (f *checkFlags) areKafkaLogs(in *inputs, args []string) bool {
 // judgeFoundLogs analyzes all Kafka logs that the arguments name or contain, as one cluster. The
 // doubts name the files that were not read, which prevent a pass.
 func (f *checkFlags) judgeFoundLogs(in *inputs, args []string) (report *forensics.Report, doubts []checker.Note, err error) {
-	var files, empty, summaries []string
+	var files, summaries []string
+	var unread []kafkalogs.Reading
 	for _, name := range args {
 		found := f.found[name]
 		if found == nil { // the argument is a file
@@ -115,11 +117,11 @@ func (f *checkFlags) judgeFoundLogs(in *inputs, args []string) (report *forensic
 			continue
 		}
 		files = append(files, found.Logs...)
-		empty = append(empty, found.Empty()...)
+		unread = append(unread, unreadFilesIn(found)...)
 		summaries = append(summaries, found.Account(f.json || f.verbose)) // which files were used and skipped
 		doubts = append(doubts, doubtsOf(found)...)
 	}
-	report, err = judgeLogs(in, files, empty)
+	report, err = judgeLogs(in, files, unread)
 	if exit, ok := errors.AsType[*cli.ExitError](err); ok && len(summaries) > 0 {
 		return nil, nil, cli.ExitWith(exit.Code, fmt.Errorf("%w\n%s", exit.Err, strings.Join(summaries, "\n")))
 	} else if err != nil {

@@ -19,6 +19,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
+	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
 	"github.com/stalemate-io/stalemate/internal/reading/formats"
 	"github.com/stalemate-io/stalemate/reports"
@@ -102,9 +103,19 @@ func (f *checkFlags) fitForLogs(c *cobra.Command) error {
 	return err
 }
 
-// judgeLogs reads and judges files. The empty files of folders count too: one may be a server's lack of an answer.
-// The error has the exit code.
-func judgeLogs(in *inputs, names, empty []string) (*forensics.Report, error) {
+// unreadFilesIn returns the files of a folder that count although they were not read: each may be a server's lack of an answer.
+func unreadFilesIn(found *folders.Found) (files []kafkalogs.Reading) {
+	for _, name := range found.Empty() {
+		files = append(files, kafkalogs.Reading{File: name})
+	}
+	for _, name := range found.Unrecognized() {
+		files = append(files, kafkalogs.Reading{File: name, Transcript: &logfact.Transcript{IsUnrecognized: true}})
+	}
+	return files
+}
+
+// judgeLogs reads and judges files, together with those of unreadFilesIn. The error has the exit code.
+func judgeLogs(in *inputs, names []string, unread []kafkalogs.Reading) (*forensics.Report, error) {
 	var facts []kafkalogs.Fact
 	var files []kafkalogs.Reading
 	for _, name := range names {
@@ -122,10 +133,7 @@ func judgeLogs(in *inputs, names, empty []string) (*forensics.Report, error) {
 		}
 		files = append(files, *r)
 	}
-	for _, name := range empty {
-		files = append(files, kafkalogs.Reading{File: name})
-	}
-	return judgeFacts(in.Context(), facts, files)
+	return judgeFacts(in.Context(), facts, append(files, unread...))
 }
 
 // judgeFacts waits for the judgement no longer than ctx. That only computes, and ends with the program.

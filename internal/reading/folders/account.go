@@ -79,9 +79,14 @@ func (f *Found) takenPaths() []string {
 }
 
 // Empty returns the files that were left for being empty.
-func (f *Found) Empty() (paths []string) {
+func (f *Found) Empty() []string { return f.leftBecause(empty) }
+
+// Unrecognized returns the files that were left because their format is unknown.
+func (f *Found) Unrecognized() []string { return f.leftBecause(unknown) }
+
+func (f *Found) leftBecause(why skipReason) (paths []string) {
 	for _, e := range f.left {
-		if e.why == empty {
+		if e.why == why {
 			paths = append(paths, e.path)
 		}
 	}
