@@ -36,7 +36,8 @@
 //
 // Each saved answer of a broker, each transcript of ZooKeeper's shell and each dump of the metadata log is a
 // copy of the cluster's metadata, and the newest states in the logs are one more. Package kafkameta
-// compares them. Brokers' answers have no epochs, so a difference from them is undecided.
+// compares them. Brokers' answers have no epochs, so a difference from them is undecided, unless a later
+// round of output shows that it has ended or that it lasts. Only that compares the times of different files.
 //
 // How much a log shows depends on its log level and version: up to Kafka 2.5 brokers log
 // each partition that they cache, later ones only how many; their roles are logged in all

@@ -87,10 +87,11 @@ func (a *analysis) reserveFilesWithoutAnswers(c *copyComparison) {
 		isReported := transcript != nil && transcript.Unanswered != nil
 		if f.Facts == 0 && !isReported {
 			empty = append(empty, f.Name)
+			a.report.lacksAnswers = a.report.lacksAnswers || f.Lines == 0
+			a.report.hasUnreadOutput = a.report.hasUnreadOutput || f.Lines > 0
 		}
 	}
 	if empty != nil {
-		a.report.lacksAnswers = true
 		a.reserve("there is no answer to compare in %s", some(empty))
 	}
 	if a.unrecognized != nil {

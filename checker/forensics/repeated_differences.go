@@ -129,25 +129,34 @@ func lastingReason(lasted time.Duration) string {
 
 // harmlessCauseOf says why a healthy cluster may have a difference for any time, or returns "".
 func (c *copyComparison) harmlessCauseOf(d *kafkameta.Difference) string {
-	holders := c.copiesWithItem(d)
-	isMissingInBroker := false
-	storeHasValue := false
-	isMissingAnywhere := false
+	var inBrokers, inZooKeeper []string
 	for _, cell := range d.Cells {
-		isMissing := cell.Value == kafkameta.Missing
-		isMissingAnywhere = isMissingAnywhere || isMissing
-		isMissingInBroker = isMissingInBroker || (isMissing && cell.Source.Kind == kafkameta.Broker)
-		storeHasValue = storeHasValue || (!isMissing && cell.Source.Kind != kafkameta.Broker)
+		switch cell.Source.Kind {
+		case kafkameta.Broker:
+			inBrokers = append(inBrokers, cell.Value)
+		case kafkameta.ZooKeeper:
+			inZooKeeper = append(inZooKeeper, cell.Value)
+		default: // logs are not read in rounds
+		}
 	}
-	hasSeveralListeners := len(answersByListener(c.copies)) > 1
-	switch field := d.Item.Field; {
-	case slices.ContainsFunc(holders, func(held *metadataCopy) bool { return held.Kind == kafkameta.ZooKeeper }) && isMigrating(c.copies):
+	isMissingInBroker := slices.Contains(inBrokers, kafkameta.Missing)
+	isMissingInZooKeeper := slices.Contains(inZooKeeper, kafkameta.Missing)
+	mayBeHidden := isMissingInBroker && (slices.Contains(inZooKeeper, kafkameta.Exists) || len(answersByListener(c.copies)) > 1)
+	hasControllerZnode := slices.ContainsFunc(c.copies, func(held *metadataCopy) bool {
+		return held.Kind == kafkameta.ZooKeeper && held.Controller != kafkameta.Unknown
+	})
+	switch {
+	case inZooKeeper != nil && isMigrating(c.copies):
 		return "ZooKeeper is no longer updated once its migration to KRaft has been finalized"
-	case field == kafkameta.FieldTopic && isMissingInBroker && (storeHasValue || hasSeveralListeners):
+	case d.Item.Field == kafkameta.FieldTopic && mayBeHidden:
 		return "brokers also leave out a topic that is being deleted, or that the user may not describe"
-	case field == kafkameta.FieldBroker && isMissingInBroker && hasSeveralListeners:
-		return "an answer also leaves out the brokers that lack its listener"
-	case field == kafkameta.FieldBroker && !isMissingAnywhere && storeHasValue:
+	case d.Item.Field != kafkameta.FieldBroker:
+		return ""
+	case mayBeHidden:
+		return "an answer also leaves out the brokers that lack its listener. Add `get /brokers/ids/N` from ZooKeeper's shell, and ask through one listener"
+	case isMissingInZooKeeper && !hasControllerZnode:
+		return "during a migration, brokers of KRaft do not register in ZooKeeper. Add `get /controller` from its shell"
+	case inZooKeeper != nil && !isMissingInZooKeeper && !isMissingInBroker:
 		return "a proxy may have rewritten the addresses"
 	}
 	return ""

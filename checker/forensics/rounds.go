@@ -203,7 +203,8 @@ func (h itemHistory) lasting() (longest time.Duration, isSeenTwice bool) {
 	for i, a := range runs {
 		for _, b := range runs[:i] {
 			overlap := overlapOfRuns(a, b)
-			isNews := a[0].value != b[0].value && (!isSeenTwice || overlap > longest)
+			mayBeOneLoop := overlap == 0 && a[0].held.series == b[0].held.series
+			isNews := a[0].value != b[0].value && !mayBeOneLoop && (!isSeenTwice || overlap > longest)
 			if isNews && h.differ([]itemReading{a[len(a)-1], b[len(b)-1]}) {
 				longest = overlap
 				isSeenTwice = true
@@ -222,8 +223,11 @@ func overlapOfRuns(a, b []itemReading) time.Duration {
 	return max(0, end.Sub(begin))
 }
 
-// saveAgain is how to get readings that decide.
-const saveAgain = "Append the same output to the same files after two minutes, with the output of `date` above each round, or use `stalemate watch kafka`"
+// How to get readings that decide.
+const (
+	saveAgain = "Append the same output to the same files after two minutes, with the output of `date` above each round, or use `stalemate watch kafka`"
+	askByName = "Ask each broker with `kcat -L`, and each server of ZooKeeper by its own name"
+)
 
 // judgeLasting decides about an item whose current readings disagree. It returns how long that has lasted if it is a divergence, and
 // otherwise says what is missing for a decision.
@@ -239,9 +243,11 @@ func (h itemHistory) judgeLasting(limit time.Duration) (lasted time.Duration, ad
 			"Put the output of `date` above each round"
 	case !h.isRepeated():
 		return 0, "one reading of each copy cannot tell lag from divergence. " + saveAgain + ": a difference that lasts is a divergence"
+	case len(h.series) == 1:
+		return 0, "nothing shows whether the readings are of several servers, or of one at different times. " + askByName + ". " + saveAgain
 	case !h.differ(h.lastAtEachAddress()):
-		return 0, "some readings agree, but nothing shows that the server that differed has caught up. Ask each broker with `kcat -L` and each " +
-			"server of ZooKeeper by its own name, and append all rounds to the same files, or put the output of `date` above each"
+		return 0, "some readings agree, but nothing shows that the server that differed has caught up. " + askByName +
+			", and put the output of `date` above each round"
 	}
 	return 0, "the copies differ in their last readings, but no two of them kept different values through two rounds. " + saveAgain
 }

@@ -44,12 +44,16 @@ func TestRoundsOfSavedOutput(t *testing.T) {
 		return strings.Replace(answer, "1: b1:9092/1", "-1: "+address+"/bootstrap", 1)
 	}
 	onLocalhost := strings.NewReplacer("b1:9092", "localhost:9092").Replace
+	asJSON := func(broker, leader int) string { // kcat does not end it with a newline
+		return fmt.Sprintf(`{"originating_broker":{"id":%d,"name":"x"},"topics":[{"topic":"pay","partitions":[{"partition":0,"leader":%d}]}]}`, broker, leader)
+	}
 	twice := func(step int, text string) string { return withTimes(0, step, text, text) }
 	play(t, []scene{
 		{"it lasts", texts(twice(90, stale), steady), lasts, "for 1m30s&!two minutes"},
 		{"it lasts from the second round on", texts(withTimes(0, 90, fresh, stale, stale), steady), lasts, "for 1m30s"},
 		{"a file for each round", texts(withTimes(90, 0, lines(stale, other)), withTimes(0, 0, lines(stale, other))), lasts, ""},
 		{"other forms of time", texts(lines("== 2026-03-02T10:00:00+00:00 ==", stale, other, "1772445720", stale, other)), lasts, "2m0s"},
+		{"JSON", texts(lines(dateLine(0), asJSON(1, 1)+dateLine(90), asJSON(1, 1)), steady), lasts, "for 1m30s"},
 		{"the rounds are too close", texts(twice(5, stale), steady), oneDifference, "only 5s apart"},
 		{"there are no times", texts(lines(stale, stale), lines(other, other)), oneDifference, "in several rounds&`date`"},
 		{"the copies were read at different times", texts(withTimes(600, 90, stale, stale), steady), oneDifference, ""},
@@ -72,11 +76,16 @@ func TestRoundsOfSavedOutput(t *testing.T) {
 
 		{"kafka-topics differs for long", texts(twice(90, described("b1", 1)), twice(90, described("b2", 2))), lasts, ""},
 		{"it may have asked another broker", texts(withTimes(0, 90, described("b1", 1), described("b1", 2)), steady), oneDifference, "`kcat -L`"},
+		{"one loop is not several rounds", texts(lines(described("localhost", 1), described("localhost", 1), described("localhost", 2), described("localhost", 2))), oneDifference, "!several rounds"},
 		{"ZooKeeper catches up", besideBrokers(znode("zk1", "1"), znode("zk1", "1,2")), lag, "ZooKeeper at zk1:2181"},
 		{"localhost may be two servers", besideBrokers(znode("localhost", "1"), znode("localhost", "1,2")), oneDifference, ""},
 		{"an ISR may be late for a minute", texts(twice(61, znode("zk1", "1")), twice(61, stale)), oneDifference, "1m5s"},
 		{"but not for longer", texts(twice(90, znode("localhost", "1")), twice(90, stale)), lasts, ""},
 		{"a topic may be being deleted", texts(twice(90, lines("ls /brokers/topics", "[old, pay]")), twice(90, stale), twice(90, namesLeader(2, 1))), oneDifference, "being deleted"},
+		{"a broker may use KRaft", texts(twice(90, lines("ls /brokers/ids", "[1]")), twice(90, stale)), oneDifference, "get /controller"},
+		{"it does not", texts(twice(90, lines("ls /brokers/ids", "[1]", "get /controller", `{"brokerid":1}`)), twice(90, stale)), lasts, ""},
+		{"a broker may lack the listener", texts(twice(90, lines("ls /brokers/ids", "[1, 2, 3]")), twice(90, stale)), oneDifference, "lack its listener"},
+		{"there may be a proxy", texts(twice(90, lines("get /brokers/ids/1", `{"endpoints":["IN://x:1"]}`)), twice(90, stale)), oneDifference, "proxy"},
 		{"one broker keeps a topic", texts(twice(90, kcatAnswer(1, payOnBroker)), twice(90, kcatAnswer(2))), lasts, ""},
 	})
 }

@@ -62,6 +62,7 @@ func TestWrappedOutputGivesTheSameAnswer(t *testing.T) {
 		{described, "Isr: 1001,1002,1003", "Isr: 1001,1002"},
 		{described, "PartitionCount: 1", "PartitionCount: 12"},
 		{described, "Leader: 1001", "Leader: 1002"},
+		{"Error while executing topic command : Topic 'Optional[zoos]' does not exist as expected", "zoos", "zoo"},
 		{listed, "\nzoo", ""},
 		{shell, "1002,1003]", "1002]"},
 		{shell, "ids/1003", "ids/1002"},

@@ -41,11 +41,33 @@ func TestSavedCopiesOfMetadata(t *testing.T) {
 		{"other-record --fail-on divergence", exitViolated, "FAIL: two metadata logs differ at offset 22"},
 		{"two-snapshots", exitHolds, "snapshot 55, snapshot 70"},
 		{"controller-znode.txt", exitFailed, "save `get /brokers/topics/T/partitions/N/state` for each partition"},
+		{"nonode", exitUndecided, "registration of broker 3 missing"},
+		{"zookeeper-unreachable", exitHolds, "what could be compared, but a copy did not answer"},
+		{"lists-differ", exitUndecided, "topic invoices exists missing"},
+		{"list-only.txt", exitUndecided, "missing in a broker via kafka-2:9092"},
+		{"wrapped-differs", exitUndecided, "1001,1003 in topics.txt"},
+		{"listeners-in-zookeeper", exitHolds, "what these nodes wrote"},
+		{"lasts", exitViolated, "FAIL: for 1m30s, the copies differ on the leader of orders-0"},
+		{"caught-up --fail-on divergence", exitHolds, "PASS: broker 1 was behind"},
+		{"two-controllers", exitUndecided, "the copies differ on the controller"},
+		{"proven.txt", exitViolated, "There may be further divergences: the copies also differ on the ISR of orders-0."},
+		{"metadata-shell.txt", exitFailed, "kafka-metadata-shell is not read"},
 	} {
 		out, code := stalemate(t, "", strings.Fields("check "+step.args)...)
 		if code != step.code || !strings.Contains(strings.Join(strings.Fields(out), " "), step.says) {
 			t.Errorf("%s: exit code %d:\n%s", step.args, code, out)
 		}
+	}
+}
+
+func TestUnrecognizedFileBesideSavedCopies(t *testing.T) {
+	inSavedCopies(t)
+	if err := os.WriteFile(filepath.Join("all-agree", "kcat-3.txt"), []byte("bash: kcat: command not found\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	out, code := stalemate(t, "", "check", "all-agree")
+	if code != exitHolds || !strings.Contains(out, "Nothing was understood in "+filepath.Join("all-agree", "kcat-3.txt")) {
+		t.Errorf("exit code %d:\n%s", code, out)
 	}
 }
 

@@ -86,13 +86,14 @@ func (list kcatReplicas) ids() []int32 {
 
 // takeFacts parses the collected text, and resets k. The text may hold several answers, because
 // kcat does not end its output with a newline. Each fact starts as a copy of blank. If an answer is
-// damaged, damagedLine is the number of the text's first line; otherwise it is 0.
-func (k *kcatJSON) takeFacts(blank Fact) (facts []Fact, damagedLine int) {
+// damaged, damagedLine is the number of the text's first line; otherwise it is 0. next is what
+// the shell printed after the answers, on the same line.
+func (k *kcatJSON) takeFacts(blank Fact) (facts []Fact, damagedLine int, next string) {
 	text := strings.TrimRight(k.text.String(), ",]") // left over from an array, as jq -s prints it
 	blank.Line = k.first
 	*k = kcatJSON{}
 	if !strings.Contains(text, kcatMark) {
-		return nil, 0
+		return nil, 0, ""
 	}
 	for text != "" {
 		var answer kcatAnswer
@@ -100,12 +101,15 @@ func (k *kcatJSON) takeFacts(blank Fact) (facts []Fact, damagedLine int) {
 		err := in.Decode(&answer)
 		more, isComplete := answer.toFacts(blank)
 		if err != nil || !isComplete {
-			return facts, blank.Line
+			return facts, blank.Line, ""
 		}
 		facts = append(facts, more...)
 		text = strings.TrimLeft(text[in.InputOffset():], ", ")
+		if text != "" && !strings.Contains(text, "{") {
+			return facts, 0, text
+		}
 	}
-	return facts, 0
+	return facts, 0, ""
 }
 
 // toFacts returns a fact for each topic and partition in the answer, preceded by a Listing fact if

@@ -240,11 +240,16 @@ func (r *reader) blank() Fact {
 
 // answered tells the facts in the JSON that was collected, and reports whether there were any.
 func (r *reader) answered() bool {
-	facts, unread := r.answer.takeFacts(r.blank())
+	facts, unread, next := r.answer.takeFacts(r.blank())
 	r.unread = cmp.Or(r.unread, unread)
 	for i := range facts {
 		facts[i].Part = i
 		r.each(&facts[i])
+	}
+	if namesTool(next) {
+		r.readCommandLine(next)
+	} else if next != "" {
+		r.transcript.noteOtherLine(r.lines+1, next) // a time there is that of the next answer
 	}
 	return len(facts) > 0
 }

@@ -18,6 +18,8 @@ type topicLists struct {
 	answers openAnswers[topicList]
 	// heading is the last host that a loop has printed.
 	heading string
+	// lastLine is that of the last name, or 0.
+	lastLine int
 }
 
 type topicList struct {
@@ -28,6 +30,10 @@ type topicList struct {
 // listLine reads a line below the command. The result is zero if it is not part of a list.
 func (d *described) listLine(text string, f *Fact) lineResult {
 	isLoop := d.command.loopWords != nil
+	if d.lists.lastLine > 0 && f.Line > d.lists.lastLine+1 && !isLoop { // warnings may come before the names, but not between them
+		d.command = toolCommand{}
+		return lineResult{}
+	}
 	if text == "" && f.Line == d.command.lastLine+1 && !isLoop { // this is how the tool prints an empty list
 		d.beginList("", f).fillFact(f)
 		return lineResult{isFact: true, quote: "(an empty line)"}
@@ -38,9 +44,6 @@ func (d *described) listLine(text string, f *Fact) lineResult {
 	}
 	m := listedTopic().FindStringSubmatch(text)
 	if m == nil || (m[1] != "" && !hostPattern().MatchString(m[1])) || strings.HasPrefix(m[1], "SLF4J") || isTimeLine(text) {
-		if d.lists.answers.last != nil && !isLoop { // warnings may come before the names, but nothing comes between them
-			d.command = toolCommand{}
-		}
 		return lineResult{}
 	}
 	prefix := m[1]
@@ -49,6 +52,7 @@ func (d *described) listLine(text string, f *Fact) lineResult {
 	if list == nil || (isLoop && name <= list.lastName) { // the tool sorts the names
 		list = d.beginList(prefix, f)
 	}
+	d.lists.lastLine = f.Line
 	list.lastName = name
 	list.Copy.AddTopic(name)
 	list.Copy.Lines[logfact.TopicSubject(name)] = quoteLine(f, text)

@@ -82,6 +82,11 @@ var lineForms = []lineForm{
 		whole:    lazyRegexp(`^Metadata for\s*(all topics|[\w.-]+)\s*\(from\s*broker\s*(-?\d+):\s*([^\s)]*)\):$`),
 		template: "Metadata for $1 (from broker $2: $3):",
 	},
+	{
+		hint: topicsError, start: lazyRegexp(`(` + topicsError + `)`),
+		whole:    lazyRegexp(`^` + topicsError + `\s*:\s*Topic\s*('\S+')\s*does\s*not\s*exist\s*(?:as\s*expected)?$`),
+		template: topicsError + " : Topic $1 does not exist",
+	},
 	{hint: " /", start: shellReadStart, whole: lazyRegexp(`^((?:get|ls)(?: -s)?) (` + statePath + `)$`), template: "$1 $2"},
 	{hint: " /", start: shellReadStart, whole: lazyRegexp(`^((?:get|ls)(?: -s)?) (` + anyPath + `)$`), template: "$1 $2", isAmbiguous: true},
 	{hint: "Node does not", start: znodeErrorStart, whole: stateError, template: "$1 $2"},
