@@ -20,8 +20,8 @@ const maxPieces = 32
 
 // lineForm is a kind of line that may be wrapped.
 type lineForm struct {
-	// hint is in every first piece. It is cheaper to search than start, whose first group is where the line begins.
-	hint  string
+	// One of the hints is in every first piece. They are cheaper to search than start, whose first group is where the line begins.
+	hints []string
 	start func() *regexp.Regexp
 	// whole matches the joined pieces, and template makes the tool's own line from its groups.
 	whole    func() *regexp.Regexp
@@ -46,53 +46,51 @@ var (
 	topicsLineStart = lazyRegexp(`(Topic:)`)
 	shellReadStart  = lazyRegexp(`\b((?:get|ls)(?: -s)? /)`)
 	znodeErrorStart = lazyRegexp(`(Node does not exist|KeeperErrorCode)`)
-	stateError      = lazyRegexp(`^` + znodeError + `\s*(` + statePath + `)$`)
-	otherError      = lazyRegexp(`^` + znodeError + `\s*(` + anyPath + `)$`)
+	shellReadHints  = []string{"get /", "ls /", "-s /"}
+	znodeErrorHints = []string{"Node does not", "KeeperError"}
 )
 
 var lineForms = []lineForm{
 	{
-		hint: "Topic:", start: topicsLineStart, isPlausible: hasISRWithinReplicas,
+		hints: []string{"Topic:"}, start: topicsLineStart, isPlausible: hasISRWithinReplicas,
 		whole:    lazyRegexp(`^Topic:\s*([\w.-]+)\s*Partition:\s*(\d+)\s*Leader:\s*(-?\d+|none)\s*Replicas:\s*([\d,]*)\s*Isr:\s*([\d,]*)(` + furtherColumns + `)$`),
 		template: "Topic: $1\tPartition: $2\tLeader: $3\tReplicas: $4\tIsr: $5\t$6",
 	},
 	{
-		hint: "Topic:", start: topicsLineStart,
+		hints: []string{"Topic:"}, start: topicsLineStart,
 		whole: lazyRegexp(`^Topic:\s*([\w.-]+)\s*(?:(TopicId:)\s*([\w-]+)\s*)?PartitionCount:\s*(\d+)\s*ReplicationFactor:\s*(\d+)\s*` +
 			`Configs:\s*(?:[\w.]+=\S*?)?\s*(MarkedForDeletion:\s*true)?$`),
 		template: "Topic: $1\t$2 $3\tPartitionCount: $4\tReplicationFactor: $5\tConfigs:\t$6",
 	},
 	{
-		hint: "partition ", start: lazyRegexp(afterPrefix + `(partition \d)`), isPlausible: hasISRWithinReplicas,
+		hints: []string{"partition "}, start: lazyRegexp(afterPrefix + `(partition \d)`), isPlausible: hasISRWithinReplicas,
 		whole:    lazyRegexp(`^(partition) (\d+),\s*leader\s*(-?\d+),\s*replicas:\s*([\d,]*),\s*isrs:\s*([\d,]*?)(,\s*(?:Broker|Local):[A-Za-z ]+)?$`),
 		template: "partition $2, leader $3, replicas: $4, isrs: $5$6",
 	},
 	{
-		hint: "topic", start: lazyRegexp(afterPrefix + `(topic(?: "|$))`),
+		hints: []string{"topic"}, start: lazyRegexp(afterPrefix + `(topic(?: "|$))`),
 		whole:    lazyRegexp(`^topic\s*"([\w.-]+)"\s*with\s*(\d+)\s*partitions:(\s*(?:Broker|Local):[A-Za-z ()]+)?$`),
 		template: `topic "$1" with $2 partitions:$3`,
 	},
 	{
-		hint: "broker ", start: lazyRegexp(afterPrefix + `(broker \d+ at)`), isPlausible: hasPortAndNoMore,
+		hints: []string{"broker "}, start: lazyRegexp(afterPrefix + `(broker \d+ at)`), isPlausible: hasPortAndNoMore,
 		whole:    lazyRegexp(`^broker (\d+) at\s*(\S+:(\d+))\s*(\(controller\))?$`),
 		template: "broker $1 at $2 $4",
 	},
 	{
-		hint: "Metadata for", start: lazyRegexp(`(Metadata for)`),
+		hints: []string{"Metadata for"}, start: lazyRegexp(`(Metadata for)`),
 		whole:    lazyRegexp(`^Metadata for\s*(all topics|[\w.-]+)\s*\(from\s*broker\s*(-?\d+):\s*([^\s)]*)\):$`),
 		template: "Metadata for $1 (from broker $2: $3):",
 	},
 	{
-		hint: topicsError, start: lazyRegexp(`(` + topicsError + `)`),
+		hints: []string{topicsError}, start: lazyRegexp(`(` + topicsError + `)`),
 		whole:    lazyRegexp(`^` + topicsError + `\s*:\s*Topic\s*('\S+')\s*does\s*not\s*exist\s*(?:as\s*expected)?$`),
 		template: topicsError + " : Topic $1 does not exist",
 	},
-	{hint: " /", start: shellReadStart, whole: lazyRegexp(`^((?:get|ls)(?: -s)?) (` + statePath + `)$`), template: "$1 $2"},
-	{hint: " /", start: shellReadStart, whole: lazyRegexp(`^((?:get|ls)(?: -s)?) (` + anyPath + `)$`), template: "$1 $2", isAmbiguous: true},
-	{hint: "Node does not", start: znodeErrorStart, whole: stateError, template: "$1 $2"},
-	{hint: "Node does not", start: znodeErrorStart, whole: otherError, template: "$1 $2", isAmbiguous: true},
-	{hint: "KeeperError", start: znodeErrorStart, whole: stateError, template: "$1 $2"},
-	{hint: "KeeperError", start: znodeErrorStart, whole: otherError, template: "$1 $2", isAmbiguous: true},
+	{hints: shellReadHints, start: shellReadStart, whole: lazyRegexp(`^((?:get|ls)(?: -s)?) (` + statePath + `)$`), template: "$1 $2"},
+	{hints: shellReadHints, start: shellReadStart, whole: lazyRegexp(`^((?:get|ls)(?: -s)?) (` + anyPath + `)$`), template: "$1 $2", isAmbiguous: true},
+	{hints: znodeErrorHints, start: znodeErrorStart, whole: lazyRegexp(`^` + znodeError + `\s*(` + statePath + `)$`), template: "$1 $2"},
+	{hints: znodeErrorHints, start: znodeErrorStart, whole: lazyRegexp(`^` + znodeError + `\s*(` + anyPath + `)$`), template: "$1 $2", isAmbiguous: true},
 }
 
 // hasISRWithinReplicas keeps a number in the next line, such as a heading, from becoming part of the ISR.
@@ -109,7 +107,7 @@ func hasPortAndNoMore(groups []string) bool {
 
 // offsetIn returns where a line of this form begins in a text, or -1.
 func (form *lineForm) offsetIn(text string) int {
-	if !strings.Contains(text, form.hint) {
+	if !slices.ContainsFunc(form.hints, func(hint string) bool { return strings.Contains(text, hint) }) {
 		return -1
 	}
 	m := form.start().FindStringSubmatchIndex(text)
