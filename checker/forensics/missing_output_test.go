@@ -68,6 +68,7 @@ func TestListsOfTopics(t *testing.T) {
 		{"one lacks a topic of kcat", besideBrokers(list("b1", "Picked up JAVA_TOOL_OPTIONS: x", "audit")), "undecided differ:2", ""},
 		{"an empty list", besideBrokers(list("b1", ""), "$ exit"), oneDifference, "topic pay"},
 		{"an error", besideBrokers(list("b1", "", "Error while executing topic command : Timed out")), OneOrder, "did not answer"},
+		{"the tool is killed", besideBrokers(list("b1", "Killed")), OneOrder, "did not answer"},
 		{"grep", besideBrokers(topicsCommand("b1", "--list | grep x"), "", payDescribed), OneOrder, ""},
 		{"wc", besideBrokers(topicsCommand("b1", "--list | wc -l"), "1", payDescribed), OneOrder, ""},
 		{"sort", besideBrokers(topicsCommand("b1", "--list 2>&1 | sort"), "audit"), "undecided differ:2", ""},

@@ -96,6 +96,7 @@ func TestPiecesThatFitNoLine(t *testing.T) {
 	play(t, []scene{
 		{"a line lacks its end", besideBrokers(start), OneOrder, "not understood&cut short"},
 		{"a line ends within the ISR", besideBrokers(start + "\tIsr: 1,"), OneOrder, "cut short"},
+		{"a mail marks the break", besideBrokers(start+"\tIsr: 1=", ",2"), OneOrder, plainPass},
 		{"its end comes later", besideBrokers(start, "Sent from my phone", "Isr: 1"), Undecided, "t0:3"},
 		{"a number follows", besideBrokers(start+"\tIsr: 1,2", "3"), OneOrder, "t0:2"},
 		{"lines have run together", besideBrokers(strings.ReplaceAll(payDescribed, "\n", " ")), Undecided, "t0:1"},

@@ -13,6 +13,9 @@ import (
 // listedTopic matches a topic's name, perhaps after a prefix and before a remark of old versions.
 var listedTopic = lazyRegexp(`^(?:(\S+?)(?::| +\|) +|> +)?([\w.-]*\w[\w.-]*)( - marked for deletion)?$`)
 
+// deathNotices are what a shell prints about a command that a signal has ended.
+var deathNotices = []string{"Killed", "Terminated", "Aborted"}
+
 // topicLists has the answers to the last command, if that was --list. There are several if it asked several hosts.
 type topicLists struct {
 	answers openAnswers[topicList]
@@ -43,7 +46,7 @@ func (d *described) listLine(text string, f *Fact) lineResult {
 		return lineResult{}
 	}
 	m := listedTopic().FindStringSubmatch(text)
-	if m == nil || (m[1] != "" && !hostPattern().MatchString(m[1])) || strings.HasPrefix(m[1], "SLF4J") || isTimeLine(text) {
+	if m == nil || (m[1] != "" && !hostPattern().MatchString(m[1])) || strings.HasPrefix(m[1], "SLF4J") || isTimeLine(text) || slices.Contains(deathNotices, text) {
 		return lineResult{}
 	}
 	prefix := m[1]

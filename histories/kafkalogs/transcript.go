@@ -14,7 +14,7 @@ import (
 
 var (
 	// harmlessLine matches what shells, Java, librdkafka and ZooKeeper's shell print beside the answers.
-	harmlessLine = lazyRegexp(`^(?:[^\pL\d]*$|[$+#❯] |\S*@\S+(?: \S+)? ?[$#%](?: |$)|(?:ba)?sh-[\d.]+[$#]|[> ]*(?:EOF|quit|exit|close|done|null|get|ls|\^C)$|addauth )|` +
+	harmlessLine = lazyRegexp(`^(?:[^\pL\d]*$|[$+#❯] |\S*@\S+(?: \S+)? ?[$#%](?: |$)|(?:ba)?sh-[\d.]+[$#]|\S+[$#]$|[> ]*(?:EOF|quit|exit|close|done|null|get|ls|\^C)$|addauth )|` +
 		`zookeeper-shell|zkCli|kafka-dump-log|SLF4J|Picked up \w*JAVA|Default(?:ed|ing) container|%\d\|\d+\.\d+\||^\(org\.apache\.[\w.$]+\)$|^\.\.\. \d+ more|` +
 		`Welcome to ZooKeeper|JLine support|WATCHER::|WatchedEvent |\b(?:[cmp]Zxid|[cm]time|cversion|(?:data|acl)Version|ephemeralOwner|dataLength|numChildren) = `)
 	// decoratedHeading matches a line such as "=== second round ===".

@@ -132,7 +132,7 @@ func (form *lineForm) join(pieces []string) (line string, used int) {
 			if isNextPath || (form.isAmbiguous && used > 0 && !strings.HasPrefix(piece, "/")) {
 				break
 			}
-			joined += piece
+			joined = withoutBreakMark(joined) + piece
 		}
 		groups := form.whole().FindStringSubmatch(joined)
 		if piece == "" || groups == nil || (form.isPlausible != nil && !form.isPlausible(groups)) {
@@ -142,6 +142,14 @@ func (form *lineForm) join(pieces []string) (line string, used int) {
 		used = i + 1
 	}
 	return line, used
+}
+
+// withoutBreakMark removes the mark that an editor or a mail's encoding puts before a break. In configs, "=" is content.
+func withoutBreakMark(text string) string {
+	if strings.Contains(text, "Configs:") {
+		return strings.TrimSuffix(text, `\`)
+	}
+	return strings.TrimRight(text, `\=`)
 }
 
 // withoutPrefix removes the prefix of the first piece from a later one, if that repeats it.
