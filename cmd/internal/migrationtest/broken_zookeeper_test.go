@@ -102,8 +102,8 @@ func TestBrokenZnodes(t *testing.T) {
 		r.expectRemedy(t, "restart the active controller")
 		c.restartBroker(c.zooKeeperController())
 
-		r = watchOnce(t, fail, append(flags, shortDelay)...)
-		r.expectDifference(t, difference{"replica-log", "edited", "divergent", []string{"broker 3"}})
+		r = watchOnce(t, pass, flags...)
+		r.expectText(t, "PASS, but broker 3 has kept a log of edited-0")
 		r.expectRemedy(t, "delete the folder of the partition")
 		c.whileStopped(3, c.removeFiles("edited-0"))
 		expectCleanPass(t, flags...)
@@ -202,8 +202,7 @@ func TestBrokenRoles(t *testing.T) {
 		c.whileStopped(3, func(b *broker) {
 			c.must("create a folder", os.Mkdir(filepath.Join(b.dataDir(), "forgotten-0"), 0o700))
 		})
-		r := watchOnce(t, fail, c.addrFlag(), "--all-metadata", shortDelay)
-		r.expectDifference(t, difference{"replica-log", "forgotten", "divergent", []string{"broker 3"}})
+		watchOnce(t, pass, c.addrFlag(), "--all-metadata").expectReservations(t, "stray-log")
 		expectCleanPass(t, append(flags, "--topics=^orders$")...)
 	})
 }

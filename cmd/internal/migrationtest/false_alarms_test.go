@@ -44,12 +44,14 @@ func expectNoAlarm(t *testing.T, printed string, phases ...string) {
 func TestNoFalseAlarmWithZooKeeper(t *testing.T) {
 	c := start(t, options{})
 	stopWatch := startWatch(t, c.addrFlag(), c.zooKeeperFlag())
+	stopWatchOfBrokers := startWatch(t, c.addrFlag(), "--all-metadata")
 	stopChurn := c.startChurn()
 	restarts := c.restartBrokersFor(churnTime(t))
 	t.Logf("%d restarts of brokers, and %v", restarts, stopChurn())
 	c.awaitFullISRs()
 	watchOnce(t, pass, c.addrFlag(), c.zooKeeperFlag())
 	expectNoAlarm(t, stopWatch(), "zookeeper")
+	expectNoAlarm(t, stopWatchOfBrokers())
 }
 
 func TestNoFalseAlarmThroughAMigration(t *testing.T) {

@@ -34,6 +34,7 @@ type Options struct {
 	// Topics, if it is not nil, selects the topics to compare.
 	Topics *regexp.Regexp
 	// OwnTopics, if it is not nil, limits the topics for which the brokers' logs and roles are compared with the assignment.
+	// These topics are new, so a stray log of them is a difference even with ZooKeeper.
 	OwnTopics func(name string) bool
 	// Interval is the shortest time between two passes.
 	Interval time.Duration

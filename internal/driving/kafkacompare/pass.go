@@ -18,6 +18,7 @@ type passStatus struct {
 	phase Phase
 	passCoverage
 	differences []kafkameta.Difference
+	strayLogs   []kafkameta.StrayLog
 	hazards     []Hazard
 	// suspicions are the hazards that have not lasted long enough yet.
 	suspicions []suspicion
@@ -120,8 +121,9 @@ func (c *comparer) openScope() passScope {
 		}
 	}
 	for thing := range c.last.stuck {
-		if thing.topic != "" {
-			within.topics[thing.topic] = true
+		if thing.partition.Topic != "" {
+			within.topics[thing.partition.Topic] = true
+			within.partitions[thing.partition] = true
 		}
 	}
 	return within
@@ -144,6 +146,7 @@ func (c *comparer) runPass(ctx context.Context, roster Roster, within passScope)
 	}
 	stuck := r.findStuck(c.options, r.buildObservation(c.options).Authority, c.unlisted)
 	addCatchingUp(stuck, s.differences)
+	addStrayLogs(stuck, s.strayLogs)
 	s.stuck = c.stuckWatcher.next(stuck, r)
 	s.unchecked = r.findUnchecked()
 	s.needsRetry = r.hasUnexplainedQuorumError()
@@ -170,6 +173,7 @@ func (c *comparer) compare(r *passData) *passStatus {
 	observation := r.buildObservation(c.options)
 	result := c.tracker.Next(observation, r.began, r.ended)
 	s.differences = result.Differences
+	s.strayLogs = result.StrayLogs
 	s.openItems = c.tracker.OpenItems()
 	var read []kafkameta.Source
 	for _, held := range observation.Copies {

@@ -150,6 +150,7 @@ func TestTheQuorumAndFencedBrokers(t *testing.T) {
 			c.register(4, "b1", true)
 			c.b1().registered = []kmsg.DescribeClusterResponseBroker{{NodeID: 4, Host: "b1", Port: 9092, IsFenced: true}}
 		}, "PASS, but broker 4 has been a registration without a broker for at least "},
+		{"KRaft leaves no stray log", func(c *fakeKRaft) { c.b2().logs["old"] = 0 }, "FAIL: divergent: broker 2 still has a replica of old-0, which was deleted"},
 		{"a partition has no leader", func(c *fakeKRaft) { c.setOrders(-1, 5, []int32{1, 2}, []int32{}) }, "UNDECIDED: orders-0 has had no leader for at least "},
 	} {
 		for _, hasControllers := range []bool{true, false} {
@@ -158,7 +159,7 @@ func TestTheQuorumAndFencedBrokers(t *testing.T) {
 				test.change(c)
 				v := c.watchFor(50, c.tick)
 				c.expectOutcome(v, test.want)
-				if slices.ContainsFunc(v.Differences, func(d kafkameta.Difference) bool { return d.Class != kafkameta.Lag }) {
+				if c.cutOff != nil && slices.ContainsFunc(v.Differences, func(d kafkameta.Difference) bool { return d.Class != kafkameta.Lag }) {
 					t.Errorf("a broker that is cut off only lags, but got %v", v.Wrong)
 				}
 			})
@@ -222,7 +223,7 @@ func TestASecondLeaderRaisesAnAlarmOnlyIfItStays(t *testing.T) {
 		c.otherControllers = map[string]*fakeController{"c2:9093": deposed}
 		c.namedControllers = []string{"c2:9093", "the-first-under-another-name:9093"}
 		const finding = "there is more than one active controller: controller 1 leads in epoch 7 and controller 2 leads in epoch 6"
-		c.expectOutcome(c.watchFor(10, c.tick), "UNDECIDED: the metadata log was not compared: several controllers claim to lead; "+finding)
+		c.expectOutcome(c.watchFor(10, c.tick), "UNDECIDED: "+finding)
 		c.expectOutcome(c.watchFor(40, c.tick), "FAIL: "+finding)
 		deposed.follows = &kmsg.FetchResponseBroker{NodeID: 1}
 		c.expectOutcome(c.watchFor(1, c.tick), "PASS: ")

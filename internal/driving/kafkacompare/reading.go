@@ -210,7 +210,7 @@ func (r *passData) readFailures() (errs []error) {
 // buildObservation chooses the copies to compare, and the authority among them.
 func (r *passData) buildObservation(o Options) kafkameta.Observation {
 	observation := kafkameta.Observation{
-		ComparesReplicas: o.comparesReplicas, SkipsLeaders: r.skipsLeaders, MayHaveProxy: true,
+		ComparesReplicas: o.comparesReplicas, SkipsLeaders: r.skipsLeaders, MayHaveProxy: true, ExpectsStrayLogs: o.OwnTopics == nil,
 		Includes: func(topic string) bool { return r.includesTopic(o, topic) },
 	}
 	for _, id := range slices.Concat(r.brokers.silent, r.brokers.unlocated) {

@@ -33,7 +33,7 @@ func TestWhatBrokersDoWhileTheirMetadataAgrees(t *testing.T) {
 			c.b2().logs = nil
 			c.b2().ledTopic = "orders"
 		}, "FAIL: divergent: broker 2 still acts as the leader"},
-		{"a stray log", func(c *fakeCluster) { c.b2().logs["old"] = 0 }, "FAIL: divergent: broker 2 still has a replica of old-0, which was deleted"},
+		{"a stray log", func(c *fakeCluster) { c.b2().logs["old"] = 0 }, "PASS, but broker 2 has kept a log of old-0 for at least 1m10s"},
 		{"a missing log", func(c *fakeCluster) { c.b2().logs = map[string]int64{} }, "FAIL: divergent: broker 2 has not created the assigned replica of orders-0"},
 		{"another topic id", func(c *fakeCluster) { c.b2().hasOtherID = true }, "FAIL: divergent: broker 2 has another topic id on disk for orders-0"},
 		{"a short ISR", func(c *fakeCluster) { c.assign([]int32{1, 2}, []int32{1}) }, "FAIL: divergent: broker 2 is up, but never joined the ISR of orders-0"},

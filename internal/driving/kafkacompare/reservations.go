@@ -37,24 +37,50 @@ const (
 	Creation     ReservationKind = "creation"
 	Registration ReservationKind = "registration"
 	FencedBroker ReservationKind = "fenced-broker"
+	StrayLog     ReservationKind = "stray-log"
 	CatchingUp   ReservationKind = "catching-up"
 	Unchecked    ReservationKind = "unchecked"
 )
 
 // stuckKinds are in the order of a result.
-var stuckKinds = []ReservationKind{NoLeader, VoterGone, VoterBehind, Reassignment, Deletion, Creation, Registration, FencedBroker, CatchingUp}
+var stuckKinds = []ReservationKind{NoLeader, VoterGone, VoterBehind, Reassignment, Deletion, Creation, Registration, FencedBroker, StrayLog, CatchingUp}
 
 // stuckSentences has the sentences for one thing and for several, and what is said when there are none any more.
 var stuckSentences = map[ReservationKind]struct{ one, several, over string }{
-	NoLeader:     {"{names} has had no leader {age}", "{names} have had no leader {age}", "every partition has a leader again"},
-	VoterGone:    {"{detail}: {names} has not fetched the log {age}", "{detail}: {names} have not fetched the log {age}", "all voters fetch the log again"},
-	VoterBehind:  {"{detail}: {names} has been behind {age}", "{detail}: {names} have been behind {age}", "no voter is behind any more"},
-	Reassignment: {"the reassignment of {names} has been open {age}, and waits for {detail}", "the reassignments of {names} have been open {age}, and wait for {detail}", "no reassignment waits for a broker any more"},
-	Deletion:     {"the deletion of {names} has been open {age}, and waits for {detail}", "the deletions of {names} have been open {age}, and wait for {detail}", "no deletion is stuck any more"},
-	Creation:     {"the creation of {names} has been open {age}, and waits for {detail}", "the creations of {names} have been open {age}, and wait for {detail}", "no creation is stuck any more"},
-	Registration: {"{names} has been a registration without a broker {age}: nothing answers, and {detail}", "{names} have been registrations without a broker {age}: nothing answers, and {detail}", "every registration has a broker again"},
-	FencedBroker: {"{names} answers, but has been fenced {age}", "{names} answer, but have been fenced {age}", "no broker that answers is fenced any more"},
-	CatchingUp:   {"{detail} is still catching up on {names}", "{detail} is still catching up on {names}", "no replica is catching up any more"},
+	NoLeader: {"{names} has had no leader {age}", "{names} have had no leader {age}", "every partition has a leader again"},
+	VoterGone: {
+		"{detail}: {names} has not fetched the log {age}", "{detail}: {names} have not fetched the log {age}", "all voters fetch the log again",
+	},
+	VoterBehind: {"{detail}: {names} has been behind {age}", "{detail}: {names} have been behind {age}", "no voter is behind any more"},
+	Reassignment: {
+		"the reassignment of {names} has been open {age}, and waits for {detail}",
+		"the reassignments of {names} have been open {age}, and wait for {detail}",
+		"no reassignment waits for a broker any more",
+	},
+	Deletion: {
+		"the deletion of {names} has been open {age}, and waits for {detail}",
+		"the deletions of {names} have been open {age}, and wait for {detail}",
+		"no deletion is stuck any more",
+	},
+	Creation: {
+		"the creation of {names} has been open {age}, and waits for {detail}",
+		"the creations of {names} have been open {age}, and wait for {detail}",
+		"no creation is stuck any more",
+	},
+	Registration: {
+		"{names} has been a registration without a broker {age}: nothing answers, and {detail}",
+		"{names} have been registrations without a broker {age}: nothing answers, and {detail}",
+		"every registration has a broker again",
+	},
+	FencedBroker: {
+		"{names} answers, but has been fenced {age}", "{names} answer, but have been fenced {age}", "no broker that answers is fenced any more",
+	},
+	StrayLog: {
+		"{detail} has kept a log of {names} {age}, although it has no such replica any more",
+		"{detail} has kept logs of {names} {age}, although it has no such replicas any more",
+		"no broker that answers has a stray log any more",
+	},
+	CatchingUp: {"{detail} is still catching up on {names}", "{detail} is still catching up on {names}", "no replica is catching up any more"},
 }
 
 const maxNamesInSentence = 5

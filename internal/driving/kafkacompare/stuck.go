@@ -46,8 +46,9 @@ func (w *waitingSince) age(since time.Time) time.Duration {
 // stuckThing identifies one partition, topic or node that is stuck in one way.
 type stuckThing struct {
 	kind ReservationKind
-	// name is what a sentence calls it, and topic the topic that the next pass must read for it, if any.
-	name, topic string
+	// name is what a sentence calls it. If it is of a topic, the next pass must read partition, and the rest of that topic.
+	name      string
+	partition kafkameta.PartitionName
 	// detail is the part of the sentence that says why, and remedy what to do.
 	detail, remedy string
 }
@@ -123,7 +124,7 @@ func (r *passData) addLeaderless(found stuckThings, o Options, authority *kafkam
 			return other != nil && other.Leader >= 0
 		}
 		if p.Leader == kafkameta.NoLeader && !slices.ContainsFunc(copies, knowsLeader) {
-			found[stuckThing{kind: NoLeader, name: name.String(), topic: name.Topic, remedy: remedyForNoLeader}] = since.age(since.leaderless[name])
+			found[stuckThing{kind: NoLeader, name: name.String(), partition: name, remedy: remedyForNoLeader}] = since.age(since.leaderless[name])
 		}
 	}
 }
@@ -153,7 +154,7 @@ func addReassignments(found stuckThings, o Options, authority *kafkameta.Copy, s
 		targets := slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return slices.Contains(move.removing, id) })
 		missing := describeMissingBrokers(authority, targets)
 		if missing != "" {
-			found[stuckThing{kind: Reassignment, name: name.String(), topic: name.Topic, detail: missing, remedy: remedyForMissingBroker}] = since.age(move.began)
+			found[stuckThing{kind: Reassignment, name: name.String(), partition: name, detail: missing, remedy: remedyForMissingBroker}] = since.age(move.began)
 		}
 	}
 }
@@ -170,7 +171,8 @@ func (r *passData) addUnsettledTopics(found stuckThings, o Options) {
 		for _, p := range topic.Partitions {
 			replicas = append(replicas, p.Replicas...)
 		}
-		thing := stuckThing{kind: Creation, name: name, topic: name, detail: describeMissingBrokers(&z.Copy, replicas), remedy: remedyForMissingBroker}
+		thing := stuckThing{kind: Creation, name: name, partition: kafkameta.PartitionName{Topic: name}, remedy: remedyForMissingBroker}
+		thing.detail = describeMissingBrokers(&z.Copy, replicas)
 		began, isDeleted := z.since.deletions[name]
 		if isDeleted {
 			thing.kind = Deletion
@@ -242,8 +244,14 @@ func addCatchingUp(found stuckThings, differences []kafkameta.Difference) {
 		}
 		name := kafkameta.PartitionName{Topic: d.Item.Topic, Index: d.Item.Number}
 		for _, broker := range d.Differing {
-			found[stuckThing{kind: CatchingUp, name: name.String(), topic: name.Topic, detail: broker.Name}] = 0
+			found[stuckThing{kind: CatchingUp, name: name.String(), partition: name, detail: broker.Name}] = 0
 		}
+	}
+}
+
+func addStrayLogs(found stuckThings, logs []kafkameta.StrayLog) {
+	for _, log := range logs {
+		found[stuckThing{kind: StrayLog, name: log.Partition.String(), partition: log.Partition, detail: log.Broker.Name, remedy: kafkameta.RemedyForStrayLog}] = 0
 	}
 }
 

@@ -74,7 +74,7 @@ func (w *Watch) Verdict(sinceStart bool) Verdict {
 	}
 	for _, suspected := range s.suspicions {
 		if !isTooYoung(suspected.lasted) {
-			v.Open = append(v.Open, suspected.Text)
+			v.Open = slices.Insert(v.Open, 0, suspected.Text) // it is the cause of any gap
 		}
 	}
 	if sinceStart && w.alarms.longGap != "" && s.describeGaps() == nil {
@@ -153,6 +153,8 @@ func describeAgreement(s *passStatus) (sentences []string) {
 		switch {
 		case slices.Contains(kafkameta.SettingFields(), field):
 			settings = append(settings, field.Plural())
+		case field == kafkameta.FieldReplicaLog && s.strayLogs != nil, field == kafkameta.FieldShortISR && s.stuck.countByKind()[CatchingUp] > 0:
+			// A reservation says how these do not match.
 		case slices.Contains(kafkameta.ReplicaFields(), field):
 			behaviour = append(behaviour, field.Plural())
 		case field != kafkameta.FieldBroker || !s.hasRead(zooKeeperSource) || !s.phase.writesToBoth():

@@ -16,6 +16,9 @@ type Observation struct {
 	Includes func(topic string) bool
 	// ComparesReplicas, if it is not nil, selects the topics for which the Replicas of each copy are compared with the assignment.
 	ComparesReplicas func(topic string) bool
+	// ExpectsStrayLogs makes a log that a broker with ZooKeeper should not have a StrayLog, and no difference. Kafka leaves such
+	// a log behind whenever it moves a replica away from a broker that is down, so most old clusters have some.
+	ExpectsStrayLogs bool
 	// SkipsLeaders is for products whose brokers choose a leader for each client.
 	SkipsLeaders bool
 	// MayHaveProxy means that the brokers may have been asked through a proxy that rewrites addresses. If no address in
@@ -33,6 +36,8 @@ type Result struct {
 	Compared map[Field]int
 	// Uncompared are the copies that shared no item with another copy. Nothing is known about their agreement.
 	Uncompared []Source
+	// StrayLogs are in no order: see Observation.ExpectsStrayLogs.
+	StrayLogs []StrayLog
 	// SkippedAddresses means that the registered addresses were not compared: see Observation.MayHaveProxy.
 	SkippedAddresses bool
 }

@@ -12,6 +12,9 @@ const RemedyForZooKeeperInMigration = "Check that the KRaft controllers have a l
 const RemedyForAllBrokersBehindLog = "Check that the brokers reach the active controller. During a migration, also check that the controller " +
 	"reaches ZooKeeper: it tells ZooKeeper brokers of a change only after it has written the change there."
 
+// RemedyForStrayLog applies if a broker has a log that is not assigned to it.
+const RemedyForStrayLog = "Stop the broker, delete the folder of the partition in its log.dirs, and start it again."
+
 // The other remedies.
 const (
 	remedyForMissingTopicID = "Write the brokers' id back into the field topic_id of /brokers/topics/TOPIC before the controller changes. " +
@@ -29,7 +32,6 @@ const (
 	remedyForOtherController = "No remedy is known. This controller has lost its log, or leads another quorum than the brokers followed. " +
 		"Delete nothing on the brokers, and search the controller's log for RaftManager."
 	remedyForActingLeader = "Restart the broker that has the wrong role. Until then, a deposed leader accepts messages with acks=1 that no consumer sees."
-	remedyForStrayLog     = "Stop the broker, delete the folder of the partition in its log.dirs, and start it again."
 	remedyForMissingLog   = "No remedy is known. Search the broker's server.log and state-change.log for the name of the partition."
 	remedyForShortISR     = "Check that the broker that is out of sync reaches the leader. If it does, search its server.log for ReplicaFetcher, " +
 		"and the leader's server.log for the name of the partition."
@@ -80,7 +82,7 @@ func (d *Difference) usualRemedy() string {
 	case d.Item.Field == FieldActingLeader:
 		return remedyForActingLeader
 	case d.Item.Field == FieldReplicaLog && d.ValueIn(d.Differing[0]) == Exists:
-		return remedyForStrayLog
+		return RemedyForStrayLog
 	case d.Item.Field == FieldReplicaLog:
 		return remedyForMissingLog
 	case d.Item.Field == FieldShortISR:

@@ -34,6 +34,12 @@ type Replicas struct {
 	Offline map[PartitionName]bool
 }
 
+// StrayLog is a log that a broker has, although the metadata does not assign the partition to it.
+type StrayLog struct {
+	Broker    Source
+	Partition PartitionName
+}
+
 // The values of brokers for the ReplicaFields.
 const (
 	leads       = "leads"
@@ -212,7 +218,13 @@ func (c *comparison) compareLogs(assigned assignment, brokers []*Copy) {
 			continue
 		}
 		hasLog := held.Replicas.Logs[assigned.PartitionName]
-		d.addCell(Cell{held.Source, choose(hasLog, Exists, Missing)}, hasLog == slices.Contains(replicas, held.Replicas.Broker))
+		isAssigned := slices.Contains(replicas, held.Replicas.Broker)
+		usesZooKeeper := held.NextOffset == 0
+		if hasLog && !isAssigned && usesZooKeeper && c.ExpectsStrayLogs {
+			c.result.StrayLogs = append(c.result.StrayLogs, StrayLog{held.Source, assigned.PartitionName})
+			continue
+		}
+		d.addCell(Cell{held.Source, choose(hasLog, Exists, Missing)}, hasLog == isAssigned)
 	}
 	c.addResult(d)
 }
