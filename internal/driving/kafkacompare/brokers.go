@@ -26,7 +26,7 @@ const (
 	bytesPerPartition       = 48
 	maxBrokerBytesPerSecond = 4 << 20
 	// denialLifetime is how long a refused request is not repeated. Kafka writes each refusal to its audit log.
-	denialLifetime = time.Hour
+	denialLifetime = 10 * time.Minute
 )
 
 // Roster is what is known of the brokers before a pass.
@@ -172,8 +172,8 @@ func (r *brokerReader) readBroker(ctx context.Context, answers *brokerAnswers, i
 		topics = topicsByName(within.topics)
 	}
 	err = r.readMetadata(ctx, answers, broker, topics)
-	// A broker that knows that it is fenced has no duties. Nor is it certain then who answers at its address.
-	if err == nil && broker.listsItself() {
+	// If an answer does not list the broker, another one may have taken over its address. Only a run knows better.
+	if err == nil && (broker.listsItself() || r.options.isRun()) {
 		broker.held.Replicas, err = r.readReplicas(ctx, broker, within)
 	}
 	if err == nil && within.isFull {

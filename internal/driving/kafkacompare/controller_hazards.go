@@ -30,13 +30,13 @@ const (
 		"that they follow. Controllers that were each formatted with --standalone never join."
 	remedyForDeposedController = "Check that the broker that wrongly claims the role reaches ZooKeeper and the controller. If it does, restart it."
 
-	// minMissedRecords is how many records the brokers must lack before that is suspected after a single pass.
+	// minMissedRecords is how many records the brokers must lack. An idle log may end with a few of Raft's own, which they do not count.
 	minMissedRecords = 10
 )
 
 // controllerWatcher follows the hazards of the controller from pass to pass. An election causes each of them for a moment.
 type controllerWatcher struct {
-	// brokerOffset is the highest offset that any broker had in the previous pass.
+	// brokerOffset is the highest offset that any broker had in the previous pass, or 0.
 	brokerOffset int64
 	since        map[HazardKind]time.Duration
 }
@@ -50,13 +50,12 @@ type suspicion struct {
 // next returns the hazards that a pass shows.
 func (w *controllerWatcher) next(r *passData) (suspicions []suspicion) {
 	offset := r.brokers.highestOffset()
-	isFirstPass := w.brokerOffset == 0
 	// An active controller appends a record twice a second. So brokers that advance have one, whatever else fails.
-	brokersStandStill := offset > 0 && (isFirstPass || offset == w.brokerOffset)
+	brokersStandStill := offset > 0 && (w.brokerOffset == 0 || offset == w.brokerOffset)
 	w.brokerOffset = offset
 	found := []*Hazard{r.findSeveralLeaders()}
 	if brokersStandStill {
-		found = append(found, r.findMissingQuorum(), r.findUnfollowedLog(isFirstPass))
+		found = append(found, r.findMissingQuorum(), r.findUnfollowedLog())
 	}
 	if r.usesZooKeeperController() {
 		found = append(found, r.findZooKeeperControllerHazard())
@@ -105,7 +104,7 @@ func (r *passData) findMissingQuorum() *Hazard {
 	return hazard
 }
 
-func (r *passData) findUnfollowedLog(isFirstPass bool) *Hazard {
+func (r *passData) findUnfollowedLog() *Hazard {
 	committed := int64(0)
 	switch {
 	case r.log != nil:
@@ -113,8 +112,7 @@ func (r *passData) findUnfollowedLog(isFirstPass bool) *Hazard {
 	case r.quorum != nil:
 		committed = r.quorum.committed
 	}
-	missed := committed - r.brokers.highestOffset()
-	if missed <= 0 || (isFirstPass && missed < minMissedRecords) {
+	if committed-r.brokers.highestOffset() < minMissedRecords {
 		return nil
 	}
 	return &Hazard{

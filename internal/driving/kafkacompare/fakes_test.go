@@ -230,7 +230,7 @@ func (c *fakeCluster) options() Options {
 func (c *fakeCluster) watchFor(seconds int, beforeEachPass func()) Verdict {
 	if c.watch == nil {
 		c.watch = NewWatch(c.options())
-		c.comparer = newWatchComparer(c.options())
+		c.comparer = newComparer(c.options())
 	}
 	roster := c.roster
 	if roster.Addresses == nil {

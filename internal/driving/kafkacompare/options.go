@@ -33,8 +33,7 @@ type Options struct {
 
 	// Topics, if it is not nil, selects the topics to compare.
 	Topics *regexp.Regexp
-	// OwnTopics, if it is not nil, limits the topics for which the brokers' logs and roles are compared with the assignment.
-	// These topics are new, so a stray log of them is a difference even with ZooKeeper.
+	// OwnTopics is set at the end of a run, and selects the run's topics. The brokers' logs and roles are compared only for these.
 	OwnTopics func(name string) bool
 	// Interval is the shortest time between two passes.
 	Interval time.Duration
@@ -42,10 +41,12 @@ type Options struct {
 	MaxDelay time.Duration
 }
 
+func (o Options) isRun() bool { return o.OwnTopics != nil }
+
 func (o Options) selects(topic string) bool { return o.Topics == nil || o.Topics.MatchString(topic) }
 
 func (o Options) comparesReplicas(topic string) bool {
-	return o.selects(topic) && (o.OwnTopics == nil || o.OwnTopics(topic))
+	return o.selects(topic) && (!o.isRun() || o.OwnTopics(topic))
 }
 
 // Connection sends requests to one broker or controller.

@@ -101,13 +101,6 @@ func newComparer(o Options) *comparer {
 	return &comparer{copyReaders: newReaders(o), tracker: kafkameta.Tracker{MaxDelay: o.MaxDelay}}
 }
 
-// newWatchComparer returns a comparer that looks for the brokers that its roster lacks.
-func newWatchComparer(o Options) *comparer {
-	c := newComparer(o)
-	c.unlisted = &unlistedBrokers{}
-	return c
-}
-
 // openScope returns the scope of a partial pass.
 func (c *comparer) openScope() passScope {
 	within := passScope{topics: map[string]bool{}, fields: map[kafkameta.Field]bool{}, partitions: partitionSet{}}

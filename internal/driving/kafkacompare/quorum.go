@@ -171,6 +171,8 @@ func (r *passData) describeController() string {
 		return fmt.Sprintf("broker %d is the controller", r.zooKeeper.controller)
 	case r.log != nil && r.quorumErr != nil:
 		return fmt.Sprintf("controller %d is active", r.activeController.leader)
+	case errors.Is(r.quorumErr, errQuorumDenied): // brokers pass the request on unchecked
+		return "a controller answers the brokers"
 	}
 	return ""
 }

@@ -151,13 +151,19 @@ func TestTheQuorumAndFencedBrokers(t *testing.T) {
 			c.b1().registered = []kmsg.DescribeClusterResponseBroker{{NodeID: 4, Host: "b1", Port: 9092, IsFenced: true}}
 		}, "PASS, but broker 4 has been a registration without a broker for at least "},
 		{"KRaft leaves no stray log", func(c *fakeKRaft) { c.b2().logs["old"] = 0 }, "FAIL: divergent: broker 2 still has a replica of old-0, which was deleted"},
+		{"a fenced broker knows it", func(c *fakeKRaft) {
+			c.register(2, "b2", true)
+			c.setOrders(1, 4, []int32{1, 2}, []int32{1})
+			c.b1().brokers = c.b1().brokers[:1]
+			c.b2().brokers = c.b2().brokers[:1]
+		}, "PASS, but broker 2 has been fenced for at least"},
 		{"a partition has no leader", func(c *fakeKRaft) { c.setOrders(-1, 5, []int32{1, 2}, []int32{}) }, "UNDECIDED: orders-0 has had no leader for at least "},
 	} {
 		for _, hasControllers := range []bool{true, false} {
 			inBubble(t, fmt.Sprint(test.name, ", controllers: ", hasControllers), func(t *testing.T) {
 				c := newFakeKRaft(t, hasControllers)
 				test.change(c)
-				v := c.watchFor(50, c.tick)
+				v := c.watchFor(60, c.tick)
 				c.expectOutcome(v, test.want)
 				if c.cutOff != nil && slices.ContainsFunc(v.Differences, func(d kafkameta.Difference) bool { return d.Class != kafkameta.Lag }) {
 					t.Errorf("a broker that is cut off only lags, but got %v", v.Wrong)

@@ -45,6 +45,9 @@ func newReaders(o Options) *copyReaders {
 	if o.ConnectZooKeeper != nil {
 		r.zooKeeper = &zooKeeperReader{options: o}
 	}
+	if !o.isRun() {
+		r.unlisted = &unlistedBrokers{}
+	}
 	if o.Controllers != nil {
 		r.controllers = newControllerFinder(o)
 		r.log = &logReader{state: newLogState()}
@@ -210,7 +213,7 @@ func (r *passData) readFailures() (errs []error) {
 // buildObservation chooses the copies to compare, and the authority among them.
 func (r *passData) buildObservation(o Options) kafkameta.Observation {
 	observation := kafkameta.Observation{
-		ComparesReplicas: o.comparesReplicas, SkipsLeaders: r.skipsLeaders, MayHaveProxy: true, ExpectsStrayLogs: o.OwnTopics == nil,
+		ComparesReplicas: o.comparesReplicas, SkipsLeaders: r.skipsLeaders, MayHaveProxy: true, ExpectsStrayLogs: !o.isRun(),
 		Includes: func(topic string) bool { return r.includesTopic(o, topic) },
 	}
 	for _, id := range slices.Concat(r.brokers.silent, r.brokers.unlocated) {

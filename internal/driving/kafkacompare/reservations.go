@@ -73,7 +73,7 @@ var stuckSentences = map[ReservationKind]struct{ one, several, over string }{
 		"every registration has a broker again",
 	},
 	FencedBroker: {
-		"{names} answers, but has been fenced {age}", "{names} answer, but have been fenced {age}", "no broker that answers is fenced any more",
+		"{names} has been fenced {age}, although it answers", "{names} have been fenced {age}, although they answer", "no broker that answers is fenced any more",
 	},
 	StrayLog: {
 		"{detail} has kept a log of {names} {age}, although it has no such replica any more",

@@ -103,6 +103,12 @@ func TestTheEndOfARun(t *testing.T) {
 			r.assign([]int32{1, 2}, []int32{1})
 			r.betweenPasses = func(time.Duration) { r.b2.logs["orders"]++ }
 		}, "UNDECIDED: the copies never agreed on the in-sync replicas of orders-0", 130},
+		{"a broker stays fenced, and knows it", func(r *endedRun) {
+			r.assign([]int32{1, 2}, []int32{1})
+			delete(r.zooKeeper.data, "/brokers/ids/2")
+			r.b1.brokers = r.b1.brokers[:1]
+			r.b2.brokers = r.b2.brokers[:1]
+		}, "FAIL: b2 is up, but never joined the ISR of orders-0", 65},
 		{"a replica has another topic id", func(r *endedRun) { r.b2.hasOtherID = true }, "FAIL: b2 has another topic id on disk for orders-0", 35},
 		{"a replica is on a broker that is gone", func(r *endedRun) { r.assign([]int32{1, 2, 7}, []int32{1, 2}) }, pass, 0},
 		{"a broker does not answer", func(r *endedRun) {

@@ -58,7 +58,7 @@ func (w *Watch) UnlistedBrokers() (answering map[int32]string, silent map[int32]
 
 // Run does passes until ctx is over, or until the first pass shows that the options are wrong.
 func (w *Watch) Run(ctx context.Context) {
-	c := newWatchComparer(w.options)
+	c := newComparer(w.options)
 	defer c.close()
 	var nextFullPass time.Time
 	for {
