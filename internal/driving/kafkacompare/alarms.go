@@ -54,6 +54,10 @@ type alarmTracker struct {
 	open map[string]string
 	// knownAt is the last time at which nothing kept a copy from being compared.
 	knownAt time.Duration
+	// announced has the largest number of stuck things of each kind that a line has told of since there were none.
+	announced map[ReservationKind]int
+	// wasComplete is false from a gap until all copies have been compared in full again.
+	wasComplete bool
 
 	// These are all that has raised an alarm so far, each as it was last seen.
 	differences map[kafkameta.Item]kafkameta.Difference
@@ -62,7 +66,10 @@ type alarmTracker struct {
 }
 
 func newAlarms(maxDelay time.Duration) alarmTracker {
-	return alarmTracker{maxDelay: maxDelay, open: map[string]string{}, differences: map[kafkameta.Item]kafkameta.Difference{}, hazards: map[HazardKind]Hazard{}}
+	return alarmTracker{
+		maxDelay: maxDelay, open: map[string]string{}, announced: map[ReservationKind]int{},
+		differences: map[kafkameta.Item]kafkameta.Difference{}, hazards: map[HazardKind]Hazard{},
+	}
 }
 
 // describeGaps returns what keeps the comparison from being complete, apart from brokers that do not answer.
@@ -177,30 +184,43 @@ func (a *alarmTracker) describeChanges(s *passStatus, changes *Changes) {
 	if len(gaps) > len(before.describeGaps()) {
 		changes.Lines = append(changes.Lines, gaps...)
 	}
-	changes.Lines = append(changes.Lines, describeNewReservations(before, s)...)
-	isFirstOrComplete := a.previous == nil || (gaps == nil && before.describeGaps() != nil)
-	if isFirstOrComplete && len(s.copies) > 1 && a.open[unknownKey] == "" {
+	isComplete := gaps == nil && !s.needsFullPass
+	if (a.previous == nil || (isComplete && !a.wasComplete)) && len(s.copies) > 1 {
 		changes.Lines = append(changes.Lines, "comparing "+kafkameta.NameCopies(s.copies))
+	}
+	a.wasComplete = isComplete || (gaps == nil && a.wasComplete)
+	changes.Lines = append(changes.Lines, a.describeStuck(s)...)
+	if len(s.unchecked) > len(before.unchecked) {
+		for _, reservation := range s.unchecked {
+			changes.Lines = append(changes.Lines, reservation.Text)
+		}
 	}
 }
 
-// describeNewReservations returns a line when things of one kind get stuck or more of them do, and when none is left.
-func describeNewReservations(before, now *passStatus) (lines []string) {
-	countsBefore := before.stuck.countByKind()
-	counts := now.stuck.countByKind()
-	for _, reservation := range now.stuck.reservations() {
-		if counts[reservation.Kind] > countsBefore[reservation.Kind] {
+// describeStuck returns a line when things of one kind get stuck or more of them do, and when none is left. Most kinds occur in
+// every rolling restart, so they get a line only after maxDelay.
+func (a *alarmTracker) describeStuck(s *passStatus) (lines []string) {
+	lasting := maps.Clone(s.stuck)
+	maps.DeleteFunc(lasting, func(thing stuckThing, age time.Duration) bool {
+		isUrgent := thing.kind == NoLeader || thing.kind == VoterGone || thing.kind == VoterBehind
+		return !isUrgent && age < a.maxDelay
+	})
+	counts := lasting.countByKind()
+	for _, reservation := range lasting.reservations() {
+		if counts[reservation.Kind] > a.announced[reservation.Kind] {
 			lines = append(lines, reservation.Text)
 		}
+	}
+	remaining := map[ReservationKind]bool{}
+	for thing := range s.stuck {
+		remaining[thing.kind] = true
 	}
 	for _, kind := range stuckKinds {
-		if countsBefore[kind] > 0 && counts[kind] == 0 && now.failures == nil {
+		a.announced[kind] = max(a.announced[kind], counts[kind])
+		// Only a full pass that has read every node shows that nothing is left.
+		if a.announced[kind] > 0 && !remaining[kind] && s.isFull && !s.isIncomplete() {
 			lines = append(lines, stuckSentences[kind].over)
-		}
-	}
-	if len(now.unchecked) > len(before.unchecked) {
-		for _, reservation := range now.unchecked {
-			lines = append(lines, reservation.Text)
+			a.announced[kind] = 0
 		}
 	}
 	return lines

@@ -14,8 +14,9 @@ import (
 
 // passStatus is what is known after a pass. It does not change.
 type passStatus struct {
-	at    time.Duration
-	phase Phase
+	at     time.Duration
+	phase  Phase
+	isFull bool
 	passCoverage
 	differences []kafkameta.Difference
 	strayLogs   []kafkameta.StrayLog
@@ -141,6 +142,7 @@ func (c *comparer) runPass(ctx context.Context, roster Roster, within passScope)
 	addCatchingUp(stuck, s.differences)
 	addStrayLogs(stuck, s.strayLogs)
 	s.stuck = c.stuckWatcher.next(stuck, r)
+	s.isFull = within.isFull
 	s.unchecked = r.findUnchecked()
 	s.needsRetry = r.hasUnexplainedQuorumError()
 	s.controller = r.describeController()

@@ -295,3 +295,27 @@ func TestOnceWaitsUntilAStoppedVoterWouldShow(t *testing.T) {
 		}
 	})
 }
+
+func TestARunningWatchTellsOnceOfWhatIsStuck(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newFakeKRaft(t, true)
+		expectLines := func(seconds int, want ...string) {
+			t.Helper()
+			c.watchFor(seconds, c.tick)
+			lines := c.watch.TakeChanges().Lines
+			if !slices.EqualFunc(lines, want, strings.HasPrefix) {
+				t.Errorf("got %q, want %q", lines, want)
+			}
+		}
+		expectLines(1, "phase: kraft", "comparing the metadata log and 2 brokers")
+		c.controller.voters[3] = [2]time.Duration{time.Minute, time.Minute}
+		c.register(4, "b4", true)
+		expectLines(20, "the quorum has no spare voter")
+		expectLines(40, "broker 4 has been a registration without a broker")
+		c.controller.isDown = true
+		expectLines(2, "the metadata log was not compared")
+		c.controller.isDown = false
+		c.controller.voters[3] = [2]time.Duration{}
+		expectLines(2, "phase: kraft", "comparing the metadata log and 2 brokers", "all voters fetch the log again")
+	})
+}
