@@ -40,11 +40,11 @@ groups:
           summary: The copies of Kafka's metadata differ on {{ $value }} items of the kind {{ $labels.field }}
           description: Run the same watch with --once to see the differences and the usual remedy.
 
-      - alert: KafkaControllerHazard
-        expr: stalemate_kafka_controller_hazard > 0
+      - alert: KafkaClusterHazard
+        expr: stalemate_kafka_cluster_hazard > 0
         labels: {severity: page}
         annotations:
-          summary: The brokers do not have exactly one controller ({{ $labels.kind }})
+          summary: A controller is missing, or a controller or broker exists twice ({{ $labels.kind }})
           description: Run the same watch with --once to see the cause and the usual remedy.
 
       - alert: KafkaStuck

@@ -253,3 +253,21 @@ func TestBrokenByAnOldMetadataLog(t *testing.T) {
 	c.whileStopped(3, c.removeFiles("__cluster_metadata-0"))
 	c.expectCleanPasses()
 }
+
+func TestBrokenByAReplacedBrokerThatStillRuns(t *testing.T) {
+	c := startKRaft(t, 1)
+	old := c.broker(3)
+	cut(old.toControllers...)
+	c.awaitUnlisted(old.id)
+	replacement := &broker{node: c.newNode("replacement", c.unusedAddress()), id: old.id, internalAddress: c.unusedAddress(), mode: kraftMode}
+	replacement.direct = c.newKafkaClient(superUser, replacement.address).SeedBrokers()[0]
+	c.formatFolder(replacement.dataDir(), replacement.id, directoryID(100))
+	c.launchBroker(replacement)
+	c.awaitBroker(replacement)
+	flags := []string{c.addrFlag(), c.firstControllerFlag()}
+	r := watchOnce(t, fail, append(flags, shortDelay)...)
+	r.expectHazards(t, "duplicate-broker")
+	r.expectRemedy(t, "Stop the process that the other brokers do not list")
+	c.kill(old.node)
+	expectCleanPass(t, flags...)
+}

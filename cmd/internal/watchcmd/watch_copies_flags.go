@@ -72,7 +72,7 @@ func (f *copyFlags) options(c *cobra.Command, brokers kafka.WatchOptions) (*kafk
 		return nil, nil
 	}
 	o := &kafkacompare.Options{
-		Topics: brokers.Topics, Interval: brokers.Interval, MaxDelay: brokers.PageAfter, ZnodeRate: f.znodeRate,
+		Topics: brokers.Topics, Interval: brokers.Interval, MaxDelay: brokers.PageAfter, ZnodeRate: f.znodeRate, NamedAddresses: brokers.Bootstrap,
 		ConnectBroker: func(address string) kafkacompare.Connection {
 			return kafka.NewReadConnection(address, brokers.Access, metadataRequestTimeout)
 		},

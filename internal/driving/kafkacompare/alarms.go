@@ -119,7 +119,7 @@ func (a *alarmTracker) next(s *passStatus, changes *Changes) {
 		a.hazards[h.Kind] = h
 		raise(Notice{Event: Alarm, Key: string(h.Kind), Text: h.Text, Hazards: []Hazard{h}}, hazardEndings[h.Kind])
 	}
-	for _, kind := range controllerHazardKinds { // only a controller that is seen to be active ends such an alarm
+	for _, kind := range []HazardKind{NoActiveController, LogNotFollowed} { // only a controller that is seen to be active ends these
 		stillOpen[string(kind)] = stillOpen[string(kind)] || s.controller == ""
 	}
 	gaps := s.describeGaps()
@@ -144,6 +144,7 @@ var hazardEndings = map[HazardKind]string{
 	ControllerEpochAhead:     "the controller epochs are safe again",
 	NoActiveController:       "there is an active controller again",
 	SeveralActiveControllers: "there is only one active controller again",
+	DuplicateBroker:          "each broker has only one process again",
 	LogNotFollowed:           "the brokers follow the metadata log again",
 }
 

@@ -28,8 +28,8 @@ func (w *Watch) WriteMetrics(to io.Writer) error {
 	out.Put(oneIf(s.describeGaps() == nil))
 	out.Begin("metadata_last_comparison_timestamp_seconds", "gauge", "Unix time at which all metadata was last compared.")
 	out.Put(float64(s.finishedAt.UnixMilli()) / 1000)
-	out.Begin("controller_hazard", "gauge", "Whether the brokers have lacked exactly one controller for long enough to raise an alarm (1) or not (0), by kind.")
-	for _, kind := range controllerHazardKinds {
+	out.Begin("cluster_hazard", "gauge", "Whether a controller has been missing, or a controller or broker has existed twice, for long enough to raise an alarm (1) or not (0), by kind.")
+	for _, kind := range clusterHazardKinds {
 		out.Put(oneIf(s.hasHazard(kind)), "kind", string(kind))
 	}
 	out.Begin("stuck", "gauge", "Number of partitions, topics or nodes that are stuck, by kind.")

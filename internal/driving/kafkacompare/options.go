@@ -18,6 +18,8 @@ type Options struct {
 	// ClusterID is what the brokers call their cluster. ZooKeeper and the controllers must belong to the same one.
 	ClusterID     string
 	ConnectBroker func(address string) Connection
+	// NamedAddresses are those at which the user has said that brokers are.
+	NamedAddresses []string
 	// BrokerNames has what reports call the brokers, by id. The default is "broker 1" and so on.
 	BrokerNames map[int32]string
 

@@ -89,10 +89,10 @@ func (s *passStatus) isIncomplete() bool {
 // comparer does one pass after another.
 type comparer struct {
 	*copyReaders
-	tracker           kafkameta.Tracker
-	stall             stallDetector
-	controllerWatcher controllerWatcher
-	stuckWatcher      stuckWatcher
+	tracker       kafkameta.Tracker
+	stall         stallDetector
+	hazardWatcher hazardWatcher
+	stuckWatcher  stuckWatcher
 	// newestPartition is kept from the last full pass, because a partial pass reads few partitions.
 	newestPartition partitionStamp
 	last            passStatus
@@ -131,7 +131,7 @@ func (c *comparer) runPass(ctx context.Context, roster Roster, within passScope)
 		c.controllers.namedByBrokers = r.quorum.leaderAddresses
 	}
 	s := c.compare(r)
-	for _, suspected := range c.controllerWatcher.next(r) {
+	for _, suspected := range c.hazardWatcher.next(r) {
 		if suspected.lasted >= c.options.MaxDelay {
 			s.hazards = append(s.hazards, suspected.Hazard)
 		} else {

@@ -20,6 +20,8 @@ type copyReaders struct {
 	brokers     *brokerReader
 	// unlisted is nil at the end of a run, which knows all its brokers.
 	unlisted *unlistedBrokers
+	// duplicates are those of the previous pass.
+	duplicates []duplicate
 }
 
 // passData is what one pass has read.
@@ -36,6 +38,7 @@ type passData struct {
 	controllers      controllerViews
 	activeController *controllerView
 	brokers          *brokerAnswers
+	duplicates       []duplicate
 	// skipsLeaders is Roster.ChoosesLeadersPerClient.
 	skipsLeaders bool
 }
@@ -124,6 +127,15 @@ func (r *copyReaders) readBrokers(ctx context.Context, roster Roster, result *pa
 		r.unlisted.read(ctx, r.brokers, roster, result)
 	}
 	r.unlisted.remember(roster, result.brokers)
+	var suspects []string
+	for _, d := range r.duplicates {
+		suspects = append(suspects, d.address)
+	}
+	if result.scope.isFull {
+		suspects = r.options.NamedAddresses
+	}
+	r.duplicates = r.brokers.findDuplicates(ctx, suspects, result.brokers)
+	result.duplicates = r.duplicates
 }
 
 func (r *copyReaders) findAndReadLog(ctx context.Context, result *passData) {

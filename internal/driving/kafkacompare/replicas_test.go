@@ -171,3 +171,24 @@ func TestWhatIsStuckInZooKeeperIsNamedWithItsAge(t *testing.T) {
 		})
 	}
 }
+
+func TestASecondProcessOfABrokerIsFoundAtANamedAddress(t *testing.T) {
+	type listing = []kmsg.MetadataResponseBroker
+	for _, test := range []struct {
+		name   string
+		listed listing
+		want   string
+	}{
+		{"a replaced broker", listing{{NodeID: 1, Host: "b1", Port: 9092}, {NodeID: 2, Host: "named", Port: 9092}}, "FAIL: two processes act as broker 2, at b2:9092 and named:9092"},
+		{"another listener", listing{{NodeID: 1, Host: "outside", Port: 9092}, {NodeID: 2, Host: "named", Port: 9092}}, "PASS: "},
+		{"a load balancer", listing{{NodeID: 1, Host: "b1", Port: 9092}, {NodeID: 2, Host: "b2", Port: 9092}}, "PASS: "},
+	} {
+		inBubble(t, test.name, func(t *testing.T) {
+			c := newFakeCluster(t)
+			c.roster = Roster{Addresses: map[int32]string{1: "b1:9092", 2: "b2:9092"}}
+			c.brokers["named:9092"] = &fakeBroker{brokers: test.listed}
+			c.configure = func(o *Options) { o.NamedAddresses = []string{"b1:9092", "named:9092", "gone:9092"} }
+			c.expectOutcome(c.watchFor(50, nil), test.want)
+		})
+	}
+}

@@ -10,16 +10,17 @@ import (
 )
 
 // All copies of the metadata also agree if nobody is left to change them. This file finds the states in which the
-// brokers do not have exactly one controller.
+// brokers do not have exactly one controller, and follows them together with the hazard of duplicates.go.
 
-// The kinds of hazards that concern the controller.
+// The kinds of hazards that any cluster can have.
 const (
 	NoActiveController       HazardKind = "no-active-controller"
 	SeveralActiveControllers HazardKind = "several-active-controllers"
 	LogNotFollowed           HazardKind = "log-not-followed"
+	DuplicateBroker          HazardKind = "duplicate-broker"
 )
 
-var controllerHazardKinds = []HazardKind{NoActiveController, SeveralActiveControllers, LogNotFollowed}
+var clusterHazardKinds = []HazardKind{NoActiveController, SeveralActiveControllers, LogNotFollowed, DuplicateBroker}
 
 const (
 	remedyForNoQuorum = "Start or reconnect the controllers until a majority of the voters reach each other, and the brokers reach them. " +
@@ -34,8 +35,8 @@ const (
 	minMissedRecords = 10
 )
 
-// controllerWatcher follows the hazards of the controller from pass to pass. An election causes each of them for a moment.
-type controllerWatcher struct {
+// hazardWatcher follows the clusterHazardKinds from pass to pass. An election or a restart may cause them for a moment.
+type hazardWatcher struct {
 	// brokerOffset is the highest offset that any broker had in the previous pass, or 0.
 	brokerOffset int64
 	since        map[HazardKind]time.Duration
@@ -48,12 +49,12 @@ type suspicion struct {
 }
 
 // next returns the hazards that a pass shows.
-func (w *controllerWatcher) next(r *passData) (suspicions []suspicion) {
+func (w *hazardWatcher) next(r *passData) (suspicions []suspicion) {
 	offset := r.brokers.highestOffset()
 	// An active controller appends a record twice a second. So brokers that advance have one, whatever else fails.
 	brokersStandStill := offset > 0 && (w.brokerOffset == 0 || offset == w.brokerOffset)
 	w.brokerOffset = offset
-	found := []*Hazard{r.findSeveralLeaders()}
+	found := []*Hazard{r.findSeveralLeaders(), r.findDuplicateHazard()}
 	if brokersStandStill {
 		found = append(found, r.findMissingQuorum(), r.findUnfollowedLog())
 	}
