@@ -32,7 +32,7 @@ MIGRATION_TIME ?= 1m
 test-migration: kafka ## watch kafka beside a real migration to KRaft: a quarter of an hour; ONLY=Logins does a part
 	STALEMATE_MIGRATION=1 STALEMATE_MIGRATION_TIME=$(MIGRATION_TIME) $(GO) test -vet=off -count 1 -timeout 90m -v -run '$(ONLY)' -skip Broken ./cmd/internal/migrationtest
 
-test-broken-kafka: kafka ## watch kafka on real clusters that are broken on purpose, and its remedies: 25 minutes; ONLY=Quorum does a part
+test-broken-kafka: kafka ## watch kafka on real clusters that are broken on purpose, and its remedies: a quarter of an hour; ONLY=Quorum does a part
 	STALEMATE_MIGRATION=1 $(GO) test -vet=off -count 1 -timeout 90m -v -run 'Broken$(ONLY)' ./cmd/internal/migrationtest
 
 bench-watch: zookeeper ## watch kafka --once on 10,000 and 100,000 partitions, with a real ZooKeeper

@@ -203,60 +203,6 @@ func (r *brokerReader) readUnlistedTopics(ctx context.Context, answers *brokerAn
 	return r.readMetadata(ctx, answers, broker, topicsByName(unlisted))
 }
 
-// readReplicas asks a broker about its logs and roles, after its metadata was read.
-func (r *brokerReader) readReplicas(ctx context.Context, broker *brokerSession, within passScope) (_ *kafkameta.Replicas, err error) {
-	listed := partitionSet{}
-	assigned := partitionSet{}
-	outOfSync := partitionSet{}
-	for name, p := range broker.held.PartitionsOf(r.options.comparesReplicas) {
-		listed[name] = true
-		if slices.Contains(p.Replicas, broker.id) {
-			assigned[name] = true
-		}
-		if assigned[name] && !slices.Contains(p.ISR, broker.id) {
-			outOfSync[name] = true
-		}
-	}
-	maps.Copy(listed, within.partitions)
-	replicas := &kafkameta.Replicas{Broker: broker.id, Offline: broker.offline}
-	replicas.Logs, err = r.readSelectedLogs(ctx, broker, listed, within)
-	if err != nil || newestVersion(broker.supported, kmsg.ListOffsets) < minListOffsetsVersion {
-		return replicas, err
-	}
-	// A broker may lead any partition of which it has a log, even one that its metadata no longer has.
-	mayLead := listed
-	if replicas.Logs != nil {
-		mayLead = replicas.Logs
-	}
-	replicas.Leads, err = readLeads(ctx, broker, mayLead)
-	if err == nil {
-		replicas.EndOffsets, err = readEndOffsets(ctx, broker, outOfSync)
-	}
-	if err != nil || newestVersion(broker.supported, kmsg.Fetch) < fetchVersion {
-		return replicas, err
-	}
-	maps.DeleteFunc(assigned, func(name kafkameta.PartitionName, _ bool) bool {
-		return broker.held.Topics[name.Topic].ID == "" || r.unreadableTopics[name.Topic]
-	})
-	replicas.HasSameTopicID, err = checkTopicIDs(ctx, broker, assigned, r.unreadableTopics)
-	return replicas, err
-}
-
-// readSelectedLogs returns a broker's logs of the topics whose replicas are compared, or nil if it does not list them all.
-func (r *brokerReader) readSelectedLogs(ctx context.Context, broker *brokerSession, listed partitionSet, within passScope) (logs partitionSet, err error) {
-	if r.isLogListDenied {
-		broker.listing = logsDenied
-		return nil, nil
-	}
-	if within.isFull {
-		listed = nil
-	}
-	logs, broker.listing, err = readLogs(ctx, broker, listed)
-	r.isLogListDenied = broker.listing == logsDenied
-	maps.DeleteFunc(logs, func(name kafkameta.PartitionName, _ bool) bool { return !r.options.comparesReplicas(name.Topic) })
-	return logs, err
-}
-
 // topicsByName never returns nil, which would stand for all topics.
 func topicsByName(names map[string]bool) []kmsg.MetadataRequestTopic {
 	topics := []kmsg.MetadataRequestTopic{}

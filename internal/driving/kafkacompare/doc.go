@@ -10,6 +10,7 @@
 //   - log_fetch.go follows the metadata log, and log_records.go, log_settings.go and log_waits.go apply its records.
 //   - brokers.go asks the brokers for their metadata, replicas.go what they do, and registrations.go finds the fenced ones.
 //   - reading.go puts these together, phase.go decides which copy the others must follow, and pass.go compares them.
+//   - coverage.go says what a full pass has compared.
 //   - cluster_hazards.go finds a missing or second controller, and duplicates.go a second process of one broker.
 //   - stuck.go and reservations.go have what a pass must not hide.
 //   - migration_hazards.go and rollback.go have what is particular to a migration from ZooKeeper to KRaft.

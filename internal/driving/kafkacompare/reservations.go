@@ -124,9 +124,10 @@ func (r *passData) findUnchecked() (reservations []Reservation) {
 		add("", "the voters of the quorum were not checked: %s", r.quorumErr.Error())
 	}
 	// If the leader has described its voters, they show better than this whether a controller is missing.
-	unread := r.controllers.unread()
-	if r.quorum == nil && r.log != nil && unread != nil {
-		add(remedyForLateVoter, "the controller at %s does not answer", english.List(unread))
+	if r.quorum == nil && r.log != nil {
+		for _, address := range r.controllers.unread() {
+			add(remedyForLateVoter, "the controller at %s gave no usable answer", address)
+		}
 	}
 	offline := r.brokers.namesWithListing(logFolderOffline)
 	if offline != nil {

@@ -221,8 +221,8 @@ func describeUncheckedBehaviour(s *passStatus) (texts []string) {
 	if s.controller == "" {
 		texts = append(texts, "whether there is exactly one active controller")
 	}
-	if s.unreadControllers != nil {
-		texts = append(texts, "whether the controller at "+english.List(s.unreadControllers)+" claims to lead too; it gave no usable answer")
+	for _, address := range s.unreadControllers {
+		texts = append(texts, "whether the controller at "+address+" claims to lead too; it gave no usable answer")
 	}
 	return texts
 }
