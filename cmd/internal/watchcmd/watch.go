@@ -215,7 +215,7 @@ func (w *kafkaWatcher) verdict() watchVerdict {
 	if w.copies != nil {
 		w.copies.addToVerdict(&v, !w.flags.once)
 	} else {
-		v.notChecked = append(v.notChecked, "replicas, ISRs, the brokers' addresses, what brokers do, and the controller (--all-metadata)")
+		v.notChecked = append(v.notChecked, "replicas, ISRs and the brokers' addresses (--all-metadata)", "what the brokers do, and their controller (--all-metadata)")
 	}
 	if !comparesOtherCopy {
 		v.notChecked = append(v.notChecked, "whether the brokers agree with ZooKeeper (--zookeeper) or with the metadata log (--controllers)")

@@ -192,7 +192,7 @@ func (r *brokerReader) readBroker(ctx context.Context, answers *brokerAnswers, i
 func (r *brokerReader) readUnlistedTopics(ctx context.Context, answers *brokerAnswers, broker *brokerSession, expected map[string]bool) error {
 	unlisted := maps.Clone(expected)
 	if broker.held.Replicas != nil {
-		for name := range broker.held.Replicas.Logs {
+		for name := range broker.held.Replicas.LogSizes {
 			unlisted[name.Topic] = true
 		}
 	}

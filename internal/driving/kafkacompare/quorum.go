@@ -80,10 +80,21 @@ func describeQuorum(ctx context.Context, node Connection, supported *kmsg.ApiVer
 		return nil, explainQuorumCode(response.ErrorCode)
 	case len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1:
 		return nil, errors.New("the response does not have one partition")
-	case response.Topics[0].Partitions[0].ErrorCode != 0:
-		return nil, explainQuorumCode(response.Topics[0].Partitions[0].ErrorCode)
 	}
-	return convertQuorum(&response.Topics[0].Partitions[0], response.Nodes), nil
+	described := &response.Topics[0].Partitions[0]
+	hasFetchTime := func(replica kmsg.DescribeQuorumResponseTopicPartitionReplicaState) bool {
+		return replica.LastFetchTimestamp > 0
+	}
+	switch {
+	case described.ErrorCode == kerr.NotLeaderForPartition.Code && described.LeaderEpoch > 0:
+		// Kafka's own refusal has no epoch. The brokers of the toy name the leader, and do not pass the request on.
+		return nil, errQuorumUnsupported
+	case described.ErrorCode != 0:
+		return nil, explainQuorumCode(described.ErrorCode)
+	case !slices.ContainsFunc(slices.Concat(described.CurrentVoters, described.Observers), hasFetchTime):
+		return nil, errQuorumUnsupported
+	}
+	return convertQuorum(described, response.Nodes), nil
 }
 
 func explainQuorumCode(code int16) error {

@@ -31,7 +31,18 @@ const (
 	endOfLog     = -1
 )
 
-type partitionSet = map[kafkameta.PartitionName]bool
+type (
+	partitionSet = map[kafkameta.PartitionName]bool
+	logSizes     = map[kafkameta.PartitionName]int64
+)
+
+func namesOfLogs(logs logSizes) partitionSet {
+	names := partitionSet{}
+	for name := range logs {
+		names[name] = true
+	}
+	return names
+}
 
 // logListing says whether a broker has listed its logs, or why not.
 type logListing uint8
@@ -48,7 +59,7 @@ func (r *brokerReader) readReplicas(ctx context.Context, broker *brokerSession, 
 	listed := partitionSet{}
 	assigned := partitionSet{}
 	outOfSync := partitionSet{}
-	for name, p := range broker.held.PartitionsOf(r.options.comparesReplicas) {
+	for name, p := range broker.held.StatesOf(r.options.comparesReplicas) {
 		listed[name] = true
 		if slices.Contains(p.Replicas, broker.id) {
 			assigned[name] = true
@@ -59,14 +70,18 @@ func (r *brokerReader) readReplicas(ctx context.Context, broker *brokerSession, 
 	}
 	maps.Copy(listed, within.partitions)
 	replicas := &kafkameta.Replicas{Broker: broker.id, Offline: broker.offline}
-	replicas.Logs, err = r.readSelectedLogs(ctx, broker, listed, within)
+	replicas.LogSizes, err = r.readSelectedLogs(ctx, broker, listed, within)
 	if err != nil || newestVersion(broker.supported, kmsg.ListOffsets) < minListOffsetsVersion {
 		return replicas, err
 	}
 	// A broker may lead any partition of which it has a log, even one that its metadata no longer has.
 	mayLead := listed
-	if replicas.Logs != nil {
-		mayLead = replicas.Logs
+	switch broker.listing {
+	case logsListed:
+		mayLead = namesOfLogs(replicas.LogSizes)
+	case logsUnsupported: // this is not Kafka itself, and it may list nodes that serve no partitions
+		mayLead = assigned
+	case logsDenied, logFolderOffline:
 	}
 	replicas.Leads, err = readLeads(ctx, broker, mayLead)
 	if err == nil {
@@ -83,7 +98,7 @@ func (r *brokerReader) readReplicas(ctx context.Context, broker *brokerSession, 
 }
 
 // readSelectedLogs returns a broker's logs of the topics whose replicas are compared, or nil if it does not list them all.
-func (r *brokerReader) readSelectedLogs(ctx context.Context, broker *brokerSession, listed partitionSet, within passScope) (logs partitionSet, err error) {
+func (r *brokerReader) readSelectedLogs(ctx context.Context, broker *brokerSession, listed partitionSet, within passScope) (logs logSizes, err error) {
 	if r.isLogListDenied {
 		broker.listing = logsDenied
 		return nil, nil
@@ -93,13 +108,13 @@ func (r *brokerReader) readSelectedLogs(ctx context.Context, broker *brokerSessi
 	}
 	logs, broker.listing, err = readLogs(ctx, broker, listed)
 	r.isLogListDenied = broker.listing == logsDenied
-	maps.DeleteFunc(logs, func(name kafkameta.PartitionName, _ bool) bool { return !r.options.comparesReplicas(name.Topic) })
+	maps.DeleteFunc(logs, func(name kafkameta.PartitionName, _ int64) bool { return !r.options.comparesReplicas(name.Topic) })
 	return logs, err
 }
 
 // readLogs returns the partitions of which a broker has a log. asked is nil for all of them, because no metadata may name a stray
 // log. Kafka lists no folder that it has renamed to end in -delete or -stray (LogManager.allLogs).
-func readLogs(ctx context.Context, broker *brokerSession, asked partitionSet) (partitionSet, logListing, error) {
+func readLogs(ctx context.Context, broker *brokerSession, asked partitionSet) (logSizes, logListing, error) {
 	request := kmsg.NewPtrDescribeLogDirsRequest()
 	request.Version = min(newestVersion(broker.supported, kmsg.DescribeLogDirs), maxLogDirsVersion)
 	if request.Version < 0 {
@@ -120,7 +135,7 @@ func readLogs(ctx context.Context, broker *brokerSession, asked partitionSet) (p
 	case response.ErrorCode != 0:
 		return nil, logsUnsupported, nil
 	}
-	logs := partitionSet{}
+	logs := logSizes{}
 	for _, dir := range response.Dirs {
 		if dir.ErrorCode != 0 {
 			return nil, logFolderOffline, nil
@@ -129,7 +144,7 @@ func readLogs(ctx context.Context, broker *brokerSession, asked partitionSet) (p
 			for _, p := range topic.Partitions {
 				// A future log is the second copy of a replica that moves to another folder of the same broker.
 				if !p.IsFuture {
-					logs[kafkameta.PartitionName{Topic: topic.Topic, Index: p.Partition}] = true
+					logs[kafkameta.PartitionName{Topic: topic.Topic, Index: p.Partition}] = p.Size
 				}
 			}
 		}

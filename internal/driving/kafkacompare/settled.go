@@ -109,12 +109,10 @@ func (s *settledComparison) learnClusterID(ctx context.Context) {
 func (s *settledComparison) noteWhatWasRead(r *passData) {
 	for _, held := range r.buildObservation(s.options).Copies {
 		s.answered[held.Source] = true
-		for name := range held.PartitionsOf(s.options.OwnTopics) {
-			s.ownPartitions[name] = true
-		}
-		if held.Replicas != nil {
-			maps.Copy(s.ownPartitions, held.Replicas.Logs)
-		}
+		maps.Copy(s.ownPartitions, held.PartitionsOf(s.options.OwnTopics))
+	}
+	for _, held := range r.brokers.copies {
+		maps.Copy(s.ownPartitions, namesOfLogs(held.Replicas.LogSizes))
 	}
 }
 

@@ -118,7 +118,7 @@ func (r *passData) addLeaderless(found stuckThings, o Options, authority *kafkam
 	if len(copies) == 0 {
 		return
 	}
-	for name, p := range copies[0].PartitionsOf(func(topic string) bool { return r.includesTopic(o, topic) }) {
+	for name, p := range copies[0].StatesOf(func(topic string) bool { return r.includesTopic(o, topic) }) {
 		knowsLeader := func(held *kafkameta.Copy) bool {
 			other := held.Topics[name.Topic].Partition(name.Index)
 			return other != nil && other.Leader >= 0

@@ -145,9 +145,9 @@ func (w *Watch) IsReady() bool {
 	return !w.last.needsFullPass && (isComplete || waited >= retryTimeout)
 }
 
-// IsPending reports whether the last pass has found something that may still turn out to be wrong or stuck.
+// IsPending reports whether no pass has ended yet, or the last has found something that may still turn out to be wrong or stuck.
 func (w *Watch) IsPending() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.last != nil && (w.last.isPending() || w.last.stuck.hasYoungThing() || w.awaitsVoters())
+	return w.last == nil || w.last.isPending() || w.last.stuck.hasYoungThing() || w.awaitsVoters()
 }

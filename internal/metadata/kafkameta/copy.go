@@ -57,7 +57,16 @@ type Copy struct {
 }
 
 // PartitionsOf returns the partitions of the selected topics in a copy.
-func (c *Copy) PartitionsOf(isSelected func(topic string) bool) iter.Seq2[PartitionName, *Partition] {
+func (c *Copy) PartitionsOf(isSelected func(topic string) bool) map[PartitionName]bool {
+	names := map[PartitionName]bool{}
+	for name := range c.StatesOf(isSelected) {
+		names[name] = true
+	}
+	return names
+}
+
+// StatesOf is like PartitionsOf, with the state of each partition.
+func (c *Copy) StatesOf(isSelected func(topic string) bool) iter.Seq2[PartitionName, *Partition] {
 	return func(yield func(PartitionName, *Partition) bool) {
 		for name, topic := range c.Topics {
 			if topic == nil || !isSelected(name) {

@@ -22,8 +22,8 @@ func (n PartitionName) String() string { return n.Topic + "-" + strconv.Itoa(int
 // Replicas is what one broker does with the partitions of some topics. A nil map means that the broker does not tell.
 type Replicas struct {
 	Broker int32
-	// Logs has the partitions of which the broker has a log.
-	Logs map[PartitionName]bool
+	// LogSizes has each partition of which the broker has a log.
+	LogSizes map[PartitionName]int64
 	// Leads has the partitions that the broker serves as their leader.
 	Leads map[PartitionName]bool
 	// HasSameTopicID says for some replicas whether their logs have the topic id that is in the broker's metadata.
@@ -134,10 +134,10 @@ func (c *comparison) findAssignment(name PartitionName, differences []Difference
 func (c *comparison) partitionsWithReplicas(brokers []*Copy) map[PartitionName]bool {
 	names := map[PartitionName]bool{}
 	for _, held := range brokers {
-		for name := range held.PartitionsOf(c.ComparesReplicas) {
+		maps.Copy(names, held.PartitionsOf(c.ComparesReplicas))
+		for name := range held.Replicas.LogSizes {
 			names[name] = true
 		}
-		maps.Copy(names, held.Replicas.Logs)
 	}
 	maps.DeleteFunc(names, func(name PartitionName, _ bool) bool {
 		return !c.ComparesReplicas(name.Topic) || (c.Includes != nil && !c.Includes(name.Topic))
@@ -214,10 +214,10 @@ func (c *comparison) compareLogs(assigned assignment, brokers []*Copy) {
 	}
 	d := assigned.newDifference(FieldReplicaLog, expected)
 	for _, held := range brokers {
-		if held.Replicas.Logs == nil || !assigned.isExpectedOf(held) {
+		if held.Replicas.LogSizes == nil || !assigned.isExpectedOf(held) {
 			continue
 		}
-		hasLog := held.Replicas.Logs[assigned.PartitionName]
+		_, hasLog := held.Replicas.LogSizes[assigned.PartitionName]
 		isAssigned := slices.Contains(replicas, held.Replicas.Broker)
 		usesZooKeeper := held.NextOffset == 0
 		if hasLog && !isAssigned && usesZooKeeper && c.ExpectsStrayLogs {
