@@ -231,7 +231,8 @@ type analysis struct {
 	unread   []string // places of lines that were not understood
 	left     []string // why files may have had no facts
 
-	// transcripts has those of the files with saved output, by name. unrecognized are the files of folders that were not read.
+	// transcripts has the transcript of each file with saved output, by file name. unrecognized names the files in a folder
+	// whose format was not recognized.
 	transcripts  map[string]*logfact.Transcript
 	unrecognized []string
 }

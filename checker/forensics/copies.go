@@ -25,7 +25,7 @@ type metadataCopy struct {
 	hasGaps bool
 	// quotes has the lines of a copy that was built from several files. They replace the Lines.
 	quotes map[logfact.Subject]Quote
-	// transcript is that of the copy's file, or nil.
+	// transcript is the transcript of the file that holds the copy, or nil.
 	transcript *logfact.Transcript
 	// listener is the number that assignListeners gave a broker's answer, or 0.
 	listener int

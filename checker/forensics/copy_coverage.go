@@ -200,7 +200,7 @@ func (a *analysis) reserveUncompared(c *copyComparison, groups [][]string) {
 	}
 }
 
-// reserveUnknownBrokers keeps the answers of kafka-topics from being taken for those of the hosts that it was given.
+// reserveUnknownBrokers warns that kafka-topics may get its answer from any broker, and not from the host that it was given.
 func (a *analysis) reserveUnknownBrokers(c *copyComparison) {
 	const anyBroker = "`kafka-topics` asks any broker, not only the one whose address it was given. "
 	isFromAnyBroker := func(held *metadataCopy) bool { return held.IsFromAnyBroker }

@@ -9,7 +9,7 @@ import (
 
 // A broker lists the addresses of the listener through which it was asked, and does not name that listener. Saved answers
 // may have come through several. So answers count as of one listener if an address links them, and addresses are compared
-// only within such a group, and with ZooKeeper or the log, which have those of all listeners.
+// only within such a group, and with ZooKeeper or the log, which have the addresses of all listeners.
 
 // assignListeners numbers the listeners of the answers that list brokers, from 1.
 func assignListeners(copies []*metadataCopy) {

@@ -20,7 +20,7 @@ import (
 //	broker 2   1      1      has differed for two minutes, which is no longer lag
 //
 // A reading is replaced only by one that is known to be later, and from the same server. Otherwise the answer of a healthy
-// server could hide that of a stale one.
+// server could hide the answer of a stale server.
 
 // minLasting is how long a difference must last to be a divergence.
 const minLasting = time.Minute
@@ -52,7 +52,7 @@ type seriesKey struct {
 	only *metadataCopy
 }
 
-// numberedHost matches the address of a single server. A name without a number may be that of a service for several.
+// numberedHost matches the address of a single server. A name without a number may belong to a load balancer.
 var numberedHost = regexp.MustCompile(`^[^,:]*\d[^,]*$`)
 
 func (c *metadataCopy) seriesKey() seriesKey {

@@ -100,7 +100,7 @@ func TestPiecesThatFitNoLine(t *testing.T) {
 		{"its end comes later", besideBrokers(start, "Sent from my phone", "Isr: 1"), Undecided, "t0:3"},
 		{"a number follows", besideBrokers(start+"\tIsr: 1,2", "3"), OneOrder, "t0:2"},
 		{"lines have run together", besideBrokers(strings.ReplaceAll(payDescribed, "\n", " ")), Undecided, "t0:1"},
-		{"those of kcat too", besideBrokers(strings.Replace(kcatAnswer(1, payOnBroker), "partitions:\n", "partitions:", 1)), Undecided, "t0:6"},
+		{"lines of kcat have run together", besideBrokers(strings.Replace(kcatAnswer(1, payOnBroker), "partitions:\n", "partitions:", 1)), Undecided, "t0:6"},
 		{"a heading follows a missing topic", besideBrokers("Node does not exist: /brokers/topics/pay", "zk2"), oneDifference, "topic pay"},
 	})
 }

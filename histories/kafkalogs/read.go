@@ -140,7 +140,8 @@ const (
 type reader struct {
 	name string
 	each func(*Fact)
-	// linesRead counts all lines. lines is the number of the line that is being parsed, and lastPiece that of its end, if it is wrapped.
+	// linesRead counts all lines. lines is the number of the line that is being parsed. If that line is wrapped,
+	// lastPiece is the number of the line on which it ends.
 	linesRead, lines, lastPiece int
 	facts                       int
 	layout                      string
@@ -249,7 +250,7 @@ func (r *reader) answered() bool {
 	if namesTool(next) {
 		r.readCommandLine(next)
 	} else if next != "" {
-		r.transcript.noteOtherLine(r.lines+1, next) // a time there is that of the next answer
+		r.transcript.noteOtherLine(r.lines+1, next) // a time on this line belongs to the next answer
 	}
 	return len(facts) > 0
 }

@@ -114,7 +114,7 @@ func unreadFilesIn(found *folders.Found) (files []kafkalogs.Reading) {
 	return files
 }
 
-// judgeLogs reads and judges files, together with those of unreadFilesIn. The error has the exit code.
+// judgeLogs reads and judges the named files. unread is the result of unreadFilesIn. The error has the exit code.
 func judgeLogs(in *inputs, names []string, unread []kafkalogs.Reading) (*forensics.Report, error) {
 	var facts []kafkalogs.Fact
 	var files []kafkalogs.Reading

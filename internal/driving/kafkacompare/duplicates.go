@@ -20,7 +20,7 @@ type duplicate struct {
 	address, otherAddress string
 }
 
-// findDuplicates asks those of some addresses at which no broker has answered in this pass.
+// findDuplicates requests metadata at each address at which no known broker has answered in this pass.
 func (r *brokerReader) findDuplicates(ctx context.Context, addresses []string, answers *brokerAnswers) []duplicate {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()

@@ -2,6 +2,7 @@ package kafkacompare
 
 import (
 	"maps"
+	"time"
 
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 )
@@ -41,11 +42,7 @@ func (s *logState) notePartition(topicID string, index int32, adding, removing [
 
 func (s *logState) removeTopic(id string) {
 	topic := s.TopicName(id)
-	for name := range s.since.leaderless {
-		if name.Topic == topic {
-			delete(s.since.leaderless, name)
-		}
-	}
+	maps.DeleteFunc(s.since.leaderless, func(name kafkameta.PartitionName, _ time.Time) bool { return name.Topic == topic })
 	maps.DeleteFunc(s.since.reassignments, func(name kafkameta.PartitionName, _ reassignment) bool { return name.Topic == topic })
 	s.RemoveTopic(id)
 }
