@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"slices"
 	"sync"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -40,9 +41,11 @@ type action struct {
 	// expiresLeases is true only for the fault expire-standbys, which must last longer than a
 	// lease.
 	expiresLeases bool
-	// isRollingRestart is true only for the fault rolling-restart, which lasts until every node has
-	// been restarted.
+	// isRollingRestart is true for rolling-restart and rolling-upgrade, which last until every node
+	// has been restarted.
 	isRollingRestart bool
+	// hitsOnlyVoters is true if the action changes the members of a quorum. Kafka's brokers are none.
+	hitsOnlyVoters bool
 	// excludesStoreTargets is true if the action cannot be aimed at the store's servers. For
 	// example, lose-store cuts a node off from the store, so it makes no sense for a server of the
 	// store.
@@ -121,6 +124,9 @@ func (a action) faultAt(t target) Fault {
 	// t.plain is the target without its role, such as "leader" for "store-leader".
 	deposesStoreLeader := a.deposes && t.role == systems.Store && t.plain == AtLeader
 	plan := func(ctx context.Context, c systems.Cluster, aim aim) (Disruption, error) {
+		if a.hitsOnlyVoters {
+			aim.spared = slices.Concat(aim.spared, without(c.Nodes(), voters(c)...))
+		}
 		nodes, subject, err := t.nodes(ctx, c, aim)
 		if err != nil {
 			return Disruption{}, err
@@ -134,9 +140,13 @@ func (a action) faultAt(t target) Fault {
 		}
 		return d, nil
 	}
+	available := t.needs(a.available)
+	if a.hitsOnlyVoters {
+		available = votersNeeded(t, available)
+	}
 	return Fault{
 		name: a.name + "-" + string(t.name), action: a, target: t.name, role: t.role, plain: t.plain,
-		deposes: deposes, takes: t.takes, available: t.needs(a.available), plan: plan,
+		deposes: deposes, takes: t.takes, available: available, plan: plan,
 	}
 }
 

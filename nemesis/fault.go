@@ -146,8 +146,10 @@ type Disruption struct {
 	amount   string                      // if it was chosen at random
 	replaced func(context.Context) bool  // takes the place of Succession.Replaced for the store's leader
 
-	// rolls is true of a whole rolling restart, which the injector carries out as one disruption for each target.
-	rolls bool
+	// rolls is true of a whole rolling restart, which the injector carries out as one disruption for each
+	// target. These are its stages.
+	rolls  bool
+	stages []Disruption
 	// shutdownTimeouts, if not nil, is called after Begin. It returns the targets that ignored SIGTERM for too long.
 	shutdownTimeouts func() []*systems.ShutdownTimeoutError
 }

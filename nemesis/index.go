@@ -72,7 +72,7 @@ var actionDescriptions = map[string]string{
 	"remove":          "removes it from the cluster, and adds it again",
 	"replace":         "replaces it with a new member that has no data",
 	"upgrade":         "restarts it in the version of --upgrade-to",
-	"rolling-upgrade": "upgrades each node in turn to the version of --upgrade-to",
+	"rolling-upgrade": "upgrades each node in turn to the version of --upgrade-to, and waits until each has caught up",
 }
 
 var targetDescriptions = map[Target]string{

@@ -3,17 +3,15 @@ package nemesis
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
 // This file has the faults that change a cluster's membership or version, as an operator would:
-// remove, replace, upgrade and rolling-upgrade. The first three are actions, which are combined
-// with a target, as in remove-leader.
+// remove, replace and upgrade. They are actions, which are combined with a target, as in
+// remove-leader. rolling-upgrade is in rolling_restart.go.
 //
 // One use of a fault is a Disruption, whose Begin makes the change, and whose End brings the node
 // back. systems.AbilitiesOf returns the optional operations of a cluster, which are nil if it lacks
@@ -25,25 +23,62 @@ const (
 )
 
 func memberActions() []action {
-	return Members.assignTo(
-		action{name: "remove", traits: histories.Removes, onRequest: true, available: membersNeeded, deposes: true, exclusive: true, disrupt: removeMember},
-		action{name: "replace", traits: killTraits | histories.Wipes | histories.Removes, onRequest: true, available: membersNeeded, deposes: true, exclusive: true, disrupt: replaceMember},
-		action{name: "upgrade", traits: histories.Restarts, onRequest: true, available: upgradeNeeded, deposes: true, stopsNodes: true, disrupt: upgradeNodes},
-	)
+	remove := action{
+		name: "remove", family: Members, traits: histories.Removes, onRequest: true, available: membersNeeded,
+		deposes: true, exclusive: true, hitsOnlyVoters: true, disrupt: removeMember,
+	}
+	replace := remove
+	replace.name = "replace"
+	replace.traits |= killTraits | histories.Wipes
+	replace.disrupt = replaceMember
+	return []action{remove, replace, upgradeAction()}
+}
+
+func upgradeAction() action {
+	return action{
+		name: "upgrade", family: Members, traits: histories.Restarts, onRequest: true, available: upgradeNeeded,
+		deposes: true, stopsNodes: true, disrupt: upgradeNodes,
+	}
 }
 
 // membersNeeded returns an error unless the membership of a cluster of this shape can be changed.
 func membersNeeded(s systems.Shape) error {
 	if !s.Reconfigurable {
-		return errors.New("members can be changed only in etcd, and in ZooKeeper with --set reconfigEnabled=true; a Go test needs Cluster.AddMember and RemoveMember")
+		return errors.New("members can be changed only in etcd, in kafka-kraft, and in ZooKeeper with --set reconfigEnabled=true; a Go test needs Cluster.AddMember and RemoveMember")
+	}
+	if s.Roles.Controllers > 0 {
+		return roleNeeded(s, systems.Controller, 3)
 	}
 	return nodesNeeded(3)(s)
+}
+
+// votersNeeded returns the check for an action that hits only voters, at a target. If a cluster has
+// controllers, only these vote.
+func votersNeeded(t target, otherCheck func(systems.Shape) error) func(systems.Shape) error {
+	hitsOtherRole := t.name == AtKeyLeader || (t.role != "" && t.role != systems.Controller)
+	return func(s systems.Shape) error {
+		if err := otherCheck(s); err != nil {
+			return err
+		}
+		if hitsOtherRole && s.Roles.Controllers > 0 {
+			return errors.New("only controllers are members of the quorum; use the target controller or controller-leader")
+		}
+		return nil
+	}
+}
+
+// voters returns the nodes that remove and replace can hit.
+func voters(c systems.Cluster) []string {
+	if controllers := systems.NodesOf(c, systems.Controller); len(controllers) > 0 {
+		return controllers
+	}
+	return c.Nodes()
 }
 
 // upgradeNeeded returns an error unless the user has named a version to upgrade to.
 func upgradeNeeded(s systems.Shape) error {
 	if !s.Upgradable {
-		return errors.New("it needs --upgrade-to, which etcd and ZooKeeper have")
+		return errors.New("it needs --upgrade-to, which etcd, ZooKeeper and kafka-kraft have")
 	}
 	return nil
 }
@@ -102,49 +137,4 @@ func upgradeNodes(c systems.Cluster, args actionArgs) Disruption {
 		return forEachNode(args.nodes, func(node string) error { return changeNode(ctx, systems.AbilitiesOf(c).Upgrade, node) })
 	}
 	return d
-}
-
-// rollingUpgrade returns the fault that upgrades one node after another, the leader last. All of
-// that happens in Begin, so End has nothing to undo.
-func rollingUpgrade() Fault {
-	plan := func(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) {
-		leaderName, err := a.leader(ctx)
-		nodes := restartOrder(c, leaderName)
-		upgraded := 0
-		return Disruption{
-			Targets: nodes,
-			What:    actionArgs{nodes: nodes, subject: english.List(nodes)}.describeAs("restarted in turn, in the other version"),
-			Begin: func(ctx context.Context) error {
-				for i, node := range nodes {
-					if i > 0 && !sleepUntil(ctx, time.Now().Add(restBetweenNodes)) {
-						break // the run has ended, which NoEffect reports
-					}
-					if err := upgradeAndRestart(ctx, c, node); err != nil {
-						return err
-					}
-					upgraded++
-				}
-				return nil
-			},
-			End: func(context.Context) error { return nil },
-			NoEffect: func() string {
-				if upgraded < len(nodes) {
-					return fmt.Sprintf("the run ended after %d of %d nodes were upgraded", upgraded, len(nodes))
-				}
-				return ""
-			},
-		}, err
-	}
-	upgradeAction := action{name: "upgrade", family: Members, traits: histories.Restarts, onRequest: true, exclusive: true}
-	return Fault{name: "rolling-upgrade", available: upgradeNeeded, plan: plan, action: upgradeAction}
-}
-
-// upgradeAndRestart upgrades one node, and waits until it serves again.
-func upgradeAndRestart(ctx context.Context, c systems.Cluster, node string) error {
-	if err := changeNode(ctx, systems.AbilitiesOf(c).Upgrade, node); err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), healTimeout)
-	defer cancel()
-	return restartNodes(ctx, c, []string{node})
 }

@@ -59,7 +59,7 @@ func (s Settings) matchFaults(word string, nameOf func(Fault) string) []Fault {
 //     true. So "kill" does not select kill-majority.
 //   - rolling-restart. "rolling" selected only rolling-upgrade before rolling-restart existed, and
 //     keeps that meaning.
-func (f Fault) isSelectableByPrefix() bool { return !f.further() && !f.Rolls() }
+func (f Fault) isSelectableByPrefix() bool { return !f.further() && f.name != RollingRestart }
 
 // findFault returns the fault in catalog whose full name, or else whose alias, is the word.
 func findFault(word string, catalog []Fault) (Fault, bool) {

@@ -171,6 +171,8 @@ func (f Fault) eligibleNodes(c systems.Cluster) []string {
 		return systems.NodesOf(c, f.role)
 	case f.Family() == Topics:
 		return systems.NodesOf(c, systems.Broker)
+	case f.action.hitsOnlyVoters:
+		return voters(c)
 	case f.target == AtNode:
 		return systems.Breakable(c)
 	}

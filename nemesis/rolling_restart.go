@@ -7,15 +7,16 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-// This file implements the fault rolling-restart, which restarts one node after another as an
-// operator would, and waits for each to catch up. The methods of injector, which runs the faults of
-// one Nemesis.Run, do the work.
+// This file implements the faults rolling-restart and rolling-upgrade, which restart one node after
+// another as an operator would, and wait for each to catch up. The methods of injector, which runs
+// the faults of one Nemesis.Run, do the work.
 //
-// It is one line of a fault script, but the history records a separate fault for each node. The
+// Each is one line of a fault script, but the history records a separate fault for each node. The
 // checker and the clients assume that the targets of a fault are out of service, and here all nodes
 // but one serve at any time.
 
@@ -62,29 +63,61 @@ func (r RollingRestartResult) Err() error {
 }
 
 func rollingRestart() Fault {
-	restartAction := terminateAction()
-	restartAction.exclusive = true
-	restartAction.isRollingRestart = true
-	return Fault{name: RollingRestart, action: restartAction, available: signalsNeeded, plan: planRollingRestart}
+	return rollingFault(RollingRestart, terminateAction(), rollingWords{"shut down with SIGTERM and restarted, one after another", "shut down with SIGTERM", "a rolling restart"})
 }
 
-// Rolls reports whether the fault is RollingRestart, which lasts as long as the cluster needs.
+func rollingUpgrade() Fault {
+	return rollingFault("rolling-upgrade", upgradeAction(), rollingWords{"restarted in turn, in the other version", "restarted in the other version", "a rolling upgrade"})
+}
+
+// rollingWords describe a rolling fault: what happens to all nodes and to one node, and what the whole is called.
+type rollingWords struct{ allNodes, oneNode, whole string }
+
+// rollingFault returns the fault that applies an action to one node after another.
+func rollingFault(name string, each action, words rollingWords) Fault {
+	each.exclusive = true
+	each.isRollingRestart = true
+	f := Fault{name: name, action: each, available: each.available}
+	f.plan = func(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) {
+		ctx, cancel := context.WithTimeout(ctx, leaderLookupTimeout)
+		defer cancel()
+		leader, _ := a.leader(ctx) // without one, any node may come last
+		return planRolling(c, f, restartOrder(c, leader), words), nil
+	}
+	return f
+}
+
+// Rolls reports whether the fault is RollingRestart or rolling-upgrade, which last as long as the cluster needs.
 func (f Fault) Rolls() bool { return f.action.isRollingRestart }
 
-// planRollingRestart only fixes the order of the nodes. The disruption cannot be begun directly:
-// the injector recognises it, and calls runRollingRestart instead.
-func planRollingRestart(ctx context.Context, c systems.Cluster, a aim) (Disruption, error) {
-	ctx, cancel := context.WithTimeout(ctx, leaderLookupTimeout)
-	defer cancel()
-	leader, _ := a.leader(ctx) // without one, any node may come last
-	nodes := restartOrder(c, leader)
-	return Disruption{
+// planRolling returns a disruption that has a stage for each node. A Nemesis does not call its Begin,
+// but runRollingRestart, so that the history records the stages.
+func planRolling(c systems.Cluster, f Fault, nodes []string, words rollingWords) Disruption {
+	whole := Disruption{
 		Targets: nodes,
-		What:    actionArgs{nodes: nodes, subject: english.List(nodes)}.describeAs("shut down with SIGTERM and restarted, one after another"),
-		Begin:   func(context.Context) error { return errors.New("only a Nemesis can carry out a rolling restart") },
+		What:    actionArgs{nodes: nodes, subject: english.List(nodes)}.describeAs(words.allNodes),
 		End:     func(context.Context) error { return nil },
-		rolls:   true, // marks it for the injector
-	}, nil
+		rolls:   true,
+	}
+	for i, node := range nodes {
+		stage := f.action.disrupt(c, actionArgs{nodes: []string{node}, subject: node})
+		stage.What = fmt.Sprintf("%s is %s, as node %d of %d in %s", node, words.oneNode, i+1, len(nodes), words.whole)
+		whole.stages = append(whole.stages, stage)
+	}
+	var incomplete error
+	whole.Begin = func(ctx context.Context) error {
+		unrecorded := &Nemesis{Cluster: c, Note: func(histories.Event) {}, Rolled: func(r RollingRestartResult) { incomplete = r.Err() }}
+		p := &injector{Nemesis: unrecorded, start: time.Now(), stop: func() {}}
+		p.runRollingRestart(ctx, &activeFault{Disruption: whole, step: Step{fault: f}})
+		return errors.Join(p.errs...)
+	}
+	whole.NoEffect = func() string {
+		if incomplete == nil {
+			return ""
+		}
+		return incomplete.Error()
+	}
+	return whole
 }
 
 // restartOrder returns the order in which operators restart nodes: controllers after the other
@@ -115,11 +148,11 @@ func (p *injector) runRollingRestart(ctx context.Context, whole *activeFault) {
 	result := RollingRestartResult{Nodes: len(whole.Targets)}
 	// An earlier fault may have left a node behind.
 	result.NotInSync = p.awaitInSync(ctx, whole.Targets)
-	for i, node := range whole.Targets {
+	for _, stage := range whole.stages {
 		if result.NotInSync != nil || ctx.Err() != nil {
 			break
 		}
-		restart := p.nodeRestartFault(whole, i)
+		restart := &activeFault{Disruption: stage, step: whole.step, record: stage.recorded(whole.step.fault), isPartOfOther: true, healed: make(chan struct{})}
 		p.injectFault(ctx, restart)
 		heal := p.endFault(ctx, restart)
 		heal() // starts the node again
@@ -131,7 +164,7 @@ func (p *injector) runRollingRestart(ctx context.Context, whole *activeFault) {
 		if p.AwaitVictims != nil { // the caller's own wait for the node to come back
 			p.AwaitVictims(ctx, restart.record)
 		}
-		result.NotInSync = p.awaitInSync(ctx, []string{node})
+		result.NotInSync = p.awaitInSync(ctx, stage.Targets)
 		p.awaitFirstWrite(ctx)
 		if result.NotInSync == nil && ctx.Err() == nil {
 			result.Restarted++
@@ -154,14 +187,6 @@ func (p *injector) endRollingRestart(whole *activeFault) {
 	if p.Played != nil {
 		p.Played(whole.step)
 	}
-}
-
-// nodeRestartFault returns the fault that restarts the i-th node of a rolling restart.
-func (p *injector) nodeRestartFault(whole *activeFault, i int) *activeFault {
-	node := whole.Targets[i]
-	d := terminateNodes(p.Cluster, actionArgs{nodes: []string{node}, subject: node})
-	d.What = fmt.Sprintf("%s is shut down with SIGTERM, as node %d of %d in a rolling restart", node, i+1, len(whole.Targets))
-	return &activeFault{Disruption: d, step: whole.step, record: d.recorded(whole.step.fault), isPartOfOther: true, healed: make(chan struct{})}
 }
 
 // awaitInSync waits until the nodes have caught up, and returns an error if that takes too long.

@@ -60,6 +60,7 @@ func (n *Node) replaceMachine(has systems.Hardware, files map[string]string, c C
 	if has&systems.Dials != 0 && (n.dialled == nil || n.host != nil || !canFilter()) {
 		has &^= systems.Dials
 	}
+	has &^= systems.Membership // which only concerns the system's own configuration
 	n.machine = nil
 	if has == 0 {
 		return nil

@@ -23,6 +23,8 @@ type MetadataSection struct {
 	Caption string
 	Table   *Table
 	Notes   []string
+	// Hazards are paragraphs on what stayed wrong with the controllers, and on what to do.
+	Hazards []string
 }
 
 // Metadata returns the section about Kafka's metadata.
@@ -32,7 +34,10 @@ func Metadata(v *checker.Verdict) (section MetadataSection) {
 		return section
 	}
 	section.Compared = comparedText(m)
-	if !m.Differs() {
+	for _, hazard := range m.Hazards {
+		section.Hazards = append(section.Hazards, "After all faults were healed, "+sentenceEnd(hazard.Text)+" "+remedyPrefix+hazard.Remedy)
+	}
+	if len(m.Differences) == 0 {
 		return section
 	}
 	section.Caption = "After all faults were healed, the copies of the metadata still differed"
@@ -58,7 +63,7 @@ func comparedText(m *kafkameta.Settled) string {
 	default:
 		text = fmt.Sprintf("%s agree on the final metadata (%s)", m.CopyNames(), partitions)
 	}
-	return text + prefixed("; not compared: ", strings.Join(m.NotCompared, "; "))
+	return text + prefixed("; ", m.Controller) + prefixed("; ", m.Upgrade) + prefixed("; not compared: ", strings.Join(m.NotCompared, "; "))
 }
 
 // isDecidedByMetadata reports whether a difference in the metadata is why a run fails.
@@ -82,10 +87,12 @@ func (h *headline) reserveMetadata() {
 	}
 }
 
-// metadataDifferences writes the table of differences for a terminal, if there are any.
+// metadataDifferences writes the hazards and the table of differences for a terminal, if there are any.
 func (p *printer) metadataDifferences(v *checker.Verdict) {
-	if v.Metadata.Differs() {
-		p.printParagraphs([]string{Metadata(v).Caption})
+	section := Metadata(v)
+	p.printParagraphs(section.Hazards)
+	if section.Table != nil {
+		p.printParagraphs([]string{section.Caption})
 		p.writeDifferences(v.Metadata.Differences)
 	}
 }
@@ -101,10 +108,14 @@ func metadataText(v *checker.Verdict) string {
 	return strings.TrimSpace(p.String())
 }
 
-// metadataDifferences writes that table in Markdown.
+// metadataDifferences writes the same in Markdown.
 func (m *markdown) metadataDifferences(v *checker.Verdict) {
-	if v.Metadata.Differs() {
-		m.part(inline(Metadata(v).Caption) + "\n\n")
+	section := Metadata(v)
+	for _, hazard := range section.Hazards {
+		m.part(inline(hazard) + "\n\n")
+	}
+	if section.Table != nil {
+		m.part(inline(section.Caption) + "\n\n")
 		m.writeDifferences(v.Metadata.Differences)
 	}
 }
@@ -122,7 +133,10 @@ func (s *sarifMaker) addMetadataComparison(j *Judged) {
 	if !m.Differs() {
 		return
 	}
-	text := sentenceEnd(m.Finding()) + " " + english.Capitalized(m.Differences[0].Sentence()) + "."
+	text := sentenceEnd(m.Finding())
+	if len(m.Differences) > 0 {
+		text += " " + english.Capitalized(m.Differences[0].Sentence()) + "."
+	}
 	r := sarifResult{Level: "warning", Message: sarifText{inert.SARIF(text)}}
 	if slices.ContainsFunc(j.Ruling.Findings, func(f policy.Finding) bool { return f.IsBrokenByMetadata() }) {
 		r.Level = "error"
@@ -136,5 +150,5 @@ func (s *sarifMaker) addMetadataComparison(j *Judged) {
 		*rules = append(*rules, newSARIFRule(ruleMetadata, "The copies of Kafka's metadata still differed after all faults were healed.",
 			"The message has the first difference. The run's report.html has the table of all.", "metadata.md#at-the-end-of-a-run"))
 	}
-	s.result(ruleMetadata, r, j.System, "", string(m.Differences[0].Item.Field))
+	s.result(ruleMetadata, r, j.System, "", m.FindingKind())
 }

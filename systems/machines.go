@@ -18,6 +18,7 @@ const (
 	ClockRates                       // a rate other than 1
 	Dials                            // a record of the addresses that a node dials, to check cuts at proxies
 	Folders                          // with Disks: a power loss that undoes changes of names, see PowerCut
+	Membership                       // members that can be removed and added, which Kafka must be formatted for
 
 	Clocks = ClockAhead | ClockBehind | ClockRates
 )

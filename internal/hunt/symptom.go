@@ -164,6 +164,9 @@ func Symptoms(system string, v *checker.Verdict, r *policy.Ruling, died bool) (a
 
 // symptomOfMetadata tells lasting differences in Kafka's metadata apart by what differs, and not by where.
 func symptomOfMetadata(m *kafkameta.Settled) Symptom {
+	if len(m.Hazards) > 0 {
+		return Symptom{What: divergence, Cause: m.FindingKind()}
+	}
 	return Symptom{What: divergence, Cause: "a lasting difference in " + m.Differences[0].Item.Field.Plural()}
 }
 

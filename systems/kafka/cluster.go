@@ -37,6 +37,7 @@ type Cluster struct {
 	unanswered   atomic.Int64 // counts the reads of the store that failed; see readZnodes
 	watched      *logs        // whose leaders Topic tells
 	topicAdmin   *topicAdmin
+	upgrade      *upgrade // nil without Options.UpgradeTo
 }
 
 // launchTimeout limits a launch, and a restart whose context has no deadline.
@@ -72,21 +73,26 @@ func (c *Cluster) find(ctx context.Context) (err error) {
 		return err
 	}
 	if c.options.Containers {
-		return c.findImage(ctx)
+		c.options.Image, c.installation, err = c.findImage(ctx, c.options.Image)
+	} else {
+		c.installation, err = Find(ctx, c.options.Mode, c.options.Home, c.options.Java)
 	}
-	c.installation, err = Find(ctx, c.options.Mode, c.options.Home, c.options.Java)
-	return err
+	if err != nil {
+		return err
+	}
+	if err := c.options.checkQuorumSupported(c.installation.Version); err != nil {
+		return err
+	}
+	if c.upgrade, err = c.findUpgrade(ctx); err != nil {
+		return fmt.Errorf("--upgrade-to %s: %w", c.options.UpgradeTo, err)
+	}
+	return nil
 }
 
 func (c *Cluster) launch(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, launchTimeout)
 	defer cancel()
-	id := make([]byte, 16)
-	if _, err := rand.Read(id); err != nil {
-		return err
-	}
-	id[0] = 'K' // Kafka accepts none that begins with a dash
-	c.id = base64.RawURLEncoding.EncodeToString(id)
+	c.id = newUUID()
 	var err error
 	if c.clocks, err = clock.Keep(c.options.Dir); err != nil {
 		return err
@@ -99,7 +105,7 @@ func (c *Cluster) launch(ctx context.Context) error {
 	if err := c.install(ctx); err != nil {
 		return err
 	}
-	if err := c.StartAll(); err != nil {
+	if err := c.StartInOrder(func(node string) error { return c.awaitFirstVoters(ctx, node) }); err != nil {
 		return err
 	}
 	return c.createTopic(ctx)
@@ -111,6 +117,9 @@ func (c *Cluster) Options() Options { return c.options }
 // Versions returns the versions of what the cluster runs from.
 func (c *Cluster) Versions() map[string]string {
 	v := map[string]string{"kafka": c.installation.Version}
+	if c.upgrade != nil {
+		v["kafka-upgraded"] = c.upgrade.installation.Version
+	}
 	if !c.options.Containers {
 		v["java"] = c.installation.JavaVersion
 		return v
@@ -154,6 +163,7 @@ func (c *Cluster) Start(ctx context.Context, name string) error {
 // Close kills every node, closes the links, and removes the containers.
 func (c *Cluster) Close() error {
 	c.askers.close()
+	c.upgrade.close()
 	errs := []error{c.Group.Close()}
 	if c.watched != nil {
 		errs = append(errs, c.watched.Close())
@@ -176,4 +186,12 @@ func (c *Cluster) Died() error {
 		return c.Group.Died()
 	}
 	return errors.Join(c.Group.Died(), c.store.Died())
+}
+
+// newUUID returns a random id for a cluster or a log folder, as Kafka writes it.
+func newUUID() string {
+	id := make([]byte, 16)
+	_, _ = rand.Read(id) // it never fails
+	id[0] = 'K'          // Kafka accepts none that begins with a dash
+	return base64.RawURLEncoding.EncodeToString(id)
 }

@@ -37,6 +37,7 @@ func (c *Cluster) CompareMetadata(ctx context.Context, o kafkameta.SettledOption
 			controllers = append(controllers, c.at[id].client)
 		}
 		addControllers(&copies, controllers, nil)
+		copies.VoterCount = len(controllers)
 	} else {
 		var servers []string
 		for _, server := range c.store.Nodes() {
@@ -44,7 +45,11 @@ func (c *Cluster) CompareMetadata(ctx context.Context, o kafkameta.SettledOption
 		}
 		addZooKeeper(&copies, servers)
 	}
-	return kafkacompare.CompareSettled(ctx, copies, o)
+	settled := kafkacompare.CompareSettled(ctx, copies, o)
+	if settled != nil && c.upgrade != nil {
+		settled.Upgrade = c.upgrade.describe(len(c.ids))
+	}
+	return settled
 }
 
 // CompareMetadata compares the brokers only with each other. The user has given no address of

@@ -40,25 +40,23 @@ func (m Mode) ChooseImage(ctx context.Context, e places.Images) (string, error) 
 // are here. Its own start script is not used.
 const containedLibs = "/opt/kafka/libs"
 
-// findImage makes sure that the image is there and asks its Kafka for the version,
-// which has to support the mode.
-func (c *Cluster) findImage(ctx context.Context) (err error) {
+// findImage makes sure that an image is there and asks its Kafka for the version, which has to
+// support the mode. If no image is named, it chooses one.
+func (c *Cluster) findImage(ctx context.Context, named string) (image string, in Installation, err error) {
 	mode := c.options.Mode
-	unpublished := checkPublished(c.options.Image)
-	if c.options.Image, err = c.place.Image(ctx, c.options.Image, mode.ChooseImage); err != nil {
-		return cmp.Or(unpublished, fmt.Errorf("%w; --image names another, and --on local needs none", err))
+	if image, err = c.place.Image(ctx, named, mode.ChooseImage); err != nil {
+		return image, in, cmp.Or(checkPublished(named), fmt.Errorf("%w; --image names another, and --on local needs none", err))
 	}
-	c.installation = Installation{Java: "java", Libs: containedLibs}
-	out, err := c.place.Run(ctx, c.installation.command(c.options.Image, []string{"kafka.Kafka", "--version"}), "")
+	in = Installation{Java: "java", Libs: containedLibs}
+	out, err := c.place.Run(ctx, in.command(image, []string{"kafka.Kafka", "--version"}), "")
 	if err != nil {
-		return fmt.Errorf("asking the image %s for Kafka's version (its jars are expected in %s): %w", c.options.Image, containedLibs, err)
+		return image, in, fmt.Errorf("asking the image %s for Kafka's version (its jars are expected in %s): %w", image, containedLibs, err)
 	}
 	// The version may be followed by the commit.
-	version, _, _ := strings.Cut(strings.TrimSpace(string(out)), " ")
-	if !has(version, mode) {
-		return fmt.Errorf("the image %s is of Kafka %q, which has no mode %s: expected one such as %s",
-			c.options.Image, version, mode, mode.OfficialImage())
+	in.Version, _, _ = strings.Cut(strings.TrimSpace(string(out)), " ")
+	if !has(in.Version, mode) {
+		return image, in, fmt.Errorf("the image %s is of Kafka %q, which has no mode %s: expected one such as %s",
+			image, in.Version, mode, mode.OfficialImage())
 	}
-	c.installation.Version = version
-	return nil
+	return image, in, nil
 }

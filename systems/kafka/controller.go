@@ -40,7 +40,7 @@ const controllerIDOffset = 3000
 func (c *Cluster) controllerFromQuorumState() (leader string, epoch int64, err error) {
 	for _, id := range c.ids {
 		var state quorumState
-		text, err := os.ReadFile(filepath.Join(c.Members[string(id)].Dir, "data", "__cluster_metadata-0", "quorum-state"))
+		text, err := os.ReadFile(filepath.Join(c.Members[string(id)].Dir, metadataLogFolder, "quorum-state"))
 		if err != nil || json.Unmarshal(text, &state) != nil {
 			continue
 		}

@@ -32,7 +32,11 @@ func (c *Cluster) formatMetadataLog(ctx context.Context, voters []string) (map[s
 	if err := os.WriteFile(filepath.Join(dir, propertiesFile), []byte(controllerProperties(c.options, c.installation.Version, controller, voters)), 0o600); err != nil {
 		return nil, err
 	}
-	tool := c.installation.toolCommand(c.options.Image, "kafka.tools.StorageTool", "format", "--cluster-id="+c.id, "--config", propertiesFile)
+	arguments := []string{"kafka.tools.StorageTool", "format", "--cluster-id=" + c.id, "--config", propertiesFile}
+	if c.options.DynamicQuorum {
+		arguments = append(arguments, "--initial-controllers", c.initialVoters())
+	}
+	tool := c.installation.toolCommand(c.options.Image, arguments...)
 	if _, err := c.place.Run(ctx, tool, dir); err != nil {
 		return nil, fmt.Errorf("kafka-storage format: %w", err)
 	}

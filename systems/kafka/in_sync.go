@@ -24,8 +24,11 @@ var (
 
 // InSync implements systems.Resyncing for a cluster that the run has started. It returns nil once a
 // broker is back in the in-sync replica set (ISR) of all its partitions, or once a KRaft controller
-// has the whole metadata log.
+// has the whole metadata log. After the last node of an upgrade, metadata.version must be raised too.
 func (c *Cluster) InSync(ctx context.Context, node string) error {
+	if err := c.upgrade.checkNotFinalizing(); err != nil {
+		return err
+	}
 	id := protocol.ID(node)
 	brokers := c.options.BrokerIDs()
 	isBroker := slices.Contains(brokers, id)

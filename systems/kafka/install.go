@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"time"
 
@@ -67,7 +68,13 @@ func (c *Cluster) install(ctx context.Context) (err error) {
 	}
 	for _, id := range c.ids {
 		p := c.at[id]
-		files := c.files(id, p, store)
+		files := c.configFiles(id, p, store, c.installation.Version)
+		if c.upgrade != nil {
+			maps.Copy(files, c.configFiles(id, p.upgraded(), store, c.upgrade.installation.Version))
+		}
+		if c.options.Mode == KRaft {
+			files[metaFile] = metaProperties(c.id, p.number, p.firstDirectory)
+		}
 		if id[0] == 'c' {
 			maps.Copy(files, bootstrap)
 		}
@@ -87,6 +94,9 @@ func (c *Cluster) addressesOf(id protocol.ID) (p place, err error) {
 		internal = clientPort
 	}
 	p = place{number: int(id.Number()), home: n.Home, internal: n.Listen(internal), listen: n.Listen(clientPort), client: n.Client()}
+	if c.options.DynamicQuorum && id[0] == 'c' {
+		p.firstDirectory = newUUID()
+	}
 	route := links.Route{To: string(id), Target: n.Inside(internal)}
 	if slices.Contains(c.Pushed(), string(id)) {
 		route.Frames = c.holds.on(id)
@@ -100,7 +110,11 @@ func (c *Cluster) addressesOf(id protocol.ID) (p place, err error) {
 func (c *Cluster) storeAddresses() (addresses []string, err error) {
 	if c.options.Mode == KRaft {
 		for _, id := range c.options.ControllerIDs() {
-			addresses = append(addresses, fmt.Sprintf("%d@%s", c.at[id].number, c.at[id].inside))
+			address := c.at[id].inside
+			if !c.options.DynamicQuorum {
+				address = fmt.Sprintf("%d@%s", c.at[id].number, address)
+			}
+			addresses = append(addresses, address)
 		}
 		return addresses, nil
 	}
@@ -114,17 +128,15 @@ func (c *Cluster) storeAddresses() (addresses []string, err error) {
 	return addresses, nil
 }
 
-// files returns the files in a node's folder.
-func (c *Cluster) files(id protocol.ID, p place, store []string) map[string]string {
-	files := map[string]string{propertiesFile: brokerProperties(c.options, p, store), loggingFile: log4j1}
+// configFiles returns the files that configure a node for a version of Kafka, by their paths in its folder.
+func (c *Cluster) configFiles(id protocol.ID, p place, store []string, version string) map[string]string {
+	properties := brokerProperties(c.options, p, store)
 	if id[0] == 'c' {
-		files[propertiesFile] = controllerProperties(c.options, c.installation.Version, p, store)
+		properties = controllerProperties(c.options, version, p, store)
 	}
-	if numbersOf(c.installation.Version)[0] >= 4 {
-		files[loggingFile] = log4j2
+	logging := log4j1
+	if numbersOf(version)[0] >= 4 {
+		logging = log4j2
 	}
-	if c.options.Mode == KRaft {
-		files["data/meta.properties"] = metaProperties(c.id, p.number)
-	}
-	return files
+	return map[string]string{path.Join(p.configFolder, propertiesFile): properties, path.Join(p.configFolder, loggingFile): logging}
 }

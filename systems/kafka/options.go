@@ -62,6 +62,15 @@ type Options struct {
 	Image, StoreImage string
 	// Set is added to the properties of brokers and controllers.
 	Set systems.Overrides
+	// DynamicQuorum formats the controllers so that voters can be added and removed (KIP-853). It needs
+	// KRaft, and Kafka 3.9 or later.
+	DynamicQuorum bool
+	// BootstrapControllers is how many controllers the brokers have in controller.quorum.bootstrap.servers,
+	// from c1 on; all by default. Setting it selects DynamicQuorum.
+	BootstrapControllers int
+	// UpgradeTo is what Cluster.Upgrade installs: a version or a folder like Home, or with Containers an
+	// image. It needs KRaft.
+	UpgradeTo string
 }
 
 // Paths lists the read paths of a broker. They are the two places where it keeps who
@@ -89,18 +98,23 @@ func (o Options) withDefaults() (Options, error) {
 		}
 	}
 	o.Replicas, o.UncleanElection = min(o.Replicas, o.Brokers), cmp.Or(o.UncleanElection, "false")
+	o.DynamicQuorum = o.DynamicQuorum || o.BootstrapControllers != 0
 	if err := o.Messages.complete(); err != nil {
 		return o, err
 	}
 	switch {
 	case o.Mode != ZooKeeper && o.Mode != KRaft:
 		return o, fmt.Errorf("no mode %q of Kafka: expected %s or %s", o.Mode, ZooKeeper, KRaft)
+	case o.Mode != KRaft && (o.DynamicQuorum || o.UpgradeTo != ""):
+		return o, fmt.Errorf("a dynamic quorum and upgrades need the mode %s", KRaft)
 	case o.Dir == "":
 		return o, errors.New("no folder for the cluster's data: set Dir")
 	case o.Brokers < 1 || o.Brokers > 9:
 		return o, fmt.Errorf("%d brokers: expected 1 to 9", o.Brokers)
 	case o.Controllers != 1 && o.Controllers != 3 && o.Controllers != 5:
 		return o, fmt.Errorf("%d controllers or servers of ZooKeeper: expected 1, 3 or 5", o.Controllers)
+	case o.BootstrapControllers < 0 || o.BootstrapControllers > o.Controllers:
+		return o, fmt.Errorf("--bootstrap-controllers %d: expected 1 to %d, the number of controllers", o.BootstrapControllers, o.Controllers)
 	case o.Partitions < 1 || o.Partitions > 1000:
 		return o, fmt.Errorf("%d partitions: expected 1 to 1000", o.Partitions)
 	case o.Replicas < 1:

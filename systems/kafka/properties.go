@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -33,20 +34,25 @@ type place struct {
 	inside   string // host:port at which nodes reach it
 	listen   string // host:port at which it listens for clients; brokers only
 	client   string // host:port at which this process reaches it
+	// firstDirectory is the id of the log folder with which a voter of a dynamic quorum begins.
+	firstDirectory string
+	// configFolder is the folder within home that has its configuration. It is empty before an upgrade.
+	configFolder string
 }
 
 func (p place) data() string       { return filepath.Join(p.home, "data") }
-func (p place) properties() string { return filepath.Join(p.home, propertiesFile) }
-func (p place) logging() string    { return filepath.Join(p.home, loggingFile) }
+func (p place) properties() string { return filepath.Join(p.home, p.configFolder, propertiesFile) }
+func (p place) logging() string    { return filepath.Join(p.home, p.configFolder, loggingFile) }
 
 // The files in a node's folder that configure it.
 const (
 	propertiesFile = "server.properties"
 	loggingFile    = "log4j.properties"
+	metaFile       = "data/meta.properties"
 )
 
 // brokerProperties returns a broker's configuration. store are the addresses of
-// ZooKeeper, or those of the quorum as id@host:port.
+// ZooKeeper, or those of the quorum as storeAddresses lists them.
 func brokerProperties(o Options, p place, store []string) string {
 	var b strings.Builder
 	b.WriteString(shared)
@@ -66,7 +72,7 @@ func brokerProperties(o Options, p place, store []string) string {
 	fmt.Fprintf(&b, "process.roles=broker\nnode.id=%d\ncontroller.listener.names=CONTROLLER\n", p.number)
 	fmt.Fprintf(&b, "broker.session.timeout.ms=%d\nbroker.heartbeat.interval.ms=%d\n", session, session/4)
 	fmt.Fprintf(&b, "controller.socket.timeout.ms=%d\n", forwardingTimeout.Milliseconds())
-	b.WriteString(quorum(o, store))
+	b.WriteString(quorum(o, store[:cmp.Or(o.BootstrapControllers, len(store))]))
 	return b.String() + o.Set.Lines("=")
 }
 
@@ -87,16 +93,26 @@ func controllerProperties(o Options, version string, p place, voters []string) s
 	return b.String() + o.Set.Lines("=")
 }
 
-func quorum(o Options, voters []string) string {
-	return fmt.Sprintf("controller.quorum.voters=%s\ncontroller.quorum.election.timeout.ms=%d\ncontroller.quorum.fetch.timeout.ms=%d\n",
-		strings.Join(voters, ","), o.ElectionTimeout.Milliseconds(), o.FetchTimeout.Milliseconds())
+func quorum(o Options, controllers []string) string {
+	key := "controller.quorum.voters"
+	if o.DynamicQuorum {
+		key = "controller.quorum.bootstrap.servers"
+	}
+	return fmt.Sprintf("%s=%s\ncontroller.quorum.election.timeout.ms=%d\ncontroller.quorum.fetch.timeout.ms=%d\n",
+		key, strings.Join(controllers, ","), o.ElectionTimeout.Milliseconds(), o.FetchTimeout.Milliseconds())
 }
 
 // metaProperties marks a data folder as formatted for the cluster, as Kafka's
-// storage tool does.
-func metaProperties(cluster string, number int) string {
-	return fmt.Sprintf("version=1\ncluster.id=%s\nnode.id=%d\n", cluster, number)
+// storage tool does. If directory is empty, Kafka chooses the id of the folder.
+func metaProperties(cluster string, number int, directory string) string {
+	text := fmt.Sprintf("version=1\ncluster.id=%s\nnode.id=%d\n", cluster, number)
+	if directory != "" {
+		text += directoryIDKey + "=" + directory + "\n"
+	}
+	return text
 }
+
+const directoryIDKey = "directory.id"
 
 // logging sends everything to the standard output, so that a node has a single log,
 // which "stalemate check" reads too.

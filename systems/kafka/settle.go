@@ -26,10 +26,13 @@ func describeQuorumRequest() *kmsg.DescribeQuorumRequest {
 	return q
 }
 
-// CaughtUp implements systems.CatchingUp. It returns nil if no reassignment is in progress, and
-// every broker has the latest metadata.
+// CaughtUp implements systems.CatchingUp. It returns nil if no reassignment or upgrade is in
+// progress, and every broker has the latest metadata.
 func (c *Cluster) CaughtUp(ctx context.Context) error {
 	if err := checkNoReassignment(ctx, c.request, Topic); err != nil {
+		return err
+	}
+	if err := c.upgrade.checkNotFinalizing(); err != nil {
 		return err
 	}
 	if c.options.Mode == KRaft {
@@ -121,7 +124,14 @@ func (b *broker) awaitOffset(ctx context.Context, offset int64) error {
 // describeQuorum returns the state of the metadata log. A broker forwards the request to the active
 // controller.
 func (b *broker) describeQuorum(ctx context.Context) (*kmsg.DescribeQuorumResponseTopicPartition, error) {
-	r, err := describeQuorumRequest().RequestWith(ctx, b)
+	return b.describeQuorumIn(ctx, 0)
+}
+
+// describeQuorumIn is like describeQuorum, in some version of the request.
+func (b *broker) describeQuorumIn(ctx context.Context, version int16) (*kmsg.DescribeQuorumResponseTopicPartition, error) {
+	request := describeQuorumRequest()
+	request.Version = version
+	r, err := request.RequestWith(ctx, b)
 	if err != nil {
 		return nil, err
 	}

@@ -139,6 +139,10 @@ func (k *System) Settings() []systems.Setting {
 		all = append(all, zookeeper.ImageSetting(&k.StoreImage),
 			systems.Setting{Name: "push-timeout", Group: systems.GroupCluster, To: &k.PushTimeout, Usage: "how long the controller waits for a broker to confirm an update; between processes, late-push reorders updates only if this is shorter than the fault"})
 	}
+	if k.Mode == KRaft {
+		all = append(all, systems.UpgradeSetting(&k.UpgradeTo, "a version of Kafka, or the folder of an unpacked release"),
+			systems.Setting{Name: "bootstrap-controllers", Group: systems.GroupCluster, To: &k.BootstrapControllers, Unsaid: true, Usage: "use a dynamic quorum, and list this `number` of controllers in the brokers' controller.quorum.bootstrap.servers (default: a static quorum, or all with the faults remove and replace)"})
+	}
 	return append(all, k.Options.messageSettings()...)
 }
 
@@ -176,8 +180,11 @@ func (k *System) Check(systems.Place) error { return k.Options.Check() }
 // Find looks for Kafka's jars, or for an image of it.
 func (k *System) Find(ctx context.Context, p systems.Place) error {
 	if p == systems.Processes {
-		_, err := Find(ctx, k.Mode, k.Home, k.Java)
-		return err
+		in, err := Find(ctx, k.Mode, k.Home, k.Java)
+		if err != nil {
+			return err
+		}
+		return k.withQuorumFor(ctx).checkQuorumSupported(in.Version)
 	}
 	engine, err := docker.Connect(ctx)
 	if err != nil {
@@ -201,6 +208,8 @@ func (k *System) Shape(p systems.Place) systems.Shape {
 	s := systems.Shape{Nodes: k.Brokers, Links: places.LinkFaults(p, true), Roles: k.roleSizes(), Updates: k.Mode.updates(), Administered: true}
 	if k.Mode != ZooKeeper {
 		s.Nodes += k.Controllers
+		s.Reconfigurable = true
+		s.Upgradable = k.UpgradeTo != ""
 		return s
 	}
 	s.Servers = k.Controllers
@@ -212,7 +221,7 @@ func (k *System) Shape(p systems.Place) systems.Shape {
 
 // Start launches a cluster.
 func (k *System) Start(ctx context.Context, p systems.Place, dir string) (systems.Running, error) {
-	o := k.Options
+	o := k.withQuorumFor(ctx)
 	o.Dir, o.Containers = dir, p == systems.Containers
 	c, err := Launch(ctx, o)
 	if err != nil {
@@ -256,6 +265,11 @@ func (k *System) Left(ctx context.Context, dir string, began clock.Moment) ([]pr
 	in, err := Find(ctx, k.Mode, k.Home, k.Java)
 	if err != nil {
 		return nil, err
+	}
+	if k.UpgradeTo != "" { // only the newer tool knows all records
+		if newest, err := findRelease(ctx, k.UpgradeTo, k.Java); err == nil {
+			in = newest
+		}
 	}
 	left := Remains{Options: k.Options, Installation: in, Began: began}
 	left.Options.Dir = dir

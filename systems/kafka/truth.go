@@ -6,13 +6,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
@@ -41,7 +39,12 @@ func (c *Cluster) Stop(ctx context.Context) error {
 
 // Truth reads what a stopped cluster has committed, in the cluster's order.
 func (c *Cluster) Truth(ctx context.Context) ([]protocol.Change, error) {
-	return Remains{c.options, c.installation, clock.ThisMoment()}.truth(ctx, c.place)
+	left := Remains{c.options, c.installation, clock.ThisMoment()}
+	if c.upgrade != nil { // only the newer tool knows all records
+		left.Installation = c.upgrade.installation
+		left.Options.Image = c.upgrade.image
+	}
+	return left.truth(ctx, c.place)
 }
 
 // Remains is what a cluster leaves in Options.Dir, however it ended, and a Kafka to
@@ -77,35 +80,17 @@ func (r Remains) truth(ctx context.Context, place *places.Place) (changes []prot
 // logTruth returns the changes in the metadata log that a majority of the controllers
 // have on disk.
 func (r Remains) logTruth(ctx context.Context, offsets nodeclock.Offsets, place *places.Place) ([]protocol.Change, error) {
-	ids := r.Options.ControllerIDs()
-	logs := make([][]kafkalogs.Fact, len(ids))
-	errs := make([]error, len(ids))
-	var wg sync.WaitGroup
-	for i, id := range ids {
-		wg.Go(func() { logs[i], errs[i] = r.dump(ctx, id, place) })
-	}
-	wg.Wait()
-	if err := errors.Join(errs...); err != nil {
+	log, err := committedMetadataLog(r.Options)
+	if err != nil {
 		return nil, err
 	}
-	type record struct {
-		offset    int64
-		epoch     int32 // of the batch
-		partition string
+	facts, err := r.dump(ctx, log, place)
+	if err != nil {
+		return nil, err
 	}
-	held := map[record]int{}
 	var out []protocol.Change
 	last := map[string]int32{}
-	for _, log := range logs {
-		for _, f := range log {
-			held[record{f.Offset, f.ControllerEpoch, f.Partition}]++
-		}
-	}
-	longest := slices.MaxFunc(logs, func(a, b []kafkalogs.Fact) int { return len(a) - len(b) })
-	for _, f := range longest {
-		if held[record{f.Offset, f.ControllerEpoch, f.Partition}] <= len(ids)/2 {
-			continue
-		}
+	for _, f := range facts {
 		if epoch, known := last[f.Partition]; known && epoch == f.State.LeaderEpoch {
 			continue // only the in-sync replicas changed
 		}
@@ -136,29 +121,35 @@ func change(p protocol.Partition, leader, epoch int32, order int64, at nodeclock
 // version, so both are tried.
 var dumpTools = []string{"org.apache.kafka.tools.DumpLogSegments", "kafka.tools.DumpLogSegments"}
 
-// dump reads a controller's metadata log with Kafka's own tool.
-func (r Remains) dump(ctx context.Context, id protocol.ID, place *places.Place) ([]kafkalogs.Fact, error) {
-	const files = "data/__cluster_metadata-0/*.log"
-	dir := filepath.Join(r.Options.Dir, string(id))
-	names, err := fs.Glob(os.DirFS(dir), files)
-	if err != nil || len(names) == 0 {
-		return nil, fmt.Errorf("no metadata log of %s (%s in %s)", id, files, dir)
+// dump decodes a metadata log with Kafka's own tool.
+func (r Remains) dump(ctx context.Context, log []byte, place *places.Place) ([]kafkalogs.Fact, error) {
+	parent := "" // the run's folder may be read-only
+	if place.Contained() {
+		parent = r.Options.Dir // which the engine is known to see
 	}
-	slices.Sort(names)
+	dir, err := os.MkdirTemp(parent, "stalemate-metadata-log-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	const segment = "00000000000000000000.log"
+	if err := errors.Join(os.Chmod(dir, 0o755), os.WriteFile(filepath.Join(dir, segment), log, 0o644)); err != nil {
+		return nil, err
+	}
 	var out []byte
 	for _, class := range dumpTools {
 		var failure error
-		out, failure = place.Run(ctx, r.Installation.toolCommand(r.Options.Image, class, "--cluster-metadata-decoder", "--files", strings.Join(names, ",")), dir)
+		out, failure = place.Run(ctx, r.Installation.toolCommand(r.Options.Image, class, "--cluster-metadata-decoder", "--files", segment), dir)
 		if err = errors.Join(err, failure); failure == nil {
 			err = nil
 			break
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("metadata log of %s: kafka-dump-log: %w", id, err)
+		return nil, fmt.Errorf("metadata log: kafka-dump-log: %w", err)
 	}
 	var facts []kafkalogs.Fact
-	_, err = kafkalogs.Read(bytes.NewReader(out), "metadata log of "+string(id), func(f *kafkalogs.Fact) {
+	_, err = kafkalogs.Read(bytes.NewReader(out), "metadata log", func(f *kafkalogs.Fact) {
 		if f.Offset >= 0 {
 			facts = append(facts, *f)
 		}

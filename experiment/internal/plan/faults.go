@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/workloads"
@@ -204,6 +205,9 @@ func (p *Plan) Hardware() systems.Hardware {
 	h := nemesis.HardwareFor(used)
 	if slices.ContainsFunc(used, nemesis.BreaksLinks) {
 		h |= systems.Dials
+	}
+	if slices.ContainsFunc(p.PossibleFaults(), func(f nemesis.Fault) bool { return f.Traits().Any(histories.Removes) }) {
+		h |= systems.Membership
 	}
 	return h
 }

@@ -14,7 +14,7 @@ import (
 // older than the comparison, and runs with only these older faults keep their exit code.
 func faultRequiringAgreement(faults []nemesis.Fault) string {
 	for _, f := range faults {
-		if f.Family() == nemesis.Topics || f.Action() == nemesis.Terminate { // a rolling restart has that action too
+		if f.Family() == nemesis.Topics || f.Family() == nemesis.Members || f.Action() == nemesis.Terminate { // a rolling restart has that action too
 			return f.Name()
 		}
 	}

@@ -7,8 +7,13 @@ import (
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 )
 
-// HazardKind is the kind of a Hazard. Its text is also the key of its alarm.
-type HazardKind string
+// The types of hazards are in kafkameta, because a run stores them.
+type (
+	// Hazard is a state that breaks the cluster, although all copies may agree.
+	Hazard = kafkameta.Hazard
+	// HazardKind is the kind of a Hazard.
+	HazardKind = kafkameta.HazardKind
+)
 
 // The kinds of hazards that concern a migration.
 const (
@@ -18,13 +23,6 @@ const (
 )
 
 var migrationHazardKinds = []HazardKind{MigrationStalled, MigrationLeftover, ControllerEpochAhead}
-
-// Hazard is a state that breaks the cluster, a migration or its rollback, although all copies may agree.
-type Hazard struct {
-	Kind   HazardKind `json:"kind"`
-	Text   string     `json:"text"`
-	Remedy string     `json:"remedy"`
-}
 
 // findLeftover reports a /migration that no running migration owns.
 func findLeftover(z *zooKeeperState, phase Phase) *Hazard {

@@ -101,9 +101,13 @@ func (c *comparer) openScope() passScope {
 	return within
 }
 
-// runPass does one pass of a watch. Beyond comparing the copies, it examines the controller and what is stuck.
+// runPass does one pass of a watch.
 func (c *comparer) runPass(ctx context.Context, roster Roster, within passScope) *passStatus {
-	r := c.read(ctx, roster, within)
+	return c.examine(ctx, c.read(ctx, roster, within))
+}
+
+// examine is the second half of a pass. Beyond comparing the copies, it examines the controller and what is stuck.
+func (c *comparer) examine(ctx context.Context, r *passData) *passStatus {
 	r.readQuorum(ctx)
 	if c.log != nil && r.quorum != nil {
 		c.controllers.namedByBrokers = r.quorum.leaderAddresses
@@ -120,7 +124,7 @@ func (c *comparer) runPass(ctx context.Context, roster Roster, within passScope)
 	addCatchingUp(stuck, s.differences)
 	addStrayLogs(stuck, s.strayLogs)
 	s.stuck = c.stuckWatcher.next(stuck, r)
-	s.isFull = within.isFull
+	s.isFull = r.scope.isFull
 	s.unchecked = r.findUnchecked()
 	s.needsRetry = r.hasUnexplainedQuorumError()
 	s.controller = r.describeController()
@@ -133,7 +137,7 @@ func (c *comparer) runPass(ctx context.Context, roster Roster, within passScope)
 	return s
 }
 
-// compare is the second half of a pass.
+// compare compares the copies that a pass has read.
 func (c *comparer) compare(r *passData) *passStatus {
 	within := r.scope
 	s := passStatus{at: r.ended, phase: r.phase, passCoverage: c.last.passCoverage, unreadBrokers: r.brokers.describeUnread(c.options)}

@@ -18,7 +18,7 @@ type copyReaders struct {
 	controllers *controllerFinder
 	log         *logReader
 	brokers     *brokerReader
-	// unlisted is nil at the end of a run, which knows all its brokers.
+	// unlisted stays empty at the end of a run, which knows all its brokers.
 	unlisted *unlistedBrokers
 	// duplicates are those of the previous pass.
 	duplicates []duplicate
@@ -44,12 +44,9 @@ type passData struct {
 }
 
 func newReaders(o Options) *copyReaders {
-	r := &copyReaders{options: o, start: time.Now(), brokers: &brokerReader{options: o, connections: map[string]Connection{}}}
+	r := &copyReaders{options: o, start: time.Now(), unlisted: &unlistedBrokers{}, brokers: &brokerReader{options: o, connections: map[string]Connection{}}}
 	if o.ConnectZooKeeper != nil {
 		r.zooKeeper = &zooKeeperReader{options: o}
-	}
-	if !o.isRun() {
-		r.unlisted = &unlistedBrokers{}
 	}
 	if o.Controllers != nil {
 		r.controllers = newControllerFinder(o)
@@ -118,7 +115,7 @@ func (r *copyReaders) read(ctx context.Context, roster Roster, within passScope)
 
 func (r *copyReaders) readBrokers(ctx context.Context, roster Roster, result *passData) {
 	expected := result.expectedTopics(r.options)
-	if r.unlisted == nil {
+	if r.options.isRun() { // which knows all its brokers
 		result.brokers = r.brokers.read(ctx, roster, result.scope, expected)
 		return
 	}

@@ -34,6 +34,8 @@ type Cluster struct {
 	IsStoreForeign bool
 	// NotCompared names what is known to be out of reach.
 	NotCompared []string
+	// VoterCount is how many voters the quorum must have, or 0 if that is not known.
+	VoterCount int
 }
 
 // settledComparison has the state of one call of CompareSettled.
@@ -61,12 +63,12 @@ func CompareSettled(ctx context.Context, cluster Cluster, o kafkameta.SettledOpt
 	within := passScope{isFull: true}
 	for {
 		r := s.read(ctx, Roster{Addresses: cluster.Brokers}, within)
+		s.noteWhatWasRead(r)
+		s.leaveOutUnreachableStores(r)
+		status := s.examine(ctx, r)
 		if ctx.Err() != nil {
 			return nil
 		}
-		s.noteWhatWasRead(r)
-		s.leaveOutUnreachableStores(r)
-		status := s.compare(r)
 		awaited := s.reasonForAnotherPass(r, status)
 		if awaited == "" {
 			return s.finalResult(r, status)
@@ -152,7 +154,7 @@ func (s *settledComparison) reasonForAnotherPass(r *passData, status *passStatus
 	case len(gaps) > 0 && status.at < s.options.MaxDelay:
 		return gaps[0]
 	}
-	return ""
+	return s.awaitedQuorumTrouble(r, status)
 }
 
 func unconfirmedDifferences(status *passStatus) []kafkameta.Difference {
@@ -200,6 +202,7 @@ func (s *settledComparison) finalResult(r *passData, status *passStatus) *kafkam
 		result.Gaps = append(result.Gaps, "the copies never agreed on the "+unconfirmed[0].Item.String()+", but kept changing")
 	}
 	result.NotCompared = append(result.NotCompared, describeHidden(r, status)...)
+	s.addQuorumResult(r, status)
 	return result
 }
 

@@ -39,6 +39,12 @@ type Settled struct {
 	// the differences that were too many to keep.
 	Differences     []Difference `json:"differences,omitempty"`
 	MoreDifferences int          `json:"more_differences,omitempty"`
+	// Hazards lists what stayed wrong with the controllers, such as a voter that does not follow the log.
+	Hazards []Hazard `json:"hazards,omitempty"`
+	// Controller says which controller was active and how many voters followed it, if that is known.
+	Controller string `json:"controller,omitempty"`
+	// Upgrade says how far an upgrade of the nodes has come, if the run had one.
+	Upgrade string `json:"upgrade,omitempty"`
 	// Gaps say what should have been compared and could not be, such as a broker that did not answer.
 	Gaps []string `json:"gaps,omitempty"`
 	// NotCompared names what is out of reach for this run, such as the ZooKeeper of a cluster that is known only by a broker.
@@ -106,8 +112,8 @@ func (s *Settled) WithAliases(aliases map[string]string) *Settled {
 	return &named
 }
 
-// Differs reports whether a difference lasted.
-func (s *Settled) Differs() bool { return s != nil && len(s.Differences) > 0 }
+// Differs reports whether a difference lasted, between the copies or between the controllers.
+func (s *Settled) Differs() bool { return s != nil && len(s.Differences)+len(s.Hazards) > 0 }
 
 // HasGaps reports whether a difference may have been missed.
 func (s *Settled) HasGaps() bool { return s != nil && len(s.Gaps) > 0 }
@@ -115,14 +121,29 @@ func (s *Settled) HasGaps() bool { return s != nil && len(s.Gaps) > 0 }
 // IsRequired reports whether a difference fails the run, whatever else was required.
 func (s *Settled) IsRequired() bool { return s != nil && s.RequiredBy != "" }
 
-// Finding states the first difference in plain words, and counts the others. There must be one.
+// Finding states the first hazard or else the first difference in plain words, and counts the other differences. Differs
+// must be true. A hazard comes first because it usually causes the differences.
 func (s *Settled) Finding() string {
-	text := s.Differences[0].Finding()
-	others := len(s.Differences) - 1 + s.MoreDifferences
+	others := len(s.Differences) + s.MoreDifferences
+	var text string
+	if len(s.Hazards) > 0 {
+		text = s.Hazards[0].Text
+	} else {
+		text = s.Differences[0].Finding()
+		others--
+	}
 	if others > 0 {
 		text += " (and " + english.Count(others, "more difference") + ")"
 	}
 	return text
+}
+
+// FindingKind names the kind of the Finding, which is the same in all runs that show one bug.
+func (s *Settled) FindingKind() string {
+	if len(s.Hazards) > 0 {
+		return string(s.Hazards[0].Kind)
+	}
+	return string(s.Differences[0].Item.Field)
 }
 
 // Lasted returns for how long all differences were seen. There must be one.

@@ -34,7 +34,7 @@ func (Deployment) Schedule(run *plan.Plan) error { return run.DrawFaults() }
 
 // Find looks for the system's software, and for what gives the nodes their own clocks and disks.
 func (p Deployment) Find(ctx context.Context, needs place.Needs) error {
-	if err := p.System.Find(ctx, p.Kind); err != nil && !errors.Is(err, systems.ErrToFetch) {
+	if err := p.System.Find(places.WithHardware(ctx, needs.Hardware), p.Kind); err != nil && !errors.Is(err, systems.ErrToFetch) {
 		return err
 	}
 	if _, ownClock := p.System.(*toys.System); needs.Hardware&systems.Clocks != 0 && !ownClock {

@@ -1,0 +1,92 @@
+package kafkacompare
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// This file judges the controllers at the end of a run. It asks more of them than a watch does. A watch cannot know whether
+// a controller was stopped on purpose, but a run has healed all its faults.
+
+// missingVoter is the hazard that a controller which should vote does not. Only a run knows who should.
+const missingVoter HazardKind = "missing-voter"
+
+const remedyForMissingVoter = "Find the missing controller with kafka-metadata-quorum.sh describe --status, and add it with add-controller."
+
+// findQuorumTroubles returns all that is wrong with the controllers in a pass, however briefly.
+func (s *settledComparison) findQuorumTroubles(r *passData, status *passStatus) []suspicion {
+	found := slices.Clone(status.suspicions)
+	for _, hazard := range status.hazards {
+		if slices.Contains(clusterHazardKinds, hazard.Kind) {
+			found = append(found, suspicion{hazard, s.options.MaxDelay})
+		}
+	}
+	for _, thing := range status.stuck.lateVoters() {
+		age := status.stuck[thing]
+		text := describeStuck(thing, []StuckItem{{thing.name, age}})
+		// The leader's clock also counts the time of the fault, so only what this comparison has seen is used.
+		found = append(found, suspicion{Hazard{Kind: HazardKind(thing.kind), Text: text, Remedy: thing.remedy}, r.began - s.stuckWatcher.firstSeen[thing]})
+	}
+	if r.quorum != nil && len(r.quorum.voters) < s.cluster.VoterCount {
+		text := fmt.Sprintf("the quorum has %d voters instead of %d", len(r.quorum.voters), s.cluster.VoterCount)
+		found = append(found, suspicion{Hazard{Kind: missingVoter, Text: text, Remedy: remedyForMissingVoter}, r.began})
+	}
+	return found
+}
+
+// lateVoters returns the voters that are gone or behind, in the order of their names.
+func (things stuckThings) lateVoters() (voters []stuckThing) {
+	for thing := range things {
+		if thing.kind == VoterGone || thing.kind == VoterBehind {
+			voters = append(voters, thing)
+		}
+	}
+	slices.SortFunc(voters, func(a, b stuckThing) int { return strings.Compare(a.name, b.name) })
+	return voters
+}
+
+// addQuorumResult sorts the troubles of the last pass by what they prove. Only a trouble that has lasted while every
+// controller answered is a failure. If one did not answer, the machine may just be too slow.
+func (s *settledComparison) addQuorumResult(r *passData, status *passStatus) {
+	result := &s.result
+	result.Controller = status.controller
+	allAnswer := len(r.controllers.unread()) == 0
+	for _, trouble := range s.findQuorumTroubles(r, status) {
+		switch {
+		case s.isBeyondRun(trouble):
+			result.NotCompared = append(result.NotCompared, "a voter ("+trouble.Text+")")
+		case trouble.lasted >= s.options.MaxDelay && allAnswer:
+			result.Hazards = append(result.Hazards, trouble.Hazard)
+		default:
+			result.Gaps = append(result.Gaps, trouble.Text)
+		}
+	}
+	switch {
+	case errors.Is(r.quorumErr, errQuorumDenied), errors.Is(r.quorumErr, errQuorumUnsupported):
+		result.NotCompared = append(result.NotCompared, fmt.Sprintf("the voters of the quorum (%v)", r.quorumErr))
+	case r.hasUnexplainedQuorumError():
+		result.Gaps = append(result.Gaps, fmt.Sprintf("the voters of the quorum were not checked: %v", r.quorumErr))
+	}
+}
+
+// isBeyondRun reports whether a trouble is a late voter that the run cannot ask. That is somebody else's controller, which
+// may be down on purpose.
+func (s *settledComparison) isBeyondRun(trouble suspicion) bool {
+	isLateVoter := trouble.Kind == HazardKind(VoterGone) || trouble.Kind == HazardKind(VoterBehind)
+	return isLateVoter && s.log == nil
+}
+
+// awaitedQuorumTrouble returns a trouble that has not lasted long enough to count, or "".
+func (s *settledComparison) awaitedQuorumTrouble(r *passData, status *passStatus) string {
+	for _, trouble := range s.findQuorumTroubles(r, status) {
+		if trouble.lasted < s.options.MaxDelay {
+			return trouble.Text
+		}
+	}
+	if status.needsRetry && status.at < s.options.MaxDelay {
+		return r.quorumErr.Error()
+	}
+	return ""
+}
