@@ -98,13 +98,15 @@ func TestReplicas(t *testing.T) {
 
 func TestWhatCannotBeLaunched(t *testing.T) {
 	for want, o := range map[string]Options{
-		"no mode":      {Dir: "x"},
-		"no folder":    {Mode: KRaft},
-		"10 brokers":   {Mode: KRaft, Dir: "x", Brokers: 10},
-		"2 controller": {Mode: KRaft, Dir: "x", Controllers: 2},
-		"partitions":   {Mode: KRaft, Dir: "x", Partitions: -1},
-		"timeout":      {Mode: KRaft, Dir: "x", SessionTimeout: time.Millisecond},
-		"heap":         {Mode: KRaft, Dir: "x", HeapMB: 1},
+		"no mode":         {Dir: "x"},
+		"no folder":       {Mode: KRaft},
+		"10 brokers":      {Mode: KRaft, Dir: "x", Brokers: 10},
+		"2 controller":    {Mode: KRaft, Dir: "x", Controllers: 2},
+		"partitions":      {Mode: KRaft, Dir: "x", Partitions: -1},
+		"timeout":         {Mode: KRaft, Dir: "x", SessionTimeout: time.Millisecond},
+		"need the mode":   {Mode: ZooKeeper, Dir: "x", DynamicQuorum: true},
+		"expected 1 to 3": {Mode: KRaft, Dir: "x", BootstrapControllers: 4},
+		"heap":            {Mode: KRaft, Dir: "x", HeapMB: 1},
 	} {
 		if _, err := Launch(t.Context(), o); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: %v, want something about %q", o, err, want)

@@ -3,7 +3,6 @@
 package kafka
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -25,12 +24,8 @@ END
 	for class, exists := range map[string]bool{"org.apache.kafka.tools.DumpLogSegments": true, "kafka.tools.DumpLogSegments": true, "other": false} {
 		dir := t.TempDir()
 		r := Remains{Options: Options{Dir: dir}, Installation: Installation{Java: filepath.Join(dir, "java")}}
-		logs := filepath.Join(dir, "c1/data/__cluster_metadata-0")
-		if err := errors.Join(os.MkdirAll(logs, 0o777), os.WriteFile(filepath.Join(logs, "0.log"), nil, 0o666),
-			os.WriteFile(r.Installation.Java, []byte(strings.Replace(java, "$ONLY_CLASS", class, 1)), 0o777)); err != nil {
-			t.Fatal(err)
-		}
-		facts, err := r.dump(t.Context(), "c1", places.Here())
+		must(t, os.WriteFile(r.Installation.Java, []byte(strings.Replace(java, "$ONLY_CLASS", class, 1)), 0o777))
+		facts, err := r.dump(t.Context(), nil, places.Here())
 		if (exists && (err != nil || len(facts) == 0 || facts[len(facts)-1].Offset != 1)) || (!exists && (err == nil || !strings.Contains(err.Error(), "no such class"))) {
 			t.Errorf("with the class %s: got %v, %v", class, facts, err)
 		}

@@ -3,16 +3,53 @@ package kafka
 import (
 	"context"
 	"errors"
-	"os"
-	"path/filepath"
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-
-	"github.com/stalemate-io/stalemate/places"
-	"github.com/stalemate-io/stalemate/systems/protocol"
+	"github.com/stalemate-io/stalemate/systems"
 )
+
+func TestAnUpgradeIsNotCompleteUntilItIsFinalized(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		u := &upgrade{installation: Installation{Version: "4.4.0"}, upgraded: map[string]bool{"b1": true, "c1": true}}
+		expect := func(pending bool, description string) {
+			t.Helper()
+			if err := u.checkNotFinalizing(); (err != nil) != pending || !strings.HasSuffix(u.describe(2), description) {
+				t.Errorf("got %v and %q, want pending=%v and %q", err, u.describe(2), pending, description)
+			}
+		}
+		expect(false, "metadata.version was not raised")
+		// The second attempt takes effect, but its response is lost.
+		results := []error{errors.New("broker 1 does not support it"), context.DeadlineExceeded, nil}
+		level := int16(30)
+		u.mu.Lock()
+		u.startFinalizing(t.Context(), func(context.Context) (featureChange, error) {
+			change, err := featureChange{level, 33}, results[0]
+			results = results[1:] // a fourth attempt would panic
+			if len(results) == 1 {
+				level = 33
+			}
+			return change, err
+		})
+		u.mu.Unlock()
+		expect(true, "was not raised")
+		time.Sleep(finalizeInterval * 5 / 2)
+		expect(true, "was not raised")
+		time.Sleep(time.Minute)
+		expect(false, "2 of 2 nodes were upgraded to 4.4.0, and metadata.version was raised from 30 to 33")
+		u.close()
+	})
+}
+
+func TestOnlyAnEarlierMinorReleaseIsADowngrade(t *testing.T) {
+	for to, isRefused := range map[string]bool{"3.9.2": true, "4.2.0": true, "4.3.0": false, "4.3.1": false, "4.10.0": false, "5": false} {
+		if err := checkNoDowngrade("4.3.1", to); (err != nil) != isRefused {
+			t.Errorf("from 4.3.1 to %s: got %v", to, err)
+		}
+	}
+}
 
 // endureUpgrade upgrades a cluster with a metadata log from Kafka 3 to Kafka 4, one node after the
 // other.
@@ -26,12 +63,11 @@ func endureUpgrade(t *testing.T) {
 		t.Fatal(err)
 	}
 	e := newEndurance(t, "upgrade")
-	o, err := enduranceOptions(e, KRaft).withDefaults()
+	o := enduranceOptions(e, KRaft)
+	o.Home = before.Libs
+	o.UpgradeTo = after.Libs
+	c, err := Launch(t.Context(), o)
 	must(t, err)
-	c := &Cluster{options: o, at: map[protocol.ID]place{}, ids: append(o.ControllerIDs(), o.BrokerIDs()...), place: places.Here(), installation: before}
-	if err := c.launch(t.Context()); err != nil {
-		t.Fatal(err, c.Close())
-	}
 	e.run(c, func() {
 		e.chores("topic deleted and made again", 5, e.remake)
 		e.settle()
@@ -44,7 +80,8 @@ func endureUpgrade(t *testing.T) {
 			}
 			e.ledger.because(cause)
 			e.meanwhile(func() {
-				must(t, c.upgrade(t.Context(), id, after))
+				must(t, c.Upgrade(t.Context(), string(id)))
+				must(t, c.Start(t.Context(), string(id)))
 				e.settle()
 				e.wait(e.between(0, 5*time.Second))
 			})
@@ -53,48 +90,9 @@ func endureUpgrade(t *testing.T) {
 		}
 		r := e.ledger.begin("metadata.version raised")
 		e.meanwhile(func() {
-			r := newRequests(e.addresses(), nil, "admin")
-			defer r.Close()
-			v, err := (&broker{r, "b1", askTimeout}).versions(t.Context())
-			must(t, err)
-			for _, f := range v.SupportedFeatures {
-				if f.Name == "metadata.version" {
-					e.say("%s: %d", f.Name, f.MaxVersion)
-					updated, err := e.admin.UpdateFeatures(t.Context(), false, kadm.FeatureUpdate{Feature: f.Name, MaxVersionLevel: f.MaxVersion, UpgradeType: 1})
-					must(t, errors.Join(err, updated.Error()))
-				}
-			}
+			must(t, systems.Await(t.Context(), c, "the upgrade to be finalized", c.upgrade.checkNotFinalizing))
 		})
 		e.settle()
 		e.ledger.done(r)
 	})
-}
-
-// upgrade replaces the version that a node runs; its data stays.
-func (c *Cluster) upgrade(ctx context.Context, id protocol.ID, to Installation) error {
-	n, p := c.Members[string(id)], c.at[id]
-	stopping, cancel := context.WithTimeout(ctx, 30*time.Second)
-	defer cancel()
-	if err := n.Terminate(stopping); err != nil {
-		return err
-	}
-	store, err := c.storeAddresses()
-	if err != nil {
-		return err
-	}
-	data, kept := filepath.Join(n.Dir, "data"), n.Dir+"-data"
-	if err := os.Rename(data, kept); err != nil {
-		return err
-	}
-	c.installation = to
-	if err := n.Install(ctx, c.files(id, p, store), to.command("", javaArguments(c.options, to, p))); err != nil {
-		return err
-	}
-	if err := os.RemoveAll(data); err != nil {
-		return err
-	}
-	if err := os.Rename(kept, data); err != nil {
-		return err
-	}
-	return c.Start(ctx, string(id))
 }

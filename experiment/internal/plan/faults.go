@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/experiment/internal/folder"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
@@ -156,12 +158,17 @@ func (p *Plan) addOverlappingFaults(faults []nemesis.Fault) (err error) {
 	return nil
 }
 
-// checkUpgrade refuses a second version that would never run.
+// checkUpgrade refuses a second version that would never run. With a schedule or without faults, it
+// only warns, since a hunt gives the same flags to all its trials, and to their replays.
 func (p *Plan) checkUpgrade() error {
 	const action = "upgrade"
 	if !p.Site.Shape.Upgradable ||
 		slices.ContainsFunc(p.Windows, func(w nemesis.Window) bool { return w.Fault.Action() == action }) ||
 		slices.ContainsFunc(p.Script, func(s nemesis.Step) bool { return s.Fault().Action() == action }) {
+		return nil
+	}
+	if p.Faults == "none" {
+		p.LeftOut = append(p.LeftOut, folder.Notes(checker.CodeSystemRemark, "no fault upgrades a node, so the version of --upgrade-to was not tested")...)
 		return nil
 	}
 	return errors.New("--upgrade-to needs a fault that upgrades, such as --faults rolling-upgrade, and enough --time for it")

@@ -319,3 +319,58 @@ func TestARunningWatchTellsOnceOfWhatIsStuck(t *testing.T) {
 		expectLines(2, "phase: kraft", "comparing the metadata log and 2 brokers", "all voters fetch the log again")
 	})
 }
+
+func TestTheQuorumAtTheEndOfARun(t *testing.T) {
+	const pass = "PASS: the metadata log and 2 brokers"
+	loseVoter := func(c *fakeKRaft) { c.controller.voters[3] = [2]time.Duration{time.Hour, time.Hour} }
+	for _, test := range []struct {
+		name           string
+		hasControllers bool
+		// change is called before each pass.
+		change func(c *fakeKRaft, elapsed time.Duration)
+		want   string
+	}{
+		{"healthy", true, func(*fakeKRaft, time.Duration) {}, pass},
+		{"a voter never fetches", true, func(c *fakeKRaft, _ time.Duration) { loseVoter(c) },
+			"FAIL: the quorum has no spare voter: controller 3 has not fetched the log"},
+		{"a voter returns late from a long fault", true, func(c *fakeKRaft, elapsed time.Duration) {
+			loseVoter(c)
+			if elapsed > 30*time.Second {
+				c.controller.voters[3] = [2]time.Duration{}
+			}
+		}, pass},
+		{"a voter does not answer us either", true, func(c *fakeKRaft, _ time.Duration) {
+			loseVoter(c)
+			c.otherControllers["c3:9093"].isDown = true
+		}, "UNDECIDED: the quorum has no spare voter"},
+		{"somebody else's voter is down", false, func(c *fakeKRaft, _ time.Duration) { loseVoter(c) }, "PASS without a voter (the quorum has no spare voter"},
+		{"a voter was not added again", true, func(c *fakeKRaft, _ time.Duration) { delete(c.controller.voters, 3) },
+			"FAIL: the quorum has 2 voters instead of 3"},
+		{"two controllers lead", true, func(c *fakeKRaft, _ time.Duration) { c.otherControllers["c3:9093"].follows = nil },
+			"FAIL: there is more than one active controller"},
+		{"no broker fetches", true, func(c *fakeKRaft, _ time.Duration) { c.cutOff = []*fakeBroker{c.b1(), c.b2()} }, "FAIL: no broker follows the metadata log"},
+		{"the voters are hidden", true, func(c *fakeKRaft, _ time.Duration) { c.controller.mayNotDescribe = true }, "PASS without the voters of the quorum"},
+	} {
+		inBubble(t, test.name, func(t *testing.T) {
+			c := newFakeKRaft(t, test.hasControllers)
+			c.otherControllers = map[string]*fakeController{"c3:9093": {t: t, id: 3, epoch: 7, follows: &kmsg.FetchResponseBroker{NodeID: 1}}}
+			r := &endedRun{Cluster: Cluster{Options: c.options(), Brokers: map[int32]string{1: "b1:9092", 2: "b2:9092"}}}
+			r.OwnTopics = func(string) bool { return true }
+			if test.hasControllers {
+				r.Controllers = append(r.Controllers, "c3:9093")
+				r.VoterCount = 3
+			}
+			r.betweenPasses = func(elapsed time.Duration) {
+				test.change(c, elapsed)
+				c.tick()
+			}
+			for range minMissedRecords + 1 {
+				r.betweenPasses(0)
+			}
+			settled, _ := r.compare(t.Context())
+			if got := outcomeOf(settled); !strings.HasPrefix(got, test.want) {
+				t.Errorf("got %q, want %q", got, test.want)
+			}
+		})
+	}
+}

@@ -40,7 +40,9 @@ func (r runner) allAttempts() []attempt {
 				return got, err
 			}})
 		}
-		hunts = append(hunts, attempt{Name: b.huntName(), Do: func(ctx context.Context) (result, error) { return r.huntBug(ctx, b) }})
+		if !b.afterUpgrade { // an unaided hunt upgrades nothing
+			hunts = append(hunts, attempt{Name: b.huntName(), Do: func(ctx context.Context) (result, error) { return r.huntBug(ctx, b) }})
+		}
 	}
 	for _, s := range surveys {
 		hunts = append(hunts, attempt{Name: s.name(), Do: func(ctx context.Context) (result, error) {
@@ -65,7 +67,7 @@ func scheduleFlags(root string, b bug) ([]string, error) {
 		return nil, err
 	}
 	start := "stalemate run " + b.system + " "
-	version := "--server-version " + b.affected + " "
+	version := b.versionFlag() + " " + b.affected + " "
 	_, command, _ := strings.Cut(strings.ReplaceAll(string(text), "\\\n#", ""), start)
 	command, _, _ = strings.Cut(command, "\n")
 	if !strings.Contains(command, version) || !strings.HasSuffix(command, "--schedule "+b.scheduleFile()) {
@@ -86,7 +88,7 @@ func (r runner) compare(ctx context.Context, b bug, flags []string, into *result
 func (r runner) runVersion(ctx context.Context, b bug, version string, flags []string) (t tally, err error) {
 	store := filepath.Join(r.store, b.id)
 	for failures := 0; t.Runs < r.runs; {
-		args := slices.Concat([]string{"run", b.system}, flags, []string{"--server-version", version, "--policy", "none", "--store", store})
+		args := slices.Concat([]string{"run", b.system}, flags, []string{b.versionFlag(), version, "--policy", "none", "--store", store})
 		c := exec.Command(r.program, args...)
 		err := cmp.Or(measure.Run(ctx, c), ctx.Err())
 		code := c.ProcessState.ExitCode()

@@ -20,6 +20,15 @@ type bug struct {
 	flags                   string          // of run, for a bug that needs no fault
 	apart                   string          // flags for the replays of a finding, which keep another bug out of them
 	lacks                   string          // what a miss lacks
+	afterUpgrade            bool            // affected and fixed are the versions that nodes are upgraded to
+}
+
+// versionFlag is the flag that chooses between the affected and the fixed version.
+func (b bug) versionFlag() string {
+	if b.afterUpgrade {
+		return "--upgrade-to"
+	}
+	return "--server-version"
 }
 
 func (b bug) scheduleFile() string { return "examples/schedules/" + b.schedule + ".txt" }
@@ -94,6 +103,15 @@ var bugs = []bug{
 	{
 		id: "KAFKA-14296", source: kafkaIssues + "KAFKA-14296", effect: "a replaced leader keeps its role during its controlled shutdown",
 		system: "kafka-kraft", affected: "3.3.1", fixed: "3.3.2", schedule: "kafka-14296", breaks: checker.AboutOverlap,
+	},
+	{
+		id: "KAFKA-16583", source: kafkaIssues + "KAFKA-16583", effect: "an upgraded controller does not start",
+		system: "kafka-kraft", affected: "3.7.0", fixed: "3.7.1", schedule: "kafka-16583", afterUpgrade: true,
+		symptom: regexp.MustCompile(`UnwritableMetadataException`),
+	},
+	{
+		id: "KAFKA-19354", source: kafkaIssues + "KAFKA-19354", effect: "a broker stops following the metadata log",
+		system: "kafka-kraft", affected: "4.1.2", fixed: "4.2.0", schedule: "kafka-19354", differs: kafkameta.FieldLeader,
 	},
 	{
 		id: "etcd-14370", source: etcdIssues + "14370", effect: "a single member loses acknowledged writes",
