@@ -89,19 +89,20 @@ func (r runner) runVersion(ctx context.Context, b bug, version string, flags []s
 	store := filepath.Join(r.store, b.id)
 	for failures := 0; t.Runs < r.runs; {
 		args := slices.Concat([]string{"run", b.system}, flags, []string{b.versionFlag(), version, "--policy", "none", "--store", store})
+		dir := filepath.Join(store, "latest")
+		_ = os.Remove(dir) // a link, which must not lead to the previous run if this one does not start
 		c := exec.Command(r.program, args...)
 		err := cmp.Or(measure.Run(ctx, c), ctx.Err())
 		code := c.ProcessState.ExitCode()
-		dir := filepath.Join(store, "latest")
-		if err != nil {
+		shown, onlyKnown, unclassified := b.classifyRun(dir)
+		if err != nil && (!shown || ctx.Err() != nil) { // a run also fails if the bug makes a node exit
 			if failures++; failures > r.runs || ctx.Err() != nil {
 				return t, fmt.Errorf("%s: %w", c, err)
 			}
 			continue
 		}
-		shown, onlyKnown, err := b.classifyRun(dir)
-		if err != nil {
-			return t, err
+		if unclassified != nil {
+			return t, unclassified
 		}
 		switch t.Runs++; {
 		case shown:

@@ -24,8 +24,8 @@ func anomalyPattern(kinds ...string) *regexp.Regexp {
 }
 
 // classifyRun reports whether a run shows the bug's symptom, and whether it has only known behaviour.
-// The symptom is sought in the anomalies that broke a promise, and in the logs of nodes that did
-// not restart.
+// The symptom is sought in the anomalies that broke a promise, and in the logs of nodes that
+// crashed or did not restart.
 func (b bug) classifyRun(run string) (shown, onlyKnown bool, err error) {
 	text, err := os.ReadFile(filepath.Join(run, runs.VerdictFile))
 	if err != nil {
@@ -52,6 +52,9 @@ func (b bug) classifyRun(run string) (shown, onlyKnown bool, err error) {
 	if v.Tested != nil {
 		for _, node := range v.Tested.NotRestarted {
 			fmt.Fprintln(&wrong, node.Log)
+		}
+		for _, crash := range v.Tested.Crashes {
+			fmt.Fprintln(&wrong, crash.Line)
 		}
 	}
 	for _, f := range ruling.Findings {
