@@ -25,7 +25,7 @@ kafka-images: kafka ## build those of Kafka
 
 test-kafka: kafka ## real Kafka
 	STALEMATE_KAFKA=1 $(GO) test -race -timeout 20m ./systems/kafka
-	STALEMATE_KAFKA=1 $(GO) test -count 1 -run KafkaOnRealServers ./cmd/stalemate
+	STALEMATE_KAFKA=1 $(GO) test -count 1 -timeout 20m -run KafkaOnRealServers ./cmd/stalemate
 
 # MIGRATION_TIME is how long each test for false alarms keeps its cluster busy.
 MIGRATION_TIME ?= 1m

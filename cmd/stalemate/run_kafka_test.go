@@ -55,3 +55,25 @@ func TestKafkaOnRealServersFailsOverOnce(t *testing.T) {
 	}
 	expectDeposedBroker(t, "kafka-zk", "--schedule", schedule)
 }
+
+// Snapshots are frequent, so the controller that is replaced gets one, and lacks the beginning of the log.
+func TestKafkaOnRealServersChangesVotersAndIsUpgraded(t *testing.T) {
+	if os.Getenv("STALEMATE_KAFKA") == "" {
+		t.Skip("needs Kafka: make test-kafka")
+	}
+	dir := runtest.Store(t)
+	write(t, dir, "s.txt", "at 5s for 1s replace-controller-leader\nat 7s rolling-upgrade\nat 8s for 1s remove-leader\nat 10s for 45s await recovery\n")
+	const flags = "--server-version 3.9.2 --upgrade-to 4.3.1 --set metadata.log.max.record.bytes.between.snapshots=4096 --clients 6 --fail-on divergence,lost-writes"
+	out, said, code := outcome(t, in(t, dir, strings.Fields("run kafka-kraft --json --schedule s.txt "+flags)...))
+	v, err := checker.ParseVerdict([]byte(out), "output")
+	if err != nil || code != exitHolds {
+		t.Fatalf("exit code %d, %v\n%s%s", code, err, out, said)
+	}
+	const upgrade = "6 of 6 nodes were upgraded to 4.3.1, and metadata.version was raised from 21 to "
+	if m := v.Metadata; len(v.Tested.Faults) != 8 || !strings.HasSuffix(m.Controller, "3 of 3 voters") || !strings.HasPrefix(m.Upgrade, upgrade) {
+		t.Errorf("got %d faults and %+v", len(v.Tested.Faults), m)
+	}
+	if former, _ := filepath.Glob(filepath.Join(dir, "store/latest/nodes/c?/former-*/data/meta.properties")); len(former) != 1 {
+		t.Errorf("got the former disks %v, want one", former)
+	}
+}

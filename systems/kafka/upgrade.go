@@ -65,6 +65,10 @@ func (c *Cluster) findUpgrade(ctx context.Context) (_ *upgrade, err error) {
 	if err != nil {
 		return nil, err
 	}
+	// The default is the newest version in the cache, so an earlier --upgrade-to may have made it that one.
+	if u.installation.Libs == c.installation.Libs && u.image == c.options.Image {
+		return nil, fmt.Errorf("the nodes begin with Kafka %s already; begin with an older one, with --server-version", c.installation.Version)
+	}
 	return u, checkNoDowngrade(c.installation.Version, u.installation.Version)
 }
 
@@ -75,6 +79,9 @@ func findRelease(ctx context.Context, release, java string) (_ Installation, err
 		if home, err = GetVersion(ctx, KRaft, release, func(string) {}); err != nil {
 			return Installation{}, err
 		}
+	}
+	if _, err := findJars(KRaft, home); err != nil {
+		return Installation{}, errors.New("expected a version of Kafka such as 4.3.1, or the folder of an unpacked release with KRaft")
 	}
 	return Find(ctx, KRaft, home, java)
 }
