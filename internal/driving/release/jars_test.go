@@ -36,7 +36,7 @@ func machineWithoutMaven(t *testing.T, settings string) Jars {
 	for _, name := range []string{"HOME", "USERPROFILE", "PATH", "XDG_CACHE_HOME"} {
 		t.Setenv(name, home)
 	}
-	for _, name := range []string{repositoryVariable, "HTTP_PROXY", "http_proxy", "HTTPS_PROXY", "https_proxy", "NO_PROXY", "no_proxy"} {
+	for _, name := range []string{repositoryVariable, usernameVariable, passwordVariable, "HTTP_PROXY", "http_proxy", "HTTPS_PROXY", "https_proxy", "NO_PROXY", "no_proxy"} {
 		t.Setenv(name, "")
 	}
 	writeFile(t, filepath.Join(home, ".m2", "settings.xml"), `<?xml version="1.0" encoding="ISO-8859-1"?><settings>`+settings+"</settings>")
@@ -161,6 +161,59 @@ func TestOnlyTheMirrorGetsItsCredentials(t *testing.T) {
 	</server></servers>`)
 	if err := download(t, jars); err != nil {
 		t.Error(err)
+	}
+}
+
+// serveJarToAlice serves the jar only with her login. It first redirects a request below /old to an absolute address.
+func serveJarToAlice(w http.ResponseWriter, r *http.Request) {
+	if user, password, _ := r.BasicAuth(); user != "alice" || password != "word" {
+		w.WriteHeader(http.StatusUnauthorized)
+	} else if path, isOld := strings.CutPrefix(r.URL.Path, "/old"); isOld {
+		http.Redirect(w, r, "http://"+r.Host+path, http.StatusFound)
+	} else {
+		serveJar(w, r)
+	}
+}
+
+func loginOfAlice(id string) string {
+	return "<servers><server><id>" + id + "</id><username>alice</username><password>word</password></server></servers>"
+}
+
+func TestTheLoginFollowsARedirectToTheSameHost(t *testing.T) {
+	jars := machineWithoutMaven(t, mirrorAt(serve(t, serveJarToAlice)+"/old")+loginOfAlice("ours"))
+	if err := download(t, jars); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestTheLoginOfMavensWrapperIsUsed(t *testing.T) {
+	jars := machineWithoutMaven(t, "")
+	t.Setenv(repositoryVariable, serve(t, serveJarToAlice)+"/repo")
+	t.Setenv(usernameVariable, "alice")
+	t.Setenv(passwordVariable, "word")
+	if err := download(t, jars); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestAnActiveProfileReplacesCentral(t *testing.T) {
+	right := serve(t, serveJarToAlice)
+	wrong := serve(t, http.NotFound)
+	profile := func(id, activation, repository, address string) string {
+		return fmt.Sprintf("<profile><id>%s</id>%s<repositories><repository><id>%s</id><url>%s/repo</url></repository></repositories></profile>",
+			id, activation, repository, address)
+	}
+	const byDefault = "<activation><activeByDefault>true</activeByDefault></activation>"
+	for rule, c := range map[string]struct{ profiles, more string }{
+		"it is listed as active":  {profiles: profile("listed", "", centralID, right) + profile("inactive", "", centralID, wrong)},
+		"it is active by default": {profiles: profile("a", byDefault, centralID, right) + profile("listed", "", "snapshots", wrong)},
+		"the last one counts":     {profiles: profile("listed", "", centralID, wrong) + profile("a", byDefault, centralID, right)},
+		"a mirror comes first":    {profiles: profile("listed", "", centralID, wrong), more: mirrorAt(serve(t, serveJar))},
+	} {
+		settings := "<profiles>" + c.profiles + "</profiles><activeProfiles><activeProfile>listed</activeProfile></activeProfiles>"
+		if err := download(t, machineWithoutMaven(t, settings+loginOfAlice(centralID)+c.more)); err != nil {
+			t.Errorf("%s: %v", rule, err)
+		}
 	}
 }
 

@@ -20,8 +20,12 @@ import (
 	"golang.org/x/text/encoding/charmap"
 )
 
-// repositoryVariable has the address of a repository. Maven's wrapper script reads the same variable.
-const repositoryVariable = "MVNW_REPOURL"
+// These variables have the address of a repository, and the login for it. Maven's wrapper script reads them too.
+const (
+	repositoryVariable = "MVNW_REPOURL"
+	usernameVariable   = "MVNW_USERNAME"
+	passwordVariable   = "MVNW_PASSWORD"
+)
 
 // centralID is the id of Maven Central in settings.xml.
 const centralID = "central"
@@ -31,6 +35,18 @@ type mavenSettings struct {
 	Mirrors []mavenMirror `xml:"mirrors>mirror"`
 	Servers []mavenServer `xml:"servers>server"`
 	Proxies []mavenProxy  `xml:"proxies>proxy"`
+
+	Profiles       []mavenProfile `xml:"profiles>profile"`
+	ActiveProfiles []expandedText `xml:"activeProfiles>activeProfile"`
+}
+
+type mavenProfile struct {
+	ID              expandedText `xml:"id"`
+	ActiveByDefault expandedText `xml:"activation>activeByDefault"`
+	Repositories    []struct {
+		ID  expandedText `xml:"id"`
+		URL expandedText `xml:"url"`
+	} `xml:"repositories>repository"`
 }
 
 type mavenMirror struct {
@@ -75,7 +91,7 @@ func (s *expandedText) UnmarshalText(text []byte) error {
 }
 
 // configuredRepository returns the repository in repositoryVariable, else the mirror of Maven Central in the user's
-// settings. It returns nil if there is neither.
+// settings, else the repository that replaces Maven Central there. It returns nil if there is none of these.
 func configuredRepository() (*repository, error) {
 	home, _ := os.UserHomeDir()
 	file := filepath.Join(home, ".m2", "settings.xml")
@@ -84,16 +100,31 @@ func configuredRepository() (*repository, error) {
 		return nil, err
 	}
 	if address := os.Getenv(repositoryVariable); address != "" {
-		return settings.newRepository(address, repositoryVariable, mavenServer{})
+		login := mavenServer{Username: expandedText(os.Getenv(usernameVariable)), Password: expandedText(os.Getenv(passwordVariable))}
+		return settings.newRepository(address, repositoryVariable, login)
 	}
 	mirror := settings.mirrorOfCentral()
 	switch {
 	case mirror == nil:
-		return nil, nil
+		return settings.centralOfProfiles(file)
 	case mirror.Blocked == "true":
 		return nil, fmt.Errorf("the mirror %s in %s blocks Maven Central", mirror.ID, file)
 	}
 	return settings.newRepository(string(mirror.URL), fmt.Sprintf("the mirror %s in %s", mirror.ID, file), settings.credentialsFor(mirror.ID))
+}
+
+// centralOfProfiles returns the repository with the id of Maven Central in the last active profile that has one, or nil.
+// A profile that only a condition activates, such as a version of Java, is ignored.
+func (s *mavenSettings) centralOfProfiles(file string) (*repository, error) {
+	for _, profile := range slices.Backward(s.Profiles) {
+		isActive := profile.ActiveByDefault == "true" || slices.Contains(s.ActiveProfiles, profile.ID)
+		for _, r := range profile.Repositories {
+			if isActive && r.ID == centralID {
+				return s.newRepository(string(r.URL), fmt.Sprintf("%s of the profile %s in %s", centralID, profile.ID, file), s.credentialsFor(centralID))
+			}
+		}
+	}
+	return nil, nil
 }
 
 func readMavenSettings(file string) (*mavenSettings, error) {

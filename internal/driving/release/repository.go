@@ -78,6 +78,8 @@ func (r *repository) newClient() *http.Client {
 			// Mirrors often redirect to an object store, which must not get the mirror's credentials.
 			if next.URL.Host != r.address.Host || next.URL.Scheme != r.address.Scheme {
 				next.Header = http.Header{}
+			} else if next.URL.User == nil { // an absolute address lacks the login
+				next.URL.User = r.address.User
 			}
 			return nil
 		},
