@@ -15,11 +15,24 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        os: [macos-latest, ubuntu-22.04] # 22.04 has Java 11 and ZooKeeper 3.4
+        include:
+          - os: macos-latest
+          # 22.04 has Java 11 and ZooKeeper 3.4. It is a container, since GitHub retires its runners of that version.
+          - os: ubuntu-latest
+            container: ubuntu:22.04
     runs-on: ${{ matrix.os }}
+    container: ${{ matrix.container }}
     timeout-minutes: 60
     steps:
+      - name: Install what a runner has and the container lacks
+        if: matrix.container
+        run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates curl default-jre-headless gcc git libc6-dev make maven python3
+        env:
+          DEBIAN_FRONTEND: noninteractive
       - uses: actions/checkout@v5
+      - name: Let Git and Go use a checkout of another user
+        if: matrix.container
+        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-go@v6
         with:
           go-version: 1.26.x
