@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 )
 
 // holdings describes the containers, networks and volumes that have the name of a folder's project.
@@ -107,6 +108,22 @@ func TestComposeProjectWithABrokenDependency(t *testing.T) {
 	} {
 		write(t, dir, "more.yml", "services:\n  e1: {depends_on: {"+dependency+"}}\n")
 		runLeavingAll(t, dir, "--compose docker-compose.yml --compose more.yml --profile x --services e1", exitFailed, want)
+	}
+}
+
+func TestComposeProjectThatFailsToStartKeepsItsLogs(t *testing.T) {
+	dir, _ := members(t)
+	write(t, dir, "docker-compose.yml", withServices("job: {image: stalemate-etcd, command: etcd --nonsense, profiles: [x]}"))
+	for failing, override := range map[string]string{
+		"e1":  "e1: {command: etcd --nonsense}",
+		"job": "e1: {depends_on: {job: {condition: service_completed_successfully}}}",
+	} {
+		write(t, dir, "more.yml", "services:\n  "+override+"\n")
+		runLeavingAll(t, dir, "--compose docker-compose.yml --compose more.yml --profile x --services e1,e2,e3 --name "+failing, exitFailed)
+		log, err := os.ReadFile(filepath.Join(dir, "store", failing, "latest", "nodes", failing, runfolder.ServerLog))
+		if !strings.Contains(string(log), "-nonsense") {
+			t.Errorf("the log of %s is %q: %v", failing, log, err)
+		}
 	}
 }
 

@@ -40,6 +40,8 @@ type Adopted struct {
 	links   *fleet.Links // nil unless they can have faults
 	undo    *undoFile
 
+	// started has the containers that the run has started, by name, even if they have ended.
+	started map[string]container.InspectResponse
 	outputs []*logCopier
 	// clockOffset measures the engine's clock. It is nil unless there are instances.
 	clockOffset *nodeclock.Meter
@@ -95,6 +97,7 @@ func Adopt(ctx context.Context, c Choice, dir string) (_ *Adopted, err error) {
 	}
 	for _, step := range []func(context.Context) error{a.findContainers, a.traceFound, a.startHelpers, a.findCluster, a.measureClock, a.followOutputs, a.openLinks} {
 		if err := step(ctx); err != nil {
+			a.keepLogsOfFailedStart(err)
 			return nil, errors.Join(err, a.Close())
 		}
 	}

@@ -133,6 +133,7 @@ func (a *Adopted) startServices(ctx context.Context, p *project) error {
 	if err := a.undo.noteMade(p, plan); err != nil {
 		return errors.Join(failed, err)
 	}
+	a.noteStartedContainers(p)
 	if failed != nil {
 		return cmp.Or(a.checkDependencies(ctx, p, plan.start, p.awaitedBy(plan.start)), failed)
 	}
