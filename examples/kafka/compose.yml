@@ -2,6 +2,7 @@
 # Nothing in this file is specific to stalemate. docs/ci.md tests it.
 #
 # With UNCLEAN_ELECTIONS=true in the environment, this cluster can lose acknowledged messages.
+# That needs Kafka 3.9 or later, which is Confluent's 7.9. An older KRaft ignores the setting.
 x-settings: &settings
   CLUSTER_ID: bmV3Y29tZXItY2x1c3Rlcg
   KAFKA_PROCESS_ROLES: broker,controller
@@ -13,7 +14,7 @@ x-settings: &settings
 
 services:
   kafka1:
-    image: confluentinc/cp-kafka:7.8.0
+    image: confluentinc/cp-kafka:7.9.6
     ports: ["127.0.0.1:19091:19091"]
     environment:
       <<: *settings
@@ -21,7 +22,7 @@ services:
       KAFKA_LISTENERS: INTERNAL://kafka1:29092,CONTROLLER://kafka1:29093,EXTERNAL://0.0.0.0:19091
       KAFKA_ADVERTISED_LISTENERS: INTERNAL://kafka1:29092,EXTERNAL://localhost:19091
   kafka2:
-    image: confluentinc/cp-kafka:7.8.0
+    image: confluentinc/cp-kafka:7.9.6
     ports: ["127.0.0.1:19092:19092"]
     environment:
       <<: *settings
@@ -29,7 +30,7 @@ services:
       KAFKA_LISTENERS: INTERNAL://kafka2:29092,CONTROLLER://kafka2:29093,EXTERNAL://0.0.0.0:19092
       KAFKA_ADVERTISED_LISTENERS: INTERNAL://kafka2:29092,EXTERNAL://localhost:19092
   kafka3:
-    image: confluentinc/cp-kafka:7.8.0
+    image: confluentinc/cp-kafka:7.9.6
     ports: ["127.0.0.1:19093:19093"]
     environment:
       <<: *settings

@@ -89,6 +89,9 @@ leads your existing topics, use "stalemate watch kafka".`,
   # Cut off the leader of a partition in your Compose project, and then the controller.
   stalemate run kafka --compose compose.yml
 
+  # The job for CI: fail if the cluster can lose acknowledged messages.
+  stalemate run kafka --compose compose.yml --trouble last-replica
+
   # Hold back what the controller tells a broker. With ZooKeeper it diverges; with KRaft it only lags.
   stalemate run kafka --compose compose.yml --trouble reordered-push
 
@@ -204,6 +207,7 @@ type existing struct {
 
 	insistsOnTransactions bool // the user has asked for them
 	keepsTopics           bool // see askKeepsTopics
+	ignoresUnclean        bool // see uncleanKRaftRelease
 }
 
 // connectTimeout is how long each broker has for its first answer. There is no second try.
@@ -248,6 +252,7 @@ func (k *Existing) connect(ctx context.Context, bootstrap []string, given *Acces
 	o.MinInSync, o.UncleanElection = k.MinInSync, k.UncleanElection // without defaults
 	e := &existing{
 		options: o, access: access, at: map[protocol.ID]string{}, versions: map[string]string{}, roles: true,
+		ignoresUnclean:        w.KRaft, // until a newer broker is met
 		insistsOnTransactions: k.Messages.Transactions == "true",
 	}
 	if err := e.meet(ctx, w); err != nil {
@@ -296,6 +301,7 @@ func (e *existing) meet(ctx context.Context, w *Watcher) error {
 		e.at[b.to] = b.address
 		e.versions["kafka"] = guessVersion(a.supported)
 		e.roles = e.roles && maxAPIVersion(a.supported, kmsg.Fetch) >= roleVersion
+		e.ignoresUnclean = e.ignoresUnclean && maxAPIVersion(a.supported, kmsg.Fetch) < uncleanKRaftFetchVersion
 		e.access.pace = e.access.pace.slowerOf(a.pace)
 	}
 	return nil

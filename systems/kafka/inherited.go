@@ -26,6 +26,25 @@ const (
 const uncleanAdvice = "the cluster allows unclean elections: a replica that lacks acknowledged messages may become leader, " +
 	"and those messages are then lost. To prevent that, set " + uncleanElectionSetting + "=false"
 
+// KRaft obeys uncleanElectionSetting only since Kafka 3.9 (KAFKA-12670). Brokers do not tell their
+// version, but that release also brought a new version of the Fetch request.
+const (
+	uncleanKRaftRelease      = "3.9"
+	uncleanKRaftFetchVersion = 17
+)
+
+// ignoredUncleanAdvice takes the place of uncleanAdvice for an older KRaft, which passes a test that it would fail after an upgrade.
+const ignoredUncleanAdvice = uncleanElectionSetting + "=true has no effect, because KRaft ignores it before Kafka " + uncleanKRaftRelease +
+	". After an upgrade, a replica that lacks acknowledged messages may become leader, and those messages are then lost"
+
+// ignoredSettingWarnings warns if the user has asked for unclean elections, and the Kafka that the run has started ignores that.
+func (c *Cluster) ignoredSettingWarnings() []string {
+	if c.options.Mode == KRaft && c.options.UncleanElection == "true" && newer(uncleanKRaftRelease, c.installation.Version) {
+		return []string{ignoredUncleanAdvice}
+	}
+	return nil
+}
+
 // queryUncleanElection returns the value of unclean.leader.election.enable that a new topic would
 // have. The controller applies that setting, so this sends it a validate-only CreateTopics request.
 // If the response lacks the setting, the result is the value of the flag, which may be empty.
@@ -80,7 +99,11 @@ func (t *ownTopic) Remarks() []string {
 	inheritsUnclean := t.cluster.options.UncleanElection == ""
 	remarks := []string{fmt.Sprintf("the verdict is about a topic with replication factor %d, %s and %s", t.cluster.copies(),
 		describe(minInSyncSetting, t.minInSync, inheritsMinInSync), describe(uncleanElectionSetting, t.cluster.unclean, inheritsUnclean))}
-	if t.cluster.unclean == "true" && inheritsUnclean {
+	switch {
+	case t.cluster.unclean != "true":
+	case t.cluster.ignoresUnclean:
+		remarks = append(remarks, ignoredUncleanAdvice)
+	case inheritsUnclean:
 		remarks = append(remarks, uncleanAdvice)
 	}
 	if t.leftOut != "" {

@@ -53,8 +53,13 @@ func (c *Cluster) HoldPush(to string, d time.Duration) error {
 	return nil
 }
 
-// Warnings implements systems.Warner. It says if no push was late enough to be overtaken.
+// Warnings implements systems.Warner.
 func (c *Cluster) Warnings() []string {
+	return append(c.latePushWarnings(), c.ignoredSettingWarnings()...)
+}
+
+// latePushWarnings says if no push was late enough to be overtaken.
+func (c *Cluster) latePushWarnings() []string {
 	c.holds.mu.Lock()
 	defer c.holds.mu.Unlock()
 	late := c.holds.longest
