@@ -50,6 +50,7 @@ type Experiment struct {
 	// Trouble names faults that aim at one way in which Kafka or a toy diverges, such as write-then-crash. Only
 	// the simulator has the default, storm. On real nodes, a run is undecided unless the trouble's moment comes.
 	// Schedule, or Faults other than the default, take the place of the trouble's own faults there.
+	// The trouble last-replica also needs the settings of the topic that [Experiment.AdjustToGiven] gives it.
 	Trouble string
 	// Seed determines all random choices.
 	Seed int64

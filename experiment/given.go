@@ -16,6 +16,7 @@ import (
 //   - The simulator injects Faults only if they are given. They then replace its default trouble, but are added to
 //     a trouble that is given too.
 //   - The user's containers get the workload and the faults of [Experiment.UseContainerDefaults].
+//   - The trouble last-replica gives the run's topic two replicas, of which one must be in sync. This changes System.
 //   - Unless its time is given, the run is as long as [Experiment.FitLoad] says.
 func (x *Experiment) AdjustToGiven(given func(setting string) bool) {
 	if x.Place == systems.Simulator && given("faults") {
@@ -27,6 +28,7 @@ func (x *Experiment) AdjustToGiven(given func(setting string) bool) {
 	if slices.ContainsFunc([]string{"compose", "containers", "pods"}, given) {
 		x.UseContainerDefaults(given)
 	}
+	x.useTopicSettingsOfTrouble(given)
 	if !given("time") {
 		x.FitLoad()
 	}

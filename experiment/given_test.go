@@ -71,3 +71,21 @@ func TestGivenFaultsStayInContainers(t *testing.T) {
 		t.Errorf("the faults %s became %s; optional: %v", want, x.Faults, x.optionalFaults)
 	}
 }
+
+func TestGivenSettingsWinOverThoseOfLastReplica(t *testing.T) {
+	for _, system := range []string{"kafka", "kafka-kraft", "kafka-zk"} {
+		for given, want := range map[string]string{"": "2", "replication-factor": "3"} {
+			x := New(Named(system))
+			x.Trouble = troubles.LastReplica
+			if x.canAdopt() {
+				x.Compose = "compose.yml"
+			}
+			x.AdjustToGiven(func(setting string) bool { return setting == given })
+			x = x.forTrouble()
+			got := x.effective()
+			if got["replication-factor"] != want || got["min-insync-replicas"] != "1" || got["workload"] != "data" || x.SpareClients == 0 {
+				t.Errorf("%s with %q given: got %v", system, given, got)
+			}
+		}
+	}
+}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/stalemate-io/stalemate/experiment/internal/load"
 	"github.com/stalemate-io/stalemate/experiment/internal/place"
-	"github.com/stalemate-io/stalemate/experiment/internal/place/simulator"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
 	"github.com/stalemate-io/stalemate/internal/driving/overlap"
 )
@@ -26,7 +25,7 @@ func (x Experiment) Check() error {
 
 // plan checks the experiment for its place. Its error is a RefusedError.
 func (x Experiment) plan() (*plan.Plan, place.Deployment, error) {
-	if err := simulator.CheckTrouble(x.Trouble); err != nil {
+	if err := x.checkTrouble(); err != nil {
 		return nil, nil, &RefusedError{err}
 	}
 	x = x.forTrouble()

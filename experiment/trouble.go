@@ -1,6 +1,7 @@
 package experiment
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -17,13 +18,15 @@ func (x *Experiment) troubleSettings(d systems.Description, faults systems.Setti
 		return nil
 	}
 	s := systems.Setting{
-		Name: "trouble", Group: systems.GroupFaults, Usual: true, To: &x.Trouble, Given: &x.given.trouble, Places: faults.Places, Unless: faults.Unless, Such: troubles.Names(),
-		Usage: "faults that aim at one way to diverge: " + strings.Join(troubles.Names(), ", "),
+		Name: "trouble", Group: systems.GroupFaults, Usual: true, To: &x.Trouble, Given: &x.given.trouble, Places: faults.Places, Unless: faults.Unless, Such: troubles.NamesOfMetadata(),
+		Usage: "faults that aim at one way to diverge: " + strings.Join(troubles.NamesOfMetadata(), ", "),
 	}
 	if slices.Contains(d.Places, systems.Simulator) {
 		s.Usage += "; some switch off a guard of push; with --on sim also storm or none"
 	} else {
 		s.Unsaid = true // the default is the simulator's
+		s.Usage += "; or " + troubles.LastReplica + ", the job for CI, which fails if messages are lost"
+		s.Such = append(s.Such, troubles.LastReplica)
 	}
 	return []systems.Setting{s}
 }
@@ -39,6 +42,33 @@ func movesLeaders(w systems.Workload) bool { return w.Name == toys.Leadership }
 func (x *Experiment) hasRealTrouble() bool {
 	_, ok := troubles.Named(x.Trouble)
 	return ok && (x.Place == systems.Processes || x.Place == systems.Containers || x.Adopts())
+}
+
+// checkTrouble returns an error if there is no such trouble, or if the system lacks settings that it needs.
+func (x *Experiment) checkTrouble() error {
+	trouble, ok := troubles.Named(x.Trouble)
+	if !ok {
+		return simulator.CheckTrouble(x.Trouble)
+	}
+	for name := range trouble.TopicSettings {
+		if !slices.ContainsFunc(x.System.Settings(), func(s systems.Setting) bool { return s.Name == name }) {
+			return fmt.Errorf("--trouble %s needs real Kafka, as in: stalemate run kafka-kraft --trouble %[1]s", trouble.Name)
+		}
+	}
+	return nil
+}
+
+// useTopicSettingsOfTrouble changes those settings of the system that the trouble has other defaults for, unless they are given.
+func (x *Experiment) useTopicSettingsOfTrouble(given func(setting string) bool) {
+	if !x.hasRealTrouble() {
+		return
+	}
+	trouble, _ := troubles.Named(x.Trouble)
+	for _, setting := range x.System.Settings() {
+		if value, ok := trouble.TopicSettings[setting.Name]; ok && !given(setting.Name) {
+			_ = setting.Set(value) // a test checks that each Kafka accepts these constants
+		}
+	}
 }
 
 // The clients of a trouble on real nodes. Each copy is read equally often in every system, however many paths it has.
@@ -57,7 +87,14 @@ func (x Experiment) forTrouble() Experiment {
 		return x
 	}
 	usual := New(x.System)
-	if !x.given.workload && x.Workload == usual.Workload {
+	hasDefaultWorkload := !x.given.workload && x.Workload == usual.Workload
+	if trouble, _ := troubles.Named(x.Trouble); trouble.ProducesMessages {
+		if hasDefaultWorkload {
+			x.Workload = toys.Data
+		}
+		return x
+	}
+	if hasDefaultWorkload {
 		x.Workload = toys.Leadership
 	}
 	// Spare clients move every partition right after a failover, which repairs a divergence before anybody has seen it.

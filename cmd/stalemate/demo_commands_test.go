@@ -32,7 +32,7 @@ func TestEachCommandOfTheDivergenceDemoRepeatsItsCell(t *testing.T) {
 	page := fileIn(t, store, "page.html")
 	kept, _ := filepath.Glob(filepath.Join(store, "demo-*", "latest"))
 	commands := regexp.MustCompile(`(?m)^  \S+ (run .*--trouble (\S+).*)$`).FindAllStringSubmatch(out, -1)
-	if len(commands) != len(kept) || len(kept) < 2*len(troubles.Names()) {
+	if len(commands) != len(kept) || len(kept) < 2*len(troubles.NamesOfMetadata()) {
 		t.Fatalf("%d commands are shown for %d runs:\n%s", len(commands), len(kept), out)
 	}
 	for _, match := range commands {

@@ -193,7 +193,7 @@ func TestGuessesShadowNothing(t *testing.T) {
 func TestHelpListsEveryTrouble(t *testing.T) {
 	t.Parallel()
 	page, _ := stalemate(t, "", "help", "troubles")
-	for _, name := range append(troubles.Names(), "storm") {
+	for _, name := range append(troubles.NamesOfMetadata(), "storm") {
 		if !strings.Contains(page, "\n  "+name+" ") {
 			t.Errorf("no %s in\n%s", name, page)
 		}

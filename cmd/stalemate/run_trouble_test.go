@@ -71,6 +71,18 @@ func TestKafkaOnRealServersDivergesOnlyWithZooKeeper(t *testing.T) {
 	verdictOfRun(t, "kafka-zk --read broker --fail-on divergence --trouble "+troubles.ReorderedPush, exitViolated)
 }
 
+func TestKafkaOnRealServersLosesTheLastReplicaOnlyToAnUncleanElection(t *testing.T) {
+	if os.Getenv("STALEMATE_KAFKA") == "" {
+		t.Skip("needs Kafka: make test-kafka")
+	}
+	const job = "kafka-kraft --trouble " + troubles.LastReplica
+	v, _ := verdictOfRun(t, job, exitHolds)
+	if !v.Tested.Trouble.MomentCame {
+		t.Errorf("got %+v", v.Tested.Trouble)
+	}
+	verdictOfRun(t, job+" --unclean-leader-election-enable true", exitViolated)
+}
+
 func TestASeedThatMissesItsMomentKeepsItsExitCode(t *testing.T) {
 	t.Parallel()
 	v, _ := verdictOfRun(t, "push --trouble zombie-controller", exitHolds)
@@ -105,6 +117,10 @@ func TestATroubleInTheWrongPlaceGetsTheRightCommand(t *testing.T) {
 		"compare --on local --faults lost-push":                         "use: stalemate compare --on local --trouble lost-push",
 		"lab scenario cut-off-leader":                                   "use: stalemate run push --trouble cut-off-leader",
 		"run zookeeper --trouble lost-push":                             "stalemate run push --trouble",
+		"run kraft --trouble last-replica":                              "needs real Kafka",
+		"run kafka-zk --faults last-replica":                            "use: stalemate run kafka-zk --trouble last-replica",
+		"run kafka-zk --trouble last-replica --workload log":            "needs the clients of --workload data",
+		"compare --trouble last-replica":                                "use: stalemate run kafka-kraft --trouble last-replica",
 		"run kafka-zk --trouble storm":                                  "only in the simulator",
 		"run kafka-zk --trouble lostpush":                               "did you mean lost-push?",
 		"run kafka-zk --trouble lost-push --workload log":               "needs clients that move the leaders",

@@ -31,6 +31,8 @@ type Fault struct {
 	Node   string
 	// From and To are the times between which the effect was certainly in force.
 	From, To time.Duration
+	// AtPartitionLeader is true if the node was chosen because it led partitions.
+	AtPartitionLeader bool
 }
 
 // effectsOfActions maps the actions of package nemesis, which injects faults, to their effects.
@@ -68,9 +70,10 @@ func FaultsIn(events []histories.Event) (faults []Fault) {
 		// A span includes the time to inject and to heal the fault, in which its effect is uncertain.
 		from := time.Duration(span.From + span.Beginning)
 		to := time.Duration(span.To - span.Healing)
+		atPartitionLeader := catalog[i].Target() == nemesis.AtKeyLeader
 		for _, effect := range effectsOfActions[catalog[i].Action()] {
 			for _, node := range span.Targets {
-				faults = append(faults, Fault{Effect: effect, Node: node, From: from, To: to})
+				faults = append(faults, Fault{Effect: effect, Node: node, From: from, To: to, AtPartitionLeader: atPartitionLeader})
 			}
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -40,18 +41,26 @@ func (t Trouble) Confirm(events []histories.Event, faults []Fault, topic string)
 		}
 		return partition
 	}
-	for _, f := range faults {
+	moment := t.describeMoment(tl)
+	clauses := []string{cmp.Or(moment, "the run shows no moment at which "+t.Moment)}
+	if t.findMissed != nil {
+		clauses = append(clauses, t.findMissed(tl)...)
+	}
+	return runs.Trouble{Name: t.Name, MomentCame: moment != "", Text: strings.Join(clauses, "; ")}
+}
+
+// describeMoment returns what happened at the trouble's first moment, or "" if none came.
+func (t Trouble) describeMoment(tl *timeline) string {
+	for _, f := range tl.faults {
 		if text := t.findMoment(tl, f); text != "" {
-			return runs.Trouble{Name: t.Name, MomentCame: true, Text: text}
+			return text
 		}
 	}
 	// Some troubles can also be recognised by their consequence, as in findCacheRegression.
 	if t.findEffect != nil {
-		if text := t.findEffect(tl); text != "" {
-			return runs.Trouble{Name: t.Name, MomentCame: true, Text: text}
-		}
+		return t.findEffect(tl)
 	}
-	return runs.Trouble{Name: t.Name, Text: "the run shows no moment at which " + t.Moment}
+	return ""
 }
 
 // findCrashAfterWrite finds the moment of write-then-crash: the controller was killed after it had

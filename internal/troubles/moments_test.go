@@ -21,7 +21,7 @@ type fact struct {
 func at(seconds int) time.Duration { return time.Duration(seconds) * time.Second }
 
 func fault(e Effect, node string, from, to int) fact {
-	return fact{faults: []Fault{{e, node, at(from), at(to)}}}
+	return fact{faults: []Fault{{Effect: e, Node: node, From: at(from), To: at(to)}}}
 }
 
 func leads(node string, when int) fact {
@@ -129,7 +129,7 @@ func TestAMomentNeedsEachOfItsFacts(t *testing.T) {
 	} {
 		t.Run(test.trouble, func(t *testing.T) {
 			whole := slices.Concat(start, test.needed)
-			for _, trouble := range Names() {
+			for _, trouble := range NamesOfMetadata() {
 				if came, text := confirm(trouble, whole); came != (trouble == test.trouble) || (came && text != test.want) {
 					t.Errorf("%s: %s", trouble, text)
 				}

@@ -14,10 +14,10 @@ func shapeOf(by systems.UpdateMethod, nodes int, roles systems.RoleSizes) system
 }
 
 func TestBothDesignsGetTheSameSchedule(t *testing.T) {
-	for _, trouble := range All() {
+	for _, trouble := range OfMetadata() {
 		for _, length := range []time.Duration{12 * time.Second, 20 * time.Second, time.Hour} {
 			schedule := func(shape systems.Shape) string {
-				text, err := trouble.Schedule(shape, time.Minute, length)
+				text, err := trouble.Schedule(shape, Timeouts{Failover: time.Minute}, length)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -42,11 +42,11 @@ func TestWhatAClusterCannotHaveIsRefused(t *testing.T) {
 	}{
 		"the controllers are brokers too": {shapeOf(systems.ByFetch, 3, systems.RoleSizes{Controllers: 3, Brokers: 3}), "write-then-crash zombie-controller"},
 		"at least 3 nodes":                {shapeOf(systems.ByFetch, 4, systems.RoleSizes{Controllers: 1, Brokers: 3}), "write-then-crash failover-skew zombie-controller cut-off-leader"},
-		"only Kafka":                      {systems.Shape{Nodes: 3}, strings.Join(Names(), " ")},
+		"only Kafka":                      {systems.Shape{Nodes: 3}, strings.Join(NamesOfMetadata(), " ")},
 	} {
 		var refused []string
-		for _, trouble := range All() {
-			if _, err := trouble.Schedule(test.shape, time.Minute, time.Hour); err != nil && strings.Contains(err.Error(), reason) {
+		for _, trouble := range OfMetadata() {
+			if _, err := trouble.Schedule(test.shape, Timeouts{Failover: time.Minute}, time.Hour); err != nil && strings.Contains(err.Error(), reason) {
 				refused = append(refused, trouble.Name)
 			}
 		}

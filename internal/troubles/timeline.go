@@ -12,8 +12,8 @@ import (
 
 // This file reduces a history to what the searches in moments.go need. The history comes from the
 // workload "leadership". Its clients write by asking Kafka's controller to move the leader of a
-// partition, and read by asking a broker for the partition's leader and leader epoch. All times
-// count from the start of the run.
+// partition, and read by asking a broker for the partition's leader and leader epoch. Only last-replica
+// has the workload "data", whose writes are messages. All times count from the start of the run.
 
 // never is the end time of something that has not ended.
 const never = time.Duration(math.MaxInt64)
@@ -27,6 +27,16 @@ type timeline struct {
 	brokers     []string
 	reads       map[brokerPartition][]brokerRead
 	displayName func(partition string) string
+
+	// These are by partition. The writes are in the order of their answers.
+	partitionTerms map[string][]histories.Term
+	writes         map[string][]acknowledgedWrite
+}
+
+// acknowledgedWrite is a write that succeeded at a broker.
+type acknowledgedWrite struct {
+	requestTimes
+	broker string
 }
 
 // change is a committed change of a partition's leader. It raised the leader epoch to at least
@@ -65,17 +75,17 @@ type pendingOp struct {
 	knownEpoch int64 // the partition's newest epoch that was known at the invocation
 }
 
-// newTimeline pairs the clients' invocations with their completions, and collects the controllers'
-// terms. The caller sets the fields faults and displayName.
+// newTimeline pairs the clients' invocations with their completions, and collects the terms of
+// the controllers and of the partitions' leaders. The caller sets the fields faults and displayName.
 func newTimeline(events []histories.Event) *timeline {
-	tl := &timeline{reads: map[brokerPartition][]brokerRead{}}
-	var controllerEvents []histories.Event
+	tl := &timeline{reads: map[brokerPartition][]brokerRead{}, partitionTerms: map[string][]histories.Term{}, writes: map[string][]acknowledgedWrite{}}
+	var leaderEvents []histories.Event
 	open := map[histories.Process]pendingOp{}
 	newestEpoch := map[histories.Value]int64{} // by partition
 	for i := range events {
 		switch e := &events[i]; {
-		case e.Process == histories.Cluster && e.Key.IsNil(): // with a key, it would be about a partition's leader
-			controllerEvents = append(controllerEvents, *e)
+		case e.Process == histories.Cluster:
+			leaderEvents = append(leaderEvents, *e)
 		case !e.Process.IsClient(): // faults are passed to Confirm separately
 		case e.Type == histories.Invoke:
 			open[e.Process] = pendingOp{e, newestEpoch[e.Key]}
@@ -85,7 +95,13 @@ func newTimeline(events []histories.Event) *timeline {
 			newestEpoch[op.invoke.Key] = max(newestEpoch[op.invoke.Key], committed)
 		}
 	}
-	tl.terms = histories.Terms(controllerEvents)
+	for _, term := range histories.Terms(leaderEvents) {
+		if partition, ok := term.Key.AsString(); ok {
+			tl.partitionTerms[partition] = append(tl.partitionTerms[partition], term)
+		} else {
+			tl.terms = append(tl.terms, term)
+		}
+	}
 	return tl
 }
 
@@ -101,6 +117,9 @@ func (tl *timeline) addOperation(op pendingOp, end *histories.Event) (committed 
 	accepted := end.Error == leadership.Accepted // it succeeded, but the response has no result
 	if isMove {
 		tl.moves = append(tl.moves, moveRequest{requestTimes: times, partition: partition, target: target, granted: hasEpoch || accepted})
+	}
+	if op.invoke.F == "write" && end.Type == histories.OK {
+		tl.writes[partition] = append(tl.writes[partition], acknowledgedWrite{times, op.invoke.Node})
 	}
 	committed = -1
 	switch path := protocol.ReadPath(op.invoke.Path); {
@@ -180,8 +199,18 @@ func (tl *timeline) lastChangeReceived(broker string, from, to time.Duration) (_
 }
 
 // controllerAt returns the node that was known to be the controller at the time t, or "".
-func (tl *timeline) controllerAt(t time.Duration) (node string) {
-	for _, term := range tl.terms {
+func (tl *timeline) controllerAt(t time.Duration) string { return leaderOfTermAt(tl.terms, t) }
+
+// successorDuring returns the term of the node that became the controller during f. ok is false if
+// there is none, or if f did not hit the controller.
+func (tl *timeline) successorDuring(f Fault) (_ histories.Term, ok bool) {
+	next, found := firstOtherTermDuring(tl.terms, f)
+	return next, found && tl.controllerAt(f.From) == f.Node
+}
+
+// leaderOfTermAt returns the node of the last term that was known to have begun at the time t, or "".
+func leaderOfTermAt(terms []histories.Term, t time.Duration) (node string) {
+	for _, term := range terms {
 		if time.Duration(term.Began.Latest) <= t {
 			node = term.Node
 		}
@@ -189,12 +218,11 @@ func (tl *timeline) controllerAt(t time.Duration) (node string) {
 	return node
 }
 
-// successorDuring returns the term of the node that became the controller during f. ok is false if
-// there is none, or if f did not hit the controller.
-func (tl *timeline) successorDuring(f Fault) (_ histories.Term, ok bool) {
-	for _, term := range tl.terms {
+// firstOtherTermDuring returns the first term that began during f, of another node than the one that f hit.
+func firstOtherTermDuring(terms []histories.Term, f Fault) (_ histories.Term, ok bool) {
+	for _, term := range terms {
 		if began := time.Duration(term.Began.Latest); f.From < began && began <= f.To && term.Node != f.Node {
-			return term, tl.controllerAt(f.From) == f.Node
+			return term, true
 		}
 	}
 	return histories.Term{}, false

@@ -8,9 +8,17 @@
 // the moment (schedules.go), and a search that afterwards confirms the moment from the history
 // (moments.go). The search does not rely on the schedule, so it also works for the simulator, whose
 // faults package toys generates.
+//
+// The trouble last-replica differs from the others. It is about messages and not about metadata,
+// only real Kafka can have it, and it is the job that we recommend for CI.
 package troubles
 
-import "slices"
+import (
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+)
 
 // Trouble describes one scenario.
 type Trouble struct {
@@ -23,7 +31,18 @@ type Trouble struct {
 	// of Kafka with ZooKeeper, called push, can run with that protection switched off.
 	Guard string
 
-	round         []step // see Schedule
+	// ProducesMessages is true if the trouble's clients produce and fetch messages. Otherwise they
+	// move the leaders of partitions.
+	ProducesMessages bool
+	// TopicSettings has other defaults for settings of the system, by the names of the settings. A
+	// system that lacks one of them cannot have the trouble.
+	TopicSettings map[string]string
+	// FailOn is the default of --fail-on.
+	FailOn []checker.About
+
+	round []step // see Schedule
+	// minWait is the least time that the schedule waits for a state, even in a cluster with short timeouts.
+	minWait       time.Duration
 	needsFailover bool
 	// needsSeparateRoles is set if the trouble cannot happen when KRaft's controllers are also
 	// brokers. It gives the reason, for the error message.
@@ -34,6 +53,8 @@ type Trouble struct {
 	// findEffect is an optional fallback. It looks for a consequence that only the moment can have
 	// caused.
 	findEffect func(*timeline) string
+	// findMissed is optional. It returns a clause for each thing that the schedule waited for in vain.
+	findMissed func(*timeline) []string
 }
 
 // The names of the troubles.
@@ -44,9 +65,11 @@ const (
 	FailoverSkew     = "failover-skew"
 	ZombieController = "zombie-controller"
 	CutOffLeader     = "cut-off-leader"
+	LastReplica      = "last-replica"
 )
 
-var all = []Trouble{
+// ofMetadata has the troubles in which the copies of the metadata can come to disagree.
+var ofMetadata = []Trouble{
 	{
 		Name:          WriteThenCrash,
 		WithZooKeeper: "The controller writes a change to ZooKeeper and dies before it has pushed it, so brokers learn of it only if the successor pushes everything again.",
@@ -97,12 +120,28 @@ var all = []Trouble{
 	},
 }
 
-// All returns the troubles. Each can run on real servers as well as in the simulator.
-func All() []Trouble { return slices.Clone(all) }
+var lastReplica = Trouble{
+	Name:             LastReplica,
+	WithZooKeeper:    "The last in-sync replica of a partition is cut off while a replica that lacks messages comes back, so an unclean election would lose those messages.",
+	WithKRaft:        "KRaft is no different.",
+	Moment:           "the last in-sync replica of a partition is cut off while the former leader comes back",
+	ProducesMessages: true,
+	// With two replicas, one fault leaves a single replica in sync, which must go on taking writes.
+	TopicSettings: map[string]string{"replication-factor": "2", "min-insync-replicas": "1"},
+	FailOn:        []checker.About{checker.AboutDivergence, checker.AboutLostWrites},
+	round:         cutOffLastReplica,
+	minWait:       45 * time.Second, // the machines of CI are often busy
+	findMoment:    (*timeline).findLastReplicaCutOff,
+	findMissed:    (*timeline).findMissedFailovers,
+}
 
-// Names returns the names of all troubles.
-func Names() (names []string) {
-	for _, t := range all {
+// OfMetadata returns all troubles but last-replica. Each can run on real servers as well as in the
+// simulator, so these are the ones with which the two designs are compared.
+func OfMetadata() []Trouble { return slices.Clone(ofMetadata) }
+
+// NamesOfMetadata returns the names of the troubles of OfMetadata.
+func NamesOfMetadata() (names []string) {
+	for _, t := range ofMetadata {
 		names = append(names, t.Name)
 	}
 	return names
@@ -110,9 +149,10 @@ func Names() (names []string) {
 
 // Named returns the trouble with the given name.
 func Named(name string) (_ Trouble, ok bool) {
-	i := slices.IndexFunc(all, func(t Trouble) bool { return t.Name == name })
-	if i < 0 {
-		return Trouble{}, false
+	for _, t := range append(OfMetadata(), lastReplica) {
+		if t.Name == name {
+			return t, true
+		}
 	}
-	return all[i], true
+	return Trouble{}, false
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
+	"github.com/stalemate-io/stalemate/internal/troubles"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/toys"
@@ -150,6 +151,9 @@ func familiesNamed(names []string) ([]toys.Family, error) {
 			if f.Name == name {
 				out = append(out, f)
 			}
+		}
+		if name == troubles.LastReplica {
+			return nil, fmt.Errorf("--trouble %s does not compare the designs; use: stalemate run kafka-kraft --trouble %[1]s", name)
 		}
 		if len(out) == n {
 			return nil, fmt.Errorf("no trouble %q; %s", name, suggest.Among(name, strings.Split(familyNames(), ", ")))

@@ -67,7 +67,7 @@ func (d *demo) runDivergenceScene(ctx context.Context) error {
 	d.tell("How does Kafka's metadata diverge with ZooKeeper, and why not with KRaft? Two small models are simulated. " +
 		"In push, a controller writes each change to ZooKeeper, and then pushes it to each broker. In kraft, brokers fetch one replicated log. " +
 		"A guard is a protection that Kafka has. If one prevents a trouble, push runs both without it and with it.")
-	for _, trouble := range troubles.All() {
+	for _, trouble := range troubles.OfMetadata() {
 		seed := d.seed
 		if !d.c.Flags().Changed("seed") {
 			seed = divergenceSeeds[trouble.Name]
@@ -103,7 +103,7 @@ func (d *demo) startModelRuns(ctx context.Context, group *errgroup.Group) {
 		})
 	}
 	group.Go(func() error {
-		for _, name := range slices.DeleteFunc(troubles.Names(), func(name string) bool { return name == troubles.ReorderedPush }) {
+		for _, name := range slices.DeleteFunc(troubles.NamesOfMetadata(), func(name string) bool { return name == troubles.ReorderedPush }) {
 			for _, t := range simulatedRuns(name, divergenceSeeds[name]) {
 				if _, err := d.runTrouble(ctx, t, cli.NewProgress(io.Discard)); err != nil {
 					return err

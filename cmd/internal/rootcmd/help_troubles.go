@@ -16,7 +16,7 @@ const troubleColumn = 21
 // the simulator, and the additional ones get a section of their own.
 func listTroubles() string {
 	var entries []string
-	for _, t := range troubles.All() {
+	for _, t := range troubles.OfMetadata() {
 		about := t.WithZooKeeper + " " + t.WithKRaft
 		if t.Guard != "" {
 			about += " (Switched off in push: " + t.Guard + ".)"
@@ -29,6 +29,9 @@ func listTroubles() string {
 			simulated = append(simulated, cli.ListItem(f.Name, f.About, troubleColumn))
 		}
 	}
+	job, _ := troubles.Named(troubles.LastReplica)
+	aboutJob := job.WithZooKeeper + " " + job.WithKRaft + " This is the job for CI. It sets --workload data, --replication-factor 2, " +
+		"--min-insync-replicas 1 and --fail-on divergence,lost-writes, unless you give these flags."
 	return `A trouble is a set of faults, timed to trigger one race in which Kafka's brokers
 can come to disagree with their controller about who leads a partition.
 
@@ -44,5 +47,7 @@ KRaft, the brokers fetch the changes from one log. Where Kafka has a protection
 against a trouble, push runs without it, to show what it prevents.
 
 A run can miss the race. It then says so; try another --seed.` +
-		cli.HelpSection("Troubles", []string{strings.Join(entries, "\n\n")}) + cli.HelpSection("Only in the simulator", simulated)
+		cli.HelpSection("Troubles", []string{strings.Join(entries, "\n\n")}) +
+		cli.HelpSection("Only on real Kafka", []string{cli.ListItem(job.Name, aboutJob, troubleColumn)}) +
+		cli.HelpSection("Only in the simulator", simulated)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/commandline"
 	"github.com/stalemate-io/stalemate/cmd/internal/comparecmd"
+	"github.com/stalemate-io/stalemate/internal/troubles"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/toys"
 	"github.com/stalemate-io/stalemate/toys/kraft"
@@ -38,7 +39,8 @@ type nameKind struct {
 // nameKinds returns the kinds. If a name belongs to several, the first is suggested.
 func nameKinds() []nameKind {
 	isTrouble := func(name string) bool {
-		return slices.ContainsFunc(toys.Families(), func(f toys.Family) bool { return f.Name == name })
+		_, isReal := troubles.Named(name)
+		return isReal || slices.ContainsFunc(toys.Families(), func(f toys.Family) bool { return f.Name == name })
 	}
 	isFault := func(name string) bool {
 		faults, _ := nemesis.Parse(name, nemesis.Settings{})

@@ -165,6 +165,9 @@ func newRunOf(x *experiment.Experiment) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if trouble, ok := troubles.Named(x.Trouble); ok && len(o.FailOn) == 0 {
+				o.FailOn = trouble.FailOn
+			}
 			x.Required = o.Required()
 			if err := confirmKills(c, *x); err != nil {
 				return err

@@ -56,7 +56,7 @@ func restrictSimulatorOnlyTrouble(c *cobra.Command) error {
 	// markFaultsDefaultAsReal has annotated --faults exactly if the system can be simulated.
 	canSimulate := cli.Annotation(c.Flags().Lookup("faults"), cli.RealDefaultAnnotation) != ""
 	if !canSimulate {
-		return fmt.Errorf("--trouble %s works only in the simulator; use --faults, or one of %s", f.Value, strings.Join(troubles.Names(), ", "))
+		return fmt.Errorf("--trouble %s works only in the simulator; use --faults, or one of %s", f.Value, strings.Join(append(troubles.NamesOfMetadata(), troubles.LastReplica), ", "))
 	}
 	// Without the prerequisite, the user is told to use the alternative flag instead of --trouble.
 	const prerequisite, alternativeFlag = "--on sim", "faults"

@@ -54,6 +54,16 @@ func Events(run *runs.Run) ([]histories.Event, error) {
 	return readFile(run.Path(runs.HistoryFile), readEvents)
 }
 
+// EventsSoFar is like HistorySoFar, but returns the events.
+func EventsSoFar(run *runs.Run) ([]histories.Event, error) {
+	events, err := Events(run)
+	if !errors.Is(err, fs.ErrNotExist) {
+		return events, err
+	}
+	events, err = SeenByClients(run)
+	return leadership.SoFar(events), err
+}
+
 func readFile(path string, read func(io.Reader) ([]histories.Event, histories.Summary, error)) ([]histories.Event, error) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -77,11 +87,11 @@ func HistorySoFar(run *runs.Run) (*histories.History, error) {
 	if !errors.Is(err, fs.ErrNotExist) {
 		return h, err
 	}
-	events, err := SeenByClients(run)
+	events, err := EventsSoFar(run)
 	if err != nil {
 		return nil, err
 	}
-	return histories.FromEvents(leadership.SoFar(events))
+	return histories.FromEvents(events)
 }
 
 // KeepBeginning writes the moment at which a history began into the folder of its

@@ -31,9 +31,13 @@ func (s Settings) playsTroubleAt(site Site) bool {
 
 // checkTrouble refuses a trouble whose moment the clients could not reveal.
 func (p *Plan) checkTrouble() error {
-	_, ok := p.RealTrouble()
+	t, ok := p.RealTrouble()
 	switch {
 	case !ok:
+	case t.ProducesMessages:
+		if p.Work.CheckedAs() != checker.Register.String() {
+			return fmt.Errorf("--trouble %s needs the clients of --workload data, whose writes show whether its moment came; leave out --workload %s", p.Trouble, p.Workload)
+		}
 	case p.Work.CheckedAs() != checker.Leadership.String():
 		return fmt.Errorf("--trouble %s needs clients that move the leaders of Kafka's partitions, which the clients of --workload %s do not", p.Trouble, p.Workload)
 	case !p.Work.Reads(string(protocol.ReadBroker)):
@@ -50,7 +54,7 @@ func (p *Plan) scheduleTrouble() error {
 		return p.useSchedule([]byte(text), t.Name)
 	}
 	refusal := &troubles.ImpossibleError{Reason: err, Shape: p.Site.Shape}
-	for _, other := range troubles.All() {
+	for _, other := range troubles.OfMetadata() {
 		if _, err := p.scheduleOf(other); err == nil {
 			refusal.Possible = append(refusal.Possible, other.Name)
 		}
@@ -60,7 +64,9 @@ func (p *Plan) scheduleTrouble() error {
 
 // scheduleOf returns the schedule of a trouble, or why the cluster cannot have it.
 func (p *Plan) scheduleOf(t troubles.Trouble) (string, error) {
-	text, err := t.Schedule(p.Site.Shape, max(p.DeposeWithin, DeposeLimit(p.Usual(p.Site.System))), p.Load)
+	usual := p.Usual(p.Site.System)
+	timeouts := troubles.Timeouts{Failover: max(p.DeposeWithin, DeposeLimit(usual)), Takeover: usual.Takeover}
+	text, err := t.Schedule(p.Site.Shape, timeouts, p.Load)
 	if err != nil {
 		return "", err
 	}

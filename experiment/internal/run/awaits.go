@@ -35,14 +35,18 @@ func (r *activeRun) followAwait(state nemesis.State, limit time.Duration) (done 
 		if 2*timedOut <= ended { // the others were refused, which a longer timeout would not change
 			return
 		}
-		writes := "writes"
-		if _, movesLeaders := r.RealTrouble(); movesLeaders {
-			writes = "requests to move a leader"
-		}
 		r.writesTimedOut = fmt.Sprintf("the schedule waited %v for a write in vain, while %d of %d %s timed out; if the cluster is only slow, raise --op-timeout, for example to %v",
-			time.Since(began).Round(time.Second), timedOut, ended, writes, max(time.Second, (2*after.LastTimeout).Round(time.Second)))
+			time.Since(began).Round(time.Second), timedOut, ended, r.nameOfWrites(), max(time.Second, (2*after.LastTimeout).Round(time.Second)))
 		r.watch.printProgress("%s", r.writesTimedOut)
 	}
+}
+
+// nameOfWrites returns what messages call the clients' writes.
+func (r *activeRun) nameOfWrites() string {
+	if trouble, ok := r.RealTrouble(); ok && !trouble.ProducesMessages {
+		return "requests to move a leader"
+	}
+	return "writes"
 }
 
 // warnOfTimedOutWrites adds to the run what followAwait has noted. It does so even if the run is interrupted, since

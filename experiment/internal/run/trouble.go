@@ -3,7 +3,6 @@ package run
 import (
 	"github.com/stalemate-io/stalemate/experiment/internal/folder"
 	"github.com/stalemate-io/stalemate/internal/troubles"
-	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
 
 // confirmTrouble records whether the moment of the run's trouble came, if it has one. The history must be complete.
@@ -18,7 +17,7 @@ func (r *activeRun) confirmTrouble() error {
 	}
 	result := trouble.Confirm(events, troubles.FaultsIn(events), r.run.Info.Topic)
 	if !result.MomentCame && r.writesTimedOut != "" {
-		result.Text += "; requests to move a leader timed out, so try a longer --op-timeout"
+		result.Text += "; " + r.nameOfWrites() + " timed out, so try a longer --op-timeout"
 	}
 	return folder.KeepTrouble(r.run, &result)
 }
@@ -31,12 +30,17 @@ func (r *activeRun) earlyEndCondition() func() bool {
 		return r.watch.Enough
 	}
 	trouble, _ := r.RealTrouble()
+	recoveries := 0
 	return func() bool {
-		seen, err := folder.SeenByClients(r.run)
+		recoveries++
+		if recoveries%trouble.RecoveriesPerRound(r.Site.Shape) != 0 { // the round goes on
+			return false
+		}
+		events, err := folder.EventsSoFar(r.run)
 		if err != nil { // which the end of the run reports
 			return true
 		}
-		came := trouble.Confirm(leadership.SoFar(seen), troubles.FaultsIn(seen), "").MomentCame
+		came := trouble.Confirm(events, troubles.FaultsIn(events), "").MomentCame
 		if !came {
 			r.watch.printProgress("the faults have missed the moment of %s; trying again", trouble.Name)
 		}

@@ -50,7 +50,7 @@ func Of(cells []Cell) (g Grid) {
 		}
 		g.Rows[n].Entries[slices.Index(g.Columns, Column(c.System, len(c.Off) > 0))] = Entry{&c}
 	}
-	names := troubles.Names()
+	names := troubles.NamesOfMetadata()
 	slices.SortStableFunc(g.Rows, func(a, b Row) int { return positionInOrder(names, a.Trouble) - positionInOrder(names, b.Trouble) })
 	return g
 }

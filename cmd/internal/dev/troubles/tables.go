@@ -34,7 +34,7 @@ func (s subject) run(t troubles.Trouble, guarded bool) string {
 }
 
 func allRuns() (runs []string) {
-	for _, t := range troubles.All() {
+	for _, t := range troubles.OfMetadata() {
 		for _, s := range subjects {
 			runs = append(runs, s.run(t, true), s.run(t, false))
 		}
@@ -113,7 +113,7 @@ func wholeTable(results []result) string {
 		}
 		text += formatRow(cells...)
 	}
-	for _, t := range troubles.All() {
+	for _, t := range troubles.OfMetadata() {
 		add("`"+t.Name+"`", t, true)
 		if t.Guard != "" {
 			add("… without its guard", t, false)
@@ -125,7 +125,7 @@ func wholeTable(results []result) string {
 // shortTable has only the verdicts of real nodes.
 func shortTable(results []result) string {
 	text := formatHeader("trouble", "push without its guard", "push", "Kafka with ZooKeeper", "kraft", "Kafka with KRaft")
-	for _, t := range troubles.All() {
+	for _, t := range troubles.OfMetadata() {
 		cells := []string{"`" + t.Name + "`", cellOf(results, push.run(t, false)).worstVerdict()}
 		for _, s := range []subject{push, kafkaZK, kraft, kafkaKRaft} {
 			cells = append(cells, cellOf(results, s.run(t, true)).worstVerdict())

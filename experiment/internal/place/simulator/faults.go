@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
 	"github.com/stalemate-io/stalemate/internal/simfaults"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
+	"github.com/stalemate-io/stalemate/internal/troubles"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/toys"
@@ -44,12 +45,12 @@ func troubleNamed(name string) *toys.Family {
 	return nil
 }
 
-// CheckTrouble returns an error if a name is no trouble in any place.
+// CheckTrouble returns an error if a name is no trouble of the simulator. The error suggests the troubles of every place.
 func CheckTrouble(name string) error {
 	if name == "" || name == noTrouble || troubleNamed(name) != nil {
 		return nil
 	}
-	return fmt.Errorf("no trouble %q; %s", name, suggest.Among(name, append([]string{noTrouble}, Troubles()...)))
+	return fmt.Errorf("no trouble %q; %s", name, suggest.Among(name, slices.Concat([]string{noTrouble}, Troubles(), []string{troubles.LastReplica})))
 }
 
 // Schedule draws when the faults are to be in force.
