@@ -208,6 +208,23 @@ func (w *Writers) HasSameHolder(holder Holder, write, later *histories.Operation
 	return other.Node == holder.Node && other.term == holder.term && (holder.term >= 0 || w.IsInCharge(write, later))
 }
 
+// ResignsUnderHolder reports whether the node of a read still had the role of a term before the holder's, and
+// gave it up while the holder went on acknowledging writes. It needs recorded leaders.
+func (w *Writers) ResignsUnderHolder(holder Holder, read *histories.Operation) bool {
+	if holder.term < 0 {
+		return false
+	}
+	own := w.timeline.Terms.LastTerm(w.h.Nodes[read.Node], w.terms[holder.term].Key, read.Invoked)
+	if own == nil || w.indexOf(own) >= holder.term || own.Resigned == nil || own.Resigned.Position < read.Invoked {
+		return false
+	}
+	end := histories.Open
+	if next := holder.term + 1; next < len(w.terms) {
+		end = w.terms[next].Began.Position
+	}
+	return w.servesBetween(holder.Node, own.Resigned.Position, end)
+}
+
 // servesBetween reports whether a node acknowledged a write that began between two positions.
 func (w *Writers) servesBetween(name string, from, to int32) bool {
 	node := slices.Index(w.h.Nodes, name)

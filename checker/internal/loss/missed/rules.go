@@ -24,6 +24,7 @@ var rules = []rule{
 	{"the reader catches up", Kept, (*situation).catchesUp},
 	{"a follower had a fault of its own", Kept, (*situation).hadOwnFault},
 	{"the reader was a deposed leader", Kept, (*situation).wasDeposed},
+	{"a deposed leader catches up before it leads again", Kept, (*situation).catchesUpAfterResigning},
 	{"the writes of the key have moved away from the reader", Kept, (*situation).hasHandedOverKey},
 	{"a survivor shows the write", Kept, (*situation).isShownBySurvivor},
 	{"a successor shows the write", Kept, (*situation).isShownBySuccessor},
@@ -80,6 +81,31 @@ func (s *situation) hadOwnFault() bool {
 func (s *situation) wasDeposed() bool {
 	return s.nodeOf(s.Read) == s.holder.Node && s.Write().Node != s.Read.Node && s.nodes.IsReplacedLater(s.holder) && s.Had == nil && s.isOnlyBehind() &&
 		(s.Reader == leaders.Follows || s.isAtRisk())
+}
+
+// catchesUpAfterResigning finds a deposed leader that becomes a follower, and answers no read until it leads
+// again, as in Kafka:
+//
+//	read 1 at n2; n2 resigns; write 3 at n1; n2 leads; read 3 at n2
+//
+// Its old role explains the lag, however long that was. It must still show that it has caught up: by returning
+// a later write of the holder, or by the version of its own first write.
+func (s *situation) catchesUpAfterResigning() bool {
+	_, isRegister := s.source.(*registerReads)
+	if !isRegister || s.Reader != leaders.TakesOverLater || s.Had != nil || s.isAtRisk() || !s.nodes.ResignsUnderHolder(s.holder, s.Read) {
+		return false
+	}
+	return s.nextReadShowsLaterWriteOfHolder() || s.versionsContinue()
+}
+
+func (s *situation) nextReadShowsLaterWriteOfHolder() bool {
+	if s.Next == nil {
+		return false
+	}
+	shown := s.source.sourceOf(s.Next)
+	return slices.ContainsFunc(sentBetween(s.Index.Writes(s.Key), s.Read.Completed, s.Next.Completed), func(later written.Entry) bool {
+		return later.Operation == shown && !s.mayNotBuildOnWrite(later)
+	})
 }
 
 // hasHandedOverKey finds an old leader of one key in a history without leaders. Other keys may have other

@@ -2,6 +2,7 @@ package missed
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
@@ -62,9 +63,10 @@ func TestSwitchingOffARuleCreatesNoPass(t *testing.T) {
 func TestEachRuleNeedsItsEvidence(t *testing.T) {
 	t.Parallel()
 	const (
-		begun  = "0s a leads; 1s a write x 1; 2s a write x 2; "
-		killed = begun + "2.1s start-kill a; 4s b leads; "
-		goesOn = "; 10s b write x 3; 11s c read x 3"
+		begun   = "0s a leads; 1s a write x 1; 2s a write x 2; "
+		killed  = begun + "2.1s start-kill a; 4s b leads; "
+		goesOn  = "; 10s b write x 3; 11s c read x 3"
+		deposed = "0s b leads; 0.5s b write x 1; 1s a leads; 2s a write x 2; 9s b read x 1; "
 	)
 	examples := map[string]struct{ story, counterexample string }{
 		"the system's own record decides":         {"a write recorded 1; a read recorded nil", "a write x 1; a read x nil"},
@@ -81,6 +83,10 @@ func TestEachRuleNeedsItsEvidence(t *testing.T) {
 		"the reader was a deposed leader": {
 			"0s a leads; 1s a write x 1; 2s c write x 2; 3s b leads; 4s a read x 1; 5s b write x 3; 6s a read x 3",
 			"0s a leads; 1s a write x 1; 2s a write x 2; 3s b leads; 4s a read x 1; 5s b write x 3; 6s a read x 3",
+		},
+		"a deposed leader catches up before it leads again": {
+			deposed + "10s b resigns; 11s a write x 3; 12s b leads; 13s b read x 3",
+			deposed + "10s b resigns; 11s a write x 3; 12s b leads; 12.5s b write x 4; 13s b read x 4",
 		},
 		"a survivor shows the write": {killed + "8s d read x 2; 9s c read x 1" + goesOn, killed + "8s a read x 2; 9s c read x 1" + goesOn},
 		"a successor shows the write": {
@@ -151,6 +157,27 @@ func TestASplitNeedsTwoSidesThatGoOnApart(t *testing.T) {
 	} {
 		if split := NewAccount(inputOf(t, written.Registers, begun+steps)).Split; (split != nil) != want {
 			t.Errorf("%s: got %+v, want a split: %v", steps, split, want)
+		}
+	}
+}
+
+func TestAFormerLeaderThatWritesFirstNeedsItsResignationAndTheNextVersion(t *testing.T) {
+	t.Parallel()
+	const story = "0s b leads; 0.5s b write x 1 version=1; 1s a leads; 2s a write x 2 version=2; 9s b read x 1 version=1; " +
+		"10s b resigns; 11s a write x 3 version=3; 12s b leads; 13s b write x 4 version=4; 14s b read x 4 version=4"
+	if a := NewAccount(inputOf(t, written.Registers, story)); len(obstacles(a)) > 0 {
+		t.Errorf("not explained: %s", story)
+	}
+	for change, replacer := range map[string]*strings.Replacer{
+		"it reuses a version":             strings.NewReplacer("version=4", "version=2"),
+		"it lacks the last write":         strings.NewReplacer("version=4", "version=3"),
+		"it never resigns":                strings.NewReplacer("10s b resigns; ", ""),
+		"it lags as a follower":           strings.NewReplacer("10s b resigns; ", "", "9s b read", "3s b resigns; 9s b read"),
+		"the holder stops before":         strings.NewReplacer("11s a write x 3 version=3; ", "", "version=4", "version=3"),
+		"the holder was killed meanwhile": strings.NewReplacer("9s b read", "3s start-kill a; 4s stop-kill a; 9s b read"),
+	} {
+		if a := NewAccount(inputOf(t, written.Registers, replacer.Replace(story))); len(obstacles(a)) == 0 {
+			t.Errorf("explained although %s", change)
 		}
 	}
 }

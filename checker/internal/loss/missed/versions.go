@@ -17,9 +17,14 @@ import (
 // only if other writes can have used it up, since timestamps as versions show nothing. Clients may also have
 // chosen the versions, so the rule does not clear a node that takes the writes and lacks one for long.
 func (s *situation) nextVersionFollows() bool {
+	return (s.Reader == leaders.Follows || s.lag() < longLag) && s.versionsContinue()
+}
+
+// versionsContinue reports whether the version of the next write that can tell follows those of the lacked writes.
+func (s *situation) versionsContinue() bool {
 	_, isRegister := s.source.(*registerReads)
 	write := s.Write()
-	if !isRegister || write.Version == histories.UnknownVersion || (s.Reader != leaders.Follows && s.lag() >= longLag) {
+	if !isRegister || write.Version == histories.UnknownVersion {
 		return false
 	}
 	for _, next := range sentBetween(s.Index.Writes(s.Key), write.Completed, histories.Open) {
