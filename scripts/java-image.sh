@@ -17,4 +17,7 @@ add_java() {
 	# The names of files of a Java runtime have no blanks.
 	# shellcheck disable=SC2046
 	add_libraries "$root/opt/jre/bin/java" $(find "$root/opt/jre" -name '*.so')
+	# Native code in jars, such as the zstd that Kafka 3.8 loads at its start, needs this former part of the C library.
+	threads=$(ldd "$root/opt/jre/bin/java" | grep -o '/[^ ]*/libc\.so' | sed 's/libc\.so$/libpthread.so.0/')
+	[ ! -e "$threads" ] || cp -L "$threads" "$root$threads"
 }

@@ -115,10 +115,10 @@ func TestComposeProjectThatFailsToStartKeepsItsLogs(t *testing.T) {
 	dir, _ := members(t)
 	write(t, dir, "docker-compose.yml", withServices("job: {image: stalemate-etcd, command: etcd --nonsense, profiles: [x]}"))
 	for failing, override := range map[string]string{
-		"e1":  "e1: {command: etcd --nonsense}",
-		"job": "e1: {depends_on: {job: {condition: service_completed_successfully}}}",
+		"e1":  "{e1: {command: etcd --nonsense}, e2: {command: etcd --nonsense}, e3: {command: etcd --nonsense}}",
+		"job": "{e1: {depends_on: {job: {condition: service_completed_successfully}}}}",
 	} {
-		write(t, dir, "more.yml", "services:\n  "+override+"\n")
+		write(t, dir, "more.yml", "services: "+override+"\n")
 		runLeavingAll(t, dir, "--compose docker-compose.yml --compose more.yml --profile x --services e1,e2,e3 --name "+failing, exitFailed)
 		log, err := os.ReadFile(filepath.Join(dir, "store", failing, "latest", "nodes", failing, runfolder.ServerLog))
 		if !strings.Contains(string(log), "-nonsense") {
