@@ -115,7 +115,7 @@ func TestComposeProjectThatFailsToStartKeepsItsLogs(t *testing.T) {
 	dir, _ := members(t)
 	write(t, dir, "docker-compose.yml", withServices("job: {image: stalemate-etcd, command: etcd --nonsense, profiles: [x]}"))
 	for failing, override := range map[string]string{
-		"e1":  "{e1: {command: etcd --nonsense}, e2: {command: etcd --nonsense}, e3: {command: etcd --nonsense}}",
+		"e1":  "{e1: &broken {command: etcd --nonsense, restart: 'no'}, e2: *broken, e3: *broken}",
 		"job": "{e1: {depends_on: {job: {condition: service_completed_successfully}}}}",
 	} {
 		write(t, dir, "more.yml", "services: "+override+"\n")
