@@ -88,10 +88,15 @@ func upgradeNeeded(s systems.Shape) error {
 // state of the cluster is unknown, so the error includes ErrLeftBroken, which stops all further
 // faults.
 func changeNode(ctx context.Context, do func(ctx context.Context, node string) error, node string) error {
+	return changeNodeWithin(ctx, nodeChangeTimeout, do, node)
+}
+
+// changeNodeWithin is like changeNode, with another time limit.
+func changeNodeWithin(ctx context.Context, limit time.Duration, do func(ctx context.Context, node string) error, node string) error {
 	if do == nil {
 		return errors.ErrUnsupported
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), nodeChangeTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), limit)
 	defer cancel()
 	if err := do(ctx, node); err != nil {
 		return errors.Join(err, ErrLeftBroken)
@@ -125,6 +130,16 @@ func replaceMember(c systems.Cluster, args actionArgs) Disruption {
 			return err
 		}
 		return removal(ctx)
+	}
+	// The new member has as long to start as any restarted node, and then the usual time to join.
+	d.restarts = func() []string { return args.nodes }
+	d.Healing = healTimeout + nodeChangeTimeout
+	d.End = func(ctx context.Context) error {
+		limit := d.Healing
+		if deadline, ok := ctx.Deadline(); ok {
+			limit = max(limit, time.Until(deadline))
+		}
+		return changeNodeWithin(ctx, limit, systems.AbilitiesOf(c).AddMember, args.nodes[0])
 	}
 	return d
 }

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -65,6 +66,32 @@ func TestARollingUpgradeWaitsForEachNodeWithoutANemesisToo(t *testing.T) {
 			}
 			if all := []string{"n2 at 0s", "n3 at 7s", "n1 at 14s"}; want == "" && !slices.Equal(c.signals, all) {
 				t.Errorf("got the shutdowns %v, want %v", c.signals, all)
+			}
+		})
+	}
+}
+
+// slowToJoin is a cluster whose new members take three minutes to start.
+type slowToJoin struct{ *fake }
+
+func (slowToJoin) RemoveMember(context.Context, string) error { return nil }
+
+func (s slowToJoin) AddMember(ctx context.Context, node string) error {
+	if !sleepUntil(ctx, time.Now().Add(3*time.Minute)) {
+		return ctx.Err()
+	}
+	return s.Start(ctx, node)
+}
+
+func TestAReplacementHasAsLongToStartAsAnyNode(t *testing.T) {
+	for restartWithin, joins := range map[time.Duration]bool{0: false, 3 * time.Minute: true} {
+		synctest.Test(t, func(t *testing.T) {
+			n := &Nemesis{
+				Cluster: slowToJoin{newFake(3)}, Windows: []Window{{fault(t, "replace-node"), time.Second, time.Second}},
+				Rand: rand.New(rand.NewPCG(1, 2)), Note: func(histories.Event) {}, RestartWithin: restartWithin,
+			}
+			if err := n.Run(t.Context()); (err == nil) != joins {
+				t.Errorf("with a limit of %v: got %v", restartWithin, err)
 			}
 		})
 	}

@@ -5,11 +5,12 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"net/netip"
+	"net"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -107,7 +108,7 @@ func (c *Cluster) AddMember(ctx context.Context, node string) error {
 			return err
 		}
 	}
-	address, err := netip.ParseAddrPort(c.at[protocol.ID(node)].inside)
+	listener, err := controllerListener(c.at[protocol.ID(node)].inside)
 	if err != nil {
 		return err
 	}
@@ -120,7 +121,7 @@ func (c *Cluster) AddMember(ctx context.Context, node string) error {
 	request.TimeoutMillis = int32(voterChangeTimeout.Milliseconds())
 	request.VoterID = protocol.ID(node).Number()
 	request.VoterDirectoryID = directory
-	request.Listeners = []kmsg.AddRaftVoterRequestListener{{Name: "CONTROLLER", Host: address.Addr().String(), Port: address.Port()}}
+	request.Listeners = []kmsg.AddRaftVoterRequestListener{listener}
 	return c.changeVoter(ctx, node, true, func(leader *broker, _ [16]byte) error {
 		response, err := request.RequestWith(ctx, leader) // which is refused until the controller has caught up
 		if err != nil {
@@ -128,6 +129,16 @@ func (c *Cluster) AddMember(ctx context.Context, node string) error {
 		}
 		return errorWithMessage(response.ErrorCode, response.ErrorMessage)
 	})
+}
+
+// controllerListener returns the listener of a controller that other nodes reach at host:port.
+func controllerListener(address string) (listener kmsg.AddRaftVoterRequestListener, err error) {
+	host, portText, err := net.SplitHostPort(address)
+	if err != nil {
+		return listener, err
+	}
+	port, err := strconv.ParseUint(portText, 10, 16)
+	return kmsg.AddRaftVoterRequestListener{Name: "CONTROLLER", Host: host, Port: uint16(port)}, err
 }
 
 func (c *Cluster) checkCanVote(node string) error {
