@@ -180,8 +180,9 @@ func (c *Cluster) raiseMetadataVersion(ctx context.Context) (change featureChang
 
 // metadataVersionLevels returns the level in force and the newest that a node supports. A level is 0 if it is missing.
 func metadataVersionLevels(versions *kmsg.ApiVersionsResponse) (levels featureChange) {
+	hasLoadedLog := versions.FinalizedFeaturesEpoch >= 0 // until then, a controller names the oldest level
 	for _, feature := range versions.FinalizedFeatures {
-		if feature.Name == metadataVersionFeature {
+		if feature.Name == metadataVersionFeature && hasLoadedLog {
 			levels.from = feature.MaxVersionLevel
 		}
 	}
