@@ -21,10 +21,12 @@ func TestTheDocumentsShowTheResults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for file, want := range texts {
-		if strings.Contains(want, notRun) {
-			t.Errorf("%s has cells without results", file)
+	for _, table := range tables { // the rest of a page is written by hand, and may use the same words
+		if strings.Contains(table.text(done), notRun) {
+			t.Errorf("%s has cells without results", table.file)
 		}
+	}
+	for file, want := range texts {
 		if got, err := os.ReadFile(filepath.Join(root, file)); err != nil || string(got) != want {
 			t.Errorf("%s does not show the results (%v): run go run ./cmd/internal/dev/atlas -runs 0", file, err)
 		}
