@@ -349,6 +349,10 @@ func TestTheQuorumAtTheEndOfARun(t *testing.T) {
 		{"two controllers lead", true, func(c *fakeKRaft, _ time.Duration) { c.otherControllers["c3:9093"].follows = nil },
 			"FAIL: there is more than one active controller"},
 		{"no broker fetches", true, func(c *fakeKRaft, _ time.Duration) { c.cutOff = []*fakeBroker{c.b1(), c.b2()} }, "FAIL: no broker follows the metadata log"},
+		{"the brokers reach no controller, and we cannot ask one", false, func(c *fakeKRaft, _ time.Duration) {
+			c.cut(c.b1(), c.b2())
+			c.isStopped = true
+		}, "UNDECIDED: the active controller did not describe its quorum"},
 		{"the voters are hidden", true, func(c *fakeKRaft, _ time.Duration) { c.controller.mayNotDescribe = true }, "PASS without the voters of the quorum"},
 	} {
 		inBubble(t, test.name, func(t *testing.T) {

@@ -154,7 +154,7 @@ func (s *settledComparison) reasonForAnotherPass(r *passData, status *passStatus
 	case len(gaps) > 0 && status.at < s.options.MaxDelay:
 		return gaps[0]
 	}
-	return s.awaitedQuorumTrouble(r, status)
+	return s.awaitedQuorumProblem(r, status)
 }
 
 func unconfirmedDifferences(status *passStatus) []kafkameta.Difference {

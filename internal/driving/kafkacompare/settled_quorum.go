@@ -15,8 +15,8 @@ const missingVoter HazardKind = "missing-voter"
 
 const remedyForMissingVoter = "Find the missing controller with kafka-metadata-quorum.sh describe --status, and add it with add-controller."
 
-// findQuorumTroubles returns all that is wrong with the controllers in a pass, however briefly.
-func (s *settledComparison) findQuorumTroubles(r *passData, status *passStatus) []suspicion {
+// findQuorumProblems returns all that is wrong with the controllers in a pass, however briefly.
+func (s *settledComparison) findQuorumProblems(r *passData, status *passStatus) []suspicion {
 	found := slices.Clone(status.suspicions)
 	for _, hazard := range status.hazards {
 		if slices.Contains(clusterHazardKinds, hazard.Kind) {
@@ -47,20 +47,23 @@ func (things stuckThings) lateVoters() (voters []stuckThing) {
 	return voters
 }
 
-// addQuorumResult sorts the troubles of the last pass by what they prove. Only a trouble that has lasted while every
-// controller answered is a failure. If one did not answer, the machine may just be too slow.
+// addQuorumResult sorts the problems of the last pass by what they prove. Only a problem that has lasted while every
+// controller answered is a failure. If one did not answer us, or the brokers that asked in our place, the machine may just be too slow.
 func (s *settledComparison) addQuorumResult(r *passData, status *passStatus) {
 	result := &s.result
 	result.Controller = status.controller
 	allAnswer := len(r.controllers.unread()) == 0
-	for _, trouble := range s.findQuorumTroubles(r, status) {
+	if len(r.controllers) == 0 {
+		allAnswer = !reachedNoController(r.quorumErr)
+	}
+	for _, problem := range s.findQuorumProblems(r, status) {
 		switch {
-		case s.isBeyondRun(trouble):
-			result.NotCompared = append(result.NotCompared, "a voter ("+trouble.Text+")")
-		case trouble.lasted >= s.options.MaxDelay && allAnswer:
-			result.Hazards = append(result.Hazards, trouble.Hazard)
+		case s.isBeyondRun(problem):
+			result.NotCompared = append(result.NotCompared, "a voter ("+problem.Text+")")
+		case problem.lasted >= s.options.MaxDelay && allAnswer:
+			result.Hazards = append(result.Hazards, problem.Hazard)
 		default:
-			result.Gaps = append(result.Gaps, trouble.Text)
+			result.Gaps = append(result.Gaps, problem.Text)
 		}
 	}
 	switch {
@@ -71,18 +74,18 @@ func (s *settledComparison) addQuorumResult(r *passData, status *passStatus) {
 	}
 }
 
-// isBeyondRun reports whether a trouble is a late voter that the run cannot ask. That is somebody else's controller, which
+// isBeyondRun reports whether a problem is a late voter that the run cannot ask. That is somebody else's controller, which
 // may be down on purpose.
-func (s *settledComparison) isBeyondRun(trouble suspicion) bool {
-	isLateVoter := trouble.Kind == HazardKind(VoterGone) || trouble.Kind == HazardKind(VoterBehind)
+func (s *settledComparison) isBeyondRun(problem suspicion) bool {
+	isLateVoter := problem.Kind == HazardKind(VoterGone) || problem.Kind == HazardKind(VoterBehind)
 	return isLateVoter && s.log == nil
 }
 
-// awaitedQuorumTrouble returns a trouble that has not lasted long enough to count, or "".
-func (s *settledComparison) awaitedQuorumTrouble(r *passData, status *passStatus) string {
-	for _, trouble := range s.findQuorumTroubles(r, status) {
-		if trouble.lasted < s.options.MaxDelay {
-			return trouble.Text
+// awaitedQuorumProblem returns a problem that has not lasted long enough to count, or "".
+func (s *settledComparison) awaitedQuorumProblem(r *passData, status *passStatus) string {
+	for _, problem := range s.findQuorumProblems(r, status) {
+		if problem.lasted < s.options.MaxDelay {
+			return problem.Text
 		}
 	}
 	if status.needsRetry && status.at < s.options.MaxDelay {
