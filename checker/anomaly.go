@@ -70,6 +70,8 @@ type Anomaly struct {
 	Cycle []Link `json:"cycle,omitempty"`
 	// Claim is a short form of Text, for a place where Cycle follows. It may be empty.
 	Claim string `json:"claim,omitempty"`
+	// DeadEnd is nil unless the history is small, and the anomaly is where its longest valid order ends.
+	DeadEnd *DeadEnd `json:"dead_end,omitempty"`
 }
 
 // Link explains why one operation of a witness has to come before another.
@@ -105,6 +107,8 @@ type Witness struct {
 	File     string `json:"file,omitempty"`
 	Line     int    `json:"line,omitempty"`
 	Function string `json:"function,omitempty"`
+	// Label is the source's own text for the whole operation, if it has one.
+	Label string `json:"label,omitempty"`
 }
 
 // ClientName returns the source's name for the client, or else its number.

@@ -91,7 +91,7 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 			lost = narrate.Losses{Writes: facts.Proven.Writes, ByLog: facts.Proven.IsByStore}
 		}
 		v.measureOutages(h, d, finder.FindCutOffWrites(log, v.reportedLosses(), facts.Found))
-		v.describeHistory(h, d, o.forChecks(), state, lost)
+		v.describeHistory(ctx, h, d, o.forChecks(), state, lost)
 	}
 	v.completeFacts()
 	if state.HasOnlyLastLists {
@@ -156,8 +156,8 @@ func finishVerdict(c *prepare.Input, v *Verdict) (*Verdict, error) {
 	return v, nil
 }
 
-// describeHistory adds the failovers and the stories of divergences. lost has the writes that are known to be lost.
-func (v *Verdict) describeHistory(h *histories.History, d *catalog.Descriptor, o *prepare.Options, state prepare.State, lost narrate.Losses) {
+// describeHistory adds the failovers, the stories of divergences and the dead ends. lost has the writes that are known to be lost.
+func (v *Verdict) describeHistory(ctx context.Context, h *histories.History, d *catalog.Descriptor, o *prepare.Options, state prepare.State, lost narrate.Losses) {
 	// Failovers and stories only explain the verdict, so a panic in them does not cost its levels.
 	if panicText := findings.Safely(func() { v.setFailovers(h, d, state.TimelineOf(h, d, o)) }); panicText != "" {
 		v.reportInternalError("the failovers are not shown: " + panicText)
@@ -170,6 +170,9 @@ func (v *Verdict) describeHistory(h *histories.History, d *catalog.Descriptor, o
 	v.KeyNames = o.Names.Keys
 	if panicText := findings.Safely(func() { v.addDivergenceStories(h, d, o, state, lost) }); panicText != "" {
 		v.reportInternalError("some divergences are not told: " + panicText)
+	}
+	if panicText := findings.Safely(func() { v.addDeadEnds(ctx, h, d, o) }); panicText != "" {
+		v.reportInternalError("the longest valid order is not shown: " + panicText)
 	}
 	v.Incident = v.IncidentBy(nil)
 	v.warnOfUnknownNodes(h)

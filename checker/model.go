@@ -132,6 +132,9 @@ type Definition[S comparable] struct {
 	// returned what it did. If the result is unknown, ok reports whether it can have
 	// changed anything. Step must depend on nothing but its arguments.
 	Step func(state S, op Op) (next S, ok bool)
+	// Results suggests what an operation may return in a state. Reports name those suggestions with which an operation
+	// that cannot be placed would have been valid. If Results is nil, they try what the same function returned elsewhere.
+	Results func(state S, op Op) []histories.Value
 }
 
 // Op is an operation as a Definition sees it.
@@ -149,6 +152,9 @@ func NewModel[S comparable](d Definition[S]) Model {
 	own := &model.Definition[S]{
 		Name: d.Name, Reads: d.Reads, Updates: d.Updates, Start: d.Start,
 		Step: func(state S, op model.Op) (S, bool) { return d.Step(state, Op(op)) },
+	}
+	if d.Results != nil {
+		own.Results = func(state S, op model.Op) []histories.Value { return d.Results(state, Op(op)) }
 	}
 	if d.Refuse != nil {
 		own.Refuse = func(op model.Op) error { return d.Refuse(Op(op)) }

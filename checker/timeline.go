@@ -3,6 +3,7 @@ package checker
 import (
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/drawing"
+	"github.com/stalemate-io/stalemate/checker/internal/explain"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
@@ -161,6 +162,12 @@ func (t *Timeline) measure(h *histories.History, s *model.Spec, index *written.I
 			t.Broken[int32(i)] = KindStuck
 		}
 	}
+}
+
+// Describe returns an operation as a proof shows it. operation is an index into History.Operations.
+func Describe(h *histories.History, operation int32) Witness {
+	x := explain.Explainer{History: h}
+	return witnessOf(x.Witness(operation)[0])
 }
 
 // ErrTooLarge is returned by Visualize if there are too many operations to draw.

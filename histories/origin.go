@@ -13,6 +13,8 @@ type Origin struct {
 	Line int
 	// Function is the log's word for the function, such as "PUT", if that is not the history's own.
 	Function string
+	// Label is the source's own text for the whole operation, such as "get() -> 1". It is empty for most sources.
+	Label string
 }
 
 // Origins knows the origins of the operations of one history.

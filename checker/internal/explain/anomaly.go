@@ -33,5 +33,5 @@ type Witness struct {
 	Text             string
 	Client, File     string
 	Line             int
-	Function         string
+	Function, Label  string
 }

@@ -63,6 +63,7 @@ func (x *Explainer) Frame(op *histories.Operation) Witness {
 	w.File = origin.File
 	w.Line = origin.Line
 	w.Function = origin.Function
+	w.Label = origin.Label
 	if op.Call != histories.UnknownTime {
 		c := words.MS(op.Call)
 		w.CallMS = &c
@@ -156,6 +157,9 @@ func (x *Explainer) IsLost(i int32) bool {
 // Deed describes what was done to what.
 func (x *Explainer) Deed(op *histories.Operation) string {
 	show := func(d histories.Datum) string { return x.History.Label(x.History.Data.Unpack(d)) }
+	if label := x.History.OriginOf(op).Label; label != "" {
+		return label
+	}
 	to := x.Key(op.Key)
 	switch op.F {
 	case histories.Read:
@@ -187,6 +191,15 @@ func (x *Explainer) Deed(op *histories.Operation) string {
 		return model.FunctionName(x.History, op.F) + words.Prefixed(" of ", to) + " that returned " + show(op.Result)
 	}
 	return model.FunctionName(x.History, op.F) + " of " + show(op.Argument) + words.Prefixed(" to ", to)
+}
+
+// WithClient names an operation in a sentence: "the write of 57 to r1 by client 4".
+func (x *Explainer) WithClient(op *histories.Operation) string {
+	text := x.Deed(op) + " by " + x.History.DescribeClient(op.Process)
+	if x.History.OriginOf(op).Label != "" {
+		return text
+	}
+	return "the " + text
 }
 
 // Key describes a key; empty if the history has only one object.

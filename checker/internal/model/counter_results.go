@@ -41,4 +41,8 @@ var counterWithSums = Definition[int64]{
 		overflows := (next > sum) != (amount > 0)
 		return next, !overflows && (!isTold || told == next)
 	},
+	Results: func(sum int64, op Op) []histories.Value {
+		amount, _ := op.Input.AsInt()
+		return []histories.Value{histories.Int(sum + amount)}
+	},
 }

@@ -23,7 +23,7 @@ var fencedLockModel = Definition[fencedLock]{
 	Updates: functions.Names(functions.Acquire, functions.Release),
 	Start: func(v histories.Value) (fencedLock, error) {
 		if v.IsNil() {
-			return fencedLock{last: math.MinInt64}, nil
+			return fencedLock{last: noToken}, nil
 		}
 		if n, ok := v.AsInt(); ok {
 			return fencedLock{last: n}, nil
@@ -62,6 +62,9 @@ var fencedLockModel = Definition[fencedLock]{
 func releasedToken(op Op) (token int64, named bool) {
 	return histories.LogKey(cmp.Or(op.Input, op.Output)).AsInt()
 }
+
+// noToken is the last token of a lock that has given none.
+const noToken = math.MinInt64
 
 // fencedLock is the last token, or the least that it can be if no client received it.
 type fencedLock struct {

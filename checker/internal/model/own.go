@@ -15,6 +15,7 @@ type Definition[S comparable] struct {
 	Start          func(initial histories.Value) (S, error)
 	Refuse         func(op Op) error
 	Step           func(state S, op Op) (next S, ok bool)
+	Results        func(state S, op Op) []histories.Value
 }
 
 // completeDefinition completes a model that is written as a Definition.

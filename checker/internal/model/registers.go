@@ -60,6 +60,7 @@ var registers = Definition[histories.Value]{
 		}
 		return histories.Map(pairs...), true
 	},
+	Results: transactionResults,
 }
 
 // txnStep is a read or write of a txn.

@@ -55,7 +55,7 @@ func stepBank(state value, op *operation, _ bool) []value {
 	from, to := &accounts[integer(field(op.argument, "from"))], &accounts[integer(field(op.argument, "to"))]
 	amount := integer(field(op.argument, "amount"))
 	from.Value = histories.Int(integer(from.Value) - amount)
-	isCovered := integer(from.Value) >= 0
+	isCovered := integer(from.Value) >= 0 || from == to
 	to.Value = histories.Int(integer(to.Value) + amount)
 	return onlyIf(isCovered, histories.Map(accounts...))
 }

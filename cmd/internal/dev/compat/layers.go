@@ -60,7 +60,7 @@ var commandLayers = []string{
 var checkerLayers = []string{
 	"checker",
 	"checker/internal/objects checker/internal/transactions checker/internal/messages checker/internal/coordination " +
-		"checker/internal/loss/... checker/internal/hints checker/internal/drawing",
+		"checker/internal/loss/... checker/internal/hints checker/internal/drawing checker/internal/deadend",
 	"checker/internal/findings checker/internal/ownlog",
 	"checker/internal/readpath checker/internal/explain",
 	"checker/internal/prepare",

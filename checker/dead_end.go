@@ -1,0 +1,136 @@
+package checker
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker/internal/catalog"
+	"github.com/stalemate-io/stalemate/checker/internal/deadend"
+	"github.com/stalemate-io/stalemate/checker/internal/explain"
+	"github.com/stalemate-io/stalemate/checker/internal/prepare"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/internal/text/shorten"
+)
+
+// DeadEnd shows why a small history is not linearizable. It has the longest valid order of the operations on one key,
+// which is the one that passes the most completions, and the operation that cannot be placed after it. Operations are
+// given by their Witness.Index.
+type DeadEnd struct {
+	// Text says the rest in a few sentences.
+	Text string `json:"text"`
+	// Operation cannot be placed. It is part of the anomaly's witness.
+	Operation int `json:"operation"`
+	// Order has the last steps of the longest valid order. Earlier counts the steps before them.
+	Order   []OrderStep `json:"order"`
+	Earlier int         `json:"earlier,omitempty"`
+	// State is what the key holds at the end of the order.
+	State string `json:"state"`
+	// Possible has some results with which the operation could have been placed.
+	Possible []histories.Value `json:"possible,omitempty"`
+	// Missed is the newer write that a stale read did not see.
+	Missed *int `json:"missed,omitempty"`
+	// Skipped has earlier reads that cannot be placed either, and that the order goes past.
+	Skipped []int `json:"skipped,omitempty"`
+	// Unplaced has the next few operations that the order does not reach.
+	Unplaced []int `json:"unplaced,omitempty"`
+}
+
+// OrderStep is an operation in a valid order, with the state that it leaves.
+type OrderStep struct {
+	Operation int    `json:"operation"`
+	State     string `json:"state"`
+}
+
+const (
+	// maxDeadEndOperations limits each list of a DeadEnd.
+	maxDeadEndOperations = 16
+	maxStateWidth        = 60
+)
+
+// addDeadEnds explains the anomalies of a small history. A dead end rests on real time, so an anomaly gets one only if
+// linearizability was promised, or if it breaks nothing else.
+func (v *Verdict) addDeadEnds(ctx context.Context, h *histories.History, d *catalog.Descriptor, o *prepare.Options) {
+	if len(v.AnomalyCounts) == 0 {
+		return
+	}
+	finder := deadend.NewFinder(h, d, o)
+	if finder == nil {
+		return
+	}
+	explainAnomaly := func(a *Anomaly, promise Level) {
+		if a == nil || (promise != Linearizable && a.Kind != KindStale && a.Kind != KindNotLinearizable) {
+			return
+		}
+		proof := convertAll(a.Witness, func(w Witness) int32 { return int32(w.Index) })
+		if found := finder.Find(ctx, proof); found != nil {
+			a.DeadEnd = deadEndOf(h, found)
+		}
+	}
+	paths := v.Paths
+	if len(paths) == 0 {
+		paths = map[string]*Verdict{"": v}
+	}
+	for _, path := range paths {
+		for i := range path.Anomalies {
+			explainAnomaly(&path.Anomalies[i], path.Promise)
+		}
+	}
+	for _, e := range slices.Concat(v.Episodes, v.OtherDivergences) {
+		promise := v.Promise
+		if path := paths[e.Path]; path != nil {
+			promise = path.Promise
+		}
+		explainAnomaly(e.Proof, promise)
+	}
+}
+
+func deadEndOf(h *histories.History, found *deadend.DeadEnd) *DeadEnd {
+	firstFew := func(ops []int32) []int {
+		return convertAll(ops[:min(len(ops), maxDeadEndOperations)], func(op int32) int { return int(op) })
+	}
+	states := shorten.Among(append(convertAll(found.Order, func(s deadend.Step) string { return s.State }), found.State), maxStateWidth)
+	d := &DeadEnd{
+		Operation: int(found.Stuck), Order: []OrderStep{}, Earlier: max(0, len(found.Order)-maxDeadEndOperations), State: states.Of(found.State),
+		Possible: found.Possible, Skipped: firstFew(found.Skipped), Unplaced: firstFew(found.Unplaced),
+	}
+	for _, step := range found.Order[d.Earlier:] {
+		d.Order = append(d.Order, OrderStep{int(step.Operation), states.Of(step.State)})
+	}
+	if found.Missed >= 0 {
+		d.Missed = new(int(found.Missed))
+	}
+	d.Text = d.describe(h)
+	return d
+}
+
+func (d *DeadEnd) describe(h *histories.History) string {
+	x := explain.Explainer{History: h}
+	stuck := operationAt(h, d.Operation)
+	text := "No valid order has a place for " + x.WithClient(stuck) + "."
+	if steps := d.Earlier + len(d.Order); steps > 0 {
+		text += fmt.Sprintf(" The longest one has %s, and ends in the state %s.", english.Count(steps, "operation"), d.State)
+	} else {
+		text += " The state at the start is " + d.State + "."
+	}
+	if d.Missed != nil {
+		text += " The operation missed " + x.WithClient(operationAt(h, *d.Missed)) + "."
+	}
+	possible := strings.Join(convertAll(d.Possible, h.Label), " or ")
+	switch {
+	case possible == "":
+	case h.OriginOf(stuck).Label != "":
+		text += " It could have been " + possible + "."
+	default:
+		text += " It could have returned " + possible + "."
+	}
+	return text
+}
+
+// operationAt returns the operation that was invoked at a position.
+func operationAt(h *histories.History, position int) *histories.Operation {
+	i, _ := slices.BinarySearchFunc(h.Operations, position, func(op histories.Operation, at int) int { return int(op.Invoked) - at })
+	return &h.Operations[i]
+}
