@@ -19,8 +19,10 @@ import (
 // which is the one that passes the most completions, and the operation that cannot be placed after it. Operations are
 // given by their Witness.Index.
 type DeadEnd struct {
-	// Text says the rest in a few sentences.
-	Text string `json:"text"`
+	// Summary is a clause that names the operation that cannot be placed, and the write that it missed. Ending says
+	// State and Possible in whole sentences.
+	Summary string `json:"summary"`
+	Ending  string `json:"ending"`
 	// Operation cannot be placed. It is part of the anomaly's witness.
 	Operation int `json:"operation"`
 	// Order has the last steps of the longest valid order. Earlier counts the steps before them.
@@ -102,31 +104,50 @@ func deadEndOf(h *histories.History, found *deadend.DeadEnd) *DeadEnd {
 	if found.Missed >= 0 {
 		d.Missed = new(int(found.Missed))
 	}
-	d.Text = d.describe(h)
+	d.Summary = d.summarize(h)
+	d.Ending = d.describeEnd(h)
 	return d
 }
 
-func (d *DeadEnd) describe(h *histories.History) string {
+func (d *DeadEnd) summarize(h *histories.History) string {
 	x := explain.Explainer{History: h}
-	stuck := operationAt(h, d.Operation)
-	text := "No valid order has a place for " + x.WithClient(stuck) + "."
-	if steps := d.Earlier + len(d.Order); steps > 0 {
-		text += fmt.Sprintf(" The longest one has %s, and ends in the state %s.", english.Count(steps, "operation"), d.State)
-	} else {
-		text += " The state at the start is " + d.State + "."
-	}
+	stuck := x.WithClient(operationAt(h, d.Operation))
 	if d.Missed != nil {
-		text += " The operation missed " + x.WithClient(operationAt(h, *d.Missed)) + "."
+		return stuck + " missed " + x.WithClient(operationAt(h, *d.Missed))
 	}
-	possible := strings.Join(convertAll(d.Possible, h.Label), " or ")
+	return "no valid order has a place for " + stuck
+}
+
+func (d *DeadEnd) describeEnd(h *histories.History) string {
+	text := "The state at the start is " + d.State + "."
+	if steps := d.Earlier + len(d.Order); steps > 0 {
+		text = fmt.Sprintf("The longest valid order has %s, and ends in the state %s.", english.Count(steps, "operation"), d.State)
+	}
+	stuck := operationAt(h, d.Operation)
+	possible := strings.Join(convertAll(d.Possible, func(result histories.Value) string { return describeResult(h, stuck, result) }), " or ")
 	switch {
 	case possible == "":
+		return text
 	case h.OriginOf(stuck).Label != "":
-		text += " It could have been " + possible + "."
-	default:
-		text += " It could have returned " + possible + "."
+		return text + " The operation could have been " + possible + "."
 	}
-	return text
+	return text + " The operation could have returned " + possible + "."
+}
+
+// describeResult names another result of an operation. Of a transaction, it names only the reads that differ.
+func describeResult(h *histories.History, op *histories.Operation, result histories.Value) string {
+	if op.F != histories.Txn {
+		return h.Label(result)
+	}
+	actual, _ := h.Data.Unpack(op.Result).Elements()
+	steps, _ := result.Elements()
+	var reads []string
+	for n, step := range steps {
+		if parts, _ := step.Elements(); step != actual[n] {
+			reads = append(reads, h.Label(parts[2])+" for key "+h.Label(parts[1]))
+		}
+	}
+	return english.List(reads)
 }
 
 // operationAt returns the operation that was invoked at a position.

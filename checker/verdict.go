@@ -150,6 +150,8 @@ type Verdict struct {
 	Doubts []Note `json:"doubts,omitempty"`
 	// Input says what was detected about the files of the history. The checks add nothing.
 	Input []string `json:"input,omitempty"`
+	// RoutineInput repeats the entries of Input that only say how the files were understood. Brief reports leave them out.
+	RoutineInput []string `json:"routine_input,omitempty"`
 	// MayHide is set if the anomalies that were found may hide other kinds; see
 	// Options.Allowed.
 	MayHide bool `json:"may_hide,omitempty"`

@@ -12,17 +12,15 @@ import (
 	"io"
 	"math"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/anishathalye/porcupine"
 
+	"github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
-	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/reports/html"
 )
 
 // Options are all optional.
@@ -37,12 +35,8 @@ type Options struct {
 	Page io.Writer
 }
 
-// Result is a verdict with its report.
-type Result struct {
-	Verdict *checker.Verdict
-	// Text is what the command check would print.
-	Text string
-}
+// Result is the result of package stalemate, so [stalemate.Require] accepts it.
+type Result = stalemate.Result
 
 // Check judges operations as porcupine.CheckOperations does. Each part of the model's
 // Partition becomes a key. Reports show times as nanoseconds.
@@ -50,32 +44,28 @@ func Check(ctx context.Context, m porcupine.Model, operations []porcupine.Operat
 	if m.Init == nil || (m.Step == nil && m.StepContext == nil) {
 		return nil, errors.New("expected a model with Init and Step")
 	}
-	a := &adapter{model: m, operations: map[histories.Value]porcupine.Operation{}, alike: map[any][]*state{}}
+	a := &adapter{model: m, operations: map[histories.Value]porcupine.Operation{}, alike: map[any][]*state{}, otherOutputs: map[variant]any{}}
 	h, err := convert.FromIntervals(a.toIntervals(operations, o.ReadOnly))
 	if err != nil {
 		return nil, err
 	}
+	h.Origins = a.labelsOf(h)
 	first := a.internState(m.Init())
 	steps := context.WithoutCancel(ctx) // a step that gives up would count as a violation
 	d := checker.Definition[*state]{
 		Name: "porcupine model", Updates: []string{"do"},
 		Start: func(histories.Value) (*state, error) { return first, nil },
-		Step:  func(s *state, op checker.Op) (*state, bool) { return a.step(steps, s, a.operations[op.Input]) },
+		Step:  func(s *state, op checker.Op) (*state, bool) { return a.step(steps, s, a.operationOf(op)) },
 	}
+	d.Results = func(s *state, op checker.Op) []histories.Value { return a.otherResults(steps, s, op.Input) }
 	if o.ReadOnly != nil {
 		d.Reads = []string{"read"}
 	}
-	options := checker.Options{Model: checker.NewModel(d), Promise: o.Promise, Timeout: o.Timeout}
-	v, err := checker.CheckContext(ctx, h, options)
-	if err != nil {
-		return nil, err
+	r, err := stalemate.Check(ctx, h, stalemate.Options{Model: checker.NewModel(d), Require: o.Promise, Timeout: o.Timeout, Policy: "none"})
+	if err == nil && o.Page != nil {
+		err = r.WriteReport(o.Page)
 	}
-	const name = "the history"
-	var text strings.Builder
-	if err = reports.Text(&text, name, v, reports.TextOptions{}); err == nil && o.Page != nil {
-		err = html.Write(o.Page, html.Input{Name: name, History: h, Verdict: v, Options: options})
-	}
-	return &Result{v, text.String()}, err
+	return r, err
 }
 
 // adapter runs a porcupine model. Histories hold only descriptions of its operations, and
@@ -85,6 +75,8 @@ type adapter struct {
 	operations map[histories.Value]porcupine.Operation
 	mu         sync.Mutex
 	alike      map[any][]*state
+	// otherOutputs has the outputs that otherResults has suggested.
+	otherOutputs map[variant]any
 }
 
 type state struct {
@@ -137,10 +129,7 @@ func (a *adapter) step(ctx context.Context, s *state, op porcupine.Operation) (_
 
 // describeOperation returns a value that stands for one operation.
 func (a *adapter) describeOperation(op porcupine.Operation) histories.Value {
-	text := fmt.Sprintf("%v -> %v", op.Input, op.Output)
-	if a.model.DescribeOperation != nil {
-		text = a.model.DescribeOperation(op.Input, op.Output)
-	}
+	text := a.label(op)
 	for {
 		v := histories.String(text)
 		if _, taken := a.operations[v]; !taken {

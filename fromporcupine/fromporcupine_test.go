@@ -1,6 +1,7 @@
 package fromporcupine
 
 import (
+	"context"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
+	"github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/checker"
 )
 
@@ -58,6 +60,9 @@ func TestAgreesWithPorcupine(t *testing.T) {
 			if err != nil || got.Verdict.Kept != map[bool]checker.Answer{true: checker.Holds, false: checker.Violated}[want] {
 				t.Fatalf("seed %d: porcupine says %v, got %v, %v", seed, want, got, err)
 			}
+			if got.Answer != got.Verdict.Kept {
+				t.Fatalf("seed %d: the answer for Require is not porcupine's:\n%s", seed, got)
+			}
 		}
 	}
 	if min(seen[true], seen[false]) < 50 {
@@ -77,5 +82,76 @@ func TestAStaleReadIsReported(t *testing.T) {
 	t.Log(got.Text)
 	if got.Verdict.Verdict != checker.ClassOrderedLag || !strings.Contains(got.Text, "ask(7)") || !strings.Contains(page.String(), "ask(7)") {
 		t.Errorf("%s, or a report lacks the write", got.Verdict.Verdict)
+	}
+}
+
+var register = porcupine.Model{
+	Init: func() any { return 0 },
+	Step: func(state, input, output any) (bool, any) {
+		if input != nil {
+			return true, input
+		}
+		return output.(int) == state.(int), state
+	},
+	DescribeOperation: func(input, output any) string {
+		if input != nil {
+			return fmt.Sprintf("put(%d)", input)
+		}
+		return fmt.Sprintf("get() -> %d", output)
+	},
+}
+
+var withStaleRead = []porcupine.Operation{
+	{ClientId: 0, Input: 1, Call: 0, Return: 1},
+	{ClientId: 1, Output: 1, Call: 2, Return: 3},
+	{ClientId: 0, Input: 2, Call: 4, Return: 5},
+	{ClientId: 2, Output: 1, Call: 6, Return: 7},
+}
+
+func TestTheWrongOperationIsNamedInTheModelsWords(t *testing.T) {
+	for _, readOnly := range []func(porcupine.Operation) bool{nil, func(op porcupine.Operation) bool { return op.Input == nil }} {
+		var page strings.Builder
+		got, err := Check(t.Context(), register, withStaleRead, Options{ReadOnly: readOnly, Page: &page})
+		if err != nil {
+			t.Fatal(err)
+		}
+		text := strings.Join(strings.Fields(got.Text), " ")
+		for _, want := range []string{"FAIL: get() -> 1 by client 2 missed put(2) by client 0.", "ends in the state 2. The operation could have been get() -> 2."} {
+			if !strings.Contains(text, want) {
+				t.Errorf("no %q in\n%s", want, got.Text)
+			}
+		}
+		if strings.Contains(text, "#") || !strings.Contains(page.String(), ">get() -&gt; 1</text>") || strings.Contains(page.String(), "0 stale reads") {
+			t.Errorf("an operation has a number, or the page lacks its bar or counts what it did not measure:\n%s", got.Text)
+		}
+	}
+}
+
+// failures records what Require reports.
+type failures struct {
+	testing.TB
+	text string
+}
+
+func (f *failures) Errorf(format string, args ...any) { f.text += fmt.Sprintf(format, args...) }
+
+func TestRequireAcceptsTheResult(t *testing.T) {
+	t.Setenv("STALEMATE_REPORTS", t.TempDir())
+	valid, err := Check(t.Context(), register, withStaleRead[:3], Options{})
+	stalemate.Require(t, valid, err)
+
+	stale, err := Check(t.Context(), register, withStaleRead, Options{})
+	failed := &failures{TB: t}
+	stalemate.Require(failed, stale, err)
+	if !strings.Contains(failed.text, "missed put(2)") || !strings.Contains(failed.text, "report.html") {
+		t.Errorf("Require said %q", failed.text)
+	}
+}
+
+func TestACancelledCheckStillHasAVerdict(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if got, err := Check(ctx, register, withStaleRead, Options{}); err != nil || got.Answer == checker.Holds {
+		t.Errorf("got %v, %v", got, err)
 	}
 }

@@ -217,10 +217,13 @@ func WithoutTitle(a *checker.Anomaly) string {
 
 // whatHappened describes an anomaly. For a cycle, the proof contains the rest.
 func whatHappened(a *checker.Anomaly) string {
-	if len(a.Cycle) == 0 {
-		return WithoutTitle(a) + "."
+	switch {
+	case len(a.Cycle) > 0:
+		return BeforeSteps(a) + "."
+	case a.DeadEnd != nil && a.Kind == checker.KindNotLinearizable: // other kinds say more by themselves
+		return WithoutTitle(a) + ". " + a.DeadEnd.Ending
 	}
-	return BeforeSteps(a) + "."
+	return WithoutTitle(a) + "."
 }
 
 // BeforeSteps returns the text of an anomaly for a place where the steps of its cycle follow. It has no final full stop.
@@ -239,7 +242,7 @@ func proof(a *checker.Anomaly, o TextOptions, indent string) string {
 	if n := len(ops) - maxProof; n > 0 && !o.Verbose {
 		ops = ops[n:]
 	}
-	t := witnessTable(o.named, ops)
+	t := witnessTable(o.named, ops, a.DeadEnd)
 	t.dropEmptyColumns()
 	t.Indent = indent
 	text := cycleSteps(a, o, indent) + t.String()
@@ -256,12 +259,12 @@ const maxProof = 20
 // position in the history, when they were called and returned, in seconds since the
 // start, which client asked which node for what, and the version that the system
 // returned.
-func witnessTable(v *checker.Verdict, ops []checker.Witness) *Table {
+func witnessTable(v *checker.Verdict, ops []checker.Witness, end *checker.DeadEnd) *Table {
 	place := "event"
 	if len(ops) > 0 {
 		place = PlaceHeading(&ops[0])
 	}
-	t := NewTable(place, "called s", "returned s", "client", "node", "operation", "version")
+	t := NewTable(place, "called s", "returned s", "client", "node", "operation", "version", "")
 	nodes := naming.ShortenNodes(v, ops, maxNodeWidth)
 	ops, show := naming.ShortenOperations(ops, maxKeyAndValueWidth)
 	for _, op := range ops {
@@ -270,9 +273,21 @@ func witnessTable(v *checker.Verdict, ops []checker.Witness) *Table {
 			version = strconv.FormatInt(*op.Version, 10)
 		}
 		t.Row(PlaceCell(&op), secondsCell(op.CallMS), secondsCell(op.ReturnMS),
-			op.ClientName(), nodes.Of(op.Node), Deed(&op, " -> ", show, nil), version)
+			op.ClientName(), nodes.Of(op.Node), Deed(&op, " -> ", show, nil), version, markInDeadEnd(&op, end))
 	}
 	return t
+}
+
+// markInDeadEnd points at the operation that cannot be placed, and at the write that it missed. end may be nil.
+func markInDeadEnd(op *checker.Witness, end *checker.DeadEnd) string {
+	switch {
+	case end == nil:
+	case op.Index == end.Operation:
+		return "<- wrong"
+	case end.Missed != nil && op.Index == *end.Missed:
+		return "<- missed"
+	}
+	return ""
 }
 
 // PlaceHeading says what PlaceCell returns for an operation: "line" or "event".
@@ -310,6 +325,8 @@ func Deed(op *checker.Witness, arrow string, show func(histories.Value) string, 
 		text += " " + op.Key
 	}
 	switch first, second, pair := op.Value.AsPair(); {
+	case op.Label != "":
+		text = op.Label
 	case op.F == "txn":
 		text = steps(op, arrow, show, keys)
 	case op.F == "read" && op.Outcome != "ok":

@@ -13,7 +13,10 @@ import (
 // tested, and the warnings.
 func (p *printer) writeBrief(j *Judged) {
 	v := j.Verdict
-	p.tables(j, p.pathTable(j))
+	// The only path of a failure has no figures to add to the story.
+	if j.hasPaths() || j.answer() != checker.Violated || (v.StaleReads > 0 && !j.incidentIsReason()) {
+		p.tables(j, p.pathTable(j))
+	}
 	p.briefProof(j)
 	p.WriteByte('\n')
 	if f := j.Ruling.Deciding(v); f != nil && f.Level == checker.Linearizable {
@@ -25,7 +28,7 @@ func (p *printer) writeBrief(j *Judged) {
 	if v.Tested != nil {
 		p.printTested(j)
 	} else {
-		p.writeLabelled("tested", checkedText(v)+"; model "+v.Model)
+		p.writeLabelled("tested", Checked(v)+"; model "+v.Model)
 	}
 	p.writeLabelled("behind", RecordsBehind(v))
 	p.briefOutages(v)
@@ -33,6 +36,7 @@ func (p *printer) writeBrief(j *Judged) {
 	if v.WithLog != nil && (v.Tested == nil || differs(v) || len(v.WithLog.Anomalies) > 0) {
 		p.writeLabelled("log", withLogText(v))
 	}
+	p.writeInput(v)
 	if v.Tested != nil && len(v.Tested.NotRestarted) > 0 {
 		first := v.Tested.NotRestarted[0] // the warnings name the others
 		lines := slices.Collect(strings.Lines(first.Log))

@@ -11,18 +11,15 @@ import (
 
 // briefProof writes the proof of the headline, without what the story has said.
 func (p *printer) briefProof(j *Judged) {
-	all := j.proofsOfHeadline()
+	all := j.toldProofFirst()
 	if len(all) == 0 {
 		return
-	}
-	if j.toldProofClause() != "" {
-		all = j.withIncidentFirst(all, "")
 	}
 	path := all[0].path
 	a := *all[0].anomaly
 	incident := j.Incident()
 	isTold := incident != nil && incident.Proof != nil && SameOperations(incident.Proof, &a)
-	if isTold && len(j.Verdict.Advice) == 0 && (incident.Why != "" || incident.Proof.Cause != "") { // the opening says why
+	if isTold && (incident.Why != "" || incident.Proof.Cause != "") { // the opening says why
 		a.Cause = ""
 	}
 	a = *naming.Anomaly(j.Verdict, &a)
@@ -32,6 +29,22 @@ func (p *printer) briefProof(j *Judged) {
 	}
 	p.anomalyTitle(path, &a)
 	p.causeAndProof(&a)
+}
+
+// toldProofFirst is proofsOfHeadline, but it begins with the incident's proof if the headline tells that story.
+func (j *Judged) toldProofFirst() []told {
+	if j.toldProofClause() != "" {
+		return j.withIncidentFirst(j.proofsOfHeadline(), "")
+	}
+	return j.proofsOfHeadline()
+}
+
+// proofOfHeadline returns the anomaly that the headline is about, or nil.
+func (j *Judged) proofOfHeadline() *checker.Anomaly {
+	if all := j.toldProofFirst(); len(all) > 0 {
+		return all[0].anomaly
+	}
+	return nil
 }
 
 // speaksForItself reports whether the table of an anomaly's operations shows an old value in full.

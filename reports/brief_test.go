@@ -35,8 +35,8 @@ func TestABriefTextFitsAScreenAndKeepsWhatBearsOnTheVerdict(t *testing.T) {
 		t.Errorf("%d lines:\n%s", lines, text)
 	}
 	for _, want := range []string{
-		"FAIL: the deposed leader a served stale reads.\nrun has ordered lag, although paths get and sync promised linearizable.", "a was cut off", "stale/reads",
-		"1 of 52 took effect", "pause had no effect: reason 0", "halves did not separate the nodes: a reached b", "warning: some data was spared", "what to do: use sync. --verbose shows 2 more suggestions.",
+		"FAIL: the deposed leader a served stale reads.\nUse sync.\nrun has ordered lag, although paths get and sync promised linearizable.", "a was cut off", "stale/reads",
+		"1 of 52 took effect", "pause had no effect: reason 0", "halves did not separate the nodes: a reached b", "warning: some data was spared", "what to do: --verbose shows 2 more suggestions.",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q in:\n%s", want, text)

@@ -168,6 +168,7 @@ func (p *printer) writeElection(j *Judged) {
 	if all := outagesLongestFirst(v); len(all) > 0 {
 		p.writeLabelled("outage", all[0].Text)
 	}
+	p.writeInput(v)
 	p.warn(foldUnplayed(j.warningsAfterOpening()))
 }
 

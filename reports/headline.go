@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/stored/former"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/policy"
+	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
 
 // Opening is what every report for people begins with, in this order.
@@ -20,6 +21,8 @@ type Opening struct {
 	Finding string
 	// NextStep says what to do about the finding, such as which flag would fail on it. It may be empty.
 	NextStep string
+	// Advice takes the place of an empty NextStep, except in a list of several results. It may be empty too.
+	Advice string
 	// Judgement follows the name of what was judged: "has ordered lag and breaks its promise (linearizable)."
 	Judgement string
 
@@ -30,6 +33,8 @@ type Opening struct {
 	// Incident may be nil. Why says why it happened, if that is known.
 	Incident *checker.Incident
 	Why      string
+	// Proof is the anomaly that the headline is about. It may be nil.
+	Proof *checker.Anomaly
 	// Besides has the worst episode of a deposed leader and the worst divergence, unless they are the incident.
 	// It also counts the deposed leaders, if there were several.
 	Besides string
@@ -42,8 +47,18 @@ type Opening struct {
 	// Afterword is the last paragraph. It has what [Opening.Closing] adds to NextStep and Judgement.
 	Afterword string
 
-	// reservations has one on each line. A slice would break programs that compare Openings.
-	reservations string
+	// These have one sentence on each line. A slice would break programs that compare Openings.
+	reservations, moreAdvice string
+}
+
+// MoreAdvice returns the system's advice on further failures.
+func (o Opening) MoreAdvice() []string { return withoutEmpty(strings.Split(o.moreAdvice, "\n")...) }
+
+func oneOnEachLine(sentences []string) (lines string) {
+	for _, sentence := range sentences {
+		lines += strings.ReplaceAll(sentence, "\n", " ") + "\n"
+	}
+	return lines
 }
 
 // Reservations returns sentences about what else the reader must know. Each gets a line of its own, after Sentence.
@@ -54,7 +69,7 @@ func (o Opening) FirstLine() string { return o.Label + ": " + sentenceEnd(o.Find
 
 // lines returns the sentences of the headline in their order, for a history with a name.
 func (o Opening) lines(name string) []string {
-	return withoutEmpty(o.FirstLine(), o.NextStep, name+" "+o.Judgement)
+	return withoutEmpty(o.FirstLine(), o.NextStep, o.Advice, name+" "+o.Judgement)
 }
 
 // Opening returns what the reports begin with. There has to be a verdict.
@@ -80,9 +95,9 @@ type headline struct {
 	final checker.Final
 	said  resultStatement
 	// nextSteps, reservations and more hold whole sentences.
-	nextSteps, reservations, more []string
-	// allowed and untested are as in Opening. laterAdvice is too long or too minor for nextSteps, and follows the story.
-	allowed, untested, laterAdvice string
+	nextSteps, reservations, more, moreAdvice []string
+	// advice, allowed and untested are as in Opening. laterAdvice is too long or too minor for nextSteps, and follows the story.
+	advice, allowed, untested, laterAdvice string
 	// brief leaves out the reason if the incident tells it.
 	brief bool
 }
@@ -101,9 +116,11 @@ func (h *headline) opening() Opening {
 		Untested:  h.untested,
 		Assumed:   assumedText(h.final),
 		Afterword: joinSentences(h.laterAdvice, h.untested),
-	}
-	for _, sentence := range h.reservations {
-		o.reservations += strings.ReplaceAll(sentence, "\n", " ") + "\n"
+		Advice:    h.advice,
+		Proof:     h.proofOfHeadline(),
+
+		reservations: oneOnEachLine(h.reservations),
+		moreAdvice:   oneOnEachLine(h.moreAdvice),
 	}
 	if o.Incident == nil {
 		return o
@@ -142,30 +159,31 @@ func withoutEmpty(texts ...string) []string {
 	return slices.DeleteFunc(texts, func(text string) bool { return text == "" })
 }
 
-// writeOpening writes the result and all that explains it.
-func (p *printer) writeOpening(j *Judged) {
+// writeOpening writes the result and all that explains it. It returns the advice that it has left out.
+func (p *printer) writeOpening(j *Judged) (moreAdvice []string) {
 	h := newHeadline(j, p.Brief)
 	o := h.opening()
-	if p.Brief && len(j.Verdict.Advice) > 0 { // which says more
-		o.Why = ""
-	}
 	if p.Brief && j.isMereLagBesideProof() { // the table has it
 		o.Incident = nil
 	}
 	if e := o.Incident; e != nil && e.IsOnlyStory() && !e.Divergence.IsTold() && o.Besides == "" { // it has only a picture to add
 		o.Incident = nil
 	}
+	if o.Incident != nil {
+		o.Incident.Text = joinSentences(o.Incident.Text, o.Assumed)
+		o.Assumed = ""
+	}
 	p.firstLine(o.Label, o.Finding)
-	if o.NextStep != "" {
-		p.wrap("", 0, o.NextStep)
+	if advice := cmp.Or(o.NextStep, o.Advice); advice != "" {
+		p.wrap("", 0, advice)
 	}
 	p.writeJudgement(j.nameWithTrouble(), h.said)
 	p.writeReservations(o.Reservations())
 	p.fatalLines(j.Verdict)
 	p.printParagraphs(withoutEmpty(o.More))
 	p.metadataDifferences(j.Verdict)
-	p.input(j.Verdict.Input)
 	p.printParagraphs(o.paragraphs())
+	return o.MoreAdvice()
 }
 
 // firstLine writes the result and the finding about a history, a run or logs. Colours are added after the lines were
@@ -201,7 +219,7 @@ func (p *printer) printParagraphs(texts []string) {
 }
 
 func newHeadline(j *Judged, brief bool) *headline {
-	h := &headline{Judged: j, final: j.Final(), brief: brief}
+	h := &headline{Judged: j, final: j.Final(), brief: brief, moreAdvice: j.Verdict.Advice}
 	v := j.Verdict
 	switch {
 	case j.isUndecidedAfterCrash():
@@ -223,6 +241,7 @@ func newHeadline(j *Judged, brief bool) *headline {
 	h.explainMissedTrouble()
 	h.explainKnownBehaviour()
 	h.suggestLowerPromise()
+	h.chooseAdvice()
 	h.reserveMetadata()
 	for _, n := range former.Notes(v.Warnings, v.Notes) {
 		if IsInOpening(n) && n.Code != checker.CodeAssumed {
@@ -376,6 +395,9 @@ func (h *headline) forProof() {
 	found := cmp.Or(h.lossClause(), h.proofClause(required))
 	if found == "" && required.Implies(checker.OrderedLag) {
 		found = h.storyClause()
+	}
+	if proof := h.proofOfHeadline(); found == "" && proof != nil && proof.DeadEnd != nil {
+		found = naming.Anomaly(v, proof).DeadEnd.Summary
 	}
 	h.said = h.brokenPromiseStatement(found)
 	switch {

@@ -5,82 +5,33 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/text/known"
 	"github.com/stalemate-io/stalemate/policy"
 )
-
-// knownBehaviour is what a built-in system does by design, although users may take it for a bug.
-type knownBehaviour struct {
-	// product is the name by which users know the system.
-	product string
-	// staleLeaderPaths are the read paths on which a deposed leader serves stale reads.
-	staleLeaderPaths []string
-	staleLeaderFix   string
-	// failoverLossFix is set if a failover can lose acknowledged writes, whatever the system's settings are.
-	failoverLossFix string
-}
-
-var kafkaBehaviour = knownBehaviour{
-	product:          "Kafka",
-	staleLeaderPaths: []string{"fetch", "broker", "role"},
-	staleLeaderFix:   "No setting prevents it. Let clients ask several brokers who leads, and trust the highest leader epoch.",
-}
-
-// knownBehaviours has the behaviour of each system by its name in run.json. Reports look it up, rather than find it in
-// the verdict, so that it also applies to runs that were stored earlier.
-var knownBehaviours = map[string]knownBehaviour{
-	"zookeeper": {
-		product:          "ZooKeeper",
-		staleLeaderPaths: []string{"sync", "get", "watch"},
-		staleLeaderFix:   "For a fresh read, do a write or a version check before the get, since sync asks no quorum. Test that with --read check.",
-	},
-	"etcd": {
-		product:          "etcd",
-		staleLeaderPaths: []string{"serializable", "any", "watch"},
-		staleLeaderFix:   "For a fresh read, use linearizable reads instead of serializable ones. Test that with --read linearizable.",
-	},
-	"redis": {
-		product:          "Redis",
-		staleLeaderPaths: []string{"master", "any"},
-		staleLeaderFix:   "No setting prevents it. Let clients follow the master that the Sentinels name, or keep such data in a store with a quorum.",
-		failoverLossFix:  "Redis replicates asynchronously. To lose fewer writes in a failover, send WAIT after each (--wait 1), and treat unconfirmed ones as unknown.",
-	},
-	"postgres": {
-		product:          "PostgreSQL",
-		staleLeaderPaths: []string{"primary", "any"},
-		staleLeaderFix:   "To prevent it, fence the old primary: stop it before a standby is promoted.",
-	},
-	"nats": {
-		product:          "NATS",
-		staleLeaderPaths: []string{"leader", "get", "watch"},
-		staleLeaderFix:   "Let clients remember the highest revision and refuse older ones, and write with the revision that was read (Update).",
-	},
-	"kafka":       kafkaBehaviour,
-	"kafka-zk":    kafkaBehaviour,
-	"kafka-kraft": kafkaBehaviour,
-}
 
 // explainKnownBehaviour adds to the headline that a finding is known behaviour of its system, and how to avoid it.
 // Readers will dismiss such a finding, so it says nothing unless that behaviour explains every broken requirement.
 func (h *headline) explainKnownBehaviour() {
-	known, isBuiltIn := knownBehaviours[h.System]
+	system, isBuiltIn := known.BySystem[h.System]
 	v := h.Verdict
 	if !isBuiltIn || v.Election != nil || v.Metadata.Differs() || len(Crashes(v)) > 0 {
 		return
 	}
 	switch {
-	case h.PassesBut() == butStaleLeader && h.showsOnlyStaleLeader(known.staleLeaderPaths):
+	case h.PassesBut() == butStaleLeader && h.showsOnlyStaleLeader(system.StaleLeaderPaths):
 		// The fix replaces the advice to add --fail-on stale-leader, which would fail every healthy Kafka.
-		h.nextSteps = []string{known.staleLeaderFix}
+		h.nextSteps = []string{system.StaleLeaderFix}
 	case h.answer() != checker.Violated:
 		return
-	case h.failsOnlyByStaleLeader(known.staleLeaderPaths):
-		h.addNextStep(known.staleLeaderFix)
-	case known.failoverLossFix != "" && h.failsOnlyByLossInFailover():
-		h.addNextStep(known.failoverLossFix)
+	case h.failsOnlyByStaleLeader(system.StaleLeaderPaths):
+		h.addNextStep(system.StaleLeaderFix)
+	case system.LosesInFailover && h.failsOnlyByLossInFailover():
+		h.addNextStep(system.LossFix)
 	default:
 		return
 	}
-	h.said.finding += ", which is known behaviour of " + known.product
+	h.said.finding += ", which is known behaviour of " + system.Product
+	h.moreAdvice = nil
 }
 
 // showsOnlyStaleLeader reports whether a run shows nothing worse than lag, and has deposed leaders on no other paths

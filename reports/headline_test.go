@@ -109,6 +109,8 @@ func TestAHeadlineBeginsWithItsFindingAndAgreesWithItsResult(t *testing.T) {
 	}
 	const passes = "PASS: every read saw the newest acknowledged write.\nrun is linearizable and keeps its promise."
 	const divergent = "PASS, but divergent: a went back from x = 2 to 1.\nAdd --fail-on divergence to fail on this.\n"
+	const fails = "FAIL: a went back from x = 2 to 1.\nAcknowledge a write only once a majority has it on disk, and elect only a leader that has it.\n" +
+		"run is divergent and breaks its promise (linearizable)."
 	const withOutage = passes + "\n  - No write succeeded for 20.0 s, beginning at 5.0 s."
 	for _, test := range []struct {
 		steps  string
@@ -124,8 +126,8 @@ func TestAHeadlineBeginsWithItsFindingAndAgreesWithItsResult(t *testing.T) {
 		{fresh, outage(checker.MajorityNo, 24000), passes},
 		{regress, unpromised, divergent + "run is divergent, and passes because no consistency level was required."},
 		{regress, func(v *checker.Verdict) { v.Kept = checker.Holds }, divergent + "run is divergent, and passes only because the policy allows these anomalies."},
-		{regress, nil, "FAIL: a went back from x = 2 to 1.\nrun is divergent and breaks its promise (linearizable)."},
-		{regress, crash, "FAIL: a went back from x = 2 to 1.\nrun is divergent and breaks its promise (linearizable).\n  - a ended by itself."},
+		{regress, nil, fails},
+		{regress, crash, fails + "\n  - a ended by itself."},
 		{fresh, crash, "UNDECIDED: a ended by itself.\nrun had a crash."},
 		{fresh, func(v *checker.Verdict) { v.Doubt(checker.CodeNoFault, "no fault took effect") }, "UNDECIDED: no fault took effect.\nrun is undecided."},
 		{fresh, func(v *checker.Verdict) { v.OutageLimit = v.LimitOutages(time.Millisecond) },

@@ -163,7 +163,6 @@ func (m *markdown) judged(j *Judged) {
 			m.writeCopies(&e)
 		}
 	}
-	m.input(j.Verdict.Input)
 	if j.Verdict.Election == nil {
 		m.paths(j)
 	}
@@ -174,6 +173,7 @@ func (m *markdown) judged(j *Judged) {
 		m.part("With the system's own log: " + inline(ClassWord(w.Verdict)+"; "+Settled(w)) + ".\n\n")
 	}
 	m.anomalies(j)
+	m.input(briefInput(j.Verdict))
 	said := warnings(j.Verdict)
 	if j.System != "" {
 		said = histories.Texts(j.warningsAfterOpening())
@@ -181,7 +181,7 @@ func (m *markdown) judged(j *Judged) {
 	for _, warning := range said {
 		m.part("> warning: " + inline(warning) + "\n\n")
 	}
-	for _, advice := range j.Verdict.Advice {
+	for _, advice := range o.MoreAdvice() {
 		m.part("What to do: " + inline(advice) + "\n\n")
 	}
 	if j.Again != "" {
@@ -211,7 +211,7 @@ func (m *markdown) paths(j *Judged) {
 	v := j.Verdict
 	m.table(j.PathTable())
 	if !j.hasPaths() && v.StaleReads > 0 && len(v.Nodes) > 1 {
-		m.table(nodeTable(v))
+		m.table(NodeTable(v))
 	}
 }
 

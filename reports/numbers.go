@@ -2,6 +2,7 @@ package reports
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -44,8 +45,8 @@ func keptWord(p PathAnswer) string {
 // mostNodes is how many nodes a table has.
 const mostNodes = 50
 
-// nodeTable returns the same numbers for each node, or for those with the most stale reads.
-func nodeTable(v *checker.Verdict) *Table {
+// NodeTable returns the numbers of PathTable for each node, or for those with the most stale reads.
+func NodeTable(v *checker.Verdict) *Table {
 	t := NewTable("node", "stale/reads", "p50 ms", "p99", "max", "versions")
 	nodes := v.Nodes
 	if len(nodes) > mostNodes {
@@ -64,7 +65,7 @@ func nodeTable(v *checker.Verdict) *Table {
 	return t
 }
 
-// staleness returns the cells that PathTable and nodeTable share.
+// staleness returns the cells that PathTable and NodeTable share.
 func staleness(v *checker.Verdict, measured bool, stale, reads int, lag, behind checker.Spread) []string {
 	if !measured && stale == 0 {
 		return []string{fmt.Sprintf("?/%d", reads), "?", "?", "?", "?"}
@@ -100,7 +101,7 @@ func (p *printer) numbers(j *Judged) {
 	v := j.Verdict
 	tables := []*Table{p.pathTable(j)}
 	if !j.hasPaths() && v.StaleReads > 0 && len(v.Nodes) > 1 {
-		tables = append(tables, nodeTable(v))
+		tables = append(tables, NodeTable(v))
 	}
 	p.tables(j, tables...)
 }
@@ -149,6 +150,17 @@ const maxFaults = 10
 // convergence writes how long reads over each path stayed stale after a fault was
 // healed. Every path had the same faults.
 func (p *printer) convergence(v *checker.Verdict) {
+	limit := maxFaults
+	if p.Verbose {
+		limit = math.MaxInt
+	}
+	if t := ConvergenceTable(v, limit); t.Len() > 0 {
+		p.WriteString("\nlast stale read after each heal, in ms\n" + t.String())
+	}
+}
+
+// ConvergenceTable has the time from each heal to the last stale read, in ms, for up to limit faults. It has no rows if no read stayed stale.
+func ConvergenceTable(v *checker.Verdict, limit int) *Table {
 	paths := Paths(v)
 	heads := []string{"healed fault"}
 	for _, path := range paths {
@@ -161,7 +173,7 @@ func (p *printer) convergence(v *checker.Verdict) {
 	t := NewTable(heads...)
 	faults := paths[0].Verdict.Convergence
 	for n := range faults {
-		if n == maxFaults && !p.Verbose {
+		if n == limit {
 			t.Row(fmt.Sprintf("and %d more", len(faults)-n))
 			break
 		}
@@ -172,9 +184,10 @@ func (p *printer) convergence(v *checker.Verdict) {
 		t.Row(cells...)
 	}
 	t.dropEmptyColumns()
-	if len(t.rows[0]) > 1 {
-		p.WriteString("\nlast stale read after each heal, in ms\n" + t.String())
+	if len(t.rows[0]) == 1 {
+		return NewTable(heads...)
 	}
+	return t
 }
 
 // convergedCell returns an empty cell for a path whose staleness could not be

@@ -19,7 +19,7 @@ import (
 func (j *Judged) Text(w io.Writer, o TextOptions) error {
 	o.named = j.Verdict
 	p := newPrinter(o)
-	p.writeOpening(j)
+	moreAdvice := p.writeOpening(j)
 	switch {
 	case j.Verdict.Election != nil:
 		p.writeElection(j)
@@ -28,14 +28,14 @@ func (j *Judged) Text(w io.Writer, o TextOptions) error {
 	default:
 		p.details(j)
 	}
-	p.advice(j.Verdict.Advice)
+	p.advice(moreAdvice)
 	return p.flush(w)
 }
 
-// advice writes what to do. A brief text has room for only the first piece.
+// advice writes what else to do. If there are several pieces, a brief text only counts them.
 func (p *printer) advice(all []string) {
 	if p.Brief && len(all) > 1 {
-		all = []string{fmt.Sprintf("%s --verbose shows %s.", sentenceEnd(all[0]), counted(len(all)-1, "more suggestion"))}
+		all = []string{fmt.Sprintf("--verbose shows %s.", counted(len(all), "more suggestion"))}
 	}
 	for _, text := range all {
 		p.WriteByte('\n')
@@ -59,6 +59,7 @@ func (p *printer) details(j *Judged) {
 	p.convergence(v)
 	p.elements(v)
 	p.anomalies(j)
+	p.input(v.Input)
 	p.warn(warnings(v))
 }
 
@@ -77,8 +78,10 @@ func (j *Judged) Line(w io.Writer, o TextOptions) error {
 	p.paint(labelColor(opening.Label), opening.Label)
 	p.WriteString(": " + clean(opening.Finding) + "  [" + clean(j.nameWithTrouble()) + "]\n")
 	p.writeReservations(j.listedRemarks(opening))
-	for _, note := range j.Verdict.Input {
-		p.wrap("  - input: ", 4, note)
+	if j.answer() == checker.Holds { // any other result follows in full
+		for _, note := range notableInput(j.Verdict) {
+			p.wrap("  - input: ", 4, note)
+		}
 	}
 	return p.flush(w)
 }
@@ -231,7 +234,7 @@ func (p *printer) summary(j *Judged) {
 	p.WriteByte('\n')
 	p.item("strongest held", levelNames(held))
 	p.item("weakest broken", levelNames(broken))
-	p.item("checked", checkedText(v))
+	p.item("checked", Checked(v))
 	if v.Tested != nil {
 		p.item("tested", Tested(v.Tested))
 	}
@@ -254,9 +257,16 @@ func (p *printer) summary(j *Judged) {
 	}
 }
 
-// checkedText counts the operations of a history.
-func checkedText(v *checker.Verdict) string {
-	return fmt.Sprintf("%s, %d of them reads, %d of unknown outcome", counted(v.Operations, "operation"), v.Reads, v.Unknown)
+// Checked counts the operations of a history.
+func Checked(v *checker.Verdict) string {
+	text := counted(v.Operations, "operation")
+	if v.Reads > 0 {
+		text += fmt.Sprintf(", %d of them reads", v.Reads)
+	}
+	if v.Unknown > 0 {
+		text += fmt.Sprintf(", %d of unknown outcome", v.Unknown)
+	}
+	return text
 }
 
 // item writes one named fact.

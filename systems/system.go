@@ -91,8 +91,7 @@ type Description struct {
 
 // Failover says what a leader does once it is deposed. Each field may be empty.
 type Failover struct {
-	// Why says in at most two sentences why a leader that is cut off or paused goes on answering with old
-	// data, and what a client can do about it.
+	// Why says in one sentence why a leader that is cut off or paused goes on answering with old data.
 	Why string
 	// Bound is a sentence that names the setting which bounds the overlap: the time from the successor's
 	// first write to the old leader's last answer. If none does, it names what decides when that begins.

@@ -3,6 +3,7 @@ package html
 import (
 	"cmp"
 	"fmt"
+	"html/template"
 	"slices"
 	"sort"
 	"strconv"
@@ -26,40 +27,37 @@ type anomaly struct {
 	Key     string
 	Node    string
 	Text    string
-	Steps   []string // of a cycle
 	Cause   string
 	FromLog bool // the system's own log contradicts the clients
 	Severe  bool // contradicts one order, or more than its promise allows
 	Rows    []witnessRow
 	// PlaceHeading says whether the rows have lines or events.
 	PlaceHeading string
-	Diagram      *diagram
+	Lanes        template.HTML
 	// Pictured is true if the page's picture shows it, HasDrawing if porcupine drew the
 	// witness.
 	Pictured, HasDrawing bool
 
 	// ofIncident is set for the proof of the incident, and broken if the path breaks its promise.
 	ofIncident, broken bool
+	proof              *checker.Anomaly
 
 	key        int32 // index into History.Keys, -1 if there is none
 	operations []int32
-	cycle      []arrow // from the verdict
 	from, to   float64
 	drawing    int
 	page       []byte
 }
 
-// witnessRow is one operation of a proof, in the table next to its diagram.
+// witnessRow is one operation of a proof, in the table below its picture.
 type witnessRow struct {
 	Event, Called, Returned, Client, Node, What, Version string
-	// Label is What for the diagram, where only the steps that the arrows are about have room.
-	Label string
 }
 
 // severe reports whether a kind contradicts one order of states.
 func severe(k checker.Kind) bool { return k.Divergent() || k == checker.KindLost }
 
-// newAnomalies returns the anomalies of every path, the worst first, with a diagram
+// newAnomalies returns the anomalies of every path, the worst first, with a picture
 // of each.
 func newAnomalies(in Input, line *checker.Timeline, c *clock) []*anomaly {
 	var out []*anomaly
@@ -128,21 +126,19 @@ func gravity(a *anomaly) int {
 }
 
 func newAnomaly(in Input, line *checker.Timeline, c *clock, path string, from *checker.Anomaly) *anomaly {
+	proof := from
 	from = naming.Anomaly(in.Verdict, from)
 	a := &anomaly{
 		Kind: from.Kind, Title: from.Kind.Title(), Path: path,
 		Key: from.Key, Node: from.Node, Text: capital.UnlessName(reports.WithoutTitle(from), in.Verdict), Cause: from.Cause,
-		Severe: severe(from.Kind), key: -1, drawing: -1,
+		Severe: severe(from.Kind), key: -1, drawing: -1, proof: proof,
 	}
 	inTable, showInTable := naming.ShortenOperations(from.Witness, maxText)
-	inDiagram, showInDiagram := naming.ShortenOperations(from.Witness, diagramKeyAndValueWidth)
 	for i := range inTable {
 		w := &inTable[i]
 		row := newRow(w, showInTable)
-		row.Label = reports.Deed(&inDiagram[i], " → ", showInDiagram, reports.CycleKeys(from, i))
 		if w.F == "txn" {
-			name := fmt.Sprintf("T%d: ", i+1) // as in texts
-			row.What, row.Label = name+row.What, name+row.Label
+			row.What = fmt.Sprintf("T%d: %s", i+1, row.What) // as in texts
 		}
 		a.Rows = append(a.Rows, row)
 		a.PlaceHeading = reports.PlaceHeading(w)
@@ -150,17 +146,11 @@ func newAnomaly(in Input, line *checker.Timeline, c *clock, path string, from *c
 			a.operations = append(a.operations, at)
 		}
 	}
-	for _, l := range from.Cycle {
-		// A register need not have a key, but time never leads to an earlier operation.
-		isByTime := l.Key.IsNil() && l.From < l.To
-		a.cycle = append(a.cycle, arrow{from: l.From, to: l.To, why: l.Label, real: isByTime})
-		a.Steps = append(a.Steps, l.Text)
-	}
-	if len(a.Steps) > 0 {
+	if len(from.Cycle) > 0 {
 		a.Text = capital.UnlessName(reports.BeforeSteps(from), in.Verdict)
 	}
 	a.locate(in.History, c)
-	a.Diagram = newDiagram(in.History, line, c, a)
+	a.Lanes = template.HTML(drawProof(in.Verdict, from, line, c)) // it escapes its texts
 	if page, err := checker.Visualize(in.History, in.Options, a.operations); err == nil {
 		a.page, a.HasDrawing = page, true
 	}

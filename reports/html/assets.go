@@ -23,8 +23,10 @@ var (
 	thenScript string
 	//go:embed assets/messages.js
 	messagesScript string
+	//go:embed assets/panels.js
+	panelsScript string
 	//go:embed assets/main.js
 	mainScript string
 )
 
-var script = "'use strict';\n(() => {\n" + dataScript + lanesScript + storyScript + drawScript + viewScript + eventsScript + thenScript + messagesScript + mainScript + "})();\n"
+var script = "'use strict';\n(() => {\n" + dataScript + lanesScript + storyScript + drawScript + viewScript + eventsScript + thenScript + messagesScript + panelsScript + mainScript + "})();\n"

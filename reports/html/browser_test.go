@@ -56,6 +56,7 @@ func (b *tab) picture() pictured {
 
 func TestBrowserZoomAndFilter(t *testing.T) {
 	b := open(t, render(t, testInput(t, "long", longHistory(t, 4_000)), MaxDrawn), browsertest.Desktop)
+	b.openPanel("timeline")
 	b.showAll()
 	whole := b.picture()
 	if whole.Lanes != "3" || whole.Keys != "8" {
@@ -141,6 +142,7 @@ func TestBrowserEveryAnomalyCanBeReached(t *testing.T) {
 	for i := 1; i <= n; i++ {
 		id := fmt.Sprintf("anomaly-%d", i)
 		if slices.Contains(links, "#"+id) {
+			b.openPanel("proofs")
 			b.Run(chromedp.Click(`#jump a[href="#` + id + `"]`))
 		} else { // it is folded away, and a link to it opens what it is in
 			eval[string](b, fmt.Sprintf(`location.hash = %q`, id))
@@ -151,6 +153,7 @@ func TestBrowserEveryAnomalyCanBeReached(t *testing.T) {
 		b.Await(`(() => { const r = document.getElementById('canvas').getBoundingClientRect(); return r.top < innerHeight && r.bottom > 0; })()`)
 	}
 	b.Shot("anomaly")
+	b.openPanel("proofs")
 	b.openFrame()
 	b.Run(chromedp.Click(`#anomaly-1 button.porcupine`), chromedp.WaitVisible("#porcupine iframe"))
 	b.Await(`document.getElementById('porcupine').open`)
@@ -179,6 +182,7 @@ func TestBrowserRunsNothingThatAHistorySays(t *testing.T) {
 	h := hostileHistory(t)
 	in := testInput(t, hostile[0], h)
 	b := open(t, render(t, in, MaxDrawn), browsertest.Screen{Width: 1100, Height: 1200})
+	b.openPanel("timeline")
 	// Every story there is: sweep the pointer over the whole picture.
 	size := eval[[]float64](b, `(() => { const r = document.getElementById('canvas').getBoundingClientRect(); return [r.width, r.height]; })()`)
 	stories := eval[string](b, fmt.Sprintf(`(() => {
@@ -194,6 +198,7 @@ func TestBrowserRunsNothingThatAHistorySays(t *testing.T) {
 			t.Errorf("no story shows %q", want)
 		}
 	}
+	b.openPanel("proofs")
 	b.openFrame()
 	eval[bool](b, `[...document.querySelectorAll('.alike')].every((d) => d.open = true)`)
 	for i := range in.Verdict.Anomalies {
@@ -233,6 +238,7 @@ func TestBrowserStaysSmoothWithManyOperations(t *testing.T) {
 	text := render(t, testInput(t, "long", h), MaxDrawn)
 	b := open(t, text, browsertest.Desktop)
 	drawn := time.Duration(eval[float64](b, `performance.now()`) * float64(time.Millisecond)).Round(time.Millisecond)
+	b.openPanel("timeline")
 	// A pan and a zoom in each frame, as a hand on a wheel makes them.
 	frames := eval[[]float64](b, `(async () => {
 		const canvas = document.getElementById('canvas'), times = [];

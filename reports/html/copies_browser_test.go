@@ -25,6 +25,6 @@ func TestBrowserOpensPorcupineFromThePictureOfADivergence(t *testing.T) {
 	if texts := eval[string](b, overlapping); texts != "" {
 		t.Errorf("these texts cover others: %s", texts)
 	}
-	b.Run(chromedp.Click("#incident button.porcupine"))
+	b.Run(chromedp.Click(`#incident a[href="#anomaly-1"]`), chromedp.Click("#anomaly-1 button.porcupine"))
 	b.Await(`document.getElementById('porcupine').open && document.querySelector('#porcupine iframe').srcdoc.includes('read of colour that returned red')`)
 }

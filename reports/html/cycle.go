@@ -11,18 +11,17 @@ import (
 type arrow struct {
 	from, to int
 	why      string
-	// real is true for the order of real time, which leads from the return of one
-	// operation to the invocation of the other.
-	real bool
+	// sentence replaces why if the verdict has the arrow.
+	sentence string
 }
 
-// arrows finds the cycle that a witness proves: operations each of which has to come
+// inferArrows finds the cycle that a witness proves: operations each of which has to come
 // before the next, and the last before the first. Kinds that are about one order are
 // proved by the order of states, of writes in real time and of each observer's and
 // client's operations. If those form no cycle, real time between any two operations
 // does, as linearizability requires. If there is no cycle at all, it returns which
 // write each read saw.
-func arrows(h *histories.History, line *checker.Timeline, operations []int32) []arrow {
+func inferArrows(h *histories.History, line *checker.Timeline, operations []int32) []arrow {
 	for _, strict := range []bool{false, true} {
 		if cycle := shortestCycle(len(operations), relations(h, line, operations, strict)); cycle != nil {
 			return cycle
@@ -44,8 +43,8 @@ const (
 	whyOverwrites = "is followed by"
 	whyNotYet     = "had not seen"
 	whyOver       = "was over before"
-	whyObserver   = "then, at the same node"
-	whyClient     = "then, by the same client"
+	whyObserver   = "came, at the same node, before"
+	whyClient     = "came, from the same client, before"
 )
 
 // relations returns every pair of operations whose order is known.
@@ -66,11 +65,11 @@ func relations(h *histories.History, line *checker.Timeline, operations []int32,
 			read := x.F == histories.Read && y.F == histories.Read
 			switch {
 			case read && x.Node == y.Node && x.Node > 0:
-				out = append(out, arrow{i, j, whyObserver, true})
+				out = append(out, arrow{from: i, to: j, why: whyObserver})
 			case x.Process == y.Process:
-				out = append(out, arrow{i, j, whyClient, true})
+				out = append(out, arrow{from: i, to: j, why: whyClient})
 			case strict || x.F != histories.Read && y.F != histories.Read:
-				out = append(out, arrow{i, j, whyOver, true})
+				out = append(out, arrow{from: i, to: j, why: whyOver})
 			}
 		}
 	}

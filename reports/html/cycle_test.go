@@ -24,7 +24,7 @@ func TestArrows(t *testing.T) {
 			r.op(3, 9, wrote(0, "k", "b", 2))
 			r.op(4, 5, read(1, "n1", "k", "b", 2))
 			r.op(6, 7, read(2, "n1", "k", "a", 1))
-		}, "1 was read by 2, 2 then, at the same node 3, 3 had not seen 1"},
+		}, "1 was read by 2, 2 came, at the same node, before 3, 3 had not seen 1"},
 		"two nodes that see two writes in opposite orders": {func(r *recorded) {
 			r.op(0, 1, wrote(0, "x", "0", 1))
 			r.op(0.1, 1.1, wrote(1, "y", "0", 1))
@@ -34,7 +34,7 @@ func TestArrows(t *testing.T) {
 			r.op(3.1, 4.1, read(3, "n2", "y", "1", 2))
 			r.op(5, 6, read(2, "n1", "y", "0", 1))
 			r.op(5.1, 6.1, read(3, "n2", "x", "0", 1))
-		}, "2 was read by 4, 4 then, at the same node 6, 6 had not seen 3, 3 was read by 5, 5 then, at the same node 7, 7 had not seen 2"},
+		}, "2 was read by 4, 4 came, at the same node, before 6, 6 had not seen 3, 3 was read by 5, 5 came, at the same node, before 7, 7 had not seen 2"},
 		"a read that returned the version of a write, but another value": {func(r *recorded) {
 			r.op(1, 2, wrote(0, "k", "a", 1))
 			r.op(3, 4, read(1, "n1", "k", "a", 1))
@@ -57,7 +57,7 @@ func TestArrows(t *testing.T) {
 			for i := range h.Operations {
 				all = append(all, int32(i))
 			}
-			found := arrows(h, line, all)
+			found := inferArrows(h, line, all)
 			// A cycle may begin anywhere; it is told from its first operation on
 			// that the wanted one begins with.
 			if got := tellCycle(found, c.want); got != c.want {

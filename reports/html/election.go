@@ -5,7 +5,6 @@ import (
 	"strconv"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/reports"
 )
 
 // electionFigure draws when each instance of an election acted as leader.
@@ -130,26 +129,5 @@ func (f *electionFigure) drawKey(y float64) {
 	if f.election.Work > 0 {
 		f.drawMark(freshMark, x+5, y-4)
 		f.svg.drawText(x+16, y, smallStyle, "work as leader")
-	}
-}
-
-// forElection replaces what a page says about reads.
-func (p *pageView) forElection(v *checker.Verdict) {
-	e := v.Election
-	overlaps := len(v.Episodes) + v.MoreEpisodes
-	p.IsElection = true
-	p.Pictureless = true
-	p.Promise = ""
-	p.Paths = nil
-	p.Plots = nil
-	p.Tested = reports.ElectionTested(e)
-	p.Facts = []fact{
-		{strconv.Itoa(len(e.Instances)), plural(len(e.Instances), "instance")},
-		{strconv.Itoa(e.Changes), plural(e.Changes, "change") + " of leader"},
-		{strconv.Itoa(overlaps), plural(overlaps, "overlap")},
-		{strconv.Itoa(p.Faults), plural(p.Faults, "fault")},
-	}
-	if v.LongestOutage != nil {
-		p.Facts = append(p.Facts, fact{reports.Seconds(&v.LongestOutage.MS) + " s", "longest time without a leader"})
 	}
 }

@@ -7,26 +7,29 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/reports/internal/cells"
+	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
 
-// WriteSVG writes the picture of the incident that the page begins with, as a file of its own. Without
-// an incident, the picture says so, or shows the whole of an election.
+// WriteSVG writes the picture of the incident as a file of its own. Without an incident, it shows the proof of the
+// headline or the whole of an election, or says that there is nothing to show.
 func WriteSVG(w io.Writer, in Input) error {
-	if in.judged().Incident() == nil && in.Verdict.Election == nil {
-		text := "No node is known to have served a stale or contradictory read."
-		if in.Verdict.Verdict == checker.ClassDivergent {
-			text = "This divergence has no picture. The other reports have its proof."
-		}
-		var empty svg
-		empty.drawText(figureMargin, 28, titleStyle, text)
-		_, err := io.WriteString(w, empty.document(figureWidth, 44, text))
-		return err
-	}
 	line, err := newTimeline(in)
 	if err != nil {
 		return err
 	}
-	_, err = io.WriteString(w, string(drawFigures(in, line, newClock(checker.WithInferredTerms(in.History, in.Options)))[0].SVG))
+	c := newClock(checker.WithInferredTerms(in.History, in.Options))
+	figures := append(drawFigures(in, line, c), drawOpeningProof(in, line, c)...)
+	if len(figures) > 0 {
+		_, err = io.WriteString(w, string(figures[0].SVG))
+		return err
+	}
+	text := "No node is known to have served a stale or contradictory read."
+	if in.Verdict.Verdict == checker.ClassDivergent {
+		text = "This divergence has no picture. The other reports have its proof."
+	}
+	var empty svg
+	empty.drawText(figureMargin, 28, titleStyle, text)
+	_, err = io.WriteString(w, empty.document(figureWidth, 44, text))
 	return err
 }
 
@@ -54,7 +57,44 @@ func drawStory(e *checker.Episode, v *checker.Verdict) figure {
 	return f
 }
 
-// drawFigures draws what the opening tells, and first what its headline is about. A deposed leader that diverged gets
+// maxSmallHistory is the number of operations up to which single operations show more than the picture of an incident.
+const maxSmallHistory = 60
+
+// openingProof returns the anomaly with whose operations the page begins, or nil if it begins with the incident.
+func openingProof(in Input) *checker.Anomaly {
+	j := in.judged()
+	o := j.Opening()
+	if o.Proof == nil || o.Incident == nil {
+		return o.Proof
+	}
+	model, _ := checker.ParseModel(in.Verdict.Model)
+	hasNodeLanes := model.Subject() == checker.OfObjects && o.Incident.Node != ""
+	isSmall := len(in.History.Operations) <= maxSmallHistory
+	switch {
+	case j.Final().Answer != checker.Violated:
+		return nil
+	case o.Incident.Copies == nil && (isSmall || !hasNodeLanes):
+		return o.Proof
+	case isSmall && (o.Proof.DeadEnd != nil || model.Subject() != checker.OfObjects):
+		return o.Proof
+	}
+	return nil
+}
+
+// drawOpeningProof returns no figure if the page begins with the incident.
+func drawOpeningProof(in Input, line *checker.Timeline, c *clock) []figure {
+	proof := openingProof(in)
+	if proof == nil {
+		return nil
+	}
+	lanes := drawProof(in.Verdict, naming.Anomaly(in.Verdict, proof), line, c)
+	if lanes == "" {
+		return nil
+	}
+	return []figure{{SVG: template.HTML(lanes)}} // it escapes its texts
+}
+
+// drawFigures draws the incident, and first what its headline is about. A deposed leader that diverged gets
 // two pictures: one of its failover, and one of the copies.
 func drawFigures(in Input, line *checker.Timeline, c *clock) (all []figure) {
 	j := in.judged()

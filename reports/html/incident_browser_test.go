@@ -30,6 +30,7 @@ func TestBrowserOpensOnTheIncident(t *testing.T) {
 			t.Errorf("not true: %s", name)
 		}
 	}
+	b.openPanel("logs")
 	b.Run(chromedp.Click("#then-probes"))
 	b.Await(`document.getElementById('then-list').textContent.includes('port 2')`)
 }
@@ -52,6 +53,7 @@ func TestBrowserShowsTheMessagesOfADeposedLeader(t *testing.T) {
 	}
 	page := s.page(t, deposedBroker(t))
 	b := open(t, page, browsertest.Desktop)
+	b.openPanel("network")
 	for name, check := range map[string]string{
 		"the list tells the story": `/append.*fault begins.*held by a partition, delivered at 15.012 s.*×500.*vote term 2.*vote term 3.*17 bytes.*dropped by a partition.*first stale read/s.test(all('ol')[0].innerText)`,
 		"heartbeats are folded":    `all('li').filter(e => e.innerText.includes('append')).length === 2 && all('svg .held').length < 60`,
@@ -68,7 +70,9 @@ func TestBrowserShowsTheMessagesOfADeposedLeader(t *testing.T) {
 	b.Await(`document.querySelector('#messages svg .chosen .held') !== null && /10.010000 s.*left out.*14.990000 s/s.test(document.querySelector('#messages li.held').innerText)`)
 	b.Run(chromedp.MouseClickXY(b.Middle(`#messages [data-series="4"] text`)))
 	b.Await(`document.activeElement.textContent.includes('vote term 3') && document.activeElement.parentNode.open`)
-	if over := open(t, page, browsertest.Phone).Overflow(); over > 0 {
+	phone := open(t, page, browsertest.Phone)
+	phone.openPanel("network")
+	if over := phone.Overflow(); over > 0 {
 		t.Errorf("the page is %v pixels wider than a phone", over)
 	}
 }

@@ -72,7 +72,7 @@ func textsOfSVG(t *testing.T, in Input) (file, texts string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if e, ok := token.(xml.StartElement); ok && !strings.Contains("svg title rect text path circle", e.Name.Local) {
+		if e, ok := token.(xml.StartElement); ok && !strings.Contains("svg title g rect text path circle", e.Name.Local) {
 			t.Errorf("the picture has an element %s", e.Name.Local)
 		}
 		if text, ok := token.(xml.CharData); ok {

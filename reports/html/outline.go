@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
@@ -67,7 +66,7 @@ func (p *picture) operationRows(e checker.Episode, which string, position int) [
 	}
 	op := &h.Operations[i]
 	_, returned, _ := p.span(op)
-	row := outlineRow{At: returned, Node: h.Nodes[op.Node], Label: which + " stale read", Text: h.DescribeClient(op.Process) + ": " + p.describeResult(op), Class: "stale"}
+	row := outlineRow{At: returned, Node: h.Nodes[op.Node], Label: which + " stale read", Text: h.DescribeClient(op.Process) + ": " + p.describeResult(i), Class: "stale"}
 	if path := h.Paths[op.Path]; path != "" {
 		row.Text += ", path " + path
 	}
@@ -83,18 +82,9 @@ func (p *picture) operationRows(e checker.Episode, which string, position int) [
 	return []outlineRow{row}
 }
 
-// describeResult returns what an operation that succeeded did: read r1 → 41.
-func (p *picture) describeResult(op *histories.Operation) string {
-	h := p.h
-	w := checker.Witness{F: h.Functions[op.F], Value: h.Data.Unpack(op.Result), Outcome: histories.OK.String()}
-	if key := h.Keys[op.Key]; !key.IsNil() {
-		w.Key = naming.Key(p.in.Verdict, h.KeyLabel(key))
-	}
-	switch op.F {
-	case histories.Write:
-		w.Value = h.Data.Unpack(op.Argument)
-	case histories.CAS:
-		w.Value = histories.List(h.Data.Unpack(op.Argument), w.Value)
-	}
-	return reports.Deed(&w, " → ", h.Label, nil)
+// describeResult returns what an operation did: read r1 → 41.
+func (p *picture) describeResult(operation int32) string {
+	w := checker.Describe(p.h, operation)
+	w.Key = naming.Key(p.in.Verdict, w.Key)
+	return reports.Deed(&w, " → ", p.h.Label, nil)
 }

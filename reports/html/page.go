@@ -2,7 +2,6 @@ package html
 
 import (
 	"cmp"
-	"fmt"
 	"html/template"
 	"maps"
 	"path/filepath"
@@ -14,59 +13,42 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/stored/former"
 	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/reports/internal/capital"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// pageView is the data for the template.
+// pageView is the data for the template. Each table has its heads in the first row.
 type pageView struct {
 	Title, Subtitle string
 	Class           string // of the verdict, for the colour
 	reports.Opening
-	// Figures are the pictures of the opening, and Outline the few events of the incident. Porcupine is the ID of the
-	// anomaly whose drawing opens from the first picture.
-	Figures         []figure
-	Porcupine       string
-	Outline         []outlineRow
-	Messages        *messagesView
-	Outages         []outage
-	LogNote         string // what the page lacks of the servers' logs
-	Promise         string
-	Advice          []string
-	Episodes        []episode
-	Leaders, Tested string
-	FaultRows       [][]string // the heads first
-	FailoverRows    [][]string // likewise
-	FailoverNotes   []string
-	RequirementRows [][]string
-	RulingNotes     []string
-	NotRestarted    []checker.NotRestarted
-	Confirmed       string
-	RecordsBehind   string
-	Metadata        reports.MetadataSection
-	PassesBut       string // what a pass has found
-	Trouble         string // the name of the trouble that was run
-	PromiseKept     string // holds, violated or undecided
-	Log             string // what the system's own log adds
-	Facts           []fact
-	Paths           []pathRow
-	Nodes           []nodeRow
-	NodesOf         string
-	Anomalies       []*anomaly
-	Causes          [][]*anomaly // the same, grouped by kind and cause
-	Kinds           []*anomaly   // the first of each kind, to which the page links
-	Staleness       []pathPlots
-	Plots           []*plot
-	Convergence     []convergenceRow
-	ConvergedPaths  []string
-	Settings        []setting
-	Warnings        []string
-	Replay          string
-	Faults          int
-	Drawn, Total    int
-	Timed           bool
-	IsElection      bool
-	Pictureless     bool // if the history has no order per object
+	// Color is the answer whose colour the label has.
+	Color   checker.Answer
+	Trouble string // the name of the trouble that was run
+	// Story tells what the first of Figures shows, unless that is the incident. ProofID is the anomaly behind that figure.
+	Story, ProofID string
+	Figures        []figure
+	Metadata       reports.MetadataSection
+	Warnings       []string
+
+	// Outline has the few events of the incident.
+	Outline      []outlineRow
+	HasLogs      bool
+	LogNote      string // what the page lacks of the servers' logs
+	Faults       int
+	Drawn, Total int
+	Timed        bool
+	IsElection   bool
+	Pictureless  bool // if the history has no reads of single objects
+
+	Anomalies []*anomaly
+	Causes    [][]*anomaly // the same, grouped by kind and cause
+	Kinds     []*anomaly   // the first of each kind, to which the page links
+	Messages  *messagesView
+	Numbers   numbersView
+
+	Settings []setting
+	Input    []string
+	Replay   string
 
 	Policy template.HTMLAttr
 	Style  template.CSS
@@ -75,72 +57,67 @@ type pageView struct {
 	Logs   template.HTML
 }
 
-type fact struct{ Number, Of string }
-
-type pathRow struct {
-	Name, Promise, Held, Verdict, Class, Stale, P50, P99, Max, Versions string
-}
-
-type nodeRow struct{ Name, Stale, P50, P99, Max, Versions string }
-
-type convergenceRow struct {
-	Fault string
-	Cells []string
-}
-
 type setting struct{ Name, Value string }
 
 func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 	v := in.Verdict
+	j := in.judged()
 	c := newClock(checker.WithInferredTerms(in.History, in.Options))
-	model, _ := checker.ParseModel(v.Model)
+	model, err := checker.ParseModel(v.Model)
 	p := &pageView{
-		Title: in.Name, Class: string(in.judged().Final().Class), Outages: newOutages(v),
-		Anomalies: newAnomalies(in, line, c), Warnings: slices.Concat(v.Input, warningsBesidesOpening(v), in.History.Warnings),
-		Advice: v.Advice, Faults: len(line.Faults), Timed: c.timed, Replay: replay(in.Info),
-		Pictureless: model.Subject() != checker.OfObjects,
-	}
-	p.Episodes = newEpisodes(in)
-	p.Leaders = reports.Leaders(v)
-	p.Confirmed = reports.Confirmed(v)
-	p.RecordsBehind = reports.RecordsBehind(v)
-	p.Metadata = reports.Metadata(v)
-	p.PassesBut = in.judged().PassesBut()
-	p.FailoverRows = reports.FailoverTable(v, maxListed).Rows()
-	p.FailoverNotes = reports.FailoverNotes(v)
-	if v.Tested != nil {
-		p.Tested, p.FaultRows = reports.Tested(v.Tested), reports.FaultTable(v.Tested, maxListed).Rows()
-		p.NotRestarted = v.Tested.NotRestarted
-	}
-	p.Causes = byCause(p.Anomalies)
-	for _, a := range p.Anomalies {
-		if !slices.ContainsFunc(p.Kinds, func(b *anomaly) bool { return a.Kind == b.Kind }) {
-			p.Kinds = append(p.Kinds, a)
-		}
-	}
-	for _, a := range p.Anomalies {
-		a.Pictured = !p.Pictureless
+		Title: in.Name, Class: string(j.Final().Class), Opening: j.Opening(), Color: j.Final().Answer,
+		Figures:  append(drawOpeningProof(in, line, c), drawFigures(in, line, c)...),
+		Metadata: reports.Metadata(v), Warnings: slices.Concat(warningsBesidesOpening(v), in.History.Warnings),
+		Faults: len(line.Faults), Timed: c.timed, IsElection: v.Election != nil,
+		Pictureless: err != nil || model.Subject() != checker.OfObjects || v.Reads == 0 || v.Election != nil,
+		Numbers:     newNumbersView(in, &plots{in, line, c}), Input: v.Input, Replay: replay(in.Info),
 	}
 	slices.Sort(p.Warnings)
 	p.Warnings = slices.Compact(p.Warnings)
-	p.sentence(in)
-	p.facts(in, line)
-	p.tables(in)
-	d := &plots{in, line, c}
-	p.Staleness = d.staleness()
-	for _, x := range []*plot{d.latency(), d.rate()} {
-		if x != nil {
-			p.Plots = append(p.Plots, x)
-		}
+	if j.PassesBut() != "" {
+		p.Color = checker.Undecided
+	}
+	if v.Tested != nil && v.Tested.Trouble != nil {
+		p.Trouble = v.Tested.Trouble.Name
+	}
+	if i := in.Info; i != nil {
+		parts := slices.Compact([]string{in.Name, cmp.Or(i.System, in.Name), i.Deployment, i.Started.UTC().Format("2 January 2006, 15:04:05 UTC")})
+		p.Subtitle = strings.Join(parts[1:], " · ")
 	}
 	p.settings(in)
-	if v.Election != nil {
-		p.forElection(v)
+	p.addAnomalies(in, newAnomalies(in, line, c))
+	return p, p.addTimeline(in, newPicture(in, line, c, p.Anomalies, limit))
+}
+
+// IncidentDiverges reports whether the incident comes before the differences in the metadata. Mere lag comes after them.
+func (p *pageView) IncidentDiverges() bool { return p.Incident != nil && p.Incident.Diverges() }
+
+// addAnomalies adds the proofs, and tells the one that the page begins with.
+func (p *pageView) addAnomalies(in Input, all []*anomaly) {
+	p.Anomalies = all
+	p.Causes = byCause(all)
+	opening := openingProof(in)
+	for _, a := range all {
+		a.Pictured = !p.Pictureless
+		if !slices.ContainsFunc(p.Kinds, func(b *anomaly) bool { return a.Kind == b.Kind }) {
+			p.Kinds = append(p.Kinds, a)
+		}
+		isOpening := opening != nil && a.Kind == opening.Kind && reports.SameOperations(a.proof, opening)
+		if p.ProofID == "" && (isOpening || (opening == nil && a.ofIncident)) {
+			p.ProofID = a.ID
+		}
+		// The picture of a dead end says more than that no order exists.
+		if isOpening && !a.ofIncident && (a.Kind != checker.KindNotLinearizable || opening.DeadEnd == nil) {
+			p.Story = a.Text + "."
+		}
 	}
-	picture := newPicture(in, line, c, p.Anomalies, limit)
+}
+
+// addTimeline packs the operations and the servers' logs for the script.
+func (p *pageView) addTimeline(in Input, picture *picture) error {
 	data, err := picture.pack(p.Anomalies)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	episodes := listedEpisodes(in)
 	logs, note := newLogs(in, episodes, picture.timesOfInterest(p.Anomalies))
@@ -148,25 +125,22 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 	for i, e := range episodes {
 		outlines = append(outlines, picture.outlineEpisode(e, logs.Quotes[i]))
 	}
-	p.Figures = drawFigures(in, line, c)
-	if n := slices.IndexFunc(p.Anomalies, func(a *anomaly) bool { return a.HasDrawing }); n >= 0 {
-		p.Porcupine = p.Anomalies[n].ID
-	}
 	if p.Incident != nil {
 		p.Outline = outlines[0]
 	}
 	p.Messages = newMessagesView(p, picture)
 	packed, err := new(columns).pack(map[string]any{"entries": logs.Entries, "leftOut": logs.LeftOut, "outlines": outlines})
-	if err != nil {
-		return nil, err
-	}
+	p.HasLogs = len(logs.Entries) > 0
 	p.LogNote = note
-	p.Drawn, p.Total = len(picture.chosen), len(in.History.Operations)
+	p.Drawn = len(picture.chosen)
+	p.Total = len(in.History.Operations)
 	// Base64 contains no markup, and the style and the scripts are this package's own.
-	p.Data, p.Style, p.Script = template.HTML(data), template.CSS(style), template.JS(script)
+	p.Data = template.HTML(data)
 	p.Logs = template.HTML(packed)
+	p.Style = template.CSS(style)
+	p.Script = template.JS(script)
 	p.Policy = p.policy()
-	return p, nil
+	return err
 }
 
 // policy returns the page's Content-Security-Policy: nothing from other places, and
@@ -187,183 +161,11 @@ func warningsBesidesOpening(v *checker.Verdict) []string {
 	return histories.Texts(slices.DeleteFunc(notes, reports.IsInOpening))
 }
 
-// sentence sets the headline, and whether the promises were kept.
-func (p *pageView) sentence(in Input) {
-	v := in.Verdict
-	j := in.judged()
-	p.Opening = j.Opening()
-	if v.Tested != nil && v.Tested.Trouble != nil {
-		p.Trouble = v.Tested.Trouble.Name
-	}
-	p.PromiseKept = string(j.Final().Answer)
-	if reports.ListsRequirements(j.Ruling) {
-		p.RequirementRows = reports.RequirementTable(j.Ruling).Rows()
-		p.RulingNotes = reports.RulingNotes(j.Ruling)
-	}
-	var broken, open []string
-	for _, x := range pathsOf(in) {
-		switch x.Answer {
-		case checker.Violated:
-			broken = append(broken, x.Promised())
-		case checker.Undecided:
-			open = append(open, x.Promised())
-		}
-	}
-	switch answer := j.Ruling.WithoutAdded().Answer; {
-	case p.Allowed != "", answer != j.Ruling.Answer, len(broken) == 1 && pathsOf(in)[0].Name != "": // the opening says so
-	case len(broken) > 0:
-		p.Promise = "Promise broken: " + strings.Join(broken, ", ") + "."
-	case answer == checker.Violated:
-		p.Promise = "The system's own log shows a broken promise; see below."
-	case answer == checker.Undecided && len(open) > 0:
-		p.Promise = "Not decided: " + strings.Join(open, ", ") + "."
-	case answer == checker.Undecided:
-	case len(open) > 0 || j.Ruling.Basis(v) != v:
-		p.Promise = "Every promise was kept, as the system's own log shows; see below."
-	case j.Excused():
-		p.Promise = "Every promise was kept, apart from what the policy allows."
-	case j.NothingPromised():
-		p.Promise = "Nothing was promised, so nothing was broken."
-	default:
-		p.Promise = "Every promise was kept."
-	}
-	if v.WithLog != nil {
-		p.Log = logText(v.WithLog)
-	}
-	if i := in.Info; i != nil {
-		p.Subtitle = cmp.Or(i.System, in.Name) + " · " + i.Deployment + " · " + i.Started.UTC().Format("2 January 2006, 15:04:05 UTC")
-	}
-}
-
-// logText returns what the system's own log adds to what the clients saw.
-func logText(w *checker.WithLog) string {
-	text := fmt.Sprintf("The log contains %d %s. ", w.Writes, plural(w.Writes, "write"))
-	if w.Happened+w.Never+w.Open > 0 {
-		text += capital.Always(reports.Settled(w)) + ". "
-	}
-	if !w.Complete {
-		text += "It ends before the history does. "
-	}
-	if n := len(w.AnomalyCounts); n > 0 {
-		text += "It contradicts the clients. "
-	}
-	text += "According to the log, the history is " + reports.ClassWord(w.Verdict)
-	if w.Reason != "" {
-		text += ": " + w.Reason
-	}
-	return text + "."
-}
-
-func (p *pageView) facts(in Input, line *checker.Timeline) {
-	v := in.Verdict
-	paths := reports.Paths(v)
-	if all := v.Paths[checker.Together]; all != nil {
-		paths = []reports.PathVerdict{{Verdict: all}} // all has the same values as the others
-	}
-	worst, behind, contradictions, lost := 0.0, 0.0, 0, 0
-	for _, x := range paths {
-		worst, behind = max(worst, x.Verdict.StalenessMS.Max), max(behind, x.Verdict.VersionsBehind.Max)
-		for kind, n := range x.Verdict.AnomalyCounts {
-			if kind.Divergent() {
-				contradictions += n
-			} else if kind == checker.KindLost {
-				lost += n
-			}
-		}
-	}
-	p.Facts = append(p.Facts, fact{strconv.Itoa(v.Operations), "operations"}, fact{strconv.Itoa(v.Reads), "reads"}, fact{strconv.Itoa(v.StaleReads), "stale reads"})
-	if v.Lost != nil {
-		count := strconv.Itoa(v.Lost.Writes)
-		if v.LostAtLeast {
-			count = "≥ " + count
-		}
-		p.Facts = append(p.Facts, fact{count, plural(v.Lost.Writes, "lost write")})
-	}
-	if v.StaleReads > 0 {
-		atLeast := ""
-		if v.LowerBounds {
-			atLeast = "≥ "
-		}
-		p.Facts = append(p.Facts, fact{atLeast + reports.Lag(v, worst) + " ms", "worst lag"}, fact{atLeast + reports.Number(behind), plural(int(behind), "version") + " behind"})
-	}
-	if contradictions > 0 {
-		p.Facts = append(p.Facts, fact{strconv.Itoa(contradictions), plural(contradictions, "contradiction")})
-	}
-	if lost > 0 {
-		p.Facts = append(p.Facts, fact{strconv.Itoa(lost), plural(lost, "lost element")})
-	}
-	if n := len(line.Faults); n > 0 {
-		p.Facts = append(p.Facts, fact{strconv.Itoa(n), plural(n, "fault")})
-	}
-}
-
 func plural(n int, word string) string {
 	if n == 1 {
 		return word
 	}
 	return word + "s"
-}
-
-func (p *pageView) tables(in Input) {
-	v := in.Verdict
-	paths := pathsOf(in)
-	for _, x := range paths {
-		r := pathRow{
-			Name: reports.PathName(x.PathVerdict, "all reads"), Promise: string(x.Required), Held: held(x),
-			Verdict: capital.Always(x.ClassWord()), Class: string(x.Verdict.Verdict), Stale: fmt.Sprintf("%d/%d", x.Verdict.StaleReads, x.Verdict.Reads),
-		}
-		if x.Verdict.StaleReads > 0 {
-			s := x.Verdict.StalenessMS
-			r.P50, r.P99, r.Max, r.Versions = reports.Lag(x.Verdict, s.P50), reports.Lag(x.Verdict, s.P99), reports.Lag(x.Verdict, s.Max), reports.Number(x.Verdict.VersionsBehind.Max)
-		}
-		if !x.Verdict.Measured && x.Verdict.StaleReads == 0 {
-			r.Stale = fmt.Sprintf("?/%d", x.Verdict.Reads)
-		} else if !x.Verdict.Measured {
-			r.Stale = "≥ " + r.Stale
-		}
-		p.Paths = append(p.Paths, r)
-	}
-	for _, n := range paths[0].Verdict.Nodes {
-		r := nodeRow{Name: cmp.Or(n.Name, "unknown"), Stale: fmt.Sprintf("%d/%d", n.StaleReads, n.Reads)}
-		if n.StaleReads > 0 {
-			s := n.StalenessMS
-			r.P50, r.P99, r.Max, r.Versions = reports.Lag(v, s.P50), reports.Lag(v, s.P99), reports.Lag(v, s.Max), reports.Number(n.VersionsBehind.Max)
-		}
-		p.Nodes = append(p.Nodes, r)
-	}
-	p.NodesOf = paths[0].Name
-	for _, x := range paths {
-		p.ConvergedPaths = append(p.ConvergedPaths, cmp.Or(x.Name, "last stale read, ms"))
-	}
-	for n, f := range paths[0].Verdict.Convergence {
-		r := convergenceRow{Fault: f.Fault}
-		for _, x := range paths {
-			cell := "?"
-			if n < len(x.Verdict.Convergence) {
-				if cell = "–"; x.Verdict.Convergence[n].ConvergedMS > 0 {
-					cell = reports.Number(x.Verdict.Convergence[n].ConvergedMS)
-				}
-			}
-			r.Cells = append(r.Cells, cell)
-		}
-		p.Convergence = append(p.Convergence, r)
-	}
-}
-
-func held(p reports.PathAnswer) string {
-	if p.Required == checker.None && p.Answer == checker.Holds {
-		return "–"
-	}
-	switch p.Answer {
-	case checker.Holds:
-		if p.Verdict.Levels[p.Required] == checker.Violated {
-			return "allowed"
-		}
-		return "kept"
-	case checker.Violated:
-		return "broken"
-	}
-	return "undecided"
 }
 
 // settings lists everything that determined the run and the verdict.

@@ -43,14 +43,18 @@ func (b *tab) timeAt(x float64, s seen) float64 {
 func TestBrowserFitsAPhone(t *testing.T) {
 	b := open(t, render(t, testInput(t, "long", longHistory(t, 4_000)), MaxDrawn), browsertest.Phone)
 	eval[int](b, `(document.querySelectorAll('details').forEach((d) => { d.open = true; }), 0)`)
-	if over := b.Overflow(); over > 0 {
-		t.Errorf("the page is %g pixels wider than a phone", over)
+	for _, panel := range []string{"timeline", "proofs", "numbers", "settings", "summary"} {
+		b.openPanel(panel)
+		if over := b.Overflow(); over > 0 {
+			t.Errorf("the panel %s is %g pixels wider than a phone", panel, over)
+		}
 	}
 	b.Shot("phone")
 }
 
 func TestBrowserPictureTakesFingers(t *testing.T) {
 	b := open(t, render(t, testInput(t, "long", longHistory(t, 4_000)), MaxDrawn), browsertest.Phone)
+	b.openPanel("timeline")
 	_, y := b.Middle("#canvas")
 	at := func(x, y float64) browsertest.Point { return browsertest.Point{X: x, Y: y} }
 	whole := b.seen()

@@ -54,7 +54,7 @@ func (d *plots) staleness() []pathPlots {
 			lags = append(lags, ms)
 			worst[d.slot(call)] = max(worst[d.slot(call)], ms)
 		}
-		if len(lags) == 0 {
+		if len(lags) < minStalePlotted {
 			continue
 		}
 		out = append(out, pathPlots{p.Name, len(lags), p.Verdict.Reads, distribution(lags), d.lagOverTime(worst)})

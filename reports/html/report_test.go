@@ -208,10 +208,8 @@ func TestThePageCountsLostWritesByThemselves(t *testing.T) {
 	in.Verdict.Lost = &checker.Lost{Writes: 3, Acknowledged: 40}
 	in.Verdict.Tested = &checker.Tested{}
 	page := render(t, in, 1000)
-	for _, want := range []string{"3 of 40 acknowledged writes", "<b>3</b> lost writes"} {
-		if !strings.Contains(page, want) {
-			t.Errorf("the page does not say %q", want)
-		}
+	if want := "3 of 40 acknowledged writes"; !strings.Contains(page, want) {
+		t.Errorf("the page does not say %q", want)
 	}
 }
 

@@ -20,5 +20,3 @@ func (s *System) Lacks(p systems.Place, h systems.Hardware) error {
 
 // Machine implements systems.Machines.
 func (c *cluster) Machine(node string) systems.Machine { return systems.MachineOf(c.Hosts, node) }
-
-const adviceForLost = "etcd keeps acknowledged writes as long as a majority keeps its disks and syncs them. Do not set unsafe-no-fsync."

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/text/known"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/packages"
@@ -84,7 +85,7 @@ By default, three members run as processes on this machine.
   stalemate run etcd --on connect --addr etcd1:2379 --tls-ca ca.pem --user alice`,
 		Places: []systems.Place{systems.Processes, systems.Containers, systems.Connected},
 		Workloads: []systems.Workload{
-			{Name: "register", Model: "cas-register", Paths: slices.Clone(paths), Lost: adviceForLost},
+			{Name: "register", Model: "cas-register", Paths: slices.Clone(paths), Lost: known.Etcd.LossFix},
 			{Name: "log", Model: "log", Paths: slices.Clone(events), Choices: []systems.Choice{systems.OneOf("compact", "", "true", "true")}},
 		},
 		Choices: []systems.Choice{

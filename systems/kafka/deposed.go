@@ -14,8 +14,7 @@ import "github.com/stalemate-io/stalemate/systems"
 // setting names the timeout after which the broker is replaced.
 func deposedPartitionLeader(setting string) systems.Failover {
 	return systems.Failover{
-		Why: "A broker holds no lease: it serves a partition until the controller's news of a successor reaches it. " +
-			"A client can ask other brokers who leads, and send the highest leader epoch with each fetch, which the old leader refuses.",
+		Why:   "A broker holds no lease: it serves a partition until the controller's news of a successor reaches it.",
 		Bound: "No setting bounds the overlap, which lasts until the broker hears from the controller again; " + setting + " decides when it begins.",
 		Fault: "isolate-key-leader",
 	}
@@ -25,8 +24,7 @@ func deposedPartitionLeader(setting string) systems.Failover {
 // the timeout after which the controller is replaced.
 func deposedController(setting string) systems.Failover {
 	return systems.Failover{
-		Why: "A broker tells clients who leads from its own copy of the metadata, even if it was the controller and has been replaced. " +
-			"A client can ask several brokers, and keep the answer with the highest leader epoch.",
+		Why:   "A broker tells clients who leads from its own copy of the metadata, even if it was the controller and has been replaced.",
 		Bound: "No setting bounds the overlap, which lasts until the broker hears from the new controller; " + setting + " decides when it begins.",
 		Fault: "isolate-leader",
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/text/known"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/packages"
@@ -61,7 +62,7 @@ const (
 // paths describes the promise of each way to read.
 var paths = []systems.Path{
 	{Name: pathGet, Promise: "monotonic-reads", Text: "the default: any copy answers", Advice: adviceForGet},
-	{Name: pathLeader, Promise: "linearizable", Text: "the leader of the bucket's stream answers (assumed)", Advice: adviceForLeader},
+	{Name: pathLeader, Promise: "linearizable", Text: "the leader of the bucket's stream answers (assumed)", Advice: known.NATS.StaleLeaderFix},
 	{Name: pathWatch, Promise: "ordered-lag", Text: "a cache in the client, updated by a watch", Cached: true},
 }
 
@@ -69,9 +70,6 @@ const (
 	adviceForGet = "Each read may go to a different replica, which may be further behind. Turn off direct reads in the " +
 		"settings of the bucket's stream (--direct-reads off), or remember the highest revision and refuse " +
 		"older ones."
-	adviceForLeader = "Many users expect a fresh read from the leader, but NATS does not document that. " +
-		"A leader that is cut off answers until it notices. Write with the revision that was read (Update), " +
-		"so that writes based on an old value are refused."
 )
 
 // Describe returns the system's description.

@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/text/known"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/docker"
@@ -80,8 +81,6 @@ const (
 		"Read related data from one server. A standby shows commits in the order of the log, but the primary " +
 		"shows each when its wait for the standby ends, which may be in another order. In a failover, stop the old " +
 		"primary before you promote a standby."
-	adviceForLost = "Set synchronous_commit = on, so that the standbys have a commit before its client is told, and stop " +
-		"the old primary before a standby is promoted."
 )
 
 // Describe returns the system's description.
@@ -109,8 +108,8 @@ failover faults promote a standby while clients can still reach the old primary.
   stalemate run postgres --on connect --addr db1:5432 --tls-ca ca.pem --user alice`,
 		Places: []systems.Place{systems.Processes, systems.Containers, systems.Connected},
 		Workloads: []systems.Workload{
-			{Name: "list-append", Model: "list-append", Paths: s.listPaths(), WritePath: PathPrimary, Together: adviceForAny, Lost: adviceForLost},
-			{Name: "register", Model: "versioned-register", Paths: s.paths(), Lost: adviceForLost},
+			{Name: "list-append", Model: "list-append", Paths: s.listPaths(), WritePath: PathPrimary, Together: adviceForAny, Lost: known.Postgres.LossFix},
+			{Name: "register", Model: "versioned-register", Paths: s.paths(), Lost: known.Postgres.LossFix},
 		},
 		Faults: map[string]string{
 			"failover-cut":   "partitions the primary from its standbys, and promotes one",

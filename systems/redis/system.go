@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/text/known"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/packages"
@@ -66,21 +67,15 @@ const (
 // a cluster with Sentinels eventually consistent. These promises are what users of each way
 // expect.
 var paths = []systems.Path{
-	{Name: pathMaster, Promise: "linearizable", Text: "the master, even a replaced one (assumed)", Advice: adviceForMaster},
+	{Name: pathMaster, Promise: "linearizable", Text: "the master, even a replaced one (assumed)", Advice: known.Redis.StaleLeaderFix},
 	{Name: pathReplica, Promise: "ordered-lag", Text: "one replica (assumed)", Advice: adviceForReplica},
 	{Name: pathAny, Promise: "ordered-lag", Text: "all servers in turn (assumed)", Advice: adviceForReplica},
 }
 
 const (
-	adviceForMaster = "Redis does not guarantee a fresh read from the master, although many users expect one. " +
-		"An old master answers until it learns that there is a new one. No setting of Redis stops its reads; " +
-		"min-replicas-to-write only stops its writes after a while. Keep data that must be correct in a store" +
-		" with a quorum."
 	adviceForReplica = "Redis does not guarantee that replicas only lag, although many users expect that. " +
 		"A replica shows the writes of its master, even if they are lost later. Read related data from one " +
 		"server."
-	adviceForLost = "Send WAIT after each write (--wait 1), and treat unconfirmed writes as unknown. " +
-		"min-replicas-to-write alone only shortens the time in which writes are lost."
 )
 
 // Describe returns the system's description.
@@ -107,7 +102,7 @@ still reach the old master keep using it until it is demoted.`,
   # The same with TLS and a user.
   stalemate run redis --on connect --addr redis1:6379 --tls-ca ca.pem --user alice`,
 		Places:     []systems.Place{systems.Processes, systems.Containers, systems.Connected},
-		Workloads:  []systems.Workload{{Name: "register", Model: "versioned-register", Paths: paths, Lost: adviceForLost, LeaderOnly: histories.LeaderOnly{Writes: true}}},
+		Workloads:  []systems.Workload{{Name: "register", Model: "versioned-register", Paths: paths, Lost: known.Redis.LossFix, LeaderOnly: histories.LeaderOnly{Writes: true}}},
 		Choices:    []systems.Choice{systems.OneOf("keys", "3", "20", "100")},
 		Failover:   deposedLeader,
 		Guarantees: lexicon.OfReplication(),

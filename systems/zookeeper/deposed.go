@@ -8,8 +8,7 @@ import (
 // deposedLeader is the explanation that a report prints when a ZooKeeper leader has been replaced,
 // and still answered with old data.
 var deposedLeader = systems.Failover{
-	Why: "A leader answers getData and sync from its own memory, and counts its followers only once per tick. For a " +
-		"fresh read, first send a write or a version check, which needs a majority.",
+	Why: "A leader answers getData and sync from its own memory, and counts its followers only once per tick.",
 	Bound: "tickTime bounds the overlap: a leader gives up within about one tick after its followers " +
 		"have left it, or after it wakes from a pause.",
 	Fault: "isolate-leader",

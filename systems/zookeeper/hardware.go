@@ -13,6 +13,3 @@ func (s *System) Lacks(p systems.Place, h systems.Hardware) error { return place
 // Machine implements systems.Machines. It returns the handle through which faults break a node's
 // disk and clock, or nil if the node has none.
 func (r *running) Machine(node string) systems.Machine { return systems.MachineOf(r.ensemble, node) }
-
-// adviceForLost is printed when a run finds that acknowledged writes were lost.
-const adviceForLost = "ZooKeeper keeps acknowledged writes as long as a majority keeps its disks and syncs them. Do not set forceSync=no."

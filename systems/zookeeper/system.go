@@ -11,6 +11,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/metadata/fourletter"
+	"github.com/stalemate-io/stalemate/internal/text/known"
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/docker"
@@ -82,7 +83,7 @@ By default, three servers run as processes on this machine.
   # Repeat a run with the same operations, keys, fault times and targets.
   stalemate run zookeeper --faults kill-leader --seed 42`,
 		Places:    []systems.Place{systems.Processes, systems.Containers, systems.Connected},
-		Workloads: []systems.Workload{{Name: "register", Model: "versioned-register", Paths: Paths(), Lost: adviceForLost}, coordinationWorkload()},
+		Workloads: []systems.Workload{{Name: "register", Model: "versioned-register", Paths: Paths(), Lost: known.ZooKeeper.LossFix}, coordinationWorkload()},
 		Choices: []systems.Choice{
 			systems.OneOf("workload", "", "", "coordination"),
 			systems.OneOf("servers", "3", "5"),
@@ -333,11 +334,7 @@ const (
 // may see two changes in opposite orders.
 var paths = []systems.Path{
 	{Name: PathGet, Promise: "ordered-lag", Text: "the server answers from its own memory"},
-	{Name: PathSync, Promise: "linearizable", KnownStale: true, Text: "a sync, then a get (assumed)", Advice: "ZooKeeper does not guarantee " +
-		"a fresh read after sync, although many users expect one. Sync is not a quorum operation: " +
-		"a leader answers it at once, even if it was replaced or has not applied the latest commits yet. " +
-		"Do a write or a version check before the get (paths write and check). A " +
-		"quorum orders these, and such reads were never stale."},
+	{Name: PathSync, Promise: "linearizable", KnownStale: true, Text: "a sync, then a get (assumed)", Advice: known.ZooKeeper.StaleLeaderFix},
 	{Name: PathWrite, Promise: "linearizable", Writes: true, Text: "a write to another znode, then a get"},
 	{Name: PathCheck, Promise: "linearizable", Writes: true, Text: "a multi with a version check, then a get (assumed)"},
 	{Name: PathWatch, Promise: "ordered-lag", Across: "monotonic-reads", Text: "a cache in the client, updated by watches", Cached: true},

@@ -183,6 +183,9 @@ func (f *Finder) possibleResults(s *search) (possible []histories.Value) {
 // candidateResults returns the results that are worth trying for the operation that cannot be placed.
 func (f *Finder) candidateResults(s *search) []histories.Value {
 	stuck := &s.ops[s.longest.stuck]
+	if stuck.F == histories.Txn && stuck.Result == model.NilDatum {
+		return nil
+	}
 	found := map[histories.Value]bool{}
 	for state, order := range s.reached[s.longest.stuck] {
 		results := s.after(s.ops, order).Results(stuck)

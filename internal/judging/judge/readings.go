@@ -3,6 +3,7 @@ package judge
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
@@ -69,8 +70,10 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 			r.Remark(assumption)
 		}
 	}
+	r.Verdict.RoutineInput = slices.DeleteFunc(slices.Clone(r.Verdict.Input), func(note string) bool { return !slices.Contains(read.RoutineNotes, note) })
 	if agreement.Note != "" {
 		r.Remark(agreement.Note)
+		r.Verdict.RoutineInput = append(r.Verdict.RoutineInput, agreement.Note)
 	}
 	return r
 }

@@ -126,7 +126,7 @@ func (f *file) assignFreeClient(it *timeline.Item) {
 	c := &f.calls
 	if it.Process == cell.Nobody || c.busy.has(c.byClient(it.Process)) {
 		if f.trial == nil {
-			f.addNote("calls are paired with returns by their ids; those without a free client get a new number")
+			f.addRoutineNote("calls are paired with returns by their ids; those without a free client get a new number")
 		}
 		const firstSpare = 1_000_000
 		c.spare++

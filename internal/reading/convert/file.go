@@ -104,7 +104,7 @@ func (f *file) adoptSyntax(s split.Syntax) {
 	f.changed = f.changed || s.IsForeign
 	f.untimed = f.untimed || s.IsUntimed
 	if s.Note != "" {
-		f.addNote("%s", s.Note)
+		f.addRoutineNote("%s", s.Note)
 	}
 	if s.List != "" {
 		f.lists = append(f.lists, s.List)
@@ -313,6 +313,9 @@ func (f *file) adoptLayout(l *layout.Layout, s *layout.Sample) {
 	if f.roleAdvice == "" && !f.isTranslated {
 		f.roleAdvice = f.adviseOnRoles(s)
 		f.resignation = f.exampleOfResignation(s)
+	}
+	for _, text := range l.RoutineNotes {
+		f.addRoutineNote("%s", text)
 	}
 	for _, text := range l.Notes {
 		f.addNote("%s", text)

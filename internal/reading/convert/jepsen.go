@@ -39,7 +39,8 @@ func onlyCompletions(items []timeline.Item) bool {
 // invokeOf returns the invoke that such a transaction lacks.
 func (r *reading) invokeOf(it *timeline.Item) timeline.Item {
 	if !r.untimed {
-		r.noteChange("there are only completions, so each transaction counts as running alone, in the order of the file; levels with real time, such as the default, rest on that")
+		r.changed = true
+		r.addNote("there are only completions, so each transaction counts as running alone, in the order of the file; levels with real time, such as the default, rest on that")
 	}
 	call := *it
 	call.Type = histories.Invoke

@@ -60,9 +60,9 @@ func (r *reading) byTime() error {
 	r.timeline = nil
 	r.clock.earliest = 0
 	if r.ClockError > 0 {
-		r.addNote("ordered by time; operations at most %v apart count as concurrent", r.ClockError)
+		r.addRoutineNote("ordered by time; operations at most %v apart count as concurrent", r.ClockError)
 	} else {
-		r.addNote("ordered by time, as from one clock; for several, set --clock-error")
+		r.addRoutineNote("ordered by time, as from one clock; for several, set --clock-error")
 	}
 	switch {
 	case found.Split == 0:

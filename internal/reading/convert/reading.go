@@ -23,9 +23,11 @@ import (
 type reading struct {
 	Options
 	suspects.Evidence
-	input    *input
-	notes    []string
-	warnings []histories.Note
+	input *input
+	notes []string
+	// routineNotes are those among notes that addRoutineNote added.
+	routineNotes []string
+	warnings     []histories.Note
 
 	// What the files are like.
 	flatKind    flatlog.Kind
@@ -133,7 +135,7 @@ func (r *reading) resetLearned() {
 	r.usedFunctions = map[string]bool{}
 	r.usedWords = map[string]bool{}
 	r.unexplained = mapping.Mapping{}
-	r.absences = &values.Absences{Premises: &r.Premises, Initial: r.Initial, Note: r.addNote}
+	r.absences = &values.Absences{Premises: &r.Premises, Initial: r.Initial, Note: r.addRoutineNote}
 }
 
 func (r *reading) addNote(format string, a ...any) {
@@ -145,10 +147,19 @@ func (r *reading) addNote(format string, a ...any) {
 	}
 }
 
+// addRoutineNote adds a note that only says how the input was understood. It neither leaves an operation out, nor
+// assumes anything that the other interpretations do not test.
+func (r *reading) addRoutineNote(format string, a ...any) {
+	r.addNote(format, a...)
+	if text := fmt.Sprintf(format, a...); !slices.Contains(r.routineNotes, text) {
+		r.routineNotes = append(r.routineNotes, text)
+	}
+}
+
 // noteChange notes something that package histories does not do by itself.
 func (r *reading) noteChange(format string, a ...any) {
 	r.changed = true
-	r.addNote(format, a...)
+	r.addRoutineNote(format, a...)
 }
 
 // readEvents passes the normalized events of all sources to r.take.
@@ -190,7 +201,7 @@ func (r *reading) readEvents(sources []split.Source) error {
 	}
 	r.Earlier = r.Survey // for the facts that the timeline needs
 	if r.merging {
-		r.addNote("%d files are merged", len(sources))
+		r.addRoutineNote("%d files are merged", len(sources))
 	}
 	return r.byTime()
 }

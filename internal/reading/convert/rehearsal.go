@@ -40,7 +40,8 @@ func (f *file) learnFromTrial() error {
 		f.found = f.WithOutput(name)
 	} else if entry := entryWithValue(t.items); entry != "" && len(f.layout.Of["output"]) == 0 && f.Fields["value"] == "" {
 		field := f.layout.FirstField("value")
-		f.noteChange("reads return records, of which only the entry %s counts", entry)
+		f.changed = true
+		f.addNote("reads return records, of which only the entry %s counts", entry)
 		f.found = mapping.Mapping{Fields: map[string]string{"value": field + "." + entry + "|" + field}}
 	}
 	if f.found.IsSet() {
@@ -49,6 +50,7 @@ func (f *file) learnFromTrial() error {
 			return f.newItemAt(f.raw[0]).WithLocation(err)
 		}
 		l.Notes = f.layout.Notes
+		l.RoutineNotes = f.layout.RoutineNotes
 		f.adoptLayout(l, s)
 		_, first = f.runTrial()
 	}

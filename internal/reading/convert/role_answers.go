@@ -109,7 +109,7 @@ func (r *reading) explainRoleAnswers(h *histories.History, file string) {
 		r.addNote("each answer tells whether its node leads its key; if one node leads all keys, set --leader-per cluster")
 		slices.Reverse(choices)
 	} else {
-		r.addNote("each answer tells whether its node leads")
+		r.addRoutineNote("each answer tells whether its node leads")
 	}
 	r.answersWithoutRole = countAnswersWithoutRole(h)
 	if r.answersWithoutRole > 0 {

@@ -36,7 +36,8 @@ func (r *reading) unitOf(stamps []placedStamp) (unit time.Duration, found bool) 
 		r.noteChange("times are %s since 1970; if not, set --time-unit", vocab.UnitNames[unit])
 		return unit, true
 	case fractions && unit == 0:
-		r.noteChange("times have fractions, and are read as seconds; if not, set --time-unit")
+		r.changed = true
+		r.addNote("times have fractions, and are read as seconds; if not, set --time-unit")
 		r.fractions = true
 		return time.Second, true
 	}

@@ -41,8 +41,8 @@ async function start() {
   // reveal chooses a moment, and scrolls to the picture, or else to what happened then.
   const reveal = async (at, episode) => {
     await choose(at, episode);
-    byID(byID('picture').hidden ? 'then' : 'picture').scrollIntoView({ block: 'start' });
-    byID('then-title').scrollIntoView({ block: 'nearest' });
+    location.hash = byID('picture').hidden ? 'then' : 'picture';
+    showPanel();
   };
   const clicked = (p) => {
     if (p.x >= scene.gutter) choose(Math.min(scene.time(p.x), data.end));
@@ -76,13 +76,13 @@ async function start() {
   });
   for (const button of document.querySelectorAll('button.show')) {
     button.hidden = false;
-    button.addEventListener('click', () => {
+    button.addEventListener('click', async () => {
       const a = data.anomalies.find((m) => m.id === button.dataset.anomaly);
       scene.selected = a;
       pick({ path: a.path, key: a.key, node: -1, client: -1 });
       const margin = Math.max((a.to - a.from) * 0.25, 2000);
       view.show(a.from - margin, a.to + margin);
-      reveal(a.to);
+      await reveal(a.to);
       canvas.focus({ preventScroll: true });
     });
   }
@@ -136,6 +136,8 @@ async function start() {
   if (incident && !location.hash.startsWith('#at=')) {
     showEpisode(incident);
     choose(incident.to);
+  } else {
+    choose(data.anomalies[0]?.to ?? 0);
   }
   const linked = () => {
     const part = /^#at=(\d+)-(\d+)$/.exec(location.hash);
@@ -162,7 +164,7 @@ function listFaults(data, showPeriod) {
 const PAPER = 720; // pixels of CSS between the margins of A4
 
 // resize fits the canvas to its frame and reports whether that changed anything.
-function resize(scene, width = byID('frame').clientWidth, ratio = window.devicePixelRatio || 1) {
+function resize(scene, width = byID('frame').clientWidth || PAPER, ratio = window.devicePixelRatio || 1) {
   const before = scene.canvas.width + 'x' + scene.canvas.height;
   scene.width = width;
   scene.ratio = ratio;
@@ -283,6 +285,6 @@ function click(scene, p, pick) {
 }
 
 start().catch((e) => {
-  byID('status').textContent = 'The picture could not be drawn: ' + e.message + '. Everything below works without it. The picture needs a browser from 2023 or later.';
+  byID('status').textContent = 'The picture could not be drawn: ' + e.message + '. Everything else works without it. The picture needs a browser from 2023 or later.';
   console.error(e);
 });

@@ -61,19 +61,21 @@ function attachThen(data, moved) {
     list.replaceChildren(...rows);
     byID('then-lacking').textContent = lacking();
   };
+  const center = () => { list.scrollTop = (list.querySelector('.now')?.offsetTop ?? 0) - list.clientHeight / 3; };
+  window.addEventListener('hashchange', () => requestAnimationFrame(center)); // a closed panel cannot scroll
   const go = (time) => {
     at = time;
     const middle = lowest(shown.map((e) => e.at), at);
     first = Math.max(0, middle - ROWS);
     last = Math.min(shown.length, middle + ROWS);
     fill();
-    list.scrollTop = list.querySelector('.now').offsetTop - list.clientHeight / 3;
+    center();
     const wall = data.began ? ' (' + new Date(data.began + at / 1000).toISOString().slice(11, 23) + ' UTC)' : '';
     byID('then-title').textContent = 'What happened at ' + clock(data, at) + wall;
     moved(at);
   };
   const load = async () => {
-    logs = await unpack(byID('logs').textContent);
+    logs = await unpack(byID('log-data').textContent);
     events = eventsOf(data, logs);
     const nodes = [...new Set(events.map((e) => e.node))].filter(Boolean).sort(new Intl.Collator('en', { numeric: true }).compare);
     byID('then-node').append(...nodes.map((node) => new Option(node, node)));

@@ -30,6 +30,10 @@ func Anomaly(v *checker.Verdict, a *checker.Anomaly) *checker.Anomaly {
 	shown.Text = rename(a.Text)
 	shown.Claim = rename(a.Claim)
 	shown.Cause = rename(a.Cause)
+	if a.DeadEnd != nil {
+		shown.DeadEnd = new(*a.DeadEnd)
+		shown.DeadEnd.Summary = rename(a.DeadEnd.Summary)
+	}
 	shown.Cycle = slices.Clone(a.Cycle)
 	for i := range shown.Cycle {
 		link := &shown.Cycle[i]

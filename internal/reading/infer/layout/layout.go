@@ -40,7 +40,9 @@ type Layout struct {
 	Units             [roleCount]time.Duration // that the names of fields give, as call_ms does
 	UntimedHint       string                   // how to read the file without invokes, if it may have none
 	Notes             []string
-	Changed           bool // package histories alone would read something else
+	// RoutineNotes only say which field has which role.
+	RoutineNotes []string
+	Changed      bool // package histories alone would read something else
 }
 
 // Sample is the first records of a file, with the entries of opened objects as fields.
@@ -345,7 +347,7 @@ func (l *Layout) kindField(s *Sample) string {
 			if vocab.IsCalled(name, "kind", "type") && l.BestNameForRole("call", s.Names) == "" && s.Records[0].Get(name) == call &&
 				s.allValues(name, func(v histories.Value) bool { return v == call || v == done }) {
 				l.Mapping = mapping.Mapping{Words: map[string]string{cell.Word(call): "call", cell.Word(done): "return"}}.With(l.Mapping)
-				l.Notes = append(l.Notes, fmt.Sprintf("words: %s=call, %s=return", call, done))
+				l.RoutineNotes = append(l.RoutineNotes, fmt.Sprintf("words: %s=call, %s=return", call, done))
 				return name
 			}
 		}
@@ -366,10 +368,10 @@ func (l *Layout) describeFields(s *Sample) {
 	case l.Preset.Name != "":
 		l.Notes = append(l.Notes, "operations of "+l.Preset.Name+", each on one key; their revisions and conditions are not checked")
 	case l.Intervals:
-		l.Notes = append(l.Notes, strings.TrimSuffix("one record per operation, with "+renamed, ", with "))
+		l.RoutineNotes = append(l.RoutineNotes, strings.TrimSuffix("one record per operation, with "+renamed, ", with "))
 	case renamed != "":
 		l.Changed = true
-		l.Notes = append(l.Notes, "fields: "+renamed)
+		l.RoutineNotes = append(l.RoutineNotes, "fields: "+renamed)
 	}
 }
 

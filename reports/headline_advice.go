@@ -1,0 +1,85 @@
+package reports
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/text/known"
+	"github.com/stalemate-io/stalemate/policy"
+	"github.com/stalemate-io/stalemate/reports/internal/naming"
+)
+
+// chooseAdvice gives a result that has no next step yet its one piece of advice. That is the system's own if it has any.
+func (h *headline) chooseAdvice() {
+	switch {
+	case len(h.nextSteps) > 0:
+	case len(h.moreAdvice) > 0:
+		h.advice = asSentence(h.moreAdvice[0])
+		h.moreAdvice = h.moreAdvice[1:]
+	case h.answer() == checker.Violated && h.Verdict.Election == nil:
+		h.advice = joinSentences(h.adviceOnFailure(), h.weakerLevelThatPasses())
+	}
+}
+
+// adviceOnFailure goes by the kind of the failure. It is empty if the failure is not about what clients read.
+func (j *Judged) adviceOnFailure() string {
+	v := j.Verdict
+	f := j.Ruling.Deciding(v)
+	proof := j.proofOfHeadline()
+	system := known.BySystem[j.System]
+	aboutReads := []checker.About{checker.AboutLevel, checker.AboutLog, checker.AboutLostWrites, checker.AboutDivergence, checker.AboutStaleLeader}
+	switch {
+	case f == nil || f.IsBrokenByMetadata() || !slices.Contains(aboutReads, f.About):
+		return ""
+	case j.showsLoss():
+		return cmp.Or(system.LossFix, "Acknowledge a write only once a majority has it on disk, and elect only a leader that has it.")
+	case j.incidentIsReason() && j.Incident().DeposedLeader && j.Final().Class == checker.ClassOrderedLag:
+		return cmp.Or(system.StaleLeaderFix, "Let a leader answer only while it holds a lease, or after it asked a majority.")
+	case proof == nil || len(proof.Witness) == 0:
+		return ""
+	case subjectOf(v) == checker.OfTransactions && len(proof.Cycle) > 0 && breaksStrongerLevel(v):
+		return "Run these transactions at a stricter isolation level, or lock what they read."
+	case j.onlyLags():
+		return "Serve reads from the newest state, not from a cache or a lagging replica."
+	}
+	proof = naming.Anomaly(v, proof)
+	op := &proof.Witness[len(proof.Witness)-1]
+	if proof.DeadEnd != nil {
+		op = &proof.Witness[slices.IndexFunc(proof.Witness, func(w checker.Witness) bool { return w.Index == proof.DeadEnd.Operation })]
+	}
+	return fmt.Sprintf("Find out in the system's logs or code how it handled %s (%s %s).", briefDeed(op), PlaceHeading(op), PlaceCell(op))
+}
+
+// showsLoss reports whether acknowledged writes are lost, or appear to be.
+func (j *Judged) showsLoss() bool {
+	status := j.Verdict.JudgeLoss().Status
+	return (status == checker.LossProven || status == checker.LossSuspected) && !j.onlyCachesLack()
+}
+
+// briefDeed returns what an operation did if that is short, and else only its function.
+func briefDeed(op *checker.Witness) string {
+	if text := Deed(op, " -> ", histories.Value.Display, nil); len(text) <= maxKeyAndValueWidth {
+		return text
+	}
+	return "the " + cmp.Or(op.Function, op.F)
+}
+
+// weakerLevelThatPasses names a flag only if this very history would pass with it, and only for a file whose level
+// nobody has chosen.
+func (j *Judged) weakerLevelThatPasses() string {
+	v := j.Verdict
+	isDefaultLevel := func(f policy.Finding) bool { return f.From == policy.Promise && f.Level != "" }
+	if j.System != "" || len(v.Doubts) > 0 || v.WithLog != nil || j.showsLoss() || len(j.Ruling.Findings) != 1 || !isDefaultLevel(j.Ruling.Findings[0]) {
+		return ""
+	}
+	switch {
+	case j.onlyLags() && !HadDeposedLeader(v):
+		return fmt.Sprintf("If stale reads are allowed, add --require %s.", checker.OrderedLag)
+	case subjectOf(v) == checker.OfTransactions && len(v.StrongestHeld) > 0:
+		return fmt.Sprintf("If only %[1]s is promised, add --require %[1]s.", v.StrongestHeld[0])
+	}
+	return ""
+}

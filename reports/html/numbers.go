@@ -1,0 +1,85 @@
+package html
+
+import (
+	"fmt"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/reports/internal/capital"
+)
+
+// numbersView has the tables and plots of the page. Each table has its heads in the first row.
+type numbersView struct {
+	Requirements, Paths, Nodes, Convergence, Failovers, Faults [][]string
+	RulingNotes, FailoverNotes                                 []string
+	HasTogether                                                bool
+	RecordsBehind, Confirmed, Leaders, Tested, NodesOf         string
+	Log                                                        string // what the system's own log adds
+	NotRestarted                                               []checker.NotRestarted
+	Episodes                                                   []episode
+	Outages                                                    []outage
+	Staleness                                                  []pathPlots
+	Plots                                                      []*plot
+}
+
+// minPlotted is the fewest operations whose latency and rate are worth a plot, and minStalePlotted the fewest stale reads.
+const (
+	minPlotted      = 200
+	minStalePlotted = 10
+)
+
+func newNumbersView(in Input, d *plots) numbersView {
+	v := in.Verdict
+	j := in.judged()
+	n := numbersView{
+		Paths: j.PathTable().Rows(), Convergence: reports.ConvergenceTable(v, maxListed).Rows(),
+		Failovers: reports.FailoverTable(v, maxListed).Rows(), FailoverNotes: reports.FailoverNotes(v),
+		HasTogether: v.Paths[checker.Together] != nil, RecordsBehind: reports.RecordsBehind(v), Confirmed: reports.Confirmed(v), Leaders: reports.Leaders(v),
+		Tested: reports.Checked(v), Episodes: newEpisodes(in), Outages: newOutages(v), Staleness: d.staleness(),
+	}
+	if first := pathsOf(in)[0].Verdict; first.StaleReads > 0 && len(first.Nodes) > 1 {
+		n.Nodes = reports.NodeTable(first).Rows()
+		n.NodesOf = pathsOf(in)[0].Name
+	}
+	if reports.ListsRequirements(j.Ruling) {
+		n.Requirements = reports.RequirementTable(j.Ruling).Rows()
+		n.RulingNotes = reports.RulingNotes(j.Ruling)
+	}
+	if v.WithLog != nil {
+		n.Log = logText(v.WithLog)
+	}
+	if v.Tested != nil {
+		n.Tested = reports.Tested(v.Tested)
+		n.Faults = reports.FaultTable(v.Tested, maxListed).Rows()
+		n.NotRestarted = v.Tested.NotRestarted
+	}
+	if v.Election != nil {
+		n.Tested = reports.ElectionTested(v.Election)
+		return n
+	}
+	for _, x := range []*plot{d.latency(), d.rate()} {
+		if x != nil && len(in.History.Operations) >= minPlotted {
+			n.Plots = append(n.Plots, x)
+		}
+	}
+	return n
+}
+
+// logText returns what the system's own log adds to what the clients saw.
+func logText(w *checker.WithLog) string {
+	text := fmt.Sprintf("The log contains %d %s. ", w.Writes, plural(w.Writes, "write"))
+	if w.Happened+w.Never+w.Open > 0 {
+		text += capital.Always(reports.Settled(w)) + ". "
+	}
+	if !w.Complete {
+		text += "It ends before the history does. "
+	}
+	if n := len(w.AnomalyCounts); n > 0 {
+		text += "It contradicts the clients. "
+	}
+	text += "According to the log, the history is " + reports.ClassWord(w.Verdict)
+	if w.Reason != "" {
+		text += ": " + w.Reason
+	}
+	return text + "."
+}

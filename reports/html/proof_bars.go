@@ -1,0 +1,182 @@
+package html
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/text/shorten"
+	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/reports/internal/naming"
+)
+
+// How many characters the texts of a bar have room for.
+const (
+	barLabelWidth       = 48
+	barKeyAndValueWidth = 26
+	barNodeWidth        = 16
+	barStateWidth       = 28
+)
+
+// drawProof chooses the bars and arrows that show an anomaly, and draws them. A dead end adds the operations around
+// those of the witness.
+func drawProof(v *checker.Verdict, a *checker.Anomaly, line *checker.Timeline, c *clock) string {
+	positions := positionsAround(a)
+	shown := checker.Anomaly{Witness: slices.Clone(a.Witness), Cycle: a.Cycle}
+	for _, position := range positions[len(a.Witness):] {
+		i, _ := operationAt(c.h, int32(position))
+		shown.Witness = append(shown.Witness, checker.Describe(c.h, i))
+	}
+	bars, operations := newBars(v, naming.Anomaly(v, &shown), c.h)
+	if len(bars) == 0 {
+		return ""
+	}
+	required := len(a.Witness)
+	var arrows []arrow
+	for n := range required {
+		if a.Witness[n].F == "txn" { // as in texts
+			bars[n].label = fmt.Sprintf("T%d: %s", n+1, bars[n].label)
+		}
+	}
+	for _, link := range a.Cycle {
+		arrows = append(arrows, arrow{from: link.From, to: link.To, sentence: link.Text})
+	}
+	if end := a.DeadEnd; end != nil {
+		markDeadEnd(bars, end)
+		if end.Missed != nil {
+			required = max(required, slices.Index(positions, *end.Missed)+1)
+		}
+	} else {
+		if arrows == nil {
+			arrows = inferArrows(c.h, line, operations)
+		}
+		markWrongReads(bars, operations, line, len(arrows) > 0 && closes(arrows))
+	}
+	return drawLanes(a.Text, bars[:required], bars[required:], arrows, line, c)
+}
+
+// positionsAround returns the operations of the witness, then the write that was missed, and then the others of a
+// dead end. Of these, the nearest to the operation that cannot be placed come first, and the earlier before the later.
+func positionsAround(a *checker.Anomaly) (positions []int) {
+	for _, w := range a.Witness {
+		positions = append(positions, w.Index)
+	}
+	end := a.DeadEnd
+	if end == nil {
+		return positions
+	}
+	near := slices.Clone(end.Skipped)
+	for _, step := range end.Order {
+		near = append(near, step.Operation)
+	}
+	slices.SortFunc(near, func(a, b int) int { return b - a })
+	if end.Missed != nil {
+		near = slices.Insert(near, 0, *end.Missed)
+	}
+	for _, position := range append(near, end.Unplaced...) {
+		if !slices.Contains(positions, position) {
+			positions = append(positions, position)
+		}
+	}
+	return positions
+}
+
+// newBars returns a bar for each operation of a witness, and its index in the history. It returns none if the history
+// lacks one of them.
+func newBars(v *checker.Verdict, a *checker.Anomaly, h *histories.History) (bars []*bar, operations []int32) {
+	witness, show := naming.ShortenOperations(a.Witness, barKeyAndValueWidth)
+	nodes := naming.ShortenNodes(v, witness, barNodeWidth)
+	for n := range witness {
+		w := &witness[n]
+		i, found := operationAt(h, int32(w.Index))
+		if !found {
+			return nil, nil
+		}
+		b := &bar{op: &h.Operations[i], client: histories.DescribeClient(w.ClientName()), look: plainBar, hasCallTime: w.CallMS != nil || !hasTimes(witness)}
+		b.label = reports.Deed(w, " → ", show, reports.CycleKeys(a, n))
+		b.above = strings.Join(slices.DeleteFunc([]string{nodes.Of(w.Node), placeOf(w), versionOf(w)}, func(s string) bool { return s == "" }), ", ")
+		bars = append(bars, b)
+		operations = append(operations, i)
+	}
+	shortenLabels(bars, barLabelWidth)
+	return bars, operations
+}
+
+func hasTimes(witness []checker.Witness) bool {
+	return slices.ContainsFunc(witness, func(w checker.Witness) bool { return w.CallMS != nil })
+}
+
+// placeOf returns the line of an operation in the user's log, if it has one.
+func placeOf(w *checker.Witness) string {
+	if w.Line == 0 {
+		return ""
+	}
+	return fmt.Sprint("line ", w.Line)
+}
+
+func versionOf(w *checker.Witness) string {
+	switch {
+	case w.Version == nil:
+		return ""
+	case w.F == "send" || w.F == "poll":
+		return fmt.Sprint("offset ", *w.Version)
+	}
+	return fmt.Sprint("version ", *w.Version)
+}
+
+func markDeadEnd(bars []*bar, end *checker.DeadEnd) {
+	var states []string
+	for _, step := range end.Order {
+		states = append(states, step.State)
+	}
+	shortStates := shorten.Among(states, barStateWidth)
+	for _, b := range bars {
+		position := int(b.op.Invoked)
+		step := slices.IndexFunc(end.Order, func(s checker.OrderStep) bool { return s.Operation == position })
+		switch {
+		case step >= 0:
+			b.look = placedBar
+			b.isPlaced = true
+			b.below = fmt.Sprintf("%d. state %s", end.Earlier+step+1, shortStates.Of(end.Order[step].State))
+		case position == end.Operation:
+			b.look = wrongBar
+			b.below = "cannot be placed"
+			b.caption = end.Ending
+		case slices.Contains(end.Skipped, position):
+			b.look = otherWrongBar
+			b.below = "also wrong"
+		case b.op.Completed < int32(end.Operation):
+			b.look = placedBar
+			b.below = "earlier in the order"
+		}
+		if end.Missed != nil && position == *end.Missed {
+			b.look = missedBar
+			b.below = strings.TrimPrefix(b.below+", missed", ", ")
+		}
+	}
+}
+
+// markWrongReads marks the reads that are stale or contradictory. If there are none and no cycle shows the violation,
+// it marks the operation that completes the proof.
+func markWrongReads(bars []*bar, operations []int32, line *checker.Timeline, hasCycle bool) {
+	for n, i := range operations {
+		switch {
+		case line.Broken[i] != "":
+			bars[n].look = wrongBar
+			bars[n].below = "contradictory"
+		case line.Seen[i].Missed != checker.NoPlace:
+			bars[n].look = wrongBar
+			bars[n].below = "stale"
+		}
+	}
+	completed := slices.DeleteFunc(slices.Clone(bars), func(b *bar) bool { return b.op.Completed == histories.Open })
+	if hasCycle || len(completed) == 0 || slices.ContainsFunc(bars, func(b *bar) bool { return b.look == wrongBar }) {
+		return
+	}
+	last := slices.MaxFunc(completed, func(a, b *bar) int { return cmp.Compare(a.op.Completed, b.op.Completed) })
+	last.look = wrongBar
+	last.below = "shows the violation"
+}
