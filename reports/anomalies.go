@@ -245,6 +245,10 @@ func proof(a *checker.Anomaly, o TextOptions, indent string) string {
 	t := witnessTable(o.named, ops, a.DeadEnd)
 	t.dropEmptyColumns()
 	t.Indent = indent
+	if width := cmp.Or(o.Width, defaultWidth); a.DeadEnd != nil && t.width() > width { // make room for the marks, or drop them
+		t.Indent = indent[:len(indent)/2]
+		t.fit(width, "")
+	}
 	text := cycleSteps(a, o, indent) + t.String()
 	if n := len(a.Witness) - len(ops); n > 0 {
 		text += fmt.Sprintf("%sand %d before them; add --verbose to stalemate check to see all\n", indent, n)
@@ -282,6 +286,8 @@ func witnessTable(v *checker.Verdict, ops []checker.Witness, end *checker.DeadEn
 func markInDeadEnd(op *checker.Witness, end *checker.DeadEnd) string {
 	switch {
 	case end == nil:
+	case op.Index == end.Operation && end.Missed != nil:
+		return "<- stale"
 	case op.Index == end.Operation:
 		return "<- wrong"
 	case end.Missed != nil && op.Index == *end.Missed:

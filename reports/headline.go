@@ -402,7 +402,7 @@ func (h *headline) forProof() {
 	h.said = h.brokenPromiseStatement(found)
 	switch {
 	case found == "": // the reason becomes the finding
-	case h.brief: // the proof tells the rest
+	case h.brief && h.final.Class != checker.ClassUndecided: // the proof tells the rest, but not why the class is open
 	case v.LostText() != "":
 		h.addSentence(reasonSentence(v.ReasonBesidesLoss, v))
 	default:

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/text/known"
 	"github.com/stalemate-io/stalemate/policy"
@@ -34,29 +35,43 @@ func (j *Judged) adviceOnFailure() string {
 	switch {
 	case f == nil || f.IsBrokenByMetadata() || !slices.Contains(aboutReads, f.About):
 		return ""
-	case j.showsLoss():
+	case j.isAboutLoss(proof):
 		return cmp.Or(system.LossFix, "Acknowledge a write only once a majority has it on disk, and elect only a leader that has it.")
 	case j.incidentIsReason() && j.Incident().DeposedLeader && j.Final().Class == checker.ClassOrderedLag:
 		return cmp.Or(system.StaleLeaderFix, "Let a leader answer only while it holds a lease, or after it asked a majority.")
-	case proof == nil || len(proof.Witness) == 0:
+	case proof == nil:
 		return ""
-	case subjectOf(v) == checker.OfTransactions && len(proof.Cycle) > 0 && breaksStrongerLevel(v):
+	case subjectOf(v) == checker.OfTransactions && len(proof.Cycle) > 0 && !proof.Kind.Divergent() && breaksStrongerLevel(v):
 		return "Run these transactions at a stricter isolation level, or lock what they read."
 	case j.onlyLags():
 		return "Serve reads from the newest state, not from a cache or a lagging replica."
 	}
-	proof = naming.Anomaly(v, proof)
-	op := &proof.Witness[len(proof.Witness)-1]
-	if proof.DeadEnd != nil {
-		op = &proof.Witness[slices.IndexFunc(proof.Witness, func(w checker.Witness) bool { return w.Index == proof.DeadEnd.Operation })]
-	}
-	return fmt.Sprintf("Find out in the system's logs or code how it handled %s (%s %s).", briefDeed(op), PlaceHeading(op), PlaceCell(op))
+	return j.whereToLook(naming.Anomaly(v, proof))
 }
 
-// showsLoss reports whether acknowledged writes are lost, or appear to be.
-func (j *Judged) showsLoss() bool {
-	status := j.Verdict.JudgeLoss().Status
-	return (status == checker.LossProven || status == checker.LossSuspected) && !j.onlyCachesLack()
+// whereToLook names an operation or a node only if the verdict shows that it was the wrong one.
+func (j *Judged) whereToLook(proof *checker.Anomaly) string {
+	if story := j.worstDivergenceStory(); story != nil && story.Blamed != "" && j.incidentIsReason() {
+		return "Find out in the logs of " + story.Blamed + " how it came to this state."
+	}
+	for n := range proof.Witness {
+		if op := &proof.Witness[n]; proof.DeadEnd != nil && op.Index == proof.DeadEnd.Operation {
+			return fmt.Sprintf("Find out in the system's logs or code how it handled %s (%s %s).", briefDeed(op), PlaceHeading(op), PlaceCell(op))
+		}
+	}
+	return "Find out in the system's logs or code how it handled the proof's operations."
+}
+
+// isAboutLoss reports whether the headline tells of writes that are lost or were rolled back. proof may be nil.
+func (j *Judged) isAboutLoss(proof *checker.Anomaly) bool {
+	lossKinds := []checker.Kind{checker.KindLost, checker.KindLostCommit, checker.KindLogLost, checker.KindRolledBack, checker.Kind(logs.LostWrite)}
+	switch {
+	case j.onlyCachesLack():
+		return false
+	case j.incidentIsReason():
+		return j.Incident().Kind == checker.EpisodeRolledBack || tellsLoss(j.Incident().Episode)
+	}
+	return j.Verdict.LostText() != "" || (proof != nil && slices.Contains(lossKinds, proof.Kind))
 }
 
 // briefDeed returns what an operation did if that is short, and else only its function.
@@ -72,13 +87,14 @@ func briefDeed(op *checker.Witness) string {
 func (j *Judged) weakerLevelThatPasses() string {
 	v := j.Verdict
 	isDefaultLevel := func(f policy.Finding) bool { return f.From == policy.Promise && f.Level != "" }
-	if j.System != "" || len(v.Doubts) > 0 || v.WithLog != nil || j.showsLoss() || len(j.Ruling.Findings) != 1 || !isDefaultLevel(j.Ruling.Findings[0]) {
+	if j.System != "" || len(v.Doubts) > 0 || v.WithLog != nil || len(j.Ruling.Findings) != 1 || !isDefaultLevel(j.Ruling.Findings[0]) {
 		return ""
 	}
 	switch {
+	case v.Warns(checker.CodeMaybeLost) || j.isAboutLoss(j.proofOfHeadline()): // a weaker level would only hide that
 	case j.onlyLags() && !HadDeposedLeader(v):
 		return fmt.Sprintf("If stale reads are allowed, add --require %s.", checker.OrderedLag)
-	case subjectOf(v) == checker.OfTransactions && len(v.StrongestHeld) > 0:
+	case subjectOf(v) == checker.OfTransactions && len(v.StrongestHeld) > 0 && v.StrongestHeld[0] != checker.None:
 		return fmt.Sprintf("If only %[1]s is promised, add --require %[1]s.", v.StrongestHeld[0])
 	}
 	return ""

@@ -109,7 +109,7 @@ func TestAHeadlineBeginsWithItsFindingAndAgreesWithItsResult(t *testing.T) {
 	}
 	const passes = "PASS: every read saw the newest acknowledged write.\nrun is linearizable and keeps its promise."
 	const divergent = "PASS, but divergent: a went back from x = 2 to 1.\nAdd --fail-on divergence to fail on this.\n"
-	const fails = "FAIL: a went back from x = 2 to 1.\nAcknowledge a write only once a majority has it on disk, and elect only a leader that has it.\n" +
+	const fails = "FAIL: a went back from x = 2 to 1.\nFind out in the logs of a how it came to this state.\n" +
 		"run is divergent and breaks its promise (linearizable)."
 	const withOutage = passes + "\n  - No write succeeded for 20.0 s, beginning at 5.0 s."
 	for _, test := range []struct {

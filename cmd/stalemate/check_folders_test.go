@@ -53,7 +53,7 @@ func TestFolders(t *testing.T) {
 	}{
 		{"check late", exitHolds, "the promise is eventual"},
 		{"check late --json", exitHolds, "took history.edn from late; left jepsen.log"},
-		{"check late --require linearizable", exitViolated, "so the model is set input:"},
+		{"check late --require linearizable", exitViolated, "so the model is set input "},
 		{"check late --policy strict.yaml", exitViolated, "linearizable"},
 		{"check late/history.edn", exitViolated, "try `stalemate check late`"},
 		{"report late --format markdown -o -", exitHolds, "eventual"},
@@ -73,7 +73,7 @@ func TestFolders(t *testing.T) {
 		{"check hidden/1.json hidden/2.json", exitHolds, "try --merge"},
 		{"check hidden --merge", exitViolated, "stale"},
 		{"check phantom/1.json phantom/2.json", exitViolated, "the verdict is linearizable; try --merge"},
-		{"check phantom/1.json phantom/2.json --merge", exitHolds, "2 files are merged"},
+		{"check phantom/1.json phantom/2.json --merge --verbose", exitHolds, "2 files are merged"},
 	} {
 		run := program(t, strings.Fields(c.line)...)
 		run.Dir = dir

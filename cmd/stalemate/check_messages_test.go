@@ -20,8 +20,10 @@ func TestCheckSaysWhichPromiseOfAQueueBroke(t *testing.T) {
 {:process 1 :type :ok :f :drain :value [2]}
 `
 	for require, want := range map[string]string{
-		"at-least-once": "FAIL: an acknowledged message was lost. standard input has one order of messages and breaks its promise (at-least-once). An acknowledged message was lost (lost-write)",
-		"at-most-once":  "FAIL: a message came twice. standard input has one order of messages and breaks its promise (at-most-once). A message came twice (duplicate)",
+		"at-least-once": "FAIL: an acknowledged message was lost. Acknowledge a write only once a majority has it on disk, and elect only a leader that has it. " +
+			"standard input has one order of messages and breaks its promise (at-least-once). An acknowledged message was lost (lost-write)",
+		"at-most-once": "FAIL: a message came twice. Find out in the system's logs or code how it handled the proof's operations. " +
+			"standard input has one order of messages and breaks its promise (at-most-once). A message came twice (duplicate)",
 	} {
 		out, code := stalemate(t, history, "check", "-", "--require", require)
 		if text := strings.Join(strings.Fields(out), " "); code != exitViolated || !strings.Contains(text, want) {

@@ -69,6 +69,15 @@ func TestDocumentsShowThePictureOfADivergence(t *testing.T) {
 	comparePicture(t, c, "../../docs/divergence.svg")
 }
 
+func TestDocumentsShowThePictureOfASmallHistory(t *testing.T) {
+	t.Parallel()
+	history, err := filepath.Abs("testdata/tutorial/small-history.csv")
+	if err != nil {
+		t.Fatal(err)
+	}
+	comparePicture(t, program(t, "report", history, "--output", "picture.svg"), "../../docs/small-history.svg")
+}
+
 // comparePicture runs a command that writes picture.svg, and compares that with a file.
 func comparePicture(t *testing.T, c *exec.Cmd, file string) {
 	t.Helper()

@@ -17,8 +17,8 @@ func TestScriptLogsNeedNoMapping(t *testing.T) {
 		code        int
 		says        string
 	}{
-		{"server.csv", "--require ordered-lag", exitHolds, "node=server"},
-		{"latency.csv", "--require ordered-lag", exitHolds, "duration=latency_ms"},
+		{"server.csv", "--require ordered-lag --verbose", exitHolds, "node=server"},
+		{"latency.csv", "--require ordered-lag --verbose", exitHolds, "duration=latency_ms"},
 		{"role.jsonl", gate, exitViolated, "db1 still answered as leader"},
 		{"role.jsonl", gate + " --strict-input --leader-per key", exitViolated, "db1 still answered as leader"},
 		{"role-follower.jsonl", gate, exitHolds, "db1 was behind"},

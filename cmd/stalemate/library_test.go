@@ -115,6 +115,7 @@ func compareWithFromFile(t *testing.T, file string, o checker.Options, command *
 		return
 	}
 	v.Input = notes
+	command.RoutineInput = nil
 	command.Final = nil                                                 // package policy makes it
 	command.Input = command.Input[:min(len(notes), len(command.Input))] // it may add a word about the folder
 	fromLibrary, _ := json.MarshalIndent(v, "", " ")

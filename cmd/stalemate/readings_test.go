@@ -169,7 +169,7 @@ func TestTooManyReadingsAreRefused(t *testing.T) {
 	if out, code := stalemate(t, text, "check", "-"); code != exitUsage || !strings.Contains(out, "more than 32") || !strings.Contains(out, "--word write:status:queued=ok") {
 		t.Errorf("got %d\n%s", code, out)
 	}
-	if out, code := stalemate(t, text, "check", "-", "--word", "queued=ok"); code != exitHolds || !strings.Contains(out, "27 ways") {
+	if out, code := stalemate(t, text, "check", "-", "--word", "queued=ok", "--verbose"); code != exitHolds || !strings.Contains(out, "27 ways") {
 		t.Errorf("got %d\n%s", code, out)
 	}
 }

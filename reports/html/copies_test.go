@@ -25,14 +25,15 @@ func skippedAmidReads(t *testing.T, reads int) Input {
 // textsOfPicture returns the texts that the picture of an incident shows.
 func textsOfPicture(t *testing.T, in Input) []string {
 	t.Helper()
-	var drawn strings.Builder
-	if err := WriteSVG(&drawn, in); err != nil {
+	line, err := newTimeline(in)
+	if err != nil {
 		t.Fatal(err)
 	}
+	drawn := drawIncidentFigures(in, line, newClock(checker.WithInferredTerms(in.History, in.Options)))[0].SVG
 	var picture struct {
 		Texts []string `xml:"text"`
 	}
-	if err := xml.Unmarshal([]byte(drawn.String()), &picture); err != nil {
+	if err := xml.Unmarshal([]byte(drawn), &picture); err != nil {
 		t.Fatal(err)
 	}
 	return picture.Texts

@@ -10,15 +10,13 @@ import (
 	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
 
-// WriteSVG writes the picture of the incident as a file of its own. Without an incident, it shows the proof of the
-// headline or the whole of an election, or says that there is nothing to show.
+// WriteSVG writes the picture that the page begins with, as a file of its own. If there is none, the picture says so.
 func WriteSVG(w io.Writer, in Input) error {
 	line, err := newTimeline(in)
 	if err != nil {
 		return err
 	}
-	c := newClock(checker.WithInferredTerms(in.History, in.Options))
-	figures := append(drawFigures(in, line, c), drawOpeningProof(in, line, c)...)
+	figures := drawFigures(in, line, newClock(checker.WithInferredTerms(in.History, in.Options)))
 	if len(figures) > 0 {
 		_, err = io.WriteString(w, string(figures[0].SVG))
 		return err
@@ -81,22 +79,24 @@ func openingProof(in Input) *checker.Anomaly {
 	return nil
 }
 
-// drawOpeningProof returns no figure if the page begins with the incident.
-func drawOpeningProof(in Input, line *checker.Timeline, c *clock) []figure {
-	proof := openingProof(in)
-	if proof == nil {
-		return nil
+// drawFigures returns the pictures of a page, beginning with the one on its first screen.
+func drawFigures(in Input, line *checker.Timeline, c *clock) (all []figure) {
+	if proof := openingProof(in); proof != nil {
+		o := in.judged().Opening()
+		title := o.FirstLine()
+		if o.Incident != nil {
+			title += " " + o.Incident.Text
+		}
+		if lanes := drawProof(title, in.Verdict, naming.Anomaly(in.Verdict, proof), line, c); lanes != "" {
+			all = append(all, figure{SVG: template.HTML(lanes)}) // it escapes its texts
+		}
 	}
-	lanes := drawProof(in.Verdict, naming.Anomaly(in.Verdict, proof), line, c)
-	if lanes == "" {
-		return nil
-	}
-	return []figure{{SVG: template.HTML(lanes)}} // it escapes its texts
+	return append(all, drawIncidentFigures(in, line, c)...)
 }
 
-// drawFigures draws the incident, and first what its headline is about. A deposed leader that diverged gets
+// drawIncidentFigures draws the incident, and first what its headline is about. A deposed leader that diverged gets
 // two pictures: one of its failover, and one of the copies.
-func drawFigures(in Input, line *checker.Timeline, c *clock) (all []figure) {
+func drawIncidentFigures(in Input, line *checker.Timeline, c *clock) (all []figure) {
 	j := in.judged()
 	incident := j.Incident()
 	add := func(svg string) { all = append(all, figure{SVG: template.HTML(svg)}) } // it escapes its texts

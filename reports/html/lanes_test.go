@@ -76,7 +76,7 @@ func TestAProofInALongHistoryMarksItsStaleRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	lanes := drawProof(in.Verdict, in.Verdict.Incident.Proof, line, newClock(in.History))
+	lanes := drawProof("", in.Verdict, in.Verdict.Incident.Proof, line, newClock(in.History))
 	if got := openingBars(t, `<figure id="incident">`+lanes); !slices.Contains(got, "wrong: read t-4 → old | stale") {
 		t.Errorf("got %q", got)
 	}

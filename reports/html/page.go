@@ -66,8 +66,7 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 	model, err := checker.ParseModel(v.Model)
 	p := &pageView{
 		Title: in.Name, Class: string(j.Final().Class), Opening: j.Opening(), Color: j.Final().Answer,
-		Figures:  append(drawOpeningProof(in, line, c), drawFigures(in, line, c)...),
-		Metadata: reports.Metadata(v), Warnings: slices.Concat(warningsBesidesOpening(v), in.History.Warnings),
+		Figures: drawFigures(in, line, c), Metadata: reports.Metadata(v), Warnings: slices.Concat(warningsBesidesOpening(v), in.History.Warnings),
 		Faults: len(line.Faults), Timed: c.timed, IsElection: v.Election != nil,
 		Pictureless: err != nil || model.Subject() != checker.OfObjects || v.Reads == 0 || v.Election != nil,
 		Numbers:     newNumbersView(in, &plots{in, line, c}), Input: v.Input, Replay: replay(in.Info),

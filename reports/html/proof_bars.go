@@ -23,7 +23,7 @@ const (
 
 // drawProof chooses the bars and arrows that show an anomaly, and draws them. A dead end adds the operations around
 // those of the witness.
-func drawProof(v *checker.Verdict, a *checker.Anomaly, line *checker.Timeline, c *clock) string {
+func drawProof(title string, v *checker.Verdict, a *checker.Anomaly, line *checker.Timeline, c *clock) string {
 	positions := positionsAround(a)
 	shown := checker.Anomaly{Witness: slices.Clone(a.Witness), Cycle: a.Cycle}
 	for _, position := range positions[len(a.Witness):] {
@@ -55,7 +55,7 @@ func drawProof(v *checker.Verdict, a *checker.Anomaly, line *checker.Timeline, c
 		}
 		markWrongReads(bars, operations, line, len(arrows) > 0 && closes(arrows))
 	}
-	return drawLanes(a.Text, bars[:required], bars[required:], arrows, line, c)
+	return drawLanes(title, bars[:required], bars[required:], arrows, line, c)
 }
 
 // positionsAround returns the operations of the witness, then the write that was missed, and then the others of a

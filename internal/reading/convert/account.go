@@ -28,7 +28,7 @@ func (r *reading) hasIdleFields() bool { return len(r.Idle) > 0 }
 
 func (r *reading) noteIdleFields() {
 	if text := r.idleFieldsNote(); text != "" {
-		r.addRoutineNote("%s", text)
+		r.addNote("%s", text)
 	}
 }
 
