@@ -67,7 +67,7 @@ func newNumbersView(in Input, d *plots) numbersView {
 
 // logText returns what the system's own log adds to what the clients saw.
 func logText(w *checker.WithLog) string {
-	text := fmt.Sprintf("The log contains %d %s. ", w.Writes, plural(w.Writes, "write"))
+	text := fmt.Sprintf("The system's own log contains %d %s. ", w.Writes, plural(w.Writes, "write"))
 	if w.Happened+w.Never+w.Open > 0 {
 		text += capital.Always(reports.Settled(w)) + ". "
 	}
