@@ -238,19 +238,18 @@ func proof(a *checker.Anomaly, o TextOptions, indent string) string {
 	if len(a.Witness) > 0 && a.Witness[0].F == "txn" {
 		return cycleSteps(a, o, indent) + transactions(a, o, indent)
 	}
-	ops := a.Witness
-	if n := len(ops) - maxProof; n > 0 && !o.Verbose {
-		ops = ops[n:]
+	shown := *a
+	if n := len(a.Witness) - maxProof; n > 0 && !o.Verbose {
+		shown.Witness = a.Witness[n:]
 	}
-	t := witnessTable(o.named, ops, a.DeadEnd)
-	t.dropEmptyColumns()
+	t := WitnessTable(o.named, &shown, maxKeyAndValueWidth)
 	t.Indent = indent
 	if width := cmp.Or(o.Width, defaultWidth); a.DeadEnd != nil && t.width() > width { // make room for the marks, or drop them
 		t.Indent = indent[:len(indent)/2]
 		t.fit(width, "")
 	}
 	text := cycleSteps(a, o, indent) + t.String()
-	if n := len(a.Witness) - len(ops); n > 0 {
+	if n := len(a.Witness) - len(shown.Witness); n > 0 {
 		text += fmt.Sprintf("%sand %d before them; add --verbose to stalemate check to see all\n", indent, n)
 	}
 	return text
@@ -259,26 +258,28 @@ func proof(a *checker.Anomaly, o TextOptions, indent string) string {
 // maxProof is how many operations of a proof are shown, unless all are asked for.
 const maxProof = 20
 
-// witnessTable formats the operations of a proof in order of invocation: their
+// WitnessTable formats the operations of a proof in order of invocation: their
 // position in the history, when they were called and returned, in seconds since the
 // start, which client asked which node for what, and the version that the system
-// returned.
-func witnessTable(v *checker.Verdict, ops []checker.Witness, end *checker.DeadEnd) *Table {
+// returned. A key and a value together get width characters.
+func WitnessTable(v *checker.Verdict, a *checker.Anomaly, width int) *Table {
+	ops := a.Witness
 	place := "event"
 	if len(ops) > 0 {
 		place = PlaceHeading(&ops[0])
 	}
 	t := NewTable(place, "called s", "returned s", "client", "node", "operation", "version", "")
 	nodes := naming.ShortenNodes(v, ops, maxNodeWidth)
-	ops, show := naming.ShortenOperations(ops, maxKeyAndValueWidth)
+	ops, show := naming.ShortenOperations(ops, width)
 	for _, op := range ops {
 		version := ""
 		if op.Version != nil {
 			version = strconv.FormatInt(*op.Version, 10)
 		}
 		t.Row(PlaceCell(&op), secondsCell(op.CallMS), secondsCell(op.ReturnMS),
-			op.ClientName(), nodes.Of(op.Node), Deed(&op, " -> ", show, nil), version, markInDeadEnd(&op, end))
+			op.ClientName(), nodes.Of(op.Node), Deed(&op, " -> ", show, nil), version, markInDeadEnd(&op, a.DeadEnd))
 	}
+	t.dropEmptyColumns()
 	return t
 }
 

@@ -169,15 +169,10 @@ func wordColor(word string) string {
 	return ""
 }
 
-// Ending returns the result and the promises that it is based on, for the end of a long text. A brief
-// text has just said these, so its ending repeats the finding that a pass must not hide.
+// Ending returns the result and the promises that it is based on, for the end of a long text.
 func (j *Judged) Ending(o TextOptions) string {
-	reason := j.endingReason()
-	if o.Brief && j.PassesBut() != "" {
-		reason = j.Opening().Finding
-	}
 	p := newPrinter(o)
-	p.firstLine(j.label(), reason)
+	p.firstLine(j.label(), j.endingReason())
 	return strings.TrimSuffix(p.String(), "\n")
 }
 

@@ -3,7 +3,7 @@
 // Most programs do not need it. Start with [github.com/stalemate-io/stalemate.Check].
 package cycle
 
-import "github.com/stalemate-io/stalemate/internal/algorithms/cycle"
+import "github.com/stalemate-io/stalemate/checker/internal/cycle"
 
 // Shortest returns the edges of a shortest cycle through any of the given nodes,
 // beginning with the edge that leaves that node; nil if none of them is on a cycle. Nodes

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/checker/internal/cycle"
 	"github.com/stalemate-io/stalemate/histories/kafkalogs"
-	"github.com/stalemate-io/stalemate/internal/algorithms/cycle"
 )
 
 // forks looks for changes that no single order explains.

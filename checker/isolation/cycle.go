@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/stalemate-io/stalemate/internal/algorithms/cycle"
+	"github.com/stalemate-io/stalemate/checker/internal/cycle"
 )
 
 // A point is a node and one of its two sides: snapshot or commit. Helpers have only one

@@ -1,8 +1,8 @@
 package logs
 
 import (
+	"github.com/stalemate-io/stalemate/checker/internal/cycle"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/algorithms/cycle"
 )
 
 // findCycle looks for transactions that polled messages from each other in a cycle, so

@@ -2,7 +2,6 @@ package html
 
 import (
 	"cmp"
-	"fmt"
 	"html/template"
 	"slices"
 	"sort"
@@ -10,7 +9,6 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/text/timetext"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/reports/internal/capital"
 	"github.com/stalemate-io/stalemate/reports/internal/naming"
@@ -28,12 +26,10 @@ type anomaly struct {
 	Node    string
 	Text    string
 	Cause   string
-	FromLog bool // the system's own log contradicts the clients
-	Severe  bool // contradicts one order, or more than its promise allows
-	Rows    []witnessRow
-	// PlaceHeading says whether the rows have lines or events.
-	PlaceHeading string
-	Lanes        template.HTML
+	FromLog bool       // the system's own log contradicts the clients
+	Severe  bool       // contradicts one order, or more than its promise allows
+	Rows    [][]string // the operations, after the heads
+	Lanes   template.HTML
 	// Pictured is true if the page's picture shows it, HasDrawing if porcupine drew the
 	// witness.
 	Pictured, HasDrawing bool
@@ -47,11 +43,6 @@ type anomaly struct {
 	from, to   float64
 	drawing    int
 	page       []byte
-}
-
-// witnessRow is one operation of a proof, in the table below its picture.
-type witnessRow struct {
-	Event, Called, Returned, Client, Node, What, Version string
 }
 
 // severe reports whether a kind contradicts one order of states.
@@ -133,15 +124,8 @@ func newAnomaly(in Input, line *checker.Timeline, c *clock, path string, from *c
 		Key: from.Key, Node: from.Node, Text: capital.UnlessName(reports.WithoutTitle(from), in.Verdict), Cause: from.Cause,
 		Severe: severe(from.Kind), key: -1, drawing: -1, proof: proof,
 	}
-	inTable, showInTable := naming.ShortenOperations(from.Witness, maxText)
-	for i := range inTable {
-		w := &inTable[i]
-		row := newRow(w, showInTable)
-		if w.F == "txn" {
-			row.What = fmt.Sprintf("T%d: %s", i+1, row.What) // as in texts
-		}
-		a.Rows = append(a.Rows, row)
-		a.PlaceHeading = reports.PlaceHeading(w)
+	a.Rows = reports.WitnessTable(in.Verdict, from, maxText).Rows()
+	for _, w := range from.Witness {
 		if at, ok := operationAt(in.History, int32(w.Index)); ok {
 			a.operations = append(a.operations, at)
 		}
@@ -180,22 +164,4 @@ func (a *anomaly) locate(h *histories.History, c *clock) {
 			a.key = -1 // it is about several keys
 		}
 	}
-}
-
-func newRow(w *checker.Witness, show func(histories.Value) string) witnessRow {
-	r := witnessRow{
-		Event: reports.PlaceCell(w), Called: seconds(w.CallMS), Returned: seconds(w.ReturnMS),
-		Client: w.ClientName(), Node: w.Node, What: reports.Deed(w, " → ", show, nil),
-	}
-	if w.Version != nil {
-		r.Version = strconv.FormatInt(*w.Version, 10)
-	}
-	return r
-}
-
-func seconds(ms *float64) string {
-	if ms == nil {
-		return "–"
-	}
-	return timetext.SecondsWithoutUnit(timetext.FromMS(*ms), 6)
 }

@@ -39,7 +39,7 @@ var (
 )
 
 // drawLanes draws the bars of a proof, and as many of the optional ones as fit, beginning with the first.
-func drawLanes(title string, required, optional []*bar, arrows []arrow, line *checker.Timeline, c *clock) string {
+func drawLanes(title string, required, optional []*bar, arrows []checker.Link, line *checker.Timeline, c *clock) string {
 	f := &lanesFigure{clock: c}
 	f.layOut(required)
 	room := max(f.width, figureWidth)
@@ -64,7 +64,7 @@ func drawLanes(title string, required, optional []*bar, arrows []arrow, line *ch
 		f.drawRect(figureMargin, lanesTop+float64(n+1)*clientLaneHeight, f.width-2*figureMargin, 1, hairColor)
 	}
 	for n, a := range arrows {
-		f.drawArrow(required[a.from], required[a.to], arrowLetter(n))
+		f.drawArrow(required[a.From], required[a.To], arrowLetter(n))
 	}
 	for _, b := range f.bars {
 		f.drawBar(b)
@@ -77,7 +77,7 @@ func drawLanes(title string, required, optional []*bar, arrows []arrow, line *ch
 			f.drawText(figureMargin, y, style, line)
 		}
 	}
-	for _, text := range f.captions(required, arrows, len(optional)-fitting) {
+	for _, text := range f.captions(arrows, len(optional)-fitting) {
 		for _, line := range plainStyle.wrap(text, f.width-2*figureMargin) {
 			y += 17
 			f.drawText(figureMargin, y, plainStyle, line)
@@ -213,14 +213,11 @@ func (f *lanesFigure) drawArrow(from, to *bar, letter string) {
 func arrowLetter(n int) string { return string(rune('a' + n%26)) }
 
 // captions explains the arrows and the numbers, and says what is left out.
-func (f *lanesFigure) captions(required []*bar, arrows []arrow, leftOut int) (lines []string) {
+func (f *lanesFigure) captions(arrows []checker.Link, leftOut int) (lines []string) {
 	for n, a := range arrows {
-		lines = append(lines, arrowLetter(n)+": "+cmp.Or(a.sentence, required[a.from].label+" "+a.why+" "+required[a.to].label))
+		lines = append(lines, arrowLetter(n)+": "+a.Text)
 	}
 	var notes []string
-	if len(arrows) > 0 && closes(arrows) {
-		notes = append(notes, "Each arrow points to an operation that must come later, so no order is possible.")
-	}
 	if slices.ContainsFunc(f.bars, func(b *bar) bool { return b.isPlaced }) {
 		notes = append(notes, "The numbers give the longest valid order, with the state after each step.")
 	}
@@ -228,17 +225,6 @@ func (f *lanesFigure) captions(required []*bar, arrows []arrow, leftOut int) (li
 		notes = append(notes, "Operations that are further away are left out.")
 	}
 	return append(lines, strings.Join(notes, " "))
-}
-
-// closes reports whether arrows form a cycle: each operation has one arrow in and one
-// out.
-func closes(list []arrow) bool {
-	ends := make(map[int]int)
-	for _, a := range list {
-		ends[a.from]++
-		ends[a.to]--
-	}
-	return !slices.ContainsFunc(list, func(a arrow) bool { return ends[a.from] != 0 })
 }
 
 func faultName(f *checker.FaultWindow) string {

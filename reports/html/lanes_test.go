@@ -77,7 +77,7 @@ func TestAProofInALongHistoryMarksItsStaleRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	lanes := drawProof("", in.Verdict, in.Verdict.Incident.Proof, line, newClock(in.History))
-	if got := openingBars(t, `<figure id="incident">`+lanes); !slices.Contains(got, "wrong: read t-4 → old | stale") {
+	if got := openingBars(t, `<figure id="incident">`+lanes); !slices.Contains(got, "wrong: read t-4 → old | stale") || !slices.Contains(got, "missed: write t-4 new | missed") {
 		t.Errorf("got %q", got)
 	}
 }

@@ -18,7 +18,7 @@ type numbersView struct {
 	NotRestarted                                               []checker.NotRestarted
 	Episodes                                                   []episode
 	Outages                                                    []outage
-	Staleness                                                  []pathPlots
+	Staleness                                                  []*plot
 	Plots                                                      []*plot
 }
 

@@ -38,7 +38,7 @@ func TestBrowserPrintsTheWholeReport(t *testing.T) {
 	for _, a := range page.Anomalies {
 		want = append(want, a.Title, a.Text)
 		for _, r := range a.Rows { // of a table that is folded on the screen
-			want = append(want, r.Event+r.Called+r.Returned+r.Client+r.Node+r.What)
+			want = append(want, strings.Join(r, ""))
 		}
 	}
 	words := printedWords(t, pdf)

@@ -16,7 +16,6 @@ type plot struct {
 	XTicks, YTicks           []tick
 	Bands                    []band // faults, over the whole height of the area
 	Series                   []series
-	Notes                    []note // vertical lines with text
 	// Summary describes the plot in words, for people who cannot see it.
 	Summary string
 }
@@ -29,11 +28,6 @@ type band struct {
 
 // series is one line or area; Class is its CSS class.
 type series struct{ Name, Class, Path string }
-
-type note struct {
-	X, Y         float64
-	Text, Anchor string
-}
 
 // The area of every plot, in units of its view box.
 const (

@@ -1,8 +1,10 @@
 package html
 
 import (
+	"cmp"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
@@ -31,91 +33,34 @@ func (d *plots) bands(p *plot, x func(float64) float64) {
 	}
 }
 
-// pathPlots are the two plots of one path's staleness.
-type pathPlots struct {
-	Path               string
-	Stale, Reads       int
-	Distribution, Time *plot
-}
-
-// staleness draws each path that had stale reads whose staleness is known.
-func (d *plots) staleness() []pathPlots {
-	var out []pathPlots
+// staleness draws the lag over time of each path that had more than a few stale reads whose staleness is known.
+func (d *plots) staleness() (all []*plot) {
 	for _, p := range pathsOf(d.in) {
-		var lags []float64
+		stale := 0
 		worst := make([]float64, slots)
 		for i := range d.line.Seen {
 			s, op := &d.line.Seen[i], &d.in.History.Operations[i]
 			if s.Missed == checker.NoPlace || s.Lag < 0 || p.Name != "" && d.in.History.Paths[op.Path] != historyPath(p.Name) {
 				continue
 			}
-			ms := float64(s.Lag) / 1e6
 			call, _, _ := d.span(op)
-			lags = append(lags, ms)
-			worst[d.slot(call)] = max(worst[d.slot(call)], ms)
+			stale++
+			worst[d.slot(call)] = max(worst[d.slot(call)], float64(s.Lag)/1e6)
 		}
-		if len(lags) < minStalePlotted {
-			continue
+		if stale >= minStalePlotted {
+			all = append(all, d.lagOverTime("Lag of "+cmp.Or(p.Name, "all reads"), worst))
 		}
-		out = append(out, pathPlots{p.Name, len(lags), p.Verdict.Reads, distribution(lags), d.lagOverTime(worst)})
 	}
-	return out
+	return all
 }
 
-func (d *plots) lagOverTime(worst []float64) *plot {
-	p := newPlot("Lag over time", "", "ms behind", 560)
-	top := 0.0
-	for _, v := range worst {
-		top = max(top, v)
-	}
+func (d *plots) lagOverTime(title string, worst []float64) *plot {
+	p := newPlot(title, "", "ms behind", 920)
+	top := slices.Max(worst)
 	x, y := p.overTime(d.clock), p.linear(max(top, 0.001)*1.05)
 	d.bands(p, x)
 	p.bars("worst stale read", "lag", worst, y)
 	p.Summary = fmt.Sprintf("the worst stale read in each part of the run; the worst of all has %s ms", number(round(top)))
-	return p
-}
-
-// bins is the number of parts of a distribution.
-const bins = 32
-
-// distribution draws how stale the stale reads were, on a logarithmic axis.
-func distribution(lags []float64) *plot {
-	p := newPlot("How stale", "staleness, ms (logarithmic)", "reads", 360)
-	low, high := math.Inf(1), 0.0
-	for _, v := range lags {
-		low, high = min(low, max(v, 0.01)), max(high, v, 0.01)
-	}
-	marks := decades(low, high)
-	from, to := math.Log10(marks[0]), math.Log10(marks[len(marks)-1])
-	x := func(v float64) float64 {
-		return p.Left + (math.Log10(max(v, marks[0]))-from)/(to-from)*(p.Right-p.Left)
-	}
-	for _, v := range marks {
-		p.XTicks = append(p.XTicks, tick{x(v), number(v)})
-	}
-	counts := make([]float64, bins)
-	top := 0.0
-	for _, v := range lags {
-		n := min(int((x(v)-p.Left)/(p.Right-p.Left)*bins), bins-1)
-		counts[n]++
-		top = max(top, counts[n])
-	}
-	p.bars("stale reads", "lag", counts, p.linear(max(top*1.15, 4)))
-	room := math.Inf(-1)
-	for _, q := range []struct {
-		name string
-		at   float64
-	}{{"p50", 0.5}, {"p99", 0.99}, {"max", 1}} {
-		v := quantile(lags, q.at)
-		n := note{X: x(v), Y: p.Top - 3, Text: q.name, Anchor: "middle"}
-		if n.X < room+30 {
-			n.Text = ""
-		} else {
-			room = n.X
-		}
-		p.Notes = append(p.Notes, n)
-	}
-	p.Summary = fmt.Sprintf("%d stale %s; the median is %s ms", len(lags), plural(len(lags), "read"), number(round(quantile(lags, 0.5))))
 	return p
 }
 

@@ -35,14 +35,10 @@ func drawProof(title string, v *checker.Verdict, a *checker.Anomaly, line *check
 		return ""
 	}
 	required := len(a.Witness)
-	var arrows []arrow
 	for n := range required {
 		if a.Witness[n].F == "txn" { // as in texts
 			bars[n].label = fmt.Sprintf("T%d: %s", n+1, bars[n].label)
 		}
-	}
-	for _, link := range a.Cycle {
-		arrows = append(arrows, arrow{from: link.From, to: link.To, sentence: link.Text})
 	}
 	if end := a.DeadEnd; end != nil {
 		markDeadEnd(bars, end)
@@ -50,12 +46,9 @@ func drawProof(title string, v *checker.Verdict, a *checker.Anomaly, line *check
 			required = max(required, slices.Index(positions, *end.Missed)+1)
 		}
 	} else {
-		if arrows == nil {
-			arrows = inferArrows(c.h, line, operations)
-		}
-		markWrongReads(bars, operations, line, len(arrows) > 0 && closes(arrows))
+		markWrongReads(bars, operations, line, len(a.Cycle) > 0)
 	}
-	return drawLanes(title, bars[:required], bars[required:], arrows, line, c)
+	return drawLanes(title, bars[:required], bars[required:], a.Cycle, line, c)
 }
 
 // positionsAround returns the operations of the witness, then the write that was missed, and then the others of a
@@ -159,7 +152,7 @@ func markDeadEnd(bars []*bar, end *checker.DeadEnd) {
 	}
 }
 
-// markWrongReads marks the reads that are stale or contradictory. If there are none and no cycle shows the violation,
+// markWrongReads marks the reads that are stale or contradictory, and what they missed. If there are none and no cycle shows the violation,
 // it marks the operation that completes the proof.
 func markWrongReads(bars []*bar, operations []int32, line *checker.Timeline, hasCycle bool) {
 	for n, i := range operations {
@@ -170,6 +163,10 @@ func markWrongReads(bars []*bar, operations []int32, line *checker.Timeline, has
 		case line.Seen[i].Missed != checker.NoPlace:
 			bars[n].look = wrongBar
 			bars[n].below = "stale"
+		}
+		if missed := slices.Index(operations, line.Seen[i].Missed); missed >= 0 && bars[missed].look == plainBar {
+			bars[missed].look = missedBar
+			bars[missed].below = "missed"
 		}
 	}
 	completed := slices.DeleteFunc(slices.Clone(bars), func(b *bar) bool { return b.op.Completed == histories.Open })

@@ -6,9 +6,9 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/stalemate-io/stalemate/checker/internal/cycle"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/algorithms/cycle"
 )
 
 // statePartialOrder is what is certain about the order of a key's states if the system gave no

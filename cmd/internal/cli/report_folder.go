@@ -117,7 +117,7 @@ func LeavePage(c *cobra.Command, r *Reported, quiet bool) {
 }
 
 // close writes the end of the text on a run: where the report is, and which command to type next.
-// It repeats the result after a long text, and for a pass with a finding, such as a divergence.
+// It repeats the result after a long text.
 func (r *Reported) close(out io.Writer, file, serve string, style reports.TextOptions) {
 	next := serve
 	if r.Answer() != checker.Holds && style.Brief {
@@ -129,7 +129,7 @@ func (r *Reported) close(out io.Writer, file, serve string, style reports.TextOp
 		next += "\n        " + r.Next
 	}
 	fmt.Fprintln(out)
-	if !style.Brief || r.named().PassesBut() != "" {
+	if !style.Brief {
 		fmt.Fprintln(inert.Raw(out), r.named().Ending(style))
 	}
 	fmt.Fprintf(out, "report  %s\nnext    %s\n", r.Subject.Run.Path(file), next)
