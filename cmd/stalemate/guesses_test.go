@@ -96,6 +96,8 @@ func TestUncertainGuessesGetTheCorrectedLine(t *testing.T) {
 		{"check good.csv --store store", "check good.csv store/latest", exitUsage},
 		{"watch zookeeper --port 2181 --help", "watch zookeeper --listen 127.0.0.1:2181 --help", exitUsage},
 		{"diff odd.csv good.csv", "check odd.csv --report json=verdict.json", exitUsage},
+		{"check good.csv -o a.png", "check good.csv --report svg=a.svg", exitUsage},
+		{"check good.csv --report a.pdf", "check good.csv --report svg=a.svg", exitUsage},
 		{"check store/latest --format json", "check store/latest --json", exitHolds},
 	} {
 		out, code := runLineIn(t, dir, test.typed)
@@ -129,6 +131,34 @@ func TestReportTakesItsFormatFromTheFileName(t *testing.T) {
 		text, err := os.ReadFile(filepath.Join(dir, strings.Fields(arguments)[0]))
 		if code != exitHolds || err != nil || !strings.HasPrefix(string(text), begins) {
 			t.Errorf("-o %s: exit code %d, %v, %s%.100s", arguments, code, err, out, text)
+		}
+	}
+}
+
+func TestAReportWithAMisleadingNameIsWrittenWithAWarning(t *testing.T) {
+	t.Parallel()
+	dir := newcomersFolder(t)
+	for _, test := range []struct {
+		line, file, begins string
+		code               int
+		warns              bool
+	}{
+		{"report stale.csv -o a.png", "a.png", "<!doctype html>", exitHolds, true},
+		{"report stale.csv --format svg -o a.JPG", "a.JPG", "<svg", exitHolds, true},
+		{"check stale.csv --report html=a.pdf", "a.pdf", "<!doctype html>", exitViolated, true},
+		{"check stale.csv --report html=a.svg", "a.svg", "<!doctype html>", exitViolated, true},
+		{"compare --seeds 1 --trouble lost-push --time 2s --report html=a.gif", "a.gif", "<!doctype html>", exitHolds, true},
+		{"report stale.csv -o a.svg", "a.svg", "<svg", exitHolds, false},
+		{"check stale.csv --report sarif=a.json", "a.json", "{", exitViolated, false},
+	} {
+		c := program(t, strings.Fields(test.line)...)
+		c.Dir = dir
+		_, said, code := outcome(t, c)
+		if text := fileIn(t, dir, test.file); code != test.code || !strings.HasPrefix(text, test.begins) {
+			t.Errorf("%s: exit code %d: %.100s", test.line, code, text)
+		}
+		if strings.Contains(said, " -o a.svg\n") != test.warns {
+			t.Errorf("%s: on stderr: %s", test.line, said)
 		}
 	}
 }

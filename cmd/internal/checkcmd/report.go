@@ -80,6 +80,7 @@ func (f *checkFlags) reportOf(c *cobra.Command, name string, formats []string, o
 		if err := r.WriteTo(c, cli.ReportFormats[name], out); err != nil {
 			return cli.ExitWith(cli.ExitFailed, err)
 		}
+		cli.ReportTarget{Format: name, File: out}.WarnOfMisleadingName(c)
 	}
 	return nil
 }

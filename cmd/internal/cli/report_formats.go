@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -44,16 +43,6 @@ func FormatNamed(name string) (reportFormat, error) {
 		return f, fmt.Errorf("no format %q; %s", name, suggest.Among(name, slices.Sorted(maps.Keys(ReportFormats))))
 	}
 	return f, nil
-}
-
-// FormatOfFile returns the name of the format that a file's extension stands for, or "".
-func FormatOfFile(file string) string {
-	return formatsByExtension[strings.ToLower(filepath.Ext(file))]
-}
-
-var formatsByExtension = map[string]string{
-	".html": "html", ".htm": "html", ".json": "json", ".svg": "svg",
-	".xml": "junit", ".md": "markdown", ".markdown": "markdown", ".sarif": "sarif",
 }
 
 func FormatNames() string { return strings.Join(slices.Sorted(maps.Keys(ReportFormats)), ", ") }

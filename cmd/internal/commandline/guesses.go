@@ -119,6 +119,7 @@ func reportFlagGuesses() []guess {
 		{typed: "--output --out -o --format --output-format", accepts: oneOf("json"), replacement: "--json"},
 		{typed: "--output --out -o --format --output-format", accepts: isReportFormat, replacement: "--report {value}", advice: adviceOnReports},
 		{typed: "--output --out -o", accepts: isReportFile, replacement: "--report {format}={value}"},
+		{commands: "check run", typed: "--output --out -o", accepts: isUnsupportedFile, replacement: "--report svg={svg}", advice: adviceOnPictures},
 		{commands: "check diff", typed: "--output --out -o", accepts: isGiven, replacement: "--report markdown={value}", advice: "This file's name does not tell the format. For Markdown:"},
 	}
 	for _, format := range slices.Sorted(maps.Keys(cli.ReportFormats)) {
@@ -137,7 +138,10 @@ func reportFlagGuesses() []guess {
 	return all
 }
 
-const adviceOnReports = "Reports are written to files:"
+const (
+	adviceOnReports  = "Reports are written to files:"
+	adviceOnPictures = "The only format for a picture is SVG:"
+)
 
 // valueGuesses apply to values that a flag of the command would refuse.
 var valueGuesses = []guess{
@@ -152,6 +156,7 @@ var valueGuesses = []guess{
 	// In "check --report a.json b.json", a.json may be a history, which must not be overwritten.
 	{typed: "--report", accepts: isJSONFile, replacement: "--report json={value}", advice: "To write the result to this file:"},
 	{typed: "--report", accepts: isReportFile, replacement: "--report {format}={value}"},
+	{commands: "check run", typed: "--report", accepts: isUnsupportedFile, replacement: "--report svg={svg}", advice: adviceOnPictures},
 	{typed: "--fail-on", accepts: oneOf("split-brain"), replacement: "--fail-on stale-leader", advice: "To fail if a replaced leader still serves old values:"},
 	{typed: "--fail-on", accepts: oneOf("split-brain"), replacement: "--fail-on divergence", advice: "To fail if nodes contradict each other:"},
 	{typed: "--fail-on", accepts: oneOf("stale stale-read stale-reads"), replacement: "--fail-on stale-leader", advice: "To fail on stale reads from a replaced leader:"},
@@ -200,10 +205,11 @@ var Synonyms = map[string]map[string]string{
 //	{before}, {after}  the parts of the value around "="
 //	{format}           the report format, if the value is a file: html for a.html
 //	{file}             the default file, if the value is a report format: report.html for html
+//	{svg}              the value as the name of an SVG file: a.svg for a.png
 func (g guess) expand(flag, value string) (words []string) {
 	before, after, _ := strings.Cut(value, "=")
 	placeholders := strings.NewReplacer("{flag}", flag, "{value}", value, "{before}", before, "{after}", after,
-		"{format}", cli.FormatOfFile(value), "{file}", cli.ReportFormats[value].File)
+		"{format}", cli.FormatOfFile(value), "{file}", cli.ReportFormats[value].File, "{svg}", cli.SVGName(value))
 	for word := range strings.FieldsSeq(g.replacement) {
 		words = append(words, placeholders.Replace(word))
 	}
@@ -252,3 +258,7 @@ func isReportFormat(value string) bool { return cli.ReportFormats[value].File !=
 func isReportFile(value string) bool   { return !isPair(value) && cli.FormatOfFile(value) != "" }
 func isJSONFile(value string) bool     { return !isPair(value) && cli.FormatOfFile(value) == "json" }
 func isFolderName(value string) bool   { return value != "" && cli.FormatOfFile(value) == "" }
+
+func isUnsupportedFile(value string) bool {
+	return !isPair(value) && cli.HasUnsupportedExtension(value)
+}

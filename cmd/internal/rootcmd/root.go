@@ -73,6 +73,9 @@ that the system is expected to keep, or that you ask for with --require.
 			if err := runcmd.TolerateIneffectiveFlags(c); err != nil {
 				return err
 			}
+			for _, report := range cli.ReportsOf(c) {
+				report.WarnOfMisleadingName(c)
+			}
 			return cli.ValidateFlags(c.Flags())
 		},
 	}
