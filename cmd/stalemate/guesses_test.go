@@ -121,6 +121,19 @@ func TestUncertainGuessesGetTheCorrectedLine(t *testing.T) {
 	}
 }
 
+func TestGuessesAtRepeatingARunLeadToItsSchedule(t *testing.T) {
+	t.Parallel()
+	dir := newcomersFolder(t)
+	for _, line := range []string{
+		"replay", "replay store/latest", "replay store/latest/faults.txt", "rerun", "rerun store/latest",
+		"shrink", "shrink store/latest", "run zookeeper --replay store/latest",
+	} {
+		if out, code := runLineIn(t, dir, line); code != exitUsage || !strings.HasSuffix(out, " --schedule RUN/schedule.txt\n") {
+			t.Errorf("%s: exit code %d: %s", line, code, out)
+		}
+	}
+}
+
 func TestReportTakesItsFormatFromTheFileName(t *testing.T) {
 	t.Parallel()
 	dir := newcomersFolder(t)

@@ -50,6 +50,8 @@ var commandGuesses = []guess{
 	{commands: "stalemate", typed: "view open browse web ui", replacement: "serve"},
 	{commands: "stalemate", typed: "export", replacement: "report"},
 	{commands: "stalemate", typed: "fuzz", replacement: "hunt"},
+	{commands: "stalemate", typed: "rerun repeat reproduce", accepts: isAnything, replacement: RunWithSchedule, advice: AdviceOnRepeating},
+	{commands: "stalemate", typed: "shrink minimize", accepts: isAnything, replacement: RunWithSchedule, advice: adviceOnShrinking},
 	{commands: "stalemate", typed: "monitor", replacement: "watch"},
 	{commands: "stalemate", typed: "systems", replacement: "help run"},
 	{commands: "stalemate", typed: "install get download", replacement: "doctor --get {value}", advice: "To download a server:"},
@@ -70,6 +72,14 @@ var commandGuesses = []guess{
 
 const adviceOnListing = `"stalemate check store/*/latest" prints a line for the latest run of each experiment. To list all runs in a browser:`
 
+// How to repeat a run. "stalemate replay" is a real command, and gives the same advice in its errors.
+const (
+	AdviceOnRepeating = "To repeat a simulated run, give its --seed again. On real nodes, add the run's faults to its command:"
+	RunWithSchedule   = "run SYSTEM --schedule RUN/schedule.txt"
+)
+
+const adviceOnShrinking = `"stalemate hunt" shrinks the failures that it finds. To shrink a run yourself, delete faults from a copy of its schedule, and add that to its command:`
+
 // flagGuesses apply to flags that the command does not have.
 var flagGuesses = slices.Concat(reportFlagGuesses(), []guess{
 	{typed: "--duration --time-limit --runtime --run-time --seconds --for -t -d", replacement: "--time {value}"},
@@ -78,6 +88,7 @@ var flagGuesses = slices.Concat(reportFlagGuesses(), []guess{
 	{typed: "--concurrency --threads", replacement: "--clients {value}"},
 	{typed: "--nemesis --fault --inject --chaos", replacement: "--faults {value}"},
 	{typed: "--reads --read-path --path --paths", replacement: "--read {value}"},
+	{typed: "--replay --rerun", accepts: isAnything, replacement: "--schedule RUN/schedule.txt", advice: AdviceOnRepeating},
 	{typed: "--troubles", replacement: "--trouble {value}"},
 	{typed: "--compose-file --docker-compose", replacement: "--compose {value}"},
 	{typed: "--file --config -f", accepts: isComposeFile, replacement: "--compose {value}", advice: "To test the cluster of this Compose file:"},
@@ -242,6 +253,7 @@ func oneOf(list string) func(string) bool {
 	return func(value string) bool { return hasWord(list, value) }
 }
 
+func isAnything(string) bool      { return true }
 func isGiven(value string) bool   { return value != "" }
 func isMissing(value string) bool { return value == "" }
 func isPair(value string) bool    { return strings.Contains(value, "=") }

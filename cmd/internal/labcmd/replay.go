@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/cmd/internal/commandline"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/toys/explore"
@@ -23,16 +24,18 @@ func newReplay() *cobra.Command {
 fails in the same way, with the same cause. The history is the same byte for
 byte, unless the code of the system has changed.
 
-` + cli.ExitCodesHelp(map[int]string{cli.ExitHolds: "the run fails as the file describes", cli.ExitViolated: "it does not"}),
-		Args: cli.ExpectArguments(1, 1),
+` + otherRunsAdvice + "\n\n" + cli.ExitCodesHelp(map[int]string{cli.ExitHolds: "the run fails as the file describes", cli.ExitViolated: "it does not"}),
+		Args: func(c *cobra.Command, args []string) error {
+			return withOtherRunsAdvice(cli.ExpectArguments(1, 1)(c, args))
+		},
 		RunE: func(c *cobra.Command, args []string) error {
 			text, err := cli.ReadSmall(c, args[0])
 			if err != nil {
-				return err
+				return withOtherRunsAdvice(err)
 			}
 			found, err := explore.ParseCase(args[0], string(text))
 			if err != nil {
-				return err
+				return withOtherRunsAdvice(err)
 			}
 			o, d, err := found.Replay(c.Context())
 			if err != nil {
@@ -56,6 +59,17 @@ byte, unless the code of the system has changed.
 	c.Flags().BoolVar(&exact, "exact", false, "fail if the history is not the same byte for byte")
 	c.Flags().BoolVar(&asJSON, "json", false, "print the verdict as JSON")
 	return c
+}
+
+// otherRunsAdvice is for users who expect replay to repeat a stored run.
+const otherRunsAdvice = commandline.AdviceOnRepeating + "\n\n    stalemate " + commandline.RunWithSchedule
+
+// withOtherRunsAdvice adds that advice to an error about the argument. It returns nil for nil.
+func withOtherRunsAdvice(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%w\nreplay takes only a file of \"stalemate lab explore\". %s", err, otherRunsAdvice)
 }
 
 // printReplay writes the verdict, and whether it matches the file.
