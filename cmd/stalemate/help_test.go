@@ -193,6 +193,30 @@ func TestTheProgramsHelpGroupsItsCommands(t *testing.T) {
 	}
 }
 
+func TestTheMainHelpPagesAreShortAndNameTheTopicsWithTheRest(t *testing.T) {
+	t.Parallel()
+	const maxLines = 60
+	contentOfTopics := map[string]string{"exit-codes": "bad usage or bad input", "models": "priority-queue", "inputs": "kafka-dump-log"}
+	for line, topics := range map[string][]string{
+		"--help": {"exit-codes", "models", "inputs"}, "run --help": {"exit-codes"}, "check --help": {"exit-codes", "models", "inputs"},
+	} {
+		page, _ := stalemate(t, "", strings.Fields(line)...)
+		if n := strings.Count(page, "\n"); n > maxLines {
+			t.Errorf("%s has %d lines", line, n)
+		}
+		for _, topic := range topics {
+			if !strings.Contains(page, " "+topic) || strings.Contains(page, contentOfTopics[topic]) {
+				t.Errorf("%s should name the topic %s, and not repeat it:\n%s", line, topic, page)
+			}
+		}
+	}
+	for topic, content := range contentOfTopics {
+		if page, _ := stalemate(t, "", "help", topic); !strings.Contains(page, content) {
+			t.Errorf("help %s lacks %q:\n%s", topic, content, page)
+		}
+	}
+}
+
 func TestFilled(t *testing.T) {
 	t.Parallel()
 	for _, x := range []struct{ rule, text, want string }{

@@ -3,7 +3,6 @@ package checkcmd
 import (
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -42,16 +41,9 @@ func NewCheck() *cobra.Command {
 		Short: "Check recorded histories and runs for consistency",
 		Long: `check reads what clients did and saw, and tells whether it is consistent.
 
-  stalemate check history.jsonl
-
-A history is a log with a line for each operation, such as:
+A history is a log in JSON, CSV or Jepsen's EDN, with a line for each operation:
 
   {"client":1,"op":"read","value":7,"start_ms":10,"end_ms":15,"node":"db2"}
-
-It may be JSONL, JSON or CSV, or come from Jepsen or Maelstrom, and may be
-compressed with gzip or Zstandard. "-" reads standard input. The usual names of
-fields are recognized, and --explain-input shows how they were understood. See
-docs/check-a-history.md.
 
 By default, any stale read fails. These flags change that:
 
@@ -59,34 +51,12 @@ By default, any stale read fails. These flags change that:
   --require ordered-lag --max-staleness 200ms   but only by this much
   --require ordered-lag --fail-on stale-leader  but not a replaced leader
 
-A run is a folder that "stalemate run" wrote. It records what was required: its
-promises. check updates its verdict.json, unless flags require something else.
-
-Any other folder is searched for histories, runs and Kafka's logs. The output
-says what was taken and what was left. In a folder of runs, check takes the
-latest, with the model and the level that Jepsen or Maelstrom recorded.
-
-check also reads logs and dumps from Apache Kafka's brokers and controllers:
-state-change.log, controller.log, server.log, partition states from ZooKeeper,
-and the output of kafka-dump-log --cluster-metadata-decoder and kafka-topics
---describe. Pass the files of all nodes together. The result lists replaced
-leaders, dropped records, the epochs on which nodes disagreed, and updates that
-never arrived. Likewise it compares what ZooKeeper's servers answered to srvr.
-See docs/incidents.md.
-
-For several histories, check prints one line each, then the details of those that
-failed.
-
-` + cli.ExitCodesHelp(map[int]string{
-			cli.ExitHolds: "every promise was kept", cli.ExitViolated: "a history broke a promise",
-			cli.ExitUndecided: "undecided", cli.ExitFailed: "nothing could be checked",
-		}) + "\n\nFor several histories, the most severe code wins, in the order 1, 254, 2, 3, 0.",
-		Example: `  stalemate check store/latest
+check also reads runs, folders and Kafka's logs: see "stalemate help inputs".
+For scripts, see "stalemate help exit-codes".`,
+		Example: `  stalemate check history.jsonl
+  stalemate check store/latest --report html=report.html
   stalemate check history.edn --model cas-register --initial 0
-  stalemate check history.jsonl --require ordered-lag --max-staleness 500ms
   stalemate check client-*.jsonl --merge --clock-error 5ms
-  stalemate check history.jsonl --report html=report.html
-  stalemate check store/*/latest --json
   stalemate check broker-*/state-change.log controller.log`,
 		Args: cli.ExpectArguments(1, -1),
 		RunE: func(c *cobra.Command, args []string) error { return f.check(c, args) },
@@ -123,12 +93,12 @@ const historyFormats = "auto, jsonl, json, edn, text, csv"
 // bind adds the flags that describe a history and what is required of it.
 func (f *checkFlags) bind(command *pflag.FlagSet) {
 	flags := pflag.NewFlagSet("history", pflag.ContinueOnError)
-	flags.StringVar(&f.model, "model", "", "data model of the history: "+strings.Join(ModelNames(), ", ")+" (default: detected)")
+	flags.StringVar(&f.model, "model", "", `data model of the history, such as cas-register; see "stalemate help models" (default: detected)`)
 	flags.StringVar(&f.initial, "initial", "nil", "initial value of every key, as EDN; "+firstRead+" takes the first value read before any write")
 	flags.StringVar(&f.log, "log", "", "the system's own log of writes, as JSONL (not for runs, which include it)")
 	f.read.bind(flags)
 	flags.BoolVar(&f.strict, "strict-input", false, "guess nothing: refuse fields, words and files that have no standard name and are not in the mapping")
-	flags.StringVar(&f.require, "require", "", "consistency level to require, such as ordered-lag or serializable; see docs/reference/verdict.md (default: linearizable, or the promises of the run)")
+	flags.StringVar(&f.require, "require", "", "consistency level to require, such as ordered-lag or serializable; see \"stalemate help levels\" (default: linearizable, or the promises of the run)")
 	flags.DurationVar(&f.maxStaleness, "max-staleness", 0, "maximum staleness of a read, such as 500ms")
 	flags.DurationVar(&f.maxOutage, "max-outage", 0, cli.MaxOutageUsage)
 	flags.StringVar(&f.engine, "engine", "auto", "search engine for linearizability: auto, fast, windowed or porcupine")

@@ -59,7 +59,7 @@ var commandGuesses = []guess{
 	{commands: "help", typed: "trouble", replacement: "troubles"},
 	{commands: "help", typed: "exit-code exitcodes exit exit-status codes", replacement: "exit-codes"},
 	{commands: "help", typed: "systems compose docker paths", replacement: "run"},
-	{commands: "help", typed: "history histories formats input", replacement: "check"},
+	{commands: "help", typed: "history histories formats input", replacement: "inputs"},
 	{commands: "help", typed: "reports", replacement: "report"},
 	{commands: "help", typed: "consistency require promises", replacement: "levels"},
 	{commands: "help", typed: "ci fail-on stalemate.yaml", replacement: "policy"},

@@ -9,9 +9,6 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 )
 
-// topicColumn is where the descriptions of further help pages begin.
-const topicColumn = 37
-
 // Groups are the groups of commands on the help page of the program. Commands in no
 // group come last.
 var Groups = []struct{ Title, Names string }{
@@ -65,15 +62,20 @@ func usage(c *cobra.Command) string {
 		case sub.IsAvailableCommand() || sub.Name() == "help":
 			commands[sub.GroupID] = append(commands[sub.GroupID], fmt.Sprintf("  %-*s %s", sub.NamePadding(), sub.Name(), sub.Short))
 		case sub.IsAdditionalHelpTopicCommand() && !sub.Hidden:
-			root, topic, _ := strings.Cut(sub.CommandPath(), " ")
-			topics = append(topics, cli.ListItem(root+" help "+topic, sub.Short, topicColumn))
+			topics = append(topics, sub.Name())
 		}
 	}
 	others := "Commands"
 	for _, g := range c.Groups() {
 		text, others = text+cli.HelpSection(g.Title, commands[g.ID]), "Other commands"
 	}
-	text += cli.HelpSection(others, commands[""]) + cli.FlagSections(c) + cli.HelpSection("More help", topics)
+	text += cli.HelpSection(others, commands[""])
+	if !c.DisableFlagParsing { // run and hunt take flags only after a system, whose page lists them
+		text += cli.FlagSections(c)
+	}
+	if len(topics) > 0 {
+		text += cli.HelpSection(`More help, with "`+c.CommandPath()+` help TOPIC"`, []string{"  " + cli.HangingIndent(2, strings.Join(topics, ", "))})
+	}
 	if c.HasAvailableSubCommands() {
 		text += "\n\nUse \"" + c.CommandPath() + " [command] --help\" to read about a command."
 	}

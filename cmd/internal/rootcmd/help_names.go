@@ -11,7 +11,6 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/labcmd"
-	"github.com/stalemate-io/stalemate/cmd/internal/runcmd"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/systems/own"
@@ -32,6 +31,7 @@ func addHelpTopics(root *cobra.Command) {
 		{"levels", "The consistency levels", listLevels},
 		{"troubles", "The races that --trouble aims at in Kafka", listTroubles},
 		{"exit-codes", "What the exit codes mean", listExitCodes},
+		{"inputs", "What check reads", func() string { return inputsHelp }},
 		{"models", "The models of histories", listModels},
 		{"anomalies", "The kinds of anomaly", listAnomalies},
 		{"fields", "The roles of fields in a history", listRoles},
@@ -77,13 +77,21 @@ docs/reference/verdict.md defines them. The model of a history decides which lev
 }
 
 func listExitCodes() string {
-	return runcmd.ExitCodesHelp + `
+	return cli.ExitCodesHelp(map[int]string{
+		cli.ExitHolds:     "every promise was kept",
+		cli.ExitViolated:  "a promise was broken",
+		cli.ExitUndecided: "undecided: there was not enough time, memory or information",
+		cli.ExitFailed:    "the run failed, or nothing could be checked",
+	}) + `
 
-A promise is the consistency level that the system is expected to keep. Stale
-reads and even divergence exit with 0 if no promise forbids them. To fail on
-more, add --require linearizable, --max-staleness 200ms or --fail-on
+Clients try each way to read that a system offers, called a read path. Each path
+has a promise: the consistency level that it is expected to keep. Stale reads
+and even divergence exit with 0 if no promise forbids them. To fail on more, add
+--require linearizable, --max-staleness 200ms or --fail-on
 stale-leader,divergence. "stalemate help policy" shows how to keep these in a
 file.
+
+For several histories, the most severe code wins, in the order 1, 254, 2, 3, 0.
 
 These are the codes of run and check. report exits with 0 once it has written
 its files, and diff exits with 1 if something got worse.`

@@ -43,15 +43,11 @@ clients saw. It also checks logs that you recorded yourself.
 A result says how consistent the reads were:
 
   linearizable   every read returned the newest acknowledged write
-  ordered lag    some reads were stale, but all nodes showed the writes in
-                 the same order
+  ordered lag    some reads were stale, but one order of writes explains them
   divergent      no single order explains what clients saw
 
-It also names stale leaders: nodes that were replaced as leader, and still
-answered with old values. A result fails if it breaks a promise: the consistency
-that the system is expected to keep, or that you ask for with --require.
-
-` + runcmd.ExitCodesHelp,
+It names stale leaders: replaced leaders that still answered with old values.
+It fails if the system broke its promise, the consistency that it should keep.`,
 		Version:       fullVersion(),
 		SilenceUsage:  true,
 		SilenceErrors: true,

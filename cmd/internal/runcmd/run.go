@@ -20,13 +20,6 @@ import (
 	"github.com/stalemate-io/stalemate/systems/own"
 )
 
-var ExitCodesHelp = cli.ExitCodesHelp(map[int]string{
-	cli.ExitHolds:     "every promise was kept",
-	cli.ExitViolated:  "a promise was broken",
-	cli.ExitUndecided: "undecided: there was not enough time, memory or information",
-	cli.ExitFailed:    "the run failed, or nothing could be checked",
-})
-
 // NewRun returns the command that groups the systems that can be run; each is a
 // separate command, since each has its own settings.
 func NewRun(all []systems.System) *cobra.Command {
@@ -36,35 +29,26 @@ func NewRun(all []systems.System) *cobra.Command {
 		Long: `run starts a system, runs clients against it while it injects faults, and checks
 what the clients saw. It saves each run in a folder below ./store.
 
-  stalemate run zookeeper --faults isolate-leader --time 20s
-
-Name the system first. These flags are the most common, and "stalemate run
-SYSTEM --help" lists all:
+Name the system first. These flags are the most common:
 
   --time 20s                how long clients run
-  --faults isolate-leader   what goes wrong, here a network partition around
-                            the leader; see "stalemate help faults"
+  --faults isolate-leader   what goes wrong; see "stalemate help faults"
+  --size 5                  number of servers
   --compose compose.yml     test the cluster of your Docker Compose file
   --on connect --addr HOST:PORT
                             test a cluster that already runs, without faults
-  --size 5                  number of servers
-
-Clients try each way to read that the system offers, such as from the leader or
-from any replica. Results call these read paths. Each path has a promise: the
-consistency level that it is expected to keep.
+  --fail-on stale-leader    also fail on this; see "stalemate help exit-codes"
+  --report junit=junit.xml  write a report
 
 "stalemate doctor" says which servers are installed, and how to get the others.
 push and kraft are simulated, and need nothing.
 
-FILE.yaml describes your own system: how to start its nodes, and a client in any
-language. "stalemate init" creates one. Like a Makefile, it contains commands
-that are executed. So only run files that you trust.
+FILE.yaml describes your own system, and "stalemate init" creates one. Like a
+Makefile, it contains commands that are executed, so only run files you trust.
 
 Press Ctrl-C once to stop the clients, heal all faults and check what was
-recorded. Press it twice to kill everything at once.
-
-` + ExitCodesHelp,
-		Example: `  stalemate run etcd --size 5 --faults isolate-leader --time 1m
+recorded. Press it twice to kill everything at once.`,
+		Example: `  stalemate run zookeeper --faults isolate-leader --time 20s
   stalemate run kafka --compose compose.yml
   stalemate run etcd --on connect --addr etcd1:2379,etcd2:2379,etcd3:2379
   stalemate run experiment.yaml`,
