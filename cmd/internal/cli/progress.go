@@ -22,6 +22,9 @@ type Progress struct {
 	WithoutClients bool
 	// MayEndEarly is set if the length of the run is only a limit.
 	MayEndEarly bool
+	// Transient is set if progress must not stay in the output. A terminal then shows only the latest
+	// line, until End erases it. Other outputs get only what Say writes.
+	Transient bool
 
 	mu      sync.Mutex
 	current string // the fault in force
@@ -62,6 +65,15 @@ func (p *Progress) Say(format string, a ...any) {
 	fmt.Fprintln(p.w, fmt.Sprintf(format, a...))
 }
 
+// Step says what has begun. Unlike Say, it leaves nothing if the progress is transient.
+func (p *Progress) Step(format string, a ...any) {
+	if p.Transient {
+		p.Write(format, a...)
+	} else {
+		p.Say(format, a...)
+	}
+}
+
 // Fault records what is in force, "" for nothing. Where lines are plain and rare,
 // beginning and end get their own lines.
 func (p *Progress) Fault(what string) {
@@ -74,7 +86,7 @@ func (p *Progress) Fault(what string) {
 	if what == "" {
 		what = "healed"
 	}
-	fmt.Fprintln(p.w, what)
+	p.put(what)
 }
 
 // Awaiting records what the schedule is waiting for, "" for nothing. Only the lines about the load show it, since
@@ -110,11 +122,12 @@ func (p *Progress) Load(elapsed, length time.Duration, c workloads.Counts) {
 		fmt.Fprintf(&b, "  %d unsuccessful", n)
 	}
 	// The tally misses reads without a version, and those whose writes returned none or were not acknowledged.
+	// Its reads only look stale, since the check may find that some of them are contradictory.
 	switch n := c.Stale(); {
 	case n == 1:
-		b.WriteString("  at least 1 stale or contradictory read")
+		b.WriteString("  at least 1 read looks stale")
 	case n > 1:
-		fmt.Fprintf(&b, "  at least %d stale or contradictory reads", n)
+		fmt.Fprintf(&b, "  at least %d reads look stale", n)
 	}
 	if p.current != "" {
 		fmt.Fprintf(&b, "  [%s]", p.current)
@@ -144,7 +157,7 @@ func (p *Progress) Write(format string, a ...any) {
 	p.put(fmt.Sprintf(format, a...))
 }
 
-// End ends the last line.
+// End ends the last line, or erases it if the progress is transient.
 func (p *Progress) End() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -154,7 +167,9 @@ func (p *Progress) End() {
 // put writes text, over the last line if possible; the lock must be held.
 func (p *Progress) put(text string) {
 	if !p.Terminal {
-		fmt.Fprintln(p.w, text)
+		if !p.Transient {
+			fmt.Fprintln(p.w, text)
+		}
 		return
 	}
 	p.clear()
@@ -188,9 +203,13 @@ func (p *Progress) Above(line string) {
 	fmt.Fprintln(p.w, line)
 }
 
-// endLine makes the lines to overwrite permanent; the lock must be held.
+// endLine makes the lines to overwrite permanent, or erases transient ones; the lock must be held.
 func (p *Progress) endLine() {
-	if p.open > 0 {
+	switch {
+	case p.open == 0:
+	case p.Transient:
+		p.clear()
+	default:
 		fmt.Fprintln(p.w)
 		p.open = 0
 	}

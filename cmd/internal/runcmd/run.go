@@ -217,7 +217,7 @@ func Conduct(ctx context.Context, report *cli.Progress, x experiment.Experiment)
 	guard := cli.NewInterruptGuard(report)
 	defer guard.Release()
 	return experiment.Run(ctx, x, experiment.Watch{
-		Say:   func(text string) { report.Say("%s", text) },
+		Say:   func(text string) { report.Step("%s", text) },
 		Fault: report.Fault, Awaiting: report.Awaiting, Load: report.Load, Started: guard.Holds,
 	})
 }
