@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/reports/internal/grid"
 )
 
 // Compare writes the table of many runs: one block for each kind of trouble, with a
@@ -16,9 +17,12 @@ func Compare(w io.Writer, rows []CompareRow, o TextOptions) error {
 	return writeRowGroups(w, rows, groupByTrouble(rows), o)
 }
 
-// CompareBySystem is like Compare, but writes one block for each system. Use it if the systems got
-// different faults, as in the simulator, so that their figures are not read side by side.
+// CompareBySystem is like Compare, but writes one block for each system. Use it for the simulator, which
+// gives the systems different faults, so that their figures are not read side by side.
 func CompareBySystem(w io.Writer, rows []CompareRow, o TextOptions) error {
+	if _, err := io.WriteString(w, Wrap(grid.DifferentFaults, o)+"\n"); err != nil {
+		return err
+	}
 	return writeRowGroups(w, rows, groupBySystem(rows), o)
 }
 

@@ -26,8 +26,12 @@ func (c *Comparison) Opening() CompareOpening {
 	case len(c.Failed) > 0:
 		o.Answer = fmt.Sprintf("ERROR, %d of the runs failed; in the others, %s", len(c.Failed), o.Answer)
 	}
-	for _, a := range c.unmetRequirements() {
-		o.Reasons = append(o.Reasons, c.formatReason(a))
+	for n, a := range c.unmetRequirements() {
+		subject := a.describeUnmet() + ", which is"
+		if n == 0 && c.Ruling.Policy == "" { // Answer names this one
+			subject = "That is"
+		}
+		o.Reasons = append(o.Reasons, fmt.Sprintf("%s required by %s (%s). With %s", subject, from(a.From), a.tally(), sentenceEnd(c.explainUnmet(&a))))
 	}
 	if c.Ruling != nil {
 		o.Gaps = append(o.Gaps, c.Ruling.Notes...)
@@ -82,9 +86,4 @@ func (a *CompareAnswer) describeUnmet() string {
 		verb = "breaks"
 	}
 	return fmt.Sprintf("%s %s “%s” under %s", grid.Subject(a.System, a.GuardOff), verb, a.name(), a.Trouble)
-}
-
-// formatReason explains a requirement that was not met. For a divergence it tells the run that the reports show.
-func (c *Comparison) formatReason(a CompareAnswer) string {
-	return fmt.Sprintf("%s (required by %s; %s). With %s", a.describeUnmet(), from(a.From), a.tally(), sentenceEnd(c.explainUnmet(&a)))
 }

@@ -122,13 +122,15 @@ func (r *CompareRuling) table() *Table {
 
 // ComparePolicy writes how many runs had which answer to the requests of a policy.
 func ComparePolicy(w io.Writer, r *CompareRuling, o TextOptions) error {
-	return CompareConclusion(w, &Comparison{Ruling: r}, o)
+	p := newPrinter(o)
+	p.policyHead(r.Policy, r.Answer)
+	p.compareRequirements(&Comparison{Ruling: r})
+	return p.flush(w)
 }
 
 // compareRequirements prints the table of a comparison's requirements, and why any did not hold.
 func (p *printer) compareRequirements(c *Comparison) {
 	r := c.Ruling
-	p.policyHead(r.Policy, r.Answer)
 	t := r.table()
 	t.Indent = "  "
 	t.Color = wordColor

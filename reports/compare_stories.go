@@ -12,10 +12,14 @@ import (
 // This file tells why a comparison found a divergence, in the formats that have no pictures: the
 // terminal and JUnit. Each story is about the example run of one cell in the table of troubles.
 
-// CompareConclusion writes the story of each divergence that a comparison found, and then the
-// status of its requirements, if it has any.
+// CompareConclusion writes the status of a comparison's requirements, if it has any, and then the
+// story of each divergence that it found.
 func CompareConclusion(w io.Writer, c *Comparison, o TextOptions) error {
 	p := newPrinter(o)
+	if c.Ruling != nil {
+		p.title("", "Requirements:")
+		p.compareRequirements(c)
+	}
 	for _, row := range grid.Of(c.Troubles).Rows {
 		for _, entry := range row.Entries {
 			story := divergenceStory(entry.Cell)
@@ -27,9 +31,6 @@ func CompareConclusion(w io.Writer, c *Comparison, o TextOptions) error {
 			p.wrap("  ", 2, story.Text+prefixed(" ", story.Cause))
 			p.WriteString("  To repeat it: " + clean(story.Command) + "\n")
 		}
-	}
-	if c.Ruling != nil {
-		p.compareRequirements(c)
 	}
 	return p.flush(w)
 }
@@ -63,14 +64,14 @@ func (c *Comparison) divergenceStoryOf(trouble, system, guardOff string) *grid.S
 	return nil
 }
 
-// explainUnmet says in one or two sentences why a requirement did not hold, starting with the
+// explainUnmet says in a sentence why a requirement did not hold, starting with the
 // seed of a run that shows it. It returns "" for a requirement that held.
 func (c *Comparison) explainUnmet(a *CompareAnswer) string {
 	story := c.divergenceStoryFor(a)
 	if story == nil || !story.Episode.Divergence.IsTold() {
 		return a.worst()
 	}
-	return fmt.Sprintf("seed %d: %s.", story.Seed, story.Episode.Divergence.Summary) + prefixed(" ", story.Cause)
+	return fmt.Sprintf("seed %d: %s.", story.Seed, story.Episode.Divergence.Summary)
 }
 
 // storyParagraphs returns a story as paragraphs to append to the text of a JUnit case. It returns

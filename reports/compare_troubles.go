@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/reports/internal/grid"
+	"github.com/stalemate-io/stalemate/systems"
 )
 
 // CompareCell is what the brokers of one system answered under one trouble, over all runs.
@@ -31,22 +32,26 @@ func CompareTroubles(w io.Writer, c *Comparison, o TextOptions) error {
 	t.Color = func(cell string) string { return colors[cell] }
 	for _, r := range g.Rows {
 		verdicts := []string{r.Trouble}
-		figures := []string{"  " + r.Where()}
+		figures := []string{""}
+		if r.Place != systems.Simulator {
+			figures[0] = "  " + r.Where()
+		}
 		for _, e := range r.Entries {
 			verdicts = append(verdicts, e.Verdict())
 			figures = append(figures, e.Figures())
 			colors[e.Verdict()] = wordColor(ClassWord(e.Class()))
 		}
 		t.Row(verdicts...)
-		t.Row(figures...)
+		if strings.Join(figures, "") != "" {
+			t.Row(figures...)
+		}
 	}
 	p := newPrinter(o)
-	for _, text := range []string{grid.Moral + " " + g.Findings(), g.Legend()} {
-		p.WriteByte('\n')
-		p.wrap("", 0, text)
-	}
 	p.WriteByte('\n')
 	p.table(t)
+	p.WriteByte('\n')
+	p.wrap("", 0, g.Legend())
+	p.wrap("", 0, grid.Moral)
 	return p.flush(w)
 }
 
@@ -72,7 +77,7 @@ func (m *markdown) troubleTable(g grid.Grid) {
 		b.WriteString("|\n")
 	}
 	m.part(b.String() + "\n")
-	m.writeParagraphs(g.Legend(), grid.Moral+prefixed(" ", g.Findings()))
+	m.writeParagraphs(g.Legend(), grid.Moral)
 	m.reservations(g.Glossary())
 }
 

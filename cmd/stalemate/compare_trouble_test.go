@@ -28,10 +28,13 @@ func TestAComparisonSaysWhyPushFailsWithoutItsGuard(t *testing.T) {
 	t.Parallel()
 	dir := compareCrash(t, exitViolated)
 	top, _, _ := strings.Cut(fileIn(t, dir, "markdown"), "###")
-	for _, want := range []string{"FAIL, push without its guard resend-on-failover breaks", "Cause: never sent", "push with all guards did not diverge", "no linearizable read"} {
+	for _, want := range []string{"FAIL, push without its guard resend-on-failover breaks", "With seed 1: ", "KRaft removes divergence", "no linearizable read"} {
 		if !strings.Contains(top, want) || !strings.Contains(fileIn(t, dir, "html"), want) {
 			t.Errorf("the page or the top of the summary lacks %q:\n%s", want, top)
 		}
+	}
+	if n := strings.Count(top, "resend-on-failover breaks"); n != 1 {
+		t.Errorf("the summary names the failure %d times:\n%s", n, top)
 	}
 	if n := strings.Count(fileIn(t, dir, "junit"), "<failure "); n != 1 {
 		t.Errorf("%d failures", n)
@@ -68,9 +71,13 @@ func TestAComparisonTellsTheDivergenceInTheTerminalAndInJUnit(t *testing.T) {
 		t.Fatalf("exit code %d: %s", code, out)
 	}
 	text := strings.Join(strings.Fields(out), " ")
+	summary, _, _ := strings.Cut(text, "p99 ms")
+	if !strings.HasPrefix(summary, "Result: FAIL, push without its guard") || !strings.Contains(summary, "write-then-crash ordered lag divergent") {
+		t.Errorf("the result and the table of troubles do not precede the figures:\n%s", out)
+	}
 	for _, want := range []string{"Cause: never sent", "To repeat it: stalemate run push --trouble write-then-crash --seed 1"} {
-		if !strings.Contains(text, want) || !strings.Contains(fileIn(t, dir, "junit"), want) {
-			t.Errorf("the text or the JUnit report lacks %q:\n%s", want, out)
+		if strings.Count(text, want) != 1 || strings.Count(fileIn(t, dir, "junit"), want) != 1 {
+			t.Errorf("the text or the JUnit report does not say %q once:\n%s", want, out)
 		}
 	}
 	if !strings.Contains(text, "The simulator gives push and kraft different faults") {

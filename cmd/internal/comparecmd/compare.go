@@ -48,7 +48,7 @@ but Kafka's only if --systems names it.
 --trouble selects ways in which Kafka's metadata can diverge; "stalemate help
 troubles" lists them. With real nodes, it takes the place of --faults, and
 compares push, kraft and, if installed, both modes of Kafka. If a trouble
-switches off a guard of push, push also runs with all guards. The last table has
+switches off a guard of push, push also runs with all guards. The first table has
 each trouble on each system, and the story of each divergence follows it.
 --report html=FILE adds their pictures side by side.
 

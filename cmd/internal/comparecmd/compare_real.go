@@ -72,6 +72,8 @@ func (l *realComparison) bind(f *pflag.FlagSet) {
 
 func (l *realComparison) run(c *cobra.Command, asJSON bool) error {
 	l.report = cli.NewProgress(c.ErrOrStderr())
+	l.report.Transient = l.report.Terminal // a pipeline's log should show that minutes of runs make progress
+	defer l.report.End()
 	if l.seeds < 1 {
 		return fmt.Errorf("--seeds %d: expected at least 1", l.seeds)
 	}
@@ -89,10 +91,8 @@ func (l *realComparison) run(c *cobra.Command, asJSON bool) error {
 	}
 	began := time.Now()
 	result := l.survey(c, all)
-	if err := l.print(c.OutOrStdout(), result, time.Since(began), asJSON); err != nil {
-		return cli.ExitWith(cli.ExitFailed, err)
-	}
-	return finishComparison(c, result, asJSON)
+	l.report.End()
+	return finishComparison(c, result, asJSON, func(w io.Writer) error { return l.printFigures(w, result, time.Since(began)) })
 }
 
 // planFaults returns the experiment on each system. They do not differ in anything
@@ -125,6 +125,9 @@ func (l *realComparison) planFaults(ctx context.Context) (all []plannedRun, err 
 	}
 	if err == nil && len(all) == 0 {
 		err = fmt.Errorf("no system can run --on %s here", l.on)
+		for _, skipped := range l.skipped {
+			err = errors.Join(err, fmt.Errorf("%s: %s", skipped.System, skipped.Error))
+		}
 	}
 	return all, err
 }
@@ -134,7 +137,7 @@ func (l *realComparison) skip(system string, why error) {
 	if errors.Is(why, systems.ErrToFetch) {
 		why = errors.New("the engine does not have its image, which is pulled only if --systems names the system")
 	}
-	l.report.Say("skipping %s: %v", system, why)
+	l.report.Step("skipping %s: %v", system, why)
 	l.skipped = append(l.skipped, reports.CompareMissing{System: system, Error: why.Error()})
 }
 
@@ -206,7 +209,7 @@ func (l *realComparison) survey(c *cobra.Command, all []plannedRun) *reports.Com
 			}
 			continue
 		}
-		l.report.Say("%s failed: %v", x.system(), err)
+		l.report.Step("%s failed: %v", x.system(), err)
 		failed := reports.CompareMissing{System: x.system(), WithoutGuard: len(x.guardsOff) > 0, Seed: new(uint64(x.Seed)), Error: err.Error()}
 		if len(l.troubles) > 0 {
 			failed.Trouble = x.Trouble
@@ -318,20 +321,15 @@ func comparedVerdict(v *checker.Verdict, path string, alone bool) *checker.Verdi
 	return cmp.Or(of(v.WithLog.Judgement), p)
 }
 
-func (l *realComparison) print(w io.Writer, r *reports.Comparison, took time.Duration, asJSON bool) error {
-	if asJSON {
-		return cli.PrintJSON(w, r)
-	}
+func (l *realComparison) printFigures(w io.Writer, r *reports.Comparison, took time.Duration) error {
 	title := func(trouble string) string {
 		if len(l.troubles) > 0 {
 			return trouble
 		}
 		return strings.ReplaceAll(l.faults, ",", ", ") + ": each for " + comparedFor.String() + ", in one order for all"
 	}
+	fmt.Fprintln(w)
 	if err := printRows(w, r.Rows, title); err != nil {
-		return err
-	}
-	if err := reports.CompareErrors(w, r, cli.TextStyle(w)); err != nil {
 		return err
 	}
 	times := "one run"

@@ -1,6 +1,7 @@
 package comparecmd
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 
@@ -37,16 +38,35 @@ func comparing(c *cobra.Command) *cobra.Command {
 	return c
 }
 
-// finishComparison prints the table of troubles, the stories and the ruling, and writes the reports that
-// --report names. The error has the exit code.
-func finishComparison(c *cobra.Command, r *reports.Comparison, asJSON bool) error {
-	if !asJSON {
-		if err := reports.CompareTroubles(c.OutOrStdout(), r, cli.TextStyle(c.OutOrStdout())); err != nil {
-			return cli.ExitWith(cli.ExitFailed, err)
-		}
-		if err := reports.CompareConclusion(c.OutOrStdout(), r, cli.TextStyle(c.OutOrStdout())); err != nil {
-			return cli.ExitWith(cli.ExitFailed, err)
-		}
+// printSummary prints what precedes the figures of a comparison: the result, what has no result, the
+// table of troubles, the requirements and the stories.
+func printSummary(w io.Writer, r *reports.Comparison) error {
+	style := cli.TextStyle(w)
+	fmt.Fprint(w, reports.Wrap("Result: "+cmp.Or(r.Opening().Answer, "no run was judged")+".", style))
+	for _, invariant := range r.Invariants {
+		fmt.Fprintln(w, "invariant broken:", invariant)
+	}
+	if err := reports.CompareErrors(w, r, style); err != nil {
+		return err
+	}
+	if err := reports.CompareTroubles(w, r, style); err != nil {
+		return err
+	}
+	return reports.CompareConclusion(w, r, style)
+}
+
+// finishComparison prints a comparison, and writes the reports that --report names. printFigures
+// prints what follows the summary. The error has the exit code.
+func finishComparison(c *cobra.Command, r *reports.Comparison, asJSON bool, printFigures func(io.Writer) error) error {
+	out := c.OutOrStdout()
+	var err error
+	if asJSON {
+		err = cli.PrintJSON(out, r)
+	} else {
+		err = cmp.Or(printSummary(out, r), printFigures(out))
+	}
+	if err != nil {
+		return cli.ExitWith(cli.ExitFailed, err)
 	}
 	code := cli.ExitHolds
 	if r.Ruling != nil {

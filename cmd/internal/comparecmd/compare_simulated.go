@@ -53,8 +53,6 @@ type simulatedComparison struct {
 	workers      int
 
 	table troubleTable
-	// simulatedInAll is the virtual time of all runs, including those for the contrasting cells.
-	simulatedInAll time.Duration
 	// doubts has a note for each reason why runs are undecided.
 	doubts map[checker.Code]string
 }
@@ -75,14 +73,9 @@ func (s *simulatedComparison) run(c *cobra.Command, asJSON bool) error {
 	if err != nil {
 		return err
 	}
-	start := time.Now()
 	r, err := s.simulateAll(c.Context(), policyCheck)
 	if err != nil {
 		return cli.ExitWith(cli.FailureCode(err), err)
-	}
-	fmt.Fprintf(c.ErrOrStderr(), "%.0f simulated seconds per second\n", s.simulatedInAll.Seconds()/time.Since(start).Seconds())
-	if err := s.printResult(c.OutOrStdout(), r, asJSON); err != nil {
-		return cli.ExitWith(cli.ExitFailed, err)
 	}
 	// Each cell has one example run. Explaining an example means running it again, so do that only
 	// for the cells whose explanation will be shown.
@@ -95,7 +88,7 @@ func (s *simulatedComparison) run(c *cobra.Command, asJSON bool) error {
 	if err := s.addExampleEpisodes(c.Context(), cellsToExplain); err != nil {
 		fmt.Fprintln(c.ErrOrStderr(), "warning: the reports lack some stories:", err)
 	}
-	return finishComparison(c, r, asJSON)
+	return finishComparison(c, r, asJSON, func(w io.Writer) error { return s.printFigures(w, r) })
 }
 
 // validate returns what is wrong with the flags that only compare has.
@@ -160,7 +153,6 @@ func (s *simulatedComparison) simulateAll(ctx context.Context, policyCheck *comp
 		defer mu.Unlock()
 		s.table.addRun(t.troubleRun, r.Result)
 		s.noteDoubts(t.troubleRun, r.Verdict)
-		s.simulatedInAll += r.Simulated
 		if t.isGuardedTwin {
 			return nil
 		}
@@ -253,20 +245,15 @@ func (s *simulatedComparison) describeTrouble(row reports.CompareRow) string {
 	return heading
 }
 
-func (s *simulatedComparison) printResult(w io.Writer, r *reports.Comparison, asJSON bool) error {
-	if asJSON {
-		return cli.PrintJSON(w, r)
-	}
+func (s *simulatedComparison) printFigures(w io.Writer, r *reports.Comparison) error {
 	rows := slices.Clone(r.Rows)
 	for i := range rows {
 		rows[i].Trouble = s.describeTrouble(rows[i])
 	}
+	fmt.Fprintln(w)
 	if err := reports.CompareBySystem(w, rows, cli.TextStyle(w)); err != nil {
 		return err
 	}
-	fmt.Fprintf(w, "\nSeeds: %d from %d on. Simulated: %.0f seconds.\n", r.Seeds, r.First, r.Simulated)
-	for _, i := range r.Invariants {
-		fmt.Fprintln(w, "invariant broken:", i)
-	}
-	return reports.CompareErrors(w, r, cli.TextStyle(w))
+	_, err := fmt.Fprintf(w, "\nSeeds: %d from %d on. Simulated: %.0f seconds.\n", r.Seeds, r.First, r.Simulated)
+	return err
 }

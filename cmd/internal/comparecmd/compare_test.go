@@ -187,11 +187,42 @@ func TestAComparisonCountsOnlyRunsThatTestedTheTrouble(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := strings.Join(strings.Fields(out.String()), " ")
-	if !strings.HasSuffix(text, "reordered-push divergent 2/3 not triggered simulated 1 not triggered") {
+	if !strings.Contains(text, "reordered-push divergent 2/3 not triggered 1 not triggered A cell") {
 		t.Errorf("the table is wrong, or shows a simulated lag:\n%s", out.String())
 	}
-	if strings.Contains(text, "kraft did not diverge") {
-		t.Errorf("kraft was never tested, but is cleared:\n%s", out.String())
+}
+
+func TestARunWithoutAStaleReadLooksNoBetterThanLag(t *testing.T) {
+	t.Parallel()
+	var table troubleTable
+	add := func(system string, class checker.Class) {
+		table.addRun(newTroubleRun(troubles.CutOffLeader, system, systems.Processes, 1, nil), experiment.Result{Verdict: brokersSaw(class, true)})
+	}
+	add("push", checker.ClassLinearizable)
+	add("kraft", checker.ClassLinearizable)
+	add("kraft", checker.ClassOrderedLag)
+	comparison := &reports.Comparison{Troubles: table.cells()}
+	inTerminal := func(w io.Writer, c *reports.Comparison) error {
+		return reports.CompareTroubles(w, c, reports.TextOptions{})
+	}
+	for format, write := range map[string]func(io.Writer, *reports.Comparison) error{
+		"text": inTerminal, "markdown": pageFormats["markdown"], "html": pageFormats["html"],
+	} {
+		var out strings.Builder
+		if err := write(&out, comparison); err != nil {
+			t.Fatal(err)
+		}
+		text := out.String()
+		if _, body, isPage := strings.Cut(text, "</style>"); isPage {
+			text = body
+		}
+		text = strings.ReplaceAll(text, "no linearizable read", "")
+		if strings.Contains(text, "linearizable") || !strings.Contains(text, "ordered lag 2/2") || strings.Count(text, "missed by chance") != 1 {
+			t.Errorf("%s:\n%s", format, text)
+		}
+	}
+	if comparison.Troubles[0].Verdicts[checker.ClassLinearizable] != 1 {
+		t.Errorf("JSON would lack the run's own verdict: %v", comparison.Troubles[0].Verdicts)
 	}
 }
 

@@ -74,14 +74,32 @@ func (e Entry) untestedRuns() int {
 
 func (e Entry) testedRuns() int { return e.Runs - e.untestedRuns() }
 
-func (e Entry) testedRunsWith(class checker.Class) int { return e.Verdicts[class] - e.Untested[class] }
+// ShownClass returns the class under which the table counts a run. Every broker's cache can lag, so a
+// run without a stale read was only lucky. As linearizable, it would look like a better design.
+func ShownClass(class checker.Class) checker.Class {
+	if class == checker.ClassLinearizable {
+		return checker.ClassOrderedLag
+	}
+	return class
+}
 
-// showsLag is false for simulated runs: see DifferentFaults.
-func (e Entry) showsLag() bool { return e.Place != systems.Simulator && e.testedRuns() > 0 }
+func (e Entry) testedRunsWith(class checker.Class) (runs int) {
+	for verdict, n := range e.Verdicts {
+		if ShownClass(verdict) == class {
+			runs += n - e.Untested[verdict]
+		}
+	}
+	return runs
+}
+
+// sawNoStaleRead reports whether all runs that tested the trouble were linearizable.
+func (e Entry) sawNoStaleRead() bool {
+	return e.testedRuns() > 0 && e.testedRuns() == e.Verdicts[checker.ClassLinearizable]-e.Untested[checker.ClassLinearizable]
+}
 
 // Class returns the worst verdict of the runs that tested the trouble, or "" if no run did.
 func (e Entry) Class() checker.Class {
-	for _, class := range []checker.Class{checker.ClassDivergent, checker.ClassUndecided, checker.ClassOrderedLag, checker.ClassLinearizable} {
+	for _, class := range []checker.Class{checker.ClassDivergent, checker.ClassUndecided, checker.ClassOrderedLag} {
 		if e.Cell != nil && e.testedRunsWith(class) > 0 {
 			return class
 		}
@@ -116,7 +134,9 @@ func (e Entry) Figures() string {
 		return ""
 	}
 	var figures []string
-	if e.showsLag() {
+	if e.sawNoStaleRead() {
+		figures = append(figures, "missed by chance")
+	} else if e.Place != systems.Simulator { // see DifferentFaults
 		figures = append(figures, "up to "+timetext.CompactLag(timetext.FromMS(e.LagWorstMS))+" old")
 	}
 	if n := e.untestedRuns(); n > 0 {

@@ -23,9 +23,8 @@ type Row struct {
 
 // The models' names.
 const (
-	push        = "push"
-	guardedPush = "push with all guards"
-	kraft       = "kraft"
+	push  = "push"
+	kraft = "kraft"
 )
 
 // usualSystems are in the order of their columns, which puts each design with ZooKeeper before its counterpart.

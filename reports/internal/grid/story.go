@@ -21,12 +21,14 @@ type Story struct {
 
 // StoryOf tells the example of a cell that has one.
 func StoryOf(c *Cell) Story {
-	s := Story{Run: *c.Example, Subject: Subject(c.System, strings.Join(c.Off, ",")), Word: ClassWord(c.Example.Verdict)}
+	s := Story{Run: *c.Example, Subject: Subject(c.System, strings.Join(c.Off, ","))}
+	s.Verdict = ShownClass(c.Example.Verdict)
+	s.Word = ClassWord(s.Verdict)
 	if c.System == push && len(c.Off) == 0 {
-		s.Subject = guardedPush
+		s.Subject = "push with all guards"
 	}
-	if s.Verdict == checker.ClassLinearizable {
-		s.Text = "No broker gave a stale answer."
+	if c.Example.Verdict == checker.ClassLinearizable {
+		s.Text = "No broker happened to give a stale answer in this run, although their caches can lag."
 	}
 	if e := s.Episode; e != nil {
 		s.Text = e.Text

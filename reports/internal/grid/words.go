@@ -2,10 +2,7 @@ package grid
 
 import (
 	"slices"
-	"strings"
 
-	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -20,58 +17,28 @@ func (g Grid) Legend() string {
 		text += ", and in how many runs"
 	}
 	text += "."
-	if g.hasEntry(Entry.showsLag) {
-		text += " Real runs also give the age of the oldest answer."
+	if g.hasEntry(Entry.sawNoStaleRead) {
+		text += " Every broker's cache can lag, but a run may miss that by chance."
 	}
 	if g.hasEntry(func(e Entry) bool { return e.untestedRuns() > 0 }) {
 		text += " A run whose faults never triggered the trouble has not tested it, and is not counted."
-	}
-	if g.hasEntry(func(e Entry) bool { return e.Place == systems.Simulator }) {
-		text += " " + DifferentFaults
 	}
 	return text
 }
 
 // Moral holds whatever was run.
-const Moral = "With Kafka's guards, most troubles give only lag. The exception is a reordered push, against which there is no guard."
-
-// Findings says under which troubles the brokers of each column diverged. It is silent on a column without a decided run.
-func (g Grid) Findings() string {
-	var clauses []string
-	for n, head := range g.Columns {
-		var diverged []string
-		decided := 0
-		for _, r := range g.Rows {
-			e := r.Entries[n]
-			if e.Cell != nil {
-				decided += e.testedRuns() - e.testedRunsWith(checker.ClassUndecided)
-			}
-			if e.Class() == checker.ClassDivergent {
-				diverged = append(diverged, r.Trouble)
-			}
-		}
-		if head == push {
-			head = guardedPush
-		}
-		if len(diverged) > 0 {
-			clauses = append(clauses, head+" diverged under "+english.List(slices.Compact(diverged)))
-		} else if decided > 0 {
-			clauses = append(clauses, head+" did not diverge")
-		}
-	}
-	if len(clauses) == 0 {
-		return ""
-	}
-	return "Going by the brokers' caches, " + strings.Join(clauses, "; ") + "."
-}
+const Moral = "KRaft removes divergence, not lag. With ZooKeeper, Kafka's guards prevent most divergences, but none stops a reordered push."
 
 // Glossary explains the table to a reader who knows only Kafka.
 func (g Grid) Glossary() []string {
 	all := []string{"Clients move the leaders of partitions, and ask each broker who leads: that is the read path broker. " +
-		"Linearizable: no answer was old. Ordered lag: some were, but one order of the changes explains them all. " +
+		"Ordered lag: answers may be old, but one order of the changes explains them all. " +
 		"Divergent: a broker skipped a change, went back, or stayed wrong."}
 	if !g.hasSystem(push) && !g.hasSystem(kraft) {
 		return all
+	}
+	if g.hasEntry(func(e Entry) bool { return e.Place == systems.Simulator }) {
+		all = append(all, DifferentFaults)
 	}
 	return append(all,
 		"push and kraft are stalemate's small models of Kafka. In push, a controller writes each change to ZooKeeper, which is the real one unless "+
