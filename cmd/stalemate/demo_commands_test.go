@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/comparecmd"
+	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/troubles"
@@ -21,7 +22,7 @@ func TestEachCommandOfTheDivergenceDemoRepeatsItsCell(t *testing.T) {
 	t.Parallel()
 	store := runtest.Store(t)
 	out, code := stalemate(t, "", "demo", "divergence", "--store", store, "--report", "html="+filepath.Join(store, "page.html"))
-	if code != exitHolds || !strings.HasSuffix(out, "page.html\n") || strings.Contains(out, "not triggered") {
+	if code != exitHolds || !strings.Contains(out, "page.html\n") || strings.Contains(out, "not triggered") {
 		t.Fatalf("exit code %d:\n%s", code, out)
 	}
 	// The sentences of each trouble must name the cause that the traces show.
@@ -55,6 +56,9 @@ func TestEachCommandOfTheDivergenceDemoRepeatsItsCell(t *testing.T) {
 		kept = slices.Delete(kept, same, same+1)
 		if !strings.Contains(fileIn(t, run.Dir, "report.html"), run.Info.Name) {
 			t.Errorf("%s: the report does not name its run", run.Info.Name)
+		}
+		if mark := fileIn(t, run.Dir, runfolder.DemoMark); mark != "" {
+			t.Errorf("%s: the mark for serve contains %q", run.Info.Name, mark)
 		}
 		v := readVerdict(t, again)
 		if v.Warns(checker.CodeGuardsOff) != (len(run.Info.GuardsOff) > 0) {

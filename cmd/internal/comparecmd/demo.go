@@ -19,6 +19,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/judging/judge"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/zookeeper"
 )
@@ -30,23 +31,22 @@ func NewDemo() *cobra.Command {
 	)
 	c := &cobra.Command{
 		Use:   "demo [SCENE...]",
-		Short: "Show stale leaders in ZooKeeper and in two models of Kafka",
+		Short: "Show a stale leader in ZooKeeper, and what KRaft fixed in Kafka",
 		Long: `demo runs prepared experiments, called scenes, and explains what they show.
 
-The default scene is stale-leaders. It partitions the leader of three systems
-from the other nodes: a real ZooKeeper, and our own two models of Kafka's
-control plane. A table shows which nodes served stale reads, for how long, and
-which way to read avoids them. Then a delayed update makes a broker diverge, on
-a real ZooKeeper. The last table has this and five simulated races, which
-"stalemate help troubles" explains. Their stories are saved as troubles.html
-below --store, and --report writes that page to another file.
+The default scene is stale-leaders, and takes about a minute. It partitions the
+leader of a real ZooKeeper, which then serves stale reads. Next, a late update
+reaches a broker in each of our two models of Kafka: push diverges, and kraft
+only lags. A table has this and five simulated races, which "stalemate help
+troubles" explains. Their stories are saved as troubles.html below --store, and
+--report writes that page to another file.
 
 The other scenes are:
 
   divergence      five ways in which metadata diverges with ZooKeeper, and not
                   with KRaft; simulated, in a few seconds
   kafka           real Kafka in both modes, when metadata reaches a broker late
-  kraft           only the part of stale-leaders about kraft; needs no server
+  kraft           a stale leader in the model kraft; needs no server
   slow-follower   a ZooKeeper follower with a slow link to its leader
   paused-leader   a ZooKeeper leader that is paused and resumed
   cut-off-leader  a ZooKeeper leader that is cut off, with a short tick
@@ -67,6 +67,7 @@ Each experiment is saved as a run below --store, so you can check it again:
 		Args:      cobra.ArbitraryArgs,
 		RunE: func(c *cobra.Command, names []string) error {
 			d := demo{c: c, store: store, seed: seed, place: systems.Place(on), report: cli.NewProgress(c.ErrOrStderr())}
+			d.report.Transient = true
 			d.table.program = os.Args[0]
 			return d.run(c.Context(), names)
 		},
@@ -90,6 +91,7 @@ type demo struct {
 	missing []string
 	notes   []string
 	table   troubleTable
+	runs    []*runs.Run
 }
 
 // miss records why the demo fails.
@@ -105,6 +107,15 @@ func (d *demo) note(text string) {
 	defer d.mu.Unlock()
 	if !slices.Contains(d.notes, text) {
 		d.notes = append(d.notes, text)
+	}
+}
+
+// keep records a run of the demo. It is nil if the run did not begin.
+func (d *demo) keep(run *runs.Run) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if run != nil {
+		d.runs = append(d.runs, run)
 	}
 }
 
@@ -153,15 +164,14 @@ func (d *demo) run(ctx context.Context, names []string) error {
 			return cli.ExitWith(cli.ExitFailed, fmt.Errorf("scene %s: %w", name, err))
 		}
 	}
-	d.printRealTroubleEpisodes()
+	if err := d.printTroubleTable(); err != nil {
+		return err
+	}
 	look := reports.ShellWord(os.Args[0]) + " serve"
 	if d.store != "store" {
 		look += " --store " + reports.ShellWord(d.store)
 	}
 	d.print("\nTo see these runs in a browser: %s\n", look)
-	if err := d.printTroubleTable(); err != nil {
-		return err
-	}
 	if len(d.missing) > 0 {
 		return cli.ExitWith(cli.ExitViolated, errors.New("the demo did not show what it should: "+strings.Join(d.missing, "; ")))
 	}
@@ -197,8 +207,6 @@ func (d *demo) untilShown(title string, rounds int, play func(round int) (lacks 
 			d.report.Say("%s: %v", title, err)
 		case err != nil || lacks == "":
 			return err
-		default:
-			d.report.Say("in this run, %s", lacks)
 		}
 	}
 	d.miss(title + ": " + lacks)
@@ -217,6 +225,8 @@ func (d *demo) record(ctx context.Context, x experiment.Experiment, round int) (
 func (d *demo) conduct(ctx context.Context, x experiment.Experiment, report *cli.Progress) (experiment.Result, error) {
 	x.Store = d.store
 	r, err := runcmd.Conduct(ctx, report, x)
+	report.End()
+	d.keep(r.Run)
 	d.leavePage(ctx, r)
 	switch {
 	case ctx.Err() != nil:

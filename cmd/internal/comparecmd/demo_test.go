@@ -195,23 +195,20 @@ func TestTheRealTroublesOfTheDemoCanBePlayed(t *testing.T) {
 
 func TestTheDemoSaysOnlyWhatItSaw(t *testing.T) {
 	t.Parallel()
-	all := leaderRuns(systems.Processes)
-	from, to := 9900.0, 11900.0
-	for _, a := range all {
-		if err := a.Check(); err != nil {
-			t.Error(err)
-		}
-		a.verdict = &checker.Verdict{}
+	if err := kraftLeaderRun(systems.Processes).Check(); err != nil {
+		t.Error(err)
 	}
-	if got := summarizeFreshPaths(all) + all[0].describeStaleReads(); strings.Contains(got, "never stale") || !strings.HasSuffix(got, "ZooKeeper: no deposed leader served a stale read.") {
+	run := zooKeeperLeaderRun(systems.Processes)
+	if err := run.Check(); err != nil {
+		t.Error(err)
+	}
+	run.verdict = &checker.Verdict{}
+	if got := run.describeStaleReads() + run.describeFreshPath(); got != "No deposed leader served a stale read." {
 		t.Errorf("without results: %s", got)
 	}
-	all[0].verdict = seen(map[string]int{"sync": 3})
-	all[0].verdict.Episodes = []checker.Episode{{Node: "zk3", Path: "sync", DeposedLeader: true, StaleReads: 3, FromMS: &from, ToMS: &to}}
-	got := strings.Join(strings.Fields(formatLeaderRuns(all)+summarizeFreshPaths(all)), " ")
-	for _, want := range []string{"sync ordered lag zk3, deposed 9.9 11.9 3", "never stale: ZooKeeper's check."} {
-		if !strings.Contains(got, want) {
-			t.Errorf("no %q in %s", want, got)
-		}
+	run.verdict = seen(map[string]int{"sync": 3})
+	run.verdict.Episodes = []checker.Episode{{Path: "get", DeposedLeader: true, Text: "Of get."}, {Path: "sync", DeposedLeader: true, Text: "Of sync."}}
+	if got := run.describeStaleReads() + run.describeFreshPath(); !strings.HasPrefix(got, "Of sync. ") || !strings.Contains(got, "check, were never stale") {
+		t.Errorf("with results: %s", got)
 	}
 }

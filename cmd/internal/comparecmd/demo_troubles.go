@@ -1,12 +1,9 @@
 package comparecmd
 
 import (
-	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -41,13 +38,14 @@ const (
 // divergenceLoad is how long clients work in a simulated run.
 const divergenceLoad = 12 * time.Second
 
-// divergenceSeeds has, for each trouble, a seed with which the simulated run triggers the race.
+// divergenceSeeds has, for each trouble, a seed with which the simulated run triggers the race, and
+// gets the verdict that real runs get.
 var divergenceSeeds = map[string]int64{
 	troubles.WriteThenCrash: 1, troubles.LostPush: 3, troubles.ReorderedPush: 11,
-	troubles.FailoverSkew: 11, troubles.ZombieController: 17, troubles.CutOffLeader: 1,
+	troubles.FailoverSkew: 13, troubles.ZombieController: 17, troubles.CutOffLeader: 1,
 }
 
-const chosenSeedsNote = `The simulated runs have seeds that were chosen to show their troubles. "stalemate compare" counts how often each one diverges.`
+const chosenSeedsNote = `Rows that are not marked as real are simulated, with seeds chosen to trigger the race. "stalemate compare" tries many seeds.`
 
 // simulatedRuns returns the simulated runs of a trouble on both models.
 func simulatedRuns(trouble string, seed int64) (all []troubleRun) {
@@ -87,21 +85,22 @@ func (d *demo) runDivergenceScene(ctx context.Context) error {
 	return nil
 }
 
-// startModelRuns starts the second half of the default scene in group: reordered-push on real nodes
-// of both models, and all other troubles in the simulator. The runs print no progress, because the
-// first half is still printing.
-func (d *demo) startModelRuns(ctx context.Context, group *errgroup.Group) {
+// showModels runs reordered-push on real nodes of both models, and tells their stories. Meanwhile it
+// simulates all other troubles for the table.
+func (d *demo) showModels(ctx context.Context) error {
 	d.note(chosenSeedsNote)
-	for _, system := range processes.Systems() {
-		t := newTroubleRun(troubles.ReorderedPush, system, d.place, d.seed, nil)
-		d.mu.Lock()
-		d.table.cellOf(t) // fixes the order of the table, whichever run ends first
-		d.mu.Unlock()
-		group.Go(func() error {
-			_, err := d.runTrouble(ctx, t, cli.NewProgress(io.Discard))
-			return err
-		})
-	}
+	push := newTroubleRun(troubles.ReorderedPush, "push", d.place, d.seed, nil)
+	kraft := newTroubleRun(troubles.ReorderedPush, "kraft", d.place, d.seed, nil)
+	var pushVerdict, kraftVerdict *checker.Verdict
+	group, ctx := errgroup.WithContext(ctx)
+	group.Go(func() (err error) {
+		pushVerdict, err = d.runTrouble(ctx, push, d.report) // only one run can show its progress
+		return err
+	})
+	group.Go(func() (err error) {
+		kraftVerdict, err = d.runTrouble(ctx, kraft, cli.NewProgress(io.Discard))
+		return err
+	})
 	group.Go(func() error {
 		for _, name := range slices.DeleteFunc(troubles.NamesOfMetadata(), func(name string) bool { return name == troubles.ReorderedPush }) {
 			for _, t := range simulatedRuns(name, divergenceSeeds[name]) {
@@ -112,6 +111,20 @@ func (d *demo) startModelRuns(ctx context.Context, group *errgroup.Group) {
 		}
 		return nil
 	})
+	if err := group.Wait(); err != nil {
+		return err
+	}
+	d.tellBrokersStory(push, pushVerdict)
+	d.tellBrokersStory(kraft, kraftVerdict)
+	return nil
+}
+
+// tellBrokersStory prints the verdict on the brokers of a run, and their worst episode if they had one.
+func (d *demo) tellBrokersStory(t troubleRun, v *checker.Verdict) {
+	if e := bestBrokerEpisode(v); e != nil {
+		d.print("\n")
+		d.tell(fmt.Sprintf("%s, %s: %s", t.system(), reports.ClassWord(brokerVerdict(t.Place, v)), e.Text))
+	}
 }
 
 // runKafkaScene runs reordered-push on real Kafka, first with ZooKeeper and then with KRaft.
@@ -128,9 +141,11 @@ func (d *demo) runKafkaScene(ctx context.Context) error {
 	d.tell("Real Kafka meets the same trouble in both modes: some updates from the controller reach a broker after later ones. " +
 		"Clients move the leaders of partitions, and ask each broker who leads. This takes over a minute.")
 	for _, t := range all {
-		if _, err := d.runTrouble(ctx, t, d.report); err != nil {
+		v, err := d.runTrouble(ctx, t, d.report)
+		if err != nil {
 			return err
 		}
+		d.tellBrokersStory(t, v)
 	}
 	return nil
 }
@@ -192,66 +207,4 @@ func (t troubleRun) missingEvidence(v *checker.Verdict) string {
 		return fmt.Sprintf("the verdict on the brokers of %s is %s, with seed %d", t.system(), reports.ClassWord(class), t.Seed)
 	}
 	return ""
-}
-
-// validateReportFlags returns an error if --report has an unsupported format, or if none of the
-// scenes produces the table of troubles that the report shows.
-func (d *demo) validateReportFlags(scenes []string) error {
-	if t, refused := pageFormats.Refuse(d.c); refused {
-		return fmt.Errorf("--report %s=%s: demo does not support this format; expected html or markdown", t.Format, t.File)
-	}
-	hasTroubles := func(scene string) bool {
-		return scene == leadersScene || scene == divergenceScene || scene == kafkaScene
-	}
-	if len(cli.ReportsOf(d.c)) > 0 && !slices.ContainsFunc(scenes, hasTroubles) {
-		return errors.New("--report needs one of the scenes stale-leaders, divergence and kafka; the others leave report.html in the folder of each run")
-	}
-	return nil
-}
-
-// printRealTroubleEpisodes prints what the brokers did in each run of a trouble on real nodes.
-func (d *demo) printRealTroubleEpisodes() {
-	for _, c := range d.table.cells() {
-		if e := c.Example.Episode; e != nil && c.Place != systems.Simulator {
-			d.print("\n")
-			d.tell(c.System + ": " + e.Text)
-		}
-	}
-}
-
-// printTroubleTable prints the demo's notes and the table of troubles. It writes the reports that
-// --report names, and also saves the table as troubles.html in the store.
-func (d *demo) printTroubleTable() error {
-	r := &reports.Comparison{Troubles: d.table.cells(), Notes: slices.Clone(d.notes)}
-	for _, text := range d.missing {
-		r.Notes = append(r.Notes, "The demo did not show what it should: "+text)
-	}
-	out := d.c.OutOrStdout()
-	for _, text := range d.notes {
-		d.print("\n")
-		d.tell(text)
-	}
-	if err := reports.CompareTroubles(out, r, cli.TextStyle(out)); err != nil {
-		return cli.ExitWith(cli.ExitFailed, err)
-	}
-	if err := pageFormats.Finish(d.c, r, cli.ExitHolds); err != nil { // writes the files of --report
-		return err
-	}
-	if len(r.Troubles) == 0 {
-		return nil
-	}
-	inStore := cli.ReportTarget{Format: "html", File: filepath.Join(d.store, "troubles.html")} // "stalemate serve" lists pages here
-	var page bytes.Buffer
-	err := pageFormats[inStore.Format](&page, r)
-	if err := inStore.Save(page.Bytes(), err); err != nil {
-		return cli.ExitWith(cli.ExitFailed, err)
-	}
-	pages := cli.ReportsOf(d.c)
-	if len(pages) == 0 {
-		pages = cli.ReportTargets{inStore}
-	}
-	for _, t := range pages {
-		d.print("\nThe page with the story of each trouble: %s\n", t.File)
-	}
-	return nil
 }

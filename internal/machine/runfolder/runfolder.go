@@ -23,6 +23,13 @@ const Version = 2
 // committed. The history is then made from both.
 const ClientsFile = "clients.jsonl"
 
+// DemoPage is the page that the demo saves in the store. DemoMark is an empty file in the folder of each
+// run of a demo that saved this page.
+const (
+	DemoPage = "troubles.html"
+	DemoMark = "demo"
+)
+
 // ServerLog has what a node printed. It is in the node's own folder.
 const ServerLog = "server.log"
 

@@ -1,0 +1,82 @@
+package comparecmd
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
+	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/reports/html"
+)
+
+// This file ends the demo with the table of troubles, and saves the page that tells their stories.
+
+// validateReportFlags returns an error if --report has an unsupported format, or if none of the
+// scenes produces the table of troubles that the report shows.
+func (d *demo) validateReportFlags(scenes []string) error {
+	if t, refused := pageFormats.Refuse(d.c); refused {
+		return fmt.Errorf("--report %s=%s: demo does not support this format; expected html or markdown", t.Format, t.File)
+	}
+	hasTroubles := func(scene string) bool {
+		return scene == leadersScene || scene == divergenceScene || scene == kafkaScene
+	}
+	if len(cli.ReportsOf(d.c)) > 0 && !slices.ContainsFunc(scenes, hasTroubles) {
+		return errors.New("--report needs one of the scenes stale-leaders, divergence and kafka; the others leave report.html in the folder of each run")
+	}
+	return nil
+}
+
+const tableIntroduction = "Each row below is a race, called a trouble. A guard is a protection that Kafka has against it."
+
+// printTroubleTable prints the demo's notes and the table of troubles, if a scene had troubles. It
+// writes the reports that --report names, and also saves the page in the store.
+func (d *demo) printTroubleTable() error {
+	r := &reports.Comparison{Troubles: d.table.cells(), Notes: slices.Clone(d.notes)}
+	if len(r.Troubles) == 0 {
+		return nil
+	}
+	for _, text := range d.missing {
+		r.Notes = append(r.Notes, "The demo did not show what it should: "+text)
+	}
+	d.print("\n")
+	d.tell(tableIntroduction + " " + strings.Join(d.notes, " "))
+	out := d.c.OutOrStdout()
+	if err := reports.CompareTroubles(out, r, cli.TextStyle(out)); err != nil {
+		return cli.ExitWith(cli.ExitFailed, err)
+	}
+	if err := pageFormats.Finish(d.c, r, cli.ExitHolds); err != nil { // writes the files of --report
+		return err
+	}
+	inStore := cli.ReportTarget{Format: "html", File: filepath.Join(d.store, runfolder.DemoPage)}
+	if err := d.savePage(inStore, r); err != nil {
+		return cli.ExitWith(cli.ExitFailed, err)
+	}
+	pages := cli.ReportsOf(d.c)
+	if len(pages) == 0 {
+		pages = cli.ReportTargets{inStore}
+	}
+	for _, t := range pages {
+		d.print("\nThe story of each trouble, with pictures: %s", t.File)
+	}
+	return nil
+}
+
+// savePage writes the page, and marks the demo's runs so that "stalemate serve" lists the page in their place.
+func (d *demo) savePage(page cli.ReportTarget, r *reports.Comparison) error {
+	var text bytes.Buffer
+	err := html.WriteComparison(&text, r)
+	if err := page.Save(text.Bytes(), err); err != nil {
+		return err
+	}
+	for _, run := range d.runs {
+		if err := run.WriteFile(runfolder.DemoMark, nil); err != nil {
+			return err
+		}
+	}
+	return nil
+}
