@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 )
 
 // runsOnPage is the maximum number of runs on a page of the list.
@@ -18,8 +19,10 @@ type indexView struct {
 	Store    string
 	Pages    []string // see savedPages
 	Runs     []*entry
-	Total    int // that match the filter
-	Stored   int // all runs
+	DemoRuns int  // runs for which the list has one entry, the demo's page
+	OnlyDemo bool // set if the list has only those runs
+	Total    int  // that match the filter
+	Stored   int  // all runs
 	Systems  []string
 	Verdicts []string
 	System   string
@@ -43,14 +46,24 @@ func (s *Server) index(w http.ResponseWriter, r *http.Request) error {
 		Verdicts: []string{string(checker.ClassDivergent), string(checker.ClassOrderedLag), string(checker.ClassLinearizable), string(checker.ClassUndecided), notJudged},
 	}
 	v.Pages = s.store.savedPages()
+	v.OnlyDemo = q.Has("demo")
+	groupsDemo := !v.OnlyDemo && v.System == "" && v.Verdict == "" && slices.Contains(v.Pages, runfolder.DemoPage)
 	var chosen []*entry
 	for _, e := range all {
 		if e.Info.System != "" && !slices.Contains(v.Systems, e.Info.System) {
 			v.Systems = append(v.Systems, e.Info.System)
 		}
-		if (v.System == "" || e.Info.System == v.System) && (v.Verdict == "" || e.class() == v.Verdict) {
+		if groupsDemo && e.isOfDemo {
+			v.DemoRuns++
+		} else if v.matches(e) {
 			chosen = append(chosen, e)
 		}
+	}
+	if v.DemoRuns > 0 {
+		v.Pages = slices.DeleteFunc(v.Pages, func(name string) bool { return name == runfolder.DemoPage })
+	}
+	if v.OnlyDemo {
+		slices.Reverse(chosen) // the order in which the demo tells them
 	}
 	slices.Sort(v.Systems)
 	v.Total = len(chosen)
@@ -72,6 +85,10 @@ func (s *Server) index(w http.ResponseWriter, r *http.Request) error {
 	return show(w, "index.tmpl", v)
 }
 
+func (v *indexView) matches(e *entry) bool {
+	return (v.System == "" || e.Info.System == v.System) && (v.Verdict == "" || e.class() == v.Verdict) && (!v.OnlyDemo || e.isOfDemo)
+}
+
 // class returns the value that the filter compares.
 func (e *entry) class() string {
 	if e.Verdict == nil {
@@ -88,6 +105,9 @@ func (v *indexView) page(from int) string {
 	}
 	if v.Verdict != "" {
 		q.Set("verdict", v.Verdict)
+	}
+	if v.OnlyDemo {
+		q.Set("demo", "")
 	}
 	return "/?" + q.Encode()
 }

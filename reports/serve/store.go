@@ -39,7 +39,8 @@ type entry struct {
 	// moment ago.
 	Busy bool
 
-	stamp string // changes with run.json and verdict.json
+	isOfDemo bool
+	stamp    string // changes with the files from which the entry was read
 }
 
 // Unfinished says how a run ended early and, if its verdict knows, when. It is empty for other runs.
@@ -119,7 +120,7 @@ func (s *store) folders(dir string) ([]string, error) {
 
 // entry reads a run for the list; nil if the folder is not a run.
 func (s *store) entry(id string) *entry {
-	stamp := s.stamp(id, runs.InfoFile) + s.stamp(id, runs.VerdictFile)
+	stamp := s.stamp(id, runs.InfoFile) + s.stamp(id, runs.VerdictFile) + s.stamp(id, runfolder.DemoMark)
 	s.mu.Lock()
 	e := s.known[id]
 	s.mu.Unlock()
@@ -128,7 +129,7 @@ func (s *store) entry(id string) *entry {
 		if errors.Is(err, errNotHere) {
 			return nil
 		}
-		e = &entry{ID: id, stamp: stamp}
+		e = &entry{ID: id, stamp: stamp, isOfDemo: s.stamp(id, runfolder.DemoMark) != noFile}
 		if err != nil {
 			e.Err = err.Error()
 		} else {
@@ -146,11 +147,13 @@ func (s *store) entry(id string) *entry {
 	return e
 }
 
-// stamp returns a text that changes with the content of a file.
+const noFile = "-"
+
+// stamp returns a text that changes with the content of a file, or noFile.
 func (s *store) stamp(id, file string) string {
 	info, err := s.root.Stat(path.Join(id, file))
 	if err != nil {
-		return "-"
+		return noFile
 	}
 	return fmt.Sprintf("%d@%d ", info.Size(), info.ModTime().UnixNano())
 }

@@ -37,7 +37,7 @@ func NewServe() *cobra.Command {
 
 The first page lists the runs below ./store. Each run opens on its report, with
 a picture in which each server has a lane. You can also compare two runs, and
-follow one that is in progress.
+follow one that is in progress. The demo is one entry, which opens on its page.
 
 Name a folder of runs to list that instead. Name one run or a history file to
 get the address of its report.
