@@ -6,6 +6,7 @@ include make/settings.mk
 
 build: ## build the program into bin
 	@test -e $(BIN) || echo "The first build takes a few minutes."
+	@$(GO) list -deps ./cmd/stalemate >/dev/null 2>&1 || true # downloads modules without listing them; the build reports any error
 	CGO_ENABLED=0 GOGC=400 $(GO) build -o $(BIN) ./cmd/stalemate
 
 demo: zookeeper ## get what is needed, and show stale leaders and divergence
