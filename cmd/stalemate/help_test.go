@@ -115,7 +115,7 @@ func TestALongPageExplainsAFewFlagsAndNamesTheOthers(t *testing.T) {
 func TestHelpListsEveryFault(t *testing.T) {
 	t.Parallel()
 	page, code := stalemate(t, "", "help", "faults")
-	if code != exitHolds || !strings.Contains(page, "\n  stalemate help faults etcd ") {
+	if code != exitHolds || !strings.Contains(page, "\"stalemate help faults TOPIC\":\n  etcd, ") {
 		t.Fatalf("exit code %d: %s", code, page)
 	}
 	var named []string

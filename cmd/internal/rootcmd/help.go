@@ -74,7 +74,8 @@ func usage(c *cobra.Command) string {
 		text += cli.FlagSections(c)
 	}
 	if len(topics) > 0 {
-		text += cli.HelpSection(`More help, with "`+c.CommandPath()+` help TOPIC"`, []string{"  " + cli.HangingIndent(2, strings.Join(topics, ", "))})
+		helpCommand := strings.Replace(c.CommandPath(), c.Root().Name(), c.Root().Name()+" help", 1)
+		text += cli.HelpSection(`More help, with "`+helpCommand+` TOPIC"`, []string{"  " + cli.HangingIndent(2, strings.Join(topics, ", "))})
 	}
 	if c.HasAvailableSubCommands() {
 		text += "\n\nUse \"" + c.CommandPath() + " [command] --help\" to read about a command."

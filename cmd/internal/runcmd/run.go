@@ -29,7 +29,8 @@ func NewRun(all []systems.System) *cobra.Command {
 		Long: `run starts a system, runs clients against it while it injects faults, and checks
 what the clients saw. It saves each run in a folder below ./store.
 
-Name the system first. These flags are the most common:
+Name the system first. These flags are the most common, and "stalemate run
+SYSTEM --help" lists all:
 
   --time 20s                how long clients run
   --faults isolate-leader   what goes wrong; see "stalemate help faults"
