@@ -14,7 +14,7 @@ import (
 // Compare writes the table of many runs: one block for each kind of trouble, with a
 // line for each read path, and below that its anomalies, which are explained at the end.
 func Compare(w io.Writer, rows []CompareRow, o TextOptions) error {
-	return writeRowGroups(w, rows, groupByTrouble(rows), o)
+	return writeRowGroups(w, rows, groupRows(rows, false), o)
 }
 
 // CompareBySystem is like Compare, but writes one block for each system. Use it for the simulator, which
@@ -23,7 +23,7 @@ func CompareBySystem(w io.Writer, rows []CompareRow, o TextOptions) error {
 	if _, err := io.WriteString(w, Wrap(grid.DifferentFaults, o)+"\n"); err != nil {
 		return err
 	}
-	return writeRowGroups(w, rows, groupBySystem(rows), o)
+	return writeRowGroups(w, rows, groupRows(rows, true), o)
 }
 
 func writeRowGroups(w io.Writer, rows []CompareRow, groups []rowGroup, o TextOptions) error {
@@ -91,11 +91,16 @@ func offsets(r CompareRow) string {
 	return fmt.Sprint(*r.OffsetsBehind)
 }
 
-func kinds(r CompareRow) string {
-	var out []string
-	for _, k := range slices.Sorted(maps.Keys(r.Anomalies)) {
-		out = append(out, fmt.Sprintf("%s %d", k, r.Anomalies[k]))
+// anomalyCounts returns each kind of anomaly with the number of runs that had it, such as "fork 3".
+func anomalyCounts(r CompareRow) (counts []string) {
+	for _, kind := range slices.Sorted(maps.Keys(r.Anomalies)) {
+		counts = append(counts, fmt.Sprintf("%s %d", kind, r.Anomalies[kind]))
 	}
+	return counts
+}
+
+func kinds(r CompareRow) string {
+	out := anomalyCounts(r)
 	if r.Undecided > 0 {
 		out = append(out, fmt.Sprintf("undecided %d", r.Undecided))
 	}

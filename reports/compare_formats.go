@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
@@ -76,16 +74,7 @@ func rowText(r CompareRow) string {
 		r.stale(), r.LagWorstMS, r.BehindMax, r.NeverConverged, anomalyRuns(r))
 }
 
-func anomalyRuns(r CompareRow) string {
-	var out []string
-	for _, kind := range slices.Sorted(maps.Keys(r.Anomalies)) {
-		out = append(out, fmt.Sprintf("%s %d", kind, r.Anomalies[kind]))
-	}
-	if len(out) == 0 {
-		return "none"
-	}
-	return strings.Join(out, ", ")
-}
+func anomalyRuns(r CompareRow) string { return cmp.Or(strings.Join(anomalyCounts(r), ", "), "none") }
 
 // CompareMarkdown writes many runs as a job summary: the result and its reasons, the table of troubles by systems and their
 // stories, the requirements, and the read paths.
@@ -123,7 +112,7 @@ type CompareTable struct {
 // PathTables returns the rows as a table for each kind of trouble. A simulated comparison has a
 // table for each system instead, because the simulator gives the systems different faults.
 func (c *Comparison) PathTables() (all []CompareTable) {
-	for _, group := range c.rowGroups() {
+	for _, group := range groupRows(c.Rows, c.isSimulated()) {
 		t := NewTable(group.labelHeading(), "path", "promise", "", "linear", "lag", "diverge", "undecided", "stale", "worst ms", "behind", "never", "anomalies")
 		for _, r := range group.rows {
 			word := "held"

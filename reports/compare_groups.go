@@ -23,27 +23,18 @@ type rowGroup struct {
 	isOfOneSystem bool
 }
 
-// groupByTrouble returns a group for each run of adjacent rows with the same trouble.
-func groupByTrouble(rows []CompareRow) []rowGroup {
+// groupRows returns a group for each system, or else for each trouble, in the order in which these first occur.
+func groupRows(rows []CompareRow, bySystem bool) []rowGroup {
 	var groups []rowGroup
 	for _, row := range rows {
-		if len(groups) == 0 || groups[len(groups)-1].title != row.Trouble {
-			groups = append(groups, rowGroup{title: row.Trouble})
+		title := row.Trouble
+		if bySystem {
+			title = row.System
 		}
-		last := &groups[len(groups)-1]
-		last.rows = append(last.rows, row)
-	}
-	return groups
-}
-
-// groupBySystem returns a group for each system, in the order in which the systems first occur.
-func groupBySystem(rows []CompareRow) []rowGroup {
-	var groups []rowGroup
-	for _, row := range rows {
-		n := slices.IndexFunc(groups, func(g rowGroup) bool { return g.title == row.System })
+		n := slices.IndexFunc(groups, func(g rowGroup) bool { return g.title == title })
 		if n < 0 {
 			n = len(groups)
-			groups = append(groups, rowGroup{title: row.System, isOfOneSystem: true})
+			groups = append(groups, rowGroup{title: title, isOfOneSystem: bySystem})
 		}
 		groups[n].rows = append(groups[n].rows, row)
 	}
@@ -51,14 +42,6 @@ func groupBySystem(rows []CompareRow) []rowGroup {
 }
 
 func (c *Comparison) isSimulated() bool { return c.Simulated > 0 }
-
-// rowGroups returns the groups whose figures can be compared.
-func (c *Comparison) rowGroups() []rowGroup {
-	if c.isSimulated() {
-		return groupBySystem(c.Rows)
-	}
-	return groupByTrouble(c.Rows)
-}
 
 // labelHeading returns the heading of the column that tells the group's rows apart.
 func (g rowGroup) labelHeading() string {

@@ -72,7 +72,7 @@ func TestAComparisonTellsTheDivergenceInTheTerminalAndInJUnit(t *testing.T) {
 	}
 	text := strings.Join(strings.Fields(out), " ")
 	summary, _, _ := strings.Cut(text, "p99 ms")
-	if !strings.HasPrefix(summary, "Result: FAIL, push without its guard") || !strings.Contains(summary, "write-then-crash ordered lag divergent") {
+	if !strings.HasPrefix(summary, "Result in the simulator: FAIL, push without its guard") || !strings.Contains(summary, "write-then-crash ordered lag divergent") {
 		t.Errorf("the result and the table of troubles do not precede the figures:\n%s", out)
 	}
 	for _, want := range []string{"Cause: never sent", "To repeat it: stalemate run push --trouble write-then-crash --seed 1"} {

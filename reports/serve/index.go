@@ -19,6 +19,7 @@ type indexView struct {
 	Store    string
 	Pages    []string // see savedPages
 	Runs     []*entry
+	DemoPage string
 	DemoRuns int  // runs for which the list has one entry, the demo's page
 	OnlyDemo bool // set if the list has only those runs
 	Total    int  // that match the filter
@@ -42,11 +43,10 @@ func (s *Server) index(w http.ResponseWriter, r *http.Request) error {
 	}
 	q := r.URL.Query()
 	v := indexView{
-		Title: "Runs", Store: s.o.Store, Stored: len(all), System: q.Get("system"), Verdict: q.Get("verdict"),
+		Title: "Runs", DemoPage: runfolder.DemoPage, Store: s.o.Store, Stored: len(all), System: q.Get("system"), Verdict: q.Get("verdict"), OnlyDemo: q.Has("demo"),
 		Verdicts: []string{string(checker.ClassDivergent), string(checker.ClassOrderedLag), string(checker.ClassLinearizable), string(checker.ClassUndecided), notJudged},
 	}
 	v.Pages = s.store.savedPages()
-	v.OnlyDemo = q.Has("demo")
 	groupsDemo := !v.OnlyDemo && v.System == "" && v.Verdict == "" && slices.Contains(v.Pages, runfolder.DemoPage)
 	var chosen []*entry
 	for _, e := range all {

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
 )
@@ -26,7 +25,6 @@ var errFrom = errors.New("expected from to be the number of a run, from 0")
 var functions = template.FuncMap{
 	"address": address, "badge": finalBadge, "fate": fateOf, "ms": ms, "bytes": size, "when": when, "took": took, "file": fileAddress,
 	"count": count, "versions": versions, "episodes": reports.Episodes, "result": resultOf, "page": pageAddress,
-	"demoPage": func() string { return pageAddress(runfolder.DemoPage) },
 }
 
 // badge is the word for a verdict, and the class that gives it its colour.

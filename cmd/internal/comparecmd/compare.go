@@ -112,7 +112,7 @@ not fit the terminal are left out. --json has them all.
 	cli.AddChoiceFlag(f, &on, "on", "where to run: sim (the simulator), local (processes on this machine) or docker (containers)", "sim", "local", "docker")
 	f.IntVar(&s.seeds, "seeds", 20, "runs of each system, for each kind of --trouble (default: 20 simulated, 1 real)")
 	f.Uint64Var(&s.first, "first-seed", 1, "seed of the first run")
-	f.StringSliceVar(&only, "trouble", nil, "troubles to run, or all: "+familyNames()+"; storm is only simulated (default: all with --on sim)")
+	f.StringSliceVar(&only, "trouble", nil, "troubles to run, or all: "+strings.Join(familyNames(), ", ")+"; storm is only simulated (default: all with --on sim)")
 	f.StringSliceVar(&s.guardsOn, "guards-on", nil, `protections of push or kraft to switch on, whatever the trouble; see "stalemate lab guards"`)
 	f.StringSliceVar(&s.systems, "systems", nil, "systems to compare, separated by commas (default: all that can run)")
 	f.DurationVar(&s.load, "time", usual.Load, "how long clients run, with --on sim")
@@ -130,12 +130,9 @@ not fit the terminal are left out. --json has them all.
 	return comparing(c)
 }
 
-func familyNames() (names string) {
-	for i, f := range toys.Families() {
-		if i > 0 {
-			names += ", "
-		}
-		names += f.Name
+func familyNames() (names []string) {
+	for _, f := range toys.Families() {
+		names = append(names, f.Name)
 	}
 	return names
 }
@@ -156,7 +153,7 @@ func familiesNamed(names []string) ([]toys.Family, error) {
 			return nil, fmt.Errorf("--trouble %s does not compare the designs; use: stalemate run kafka-kraft --trouble %[1]s", name)
 		}
 		if len(out) == n {
-			return nil, fmt.Errorf("no trouble %q; %s", name, suggest.Among(name, strings.Split(familyNames(), ", ")))
+			return nil, fmt.Errorf("no trouble %q; %s", name, suggest.Among(name, familyNames()))
 		}
 	}
 	if len(names) == 0 || slices.Contains(names, "all") {

@@ -328,7 +328,6 @@ func (l *realComparison) printFigures(w io.Writer, r *reports.Comparison, took t
 		}
 		return strings.ReplaceAll(l.faults, ",", ", ") + ": each for " + comparedFor.String() + ", in one order for all"
 	}
-	fmt.Fprintln(w)
 	if err := printRows(w, r.Rows, title); err != nil {
 		return err
 	}

@@ -42,7 +42,11 @@ func comparing(c *cobra.Command) *cobra.Command {
 // table of troubles, the requirements and the stories.
 func printSummary(w io.Writer, r *reports.Comparison) error {
 	style := cli.TextStyle(w)
-	fmt.Fprint(w, reports.Wrap("Result: "+cmp.Or(r.Opening().Answer, "no run was judged")+".", style))
+	label := "Result: "
+	if r.Simulated > 0 {
+		label = "Result in the simulator: "
+	}
+	fmt.Fprint(w, reports.Wrap(label+cmp.Or(r.Opening().Answer, "no run was judged")+".", style))
 	for _, invariant := range r.Invariants {
 		fmt.Fprintln(w, "invariant broken:", invariant)
 	}
@@ -52,7 +56,11 @@ func printSummary(w io.Writer, r *reports.Comparison) error {
 	if err := reports.CompareTroubles(w, r, style); err != nil {
 		return err
 	}
-	return reports.CompareConclusion(w, r, style)
+	if err := reports.CompareConclusion(w, r, style); err != nil {
+		return err
+	}
+	_, err := fmt.Fprintln(w)
+	return err
 }
 
 // finishComparison prints a comparison, and writes the reports that --report names. printFigures

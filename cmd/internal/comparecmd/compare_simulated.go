@@ -250,7 +250,6 @@ func (s *simulatedComparison) printFigures(w io.Writer, r *reports.Comparison) e
 	for i := range rows {
 		rows[i].Trouble = s.describeTrouble(rows[i])
 	}
-	fmt.Fprintln(w)
 	if err := reports.CompareBySystem(w, rows, cli.TextStyle(w)); err != nil {
 		return err
 	}

@@ -63,7 +63,7 @@ func TestTheTableOfALocalComparison(t *testing.T) {
 	rows := l.add(nil, kraft, experiment.Result{Verdict: one, OffsetsBehind: map[string]int64{"broker": 5}})
 	rows = l.add(rows, kraft, experiment.Result{Verdict: two, OffsetsBehind: map[string]int64{"broker": 2}})
 	var b strings.Builder
-	if err := l.print(&b, &reports.Comparison{Seeds: 2, First: 7, Rows: rows}, 100*time.Second, false); err != nil {
+	if err := l.printFigures(&b, &reports.Comparison{Seeds: 2, First: 7, Rows: rows}, 100*time.Second); err != nil {
 		t.Fatal(err)
 	}
 	const want = `pause-leader, slow-link: each for 4.5s, in one order for all
