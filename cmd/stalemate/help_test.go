@@ -115,7 +115,7 @@ func TestALongPageExplainsAFewFlagsAndNamesTheOthers(t *testing.T) {
 func TestHelpListsEveryFault(t *testing.T) {
 	t.Parallel()
 	page, code := stalemate(t, "", "help", "faults")
-	if code != exitHolds || !strings.Contains(page, "\n  stalemate help faults etcd ") {
+	if code != exitHolds || !strings.Contains(page, "\"stalemate help faults TOPIC\":\n  etcd, ") {
 		t.Fatalf("exit code %d: %s", code, page)
 	}
 	var named []string
@@ -189,6 +189,30 @@ func TestTheProgramsHelpGroupsItsCommands(t *testing.T) {
 			if !known[name] {
 				t.Errorf("%q groups the command %s, which does not exist", g.Title, name)
 			}
+		}
+	}
+}
+
+func TestTheMainHelpPagesAreShortAndNameTheTopicsWithTheRest(t *testing.T) {
+	t.Parallel()
+	const maxLines = 60
+	contentOfTopics := map[string]string{"exit-codes": "bad usage or bad input", "models": "priority-queue", "inputs": "kafka-dump-log"}
+	for line, topics := range map[string][]string{
+		"--help": {"exit-codes", "models", "inputs"}, "run --help": {"exit-codes"}, "check --help": {"exit-codes", "models", "inputs"},
+	} {
+		page, _ := stalemate(t, "", strings.Fields(line)...)
+		if n := strings.Count(page, "\n"); n > maxLines {
+			t.Errorf("%s has %d lines", line, n)
+		}
+		for _, topic := range topics {
+			if !strings.Contains(page, " "+topic) || strings.Contains(page, contentOfTopics[topic]) {
+				t.Errorf("%s should name the topic %s, and not repeat it:\n%s", line, topic, page)
+			}
+		}
+	}
+	for topic, content := range contentOfTopics {
+		if page, _ := stalemate(t, "", "help", topic); !strings.Contains(page, content) {
+			t.Errorf("help %s lacks %q:\n%s", topic, content, page)
 		}
 	}
 }

@@ -50,6 +50,8 @@ var commandGuesses = []guess{
 	{commands: "stalemate", typed: "view open browse web ui", replacement: "serve"},
 	{commands: "stalemate", typed: "export", replacement: "report"},
 	{commands: "stalemate", typed: "fuzz", replacement: "hunt"},
+	{commands: "stalemate", typed: "rerun repeat reproduce", accepts: isAnything, replacement: RunWithSchedule, advice: AdviceOnRepeating},
+	{commands: "stalemate", typed: "shrink minimize", accepts: isAnything, replacement: RunWithSchedule, advice: adviceOnShrinking},
 	{commands: "stalemate", typed: "monitor", replacement: "watch"},
 	{commands: "stalemate", typed: "systems", replacement: "help run"},
 	{commands: "stalemate", typed: "install get download", replacement: "doctor --get {value}", advice: "To download a server:"},
@@ -57,7 +59,7 @@ var commandGuesses = []guess{
 	{commands: "help", typed: "trouble", replacement: "troubles"},
 	{commands: "help", typed: "exit-code exitcodes exit exit-status codes", replacement: "exit-codes"},
 	{commands: "help", typed: "systems compose docker paths", replacement: "run"},
-	{commands: "help", typed: "history histories formats input", replacement: "check"},
+	{commands: "help", typed: "history histories formats input", replacement: "inputs"},
 	{commands: "help", typed: "reports", replacement: "report"},
 	{commands: "help", typed: "consistency require promises", replacement: "levels"},
 	{commands: "help", typed: "ci fail-on stalemate.yaml", replacement: "policy"},
@@ -70,6 +72,14 @@ var commandGuesses = []guess{
 
 const adviceOnListing = `"stalemate check store/*/latest" prints a line for the latest run of each experiment. To list all runs in a browser:`
 
+// How to repeat a run. "stalemate replay" is a real command, and gives the same advice in its errors.
+const (
+	AdviceOnRepeating = "To repeat a simulated run, give its --seed again. On real nodes, add the run's faults to its command:"
+	RunWithSchedule   = "run SYSTEM --schedule RUN/schedule.txt"
+)
+
+const adviceOnShrinking = `"stalemate hunt" shrinks the failures that it finds. To shrink a run yourself, delete faults from a copy of its schedule, and add that to its command:`
+
 // flagGuesses apply to flags that the command does not have.
 var flagGuesses = slices.Concat(reportFlagGuesses(), []guess{
 	{typed: "--duration --time-limit --runtime --run-time --seconds --for -t -d", replacement: "--time {value}"},
@@ -78,6 +88,7 @@ var flagGuesses = slices.Concat(reportFlagGuesses(), []guess{
 	{typed: "--concurrency --threads", replacement: "--clients {value}"},
 	{typed: "--nemesis --fault --inject --chaos", replacement: "--faults {value}"},
 	{typed: "--reads --read-path --path --paths", replacement: "--read {value}"},
+	{typed: "--replay --rerun", accepts: isAnything, replacement: "--schedule RUN/schedule.txt", advice: AdviceOnRepeating},
 	{typed: "--troubles", replacement: "--trouble {value}"},
 	{typed: "--compose-file --docker-compose", replacement: "--compose {value}"},
 	{typed: "--file --config -f", accepts: isComposeFile, replacement: "--compose {value}", advice: "To test the cluster of this Compose file:"},
@@ -119,6 +130,7 @@ func reportFlagGuesses() []guess {
 		{typed: "--output --out -o --format --output-format", accepts: oneOf("json"), replacement: "--json"},
 		{typed: "--output --out -o --format --output-format", accepts: isReportFormat, replacement: "--report {value}", advice: adviceOnReports},
 		{typed: "--output --out -o", accepts: isReportFile, replacement: "--report {format}={value}"},
+		{commands: "check run", typed: "--output --out -o", accepts: isUnsupportedFile, replacement: "--report svg={svg}", advice: adviceOnPictures},
 		{commands: "check diff", typed: "--output --out -o", accepts: isGiven, replacement: "--report markdown={value}", advice: "This file's name does not tell the format. For Markdown:"},
 	}
 	for _, format := range slices.Sorted(maps.Keys(cli.ReportFormats)) {
@@ -137,7 +149,10 @@ func reportFlagGuesses() []guess {
 	return all
 }
 
-const adviceOnReports = "Reports are written to files:"
+const (
+	adviceOnReports  = "Reports are written to files:"
+	adviceOnPictures = "The only format for a picture is SVG:"
+)
 
 // valueGuesses apply to values that a flag of the command would refuse.
 var valueGuesses = []guess{
@@ -152,6 +167,7 @@ var valueGuesses = []guess{
 	// In "check --report a.json b.json", a.json may be a history, which must not be overwritten.
 	{typed: "--report", accepts: isJSONFile, replacement: "--report json={value}", advice: "To write the result to this file:"},
 	{typed: "--report", accepts: isReportFile, replacement: "--report {format}={value}"},
+	{commands: "check run", typed: "--report", accepts: isUnsupportedFile, replacement: "--report svg={svg}", advice: adviceOnPictures},
 	{typed: "--fail-on", accepts: oneOf("split-brain"), replacement: "--fail-on stale-leader", advice: "To fail if a replaced leader still serves old values:"},
 	{typed: "--fail-on", accepts: oneOf("split-brain"), replacement: "--fail-on divergence", advice: "To fail if nodes contradict each other:"},
 	{typed: "--fail-on", accepts: oneOf("stale stale-read stale-reads"), replacement: "--fail-on stale-leader", advice: "To fail on stale reads from a replaced leader:"},
@@ -200,10 +216,11 @@ var Synonyms = map[string]map[string]string{
 //	{before}, {after}  the parts of the value around "="
 //	{format}           the report format, if the value is a file: html for a.html
 //	{file}             the default file, if the value is a report format: report.html for html
+//	{svg}              the value as the name of an SVG file: a.svg for a.png
 func (g guess) expand(flag, value string) (words []string) {
 	before, after, _ := strings.Cut(value, "=")
 	placeholders := strings.NewReplacer("{flag}", flag, "{value}", value, "{before}", before, "{after}", after,
-		"{format}", cli.FormatOfFile(value), "{file}", cli.ReportFormats[value].File)
+		"{format}", cli.FormatOfFile(value), "{file}", cli.ReportFormats[value].File, "{svg}", cli.SVGName(value))
 	for word := range strings.FieldsSeq(g.replacement) {
 		words = append(words, placeholders.Replace(word))
 	}
@@ -236,6 +253,7 @@ func oneOf(list string) func(string) bool {
 	return func(value string) bool { return hasWord(list, value) }
 }
 
+func isAnything(string) bool      { return true }
 func isGiven(value string) bool   { return value != "" }
 func isMissing(value string) bool { return value == "" }
 func isPair(value string) bool    { return strings.Contains(value, "=") }
@@ -252,3 +270,7 @@ func isReportFormat(value string) bool { return cli.ReportFormats[value].File !=
 func isReportFile(value string) bool   { return !isPair(value) && cli.FormatOfFile(value) != "" }
 func isJSONFile(value string) bool     { return !isPair(value) && cli.FormatOfFile(value) == "json" }
 func isFolderName(value string) bool   { return value != "" && cli.FormatOfFile(value) == "" }
+
+func isUnsupportedFile(value string) bool {
+	return !isPair(value) && cli.HasUnsupportedExtension(value)
+}

@@ -72,6 +72,7 @@ var checkerLayers = []string{
 	"checker/internal/linear checker/internal/written",
 	"checker/internal/recorded",
 	"checker/internal/model checker/internal/words checker/internal/implication checker/divergence checker/cycle",
+	"checker/internal/cycle",
 }
 
 // keptFrom has the parts that a package must not import, not even through other packages. A run knows no
