@@ -34,7 +34,7 @@ func (p *printer) writeBrief(j *Judged) {
 	p.briefOutages(v)
 	p.writeLabelled("copies", Metadata(v).Compared)
 	if v.WithLog != nil && (v.Tested == nil || differs(v) || len(v.WithLog.Anomalies) > 0) {
-		p.writeLabelled("log", withLogText(v))
+		p.writeLabelled("log", WithLogText(v))
 	}
 	p.writeInput(v)
 	if v.Tested != nil && len(v.Tested.NotRestarted) > 0 {

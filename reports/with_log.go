@@ -10,11 +10,12 @@ import (
 // otherwise in the sentence of the other verdict.
 func (p *printer) withLog(v *checker.Verdict) {
 	if v.WithLog != nil {
-		p.item("with its log", withLogText(v))
+		p.item("with its log", WithLogText(v))
 	}
 }
 
-func withLogText(v *checker.Verdict) string {
+// WithLogText says what the system's own log changes. The verdict must have one.
+func WithLogText(v *checker.Verdict) string {
 	w := v.WithLog
 	said := "the same verdict"
 	if differs(v) {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/text/shorten"
 )
 
 // lanesFigure draws a proof with one lane for each client, and each operation as a bar from its call to its return.
@@ -164,7 +163,7 @@ func (f *lanesFigure) drawTimes(bottom float64) {
 	for _, b := range f.bars {
 		call, _, _ := f.span(b.op)
 		x := f.xs[b.op.Invoked]
-		if text := f.clock.text(call); x > free && b.hasCallTime {
+		if text := f.clock.text(call); x > free && (b.hasCallTime || !f.timed) {
 			f.drawRect(x, bottom, 1, 5, softColor)
 			f.drawText(x, bottom+17, smallStyle, text)
 			free = x + smallStyle.estimatedWidth(text)
@@ -259,16 +258,4 @@ func (b *bar) belowStyle() textStyle {
 
 func (b *bar) width() float64 {
 	return max(barStyle.estimatedWidth(b.label)*0.9+12, smallStyle.estimatedWidth(b.above), b.belowStyle().estimatedWidth(b.below)*0.85)
-}
-
-// shortenLabels keeps the places in which the labels differ.
-func shortenLabels(bars []*bar, width int) {
-	var texts []string
-	for _, b := range bars {
-		texts = append(texts, b.label)
-	}
-	labels := shorten.Among(texts, width)
-	for _, b := range bars {
-		b.label = labels.Of(b.label)
-	}
 }

@@ -1,18 +1,15 @@
 package html
 
 import (
-	"fmt"
-
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/reports"
-	"github.com/stalemate-io/stalemate/reports/internal/capital"
 )
 
 // numbersView has the tables and plots of the page. Each table has its heads in the first row.
 type numbersView struct {
 	Requirements, Paths, Nodes, Convergence, Failovers, Faults [][]string
 	RulingNotes, FailoverNotes                                 []string
-	HasTogether                                                bool
+	HasTogether, IsLogShort                                    bool
 	RecordsBehind, Confirmed, Leaders, Tested, NodesOf         string
 	Log                                                        string // what the system's own log adds
 	NotRestarted                                               []checker.NotRestarted
@@ -46,7 +43,8 @@ func newNumbersView(in Input, d *plots) numbersView {
 		n.RulingNotes = reports.RulingNotes(j.Ruling)
 	}
 	if v.WithLog != nil {
-		n.Log = logText(v.WithLog)
+		n.Log = reports.WithLogText(v)
+		n.IsLogShort = !v.WithLog.Complete
 	}
 	if v.Tested != nil {
 		n.Tested = reports.Tested(v.Tested)
@@ -63,23 +61,4 @@ func newNumbersView(in Input, d *plots) numbersView {
 		}
 	}
 	return n
-}
-
-// logText returns what the system's own log adds to what the clients saw.
-func logText(w *checker.WithLog) string {
-	text := fmt.Sprintf("The system's own log contains %d %s. ", w.Writes, plural(w.Writes, "write"))
-	if w.Happened+w.Never+w.Open > 0 {
-		text += capital.Always(reports.Settled(w)) + ". "
-	}
-	if !w.Complete {
-		text += "It ends before the history does. "
-	}
-	if n := len(w.AnomalyCounts); n > 0 {
-		text += "It contradicts the clients. "
-	}
-	text += "According to the log, the history is " + reports.ClassWord(w.Verdict)
-	if w.Reason != "" {
-		text += ": " + w.Reason
-	}
-	return text + "."
 }

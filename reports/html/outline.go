@@ -66,7 +66,9 @@ func (p *picture) operationRows(e checker.Episode, which string, position int) [
 	}
 	op := &h.Operations[i]
 	_, returned, _ := p.span(op)
-	row := outlineRow{At: returned, Node: h.Nodes[op.Node], Label: which + " stale read", Text: h.DescribeClient(op.Process) + ": " + p.describeResult(i), Class: "stale"}
+	read := checker.Describe(p.h, i)
+	read.Key = naming.Key(p.in.Verdict, read.Key)
+	row := outlineRow{At: returned, Node: h.Nodes[op.Node], Label: which + " stale read", Text: h.DescribeClient(op.Process) + ": " + reports.Deed(&read, " → ", p.h.Label, nil), Class: "stale"}
 	if path := h.Paths[op.Path]; path != "" {
 		row.Text += ", path " + path
 	}
@@ -80,11 +82,4 @@ func (p *picture) operationRows(e checker.Episode, which string, position int) [
 		row.Text += ", stale by " + reports.Number(float64(seen.Lag)/1e6) + " ms"
 	}
 	return []outlineRow{row}
-}
-
-// describeResult returns what an operation did: read r1 → 41.
-func (p *picture) describeResult(operation int32) string {
-	w := checker.Describe(p.h, operation)
-	w.Key = naming.Key(p.in.Verdict, w.Key)
-	return reports.Deed(&w, " → ", p.h.Label, nil)
 }

@@ -82,24 +82,25 @@ func positionsAround(a *checker.Anomaly) (positions []int) {
 func newBars(v *checker.Verdict, a *checker.Anomaly, h *histories.History) (bars []*bar, operations []int32) {
 	witness, show := naming.ShortenOperations(a.Witness, barKeyAndValueWidth)
 	nodes := naming.ShortenNodes(v, witness, barNodeWidth)
+	var labels []string
 	for n := range witness {
 		w := &witness[n]
 		i, found := operationAt(h, int32(w.Index))
 		if !found {
 			return nil, nil
 		}
-		b := &bar{op: &h.Operations[i], client: histories.DescribeClient(w.ClientName()), look: plainBar, hasCallTime: w.CallMS != nil || !hasTimes(witness)}
+		b := &bar{op: &h.Operations[i], client: histories.DescribeClient(w.ClientName()), look: plainBar, hasCallTime: w.CallMS != nil}
 		b.label = reports.Deed(w, " → ", show, reports.CycleKeys(a, n))
 		b.above = strings.Join(slices.DeleteFunc([]string{nodes.Of(w.Node), placeOf(w), versionOf(w)}, func(s string) bool { return s == "" }), ", ")
 		bars = append(bars, b)
+		labels = append(labels, b.label)
 		operations = append(operations, i)
 	}
-	shortenLabels(bars, barLabelWidth)
+	shortLabels := shorten.Among(labels, barLabelWidth) // which keeps the places where they differ
+	for _, b := range bars {
+		b.label = shortLabels.Of(b.label)
+	}
 	return bars, operations
-}
-
-func hasTimes(witness []checker.Witness) bool {
-	return slices.ContainsFunc(witness, func(w checker.Witness) bool { return w.CallMS != nil })
 }
 
 // placeOf returns the line of an operation in the user's log, if it has one.
