@@ -47,7 +47,7 @@ func (p *printer) writeBrief(j *Judged) {
 		first.Log = strings.Join(lines[from:], "")
 		p.notRestarted(first)
 	}
-	p.warn(foldUnplayed(j.warningsAfterOpening()))
+	p.warn(foldUnplayed(j.WarningsAfterOpening()))
 }
 
 // foldUnplayed returns the texts of some warnings. Of many lines of a schedule that were not carried out, it names the first.
@@ -69,8 +69,8 @@ func (p *printer) writeLabelled(label, text string) {
 	}
 }
 
-// warningsAfterOpening returns the warnings that the opening does not have.
-func (j *Judged) warningsAfterOpening() []checker.Note {
+// WarningsAfterOpening returns the warnings that the opening does not have.
+func (j *Judged) WarningsAfterOpening() []checker.Note {
 	v := j.Verdict
 	reason := j.firstDoubt()
 	inOpening := func(n checker.Note) bool {

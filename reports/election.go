@@ -169,7 +169,7 @@ func (p *printer) writeElection(j *Judged) {
 		p.writeLabelled("outage", all[0].Text)
 	}
 	p.writeInput(v)
-	p.warn(foldUnplayed(j.warningsAfterOpening()))
+	p.warn(foldUnplayed(j.WarningsAfterOpening()))
 }
 
 // ElectionTested counts the instances of an election, and what they did.

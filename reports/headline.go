@@ -73,9 +73,13 @@ func (o Opening) lines(name string) []string {
 }
 
 // Opening returns what the reports begin with. There has to be a verdict.
-func (j *Judged) Opening() Opening {
-	h := newHeadline(j, false)
-	for _, c := range Crashes(j.Verdict) {
+func (j *Judged) Opening() Opening { return newHeadline(j, false).openingWithCrashes() }
+
+// BriefOpening is like Opening, for a report that goes on with the proof. It leaves out the sentences that would repeat it.
+func (j *Judged) BriefOpening() Opening { return newHeadline(j, true).openingWithCrashes() }
+
+func (h *headline) openingWithCrashes() Opening {
+	for _, c := range Crashes(h.Verdict) {
 		if c.Line != "" {
 			h.addSentence(c.Node + ": " + c.Line)
 		}

@@ -20,7 +20,10 @@ func (h *headline) chooseAdvice() {
 	case len(h.moreAdvice) > 0:
 		h.advice = asSentence(h.moreAdvice[0])
 		h.moreAdvice = h.moreAdvice[1:]
-	case h.answer() == checker.Violated && h.Verdict.Election == nil:
+	case h.answer() != checker.Violated:
+	case h.Verdict.Election != nil && h.Incident() != nil && !h.decidedBy(checker.AboutOutages):
+		h.advice = "Let an instance give up its role before its lease or session can expire."
+	case h.Verdict.Election == nil:
 		h.advice = joinSentences(h.adviceOnFailure(), h.weakerLevelThatPasses())
 	}
 }

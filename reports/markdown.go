@@ -135,7 +135,7 @@ func (m *markdown) judged(j *Judged) {
 		m.part(fmt.Sprintf("## %s: %s\n\n%s\n\n", j.result(), inline(subject(j)), inline(j.Err.Error())))
 		return
 	}
-	o := j.Opening()
+	o := j.BriefOpening()
 	if j.answer() == checker.Holds && outageClause(j.Verdict) != "" {
 		o.Label += ", with an outage"
 	}
@@ -174,11 +174,7 @@ func (m *markdown) judged(j *Judged) {
 	}
 	m.anomalies(j)
 	m.input(briefInput(j.Verdict))
-	said := warnings(j.Verdict)
-	if j.System != "" {
-		said = histories.Texts(j.warningsAfterOpening())
-	}
-	for _, warning := range said {
+	for _, warning := range histories.Texts(j.WarningsAfterOpening()) {
 		m.part("> warning: " + inline(warning) + "\n\n")
 	}
 	for _, advice := range o.MoreAdvice() {

@@ -69,19 +69,19 @@ func drawLanes(title string, required, optional []*bar, arrows []checker.Link, l
 		f.drawBar(b)
 	}
 	y := bottom + 22
-	for _, b := range f.bars {
-		style := textStyle{size: 13, color: b.look.below, bold: true}
-		for _, line := range style.wrap(b.caption, f.width-2*figureMargin) {
-			y += 19
+	drawCaption := func(style textStyle, text string) {
+		for _, line := range style.wrap(text, f.width-2*figureMargin) {
+			y += 18
 			f.drawText(figureMargin, y, style, line)
 		}
 	}
-	for _, text := range f.captions(arrows, len(optional)-fitting) {
-		for _, line := range plainStyle.wrap(text, f.width-2*figureMargin) {
-			y += 17
-			f.drawText(figureMargin, y, plainStyle, line)
-		}
+	for n, a := range arrows {
+		drawCaption(barStyle, arrowLetter(n)+": "+a.Text)
 	}
+	for _, b := range f.bars {
+		drawCaption(textStyle{size: 13.5, color: b.look.below}, b.caption)
+	}
+	drawCaption(smallStyle, f.legend(len(optional)-fitting))
 	return f.document(f.width, y+12, title)
 }
 
@@ -211,19 +211,16 @@ func (f *lanesFigure) drawArrow(from, to *bar, letter string) {
 
 func arrowLetter(n int) string { return string(rune('a' + n%26)) }
 
-// captions explains the arrows and the numbers, and says what is left out.
-func (f *lanesFigure) captions(arrows []checker.Link, leftOut int) (lines []string) {
-	for n, a := range arrows {
-		lines = append(lines, arrowLetter(n)+": "+a.Text)
-	}
-	var notes []string
-	if slices.ContainsFunc(f.bars, func(b *bar) bool { return b.isPlaced }) {
-		notes = append(notes, "The numbers give the longest valid order, with the state after each step.")
+// legend explains the axis and the numbers, and says whether operations are left out.
+func (f *lanesFigure) legend(leftOut int) string {
+	text := "Each bar runs from a call to its return, and time is not to scale."
+	if slices.ContainsFunc(f.bars, func(b *bar) bool { return b.caption != "" }) {
+		text += " Below a bar stand its place in the longest valid order, and the state after it."
 	}
 	if leftOut > 0 {
-		notes = append(notes, "Operations that are further away are left out.")
+		text += " Operations that are further away are left out."
 	}
-	return append(lines, strings.Join(notes, " "))
+	return text
 }
 
 func faultName(f *checker.FaultWindow) string {
@@ -235,10 +232,10 @@ type bar struct {
 	op                          *histories.Operation
 	client, label, above, below string
 	// caption is the finding about the bar. It stands below the lanes, where it has room.
-	caption               string
-	look                  barLook
-	isPlaced, hasCallTime bool
-	y                     float64
+	caption     string
+	look        barLook
+	hasCallTime bool
+	y           float64
 }
 
 type barLook struct{ class, fill, border, text, below string }
@@ -248,7 +245,7 @@ var (
 	placedBar = barLook{"placed", leaderTintColor, leaderColor, inkColor, leaderColor}
 	missedBar = barLook{"missed", lagTintColor, lagColor, inkColor, lagTextColor}
 	wrongBar  = barLook{"wrong", divergenceColor, divergenceColor, paperColor, divergenceColor}
-	// otherWrongBar is wrong too, but belongs to another proof.
+	// otherWrongBar is wrong too, or together with others.
 	otherWrongBar = barLook{"other-wrong", paperColor, divergenceColor, inkColor, divergenceColor}
 )
 

@@ -40,13 +40,13 @@ func TestASmallHistoryOpensOnTheOperationThatCannotBePlaced(t *testing.T) {
 			"0: write x 1; 1: read x 1; 0: write x 2; 2: read x 1; 1: read x 2",
 			[]string{
 				"placed: write x 1 | 1. state 1", "placed: read x → 1 | 2. state 1", "missed: write x 2 | 3. state 2, missed",
-				"wrong: read x → 1 | cannot be placed", "plain: read x → 2 | ",
+				"wrong: read x → 1 | cannot be placed", "plain: read x → 2 | not reached",
 			},
 			"ends in the state 2. The operation could have returned 2.",
 		},
 		{
 			"0: enqueue q 1; 1: enqueue q 2; 1: dequeue q 2; 0: dequeue q 1",
-			[]string{"placed: enqueue q 1 | 1. state [1]", "placed: enqueue q 2 | 2. state [1 2]", "wrong: dequeue q → 2 | cannot be placed", "plain: dequeue q → 1 | "},
+			[]string{"placed: enqueue q 1 | 1. state [1]", "placed: enqueue q 2 | 2. state [1 2]", "wrong: dequeue q → 2 | cannot be placed", "plain: dequeue q → 1 | not reached"},
 			"ends in the state [1 2]. The operation could have returned 1.",
 		},
 		{

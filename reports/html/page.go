@@ -11,7 +11,6 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/stored/former"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/runs"
 )
@@ -65,8 +64,8 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 	c := newClock(checker.WithInferredTerms(in.History, in.Options))
 	model, err := checker.ParseModel(v.Model)
 	p := &pageView{
-		Title: in.Name, Class: string(j.Final().Class), Opening: j.Opening(), Color: j.Final().Answer,
-		Figures: drawFigures(in, line, c), Metadata: reports.Metadata(v), Warnings: slices.Concat(warningsBesidesOpening(v), in.History.Warnings),
+		Title: in.Name, Class: string(j.Final().Class), Opening: j.BriefOpening(), Color: j.Final().Answer,
+		Figures: drawFigures(in, line, c), Metadata: reports.Metadata(v), Warnings: slices.Concat(histories.Texts(j.WarningsAfterOpening()), in.History.Warnings),
 		Faults: len(line.Faults), Timed: c.timed, IsElection: v.Election != nil,
 		Pictureless: err != nil || model.Subject() != checker.OfObjects || v.Reads == 0 || v.Election != nil,
 		Numbers:     newNumbersView(in, &plots{in, line, c}), Input: v.Input, Replay: replay(in.Info),
@@ -152,12 +151,6 @@ func (p *pageView) policy() template.HTMLAttr {
 	}
 	slices.Sort(hashes)
 	return template.HTMLAttr(`content="default-src 'none'; style-src 'unsafe-inline'; img-src data:; script-src ` + strings.Join(slices.Compact(hashes), " ") + `"`)
-}
-
-// warningsBesidesOpening returns the warnings of a verdict that the opening does not have.
-func warningsBesidesOpening(v *checker.Verdict) []string {
-	notes := slices.Clone(former.Notes(v.Warnings, v.Notes))
-	return histories.Texts(slices.DeleteFunc(notes, reports.IsInOpening))
 }
 
 func plural(n int, word string) string {

@@ -15,8 +15,8 @@ import (
 
 // How many characters the texts of a bar have room for.
 const (
-	barLabelWidth       = 48
-	barKeyAndValueWidth = 26
+	barLabelWidth       = 70
+	barKeyAndValueWidth = 44
 	barNodeWidth        = 16
 	barStateWidth       = 28
 )
@@ -46,7 +46,7 @@ func drawProof(title string, v *checker.Verdict, a *checker.Anomaly, line *check
 			required = max(required, slices.Index(positions, *end.Missed)+1)
 		}
 	} else {
-		markWrongReads(bars, operations, line, len(a.Cycle) > 0)
+		markWrongReads(bars, operations, line, a.Cycle)
 	}
 	return drawLanes(title, bars[:required], bars[required:], a.Cycle, line, c)
 }
@@ -133,7 +133,6 @@ func markDeadEnd(bars []*bar, end *checker.DeadEnd) {
 		switch {
 		case step >= 0:
 			b.look = placedBar
-			b.isPlaced = true
 			b.below = fmt.Sprintf("%d. state %s", end.Earlier+step+1, shortStates.Of(end.Order[step].State))
 		case position == end.Operation:
 			b.look = wrongBar
@@ -145,17 +144,19 @@ func markDeadEnd(bars []*bar, end *checker.DeadEnd) {
 		case b.op.Completed < int32(end.Operation):
 			b.look = placedBar
 			b.below = "earlier in the order"
+		default:
+			b.below = "not reached"
 		}
 		if end.Missed != nil && position == *end.Missed {
 			b.look = missedBar
-			b.below = strings.TrimPrefix(b.below+", missed", ", ")
+			b.below += ", missed"
 		}
 	}
 }
 
 // markWrongReads marks the reads that are stale or contradictory, and what they missed. If there are none and no cycle shows the violation,
 // it marks the operation that completes the proof.
-func markWrongReads(bars []*bar, operations []int32, line *checker.Timeline, hasCycle bool) {
+func markWrongReads(bars []*bar, operations []int32, line *checker.Timeline, cycle []checker.Link) {
 	for n, i := range operations {
 		switch {
 		case line.Broken[i] != "":
@@ -164,6 +165,9 @@ func markWrongReads(bars []*bar, operations []int32, line *checker.Timeline, has
 		case line.Seen[i].Missed != checker.NoPlace:
 			bars[n].look = wrongBar
 			bars[n].below = "stale"
+		case slices.ContainsFunc(cycle, func(l checker.Link) bool { return l.From == n }):
+			bars[n].look = otherWrongBar
+			bars[n].below = "in the cycle"
 		}
 		if missed := slices.Index(operations, line.Seen[i].Missed); missed >= 0 && bars[missed].look == plainBar {
 			bars[missed].look = missedBar
@@ -171,7 +175,7 @@ func markWrongReads(bars []*bar, operations []int32, line *checker.Timeline, has
 		}
 	}
 	completed := slices.DeleteFunc(slices.Clone(bars), func(b *bar) bool { return b.op.Completed == histories.Open })
-	if hasCycle || len(completed) == 0 || slices.ContainsFunc(bars, func(b *bar) bool { return b.look == wrongBar }) {
+	if len(cycle) > 0 || len(completed) == 0 || slices.ContainsFunc(bars, func(b *bar) bool { return b.look == wrongBar }) {
 		return
 	}
 	last := slices.MaxFunc(completed, func(a, b *bar) int { return cmp.Compare(a.op.Completed, b.op.Completed) })
