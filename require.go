@@ -8,7 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/text/inert"
 )
 
-// Require fails a test unless a result holds. It takes what Check, CheckFile, Run and fromporcupine.Check return.
+// Require fails a test unless a result holds. It takes what Check, CheckFile, Run and fromporcupine.Judge return.
 //
 // The message tells what happened, and names report.html. That is in a folder that outlives the test:
 // stalemate-reports/NAME-OF-THE-TEST beside the test's source. The variable STALEMATE_REPORTS, or the flag

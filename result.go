@@ -38,8 +38,6 @@ type Result struct {
 	Verdict *checker.Verdict
 	// Dir is the folder of the run, if there is one.
 	Dir string
-	// Text is what String returns.
-	Text string
 
 	judged judge.Result
 }
@@ -50,7 +48,6 @@ func resultOf(r judge.Result, dir string) (*Result, error) {
 	}
 	final := r.Verdict.Final
 	result := &Result{Answer: final.Answer, Reason: final.Reason, ExitCode: final.ExitCode, Verdict: r.Verdict, Dir: dir, judged: r}
-	result.Text = result.String()
 	first := r.Verdict.Incident
 	if first != nil {
 		result.Incidents = []Incident{*first}

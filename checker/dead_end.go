@@ -143,7 +143,8 @@ func describeResult(h *histories.History, op *histories.Operation, result histor
 	steps, _ := result.Elements()
 	var reads []string
 	for n, step := range steps {
-		if parts, _ := step.Elements(); step != actual[n] {
+		parts, _ := step.Elements()
+		if step != actual[n] {
 			reads = append(reads, h.Label(parts[2])+" for key "+h.Label(parts[1]))
 		}
 	}

@@ -35,12 +35,25 @@ type Options struct {
 	Page io.Writer
 }
 
-// Result is the result of package stalemate, so [stalemate.Require] accepts it.
-type Result = stalemate.Result
+// Result is a verdict with its report.
+type Result struct {
+	Verdict *checker.Verdict
+	// Text is what the command check would print.
+	Text string
+}
 
-// Check judges operations as porcupine.CheckOperations does. Each part of the model's
-// Partition becomes a key. Reports show times as nanoseconds.
+// Check is like [Judge], but returns only the verdict and its text. [stalemate.Require] needs the result of Judge.
 func Check(ctx context.Context, m porcupine.Model, operations []porcupine.Operation, o Options) (*Result, error) {
+	r, err := Judge(ctx, m, operations, o)
+	if r == nil {
+		return nil, err
+	}
+	return &Result{r.Verdict, r.String()}, err
+}
+
+// Judge judges operations as porcupine.CheckOperations does. Each part of the model's
+// Partition becomes a key. Reports show times as nanoseconds. In a test, pass the result to [stalemate.Require].
+func Judge(ctx context.Context, m porcupine.Model, operations []porcupine.Operation, o Options) (*stalemate.Result, error) {
 	if m.Init == nil || (m.Step == nil && m.StepContext == nil) {
 		return nil, errors.New("expected a model with Init and Step")
 	}

@@ -56,7 +56,7 @@ func TestAgreesWithPorcupine(t *testing.T) {
 		want := porcupine.CheckOperations(lists, ops)
 		seen[want]++
 		for _, o := range []Options{{}, {ReadOnly: reads}} {
-			got, err := Check(t.Context(), lists, ops, o)
+			got, err := Judge(t.Context(), lists, ops, o)
 			if err != nil || got.Verdict.Kept != map[bool]checker.Answer{true: checker.Holds, false: checker.Violated}[want] {
 				t.Fatalf("seed %d: porcupine says %v, got %v, %v", seed, want, got, err)
 			}
@@ -137,10 +137,10 @@ func (f *failures) Errorf(format string, args ...any) { f.text += fmt.Sprintf(fo
 
 func TestRequireAcceptsTheResult(t *testing.T) {
 	t.Setenv("STALEMATE_REPORTS", t.TempDir())
-	valid, err := Check(t.Context(), register, withStaleRead[:3], Options{})
+	valid, err := Judge(t.Context(), register, withStaleRead[:3], Options{})
 	stalemate.Require(t, valid, err)
 
-	stale, err := Check(t.Context(), register, withStaleRead, Options{})
+	stale, err := Judge(t.Context(), register, withStaleRead, Options{})
 	failed := &failures{TB: t}
 	stalemate.Require(failed, stale, err)
 	if !strings.Contains(failed.text, "missed put(2)") || !strings.Contains(failed.text, "report.html") {
@@ -151,7 +151,7 @@ func TestRequireAcceptsTheResult(t *testing.T) {
 func TestACancelledCheckStillHasAVerdict(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if got, err := Check(ctx, register, withStaleRead, Options{}); err != nil || got.Answer == checker.Holds {
+	if got, err := Judge(ctx, register, withStaleRead, Options{}); err != nil || got.Answer == checker.Holds {
 		t.Errorf("got %v, %v", got, err)
 	}
 }

@@ -1,10 +1,10 @@
 // Package html writes report.html: one file that shows a run to a person. It can be
 // opened from disk, loads nothing from the network, and needs no script for what
-// matters most: the verdict, every anomaly with its proof as a space-time diagram,
-// and the plots are plain HTML and SVG. Only the picture of the whole run, with one
-// lane per node under the true order of states, is drawn by a script, on a canvas,
-// from the operations that the page contains in packed columns. The script also
-// merges them with the servers' logs, to show what happened at a chosen moment.
+// matters most: the verdict, every anomaly with its proof in one lane for each client,
+// and the plots are plain HTML and SVG. A script shows one panel at a time. It also draws the
+// picture of the whole run on a canvas, with one lane per node under the true order of states,
+// from the operations that the page contains in packed columns. It merges them with the
+// servers' logs, to show what happened at a chosen moment.
 //
 // Most programs do not need it. Start with [github.com/stalemate-io/stalemate.Result.WriteReport].
 //

@@ -150,7 +150,8 @@ func (f *lanesFigure) drawFaultBands(line *checker.Timeline, bottom float64) {
 			continue
 		}
 		f.drawRect(left, lanesTop, right-left, bottom-lanesTop, faultColor)
-		if name := noteStyle.cutToWidth(faultName(&fault), f.width-left); left > free {
+		if left > free {
+			name := noteStyle.cutToWidth(faultName(&fault), f.width-left)
 			f.drawText(left, lanesTop-7, noteStyle, name)
 			free = left + noteStyle.estimatedWidth(name)
 		}
@@ -163,7 +164,8 @@ func (f *lanesFigure) drawTimes(bottom float64) {
 	for _, b := range f.bars {
 		call, _, _ := f.span(b.op)
 		x := f.xs[b.op.Invoked]
-		if text := f.clock.text(call); x > free && (b.hasCallTime || !f.timed) {
+		if x > free && (b.hasCallTime || !f.timed) {
+			text := f.clock.text(call)
 			f.drawRect(x, bottom, 1, 5, softColor)
 			f.drawText(x, bottom+17, smallStyle, text)
 			free = x + smallStyle.estimatedWidth(text)
