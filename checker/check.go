@@ -171,7 +171,8 @@ func (v *Verdict) describeHistory(ctx context.Context, h *histories.History, d *
 	if panicText := findings.Safely(func() { v.addDivergenceStories(h, d, o, state, lost) }); panicText != "" {
 		v.reportInternalError("some divergences are not told: " + panicText)
 	}
-	if panicText := findings.Safely(func() { v.addDeadEnds(ctx, h, d, o) }); panicText != "" {
+	// A user's model may panic on a result that no operation had, which is no bug of ours.
+	if panicText := findings.Safely(func() { v.addDeadEnds(ctx, h, d, o) }); panicText != "" && !d.IsUserDefined {
 		v.reportInternalError("the longest valid order is not shown: " + panicText)
 	}
 	v.Incident = v.IncidentBy(nil)

@@ -136,16 +136,15 @@ func (d *DeadEnd) describeEnd(h *histories.History) string {
 
 // describeResult names another result of an operation. Of a transaction, it names only the reads that differ.
 func describeResult(h *histories.History, op *histories.Operation, result histories.Value) string {
-	if op.F != histories.Txn {
+	actual, _ := h.Data.Unpack(op.Result).AsTransaction()
+	steps, isTransaction := result.AsTransaction()
+	if op.F != histories.Txn || !isTransaction || len(steps) != len(actual) {
 		return h.Label(result)
 	}
-	actual, _ := h.Data.Unpack(op.Result).Elements()
-	steps, _ := result.Elements()
 	var reads []string
 	for n, step := range steps {
-		parts, _ := step.Elements()
-		if step != actual[n] {
-			reads = append(reads, h.Label(parts[2])+" for key "+h.Label(parts[1]))
+		if step.Value != actual[n].Value {
+			reads = append(reads, h.Label(step.Value)+" for key "+h.Label(step.Key))
 		}
 	}
 	return english.List(reads)

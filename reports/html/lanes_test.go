@@ -50,6 +50,11 @@ func TestASmallHistoryOpensOnTheOperationThatCannotBePlaced(t *testing.T) {
 			"ends in the state [1 2]. The operation could have returned 1.",
 		},
 		{
+			"0: write x 1; 0: invoke write x 2; 0: fail write x 2; 1: read x 2",
+			[]string{"placed: write x 1 | 1. state 1", "plain: write x 2 (failed) | ", "wrong: read x → 2 | cannot be placed"},
+			"The operation could have returned 1.",
+		},
+		{
 			"0: acquire m nil; 1: acquire m nil",
 			[]string{"placed: acquire m | 1. state held", "wrong: acquire m | cannot be placed"},
 			"ends in the state held.</text>",

@@ -27,7 +27,10 @@ func drawProof(title string, v *checker.Verdict, a *checker.Anomaly, line *check
 	positions := positionsAround(a)
 	shown := checker.Anomaly{Witness: slices.Clone(a.Witness), Cycle: a.Cycle}
 	for _, position := range positions[len(a.Witness):] {
-		i, _ := operationAt(c.h, int32(position))
+		i, found := operationAt(c.h, int32(position))
+		if !found { // a stored verdict may belong to another history
+			return ""
+		}
 		shown.Witness = append(shown.Witness, checker.Describe(c.h, i))
 	}
 	bars, operations := newBars(v, naming.Anomaly(v, &shown), c.h)
@@ -141,15 +144,15 @@ func markDeadEnd(bars []*bar, end *checker.DeadEnd) {
 		case slices.Contains(end.Skipped, position):
 			b.look = otherWrongBar
 			b.below = "also wrong"
-		case b.op.Completed < int32(end.Operation):
+		case slices.Contains(end.Unplaced, position):
+			b.below = "not reached"
+		case end.Earlier > 0 && b.op.Outcome == histories.Happened && b.op.Completed < int32(end.Operation):
 			b.look = placedBar
 			b.below = "earlier in the order"
-		default:
-			b.below = "not reached"
 		}
 		if end.Missed != nil && position == *end.Missed {
 			b.look = missedBar
-			b.below += ", missed"
+			b.below = strings.TrimPrefix(b.below+", missed", ", ")
 		}
 	}
 }
