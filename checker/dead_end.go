@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/deadend"
 	"github.com/stalemate-io/stalemate/checker/internal/explain"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/text/shorten"
@@ -152,6 +153,5 @@ func describeResult(h *histories.History, op *histories.Operation, result histor
 
 // operationAt returns the operation that was invoked at a position.
 func operationAt(h *histories.History, position int) *histories.Operation {
-	i, _ := slices.BinarySearchFunc(h.Operations, position, func(op histories.Operation, at int) int { return int(op.Invoked) - at })
-	return &h.Operations[i]
+	return &recorded.InvokedAfter(h, int32(position)-1)[0]
 }

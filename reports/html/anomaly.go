@@ -134,7 +134,7 @@ func newAnomaly(in Input, line *checker.Timeline, c *clock, path string, from *c
 		a.Text = capital.UnlessName(reports.BeforeSteps(from), in.Verdict)
 	}
 	a.locate(in.History, c)
-	a.Lanes = template.HTML(drawProof(from.Text, in.Verdict, from, line, c)) // it escapes its texts
+	a.Lanes = template.HTML(drawProof(from.Text, in.Verdict, proof, line, c)) // it escapes its texts
 	if page, err := checker.Visualize(in.History, in.Options, a.operations); err == nil {
 		a.page, a.HasDrawing = page, true
 	}

@@ -6,8 +6,8 @@ import (
 	"io"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/reports/internal/cells"
-	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
 
 // WriteSVG writes the picture that the page begins with, as a file of its own. If there is none, the picture says so.
@@ -59,9 +59,7 @@ func drawStory(e *checker.Episode, v *checker.Verdict) figure {
 const maxSmallHistory = 60
 
 // openingProof returns the anomaly with whose operations the page begins, or nil if it begins with the incident.
-func openingProof(in Input) *checker.Anomaly {
-	j := in.judged()
-	o := j.Opening()
+func openingProof(in Input, o *reports.Opening) *checker.Anomaly {
 	if o.Proof == nil || o.Incident == nil {
 		return o.Proof
 	}
@@ -69,7 +67,7 @@ func openingProof(in Input) *checker.Anomaly {
 	hasNodeLanes := model.Subject() == checker.OfObjects && o.Incident.Node != ""
 	isSmall := len(in.History.Operations) <= maxSmallHistory
 	switch {
-	case j.Final().Answer != checker.Violated:
+	case in.judged().Final().Answer != checker.Violated:
 		return nil
 	case o.Incident.Copies == nil && (isSmall || !hasNodeLanes):
 		return o.Proof
@@ -81,13 +79,13 @@ func openingProof(in Input) *checker.Anomaly {
 
 // drawFigures returns the pictures of a page, beginning with the one on its first screen.
 func drawFigures(in Input, line *checker.Timeline, c *clock) (all []figure) {
-	if proof := openingProof(in); proof != nil {
-		o := in.judged().Opening()
+	o := in.judged().Opening()
+	if proof := openingProof(in, &o); proof != nil {
 		title := o.FirstLine()
 		if o.Incident != nil {
 			title += " " + o.Incident.Text
 		}
-		if lanes := drawProof(title, in.Verdict, naming.Anomaly(in.Verdict, proof), line, c); lanes != "" {
+		if lanes := drawProof(title, in.Verdict, proof, line, c); lanes != "" {
 			all = append(all, figure{SVG: template.HTML(lanes)}) // it escapes its texts
 		}
 	}

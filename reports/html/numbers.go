@@ -1,6 +1,8 @@
 package html
 
 import (
+	"slices"
+
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/reports"
 )
@@ -34,9 +36,9 @@ func newNumbersView(in Input, d *plots) numbersView {
 		HasTogether: v.Paths[checker.Together] != nil, RecordsBehind: reports.RecordsBehind(v), Confirmed: reports.Confirmed(v), Leaders: reports.Leaders(v),
 		Tested: reports.Checked(v), Episodes: newEpisodes(in), Outages: newOutages(v), Staleness: d.staleness(),
 	}
-	if first := pathsOf(in)[0].Verdict; first.StaleReads > 0 && len(first.Nodes) > 1 {
-		n.Nodes = reports.NodeTable(first).Rows()
-		n.NodesOf = pathsOf(in)[0].Name
+	if first := pathsOf(in)[0]; first.Verdict.StaleReads > 0 && len(first.Verdict.Nodes) > 1 {
+		n.Nodes = reports.NodeTable(first.Verdict).Rows()
+		n.NodesOf = first.Name
 	}
 	if reports.ListsRequirements(j.Ruling) {
 		n.Requirements = reports.RequirementTable(j.Ruling).Rows()
@@ -53,12 +55,8 @@ func newNumbersView(in Input, d *plots) numbersView {
 	}
 	if v.Election != nil {
 		n.Tested = reports.ElectionTested(v.Election)
-		return n
-	}
-	for _, x := range []*plot{d.latency(), d.rate()} {
-		if x != nil && len(in.History.Operations) >= minPlotted {
-			n.Plots = append(n.Plots, x)
-		}
+	} else if len(in.History.Operations) >= minPlotted {
+		n.Plots = slices.DeleteFunc([]*plot{d.latency(), d.rate()}, func(p *plot) bool { return p == nil })
 	}
 	return n
 }

@@ -94,7 +94,7 @@ func (p *pageView) IncidentDiverges() bool { return p.Incident != nil && p.Incid
 func (p *pageView) addAnomalies(in Input, all []*anomaly) {
 	p.Anomalies = all
 	p.Causes = byCause(all)
-	opening := openingProof(in)
+	opening := openingProof(in, &p.Opening)
 	for _, a := range all {
 		a.Pictured = !p.Pictureless
 		if !slices.ContainsFunc(p.Kinds, func(b *anomaly) bool { return a.Kind == b.Kind }) {

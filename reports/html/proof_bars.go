@@ -21,8 +21,8 @@ const (
 	barStateWidth       = 28
 )
 
-// drawProof chooses the bars and arrows that show an anomaly, and draws them. A dead end adds the operations around
-// those of the witness.
+// drawProof chooses the bars and arrows that show an anomaly, and draws them. If the anomaly has a dead end, the
+// operations near its witness are drawn too.
 func drawProof(title string, v *checker.Verdict, a *checker.Anomaly, line *checker.Timeline, c *clock) string {
 	positions := positionsAround(a)
 	shown := checker.Anomaly{Witness: slices.Clone(a.Witness), Cycle: a.Cycle}
@@ -33,7 +33,8 @@ func drawProof(title string, v *checker.Verdict, a *checker.Anomaly, line *check
 		}
 		shown.Witness = append(shown.Witness, checker.Describe(c.h, i))
 	}
-	bars, operations := newBars(v, naming.Anomaly(v, &shown), c.h)
+	named := naming.Anomaly(v, &shown)
+	bars, operations := newBars(v, named, c.h)
 	if len(bars) == 0 {
 		return ""
 	}
@@ -51,7 +52,7 @@ func drawProof(title string, v *checker.Verdict, a *checker.Anomaly, line *check
 	} else {
 		markWrongReads(bars, operations, line, a.Cycle)
 	}
-	return drawLanes(title, bars[:required], bars[required:], a.Cycle, line, c)
+	return drawLanes(title, bars[:required], bars[required:], named.Cycle, line, c)
 }
 
 // positionsAround returns the operations of the witness, then the write that was missed, and then the others of a

@@ -18,7 +18,7 @@ var formatsByExtension = map[string]string{
 	".xml": "junit", ".md": "markdown", ".markdown": "markdown", ".sarif": "sarif",
 }
 
-// unsupportedExtensions are those of pictures and documents that no report format writes.
+// unsupportedExtensions name kinds of pictures and documents that no report format writes.
 var unsupportedExtensions = []string{
 	".avif", ".bmp", ".doc", ".docx", ".eps", ".gif", ".heic", ".jpeg", ".jpg", ".odt", ".pdf", ".png", ".pptx", ".ps",
 	".svgz", ".tif", ".tiff", ".webp", ".xlsx",
