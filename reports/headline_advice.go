@@ -77,12 +77,12 @@ func (j *Judged) isAboutLoss(proof *checker.Anomaly) bool {
 	return j.Verdict.LostText() != "" || (proof != nil && slices.Contains(lossKinds, proof.Kind))
 }
 
-// briefDeed returns what an operation did if that is short, and else only its function.
+// briefDeed returns what an operation did if that is short, and else only "the operation".
 func briefDeed(op *checker.Witness) string {
 	if text := Deed(op, " -> ", histories.Value.Display, nil); len(text) <= maxKeyAndValueWidth {
 		return text
 	}
-	return "the " + cmp.Or(op.Function, op.F)
+	return "the operation"
 }
 
 // weakerLevelThatPasses names a flag only if this very history would pass with it, and only for a file whose level

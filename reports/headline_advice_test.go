@@ -25,11 +25,12 @@ const (
 
 func TestAFailureGetsAdviceThatFitsItsKind(t *testing.T) {
 	for steps, want := range map[string]string{
-		"0: a write x 1; 1: a read x 1":                 "",
-		laggingReplica:                                  "Serve reads from the newest state, not from a cache or a lagging replica. If stale reads are allowed, add --require ordered-lag.",
-		"0: a write x 1; 0: a write x 2; 1: b read x 1": "Serve reads from the newest state, not from a cache or a lagging replica. If stale reads are allowed, add --require ordered-lag.",
-		"0: push s 1; 0: push s 2; 1: pop s 1":          "Find out in the system's logs or code how it handled pop s -> 1 (event 4).",
-		deposedAnswers:                                  "Let a leader answer only while it holds a lease, or after it asked a majority.",
+		"0: a write x 1; 1: a read x 1":                                  "",
+		laggingReplica:                                                   "Serve reads from the newest state, not from a cache or a lagging replica. If stale reads are allowed, add --require ordered-lag.",
+		"0: a write x 1; 0: a write x 2; 1: b read x 1":                  "Serve reads from the newest state, not from a cache or a lagging replica. If stale reads are allowed, add --require ordered-lag.",
+		"0: push s 1; 0: push s 2; 1: pop s 1":                           "Find out in the system's logs or code how it handled pop s -> 1 (event 4).",
+		"0: enqueue q 1; 1: dequeue q " + strings.Repeat("x", 40):        "Find out in the system's logs or code how it handled the operation (event 2).",
+		deposedAnswers:                                                   "Let a leader answer only while it holds a lease, or after it asked a majority.",
 		"0: enqueue q 1; 1: enqueue q 2; 1: dequeue q 2; 0: dequeue q 1": "Find out in the system's logs or code how it handled dequeue q -> 2 (event 4).",
 	} {
 		if got := judgedScript(t, steps, checker.Options{}).Opening().Advice; got != want {
