@@ -18,11 +18,13 @@ completions: build ## write the completions for shells into bin
 	for shell in bash zsh fish; do $(BIN) completion $$shell >bin/completions/stalemate.$$shell || exit 1; done
 
 # What archives and packages contain besides the program. Files keep their paths, because links and help refer to them.
-MANUAL := LICENSE README.md CHANGELOG.md UPGRADING.md CONTRIBUTING.md DEPENDENCIES.md SECURITY.md docs examples action.yml systems/own/schema.json
+MANUAL := LICENSE README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md docs examples action.yml systems/own/schema.json
+# These examples import stalemate's source, so they load only in a clone.
+NOT_IN_MANUAL := examples/in-process examples/tests/consistency_test.go
 
 # The copy comes from Git, so that it lacks the programs and runs that trying an example leaves behind.
 manual: ## copy the manual and the examples of the last commit into bin/manual
 	rm -rf bin/manual
 	mkdir -p bin/manual
-	git -c tar.umask=022 archive --output bin/manual.tar HEAD $(MANUAL)
+	git -c tar.umask=022 archive --output bin/manual.tar HEAD -- $(MANUAL) $(NOT_IN_MANUAL:%=':!%')
 	tar -xf bin/manual.tar -C bin/manual

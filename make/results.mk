@@ -1,6 +1,6 @@
 ##@ The pages of docs/results
 
-# If a page has a file .jsonl beside it, only the runs that are missing there are done.
+# If a page is made from a file .jsonl, only the runs that are missing there are done.
 
 troubles: zookeeper kafka ## each trouble on the models and on Kafka: 35 minutes; TROUBLES="-only kafka-zk" does a part
 	CGO_ENABLED=0 $(GO) run ./cmd/internal/dev/troubles $(TROUBLES)

@@ -19,7 +19,7 @@ func First(v *checker.Verdict, system string) string { return FirstWithHistory(v
 func FirstWithHistory(v *checker.Verdict, h *histories.History, system string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# Requirements of a CI pipeline, created from one run. Raise a level, limit the\n"+
-		"# staleness, or allow a known anomaly for a while: see docs/ci.md.\n"+
+		"# staleness, or allow a known anomaly for a while: see docs/reference/policies.md.\n"+
 		"version: 1\n\n")
 	if v.Election != nil {
 		return b.String() + "# Every election requires one leader at a time. To allow short overlaps, set max-overlap.\n"

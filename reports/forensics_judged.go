@@ -29,7 +29,7 @@ const StandardInput = "standard input"
 const logsTitle = "Kafka's logs"
 
 // logKindWords describes what happened for each kind of finding in Kafka's logs; see
-// docs/reference/server-logs.md for more.
+// docs/production.md#after-an-incident for more.
 var logKindWords = map[forensics.Kind]string{
 	forensics.Conflict:        "Two leaders have the same leader epoch, two ISRs the same partition epoch, two controllers the same controller epoch, two records the same offset in the metadata log, or two states of ZooKeeper the same zxid. Or a broker refuses the controller's topic id.",
 	forensics.Zombie:          "A node obeyed a controller with an older epoch after one with a newer epoch.",

@@ -26,6 +26,5 @@ jobs:
         with:
           name: atlas
           path: |
-            docs/results/README.md
+            docs/results/systems.md
             docs/results/atlas.*
-            docs/results/kafka.md

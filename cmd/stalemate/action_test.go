@@ -173,7 +173,7 @@ func TestTheScriptOfPipelines(t *testing.T) {
 // must be such, the policy a policy, and commands must be known.
 func TestTheExamplesOfThePipelineGuide(t *testing.T) {
 	t.Parallel()
-	text := fileIn(t, root, "docs/ci.md") + fileIn(t, root, "docs/baselines.md") + fileIn(t, root, pipelinesPage) + fileIn(t, root, "docs/reference/policies.md")
+	text := fileIn(t, root, "docs/ci.md") + fileIn(t, root, pipelinesPage) + fileIn(t, root, "docs/reference/policies.md")
 	policies, commands := 0, 0
 	for _, block := range regexp.MustCompile("(?ms)^```(\\w+)\n(.*?)^```$").FindAllStringSubmatch(text, -1) {
 		if block[1] == "yaml" {
@@ -201,7 +201,7 @@ func TestTheExamplesOfThePipelineGuide(t *testing.T) {
 			commands++
 		}
 	}
-	if policies != 2 || commands < 4 {
+	if policies != 1 || commands < 4 {
 		t.Errorf("found %d policies and %d commands", policies, commands)
 	}
 }

@@ -18,9 +18,10 @@ import (
 )
 
 // The commands in a guide's sh blocks need what a reader has: files, servers or containers. Each has
-// a scene that provides these. Those with servers run in make test-examples.
+// a scene that provides these. Some further scenes cover variants that the guides describe in words.
+// Those with servers run in make test-examples.
 
-var guides = []string{"check-a-history", "ci", "faults", "hunt", "incidents", "kubernetes", "own-system", "production", "reference/containers-and-servers", "running-cluster", "start-a-cluster", "test-a-cluster", "tutorial"}
+var guides = []string{"check-a-history", "ci", "go-test", "own-system", "production", "reference/faults", "test-a-cluster", "tutorial", "zookeeper-and-kraft"}
 
 // guideScene is what a command of a guide needs, and what it then has to say.
 type guideScene struct {
@@ -110,9 +111,9 @@ func TestEachCommandOfTheGuidesHasAScene(t *testing.T) {
 	for _, scenes := range guideScenes {
 		staged = slices.AppendSeq(staged, maps.Keys(scenes))
 	}
-	for _, command := range slices.Concat(shown, staged) {
-		if inGuide, hasScene := slices.Contains(shown, command), slices.Contains(staged, command); inGuide != hasScene {
-			t.Errorf("%s: in a guide: %v, in guideScenes: %v", command, inGuide, hasScene)
+	for _, command := range shown {
+		if !slices.Contains(staged, command) {
+			t.Errorf("%s: guideScenes has no scene for it", command)
 		}
 	}
 }
@@ -174,7 +175,7 @@ func typed(t *testing.T, dir, line string) (said string, code int) {
 
 // guideSchedule saves the schedule that the guide on faults shows.
 func guideSchedule(t *testing.T, dir string) []string {
-	_, rest, _ := strings.Cut(fileIn(t, root, "docs/faults.md"), "```text\n")
+	_, rest, _ := strings.Cut(fileIn(t, root, "docs/reference/faults.md"), "```text\n")
 	schedule, _, _ := strings.Cut(rest, "```")
 	write(t, dir, "schedule.txt", schedule)
 	return nil

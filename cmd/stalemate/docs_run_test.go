@@ -27,20 +27,14 @@ var notRun = map[string]map[string]string{
 		"export PATH=$PWD/bin:$PATH":            "the test sets PATH itself",
 		"stalemate doctor --get java,zookeeper": "make test has done that",
 		"stalemate serve":                       "runs until it is stopped",
-		"go build -C examples/raft":             "make test-examples runs it",
 	},
 	"docs/own-system.md": {
 		"stalemate run experiment.yaml": "takes half a minute; TestWhatInitWritesRunsAtOnce tries the file",
 	},
-	"docs/check-a-history.md":  {},
-	"docs/record-a-history.md": {},
-	"docs/reading-a-result.md": {},
-	"docs/test-a-cluster.md":   {},
-	"docs/troubles.md":         {},
-	"docs/ci.md":               {},
-	"docs/simulator-tutorial.md": {
-		"stalemate serve": "runs until it is stopped",
-	},
+	"docs/check-a-history.md":     {},
+	"docs/test-a-cluster.md":      {},
+	"docs/zookeeper-and-kraft.md": {},
+	"docs/ci.md":                  {},
 }
 
 // kept holds a run in testdata for commands that print something else each time. The document
@@ -49,11 +43,10 @@ var kept = map[string]string{
 	"stalemate run zookeeper --compose examples/zookeeper/docker-compose.yml --faults isolate-leader --read get,sync,check --rate 50 --keys 2 --time 3m --stop-on-violation": "testdata/tutorial/zookeeper/20261226T060101.015Z",
 	"stalemate run zookeeper --faults isolate-leader --read get,sync,check --rate 50 --keys 2":                                                                               "testdata/tutorial/zookeeper/20261229T124918.778Z",
 	"stalemate run zookeeper --compose examples/zookeeper/docker-compose.yml --faults isolate-leader --read check --rate 50 --keys 2 --time 1m":                              "testdata/tutorial/zookeeper/20270102T030224.164Z",
-	"stalemate run examples/raft/raft.yaml --read local --faults isolate-leader --time 15s --rate 100 --keys 2":                                                              "testdata/tutorial/raft/20261226T015317.319Z",
 }
 
 // pictured is the run in the picture of the README.
-const pictured = "testdata/tutorial/kafka-kraft/20261229T050501.761Z"
+const pictured = "testdata/tutorial/zookeeper/20261226T060101.015Z"
 
 // TestDocumentsShowThePictureOfAStoredRun draws that picture. With -rewrite it replaces the file.
 func TestDocumentsShowThePictureOfAStoredRun(t *testing.T) {

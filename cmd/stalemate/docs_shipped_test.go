@@ -12,17 +12,20 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// shippedPaths lists the files and folders that releases contain besides the program.
-type shippedPaths []string
+// shippedPaths lists the files and folders that releases contain besides the program, and the exceptions among them.
+type shippedPaths struct{ included, excluded []string }
 
 // readShippedPaths returns what "make manual" copies to bin/manual, from where releases take it.
 func readShippedPaths(t *testing.T) shippedPaths {
 	t.Helper()
-	list := regexp.MustCompile(`(?m)^MANUAL := (.+)$`).FindStringSubmatch(makefiles(t))
-	if list == nil {
-		t.Fatal("no makefile sets MANUAL")
+	variable := func(name string) []string {
+		list := regexp.MustCompile(`(?m)^` + name + ` := (.+)$`).FindStringSubmatch(makefiles(t))
+		if list == nil {
+			t.Fatal("no makefile sets ", name)
+		}
+		return strings.Fields(list[1])
 	}
-	return strings.Fields(list[1])
+	return shippedPaths{included: variable("MANUAL"), excluded: variable("NOT_IN_MANUAL")}
 }
 
 // contain reports whether a file or folder of the repository is in a release.
@@ -30,9 +33,29 @@ func (paths shippedPaths) contain(file string) bool {
 	if _, err := os.Stat(filepath.Join(root, file)); err != nil {
 		return false
 	}
-	return slices.ContainsFunc(paths, func(shipped string) bool {
-		return file == shipped || strings.HasPrefix(file, shipped+"/")
-	})
+	covers := func(listed string) bool { return file == listed || strings.HasPrefix(file, listed+"/") }
+	return slices.ContainsFunc(paths.included, covers) && !slices.ContainsFunc(paths.excluded, covers)
+}
+
+// A release has no source of stalemate, so each Go file in it needs a module that does not point to a clone.
+func TestReleasesContainOnlyGoExamplesThatLoad(t *testing.T) {
+	t.Parallel()
+	shipped := readShippedPaths(t)
+	found := 0
+	for _, source := range sourceFiles(t) {
+		file := strings.TrimPrefix(source, "../../")
+		if path.Ext(file) != ".go" || !shipped.contain(file) {
+			continue
+		}
+		found++
+		module := path.Join(path.Dir(file), "go.mod")
+		if !shipped.contain(module) || strings.Contains(fileIn(t, root, module), "=> .") {
+			t.Errorf("%s does not load in a release; add it to NOT_IN_MANUAL in make/release.mk", file)
+		}
+	}
+	if found == 0 {
+		t.Fatal("releases contain no example in Go")
+	}
 }
 
 func TestReleasesContainTheManual(t *testing.T) {
@@ -47,7 +70,7 @@ func TestReleasesContainTheManual(t *testing.T) {
 		}
 	}
 	shipped := readShippedPaths(t)
-	for _, file := range shipped {
+	for _, file := range shipped.included {
 		if !shipped.contain(file) {
 			t.Errorf("MANUAL in make/release.mk lists %s, which does not exist", file)
 		}

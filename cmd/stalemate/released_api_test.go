@@ -18,7 +18,7 @@ import (
 	"github.com/stalemate-io/stalemate/runs"
 )
 
-// The example of docs/record-a-history.md, with a store that is up to date and one that is not.
+// The example of docs/go-test.md, with a store that is up to date and one that is not.
 func TestReleasedGoExampleWorks(t *testing.T) {
 	t.Parallel()
 	for value, want := range map[int64]checker.Answer{1: checker.Holds, 0: checker.Violated} {

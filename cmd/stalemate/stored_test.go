@@ -445,9 +445,9 @@ func TestStoredHuntsAreMerged(t *testing.T) {
 	}
 }
 
-func TestTheCaseInTheManualReplaysExactly(t *testing.T) {
+func TestAStoredCaseOfExploreReplaysExactly(t *testing.T) {
 	t.Parallel()
-	example := regexp.MustCompile(`(?s)    about .*?    history \w+`).FindString(fileIn(t, root, "docs/reference/explore.md"))
+	example := fileIn(t, "testdata", "explore-case.txt")
 	if out, code := stalemate(t, example, "lab", "replay", "-", "--exact"); code != exitHolds {
 		t.Errorf("exit code %d: %s", code, out)
 	}

@@ -83,7 +83,7 @@ func TestForeignMembersWithTLSAndUsers(t *testing.T) {
 
 type some = map[string]any
 
-// addUsers adds root, alice with the role from docs/running-cluster.md, and bob without one.
+// addUsers adds root, alice with the role from docs/test-a-cluster.md, and bob without one.
 func addUsers(t *testing.T, m *member) {
 	t.Helper()
 	for _, order := range []struct {

@@ -62,7 +62,7 @@ func (c *Cluster) initialVoters() string {
 
 // awaitFirstVoters is called after the first start of each node. After the last controller of a dynamic
 // quorum, it waits until the voters are committed. A broker that fetches them from a leader which is
-// then deposed never registers: see docs/results/kafka-missed-voters.md.
+// then deposed never registers: see docs/findings/kafka-missed-voters.md.
 func (c *Cluster) awaitFirstVoters(ctx context.Context, started string) error {
 	controllers := c.options.ControllerIDs()
 	if !c.options.DynamicQuorum || protocol.ID(started) != controllers[len(controllers)-1] {

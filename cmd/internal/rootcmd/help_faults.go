@@ -31,8 +31,8 @@ func newFaultsHelp(all []systems.System) *cobra.Command {
 	c.Long = ListFaults(nemesis.Catalog(nemesis.Settings{}), nil) + `
 
 No system supports all of these, and some systems have further faults.
-"stalemate help faults SYSTEM" lists one system's faults. docs/faults.md says
-how to write a schedule, and docs/reference/faults.md what each fault needs.`
+"stalemate help faults SYSTEM" lists one system's faults. docs/reference/faults.md
+says what each fault needs, and how to write a schedule.`
 	for _, s := range all {
 		name := s.Describe().Name
 		c.AddCommand(&cobra.Command{Use: name, Short: "The faults of " + name, Long: systemFaultsPage(s)})

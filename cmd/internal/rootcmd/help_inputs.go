@@ -22,4 +22,4 @@ and the output of kafka-dump-log --cluster-metadata-decoder and kafka-topics
 --describe. Pass the files of all nodes together. The result lists replaced
 leaders, dropped records, the epochs on which nodes disagreed, and updates that
 never arrived. Likewise check compares what ZooKeeper's servers answered to
-srvr. See docs/incidents.md.`
+srvr. See docs/production.md#after-an-incident.`

@@ -103,7 +103,7 @@ func listModels() string {
 		lines = append(lines, cli.ListItem(m.String(), ModelMeanings[m.String()], nameColumn))
 	}
 	return `--model takes a model. Without it, the model is detected from the operations.
-docs/reference/histories.md lists the operations of each.` + cli.HelpSection("Models", lines)
+docs/reference/file-formats.md lists the operations of each.` + cli.HelpSection("Models", lines)
 }
 
 func listAnomalies() string {

@@ -26,7 +26,7 @@ change them to use your system. See docs/own-system.md.
 LANGUAGE is ` + systems.Either(own.Languages()) + `.
 
 "init election" creates the experiment of an application that elects its leader,
-and a sample of such an application. It needs no client. See docs/elections.md.`,
+and a sample of such an application. It needs no client. See docs/own-system.md#test-an-election.`,
 		Example: `  stalemate init python
   stalemate run experiment.yaml --try
   stalemate run experiment.yaml`,

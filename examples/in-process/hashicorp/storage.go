@@ -128,7 +128,7 @@ func (s *storage) SetUint64(key []byte, n uint64) error {
 
 // IsMonotonic is asked when the library installs a snapshot. If it is true, the whole log is dropped. Raft wants that
 // only if the log does not continue the snapshot, and a constant answer goes wrong in the other case. See
-// "Libraries in virtual time" in docs/results/track-record.md.
+// docs/results/bugs.md#published-bugs-in-virtual-time.
 func (s *storage) IsMonotonic() bool { return !s.logContinuesSnapshot() }
 
 func (s *storage) logContinuesSnapshot() bool {

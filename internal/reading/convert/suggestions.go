@@ -103,11 +103,11 @@ type recipe struct {
 	isNeeded bool
 }
 
-const spansRecipe = "these are spans of OpenTelemetry; convert them with jq -c -f examples/logs/otel.jq, as examples/logs/README.md explains"
+const spansRecipe = "these are spans of OpenTelemetry; convert them with jq -c -f examples/logs/otel.jq, as docs/check-a-history.md explains"
 
 var recipes = []recipe{
-	{signs: []string{"timeStamp", "elapsed", "label"}, text: "for the results of JMeter, set --mapping examples/logs/jmeter.yaml, as examples/logs/README.md explains"},
-	{signs: []string{"metric", "type", "data"}, text: "this is the output of k6; convert it with jq -c -f examples/logs/k6.jq, as examples/logs/README.md explains", isNeeded: true},
+	{signs: []string{"timeStamp", "elapsed", "label"}, text: "for the results of JMeter, set --mapping examples/logs/jmeter.yaml, as docs/check-a-history.md explains"},
+	{signs: []string{"metric", "type", "data"}, text: "this is the output of k6; convert it with jq -c -f examples/logs/k6.jq, as docs/check-a-history.md explains", isNeeded: true},
 	{signs: []string{"resourceSpans"}, text: spansRecipe, isNeeded: true},
 	{signs: []string{"context", "attributes", "start_time"}, text: spansRecipe, isNeeded: true},
 	{signs: []string{"startTimeUnixNano"}, text: spansRecipe},

@@ -58,7 +58,7 @@
 //
 // # Fields
 //
-// NAME=VALUE sets any other field of docs/reference/histories.md, or an extra one. The process, node, key and value can be
+// NAME=VALUE sets any other field of docs/reference/file-formats.md, or an extra one. The process, node, key and value can be
 // given in this way too. The value of earliest is a time. Only the completion of an operation has its version and
 // error, and both events have the other fields.
 //

@@ -17,7 +17,7 @@ const ApplicationLogHint = `If it is an application's log, and you want to check
   {"time":"2026-03-02T10:00:00Z","process":"cluster","type":"info","f":"members","value":["a","b"],"role":"instance"}
   {"time":"2026-03-02T10:00:00Z","process":"cluster","type":"info","f":"leads","node":"a"}
   {"time":"2026-03-02T10:01:30Z","process":"cluster","type":"info","f":"resigns","node":"a"}
-See docs/reference/histories.md#histories-of-elections`
+See docs/reference/file-formats.md#histories-of-elections`
 
 // IsMessageField reports whether loggers give that name to the text of a line.
 func IsMessageField(name string) bool { return name == "msg" || name == "message" }

@@ -1,4 +1,4 @@
-# Do two instances of an application ever act as leader at once? See docs/elections.md.
+# Do two instances of an application ever act as leader at once? See docs/own-system.md#test-an-election.
 name: my-election
 
 # zookeeper or etcd. stalemate starts it, and ${store} has the addresses of its servers.

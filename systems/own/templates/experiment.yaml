@@ -35,7 +35,7 @@ leader-only: []
 workload: register
 
 # The faults to inject: kill, pause, isolate, halves, bridge, cut-one-way, slow-link and more;
-# see docs/faults.md.
+# see docs/reference/faults.md.
 faults: [pause-node, isolate-node]
 fault-for: 2s
 time: 15s

@@ -21,10 +21,8 @@ func TestTheDocumentsShowTheResults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, table := range tables { // the rest of a page is written by hand, and may use the same words
-		if strings.Contains(table.text(done), notRun) {
-			t.Errorf("%s has cells without results", table.file)
-		}
+	if strings.Contains(messagesTable(done)+texts["docs/results/atlas.html"], notRun) {
+		t.Error("some cells have no results")
 	}
 	for file, want := range texts {
 		if got, err := os.ReadFile(filepath.Join(root, file)); err != nil || string(got) != want {

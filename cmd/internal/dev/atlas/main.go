@@ -1,5 +1,5 @@
 // Command atlas runs real systems under faults, with the settings that matter, and writes what
-// was seen into the tables of the docs, and into docs/results/atlas.html.
+// was seen into the tables of docs/results/systems.md, and into docs/results/atlas.html.
 //
 //	go run ./cmd/internal/dev/atlas [-runs 5] [-store store/atlas] [-at-once 3] [-for 50m] [-only redis]
 //
@@ -22,15 +22,17 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/internal/measure"
 )
 
-// tables are what is written, each between two comments of a file.
+// pageFile is the page that has the tables.
+const pageFile = "docs/results/systems.md"
+
+// tables are what is written, each between two comments with its marker.
 var tables = []struct {
-	file   string
+	marker string
 	trials []trial
 	text   func(tallies) string
 }{
-	{"docs/results/atlas.md", readTrials(), readTables},
-	{"docs/results/README.md", nil, renderSummary},
-	{"docs/results/kafka.md", messagesTrials(), messagesTable},
+	{"atlas", readTrials(), renderSummary},
+	{"atlas (messages)", messagesTrials(), messagesTable},
 }
 
 // results is the file that keeps the tallies.
@@ -78,17 +80,16 @@ func writeDocuments(done tallies) error {
 
 // renderDocuments returns the documents below root, with new tables.
 func renderDocuments(done tallies, root string) (map[string]string, error) {
-	texts := map[string]string{}
+	old, err := os.ReadFile(filepath.Join(root, pageFile))
+	if err != nil {
+		return nil, err
+	}
+	page := string(old)
 	for _, t := range tables {
-		page, err := os.ReadFile(filepath.Join(root, t.file))
-		if err != nil {
-			return nil, err
-		}
-		if texts[t.file], err = generated.Replace(string(page), "atlas", t.text(done)); err != nil {
-			return nil, fmt.Errorf("%s: %w", t.file, err)
+		if page, err = generated.Replace(page, t.marker, t.text(done)); err != nil {
+			return nil, fmt.Errorf("%s: %w", pageFile, err)
 		}
 	}
-	text, err := renderPage(done)
-	texts["docs/results/atlas.html"] = text
-	return texts, err
+	html, err := renderPage(done)
+	return map[string]string{pageFile: page, "docs/results/atlas.html": html}, err
 }

@@ -1,6 +1,6 @@
 //go:build unix
 
-// Command bench prints the tables of docs/results/performance.md: how fast each model is checked
+// Command bench prints the tables of docs/results/speed.md: how fast each model is checked
 // beside porcupine, how fast the command checks a file, and what the tool itself adds to an
 // operation on a live system.
 //

@@ -96,6 +96,23 @@ func TestAShortMissIsTriedAgainAndTheLatestTryCounts(t *testing.T) {
 	}
 }
 
+func TestTheSummaryCountsMissesAndAlarms(t *testing.T) {
+	subjects := []subject{{group: given, name: "a"}, {group: given, name: "b"}, {group: given, name: "not tried"}, {group: correct, name: "c"}}
+	all := results{}
+	for n, tries := range [][]huntResult{tried(30, 10, 20), tried(0), nil, tried(0, 60)} {
+		for _, try := range tries {
+			try.Subject = subjects[n].id()
+			all.add(try)
+		}
+	}
+	got := renderSummary(subjects, all)
+	for _, want := range []string{"| " + given.title + " | 1 of 2 | 20 s |", "| " + correct.title + " | 1 | 4 min | 240 | 1 |"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%q is not in %s", want, got)
+		}
+	}
+}
+
 func TestPoliciesAreValid(t *testing.T) {
 	for _, s := range allSubjects() {
 		if s.policy == "" {
@@ -114,7 +131,7 @@ func TestThePageShowsTheResults(t *testing.T) {
 		t.Fatal(err)
 	}
 	page, err := os.ReadFile(filepath.Join(published, pageFile))
-	if err != nil || !strings.Contains(string(page), renderTables(allSubjects(), all)) {
+	if err != nil || !strings.Contains(string(page), renderSummary(allSubjects(), all)) {
 		t.Errorf(`the page is out of date (%v): run make hunt-bench HUNT="-seeds 0"`, err)
 	}
 }

@@ -1,5 +1,6 @@
 // Command huntbench measures how soon a hunt finds planted bugs, and whether it blames correct
-// systems. It writes the tables of docs/results/hunt-bench.md, which describes the method.
+// systems. It prints a row for each subject, and writes a summary into docs/results/detection.md.
+// README.md in cmd/internal/dev/planted describes the bugs.
 //
 //	go run ./cmd/internal/dev/huntbench [-only '^given/'] [-seeds 3] [-for 3m] [-anew] [-results DIR]
 //
@@ -27,7 +28,7 @@ import (
 const (
 	target      = "hunt-bench"
 	resultsFile = target + ".jsonl"
-	pageFile    = target + ".md"
+	pageFile    = "detection.md"
 	published   = "docs/results"
 )
 
@@ -130,7 +131,7 @@ func writePage(dir string) (results, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, err := generated.Replace(string(old), target, renderTables(allSubjects(), all))
+	text, err := generated.Replace(string(old), target, renderSummary(allSubjects(), all))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}

@@ -24,19 +24,19 @@ type subjectGroup struct {
 }
 
 var (
-	given   = subjectGroup{name: "given", title: "Given bugs"}
-	known   = subjectGroup{name: "known", title: "Known bugs"}
-	heldOut = subjectGroup{name: "held-out", title: "Held-out bugs"}
-	inSync  = subjectGroup{name: "isr", title: "A store of Kafka's design"}
-	guards  = subjectGroup{name: "toy", title: "Toys without a guard"}
-	correct = subjectGroup{name: "correct", title: "False alarms", correct: true}
+	given   = subjectGroup{name: "given", title: "Raft store as processes, first set"}
+	known   = subjectGroup{name: "known", title: "Raft store as processes, second set"}
+	heldOut = subjectGroup{name: "held-out", title: "Raft store as processes, third set"}
+	inSync  = subjectGroup{name: "isr", title: "Store of Kafka's design as processes"}
+	guards  = subjectGroup{name: "toy", title: "Our models of Kafka without a guard, as processes"}
+	correct = subjectGroup{name: "correct", title: "Correct systems as processes", correct: true}
 
-	virtualRaft    = subjectGroup{name: "virtual-raft", title: "The Raft store in virtual time", virtual: true}
-	virtualInSync  = subjectGroup{name: "virtual-isr", title: "The store of Kafka's design in virtual time", virtual: true}
-	virtualPaxos   = subjectGroup{name: "virtual-paxos", title: "The Multi-Paxos store: bugs for tuning", virtual: true}
-	virtualHeldOut = subjectGroup{name: "virtual-held-out", title: "The Multi-Paxos store: held-out bugs", virtual: true}
-	virtualClocks  = subjectGroup{name: "virtual-clocks", title: "Leases on wrong clocks", virtual: true}
-	virtualCorrect = subjectGroup{name: "virtual-correct", title: "False alarms in virtual time", virtual: true, correct: true}
+	virtualRaft    = subjectGroup{name: "virtual-raft", title: "Raft store in virtual time", virtual: true}
+	virtualInSync  = subjectGroup{name: "virtual-isr", title: "Store of Kafka's design in virtual time", virtual: true}
+	virtualPaxos   = subjectGroup{name: "virtual-paxos", title: "Multi-Paxos store in virtual time", virtual: true}
+	virtualHeldOut = subjectGroup{name: "virtual-held-out", title: "Multi-Paxos store in virtual time, held out", virtual: true}
+	virtualClocks  = subjectGroup{name: "virtual-clocks", title: "Leases on wrong clocks, in virtual time", virtual: true}
+	virtualCorrect = subjectGroup{name: "virtual-correct", title: "Correct systems in virtual time", virtual: true, correct: true}
 	virtualPlays   = subjectGroup{name: "virtual-plays", virtual: true} // see samePlays
 
 	groups = []subjectGroup{given, known, heldOut, inSync, guards, correct, virtualRaft, virtualInSync, virtualPaxos, virtualHeldOut, virtualClocks, virtualCorrect}
@@ -82,7 +82,7 @@ func isZooKeeper2354(s hunt.Symptom) bool {
 }
 
 // withoutPowerLoss returns the faults that a hunt draws by default, except power losses. ZooKeeper 3.9.5
-// does not survive power losses: see the reports in docs/results.
+// does not survive power losses: see the reports in docs/findings.
 func withoutPowerLoss() string {
 	var names []string
 	for _, f := range nemesis.Catalog(nemesis.Settings{}) {

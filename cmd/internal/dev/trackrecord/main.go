@@ -1,5 +1,5 @@
 // Command trackrecord tries stalemate on published bugs, and writes the tables of
-// docs/results/track-record.md.
+// docs/results/bugs.md.
 //
 //	go run ./cmd/internal/dev/trackrecord [-only 'etcd.* hunt'] [-anew] [-runs 5] [-hunt-for 15m]
 //
@@ -22,7 +22,7 @@ import (
 
 const (
 	resultsFile = "docs/results/track-record.jsonl"
-	pageFile    = "docs/results/track-record.md"
+	pageFile    = "docs/results/bugs.md"
 )
 
 func main() {

@@ -92,7 +92,7 @@ func fixedCell(b bug, written, hunted result) string {
 
 // missTable says what is lacking for the bugs that no hunt found.
 func missTable(all results) string {
-	text := "\n## Misses\n\n| bug | what is lacking |\n|---|---|\n"
+	text := "\n### Why hunts missed some\n\n| bug | what is lacking |\n|---|---|\n"
 	for _, b := range bugs {
 		if b.lacks != "" && !all[b.huntName()].isExplainedByBug() {
 			text += fmt.Sprintf("| %s | %s |\n", b.id, b.lacks)
@@ -112,5 +112,5 @@ func surveyTable(all results) string {
 	if text == "" {
 		return ""
 	}
-	return "\n## Current versions\n\n| hunt | time | trials | faults a minute | findings |\n|---|---|---:|---:|---|\n" + text
+	return "\n### Current versions\n\n| hunt | time | trials | faults a minute | findings |\n|---|---|---:|---:|---|\n" + text
 }

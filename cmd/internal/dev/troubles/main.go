@@ -1,5 +1,5 @@
 // Command troubles plays each trouble on the models and on real Kafka, and writes the tables of
-// docs/results/troubles.md and of the README.
+// docs/results/systems.md and of the README.
 //
 //	go run ./cmd/internal/dev/troubles [-runs 3] [-only kafka-zk]
 //
@@ -27,7 +27,7 @@ import (
 const resultsFile = "docs/results/troubles.jsonl"
 
 // tables has what is written into each document.
-var tables = map[string]func([]result) string{"docs/results/troubles.md": wholeTable, "README.md": shortTable}
+var tables = map[string]func([]result) string{"docs/results/systems.md": wholeTable, "README.md": shortTable}
 
 // result is what one run has shown.
 type result struct {
