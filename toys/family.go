@@ -11,6 +11,9 @@ import (
 // Family is a kind of trouble that generates the faults of a run. For the same seed, both
 // systems get similar faults: those that wait for an event, or affect a single message, use
 // the corresponding event or message of each system.
+//
+// A seed must give the same run in every release. So families keep their own random faults, and do not use the schedules
+// that package troubles has for real nodes.
 type Family struct {
 	Name string
 	// About describes it in a few words.

@@ -52,6 +52,7 @@ type Cluster[S any] struct {
 	// one, which can keep state in its closure. That is called every 10 ms of virtual time, when all goroutines
 	// wait. It gets the running nodes by their names, except nodes that are paused or wait for their disks.
 	// It may lock one node at a time.
+	// If that node is killed while the function waits for its lock, a new function takes over, without the old state.
 	Invariant func() func(nodes map[string]S) error
 	// RemoveMember and AddMember ask s to change the members of the cluster. With both, a hunt has the faults remove
 	// and replace. They are tried at one node after another until one returns nil, which it must also do if the
@@ -59,6 +60,7 @@ type Cluster[S any] struct {
 	RemoveMember, AddMember func(ctx context.Context, s S, node string) error
 	// Label names a message in reports and logs. It gets one packet, or what one call has written to a connection.
 	// Without it, or if it returns "", text is shown as text. It is called after the run, and must not wait.
+	// Begin with the kind of the message, as in "vote, term 3", since the report groups messages by their first words.
 	Label func(data []byte) string
 
 	// Nodes are the names of the nodes that serve clients. The default is n1, n2 and n3.
@@ -72,11 +74,31 @@ type Cluster[S any] struct {
 	Reads map[string]stalemate.Level
 	// Faults lists the faults that a hunt chooses from, separated by commas. The default is all that a
 	// cluster should survive. With signs, the list changes that default: "-pause,+clock-slow 1.05x".
+	// Faults of clocks and terminate are used only if you name them. "-power-loss" leaves out torn writes too.
 	Faults string
 	// Ignore has known symptoms, so that a hunt goes on past them. Each is the text after "found:", or some
 	// words of it. Numbers do not count.
 	Ignore []string
-	// Settings has further settings, such as "keys" or "latency". A hunt does not vary these.
+	// Settings fixes values that a hunt would otherwise vary. It takes flags of stalemate run, such as "keys" and "rate",
+	// and these settings of the machine. The defaults hold wherever a hunt does not choose a value, as in [Cluster.Run].
+	//
+	//	latency              5ms       the longest time that a message usually takes
+	//	sync-time            1ms       the longest time that a sync usually takes
+	//	calm-after           0s        how long after the start or a fault those two fall to 1 ms; 0s is never
+	//	late, late-by        0, 1s     the share of messages that are late during faults, and by how much at most
+	//	loss, duplicates     0, 0      the shares of packets that are lost, and that arrive twice, during faults
+	//	preempt              0         the share of locks, sends and selects that hold up a goroutine during faults
+	//	preempt-for          100ms     for how long at most they hold it up
+	//	quick-handshakes     false     whether a handshake takes almost no time, even on a slow link
+	//	ports                false     whether Node.Listener and Node.Dial have TCP addresses in place of names
+	//	date                 tomorrow  the day on which the clock starts, such as 2030-01-31
+	//	invariant-every      10ms      the time between two checks of the Invariant
+	//	leads-every          0s        the time between two calls of Leads at a node, if longer than 100 ms
+	//	first-start          none      a crash in a node's first start: "power-loss n2 3" hits n2 before its third sync
+	//	fail-on-first-start  false     whether it is a finding if the cluster does not come up after such a crash
+	//
+	// first-start also takes kill and folder-power-loss, and "none" keeps a hunt from such crashes. If you set first-start
+	// or replay a schedule, fail-on-first-start is true by default.
 	Settings map[string]string
 
 	// Programs are what the nodes run, each node in a process of its own. The other functions are then clients on
@@ -105,6 +127,7 @@ type Node struct {
 	Name  string
 	Peers []string
 	// Listener accepts the connections to the node. Dial connects to a node by its name, with any port or none.
+	// With gRPC, use a target such as "passthrough:///n2", so that it passes the name on to Dial.
 	Listener net.Listener
 	Dial     func(ctx context.Context, network, address string) (net.Conn, error)
 	// Packets sends messages of any size to an [Addr]. They may be lost, arrive twice, and overtake each other.
@@ -112,7 +135,7 @@ type Node struct {
 	// Files are the node's disk, which outlasts a crash. A power loss drops what was not synced.
 	Files afero.Fs
 	// Dir is a real directory on that disk, for package os and for libraries such as bbolt. It has other files
-	// than Files. Faults reach it only under the seeded runtime.
+	// than Files. Faults reach it only under the seeded runtime. What a node writes by a relative path then goes here too.
 	Dir string
 	// Log writes to the node's log, which reports show beside the history.
 	Log *log.Logger

@@ -103,6 +103,7 @@ const (
 // Replay is a regression test. It plays each schedule that a pattern of files matches, such as
 // "testdata/*.txt", and fails the test if one shows a finding. The first play has the schedule's seed. Changed code
 // may need other luck, so it plays each up to a hundred times, for at most ten seconds.
+// If the hunt has kept a policy beside a schedule, copy that file too.
 func (c Cluster[S]) Replay(t *testing.T, pattern string) {
 	t.Helper()
 	files, err := filepath.Glob(pattern)

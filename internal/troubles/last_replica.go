@@ -23,6 +23,8 @@ import (
 //	first ends      b1 is back
 //	                the controller gives up on b2, and may now elect b1
 //	second ends
+//
+// The history shows only that the first fault has ended, and not that b1 has registered again.
 func (tl *timeline) findLastReplicaCutOff(first Fault) string {
 	if first.Effect != CutOff {
 		return ""

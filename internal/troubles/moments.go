@@ -181,6 +181,9 @@ func (tl *timeline) hadOnlyUpdatesHeld(broker string, by time.Duration) (release
 //	c1 comes back, and can try to finish the change   f ends
 //
 // So a fault that was never healed does not count.
+//
+// A history does not show which brokers hold a partition's replicas. With more than three brokers, this may therefore
+// count a request that the controller would have declined anyway.
 func (tl *timeline) findReplacementDuringChange(f Fault) string {
 	next, replaced := tl.successorDuring(f)
 	if f.Effect != CannotCommit || !replaced || f.To == never {

@@ -14,4 +14,5 @@
 // delta debugging (Zeller & Hildebrandt 2002), nodes and partitions one by one, and
 // periods in which nothing happens. The result is a Case, a text file whose format
 // Case.String describes.
+// To keep a case as a regression test, copy its file to testdata, where go test replays it.
 package explore

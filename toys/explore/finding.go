@@ -14,6 +14,9 @@ type Finding struct {
 	Case *Case
 	// Guarded reports that the failure does not occur with all guards on. It is false if no
 	// guard was off.
+	//
+	// It is no proof that a guard prevents the failure. If the guard sends further messages, a fault
+	// that selects a message by its number may hit another one.
 	Guarded bool
 }
 

@@ -19,7 +19,8 @@ import (
 )
 
 // Remote is a cluster that somebody else runs with "stalemate lab node". Clients can use
-// it, but it cannot be disrupted.
+// it, but it cannot be disrupted. Its logs cannot be read either, so a change counts from when
+// a client first learned of it, and lags are lower bounds.
 type Remote struct {
 	settings  Settings
 	ids       []node.ID

@@ -3,6 +3,10 @@
 // Package nemesis plans the faults in both. The acts of a scenario have the same faults, requests
 // and pauses, whatever their system; TestActsAreFair holds them to that.
 //
+// The two places differ at a cut link. The simulator loses its messages, but between real nodes they arrive after the heal,
+// unless the sender has closed the connection. The history of a scenario does not record who leads, so it cannot be used
+// to judge failovers or stale leaders.
+//
 // This package serves the stalemate command, and is not meant to be imported.
 //
 // # Format

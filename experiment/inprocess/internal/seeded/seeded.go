@@ -14,6 +14,15 @@
 // one Process of a run in another process, its host. mailbox_linux_amd64.go describes how the two take turns.
 //
 // In an ordinary program, the methods of Process do nothing.
+//
+// # Porting to another version of Go
+//
+// Each place in places.go must match Go's source exactly once.
+//
+//  1. Run "make port-go NEXT_GO=<version>". It lists the places that no longer match, the compiler's errors, and each
+//     patched function whose source has changed.
+//  2. Fix those places, and read those functions. Then run it again with RECORD=1, and add the version to testedVersions.
+//  3. Run "make test-next-go NEXT_GO=<version>", and the subjects virtual-plays of "make hunt-bench".
 package seeded
 
 import (

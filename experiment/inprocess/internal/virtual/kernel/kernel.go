@@ -4,6 +4,17 @@
 // simulated is reported as a [Remark].
 //
 // Only one goroutine runs at a time, and it is not interrupted unless it waits. The locks are for the race detector.
+//
+// Packages memnet and memdisk list how the network and the disks differ from Linux. This package adds these differences:
+//
+//   - The descriptors of sockets are too large for select, and TCP_INFO has no statistics.
+//   - O_DIRECT checks the alignment of the offset and the length, but not of the buffer.
+//   - splice, and copy_file_range within one file, fail with EINVAL. Go then reads and writes.
+//   - F_SETLK keeps out no other node, since one real process holds the files of all.
+//   - A Unix socket has no faults, and cannot pass descriptors. A file that is left over blocks a bind only in the
+//     node's Dir and in a program's TMPDIR, since other files may belong to other nodes.
+//   - A file's time of access is the time of its last change, and the time used by the processor is always 0.
+//   - An open of a FIFO that waits for the other end stops the clock.
 package kernel
 
 import (

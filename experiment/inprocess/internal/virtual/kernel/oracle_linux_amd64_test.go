@@ -18,8 +18,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// These tests draw programs of system calls, and run each on our kernel and on Linux. docs/results/linux.md has the
-// method, and the known differences, which the programs avoid.
+// These tests draw programs of system calls, and run each on our kernel and on Linux. All results, errors and data
+// must be the same. The programs avoid the known differences, which the comments of packages kernel, memnet and memdisk
+// list. No real power loss is compared. When you simulate another system call, add a step for it to these programs.
 
 var (
 	programs  = flag.Int("programs", 200, "how many programs of each kind are compared with Linux")

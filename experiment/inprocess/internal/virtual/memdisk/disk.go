@@ -3,6 +3,13 @@
 //
 // Some code of a node may run after its crash. So a node that has crashed keeps a private copy of its files, on which all
 // calls succeed and nothing has an effect. It meets no error that it would never have seen as a process.
+//
+// What a sync makes durable is a model of ext4, which was not compared with real power losses. It differs from Linux in these ways:
+//
+//   - Data stays unsynced for ever. Linux writes it back by itself after about 30 s.
+//   - O_SYNC and msync sync the whole file, and not only a range.
+//   - A power loss never undoes a truncation or a chmod, and leaves no zeros within an append.
+//   - A full disk refuses an append, or takes only a part, even if it would fit into the file's last page.
 package memdisk
 
 import (

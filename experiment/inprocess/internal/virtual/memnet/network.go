@@ -3,7 +3,15 @@
 //
 // A [Socket] answers as one of Linux does, and the tests of package kernel compare the two. The model is simpler
 // than TCP in two ways, which keep it fast: acknowledgements take no time, and what a cut has stopped is sent again
-// at the heal, not after a backoff. docs/results/linux.md lists all known differences.
+// at the heal, not after a backoff. These are the other known differences:
+//
+//   - There is no congestion control, and no Nagle's algorithm. A connection whose acknowledgements are cut off goes on
+//     sending until its buffer is full or it times out.
+//   - A write is split only where a buffer is full. Linux may hand a reader any part of it.
+//   - A kill drops the unsent data of half of the connections, and resets them. Linux does so only if there was unread data.
+//   - No port stays in TIME_WAIT, and a close never waits under SO_LINGER.
+//   - A host can bind any address, even a loopback one, and the others then reach it there: see routes.go.
+//   - A dial never fails with EHOSTUNREACH. An unknown host refuses it at once, and a dial of a dead host times out.
 package memnet
 
 import (
