@@ -58,8 +58,8 @@ func TestPagesThatFilesNameExist(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// A program that was built here names the pages of its day.
-		if slices.Contains(text, 0) {
+		// A program that was built here, or a file that a release stored, names the pages of its day.
+		if slices.Contains(text, 0) || strings.Contains(path, "/testdata/stored/") {
 			continue
 		}
 		for _, m := range pagePath.FindAllStringSubmatch(string(text), -1) {
