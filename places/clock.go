@@ -65,6 +65,7 @@ type nodeClock struct {
 }
 
 // wrapCommand returns a command that runs c with the clock.
+// libfaketime caches the clock's file, so a server sees a jump up to two seconds late.
 func (k *nodeClock) wrapCommand(c local.Command) (local.Command, error) {
 	if c.Env = slices.Clone(c.Env); c.Env == nil {
 		c.Env = os.Environ()

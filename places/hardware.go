@@ -13,6 +13,7 @@ type hardwareKey struct{}
 
 // WithHardware returns a context in which nodes are installed with a disk or a clock that can fail.
 // Other nodes have neither, and do not pay for them.
+// The hardware is passed in a context because users implement systems.System, whose method Start cannot change.
 func WithHardware(ctx context.Context, h systems.Hardware) context.Context {
 	return context.WithValue(ctx, hardwareKey{}, h)
 }

@@ -10,8 +10,8 @@ import (
 )
 
 // This file has the optional interfaces, and at its end the adapters that turn them into the structs of
-// abilities.go. No other file asserts one of these interfaces. They form five capabilities, and
-// CONTRIBUTING.md says which feature needs which.
+// abilities.go. No other file asserts one of these interfaces. They are in five numbered groups. A system
+// with one workload and no other ability can already be killed, paused and partitioned.
 //
 // A method with a wrong signature would turn an ability off in silence, so each system asserts its own in
 // its file abilities.go:
@@ -151,6 +151,7 @@ type SignDoubting interface {
 
 // Governed is a Cluster that can both name its leader and ask each node for its own role, or in which
 // the settings decide what can be asked.
+// Like Claiming, it shows for how long a deposed leader keeps its role, but it needs no epochs.
 type Governed interface {
 	Leadership() Leadership
 }
@@ -166,6 +167,7 @@ type GovernedLogs interface {
 }
 
 // Restricted is a Cluster that finds out what only its leaders serve, besides Workload.LeaderOnly.
+// An answer on such a path proves that its node acted as leader.
 type Restricted interface {
 	// LeaderOnly is called when the clients have ended.
 	LeaderOnly() histories.LeaderOnly
@@ -214,21 +216,21 @@ type Blocking interface {
 	WriteBlocksReads() bool
 }
 
-// Led is Logs whose leaders can be found out.
+// Led is Logs whose leaders can be found out. Faults can then aim at them, as kill-key-leader does.
 type Led interface {
 	Logs
 	// Leaders returns the leader of each log, empty if it has none.
 	Leaders(ctx context.Context) ([]string, error)
 }
 
-// Sharded is Registers whose leaders can be found out.
+// Sharded is Registers whose leaders can be found out. Faults can then aim at them, as kill-key-leader does.
 type Sharded interface {
 	// LeadersOf returns the leader of each key, empty if it has none. It returns errors.ErrUnsupported if
 	// keys have no leaders of their own.
 	LeadersOf(ctx context.Context, keys []string) ([]string, error)
 }
 
-// Specialized is a Cluster whose nodes have roles.
+// Specialized is a Cluster whose nodes have roles. Faults can then aim at a role, as kill-broker does.
 type Specialized interface {
 	// NodesOf lists the nodes that have a role, always in the same order. The nodes with the role Store are the
 	// Dependencies, and the methods of Cluster must then accept their names too.
@@ -270,6 +272,7 @@ type Resyncing interface {
 }
 
 // Terminating is a Cluster, or Hosts, whose nodes can be shut down in order: see Shape.Terminable.
+// The faults terminate and rolling-restart need this interface.
 type Terminating interface {
 	// Terminate sends a node SIGTERM, and returns once it has exited. No exit status counts as a crash. A node
 	// that still runs after its grace period is killed, and the error is then a *ShutdownTimeoutError.
@@ -277,7 +280,7 @@ type Terminating interface {
 }
 
 // Dependent is a Cluster whose nodes depend on servers that are not among its nodes,
-// such as the servers of a coordination service.
+// such as the servers of a coordination service. The faults lose-store and lose-peers need this interface.
 type Dependent interface {
 	Cluster
 	// Dependencies lists the servers by the names that they have in Links.
@@ -285,7 +288,7 @@ type Dependent interface {
 }
 
 // Pushing is a Cluster in which one node pushes its decisions to the others, and in
-// which one such push can be held back.
+// which one such push can be held back. The fault late-push needs this interface.
 type Pushing interface {
 	Cluster
 	// Pushed lists the nodes that receive pushes; none if nothing can be held back.
@@ -302,6 +305,7 @@ type PushCounting interface {
 }
 
 // Reconfiguring is a Cluster whose members can change: see Shape.Reconfigurable.
+// The faults remove and replace need this interface.
 type Reconfiguring interface {
 	// RemoveMember takes a node out of the cluster's configuration. The node may then end by
 	// itself.
@@ -312,6 +316,7 @@ type Reconfiguring interface {
 }
 
 // Upgrading is a Cluster that has a second version of its program: see Shape.Upgradable.
+// The faults upgrade and rolling-upgrade need this interface.
 type Upgrading interface {
 	// Upgrade shuts a node down. From its next start on, it runs the second version.
 	Upgrade(ctx context.Context, node string) error
@@ -326,7 +331,7 @@ type Supervised interface {
 	Comeback(node string) Comeback
 }
 
-// Equipped is a System whose clusters are Machines.
+// Equipped is a System whose clusters are Machines. The faults of disks and clocks need both interfaces.
 type Equipped interface {
 	// Lacks returns why one member of the set cannot be had in a place, or nil if it can.
 	// It looks only at the settings.
@@ -396,6 +401,7 @@ type Counting interface {
 
 // Adopting is a System whose clients can use nodes in containers that the user has, so that these
 // can be given faults. Its settings are the same as for the place Connected, without addresses.
+// The flags --compose, --containers and --pods need this interface.
 type Adopting interface {
 	Adoption() Adoption
 }
@@ -419,7 +425,7 @@ type Warner interface {
 }
 
 // Tidy is a running system from which the data of any run can be removed, even if the run was killed.
-// The name of a run is the one that its keys or logs were given.
+// The name of a run is the one that its keys or logs were given. stalemate clean needs this interface.
 type Tidy interface {
 	// DataOf names the data of a run for people, such as "the bucket stalemate-1".
 	DataOf(run string) string
@@ -459,11 +465,13 @@ type Exclusive interface {
 }
 
 // Logging is a System that knows the logs of its servers.
+// A schedule can then wait for an event in them, such as a snapshot.
 type Logging interface {
 	Signs() Signs
 }
 
 // Phrasing is a System that knows how its servers log a change of leader.
+// Reports then quote these lines, and stalemate logs folds the lines that our own polling causes.
 type Phrasing interface {
 	Phrases() Phrases
 }

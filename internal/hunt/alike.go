@@ -11,6 +11,7 @@ import (
 // One bug shows in several ways. If a new leader lacks a write, clients may see that the write is lost,
 // or only that no order explains their reads, or only a stale read before the key is written again.
 // What these share is who was wrong. So symptoms with the same culprit are one finding.
+// One bug may still count twice, for example if it also crashes a node.
 
 // A Culprit is the kind of node that gave wrong answers.
 type Culprit string

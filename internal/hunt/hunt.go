@@ -1,5 +1,9 @@
 // Package hunt searches a system for broken promises with short random trials, and shrinks and
 // repeats the trials that find one.
+//
+// The times of a trial follow the failovers that the hunt has measured, so on real servers a seed repeats the
+// trials only roughly. Code coverage does not steer the trials, since that finds the planted bugs no sooner than
+// random trials do.
 package hunt
 
 import (
@@ -121,6 +125,8 @@ func (h *Hunt) Run(ctx context.Context) (*State, error) {
 	return s, errors.Join(err, s.save(), h.clearScratch())
 }
 
+// loadOrCreateState resumes the hunt in h.Dir with the time that is left, or begins a new one. A finished hunt
+// keeps its findings, and searches for the whole of h.For again.
 func (h *Hunt) loadOrCreateState() error {
 	s, err := Read(h.Dir)
 	switch {

@@ -20,6 +20,7 @@ type trialJob struct {
 	number  int
 	crowded bool // others ran beside it
 	// doubted is set if it repeats a trial that did not recover. It runs alone, and waits longer.
+	// An overloaded machine can look like a cluster that does not recover.
 	doubted bool
 
 	trialOutcome

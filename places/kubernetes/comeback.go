@@ -23,6 +23,7 @@ const (
 var scratch = []string{"/tmp", "/dev/shm", "/run", "/var/run", "/var/log", "/logs"}
 
 // describeComeback describes how a pod would come back. A container that is restarted keeps only its volumes.
+// We assume that any writable volume holds the server's data, unless it is mounted at a scratch directory.
 func (p pod) describeComeback(server container) systems.Comeback {
 	back := systems.Comeback{KillWipes: true, DeleteWipes: true}
 	backoff := firstBackoff

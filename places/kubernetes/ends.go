@@ -24,6 +24,7 @@ type exitTracker struct {
 const maxStartRefusals = 2
 
 // endsBefore returns the state of a node at the beginning of a run, for which earlier ends do not count.
+// So a hunt does not report a pod that crashes between two trials.
 func endsBefore(now pod, server container) exitTracker {
 	e := exitTracker{explained: map[string]bool{}, last: now}
 	e.unexpectedEnds(now, server)

@@ -3,6 +3,7 @@ package etcd
 import "github.com/stalemate-io/stalemate/systems"
 
 // Signs implements systems.Logging.
+// etcd 3.7 logs a compaction only at the level debug, so a run neither counts it nor can wait for it there.
 func (*System) Signs() systems.Signs {
 	return systems.Signs{
 		systems.Snapshot:         "saved snapshot",

@@ -445,6 +445,7 @@ func (e *existing) Client(id protocol.ID) protocol.Caller {
 }
 
 // Committed is unsupported: only clients report what happened.
+// A change of leader therefore counts from when a client first saw it, and real lags may be longer.
 func (e *existing) Committed(context.Context, clock.Moment) ([]protocol.Change, error) {
 	return nil, errors.ErrUnsupported
 }

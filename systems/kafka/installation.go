@@ -55,6 +55,7 @@ func minJava(version string) int {
 }
 
 // findJars is like Find, without Java.
+// From the cache it takes the newest release of the mode, which an earlier --server-version may have downloaded.
 func findJars(mode Mode, home string) (Installation, error) {
 	var in Installation
 	if home == "" {

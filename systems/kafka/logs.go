@@ -54,6 +54,8 @@ func (m *Messages) complete() error {
 
 // messaging returns the workload on messages, and what Kafka's documentation promises with
 // these settings.
+// With acks 0 or 1, a leader that fails may lose acknowledged messages. Without idempotence, a retry may write a
+// message twice. An unclean election may even put two messages at one offset, so nothing is promised then.
 func (o Options) messaging() systems.Workload {
 	o.Dir = "."
 	o, _ = o.withDefaults() // Check reports what is wrong with them

@@ -138,6 +138,7 @@ const commandLog = "commands.log"
 func (c *cluster) log() string { return filepath.Join(c.dir, commandLog) }
 
 // run runs a command in a folder until it ends or ctx is over, and returns its output.
+// When the command ends, its background processes are killed, unless they have left its process group with setsid.
 func run(ctx context.Context, folder, command, log string) (string, error) {
 	t, err := transcribe(ctx, local.Command{Dir: folder, Log: log}, command)
 	return t.out, err

@@ -42,6 +42,9 @@ type answerRule struct {
 	means    replyMeaning
 }
 
+// matchesReply reports whether a rule applies to a reply to the function f. A rule without a status must not turn
+// an error into a success by accident. So if it means done, or tests only for what a reply lacks, it applies only
+// to statuses that mean done anyway.
 func (u *answerRule) matchesReply(f string, r *reply) bool {
 	status := strconv.Itoa(r.status)
 	switch {

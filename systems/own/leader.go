@@ -40,6 +40,8 @@ func (c *cluster) Leader(ctx context.Context) (string, error) {
 	return leader.Node, err
 }
 
+// findLeader asks the best source that the file provides. If only some nodes accept writes, it uses the command
+// leader only if that prints terms, since the writes already show who leads.
 func (c *cluster) findLeader(ctx context.Context) (systems.Leader, error) {
 	s := c.writeScout.Load()
 	switch {

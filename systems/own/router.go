@@ -75,6 +75,7 @@ func (r *router) identity() string {
 	return identity
 }
 
+// ask sends an operation along the route of its key. A transaction takes the route of its first key.
 func (r *router) ask(ctx context.Context, op operation) (answer, error) {
 	key := op.Key
 	if steps, _ := op.Value.AsTransaction(); op.F == "txn" && len(steps) > 0 {

@@ -27,4 +27,8 @@
 // A write is unknown after a timeout or a lost connection, or if the server warns that the wait for
 // the standbys was canceled. At the end, the tables of the last primary show which writes were
 // committed for good.
+//
+// With every setting of synchronous_commit, the old primary can show commits that exist nowhere else. A client
+// that times out cancels its statement, which ends the wait for the standby, and other clients then see the
+// commit.
 package postgres

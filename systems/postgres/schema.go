@@ -41,6 +41,8 @@ func (k *keys) createTables(ctx context.Context, node string, tables ...string) 
 }
 
 // errIfPublished returns a DeniedError if a publication includes the run's tables, or would.
+// Its subscribers would stop at a table that they lack, and their slots would hold back WAL. This cannot detect a
+// publication that is added later, or a slot that decodes all tables, as wal2json does.
 func (k *keys) errIfPublished(ctx context.Context, conn *pgconn.PgConn) error {
 	found, err := query(ctx, conn, `select pubname, current_database(), quote_ident(current_user) from pg_publication
 		where puballtables or pubname in (select pubname from pg_publication_tables where schemaname = $1) order by 1`, k.schema)

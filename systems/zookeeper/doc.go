@@ -13,6 +13,8 @@
 // answers.
 //
 // Each client has one session, which is pinned to its server.
+// So a deposed leader keeps its clients. With a level such as sequential, which has to hold across
+// reconnections, the writers' sessions move to another server when they lose their connection.
 //
 // # The workload coordination
 //

@@ -175,6 +175,8 @@ func (p *Plan) checkUpgrade() error {
 }
 
 // HoldsFaults reports whether each fault stays in force until its overlaps are measured.
+// That is not so with --fault-for, or with a script, which a schedule, a trouble, --faults-at-once and a hunt all
+// use. If a fault then ends during an overlap, the result is undecided.
 func (p *Plan) HoldsFaults() bool {
 	return p.Overlaps.IsSet() && !p.FixedFaults && p.Script == nil && len(p.Windows) > 0
 }

@@ -14,6 +14,7 @@ const (
 	waitMargin = 2 * time.Second
 	// MaxJobWait is how long a run waits for the next job of an application's old leader. It is enough to see that a
 	// leader with a job for each minute has stopped.
+	// A job is overdue after twice the longest interval, so jobs that are over 90 s apart need --fault-for.
 	MaxJobWait = 3 * time.Minute
 )
 

@@ -6,6 +6,10 @@
 //
 // Tries are kept in hunt-bench.jsonl, beside the page. One that has a result is not made again,
 // unless -anew is given.
+//
+// A try is one new hunt with a seed and a time limit, which is told nothing about faults or load. It needs an idle
+// machine. The correct subjects are the controls: a finding that appears only with a bug is taken to come from it.
+// After a change of the hunt, give -anew. Tuning the hunt on the held-out bugs would call for new ones.
 package main
 
 import (
