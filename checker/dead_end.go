@@ -18,7 +18,7 @@ import (
 
 // DeadEnd shows why a small history is not linearizable. It has the longest valid order of the operations on one key,
 // which is the one that passes the most completions, and the operation that cannot be placed after it. Operations are
-// given by their Witness.Index.
+// given by the Witness.Index that they have in a witness.
 type DeadEnd struct {
 	// Summary is a clause that names the operation that cannot be placed, and the write that it missed. Ending says
 	// State and Possible in whole sentences.
@@ -43,8 +43,8 @@ type DeadEnd struct {
 
 // OrderStep is an operation in a valid order, with the state that it leaves.
 type OrderStep struct {
-	Operation int    `json:"operation"`
-	State     string `json:"state"`
+	Operation int    `json:"operation"` // The position of the operation's invocation in the history.
+	State     string `json:"state"`     // What the key holds after the operation.
 }
 
 const (

@@ -21,7 +21,8 @@ import (
 // The verdict is about no consistency level, so its Promise is None. A doubt (Verdict.Doubt) is a
 // warning that also turns a pass into undecided.
 
-// These describe the election of an application: see histories.History.Instances. docs/reference/verdict-json.md lists their fields.
+// These describe the election of an application: see histories.History.Instances. docs/reference/verdict.schema.json
+// lists their fields.
 type (
 	// Election says when the instances acted as leader.
 	// For its fields, see [leaders.Election]:

@@ -51,8 +51,8 @@ const (
 //   - For EpisodeRolledBack, Node is the leader whose writes the other nodes never got.
 //   - After a split brain, Node is the node that was cut off.
 type Episode struct {
-	Node string      `json:"node"`
-	Path string      `json:"path"`
+	Node string      `json:"node"` // The node to blame, which is usually the one that served the reads.
+	Path string      `json:"path"` // The read path over which the reads were served.
 	Kind EpisodeKind `json:"kind"`
 	// DeposedLeader is true if Kind is EpisodeDeposedLeader or EpisodeTwoLeaders.
 	DeposedLeader bool `json:"deposed_leader"`
@@ -65,7 +65,7 @@ type Episode struct {
 	Key string `json:"key,omitempty"`
 	// KeyName is set if texts have another name for Key, such as "partition 11".
 	KeyName string `json:"key_name,omitempty"`
-	// A read may count both as stale and as contradictory.
+	// StaleReads and ContradictoryReads count the reads that were stale, and those that no single order explains. One may be both.
 	StaleReads         int `json:"stale_reads"`
 	ContradictoryReads int `json:"contradictory_reads"`
 	// FromMS and ToMS are when the first and the last of the reads returned,
@@ -73,13 +73,13 @@ type Episode struct {
 	FromMS         *float64 `json:"from_ms,omitempty"`
 	ToMS           *float64 `json:"to_ms,omitempty"`
 	StalenessMS    *float64 `json:"staleness_ms,omitempty"`
-	VersionsBehind int      `json:"versions_behind"`
+	VersionsBehind int      `json:"versions_behind"` // How many writes the oldest answer missed.
 	// AnsweredAfterMS is the longest time from a missed write to the response of a stale read. It
 	// is set only if that time is much longer than StalenessMS, as when a read waits at a paused
 	// node.
 	AnsweredAfterMS *float64 `json:"answered_after_ms,omitempty"`
-	// LowerBounds is set if the true staleness may be greater than these numbers. See
-	// Verdict.LowerBounds.
+	// LowerBounds is set if the true staleness may be greater than StalenessMS and VersionsBehind, because
+	// the order of some writes is not known.
 	LowerBounds bool `json:"lower_bounds,omitempty"`
 	// FirstEvent and LastEvent are FromMS and ToMS as positions in the history.
 	FirstEvent int `json:"first_event"`
@@ -88,19 +88,20 @@ type Episode struct {
 	// the node or its leader between the last right answer and the first wrong one. If there are
 	// several such faults, Fault is nil, and Candidates lists them.
 	Fault *Fault `json:"fault"`
-	// Candidates lists the possible causes if there are several. It is a pointer so that episodes
+	// Candidates lists the possible causes if there are several. In Go, it is a pointer so that episodes
 	// stay comparable. The method Faults is easier to use.
 	Candidates *[]Fault `json:"candidates,omitempty"`
-	// Successor is the leader that had taken over from a deposed leader. If Takeover.NewWasCutOff is
+	// Successor is the leader that had taken over from a deposed leader. If Takeover has Takeover.NewWasCutOff
 	// set, Successor is the rightful leader instead.
 	Successor *Term `json:"successor,omitempty"`
-	// Takeover is set for EpisodeTwoLeaders.
+	// Takeover is set for EpisodeTwoLeaders, and repeats the election's entry about the two leaders.
 	Takeover *Takeover `json:"takeover,omitempty"`
 	// Proof is an anomaly that consists of the episode's reads. Only the worst episode of each path
 	// has one.
 	Proof *Anomaly `json:"proof,omitempty"`
 	// Divergence is the story of the episode: a step-by-step explanation of how the nodes came to
-	// disagree. Verdicts of earlier releases have none.
+	// disagree. An episode with contradictory reads has one, except in verdicts of earlier releases. Beyond the worst
+	// episode of each path, only the first 50 stories get another kind than "other".
 	Divergence *divergence.Story `json:"divergence,omitempty"`
 	// Copies is a table of what each node held meanwhile. Only the worst episode of a path has one,
 	// and only if that episode is a divergence or is about who leads a partition.
@@ -250,8 +251,8 @@ const (
 // OpenRead is an operation that a deposed leader may have served. The history neither proves that
 // nor rules it out.
 type OpenRead struct {
-	Node string `json:"node,omitempty"`
-	Path string `json:"path,omitempty"`
+	Node string `json:"node,omitempty"` // The node that served the operation.
+	Path string `json:"path,omitempty"` // The read path over which it was served.
 	// Event is the position at which the operation returned, and AtMS is the time.
 	Event int      `json:"event"`
 	AtMS  *float64 `json:"at_ms,omitempty"`
@@ -279,10 +280,10 @@ type OpenRead struct {
 
 // Fault is a fault as a verdict names it.
 type Fault struct {
-	Name    string   `json:"name"`
-	Targets []string `json:"targets,omitempty"`
-	// FromMS and ToMS are absent if the history has no times, ToMS also if the fault never
-	// ended.
+	Name    string   `json:"name"`              // The name of the fault, as in the history.
+	Targets []string `json:"targets,omitempty"` // The nodes that it hit.
+	// FromMS and ToMS are when the fault began and ended. They are absent if the history has no times, ToMS also if the
+	// fault never ended.
 	FromMS *float64 `json:"from_ms,omitempty"`
 	ToMS   *float64 `json:"to_ms,omitempty"`
 }

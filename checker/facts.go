@@ -18,7 +18,7 @@ type Facts struct {
 	OpenReads []*OpenRead `json:"open_reads,omitempty"`
 	// UnexplainedMisses counts the periods in which a node lacked a write that nothing shows to be kept or lost.
 	UnexplainedMisses int `json:"unexplained_misses,omitempty"`
-	// UntestedPromises has the paths in Verdict.SilentPaths that have a promise.
+	// UntestedPromises has the paths in the verdict's Verdict.SilentPaths that have a promise.
 	UntestedPromises []string `json:"untested_promises,omitempty"`
 	// HasInternalError is set if a bug in stalemate cut a part of the analysis short.
 	HasInternalError bool `json:"has_internal_error,omitempty"`
@@ -32,8 +32,8 @@ type Facts struct {
 
 // DeposedLeader says that a node served wrong reads after it had been replaced.
 type DeposedLeader struct {
-	Text    string      `json:"text"`
-	Assumes Assumptions `json:"assumes,omitempty"`
+	Text    string      `json:"text"`              // What the node did, in words.
+	Assumes Assumptions `json:"assumes,omitempty"` // The assumptions under which it was a deposed leader.
 }
 
 // KnownFacts returns v.Facts. For a verdict of an earlier release, which has none, it derives them from the

@@ -23,18 +23,18 @@ import (
 //	3000 ms    the first write under New is acknowledged    FirstWriteMS
 //	3400 ms    Old answers a read for the last time         LastAnswerMS
 //
-// The 400 ms between the first write and the last answer are the overlap. Reads that Old answers
+// The 400 ms between the first write and the last answer are the overlap. A read that Old answers
 // during the overlap can be stale.
 //
 // A change of leader has one Failover for each read path, and may have another for writes. Times
 // are milliseconds since the start of the run. In the fields, "the first write" is always the first
 // write under New.
 type Failover struct {
-	Old string `json:"old"`
-	New string `json:"new"`
+	Old string `json:"old"` // The old leader.
+	New string `json:"new"` // Its successor.
 	// Key is the key or log whose leader changed. It is empty for the leader of the cluster.
 	Key string `json:"key,omitempty"`
-	// Path is empty if reads have no paths, or if none was sent to Old.
+	// Path is the read path. It is empty if reads have no paths, or if none was sent to Old.
 	Path string `json:"path,omitempty"`
 	// FirstWriteMS is when the first write under New or a later leader was acknowledged. It is absent if there was
 	// none.
@@ -56,7 +56,7 @@ type Failover struct {
 	// is how long the fault had lasted at the first write.
 	FaultAgeMS *float64 `json:"fault_age_ms,omitempty"`
 	// Reads counts the reads on this path that were sent to Old after the first write, and Answered
-	// counts how many of them returned a result. See [LeaderChange].
+	// counts how many of them returned a result. In Go, see [LeaderChange].
 	Reads    int `json:"reads"`
 	Answered int `json:"answered"`
 	// StaleReads counts the stale reads of the episodes in which Old is the deposed leader. They
@@ -213,7 +213,7 @@ func WithInferredTerms(h *histories.History, o Options) *histories.History {
 // Term is a period in which one node was the leader. Its times are milliseconds since the start of
 // the run, and absent if the history has none.
 type Term struct {
-	Node string `json:"node"`
+	Node string `json:"node"` // The leader.
 	// Epoch is the system's number for the term, if it has one.
 	Epoch *int64 `json:"epoch,omitempty"`
 	// The node took over between EarliestMS and FromMS.

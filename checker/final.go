@@ -3,14 +3,14 @@ package checker
 import "time"
 
 // Final is the overall result for a history or a run. It takes into account the promised levels or
-// the policy, the system's own log, the limit on outages, and all doubts. Package policy computes
-// it, and every report shows it.
+// the policy, the system's own log, the limit on outages, and all doubts. Every report shows it.
+// In Go, package policy computes it.
 type Final struct {
-	Answer Answer `json:"answer"`
-	// ExitCode is the exit code of the command stalemate for this result.
+	Answer Answer `json:"answer"` // The answer that scripts should read.
+	// ExitCode is the exit code of the command: 0 if the answer is Holds, 1 if Violated, 2 if Undecided, and 3 if the run failed.
 	ExitCode int `json:"exit_code"`
-	// Class is the verdict in one word. Unlike Verdict.Verdict, it includes what the system's own
-	// log shows.
+	// Class is the verdict in one word. Unlike the field Verdict.Verdict, it includes what the system's own
+	// log and the comparison of Kafka's metadata show.
 	Class Class `json:"class"`
 	// Reason explains the answer in one sentence.
 	Reason string `json:"reason"`
@@ -41,18 +41,18 @@ func (a Answer) ExitCode() int {
 }
 
 // Requirement is one thing that a flag, a policy or a promised level demands of a history, together
-// with its result. Package policy fills it in, and [Final] lists all requirements.
+// with its result. In Go, package policy fills it in, and [Final] lists all requirements.
 type Requirement struct {
-	// System and Path are set if it is about one system or read path.
+	// System is set if the requirement is about another system. Path is set if it is about one read path.
 	System string `json:"system,omitempty"`
 	Path   string `json:"path,omitempty"`
 	// Asked is the demand in words: a level, or a phrase such as "staleness at most 500ms".
 	Asked string `json:"asked"`
-	About About  `json:"about"`
-	// Limit is set if the requirement limits a duration.
+	About About  `json:"about"` // The kind of the requirement. It is empty for the built-in checks of Kafka's logs.
+	// Limit is the time that the requirement allows, if it limits a duration.
 	Limit time.Duration `json:"limit_ns,omitempty"`
 	// ByWork is for an application's leader election. If it is set, two leaders overlap only for as
-	// long as the old one still does a leader's work. See Verdict.JudgeWork.
+	// long as the old one still does a leader's work. In Go, see Verdict.JudgeWork.
 	ByWork bool `json:"by_work,omitempty"`
 	// From says where the requirement came from: the file and line of a policy, a flag, or
 	// "promise".
@@ -64,7 +64,7 @@ type Requirement struct {
 	Answer Answer `json:"answer,omitempty"`
 	// Why explains the status.
 	Why string `json:"why"`
-	// Assumes is what the answer takes for granted about leaders. Final explains each assumption.
+	// Assumes is what the answer takes for granted about leaders. The final answer explains each assumption.
 	Assumes Assumptions `json:"assumes,omitempty"`
 }
 
@@ -84,10 +84,10 @@ type Status string
 
 // The statuses.
 const (
-	StatusMet         Status = "met"
-	StatusBroken      Status = "broken"
-	StatusNotChecked  Status = "not-checked"
-	StatusOtherSystem Status = "other-system"
+	StatusMet         Status = "met"          // The history meets the requirement.
+	StatusBroken      Status = "broken"       // The history breaks the requirement.
+	StatusNotChecked  Status = "not-checked"  // The requirement was not checked, or the check could not decide it.
+	StatusOtherSystem Status = "other-system" // The requirement is about another system.
 )
 
 // About is the kind of a requirement.
@@ -95,18 +95,17 @@ type About string
 
 // The kinds of requirements.
 const (
-	AboutLevel        About = "level"
-	AboutStaleness    About = "max-staleness"
-	AboutP99Staleness About = "p99-staleness"
-	AboutOutages      About = "max-outage"
-	AboutOverlap      About = "max-overlap"
+	AboutLevel        About = "level"         // A consistency level must hold.
+	AboutStaleness    About = "max-staleness" // No read may be staler than the limit.
+	AboutP99Staleness About = "p99-staleness" // The 99th percentile of staleness must be within the limit.
+	AboutOutages      About = "max-outage"    // No outage may be longer than the limit.
+	AboutOverlap      About = "max-overlap"   // No overlap of two leaders may be longer than the limit.
 
-	// The conditions of --fail-on require that no deposed leader served stale reads, that the history is not
-	// divergent, that no write is lost, and that stale-leader reads were tested.
-	AboutStaleLeader About = "stale-leader"
-	AboutDivergence  About = "divergence"
-	AboutLostWrites  About = "lost-writes"
-	AboutUntested    About = "untested"
+	// These are the conditions of --fail-on.
+	AboutStaleLeader About = "stale-leader" // No deposed leader may serve stale reads.
+	AboutDivergence  About = "divergence"   // The history must not be divergent.
+	AboutLostWrites  About = "lost-writes"  // No acknowledged write may be lost.
+	AboutUntested    About = "untested"     // Stale-leader reads must have been tested.
 
 	// AboutOneLeader requires that no two instances of an election act as leader at once, unless the old one is Fenced.
 	AboutOneLeader About = "one-leader"

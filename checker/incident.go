@@ -21,10 +21,10 @@ import (
 // every episode, it explains a verdict and never changes it.
 type Incident struct {
 	Episode
-	// Quotes are the lines that the servers logged about the incident. A run adds them, and Check
+	// Quotes are the lines that the servers logged about the incident. Only a run has them. In Go, Check
 	// leaves them empty.
 	Quotes []Quote `json:"quotes,omitempty"`
-	// Why says why the system behaves this way, and what a client can do about it. Check leaves it
+	// Why says why the system behaves this way, and what a client can do about it. In Go, Check leaves it
 	// empty too.
 	Why string `json:"why,omitempty"`
 }
@@ -205,8 +205,8 @@ const (
 // Quote is a line of a server's log. Quotes explain a verdict and never change it.
 type Quote struct {
 	Kind QuoteKind `json:"kind"`
-	Node string    `json:"node"`
+	Node string    `json:"node"` // The server that logged the line.
 	// AtMS is when the line arrived, on the history's clock.
 	AtMS float64 `json:"at_ms"`
-	Text string  `json:"text"`
+	Text string  `json:"text"` // The line itself.
 }

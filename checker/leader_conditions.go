@@ -18,7 +18,7 @@ import (
 // A deposed leader is a node that still acts as leader after another has taken over. An overlap is
 // the time for which both act as leader.
 
-// These describe what an answer about leaders rests on. docs/reference/verdict.md lists the assumptions, and verdict-json.md the fields.
+// These describe what an answer about leaders rests on. docs/reference/verdict.schema.json lists the assumptions and the fields.
 type (
 	// Assumptions is a set of assumptions. The zero value is empty, and Verdict.Explain lists any other.
 	Assumptions = leaders.Assumptions

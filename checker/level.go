@@ -11,7 +11,8 @@ import (
 )
 
 // Level is a consistency level that a history can be checked against. Levels are
-// partially ordered by strength; see Implies.
+// partially ordered by strength. Of the levels of transactions, those that begin with "strong-session-" also keep
+// the order of each client, and the others that begin with "strong-" keep real time. In Go, see Implies.
 type Level string
 
 // The levels, strongest first.
@@ -25,16 +26,16 @@ const (
 	// is healed and the system has settled, every observer reaches the end of the order.
 	OrderedLag Level = Level(level.OrderedLag)
 	// The four session guarantees (Terry et al. 1994), for each client and key.
-	MonotonicReads    Level = Level(level.MonotonicReads)
-	ReadYourWrites    Level = Level(level.ReadYourWrites)
-	MonotonicWrites   Level = Level(level.MonotonicWrites)
-	WritesFollowReads Level = Level(level.WritesFollowReads)
+	MonotonicReads    Level = Level(level.MonotonicReads)    // No client reads an older value after a newer one.
+	ReadYourWrites    Level = Level(level.ReadYourWrites)    // After a write, a client reads that write or a newer one.
+	MonotonicWrites   Level = Level(level.MonotonicWrites)   // The writes of a client take effect in the order in which it made them.
+	WritesFollowReads Level = Level(level.WritesFollowReads) // A client's write takes effect after the writes that it had read.
 	// Eventual: the final reads of each register, counter or set agree on a state that its
 	// changes explain. It needs such reads, so no other level implies it, and it is checked only
 	// if it is the promise.
 	Eventual Level = Level(level.Eventual)
 	// Sequential: one order of all operations, over all keys, keeps the order of each client and explains
-	// every read (Lamport 1979). Real time does not count. This level and the next two are checked only if
+	// every read (Lamport 1979). Real time does not count. This level and the two causal ones are checked only if
 	// one of them is the promise.
 	Sequential Level = Level(level.Sequential)
 	// CausalConvergent is Causal with one order of the writes, in which each read returns the last one in its past.
@@ -49,14 +50,14 @@ const (
 // The isolation levels, for transactions. Here linearizable means strict serializable.
 // Levels lists further ones, which also keep the order of each client or real time.
 const (
-	StrictSerializable = Level(level.StrictSerializable)
-	Serializable       = Level(level.Serializable)
-	RepeatableRead     = Level(level.RepeatableRead)
-	SnapshotIsolation  = Level(level.SnapshotIsolation)
-	PrefixConsistent   = Level(level.PrefixConsistent)
-	ReadAtomic         = Level(level.ReadAtomic)
-	ReadCommitted      = Level(level.ReadCommitted)
-	ReadUncommitted    = Level(level.ReadUncommitted)
+	StrictSerializable = Level(level.StrictSerializable) // One order of all transactions agrees with all reads and with real time.
+	Serializable       = Level(level.Serializable)       // One order of all transactions agrees with all reads.
+	RepeatableRead     = Level(level.RepeatableRead)     // It equals Serializable here, because transactions read only by key.
+	SnapshotIsolation  = Level(level.SnapshotIsolation)  // Each transaction reads one snapshot, and two that write one key do not overlap.
+	PrefixConsistent   = Level(level.PrefixConsistent)   // Each transaction reads all writes of a prefix of the order of commits.
+	ReadAtomic         = Level(level.ReadAtomic)         // The writes of a transaction are visible all together or not at all.
+	ReadCommitted      = Level(level.ReadCommitted)      // Only committed values are read, and one order of commits exists.
+	ReadUncommitted    = Level(level.ReadUncommitted)    // Transactions do not overwrite each other in a cycle.
 
 	// StrongSessionReadAtomic is ReadAtomic, where a transaction also sees the earlier ones of its client. That
 	// is the read atomic of Biswas and Enea (2019). It is checked only if it is the promise.

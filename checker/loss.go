@@ -13,12 +13,12 @@ import (
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
-// Lost counts the acknowledged writes that are lost: the system's own log, which is
-// complete, does not contain them. This differs from a stale read, which returns an
+// Lost counts the acknowledged writes that are lost: the system's own complete log lacks them, or the
+// history proves that they are gone. This differs from a stale read, which returns an
 // earlier state. Most are lost when a primary is replaced but keeps accepting writes.
 type Lost struct {
-	Writes       int `json:"writes"`
-	Acknowledged int `json:"acknowledged"`
+	Writes       int `json:"writes"`       // The number of lost writes.
+	Acknowledged int `json:"acknowledged"` // The number of acknowledged writes, including the lost ones.
 }
 
 func (l *Lost) String() string {
@@ -71,7 +71,7 @@ const (
 // LossDecision is the answer to whether any acknowledged write was lost.
 type LossDecision struct {
 	Status LossStatus `json:"status"`
-	Reason string     `json:"reason"`
+	Reason string     `json:"reason"` // The reason for the status.
 	// Remedy says what to record so that a suspected or unknown loss can be decided. It may be empty.
 	Remedy string `json:"remedy,omitempty"`
 }

@@ -16,88 +16,88 @@ import (
 type Code = histories.Code
 
 // The codes that the checks use. Package histories has the codes for problems in reading a history,
-// and docs/reference/verdict-json.md explains all codes.
+// and docs/reference/verdict.schema.json lists all codes with these comments.
 const (
-	CodeOther             Code = "other"
-	CodeInternalError     Code = findings.CodeInternalError
-	CodeNotMeasured       Code = findings.CodeNotMeasured
-	CodeOpenOrder         Code = findings.CodeOpenOrder
-	CodeOpenClass         Code = "class-open"
-	CodeBoundUndecided    Code = findings.CodeBoundUndecided
-	CodeNoWrite           Code = findings.CodeNoWrite
-	CodeNoOverlap         Code = "no-overlap"
-	CodeNoClients         Code = "no-clients"
-	CodeNoNodes           Code = "no-nodes"
-	CodeClientsOverlap    Code = findings.CodeClientsOverlap
-	CodeManyPaths         Code = "many-paths"
-	CodeSkew              Code = findings.CodeSkew
-	CodeLateWrite         Code = findings.CodeLateWrite
-	CodeVersionsUnused    Code = findings.CodeVersionsUnused
-	CodeInitialUnused     Code = "initial-unused"
-	CodeTryInitial        Code = "try-initial"
-	CodeChangedType       Code = "changed-type"
-	CodeTryModel          Code = "try-model"
-	CodeTryMerge          Code = "try-merge"
-	CodeAssumed           Code = "assumed"
-	CodeUnrecorded        Code = "unrecorded"
-	CodeFilesUnread       Code = "files-unread"
-	CodeNoFinalReads      Code = findings.CodeNoFinalReads
-	CodeDeposedController Code = "deposed-controller"
-	CodeMaybeLost         Code = findings.CodeMaybeLost
-	CodeRolledBack        Code = "rolled-back"
-	CodeLostAsFailed      Code = "lost-as-failed"
-	CodeLastLists         Code = "last-lists"
-	CodeUnsettled         Code = "unsettled"
-	CodeNoFinalAnswer     Code = "no-final-answer"
-	CodeSearchLimit       Code = "search-limit"
-	CodeNotDecided        Code = "not-decided"
+	CodeOther             Code = "other"                     // No other code fits, so only the text explains it.
+	CodeInternalError     Code = findings.CodeInternalError  // A bug in stalemate cut a part of the analysis short.
+	CodeNotMeasured       Code = findings.CodeNotMeasured    // Staleness could not be measured for some keys or reads.
+	CodeOpenOrder         Code = findings.CodeOpenOrder      // The order of some writes is unknown, so the real staleness may be higher.
+	CodeOpenClass         Code = "class-open"                // The history is not linearizable, but may be either lag or a divergence.
+	CodeBoundUndecided    Code = findings.CodeBoundUndecided // It is not known whether the limit on staleness was kept.
+	CodeNoWrite           Code = findings.CodeNoWrite        // The history has no write, so nothing could be stale.
+	CodeNoOverlap         Code = "no-overlap"                // No two operations overlapped in time, so the verdict says little.
+	CodeNoClients         Code = "no-clients"                // The level is about each client's order, and no client has two operations.
+	CodeNoNodes           Code = "no-nodes"                  // Reads do not name their node, so a node that goes back may be missed.
+	CodeClientsOverlap    Code = findings.CodeClientsOverlap // The clocks cannot order some operations of one client.
+	CodeManyPaths         Code = "many-paths"                // There are too many read paths, so they were checked as one history.
+	CodeSkew              Code = findings.CodeSkew           // A node updated keys out of order, which its read path allows.
+	CodeLateWrite         Code = findings.CodeLateWrite      // Some reads need a write of unknown outcome to have taken effect late.
+	CodeVersionsUnused    Code = findings.CodeVersionsUnused // The history has versions that the model does not check.
+	CodeInitialUnused     Code = "initial-unused"            // An initial value was given, but the model does not use it.
+	CodeTryInitial        Code = "try-initial"               // Values that nobody wrote may be initial values. Try --initial.
+	CodeChangedType       Code = "changed-type"              // A proof may rest on a type that the recording changed, as from 7 to "7".
+	CodeTryModel          Code = "try-model"                 // Another model may fit the history better.
+	CodeTryMerge          Code = "try-merge"                 // Files that were checked separately may be parts of one history.
+	CodeAssumed           Code = "assumed"                   // A less plausible way to read the log may give another answer.
+	CodeUnrecorded        Code = "unrecorded"                // The history lacks events that a condition needs, such as faults.
+	CodeFilesUnread       Code = "files-unread"              // A file that may be a history was not read, or a failing run has lost a file.
+	CodeNoFinalReads      Code = findings.CodeNoFinalReads   // No final read shows whether a node caught up.
+	CodeDeposedController Code = "deposed-controller"        // A controller stayed active after its successor took over.
+	CodeMaybeLost         Code = findings.CodeMaybeLost      // The reads look like a lost write, but lag could explain them.
+	CodeRolledBack        Code = "rolled-back"               // Acknowledged writes are lost, and the text says which ones or where.
+	CodeLostAsFailed      Code = "lost-as-failed"            // Lost writes count as failed, so reads of them count as uncommitted.
+	CodeLastLists         Code = "last-lists"                // The final lists of all nodes stand in for the system's own log.
+	CodeUnsettled         Code = "unsettled"                 // The nodes did not agree again in time, or an election ended without a leader.
+	CodeNoFinalAnswer     Code = "no-final-answer"           // A node answered no final read, or looks stuck and has none.
+	CodeSearchLimit       Code = "search-limit"              // A search ran out of time or memory.
+	CodeNotDecided        Code = "not-decided"               // The history does not say enough.
 
-	CodeUnknownNodes    Code = "unknown-nodes"
-	CodePathUntested    Code = "path-untested"
-	CodePromiseUntested Code = "promise-untested"
-	CodeBriefElection   Code = "brief-election"
-	CodeUncheckedWork   Code = "unchecked-work"
+	CodeUnknownNodes    Code = "unknown-nodes"    // Faults or leaders name only nodes that no operation names.
+	CodePathUntested    Code = "path-untested"    // No read succeeded on a path, so the path was not tested.
+	CodePromiseUntested Code = "promise-untested" // A path has a requirement, and all its reads failed.
+	CodeBriefElection   Code = "brief-election"   // An election is so short that the unit of its times is probably wrong.
+	CodeUncheckedWork   Code = "unchecked-work"   // The events "works" were ignored, because the history also has operations.
 )
 
 // The codes for problems that only a run can notice. The first group are doubts, and the second
 // group are warnings.
 const (
-	CodeRunFailed        Code = "run-failed"
-	CodeUnfinished       Code = "unfinished"
-	CodeNotRestarted     Code = "not-restarted"
-	CodeNeverResumed     Code = "never-resumed"
-	CodeStarved          Code = "starved"
-	CodeScheduleUnplayed Code = "schedule-unplayed"
-	CodeFaultLeaked      Code = "fault-leaked"
-	CodeNoFault          Code = "no-fault"
-	CodeProxiedCut       Code = "proxied-cut"
-	CodeDoubtfulAnswers  Code = "doubtful-answers"
-	CodeMomentMissed     Code = "moment-missed" // only a warning in the simulator
-	CodeTmpfsEmptied     Code = "tmpfs-emptied" // only a warning in a run that passes
+	CodeRunFailed        Code = "run-failed"        // The run failed, or ended at a broken invariant.
+	CodeUnfinished       Code = "unfinished"        // The run was interrupted or killed.
+	CodeNotRestarted     Code = "not-restarted"     // A node did not restart after a fault.
+	CodeNeverResumed     Code = "never-resumed"     // The last writes did not succeed, although the cluster had time to recover.
+	CodeStarved          Code = "starved"           // The cluster hardly answered, even without faults.
+	CodeScheduleUnplayed Code = "schedule-unplayed" // A line of the schedule was not carried out.
+	CodeFaultLeaked      Code = "fault-leaked"      // A partition did not separate the nodes, or a paused or dead node answered.
+	CodeNoFault          Code = "no-fault"          // No requested fault took effect.
+	CodeProxiedCut       Code = "proxied-cut"       // Only proxies, which keep connections open, cut off a leader, and nobody took over.
+	CodeDoubtfulAnswers  Code = "doubtful-answers"  // Answers may have been misread, so violations are not reported.
+	CodeMomentMissed     Code = "moment-missed"     // The race that a trouble needs never happened. In the simulator this is only a warning.
+	CodeTmpfsEmptied     Code = "tmpfs-emptied"     // A restart erased a tmpfs or a pod's data. In a run that passes this is only a warning.
 
-	CodeFaultMissed     Code = "fault-missed"
-	CodeFaultUnplayed   Code = "fault-unplayed"
-	CodeGuardsOff       Code = "guards-off"
-	CodeRateMissed      Code = "rate-missed"
-	CodeTryLoad         Code = "try-load"
-	CodeUnsent          Code = "unsent"
-	CodeLeaderUnchanged Code = "leader-unchanged"
-	CodeLeaderSilenced  Code = "leader-silenced"
-	CodeSingleBroker    Code = "single-broker"
-	CodeNoRecoverySeen  Code = "no-recovery-seen"
-	CodeSettledLate     Code = "settled-late"
-	CodeNotBack         Code = "not-back"
-	CodeShutdownTimeout Code = "shutdown-timeout"
-	CodeNodesDown       Code = "nodes-down"
-	CodePowerLossMild   Code = "power-loss-mild"
-	CodePowerLossHarsh  Code = "power-loss-harsh"
-	CodeStoppedEarly    Code = "stopped-early"
-	CodeLeadersAsSeen   Code = "leaders-as-seen"
-	CodeRecovered       Code = "recovered"
-	CodeCausesUnchecked Code = "causes-unchecked"
-	CodeLeftovers       Code = "leftovers"
-	CodeSystemRemark    Code = "system-remark"
-	CodeAlarm           Code = "alarm"
+	CodeFaultMissed     Code = "fault-missed"     // The run was too short to inject or to complete a requested fault.
+	CodeFaultUnplayed   Code = "fault-unplayed"   // The simulator did not inject a requested fault.
+	CodeGuardsOff       Code = "guards-off"       // Guards of a toy system were switched off.
+	CodeRateMissed      Code = "rate-missed"      // The clients did not reach the requested rate of operations.
+	CodeTryLoad         Code = "try-load"         // Other settings of the load would test more, and the text says which.
+	CodeUnsent          Code = "unsent"           // Operations were not sent, because the client could not read the value to compare with.
+	CodeLeaderUnchanged Code = "leader-unchanged" // Faults that were aimed at the leader did not depose it.
+	CodeLeaderSilenced  Code = "leader-silenced"  // The run's own write kept an old leader from answering.
+	CodeSingleBroker    Code = "single-broker"    // The cluster has a single broker, so it cannot have a stale leader.
+	CodeNoRecoverySeen  Code = "no-recovery-seen" // The last writes failed, and the run ended too soon to show whether the system recovers.
+	CodeSettledLate     Code = "settled-late"     // The nodes agreed again, but later than --settle allows.
+	CodeNotBack         Code = "not-back"         // A node had not recovered in time after a fault.
+	CodeShutdownTimeout Code = "shutdown-timeout" // A node did not shut down in time when it was asked to.
+	CodeNodesDown       Code = "nodes-down"       // Nodes were down at the end, with no fault in force.
+	CodePowerLossMild   Code = "power-loss-mild"  // A power loss spared unsynced data, or found no write to tear.
+	CodePowerLossHarsh  Code = "power-loss-harsh" // A power loss left files in a state that is unlikely on ext4.
+	CodeStoppedEarly    Code = "stopped-early"    // The run was stopped before its time was over.
+	CodeLeadersAsSeen   Code = "leaders-as-seen"  // What the system committed is unknown, so a leader counts from when a client first saw it.
+	CodeRecovered       Code = "recovered"        // The run ended early, and the rest of its history was recovered from the nodes' disks.
+	CodeCausesUnchecked Code = "causes-unchecked" // The files that explain the causes of anomalies could not be read.
+	CodeLeftovers       Code = "leftovers"        // The run could not remove some of the data that it had created.
+	CodeSystemRemark    Code = "system-remark"    // The driver of the system has a remark about the run.
+	CodeAlarm           Code = "alarm"            // The history is the evidence for an alarm of stalemate watch.
 )
 
 // A Note is a warning or a doubt, with its code. For its fields, see [histories.Note].

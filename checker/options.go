@@ -54,7 +54,8 @@ type Options struct {
 	MemoryMB int
 }
 
-// Engine is a method of deciding linearizability. See [Options].
+// Engine is a method of deciding linearizability. If a check used several, a verdict joins their names, as
+// in "fast+windowed". In Go, see [Options].
 type Engine string
 
 // The engines. The zero Engine means EngineAuto. EngineVersions cannot be requested, but a verdict

@@ -28,10 +28,10 @@ import (
 type Outage struct {
 	// Of says what did not succeed.
 	Of Service `json:"of"`
-	// FromMS and ToMS are milliseconds since the start of the run. The checks always set both.
+	// FromMS and ToMS are milliseconds since the start of the run at which the outage began and ended. Both are always set.
 	FromMS *float64 `json:"from_ms"`
 	ToMS   *float64 `json:"to_ms"`
-	// LengthMS is the time between the two.
+	// LengthMS is the time between FromMS and ToMS.
 	LengthMS float64 `json:"length_ms"`
 	// Faults lists the faults that were in force for some of the time, at most 32 of them.
 	Faults []OutageFault `json:"faults,omitempty"`
@@ -52,8 +52,8 @@ type OutageFault struct {
 	Whole bool `json:"whole,omitempty"`
 	// OnlyTargetsAsked is true if clients then tried only the nodes that the fault hit.
 	OnlyTargetsAsked bool `json:"only_targets_asked,omitempty"`
-	// Majority is like Outage.Majority, for the part of the outage in which this fault was in
-	// force.
+	// Majority says whether a majority of the nodes was connected, for the part of the outage in which this
+	// fault was in force.
 	Majority Majority `json:"majority_connected"`
 }
 
@@ -74,22 +74,22 @@ type Service string
 
 // The services.
 const (
-	Writes = Service(outage.Writes)
-	Reads  = Service(outage.Reads)
+	Writes = Service(outage.Writes) // No write succeeded.
+	Reads  = Service(outage.Reads)  // No read succeeded.
 	// Leading is the only service of an election. It is unavailable while no instance acts as
 	// leader.
 	Leading Service = "leader"
 )
 
-// Majority says whether more than half of the nodes were running, and reached each other.
+// Majority says whether more than half of the nodes were running, and reached each other. If nodes have roles, such
+// as brokers and controllers, each role has its own majority. The value is then yes or no only if that is true of every role.
 type Majority string
 
-// The values of Majority. If nodes have roles, such as brokers and controllers, each role has its own
-// majority. The value is then yes or no only if that is true of every role.
+// The values of Majority.
 const (
-	MajorityYes     = Majority(outage.MajorityYes)
-	MajorityNo      = Majority(outage.MajorityNo)
-	MajorityUnknown = Majority(outage.MajorityUnknown)
+	MajorityYes     = Majority(outage.MajorityYes)     // A majority was connected all the time.
+	MajorityNo      = Majority(outage.MajorityNo)      // At some time, no majority was connected.
+	MajorityUnknown = Majority(outage.MajorityUnknown) // The history shows neither.
 )
 
 // afterDoubt returns what remains of m if more may have been broken than the history records. Only
@@ -225,8 +225,8 @@ func (v *Verdict) DoubtMajorities() {
 
 // OutageLimit says whether the outages of a history stayed within a limit.
 type OutageLimit struct {
-	Limit time.Duration `json:"limit_ns"`
-	Kept  Answer        `json:"holds"`
+	Limit time.Duration `json:"limit_ns"` // The longest outage that is allowed.
+	Kept  Answer        `json:"holds"`    // Whether all outages stayed within the limit.
 	// Reason explains the answer.
 	Reason string `json:"reason"`
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // Tested summarizes what a history put to the test: its operations, faults and changes of leader.
-// That shows how much a pass is worth. [NewTested] fills in what the history shows, and a run adds
+// That shows how much a pass is worth. In Go, [NewTested] fills in what the history shows, and a run adds
 // what only it knows, such as crashes.
 type Tested struct {
 	// Writes counts the operations that only change something, and the transactions that write.
@@ -20,25 +20,26 @@ type Tested struct {
 	// does.
 	Writes Outcomes      `json:"writes"`
 	Reads  Outcomes      `json:"reads"`
-	Faults []TestedFault `json:"faults"`
-	// LeaderChanges is nil if the history names no leader, and empty if the leader never changed.
+	Faults []TestedFault `json:"faults"` // Each fault of the run, and what it did.
+	// LeaderChanges has each change of leader. It is nil if the history names no leader, and empty if the leader never changed.
 	LeaderChanges []LeaderChange `json:"leader_changes,omitzero"`
 	// LedKeys counts the keys that have leaders of their own, such as the partitions of Kafka.
 	LedKeys int `json:"led_keys,omitempty"`
 	// Topic is the topic that the run created in an existing Kafka cluster. Its partitions are the
-	// keys.
+	// keys, which brief reports call "partition 0" and so on.
 	Topic string `json:"topic,omitempty"`
 	// SessionTimeoutMS is how long a node may be silent before the cluster considers it dead, if
 	// that is known.
 	SessionTimeoutMS float64 `json:"session_timeout_ms,omitempty"`
 	// Stalled is set if the last writes all failed or have an unknown outcome.
 	Stalled *Stall `json:"stalled,omitempty"`
-	// Activity counts elections, and the events that the servers log, such as snapshots.
+	// Activity counts elections, and the events that the servers log, such as snapshots. An event that the system does not
+	// show is absent.
 	Activity     map[string]int `json:"activity,omitempty"`
-	NotRestarted []NotRestarted `json:"not_restarted,omitempty"`
-	Crashes      []Crash        `json:"crashes,omitempty"`
+	NotRestarted []NotRestarted `json:"not_restarted,omitempty"` // The nodes that did not come back after a fault.
+	Crashes      []Crash        `json:"crashes,omitempty"`       // The servers that exited without being killed by the run.
 	// BrokenInvariant says when and how the nodes of a test in virtual time broke an invariant,
-	// which ended the run.
+	// which ended the run. It fails the run whatever the policy says.
 	BrokenInvariant string `json:"broken_invariant,omitempty"`
 	// Trouble is nil unless the run tried to provoke a trouble that depends on timing.
 	Trouble *TestedTrouble `json:"trouble,omitempty"`
@@ -48,7 +49,7 @@ type Tested struct {
 // scenario of faults, such as write-then-crash, that shows a bug only if the faults hit at the
 // right moment.
 type TestedTrouble struct {
-	Name string `json:"name"`
+	Name string `json:"name"` // The name of the trouble.
 	// MomentCame is true if the history shows that the faults hit at that moment.
 	MomentCame bool `json:"moment_came"`
 	// Text is a clause that says what happened at that moment, or what is missing.
@@ -57,7 +58,7 @@ type TestedTrouble struct {
 
 // Crash is a server process that exited without being killed by the run.
 type Crash struct {
-	Node string `json:"node"`
+	Node string `json:"node"` // The server that crashed.
 	// Fault is set if the server ended as it was restarted after that fault.
 	Fault string `json:"fault,omitempty"`
 	// Exit is how it ended, such as "exit status 2".
@@ -81,9 +82,9 @@ func (c Crash) String() string {
 
 // NotRestarted is a node that did not come back after a fault.
 type NotRestarted struct {
-	Node  string `json:"node"`
-	Fault string `json:"fault"`
-	Why   string `json:"why"`
+	Node  string `json:"node"`  // The node that did not come back.
+	Fault string `json:"fault"` // The fault after which it was to restart.
+	Why   string `json:"why"`   // What went wrong.
 	// Log has the last lines of the node's log.
 	Log string `json:"log,omitempty"`
 	// Ended is set if its process ended by itself. Otherwise it may only have been slow.
@@ -96,15 +97,15 @@ func (n NotRestarted) String() string {
 
 // Outcomes counts operations by their outcome.
 type Outcomes struct {
-	OK      int `json:"ok"`
-	Failed  int `json:"failed"`
-	Unknown int `json:"unknown"`
-	// Accepted counts the granted requests to move a leader, which the three counts above do not
+	OK      int `json:"ok"`      // The number of operations that succeeded.
+	Failed  int `json:"failed"`  // The number of operations that failed.
+	Unknown int `json:"unknown"` // The number of operations whose outcome is unknown.
+	// Accepted counts the granted requests to move a leader, which OK, Failed and Unknown do not
 	// include. The changes of leader that they led to are part of OK.
 	Accepted int `json:"accepted,omitempty"`
-	// Declined and Conflicts count the harmless part of Failed: requests to move a leader that the
-	// cluster turned down, and writes that lost a race with another client. Only a run sets
-	// Accepted, Declined and Conflicts.
+	// Declined and Conflicts count the harmless part of Failed. Declined has the requests to move a leader that were
+	// needless, impossible or did not reach the controller. Conflicts has the writes that lost a race with another client.
+	// Only a run sets Accepted, Declined and Conflicts.
 	Declined  int `json:"declined,omitempty"`
 	Conflicts int `json:"conflicts,omitempty"`
 }
@@ -116,7 +117,8 @@ type TestedFault struct {
 	HealingMS float64 `json:"healing_ms,omitempty"`
 	// Traits says what the fault does to its targets, as the history declares or its name suggests.
 	Traits histories.Traits `json:"traits,omitzero"`
-	// TookEffect is false if the fault is known to have changed nothing, and Why says why.
+	// TookEffect is false if the fault could not begin, met no traffic or leaked, and Why says why. Any other fault counts
+	// as effective.
 	TookEffect bool   `json:"took_effect"`
 	Why        string `json:"why,omitempty"`
 	// Leaked is true if nodes that the fault was meant to separate still reached each other.
@@ -136,9 +138,9 @@ type TestedFault struct {
 
 // Stall is the time from the last successful write to the last attempt.
 type Stall struct {
-	FromMS   float64 `json:"from_ms"`
-	ToMS     float64 `json:"to_ms"`
-	Attempts int     `json:"attempts"`
+	FromMS   float64 `json:"from_ms"`  // When the last write succeeded.
+	ToMS     float64 `json:"to_ms"`    // When the last write was attempted.
+	Attempts int     `json:"attempts"` // How many writes were attempted in that time.
 	// HealthyMS is for how much of that time no fault was in force.
 	HealthyMS float64 `json:"healthy_ms"`
 }
@@ -190,8 +192,8 @@ func outcomesOf(a *outage.Availability) Outcomes {
 // were sent to Old afterwards, since only such reads can expose a deposed leader that serves stale
 // data. Its times are milliseconds since the start of the run, and absent if the history has none.
 type LeaderChange struct {
-	Old string `json:"old"`
-	New string `json:"new"`
+	Old string `json:"old"` // The old leader.
+	New string `json:"new"` // Its successor.
 	// Key is the key or log whose leader changed. It is empty for the leader of the cluster.
 	Key string `json:"key,omitempty"`
 	// AtMS is when New had taken over at the latest.
@@ -200,7 +202,7 @@ type LeaderChange struct {
 	// FirstWriteMS its time. They are absent if there was none.
 	FirstWriteEvent *int     `json:"first_write_event,omitempty"`
 	FirstWriteMS    *float64 `json:"first_write_ms,omitempty"`
-	// Reads counts the reads that were sent to Old after that write, while Old may still have
+	// Reads counts the reads that were sent to Old after the first write under New, while Old may still have
 	// considered itself the leader. Answered counts how many of them returned a result.
 	Reads    int `json:"reads"`
 	Answered int `json:"answered"`

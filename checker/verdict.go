@@ -13,9 +13,9 @@ type Answer string
 
 // The answers. There is no default: a check that did not run has no answer.
 const (
-	Holds     Answer = Answer(level.Holds)
-	Violated  Answer = Answer(level.Violated)
-	Undecided Answer = Answer(level.Undecided)
+	Holds     Answer = Answer(level.Holds)     // What was required is true of the history.
+	Violated  Answer = Answer(level.Violated)  // The history breaks what was required.
+	Undecided Answer = Answer(level.Undecided) // The check could show neither.
 )
 
 // Class is the one-word summary of a verdict.
@@ -23,46 +23,46 @@ type Class string
 
 // The classes, from best to worst; ClassUndecided if none could be shown.
 const (
-	ClassLinearizable Class = Class(level.ClassLinearizable)
-	ClassOrderedLag   Class = Class(level.ClassOrderedLag)
-	ClassDivergent    Class = Class(level.ClassDivergent)
-	ClassUndecided    Class = Class(level.ClassUndecided)
+	ClassLinearizable Class = Class(level.ClassLinearizable) // One order of all operations agrees with real time and with every result.
+	ClassOrderedLag   Class = Class(level.ClassOrderedLag)   // Some reads were stale, but all observers moved forward through one order of writes.
+	ClassDivergent    Class = Class(level.ClassDivergent)    // No single order explains the results, or an observer never caught up.
+	ClassUndecided    Class = Class(level.ClassUndecided)    // The history says too little, a search hit its limit, or the run tested too little.
 )
 
 // The classes of an election. Two leaders may be harmless: see Fencing.
 const (
-	ClassOneLeader  Class = "one-leader"
-	ClassTwoLeaders Class = "two-leaders"
+	ClassOneLeader  Class = "one-leader"  // No two instances of an election were seen to act as leader at once.
+	ClassTwoLeaders Class = "two-leaders" // Two instances of an election acted as leader at once.
 )
 
 // Format is the version of the format of verdict.json.
 const Format = 1
 
-// Verdict is the result of Check; its JSON form is verdict.json, whose fields are stable
-// within a Format version and documented in docs/reference/verdict-json.md. The same history and options
-// give the same bytes.
+// Verdict is the result of checking a history. Most scripts need only the answer in Final. The same history and options
+// give the same bytes, unless a search ran out of time. In Go, Check returns it. Its JSON form is verdict.json, and
+// docs/reference/verdict.schema.json is generated from these comments: see cmd/stalemate/schemas_comments_test.go.
 type Verdict struct {
-	Format  int   `json:"format"`
+	// Format is 1. It increases when a field is removed or changes its meaning.
+	Format int `json:"format"`
+	// Verdict sums up in one word what the clients saw. With several read paths, it is the worst of them.
 	Verdict Class `json:"verdict"`
 	// Reason explains the verdict in one sentence.
 	Reason string `json:"reason,omitempty"`
 	// ReasonBesidesLoss is set if Reason begins with the count of lost writes, and is the rest of it.
 	ReasonBesidesLoss string `json:"reason_besides_loss,omitempty"`
-	// Final is the answer that counts. It is set in the verdict of a run, and by the command. The checks
-	// leave it nil: policy.Ruling.Final gives it for any verdict.
+	// Final is the answer that counts. Unlike Verdict and Kept, it also considers the policy, the system's own log and all
+	// limits. In a run's folder, it is the answer that the run gave. In Go, the checks leave it nil, and
+	// policy.Ruling.Final gives it for any verdict.
 	Final *Final `json:"final,omitempty"`
 	// Incident is the episode that reports begin with, or nil if there is none.
 	Incident *Incident `json:"incident,omitempty"`
-	// Promise is the level that the history was checked against, and Kept whether it held
-	// for what the clients saw; Answer also considers the system's own log. Levels has
-	// the answer for every level, followed by the strongest that hold and the weakest
-	// that are broken.
-	Promise       Level            `json:"promise"`
+	Promise  Level     `json:"promise"` // The level that the history was required to keep.
+	// Kept says whether the promise held for what the clients saw. In Go, Answer also considers the system's own log.
 	Kept          Answer           `json:"holds"`
-	Levels        map[Level]Answer `json:"levels"`
-	StrongestHeld []Level          `json:"strongest_held"`
-	WeakestBroken []Level          `json:"weakest_broken"`
-	// OnlyExpected is a level that users expect of this path, although its system does not promise it. The checks add none.
+	Levels        map[Level]Answer `json:"levels"`         // The answer for every level that was checked.
+	StrongestHeld []Level          `json:"strongest_held"` // The strongest levels that hold.
+	WeakestBroken []Level          `json:"weakest_broken"` // The weakest levels that are violated.
+	// OnlyExpected is a level that users expect of this path, although its system does not promise it. In Go, the checks add none.
 	OnlyExpected Level `json:"only_expected,omitempty"`
 	// Model is the sequential specification that was checked.
 	Model string `json:"model"`
@@ -71,12 +71,12 @@ type Verdict struct {
 	Operations int `json:"operations"`
 	Reads      int `json:"reads"`
 	Unknown    int `json:"unknown"`
-	// Measured reports whether staleness could be measured: if the order of writes is not
-	// known for some keys, the numbers below cover only the other keys.
+	// Measured reports whether staleness could be measured for every key. If the order of writes is not
+	// known for some keys, the numbers about stale reads cover only the other keys.
 	Measured       bool   `json:"measured"`
-	StaleReads     int    `json:"stale_reads"`
-	StalenessMS    Spread `json:"staleness_ms"`
-	VersionsBehind Spread `json:"versions_behind"`
+	StaleReads     int    `json:"stale_reads"`     // The number of reads that missed a write.
+	StalenessMS    Spread `json:"staleness_ms"`    // For how long a newer value had been known when a stale read began.
+	VersionsBehind Spread `json:"versions_behind"` // How many writes a stale read missed.
 	// Untimed counts the stale reads whose staleness is unknown, as they have no times.
 	Untimed int `json:"untimed,omitempty"`
 	// LowerBounds is set if there are stale reads, and the real numbers may be higher because the
@@ -85,24 +85,24 @@ type Verdict struct {
 	// StalenessMostMS is set if StalenessMS has only lower bounds, as the order of some
 	// writes is open: it is the staleness in the order that was found.
 	StalenessMostMS *Spread `json:"staleness_most_ms,omitempty"`
-	// Nodes and Keys give the same numbers for each node, and for the keys that had stale
-	// reads, worst first, at most maxShares of them.
+	// Nodes counts the reads and the stale reads of each node. Keys does so for the keys that had stale
+	// reads, worst first, and for at most 32 of them.
 	Nodes       []Share       `json:"nodes,omitempty"`
 	Keys        []Share       `json:"keys,omitempty"`
-	Convergence []Convergence `json:"convergence,omitempty"`
-	Elements    *Elements     `json:"elements,omitempty"`
-	// Episodes says when which node served stale or contradictory reads, the worst first, and
-	// MoreEpisodes how many milder ones are left out. Leaders says who led when, if the
-	// history records it. The verdicts in Paths have none of these.
+	Convergence []Convergence `json:"convergence,omitempty"` // For each healed fault, how long reads stayed stale afterwards.
+	Elements    *Elements     `json:"elements,omitempty"`    // For a set, what became of the elements that were added.
+	// Episodes says when which node served stale or contradictory reads, the worst first and at most 200 for each path.
+	// MoreEpisodes counts the milder ones that are left out. The verdicts in Paths have neither.
 	Episodes     []Episode `json:"episodes,omitzero"`
 	MoreEpisodes int       `json:"more_episodes,omitempty"`
-	Leaders      []Term    `json:"leaders,omitempty"`
+	// Leaders says who led the cluster when, if the history records it. The verdicts in Paths have none.
+	Leaders []Term `json:"leaders,omitempty"`
 	// OtherDivergences tells the divergences that no episode has, such as those of sets and messages, or a lost write
 	// that nobody read. Each has the form of an episode without counts, and may be the incident.
 	OtherDivergences []Episode `json:"other_divergences,omitempty"`
 	// RecordsBehind is set if answers about leaders have offsets in a metadata log, as with KRaft.
 	RecordsBehind []RecordsBehind `json:"records_behind,omitempty"`
-	// KeyNames has the names that stories use in place of some keys.
+	// KeyNames has the names that stories use in place of some keys, such as "partition 11".
 	KeyNames map[string]string `json:"key_names,omitempty"`
 	// KeysHaveLeaders is set if the history names the leader of some key. Leaders has only those of the cluster.
 	KeysHaveLeaders bool `json:"keys_have_leaders,omitempty"`
@@ -110,74 +110,75 @@ type Verdict struct {
 	MissingLeader string `json:"missing_leader,omitempty"`
 	// Failovers has each change of leader once for each read path, if the history has times.
 	Failovers []Failover `json:"failovers,omitempty"`
-	// Election is set if the history is that of an application's election. It then has no model, no levels and no
+	// Election is set if the history is that of an application's election. It then has no model, no level but None, and no
 	// failovers. Kept says whether the lead moved, and there was one leader at a time.
 	Election *Election `json:"election,omitempty"`
 	// LateAnswer is an open read that had to wait, and may be part of an overlap that Failovers lacks.
 	LateAnswer *OpenRead `json:"late_answer,omitempty"`
-	// LeaderBasis is what JudgeLeaders needs besides episodes and failovers.
+	// LeaderBasis lets stalemate answer any condition about leaders from a stored verdict. Scripts rarely need it.
 	LeaderBasis *LeaderBasis `json:"leader_basis,omitempty"`
-	// OverlapBound names the setting that bounds the overlap of a failover, for known systems. The checks
+	// OverlapBound names the setting that bounds the overlap of a failover, for known systems. In Go, the checks
 	// add nothing.
 	OverlapBound string `json:"overlap_bound,omitempty"`
-	// Quotes are the lines of the servers' logs that explain the worst finding of a run. The checks add none.
+	// Quotes are the lines of the servers' logs that explain the worst finding of a run: those around the incident, or
+	// else around the first proof. In Go, the checks add none.
 	Quotes []Quote `json:"quotes,omitempty"`
 	// Outages are the periods in which no write, or no read, succeeded, in the order in which they began.
 	// It is nil if they were not measured. The verdicts in Paths have none.
 	Outages []Outage `json:"outages,omitzero"`
 	// LongestOutage is set if outages were measured.
 	LongestOutage *LongestOutage `json:"longest_outage,omitempty"`
-	// OutageLimit is set by a caller that limits outages. It counts for Answer, but not for Kept.
+	// OutageLimit is set if --max-outage limits outages. It counts for Final, but not for Kept. In Go, it counts for Answer.
 	OutageLimit *OutageLimit `json:"outage_limit,omitempty"`
-	// Tested is set in the verdict of a run.
+	// Tested says what a run put to the test. Only the verdict of a run has it.
 	Tested *Tested `json:"tested,omitempty"`
-	// Metadata is set in the verdict of a run that compared all of Kafka's metadata at its end. It counts for Final, but
-	// not for Verdict and Kept, which are about the history.
+	// Metadata is set in the verdict of a run that compared all of Kafka's metadata at its end. A difference that lasts makes
+	// the class in Final divergent. It does not count for Verdict and Kept, which are about the history.
 	Metadata *kafkameta.Settled `json:"metadata,omitempty"`
 	// Unfinished is set in the verdict of a run that was interrupted or killed.
 	Unfinished *Unfinished `json:"unfinished,omitempty"`
-	// Engine is what decided linearizability, ConfirmedBy what confirmed every witness of
-	// a violation.
+	// Engine is what decided linearizability. It is empty if nothing did, as in an election. ConfirmedBy is what
+	// confirmed every witness of a violation.
 	Engine      Engine `json:"engine"`
 	ConfirmedBy Engine `json:"confirmed_by,omitempty"`
 	// Anomalies shows a few of each kind; AnomalyCounts says how many there are.
 	Anomalies     []Anomaly    `json:"anomalies"`
 	AnomalyCounts map[Kind]int `json:"anomaly_counts,omitempty"`
-	Warnings      []string     `json:"warnings"`
+	Warnings      []string     `json:"warnings"` // What to know before you use the numbers.
 	// Notes has each warning again, with its code.
 	Notes []Note `json:"notes,omitempty"`
-	// Doubts says why the promise is undecided.
+	// Doubts says why the promise is undecided although no violation was found.
 	Doubts []Note `json:"doubts,omitempty"`
-	// Input says what was detected about the files of the history. The checks add nothing.
+	// Input says what was detected about the files of the history. In Go, the checks add nothing.
 	Input []string `json:"input,omitempty"`
 	// RoutineInput repeats the entries of Input that only say how the files were understood. Brief reports leave them out.
 	RoutineInput []string `json:"routine_input,omitempty"`
-	// MayHide is set if the anomalies that were found may hide other kinds; see
+	// MayHide is set if the anomalies that were found may hide other kinds. In Go, see
 	// Options.Allowed.
 	MayHide bool `json:"may_hide,omitempty"`
 	// LossOpen is set if some paths lack a write, and the linearizable ones did not read its key after that.
 	LossOpen bool `json:"loss_open,omitempty"`
-	// BoundUndecided is set if it is not known whether Options.MaxStaleness was kept.
+	// BoundUndecided is set if it is not known whether the limit on staleness was kept. In Go, that is Options.MaxStaleness.
 	BoundUndecided bool `json:"bound_undecided,omitempty"`
-	// LookStuck names the nodes whose last read had been stale for seconds with no fault in force, if no final read shows
-	// that they caught up. It does not depend on the promise.
+	// LookStuck names the nodes whose last read had been stale for 5 s or more with no fault in force, if no final read
+	// shows that they caught up. It does not depend on the promise.
 	LookStuck []string `json:"look_stuck,omitempty"`
-	// Advice suggests what to do about broken promises, written by people who know the
-	// system. The checks add none.
+	// Advice says what to do about the broken promises of a known system, the most serious first.
+	// In Go, the checks add none.
 	Advice []string `json:"advice,omitempty"`
-	// Facts is what conditions are decided from. Only the whole verdict has it, so read it through KnownFacts.
+	// Facts is what conditions are decided from. Only the whole verdict has it. In Go, read it through KnownFacts.
 	Facts *Facts `json:"facts,omitempty"`
 	// LossDecision says whether any acknowledged write was lost. The verdicts in Paths and the verdicts of earlier releases have
-	// none, so read it through JudgeLoss.
+	// none. In Go, read it through JudgeLoss.
 	LossDecision *LossDecision `json:"loss_decision,omitempty"`
-	// Lost counts acknowledged writes that are lost; nil if that cannot be known.
+	// Lost counts acknowledged writes that are lost. It is nil if that cannot be known.
 	Lost *Lost `json:"lost,omitempty"`
 	// LostAtLeast is set if more writes may be lost than Lost counts.
 	LostAtLeast bool `json:"lost_at_least,omitempty"`
-	// WithLog is what the system's own log adds; CheckWithLog sets it.
+	// WithLog is what the system's own log adds, if that log is available. In Go, CheckWithLog sets it.
 	WithLog *WithLog `json:"with_log,omitempty"`
-	// Paths holds a verdict for each read path, if the history has several. The verdict
-	// above is then the worst of them.
+	// Paths holds a verdict for each read path by its name, if the history has several. It may also have one under
+	// "together" for the reads of all paths as one history. The outer Verdict is the worst of them.
 	Paths map[string]*Verdict `json:"paths,omitempty"`
 	// ReadPaths names the paths whose reads this verdict judges as one history, unless that is
 	// the one path under which it stands in Paths, or the reads have no paths.
@@ -201,18 +202,18 @@ type Verdict struct {
 
 // Spread summarizes a distribution over the stale reads, by nearest rank.
 type Spread struct {
-	P50 float64 `json:"p50"`
-	P99 float64 `json:"p99"`
-	Max float64 `json:"max"`
+	P50 float64 `json:"p50"` // The median.
+	P99 float64 `json:"p99"` // The 99th percentile.
+	Max float64 `json:"max"` // The largest value.
 }
 
 // Share describes the stale reads of one node or key.
 type Share struct {
-	Name           string `json:"name"`
-	Reads          int    `json:"reads"`
-	StaleReads     int    `json:"stale_reads"`
-	StalenessMS    Spread `json:"staleness_ms"`
-	VersionsBehind Spread `json:"versions_behind"`
+	Name           string `json:"name"`            // The node or key.
+	Reads          int    `json:"reads"`           // The number of its reads that returned.
+	StaleReads     int    `json:"stale_reads"`     // How many of them missed a write.
+	StalenessMS    Spread `json:"staleness_ms"`    // For how long a newer value had been known when a stale read began.
+	VersionsBehind Spread `json:"versions_behind"` // How many writes a stale read missed.
 }
 
 // ParseVerdict parses the content of a verdict.json; errors begin with name.
@@ -237,9 +238,9 @@ func ParseVerdict(text []byte, name string) (*Verdict, error) {
 // fault to the invocation of the last stale read before the next fault began or the
 // history ended.
 type Convergence struct {
-	Fault    string  `json:"fault"`
-	HealedMS float64 `json:"healed_ms"`
-	// ConvergedMS is 0 if no read was stale after the heal.
+	Fault    string  `json:"fault"`     // The name of the fault.
+	HealedMS float64 `json:"healed_ms"` // When it was healed.
+	// ConvergedMS is how long reads stayed stale after the heal. It is 0 if none was stale.
 	ConvergedMS float64 `json:"converged_ms"`
 }
 
@@ -250,11 +251,11 @@ type Convergence struct {
 // could be expected to. It was stale if it became stable only after a read had missed it
 // while it was known.
 type Elements struct {
-	Attempted int `json:"attempted"`
-	Stable    int `json:"stable"`
-	Lost      int `json:"lost"`
-	NeverRead int `json:"never_read"`
-	Stale     int `json:"stale"`
+	Attempted int `json:"attempted"`  // The number of elements that clients tried to add.
+	Stable    int `json:"stable"`     // The number of elements that the latest read saw.
+	Lost      int `json:"lost"`       // The number of elements that were known, and then were gone for good.
+	NeverRead int `json:"never_read"` // The number of elements that no read saw or could be expected to see.
+	Stale     int `json:"stale"`      // The number of stable elements that a read missed while they were known.
 	// StableMS is how long it took until every read saw the stale elements.
 	StableMS Spread `json:"stable_ms"`
 }
@@ -264,7 +265,7 @@ type Elements struct {
 // ones of the same node, differences between nodes do not matter, nor does the system's
 // own order.
 type Within struct {
-	Node string `json:"node"`
+	Node string `json:"node"` // The node that answered over both paths.
 	// Behind is the path whose answers were older than what the node had already answered
 	// over the path Ahead.
 	Behind string `json:"behind"`
@@ -280,8 +281,8 @@ type Within struct {
 // path. It is measured in records of that log, and so needs responses that include their offset in
 // it.
 type RecordsBehind struct {
-	Node string `json:"node"`
-	Path string `json:"path"`
+	Node string `json:"node"` // The node that answered.
+	Path string `json:"path"` // The read path over which it answered.
 	// Max is the largest number of records that one response lacked. It counts only records that
 	// other responses or writes had shown to exist, so it is a lower bound.
 	Max int64 `json:"max"`

@@ -10,9 +10,9 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// WithLog is what the system's own log adds to a verdict. The log may be wrong, so it
-// never replaces what the clients saw: both are reported, and Verdict.Answer uses the
-// worse.
+// WithLog is the result of checking the history a second time, with the outcomes from the system's own log. The log may
+// be wrong, so it never replaces what the clients saw, and a violation in either result counts. If the first result is
+// undecided, this one decides. In Go, Verdict.Answer combines the two.
 type WithLog struct {
 	// Complete reports whether the log reached past the end of the history.
 	Complete bool `json:"complete"`
@@ -22,16 +22,16 @@ type WithLog struct {
 	Happened int `json:"happened"`
 	Never    int `json:"never"`
 	Open     int `json:"open"`
-	// Verdict is the class of the history if the log is trusted, and Reason explains it;
-	// Kept is also violated if log and clients contradict each other.
+	// Verdict is the class of the history if the log is trusted, and Reason explains it.
 	Verdict Class  `json:"verdict"`
 	Reason  string `json:"reason,omitempty"`
-	Kept    Answer `json:"holds"`
+	// Kept says whether the promise holds if the log is trusted. It is also violated if log and clients contradict each other.
+	Kept Answer `json:"holds"`
 	// Anomalies shows a few contradictions of each kind; AnomalyCounts has their total
 	// numbers.
 	Anomalies     []Anomaly    `json:"anomalies"`
 	AnomalyCounts map[Kind]int `json:"anomaly_counts,omitempty"`
-	// Judgement is the whole verdict on the history as completed by the log; nil if the
+	// Judgement is the whole verdict on the history as completed by the log. It is nil if the
 	// log revealed no outcome, so that the verdict stays the same.
 	Judgement *Verdict `json:"judgement,omitempty"`
 	// Holds is a copy of Kept.

@@ -13,19 +13,20 @@ import (
 
 // WatchResult is the verdict of a watch that ended by itself. Its JSON is what "stalemate watch kafka --json" prints.
 type WatchResult struct {
-	Cluster  string         `json:"cluster"`
-	Answer   checker.Answer `json:"answer"`
-	ExitCode int            `json:"exit_code"`
+	Cluster  string         `json:"cluster"`   // The cluster's id.
+	Answer   checker.Answer `json:"answer"`    // The result of the watch.
+	ExitCode int            `json:"exit_code"` // The exit code: 0 if the answer is "holds", 1 if "violated", and 2 if "undecided".
 	// Reasons say what is wrong, else what is unknown, else what holds.
 	Reasons    []string `json:"reasons"`
-	NotChecked []string `json:"not_checked"`
-	// Phase is where Kafka stands between ZooKeeper and KRaft, if the watch compared either.
+	NotChecked []string `json:"not_checked"` // What the watch did not compare.
+	// Phase is where Kafka stands between ZooKeeper and KRaft, if the watch compared either. docs/metadata.md explains the phases.
 	Phase            string `json:"phase,omitempty"`
 	PhaseDescription string `json:"-"`
 	// Rollback completes the sentence "a rollback now …", once for each effect.
 	Rollback []string `json:"rollback,omitempty"`
 	// Hazards are states that break the cluster, a migration or its rollback.
-	Hazards     []WatchHazard          `json:"hazards,omitempty"`
+	Hazards []WatchHazard `json:"hazards,omitempty"`
+	// Differences has every item on which copies disagree, also those that a table groups or leaves out.
 	Differences []kafkameta.Difference `json:"differences,omitempty"`
 	// Reservations are what a pass must not hide.
 	Reservations []WatchReservation `json:"reservations,omitempty"`
@@ -33,16 +34,16 @@ type WatchResult struct {
 
 // WatchReservation is something that is stuck, or a check that could not be made.
 type WatchReservation struct {
-	Kind   string      `json:"kind"`
-	Text   string      `json:"text"`
-	Remedy string      `json:"remedy,omitempty"`
-	Items  []StuckItem `json:"items,omitempty"`
+	Kind   string      `json:"kind"`             // What is stuck, or "unchecked". docs/metadata.md explains the kinds.
+	Text   string      `json:"text"`             // The reservation in words.
+	Remedy string      `json:"remedy,omitempty"` // What to do about it.
+	Items  []StuckItem `json:"items,omitempty"`  // Everything that is stuck in this way.
 }
 
 // StuckItem is a partition, a topic or a node, with how long it has been stuck at least.
 type StuckItem struct {
-	Name    string  `json:"name"`
-	Seconds float64 `json:"seconds"`
+	Name    string  `json:"name"`    // The partition, topic or node.
+	Seconds float64 `json:"seconds"` // How long it has been stuck at least.
 }
 
 // WatchHeadline is one of the sentences with which the result of a watch begins.
@@ -84,9 +85,9 @@ func (r *WatchResult) Headlines() []WatchHeadline {
 
 // WatchHazard is a problem that is no difference between copies. Its text is also among the reasons.
 type WatchHazard struct {
-	Kind   string `json:"kind"`
-	Text   string `json:"text"`
-	Remedy string `json:"remedy"`
+	Kind   string `json:"kind"`   // The kind of the hazard. docs/metadata.md explains the kinds.
+	Text   string `json:"text"`   // What is wrong, in words.
+	Remedy string `json:"remedy"` // What to do about it.
 }
 
 // Table returns the table of the differences, and the sentences that follow it. These end with the usual remedies.

@@ -5,8 +5,8 @@ package divergence
 // ([Moment]) are the few points in time that matter. The table has every read and write of a
 // [Story] and of its proof, and nothing that was not observed.
 type Copies struct {
-	Moments []Moment `json:"moments"`
-	// Lanes begins with the rows of the writes. All rows of one copy are adjacent.
+	Moments []Moment `json:"moments"` // The columns of the table.
+	// Lanes are the rows of the table. They begin with the rows of the writes. All rows of one copy are adjacent.
 	Lanes []Lane `json:"lanes"`
 }
 
@@ -30,7 +30,7 @@ type Lane struct {
 	OfWrites bool `json:"of_writes,omitempty"`
 	// Key is the name of the key. It is empty if the history has only one.
 	Key string `json:"key,omitempty"`
-	// Cells has one cell for each of Copies.Moments.
+	// Cells has one cell for each of the table's Copies.Moments.
 	Cells []Cell `json:"cells"`
 }
 
@@ -70,9 +70,9 @@ type State string
 
 // The states.
 const (
-	Dead   State = "dead"
-	Paused State = "paused"
-	CutOff State = "cut off"
+	Dead   State = "dead"    // The node had been killed.
+	Paused State = "paused"  // The node was paused.
+	CutOff State = "cut off" // The node was cut off from other nodes.
 )
 
 // Names has the words that a system uses for the parts of a history, for use in stories and tables.

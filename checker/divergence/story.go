@@ -23,7 +23,7 @@ const (
 	// after the system had settled.
 	TwoValues Kind = "two-values"
 	// SplitBrain is a node that took a write while it was cut off or replaced, and other nodes that went on without that
-	// write. A split brain may also show as TwoValues, OppositeOrders or Lost, whose Blamed is then that node.
+	// write. A split brain may also show as TwoValues, OppositeOrders or Lost, whose Story.Blamed is then that node.
 	SplitBrain Kind = "split-brain"
 	// Lost is an acknowledged write that the system did not keep.
 	Lost Kind = "lost"
@@ -56,14 +56,15 @@ type Story struct {
 	Sentences []string `json:"sentences,omitempty"`
 	// WhyNotLag says why a copy that is merely behind cannot do this.
 	WhyNotLag string `json:"why_not_lag,omitempty"`
-	// Before and After are the sentences that precede and follow the story in the text of a
-	// checker.Episode. They name faults and leaders, and count reads.
+	// Before and After are the sentences that precede and follow the story in the text of an
+	// episode. They name faults and leaders, and count reads.
 	Before string `json:"before,omitempty"`
 	After  string `json:"after,omitempty"`
 	// LostChange names the lost write in a story of the kind Lost, such as "the change of colour to
 	// blue". For a counter, the history may not show which addition it was.
 	LostChange string `json:"lost_change,omitempty"`
-	// Blamed is the node that was wrong. It is empty if the history does not show which one was.
+	// Blamed is the node that was wrong. It is empty if the history does not show which one was. The episode's node may
+	// only have served the last read of the proof.
 	Blamed  string  `json:"blamed,omitempty"`
 	Outcome Outcome `json:"outcome"`
 	// Facts are the operations that the sentences speak of.
@@ -105,8 +106,8 @@ type Fact struct {
 	Role Role `json:"role"`
 	// Index is the position of the operation's invocation in the history.
 	Index int             `json:"index"`
-	Node  string          `json:"node,omitempty"`
-	Key   histories.Value `json:"key"`
+	Node  string          `json:"node,omitempty"` // The node that served the operation.
+	Key   histories.Value `json:"key"`            // The key that it read or wrote.
 	// Value is what was written or returned. It is nil for a read of a set or a list, which may be long.
 	Value histories.Value `json:"value"`
 	// AtMS is the time that the story gives. It is absent if the history has no times.

@@ -14,12 +14,13 @@ import (
 // truncated its log to that offset, or its lines end while it still leads. It may also be a controller of KRaft that
 // stayed active after its successor was elected.
 type DeposedLeader struct {
-	Broker int32 `json:"broker"`
+	Broker int32 `json:"broker"` // The id of the deposed broker or controller.
 	// Successor is the broker that took over, if the logs name it.
 	Successor *int32 `json:"successor,omitempty"`
 	// OverlapMS is about how long both took themselves for the leader, if the logs show it.
 	OverlapMS *float64 `json:"overlap_ms,omitempty"`
-	// DroppedRecords counts offsets, so it includes the markers of transactions. It is 0 if the logs do not show it.
+	// DroppedRecords is how many records the broker dropped. It counts offsets, so it includes the markers of transactions.
+	// It is 0 if the logs do not show it.
 	DroppedRecords int64 `json:"dropped_records"`
 }
 

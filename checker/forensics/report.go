@@ -25,9 +25,10 @@ const (
 	Undecided = "undecided"
 )
 
-// Report is the result of judging the files.
+// Report is the result of judging Kafka's logs and the saved answers of Kafka and ZooKeeper. The command stalemate diff
+// does not take it.
 type Report struct {
-	Verdict string `json:"verdict"`
+	Verdict string `json:"verdict"` // The verdict on divergence.
 	// Because explains an undecided verdict.
 	Because string `json:"because,omitempty"`
 	// Reason explains any verdict in one sentence.
@@ -38,14 +39,15 @@ type Report struct {
 	Reservations []string `json:"reservations,omitempty"`
 	// Doubts are the reasons not to pass, even if a policy allows every divergence.
 	Doubts []string `json:"doubts,omitempty"`
-	// Final is the answer that counts, as in the verdict on a history. The command sets it.
+	// Final is the answer that counts, as in the verdict on a history. Its class is OrderedLag also for the verdict OneOrder.
+	// In Go, it is nil until the command sets it.
 	Final *checker.Final `json:"final,omitempty"`
-	// Incident is the most serious finding, in the form that it has in the verdict on a history.
+	// Incident is the most serious finding, in the form of an episode. Logs have no reads, so its counts are 0.
 	Incident *checker.Incident `json:"incident,omitempty"`
 	// Findings are the divergences and other noteworthy results, most serious first.
 	Findings []Finding `json:"findings,omitempty"`
 	// Differences are the items on which the copies of Kafka's metadata disagree: ZooKeeper, the metadata log, the
-	// controller and the brokers. Their JSON is stable, but their Go type is not part of the API.
+	// controller and the brokers. In Go, their JSON is stable, but their Go type is not part of the API.
 	Differences []kafkameta.Difference `json:"differences,omitempty"`
 	// Remedies say what is usually done about those differences.
 	Remedies []string `json:"remedies,omitempty"`
@@ -65,7 +67,7 @@ type Report struct {
 	Input []string `json:"input,omitempty"`
 	// Warnings are the limits of this judgement.
 	Warnings []string `json:"warnings,omitempty"`
-	// NotChecked lists what these files cannot show, so that no verdict is taken for an all-clear.
+	// NotChecked lists what these files cannot show, and which lines to add, so that no verdict is taken for an all-clear.
 	NotChecked []string `json:"not_checked,omitempty"`
 
 	// hasUncomparedCopies keeps the summary from speaking for all nodes.
@@ -82,10 +84,10 @@ type Kind string
 
 // The kinds of findings. The first five are divergences.
 const (
-	Conflict Kind = "conflict"
-	Regress  Kind = "regress"
-	Zombie   Kind = "zombie"
-	Fork     Kind = "fork"
+	Conflict Kind = "conflict" // The files have two values where only one can be, such as two leaders in one leader epoch.
+	Regress  Kind = "regress"  // A node went back to an older leader epoch.
+	Zombie   Kind = "zombie"   // A node obeyed a controller with an older epoch after one with a newer epoch.
+	Fork     Kind = "fork"     // Two nodes saw the changes of two partitions in opposite orders.
 	// LostRecords: a leader lacks records that had been committed.
 	LostRecords Kind = "lost-records"
 	// StaleLeader: a server of ZooKeeper says that it leads, and another is in a newer epoch.
@@ -98,7 +100,7 @@ const (
 	// have been a deposed leader.
 	DroppedRecords Kind = "dropped-records"
 	// Deposed: a broker went on leading a partition after its successor began, and had records that the successor lacked.
-	// Runs report the same incident as checker.EpisodeDeposedLeader.
+	// In Go, runs report the same incident as checker.EpisodeDeposedLeader.
 	Deposed Kind = "deposed-leader"
 	// Differ: two nodes answered differently, in no known order.
 	Differ Kind = "differ"
@@ -150,14 +152,14 @@ func (r *Report) compared() int {
 // Finding is one finding, with the lines that show it.
 type Finding struct {
 	Kind      Kind    `json:"kind"`
-	Partition string  `json:"partition,omitempty"`
-	Text      string  `json:"text"`
-	Lines     []Quote `json:"lines"`
+	Partition string  `json:"partition,omitempty"` // The partition, if the finding is about one.
+	Text      string  `json:"text"`                // What was found, in words.
+	Lines     []Quote `json:"lines"`               // The lines that show it.
 	// Summary is the gist of Text, in one sentence.
 	Summary string `json:"summary,omitempty"`
 	// DeposedLeader is set if the kind is Deposed.
 	DeposedLeader *DeposedLeader `json:"deposed_leader,omitempty"`
-	// Records is how many were lost or dropped, if the kind is one of these two and the logs show it.
+	// Records is how many records are gone, if the kind is LostRecords or DroppedRecords and the logs show it.
 	Records int64 `json:"records,omitempty"`
 
 	node, successor string // for the incident, if the finding is about one node
@@ -165,9 +167,9 @@ type Finding struct {
 
 // Quote is a line of a file.
 type Quote struct {
-	File string `json:"file"`
-	Line int    `json:"line"`
-	Text string `json:"text"`
+	File string `json:"file"` // The name of the file.
+	Line int    `json:"line"` // The number of the line.
+	Text string `json:"text"` // The line itself, which may be shortened.
 }
 
 func quote(f *kafkalogs.Fact) Quote { return Quote{f.File, f.Line, f.Text} }
@@ -175,18 +177,18 @@ func quote(f *kafkalogs.Fact) Quote { return Quote{f.File, f.Line, f.Text} }
 // Observer is what the files show about a node: a broker's metadata cache, its roles, a
 // controller, or a metadata log.
 type Observer struct {
-	Name       string `json:"name"`
-	Partitions int    `json:"partitions"`
-	Changes    int    `json:"changes"`
+	Name       string `json:"name"`       // The node, and which of its copies this is.
+	Partitions int    `json:"partitions"` // The number of partitions whose state is known.
+	Changes    int    `json:"changes"`    // The number of changes that it was seen to make.
 }
 
 // File is the result for one file.
 type File struct {
-	Name    string            `json:"name"`
-	Lines   int               `json:"lines"`
-	Facts   int               `json:"facts"`
-	Ignored []kafkalogs.Other `json:"ignored,omitempty"`
-	Cut     bool              `json:"cut,omitempty"`
+	Name    string            `json:"name"`              // The name of the file.
+	Lines   int               `json:"lines"`             // The number of lines that were read.
+	Facts   int               `json:"facts"`             // The number of facts that were found in them.
+	Ignored []kafkalogs.Other `json:"ignored,omitempty"` // The kinds of lines that say nothing about leadership.
+	Cut     bool              `json:"cut,omitempty"`     // It is set if the file is compressed and ends too early.
 }
 
 // Doubt adds a warning that the logs may be incomplete. Unless they prove a divergence, the verdict

@@ -11,7 +11,7 @@ import (
 // Assumptions is a set of assumptions about leaders. In JSON it is a list of their names.
 //
 // A history rarely shows exactly when each node had the leader's role, so an answer may take
-// something for granted, and then names it. Within this package, a set also serves as the proof of a
+// something for granted, and then names it. In Go, within this package, a set also serves as the proof of a
 // statement: it has the assumptions under which the statement is true. See prover.
 type Assumptions uint16
 
@@ -38,7 +38,7 @@ const (
 // Assumption is something that an answer about leaders takes for granted, since the history does not
 // show it.
 type Assumption struct {
-	Name string `json:"name"`
+	Name string `json:"name"` // The name under which lists of assumptions have it.
 	// Text states the assumption in a clause.
 	Text string `json:"text"`
 	// Event names the kind of event that the history would need to make the assumption unnecessary.

@@ -33,9 +33,9 @@ import (
 type Basis struct {
 	Recorder Recorder `json:"recorder,omitempty"`
 	// Cleared has the assumptions that were needed to conclude that stale reads came from a node
-	// other than a deposed leader. A pass of NoStaleLeader names them.
+	// other than a deposed leader. A pass of --fail-on stale-leader names them.
 	Cleared Assumptions `json:"cleared,omitempty"`
-	// Reached and Excluded say which assumptions OverlapWithin must name. That depends on the user's
+	// Reached and Excluded say which assumptions an answer about overlaps must name. That depends on the user's
 	// limit, which is not known when the verdict is made. Take the entry {A, 300 ms}, where A is a set
 	// of assumptions, and a limit of 200 ms:
 	//

@@ -12,32 +12,32 @@ package leaders
 // Election says when the instances of an application acted as leader. Its times are milliseconds
 // since the start of the run.
 type Election struct {
-	Instances []string `json:"instances"`
+	Instances []string `json:"instances"` // The names of the instances.
 	// Changes counts how often the lead went to another instance, and Work the events "works".
 	Changes int `json:"changes"`
 	Work    int `json:"work"`
 	// Tests counts the changes that replaced a living leader, since only these can show an overlap.
 	// It is nil in a verdict of a release that did not count them.
 	Tests *int `json:"tests,omitempty"`
-	// Tenures are in the order of the elections.
+	// Tenures says when each instance surely acted as leader, in the order of the elections.
 	Tenures []Tenure `json:"tenures"`
 	// Takeovers has each change of leader, and any other two tenures that may have overlapped.
 	Takeovers []Takeover  `json:"takeovers"`
-	Assumes   Assumptions `json:"assumes,omitempty"`
+	Assumes   Assumptions `json:"assumes,omitempty"` // The assumptions on which these measurements rest.
 }
 
 // Tenure is a time in which an instance surely took itself for the leader. A pause ends it, and
 // waking begins another.
 type Tenure struct {
-	Node   string  `json:"node"`
-	FromMS float64 `json:"from_ms"`
-	ToMS   float64 `json:"to_ms"`
+	Node   string  `json:"node"`    // The instance.
+	FromMS float64 `json:"from_ms"` // When the tenure began.
+	ToMS   float64 `json:"to_ms"`   // When it ended.
 }
 
 // Takeover compares the tenure of a new leader with the tenure of an earlier leader.
 type Takeover struct {
-	Old string `json:"old"`
-	New string `json:"new"`
+	Old string `json:"old"` // The instance that led before.
+	New string `json:"new"` // The instance that took over.
 	// AtMS is when New was seen to lead.
 	AtMS float64 `json:"at_ms"`
 	// Fault names the likely cause of the takeover. That is the fault that had hit Old, or else the
@@ -102,7 +102,8 @@ type DoubleWork struct {
 	// Seen is set if the old leader surely worked while the new one led, or after the new one had
 	// worked.
 	Seen bool `json:"seen"`
-	// LengthMS, MostMS and CutShort are like OverlapMS, MostOverlapMS and CutShort of a Takeover.
+	// LengthMS and MostMS are the lower and the upper bound on the length of the double work. CutShort is set if the test
+	// ended it, so that it could otherwise have gone on beyond MostMS.
 	LengthMS float64 `json:"length_ms"`
 	MostMS   float64 `json:"most_ms"`
 	CutShort bool    `json:"cut_short,omitempty"`

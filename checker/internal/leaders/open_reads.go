@@ -20,10 +20,10 @@ import (
 // taken over, and nothing shows when n1 gave up the lead", and adds what to record next time.
 
 // OpenRead describes an operation that is open: a deposed leader may have served it, but the history
-// does not decide that. It converts to the public type checker.OpenRead.
+// does not decide that. In Go, it converts to the public type checker.OpenRead.
 type OpenRead struct {
-	Node string `json:"node,omitempty"`
-	Path string `json:"path,omitempty"`
+	Node string `json:"node,omitempty"` // The node that served the operation.
+	Path string `json:"path,omitempty"` // The read path over which it was served.
 	// Event is the index of the event at which the operation returned, and AtMS is its time.
 	Event int      `json:"event"`
 	AtMS  *float64 `json:"at_ms,omitempty"`
@@ -33,7 +33,7 @@ type OpenRead struct {
 	Missing string `json:"missing"`
 	Why     string `json:"why"`
 	Remedy  string `json:"remedy"`
-	IsWrite bool   `json:"is_write,omitempty"`
+	IsWrite bool   `json:"is_write,omitempty"` // It is set if the operation is a write.
 }
 
 // OpenReads explains to the user why an operation is open, and what to record in order to decide it.

@@ -82,8 +82,8 @@ type Overlaps struct {
 
 // OverlapBound is the longest overlap that some assumptions prove, or rule out.
 type OverlapBound struct {
-	Assumes   Assumptions `json:"assumes"`
-	OverlapMS float64     `json:"overlap_ms"`
+	Assumes   Assumptions `json:"assumes"`    // The assumptions.
+	OverlapMS float64     `json:"overlap_ms"` // The longest overlap that they prove, or rule out.
 }
 
 // keepLongest adds an overlap to a list that has the longest one for each set of assumptions.

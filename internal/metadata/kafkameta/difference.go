@@ -6,14 +6,14 @@ import (
 	"time"
 )
 
-// Class says what a difference means. The package's documentation defines the classes.
+// Class says what a difference means. In Go, the package's documentation defines the classes.
 type Class string
 
 // The classes.
 const (
-	Divergent Class = "divergent"
-	Undecided Class = "undecided"
-	Lag       Class = "lag"
+	Divergent Class = "divergent" // No delay explains the difference, or it has lasted too long.
+	Undecided Class = "undecided" // Nothing shows which value is newer.
+	Lag       Class = "lag"       // There is evidence that a copy holds an earlier value.
 )
 
 // Classes returns all classes, the most serious first.
@@ -49,8 +49,8 @@ type Difference struct {
 
 // Cell is a copy's value for an item.
 type Cell struct {
-	Source Source `json:"copy"`
-	Value  string `json:"value"`
+	Source Source `json:"copy"`  // The name of the copy.
+	Value  string `json:"value"` // Its value, in words.
 }
 
 // deviation is the value of one copy that disagrees with the reference.

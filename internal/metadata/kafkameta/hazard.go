@@ -1,11 +1,11 @@
 package kafkameta
 
-// HazardKind is the kind of a Hazard. Its text is also the key of its alarm.
+// HazardKind is the kind of a Hazard. Its text is also the key of its alarm. docs/metadata.md explains the kinds.
 type HazardKind string
 
 // Hazard is a state that breaks the cluster, a migration or its rollback, although all copies may agree.
 type Hazard struct {
-	Kind   HazardKind `json:"kind"`
-	Text   string     `json:"text"`
-	Remedy string     `json:"remedy"`
+	Kind   HazardKind `json:"kind"`   // The kind of the hazard. A late voter is "voter-gone" or "voter-behind".
+	Text   string     `json:"text"`   // What is wrong, in words.
+	Remedy string     `json:"remedy"` // What to do about it.
 }

@@ -12,17 +12,17 @@ type Field string
 
 // The fields.
 const (
-	FieldTopic          Field = "topic" // whether the topic exists
-	FieldTopicID        Field = "topic-id"
-	FieldPartitionCount Field = "partition-count"
-	FieldLeader         Field = "leader" // with its leader epoch
-	FieldReplicas       Field = "replicas"
-	FieldISR            Field = "isr"
-	FieldBroker         Field = "broker" // whether the broker is alive, and its address
-	FieldTopicConfig    Field = "topic-config"
-	FieldBrokerConfig   Field = "broker-config"
-	FieldACL            Field = "acl"
-	FieldQuota          Field = "quota"
+	FieldTopic          Field = "topic"           // whether the topic exists
+	FieldTopicID        Field = "topic-id"        // the id of a topic
+	FieldPartitionCount Field = "partition-count" // how many partitions a topic has
+	FieldLeader         Field = "leader"          // the leader of a partition, with its leader epoch
+	FieldReplicas       Field = "replicas"        // the replicas that are assigned to a partition
+	FieldISR            Field = "isr"             // the in-sync replicas of a partition
+	FieldBroker         Field = "broker"          // whether the broker is alive, and its address
+	FieldTopicConfig    Field = "topic-config"    // a setting of a topic
+	FieldBrokerConfig   Field = "broker-config"   // a setting of a broker
+	FieldACL            Field = "acl"             // an access rule
+	FieldQuota          Field = "quota"           // a quota
 )
 
 // These fields compare what brokers do with what the metadata assigns to them: see Observation.ComparesReplicas.

@@ -16,22 +16,22 @@ func (s *Source) UnmarshalText(name []byte) error {
 
 // differenceJSON is a difference as results and notifications have it.
 type differenceJSON struct {
-	Item      string   `json:"item"`
+	Item      string   `json:"item"` // The item in words, such as "leader of orders-0".
 	Field     Field    `json:"field"`
-	Topic     string   `json:"topic,omitempty"`
-	Partition *int32   `json:"partition,omitempty"`
-	Broker    *int32   `json:"broker,omitempty"`
-	Owner     string   `json:"owner,omitempty"`
-	Key       string   `json:"key,omitempty"`
-	Alias     string   `json:"key_name,omitempty"`
+	Topic     string   `json:"topic,omitempty"`     // The topic that the item belongs to, if any.
+	Partition *int32   `json:"partition,omitempty"` // The index of the partition, if the item is about one.
+	Broker    *int32   `json:"broker,omitempty"`    // The id of the broker, if the item is its registration.
+	Owner     string   `json:"owner,omitempty"`     // Whose setting the item is, such as "client-id=batch".
+	Key       string   `json:"key,omitempty"`       // The name of the setting, such as "producer_byte_rate".
+	Alias     string   `json:"key_name,omitempty"`  // What the report of a run calls the partition, if it has another name there.
 	Class     Class    `json:"class"`
-	Reason    string   `json:"reason"`
-	Seconds   float64  `json:"seconds,omitempty"`
-	Confirmed bool     `json:"confirmed,omitempty"`
-	OtherLog  bool     `json:"other_log,omitempty"`
-	Reference Source   `json:"reference"`
-	Differing []Source `json:"differing"`
-	Values    []Cell   `json:"values"`
+	Reason    string   `json:"reason"`              // Why the difference has its class.
+	Seconds   float64  `json:"seconds,omitempty"`   // For how long the difference has been seen.
+	Confirmed bool     `json:"confirmed,omitempty"` // It has lasted too long for a healthy cluster, or its proof was seen twice.
+	OtherLog  bool     `json:"other_log,omitempty"` // A broker has applied as many records as the others, so it has kept another log.
+	Reference Source   `json:"reference"`           // The copy with which the others were compared.
+	Differing []Source `json:"differing"`           // The copies that disagree with Reference.
+	Values    []Cell   `json:"values"`              // The value of each copy that has one.
 }
 
 // MarshalJSON implements json.Marshaler.

@@ -27,33 +27,35 @@ type SettledOptions struct {
 }
 
 // Settled is the comparison of all metadata at the end of a run, as run.json and verdict.json keep it. It has no claim
-// beyond its Copies. The methods that return a bool accept nil, which stands for a run without a comparison.
+// beyond its Copies. In Go, the methods that return a bool accept nil, which stands for a run without a comparison.
 type Settled struct {
-	// RequiredBy names a fault of the run that makes a difference a failure, even without --fail-on divergence.
-	RequiredBy string `json:"required_by,omitempty"`
-	// Copies, Fields and Partitions say what was compared.
-	Copies     []ComparedCopy `json:"copies"`
-	Fields     []Field        `json:"fields"`
-	Partitions int            `json:"partitions"`
+	// RequiredBy names a fault of the run that makes a difference a failure, even without --fail-on divergence. An example
+	// is rolling-restart. The final answer then has a requirement about "metadata".
+	RequiredBy string         `json:"required_by,omitempty"`
+	Copies     []ComparedCopy `json:"copies"`     // The copies that were compared.
+	Fields     []Field        `json:"fields"`     // The kinds of items that were compared.
+	Partitions int            `json:"partitions"` // The number of partitions that were compared.
 	// Differences lists the differences that lasted, in the order of a table. MoreDifferences counts
-	// the differences that were too many to keep.
+	// those beyond the first 200.
 	Differences     []Difference `json:"differences,omitempty"`
 	MoreDifferences int          `json:"more_differences,omitempty"`
-	// Hazards lists what stayed wrong with the controllers, such as a voter that does not follow the log.
+	// Hazards lists what stayed wrong with the controllers, such as a voter that does not follow the log. They count as
+	// differences.
 	Hazards []Hazard `json:"hazards,omitempty"`
 	// Controller says which controller was active and how many voters followed it, if that is known.
 	Controller string `json:"controller,omitempty"`
 	// Upgrade says how far an upgrade of the nodes has come, if the run had one.
 	Upgrade string `json:"upgrade,omitempty"`
-	// Gaps say what should have been compared and could not be, such as a broker that did not answer.
+	// Gaps say what should have been compared and could not be, such as a broker that did not answer. They leave
+	// --fail-on divergence undecided.
 	Gaps []string `json:"gaps,omitempty"`
 	// NotCompared names what is out of reach for this run, such as the ZooKeeper of a cluster that is known only by a broker.
 	NotCompared []string `json:"not_compared,omitempty"`
 }
 
-// ComparedCopy is a Source in a form that keeps its kind in JSON.
+// ComparedCopy is a copy of the metadata that was compared. In Go, it is a Source in a form that keeps its kind in JSON.
 type ComparedCopy struct {
-	Name string `json:"name"`
+	Name string `json:"name"` // The name under which differences list the copy.
 	Kind Kind   `json:"kind"`
 }
 
