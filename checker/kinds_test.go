@@ -9,13 +9,9 @@ import (
 )
 
 func TestEveryKindIsDescribed(t *testing.T) {
-	var about []byte
-	for _, page := range []string{"../docs/reference/verdict.md", "../docs/reference/levels.md", "../docs/reference/verdict-json.md"} {
-		text, err := os.ReadFile(page)
-		if err != nil {
-			t.Fatal(err)
-		}
-		about = append(about, text...)
+	schema, err := os.ReadFile("../docs/reference/verdict.schema.json")
+	if err != nil {
+		t.Fatal(err)
 	}
 	titles := map[string]bool{}
 	for _, k := range checker.Kinds() {
@@ -23,8 +19,8 @@ func TestEveryKindIsDescribed(t *testing.T) {
 			t.Errorf("%s: title %q, text %q; want words of its own", k, k.Title(), k.Text())
 		}
 		titles[k.Title()] = true
-		if !strings.Contains(string(about), "`"+string(k)+"`") {
-			t.Errorf("the manual says nothing of %s", k)
+		if !strings.Contains(string(schema), `"const": "`+string(k)+`"`) {
+			t.Errorf("verdict.schema.json does not list %s", k)
 		}
 	}
 	for _, l := range []checker.Level{checker.MonotonicReads, checker.ReadYourWrites, checker.MonotonicWrites, checker.WritesFollowReads} {

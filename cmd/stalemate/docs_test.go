@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -271,44 +270,19 @@ func TestLinksInDocumentsLeadSomewhere(t *testing.T) {
 	}
 }
 
-// fieldsOf returns the names of all fields in the JSON of a type.
-func fieldsOf(x reflect.Type, seen map[reflect.Type]bool, found map[string]bool) {
-	for x.Kind() == reflect.Pointer || x.Kind() == reflect.Slice || x.Kind() == reflect.Map {
-		x = x.Elem()
-	}
-	if x.Kind() != reflect.Struct || seen[x] {
-		return
-	}
-	seen[x] = true
-	for f := range x.Fields() {
-		if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); name != "" && name != "-" {
-			found[name] = true
-			fieldsOf(f.Type, seen, found)
-		}
-	}
-}
-
 func TestDocumentsNameEveryFieldAndFile(t *testing.T) {
 	t.Parallel()
 	told := map[string]string{}
 	for _, d := range documents(t) {
 		told[d.path] = d.text
 	}
-	// Three pages share the fields and the levels between them.
-	told["docs/reference/verdict.md"] += told["docs/reference/levels.md"] + told["docs/reference/verdict-json.md"]
+	// Two pages share the levels between them.
+	told["docs/reference/verdict.md"] += told["docs/reference/levels.md"]
 	need := func(document, what, name string) {
 		t.Helper()
 		if !strings.Contains(told[document], "`"+name+"`") {
 			t.Errorf("%s does not tell of the %s `%s`", document, what, name)
 		}
-	}
-	fields := map[string]bool{}
-	fieldsOf(reflect.TypeFor[checker.Verdict](), map[reflect.Type]bool{}, fields)
-	if !fields["with_log"] || !fields["p99"] {
-		t.Fatal("fields of a verdict are missing: ", fields)
-	}
-	for name := range fields {
-		need("docs/reference/verdict.md", "field", name)
 	}
 	for _, level := range checker.Levels() {
 		need("docs/reference/verdict.md", "level", string(level))

@@ -91,9 +91,12 @@ func TestNoCodeActsOnTheWordingOfAMessage(t *testing.T) {
 
 func TestEveryCodeIsDocumented(t *testing.T) {
 	t.Parallel()
-	pages := fileIn(t, root, "docs/reference/levels.md") + fileIn(t, root, "docs/reference/verdict.md") + fileIn(t, root, "docs/reference/verdict-json.md")
+	described := map[string]bool{}
+	for _, value := range readSchema(t, verdictSchema).Definitions["histories.Code"].AnyOf {
+		described[value.Const] = value.Description != ""
+	}
 	seen := map[string]bool{}
-	forbid(t, "give this code a name of its own, and add it to docs/reference/verdict-json.md", func(n ast.Node) bool {
+	forbid(t, "give this code a name of its own and a comment, and generate "+verdictSchema+" again", func(n ast.Node) bool {
 		s, ok := n.(*ast.ValueSpec)
 		if !ok || s.Type == nil || strings.TrimPrefix(types.ExprString(s.Type), "histories.") != "Code" || len(s.Values) != 1 {
 			return false
@@ -104,7 +107,7 @@ func TestEveryCodeIsDocumented(t *testing.T) {
 		code := strings.Trim(types.ExprString(s.Values[0]), `"`)
 		twice := seen[code]
 		seen[code] = true
-		return twice || !strings.Contains(pages, "`"+code+"`")
+		return twice || !described[code]
 	}, "histories/input_error.go", "toys/", "systems/", "internal/") // whose codes are in no verdict, or repeat a public one
 	if !seen["cut-off"] || !seen["unsettled"] || !seen["skew"] {
 		t.Errorf("found only the codes %v", seen)
