@@ -3,48 +3,48 @@ module github.com/stalemate-io/stalemate
 go 1.26.0
 
 require (
-	github.com/anishathalye/porcupine v1.3.1
-	github.com/chromedp/cdproto v0.160.1
-	github.com/chromedp/chromedp v0.23.1
-	github.com/cockroachdb/datadriven v1.0.3
-	github.com/containerd/errdefs v1.0.0
-	github.com/creack/pty v1.1.24
-	github.com/distribution/reference v0.6.0
-	github.com/docker/go-connections v0.8.2
-	github.com/go-logfmt/logfmt v0.6.1
-	github.com/go-zookeeper/zk v1.0.4
-	github.com/gomodule/redigo v1.9.3
-	github.com/google/go-cmp v0.7.0
-	github.com/hashicorp/yamux v0.1.2
-	github.com/hbollon/go-edlib v1.8.0
-	github.com/jackc/pgx/v5 v5.13.0
-	github.com/klauspost/compress v1.20.4
-	github.com/magiconair/properties v1.19.0
-	github.com/moby/moby/api v1.56.1
-	github.com/moby/moby/client v0.6.2
-	github.com/nats-io/nats.go v1.56.0
-	github.com/nats-io/nkeys v0.4.16
-	github.com/pavlo-v-chernykh/keystore-go/v4 v4.6.0
-	github.com/santhosh-tekuri/jsonschema/v6 v6.0.3
-	github.com/spf13/afero v1.15.0
-	github.com/spf13/cobra v1.10.2
-	github.com/spf13/pflag v1.0.9
-	github.com/twmb/franz-go v1.22.3
-	github.com/twmb/franz-go/pkg/kadm v1.20.0
-	github.com/twmb/franz-go/pkg/kmsg v1.15.1
-	github.com/vishvananda/netlink v1.3.1
-	go.uber.org/goleak v1.3.0
-	go.yaml.in/yaml/v3 v3.0.6
-	golang.org/x/exp v0.0.0-20250620022241-b7579e27df2b
-	golang.org/x/net v0.58.0
-	golang.org/x/oauth2 v0.38.0
-	golang.org/x/sync v0.23.0
-	golang.org/x/sys v0.50.0
-	golang.org/x/term v0.48.0
-	golang.org/x/text v0.42.0
-	golang.org/x/tools v0.49.0
-	pgregory.net/rapid v1.3.0
-	software.sslmate.com/src/go-pkcs12 v0.8.0
+	github.com/anishathalye/porcupine v1.3.1 // the reference checker, which confirms our engine's violations
+	github.com/chromedp/cdproto v0.160.1 // tests: goes with chromedp
+	github.com/chromedp/chromedp v0.23.1 // tests: opens reports in a real browser
+	github.com/cockroachdb/datadriven v1.0.3 // tests: cases as text with expected output
+	github.com/containerd/errdefs v1.0.0 // tells the errors of Docker's client apart
+	github.com/creack/pty v1.1.24 // gives the instances of an election a terminal
+	github.com/distribution/reference v0.6.0 // completes the names of images as Kubernetes does
+	github.com/docker/go-connections v0.8.2 // reads the certificates of a Docker context
+	github.com/go-logfmt/logfmt v0.6.1 // splits a line of logfmt
+	github.com/go-zookeeper/zk v1.0.4 // the client for ZooKeeper
+	github.com/gomodule/redigo v1.9.3 // the client for Redis; it does not retry
+	github.com/google/go-cmp v0.7.0 // tests: readable differences
+	github.com/hashicorp/yamux v0.1.2 // carries connections over a helper's input and output; MPL-2.0, used unchanged
+	github.com/hbollon/go-edlib v1.8.0 // finds the name for "did you mean"
+	github.com/jackc/pgx/v5 v5.13.0 // the client for PostgreSQL; only pgconn, since the rest would add 4 MB
+	github.com/klauspost/compress v1.20.4 // zstd, and a faster gzip
+	github.com/magiconair/properties v1.19.0 // reads the settings of Kafka's clients
+	github.com/moby/moby/api v1.56.1 // the types of the Docker engine
+	github.com/moby/moby/client v0.6.2 // the official client for the Docker engine
+	github.com/nats-io/nats.go v1.56.0 // the client for NATS
+	github.com/nats-io/nkeys v0.4.16 // checks files of credentials for NATS
+	github.com/pavlo-v-chernykh/keystore-go/v4 v4.6.0 // reads the JKS stores of Kafka's clients
+	github.com/santhosh-tekuri/jsonschema/v6 v6.0.3 // tests: validates real output against the schemas
+	github.com/spf13/afero v1.15.0 // the interface of a node's files in inprocess
+	github.com/spf13/cobra v1.10.2 // commands, help and completion
+	github.com/spf13/pflag v1.0.9 // cobra's flags
+	github.com/twmb/franz-go v1.22.3 // Kafka's producers, consumers and logins; reads of leaders avoid it, since it has a cache
+	github.com/twmb/franz-go/pkg/kadm v1.20.0 // tests: a real admin client for the toys
+	github.com/twmb/franz-go/pkg/kmsg v1.15.1 // encodes Kafka's requests and responses
+	github.com/vishvananda/netlink v1.3.1 // sets up network namespaces and routes
+	go.uber.org/goleak v1.3.0 // tests: finds leaked goroutines
+	go.yaml.in/yaml/v3 v3.0.6 // reads YAML, with the line of every error
+	golang.org/x/exp v0.0.0-20250620022241-b7579e27df2b // development: apidiff, for make compat
+	golang.org/x/net v0.58.0 // proxies for downloads
+	golang.org/x/oauth2 v0.38.0 // tokens for Kafka's OAUTHBEARER
+	golang.org/x/sync v0.23.0 // groups of goroutines
+	golang.org/x/sys v0.50.0 // signals and process attributes
+	golang.org/x/term v0.48.0 // detects a terminal and its width
+	golang.org/x/text v0.42.0 // UTF-16 and Latin-1
+	golang.org/x/tools v0.49.0 // development: reads Go packages and their types
+	pgregory.net/rapid v1.3.0 // tests: property tests that shrink; MPL-2.0
+	software.sslmate.com/src/go-pkcs12 v0.8.0 // reads the PKCS#12 stores of Kafka's clients
 )
 
 require (

@@ -270,14 +270,12 @@ func TestLinksInDocumentsLeadSomewhere(t *testing.T) {
 	}
 }
 
-func TestDocumentsNameEveryFieldAndFile(t *testing.T) {
+func TestDocumentsNameEveryLevelModelAndFile(t *testing.T) {
 	t.Parallel()
 	told := map[string]string{}
 	for _, d := range documents(t) {
 		told[d.path] = d.text
 	}
-	// Two pages share the levels between them.
-	told["docs/reference/verdict.md"] += told["docs/reference/levels.md"]
 	need := func(document, what, name string) {
 		t.Helper()
 		if !strings.Contains(told[document], "`"+name+"`") {
@@ -285,13 +283,14 @@ func TestDocumentsNameEveryFieldAndFile(t *testing.T) {
 		}
 	}
 	for _, level := range checker.Levels() {
-		need("docs/reference/verdict.md", "level", string(level))
+		// The page explains the strong forms by their prefixes.
+		need("docs/reference/verdict.md", "level", strings.TrimPrefix(strings.TrimPrefix(string(level), "strong-"), "session-"))
 	}
 	for _, model := range checker.Models() {
-		need("docs/reference/histories.md", "model", model.String())
+		need("docs/reference/file-formats.md", "model", model.String())
 	}
 	for _, f := range cli.ReportFormats {
-		need("docs/reference/histories.md", "file", f.File)
+		need("docs/reference/file-formats.md", "file", f.File)
 	}
 
 	store := runtest.Store(t)
@@ -303,10 +302,10 @@ func TestDocumentsNameEveryFieldAndFile(t *testing.T) {
 		t.Fatal("the run left nothing: ", err)
 	}
 	for _, file := range left {
-		need("docs/reference/histories.md", "file", file.Name())
+		need("docs/reference/file-formats.md", "file", file.Name())
 	}
 	for _, file := range []string{runs.InfoFile, runs.HistoryFile, runs.LogFile, runs.VerdictFile, experiment.BeginningFile, experiment.ClientsFile} {
-		need("docs/reference/histories.md", "file", file)
+		need("docs/reference/file-formats.md", "file", file)
 	}
 }
 
