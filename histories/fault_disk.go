@@ -6,10 +6,10 @@ import "encoding/json"
 // changes that the node had not synced to disk. The history keeps this account, so that a report
 // can say what was really lost, and what the fault had to leave in place.
 type DiskLoss struct {
-	Node string `json:"node"`
+	Node string `json:"node"` // The node that lost power.
 	// Dropped counts the files with unsynced writes that were undone.
 	Dropped FileCount `json:"dropped"`
-	// Torn counts the files that kept only the first part of a write. Its Bytes are the bytes kept.
+	// Torn counts the files that kept only the first part of a write, and the bytes that they kept.
 	Torn FileCount `json:"torn,omitzero"`
 	// Reverted counts the file names whose creation, renaming or deletion was undone.
 	Reverted FileCount `json:"reverted,omitzero"`
@@ -28,8 +28,8 @@ type DiskLoss struct {
 
 // FileCount is a number of files, and the number of affected bytes in them.
 type FileCount struct {
-	Files int   `json:"files"`
-	Bytes int64 `json:"bytes"`
+	Files int   `json:"files"` // The number of files.
+	Bytes int64 `json:"bytes"` // The number of affected bytes in these files.
 	// Names has the paths of the first few files, relative to the node's data.
 	Names []string `json:"names,omitempty"`
 }
@@ -46,9 +46,9 @@ type SpareReason string
 // The reasons for sparing unsynced data.
 const (
 	SparedMmap        SpareReason = "mmap"        // the data was written through a memory mapping
-	SparedMsync       SpareReason = "msync"       // msync has synced another part of the file
+	SparedMsync       SpareReason = "msync"       // a call of msync has synced another part of the file
 	SparedSyncWrite   SpareReason = "o-sync"      // a write with O_SYNC or O_DSYNC has synced another part, or was in progress
-	SparedSyncfs      SpareReason = "syncfs"      // syncfs was called on what may be the same file system
+	SparedSyncfs      SpareReason = "syncfs"      // the node called syncfs on what may be the same file system
 	SparedOrder       SpareReason = "order"       // a later sync of something else has kept a name, as on ext4
 	SparedAge         SpareReason = "age"         // a kernel would have written the data back by now
 	SparedLimit       SpareReason = "limit"       // there was too much unsynced data to undo

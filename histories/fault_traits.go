@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Traits is a bit set of the things that a fault does to its target nodes. Code that needs to know
-// what a fault did reads its traits, and never its name.
+// Traits lists what a fault does to its target nodes. The description of each trait is about these nodes.
+// In Go, it is a bit set. Code that needs to know what a fault did reads its traits, and never its name.
 type Traits uint16
 
 // The single traits. Each comment describes the fault's targets. A fault may have no trait at all,

@@ -7,15 +7,15 @@ type Code string
 // The codes of warnings about reading a history. The codes for checks and runs are in package
 // checker.
 const (
-	CodeCutOff        Code = "cut-off"
-	CodeMiscounted    Code = "miscounted"
-	CodeNoProcess     Code = "no-process"
-	CodeLooksKeyed    Code = "looks-keyed"
-	CodeTimeBackwards Code = "time-backwards"
-	CodeProcessReused Code = "process-reused"
-	CodeOtherAnswer   Code = "other-answer"
-	CodeStrayInfo     Code = "stray-info"
-	CodeNotFinal      Code = "not-final"
+	CodeCutOff        Code = "cut-off"        // The file ends early, or may have been cut off. Everything before the cut was read.
+	CodeMiscounted    Code = "miscounted"     // The closing line of the file gives another number of events than the file has.
+	CodeNoProcess     Code = "no-process"     // No event names a process, so all events count as those of one client.
+	CodeLooksKeyed    Code = "looks-keyed"    // Every value looks like a pair of a key and a value.
+	CodeTimeBackwards Code = "time-backwards" // Some timestamps run backwards. The order of the events was used instead.
+	CodeProcessReused Code = "process-reused" // A process went on after an unknown outcome. From there it counts as a new process.
+	CodeOtherAnswer   Code = "other-answer"   // A write completed with another value than it was invoked with. The invoked value counts as written.
+	CodeStrayInfo     Code = "stray-info"     // A process reported an unknown outcome although it had invoked nothing. The event was ignored.
+	CodeNotFinal      Code = "not-final"      // Some reads are marked as final, but count as ordinary reads because ordinary reads follow them.
 	// CodeNoRealTime marks a history in which only the order of each client's own operations is
 	// known. Checks then cannot decide a consistency level that depends on real time, such as
 	// linearizability.
@@ -28,7 +28,7 @@ const (
 // A Note is a warning or a doubt, with its code. A doubt is a reason why a pass cannot be trusted.
 type Note struct {
 	Code Code   `json:"code"`
-	Text string `json:"text"`
+	Text string `json:"text"` // The warning or doubt in words.
 }
 
 // Texts returns the text of each note.

@@ -45,11 +45,13 @@ func (k Kind) String() string {
 	return "kind(" + strconv.Itoa(int(k)) + ")"
 }
 
-// Value is a value that a client sent or saw. Values are immutable and comparable: two
-// values are the same iff they are ==, so a Value can be a map key. The zero Value is
-// Nil. Compound values (lists, sets, maps, tagged values) are kept as their canonical EDN
-// text and parsed on demand, which makes them comparable: elements of sets and entries of
-// maps have a fixed order.
+// Value is a key or a value that a client sent or saw, and may be any JSON. A value that JSON cannot
+// express is written as its EDN text in an object with one field, such as {"#edn": ":timeout"}.
+//
+// In Go, values are immutable and comparable: two values are the same iff they are ==, so a
+// Value can be a map key. The zero Value is Nil. Compound values (lists, sets, maps, tagged
+// values) are kept as their canonical EDN text and parsed on demand, which makes them
+// comparable: elements of sets and entries of maps have a fixed order.
 type Value struct {
 	kind Kind
 	num  int64  // Bool, Int, Float (its bits)

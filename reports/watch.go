@@ -19,7 +19,7 @@ type WatchResult struct {
 	// Reasons say what is wrong, else what is unknown, else what holds.
 	Reasons    []string `json:"reasons"`
 	NotChecked []string `json:"not_checked"` // What the watch did not compare.
-	// Phase is where Kafka stands between ZooKeeper and KRaft, if the watch compared either. docs/metadata.md explains the phases.
+	// Phase is where Kafka stands between ZooKeeper and KRaft, if the watch compared either.
 	Phase            string `json:"phase,omitempty"`
 	PhaseDescription string `json:"-"`
 	// Rollback completes the sentence "a rollback now …", once for each effect.
@@ -34,7 +34,7 @@ type WatchResult struct {
 
 // WatchReservation is something that is stuck, or a check that could not be made.
 type WatchReservation struct {
-	Kind   string      `json:"kind"`             // What is stuck, or "unchecked". docs/metadata.md explains the kinds.
+	Kind   string      `json:"kind"`             // What is stuck, or "unchecked".
 	Text   string      `json:"text"`             // The reservation in words.
 	Remedy string      `json:"remedy,omitempty"` // What to do about it.
 	Items  []StuckItem `json:"items,omitempty"`  // Everything that is stuck in this way.
@@ -85,7 +85,7 @@ func (r *WatchResult) Headlines() []WatchHeadline {
 
 // WatchHazard is a problem that is no difference between copies. Its text is also among the reasons.
 type WatchHazard struct {
-	Kind   string `json:"kind"`   // The kind of the hazard. docs/metadata.md explains the kinds.
+	Kind   string `json:"kind"`   // The kind of the hazard.
 	Text   string `json:"text"`   // What is wrong, in words.
 	Remedy string `json:"remedy"` // What to do about it.
 }

@@ -6,7 +6,6 @@ import (
 	"go/constant"
 	"go/doc/comment"
 	"go/types"
-	"maps"
 	"os"
 	"reflect"
 	"regexp"
@@ -26,33 +25,6 @@ import (
 //     neither, it shares the nearest earlier comment that names it. Failing that, a field has the comment of its type.
 //   - Names of fields and constants are replaced by what JSON has for them, and "nil" by "absent" or "null".
 //   - The words "In Go," begin the part of a comment that only users of the library need. That part is left out.
-
-// extraComments describes the fields and constants whose declarations have no comment, or one that only makes sense in Go.
-var extraComments = map[string]string{
-	"histories.Code":              "Code names the reason for a warning or a doubt. Scripts should act on codes, because texts may change.",
-	"histories.CodeCutOff":        "The file ends early, or may have been cut off. Everything before the cut was read.",
-	"histories.CodeMiscounted":    "The closing line of the file gives another number of events than the file has.",
-	"histories.CodeNoProcess":     "No event names a process, so all events count as those of one client.",
-	"histories.CodeLooksKeyed":    "Every value looks like a pair of a key and a value.",
-	"histories.CodeTimeBackwards": "Some timestamps run backwards. The order of the events was used instead.",
-	"histories.CodeProcessReused": "A process went on after an unknown outcome. From there it counts as a new process.",
-	"histories.CodeOtherAnswer":   "A write completed with another value than it was invoked with. The invoked value counts as written.",
-	"histories.CodeStrayInfo":     "A process reported an unknown outcome although it had invoked nothing. The event was ignored.",
-	"histories.CodeNotFinal":      "Some reads are marked as final, but count as ordinary reads because ordinary reads follow them.",
-	"histories.SparedMsync":       "A call of msync has synced another part of the file.",
-	"histories.SparedSyncfs":      "The node called syncfs on what may be the same file system.",
-	"histories.Note.Text":         "The warning or doubt in words.",
-	"histories.Traits":            "Traits lists what a fault does to its targets. The description of each trait is about these nodes.",
-	"histories.Value": `Value is a key or a value of the history, and may be any JSON. A value that JSON cannot express is its EDN text ` +
-		`in an object with one field, such as {"#edn": ":timeout"}.`,
-	"histories.DiskLoss.Node":   "The node that lost power.",
-	"histories.DiskLoss.Torn":   "The files that kept only the first part of a write, and the bytes that they kept.",
-	"histories.FileCount.Files": "The number of files.",
-	"histories.FileCount.Bytes": "The number of affected bytes in these files.",
-	"kafkalogs.Other.Kind":      "What these lines have in common.",
-	"kafkalogs.Other.Count":     "The number of such lines.",
-	"kafkalogs.Other.Line":      "The number of the first such line.",
-}
 
 // declarations is what the schemas need to know about the source. Its keys are names such as "checker.Verdict",
 // "checker.Verdict.Kept" and "checker.Holds".
@@ -95,7 +67,6 @@ func loadDeclarations(t *testing.T) declarations {
 			}
 		}
 	}
-	maps.Copy(d.comments, extraComments)
 	return d
 }
 

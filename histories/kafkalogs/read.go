@@ -47,9 +47,9 @@ type Reading struct {
 
 // Other is a kind of line without information about leadership.
 type Other struct {
-	Kind  string
-	Count int
-	Line  int // the first of them
+	Kind  string // What these lines have in common.
+	Count int    // The number of such lines.
+	Line  int    // The number of the first such line.
 }
 
 // longest is the maximum length of a line, longestAnswer that of kcat's JSON, shownText how

@@ -14,10 +14,15 @@ import (
 
 // The kinds of hazards that any cluster can have.
 const (
-	NoActiveController       HazardKind = "no-active-controller"
+	// NoActiveController means that no controller answers the brokers, or that the leader of the quorum lacks a majority.
+	// With ZooKeeper, it means that the znode /controller names no live controller.
+	NoActiveController HazardKind = "no-active-controller"
+	// SeveralActiveControllers means that two controllers claim to lead. Only --zookeeper or --controllers lets a watch see that.
 	SeveralActiveControllers HazardKind = "several-active-controllers"
-	LogNotFollowed           HazardKind = "log-not-followed"
-	DuplicateBroker          HazardKind = "duplicate-broker"
+	// LogNotFollowed means that the metadata log grows, but no broker's copy of it does.
+	LogNotFollowed HazardKind = "log-not-followed"
+	// DuplicateBroker means that a broker was replaced, but its old process still answers at an address in --addr.
+	DuplicateBroker HazardKind = "duplicate-broker"
 )
 
 var clusterHazardKinds = []HazardKind{NoActiveController, SeveralActiveControllers, LogNotFollowed, DuplicateBroker}

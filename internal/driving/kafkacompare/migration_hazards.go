@@ -17,8 +17,12 @@ type (
 
 // The kinds of hazards that concern a migration.
 const (
-	MigrationStalled     HazardKind = "migration-stalled"
-	MigrationLeftover    HazardKind = "migration-leftover"
+	// MigrationStalled means that the offset in the znode /migration stands still, so a rollback would lose every later change.
+	MigrationStalled HazardKind = "migration-stalled"
+	// MigrationLeftover means that the znode /migration has survived a rollback, so the next attempt would empty ZooKeeper.
+	MigrationLeftover HazardKind = "migration-leftover"
+	// ControllerEpochAhead means that partitions have a higher controller epoch than ZooKeeper's controller has, or would have
+	// after a rollback. That controller could not elect their leaders (KAFKA-20488).
 	ControllerEpochAhead HazardKind = "controller-epoch-ahead"
 )
 

@@ -5,10 +5,15 @@ type Phase string
 
 // The phases, in the order of a migration.
 const (
+	// PhaseZooKeeper is a cluster without a migration. All copies must follow ZooKeeper.
 	PhaseZooKeeper Phase = "zookeeper"
-	PhaseWaiting   Phase = "waiting"
-	PhaseHybrid    Phase = "hybrid"
+	// PhaseWaiting is a migration whose controllers have not copied the metadata yet. All copies must still follow ZooKeeper.
+	PhaseWaiting Phase = "waiting"
+	// PhaseHybrid is a migration in which some brokers still use ZooKeeper. All copies, including ZooKeeper, must follow the metadata log.
+	PhaseHybrid Phase = "hybrid"
+	// PhaseDualWrite is a migration in which all brokers use KRaft, and ZooKeeper must still follow the metadata log.
 	PhaseDualWrite Phase = "dual-write"
+	// PhaseFinalized is a cluster whose migration is over. ZooKeeper is no longer compared.
 	PhaseFinalized Phase = "finalized"
 	// PhaseKRaft is a cluster that never used ZooKeeper.
 	PhaseKRaft Phase = "kraft"

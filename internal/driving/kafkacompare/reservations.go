@@ -29,17 +29,17 @@ type ReservationKind string
 
 // The kinds of reservations. All but Unchecked are about things that are stuck.
 const (
-	NoLeader     ReservationKind = "no-leader"
-	VoterGone    ReservationKind = "voter-gone"
-	VoterBehind  ReservationKind = "voter-behind"
-	Reassignment ReservationKind = "reassignment"
-	Deletion     ReservationKind = "deletion"
-	Creation     ReservationKind = "creation"
-	Registration ReservationKind = "registration"
-	FencedBroker ReservationKind = "fenced-broker"
-	StrayLog     ReservationKind = "stray-log"
-	CatchingUp   ReservationKind = "catching-up"
-	Unchecked    ReservationKind = "unchecked"
+	NoLeader     ReservationKind = "no-leader"     // A partition has no leader. This leaves the result undecided.
+	VoterGone    ReservationKind = "voter-gone"    // A controller of the quorum does not fetch the log.
+	VoterBehind  ReservationKind = "voter-behind"  // A controller of the quorum fetches the log, but does not reach its end.
+	Reassignment ReservationKind = "reassignment"  // A reassignment waits for a broker that is not alive.
+	Deletion     ReservationKind = "deletion"      // With ZooKeeper, the deletion of a topic waits for a broker that is not alive, or takes too long.
+	Creation     ReservationKind = "creation"      // With ZooKeeper, the creation of a topic waits for a broker that is not alive.
+	Registration ReservationKind = "registration"  // A broker is registered, but does not answer. It is fenced and has no replicas, or its znode was made by hand.
+	FencedBroker ReservationKind = "fenced-broker" // A broker answers, and knows that the controller has fenced it.
+	StrayLog     ReservationKind = "stray-log"     // A broker with ZooKeeper keeps a replica that is not assigned to it.
+	CatchingUp   ReservationKind = "catching-up"   // A replica is out of sync, but its broker is copying records.
+	Unchecked    ReservationKind = "unchecked"     // A check could not be made, for example because a permission is missing.
 )
 
 // stuckKinds are in the order of a result.

@@ -10,7 +10,7 @@ import (
 // This file judges the controllers at the end of a run. It asks more of them than a watch does. A watch cannot know whether
 // a controller was stopped on purpose, but a run has healed all its faults.
 
-// missingVoter is the hazard that a controller which should vote does not. Only a run knows who should.
+// The quorum has fewer voters than it should. Only a run reports this hazard, because a watch does not know the right number.
 const missingVoter HazardKind = "missing-voter"
 
 const remedyForMissingVoter = "Find the missing controller with kafka-metadata-quorum.sh describe --status, and add it with add-controller."
