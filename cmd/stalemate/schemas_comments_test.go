@@ -109,7 +109,11 @@ func (d declarations) addConstants(p *types.Package, group *ast.GenDecl) {
 			key = qualifiedName(named.Obj())
 		}
 		d.constants[key] = append(d.constants[key], c)
-		d.comments[qualifiedName(c)] = cmp.Or(spec.Comment.Text(), spec.Doc.Text(), lastThatNames(earlier, c.Name()))
+		doc := spec.Doc
+		if !group.Lparen.IsValid() { // The parser gives the comment of a single constant to its declaration.
+			doc = group.Doc
+		}
+		d.comments[qualifiedName(c)] = cmp.Or(spec.Comment.Text(), doc.Text(), lastThatNames(earlier, c.Name()))
 		earlier = append(earlier, spec.Doc.Text())
 	}
 }
