@@ -27,7 +27,8 @@ type Options struct {
 	// Initial is the value of each key before the first operation; other keys have
 	// Default. If the default is Nil, an ok read of nil found nothing; if it is a value,
 	// nil cannot be read and an ok read of nil means that the client learned nothing, as
-	// in Knossos. An empty map that is not nil says that this default is known to be right.
+	// in Knossos. That does not apply to transactions, or to a history with deletes.
+	// An empty map that is not nil says that this default is known to be right.
 	Initial map[histories.Value]histories.Value
 	Default histories.Value
 	// Promise is the level to check the history against, by default Linearizable;

@@ -41,7 +41,7 @@ type WithLog struct {
 }
 
 // CheckWithLog is like CheckContext, but judges the history a second time with the
-// outcomes found in the system's own log, by the rules in docs/reference/file-formats.md. The verdict
+// outcomes found in the system's own log, which never changes an outcome that a client knows. The verdict
 // returned is the one without the log; its WithLog holds the other. For both, reads are
 // judged by the writes that were not lost. The log may be nil.
 func CheckWithLog(ctx context.Context, h *histories.History, log *histories.Log, o Options) (*Verdict, error) {

@@ -20,6 +20,7 @@ var errBuilt = errors.New("the history was already built; start a new Builder")
 //     compare-and-set. The value of the ok counts only if the invoke has none;
 //     a value that differs from the invoke's causes a warning;
 //   - the ok has the value read or dequeued;
+//   - the node and the path may be on either event, and the completion takes precedence;
 //   - an ok with the value false did not happen, if the function is one that can
 //     be refused: cas, acquire, release;
 //   - the value of a fail or an info is ignored;

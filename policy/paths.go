@@ -19,8 +19,8 @@ import (
 //
 // "together" (checker.Together) is also used like the name of a path. Verdict.Paths["together"] is
 // the checker's result for several paths as one history. In a policy file, the entry "together" has
-// the requirements on all reads as one history. In the code below, the variable together is the set
-// of reads for that result, and togetherEntry is that entry.
+// the requirements on all reads as one history, and the entry "*" does not stand in for it. In the code
+// below, the variable together is the set of reads for that result, and togetherEntry is that entry.
 //
 // A policy can also allow a kind of anomaly, for example a known bug. A violation that has only
 // allowed causes is called excused, and counts as met.

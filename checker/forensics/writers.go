@@ -70,6 +70,9 @@ func folderOf(f *kafkalogs.Fact) logScope { return logScope{folder: filepath.Dir
 // possibleAuthors returns the brokers that may have written a line. If the line names no broker, it returns the
 // authors of the nearest lines that name one. A folder may have a file for each broker, so it counts
 // only for server.log, and for starts and stops.
+//
+// If brokers share a file without prefixes, there are several authors. A loss may then be reported without its
+// broker, and a restart of any broker may hide a deposed leader.
 func (w lineAuthors) possibleAuthors(f *kafkalogs.Fact) []int32 {
 	if f.Node != kafkalogs.Unknown {
 		return []int32{f.Node}

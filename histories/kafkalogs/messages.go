@@ -16,7 +16,8 @@ type rule struct {
 }
 
 // rules are the messages of state-change.log, controller.log and server.log, by the
-// version that writes them. The first match is used.
+// version that writes them. The first match is used. The patterns come from Kafka's source:
+// testdata/wordings.tsv lists every log statement of the classes that concern leadership.
 var rules = []rule{
 	// What a controller decides. 1.0 to 3.9; 0.8 has no epoch there.
 	{"changed partition * from * to * with state *", func(s speaker, v []string, f *Fact) bool {

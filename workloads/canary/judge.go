@@ -53,7 +53,7 @@ type Finding struct {
 // A value covers all writes that are certainly not newer: itself, if its write was acknowledged
 // before the next one began; otherwise every write that had begun when the value was first
 // read. An answer is stale if and only if a write that it does not cover was known before the
-// read began.
+// read began. So a write that got no answer may hide a stale read.
 type Judge struct {
 	begun     int64 // the last write that was sent
 	open      bool  // its outcome is not known yet
@@ -151,7 +151,8 @@ const NoVersion = -1
 
 // Wrote records that the last write was acknowledged. Without this call its outcome counts as
 // unknown. Versions grow with each change of the register, so a version that an earlier write
-// had too shows that this write was made on a state without it.
+// had too shows that this write was made on a state without it. So lost writes are found
+// only if the system returns versions.
 func (j *Judge) Wrote(op Op, version int64) []Finding {
 	j.open = false
 	var lost []ack

@@ -17,7 +17,8 @@ import (
 //	the partition heals, and n1 resigns
 //	read at n1       does not count: n1 is a follower now
 //
-// We say that such a read tested the old leader.
+// We say that such a read tested the old leader. It must be for a key that the node used to lead. In Kafka,
+// a fetch at the partition's former leader counts, but a fetch at a former controller does not.
 
 // LeaderChange is one change of leader, from Old to New. It converts to checker.LeaderChange.
 type LeaderChange struct {

@@ -191,6 +191,7 @@ func serveMetrics(ctx context.Context, address string, latest *atomic.Pointer[st
 			_ = s.metrics(w) // the client may have disconnected
 		}
 	})
+	// This tells whether the watch itself works. An alarm about the cluster does not change the response.
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) {
 		if s := latest.Load(); s == nil || time.Since(s.at) > stuckAfter {
 			http.Error(w, "the nodes have not been asked lately", http.StatusServiceUnavailable)

@@ -52,7 +52,7 @@ type znode struct {
 	content      znodeContent
 }
 
-// znodeContent is the part of a znode that is compared.
+// znodeContent is the part of a znode that is compared. Its ACL and its times are not.
 type znodeContent struct {
 	size    int
 	hash    [sha256.Size]byte

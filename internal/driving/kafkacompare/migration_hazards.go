@@ -70,7 +70,8 @@ func findEpochAhead(z *zooKeeperState, newest partitionStamp, phase Phase) *Haza
 }
 
 // stallDetector notices that the offset in /migration stands still. The controller appends an empty record twice a
-// second, and writes each new offset to ZooKeeper.
+// second, and writes each new offset to ZooKeeper. With metadata.max.idle.interval.ms=0 it appends none, so the offset of
+// an idle cluster stands still too. Only the metadata log (--controllers) then shows that nothing is missing.
 type stallDetector struct {
 	hasOffset bool
 	offset    int64

@@ -67,6 +67,7 @@ func (r *reading) byTime() error {
 	switch {
 	case found.Split == 0:
 	case r.converts || r.touching:
+		// A converted file cannot say that two client numbers belong together. So a check of the original files may find more.
 		r.addNote("operations that count as concurrent with their client's previous one, and have a new client number: %d", found.Split)
 	default:
 		r.sessions = found.Sessions

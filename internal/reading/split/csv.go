@@ -19,7 +19,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 )
 
-// The limits of a table; see docs/reference/file-formats.md.
+// The limits of a table.
 const (
 	maxTitleLines = 20
 	maxColumns    = 1000

@@ -38,7 +38,8 @@ func UnitOfField(name string, usual []string) time.Duration {
 	return unit
 }
 
-// UnixUnit returns the unit in which times are dates, or 0.
+// UnixUnit returns the unit in which times are dates, or 0. A clock that counts nanoseconds since boot can
+// look like Unix microseconds, and then needs --time-unit.
 func UnixUnit(times []int64) time.Duration {
 	if len(times) == 0 {
 		return 0

@@ -55,6 +55,9 @@ func RepeatsTime(operations []TimedOperation) bool {
 // start 100 ms and the duration 0 ms may have run from 100.9 ms to 101.8 ms. A read with the start 101 ms then need
 // not see it. With logged ends this cannot happen, since the end would be 101 ms too, unless the read is in a file
 // with finer times.
+//
+// If a short log has whole seconds and only a few quick operations, an overlap is very unlikely. The violation then
+// stands, and a note says what was assumed.
 func (p Precision) AskAboutRounding(isShort bool) *mapping.Question {
 	const negligibleOverlaps = 0.02
 	rounded := mapping.Choice{Text: fmt.Sprintf("they are rounded to %v", max(p.CoarsestTime, p.CoarsestDuration)), Mapping: mapping.Mapping{ChosenClockError: p.MaxError()}, Support: mapping.Excuse}
