@@ -11,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 // outageTick is the unit of time of the random histories, in nanoseconds. Ten make a second.
@@ -174,6 +175,48 @@ func TestOutagesAgreeWithTheDefinition(t *testing.T) {
 	}
 	if listed < scale.Floor(t, 10000) || open < scale.Floor(t, 500) {
 		t.Errorf("only %d outages, and %d histories that may hide one", listed, open)
+	}
+}
+
+// All writes here succeed at once, so only a fault between two of them leaves room for an outage.
+func TestGapsUnderFaultsAgreeWithTheDefinition(t *testing.T) {
+	hidden := 0
+	for seed := range scale.Count(t, 10000) {
+		r := rand.New(rand.NewPCG(uint64(seed), 2))
+		story := "default lasts=0s"
+		var want, lastWrite int
+		var inForce, metFault, hasWrite bool
+		for second := range 5 + r.IntN(30) {
+			switch step := r.IntN(6); {
+			case step < 2:
+				story += fmt.Sprintf("; %ds n1 write %d", second, second)
+				if hasWrite && metFault {
+					want = max(want, second-lastWrite)
+				}
+				hasWrite = true
+				lastWrite = second
+				metFault = inForce
+			case step == 2 && inForce:
+				story += fmt.Sprintf("; %ds stop-pause n2", second)
+				inForce = false
+			case step == 2:
+				story += fmt.Sprintf("; %ds start-pause n2", second)
+				inForce = true
+				metFault = true
+			}
+		}
+		if !hasWrite {
+			continue
+		}
+		v := &checker.Verdict{}
+		checker.MeasureOutages(v, script.History(t, story))
+		if got := *v.LongestOutage; got.MS != 0 || got.MostMS != float64(1000*want) {
+			t.Fatalf("%s: got %+v, want at most %d s", story, got, want)
+		}
+		hidden += min(want, 1)
+	}
+	if hidden < scale.Floor(t, 2000) {
+		t.Errorf("only %d histories may hide an outage", hidden)
 	}
 }
 

@@ -106,6 +106,28 @@ func TestAnOutageNeedsClientsThatTry(t *testing.T) {
 	}
 }
 
+func TestALimitOnOutagesNeedsClientsThatTryDuringAFault(t *testing.T) {
+	const before, after = "0s 0: n1 write 1; 100ms 1: n1 read 1; ", "; 3s 0: n2 write 2; 3.1s 1: n2 read 2"
+	const readsGoOn = "; 900ms 1: n2 read 1; 1.7s 1: n2 read 1; 2.5s 1: n2 read 1"
+	const writesGoOn = "; 800ms 0: n2 write 1; 1.6s 0: n2 write 1; 2.4s 0: n2 write 1"
+	for name, test := range map[string]struct {
+		events string
+		want   checker.Answer // for a limit of a second
+	}{
+		"nobody writes":            {before + "1s start-pause n1; 2s stop-pause n1" + readsGoOn + after, checker.Undecided},
+		"nobody reads":             {before + "1s start-pause n1; 2s stop-pause n1" + writesGoOn + after, checker.Undecided},
+		"the fault never ends":     {before + "1s start-pause n1" + readsGoOn + after, checker.Undecided},
+		"clients go on":            {before + "1s start-pause n1; 2s stop-pause n1" + readsGoOn + writesGoOn + after, checker.Holds},
+		"they rest before a fault": {before + "3.2s start-pause n1; 3.3s stop-pause n1" + after + "; 3.4s 0: n2 write 3; 3.5s 1: n2 read 3", checker.Holds},
+		"they wait for the heal":   {before + "200ms start-pause n1; 2s stop-pause n1; 2.9s final-reads; 3s 1: n2 read 1", checker.Holds},
+	} {
+		v := checktest.CheckJSONL(t, script.JSONL(t, test.events), nil, checker.Options{})
+		if got := v.LimitOutages(time.Second); got.Kept != test.want || len(v.Outages) > 0 {
+			t.Errorf("%s: %+v, with the outages %+v", name, got, v.Outages)
+		}
+	}
+}
+
 func TestALimitOnOutagesHoldsOnlyIfThatIsShown(t *testing.T) {
 	untimed := withOutage(t, "ok")
 	untimed.Operations[3].Call = histories.UnknownTime

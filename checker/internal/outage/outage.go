@@ -73,7 +73,7 @@ func (c Cluster) Measure(lost map[int32]bool) (r Result, timed bool) {
 	r.Starved = attempts.describeStarvation(meters[0], meters[1])
 	for _, meter := range meters {
 		r.Longest = max(r.Longest, meter.shown.longest)
-		r.LongestPossible = max(r.LongestPossible, r.Longest, meter.possible.longest)
+		r.LongestPossible = max(r.LongestPossible, r.Longest, meter.longestPossible())
 		if len(meter.shown.found) == 0 {
 			continue
 		}
@@ -88,7 +88,7 @@ func (c Cluster) Measure(lost map[int32]bool) (r Result, timed bool) {
 // LongestPossibleOfWrites is like Result.LongestPossible for writes alone. All operations must have times.
 func (c Cluster) LongestPossibleOfWrites(lost map[int32]bool) int64 {
 	attempts, _ := c.newAttempts(lost)
-	return attempts.measureServices()[0].possible.longest
+	return attempts.measureServices()[0].longestPossible()
 }
 
 // explainSilences turns the silences of a service, which are in order, into outages.

@@ -41,7 +41,8 @@ import (
 // so a silence goes on over it only if it was an outage already.
 //
 // The last rules can hide an outage. So a second measurement, which does without them, says
-// how long a silence may have been.
+// how long a silence may have been. If a fault was in force between two successes, it also counts the whole time
+// between them. Clients may have been stuck in a request that the history lacks, such as the read before a compare-and-set.
 
 // maxRetryPause is the longest time for which clients that failed may rest, and still count as trying.
 const maxRetryPause = int64(5 * time.Second)
@@ -211,14 +212,18 @@ type serviceMeter struct {
 	stopped int64
 	// inFinalReads is set once an attempt has been part of the final reads.
 	inFinalReads bool
+	// underFaults measures the times between successes that met a fault.
+	underFaults faultGaps
 }
 
-func (a *attemptLog) newMeter(service Service) *serviceMeter {
+func (a *attemptLog) newMeter(service Service, faults []recorded.Fault) *serviceMeter {
 	return &serviceMeter{
 		service:  service,
 		stopped:  a.stoppedWhileServed(service),
 		shown:    silenceChain{pause: maxRetryPause, listed: minListedOutage},
 		possible: silenceChain{pause: math.MaxInt64, listed: math.MaxInt64},
+
+		underFaults: faultGaps{later: faults, end: a.end},
 	}
 }
 
@@ -228,13 +233,18 @@ func (m *serviceMeter) takeSuccessesUntil(now int64) {
 		at := m.due.pop()
 		m.shown.addSuccess(at)
 		m.possible.addSuccess(at)
+		m.underFaults.addSuccess(at)
 	}
 }
 
+// longestPossible returns the longest outage that the history allows.
+func (m *serviceMeter) longestPossible() int64 { return max(m.possible.longest, m.underFaults.longest) }
+
 // measureServices returns the finished meters of the writes and of the reads.
 func (a *attemptLog) measureServices() []*serviceMeter {
-	writes := a.newMeter(Writes)
-	reads := a.newMeter(Reads)
+	faults := recorded.Faults(a.h)
+	writes := a.newMeter(Writes, faults)
+	reads := a.newMeter(Reads, faults)
 	final := recorded.FinalReads(a.h)
 	for i := range a.ops {
 		op := &a.ops[i]
