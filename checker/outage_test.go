@@ -106,7 +106,7 @@ func TestAnOutageNeedsClientsThatTry(t *testing.T) {
 	}
 }
 
-func TestALimitOnOutagesNeedsClientsThatTryDuringAFault(t *testing.T) {
+func TestALimitOnOutagesNeedsClientsThatWriteDuringAFault(t *testing.T) {
 	const before, after = "0s 0: n1 write 1; 100ms 1: n1 read 1; ", "; 3s 0: n2 write 2; 3.1s 1: n2 read 2"
 	const readsGoOn = "; 900ms 1: n2 read 1; 1.7s 1: n2 read 1; 2.5s 1: n2 read 1"
 	const writesGoOn = "; 800ms 0: n2 write 1; 1.6s 0: n2 write 1; 2.4s 0: n2 write 1"
@@ -115,7 +115,7 @@ func TestALimitOnOutagesNeedsClientsThatTryDuringAFault(t *testing.T) {
 		want   checker.Answer // for a limit of a second
 	}{
 		"nobody writes":            {before + "1s start-pause n1; 2s stop-pause n1" + readsGoOn + after, checker.Undecided},
-		"nobody reads":             {before + "1s start-pause n1; 2s stop-pause n1" + writesGoOn + after, checker.Undecided},
+		"nobody reads":             {before + "1s start-pause n1; 2s stop-pause n1" + writesGoOn + after, checker.Holds},
 		"the fault never ends":     {before + "1s start-pause n1" + readsGoOn + after, checker.Undecided},
 		"clients go on":            {before + "1s start-pause n1; 2s stop-pause n1" + readsGoOn + writesGoOn + after, checker.Holds},
 		"they rest before a fault": {before + "3.2s start-pause n1; 3.3s stop-pause n1" + after + "; 3.4s 0: n2 write 3; 3.5s 1: n2 read 3", checker.Holds},
@@ -125,6 +125,18 @@ func TestALimitOnOutagesNeedsClientsThatTryDuringAFault(t *testing.T) {
 		if got := v.LimitOutages(time.Second); got.Kept != test.want || len(v.Outages) > 0 {
 			t.Errorf("%s: %+v, with the outages %+v", name, got, v.Outages)
 		}
+	}
+}
+
+func TestRareReadsDoNotHideThatOnlyACutOffNodeAcknowledgedWrites(t *testing.T) {
+	events := "0s 0: n1 write 0; 100ms 1: n2 read 0; 200ms 1: n3 read 0; 1s start-isolate n1"
+	for second := 2; second < 10; second++ {
+		events += fmt.Sprintf("; %[1]ds 0: n1 write %[1]d; %[1]d.5s 1: n2 write 10%[1]d fail", second)
+	}
+	events += "; 10s stop-isolate n1; 10.1s 1: n2 write 200; 13s 1: n2 read 200"
+	v := checktest.CheckJSONL(t, script.JSONL(t, events), nil, checker.Options{})
+	if got := v.LimitOutages(5 * time.Second); got.Kept != checker.Undecided || !v.LongestOutage.IfWritesLost {
+		t.Errorf("%+v, with the longest outage %+v", got, v.LongestOutage)
 	}
 }
 

@@ -41,8 +41,9 @@ import (
 // so a silence goes on over it only if it was an outage already.
 //
 // The last rules can hide an outage. So a second measurement, which does without them, says
-// how long a silence may have been. If a fault was in force between two successes, it also counts the whole time
-// between them. Clients may have been stuck in a request that the history lacks, such as the read before a compare-and-set.
+// how long a silence may have been. If a fault was in force between two successful writes, it also counts the
+// whole time between them. The writers may have been stuck in a request that the history lacks, such as the read
+// before a compare-and-set.
 
 // maxRetryPause is the longest time for which clients that failed may rest, and still count as trying.
 const maxRetryPause = int64(5 * time.Second)
@@ -212,18 +213,16 @@ type serviceMeter struct {
 	stopped int64
 	// inFinalReads is set once an attempt has been part of the final reads.
 	inFinalReads bool
-	// underFaults measures the times between successes that met a fault.
+	// underFaults measures the times between successes that met a fault. It knows of faults only for writes.
 	underFaults faultGaps
 }
 
-func (a *attemptLog) newMeter(service Service, faults []recorded.Fault) *serviceMeter {
+func (a *attemptLog) newMeter(service Service) *serviceMeter {
 	return &serviceMeter{
 		service:  service,
 		stopped:  a.stoppedWhileServed(service),
 		shown:    silenceChain{pause: maxRetryPause, listed: minListedOutage},
 		possible: silenceChain{pause: math.MaxInt64, listed: math.MaxInt64},
-
-		underFaults: faultGaps{later: faults, end: a.end},
 	}
 }
 
@@ -242,9 +241,9 @@ func (m *serviceMeter) longestPossible() int64 { return max(m.possible.longest, 
 
 // measureServices returns the finished meters of the writes and of the reads.
 func (a *attemptLog) measureServices() []*serviceMeter {
-	faults := recorded.Faults(a.h)
-	writes := a.newMeter(Writes, faults)
-	reads := a.newMeter(Reads, faults)
+	writes := a.newMeter(Writes)
+	writes.underFaults = faultGaps{later: recorded.Faults(a.h), end: a.end}
+	reads := a.newMeter(Reads)
 	final := recorded.FinalReads(a.h)
 	for i := range a.ops {
 		op := &a.ops[i]
