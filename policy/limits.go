@@ -81,7 +81,15 @@ func (req requirement) check(path string, v *checker.Verdict) Finding {
 	default:
 		f.checkCondition(req.byWork)
 	}
+	f.downgradeIfRefused()
 	return f
+}
+
+// downgradeIfRefused makes a finding undecided if it holds, but the verifier did not confirm that.
+func (f *Finding) downgradeIfRefused() {
+	if verification, _ := f.Verdict.Verification(f.About); f.Answer == checker.Holds && verification.Refusal != "" {
+		f.setAnswer(checker.Undecided, verification.Refusal)
+	}
 }
 
 // setAnswer replaces the finding's answer and reason, and clears the assumptions of the old answer.

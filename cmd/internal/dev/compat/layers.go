@@ -73,6 +73,7 @@ var checkerLayers = []string{
 	"checker/internal/recorded",
 	"checker/internal/model checker/internal/words checker/internal/implication checker/divergence checker/cycle",
 	"checker/internal/cycle",
+	"checker/internal/verify", // last, so that it shares no code with the checks
 }
 
 // keptFrom has the parts that a package must not import, not even through other packages. A run knows no

@@ -1,0 +1,33 @@
+package checker
+
+import "slices"
+
+// Verification is the answer of the verifier to one claim of a verdict. The verifier shares no code with the checks.
+// It is asked only about claims that could give a pass, and only for the models that it covers.
+type Verification struct {
+	// About is the requirement that the claim would meet. The level is always ordered lag.
+	About About `json:"about"`
+	// Refusal is empty if the claim is confirmed. Otherwise it says why not, and the requirement cannot hold.
+	Refusal string `json:"refusal,omitempty"`
+}
+
+// addVerification records the verifier's answer to a claim. refusal is nil if the claim is confirmed.
+func (v *Verdict) addVerification(about About, refusal error) {
+	answer := Verification{About: about}
+	if refusal != nil {
+		answer.Refusal = "the verifier did not confirm this pass: " + refusal.Error() + "; please report this history as a bug"
+	}
+	v.Facts.Verifications = append(v.Facts.Verifications, answer)
+}
+
+// Verification returns the verifier's answer about a requirement. wasAsked is false if there is none.
+func (v *Verdict) Verification(about About) (_ Verification, wasAsked bool) {
+	if v.Facts == nil {
+		return Verification{}, false
+	}
+	i := slices.IndexFunc(v.Facts.Verifications, func(answer Verification) bool { return answer.About == about })
+	if i < 0 {
+		return Verification{}, false
+	}
+	return v.Facts.Verifications[i], true
+}
