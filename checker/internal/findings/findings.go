@@ -22,6 +22,10 @@ type Path struct {
 	Promise             level.Level
 	Levels              map[level.Level]level.Answer
 	Engine, ConfirmedBy linear.Engine
+	// Order is the certificate of ordered lag for registers, appends and sets: all reads, and the writes that took
+	// effect, in one order. Registers also have it if only stale final reads break that level. It is nil if the
+	// reads are linearizable.
+	Order []int32
 	// Bound is whether reads stayed within the limit on staleness. It is "" if there is no such limit.
 	Bound level.Answer
 	// IgnoringAllowed is set if the user accepts some anomalies that Levels still counts. It then

@@ -27,6 +27,7 @@ func (j *judgement) findings(ctx context.Context, promise level.Level) *findings
 	v := findings.New(promise, j.linear.Engine)
 	v.Levels = j.answers
 	v.ConfirmedBy = j.linear.ConfirmedBy
+	v.Order = j.findSequence(ctx)
 	v.Measured = j.stale.Measured
 	v.StaleReads = len(j.stale.Stale)
 	v.MayHide = j.mayHideOtherKinds()

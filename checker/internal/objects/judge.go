@@ -89,6 +89,8 @@ type judgement struct {
 	flaws    []objectFlaw
 	stuck    []order.Stuck
 	limit    limitResult
+	// commonOrder is what searchCommonOrder found last.
+	commonOrder []int32
 }
 
 // judgeRegister runs the checks on the order of writes. A linearizable history satisfies

@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
@@ -53,10 +54,31 @@ func (j *judgement) lagOfObjects(ctx context.Context, final int32) level.Answer 
 	return level.Holds
 }
 
+func (j *judgement) findCommonOrder(ctx context.Context, final int32) order.CommonOrder {
+	limits := j.SearchOptions()
+	return order.FindCommonOrder(j.view, &j.Spec, final, func(memory int64) bool { return limits.Exceeded(ctx, memory) != "" })
+}
+
+// findSequence returns the value of findings.Path.Order.
+func (j *judgement) findSequence(ctx context.Context) []int32 {
+	final := recorded.FinalReads(j.History)
+	switch {
+	case j.answers[level.Linearizable] == level.Holds:
+		return nil
+	case j.order != nil:
+		return j.order.Sequence(final)
+	case j.answers[level.OrderedLag] != level.Holds, j.Spec.Model != model.Set && j.Spec.Model != model.KeyValue:
+		return nil
+	case j.commonOrder != nil:
+		return j.commonOrder
+	}
+	return j.findCommonOrder(ctx, final).Sequence
+}
+
 // searchCommonOrder searches for one order of the changes to all keys.
 func (j *judgement) searchCommonOrder(ctx context.Context, final int32) level.Answer {
-	limits := j.SearchOptions()
-	found := order.FindCommonOrder(j.view, &j.Spec, final, func(memory int64) bool { return limits.Exceeded(ctx, memory) != "" })
+	found := j.findCommonOrder(ctx, final)
+	j.commonOrder = found.Sequence
 	j.reason = cmp.Or(found.Bug, j.reason) // Bug describes an internal error of the search
 	if found.Answer != linear.Violated {
 		return level.Answer(found.Answer)

@@ -37,6 +37,7 @@ func (res *Result) decideDespiteAmbiguity(final int32) {
 	case linear.Holds:
 		res.Answer = linear.Holds
 		res.Reason = ""
+		res.sequence = found.Sequence
 	case linear.Violated:
 		res.Answer = linear.Violated
 		res.Flaws = []Flaw{flawOfSearch(r.v.History, found)}

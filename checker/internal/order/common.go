@@ -21,6 +21,8 @@ import (
 type CommonOrder struct {
 	// Answer holds only if other code has replayed the order, and is violated only if a search has tried all orders of Proof.
 	Answer linear.Answer
+	// Sequence is the order if Answer holds, as indexes into History.Operations.
+	Sequence []int32
 	// Proof has operations that fit no order, whether or not the updates that it leaves out took effect. It is in order of
 	// invocation. If too many updates are needed to show them, it has only the reads, and OmitsUpdates is set.
 	Proof        []int32
@@ -61,7 +63,11 @@ func FindCommonOrder(v *View, spec *model.Spec, final int32, isFull func(held in
 		if err := f.verifyOrder(s); err != nil {
 			return CommonOrder{Answer: linear.Undecided, Bug: fmt.Sprintf("internal error: the order of all keys is wrong: %v; please report this history", err)}
 		}
-		return CommonOrder{Answer: linear.Holds}
+		sequence := make([]int32, len(s.placements))
+		for n, p := range s.placements {
+			sequence[n] = f.calls[p.call].Op
+		}
+		return CommonOrder{Answer: linear.Holds, Sequence: sequence}
 	}
 	return f.findProof(s, answer)
 }

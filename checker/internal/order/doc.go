@@ -18,5 +18,6 @@
 //     of all keys together, for registers and for every other object.
 //   - steps.go gives the reason for each step of a cycle, and older.go proves that a value is older than another.
 //   - final.go chooses an order in which the final reads are not stale.
+//   - sequence.go hands out the order that was found, and freshest.go improves it for each key alone.
 //   - stale.go and stale_values.go measure staleness, and session.go checks the session guarantees.
 package order

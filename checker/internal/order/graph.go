@@ -34,6 +34,9 @@ type oneOrderGraph struct {
 	// isPerKey marks the paths whose reads do not wait for their observer. It may be nil. The order
 	// of each key already keeps an observer's reads of that key in order.
 	isPerKey []bool
+	// sequence has the operations that are sorted so far. omitsWrite is set if an acknowledged write takes no part.
+	sequence   []int32
+	omitsWrite bool
 }
 
 // eventCursor moves through the events of some operations. It stops at the completion of an
@@ -69,6 +72,7 @@ func newGraph(r *keyOrderBuilder, registers []*keyOrder, isPerKey []bool) *oneOr
 		g.first[s] = noOp
 	}
 	g.countDependencies()
+	g.sequence = make([]int32, 0, g.unsorted-int(n))
 	return g
 }
 
@@ -96,6 +100,7 @@ func (g *oneOrderGraph) countDependencies() {
 	}
 	for i, op := range g.r.v.Operations {
 		if !g.takesPart(i) {
+			g.omitsWrite = g.omitsWrite || (op.F != histories.Read && op.Outcome == histories.Happened)
 			continue
 		}
 		g.unsorted++
@@ -216,6 +221,7 @@ func (g *oneOrderGraph) markSorted(i int32) {
 		g.sorted[i] = true
 		g.unsorted--
 		g.todo = append(g.todo, i)
+		g.sequence = append(g.sequence, i)
 	}
 }
 

@@ -27,6 +27,8 @@ type Result struct {
 	// without operations.
 	Registers []*keyOrder
 	resolver  *keyOrderBuilder
+	// sequence is the result of Sequence, if it was found on the way.
+	sequence []int32
 }
 
 // Find reports whether one order of all writes explains what every observer saw; see
@@ -126,6 +128,7 @@ func (res *Result) unsortableGraph(registers []*keyOrder) *oneOrderGraph {
 	r := res.resolver
 	strict := newGraph(r, registers, nil)
 	if strict.sortTopologically() {
+		res.keepSequence(strict)
 		return nil
 	}
 	isPerKey := r.v.History.OrderedPerKey()
@@ -136,6 +139,7 @@ func (res *Result) unsortableGraph(registers []*keyOrder) *oneOrderGraph {
 	if !relaxed.sortTopologically() {
 		return relaxed
 	}
+	res.keepSequence(relaxed)
 	if cycle := strict.shortCycle(); len(cycle) > 0 && res.describeUncertainStep(cycle) == "" {
 		res.Skew = r.skewIn(cycle, isPerKey)
 	}

@@ -1,0 +1,205 @@
+package order
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/text/functions"
+)
+
+// Any order that explains the reads shows ordered lag, so the checks take the first that they find. It may leave
+// reads stale for no reason:
+//
+//	write 1  |------|
+//	write 2    |------|
+//	read 1               |--|    stale in the order 1, 2, and fresh in the order 2, 1
+//
+// Whoever asks which writes a read lacked needs a better order. This file improves the order of each key alone. The
+// result still explains the key's operations, but the orders of different keys may no longer fit together.
+
+// FreshestByKey splits a sequence by key, and rearranges each part so that few reads are stale. Reads after the
+// position final stay fresh.
+func FreshestByKey(h *histories.History, sequence []int32, final int32) [][]int32 {
+	v := View{History: h, Keys: make([][]int32, len(h.Keys))}
+	keys := make([]int32, len(h.Operations)) // read in one sweep, since the sequence jumps about
+	for i := range h.Operations {
+		keys[i] = h.Operations[i].Key
+	}
+	counts := make([]int, len(h.Keys))
+	for _, i := range sequence {
+		counts[keys[i]]++
+	}
+	for key, count := range counts {
+		v.Keys[key] = make([]int32, 0, count)
+	}
+	for _, i := range sequence {
+		v.Keys[keys[i]] = append(v.Keys[keys[i]], i)
+	}
+	appends := histories.Func(max(0, slices.Index(h.Functions, functions.Append.Name())))
+	v.eachKey(func(key int32) {
+		k := keySequence{h: h, ops: v.Keys[key], final: final, appends: appends}
+		k.postponeReads()
+		k.postponeWrites()
+	})
+	return v.Keys
+}
+
+// keySequence is the operations of one key, in an order that explains them.
+type keySequence struct {
+	h     *histories.History
+	ops   []int32
+	final int32
+	// appends is the function "append", or histories.Read if the history has none.
+	appends histories.Func
+}
+
+// overwrites reports whether a change leaves a state that does not depend on the state before.
+func (k *keySequence) overwrites(op *histories.Operation) bool {
+	return op.F != histories.CAS && op.F != histories.Add && op.F != k.appends
+}
+
+// maxMove limits past how many writes an operation is moved.
+const maxMove = 64
+
+// postponeReads moves each read to the last write that it may have returned. In "write 1; write 2; write 1; read 1",
+// a search puts the read after the first write.
+func (k *keySequence) postponeReads() {
+	ops := k.h.Operations
+	var writes []int32
+	var values []histories.Datum
+	var begun []int32 // the latest invocation among the writes up to each
+	latest := int32(-1)
+	hasInitialRead := false
+	for _, i := range k.ops {
+		if op := &ops[i]; op.F == histories.Read {
+			hasInitialRead = hasInitialRead || len(writes) == 0
+		} else {
+			latest = max(latest, op.Invoked)
+			writes = append(writes, i)
+			values = append(values, model.Written(op))
+			begun = append(begun, latest)
+		}
+	}
+	if hasInitialRead {
+		values = append(values, ops[k.ops[0]].Result)
+	}
+	if _, repeats := model.FirstPlaces(values); !repeats {
+		return
+	}
+	// A place is the number of writes before an operation. No read may pass a later read of its observer, or a later
+	// write of its client.
+	places := make(map[int32]int, len(k.ops))
+	placeOfObserver := map[Observer]int{}
+	placeOfClient := map[int32]int{}
+	place := len(writes)
+	for _, i := range slices.Backward(k.ops) {
+		op := &ops[i]
+		if op.F != histories.Read {
+			places[i] = place
+			place--
+			placeOfClient[op.Process] = place
+			continue
+		}
+		limit, _ := slices.BinarySearch(begun, op.Completed)
+		if later, exists := placeOfObserver[ObserverOf(k.h, op)]; exists {
+			limit = min(limit, later)
+		}
+		if later, exists := placeOfClient[op.Process]; exists {
+			limit = min(limit, later)
+		}
+		places[i] = place
+		for p := limit; p > max(place, limit-maxMove); p-- {
+			write := &ops[writes[p-1]]
+			isSameVersion := op.Version == histories.UnknownVersion || op.Version == write.Version
+			if values[p-1] == op.Result && isSameVersion && (k.overwrites(write) || write.F == histories.CAS) {
+				places[i] = p
+				break
+			}
+		}
+		placeOfObserver[ObserverOf(k.h, op)] = places[i]
+	}
+	rank := func(i int32) int {
+		if ops[i].F == histories.Read {
+			return 2*places[i] + 1
+		}
+		return 2 * places[i]
+	}
+	slices.SortStableFunc(k.ops, func(a, b int32) int { return rank(a) - rank(b) })
+}
+
+// block is a write that overwrites its key, with the operations up to the next such write. Two blocks can change
+// places without changing what any read returns.
+type block struct {
+	ops []int32
+	// begun is the last invocation of a write, and known is the first completion of any operation.
+	begun, known int32
+	// lastRead is the last invocation of a read, and lastOwnRead is the last at the node of the write.
+	lastRead, lastOwnRead int32
+	// observers and clients have a bit for each one that takes part. Several may share a bit.
+	observers, clients uint64
+	hasVersion         bool
+}
+
+// neededUntil returns the position up to which the block should be the newest. A node hardly lags behind its own
+// write, so its reads count in full. Other reads show only that the block had not been overwritten when it became known.
+func (b *block) neededUntil() int32 { return max(b.begun, min(b.lastRead, b.known), b.lastOwnRead) }
+
+// mayFollow reports whether b may come after the next block instead of before it.
+func (k *keySequence) mayFollow(b, next *block) bool {
+	hasSameClient := k.h.ClientsOverlap && b.clients&next.clients != 0
+	return b.known > next.begun && b.observers&next.observers == 0 && !hasSameClient && !(b.hasVersion && next.hasVersion) && next.lastRead < k.final
+}
+
+// postponeWrites moves each block after the blocks that are needed for a shorter time, where the history allows that.
+func (k *keySequence) postponeWrites() {
+	var blocks []block
+	from := slices.IndexFunc(k.ops, k.beginsBlock)
+	isMoved := false
+	for start := from; start >= 0 && start < len(k.ops); {
+		b := k.blockAt(start)
+		start += len(b.ops)
+		at := len(blocks)
+		for at > max(0, len(blocks)-maxMove) && blocks[at-1].neededUntil() > b.neededUntil() && k.mayFollow(&blocks[at-1], &b) {
+			at--
+			isMoved = true
+		}
+		blocks = slices.Insert(blocks, at, b)
+	}
+	if !isMoved {
+		return
+	}
+	moved := make([]int32, 0, len(k.ops)-from)
+	for i := range blocks {
+		moved = append(moved, blocks[i].ops...)
+	}
+	copy(k.ops[from:], moved)
+}
+
+func (k *keySequence) beginsBlock(i int32) bool {
+	op := &k.h.Operations[i]
+	return op.F != histories.Read && k.overwrites(op)
+}
+
+func (k *keySequence) blockAt(start int) block {
+	b := block{known: histories.Open}
+	node := k.h.Operations[k.ops[start]].Node
+	end := start
+	for ; end < len(k.ops) && (end == start || !k.beginsBlock(k.ops[end])); end++ {
+		op := &k.h.Operations[k.ops[end]]
+		b.known = min(b.known, op.Completed)
+		b.hasVersion = b.hasVersion || op.Version != histories.UnknownVersion
+		b.clients |= 1 << (uint32(op.Process) % 64)
+		if op.F != histories.Read {
+			b.begun = max(b.begun, op.Invoked)
+			continue
+		}
+		b.observers |= 1 << (model.Mix(uint64(ObserverOf(k.h, op))) % 64)
+		b.lastRead = max(b.lastRead, op.Invoked)
+		if op.Node == node {
+			b.lastOwnRead = max(b.lastOwnRead, op.Invoked)
+		}
+	}
+	b.ops = k.ops[start:end]
+	return b
+}

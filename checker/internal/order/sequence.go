@@ -1,0 +1,35 @@
+package order
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/linear"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Sequence returns the order that makes Answer hold: all reads, and the writes that took effect, as indexes into
+// History.Operations. It returns nil if Answer does not hold, or if a search gives up. Reads after the position final
+// are fresh in that order, unless the result shows that one of them is stale.
+func (res *Result) Sequence(final int32) []int32 {
+	if res.Answer != linear.Holds {
+		return nil
+	}
+	if res.sequence != nil {
+		return res.sequence
+	}
+	r := res.resolver
+	if g := newGraph(r, res.Registers, r.v.History.OrderedPerKey()); g.sortTopologically() && !g.omitsWrite {
+		return g.sequence
+	}
+	if res.hasStaleFinalRead(final) {
+		final = histories.Open
+	}
+	return FindCommonOrder(r.v, r.spec, final, func(int64) bool { return r.ctx.Err() != nil }).Sequence
+}
+
+// keepSequence keeps the order of a sorted graph, if that order has every acknowledged write.
+func (res *Result) keepSequence(g *oneOrderGraph) {
+	if !g.omitsWrite {
+		res.sequence = slices.Clip(g.sequence)
+	}
+}
