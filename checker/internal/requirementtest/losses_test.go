@@ -2,9 +2,11 @@ package requirementtest
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/asyncstore"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
@@ -13,11 +15,24 @@ import (
 
 func checkStory(t *testing.T, story *asyncstore.Story, o checker.Options) *checker.Verdict {
 	t.Helper()
-	v, err := checker.Check(script.History(t, story.Steps...), o)
+	v, err := checker.CheckWithLog(t.Context(), script.History(t, story.Steps...), logOf(t, story), o)
 	if err != nil {
 		t.Fatalf("%v\n%s", err, story)
 	}
 	return v
+}
+
+// logOf returns the system's own log, or nil if the story has none.
+func logOf(t *testing.T, story *asyncstore.Story) *histories.Log {
+	t.Helper()
+	if story.Log == "" {
+		return nil
+	}
+	log, err := histories.ReadLog(strings.NewReader(story.Log), "log.jsonl")
+	if err != nil {
+		t.Fatalf("%v\n%s", err, story)
+	}
+	return log
 }
 
 func TestDecisionsAboutLossesAgreeWithTheStore(t *testing.T) {

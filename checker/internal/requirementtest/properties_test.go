@@ -16,24 +16,20 @@ var systems = map[string]func(seed uint64) *recording{"stores": simulateStore, "
 // historiesInFull is the number of histories of each kind of system in make test-long.
 const historiesInFull = 50_000
 
-// maxFailuresShown limits the histories that are printed for each kind of failure.
-const maxFailuresShown = 2
-
-// failures counts the failures of a test by kind, and prints only the first few of each.
-type failures map[string]int
+// failures collects the failing histories of a test by kind.
+type failures map[string][]string
 
 func (f failures) add(t *testing.T, kind, history string) {
-	t.Helper()
-	f[kind]++
-	if f[kind] <= maxFailuresShown {
-		t.Errorf("%s\n%s", kind, history)
-	}
+	t.Fail()
+	f[kind] = append(f[kind], history)
 }
 
+// logCounts prints how often each kind of failure occurred, with its shortest history.
 func (f failures) logCounts(t *testing.T) {
 	t.Helper()
 	for _, kind := range slices.Sorted(maps.Keys(f)) {
-		t.Logf("%d times: %s", f[kind], kind)
+		shortest := slices.MinFunc(f[kind], func(a, b string) int { return strings.Count(a, "\n") - strings.Count(b, "\n") })
+		t.Logf("%d times: %s\n%s", len(f[kind]), kind, shortest)
 	}
 }
 

@@ -1,0 +1,257 @@
+package requirementtest
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/asyncstore"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/policy"
+)
+
+// runsInFull is the number of runs of the simulated store that each property tries in make test-long.
+const runsInFull = 20_000
+
+// trial is one rendering of a run, with its verdict.
+type trial struct {
+	*asyncstore.Story
+	seed    uint64
+	verdict *checker.Verdict
+}
+
+func newTrial(t *testing.T, seed uint64, story *asyncstore.Story) trial {
+	t.Helper()
+	return trial{story, seed, checkStory(t, story, checker.Options{Promise: checker.OrderedLag})}
+}
+
+func (c trial) String() string { return fmt.Sprintf("seed %d\n%s", c.seed, c.Story) }
+
+// answers returns the answers about ordered lag and the conditions, by their names.
+func (c trial) answers() map[string]checker.Answer {
+	answers := map[string]checker.Answer{string(checker.OrderedLag): c.verdict.Kept}
+	for _, condition := range []checker.Requirement{lostWrites, divergence, staleLeader} {
+		answers[nameOf(condition)] = policy.Measure(condition, c.verdict)
+	}
+	return answers
+}
+
+func (c trial) holds(condition checker.Requirement) bool {
+	return policy.Measure(condition, c.verdict) == checker.Holds
+}
+
+// requireShare fails a test if too few of its runs were of a kind that it is about.
+func requireShare(t *testing.T, kind string, count, minPercent int) {
+	t.Helper()
+	runs := scale.Count(t, runsInFull)
+	t.Logf("%d of %d runs: %s", count, runs, kind)
+	if 100*count < minPercent*runs {
+		t.Errorf("the runs are too one-sided: fewer than %d %% are of this kind: %s", minPercent, kind)
+	}
+}
+
+func TestAHistoryThatShowsALossOrAStuckNodeNeverPasses(t *testing.T) {
+	t.Parallel()
+	failed := failures{}
+	defer failed.logCounts(t)
+	var losses, concurrentLosses, stuck int
+	for seed := range uint64(scale.Count(t, runsInFull)) {
+		run := asyncstore.Simulate(seed)
+		story := run.Render(run.Recorded)
+		if !story.ShowsLoss && !story.ShowsStuck {
+			continue
+		}
+		c := newTrial(t, seed, story)
+		if c.ShowsLoss {
+			losses++
+		}
+		if c.ShowsLoss && run.Writers > 1 {
+			concurrentLosses++
+		}
+		if c.ShowsStuck {
+			stuck++
+		}
+		if c.ShowsLoss && c.holds(lostWrites) {
+			failed.add(t, "lost-writes holds although a read shows a loss", c.String())
+		}
+		if c.ShowsLoss && c.holds(divergence) {
+			failed.add(t, "divergence holds although a read shows a loss", c.String())
+		}
+		if c.ShowsStuck && c.holds(divergence) {
+			failed.add(t, "divergence holds although a final read shows a stuck node", c.String())
+		}
+	}
+	requireShare(t, "a read shows a loss", losses, 8)
+	requireShare(t, "a read shows a loss among concurrent writers", concurrentLosses, 4)
+	requireShare(t, "a read shows a stuck node", stuck, 1)
+}
+
+func TestTheLossOfTheLastOfManyConcurrentWritesNeverPasses(t *testing.T) {
+	t.Parallel()
+	failed := failures{}
+	defer failed.logCounts(t)
+	for seed := range uint64(scale.Count(t, 1000)) {
+		run := asyncstore.SimulateLastWriteLost(seed)
+		c := newTrial(t, seed, run.Render(run.Recorded))
+		if len(c.Lost) != 1 || !c.ShowsLoss {
+			t.Fatalf("the store should show one loss, but the truth is %+v\n%s", c.Truth, c)
+		}
+		if c.holds(lostWrites) || c.holds(divergence) {
+			failed.add(t, "a condition holds", c.String())
+		}
+	}
+}
+
+func TestAStoreIsAccusedOnlyOfWhatItDid(t *testing.T) {
+	t.Parallel()
+	failed := failures{}
+	defer failed.logCounts(t)
+	var lossless, lagging int
+	for seed := range uint64(scale.Count(t, runsInFull)) {
+		run := asyncstore.Simulate(seed)
+		c := newTrial(t, seed, run.Render(run.Recorded))
+		if len(c.Discarded) == 0 {
+			lossless++
+		}
+		if len(c.Discarded) == 0 && policy.Measure(lostWrites, c.verdict) == checker.Violated {
+			failed.add(t, "a store that lost nothing breaks lost-writes", c.String())
+		}
+		if len(c.Discarded) > 0 && c.verdict.ProvenLosses() > len(c.Discarded) {
+			failed.add(t, "more writes are proven lost than were discarded", c.String())
+		}
+		if !c.IsHealthy {
+			continue
+		}
+		if c.MaxStaleness > 0 {
+			lagging++
+		}
+		if policy.Measure(divergence, c.verdict) == checker.Violated {
+			failed.add(t, "a healthy store breaks divergence", c.String())
+		}
+		limit := checker.Requirement{About: checker.AboutStaleness, Limit: c.MaxStaleness + time.Millisecond}
+		if policy.Measure(limit, c.verdict) == checker.Violated {
+			failed.add(t, "a healthy store breaks a limit above its true staleness", c.String())
+		}
+	}
+	requireShare(t, "nothing was lost", lossless, 40)
+	requireShare(t, "a healthy store lagged", lagging, 10)
+}
+
+// additions each add one kind of evidence.
+var additions = map[string]func(*asyncstore.Evidence){
+	"versions":      func(e *asyncstore.Evidence) { e.Versions = true },
+	"the log":       func(e *asyncstore.Evidence) { e.Log = true },
+	"leaders":       func(e *asyncstore.Evidence) { e.Leaders = true },
+	"roles":         func(e *asyncstore.Evidence) { e.Roles = true },
+	"faults":        func(e *asyncstore.Evidence) { e.Faults = true },
+	"further reads": func(e *asyncstore.Evidence) { e.FurtherReads = true },
+	"final reads":   func(e *asyncstore.Evidence) { e.FinalReads = true },
+	"everything":    func(e *asyncstore.Evidence) { *e = asyncstore.AllEvidence },
+}
+
+func TestMoreTrueEvidenceNeverTurnsAFailureIntoAPass(t *testing.T) {
+	t.Parallel()
+	failed := failures{}
+	defer failed.logCounts(t)
+	compared := map[string]int{}
+	for seed := range uint64(scale.Count(t, runsInFull)) {
+		run := asyncstore.Simulate(seed)
+		before := newTrial(t, seed, run.Render(run.Recorded))
+		var broken []string
+		for name, answer := range before.answers() {
+			if answer == checker.Violated {
+				broken = append(broken, name)
+			}
+		}
+		if len(broken) == 0 {
+			continue
+		}
+		for addition, add := range additions {
+			evidence := run.Recorded
+			add(&evidence)
+			story := run.Render(evidence)
+			if story.String() == before.Story.String() {
+				continue
+			}
+			compared[addition]++
+			after := newTrial(t, seed, story).answers()
+			for _, name := range broken {
+				if after[name] == checker.Holds {
+					failed.add(t, "adding "+addition+" makes "+name+" hold", fmt.Sprintf("%s\nholds as\n%s", before, story))
+				}
+			}
+		}
+	}
+	for addition := range additions {
+		requireShare(t, "a failure was checked again with "+addition, compared[addition], 2)
+	}
+}
+
+func TestTheVerifierRefusesNoPassOfAHealthyStore(t *testing.T) {
+	t.Parallel()
+	failed := failures{}
+	defer failed.logCounts(t)
+	var healthy, verified int
+	for seed := range uint64(scale.Count(t, runsInFull)) {
+		run := asyncstore.Simulate(seed)
+		story := run.Render(run.Recorded)
+		if !story.IsHealthy {
+			continue
+		}
+		healthy++
+		c := newTrial(t, seed, story)
+		if len(c.verdict.Facts.Verifications) > 0 {
+			verified++
+		}
+		for _, verification := range c.verdict.Facts.Verifications {
+			if verification.Refusal != "" {
+				failed.add(t, "the verifier refuses "+string(verification.About), verification.Refusal+"\n"+c.String())
+			}
+		}
+	}
+	requireShare(t, "the store was healthy", healthy, 30)
+	requireShare(t, "the verifier was asked about a healthy store", verified, 10)
+}
+
+// maxUndecidedPerMille limits the healthy, fully recorded runs in which ordered lag, lost-writes or divergence is undecided.
+// Release 11fbbf38 leaves 5.9 to 7.2 per mille of them undecided, depending on the scale.
+const maxUndecidedPerMille = 8
+
+func TestAHealthyStoreThatIsFullyRecordedPasses(t *testing.T) {
+	t.Parallel()
+	failed := failures{}
+	defer failed.logCounts(t)
+	// Most systems have no log that can be read, so the pass must not depend on one.
+	evidence := asyncstore.AllEvidence
+	evidence.Log = false
+	var healthy int
+	var undecided []string
+	for seed := range uint64(scale.Count(t, runsInFull)) {
+		story := asyncstore.Simulate(seed).Render(evidence)
+		if !story.IsHealthy {
+			continue
+		}
+		healthy++
+		c := newTrial(t, seed, story)
+		answers := c.answers()
+		delete(answers, nameOf(staleLeader)) // a deposed leader of a healthy store does serve stale reads
+		isDecided := true
+		for name, answer := range answers {
+			isDecided = isDecided && answer != checker.Undecided
+			if answer == checker.Violated {
+				failed.add(t, "a healthy store breaks "+name, c.String())
+			}
+		}
+		if !isDecided {
+			undecided = append(undecided, c.String())
+		}
+	}
+	requireShare(t, "the store was healthy", healthy, 30)
+	t.Logf("%d of %d healthy runs are undecided", len(undecided), healthy)
+	if 1000*len(undecided) > maxUndecidedPerMille*healthy {
+		for _, history := range undecided {
+			failed.add(t, "too many healthy runs are undecided", history)
+		}
+	}
+}
