@@ -48,7 +48,9 @@ type Run struct {
 // Generate returns a story with one writer, in which every write is acknowledged and has a new value.
 func Generate(seed uint64) *Story {
 	d := newDice(seed)
-	run := simulate(d, d.plainFeatures())
+	f := d.plainFeatures()
+	f.WholeMilliseconds = true
+	run := simulate(d, f)
 	return run.Render(Evidence{Versions: d.chance(30), Leaders: d.chance(60), Faults: d.chance(80), FurtherReads: true, FinalReads: d.chance(50)})
 }
 
