@@ -60,14 +60,15 @@ func conclude(f *findings.Path, d *catalog.Descriptor) *Verdict {
 		withholdClientLevels(v.Levels)
 	}
 	v.concludeLevels()
-	v.Kept = worseAnswer(v.Kept, Answer(f.Bound)) // the limit on staleness, if there is one
+	keptLimit := v.judgeStalenessLimit(f)
+	v.Kept = worseAnswer(v.Kept, keptLimit)
 	v.Reason = cmp.Or(f.Reason, v.reasonOf(f, d))
 	if f.HitSearchLimit {
 		v.setDoubtIfUndecided(CodeSearchLimit)
 	}
 	// If the user accepts some anomalies, the levels still count them, but the answer does not.
 	if f.IgnoringAllowed != nil {
-		v.Kept = worseAnswer(Answer(f.IgnoringAllowed.Promise), Answer(f.IgnoringAllowed.Bound))
+		v.Kept = worseAnswer(Answer(f.IgnoringAllowed.Promise), keptLimit)
 		v.Reason = cmp.Or(f.IgnoringAllowed.Reason, v.Reason)
 	}
 	if f.HasNoClients {
@@ -85,13 +86,11 @@ func unexaminedVerdict(like *Verdict, d *catalog.Descriptor, promise level.Level
 	}
 	f.Levels[promise] = level.Undecided
 	f.Levels[level.None] = level.Holds
-	// The path is undecided even if it promised nothing, since its limit on staleness was not
-	// examined either.
-	f.Bound = level.Undecided
-	f.HitSearchLimit = true
 	f.Reason = why
 	v := conclude(f, d)
-	v.BoundUndecided = false // there may be no such limit
+	// The path is undecided even if it promised nothing, since a limit on staleness was not examined either.
+	v.Kept = Undecided
+	v.setDoubtIfUndecided(CodeSearchLimit)
 	return v
 }
 
@@ -187,9 +186,19 @@ func (v *Verdict) concludePaths() {
 		isUnchecked := func(name string) bool { return !v.Paths[name].impliesLevel(l) }
 		return l.IsAboutSessions() && a == Holds && slices.ContainsFunc(names, isUnchecked)
 	})
-	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
 	v.Verdict = v.Paths[worstPath].Verdict
 	v.Reason = v.reasonOfPaths(names, worstPath)
+	// A smaller group of paths that breaks its promise takes the name Together, and must not hide what all paths show.
+	if all := v.allPaths; all != nil {
+		v.Kept = worseAnswer(v.Kept, all.Kept)
+		v.Levels[Linearizable] = worseAnswer(v.Levels[Linearizable], all.Levels[Linearizable])
+		v.Levels[OrderedLag] = worseAnswer(v.Levels[OrderedLag], all.Levels[OrderedLag])
+		if all.Levels[OrderedLag] != Holds && all.Verdict.rank() > v.Verdict.rank() {
+			v.Verdict = all.Verdict
+			v.Reason = "all paths together: " + all.Reason + "; " + v.Reason
+		}
+	}
+	v.StrongestHeld, v.WeakestBroken = edges(v.Levels)
 }
 
 // impliesLevel reports whether l follows from a level that holds, even if l itself was not checked.

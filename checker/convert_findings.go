@@ -22,7 +22,7 @@ func newVerdict(model string) *Verdict {
 func unfinishedVerdict(f *findings.Path, model string) *Verdict {
 	v := &Verdict{
 		Format: Format, Model: model, Promise: Level(f.Promise), Levels: convertAnswers[Level, Answer](f.Levels),
-		Engine: Engine(f.Engine), ConfirmedBy: Engine(f.ConfirmedBy), BoundUndecided: f.Bound == level.Undecided,
+		Engine: Engine(f.Engine), ConfirmedBy: Engine(f.ConfirmedBy),
 		Operations: f.Operations, Reads: f.Reads, Unknown: f.Unknown,
 		Anomalies: convertAll(f.Anomalies, anomalyOf), AnomalyCounts: countsOf(f.AnomalyCounts), MayHide: f.MayHide,
 		Measured: f.Measured, LowerBounds: f.LowerBounds, StaleReads: f.StaleReads, Untimed: f.Untimed,

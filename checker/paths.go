@@ -104,50 +104,74 @@ func objectPaths(ctx context.Context, c *prepare.Input) (*Verdict, error) {
 	if err != nil {
 		return nil, err
 	}
-	whole, err := checkTogether(ctx, c, paths, all)
+	worstGroup, allPaths, err := checkTogether(ctx, c, paths, all)
 	if err != nil {
 		return nil, err
 	}
-	if whole != nil {
-		all[Together] = whole
+	if worstGroup != nil {
+		all[Together] = worstGroup
 	}
-	return worstOfPaths(c, all), nil
+	return worstOfPaths(c, all, allPaths), nil
 }
 
-// checkTogether judges the reads of several paths as one history, and returns the verdict if
-// it breaks a level that each of these paths keeps, else nil. Paths that promise less do
-// not hide a contradiction between those that promise more.
-func checkTogether(ctx context.Context, c *prepare.Input, paths []int16, alone map[string]*Verdict) (*Verdict, error) {
-	unbounded, o := *c, *c.Options
-	o.MaxStaleness, unbounded.Options = 0, &o // a limit on staleness is for each path alone
+// checkTogether judges the reads of several paths as one history: first the groups of paths that promise more than the
+// others, and last all paths, whatever they promise. worstGroup is the most serious of the verdicts that are worse than
+// each of their paths alone, or nil.
+func checkTogether(ctx context.Context, c *prepare.Input, paths []int16, alone map[string]*Verdict) (worstGroup, allPaths *Verdict, _ error) {
 	var judged []int16
 	for _, promise := range []level.Level{level.Linearizable, level.OrderedLag, level.Sequential, level.CausalConvergent, level.Causal, level.Eventual, level.None} {
 		var group []int16
 		var promises []level.Level
 		for _, p := range paths {
 			if l := c.PromiseOf(c.History.Paths[p]); l.Implies(promise) {
-				group, promises = append(group, p), append(promises, l)
+				group = append(group, p)
+				promises = append(promises, l)
 			}
 		}
-		if len(group) < 2 || slices.Equal(group, judged) || (promise.IsAboutSessions() && !slices.Contains(promises, promise)) {
+		isAll := len(group) == len(paths)
+		isNeeded := isAll || worstGroup == nil || worstGroup.keptLevel() != Violated
+		if !isNeeded || len(group) < 2 || slices.Equal(group, judged) || (promise.IsAboutSessions() && !slices.Contains(promises, promise)) {
 			continue
 		}
 		judged = group
-		v, err := judgePath(ctx, readpath.OnlyObjectReadsOver(&unbounded, group, len(group) == len(paths)), order.EveryPath, readpath.CommonPromise(c, promises))
+		v, err := judgePath(ctx, readpath.OnlyObjectReadsOver(c, group, isAll), order.EveryPath, readpath.CommonPromise(c, promises))
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		worse := func(answer func(*Verdict) Answer) bool {
-			return answer(v) != Holds && !slices.ContainsFunc(group, func(p int16) bool { return answer(alone[recorded.PathName(c.History.Paths[p])]) != Holds })
+		v.ReadPaths = readpath.Names(c, group)
+		if isAll {
+			allPaths = v
 		}
-		breaks := func(l Level) bool { return worse(func(v *Verdict) Answer { return v.Levels[l] }) }
-		// An allowed anomaly may break a level of a path that keeps its promise.
-		if breaks(Linearizable) || breaks(OrderedLag) || breaks(v.Promise) || worse(func(v *Verdict) Answer { return v.Kept }) {
-			v.ReadPaths = readpath.Names(c, group)
-			return v, nil
+		if v.isWorseThanItsPaths(alone) && (worstGroup == nil || slices.Compare(v.seriousness(), worstGroup.seriousness()) > 0) {
+			worstGroup = v
 		}
 	}
-	return nil, nil
+	return worstGroup, allPaths, nil
+}
+
+// isWorseThanItsPaths reports whether a verdict on several paths has a worse answer than each of them has alone.
+func (v *Verdict) isWorseThanItsPaths(alone map[string]*Verdict) bool {
+	isWorse := func(answer func(*Verdict) Answer) bool {
+		isAsBad := func(name string) bool { return answer(alone[name]).rank() >= answer(v).rank() }
+		return answer(v) != Holds && !slices.ContainsFunc(v.ReadPaths, isAsBad)
+	}
+	breaks := func(l Level) bool { return isWorse(func(v *Verdict) Answer { return v.Levels[l] }) }
+	// An allowed anomaly may break a level of a path that keeps its promise.
+	return breaks(Linearizable) || breaks(OrderedLag) || breaks(v.Promise) || isWorse(func(v *Verdict) Answer { return v.Kept })
+}
+
+// seriousness ranks the verdicts on groups of paths. The promised level comes first, since no other verdict would show
+// that it is broken.
+func (v *Verdict) seriousness() []int {
+	return []int{v.keptLevel().rank(), v.Kept.rank(), v.Levels[OrderedLag].rank()}
+}
+
+// keptLevel is like Kept, but holds if only the limit on staleness is in question.
+func (v *Verdict) keptLevel() Answer {
+	if v.Levels[v.Promise] == Holds {
+		return Holds
+	}
+	return v.Kept
 }
 
 // judgeAsWhole judges a history whose keys cannot be checked separately: one of transactions, messages or
@@ -223,7 +247,7 @@ func judgePathsAsWhole(ctx context.Context, c *prepare.Input) (*Verdict, error) 
 	whole.ReadPaths = readpath.Names(c, paths)
 	all[Together] = whole
 	// The worst of these verdicts decides, but the counts are for the whole history.
-	v := worstOfPaths(c, all)
+	v := worstOfPaths(c, all, whole)
 	v.Operations = whole.Operations
 	v.Reads = whole.Reads
 	v.StaleReads = whole.StaleReads
@@ -263,12 +287,16 @@ func withHalfOfTimeLeft(ctx context.Context, now time.Time) (context.Context, co
 	return context.WithCancel(ctx)
 }
 
-// worstOfPaths returns the verdict over several paths, with the sums of their numbers.
-func worstOfPaths(c *prepare.Input, paths map[string]*Verdict) *Verdict {
+// worstOfPaths returns the verdict over several paths, with the sums of their numbers. allPaths is the verdict on all
+// their reads as one history.
+func worstOfPaths(c *prepare.Input, paths map[string]*Verdict, allPaths *Verdict) *Verdict {
 	names := slices.Sorted(maps.Keys(paths))
 	out := newVerdict(c.Model.Name)
 	out.Measured = true
 	out.Paths = paths
+	if group := paths[Together]; group != nil && group != allPaths {
+		out.allPaths = allPaths
+	}
 	out.Within = convertAll(findings.ComparePathsOfNodes(c.History), withinOf)
 	out.warnOfAll(warningsOfHistory(c.History))
 	engines := map[linear.Engine]bool{}
@@ -299,6 +327,7 @@ func worstOfPaths(c *prepare.Input, paths map[string]*Verdict) *Verdict {
 	}
 	out.Operations += out.Reads
 	out.Engine = Engine(linear.Joined(engines))
+	out.setStalenessBounds(allPaths.stalenessBounds())
 	out.concludePaths()
 	return out
 }

@@ -58,7 +58,7 @@ func TestWhatIsGivenTakesEffectOrIsRefused(t *testing.T) {
 	one := histories.Int(1)
 	checktest.CheckScripts(t, []checktest.Case{
 		{"add 1; read 1", checker.Options{Default: histories.String("a")}, "refused: initial value"},
-		{"add 1; read 1", checker.Options{MaxStaleness: time.Second}, "refused: bound on staleness"},
+		{"enqueue 1; dequeue 1", checker.Options{MaxStaleness: time.Second}, "refused: limit on staleness"},
 		{"add 1; read 1.5", checker.Options{}, "refused: expected an integer"},
 		{"add 1; read 1", checker.Options{Model: checker.Set}, "refused: expected a list"},
 		{"enqueue 1; dequeue 1", checker.Options{Promise: checker.Eventual}, "refused: is about registers"},

@@ -70,7 +70,7 @@ func TestPathsThatTimeDoesNotReachAreUndecided(t *testing.T) {
 	if _, err := judgeEachPath(t.Context(), c, recorded.ReadPaths(h), func(context.Context, int16, level.Level) (*Verdict, error) { return nil, ErrNothingChecked }); err == nil {
 		t.Error("the error of a path is dropped")
 	}
-	if last := all["p2"]; all["p0"].Kept != Holds || worstOfPaths(c, all).Kept != Violated ||
+	if last := all["p2"]; all["p0"].Kept != Holds || worstOfPaths(c, all, &Verdict{}).Kept != Violated ||
 		last.Kept != Undecided || last.Operations != 0 || last.Levels[OrderedLag] != Undecided || last.Doubts[0].Code != CodeSearchLimit {
 		t.Errorf("%+v, %+v and %+v; want one that holds, a violation, and one that was not examined", all["p0"], all["p1"], last)
 	}

@@ -83,8 +83,11 @@ type Verdict struct {
 	// order of some writes is not known.
 	LowerBounds bool `json:"lower_bounds,omitempty"`
 	// StalenessMostMS is set if StalenessMS has only lower bounds, as the order of some
-	// writes is open: it is the staleness in the order that was found.
+	// writes is open: it is the most that the staleness is in the order that was found.
 	StalenessMostMS *Spread `json:"staleness_most_ms,omitempty"`
+	// StalenessBounds is what a limit on staleness is decided from. It is left out if the fields above say the same. With
+	// several paths, it is about their reads as one history. In Go, read it through JudgeStaleness.
+	StalenessBounds *StalenessBounds `json:"staleness_bounds,omitempty"`
 	// Nodes counts the reads and the stale reads of each node. Keys does so for the keys that had stale
 	// reads, worst first, and for at most 32 of them.
 	Nodes       []Share       `json:"nodes,omitempty"`
@@ -195,6 +198,8 @@ type Verdict struct {
 	Holds Answer `json:"-"`
 
 	roleAdvice string // see AdviseOnRoles
+	// allPaths is the verdict on the reads of all paths as one history, if Paths has only a smaller group.
+	allPaths *Verdict
 	// These are for Facts. omittedEpisodes has those beyond MaxEpisodes whose node was or may have been a deposed leader.
 	omittedEpisodes  []Episode
 	hasInternalError bool

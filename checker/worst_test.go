@@ -35,7 +35,7 @@ func TestTheWorstPathGivesTheReason(t *testing.T) {
 		{open, lags(1), "path b: broken; path a: open", EnginePorcupine},
 		{linearizable, open, "path b: open", ""},
 	} {
-		if v := worstOfPaths(c, map[string]*Verdict{"a": test.a, "b": test.b}); v.Reason != test.reason || v.ConfirmedBy != test.confirmed {
+		if v := worstOfPaths(c, map[string]*Verdict{"a": test.a, "b": test.b}, test.a); v.Reason != test.reason || v.ConfirmedBy != test.confirmed {
 			t.Errorf("row %d: %q, confirmed by %q, want %q and %q", n, v.Reason, v.ConfirmedBy, test.reason, test.confirmed)
 		}
 	}

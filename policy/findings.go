@@ -48,8 +48,7 @@ func mergeLogFindings(fromClients, fromLog []Finding) []Finding {
 		return slices.IndexFunc(all, func(g Finding) bool { return g.Asked == f.Asked && g.From == f.From })
 	}
 	// Drop a limit on staleness that was undecided for the clients, if the log has no finding for it.
-	// checkStalenessBound omits a finding only for a limit that was kept, so the log has settled the
-	// question.
+	// checkUnstatedLimit omits the finding for a limit that was kept, so the log has settled the question.
 	merged := slices.DeleteFunc(fromClients, func(f Finding) bool {
 		isUndecidedLimit := f.Level == "" && f.Answer == checker.Undecided
 		return isUndecidedLimit && indexOfRequirement(fromLog, f) < 0
@@ -89,7 +88,7 @@ func (j *judge) checkRequirements(set *readSet, v *checker.Verdict) []Finding {
 	if req := set.required.extraLevel; req.level != "" {
 		out = append(out, j.checkLevel(set, v, req.level, req.source))
 	}
-	return slices.Concat(out, j.checkLimits(set, v), j.checkStalenessBound(set, v))
+	return slices.Concat(out, j.checkLimits(set, v), j.checkUnstatedLimit(set, v))
 }
 
 var sessionGuarantees = []checker.Level{checker.MonotonicReads, checker.ReadYourWrites, checker.MonotonicWrites, checker.WritesFollowReads}
@@ -120,13 +119,15 @@ func (j *judge) checkLevel(set *readSet, v *checker.Verdict, level checker.Level
 	return f
 }
 
-// checkLimits checks the policy's limits on staleness. If v cannot decide a limit, the caller's
-// function KeepsStaleness, which has the history, may still show that the limit was kept.
+// checkLimits checks the limits on staleness, whether they come from the policy or from a flag.
 func (j *judge) checkLimits(set *readSet, v *checker.Verdict) (out []Finding) {
 	for _, req := range set.required.limits {
 		f := req.check(set.name, v)
-		if f.Answer == checker.Undecided && j.KeepsStaleness != nil && j.KeepsStaleness(set.paths, req.limit) {
-			f.setAnswer(checker.Holds, "it was at least "+ms(v.StalenessMS.Max)+", and within the limit")
+		if f.Answer == checker.Undecided {
+			f = j.recheckLimit(f, req, set)
+		}
+		if n := v.AnomalyCounts[checker.KindTooStale]; n > 0 && f.Answer == checker.Violated && req == j.Flags.stalenessLimit() {
+			f.Why = tooStaleText(n, v)
 		}
 		j.applyAllowances(&f, set.allowancePaths...)
 		out = append(out, f)
@@ -134,37 +135,63 @@ func (j *judge) checkLimits(set *readSet, v *checker.Verdict) (out []Finding) {
 	return out
 }
 
-// checkStalenessBound returns the finding, if any, for the "bound": a limit on staleness that was
-// passed to the checker itself, for example by --max-staleness. The limits in checkLimits come from
-// the policy instead.
-//
-// A bound that is violated or undecided always gets a finding. But the verdict does not record the
-// value of the bound. So a bound that was kept gets a finding only if the flags give its value. Even
-// then, a set of several paths gets none.
-func (j *judge) checkStalenessBound(set *readSet, v *checker.Verdict) []Finding {
-	f := Finding{Path: set.name, Asked: "the bound on staleness", About: checker.AboutStaleness, From: Promise, Verdict: v}
-	if req := (requirement{about: checker.AboutStaleness, limit: j.Flags.MaxStaleness}); req.limit > 0 {
-		f.Asked = req.text()
-		f.Limit = req.limit
-		f.From = "--max-staleness"
+// recheckLimit tries to decide an undecided finding by a check that knows the limit. Such a check measures more, and
+// searches for an order that keeps the limit. It leaves out the allowed anomalies, which may be why there is no order.
+func (j *judge) recheckLimit(f Finding, req requirement, set *readSet) Finding {
+	allowed := slices.DeleteFunc(j.allowedKinds(set.allowancePaths), func(k checker.Kind) bool { return k == checker.KindTooStale })
+	if f.Verdict.BoundUndecided && req.limit == j.Flags.MaxStaleness && len(allowed) == 0 {
+		return f // the verdict comes from just that check
 	}
-	// If the promised level holds and the verdict is still undecided, the bound is taken to be the
+	if j.KeepsStaleness != nil && j.KeepsStaleness(set.paths, req.limit) {
+		f.setAnswer(checker.Holds, "it was at least "+ms(f.Verdict.StalenessMS.Max)+", and within the limit")
+		return f
+	}
+	if j.RecheckStaleness == nil {
+		return f
+	}
+	v, err := j.RecheckStaleness(set.paths, req.limit, allowed)
+	if err != nil || v.IsInDoubt() {
+		return f
+	}
+	if f.Verdict == set.logVerdict {
+		v = v.CompletedByLog()
+	}
+	again := req.check(set.name, v)
+	if again.Answer != checker.Violated {
+		again.Verdict = f.Verdict // only a violation needs the new verdict, for its proof
+	}
+	return again
+}
+
+// checkUnstatedLimit reports the checker's answer to a limit on staleness whose value neither the flags nor the verdict
+// have, such as that of a canary. A limit that was kept gets no finding.
+func (j *judge) checkUnstatedLimit(set *readSet, v *checker.Verdict) []Finding {
+	f := Finding{Path: set.name, Asked: "the bound on staleness", About: checker.AboutStaleness, From: Promise, Verdict: v}
+	// If the promised level holds and the verdict is still undecided, the limit is taken to be the
 	// cause, unless a path was not tested.
 	hasOtherCause := len(v.KnownFacts().UntestedPromises) > 0
 	isUndecided := v.BoundUndecided || (v.Kept == checker.Undecided && v.Levels[v.Promise] == checker.Holds && !hasOtherCause)
 	switch n := v.AnomalyCounts[checker.KindTooStale]; {
+	case j.Flags.MaxStaleness > 0:
+		return nil
 	case n > 0:
-		f.setAnswer(checker.Violated, fmt.Sprintf("%s staler than allowed, by as much as %s", reads(n), ms(v.StalenessMS.Max)))
+		f.setAnswer(checker.Violated, tooStaleText(n, v))
 		f.Kinds = []checker.Kind{checker.KindTooStale}
 	case isUndecided:
 		f.setAnswer(checker.Undecided, "staleness could not be measured of every read")
-	case f.Limit > 0 && len(set.paths) < 2:
-		f.setAnswer(checker.Holds, "it was "+ms(v.StalenessMS.Max))
 	default:
 		return nil
 	}
 	j.applyAllowances(&f, set.allowancePaths...)
 	return []Finding{f}
+}
+
+func tooStaleText(count int, v *checker.Verdict) string {
+	longest := v.StalenessMS.Max
+	if b := v.StalenessBounds; b != nil {
+		longest = float64(b.AtLeast.Microseconds()) / 1000
+	}
+	return fmt.Sprintf("%s staler than allowed, by as much as %s", reads(count), ms(longest))
 }
 
 // levelFinding turns the verdict's answer for a level into a finding.

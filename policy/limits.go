@@ -1,7 +1,6 @@
 package policy
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -44,8 +43,7 @@ func OutageRequirement(limit time.Duration) checker.Requirement {
 // when two runs are compared.
 //
 // It returns "" if r is of another kind, such as a level, or is about a read path that v does not have.
-// For the path checker.Together, which stands for all reads, it uses the staleness that the single paths
-// show.
+// The path checker.Together stands for all reads.
 func Measure(r checker.Requirement, v *checker.Verdict) checker.Answer {
 	req := requirement{about: r.About, limit: r.Limit, source: r.From, byWork: r.ByWork}
 	// A limit on one path's staleness needs that path's verdict, unless v is about that path alone.
@@ -66,10 +64,11 @@ func Measure(r checker.Requirement, v *checker.Verdict) checker.Answer {
 func (req requirement) check(path string, v *checker.Verdict) Finding {
 	f := Finding{Path: path, Asked: req.text(), About: req.about, Limit: req.limit, From: req.source, Answer: checker.Holds, Verdict: v}
 	switch req.about {
-	case checker.AboutStaleness:
-		f.checkStaleness(func(s checker.Spread) float64 { return s.Max })
-	case checker.AboutP99Staleness:
-		f.checkStaleness(func(s checker.Spread) float64 { return s.P99 })
+	case checker.AboutStaleness, checker.AboutP99Staleness:
+		f.setAnswer(v.JudgeStaleness(req.about, req.limit))
+		if f.Answer == checker.Violated {
+			f.Kinds = []checker.Kind{checker.KindTooStale}
+		}
 	case checker.AboutOutages:
 		f.Outage = v.LimitOutages(req.limit)
 		f.setAnswer(f.Outage.Kept, f.Outage.Reason)
@@ -106,33 +105,5 @@ func (f *Finding) setAnswer(answer checker.Answer, why string) {
 func (f *Finding) downgradeIfRunInDoubt() {
 	if f.Verdict.CompletedByLog().IsInDoubt() && (f.Answer == checker.Holds || f.About == checker.AboutUntested) {
 		f.setAnswer(checker.Undecided, "the run did not go as it should; see the warnings")
-	}
-}
-
-// checkStaleness checks that a quantile of the reads' staleness, such as the maximum, is within
-// f.Limit. If the order of some writes is unknown, the verdict has a lower and an upper value, and
-// the answer is undecided if the limit lies between them. A limit that is kept is also undecided if
-// the staleness of some reads could not be measured.
-func (f *Finding) checkStaleness(quantile func(checker.Spread) float64) {
-	v := f.Verdict
-	limit := float64(f.Limit) / float64(time.Millisecond)
-	lowerBound := quantile(v.StalenessMS)
-	upperBound := lowerBound
-	if v.StalenessMostMS != nil {
-		upperBound = quantile(*v.StalenessMostMS)
-	}
-	f.Why = "it was " + ms(lowerBound)
-	switch {
-	case (lowerBound > limit) != (upperBound > limit):
-		f.setAnswer(checker.Undecided, fmt.Sprintf("it was %s or %s, depending on the order of writes, which is open", ms(lowerBound), ms(upperBound)))
-	case lowerBound > limit:
-		f.Answer = checker.Violated
-		f.Kinds = []checker.Kind{checker.KindTooStale}
-	case !v.Measured:
-		f.setAnswer(checker.Undecided, "staleness could not be measured on every key")
-	case v.Untimed > 0:
-		f.setAnswer(checker.Undecided, "the history has no times, so nothing shows how stale its reads were")
-	case v.StaleReads == 0:
-		f.Why = "no read was stale"
 	}
 }

@@ -134,6 +134,9 @@ func (j *judge) judgeAllPaths(v *checker.Verdict) {
 			name = set.paths[0] // the policy treats all paths of the set alike
 		}
 		set.required = j.readRequirementsFor(set.clientVerdict.Promise, name, Every)
+		if j.Flags.MaxStaleness > 0 {
+			set.required.limits = append(set.required.limits, j.Flags.stalenessLimit())
+		}
 		set.allowancePaths = []string{name}
 		j.judgeReadSet(set)
 	}
@@ -153,7 +156,7 @@ func (j *judge) judgeAllPaths(v *checker.Verdict) {
 	// Step 4: the checker chose the paths of that verdict without knowing the policy, so other
 	// combinations of paths may need a check too. If the entry "together" has a level, all paths as
 	// one history must keep it. Otherwise, paths that keep a level separately must also keep it as
-	// one history. Last come the entry's limits on staleness.
+	// one history. Last come the limits on staleness.
 	if togetherEntry.level != "" {
 		j.judgeTogetherLevel(v, alone, together, togetherEntry)
 	} else {
@@ -162,6 +165,7 @@ func (j *judge) judgeAllPaths(v *checker.Verdict) {
 	if len(togetherEntry.limits) > 0 {
 		j.judgeTogetherLimits(v, alone, togetherEntry.limits)
 	}
+	j.judgeCommonLimit(v, alone)
 }
 
 // splitByRequirements divides a set of several paths, if the policy treats these paths differently.

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -14,10 +15,11 @@ import (
 //
 // So this file judges a group of paths as one history. It reuses the checker's verdict where that has
 // the answer, and otherwise checks the history again. A policy can state requirements for all paths as
-// one history, in its entry "together". There are three reasons to judge a group:
+// one history, in its entry "together". There are four reasons to judge a group:
 //
 //	judgeTogetherLevel     that entry requires a level
 //	judgeTogetherLimits    that entry limits staleness
+//	judgeCommonLimit       every path has a limit on staleness
 //	judgePassingGroups     that entry has no level, but the policy changes what single paths must keep
 //
 // judgeAllPaths calls these functions. It passes the parameter alone, which has the readSets that it
@@ -87,18 +89,37 @@ func (j *judge) judgeTogetherLevel(v *checker.Verdict, alone []*readSet, togethe
 func (j *judge) judgeTogetherLimits(v *checker.Verdict, alone []*readSet, limits []requirement) {
 	all, err := j.combinedReadSet(pathsIn(alone))
 	if err != nil {
-		all.clientVerdict = v // only to obtain the findings, whose answers are replaced below
+		all.clientVerdict = v // it can show a violation, but an earlier release's shows no pass
 	}
 	all.name = checker.Together
 	all.required = readRequirements{limits: limits}
 	all.allowancePaths = groupAllowancePaths(alone)
 	for _, f := range j.checkWithAndWithoutLog(&all, j.checkLimits) {
-		if err != nil {
-			f.Kinds = nil
-			f.Excused = ""
+		if err != nil && f.Answer != checker.Violated {
 			f.setAnswer(checker.Undecided, notTogetherPrefix+err.Error())
 		}
 		j.add(f)
+	}
+}
+
+// judgeCommonLimit checks all reads as one history against the loosest of their limits on staleness, if every path has one.
+// A value that was read on one path is then known on the others too. It adds a finding only if that says more than the
+// findings on the single paths.
+func (j *judge) judgeCommonLimit(v *checker.Verdict, alone []*readSet) {
+	byLimit := func(a, b requirement) int { return cmp.Compare(a.limit, b.limit) }
+	var strictest []requirement // of each set
+	for _, set := range alone {
+		limits := slices.DeleteFunc(slices.Clone(set.required.limits), func(req requirement) bool { return req.about != checker.AboutStaleness })
+		if len(limits) == 0 || len(alone) < 2 {
+			return
+		}
+		strictest = append(strictest, slices.MinFunc(limits, byLimit))
+	}
+	common := slices.MaxFunc(strictest, byLimit)
+	answer, _ := v.JudgeStaleness(common.about, common.limit)
+	isReported := func(f Finding) bool { return f.About == common.about && !Worse(answer, f.Answer) }
+	if answer != checker.Holds && !slices.ContainsFunc(j.ruling.Findings, isReported) {
+		j.judgeTogetherLimits(v, alone, []requirement{common})
 	}
 }
 

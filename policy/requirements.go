@@ -174,6 +174,11 @@ func (j *judge) pathRequirements(names ...string) []requirement {
 	return slices.Insert(all, 0, requirement{path: Every, about: checker.AboutLevel, level: j.Flags.Level, source: "--require"})
 }
 
+// stalenessLimit returns the requirement that --max-staleness makes.
+func (f Flags) stalenessLimit() requirement {
+	return requirement{about: checker.AboutStaleness, limit: f.MaxStaleness, source: "--max-staleness"}
+}
+
 // requirements returns what the flags require of the whole history. The value of --max-outage is
 // taken from the verdict v.
 func (f Flags) requirements(v *checker.Verdict) (all []requirement) {

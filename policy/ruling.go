@@ -122,8 +122,10 @@ type Request struct {
 	System  string
 	Now     time.Time
 	Recheck Recheck
-	// KeepsStaleness checks the reads of some paths again, and reports whether they are shown to keep a limit. It is asked if
-	// a verdict has only lower bounds, as with deletes.
+	// RecheckStaleness checks the history again, with these values for Paths, MaxStaleness and Allowed in its
+	// checker.Options. It is asked if a verdict does not decide a limit, as with sets or deletes.
+	RecheckStaleness func(paths []string, limit time.Duration, allowed []checker.Kind) (*checker.Verdict, error)
+	// KeepsStaleness is like RecheckStaleness, but can only report that the limit was kept.
 	KeepsStaleness func(paths []string, limit time.Duration) bool
 	Flags          Flags
 	// KnownPaths has the read paths of well-known systems. It tells a misspelt name from one that this

@@ -46,6 +46,8 @@ func Judge(c *prepare.Input, promise level.Level) (*findings.Path, error) {
 	whyUndecided := markUndecidedCoordination(c, v, x, found)
 	contradictory := addCoordinationAnomalies(c, v, x, found.Anomalies)
 	stale := measureCoordinationStaleness(c, v, &all, found)
+	v.BoundStaleness(c, stale, stale, v.Levels[level.OrderedLag] == level.Holds && v.Levels[level.Linearizable] != level.Undecided)
+	v.AddTooStale(c, x, stale)
 	// Group the stale and the contradictory reads into episodes.
 	x.WrongReads = sync.OnceValue(func() []incident.WrongRead { return c.Cluster().WrongReads(stale, contradictory) })
 	findings.SetEpisodes(c, v, x)

@@ -227,6 +227,10 @@ func (x *Explainer) span(op *histories.Operation) string {
 func (x *Explainer) StaleRead(s *order.StaleRead, kind level.Kind, proof ...int32) Anomaly {
 	h := x.History
 	read, missed := &h.Operations[s.Op], &h.Operations[s.Missed]
+	if read.F != histories.Read || x.Index == nil || x.Index.Register(written.Key(read.Key)) == nil {
+		text := fmt.Sprintf("%s, though a newer state was known %s earlier: %s", x.Text(s.Op), words.Milliseconds(s.Lag), x.Text(s.Missed))
+		return Anomaly{Kind: kind, Key: x.Key(read.Key), Node: h.Nodes[read.Node], Text: text + x.CauseClause(s.Op, s.Missed), Witness: x.Witness(s.Op, s.Missed)}
+	}
 	var b strings.Builder
 	b.WriteString(x.Text(s.Op))
 	known := fmt.Sprintf(", though %s had been", x.History.Label(h.Data.Unpack(order.WroteOrSaw(&x.History.Operations[s.Missed]))))

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/stalemate-io/stalemate/checker/internal/explain"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
@@ -26,8 +27,11 @@ type Path struct {
 	// effect, in one order. Registers also have it if only stale final reads break that level. It is nil if the
 	// reads are linearizable.
 	Order []int32
-	// Bound is whether reads stayed within the limit on staleness. It is "" if there is no such limit.
-	Bound level.Answer
+	// MaxStaleness, if positive, is the limit that StalenessBounds has to keep. FindsOrderWithinLimit searches for an order
+	// in which no read exceeds it. It is nil if the model has no such search.
+	MaxStaleness          time.Duration
+	StalenessBounds       StalenessBounds
+	FindsOrderWithinLimit func() bool
 	// IgnoringAllowed is set if the user accepts some anomalies that Levels still counts. It then
 	// decides the overall answer.
 	IgnoringAllowed *IgnoringAllowed
@@ -71,8 +75,6 @@ type Path struct {
 // ignored.
 type IgnoringAllowed struct {
 	Promise level.Answer
-	// Bound is like findings.bound, but is also "" if the user accepts reads that are too stale.
-	Bound level.Answer
 	// Reason replaces the reason of the verdict, unless it is "".
 	Reason string
 }

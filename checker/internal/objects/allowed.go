@@ -80,10 +80,6 @@ func checkPathWithoutAllowedAnomalies(ctx context.Context, c *prepare.Input, pat
 	f := j.findings(ctx, promise)
 	f.IgnoringAllowed = &findings.IgnoringAllowed{}
 	f.IgnoringAllowed.Promise, f.IgnoringAllowed.Reason = j.judgePromiseIgnoringAllowed(f)
-	// The limit on staleness still applies, unless the user accepts reads that exceed it.
-	if !c.Allows(level.KindTooStale) {
-		f.IgnoringAllowed.Bound = f.Bound
-	}
 	return f, nil
 }
 

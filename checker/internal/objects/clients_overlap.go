@@ -77,6 +77,7 @@ func withClientOrderEnforced(h *histories.History, turns []recorded.Turn) *histo
 	for _, t := range turns {
 		if earlier := &ops[t.Earlier]; earlier.Completed != histories.Open {
 			earlier.Completed = min(earlier.Completed, ops[t.Later].Invoked-1)
+			earlier.Return = min(earlier.Return, ops[t.Later].Call)
 		}
 	}
 	return &ordered

@@ -3,7 +3,6 @@ package objects
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"sync"
 
@@ -65,7 +64,7 @@ func (j *judgement) findings(ctx context.Context, promise level.Level) *findings
 	if len(j.linear.Failures) > 0 {
 		v.Violation = j.linear.Failures[0].Kind
 	}
-	v.Bound = j.limit.answer
+	j.boundStaleness(ctx, v)
 	v.HitSearchLimit = limited
 	v.HasNoClients = !j.Clients.IsShown
 	return v
@@ -111,8 +110,7 @@ func (j *judgement) explain(v *findings.Path, x *explain.Explainer) {
 		})
 	}
 	j.explainObjects(v)
-	worst := worstByNode(j.History, j.limit.tooStale)
-	show(level.KindTooStale, len(j.limit.tooStale), len(worst), func(i int) explain.Anomaly { return x.StaleRead(&worst[i], level.KindTooStale) })
+	v.AddTooStale(j.Input, x, j.certainlyStale)
 	for _, l := range level.SessionGuarantees {
 		var flaws []order.SessionFlaw
 		for _, f := range j.sessions.Flaws {
@@ -122,8 +120,7 @@ func (j *judgement) explain(v *findings.Path, x *explain.Explainer) {
 		}
 		show(level.Kind(l), len(flaws), len(flaws), func(i int) explain.Anomaly { return x.SessionFlaw(&flaws[i]) })
 	}
-	worst = worstByNode(j.History, j.stale.Stale)
-	show(level.KindStale, len(j.stale.Stale), len(worst), func(i int) explain.Anomaly { return x.StaleRead(&worst[i], level.KindStale) })
+	v.AddStale(x, level.KindStale, j.stale.Stale)
 	failures := j.linear.Failures
 	atHand := len(failures)
 	if len(v.Anomalies) > 0 {
@@ -167,23 +164,6 @@ func namesLeaders(c *prepare.Input, ops []int32) bool {
 	return c.Scopes().NamesLeaders(&c.History.Operations[ops[0]])
 }
 
-// worstByNode returns the read of each node that lagged most, the worst first.
-func worstByNode(h *histories.History, stale []order.StaleRead) []order.StaleRead {
-	worst := make(map[int32]order.StaleRead)
-	for _, s := range stale {
-		id := int32(h.Operations[s.Op].Node)
-		if w, ok := worst[id]; !ok || s.Lag > w.Lag || s.Lag == w.Lag && s.Behind > w.Behind {
-			worst[id] = s
-		}
-	}
-	var out []order.StaleRead
-	for _, id := range slices.Sorted(maps.Keys(worst)) {
-		out = append(out, worst[id])
-	}
-	slices.SortStableFunc(out, func(a, b order.StaleRead) int { return cmp.Compare(b.Lag, a.Lag) })
-	return out
-}
-
 // warn adds what a reader of the numbers has to know.
 func (j *judgement) warn(v *findings.Path) {
 	if !j.stale.Measured && j.stale.Reason != "" {
@@ -194,9 +174,6 @@ func (j *judgement) warn(v *findings.Path) {
 	}
 	if j.stale.Measured && !j.stale.Exact && !j.unclassified() { // which has its own warning on the order
 		v.Warn(findings.CodeOpenOrder, cmp.Or(j.stale.NoOrder, j.openOrder())+"; the real lags and numbers of versions may be higher")
-	}
-	if j.limit.whyUndecided != "" {
-		v.Warn(findings.CodeBoundUndecided, "the bound on staleness is not decided: "+j.limit.whyUndecided)
 	}
 	if j.lacksClientOrder && v.Levels[level.OrderedLag] != level.Violated && !v.Promise.IsAboutSessions() {
 		v.Warn(findings.CodeClientsOverlap, ClientsOverlapText)

@@ -62,6 +62,7 @@ func runChecks(ctx context.Context, c *prepare.Input, path int16) (*judgement, e
 	if j.lacksClientOrder {
 		j.addClientOrderViolations(ctx)
 	}
+	j.certainlyStale = j.findCertainlyStale()
 	j.abridgeProofs(ctx)
 	return j, nil
 }
@@ -88,7 +89,8 @@ type judgement struct {
 	set      *setResult
 	flaws    []objectFlaw
 	stuck    []order.Stuck
-	limit    limitResult
+	// certainlyStale has the reads that a limit on staleness is compared with. See staleness_limit.go.
+	certainlyStale []order.StaleRead
 	// commonOrder is what searchCommonOrder found last.
 	commonOrder []int32
 }
@@ -102,7 +104,6 @@ func (j *judgement) judgeRegister(ctx context.Context) {
 			j.answers[l] = level.Holds
 		}
 		j.stale = order.Staleness{Measured: true, Exact: true}
-		j.limit = compareWithLimit(j.stale, j.Options.MaxStaleness)
 		return
 	}
 	if j.order == nil {
@@ -121,7 +122,6 @@ func (j *judgement) judgeRegister(ctx context.Context) {
 	}
 	j.findStuck(ctx)
 	j.byVersions(ctx)
-	j.limit = j.judgeLimit(ctx, j.stale)
 	j.byRevisions()
 	if j.linear.Answer == linear.Undecided {
 		j.reason = j.linear.Reason

@@ -39,7 +39,7 @@ func (j *judgement) judgeObject(ctx context.Context) {
 		j.judgeOrderedLag(ctx)
 	}
 	if j.Model.HasStaleValues {
-		j.stale, j.limit = j.measureStalenessByValue(ctx)
+		j.stale = j.measureStalenessByValue()
 	}
 	if checkInvariant := j.invariant(); checkInvariant != nil {
 		checkInvariant(ctx)

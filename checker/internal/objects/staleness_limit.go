@@ -6,96 +6,77 @@ import (
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file checks the limit Options.MaxStaleness. If x is set to 2 at 1 s, and a read that begins at
-// 4 s still returns 1, that read is stale by 3 s. But if values repeat or are built by appends, a read
-// does not always show which write it saw, and its staleness cannot be measured exactly. So there are
-// two methods:
-//
-//   - compareWithLimit uses the measured staleness. Lower bounds can prove that the limit was exceeded.
-//   - judgeLimit also searches for an order of the operations, which can prove that the limit was kept.
-
-// limitResult says whether the reads kept the limit on staleness.
-type limitResult struct {
-	// answer is "" if there is no limit.
-	answer   level.Answer
-	tooStale []order.StaleRead
-	// whyUndecided may explain the answer Undecided.
-	whyUndecided string
-}
+// This file finds the bounds from which package checker decides a limit on staleness. If x is set to 2 at 1 s, and a read
+// that begins at 4 s still returns 1, that read is stale by 3 s. But a read does not always show which write it saw. Then
+// the values give a lower bound, and only an order of the operations gives an upper bound.
 
 // measureStalenessByValue is for key-value stores with appends. It finds the reads whose values alone show that they
-// were stale, which it can do only for keys without appends, and judges the limit.
-func (j *judgement) measureStalenessByValue(ctx context.Context) (stale order.Staleness, limit limitResult) {
+// were stale, on the keys without appends.
+func (j *judgement) measureStalenessByValue() (stale order.Staleness) {
 	// A linearizable history has no stale reads. If linearizability is undecided, nothing is measured.
 	if j.linear.Answer != linear.Violated {
-		stale = order.Staleness{Measured: j.linear.Answer == linear.Holds, Exact: true}
-		return stale, compareWithLimit(stale, j.Options.MaxStaleness)
+		return order.Staleness{Measured: j.linear.Answer == linear.Holds, Exact: true}
 	}
 	for _, f := range j.linear.Failures {
-		stale.Stale = append(stale.Stale, order.StaleByValue(j.History, j.pathIndex, f.Key, nil)...)
+		stale.Stale = append(stale.Stale, order.StaleByValue(j.History, j.pathIndex, f.Key)...)
 	}
 	slices.SortFunc(stale.Stale, func(a, b order.StaleRead) int { return cmp.Compare(a.Op, b.Op) })
-	return stale, j.judgeLimit(ctx, stale)
+	return stale
 }
 
-// compareWithLimit judges a limit by the measured staleness alone.
-func compareWithLimit(stale order.Staleness, limit time.Duration) (r limitResult) {
-	if limit <= 0 {
-		return r
+// findCertainlyStale returns reads that are stale in every order. For objects other than registers that takes another
+// pass over all results, which only a limit needs.
+func (j *judgement) findCertainlyStale() (stale []order.StaleRead) {
+	if j.Spec.Model.Register || j.Options.MaxStaleness <= 0 || j.answers[level.Linearizable] == level.Holds {
+		return j.stale.Stale
 	}
-	for _, s := range stale.Stale {
-		if s.Lag > limit.Nanoseconds() {
-			r.tooStale = append(r.tooStale, s)
+	for key, ops := range j.view.Keys {
+		if j.Model.HasStaleValues && j.pathIndex.Register(written.Key(key)) == nil {
+			stale = append(stale, order.StaleDespiteAppends(j.view, &j.Spec, int32(key))...)
+			continue
+		}
+		for _, i := range ops {
+			read := &j.History.Operations[i]
+			if missed := j.pathIndex.FirstMissed(read); missed != nil && missed.Precedes(read) {
+				stale = append(stale, order.NewStaleRead(j.History, read, missed))
+			}
 		}
 	}
-	switch {
-	case len(r.tooStale) > 0:
-		r.answer = level.Violated
-		return r
-	case stale.NoOrder != "":
-		r.answer = level.Undecided
-		return r
-	}
-	for _, s := range stale.StaleInFoundOrder {
-		switch {
-		case s.Lag < 0:
-			r.whyUndecided = "a stale read has no time, so nothing shows how stale it was"
-		case s.Lag > limit.Nanoseconds():
-			r.whyUndecided = cmp.Or(r.whyUndecided, "in some orders of the writes a read was too stale")
-		}
-	}
-	r.answer = level.Undecided
-	if stale.Measured && r.whyUndecided == "" {
-		r.answer = level.Holds
-	}
-	return r
+	return stale
 }
 
-// judgeLimit is like compareWithLimit, but tries to prove that no read was staler than the limit if the measurement
-// leaves that undecided. A failed search does not count as a violation.
-func (j *judgement) judgeLimit(ctx context.Context, stale order.Staleness) limitResult {
-	r := compareWithLimit(stale, j.Options.MaxStaleness)
-	if r.answer != level.Undecided {
-		return r
+// boundStaleness adds the bounds to the findings, which must have their levels.
+func (j *judgement) boundStaleness(ctx context.Context, v *findings.Path) {
+	if v.Levels[level.Linearizable] == level.Holds && j.HasReads() {
+		v.BoundStaleness(j.Input, j.certainlyStale, j.certainlyStale, true)
+	} else {
+		v.BoundStaleness(j.Input, j.certainlyStale, j.stale.StaleInFoundOrder, j.stale.HasOrder)
 	}
+	v.FindsOrderWithinLimit = func() bool { return j.findsOrderWithinLimit(ctx) }
+}
+
+// findsOrderWithinLimit searches for an order in which no read is staler than the limit. A failed search proves nothing.
+func (j *judgement) findsOrderWithinLimit(ctx context.Context) bool {
 	// If the system returned versions, the order must agree with them too.
 	spec := j.SearchedSpec()
 	if j.HasVersions {
 		spec = j.SpecWithVersions()
 	}
-	early := withEarlierReads(j.History, j.Options.MaxStaleness)
-	if linear.Check(ctx, early, order.NewView(early, j.readPath).Keys, spec, j.SearchOptions()).Answer == linear.Holds {
-		return limitResult{answer: level.Holds}
+	h := j.History
+	if len(j.Clients.Overlaps) > 0 {
+		h = withClientOrderEnforced(h, recorded.ClientOrderOf(h).Overlaps)
 	}
-	r.whyUndecided = cmp.Or(r.whyUndecided, "no order of the changes was found in which every read keeps it")
-	return r
+	early := withEarlierReads(h, j.Options.MaxStaleness)
+	return linear.Check(ctx, early, order.NewView(early, j.readPath).Keys, spec, j.SearchOptions()).Answer == linear.Holds
 }
 
 // withEarlierReads returns a copy of h in which each read begins earlier by shift. If shift is 3 s, a

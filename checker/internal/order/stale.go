@@ -32,6 +32,8 @@ type Staleness struct {
 	// StaleInFoundOrder lists the reads that are stale in the order that was found. That is an upper bound: some of
 	// them may not be stale in every order.
 	StaleInFoundOrder []StaleRead
+	// HasOrder is set if that order fits the writes of every key, and has a place for every read.
+	HasOrder bool
 	// Exact is false if the order was open in places or none fits: then each lag and
 	// number of versions is a lower bound.
 	Exact bool
@@ -42,7 +44,7 @@ type Staleness struct {
 // MeasureStaleness combines the results of every key for which it is known which write
 // each read saw.
 func MeasureStaleness(res *Result) Staleness {
-	s := Staleness{Measured: true, Exact: true}
+	s := Staleness{Measured: true, Exact: true, HasOrder: !slices.ContainsFunc(res.Registers, (*keyOrder).lacksOrder)}
 	for _, reg := range res.Registers {
 		if reg = reg.byRules(); reg == nil {
 			continue
@@ -76,6 +78,13 @@ func MeasureStaleness(res *Result) Staleness {
 		}
 	}
 	return s
+}
+
+// lacksOrder reports whether the writes of a key have no order, or a read has no place in it. An observer that goes back
+// takes away neither.
+func (reg *keyOrder) lacksOrder() bool {
+	isAboutWrites := func(f Flaw) bool { return f.Kind != kindRegress }
+	return reg != nil && (reg.Undecided != "" || reg.unplaced != "" || slices.ContainsFunc(reg.Flaws, isAboutWrites))
 }
 
 // staleReads checks every read of a key, if it is known which write each saw.
@@ -119,8 +128,8 @@ func Lag(h *histories.History, from, to int32) int64 {
 }
 
 // staleAtLeast replaces staleOnKey if the order is open in places, or if none fits: a
-// write counts as newer only if it was invoked after the value read was already known.
-// This needs no known order, and if it finds a stale read, no linearizable register
+// write counts as newer only if it was invoked after the value read was already known, or if the
+// relation says so. This needs no known order, and if it finds a stale read, no linearizable register
 // explains the operations on these two values.
 func (r *keyOrderBuilder) staleAtLeast(reg *keyOrder) []StaleRead {
 	h := r.v.History
@@ -144,24 +153,37 @@ func (r *keyOrderBuilder) staleAtLeast(reg *keyOrder) []StaleRead {
 			soonest[n] = soonest[n+1]
 		}
 	}
+	// By state: where the writes begin in later that are newer by real time, and the first operation to show a newer state.
+	firstLater := make([]int, len(reg.states))
+	missed := slices.Repeat([]int32{noOp}, len(reg.states))
+	for s := int32(len(reg.states)) - 1; s >= 0; s-- {
+		switch {
+		case s == 0: // the initial value is known from the start
+		case first[s] == noOp: // it was read only before it was written
+			firstLater[s] = len(later)
+		default:
+			firstLater[s], _ = slices.BinarySearch(invoked, h.Operations[first[s]].Completed)
+		}
+		if firstLater[s] < len(later) {
+			missed[s] = soonest[firstLater[s]]
+		}
+		if reg.Undecided != "" {
+			continue // otherwise the states are in an order that agrees with the relation
+		}
+		for _, e := range reg.relation.edgesFrom(s) {
+			if int(e.to) < len(reg.states) {
+				missed[s] = firstToComplete(h, missed[s], firstToComplete(h, first[e.to], missed[e.to]))
+			}
+		}
+	}
 	var stale []StaleRead
 	for _, i := range r.v.Keys[reg.key] {
 		op := &h.Operations[i]
 		s := r.seen[i]
-		if op.F != histories.Read || s == noState {
+		if op.F != histories.Read || s == noState || missed[s] == noOp || !h.Operations[missed[s]].Precedes(op) {
 			continue
 		}
-		since := int32(-1) // the initial value is known from the start
-		if s != 0 {
-			if first[s] == noOp {
-				continue // it was read only before it was written
-			}
-			since = h.Operations[first[s]].Completed
-		}
-		n, _ := slices.BinarySearch(invoked, since)
-		if n >= len(later) || h.Operations[soonest[n]].Completed >= op.Invoked {
-			continue
-		}
+		n := firstLater[s]
 		behind := int32(0)
 		for ahead, w := range later[n:] {
 			if invoked[n+ahead] > op.Invoked || behind == maxBehind {
@@ -171,9 +193,17 @@ func (r *keyOrderBuilder) staleAtLeast(reg *keyOrder) []StaleRead {
 				behind++
 			}
 		}
-		stale = append(stale, StaleRead{Op: i, Missed: soonest[n], Lag: Lag(h, soonest[n], i), Behind: behind})
+		stale = append(stale, StaleRead{Op: i, Missed: missed[s], Lag: Lag(h, missed[s], i), Behind: max(behind, 1)})
 	}
 	return stale
+}
+
+// firstToComplete returns the operation that completed first. If one is noOp, it returns the other.
+func firstToComplete(h *histories.History, a, b int32) int32 {
+	if a == noOp || (b != noOp && h.Operations[b].Completed < h.Operations[a].Completed) {
+		return b
+	}
+	return a
 }
 
 // maxBehind limits the counting of versions if the order is open; a read further behind

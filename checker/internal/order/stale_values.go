@@ -1,6 +1,7 @@
 package order
 
 import (
+	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
@@ -22,7 +23,7 @@ func (res *Result) MeasureByValue(index *written.Index, key int32) bool {
 	for _, s := range reg.stale {
 		isFound[s.Op] = true
 	}
-	for _, s := range StaleByValue(h, index, key, reg.findSuccessors(h, index.Register(written.Key(key)))) {
+	for _, s := range StaleByValue(h, index, key) {
 		if !isFound[s.Op] {
 			reg.stale = append(reg.stale, s)
 		}
@@ -30,21 +31,14 @@ func (res *Result) MeasureByValue(index *written.Index, key int32) bool {
 	return len(reg.stale) > len(isFound)
 }
 
-// Successors has, for some writes, the first operation to show a write that certainly follows.
-type Successors map[*written.Write]*histories.Operation
-
 // StaleByValue returns the reads of a key whose values show that they were stale. Their lags are lower bounds.
-// successors may be nil.
-func StaleByValue(h *histories.History, index *written.Index, key int32, successors Successors) (stale []StaleRead) {
+func StaleByValue(h *histories.History, index *written.Index, key int32) (stale []StaleRead) {
 	values := index.Register(written.Key(key))
 	if values == nil {
 		return nil
 	}
 	for _, read := range index.Reads(written.Key(key)) {
 		missed := values.Missed(read)
-		if len(successors) > 0 {
-			missed = written.FirstToComplete(missed, successors[values.Candidates(read).Only()])
-		}
 		if missed != nil && missed.Precedes(read.Operation) && values.Explains(read) {
 			stale = append(stale, NewStaleRead(h, read.Operation, missed))
 		}
@@ -59,24 +53,28 @@ func NewStaleRead(h *histories.History, read, missed *histories.Operation) Stale
 	return s
 }
 
-// findSuccessors finds the writes that were replaced by a compare-and-set, or before the eyes of one observer. That shows
-// the order even of writes that overlap.
-func (reg *keyOrder) findSuccessors(h *histories.History, values *written.Register) Successors {
-	if reg.relation == nil || reg.Undecided != "" {
+// StaleDespiteAppends returns the certainly stale reads of a key with appends, if the key can be rewritten as a register.
+func StaleDespiteAppends(v *View, spec *model.Spec, key int32) []StaleRead {
+	calls, err := model.CompileCalls(v.History, v.Keys[key], spec)
+	if err != nil {
 		return nil
 	}
-	found := Successors{}
-	for _, e := range reg.relation.edges {
-		if int(max(e.from, e.to)) >= reg.relation.states {
-			continue
-		}
-		older := reg.states[e.from].Op
-		newer := reg.states[e.to].Op
-		if older == noOp || newer == noOp { // Register.Missed already knows that every write follows the initial value
-			continue
-		}
-		write := values.WriteOf(&h.Operations[older])
-		found[write] = written.FirstToComplete(found[write], values.WriteOf(&h.Operations[newer]).Shown)
+	register, _, err := model.AsRegister(v.History, calls, spec, key)
+	if register == nil || err != nil {
+		return nil
 	}
-	return found
+	h := *v.History
+	h.Keys = h.Keys[key : key+1]
+	h.Operations = register.History.Operations
+	for i := range h.Operations {
+		h.Operations[i].Key = 0
+	}
+	r := newResolver(new(NewView(&h, EveryPath)), &register.Spec)
+	r.skipsAmbiguous = true
+	stale := r.staleReads(r.resolveKey(0))
+	for n := range stale {
+		stale[n].Op = register.Source[stale[n].Op]
+		stale[n].Missed = register.Source[stale[n].Missed]
+	}
+	return stale
 }

@@ -124,11 +124,20 @@ func NewSpec(h *histories.History, o *Options) (*catalog.Descriptor, model.Spec,
 	if err != nil {
 		return nil, model.Spec{}, err
 	}
-	if o.MaxStaleness > 0 && !m.Object.Register && !m.HasStaleValues {
-		return nil, model.Spec{}, fmt.Errorf("a bound on staleness is about registers, and a %s is none", m)
-	}
 	d := m.VariantFor(h)
-	return d, SpecOf(h, d.Object, o), nil
+	spec := SpecOf(h, d.Object, o)
+	if o.MaxStaleness > 0 && !mayHaveStaleReads(h, d, &spec) {
+		return nil, model.Spec{}, fmt.Errorf("a limit on staleness is about reads, and the model %s has none", m)
+	}
+	return d, spec, nil
+}
+
+// mayHaveStaleReads reports whether a model has operations that only look at its state.
+func mayHaveStaleReads(h *histories.History, d *catalog.Descriptor, spec *model.Spec) bool {
+	if d.Subject != level.OfObjects {
+		return d.Subject != level.OfMessages
+	}
+	return spec.Model.HiddenReads || slices.Contains(spec.Actions(h)[:], model.ActRead)
 }
 
 // SpecOf adds the initial values to an object. It may add them to the data of h.

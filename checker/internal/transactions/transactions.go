@@ -96,6 +96,9 @@ func judgeTransactions(ctx context.Context, c *prepare.Input, promise level.Leve
 			contradictory = append(contradictory, s.Op)
 		}
 	}
+	// Read uncommitted says that the writes of the keys have an order.
+	v.BoundStaleness(c, stale, stale, found.Measured && v.Levels[level.Level(isolation.ReadUncommitted)] == level.Holds)
+	measured := stale
 	kinds := slices.Collect(maps.Keys(v.AnomalyCounts))
 	if !found.Measured || !findings.HasAllStaleReads(c.Model, v.Levels[level.Linearizable], v.Levels[level.OrderedLag], v.Measured, kinds) {
 		stale = findings.WithStaleAtOldLeaders(c, stale, order.EveryPath, false)
@@ -108,6 +111,7 @@ func judgeTransactions(ctx context.Context, c *prepare.Input, promise level.Leve
 		v.Warn(findings.CodeMaybeLost, "a final read missed a write; that counts as lost only if every node returned the key at the end, and none had the write")
 	}
 	v.MayHide = len(v.Anomalies) > 0
+	v.AddTooStale(c, x, measured)
 	x.WrongReads = sync.OnceValue(func() []incident.WrongRead { return c.Cluster().WrongReads(stale, contradictory) })
 	findings.SetEpisodes(c, v, x)
 	slices.SortStableFunc(v.Anomalies, func(a, b explain.Anomaly) int { return a.Kind.Graver(b.Kind) })

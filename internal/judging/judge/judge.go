@@ -145,11 +145,17 @@ const noDoubtsRequirement = "a check without doubts"
 func (r *Result) applyRequirements(ctx context.Context) {
 	o := &r.Options
 	// The verdict alone cannot decide every requirement. So the policy also gets two functions,
-	// Recheck and KeepsStaleness, with which it can run the checker again.
+	// Recheck and RecheckStaleness, with which it can run the checker again.
+	recheck := r.newRecheck(ctx)
 	request := policy.Request{
-		System: r.Subject.System(), Now: o.Now, Recheck: r.newRecheck(ctx), OneOfMany: o.OneOfMany, KnownPaths: runcheck.BuiltInPaths,
-		KeepsStaleness: func(paths []string, limit time.Duration) bool { return r.keepsStaleness(ctx, paths, limit) },
-		Flags:          policy.Flags{Level: o.Check.Promise, MaxStaleness: o.Check.MaxStaleness, MaxOverlap: o.MaxOverlap, FailOn: o.FailOn, ByWork: o.ByWork},
+		System: r.Subject.System(), Now: o.Now, OneOfMany: o.OneOfMany, KnownPaths: runcheck.BuiltInPaths,
+		Recheck: func(paths []string, level checker.Level, allowed []checker.Kind) (*checker.Verdict, error) {
+			return recheck(paths, level, 0 /* limit */, allowed)
+		},
+		RecheckStaleness: func(paths []string, limit time.Duration, allowed []checker.Kind) (*checker.Verdict, error) {
+			return recheck(paths, checker.None, limit, allowed)
+		},
+		Flags: policy.Flags{Level: o.Check.Promise, MaxStaleness: o.Check.MaxStaleness, MaxOverlap: o.MaxOverlap, FailOn: o.FailOn, ByWork: o.ByWork},
 	}
 	r.Ruling = o.Policy.Rule(r.Verdict, request)
 	withholdPass(r.Ruling, noDoubtsRequirement, r.Verdict, r.collectDoubts())
@@ -211,18 +217,19 @@ func withholdPass(ruling *policy.Ruling, requirement string, v *checker.Verdict,
 }
 
 // newRecheck returns the function with which a policy checks the subject again, for other read
-// paths, levels or allowed anomalies. Each new verdict gets the subject's doubts too.
-func (r *Result) newRecheck(ctx context.Context) policy.Recheck {
+// paths, levels, limits on staleness or allowed anomalies. Each new verdict gets the subject's doubts too.
+func (r *Result) newRecheck(ctx context.Context) func([]string, checker.Level, time.Duration, []checker.Kind) (*checker.Verdict, error) {
 	s, first := r.Subject, r.checkOptions()
-	return func(paths []string, level checker.Level, allowed []checker.Kind) (*checker.Verdict, error) {
+	return func(paths []string, level checker.Level, limit time.Duration, allowed []checker.Kind) (*checker.Verdict, error) {
 		if err := s.load(); err != nil {
 			return nil, err
 		}
 		o := first
 		o.Paths = paths
 		o.Promise = level
+		o.MaxStaleness = limit
 		o.Allowed = allowed
-		v, err := s.checkLevel(ctx, o)
+		v, err := s.checkAgain(ctx, o)
 		if err != nil {
 			return nil, err
 		}
@@ -231,31 +238,8 @@ func (r *Result) newRecheck(ctx context.Context) policy.Recheck {
 	}
 }
 
-// keepsStaleness checks the reads on the given paths again, and reports whether it is certain that
-// none was staler than limit.
-//
-// The first check usually measures staleness exactly. But if a history has deletes or writes a
-// value twice, it may find only a lower bound, such as "at least 50 ms". That cannot decide a limit
-// of 200 ms, so the policy calls this method.
-//
-// Our own runs have neither deletes nor repeated values. So the method does not load a run's
-// history, and returns false if no history is in memory.
-func (r *Result) keepsStaleness(ctx context.Context, paths []string, limit time.Duration) bool {
-	if r.Subject.History == nil {
-		return false
-	}
-	o := r.checkOptions()
-	o.Paths = paths
-	o.Promise = checker.None
-	o.Promises = nil
-	o.MaxStaleness = limit
-	v, err := checker.CheckContext(ctx, r.Subject.History, o)
-	return err == nil && v.Kept == checker.Holds // Kept is the answer to what o requires
-}
-
-// checkLevel checks the subject without any limit on staleness. The caller must have called load.
-func (s *Subject) checkLevel(ctx context.Context, o checker.Options) (*checker.Verdict, error) {
-	o.MaxStaleness = 0
+// checkAgain checks the subject with no other limit on staleness than that of o. The caller must have called load.
+func (s *Subject) checkAgain(ctx context.Context, o checker.Options) (*checker.Verdict, error) {
 	if s.Run == nil {
 		return checker.CheckWithLog(ctx, s.History, s.Log, o)
 	}

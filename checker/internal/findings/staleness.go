@@ -1,0 +1,77 @@
+package findings
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker/internal/explain"
+	"github.com/stalemate-io/stalemate/checker/internal/level"
+	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/prepare"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// StalenessBounds says how stale the stalest read was, as checker.StalenessBounds defines it.
+type StalenessBounds struct {
+	AtLeast, AtMost time.Duration
+	HasAtMost       bool
+}
+
+// BoundStaleness records the bounds on staleness, and the limit of the options. certain has reads that are stale in every
+// order. If hasOrder is set, inOrder has all reads that are stale in one possible order.
+func (v *Path) BoundStaleness(c *prepare.Input, certain, inOrder []order.StaleRead, hasOrder bool) {
+	if !c.Allows(level.KindTooStale) {
+		v.MaxStaleness = c.Options.MaxStaleness
+	}
+	v.StalenessBounds = StalenessBounds{AtLeast: longestLag(certain)}
+	isUntimed := func(s order.StaleRead) bool { return s.Lag < 0 }
+	if hasOrder && !slices.ContainsFunc(inOrder, isUntimed) {
+		v.StalenessBounds.AtMost = longestLag(inOrder)
+		v.StalenessBounds.HasAtMost = true
+	}
+}
+
+func longestLag(stale []order.StaleRead) (longest time.Duration) {
+	for i := range stale {
+		longest = max(longest, time.Duration(stale[i].Lag))
+	}
+	return longest
+}
+
+// AddTooStale adds the anomalies for the reads that were staler than the limit of the options.
+func (v *Path) AddTooStale(c *prepare.Input, x *explain.Explainer, stale []order.StaleRead) {
+	if limit := c.Options.MaxStaleness.Nanoseconds(); limit > 0 {
+		v.AddStale(x, level.KindTooStale, slices.DeleteFunc(slices.Clone(stale), func(s order.StaleRead) bool { return s.Lag <= limit }))
+	}
+}
+
+// AddStale counts stale reads as anomalies of a kind, and describes the worst read of the worst nodes.
+func (v *Path) AddStale(x *explain.Explainer, kind level.Kind, stale []order.StaleRead) {
+	if len(stale) == 0 {
+		return
+	}
+	v.AnomalyCounts[kind] = len(stale)
+	worst := worstByNode(x.History, stale)
+	for i := range min(len(worst), explain.MaxAnomalies) {
+		v.Anomalies = append(v.Anomalies, x.StaleRead(&worst[i], kind))
+	}
+}
+
+// worstByNode returns the read of each node that lagged most, the worst first.
+func worstByNode(h *histories.History, stale []order.StaleRead) []order.StaleRead {
+	worst := make(map[int32]order.StaleRead)
+	for _, s := range stale {
+		id := int32(h.Operations[s.Op].Node)
+		if w, ok := worst[id]; !ok || s.Lag > w.Lag || s.Lag == w.Lag && s.Behind > w.Behind {
+			worst[id] = s
+		}
+	}
+	var out []order.StaleRead
+	for _, id := range slices.Sorted(maps.Keys(worst)) {
+		out = append(out, worst[id])
+	}
+	slices.SortStableFunc(out, func(a, b order.StaleRead) int { return cmp.Compare(b.Lag, a.Lag) })
+	return out
+}
