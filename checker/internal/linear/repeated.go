@@ -1,6 +1,10 @@
 package linear
 
-import "github.com/stalemate-io/stalemate/checker/internal/model"
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/model"
+)
 
 // beforeSearch tries the rules for a register whose values repeat. One can only prove a violation, and
 // the other only that there is none. done is false if neither does.
@@ -22,7 +26,7 @@ func (k *keyCheck) beforeSearch(p *model.Program) (out keyOutcome, done bool) {
 func (k *keyCheck) witnessOfRefutation(p *model.Program) (out keyOutcome, done bool) {
 	r := model.Refute(k.h, k.ops, p.Calls, k.spec.Start(k.key))
 	// In a short history, the search's witness of a stale read also shows where the old value came from.
-	if r == nil || (r.Overwriter != nil && len(p.Calls) <= model.FewCalls) {
+	if r == nil || (r.Overwriter != nil && isQuickToSearch(p.Calls)) {
 		return out, false
 	}
 	out = keyOutcome{
@@ -38,4 +42,23 @@ func (k *keyCheck) witnessOfRefutation(p *model.Program) (out keyOutcome, done b
 	}
 	k.setWitness(&out, &model.Program{Calls: witness, Machine: p.Machine}, witness)
 	return out, true
+}
+
+// maxQuickOverlap is how many calls may be pending at once in a quick search, which may try each subset of them.
+const maxQuickOverlap = 12
+
+// isQuickToSearch reports whether there are few calls, and few of them overlap.
+func isQuickToSearch(calls []model.Call) bool {
+	if len(calls) > model.FewCalls {
+		return false
+	}
+	var pending []int32 // the completions
+	for _, c := range calls {
+		pending = slices.DeleteFunc(pending, func(completed int32) bool { return completed < c.Invoked })
+		pending = append(pending, c.Completed)
+		if len(pending) > maxQuickOverlap {
+			return false
+		}
+	}
+	return true
 }
