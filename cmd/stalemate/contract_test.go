@@ -193,10 +193,14 @@ func TestExitCodesOfRecordedCases(t *testing.T) {
 	for _, line := range strings.Split(strings.TrimSpace(string(cases)), "\n")[1:] {
 		row := strings.Split(line, "\t")
 		t.Run(row[0], func(t *testing.T) {
-			c := program(t, append([]string{"check", row[0]}, strings.Fields(row[1])...)...)
+			input := row[0]
+			if isRun := filepath.Ext(input) == ""; isRun { // check writes its verdict into a run's folder
+				input = copyOfRun(t, filepath.Join(folder, input))
+			}
+			c := program(t, append([]string{"check", input}, strings.Fields(row[1])...)...)
 			c.Dir = folder
 			out, said, code := outcome(t, c)
-			if strconv.Itoa(code) != row[2] {
+			if !slices.Contains(strings.Fields(row[2]), strconv.Itoa(code)) {
 				t.Errorf("exit code %d, want %s:\n%s%s", code, row[2], out, said)
 			}
 			headlineAgrees(t, out, code)
