@@ -21,7 +21,7 @@ test-debugger: ## a finding under Delve
 	PATH="$(CURDIR)/bin:$$PATH" STALEMATE_DELVE=1 $(GO) test -count 1 -v -run ABreakpoint ./experiment/inprocess
 
 test-released-examples: ## each release's light examples against this source; it needs their commits
-	GO=$(GO) scripts/test-released-examples f523b8e7 d1c24cfc 14a66d66 bb4cd254 37067a0e
+	GO=$(GO) scripts/test-released-examples f523b8e7 d1c24cfc 14a66d66 bb4cd254 37067a0e 11fbbf38
 
 # Virtual time depends on Go's source and on the form of its stacks, which change. The go command gets this version.
 NEXT_GO ?= go1.27.3

@@ -54,7 +54,9 @@ func stored(t *testing.T, pattern string) []string {
 }
 
 // onlyInCorpus lists the folders of the corpus whose stored files are not also in testdata/stored.
-var onlyInCorpus = []string{"49b386f", "986379e", "6310cca", "f523b8e", "14a66d66/kraft", "bb4cd254/trouble", "bb4cd254/updates"}
+var onlyInCorpus = []string{
+	"49b386f", "986379e", "6310cca", "f523b8e", "14a66d66/kraft", "bb4cd254/trouble", "bb4cd254/updates", "11fbbf38/demo", "11fbbf38/push",
+}
 
 func copyOfRun(t *testing.T, run string) string {
 	t.Helper()
@@ -392,6 +394,28 @@ func TestStoredMappingsGiveTheSameVerdict(t *testing.T) {
 		}
 		if !maps.Equal(got.AnomalyCounts, want.AnomalyCounts) {
 			t.Errorf("%s had %v, and has %v", dir, want.AnomalyCounts, got.AnomalyCounts)
+		}
+	}
+}
+
+func TestStoredLogsOfRolesAndMessagesGiveTheSameResult(t *testing.T) {
+	t.Parallel()
+	const staleLeader = "--require ordered-lag --fail-on stale-leader"
+	for pattern, flags := range map[string]string{"roles/requests.log": staleLeader, "roles/history.jsonl": staleLeader, "messages/messages.csv": ""} {
+		for _, name := range stored(t, pattern) {
+			dir := filepath.Dir(name)
+			args := append([]string{"check", name, "--strict-input", "--json"}, strings.Fields(flags)...)
+			isMapped := filepath.Base(name) != runs.HistoryFile
+			if isMapped {
+				args = append(args, "--mapping", filepath.Join(dir, "mapping.yaml"))
+			}
+			out, code := stalemate(t, "", args...)
+			if want := readVerdict(t, dir).Final.Answer.ExitCode(); code != want {
+				t.Errorf("%s: exit code %d, want %d: %s", name, code, want, out)
+			}
+			if isMapped {
+				fieldsAreKept(t, filepath.Join(dir, runs.VerdictFile), firstJSON(t, out))
+			}
 		}
 	}
 }

@@ -12,8 +12,9 @@ type release struct {
 
 // releases has the latest release first. The latest two are compared in full.
 var releases = []release{
+	{name: "11fbbf38"},
 	{name: "37067a0e"},
-	{name: "bb4cd254"},
+	{name: "bb4cd254", corpusCodesOnly: true},
 	{name: "14a66d66", corpusCodesOnly: true},
 	{name: "d1c24cfc", corpusCodesOnly: true},
 	{name: "f523b8e7", corpusCodesOnly: true},
