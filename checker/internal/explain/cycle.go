@@ -43,6 +43,8 @@ func (x *Explainer) describeLink(first, second *histories.Operation, reason orde
 	switch reason {
 	case order.ByTime:
 		return Link{Label: "was over before", Text: firstName + " was over before " + secondName + " began"}
+	case order.ByClient:
+		return Link{Label: "then, by the same client", Text: firstName + " was over before the same client began " + secondName}
 	case order.ByObserver:
 		label := "then, at the same node"
 		if first.Node == 0 {

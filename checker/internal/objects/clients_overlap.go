@@ -10,7 +10,6 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/implication"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
-	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -28,7 +27,8 @@ import (
 // Suppose that we shorten A1 to end before A2 begins, and B1 to end before B2 begins. Then A1 also ends
 // before B2 begins, or B1 ends before A2 begins. Neither is known to be true.
 //
-// So such a history is checked in up to three steps:
+// Ordered lag has no such trouble, since package order takes the turns as they are. Linearizability is checked in up to
+// three steps:
 //
 //  1. The strict search (searchInClientOrder) shortens the operations anyway. That is stricter than the
 //     truth, so a pass counts, but a failure does not.
@@ -131,17 +131,7 @@ func (j *judgement) undisturbedTurns() (turns []recorded.Turn) {
 // that may have missed violations of a client's order. It adds such violations, and withdraws the
 // passes that are no longer justified.
 func (j *judgement) addClientOrderViolations(ctx context.Context) {
-	// First, find clients that read a new value and then an older one. j.sessions already lists them as
-	// violations of monotonic reads. If one node served both reads, that node went back, which violates
-	// ordered lag too. The observer of a read is its node, or its client if nodes are not named.
-	for _, f := range j.sessions.Flaws {
-		first := &j.History.Operations[f.First]
-		second := &j.History.Operations[f.Second]
-		if level.Level(f.Level) == level.MonotonicReads && j.answers[level.OrderedLag] != level.Violated && order.ObserverOf(j.History, first) == order.ObserverOf(j.History, second) {
-			j.addFlaw(level.KindRegress, "a client read an older value after a newer one", f.First, f.Second)
-		}
-	}
-	// Second, withdraw the passes that rest on a doubtful order of the writes.
+	// First, withdraw the passes that rest on a doubtful order of the writes.
 	if j.Spec.Model.Register && (j.answers[level.MonotonicWrites] == level.Undecided || j.answers[level.WritesFollowReads] == level.Undecided) {
 		// The check of registers chooses one order of the writes, and judges all session guarantees by
 		// it. Suppose that a client wrote 1 and then 2, but the chosen order has 2 before 1. The check
@@ -154,7 +144,7 @@ func (j *judgement) addClientOrderViolations(ctx context.Context) {
 			}
 		}
 	}
-	// Third, check the session guarantees of sets and counters, the models that only add.
+	// Second, check the session guarantees of sets and counters, the models that only add.
 	// Normally they follow from linearizability, but a pass of the lenient search does not prove them.
 	if j.linear.Answer == linear.Holds && j.growth != nil {
 		j.growth.judgeSessions(j)
@@ -164,7 +154,7 @@ func (j *judgement) addClientOrderViolations(ctx context.Context) {
 	if !passedOnlyLenientSearch {
 		return
 	}
-	// Fourth, test a pass of the lenient search: search once more, with the turns that can safely be
+	// Third, test a pass of the lenient search: search once more, with the turns that can safely be
 	// enforced.
 	if turns := j.undisturbedTurns(); len(turns) > 0 {
 		for _, f := range linear.Check(ctx, withClientOrderEnforced(j.History, turns), j.view.Keys, j.SearchedSpec(), j.SearchOptions()).Failures {

@@ -122,6 +122,9 @@ func (j *judgement) judgeRegister(ctx context.Context) {
 	}
 	j.findStuck(ctx)
 	j.byVersions(ctx)
+	if len(j.stale.Stale) > 0 { // the search may have missed these, since it lacks the order of clients
+		j.answers[level.Linearizable] = level.Violated
+	}
 	j.byRevisions()
 	if j.linear.Answer == linear.Undecided {
 		j.reason = j.linear.Reason

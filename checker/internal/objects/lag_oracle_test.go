@@ -105,6 +105,8 @@ type simulatedStore struct {
 	ops     []*storeOp
 	events  []string
 	final   int
+	// clockError is by how many events blur has delayed each completion.
+	clockError int
 }
 
 func (s *simulatedStore) stateAt(node int, key string) string {
@@ -220,7 +222,8 @@ func (s *simulatedStore) readAtEnd(nodes int) {
 func (s *simulatedStore) hasOrder(ops []*storeOp) bool {
 	mustPrecede := func(a, b *storeOp) bool {
 		isBound := b.function != "read" || b.invoked > s.final || (a.function == "read" && a.node == b.node)
-		return a.completed < b.invoked && isBound
+		isEarlierOfClient := s.clockError > 0 && a.client == b.client && !a.isUnknown && a.invoked < b.invoked
+		return (a.completed < b.invoked || isEarlierOfClient) && isBound
 	}
 	var required uint64
 	earlier := make([]uint64, len(ops))
@@ -281,7 +284,60 @@ func (s *simulatedStore) onlyWitness(witness []checker.Witness) (ops []*storeOp)
 }
 
 func (s *simulatedStore) history(t *testing.T) *histories.History {
-	return script.History(t, s.events...)
+	h := script.History(t, s.events...)
+	if s.clockError == 0 {
+		return h
+	}
+	h.ClientsOverlap = true
+	h.Events = 2 * (h.Events + s.clockError)
+	for i := range h.Operations {
+		op := &h.Operations[i]
+		op.Invoked *= 2
+		if op.Completed != histories.Open {
+			op.Completed = 2*(op.Completed+int32(s.clockError)) + 1
+		}
+		if n := slices.IndexFunc(s.ops, func(o *storeOp) bool { return o.invoked == int(op.Invoked) }); n >= 0 {
+			op.Process = int32(s.ops[n].client)
+		}
+	}
+	return h
+}
+
+// blur gives the operations to as few clients as possible, and then delays each completion, as an error of the clocks does.
+func (s *simulatedStore) blur(clockError int) {
+	s.clockError = clockError
+	var busyUntil []int // by client
+	for _, op := range slices.SortedFunc(slices.Values(s.ops), func(a, b *storeOp) int { return a.invoked - b.invoked }) {
+		op.client = slices.IndexFunc(busyUntil, func(completed int) bool { return completed < op.invoked })
+		if op.client < 0 {
+			op.client = len(busyUntil)
+			busyUntil = append(busyUntil, 0)
+		}
+		busyUntil[op.client] = op.completed
+		op.invoked *= 2
+		if !op.isUnknown {
+			op.completed = 2*(op.completed+clockError) + 1
+		}
+	}
+}
+
+func TestOrderedLagKeepsTheOrderOfEachClientWithAnyClock(t *testing.T) {
+	for n, kind := range storeKinds {
+		t.Run(kind.name, func(t *testing.T) {
+			t.Parallel()
+			r := rand.New(rand.NewPCG(uint64(n), 126))
+			for range max(150, modeltest.Histories(t)) {
+				skipped := r.IntN(6)
+				s := &simulatedStore{
+					storeKind: kind, r: r, keys: 1 + r.IntN(2), clients: 1 + r.IntN(3), nodes: 1 + r.IntN(2), timeoutEvery: 8,
+					skips: func(node, place int) bool { return place == skipped+node },
+				}
+				s.run(8 + r.IntN(6))
+				s.blur(1 + r.IntN(20))
+				compareWithEveryOrder(t, s)
+			}
+		})
+	}
 }
 
 func TestOrderedLagAcrossKeysAgreesWithEveryOrder(t *testing.T) {

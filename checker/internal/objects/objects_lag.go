@@ -47,8 +47,8 @@ func (j *judgement) lagOfObjects(ctx context.Context, final int32) level.Answer 
 		}
 	}
 	// Keys that each have an order may still have no common one. The same search also gives an
-	// undecided key a second chance.
-	if j.linear.Keys > 1 || slices.Contains(answers, level.Undecided) {
+	// undecided key a second chance, and only it knows the order of clients.
+	if j.linear.Keys > 1 || j.lacksClientOrder || slices.Contains(answers, level.Undecided) {
 		return j.searchCommonOrder(ctx, final)
 	}
 	return level.Holds

@@ -18,12 +18,15 @@ import (
 //   - An update must not strand a read, which is to leave a state from which the read can never fit.
 //   - If no read can be the next call of a key, the next call is an update. If every update that could be next is ready,
 //     one of them can as well be placed now, since that only makes other calls ready. So other keys need not be tried.
-//   - Of two ready updates that do the same, the one that completes first is placed first.
+//   - Of two ready updates that do the same, the one that completes first is placed first, unless the order of a client
+//     binds one of them.
 //   - A harmless update is placed without trying any other. See keyRules.
 type commonSearch struct {
 	calls []keyedCall // in order of invocation
 	keys  []searchedKey
 	final int32 // reads invoked after this position must not be old
+	// earlier and later have the order of clients, by call.
+	earlier, later clientOrder
 
 	// The lists have the calls that are not placed yet. They are in order of invocation, unless their name says otherwise.
 	families     []*callLists
@@ -103,6 +106,15 @@ func (f *commonFinder) newSearch(calls []keyedCall, final int32) *commonSearch {
 		observerOf: make([]int32, len(calls)), isPlaced: make([]bool, len(calls)), isUseless: make([]bool, len(calls)),
 		shapes: map[int32]unknownShape{}, failed: map[fingerprint]bool{}, blockedAt: -1,
 	}
+	s.earlier = findClientOrder(f.view.History, func(yield func(clientStep) bool) {
+		for i := range calls {
+			c := &calls[i]
+			if !yield(clientStep{int32(i), &f.view.History.Operations[c.Op], c.IsRead(), c.Known, c.observer}) {
+				return
+			}
+		}
+	})
+	s.later = s.earlier.reversed()
 	lists := &ruleLists{needs: s.newFamily(), supplies: s.newFamily(), expects: s.newFamily(), versions: s.newFamily()}
 	byKey := make([][]int32, len(f.keys))
 	for i := range int32(len(calls)) {
@@ -157,7 +169,7 @@ func (s *commonSearch) listUnknownUpdates(k *searchedKey, onKey []int32, ofKeys,
 			s.isUseless[i] = true
 			continue
 		}
-		updates := listFor(ofShapes, byShape, shapeOf(&s.calls[i].Call))
+		updates := listFor(ofShapes, byShape, s.shapeOf(i))
 		if updates.first() == noCall {
 			lists = append(lists, updates)
 		}
@@ -301,6 +313,9 @@ func (s *commonSearch) firstCalls(list callList) iter.Seq[int32] {
 // isReady reports whether everything is placed that has to come before a call.
 func (s *commonSearch) isReady(call int32) bool {
 	c := &s.calls[call]
+	if s.waitsForClient(call) {
+		return false
+	}
 	if !c.IsRead() || c.Invoked > s.final {
 		return c.Invoked < s.firstUnplacedCompletion()
 	}
@@ -310,6 +325,11 @@ func (s *commonSearch) isReady(call int32) bool {
 		}
 	}
 	return false
+}
+
+// waitsForClient reports whether an earlier call of the same client has to be placed first.
+func (s *commonSearch) waitsForClient(call int32) bool {
+	return slices.ContainsFunc(s.earlier[call], func(i int32) bool { return !s.isPlaced[i] })
 }
 
 // nextMoves returns the calls to try next, the most promising first. If there is an order, one of them leads to it.
@@ -347,10 +367,10 @@ func (s *commonSearch) readyCalls(yield func(int32) bool) {
 		return
 	}
 	for i := range s.updates.all() {
-		if !s.isReady(i) {
+		if s.calls[i].Invoked > s.firstUnplacedCompletion() {
 			break
 		}
-		if !yield(i) {
+		if !s.waitsForClient(i) && !yield(i) {
 			return
 		}
 	}
@@ -381,7 +401,7 @@ func (s *commonSearch) movesOnKey(k *searchedKey) (moves []int32, isEnough bool)
 	isEnough = !readMayBeNext
 	var shapes []callShape
 	for i := range s.possibleUpdates(k, nextReads) {
-		shape := shapeOf(&s.calls[i].Call)
+		shape := s.shapeOf(i)
 		switch {
 		case slices.Contains(shapes, shape):
 		case !s.isReady(i):
@@ -442,9 +462,17 @@ func (s *commonSearch) isAllowed(k *searchedKey, update int32) bool {
 type callShape struct {
 	model.Shape
 	version int64
+	// only is the call, if the order of its client sets it apart from all others, and otherwise noCall.
+	only int32
 }
 
-func shapeOf(c *model.Call) callShape { return callShape{c.Shape(), c.Version} }
+func (s *commonSearch) shapeOf(call int32) callShape {
+	c := &s.calls[call]
+	if len(s.earlier[call])+len(s.later[call]) > 0 {
+		return callShape{c.Shape(), c.Version, call}
+	}
+	return callShape{c.Shape(), c.Version, noCall}
+}
 
 // placeWithReads places a call, and then the reads that can follow without another move.
 func (s *commonSearch) placeWithReads(call int32) {
@@ -487,7 +515,7 @@ func (s *commonSearch) placeFittingReads(reads callList) {
 			return
 		}
 		k := &s.keys[c.key]
-		if after, fits := k.rules.step(k.state, i); fits && after == k.state {
+		if after, fits := k.rules.step(k.state, i); fits && after == k.state && !s.waitsForClient(i) {
 			s.placeCall(i, after)
 		}
 	}

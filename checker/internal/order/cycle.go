@@ -166,6 +166,9 @@ func (g *oneOrderGraph) nodeOf(i int32) node {
 
 // waitsFor returns something unsorted that an unsorted node has to come after.
 func (g *oneOrderGraph) waitsFor(n node) node {
+	if earlier := g.unsortedOfClient(n.op); earlier != noOp {
+		return g.nodeOf(earlier)
+	}
 	if n.state == noState {
 		op := &g.r.v.History.Operations[n.op]
 		if s := g.r.seen[n.op]; !g.stateDone[g.base[op.Key]+s] {
@@ -192,7 +195,7 @@ func (w *eventCursor) awaitedOperation() int32 { return ^w.events[w.at] }
 // unvisitedFollowers returns the followers of an operation, without the ends of lists that this
 // search has already visited.
 func (s *cycleSearch) unvisitedFollowers(i int32) []int32 {
-	s.found = s.found[:0]
+	s.found = append(s.found[:0], s.g.later[i]...)
 	s.eachFollowerList(i, func(name followerListID, list []int32, at int) {
 		end, ok := s.low[name]
 		if !ok {

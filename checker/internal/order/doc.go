@@ -16,6 +16,7 @@
 //     is about paths that are ordered only per key.
 //   - ambiguous.go takes up what all these leave undecided. common.go and the files named after it search for an order
 //     of all keys together, for registers and for every other object.
+//   - client_order.go adds the order of each client where the clocks do not show it.
 //   - steps.go gives the reason for each step of a cycle, and older.go proves that a value is older than another.
 //   - final.go chooses an order in which the final reads are not stale.
 //   - sequence.go hands out the order that was found, and freshest.go improves it for each key alone.

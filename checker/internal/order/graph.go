@@ -11,7 +11,8 @@ import "github.com/stalemate-io/stalemate/histories"
 //     that overlap are free, and so are reads of different keys on a path that is
 //     ordered only per key),
 //   - a write comes after everything, of any observer, that completed before it
-//     was invoked?
+//     was invoked,
+//   - each client keeps its order, as client_order.go says?
 //
 // This is a topological sort. What remains when it stops lies on cycles or depends on
 // them. Edges are never stored: numbers give the order of a key, and the positions of
@@ -34,6 +35,8 @@ type oneOrderGraph struct {
 	// isPerKey marks the paths whose reads do not wait for their observer. It may be nil. The order
 	// of each key already keeps an observer's reads of that key in order.
 	isPerKey []bool
+	// earlier and later have the order of clients, by operation.
+	earlier, later clientOrder
 	// sequence has the operations that are sorted so far. omitsWrite is set if an acknowledged write takes no part.
 	sequence   []int32
 	omitsWrite bool
@@ -72,6 +75,7 @@ func newGraph(r *keyOrderBuilder, registers []*keyOrder, isPerKey []bool) *oneOr
 		g.first[s] = noOp
 	}
 	g.countDependencies()
+	g.addClientOrder()
 	g.sequence = make([]int32, 0, g.unsorted-int(n))
 	return g
 }
@@ -150,6 +154,43 @@ func (g *oneOrderGraph) countDependencies() {
 	}
 }
 
+// addClientOrder lets each write wait for the earlier operations of its client. Reads wait in sortReadIfReady.
+func (g *oneOrderGraph) addClientOrder() {
+	h := g.r.v.History
+	g.earlier = g.r.clientOrderOf(func(yield func(int32) bool) {
+		for i := range g.r.v.Operations {
+			if g.takesPart(i) && !yield(i) {
+				return
+			}
+		}
+	})
+	for i, earlier := range g.earlier {
+		if op := &h.Operations[i]; op.F != histories.Read {
+			g.waiting[g.base[op.Key]+g.r.seen[i]] += int32(len(earlier))
+		} else if !g.followsObserver(op) {
+			delete(g.earlier, i)
+		}
+	}
+	g.later = g.earlier.reversed()
+}
+
+// unsortedOfClient returns an earlier operation of the same client that i still waits for, or noOp.
+func (g *oneOrderGraph) unsortedOfClient(i int32) int32 {
+	for _, earlier := range g.earlier[i] {
+		if !g.sorted[earlier] {
+			return earlier
+		}
+	}
+	return noOp
+}
+
+// sortReadIfReady sorts a read if it waits for neither its observer, its state nor its client.
+func (g *oneOrderGraph) sortReadIfReady(i int32) {
+	if g.ready[i] && g.stateDone[g.base[g.r.v.History.Operations[i].Key]+g.r.seen[i]] && g.unsortedOfClient(i) == noOp {
+		g.markSorted(i)
+	}
+}
+
 const noEvent int32 = -1 << 31
 
 // sortTopologically sorts as much as it can and reports whether that is everything.
@@ -169,6 +210,13 @@ func (g *oneOrderGraph) sortTopologically() bool {
 		op := &g.r.v.History.Operations[i]
 		if op.F == histories.Read {
 			g.releaseState(op.Key, g.r.seen[i]+1, 1)
+		}
+		for _, later := range g.later[i] {
+			if g.r.isRead(later) {
+				g.sortReadIfReady(later)
+			} else {
+				g.releaseState(g.r.v.History.Operations[later].Key, g.r.seen[later], 1)
+			}
 		}
 		if g.followsObserver(op) {
 			g.advanceWalker(g.observers[ObserverOf(g.r.v.History, op)], false)
@@ -207,9 +255,7 @@ func (g *oneOrderGraph) releaseState(key, s, reasons int32) {
 			g.markSorted(op)
 		}
 		for i := g.first[id]; i != noOp; i = g.next[i] {
-			if g.ready[i] {
-				g.markSorted(i)
-			}
+			g.sortReadIfReady(i)
 		}
 		reasons = 1
 	}
@@ -235,14 +281,11 @@ func (g *oneOrderGraph) advanceWalker(w *eventCursor, everyone bool) {
 			}
 			continue
 		}
-		op := &g.r.v.History.Operations[e]
 		if everyone {
-			g.releaseState(op.Key, g.r.seen[e], 1)
+			g.releaseState(g.r.v.History.Operations[e].Key, g.r.seen[e], 1)
 			continue
 		}
 		g.ready[e] = true
-		if g.stateDone[g.base[op.Key]+g.r.seen[e]] {
-			g.markSorted(e)
-		}
+		g.sortReadIfReady(e)
 	}
 }

@@ -17,6 +17,7 @@ func (r *keyOrderBuilder) checkKey(reg *keyOrder) {
 	}
 	r.checkRealTime(reg)
 	r.checkForward(reg)
+	r.checkClients(reg)
 }
 
 // checkRealTime: a write comes after everything that was known before it was invoked.

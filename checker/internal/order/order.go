@@ -122,10 +122,10 @@ func (res *Result) acrossKeys() {
 // unsortableGraph returns the graph of some keys if it has a cycle that counts, and otherwise nil. If all cycles pass
 // through a path that is ordered only per key, it sets Skew.
 func (res *Result) unsortableGraph(registers []*keyOrder) *oneOrderGraph {
-	if allFresh(registers) {
+	r := res.resolver
+	if allFresh(registers) && !r.v.History.ClientsOverlap {
 		return nil
 	}
-	r := res.resolver
 	strict := newGraph(r, registers, nil)
 	if strict.sortTopologically() {
 		res.keepSequence(strict)
@@ -149,7 +149,7 @@ func (res *Result) unsortableGraph(registers []*keyOrder) *oneOrderGraph {
 // allFresh reports whether every key has a known order that breaks no rule, and no stale
 // read. Then each key is linearizable in that order, and so are all of them together,
 // since linearizability is local (Herlihy & Wing 1990): the graph requires no more than
-// that and has no cycle.
+// that and has no cycle, unless it adds the order of clients.
 func allFresh(registers []*keyOrder) bool {
 	return !slices.ContainsFunc(registers, func(reg *keyOrder) bool {
 		return reg != nil && (reg.chosen || len(reg.stale) > 0)
@@ -164,6 +164,9 @@ func (res *Result) describeUncertainStep(cycle []int32) string {
 	for n, i := range cycle {
 		j := cycle[(n+1)%len(cycle)]
 		a, b := &h.Operations[i], &h.Operations[j]
+		if b.F != histories.Read && followsInClient(h, a, b) && res.resolver.hasRepeatedValue(j) {
+			return fmt.Sprintf("the order of writes is not decided: the value of event %d was written more than once%s", b.Invoked, OnKey(h, b.Key))
+		}
 		if a.Key != b.Key {
 			continue
 		}

@@ -47,6 +47,7 @@ func (r *keyOrderBuilder) byRelation(reg *keyOrder) {
 	next := r.relateCAS(reg, rel, expected)
 	firstKnown := r.relateRealTime(reg, rel)
 	r.relateReads(reg, rel)
+	r.relateClients(reg, rel)
 	if reg.told {
 		r.relateVersions(reg, rel)
 	}

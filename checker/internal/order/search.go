@@ -323,7 +323,7 @@ func (r *keyOrderBuilder) searchOrder(reg *keyOrder) *keyOrder {
 		return reg
 	}
 	found := &keyOrder{key: reg.key, told: reg.told, chosen: true, before: reg}
-	if order := r.quickLinearization(reg); order != nil {
+	if order := r.quickLinearization(reg); order != nil && r.keepsClientOrder(order) {
 		r.forgetStates(reg.key)
 		r.adoptFound(found, order)
 		return found
@@ -334,6 +334,9 @@ func (r *keyOrderBuilder) searchOrder(reg *keyOrder) *keyOrder {
 	s := r.orderSearch(reg, r.callsOf(reg))
 	switch s.Run(Steps) {
 	case linear.Holds:
+		if !r.keepsClientOrder(s.foundOrder()) {
+			return reg // only FindCommonOrder knows the order of clients
+		}
 		r.forgetStates(reg.key)
 		r.adoptFound(found, s.foundOrder())
 	case linear.Violated:

@@ -25,11 +25,12 @@ const (
 	ByInitial                  // the first has the initial value
 	ByReading                  // the second returned what the first wrote
 	ByOrderOfKey               // the first has an older value, as ProofOfOrder shows
+	ByClient                   // one client made the first and then the second, a write, too soon for the clocks to tell
 )
 
 // isObservedInOrder reports whether one observer made two reads one after the other.
 func isObservedInOrder(h *histories.History, a, b *histories.Operation) bool {
-	return a.F == histories.Read && b.F == histories.Read && a.Precedes(b) && ObserverOf(h, a) == ObserverOf(h, b)
+	return a.F == histories.Read && b.F == histories.Read && (a.Precedes(b) || followsInClient(h, a, b)) && ObserverOf(h, a) == ObserverOf(h, b)
 }
 
 // stepsAcrossKeys returns the steps of a cycle of the graph, from its earliest operation on.
@@ -42,6 +43,8 @@ func (r *keyOrderBuilder) stepsAcrossKeys(cycle []int32) []Step {
 		switch {
 		case a.Precedes(b) && b.F != histories.Read:
 			step.Reason = ByTime
+		case followsInClient(h, a, b) && b.F != histories.Read:
+			step.Reason = ByClient
 		case isObservedInOrder(h, a, b):
 			step.Reason = ByObserver
 		case r.seen[i] == r.seen[step.Second]:
@@ -83,6 +86,8 @@ func (r *keyOrderBuilder) reasonOf(rel *statePartialOrder, e edge) Reason {
 	switch {
 	case hasVersion(a) && hasVersion(b) && a.Version < b.Version:
 		return ByVersion
+	case followsInClient(h, a, b) && b.F != histories.Read:
+		return ByClient
 	case b.F == histories.CAS:
 		return ByExpected
 	case isObservedInOrder(h, a, b):

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -76,25 +77,38 @@ func (b blurredHistory) ignoresClock(m checker.Model, promise checker.Level) (fo
 	return 1
 }
 
+// writesOnlyNil reports whether the reader would take the values of writes for missing.
+func writesOnlyNil(events []histories.Event) bool {
+	isWrite := func(e histories.Event) bool { return e.F == "write" }
+	writesValue := func(e histories.Event) bool { return isWrite(e) && !e.Value.IsNil() }
+	return slices.ContainsFunc(events, isWrite) && !slices.ContainsFunc(events, writesValue)
+}
+
 func TestAClientOfRegistersKeepsItsOrderWithAnyClock(t *testing.T) {
 	t.Parallel()
 	var found, missed, broken int
 	for seed := range uint64(scale.Count(t, 5000)) {
 		random := rand.New(rand.NewPCG(seed, 87))
 		m := reference.LaggingMixture(random)
-		m.Values = 0
 		events, _ := m.Events(random)
+		if writesOnlyNil(events) {
+			continue
+		}
 		b := blur(t, random, events)
-		found += b.ignoresClock(checker.CASRegister, checker.Causal)
-		found += b.ignoresClock(checker.CASRegister, checker.Sequential)
+		if m.Values == 0 {
+			found += b.ignoresClock(checker.CASRegister, checker.Causal)
+			found += b.ignoresClock(checker.CASRegister, checker.Sequential)
+		}
 		b.check(checker.CASRegister, checker.ReadYourWrites)
 		for _, level := range []checker.Level{checker.Linearizable, checker.OrderedLag} {
 			_, v := b.check(checker.CASRegister, level)
 			holds := reference.Holds(b.blurred, reference.Question{Lag: level == checker.OrderedLag, Path: -1})
 			switch {
 			case v == nil:
-			case v.Kept == checker.Violated && holds, v.Kept == checker.Holds && !holds && !v.Warns(checker.CodeClientsOverlap):
+			case v.Kept == checker.Violated && holds, v.Kept == checker.Holds && !holds && (level == checker.OrderedLag || !v.Warns(checker.CodeClientsOverlap)):
 				t.Fatalf("%s is %s (%s), and trying every order says %v; %s", level, v.Kept, v.Reason, holds, b.about)
+			case v.Kept == checker.Undecided && level == checker.OrderedLag && b.blurred.ClientsOverlap:
+				t.Fatalf("%s is undecided (%s); %s", level, v.Reason, b.about)
 			case v.Kept == checker.Holds && !holds:
 				missed++
 			case !holds:
@@ -103,6 +117,27 @@ func TestAClientOfRegistersKeepsItsOrderWithAnyClock(t *testing.T) {
 		}
 	}
 	t.Logf("%d violations of client levels; of real time, %d do not pass, and %d pass with a warning", found, broken, missed)
+	if found < scale.Floor(t, 500) {
+		t.Errorf("only %d violations", found)
+	}
+}
+
+func TestAnErrorOfTheClocksHidesNothingFromASingleClient(t *testing.T) {
+	t.Parallel()
+	found := 0
+	for seed := range uint64(scale.Count(t, 5000)) {
+		random := rand.New(rand.NewPCG(seed, 89))
+		m := reference.LaggingMixture(random)
+		m.Clients = 1
+		m.Unknown = 0 // after an unknown outcome, a client counts as a new one
+		events, _ := m.Events(random)
+		if writesOnlyNil(events) {
+			continue
+		}
+		b := blur(t, random, events)
+		found += b.ignoresClock(checker.CASRegister, checker.OrderedLag)
+		found += b.ignoresClock(checker.CASRegister, checker.Linearizable)
+	}
 	if found < scale.Floor(t, 1000) {
 		t.Errorf("only %d violations", found)
 	}
