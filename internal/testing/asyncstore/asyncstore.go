@@ -99,6 +99,17 @@ func SimulateLastWriteLost(seed uint64) *Run {
 	return s.finish()
 }
 
+// SimulateFastStore returns a run without faults, in which each client makes several requests within one millisecond.
+func SimulateFastStore(seed uint64) *Run {
+	s := newStore(newDice(seed), Features{Kind: "write", Keys: []string{"x", "y"}, Paths: []string{""}, Writers: 2, Latency: 200 * time.Microsecond})
+	for range 3 + s.IntN(10) {
+		s.writeConcurrently()
+		s.readAnywhere()
+	}
+	s.readFinally()
+	return s.finish()
+}
+
 type dice struct{ *rand.Rand }
 
 func newDice(seed uint64) dice { return dice{rand.New(rand.NewPCG(seed, 7))} }
