@@ -138,6 +138,26 @@ func TestAStoreIsAccusedOnlyOfWhatItDid(t *testing.T) {
 	requireShare(t, "a healthy store lagged", lagging, 10)
 }
 
+func TestTheWriteOfAnotherOwnerProvesNoLoss(t *testing.T) {
+	t.Parallel()
+	failed := failures{}
+	defer failed.logCounts(t)
+	lagging := 0
+	for seed := range uint64(scale.Count(t, runsInFull)) {
+		run := asyncstore.SimulateQuietOwner(seed)
+		c := newTrial(t, seed, run.Render(run.Recorded))
+		if c.MaxStaleness > 5*time.Second {
+			lagging++
+		}
+		for name, answer := range c.answers() {
+			if answer == checker.Violated {
+				failed.add(t, "a store without faults breaks "+name, c.String())
+			}
+		}
+	}
+	requireShare(t, "a node lagged for seconds", lagging, 30)
+}
+
 // additions each add one kind of evidence.
 var additions = map[string]func(*asyncstore.Evidence){
 	"versions":      func(e *asyncstore.Evidence) { e.Versions = true },

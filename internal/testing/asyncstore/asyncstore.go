@@ -73,10 +73,7 @@ func Simulate(seed uint64) *Run {
 		f.RepeatedValues = !f.Appends && d.chance(15)
 	}
 	run := simulate(d, f)
-	run.Recorded = Evidence{
-		Versions: d.chance(40), Log: d.chance(15), Leaders: d.chance(50), Roles: d.chance(30),
-		Faults: d.chance(80), FurtherReads: d.chance(50), FinalReads: d.chance(40),
-	}
+	run.Recorded = d.evidence()
 	return run
 }
 
@@ -110,6 +107,27 @@ func SimulateFastStore(seed uint64) *Run {
 	return s.finish()
 }
 
+// SimulateQuietOwner returns a run without faults, in which the owner of x is silent for some seconds. The owner of y
+// then takes a write, and lags on x.
+func SimulateQuietOwner(seed uint64) *Run {
+	d := newDice(seed)
+	s := newStore(d, Features{Kind: "write", Keys: []string{"x", "y"}, Paths: []string{""}, Writers: 1, Latency: time.Millisecond, Owners: true})
+	for range 1 + s.IntN(3) {
+		s.replicate(s.groups["x"], 70)
+		s.write("a", "x")
+	}
+	s.now += d.upTo(10 * time.Second)
+	s.write("b", "y")
+	s.now += d.upTo(time.Second)
+	s.read("b", "y", s.Paths[0])
+	s.read("b", "x", s.Paths[0])
+	s.read("a", "x", s.Paths[0]).isRecorded = withFurtherReads
+	s.write("a", "x")
+	s.readFinally()
+	s.Recorded = d.evidence()
+	return s.finish()
+}
+
 type dice struct{ *rand.Rand }
 
 func newDice(seed uint64) dice { return dice{rand.New(rand.NewPCG(seed, 7))} }
@@ -131,5 +149,12 @@ func (d dice) plainFeatures() Features {
 		Writers:      1,
 		Latency:      300 * time.Microsecond,
 		HasStuckNode: d.chance(33),
+	}
+}
+
+func (d dice) evidence() Evidence {
+	return Evidence{
+		Versions: d.chance(40), Log: d.chance(15), Leaders: d.chance(50), Roles: d.chance(30),
+		Faults: d.chance(80), FurtherReads: d.chance(50), FinalReads: d.chance(40),
 	}
 }
