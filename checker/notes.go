@@ -34,6 +34,7 @@ const (
 	CodeLateWrite         Code = findings.CodeLateWrite      // Some reads need a write of unknown outcome to have taken effect late.
 	CodeVersionsUnused    Code = findings.CodeVersionsUnused // The history has versions that the model does not check.
 	CodeInitialUnused     Code = "initial-unused"            // An initial value was given, but the model does not use it.
+	CodeNilReads          Code = "nil-reads"                 // Reads of nil contradict the initial value, and do not count as a violation.
 	CodeTryInitial        Code = "try-initial"               // Values that nobody wrote may be initial values. Try --initial.
 	CodeChangedType       Code = "changed-type"              // A proof may rest on a type that the recording changed, as from 7 to "7".
 	CodeTryModel          Code = "try-model"                 // Another model may fit the history better.

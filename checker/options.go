@@ -25,9 +25,10 @@ type Options struct {
 	// values is then reported as two leaders.
 	Model Model
 	// Initial is the value of each key before the first operation; other keys have
-	// Default. If the default is Nil, an ok read of nil found nothing; if it is a value,
-	// nil cannot be read and an ok read of nil means that the client learned nothing, as
-	// in Knossos. That does not apply to transactions, or to a history with deletes.
+	// Default. An ok read of nil found nothing, and a register that is found so before its
+	// first write began empty. But if the default is a value and the history has NilMayBeUnknown,
+	// such a read means that the client learned nothing, as in Knossos. Neither applies to
+	// transactions, or to a history with deletes.
 	// An empty map that is not nil says that this default is known to be right.
 	Initial map[histories.Value]histories.Value
 	Default histories.Value

@@ -75,7 +75,8 @@ func TestWhatIsGivenTakesEffectOrIsRefused(t *testing.T) {
 		{"generate 2", checker.Options{Default: histories.List(one)}, "holds, no initial unused"},
 
 		// With an initial value, nil means that nothing was learned, unless the key can be deleted.
-		{"write 2; read nil; read 2", checker.Options{Default: one}, "holds"},
+		{"write 2; read nil; read 2", checker.Options{Default: one}, "violated"},
+		{"read nil; write 2; read 2", checker.Options{Default: one}, "holds"},
 		{"delete nil; write 2; read nil; read 2", checker.Options{Default: one}, "violated, model key-value"},
 		{"read nil fail; read 5 info; add 1; read [1]", checker.Options{}, "holds, model set"},
 		{"drain nil; enqueue 1; drain [1]", checker.Options{}, "holds, model message-queue"},

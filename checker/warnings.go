@@ -112,6 +112,7 @@ func reportIgnoredInput(c *prepare.Input, v *Verdict) error {
 	if ignoresInitial && hasInitial {
 		v.Warn(CodeInitialUnused, fmt.Sprintf("the model %s has no Start, so it does not use the initial value", s.Model))
 	}
+	warnOfNilReads(c, v)
 	// If the user named no model, the history may pass with the detected model and fail with another
 	// plausible one. The user then has to choose.
 	wasModelDetected := c.Options.Model == nil
@@ -119,6 +120,32 @@ func reportIgnoredInput(c *prepare.Input, v *Verdict) error {
 		return c.Model.ErrIfAmbiguous(c.History)
 	}
 	return nil
+}
+
+// warnOfNilReads counts the reads of nil that contradict the initial value, and were not taken for a violation.
+func warnOfNilReads(c *prepare.Input, v *Verdict) {
+	empty := 0
+	for key, value := range c.Spec.Initial {
+		if _, isGiven := c.Options.Initial[c.History.Keys[key]]; !isGiven && value == model.NilDatum {
+			empty++
+		}
+	}
+	if empty > 0 {
+		v.Warn(CodeNilReads, fmt.Sprintf("keys that count as empty at first despite the initial value, because a read found no value before the first write: %d", empty))
+	}
+	if c.Spec.NilReads != model.NilUnconstrained || c.Model.Subject != level.OfObjects {
+		return
+	}
+	ignored := 0
+	actions := c.Spec.Actions(c.History)
+	for i := range c.History.Operations {
+		if op := &c.History.Operations[i]; op.Outcome == histories.Happened && model.SkipsRead(&c.Spec, op, actions[op.F]) {
+			ignored++
+		}
+	}
+	if ignored > 0 {
+		v.Warn(CodeNilReads, fmt.Sprintf("reads of nil that are ignored, as Knossos does if keys have an initial value: %d; if nil means that a key has vanished, check without the initial value", ignored))
+	}
 }
 
 // reportIgnoredVersions warns if the history has versions that the model does not check. Ignoring

@@ -33,6 +33,9 @@ type History struct {
 	ClientsOverlap bool
 	// ClockError is how far those clocks may differ. Each Return includes it, and the times of Faults do not.
 	ClockError time.Duration
+	// NilMayBeUnknown is true if the source is in one of Jepsen's formats, in which a read may return nil for a
+	// result that is unknown. Otherwise a read of nil found no value.
+	NilMayBeUnknown bool
 	// Warnings describe what was odd but not wrong: time running backwards, a process
 	// used again after an unknown outcome, a truncated last line.
 	Warnings []string

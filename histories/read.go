@@ -111,6 +111,7 @@ func ReadHistoryFunc(r io.Reader, o ReadOptions, extra func(e *Event, position, 
 		summary.Warnings = Texts(summary.Notes)
 	}
 	h.Whole = summary.Whole
+	h.NilMayBeUnknown = summary.Format == EDN || summary.Format == Text
 	h.Warnings, h.Notes = append(summary.Warnings, h.Warnings...), append(summary.Notes, h.Notes...)
 	return h, nil
 }

@@ -118,12 +118,12 @@ func (f *Guesser) tryUnwrittenValues(ctx context.Context) string {
 // read, and passes the history.
 //
 // To ignore reads of nil, the guess sets Options.Default to 0. Any default other than nil would do:
-// no key can then be empty, so the check takes a read of nil to mean that the client learned nothing.
+// in Jepsen's formats, the check then takes a read of nil to mean that the client learned nothing.
 func (f *Guesser) tryIgnoringNilReads(ctx context.Context) string {
 	h := f.History
 	v := f.Result
 	o := f.Options
-	if !f.mayGuessZero() {
+	if !h.NilMayBeUnknown || !f.mayGuessZero() {
 		return ""
 	}
 	if o.Initial != nil {
@@ -225,7 +225,7 @@ func (f *Guesser) tryZero(ctx context.Context) string {
 		return ""
 	}
 	// Take "read nil, write 0, read 0, read nil". The key clearly did not begin as 0. Yet the guess
-	// would make this history pass, because a default other than nil makes the check ignore all reads of
+	// would make this history pass, because a default other than nil may make the check ignore reads of
 	// nil. So do not guess if a read returned nil. The exception is a history with a value that nobody
 	// wrote, for which a wrong initial value is still a likely cause.
 	if slices.ContainsFunc(h.Operations, isNilRead) && !v.HasPhantomValue {

@@ -143,10 +143,13 @@ func mayHaveStaleReads(h *histories.History, d *catalog.Descriptor, spec *model.
 // SpecOf adds the initial values to an object. It may add them to the data of h.
 func SpecOf(h *histories.History, object *model.Model, o *Options) model.Spec {
 	s := model.Spec{Model: object, Fallback: h.Data.Pack(o.Default), NilReads: model.NilAbsent}
-	if deletes := s.Model.Erases != "" && slices.Contains(h.Functions, s.Model.Erases); !o.Default.IsNil() && !deletes {
+	if h.NilMayBeUnknown && !o.Default.IsNil() && !hasDeletes(h, object) {
 		s.NilReads = model.NilUnconstrained
 	}
 	s.Initial = make(map[int32]histories.Datum, len(o.Initial))
+	for _, key := range keysThatBeganEmpty(h, &s) {
+		s.Initial[key] = model.NilDatum
+	}
 	for k, key := range h.Keys {
 		if v, ok := o.Initial[key]; ok {
 			s.Initial[int32(k)] = h.Data.Pack(v)
@@ -161,6 +164,45 @@ func SpecOf(h *histories.History, object *model.Model, o *Options) model.Spec {
 		s.Fallback = h.Data.Pack(histories.Map(pairs...))
 	}
 	return s
+}
+
+func hasDeletes(h *histories.History, object *model.Model) bool {
+	return object.Erases != "" && slices.Contains(h.Functions, object.Erases)
+}
+
+// keysThatBeganEmpty returns the keys that a read found empty, if the history shows that the default value of s was
+// not stored in advance. That is so in many of Knossos's tests, also after they are converted. With the default 0:
+//
+//	read nil; write 1; read 1    the key began empty
+//	write 1; read nil            the key has vanished
+//	read nil                     the same, since nothing shows that the test creates its keys
+func keysThatBeganEmpty(h *histories.History, s *model.Spec) (keys []int32) {
+	holdsValues := s.Model.Register || s.Model.Erases != ""
+	if !holdsValues || hasDeletes(h, s.Model) || s.Fallback == model.NilDatum || s.NilReads != model.NilAbsent {
+		return nil
+	}
+	firstNilRead := slices.Repeat([]int32{histories.Open}, len(h.Keys))
+	firstValue := slices.Clone(firstNilRead)
+	for i := range h.Operations {
+		switch op := &h.Operations[i]; {
+		case op.Outcome != histories.Happened:
+		case op.F == histories.Read && op.Result == model.NilDatum:
+			firstNilRead[op.Key] = min(firstNilRead[op.Key], op.Invoked)
+		default:
+			firstValue[op.Key] = min(firstValue[op.Key], op.Completed)
+		}
+	}
+	createsKeys := false
+	for key, at := range firstNilRead {
+		if at != histories.Open {
+			keys = append(keys, int32(key))
+			createsKeys = createsKeys || (at < firstValue[key] && firstValue[key] != histories.Open)
+		}
+	}
+	if !createsKeys {
+		return nil
+	}
+	return keys
 }
 
 // initialOfSteps returns the initial values of the keys of transactions, unless they are nil. A default that is a map

@@ -257,6 +257,7 @@ func (r *reading) buildHistory(read func() error) (*histories.History, error) {
 	h.ClockError = r.ClockError
 	r.clock.rebaseTimes(h)
 	h.Whole = !r.partial
+	h.NilMayBeUnknown = r.IsJepsen()
 	h.Notes = append(r.warnings, h.Notes...)
 	if r.untimed {
 		h.Notes = append(h.Notes, noRealTime)
