@@ -19,7 +19,8 @@ import (
 // This file translates a table of what each node said about leaders to the model leadership. Each line is a read.
 // The table has no writes, but somebody must have elected each leader in it, at an unknown time. So each pair of a
 // leader and an epoch becomes a write of unknown outcome, which begins with the first poll. Each read also says whom
-// its node took for the leader, from which the checker infers the terms.
+// its node took for the leader, from which the checker infers the terms. A poll that got no state is a read that
+// failed, so that it counts for outages.
 
 // A view is one node's knowledge about one key.
 type view struct{ node, key string }
@@ -31,17 +32,24 @@ type keyEpoch struct {
 
 const noEpoch = -1
 
-// A poll is the answer of one node.
+// A poll is a question to one node, with its answer.
 type poll struct {
 	Line
 	view
 	leader string // "" if the node named none
 	epoch  int64  // or noEpoch
+	// isAnswered is set if the node answered, even if it named no leader.
+	isAnswered bool
 }
 
-func (p poll) isComplete() bool { return p.leader != "" && p.epoch != noEpoch }
+func (p poll) isComplete() bool { return p.isAnswered && p.leader != "" && p.epoch != noEpoch }
 
-// parsePolls returns the lines in which a node answered, even if it named no leader.
+// answeredPolls returns the polls in which a node answered.
+func (g *flatLog) answeredPolls() []poll {
+	return slices.DeleteFunc(g.parsePolls(), func(p poll) bool { return !p.isAnswered })
+}
+
+// parsePolls returns the lines in which a node was asked.
 func (g *flatLog) parsePolls() (polls []poll) {
 	nodes := g.fieldsOf("node")
 	keys := g.keyFields()
@@ -63,7 +71,9 @@ func (g *flatLog) parsePolls() (polls []poll) {
 		}
 		isEmpty := cell.Word(line.Get(leader)) == "" && cell.Word(line.Get(epoch)) == ""
 		// A failed poll may be logged with zeros. Any other epoch is an answer, whatever else its line reports.
-		if !isEmpty && line.function != vocab.None && (p.epoch > 0 || !reportsFailure(line) || saysNoLeader(line)) {
+		p.isAnswered = !isEmpty && (p.epoch > 0 || !reportsFailure(line) || saysNoLeader(line))
+		wasAsked := slices.Contains(pollWords, line.function) && (p.node != "" || reportsFailure(line))
+		if line.function != vocab.None && (p.isAnswered || wasAsked) {
 			polls = append(polls, p)
 		}
 	}
@@ -110,9 +120,14 @@ func (g *flatLog) translatePolls() error {
 	states := newElectedStates(polls)
 	isWritten := map[[2]string]bool{}
 	var reads []Line
+	failed := 0
 	for _, p := range polls {
 		leader, epoch, isEvidence := states.stateShownBy(p)
+		read := []histories.Field{textField("process", "the poller of "+p.node), textField("f", "read"), textField("node", p.node)}
 		if !isEvidence {
+			p.Fields = slices.Concat(g.timesOf(p.Line), read, []histories.Field{textField("key", p.key), textField("outcome", "fail")})
+			reads = append(reads, p.Line)
+			failed++
 			continue
 		}
 		if p.node == "" {
@@ -125,8 +140,7 @@ func (g *flatLog) translatePolls() error {
 			election := Line{Record: split.Record{Line: p.Line.Line, Fields: g.lines[0].Fields}, File: p.File}
 			g.addRecord(election, append(answer, textField("process", fmt.Sprintf("election %d", len(isWritten))), textField("f", "write"), textField("outcome", "unknown"))...)
 		}
-		read := []histories.Field{textField("process", "the poller of "+p.node), textField("f", "read"), textField("outcome", "ok"), textField("node", p.node)}
-		said := []histories.Field{textField("leader", p.leader), {Name: "epoch", Value: histories.Int(epoch)}}
+		said := []histories.Field{textField("outcome", "ok"), textField("leader", p.leader), {Name: "epoch", Value: histories.Int(epoch)}}
 		p.Fields = slices.Concat(g.timesOf(p.Line), answer, read, said)
 		reads = append(reads, p.Line)
 	}
@@ -134,8 +148,11 @@ func (g *flatLog) translatePolls() error {
 	if g.MaxStaleness == 0 {
 		g.addNote("to fail on a node that stays behind, set a limit such as --max-staleness 10s")
 	}
-	if len(reads) < len(g.lines) {
-		g.addNote("polls that are left out, because they failed, or show neither a leader nor a lag: %d", len(g.lines)-len(reads))
+	if failed > 0 {
+		g.addNote("polls that count only for outages, because they failed, or show neither a leader nor a lag: %d", failed)
+	}
+	if len(polls) < len(g.lines) {
+		g.addNote("lines that are left out, because they are no polls: %d", len(g.lines)-len(polls))
 	}
 	return nil
 }
@@ -176,7 +193,7 @@ func (s *electedStates) stateShownBy(p poll) (leader string, epoch int64, isEvid
 	previous, hasPrevious := s.shown[p.view]
 	leader = s.leaders[keyEpoch{p.key, epoch}]
 	switch {
-	case epoch == noEpoch || epoch >= s.newest[p.key]:
+	case !p.isAnswered || epoch == noEpoch || epoch >= s.newest[p.key]:
 		return "", 0, false
 	case hasPrevious && epoch < previous.epoch: // a node that starts up may answer with zeros
 		return "", 0, false
@@ -199,6 +216,8 @@ func (g *flatLog) doubtLeaderlessNodes(polls []poll) {
 	lastAnswer := map[view]int{}
 	for i, p := range polls {
 		switch {
+		case !p.isAnswered:
+			continue
 		case p.leader != "":
 			lastNamed[p.key] = i + 1
 			delete(gaps, p.view)

@@ -58,7 +58,7 @@ func (g *flatLog) inferPolls() error {
 			"record the epoch or term of each answer in a field such as leader_epoch, or name its field with --field epoch=NAME", g.fieldOf("node"))
 	}
 	g.inferFailures(g.lines)
-	polls := g.parsePolls()
+	polls := g.answeredPolls()
 	if len(polls) > 0 {
 		g.askAboutPollColumns(polls)
 	}
@@ -82,7 +82,7 @@ func (g *flatLog) askAboutPollColumns(polls []poll) {
 			if !isPlausible && misfits == 0 {
 				return
 			}
-			switch other := countPollMisfits(g.withChoice(choice.Mapping).parsePolls()); {
+			switch other := countPollMisfits(g.withChoice(choice.Mapping).answeredPolls()); {
 			case other > misfits || (other == misfits && !isPlausible):
 				return
 			case !isPlausible:

@@ -17,7 +17,9 @@ import (
 func (g *flatLog) continueEpochs(polls []poll) {
 	byKey := map[string][]*poll{}
 	for i := range polls {
-		byKey[polls[i].key] = append(byKey[polls[i].key], &polls[i])
+		if p := &polls[i]; p.isAnswered {
+			byKey[p.key] = append(byKey[p.key], p)
+		}
 	}
 	idField := g.fieldWithRole("topic id")
 	for _, key := range slices.Sorted(maps.Keys(byKey)) {
