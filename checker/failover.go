@@ -196,8 +196,8 @@ func (v *Verdict) WhyUntested() string {
 	return "no read reached an old leader after its successor's first write"
 }
 
-// WithInferredTerms returns the history as a check with the same options sees it. If h tells who leads only by
-// the roles on its answers, the result also has the terms that these imply. Otherwise it is h.
+// WithInferredTerms returns the history as a check with the same options sees it. If h has
+// roles on its answers, the result also has the events about leaders that these imply. Otherwise it is h.
 func WithInferredTerms(h *histories.History, o Options) *histories.History {
 	if !h.HasRoleAnswers() {
 		return h

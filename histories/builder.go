@@ -22,11 +22,12 @@ var errBuilt = errors.New("the history was already built; start a new Builder")
 //   - the ok has the value read or dequeued;
 //   - the node and the path may be on either event, and the completion takes precedence;
 //   - an ok with the value false did not happen, if the function is one that can
-//     be refused: cas, acquire, release;
-//   - the value of a fail or an info is ignored;
+//     be refused: cas, acquire, release. It is Declined, and so is such a fail;
+//   - any other value of a fail or an info is ignored;
 //   - an operation without completion has an unknown outcome, as after info;
 //   - a client invoking again after an unknown outcome becomes a new client, with
-//     its own number and a warning: the old operation may still take effect;
+//     its own number and a warning: the old operation may still take effect.
+//     See KeepsClient for the exception;
 //   - an info of a client that has no open operation is ignored, with a warning;
 //   - if the last reads have the field final?, they are the final reads.
 //
@@ -337,10 +338,12 @@ func (b *Builder) complete(e *Event, d *draft, c *client, position int32, line i
 	}
 	switch {
 	case e.Type == Info:
-		c.retired, c.draft = true, draft{}
+		c.retired = !KeepsClient(b.functions.list[o.F], o.Node != 0)
+		c.draft = draft{}
 		b.giveUp(o, e.Time)
 	case e.Type == Fail || e.Value == Bool(false) && canRefuse(o.F):
 		o.Outcome, o.Completed, o.Return = Failed, position, e.Time
+		o.Declined = e.Value == Bool(false) && canRefuse(o.F)
 	default:
 		o.Outcome, o.Completed, o.Return = Happened, position, e.Time
 		if _, known := e.Version.Get(); known {
@@ -353,6 +356,13 @@ func (b *Builder) complete(e *Event, d *draft, c *client, position int32, line i
 		return b.result(o, e, line)
 	}
 	return nil
+}
+
+// KeepsClient reports whether a client stays the same one after an operation of unknown outcome. That is so
+// after a read, which cannot take effect later. But where reads name no node, the client stands for its
+// connection, which may lead to another node after a timeout.
+func KeepsClient(function string, namesNode bool) bool {
+	return namesNode && commonName(function) == knownFunctions[Read]
 }
 
 // giveUp records when the outcome of an operation became unknown.

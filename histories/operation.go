@@ -49,7 +49,13 @@ type Operation struct {
 	// F is the function; an index into the History's Functions.
 	F       Func
 	Outcome Outcome
+	// Declined is set if the operation failed because its node answered false, as to a compare-and-set that
+	// expected another value.
+	Declined bool
 }
+
+// IsAnswered reports whether a node served the operation: it happened, or was declined.
+func (a *Operation) IsAnswered() bool { return a.Outcome == Happened || a.Declined }
 
 // Precedes reports whether a completed before b began.
 func (a *Operation) Precedes(b *Operation) bool { return a.Completed < b.Invoked }

@@ -114,7 +114,7 @@ func (h *History) HasRoleAnswers() bool { return len(h.roles.answers) > 0 }
 //
 // The result is the zero value if the operation names no node, or got no answer: after a timeout, a
 // client can only log what it believed before. A node that refuses a request as a follower did answer.
-// A refusal as leader does not count, since it may be such a belief too.
+// A refusal as leader does not count, since it may be such a belief too, unless the operation was Declined.
 func (h *History) RoleAnswerOf(op *Operation) RoleAnswer {
 	t := &h.roles
 	if op.Node == 0 || op.Completed < 0 || int(op.Completed) >= len(t.byPosition) || t.byPosition[op.Completed] == 0 {
@@ -128,7 +128,7 @@ func (h *History) RoleAnswerOf(op *Operation) RoleAnswer {
 	default:
 		a.Role = FollowerRole
 	}
-	if a.Role == LeaderRole && op.Outcome != Happened {
+	if a.Role == LeaderRole && !op.IsAnswered() {
 		return RoleAnswer{}
 	}
 	return a

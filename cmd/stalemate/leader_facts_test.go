@@ -33,7 +33,7 @@ func TestFactsAboutLeadersOutrankAssumptions(t *testing.T) {
 		{"one-reader.jsonl", gate, exitUndecided, "nothing shows when e1 gave up the lead"},
 		{"silent-successor.jsonl", limit, exitViolated, "a still answered 5000 ms after the first write under c"},
 		{"small-two-leaders.jsonl", limit, exitViolated, "a still answered on path db 7010 ms after"},
-		{"small-old-writer.jsonl", limit, exitViolated, "a still acknowledged a write as leader 6990 ms after"},
+		{"small-old-writer.jsonl", limit, exitViolated, "a still answered a write as leader 6990 ms after"},
 		{"two-leaders-held.jsonl.gz", limit, exitViolated, "1070 ms after"},
 		{"cache-called-lost.jsonl.gz", "--fail-on lost-writes", exitHolds, "no read shows a loss"},
 		{"etcd-open-overlap.jsonl.gz", limit, exitHolds, "no old leader answered as leader"},

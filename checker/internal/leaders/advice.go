@@ -18,8 +18,9 @@ const (
 	MissingWrite     Missing = "write"     // a write under a later leader, to measure from
 	MissingStaleness Missing = "staleness" // whether the read was stale
 
-	missingTimes Missing = "times" // the times of events
-	missingNames Missing = "names" // names of nodes that match between operations and events
+	missingCompared Missing = "compared" // the value that a declined compare-and-set found
+	missingTimes    Missing = "times"    // the times of events
+	missingNames    Missing = "names"    // names of nodes that match between operations and events
 )
 
 // Recorder says who recorded a history, and so what the user can do to get a better one.
@@ -54,6 +55,7 @@ var remediesForRecorders = map[Missing]string{
 	MissingNode:      "give each operation the field node",
 	MissingWrite:     "let clients write after each takeover",
 	MissingStaleness: "test registers, and write each value only once",
+	missingCompared:  "record the value that a declined compare-and-set found, as a read",
 	missingTimes:     "give each event the field time",
 	missingNames:     "give each operation the field node, spelt as in the event leads; also " + recordResignations,
 }

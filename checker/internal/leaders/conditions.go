@@ -126,7 +126,7 @@ func (f *Findings) NoStaleLeader() Answer {
 		return withFewestAssumptions(f.Deposed)
 	case len(f.Open) > 0:
 		return openAnswer(f.Open[0], "")
-	case f.NothingStale:
+	case f.NothingStale && (f.Unmeasured == nil || f.Unmeasured.Missing != missingCompared):
 		return holds("no read was stale", noAssumptions)
 	case !f.NamesLeaders:
 		return f.undecidedForLackOfLeaders(noLeaders + ", so stale reads may be a deposed leader's")
@@ -268,7 +268,7 @@ func (f *Findings) whyWithin(worst *Failover) string {
 func overlapText(f *Failover) string {
 	did := "still answered" + words.Prefixed(" on path ", f.Path)
 	if f.OfWrites {
-		did = "still acknowledged a write as leader"
+		did = "still answered a write as leader"
 	}
 	under := cmp.Or(f.FirstWriteUnder, f.New)
 	return fmt.Sprintf("%s %s %.0f ms after the first write under %s", f.Old, did, math.Ceil(*f.OverlapMS), under)

@@ -51,7 +51,7 @@
 // event with the time 5 s, and with 4 s in the field "earliest" of the history file. The change
 // happened between the two. An event with that field is called dated.
 //
-// A history may instead have a role on each answer, or polls of whom each node takes for the leader.
+// A history may also have a role on each answer, or polls of whom each node takes for the leader.
 // Readers only pass these on. [WithInferredTerms] turns them into the three events, before any check.
 //
 // # Facts

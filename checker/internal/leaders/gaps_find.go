@@ -131,7 +131,11 @@ func (f *gapFinder) isAtNoRecordedLeader(t *Term, write *histories.Operation) bo
 // Any other early write at another node makes only a gap.
 func (f *gapFinder) findGapBeforeFirstTerm(first *Term) {
 	l := first.node.leadership
-	acks := l.acksBetween(-1, first.Began.Position)
+	// A follower that names the epoch of the first term has forwarded its write to that leader.
+	isUnderFirst := func(write *histories.Operation) bool {
+		return first.Epoch != histories.Version{} && f.h.RoleAnswerOf(write).Epoch == first.Epoch
+	}
+	acks := slices.DeleteFunc(slices.Clone(l.acksBetween(-1, first.Began.Position)), isUnderFirst)
 	if len(acks) == 0 {
 		return
 	}

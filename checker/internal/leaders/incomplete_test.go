@@ -100,7 +100,7 @@ func TestEachAnswerSaysWhy(t *testing.T) {
 		{overlap, failedOver + cutOff + "3s a read 1; 4s a read 0 fail", "holds: no old leader answered as leader"},
 		{overlap, failedOver + "2s start-isolate a; 5.5s a read 1; 5.6s stop-isolate a", "a longer fault may give a longer overlap"},
 		{overlap, failedOver + "7s a write 3", "undecided: the write at a"},
-		{overlap, declared + failedOver + "7s a write 3", "violated: a still acknowledged a write as leader 2000 ms"},
+		{overlap, declared + failedOver + "7s a write 3", "violated: a still answered a write as leader 2000 ms"},
 		{overlap, otherNames, "undecided: no operation names a node that led"},
 		{overlap, "1s a write 1; 4s b leads; 5s b read 1", "undecided: the history does not say who led before 4.0 s"},
 		{untested, failedOver + cutOff + "7s a read 0 fail", "holds: reads reached"},

@@ -83,7 +83,7 @@ func (w *tenureWatcher) watchOperations(firstReads *FirstReadIndex) {
 			op = asAcknowledgedAt(firstReads.ofWrite[op], op)
 		}
 		switch s := w.serviceOf(op); {
-		case s == noService:
+		case s == noService, op.Declined:
 		case op.Outcome == histories.Happened:
 			w.handleSuccess(op, s)
 		default:

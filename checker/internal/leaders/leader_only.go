@@ -51,7 +51,7 @@ func (table *leaderOnlyTable) forwardsWrites() bool {
 // Otherwise the result is unproven.
 func (table *leaderOnlyTable) proveNeedsRole(t *tenure, op *histories.Operation) (Assumptions, Evidence) {
 	s := table.history.serviceOf(op)
-	if s == noService {
+	if s == noService || op.Declined { // a follower that takes no writes may still compare values
 		return unproven, ""
 	}
 	// profile sums up how followers and old leaders responded to this service in the whole history.

@@ -126,6 +126,7 @@ var whyOpen = map[Missing]string{
 	MissingShard:     "nothing shows which leader's data was stale",
 	MissingNode:      "it names no node",
 	MissingWrite:     "no write is known to have succeeded under a later leader when its answers became stale",
+	missingCompared:  "it declined a compare-and-set that expected the newest value",
 	MissingStaleness: "its value does not show whether it was stale",
 }
 

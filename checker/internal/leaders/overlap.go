@@ -145,7 +145,7 @@ func (m *overlapMeasurement) measureNode(n *node) {
 			tally = m.tallies[t.term.index]
 		}
 		var blame Blame
-		mayOverlap := op.Outcome == histories.Happened && m.hasTimes && op.Return >= tally.noOverlapBefore
+		mayOverlap := op.IsAnswered() && m.hasTimes && op.Return >= tally.noOverlapBefore
 		// Only a client's read or write counts.
 		if mayOverlap && m.serviceOf(op) != noService && !m.isSystemWrite(op) {
 			blame = m.blameAnswer(n, t, op)

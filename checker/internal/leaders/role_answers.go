@@ -11,7 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
 
-// A history may have no events "leads", but a role on each answer. This file infers the events from these:
+// A history may have a role on each answer. This file infers the events about leaders from these:
 //
 //	a answers as leader      a leads
 //	b answers as leader      b leads
@@ -20,26 +20,40 @@ import (
 //
 // The third answer may also come from a new term of a. Epochs decide that. Without them a stays
 // deposed, unless hasReturned finds a sign of a new election. Either is the assumption answerOrder.
+//
+// If the history records some of these events itself, they are followed in their order among the answers,
+// and only what they lack is added.
 
 // assumedFlag is the field of an inferred election which says that it rests on answerOrder.
 const assumedFlag = "assumed"
 
 // WithInferredTerms returns a fork of a history that also has the events which the roles on its answers
 // imply. These share their positions with other events, so that none is renumbered. It returns h itself
-// if h has terms already. The other parameters are as for NewTimeline.
+// if that has been done already. The other parameters are as for NewTimeline.
 func WithInferredTerms(h *histories.History, roles *recorded.Roles, values func() *written.Index, valuesAreLeaders bool) *histories.History {
-	if len(h.Terms()) > 0 {
+	if slices.ContainsFunc(h.Faults, isInferredElection) {
 		return h
 	}
 	evidence := sync.OnceValue(func() *missFinder { return newMissFinder(&indexedHistory{h: h, roles: roles, values: values()}) })
-	byKey, lacksRoles := collectSightings(h, roles, valuesAreLeaders)
+	terms := h.Terms()
+	scopes := ScopesOfTerms(h, terms, valuesAreLeaders)
+	byKey, lacksRoles := collectSightings(h, roles, scopes)
+	keys := append([]histories.Value{histories.Nil}, h.Keys...)
+	reports := map[histories.Value][]histories.RoleReport{}
+	for _, r := range h.RoleReports() {
+		keys = append(keys, r.Key)
+		reports[r.Key] = append(reports[r.Key], r)
+	}
+	if scopes.LedKeys() > 0 && len(reports[histories.Nil]) == 0 {
+		delete(byKey, histories.Nil) // these answers are about keys too, and need not have one leader
+	}
 	var events []histories.Event
-	for _, key := range append([]histories.Value{histories.Nil}, h.Keys...) {
-		t := termTracer{h: h, roles: roles, evidence: evidence, key: key, nodes: map[string]*tracedNode{}, highestEpoch: -1}
+	for _, key := range keys {
+		t := termTracer{h: h, roles: roles, evidence: evidence, key: key, nodes: map[string]*tracedNode{}, highestEpoch: -1, reports: reports[key]}
 		events = append(events, t.trace(byKey[key])...)
 		delete(byKey, key)
 	}
-	if len(events) > 0 && len(h.Groups()) == 0 {
+	if len(events) > 0 && len(terms) == 0 && len(h.Groups()) == 0 {
 		// The list of members says that no answer can belong to a missing term, provided that each has a role.
 		members := histories.Group{Nodes: slices.Sorted(slices.Values(h.Nodes[1:]))}.Event()
 		members.Time = h.Operations[0].Call
@@ -52,6 +66,10 @@ func WithInferredTerms(h *histories.History, roles *recorded.Roles, values func(
 	return fork
 }
 
+func isInferredElection(e histories.Event) bool {
+	return slices.ContainsFunc(e.Extra, func(f histories.Field) bool { return f.Name == assumedFlag })
+}
+
 // termTracer turns the sightings of one leadership into events.
 type termTracer struct {
 	h        *histories.History
@@ -59,10 +77,14 @@ type termTracer struct {
 	evidence func() *missFinder
 	key      histories.Value
 	nodes    map[string]*tracedNode
+	// reports has the recorded events that are still ahead, and elections those of them that begin a term.
+	reports, elections []histories.RoleReport
 
 	// leader is the newest one, or nil, and electedBy is the operation that showed its election.
 	leader    *tracedNode
 	electedBy *histories.Operation
+	// isOnlyRecorded is set if an event has recorded that election, and the leader has not answered as such since.
+	isOnlyRecorded bool
 	// These are the epoch of the first election, or 0, and the highest one, or -1.
 	firstEpoch, highestEpoch int64
 	events                   []histories.Event
@@ -78,6 +100,8 @@ type tracedNode struct {
 	// These are the positions of its last election, or -1, and of the next election of another node.
 	termBegan, replacedAt int32
 	hasRole               bool
+	// recordedResignation is the position of its last event "resigns", or 0.
+	recordedResignation int32
 	// wasNamed is set if only other nodes have told of its last election so far.
 	wasNamed bool
 	// Since it was replaced, it has shown that it is deposed, or has taken a write by a right that nothing shows.
@@ -111,16 +135,24 @@ func (t *termTracer) trace(sightings []sightingRef) []histories.Event {
 			nodes[i].pending = own
 		}
 	}
+	t.elections = slices.DeleteFunc(slices.Clone(t.reports), func(r histories.RoleReport) bool { return r.Kind != histories.ElectionReport })
 	for _, ref := range sightings {
+		for len(t.reports) > 0 && t.reports[0].At.Position < ref.position {
+			t.followReport(t.reports[0])
+			t.reports = t.reports[1:]
+		}
 		s := ref.resolve(t.h)
 		if ref.isHearsay {
 			t.heardOfLeader(t.node(s.Leader), s)
 			continue
 		}
 		n := nodes[s.Node]
-		if ref.leads {
+		switch {
+		case ref.leads && t.isExplainedByReport(n, s):
+		case ref.leads:
 			t.sawLeader(n, s)
-		} else {
+		case n == t.leader && t.isOnlyRecorded: // a script may record a promotion before it takes effect
+		default:
 			t.resign(n, s)
 			n.lastFollowing = s.Operation
 		}
@@ -128,6 +160,40 @@ func (t *termTracer) trace(sightings []sightingRef) []histories.Event {
 		n.ledAhead = max(0, n.ledAhead-1)
 	}
 	return t.events
+}
+
+// followReport brings the state up to a recorded event, which counts like an answer that took no time.
+func (t *termTracer) followReport(r histories.RoleReport) {
+	n := t.node(r.Node)
+	answer := &histories.Operation{Call: r.At.Latest, Return: r.At.Latest, Invoked: r.At.Position, Completed: r.At.Position}
+	n.hasRole = r.Kind != histories.ResignationReport
+	if !n.hasRole {
+		n.recordedResignation = r.At.Position
+		return
+	}
+	n.lastLeading = answer
+	if r.Kind == histories.ElectionReport {
+		t.elections = t.elections[1:]
+		t.beginTerm(n, answer, r.Epoch, r.At.Position)
+		t.isOnlyRecorded = true
+	}
+}
+
+// isExplainedByReport reports whether a recorded event accounts for an answer as leader: the node resigned while
+// the request was under way, or its election is about to be recorded.
+func (t *termTracer) isExplainedByReport(n *tracedNode, s sighting) bool {
+	if s.Invoked < n.recordedResignation {
+		return true
+	}
+	epoch, hasEpoch := s.Epoch.Get()
+	if len(t.elections) == 0 || t.elections[0].Node != n.name || (hasEpoch && epoch <= t.highestEpoch) {
+		return false
+	}
+	next := t.elections[0]
+	if next.Dated {
+		return next.At.Earliest <= s.Return
+	}
+	return next.At.Latest-maxNoticeDelay <= s.Return
 }
 
 func (t *termTracer) heardOfLeader(n *tracedNode, s sighting) {
@@ -139,6 +205,11 @@ func (t *termTracer) heardOfLeader(n *tracedNode, s sighting) {
 
 func (t *termTracer) sawLeader(n *tracedNode, s sighting) {
 	switch epoch, hasEpoch := s.Epoch.Get(); {
+	case n == t.leader && n.hasRole && t.isOnlyRecorded:
+		t.isOnlyRecorded = false
+		if hasEpoch {
+			t.highestEpoch = max(t.highestEpoch, epoch)
+		}
 	case t.leader == nil, hasEpoch && t.highestEpoch >= 0 && epoch > t.highestEpoch:
 		t.elect(n, s, n.earliestElection(), false)
 	case hasEpoch && epoch < t.highestEpoch:
@@ -166,7 +237,7 @@ func (t *termTracer) sawLeader(n *tracedNode, s sighting) {
 func (t *termTracer) electOrClaim(n *tracedNode, s sighting) {
 	successor := t.leader
 	wasSentDuringTerm := n.termBegan >= 0 && (s.Invoked < t.electedBy.Completed || (n.resignedBy != nil && s.Invoked < n.resignedBy.Completed))
-	tookWrite := t.roles.Writes(s.Operation)
+	tookWrite := t.tookWrite(s)
 	isNew := n.lastLeading == nil && n.lastFollowing == nil
 	switch {
 	case wasSentDuringTerm, isNew && !tookWrite && t.lookAhead(n).lacks != nil: // the latter may have led before the history began
@@ -198,7 +269,7 @@ func (t *termTracer) electOrClaim(n *tracedNode, s sighting) {
 func (t *termTracer) hasReturned(n *tracedNode, s sighting) bool {
 	successor := t.leader
 	own := t.lookAhead(n)
-	tookWrite := t.roles.Writes(s.Operation)
+	tookWrite := t.tookWrite(s)
 	switch {
 	case !successor.hasRole:
 		return true
@@ -212,6 +283,8 @@ func (t *termTracer) hasReturned(n *tracedNode, s sighting) bool {
 	seen := t.lookAhead(successor).has
 	return (seen != nil && seen.Completed <= n.leadsUntil()) || (outlasts && stepsDown && !n.isDeposed)
 }
+
+func (t *termTracer) tookWrite(s sighting) bool { return t.roles.Writes(s.Operation) && !s.Declined }
 
 // earliestElection returns the time from which a node may have had the term that it shows now.
 func (n *tracedNode) earliestElection() (earliest int64) {
@@ -284,8 +357,7 @@ func (t *termTracer) elect(n *tracedNode, s sighting, earliest int64, isAssumed 
 	if t.leader == nil {
 		position = s.Invoked
 		at = s.Call
-	} else {
-		t.leader.replacedAt = s.Completed
+		t.firstEpoch, _ = s.Epoch.Get()
 	}
 	if t.leader == nil || s.Call == histories.UnknownTime {
 		earliest = histories.UnknownTime
@@ -294,14 +366,20 @@ func (t *termTracer) elect(n *tracedNode, s sighting, earliest int64, isAssumed 
 	e := histories.NoticedLate(histories.Leads(n.name, s.Epoch, earliest), int64(t.h.ClockError))
 	e.Extra = append(e.Extra, histories.Field{Name: assumedFlag, Value: histories.Bool(isAssumed)})
 	t.events = append(t.events, t.event(e, position, at))
-	if epoch, hasEpoch := s.Epoch.Get(); hasEpoch {
-		t.highestEpoch = epoch
-		if t.leader == nil {
-			t.firstEpoch = epoch
-		}
+	t.beginTerm(n, s.Operation, s.Epoch, position)
+}
+
+// beginTerm makes a node the leader from a position on. shownBy is the answer that showed its election.
+func (t *termTracer) beginTerm(n *tracedNode, shownBy *histories.Operation, epoch histories.Version, position int32) {
+	if t.leader != nil {
+		t.leader.replacedAt = shownBy.Completed
+	}
+	if number, hasEpoch := epoch.Get(); hasEpoch {
+		t.highestEpoch = number
 	}
 	t.leader = n
-	t.electedBy = s.Operation
+	t.electedBy = shownBy
+	t.isOnlyRecorded = false
 	n.termBegan = position
 	n.replacedAt = histories.Open
 	n.isDeposed = false

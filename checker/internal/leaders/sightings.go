@@ -33,8 +33,9 @@ func (ref sightingRef) resolve(h *histories.History) sighting {
 
 func byPosition(a, b sightingRef) int { return cmp.Compare(a.position, b.position) }
 
-// collectSightings returns the sightings of each leadership in order, and whether some answer has no role.
-func collectSightings(h *histories.History, roles *recorded.Roles, valuesAreLeaders bool) (byKey map[histories.Value][]sightingRef, lacksRoles bool) {
+// collectSightings returns the sightings of each leadership in order, and whether some answer has no role. scopes
+// has the leaderships that events record.
+func collectSightings(h *histories.History, roles *recorded.Roles, scopes *Scopes) (byKey map[histories.Value][]sightingRef, lacksRoles bool) {
 	all := make([]sightingRef, 0, len(h.Operations))
 	var writesWithoutRole []int32
 	var hearsay []sightingRef
@@ -48,7 +49,7 @@ func collectSightings(h *histories.History, roles *recorded.Roles, valuesAreLead
 			all = append(all, sightingRef{position: op.Completed, operation: i, answerOf: i, leads: true})
 		case answer.Role == histories.FollowerRole:
 			all = append(all, sightingRef{position: op.Invoked, operation: i, answerOf: i})
-			if valuesAreLeaders && answer.Leader != "" {
+			if scopes.valuesAreLeaders && answer.Leader != "" {
 				hearsay = append(hearsay, sightingRef{position: op.Completed, operation: i, answerOf: i, leads: true, isHearsay: true})
 			}
 		case op.Outcome == histories.Happened:
@@ -71,13 +72,14 @@ func collectSightings(h *histories.History, roles *recorded.Roles, valuesAreLead
 		all = append(all, further...)
 		slices.SortFunc(all, byPosition)
 	}
-	if !isOfKeys {
+	if !isOfKeys && scopes.LedKeys() == 0 {
 		return map[histories.Value][]sightingRef{histories.Nil: all}, lacksRoles
 	}
 	byKey = map[histories.Value][]sightingRef{}
 	for _, ref := range all {
-		key := histories.Nil
-		if s := ref.resolve(h); s.IsOfKey {
+		s := ref.resolve(h)
+		key := scopes.LedKeyOf(s.Operation)
+		if key.IsNil() && s.IsOfKey {
 			key = h.Keys[s.Key]
 		}
 		byKey[key] = append(byKey[key], ref)

@@ -68,7 +68,7 @@ func (x *indexedHistory) addTerms(terms []histories.Term, reports []histories.Ro
 	}
 	isAssumedAt := map[int32]bool{} // has the positions of the inferred elections
 	for i := range x.h.Faults {
-		if e := &x.h.Faults[i]; slices.ContainsFunc(e.Extra, func(f histories.Field) bool { return f.Name == assumedFlag }) {
+		if e := &x.h.Faults[i]; isInferredElection(*e) {
 			isAssumedAt[int32(e.Index)] = recorded.HasFlag(e, assumedFlag)
 		}
 	}

@@ -1,6 +1,11 @@
 package leaders
 
-import "github.com/stalemate-io/stalemate/histories"
+import (
+	"sort"
+
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/histories"
+)
 
 // FindUnmeasured prevents a false pass of the condition "no deposed leader served a stale read".
 //
@@ -24,6 +29,9 @@ func (o *OpenReads) FindUnmeasured(isPathMeasured []bool) (undecided *OpenRead, 
 	var doubt Doubt
 	for i := range o.h.Operations {
 		op := &o.h.Operations[i]
+		if op.Declined && o.expectedNewestValue(op) && o.blamer.Blame(op, op).Deposed != nil {
+			return o.describeWithOverlap(op, Doubt{Missing: missingCompared}, nil), assumed
+		}
 		// The check of one path also overlooks a read that only a read on another path shows to be stale.
 		isMeasured := isPathMeasured[op.Path] && !o.firstReads.MayBeStaleByOtherPath(op)
 		if isMeasured || op.Outcome != histories.Happened || !o.roles.Observes(op) {
@@ -54,4 +62,16 @@ func (o *OpenReads) FindUnmeasured(isPathMeasured []bool) (undecided *OpenRead, 
 		return o.describeWithOverlap(suspect, Doubt{Missing: MissingStaleness}, nil), assumed
 	}
 	return o.Describe(suspect, doubt), assumed
+}
+
+// expectedNewestValue reports whether a compare-and-set expected the value of the last write of its key, which had
+// been acknowledged before it was sent. A node that declines it has probably compared with a stale value. That is no
+// proof, since a store may also decline because of a conflict.
+func (o *OpenReads) expectedNewestValue(op *histories.Operation) bool {
+	if op.F != histories.CAS {
+		return false
+	}
+	writes := o.values.Writes(written.Key(op.Key))
+	sent := sort.Search(len(writes), func(i int) bool { return writes[i].Invoked > op.Completed })
+	return sent > 0 && writes[sent-1].Datum == op.Argument && writes[sent-1].Precedes(op)
 }

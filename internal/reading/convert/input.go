@@ -100,7 +100,7 @@ func (in *input) readRecords(o Options) (h *histories.History, r *reading, err e
 		return err
 	}
 	r, err = in.untilSettled(o, pass)
-	if err != nil || r.leaderScope != "" || !r.usesRoleAnswers(h) {
+	if err != nil || r.leaderScope != "" || !r.hasOnlyRoleAnswers(h) {
 		return h, r, err
 	}
 	in.detectedScope, in.otherScope = suspects.DetectLeaderScope(h)

@@ -101,6 +101,16 @@ func (f *file) setOutcome(done *timeline.Item, kind vocab.Meaning) {
 	if isAbsent && !vocab.MakesNewVersion(done.F) {
 		done.Value = histories.Nil
 	}
+	if done.Type == histories.Fail && vocab.IsConditional(done.F) && f.cols.HasRole(layout.NodeRole) && saysDeclined(e.Value) {
+		done.Value = cell.No
+	}
+}
+
+// saysDeclined reports whether the sign of a failure is a node's answer that the condition of an operation was not
+// met. A word such as "failed" may also stand for a request that reached no node.
+func saysDeclined(v histories.Value) bool {
+	code, _ := v.AsInt()
+	return cell.IsFalse(v) || vocab.StatusCodes[code] == vocab.Refused || vocab.IsCalled(cell.Word(v), vocab.MismatchWords...)
 }
 
 // askMeaning asks what the value of a signal means.

@@ -42,6 +42,9 @@ type Result struct {
 	Again func(choices mapping.Mapping, records int) (Result, error)
 }
 
+// IsTranslated reports whether the operations were derived from a log of messages, locks or polls.
+func (r Result) IsTranslated() bool { return r.flatKind != flatlog.NotFlat }
+
 // WholeFiles is the number of records that stands for all.
 const WholeFiles = 0
 
@@ -80,7 +83,7 @@ func (in *input) buildResult(o Options, h *histories.History, r *reading, direct
 	case r.FormatName == histories.Text.String(): // its lines have no named fields
 	case r.flatKind == flatlog.LeaderPolls:
 		got.RoleAdvice = adviceOnPolls
-	case r.usesRoleAnswers(h) && r.answersWithoutRole == 0 && !r.roleAnswers.haveEpochs():
+	case r.hasOnlyRoleAnswers(h) && r.answersWithoutRole == 0 && !r.roleAnswers.haveEpochs():
 		got.RoleAdvice = adviceOnTerms
 	case !hasEvent(h, "leads"):
 		got.RoleAdvice = r.roleAdvice

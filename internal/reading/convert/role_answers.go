@@ -82,8 +82,9 @@ func (r *reading) deliverEvent(it *timeline.Item) error {
 	return err
 }
 
-// usesRoleAnswers reports whether the checks learn who leads from the roles that this reading has found on answers.
-func (r *reading) usesRoleAnswers(h *histories.History) bool {
+// hasOnlyRoleAnswers reports whether the roles that this reading has found on answers are all that tells who leads.
+// Otherwise the events "leads" say whether leaders lead keys or the cluster.
+func (r *reading) hasOnlyRoleAnswers(h *histories.History) bool {
 	return len(r.roleAnswers.all) > 0 && h.HasRoleAnswers() && r.flatKind == flatlog.NotFlat && !hasEvent(h, "leads")
 }
 
@@ -98,7 +99,7 @@ func countAnswersWithoutRole(h *histories.History) (count int) {
 
 // explainRoleAnswers notes how the roles were read, and asks about the scope if that is open.
 func (r *reading) explainRoleAnswers(h *histories.History, file string) {
-	if !r.usesRoleAnswers(h) {
+	if !r.hasOnlyRoleAnswers(h) {
 		return
 	}
 	choices := []mapping.Choice{

@@ -40,7 +40,7 @@ var UsualWords = func() map[string]Meaning {
 		Returned:  "return returned response end finish complete completion",
 		Happened:  "ok success succeeded successful value found some ack acked applied committed written done swapped stored acquired granted released",
 		Absent:    "empty none nil null missing absent " + strings.Join(absenceWords, " "),
-		Refused:   "fail failed errversion mismatch casmismatch casfailed preconditionfailed",
+		Refused:   "fail failed " + strings.Join(MismatchWords, " "),
 		Uncertain: "info unknown timeout timedout error err errmaybe maybe indeterminate ambiguous",
 	} {
 		for w := range strings.FieldsSeq(words) {
@@ -49,6 +49,9 @@ var UsualWords = func() map[string]Meaning {
 	}
 	return all
 }()
+
+// MismatchWords are the folded words with which stores say that a compare-and-set found another value.
+var MismatchWords = strings.Fields("errversion mismatch casmismatch casfailed preconditionfailed")
 
 // absenceWords are the folded words with which stores say that a key has no value.
 var absenceWords = strings.Fields("notfound keynotfound errnokey errnotfound errkeynotfound nosuchkey nokey nonode errnonode")

@@ -393,7 +393,7 @@ func (t *Timeline) InOrder(o Ordering, take func(*Item) error) (found Findings, 
 
 const noSession = -1
 
-// sessionOf returns the client of a call as if no client were split. After an unknown outcome, it is a new one.
+// sessionOf returns the client of a call as if no client were split. After most unknown outcomes, it is a new one.
 func (t *Timeline) sessionOf(s *span) int32 {
 	c := t.clients[s.client]
 	if c.parallel {
@@ -403,12 +403,17 @@ func (t *Timeline) sessionOf(s *span) int32 {
 		c.session = s.number
 	}
 	session := c.session
-	if s.outcome == histories.Info || s.outcome == 0 {
+	if s.outcome == 0 || (s.outcome == histories.Info && !t.keepsClient(s)) {
 		c.session = noSession
 		c.free = nil
 		c.retired = s.turn + 1
 	}
 	return session
+}
+
+func (t *Timeline) keepsClient(s *span) bool {
+	call := &t.labels[s.events[0].label]
+	return histories.KeepsClient(call.f, call.node != "" || t.labels[s.events[1].label].node != "")
 }
 
 // assignClientNumber gives a call a client number without an open operation, and takes it back at the

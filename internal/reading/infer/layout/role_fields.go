@@ -18,7 +18,7 @@ func isAboutLeaders(role string) bool { return slices.Contains(RoleNames[StateRo
 
 // findRoleFields finds the fields with which an answer tells the role of its node.
 func (l *Layout) findRoleFields(s *Sample) error {
-	if l.Untimed || len(l.Of["node"]) == 0 || l.recordsLeaders(s) {
+	if l.Untimed || len(l.Of["node"]) == 0 {
 		return nil
 	}
 	kind := l.FirstField("type")
@@ -54,11 +54,6 @@ func (l *Layout) findRoleFields(s *Sample) error {
 		})
 	})
 	return l.checkRoleWords(s)
-}
-
-// recordsLeaders reports whether the sample has events such as "leads". These take precedence over roles on answers.
-func (l *Layout) recordsLeaders(s *Sample) bool {
-	return s.anyValue(l.FirstField("f"), func(v histories.Value) bool { return cell.Word(v) == "leads" })
 }
 
 // TellsRoles reports whether answers say if their node leads.
