@@ -67,6 +67,8 @@ func resultCode(r *judge.Result) int {
 	switch {
 	case errors.As(r.Err, &exit):
 		return exit.Code
+	case errors.Is(r.Err, judge.ErrInterrupted):
+		return ExitUndecided
 	case errors.Is(r.Err, checker.ErrNothingChecked), errors.Is(r.Err, judge.ErrUnreadable), errors.As(r.Err, &unfinished):
 		return ExitFailed
 	case r.Err != nil:

@@ -14,6 +14,10 @@ import (
 // the end of each operation. Each way to interpret the file is called a reading, and gives another
 // history. This file judges all plausible readings, so that no answer rests on a guess.
 
+const readingsUncheckedText = "there are several ways to interpret the file, and not all were checked in time; raise --timeout, or choose one with the flags that --explain-input shows"
+
+var errReadingsUnchecked = fmt.Errorf("%w: %s", ErrInterrupted, readingsUncheckedText)
+
 // Files is like Judge for a subject that was read from files. read has the first reading, and can
 // produce the others. If the plausible readings give different final answers, the result is an
 // error that names the flags which select one. A pass warns of each less plausible reading that may
@@ -31,13 +35,19 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 	// Confirm calls the function on the other readings, and returns an error if they disagree with r.
 	agreement, err := read.Confirm(r.answerAndClass(), func(h *histories.History, initial histories.Value) (formats.Judgement, error) {
 		other := judgeReading(formats.Reading{History: h, Initial: initial})
-		if ctx.Err() != nil {
+		if ctx.Err() != nil && other.Answer() != checker.Violated {
 			return formats.Judgement{}, ErrInterrupted
 		}
 		return other.answerAndClass(), nil
 	})
-	if err != nil {
+	switch {
+	case err == nil:
+	case ctx.Err() == nil:
 		return Failed(s.Name, err)
+	case r.Answer() != checker.Undecided:
+		return Failed(s.Name, errReadingsUnchecked)
+	default: // the verdict already says that it is undecided, and why
+		r.Remark(readingsUncheckedText)
 	}
 	if r.Err != nil && read.FunctionAdvice != "" && o.Check.Model == (checker.Model{}) {
 		return Failed(s.Name, fmt.Errorf("%w; %s", r.Err, read.FunctionAdvice))
@@ -51,7 +61,7 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 		r = judgeReading(d.Lagging)
 		divergent := judgeReading(d.Divergent)
 		if r.Err != nil || divergent.Err != nil || ctx.Err() != nil { // both were checked before, so time has run out
-			return Failed(s.Name, ErrInterrupted)
+			return Failed(s.Name, errReadingsUnchecked)
 		}
 		r.Verdict.Unclassify(divergent.Verdict, d.Text)
 		r.applyRequirements(ctx)

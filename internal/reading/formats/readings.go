@@ -120,7 +120,9 @@ func (s *readingSearch) tryOtherChoices(b branch) (agreeing []branch, err error)
 // tryBranch returns the answer for a branch, and completes the branch. The answer is "" if the branch is ruled out.
 func (s *readingSearch) tryBranch(b *branch, c mapping.Choice) (Answer, error) {
 	passed := s.answer == passes
-	isAboutSessions := c.Fields["node"] != "" || c.Fields["process"] != ""
+	// Who made an operation does not matter for linearizability. But in a log of locks, for example, it
+	// decides which operations there are.
+	isAboutSessions := (c.Fields["node"] != "" || c.Fields["process"] != "") && !s.first.IsTranslated()
 	if ((c.Support == mapping.Excuse || c.Support == mapping.UnlikelyExcuse) && passed) || (isAboutSessions && s.class == checker.ClassLinearizable && passed) {
 		return "", nil
 	}

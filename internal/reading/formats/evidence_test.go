@@ -1,0 +1,205 @@
+package formats
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/convert"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
+)
+
+// These tests show that reading a file removes no evidence, and invents none.
+
+func checkWith(t *testing.T, o checker.Options, text string) *checker.Verdict {
+	t.Helper()
+	got := mustRead(t, convert.Options{}.ForCheck(o), text)
+	v, err := checker.CheckContext(t.Context(), got.History, got.CheckOptions(o))
+	if err != nil {
+		t.Fatalf("%v\n%s", err, text)
+	}
+	return v
+}
+
+func TestReadsOfNilBesideAnInitialValue(t *testing.T) {
+	const (
+		header = "start_ms,end_ms,op,key,value,status "
+		jepsen = `{:process 0, :type :invoke, :f :write, :value 1} {:process 0, :type :ok, :f :write, :value 1}
+			{:process 0, :type :invoke, :f :read} {:process 0, :type :ok, :f :read, :value nil}`
+	)
+	for _, test := range []struct {
+		name, text string
+		want       checker.Answer
+		warns      bool
+	}{
+		{"a written key vanishes", rows(header + "0,1,put,a,7,200 2,3,get,a,,404"), checker.Violated, false},
+		{"an empty value", rows(header + "0,1,put,a,7,200 2,3,get,a,7,200 4,5,get,a,,200"), checker.Violated, false},
+		{"an untouched key vanishes", rows(header + "0,1,put,a,7,200 2,3,get,a,7,200 4,5,get,b,,404"), checker.Violated, false},
+		{"a key began empty", rows(header + "0,1,get,a,,404 2,3,put,a,7,200 4,5,get,a,7,200"), checker.Holds, true},
+		{"it began empty and vanishes", rows(header + "0,1,get,a,,404 2,3,put,a,7,200 4,5,get,a,,404"), checker.Violated, true},
+		{"a timeout", rows(header + "0,1,get,a,0,200 2,3,put,a,7,200 4,5,get,a,,timeout"), checker.Holds, false},
+		{"Knossos's rule", jepsen + "{:process 0, :type :invoke, :f :read} {:process 0, :type :ok, :f :read, :value 1}", checker.Holds, true},
+	} {
+		v := checkWith(t, checker.Options{Default: histories.Int(0)}, test.text)
+		if v.Kept != test.want || v.Warns(checker.CodeNilReads) != test.warns {
+			t.Errorf("%s: got %s with the warnings %q, want %s", test.name, v.Kept, v.Warnings, test.want)
+		}
+	}
+}
+
+func TestPollsWithoutAStateCountForOutages(t *testing.T) {
+	for middle, want := range map[string]float64{
+		"2000,3,,,refused 6000,3,,,refused":                         4000,
+		"2000,3,-1,4, 6000,3,-1,4,":                                 4000,
+		"2000,3,,,refused 2000,4,1,4, 6000,3,,,refused 6000,4,1,4,": 0,
+	} {
+		v := checkWith(t, checker.Options{}, rows("ts_ms,broker,leader,leader_epoch,error 0,3,1,4, "+middle+" 7000,3,2,5,"))
+		if v.LongestOutage.MS != want || v.Kept != checker.Holds {
+			t.Errorf("%s: got %s and an outage of %v ms, want %v", middle, v.Kept, v.LongestOutage.MS, want)
+		}
+	}
+}
+
+func TestADeclinedCompareAndSetIsAnAnswer(t *testing.T) {
+	const failover = "client,start_ms,end_ms,server,role,term,op,expected,value,status " +
+		"1,0,10,a,leader,1,write,,1,ok 1,1000,1010,b,leader,2,write,,2,ok 1,2000,2010,b,leader,2,read,,2,ok "
+	for last, want := range map[string][2]string{
+		"a,leader,1,cas,2,3,mismatch":   {"undecided", "violated"},
+		"a,leader,1,cas,7,3,412":        {"holds", "violated"},
+		"a,follower,2,cas,7,3,mismatch": {"holds", "holds"},
+		"a,leader,1,cas,2,3,failed":     {"holds", "holds"}, // the role may be the client's belief
+	} {
+		v := checkWith(t, checker.Options{}, rows(failover+"2,5000,5010,"+last))
+		if got := [2]string{judged(v, checker.AboutStaleLeader, 0), judged(v, checker.AboutOverlap, time.Second)}; got != want {
+			t.Errorf("%s: got %q, want %q", last, got, want)
+		}
+	}
+}
+
+func TestRolesCountBesideEventsAboutLeaders(t *testing.T) {
+	const (
+		first     = ",leads,,,0,,a,,, "
+		second    = ",leads,,,2500,,b,,, "
+		late      = ",leads,,,3500,,b,,, "
+		writes    = "1,set,x,1,1000,1010,a,primary,1,ok 1,set,x,2,3000,3010,b,primary,2,ok ,start-kill,,,2000,,a,,, ,stop-kill,,,5000,,a,,, "
+		deposed   = "2,get,x,1,9000,9010,a,primary,1,ok"
+		following = "2,get,x,1,9000,9010,a,replica,2,ok"
+		returned  = "2,get,x,2,8000,8010,b,replica,3,ok 2,get,x,2,9000,9010,a,primary,3,ok"
+	)
+	for _, events := range []string{"", first, second, late, first + second, first + late} {
+		for last, want := range map[string]checker.Answer{deposed: checker.Violated, following: checker.Holds, returned: checker.Holds} {
+			text := "client,op,key,value,start_ms,end_ms,server,role,term,status " + events + writes + last
+			withoutTerms := strings.Replace(text, "term", "note", 1)
+			for _, text := range []string{text, withoutTerms} {
+				v := checkWith(t, checker.Options{}, rows(text))
+				staleLeader, why, _ := v.JudgeLeaders(checker.AboutStaleLeader, 0)
+				overlap, whyOverlap, _ := v.JudgeLeaders(checker.AboutOverlap, time.Second)
+				if staleLeader != want || (overlap == checker.Violated) != (want == checker.Violated) {
+					t.Errorf("got %s (%s) and %s (%s), want %s for\n%s", staleLeader, why, overlap, whyOverlap, want, rows(text))
+				}
+			}
+		}
+	}
+}
+
+func TestAFirstWriteAtAFollower(t *testing.T) {
+	for term, want := range map[int]checker.Answer{2: checker.Holds, 1: checker.Undecided} {
+		steps := fmt.Sprintf("b follower write x 1 ok %d; b follower read x 1 ok 2; b follower read x 1 ok 2; a leader read x 1 ok 2", term)
+		v := checkWith(t, checker.Options{}, roleLog(steps))
+		if got, why, _ := v.JudgeLeaders(checker.AboutOverlap, time.Second); got != want {
+			t.Errorf("a write in term %d: got %s, want %s: %s", term, got, want, why)
+		}
+	}
+}
+
+func TestAHostMayBeAPartOfTheNameOfAHolder(t *testing.T) {
+	const log = "ts_ms,host,worker,event,lock 0,h0,1,acquired,mail 1,h0,0,acquired,billing 2,h0,1,released,mail "
+	for rest, isDoubtful := range map[string]bool{
+		"3,h1,0,acquired,billing 4,h0,0,released,billing 5,h1,0,released,billing": true,
+		"3,h0,0,released,billing 4,h1,0,acquired,billing 5,h1,0,released,billing": false,
+	} {
+		_, err := mustRead(t, convert.Options{}, rows(log+rest)).ConfirmWith(Checking(t.Context(), checker.Options{}))
+		if IsDoubtful(err) != isDoubtful {
+			t.Errorf("%s: got %v", rest, err)
+		}
+	}
+}
+
+func TestAClientOutlastsAReadThatTimesOut(t *testing.T) {
+	for timeout, want := range map[string]checker.Answer{"get,,4,5,b": checker.Violated, "get,,4,7,b": checker.Violated, "set,3,4,5,b": checker.Holds, "get,,4,5,": checker.Holds} {
+		text := rows("client,op,value,start_ms,end_ms,server,status 1,set,1,0,1,a,ok 1,set,2,2,3,a,ok 1," + timeout + ",timeout 1,get,1,6,8,b,ok")
+		if v := checkWith(t, checker.Options{Promise: checker.ReadYourWrites}, text); v.Kept != want {
+			t.Errorf("%s: got %s, want %s", timeout, v.Kept, want)
+		}
+	}
+}
+
+// fastDeeds returns the operations of a linearizable store that serves several in each millisecond.
+func fastDeeds(random *rand.Rand) (all []deed) {
+	const clients, keys, ticksPerMillisecond = 3, 3, 10
+	var values [keys]int
+	var free [clients]int64
+	now := int64(0)
+	for n := 1; n <= 20; n++ {
+		d := deed{client: random.IntN(clients), key: random.IntN(keys), write: n == 1 || random.IntN(2) == 0}
+		now = max(now+1, free[d.client]) // when it takes effect
+		d.call = max(free[d.client], now-random.Int64N(4)) / ticksPerMillisecond
+		free[d.client] = now + random.Int64N(4)
+		d.done = free[d.client] / ticksPerMillisecond
+		if d.write {
+			values[d.key] = n
+		}
+		d.value = values[d.key]
+		all = append(all, d)
+	}
+	return all
+}
+
+// tableOf returns a log with the rows of one client after those of another, in the order of their names.
+func tableOf(all []deed, names []int) string {
+	all = slices.Clone(all)
+	slices.SortStableFunc(all, func(a, b deed) int { return cmp.Compare(names[a.client], names[b.client]) })
+	text := "client,op,key,value,start_ms,end_ms\n"
+	for _, d := range all {
+		value := ""
+		if d.value != 0 {
+			value = fmt.Sprint(d.value)
+		}
+		text += fmt.Sprintf("%d,%s,k%d,%s,%d,%d\n", names[d.client], map[bool]string{true: "put", false: "get"}[d.write], d.key, value, d.call, d.done)
+	}
+	return text
+}
+
+func TestEqualTimesDoNotOrderTwoClients(t *testing.T) {
+	t.Parallel()
+	violations := 0
+	for seed := range uint64(scale.Count(t, 10_000)) {
+		random := rand.New(rand.NewPCG(seed, 145))
+		all := fastDeeds(random)
+		isHealthy := seed%2 == 0
+		if last := &all[len(all)-1]; !isHealthy {
+			*last = deed{client: last.client, key: all[0].key, value: all[0].value, call: last.call, done: last.done}
+		}
+		text := tableOf(all, []int{0, 1, 2})
+		v := checkWith(t, checker.Options{}, text)
+		if isHealthy && v.Kept != checker.Holds {
+			t.Fatalf("seed %d: a linearizable store is %s: %s\n%s", seed, v.Kept, v.Reason, text)
+		}
+		renamed := tableOf(all, random.Perm(3))
+		if other := checkWith(t, checker.Options{}, renamed); other.Kept != v.Kept {
+			t.Fatalf("seed %d: %s for\n%s\nbut %s for\n%s", seed, v.Kept, text, other.Kept, renamed)
+		}
+		if v.Kept == checker.Violated {
+			violations++
+		}
+	}
+	if violations < scale.Floor(t, 1000) {
+		t.Errorf("only %d violations", violations)
+	}
+}
