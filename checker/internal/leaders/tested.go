@@ -71,6 +71,9 @@ func (m *FailoverMeter) countTestingReads(t *Term, firstWrite *histories.Operati
 		if !m.roles.Reads(op) || !m.couldCatchOldLeader(t, op) {
 			continue
 		}
+		if op.Outcome != histories.Happened && m.scopes.valuesAreLeaders && m.h.HasRoleAnswers() {
+			continue // a poll that failed may not have reached its node
+		}
 		counts := byPath[op.Path]
 		counts.reads++
 		if op.Outcome == histories.Happened {

@@ -192,7 +192,7 @@ func keysThatBeganEmpty(h *histories.History, s *model.Spec) (keys []int32) {
 			firstValue[op.Key] = min(firstValue[op.Key], op.Completed)
 		}
 	}
-	createsKeys := false
+	createsKeys := h.Data.Unpack(s.Fallback) == histories.String("") // the usual way to say that keys begin empty
 	for key, at := range firstNilRead {
 		if at != histories.Open {
 			keys = append(keys, int32(key))

@@ -53,6 +53,24 @@ func TestReadsOfNilBesideAnInitialValue(t *testing.T) {
 	}
 }
 
+func TestAnEmptyTextAsTheInitialValue(t *testing.T) {
+	for key, want := range map[string]checker.Answer{"a": checker.Violated, "b": checker.Holds} {
+		text := rows("start_ms,end_ms,op,key,value,status 0,1,append,a,x,200 2,3,get,a,x,200 4,5,get," + key + ",,404")
+		if v := checkWith(t, checker.Options{Default: histories.String("")}, text); v.Kept != want {
+			t.Errorf("%s is absent: got %s, want %s", key, v.Kept, want)
+		}
+	}
+}
+
+func TestAPollThatFailsTestsNoOldLeader(t *testing.T) {
+	for last, want := range map[string]checker.Answer{"1,,,refused": checker.Violated, "1,1,4,": checker.Holds} {
+		v := checkWith(t, checker.Options{}, pollLog("broker,leader,leader_epoch,error", "1,1,4, 2,1,4,; 2,2,5,; "+last))
+		if got, why, _ := v.JudgeLeaders(checker.AboutUntested, 0); got != want {
+			t.Errorf("%s: got %s, want %s: %s", last, got, want, why)
+		}
+	}
+}
+
 func TestPollsWithoutAStateCountForOutages(t *testing.T) {
 	for middle, want := range map[string]float64{
 		"2000,3,,,refused 6000,3,,,refused":                         4000,
