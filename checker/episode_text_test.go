@@ -46,7 +46,9 @@ func TestAFaultThatTookLongToBeginHasBothTimes(t *testing.T) {
 
 func TestNoInitialValueIsSuggestedIfKeysAreKnownToBeginEmpty(t *testing.T) {
 	for hinted, o := range map[bool]checker.Options{true: {}, false: {Initial: map[histories.Value]histories.Value{}}} {
-		v, err := checker.Check(lostAfterKill(t, "3100000000"), o)
+		h := lostAfterKill(t, "3100000000")
+		h.NilMayBeUnknown = true
+		v, err := checker.Check(h, o)
 		if err != nil {
 			t.Fatal(err)
 		}

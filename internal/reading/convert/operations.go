@@ -204,6 +204,13 @@ func (f *file) readOutput(call, done *timeline.Item) (output histories.Value) {
 	l := f.layout
 	output = c.Get(layout.OutputRole)
 	f.values.Result = c.ColumnOf(layout.OutputRole)
+	if call.F == "cas" && f.values.Result == c.ColumnOf(layout.ValueRole) {
+		// Reads may return their result in the field that has the new value of a cas. That must not hide result=false.
+		if declined := c.ColumnWithFalse(layout.OutputRole); declined != nil {
+			output = declined.Value
+			f.values.Result = declined
+		}
+	}
 	isInValue := !c.HasRole(layout.OutputRole) || (!l.Intervals && output.IsNil() && l.Input == "" && !done.Value.IsNil())
 	if isInValue {
 		output = done.Value

@@ -100,6 +100,17 @@ func TestADeclinedCompareAndSetIsAnAnswer(t *testing.T) {
 	}
 }
 
+func TestTheResultOfACompareAndSetBesideItsNewValue(t *testing.T) {
+	for results, want := range map[[2]string]checker.Answer{
+		{"true", "false"}: checker.Holds, {"1", "0"}: checker.Holds, {"true", "true"}: checker.Violated,
+	} {
+		text := "op,expected,value,result,start_ms,end_ms set,,1,,0,1 cas,1,2," + results[0] + ",2,3 cas,7,3," + results[1] + ",4,5 get,,2,,6,7"
+		if v := checkWith(t, checker.Options{}, rows(text)); v.Kept != want {
+			t.Errorf("%q: got %s, want %s", results, v.Kept, want)
+		}
+	}
+}
+
 func TestRolesCountBesideEventsAboutLeaders(t *testing.T) {
 	const (
 		first     = ",leads,,,0,,a,,, "

@@ -325,6 +325,16 @@ func (c *Columns) ColumnOf(r Role) *Column {
 	return cmp.Or(c.columnForRole(r), &c.Uses[r][0]).Column
 }
 
+// ColumnWithFalse returns a column that has a role and is false or 0 in the record, or nil.
+func (c *Columns) ColumnWithFalse(r Role) *Column {
+	for _, u := range c.Uses[r] {
+		if u.Row == c.Row && cell.IsFalse(u.Value) {
+			return u.Column
+		}
+	}
+	return nil
+}
+
 // HasRole reports whether some field has a role.
 func (c *Columns) HasRole(r Role) bool { return len(c.Uses[r]) > 0 }
 
