@@ -424,6 +424,11 @@ func (v *Verdict) PromiseAnswer() Answer {
 func (v *Verdict) LimitOutages(limit time.Duration) *OutageLimit {
 	l := &OutageLimit{Limit: limit, Kept: Undecided}
 	limitMS := float64(limit) / float64(time.Millisecond)
+	var listed Outage
+	if len(v.Outages) > 0 {
+		listed = slices.MaxFunc(v.Outages, func(a, b Outage) int { return cmp.Compare(a.LengthMS, b.LengthMS) })
+	}
+	verification, _ := v.Verification(AboutOutages)
 	// longest.MS is the length that the history proves, and longest.MostMS the greatest length that
 	// it leaves possible.
 	switch longest := v.LongestOutage; {
@@ -435,19 +440,20 @@ func (v *Verdict) LimitOutages(limit time.Duration) *OutageLimit {
 		if v.Election != nil {
 			l.Reason = (&Outage{Of: Leading, LengthMS: longest.MS}).Summary()
 		}
-		for i := range v.Outages {
-			if o := &v.Outages[i]; o.LengthMS == longest.MS {
-				l.Reason = fmt.Sprintf("%s, from %s on", o.Summary(), timetext.Time(timetext.FromMS(*o.FromMS)))
-				break
-			}
+		if listed.LengthMS >= longest.MS {
+			l.Reason = fmt.Sprintf("%s, from %s on", listed.Summary(), timetext.Time(timetext.FromMS(*listed.FromMS)))
 		}
 	case longest.MostMS > limitMS && v.Election != nil:
 		l.Reason = "one may have lasted " + outageLength(longest.MostMS) + ", since the instances did not show their roles all the time"
+	case listed.LengthMS > limitMS:
+		l.Reason = listed.Summary() + ", which exceeds the limit by less than the error of the clocks"
 	case longest.MostMS > limitMS:
 		l.Reason = "one may have lasted " + outageLength(longest.MostMS) + ", but clients tried too seldom, or only what a healthy system may refuse too"
 		if longest.IfWritesLost {
 			l.Reason = "one may have lasted " + outageLength(longest.MostMS) + ", in which only a cut-off node acknowledged writes, and nothing shows that these lasted"
 		}
+	case verification.Refusal != "":
+		l.Reason = verification.Refusal
 	default:
 		l.Kept = Holds
 		l.Reason = "none was longer than " + outageLength(longest.MostMS)

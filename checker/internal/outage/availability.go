@@ -22,12 +22,10 @@ type Stall struct {
 // times, to measure for how long none succeeded.
 type Availability struct {
 	Outcomes
-	// successes has the times at which successful operations returned.
-	successes []int64
+	// successTimes has the times at which successful operations returned, from the first to the last invocation.
+	successTimes
 	// failures has the times at which all other operations were invoked.
 	failures []int64
-	// first and last are the times of the first and the last invocation.
-	first, last int64
 	// Operations after the position end are counted but not timed, because clients pause before the
 	// final reads, which would look like an outage.
 	end int32
@@ -74,28 +72,9 @@ func (s *Availability) add(op *histories.Operation) {
 	}
 }
 
-// LongestWithoutSuccess returns the longest gap between successes that overlaps a fault, in
-// nanoseconds. s.successes must be sorted.
-func (s *Availability) LongestWithoutSuccess(f *recorded.Fault) (longest int64) {
-	// i is the first success since the fault began, so the first gap to measure ends there.
-	i, _ := slices.BinarySearch(s.successes, f.From)
-	clientsHadStopped := i == len(s.successes) && f.From > s.last
-	if f.To < s.first || clientsHadStopped {
-		return 0
-	}
-	since := s.first
-	if i > 0 {
-		since = s.successes[i-1]
-	}
-	for _, at := range s.successes[i:] {
-		longest = max(longest, at-since)
-		since = at
-		if at >= f.To {
-			return longest
-		}
-	}
-	// No success came after the fault, so the last gap lasts until the last invocation.
-	return max(longest, s.last-since)
+// LongestWithoutSuccess returns the longest gap between successes that overlaps a fault, in nanoseconds.
+func (s *Availability) LongestWithoutSuccess(f *recorded.Fault) int64 {
+	return s.longestGap(f.From, f.To)
 }
 
 // TimeAfterLastSuccess returns the period after the last success in which clients went on trying,

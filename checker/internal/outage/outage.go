@@ -71,9 +71,11 @@ func (c Cluster) Measure(lost map[int32]bool) (r Result, timed bool) {
 	var members *membership
 	meters := attempts.measureServices()
 	r.Starved = attempts.describeStarvation(meters[0], meters[1])
+	r.LongestPossible = attempts.longestWriteGapUnderFaults()
 	for _, meter := range meters {
-		r.Longest = max(r.Longest, meter.shown.longest)
-		r.LongestPossible = max(r.LongestPossible, r.Longest, meter.longestPossible())
+		// The two ends of a silence may have been timed by different clocks.
+		r.Longest = max(r.Longest, meter.shown.longest-int64(c.History.ClockError))
+		r.LongestPossible = max(r.LongestPossible, meter.shown.longest, meter.possible.longest)
 		if len(meter.shown.found) == 0 {
 			continue
 		}
@@ -88,7 +90,7 @@ func (c Cluster) Measure(lost map[int32]bool) (r Result, timed bool) {
 // LongestPossibleOfWrites is like Result.LongestPossible for writes alone. All operations must have times.
 func (c Cluster) LongestPossibleOfWrites(lost map[int32]bool) int64 {
 	attempts, _ := c.newAttempts(lost)
-	return attempts.measureServices()[0].longestPossible()
+	return max(attempts.measureServices()[0].possible.longest, attempts.longestWriteGapUnderFaults())
 }
 
 // explainSilences turns the silences of a service, which are in order, into outages.

@@ -41,9 +41,12 @@ import (
 // so a silence goes on over it only if it was an outage already.
 //
 // The last rules can hide an outage. So a second measurement, which does without them, says
-// how long a silence may have been. If a fault was in force between two successful writes, it also counts the
-// whole time between them. The writers may have been stuck in a request that the history lacks, such as the read
-// before a compare-and-set.
+// how long a silence may have been. It takes a failure to last until the next success, however late that comes. It
+// also counts the whole time without a successful write if a fault was in force in it, even before the first write or
+// after the last. The writers may have been stuck in a request that the history lacks, such as the read before a
+// compare-and-set.
+//
+// All times here are as the clients recorded them, without the error of the clocks that Operation.Return includes.
 
 // maxRetryPause is the longest time for which clients that failed may rest, and still count as trying.
 const maxRetryPause = int64(5 * time.Second)
@@ -115,7 +118,7 @@ func (a *attemptLog) lookAhead() (timed, sorted bool) {
 		next = op.Call
 		last := op.Call
 		if op.Return != histories.OpenTime {
-			last = max(last, op.Return)
+			last = a.answeredAt(op)
 		}
 		if op.Invoked <= final && !a.isSystemWrite(op) {
 			a.end = max(a.end, op.Call)
@@ -123,7 +126,7 @@ func (a *attemptLog) lookAhead() (timed, sorted bool) {
 				a.end = max(a.end, last)
 			}
 			if op.Return == histories.OpenTime && a.h.WaitedUntil(op) != histories.OpenTime {
-				a.lastEvent = max(a.lastEvent, a.h.WaitedUntil(op))
+				a.lastEvent = max(a.lastEvent, a.answeredAt(op))
 			}
 		}
 		if !recorded.Acknowledged(op) {
@@ -162,8 +165,8 @@ func (a *attemptLog) stoppedWhileServed(service Service) int64 {
 		if op.Node == 0 || lastCall-op.Call >= minListedOutage { // without a name, it may be any node
 			break
 		}
-		if !askedLater[op.Node] && recorded.Acknowledged(op) && op.Return-lastCall < minListedOutage {
-			return max(lastCall, op.Return)
+		if !askedLater[op.Node] && recorded.Acknowledged(op) && a.answeredAt(op)-lastCall < minListedOutage {
+			return max(lastCall, a.answeredAt(op))
 		}
 		askedLater[op.Node] = true
 	}
@@ -190,9 +193,18 @@ func (a *attemptLog) calledBetween(from, to int64) []histories.Operation {
 	return a.ops[calledBefore(from):calledBefore(max(from, to))]
 }
 
+// answeredAt returns when the client of an operation got its answer or gave up, or OpenTime if it recorded neither.
+func (a *attemptLog) answeredAt(op *histories.Operation) int64 {
+	at := a.h.WaitedUntil(op)
+	if at == histories.OpenTime {
+		return at
+	}
+	return max(op.Call, at-int64(a.h.ClockError))
+}
+
 // waitedUntil returns when the client of an operation ceased to wait.
 func (a *attemptLog) waitedUntil(op *histories.Operation) int64 {
-	until := a.h.WaitedUntil(op)
+	until := a.answeredAt(op)
 	switch {
 	case until != histories.OpenTime:
 	case a.hasSystemWrites && op.Node == 0: // no client waits for a change of leader
@@ -213,8 +225,8 @@ type serviceMeter struct {
 	stopped int64
 	// inFinalReads is set once an attempt has been part of the final reads.
 	inFinalReads bool
-	// underFaults measures the times between successes that met a fault. It knows of faults only for writes.
-	underFaults faultGaps
+	// lastSuccess is the time of the last success so far, and lastFailure the last end of a failed attempt.
+	lastSuccess, lastFailure int64
 }
 
 func (a *attemptLog) newMeter(service Service) *serviceMeter {
@@ -223,6 +235,9 @@ func (a *attemptLog) newMeter(service Service) *serviceMeter {
 		stopped:  a.stoppedWhileServed(service),
 		shown:    silenceChain{pause: maxRetryPause, listed: minListedOutage},
 		possible: silenceChain{pause: math.MaxInt64, listed: math.MaxInt64},
+
+		lastSuccess: math.MinInt64,
+		lastFailure: math.MinInt64,
 	}
 }
 
@@ -231,18 +246,63 @@ func (m *serviceMeter) takeSuccessesUntil(now int64) {
 	for len(m.due) > 0 && m.due[0] <= now {
 		at := m.due.pop()
 		m.shown.addSuccess(at)
+		m.extendFailureTo(at)
 		m.possible.addSuccess(at)
-		m.underFaults.addSuccess(at)
+		m.lastSuccess = at
 	}
 }
 
-// longestPossible returns the longest outage that the history allows.
-func (m *serviceMeter) longestPossible() int64 { return max(m.possible.longest, m.underFaults.longest) }
+// extendFailureTo notes that the service may still have been down at a time, if it has not succeeded since a failure.
+func (m *serviceMeter) extendFailureTo(at int64) {
+	if m.lastFailure > m.lastSuccess && !m.inFinalReads {
+		m.possible.addAttempt(at, at, false)
+	}
+}
+
+// longestWriteGapUnderFaults returns the longest time without a successful write in which a fault was in force.
+func (a *attemptLog) longestWriteGapUnderFaults() int64 {
+	faults := slices.DeleteFunc(recorded.Faults(a.h), func(f recorded.Fault) bool { return !f.Acted() })
+	if len(faults) == 0 {
+		return 0
+	}
+	writes := successTimes{first: histories.OpenTime, last: a.end}
+	clientsWrite := false
+	for i := range a.ops {
+		if op := &a.ops[i]; a.roles.Writes(op) && op.Call <= a.end {
+			writes.first = min(writes.first, op.Call)
+			clientsWrite = clientsWrite || !a.isSystemWrite(op)
+			if recorded.Acknowledged(op) && a.answeredAt(op) <= a.end {
+				writes.successes = append(writes.successes, a.answeredAt(op))
+			}
+		}
+	}
+	slices.Sort(writes.successes)
+	switch {
+	case clientsWrite:
+		a.widenToFaults(&writes, faults)
+	case len(writes.successes) == 0:
+		return 0
+	default: // nobody waits for a further change of leader
+		writes.last = slices.Max(writes.successes)
+	}
+	return writes.longestGapUnder(faults)
+}
+
+// widenToFaults extends a period to the faults that were in force before clients began, or after they stopped. The
+// time that a fault takes to heal and the pause before the final reads stay outside, since clients rest then by design.
+func (a *attemptLog) widenToFaults(period *successTimes, faults []recorded.Fault) {
+	final := recorded.FinalReads(a.h)
+	for i := range faults {
+		if f := &faults[i]; f.From != histories.UnknownTime && f.Start <= final {
+			period.first = min(period.first, f.From)
+			period.last = max(period.last, min(f.To-f.Healing, a.lastEvent))
+		}
+	}
+}
 
 // measureServices returns the finished meters of the writes and of the reads.
 func (a *attemptLog) measureServices() []*serviceMeter {
 	writes := a.newMeter(Writes)
-	writes.underFaults = faultGaps{later: recorded.Faults(a.h), end: a.end}
 	reads := a.newMeter(Reads)
 	final := recorded.FinalReads(a.h)
 	for i := range a.ops {
@@ -264,6 +324,10 @@ func (a *attemptLog) measureServices() []*serviceMeter {
 			m.due.push(until)
 		}
 		until = min(until, a.overtaken[i])
+		m.extendFailureTo(op.Call)
+		if !ok && !a.failedAsItMay(op) {
+			m.lastFailure = max(m.lastFailure, until)
+		}
 		m.possible.addAttempt(op.Call, until, ok)
 		if op.Call <= m.stopped {
 			until = min(until, m.stopped)
@@ -293,7 +357,7 @@ func (a *attemptLog) failedThroughout(service Service, s unavailablePeriod, f *f
 		return false
 	}
 	return !slices.ContainsFunc(a.calledBetween(from, to), func(op histories.Operation) bool {
-		return recorded.Acknowledged(&op) && s.to <= op.Return && op.Return < to && a.usesService(service, &op)
+		return recorded.Acknowledged(&op) && s.to <= a.answeredAt(&op) && a.answeredAt(&op) < to && a.usesService(service, &op)
 	})
 }
 
