@@ -28,6 +28,8 @@ type Facts struct {
 	IsBriefElection bool `json:"is_brief_election,omitempty"`
 	// LeaderWasSilenced is set by a run whose own write kept an old leader from answering.
 	LeaderWasSilenced bool `json:"leader_was_silenced,omitempty"`
+	// ReadsOnlyUnchangedKeys is set if reads reached old leaders, but none for a key that a later leader had changed.
+	ReadsOnlyUnchangedKeys bool `json:"reads_only_unchanged_keys,omitempty"`
 	// Verifications has the answers of the verifier, one for each claim that it was asked about.
 	Verifications []Verification `json:"verifications,omitempty"`
 }

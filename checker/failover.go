@@ -123,6 +123,8 @@ func (v *Verdict) setFailovers(h *histories.History, d *catalog.Descriptor, time
 	// no episode. FindUnmeasured looks for such a read, to prevent a false pass. Ruling one out may
 	// need assumptions (clearingAssumptions), which the verdict must name.
 	unmeasured, clearingAssumptions := timeline.OpenReads.FindUnmeasured(measured)
+	test, hasReads := timeline.Failovers.FindTest()
+	v.Facts.ReadsOnlyUnchangedKeys = hasReads && test == nil
 	v.MissingLeader = timeline.MissingLeader
 	v.LateAnswer = (*OpenRead)(overlaps.LateAnswer)
 	v.Failovers = nil
@@ -131,7 +133,7 @@ func (v *Verdict) setFailovers(h *histories.History, d *catalog.Descriptor, time
 	}
 	v.LeaderBasis = &LeaderBasis{
 		Cleared: v.leaderBasis().Cleared | clearingAssumptions, Reached: overlaps.Reached, Excluded: overlaps.Excluded,
-		Unmeasured: unmeasured, UnknownNodes: timeline.HasUnknownNodes(),
+		Unmeasured: unmeasured, UnaskedMS: overlaps.UnaskedMS, UnknownNodes: timeline.HasUnknownNodes(),
 	}
 }
 
@@ -182,6 +184,8 @@ func (v *Verdict) WhyUntested() string {
 		return ""
 	case facts.LeaderWasSilenced:
 		return "the run's own write kept the old leader from answering any read"
+	case facts.ReadsOnlyUnchangedKeys:
+		return "reads reached an old leader, but only for keys that no later leader had changed"
 	case wasOldLeaderRead:
 		return ""
 	case v.MissingLeader != "":

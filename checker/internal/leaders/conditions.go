@@ -48,6 +48,9 @@ type Basis struct {
 	// Unmeasured is a read that may be both stale and a deposed leader's, although the checks found
 	// no episode with it.
 	Unmeasured *OpenRead `json:"unmeasured,omitempty"`
+	// UnaskedMS is the longest time after a first write for which an old leader that had answered as deposed leader
+	// kept its role, although it got no more requests. A shorter limit on overlaps is undecided.
+	UnaskedMS float64 `json:"unasked_ms,omitempty"`
 	// UnknownNodes is set if no operation names a node that the events name.
 	UnknownNodes bool `json:"unknown_nodes,omitempty"`
 }
@@ -237,6 +240,10 @@ func (f *Findings) OverlapWithin(limit time.Duration) Answer {
 			neededFaultMS := faultLengthToExceed(limitMS, failover.FaultAgeMS)
 			return undecidedByCut(failover.overlapOrOpenText(), cmp.Or(failover.CutBy, CutByHeal), neededFaultMS)
 		}
+	}
+	if f.UnaskedMS > limitMS {
+		why := fmt.Sprintf("an old leader still claimed to lead %.0f ms after its successor's first write, but got no requests then", math.Ceil(f.UnaskedMS))
+		return undecided(why, "keep sending requests to the old leader until it stops")
 	}
 	return holds(f.whyWithin(worst), f.neededToKeep(limitMS))
 }

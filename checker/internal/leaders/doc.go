@@ -34,7 +34,8 @@
 //     arrives after the resignation, the overlap counts up to the resignation. Other late answers do
 //     not count.
 //   - An overlap is within a limit only if the leader was seen to stop by itself. If a heal, a kill,
-//     a pause or the end of the history stopped it, it might have gone on (cut_short.go).
+//     a pause or the end of the history stopped it, it might have gone on (cut_short.go). So might
+//     a leader that kept the role after clients had left it (failover_end.go).
 //
 // A history rarely records every change of role, so several courses of events may fit it. If they all
 // agree on whether a deposed leader served an operation, the answer is yes or no. If they disagree,

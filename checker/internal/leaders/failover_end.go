@@ -69,9 +69,9 @@ func (m *FailoverMeter) seenToStopAt(n *node, firstWrite, lastAnswer *histories.
 	}
 	// Each entry says that the node had given up the role by some instant, and its field proof has the
 	// assumptions that this rests on. Use an entry only if the history does not contradict them. Unless
-	// the entry is a fact, also ignore it if the node still answered as leader after that instant.
+	// the entry is a fact, also ignore it if the node still answered as leader at or after that instant.
 	for _, gaveUp := range m.blamer.ends.of(t).gaveUp.done {
-		if m.blamer.prover.accepts(gaveUp.proof) && (gaveUp.proof == noAssumptions || gaveUp.at.time >= lastAnswer.Return) {
+		if m.blamer.prover.accepts(gaveUp.proof) && (gaveUp.proof == noAssumptions || m.returned(lastAnswer).before(gaveUp.at)) {
 			stopped = min(stopped, gaveUp.at.time)
 		}
 	}
@@ -113,6 +113,34 @@ func (m *FailoverMeter) firstUnservedRequestAt(n *node, t *tenure, firstWrite, l
 		}
 	}
 	return stopped
+}
+
+// overlapIfAsked returns how long an overlap might have been if clients had gone on sending requests:
+//
+//	4.0 s   the first write under n2
+//	4.3 s   n1 answers as leader, and gets no further request
+//	30 s    n1 still claims to lead, so it might have answered 26 s after the write
+//
+// The result is 0 unless there was an overlap, after which the node kept its role for over maxHealthySilence (1 s)
+// without a request.
+func (m *FailoverMeter) overlapIfAsked(tally *failoverTally) int64 {
+	first := firstOf(tally.provenWrites)
+	last := tally.writes.last
+	for _, row := range tally.readsByPath {
+		last = lastToReturn(last, row.last)
+	}
+	if first == nil || last == nil || last.Completed < first.Completed {
+		return 0
+	}
+	t := m.blamer.tenures.at(tally.term.node, last.Invoked)
+	unaskedUntil := m.blamer.ends.of(t).gaveUp.lastNotYet().time
+	if later := sentBetween(t.operations(), last.Invoked+1, histories.Open); len(later) > 0 {
+		unaskedUntil = min(unaskedUntil, later[0].Call)
+	}
+	if unaskedUntil <= last.Return+maxHealthySilence {
+		return 0
+	}
+	return unaskedUntil - first.Return
 }
 
 // findLastEventTime returns the time of the last event of a history, plus the error of its clocks.

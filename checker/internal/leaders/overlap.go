@@ -78,6 +78,8 @@ type Overlaps struct {
 	// Excluded has the longest overlap that the assumptions rule out. If the overlap could be 3 s
 	// without them, a pass against a limit of 2 s depends on them, but a pass against 5 s does not.
 	Reached, Excluded []OverlapBound
+	// UnaskedMS is as in Basis.
+	UnaskedMS float64
 }
 
 // OverlapBound is the longest overlap that some assumptions prove, or rule out.
@@ -129,6 +131,7 @@ func (m *FailoverMeter) MeasureOverlaps(episodes map[int32]WrongReads) Overlaps 
 		}
 		if t.ReplacedBy.Began.Latest != histories.UnknownTime {
 			result.Failovers = append(result.Failovers, m.failoverRows(measurement.tallies[t.index])...)
+			result.UnaskedMS = max(result.UnaskedMS, words.MS(m.overlapIfAsked(measurement.tallies[t.index])))
 		}
 	}
 	return result

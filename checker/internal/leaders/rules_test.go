@@ -70,7 +70,8 @@ func TestFacts(t *testing.T) {
 func TestWhereAnOverlapBeginsAndEnds(t *testing.T) {
 	const answers = "7s a read 1; 8s a resigns earliest=7.9s"
 	tryRules(t, []rule{
-		{"just at the limit", failedOver + "6s a read 1; 8s a resigns earliest=7.9s", "yes", "no"},
+		{"just at the limit", failedOver + "6s a read 1; 7s a resigns earliest=6.9s", "yes", "no"},
+		{"an old leader that is not asked again", failedOver + "6s a read 1; 8s a resigns earliest=7.9s", "yes", "open"},
 		{"a silent successor", watched + "3s b leads epoch=2 earliest=3s; 4s c leads epoch=3 earliest=4s; 5s c write 2; " + answers, "yes", "yes"},
 		{"a write of unknown outcome that is read", watched + "3s b leads epoch=2 earliest=3s; 4s b write 2 info; 5s b read 2; " + answers, "yes", "yes"},
 		{"one that is sent before the takeover is noticed", watched + "4s b write 2 info; 4.5s b leads epoch=2 earliest=3s; 5s b read 2; " + answers, "yes", "yes rightful-writes"},

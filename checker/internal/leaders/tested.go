@@ -1,8 +1,11 @@
 package leaders
 
 import (
+	"slices"
+
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -19,6 +22,9 @@ import (
 //
 // We say that such a read tested the old leader. It must be for a key that the node used to lead. In Kafka,
 // a fetch at the partition's former leader counts, but a fetch at a former controller does not.
+//
+// A history is tested only if one of these reads is for a key that a later leader had changed. Any other
+// read is right whatever the old leader believes.
 
 // LeaderChange is one change of leader, from Old to New. It converts to checker.LeaderChange.
 type LeaderChange struct {
@@ -82,6 +88,86 @@ func (m *FailoverMeter) countTestingReads(t *Term, firstWrite *histories.Operati
 		byPath[op.Path] = counts
 	}
 	return byPath
+}
+
+// Test is a read that could have been a deposed leader's stale read.
+type Test struct {
+	// Takeover is the position of the successor's event "leads".
+	Takeover int32
+	// Write changed a key of Read under a later leader. Shown is the write itself, or its first read.
+	Write, Shown, Read *histories.Operation
+}
+
+// FindTest returns a Test, or nil if the history has none. hasReads reports whether any read tested an old leader,
+// whatever its key.
+func (m *FailoverMeter) FindTest() (_ *Test, hasReads bool) {
+	for _, t := range m.terms.replaced() {
+		first := firstOf(m.firstWrites.provenWrites(t))
+		if first == nil {
+			continue
+		}
+		// byKey has a Test without a Read for each key that changed up to the position scanned. Nil stands for any key.
+		byKey := map[histories.Value]Test{}
+		scanned := first.Completed - 1
+		for _, read := range t.operationsAfter(first.Completed) {
+			if !m.roles.Reads(read) || !m.couldCatchOldLeader(t, read) {
+				continue
+			}
+			hasReads = true
+			m.addChangedKeys(byKey, t, first, scanned, read.Invoked)
+			scanned = read.Invoked
+			for _, key := range m.keysOf(read) {
+				if test, isChanged := byKey[key]; isChanged {
+					test.Read = read
+					return &test, true
+				}
+			}
+		}
+	}
+	return nil, hasReads
+}
+
+// addChangedKeys adds the keys of the writes under later leaders than t that became known between two positions.
+// first showed the first such write.
+func (m *FailoverMeter) addChangedKeys(byKey map[histories.Value]Test, t *Term, first *histories.Operation, from, to int32) {
+	takeover := t.ReplacedBy.Began.Position
+	add := func(write, shown *histories.Operation) {
+		for a := range written.Accesses(m.h, write) {
+			if a.Changes() && m.nodeName(write) != t.Node {
+				byKey[m.nameOfKey(a.Key)] = Test{Takeover: takeover, Write: write, Shown: shown}
+				byKey[histories.Nil] = Test{Takeover: takeover, Write: write, Shown: shown}
+			}
+		}
+	}
+	for _, f := range slices.Backward(m.firstReads.between(t.node.leadership, startOfTime, to)) {
+		if f.Read.Completed <= from {
+			break
+		}
+		if write := f.Writes[0].Operation; !f.IsAmbiguous && (f.Read == first || write.Invoked > takeover) {
+			add(write, f.Read)
+		}
+	}
+	for _, write := range t.node.leadership.acksBetween(from, to) {
+		add(write, write)
+	}
+}
+
+// keysOf returns the keys of a read, or Nil if it names none, like a poll that failed.
+func (m *FailoverMeter) keysOf(read *histories.Operation) (keys []histories.Value) {
+	for a := range written.Accesses(m.h, read) {
+		keys = append(keys, m.nameOfKey(a.Key))
+	}
+	if keys == nil {
+		return []histories.Value{histories.Nil}
+	}
+	return keys
+}
+
+func (m *FailoverMeter) nameOfKey(key written.Key) histories.Value {
+	if key < 0 {
+		return m.h.Data.Unpack(m.h.Data.StepKeys()[^key])
+	}
+	return m.h.Keys[key]
 }
 
 // couldCatchOldLeader reports whether a read tested the leader of a replaced term. The read did so
