@@ -91,12 +91,14 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 			lost = narrate.Losses{Writes: facts.Proven.Writes, ByLog: facts.Proven.IsByStore}
 		}
 		v.measureOutages(h, d, finder.FindCutOffWrites(log, v.reportedLosses(), facts.Found))
+		v.verifyOutages(h, d)
 		v.describeHistory(ctx, h, d, o.forChecks(), state, lost)
 	}
 	v.completeFacts()
 	if state.HasOnlyLastLists {
 		v.concludeLastLists(&o)
 	}
+	v.verifyLeaders(h, d, o.forChecks(), state, nil, v.Levels[Linearizable] == Holds)
 	v.doubtInconclusiveLog(h)
 	v.setHolds()
 	return v, nil

@@ -9,9 +9,11 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/internal/verify"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
+	"github.com/stalemate-io/stalemate/internal/text/timetext"
 )
 
 // outageTick is the unit of time of the random histories, in nanoseconds. Ten make a second.
@@ -107,15 +109,20 @@ func slowSilences(all []tried, service checker.Service, pause int, possible bool
 	from := -1 // of the silence that may go on
 	to := 0
 	failed := false
+	isDown := false // a failure that no healthy system gives may last until the next success
 	finish := func() {
 		if from >= 0 {
 			found = append(found, [2]int{from, to})
 		}
 		from = -1
 		failed = false
+		isDown = false
 	}
 	for at := 0; at <= last; at++ {
 		if succeeds(at) {
+			if isDown {
+				to = at
+			}
 			finish()
 		}
 		for i, x := range all {
@@ -123,7 +130,7 @@ func slowSilences(all []tried, service checker.Service, pause int, possible bool
 				continue
 			}
 			rest := at - to
-			if rest > 0 && (!failed || rest > pause || (x.outcome == histories.OK && rest > counts[i]-at)) {
+			if rest > 0 && !isDown && (!failed || rest > pause || (x.outcome == histories.OK && rest > counts[i]-at)) {
 				finish()
 			}
 			if from < 0 {
@@ -131,6 +138,8 @@ func slowSilences(all []tried, service checker.Service, pause int, possible bool
 			}
 			to = max(to, min(at+1, counts[i]))
 			failed = failed || x.outcome != histories.OK
+			isDeclined := x.f == "cas" && x.outcome == histories.Fail
+			isDown = isDown || (possible && x.outcome != histories.OK && !isDeclined)
 		}
 	}
 	finish()
@@ -168,6 +177,7 @@ func TestOutagesAgreeWithTheDefinition(t *testing.T) {
 		if !slices.Equal(got, want) || *v.LongestOutage != longest {
 			t.Fatalf("seed %d: %v and %v, want %v and %v, of %+v", seed, got, *v.LongestOutage, want, longest, all)
 		}
+		verifyBoundsOnOutages(t, h, longest, fmt.Sprint("seed ", seed))
 		listed += len(want)
 		if longest.MostMS > longest.MS {
 			open++
@@ -178,41 +188,64 @@ func TestOutagesAgreeWithTheDefinition(t *testing.T) {
 	}
 }
 
-// All writes here succeed at once, so only a fault between two of them leaves room for an outage.
+// verifyBoundsOnOutages checks that the verifier confirms the upper bound, and refuses any claim below the lower one.
+func verifyBoundsOnOutages(t *testing.T, h *histories.History, longest checker.LongestOutage, name string) {
+	t.Helper()
+	attempts, _ := verify.AttemptsOf(h)
+	if err := attempts.NoOutageLongerThan(timetext.FromMS(longest.MostMS)); err != nil {
+		t.Fatalf("%s: %v", name, err)
+	}
+	const shortestVerifiedMS = 100
+	if longest.MS > shortestVerifiedMS && attempts.NoOutageLongerThan(timetext.FromMS(longest.MS-1)) == nil {
+		t.Fatalf("%s: the verifier overlooks an outage of %v ms", name, longest.MS)
+	}
+}
+
+// All writes here succeed at once, so only a fault leaves room for an outage.
 func TestGapsUnderFaultsAgreeWithTheDefinition(t *testing.T) {
 	hidden := 0
 	for seed := range scale.Count(t, 10000) {
 		r := rand.New(rand.NewPCG(uint64(seed), 2))
 		story := "default lasts=0s"
-		var want, lastWrite int
+		var want, gapFrom, lastHeal, lastStart int
 		var inForce, metFault, hasWrite bool
 		for second := range 5 + r.IntN(30) {
 			switch step := r.IntN(6); {
 			case step < 2:
 				story += fmt.Sprintf("; %ds n1 write %d", second, second)
-				if hasWrite && metFault {
-					want = max(want, second-lastWrite)
+				if metFault {
+					want = max(want, second-gapFrom)
 				}
 				hasWrite = true
-				lastWrite = second
+				gapFrom = second
 				metFault = inForce
 			case step == 2 && inForce:
 				story += fmt.Sprintf("; %ds stop-pause n2", second)
 				inForce = false
+				lastHeal = second
 			case step == 2:
 				story += fmt.Sprintf("; %ds start-pause n2", second)
+				if !hasWrite && !metFault {
+					gapFrom = second
+				}
 				inForce = true
 				metFault = true
+				lastStart = second
 			}
 		}
 		if !hasWrite {
 			continue
 		}
+		h := script.History(t, story)
+		want = max(want, lastHeal-gapFrom)
+		verified := want // the verifier does not extend a history to a fault that never ends
+		want = max(want, lastStart-gapFrom)
 		v := &checker.Verdict{}
-		checker.MeasureOutages(v, script.History(t, story))
+		checker.MeasureOutages(v, h)
 		if got := *v.LongestOutage; got.MS != 0 || got.MostMS != float64(1000*want) {
 			t.Fatalf("%s: got %+v, want at most %d s", story, got, want)
 		}
+		verifyBoundsOnOutages(t, h, checker.LongestOutage{MS: float64(1000 * verified), MostMS: float64(1000 * want)}, story)
 		hidden += min(want, 1)
 	}
 	if hidden < scale.Floor(t, 2000) {

@@ -114,16 +114,40 @@ func TestALimitOnOutagesNeedsClientsThatWriteDuringAFault(t *testing.T) {
 		events string
 		want   checker.Answer // for a limit of a second
 	}{
-		"nobody writes":            {before + "1s start-pause n1; 2s stop-pause n1" + readsGoOn + after, checker.Undecided},
-		"nobody reads":             {before + "1s start-pause n1; 2s stop-pause n1" + writesGoOn + after, checker.Holds},
-		"the fault never ends":     {before + "1s start-pause n1" + readsGoOn + after, checker.Undecided},
-		"clients go on":            {before + "1s start-pause n1; 2s stop-pause n1" + readsGoOn + writesGoOn + after, checker.Holds},
-		"they rest before a fault": {before + "3.2s start-pause n1; 3.3s stop-pause n1" + after + "; 3.4s 0: n2 write 3; 3.5s 1: n2 read 3", checker.Holds},
-		"they wait for the heal":   {before + "200ms start-pause n1; 2s stop-pause n1; 2.9s final-reads; 3s 1: n2 read 1", checker.Holds},
+		"nobody writes":              {before + "1s start-pause n1; 2s stop-pause n1" + readsGoOn + after, checker.Undecided},
+		"nobody reads":               {before + "1s start-pause n1; 2s stop-pause n1" + writesGoOn + after, checker.Holds},
+		"the fault never ends":       {before + "1s start-pause n1" + readsGoOn + after, checker.Undecided},
+		"clients go on":              {before + "1s start-pause n1; 2s stop-pause n1" + readsGoOn + writesGoOn + after, checker.Holds},
+		"they rest before a fault":   {before + "3.2s start-pause n1; 3.3s stop-pause n1" + after + "; 3.4s 0: n2 write 3; 3.5s 1: n2 read 3", checker.Holds},
+		"they wait for the heal":     {before + "200ms start-pause n1; 2s stop-pause n1; 2.9s final-reads; 3s 1: n2 read 1", checker.Undecided},
+		"they wait for the restart":  {before + "200ms start-kill n1; 200ms start-kill n1; 900ms stop-kill n1; 9s stop-kill n1; 20s final-reads; 21s 1: n2 read 1", checker.Holds},
+		"they never write again":     {before + "200ms start-pause n1; 300ms stop-pause n1" + readsGoOn, checker.Undecided},
+		"they have not written yet":  {"0s 1: n1 read nil; 1s start-pause n1; 2.9s stop-pause n1" + after, checker.Undecided},
+		"they back off":              {before + "200ms 0: n1 write 3 fail" + after, checker.Undecided},
+		"they rest after a conflict": {before + "200ms 0: n1 cas [3 4] fail" + after, checker.Holds},
+		"they stop after a failure":  {before + "200ms 1: n1 read nil fail; 20s final-reads; 21s 1: n2 read 1", checker.Holds},
 	} {
-		v := checktest.CheckJSONL(t, script.JSONL(t, test.events), nil, checker.Options{})
+		v := verdictWithoutPromise(t, script.History(t, test.events))
 		if got := v.LimitOutages(time.Second); got.Kept != test.want || len(v.Outages) > 0 {
 			t.Errorf("%s: %+v, with the outages %+v", name, got, v.Outages)
+		}
+	}
+}
+
+func TestTheErrorOfTheClocksLengthensNoOutage(t *testing.T) {
+	h := withOutage(t, "fail")
+	h.ClockError = 100 * time.Millisecond
+	for i := range h.Operations {
+		h.Operations[i].Return += int64(h.ClockError)
+	}
+	v := verdictWithoutPromise(t, h)
+	for limit, want := range map[time.Duration]checker.Answer{
+		10500 * time.Millisecond: checker.Holds,
+		9950 * time.Millisecond:  checker.Undecided,
+		9899 * time.Millisecond:  checker.Violated,
+	} {
+		if got := v.LimitOutages(limit); got.Kept != want {
+			t.Errorf("%+v, want %s", got, want)
 		}
 	}
 }
@@ -150,7 +174,8 @@ func TestALimitOnOutagesHoldsOnlyIfThatIsShown(t *testing.T) {
 		limit time.Duration
 		want  checker.Answer
 	}{
-		"as long as the limit":    {withOutage(t, "fail"), 10 * time.Second, checker.Holds},
+		"as long as the limit":    {withOutage(t, "fail"), 10500 * time.Millisecond, checker.Holds},
+		"the last rest may count": {withOutage(t, "fail"), 10 * time.Second, checker.Undecided},
 		"longer":                  {withOutage(t, "fail"), 9999 * time.Millisecond, checker.Violated},
 		"none":                    {withOutage(t, "ok"), time.Millisecond, checker.Holds},
 		"a time is missing":       {untimed, time.Hour, checker.Undecided},

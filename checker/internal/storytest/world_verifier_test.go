@@ -1,0 +1,76 @@
+package storytest
+
+import (
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/internal/checktest"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/policy"
+)
+
+func TestTheVerifierRefusesNoRightPassOfAWorld(t *testing.T) {
+	confirmed := map[checker.About]int{}
+	for seed := range uint64(scale.Count(t, 5000)) {
+		w := NewForgetfulWorld(t, seed)
+		for name, h := range map[string]*histories.History{"complete": w.Complete, "partial": w.Partial} {
+			v := verdictOfWorld(t, seed, h)
+			refusals := checktest.Refusals(v)
+			if verifier := checktest.NewLeaderVerifier(t, h); verifier != nil {
+				if err := verifier.ConfirmNoStaleLeader(v); err != nil {
+					refusals = append(refusals, err.Error())
+				}
+			}
+			if len(refusals) > 0 {
+				t.Errorf("seed %d, %s: %q; %s\n%s", seed, name, refusals, w.About, faultsAndLeaders(h.Faults))
+			}
+			for _, verification := range v.Facts.Verifications {
+				confirmed[verification.About]++
+			}
+		}
+	}
+	t.Logf("confirmed: %v", confirmed)
+	if min(confirmed[checker.AboutOutages], confirmed[checker.AboutUntested], confirmed[checker.AboutOverlap]) < scale.Floor(t, 1000) {
+		t.Errorf("too few claims of some kind: %v", confirmed)
+	}
+}
+
+func TestTheVerifierRefusesForgedPassesOfAWorld(t *testing.T) {
+	accepted := map[checker.About]int{}
+	forged := map[checker.About]int{}
+	for seed := range uint64(scale.Count(t, 1000)) {
+		w := NewForgetfulWorld(t, seed)
+		for name, h := range map[string]*histories.History{"complete": w.Complete, "partial": w.Partial} {
+			verifier := checktest.NewLeaderVerifier(t, h)
+			if verifier == nil {
+				continue
+			}
+			v := verdictOfWorld(t, seed, h)
+			for r := range truthsOf(w, seed) {
+				if policy.Measure(r, v) != checker.Violated {
+					continue
+				}
+				forged[r.About]++
+				var refusal error
+				if r.About == checker.AboutOverlap {
+					refusal = verifier.ForgeOverlap(r.Limit)
+				} else {
+					refusal = verifier.ForgeNoStaleLeader()
+				}
+				if refusal != nil {
+					continue
+				}
+				accepted[r.About]++
+				// The verifier uses no assumption against a pass, and a partial history may need some.
+				if _, why, assumes := v.JudgeLeaders(r.About, r.Limit); assumes == 0 || h == w.Complete {
+					t.Errorf("seed %d, %s: a forged pass of %s %v is accepted, although %s; %s\n%s", seed, name, r.About, r.Limit, why, w.About, faultsAndLeaders(h.Faults))
+				}
+			}
+		}
+	}
+	t.Logf("forged: %v; of these accepted: %v", forged, accepted)
+	if min(forged[checker.AboutStaleLeader], forged[checker.AboutOverlap]) < scale.Floor(t, 200) {
+		t.Errorf("too few violations of some kind: %v", forged)
+	}
+}

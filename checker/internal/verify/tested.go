@@ -1,0 +1,97 @@
+package verify
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Test cites a read that could have caught a deposed leader.
+type Test struct {
+	// Takeover is the position of the successor's event "leads".
+	Takeover int32
+	// Write is a write under a later leader. Shown is the write itself if it was acknowledged in time, or else a read
+	// that returned it. Read was then sent to the old leader.
+	Write, Shown, Read int32
+}
+
+// WasTested confirms that a leader was replaced, a later leader changed a key, and a client then sent a read of that
+// key to the old leader.
+func (l *Leaders) WasTested(test Test) error {
+	i := slices.IndexFunc(l.tenures, func(t *tenure) bool { return t.successor.At.Position == test.Takeover })
+	if i < 0 || !l.hasOperations(test.Write, test.Shown, test.Read) {
+		return errors.New("it cites no takeover, write and read")
+	}
+	t := l.tenures[i]
+	write := &l.h.Operations[test.Write]
+	read := &l.h.Operations[test.Read]
+	shown := &l.h.Operations[test.Shown]
+	isShown := (shown == write && wasAnswered(write)) || (shown != write && l.mayHaveReturned(shown, write))
+	switch {
+	case l.of(write) != writeService || write.Node == t.node || !isShown || !t.mayBeOverAt(shown, l.h):
+		return errors.New("the cited write did not succeed under a later leader")
+	case l.of(read) != readService || read.Node != t.node || !shown.Precedes(read) || !l.shareKey(write, read):
+		return errors.New("the cited read is no later read of the written key at the old leader")
+	case !l.mayHaveMissedTakeover(t.term, read):
+		return errors.New("the old leader knew of its successor when the cited read was sent")
+	}
+	return nil
+}
+
+// mayHaveMissedTakeover reports whether a read was sent while an old leader had neither resigned nor died, or while a
+// fault may have kept the news from it.
+func (l *Leaders) mayHaveMissedTakeover(old *term, read *histories.Operation) bool {
+	kill := old.faultAtTakeover(killingTraits)
+	// A kill that is only guessed from the name of a fault was none if its target answers meanwhile.
+	wasKilled := kill != nil && max(kill.Start, kill.Exited) < read.Invoked && (kill.Declared || !wasAnswered(read) || kill.Stop < read.Invoked)
+	mayHaveRole := func(t *tenure) bool {
+		resignsLater := t.resignation != nil && t.resignation.At.Earliest >= read.Call
+		isSeenWithRole := resignsLater || t.lastClaim() >= read.Call || t.isResumed()
+		return t.term == old && t.from < read.Completed && read.Invoked < t.until() && (isSeenWithRole || !wasKilled)
+	}
+	isUnderFault := func(f histories.FaultSpan) bool {
+		return f.Start < old.successor.At.Position && read.Call-reactionTime <= f.To && !wasKilled
+	}
+	return slices.ContainsFunc(l.tenures, mayHaveRole) || slices.ContainsFunc(old.faults, isUnderFault) || l.isLeadersAnswer(read)
+}
+
+func (l *Leaders) hasOperations(indexes ...int32) bool {
+	return slices.Min(indexes) >= 0 && int(slices.Max(indexes)) < len(l.h.Operations)
+}
+
+// mayHaveReturned reports whether a read may have returned a write. It compares values only for registers and sets.
+func (l *Leaders) mayHaveReturned(read, write *histories.Operation) bool {
+	isRead := read.F == histories.Read || read.F == histories.Txn || read.F == histories.CAS
+	isWrite := l.of(write) == writeService && write.Outcome != histories.Failed
+	switch {
+	case !isRead || !isWrite || !wasAnswered(read) || read.Precedes(write) || !l.shareKey(write, read):
+		return false
+	case read.F == histories.Read && write.F == histories.Write:
+		return read.Result == write.Argument
+	case read.F == histories.Read && write.F == histories.CAS:
+		return read.Result == write.Result
+	case read.F == histories.Read && write.F == histories.Add:
+		elements, isSet := l.h.Data.Unpack(read.Result).Elements()
+		return !isSet || slices.Contains(elements, l.h.Data.Unpack(write.Argument))
+	}
+	return true
+}
+
+// shareKey reports whether a read is for a key of a write. A read without a key is for all keys.
+func (l *Leaders) shareKey(write, read *histories.Operation) bool {
+	written := l.keysOf(write, l.of(write) == writeService)
+	return slices.ContainsFunc(l.keysOf(read, false), func(key histories.Value) bool { return key.IsNil() || slices.Contains(written, key) })
+}
+
+func (l *Leaders) keysOf(op *histories.Operation, onlyChanged bool) (keys []histories.Value) {
+	if op.F != histories.Txn {
+		return []histories.Value{l.h.Keys[op.Key]}
+	}
+	for step, end := stepRange(l.h, op); step < end; step++ {
+		if key, changes := l.h.Data.StepKey(step); changes || !onlyChanged {
+			keys = append(keys, l.h.Data.Unpack(l.h.Data.StepKeys()[key]))
+		}
+	}
+	return keys
+}

@@ -1,0 +1,82 @@
+package checker
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/checker/internal/catalog"
+	"github.com/stalemate-io/stalemate/checker/internal/prepare"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/verify"
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/text/timetext"
+)
+
+// This file hands the claims about outages and leaders to the verifier. The user's limits are not known yet, so each
+// claim is the verdict's own bound, and every limit that holds is at least as long.
+
+// noLimit is longer than any overlap.
+const noLimit = time.Duration(math.MaxInt64)
+
+// hasUsualFunctions reports whether the reads and writes of a model are what their names say.
+func hasUsualFunctions(d *catalog.Descriptor) bool { return !d.ValuesAreLeaders && !d.IsUserDefined }
+
+// verifyOutages confirms v.LongestOutage.MostMS.
+func (v *Verdict) verifyOutages(h *histories.History, d *catalog.Descriptor) {
+	if v.LongestOutage == nil || !hasUsualFunctions(d) {
+		return
+	}
+	if attempts, isCovered := verify.AttemptsOf(h); isCovered {
+		v.addVerification(AboutOutages, attempts.NoOutageLongerThan(timetext.FromMS(v.LongestOutage.MostMS)))
+	}
+}
+
+// verifyLeaders confirms the conditions on leaders that hold, or would hold with some limit. stale-leader is
+// confirmed only if stale has all stale reads, and each names its node.
+func (v *Verdict) verifyLeaders(h *histories.History, d *catalog.Descriptor, o *prepare.Options, state prepare.State, stale []verify.StaleRead, hasAllStaleReads bool) {
+	if !v.NamesLeaders() || v.LongestOutage == nil || v.Facts.HasInternalError || !hasUsualFunctions(d) {
+		return
+	}
+	roles, isCovered := verify.LeadersOf(h)
+	if !isCovered {
+		return
+	}
+	timeline := state.TimelineOf(h, d, o)
+	found := v.leaderFindings()
+
+	// A deposed leader that was caught shows by itself that the history could catch one.
+	if Answer(found.Tested().Result) == Holds && len(found.Deposed) == 0 {
+		var cited verify.Test
+		if test, _ := timeline.Failovers.FindTest(); test != nil {
+			cited = verify.Test{Takeover: test.Takeover, Write: recorded.IndexOf(h, test.Write), Shown: recorded.IndexOf(h, test.Shown), Read: recorded.IndexOf(h, test.Read)}
+		}
+		v.addVerification(AboutUntested, roles.WasTested(cited))
+	}
+
+	var upToDate []verify.UpToDateAnswer
+	for _, answer := range timeline.Blamer.UpToDateAnswers() {
+		upToDate = append(upToDate, verify.UpToDateAnswer{Read: recorded.IndexOf(h, answer.Read), Write: recorded.IndexOf(h, answer.Write)})
+	}
+	lacksNode := func(s verify.StaleRead) bool { return h.Operations[s.Read].Node == 0 }
+	oldLeaders := roles.Replaced(stale, upToDate)
+	if answer := found.NoStaleLeader(); Answer(answer.Result) == Holds && hasAllStaleReads && !slices.ContainsFunc(stale, lacksNode) {
+		v.addVerification(AboutStaleLeader, oldLeaders.NoStaleLeader(v.namesOf(answer.Assumes)))
+	}
+	if Answer(found.OverlapWithin(noLimit).Result) == Holds {
+		claim := verify.OverlapClaim{Longest: timetext.FromMS(found.ClaimedOverlapMS()), NamedBelow: map[string]time.Duration{}}
+		for _, excluded := range found.Excluded {
+			for _, name := range v.namesOf(excluded.Assumes) {
+				claim.NamedBelow[name] = max(claim.NamedBelow[name], timetext.FromMS(excluded.OverlapMS))
+			}
+		}
+		v.addVerification(AboutOverlap, oldLeaders.OverlapsWithin(claim))
+	}
+}
+
+func (v *Verdict) namesOf(set Assumptions) (names []string) {
+	for _, assumption := range v.Explain(set) {
+		names = append(names, assumption.Name)
+	}
+	return names
+}
