@@ -1,9 +1,11 @@
 package order
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -11,24 +13,20 @@ import (
 // then uses that order wherever it uses real time: an operation that succeeded comes before its client's later writes,
 // and a read comes before its client's later reads at the same observer.
 
-// clientOrder lists, for some operations, the earlier ones of their client that real time does not put before them.
-// The others follow from these. It is nil if real time shows the order of every client.
-type clientOrder map[int32][]int32
-
 // clientStep is an operation as findClientOrder needs it.
 type clientStep struct {
-	id              int32 // the number under which clientOrder lists it
+	id              int32 // the number that turns use for it
 	op              *histories.Operation
 	isRead, isKnown bool
 	observer        Observer
 }
 
-// findClientOrder returns the order among some steps, which come in order of invocation.
-func findClientOrder(h *histories.History, steps func(yield func(clientStep) bool)) clientOrder {
+// findTurns returns the pairs of steps that only their client puts in order. Other such pairs follow from these. The steps
+// come in order of invocation.
+func findTurns(h *histories.History, steps iter.Seq[clientStep]) (turns []recorded.Turn) {
 	if !h.ClientsOverlap {
 		return nil
 	}
-	earlier := clientOrder{}
 	// recent has, for each client, its last write that succeeded, and its last read at each observer.
 	recent := map[int32][]clientStep{}
 	for step := range steps {
@@ -36,7 +34,7 @@ func findClientOrder(h *histories.History, steps func(yield func(clientStep) boo
 		replaces := func(s clientStep) bool { return s.isRead == step.isRead && (!s.isRead || s.observer == step.observer) }
 		for _, s := range own {
 			if !step.isRead || replaces(s) {
-				earlier[step.id] = append(earlier[step.id], s.id)
+				turns = append(turns, recorded.Turn{Earlier: s.id, Later: step.id})
 			}
 		}
 		if step.isKnown {
@@ -44,24 +42,37 @@ func findClientOrder(h *histories.History, steps func(yield func(clientStep) boo
 		}
 		recent[step.op.Process] = own
 	}
-	return earlier
+	return turns
 }
 
-// reversed lists the later operations instead.
-func (o clientOrder) reversed() clientOrder {
-	later := clientOrder{}
-	for _, i := range sortedKeys(o) {
-		for _, earlier := range o[i] {
-			later[earlier] = append(later[earlier], i)
-		}
+// clientOrder lists, for each step, the steps on one side of its turns.
+type clientOrder [][]int32
+
+func (o clientOrder) of(step int32) []int32 {
+	if step < 0 || int(step) >= len(o) {
+		return nil
 	}
-	return later
+	return o[step]
 }
 
-// clientOrderOf returns the order among the operations that have a state.
-func (r *keyOrderBuilder) clientOrderOf(ops func(yield func(int32) bool)) clientOrder {
+// indexTurns lists the earlier and the later steps of each step. It needs no memory if there are no turns.
+func indexTurns(turns []recorded.Turn) (earlier, later clientOrder) {
+	if len(turns) == 0 {
+		return nil, nil
+	}
+	earlier = make(clientOrder, turns[len(turns)-1].Later+1)
+	later = make(clientOrder, len(earlier))
+	for _, t := range turns {
+		earlier[t.Later] = append(earlier[t.Later], t.Earlier)
+		later[t.Earlier] = append(later[t.Earlier], t.Later)
+	}
+	return earlier, later
+}
+
+// turnsAmong returns the turns among those of some operations that have a state.
+func (r *keyOrderBuilder) turnsAmong(ops iter.Seq[int32]) []recorded.Turn {
 	h := r.v.History
-	return findClientOrder(h, func(yield func(clientStep) bool) {
+	return findTurns(h, func(yield func(clientStep) bool) {
 		for i := range ops {
 			op := &h.Operations[i]
 			if r.seen[i] != noState && !yield(clientStep{i, op, op.F == histories.Read, op.Outcome == histories.Happened, ObserverOf(h, op)}) {
@@ -78,12 +89,9 @@ func followsInClient(h *histories.History, a, b *histories.Operation) bool {
 
 // relateClients adds the order of each client to a relation.
 func (r *keyOrderBuilder) relateClients(reg *keyOrder, rel *statePartialOrder) {
-	order := r.clientOrderOf(slices.Values(r.v.Keys[reg.key]))
-	for _, i := range sortedKeys(order) {
-		for _, earlier := range order[i] {
-			if !r.isRead(i) || r.seen[earlier] != r.seen[i] {
-				rel.edges = append(rel.edges, edge{r.seen[earlier], r.seen[i], [2]int32{earlier, i}})
-			}
+	for _, t := range r.turnsAmong(slices.Values(r.v.Keys[reg.key])) {
+		if !r.isRead(t.Later) || r.seen[t.Earlier] != r.seen[t.Later] {
+			rel.edges = append(rel.edges, edge{r.seen[t.Earlier], r.seen[t.Later], [2]int32{t.Earlier, t.Later}})
 		}
 	}
 }
@@ -91,19 +99,17 @@ func (r *keyOrderBuilder) relateClients(reg *keyOrder, rel *statePartialOrder) {
 // checkClients checks that the versions of a key agree with the order of each client.
 func (r *keyOrderBuilder) checkClients(reg *keyOrder) {
 	h := r.v.History
-	order := r.clientOrderOf(slices.Values(r.v.Keys[reg.key]))
-	for _, i := range sortedKeys(order) {
-		op := &h.Operations[i]
-		for _, earlier := range order[i] {
-			goesBack := r.seen[earlier] > r.seen[i]
-			switch {
-			case goesBack && op.F == histories.Read:
-				reg.Flaws = append(reg.Flaws, Flaw{Kind: kindRegress, Ops: []int32{earlier, i}, Key: reg.key, Observer: ObserverOf(h, op)})
-			case goesBack && isVersionedWrite(op):
-				reg.addFlaw(kindConflict, "a write got a lower version than an earlier operation of its client", earlier, i)
-			case goesBack, r.seen[earlier] == r.seen[i] && reg.states[r.seen[i]].Op == i:
-				reg.doubt = "which write made a version is not decided" + OnKey(h, reg.key) // another may have the same value
-			}
+	for _, t := range r.turnsAmong(slices.Values(r.v.Keys[reg.key])) {
+		op := &h.Operations[t.Later]
+		s := r.seen[t.Later]
+		goesBack := r.seen[t.Earlier] > s
+		switch {
+		case goesBack && op.F == histories.Read:
+			reg.Flaws = append(reg.Flaws, Flaw{Kind: kindRegress, Ops: []int32{t.Earlier, t.Later}, Key: reg.key, Observer: ObserverOf(h, op)})
+		case goesBack && isVersionedWrite(op):
+			reg.addFlaw(kindConflict, "a write got a lower version than an earlier operation of its client", t.Earlier, t.Later)
+		case goesBack, r.seen[t.Earlier] == s && reg.states[s].Op == t.Later:
+			reg.doubt = "which write made a version is not decided" + OnKey(h, reg.key) // another may have the same value
 		}
 	}
 }

@@ -59,6 +59,12 @@ func FindCommonOrder(v *View, spec *model.Spec, final int32, isFull func(held in
 	}
 	s := f.newSearch(f.calls, final)
 	answer := s.run(f.steps)
+	if answer == linear.Undecided && v.History.ClientsOverlap {
+		if narrow := f.searchWithShorterCalls(final); narrow != nil {
+			s = narrow
+			answer = linear.Holds
+		}
+	}
 	if answer == linear.Holds {
 		if err := f.verifyOrder(s); err != nil {
 			return CommonOrder{Answer: linear.Undecided, Bug: fmt.Sprintf("internal error: the order of all keys is wrong: %v; please report this history", err)}
@@ -71,6 +77,32 @@ func FindCommonOrder(v *View, spec *model.Spec, final int32, isFull func(held in
 	}
 	return f.findProof(s, answer)
 }
+
+// searchWithShorterCalls returns a search that has found an order, or nil. An error of the clocks makes every call longer,
+// and the search may get lost among the orders that this allows. It has fewer choices if calls end sooner, and an order of
+// such calls also fits the real ones.
+func (f *commonFinder) searchWithShorterCalls(final int32) *commonSearch {
+	calls := slices.Clone(f.calls)
+	for range maxShortenings {
+		for i := range calls {
+			if c := &calls[i]; c.Known {
+				c.Completed -= (c.Completed - c.Invoked) / 3
+			}
+		}
+		s := f.newSearch(calls, final)
+		switch s.run(f.steps) {
+		case linear.Holds:
+			return s
+		case linear.Violated:
+			return nil
+		case linear.Undecided:
+		}
+	}
+	return nil
+}
+
+// maxShortenings is how often calls lose a third of their length.
+const maxShortenings = 4
 
 func newCommonFinder(v *View, spec *model.Spec, isFull func(held int64) bool) (*commonFinder, error) {
 	h := v.History

@@ -106,7 +106,7 @@ func (f *commonFinder) newSearch(calls []keyedCall, final int32) *commonSearch {
 		observerOf: make([]int32, len(calls)), isPlaced: make([]bool, len(calls)), isUseless: make([]bool, len(calls)),
 		shapes: map[int32]unknownShape{}, failed: map[fingerprint]bool{}, blockedAt: -1,
 	}
-	s.earlier = findClientOrder(f.view.History, func(yield func(clientStep) bool) {
+	turns := findTurns(f.view.History, func(yield func(clientStep) bool) {
 		for i := range calls {
 			c := &calls[i]
 			if !yield(clientStep{int32(i), &f.view.History.Operations[c.Op], c.IsRead(), c.Known, c.observer}) {
@@ -114,7 +114,7 @@ func (f *commonFinder) newSearch(calls []keyedCall, final int32) *commonSearch {
 			}
 		}
 	})
-	s.later = s.earlier.reversed()
+	s.earlier, s.later = indexTurns(turns)
 	lists := &ruleLists{needs: s.newFamily(), supplies: s.newFamily(), expects: s.newFamily(), versions: s.newFamily()}
 	byKey := make([][]int32, len(f.keys))
 	for i := range int32(len(calls)) {
@@ -329,7 +329,7 @@ func (s *commonSearch) isReady(call int32) bool {
 
 // waitsForClient reports whether an earlier call of the same client has to be placed first.
 func (s *commonSearch) waitsForClient(call int32) bool {
-	return slices.ContainsFunc(s.earlier[call], func(i int32) bool { return !s.isPlaced[i] })
+	return slices.ContainsFunc(s.earlier.of(call), func(i int32) bool { return !s.isPlaced[i] })
 }
 
 // nextMoves returns the calls to try next, the most promising first. If there is an order, one of them leads to it.
@@ -468,7 +468,7 @@ type callShape struct {
 
 func (s *commonSearch) shapeOf(call int32) callShape {
 	c := &s.calls[call]
-	if len(s.earlier[call])+len(s.later[call]) > 0 {
+	if len(s.earlier.of(call))+len(s.later.of(call)) > 0 {
 		return callShape{c.Shape(), c.Version, call}
 	}
 	return callShape{c.Shape(), c.Version, noCall}

@@ -195,7 +195,7 @@ func (w *eventCursor) awaitedOperation() int32 { return ^w.events[w.at] }
 // unvisitedFollowers returns the followers of an operation, without the ends of lists that this
 // search has already visited.
 func (s *cycleSearch) unvisitedFollowers(i int32) []int32 {
-	s.found = append(s.found[:0], s.g.later[i]...)
+	s.found = append(s.found[:0], s.g.later.of(i)...)
 	s.eachFollowerList(i, func(name followerListID, list []int32, at int) {
 		end, ok := s.low[name]
 		if !ok {

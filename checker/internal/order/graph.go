@@ -1,6 +1,11 @@
 package order
 
-import "github.com/stalemate-io/stalemate/histories"
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/histories"
+)
 
 // oneOrderGraph is the one-order check over all keys: can all writes and reads be put
 // in one order in which
@@ -157,26 +162,25 @@ func (g *oneOrderGraph) countDependencies() {
 // addClientOrder lets each write wait for the earlier operations of its client. Reads wait in sortReadIfReady.
 func (g *oneOrderGraph) addClientOrder() {
 	h := g.r.v.History
-	g.earlier = g.r.clientOrderOf(func(yield func(int32) bool) {
+	turns := g.r.turnsAmong(func(yield func(int32) bool) {
 		for i := range g.r.v.Operations {
 			if g.takesPart(i) && !yield(i) {
 				return
 			}
 		}
 	})
-	for i, earlier := range g.earlier {
-		if op := &h.Operations[i]; op.F != histories.Read {
-			g.waiting[g.base[op.Key]+g.r.seen[i]] += int32(len(earlier))
-		} else if !g.followsObserver(op) {
-			delete(g.earlier, i)
+	turns = slices.DeleteFunc(turns, func(t recorded.Turn) bool { return g.r.isRead(t.Later) && !g.followsObserver(&h.Operations[t.Later]) })
+	for _, t := range turns {
+		if op := &h.Operations[t.Later]; op.F != histories.Read {
+			g.waiting[g.base[op.Key]+g.r.seen[t.Later]]++
 		}
 	}
-	g.later = g.earlier.reversed()
+	g.earlier, g.later = indexTurns(turns)
 }
 
 // unsortedOfClient returns an earlier operation of the same client that i still waits for, or noOp.
 func (g *oneOrderGraph) unsortedOfClient(i int32) int32 {
-	for _, earlier := range g.earlier[i] {
+	for _, earlier := range g.earlier.of(i) {
 		if !g.sorted[earlier] {
 			return earlier
 		}
@@ -211,7 +215,7 @@ func (g *oneOrderGraph) sortTopologically() bool {
 		if op.F == histories.Read {
 			g.releaseState(op.Key, g.r.seen[i]+1, 1)
 		}
-		for _, later := range g.later[i] {
+		for _, later := range g.later.of(i) {
 			if g.r.isRead(later) {
 				g.sortReadIfReady(later)
 			} else {

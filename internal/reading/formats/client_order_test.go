@@ -143,6 +143,29 @@ func TestAnErrorOfTheClocksHidesNothingFromASingleClient(t *testing.T) {
 	}
 }
 
+func TestALimitOnStalenessUsesTheOrderOfEachClient(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(scale.Count(t, 5000)) {
+		random := rand.New(rand.NewPCG(seed, 90))
+		m := reference.LaggingMixture(random)
+		m.Keys = 1 // a limit needs no order across keys
+		events, _ := m.Events(random)
+		if writesOnlyNil(events) {
+			continue
+		}
+		b := blur(t, random, events)
+		limit := time.Millisecond / 2
+		v, err := checker.Check(b.blurred, checker.Options{Model: checker.CASRegister, Promise: checker.OrderedLag, MaxStaleness: limit})
+		if err != nil {
+			continue // nothing was read
+		}
+		holds := reference.Holds(b.blurred, reference.Question{Lag: true, MaxLag: limit.Nanoseconds(), Path: -1})
+		if (v.Kept == checker.Violated && holds) || (v.Kept == checker.Holds && !holds) {
+			t.Fatalf("the limit is %s (%s), and trying every order says %v; %s", v.Kept, v.Reason, holds, b.about)
+		}
+	}
+}
+
 func TestAClientOfTransactionsKeepsItsOrderWithAnyClock(t *testing.T) {
 	t.Parallel()
 	found := 0
