@@ -110,8 +110,10 @@ func (j *judgement) judgeRegister(ctx context.Context) {
 		j.findOrder(ctx)
 	}
 	found := false
-	for _, f := range j.linear.Failures {
-		found = j.order.MeasureByValue(j.pathIndex, f.Key) || found
+	for key := range j.linear.Outcomes {
+		if (j.lacksClientOrder && !j.valuesFitTurns) || j.linear.Outcomes[key].Answer() == linear.Violated {
+			found = j.order.MeasureByValue(j.pathIndex, int32(key)) || found
+		}
 	}
 	if found {
 		j.stale = order.MeasureStaleness(j.order)

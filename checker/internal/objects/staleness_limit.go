@@ -36,7 +36,7 @@ func (j *judgement) measureStalenessByValue() (stale order.Staleness) {
 // findCertainlyStale returns reads that are stale in every order. For objects other than registers that takes another
 // pass over all results, which only a limit needs.
 func (j *judgement) findCertainlyStale() (stale []order.StaleRead) {
-	if j.Spec.Model.Register || j.Options.MaxStaleness <= 0 || j.answers[level.Linearizable] == level.Holds {
+	if j.Spec.Model.Register || j.Options.MaxStaleness <= 0 || j.isLinearizableInClientOrder() {
 		return j.stale.Stale
 	}
 	for key, ops := range j.view.Keys {
@@ -56,12 +56,17 @@ func (j *judgement) findCertainlyStale() (stale []order.StaleRead) {
 
 // boundStaleness adds the bounds to the findings, which must have their levels.
 func (j *judgement) boundStaleness(ctx context.Context, v *findings.Path) {
-	if v.Levels[level.Linearizable] == level.Holds && j.HasReads() {
+	if j.isLinearizableInClientOrder() && j.HasReads() {
 		v.BoundStaleness(j.Input, j.certainlyStale, j.certainlyStale, true)
 	} else {
 		v.BoundStaleness(j.Input, j.certainlyStale, j.stale.StaleInFoundOrder, j.stale.HasOrder)
 	}
 	v.FindsOrderWithinLimit = func() bool { return j.findsOrderWithinLimit(ctx) }
+}
+
+// isLinearizableInClientOrder reports whether a linearization was found that keeps the order of each client.
+func (j *judgement) isLinearizableInClientOrder() bool {
+	return j.answers[level.Linearizable] == level.Holds && (!j.lacksClientOrder || j.valuesFitTurns)
 }
 
 // findsOrderWithinLimit searches for an order in which no read is staler than the limit. A failed search proves nothing.
