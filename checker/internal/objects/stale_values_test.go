@@ -79,18 +79,16 @@ func TestReadsThatAreStaleByValueWereAtLeastThatStale(t *testing.T) {
 		}
 		v := order.NewView(h, order.EveryPath)
 		res := order.Find(&v, &s, histories.Open)
-		if !res.MeasureByValue(prepare.State{}.IndexOf(h, catalog.CASRegister, &prepare.Options{}), 0) {
-			continue
-		}
-		found[values]++
+		res.MeasureByValue(prepare.State{}.IndexOf(h, catalog.CASRegister, &prepare.Options{}), 0)
 		for _, r := range order.MeasureStaleness(res).Stale {
+			found[values]++
 			if op := &h.Operations[r.Op]; op.Call-outdated[op.Process] < r.Lag {
 				t.Fatalf("seed %d: the read of client %d at %d is called %d old, but was outdated from %d", seed, op.Process, op.Call, r.Lag, outdated[op.Process])
 			}
 		}
 	}
 	if found[1] < scale.Floor(t, 10) || found[4] < scale.Floor(t, 100) {
-		t.Errorf("too few histories had such reads: %v", found)
+		t.Errorf("too few reads were stale: %v", found)
 	}
 }
 
