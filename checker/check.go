@@ -65,6 +65,7 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 	if err != nil {
 		return nil, err
 	}
+	checked := v.takeCheckedReads()
 
 	// 2. Compare the history with the system's own log, and check it again with the outcomes found there.
 	lost := narrate.Losses{ByLog: state.HasLog}
@@ -74,13 +75,16 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 			return nil, err
 		}
 	}
+	v.takeCheckedReads() // the later steps are about the history as the clients saw it
+	v.CompletedByLog().takeCheckedReads()
 	v.alignDoubts()
 	v.warnOfChangedType(h, o.forChecks())
 
 	// 3. Find the facts about the whole history, such as lost writes and stuck nodes.
 	d := o.modelOf(h, v)
 	finder := loss.NewFinder(h, d, o.forChecks(), state)
-	facts := analyze(ctx, h, d, finder, v.orderFacts(h.Paths))
+	orders, replay, refusal := checked.replayKeys(h, finder)
+	facts := analyze(h, d, finder.Find(ctx, v.orderFacts(h.Paths), loss.Checked{Orders: orders, Stale: checked.stale}, log))
 
 	// 4. Apply the requirements to these facts.
 	v.decide(h, facts, &o)
@@ -91,14 +95,20 @@ func checkInSteps(ctx context.Context, h *histories.History, log *histories.Log,
 			lost = narrate.Losses{Writes: facts.Proven.Writes, ByLog: facts.Proven.IsByStore}
 		}
 		v.measureOutages(h, d, finder.FindCutOffWrites(log, v.reportedLosses(), facts.Found))
-		v.verifyOutages(h, d)
-		v.describeHistory(ctx, h, d, o.forChecks(), state, lost)
+		v.describeHistory(ctx, h, d, o.forChecks(), state, lost, checked.staleOnlyInOrder(replay))
 	}
 	v.completeFacts()
 	if state.HasOnlyLastLists {
 		v.concludeLastLists(&o)
 	}
-	v.verifyLeaders(h, d, o.forChecks(), state, nil, v.Levels[Linearizable] == Holds)
+
+	// 6. Have the verifier confirm what could give a pass.
+	if !recorded.LacksRealTime(h) {
+		v.addClaimsOfPaths(checked.claims)
+		v.verifyLosses(h, lossCertificate{replay: replay, refusal: refusal, log: log, found: facts.Found}, &o)
+		v.verifyOutages(h, d)
+		v.verifyLeaders(h, d, o.forChecks(), state, replay)
+	}
 	v.doubtInconclusiveLog(h)
 	v.setHolds()
 	return v, nil
@@ -158,10 +168,11 @@ func finishVerdict(c *prepare.Input, v *Verdict) (*Verdict, error) {
 	return v, nil
 }
 
-// describeHistory adds the failovers, the stories of divergences and the dead ends. lost has the writes that are known to be lost.
-func (v *Verdict) describeHistory(ctx context.Context, h *histories.History, d *catalog.Descriptor, o *prepare.Options, state prepare.State, lost narrate.Losses) {
+// describeHistory adds the failovers, the stories of divergences and the dead ends. lost has the writes that are known to be lost,
+// and mayBeStale the positions of the reads that are stale in some orders of the writes.
+func (v *Verdict) describeHistory(ctx context.Context, h *histories.History, d *catalog.Descriptor, o *prepare.Options, state prepare.State, lost narrate.Losses, mayBeStale map[int32]bool) {
 	// Failovers and stories only explain the verdict, so a panic in them does not cost its levels.
-	if panicText := findings.Safely(func() { v.setFailovers(h, d, state.TimelineOf(h, d, o)) }); panicText != "" {
+	if panicText := findings.Safely(func() { v.setFailovers(h, d, state.TimelineOf(h, d, o), mayBeStale) }); panicText != "" {
 		v.reportInternalError("the failovers are not shown: " + panicText)
 	}
 	if d.ValuesAreLeaders {

@@ -2,7 +2,6 @@ package checker
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -32,8 +31,8 @@ type analysis struct {
 	doubts []Note
 }
 
-func analyze(ctx context.Context, h *histories.History, d *catalog.Descriptor, finder loss.Finder, order loss.OrderFacts) analysis {
-	a := analysis{Found: finder.Find(ctx, order), silentReads: readpath.ReadsOfSilentPaths(h, d)}
+func analyze(h *histories.History, d *catalog.Descriptor, losses loss.Found) analysis {
+	a := analysis{Found: losses, silentReads: readpath.ReadsOfSilentPaths(h, d)}
 	if recorded.LacksRealTime(h) { // the doubts compare the times of operations
 		return a
 	}
@@ -60,7 +59,9 @@ func (v *Verdict) decide(h *histories.History, a analysis, o *Options) {
 	if !recorded.LacksRealTime(h) {
 		v.addLossDecision(a.Evidence)
 	}
-	v.decideSplit(h, a.Misses.Split, o)
+	for _, split := range a.Misses.Splits {
+		v.decideSplit(h, split, o)
+	}
 	v.decideBehind(h, a.Misses.Behind, o)
 	v.decideSilentPaths(h, a.silentReads, o)
 	for _, doubt := range a.doubts {
@@ -80,7 +81,7 @@ func (v *Verdict) decideLostAtNextLeader(h *histories.History, misses *missed.Ac
 	isBroken := map[int16]bool{}
 	for _, e := range misses.Lost {
 		path := h.Paths[e.Read.Path]
-		if isBroken[e.Read.Path] || !o.selects(path) {
+		if e.OwnWrite == nil || isBroken[e.Read.Path] || !o.selects(path) {
 			continue
 		}
 		isBroken[e.Read.Path] = true
@@ -96,10 +97,7 @@ func (v *Verdict) decideLostAtNextLeader(h *histories.History, misses *missed.Ac
 }
 
 // decideSplit withholds ordered lag if two nodes seem to have gone separate ways.
-func (v *Verdict) decideSplit(h *histories.History, split *missed.Split, o *Options) {
-	if split == nil {
-		return
-	}
+func (v *Verdict) decideSplit(h *histories.History, split missed.Split, o *Options) {
 	write := split.First.Write()
 	text := fmt.Sprintf("%s and %s both acknowledged writes from %s to %s, and neither returned any of the other's, which looks like a split brain",
 		h.Nodes[write.Node], h.Nodes[split.First.Read.Node], words.Moment(write.Return, write.Completed), words.Moment(split.Last.Read.Return, split.Last.Read.Completed))

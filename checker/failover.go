@@ -97,7 +97,7 @@ func (f *Failover) forConditions() leaders.Failover {
 // setFailovers sets v.Failovers, and the fields that say what the measurement assumes or could not
 // see. timeline says which node acted as leader when. v.Episodes, the periods in which a node
 // served wrong reads, must already be set. It does nothing if the history names no leaders.
-func (v *Verdict) setFailovers(h *histories.History, d *catalog.Descriptor, timeline *leaders.Timeline) {
+func (v *Verdict) setFailovers(h *histories.History, d *catalog.Descriptor, timeline *leaders.Timeline, mayBeStale map[int32]bool) {
 	if !timeline.NamesLeaders() {
 		return
 	}
@@ -122,7 +122,7 @@ func (v *Verdict) setFailovers(h *histories.History, d *catalog.Descriptor, time
 	// On a path that is not fully measured, a deposed leader may have served a stale read that is in
 	// no episode. FindUnmeasured looks for such a read, to prevent a false pass. Ruling one out may
 	// need assumptions (clearingAssumptions), which the verdict must name.
-	unmeasured, clearingAssumptions := timeline.OpenReads.FindUnmeasured(measured)
+	unmeasured, clearingAssumptions := timeline.OpenReads.FindUnmeasured(measured, mayBeStale)
 	test, hasReads := timeline.Failovers.FindTest()
 	v.Facts.ReadsOnlyUnchangedKeys = hasReads && test == nil
 	v.MissingLeader = timeline.MissingLeader

@@ -34,7 +34,15 @@ func judgePath(ctx context.Context, c *prepare.Input, path int16, promise level.
 	if err != nil {
 		return nil, err
 	}
-	return conclude(found, c.Model), nil
+	return concludeVerified(c, path, found), nil
+}
+
+// concludeVerified returns the verdict that follows from the findings of one check, as far as the verifier agrees.
+func concludeVerified(c *prepare.Input, path int16, found *findings.Path) *Verdict {
+	checked := verifyPath(c, path, found)
+	v := conclude(found, c.Model)
+	v.checked = checked
+	return v
 }
 
 // checkObjects judges a history in which every key is a separate object.
@@ -202,7 +210,7 @@ func checkWholeHistory(ctx context.Context, c *prepare.Input, promise level.Leve
 		return nil, err
 	}
 	found.Notes = slices.Concat(warningsOfHistory(c.History), found.Notes)
-	return conclude(found, c.Model), nil
+	return concludeVerified(c, order.EveryPath, found), nil
 }
 
 // judgePathsAsWhole checks each path on which something was read, and then all paths together.
@@ -294,6 +302,7 @@ func worstOfPaths(c *prepare.Input, paths map[string]*Verdict, allPaths *Verdict
 	out := newVerdict(c.Model.Name)
 	out.Measured = true
 	out.Paths = paths
+	out.checked = allPaths.takeCheckedReads()
 	if group := paths[Together]; group != nil && group != allPaths {
 		out.allPaths = allPaths
 	}

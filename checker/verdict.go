@@ -203,6 +203,8 @@ type Verdict struct {
 	// These are for Facts. omittedEpisodes has those beyond MaxEpisodes whose node was or may have been a deposed leader.
 	omittedEpisodes  []Episode
 	hasInternalError bool
+	// checked is set only while the history is being checked.
+	checked checkedReads
 }
 
 // Spread summarizes a distribution over the stale reads, by nearest rank.

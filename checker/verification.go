@@ -15,9 +15,13 @@ type Verification struct {
 func (v *Verdict) addVerification(about About, refusal error) {
 	answer := Verification{About: about}
 	if refusal != nil {
-		answer.Refusal = "the verifier did not confirm this pass: " + refusal.Error() + "; please report this history as a bug"
+		answer.Refusal = refusalText(refusal)
 	}
 	v.Facts.Verifications = append(v.Facts.Verifications, answer)
+}
+
+func refusalText(refusal error) string {
+	return "the verifier did not confirm this pass: " + refusal.Error() + "; please report this history as a bug"
 }
 
 // Verification returns the verifier's answer about a requirement. wasAsked is false if there is none.

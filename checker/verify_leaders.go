@@ -33,8 +33,8 @@ func (v *Verdict) verifyOutages(h *histories.History, d *catalog.Descriptor) {
 }
 
 // verifyLeaders confirms the conditions on leaders that hold, or would hold with some limit. stale-leader is
-// confirmed only if stale has all stale reads, and each names its node.
-func (v *Verdict) verifyLeaders(h *histories.History, d *catalog.Descriptor, o *prepare.Options, state prepare.State, stale []verify.StaleRead, hasAllStaleReads bool) {
+// confirmed only if the verifier knows all stale reads, and each names its node. replay may be nil.
+func (v *Verdict) verifyLeaders(h *histories.History, d *catalog.Descriptor, o *prepare.Options, state prepare.State, replay *verify.Replay) {
 	if !v.NamesLeaders() || v.LongestOutage == nil || v.Facts.HasInternalError || !hasUsualFunctions(d) {
 		return
 	}
@@ -57,6 +57,11 @@ func (v *Verdict) verifyLeaders(h *histories.History, d *catalog.Descriptor, o *
 	var upToDate []verify.UpToDateAnswer
 	for _, answer := range timeline.Blamer.UpToDateAnswers() {
 		upToDate = append(upToDate, verify.UpToDateAnswer{Read: recorded.IndexOf(h, answer.Read), Write: recorded.IndexOf(h, answer.Write)})
+	}
+	hasAllStaleReads := replay != nil || v.Levels[Linearizable] == Holds
+	var stale []verify.StaleRead
+	if replay != nil {
+		stale = slices.Collect(replay.StaleReads)
 	}
 	lacksNode := func(s verify.StaleRead) bool { return h.Operations[s.Read].Node == 0 }
 	oldLeaders := roles.Replaced(stale, upToDate)

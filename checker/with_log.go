@@ -3,6 +3,7 @@ package checker
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/ownlog"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
@@ -106,6 +107,8 @@ func besidesLost(ctx context.Context, seen *Verdict, h *histories.History, lost 
 		v.Paths, v.Anomalies, v.AnomalyCounts = map[string]*Verdict{onlyPath(h): &path}, []Anomaly{}, map[Kind]int{}
 	}
 	v.Warn(CodeLostAsFailed, "lost writes count as failed: a read that returned one returned a value that was never committed")
+	// A deposed leader's read stays stale if the write that it missed was lost afterwards.
+	v.omittedEpisodes = slices.Concat(v.omittedEpisodes, seen.Episodes, seen.omittedEpisodes)
 	v.concludeBesidesLost(seen)
 	return v, nil
 }

@@ -22,6 +22,7 @@ func (p *printer) writeBrief(j *Judged) {
 	if f := j.Ruling.Deciding(v); f != nil && f.Level == checker.Linearizable {
 		p.writeLabelled("proof", Confirmed(v))
 	}
+	p.writeLabelled("proof", j.verified())
 	if breaksStrongerLevel(v) && (j.PassesDivergent() || (v.Tested == nil && j.breaksItsOnlyLevel())) {
 		p.writeLabelled("levels", "weakest broken: "+levelNames(v.WeakestBroken))
 	}

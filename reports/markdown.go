@@ -237,6 +237,7 @@ func (m *markdown) events(j *Judged) {
 	line("Copies: ", Metadata(v).Compared)
 	line("Behind ", RecordsBehind(v))
 	line("Linearizability: ", Confirmed(v))
+	line("Proof: ", j.verified())
 	if len(v.Outages) > 0 {
 		line("The ", outageCaption(v))
 		m.table(OutageTable(v, maxOutageRows))

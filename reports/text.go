@@ -250,6 +250,9 @@ func (p *printer) summary(j *Judged) {
 	if v.Engine != "" {
 		p.item("engine", string(v.Engine)+prefixed(", ", Confirmed(v)))
 	}
+	if verified := j.verified(); verified != "" {
+		p.item("proof", verified)
+	}
 }
 
 // Checked counts the operations of a history.

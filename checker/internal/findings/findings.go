@@ -25,8 +25,10 @@ type Path struct {
 	Engine, ConfirmedBy linear.Engine
 	// Order is the certificate of ordered lag for registers, appends and sets: all reads, and the writes that took
 	// effect, in one order. Registers also have it if only stale final reads break that level. It is nil if the
-	// reads are linearizable.
+	// reads are linearizable in the order of each client.
 	Order []int32
+	// OrdersOfKeys, unless it is nil, returns the certificate of StalenessBounds.AtMost: an order of each key.
+	OrdersOfKeys func() [][]int32
 	// MaxStaleness, if positive, is the limit that StalenessBounds has to keep. FindsOrderWithinLimit searches for an order
 	// in which no read exceeds it. It is nil if the model has no such search.
 	MaxStaleness          time.Duration
@@ -46,7 +48,8 @@ type Path struct {
 	AnomalyCounts              map[level.Kind]int
 	MayHide                    bool
 
-	// These say how stale the reads were.
+	// Stale has the reads that are stale in every order, and the next fields say how stale they were.
+	Stale                       []order.StaleRead
 	Measured, LowerBounds       bool
 	StaleReads, Untimed         int
 	StalenessMS, VersionsBehind Spread

@@ -21,10 +21,11 @@ import (
 //	read 2 at n1    harmless, since it is fresh
 //	read 1 at n1    not harmless: it may be stale, and n1 may still have had the role
 //
-// isPathMeasured says for each read path whether the checks found all its stale reads. undecided
+// isPathMeasured says for each read path whether the checks found all its stale reads. Even then they know
+// only the reads that are stale in every order, so mayBeStale has the positions of further ones. undecided
 // describes the last unmeasured read that is not harmless, and is nil if there is none. assumed has
 // the assumptions that were needed to call the other reads harmless.
-func (o *OpenReads) FindUnmeasured(isPathMeasured []bool) (undecided *OpenRead, assumed Assumptions) {
+func (o *OpenReads) FindUnmeasured(isPathMeasured []bool, mayBeStale map[int32]bool) (undecided *OpenRead, assumed Assumptions) {
 	var suspect *histories.Operation
 	var doubt Doubt
 	for i := range o.h.Operations {
@@ -33,7 +34,7 @@ func (o *OpenReads) FindUnmeasured(isPathMeasured []bool) (undecided *OpenRead, 
 			return o.describeWithOverlap(op, Doubt{Missing: missingCompared}, nil), assumed
 		}
 		// The check of one path also overlooks a read that only a read on another path shows to be stale.
-		isMeasured := isPathMeasured[op.Path] && !o.firstReads.MayBeStaleByOtherPath(op)
+		isMeasured := isPathMeasured[op.Path] && !o.firstReads.MayBeStaleByOtherPath(op) && !mayBeStale[op.Invoked]
 		if isMeasured || op.Outcome != histories.Happened || !o.roles.Observes(op) {
 			continue
 		}
@@ -45,7 +46,7 @@ func (o *OpenReads) FindUnmeasured(isPathMeasured []bool) (undecided *OpenRead, 
 		if isNotDeposed && !needsNewAssumption {
 			continue // harmless, whatever it returned
 		}
-		if !o.values.AnyMayBeStale(op) {
+		if !mayBeStale[op.Invoked] && !o.values.AnyMayBeStale(op) {
 			continue // fresh, and so harmless without any assumption
 		}
 		if isNotDeposed {

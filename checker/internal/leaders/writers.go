@@ -181,10 +181,8 @@ func (w *Writers) HolderOf(write *histories.Operation) Holder {
 		return Holder{Node: name, term: term}
 	}
 	own := w.timeline.Terms.LastTerm(name, w.terms[term].Key, write.Invoked)
-	// The next leader may have taken over already, unless it still has its role from an old term, or the
-	// recorded leader goes on acknowledging writes.
 	hasOldRole := own != nil && own.Resigned != nil && own.Resigned.Position > write.Completed
-	if w.isTermOf(term+1, write.Node) && !hasOldRole && !w.servesBetween(w.terms[term].Node, write.Completed, w.terms[term+1].Began.Position) {
+	if w.isTermOf(term+1, write.Node) && !hasOldRole && w.mayHaveTakenOver(term+1, write) {
 		return Holder{Node: name, term: term + 1}
 	}
 	if own != nil {
@@ -198,6 +196,20 @@ func (w *Writers) HolderOf(write *histories.Operation) Holder {
 	return Holder{Node: w.terms[term].Node, term: term} // a follower has forwarded the write
 }
 
+// WasForwarded reports whether the node that acknowledged a write is known to have been a follower.
+func (w *Writers) WasForwarded(write *histories.Operation) bool {
+	return w.h.RoleAnswerOf(write).Role == histories.FollowerRole || w.HolderOf(write).Node != w.h.Nodes[write.Node]
+}
+
+// mayHaveTakenOver reports whether the node of a write may already have begun a term that was recorded later. It had
+// not if it answered as a follower, or if the recorded leader failed only afterwards or went on acknowledging writes.
+func (w *Writers) mayHaveTakenOver(term int, write *histories.Operation) bool {
+	previous := w.terms[term-1]
+	failedLater := previous.Fault != nil && previous.Fault.Start > write.Completed
+	isFollower := w.h.RoleAnswerOf(write).Role == histories.FollowerRole
+	return !failedLater && !isFollower && !w.servesBetween(previous.Node, write.Completed, w.terms[term].Began.Position)
+}
+
 // HasSameHolder reports whether a later write was committed by the holder of an earlier one, with no other
 // leader in between.
 func (w *Writers) HasSameHolder(holder Holder, write, later *histories.Operation) bool {
@@ -205,7 +217,8 @@ func (w *Writers) HasSameHolder(holder Holder, write, later *histories.Operation
 	if holder.term < 0 && other.term < 0 && w.areForwardedAt(write) && w.areForwardedAt(later) { // to a leader that is not recorded
 		return !slices.ContainsFunc(w.h.FaultSpans(), func(f histories.FaultSpan) bool { return f.Start < later.Invoked && f.Stop > write.Invoked })
 	}
-	return other.Node == holder.Node && other.term == holder.term && (holder.term >= 0 || w.IsInCharge(write, later))
+	isFirstTermRecordedLate := holder.term < 0 && other.term == 0 && !w.WasForwarded(write)
+	return other.Node == holder.Node && (other.term == holder.term || isFirstTermRecordedLate) && (other.term >= 0 || w.IsInCharge(write, later))
 }
 
 // ResignsUnderHolder reports whether the node of a read still had the role of a term before the holder's, and
@@ -396,6 +409,14 @@ func (w *Writers) IsInCharge(write, read *histories.Operation) bool {
 	return len(w.Acks(write.Node, write.Invoked, read.Invoked)) == len(sentBetween(w.acks, write.Invoked, read.Invoked))
 }
 
+// KeepsLeadUntil reports whether nobody had taken over from the holder of a write by the time of a read at any node.
+func (w *Writers) KeepsLeadUntil(holder Holder, write, read *histories.Operation) bool {
+	if !w.NamesLeaders() {
+		return w.IsInCharge(write, read)
+	}
+	return w.ReplacedAt(holder, write, read) == histories.Open
+}
+
 // AckAsNextLeader returns the last write that the node of a read had acknowledged before the read, as the
 // leader after the holder of a write. It returns nil if the history does not show one.
 func (w *Writers) AckAsNextLeader(holder Holder, write, read *histories.Operation) *histories.Operation {
@@ -420,6 +441,8 @@ func (w *Writers) AckAsNextLeader(holder Holder, write, read *histories.Operatio
 // ownWriteAfterMove is AckAsNextLeader for a history without leaders. All writes must have moved from the
 // node of the write to the node of the read, after a failure of the first or at least maxSilence ago. The
 // second node must also have returned a write of its own, which a follower that is stuck would not.
+//
+// Silence alone is no failover if the first node is heard of again, since each node may own other keys.
 func (w *Writers) ownWriteAfterMove(write, read *histories.Operation) *histories.Operation {
 	own := w.Acks(read.Node, 0, read.Invoked)
 	if len(own) == 0 || write.Node == 0 || read.Node == 0 || !write.Precedes(own[0]) {
@@ -428,7 +451,7 @@ func (w *Writers) ownWriteAfterMove(write, read *histories.Operation) *histories
 	hasMoved := len(own) == len(sentBetween(w.acks, own[0].Invoked, read.Invoked)) &&
 		len(w.Acks(write.Node, 0, own[0].Invoked)) == len(sentBetween(w.acks, 0, own[0].Invoked))
 	hasFailed := w.FailedLast(write, own[0]) || w.wasFaultOn(write.Node, write, own[0])
-	if !hasMoved || (!hasFailed && read.Call-write.Return < maxSilence) {
+	if !hasMoved || (!hasFailed && (read.Call-write.Return < maxSilence || w.mayStillOwnKey(write, own))) {
 		return nil
 	}
 	values := w.timeline.history.values
@@ -441,6 +464,16 @@ func (w *Writers) ownWriteAfterMove(write, read *histories.Operation) *histories
 		}
 	}
 	return nil
+}
+
+// mayStillOwnKey reports whether the node of a write acknowledged another write after the writes of a second node had
+// begun. An answer to a read counts too, unless the second node wrote the same key.
+func (w *Writers) mayStillOwnKey(write *histories.Operation, others []*histories.Operation) bool {
+	if len(w.Acks(write.Node, others[0].Invoked, histories.Open)) > 0 {
+		return true
+	}
+	hasSameKey := func(other *histories.Operation) bool { return other.Key == write.Key }
+	return !slices.ContainsFunc(others, hasSameKey) && slices.ContainsFunc(sentBetween(w.operations()[write.Node], others[0].Invoked, histories.Open), recorded.Acknowledged)
 }
 
 // NamesLeaders reports whether the leadership has any recorded term.

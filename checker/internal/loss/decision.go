@@ -43,12 +43,14 @@ func Decide(e Evidence, known Known) Decision {
 		return Decision{Status: StatusProven, Reason: fmt.Sprintf("at least %d acknowledged writes are lost", lost)}
 	case known.Count != nil && e.Sign == "" && !e.Order.HasLog:
 		return known.decideNoLoss("the system's store has the writes, whatever its caches show")
-	case known.Count != nil && e.Sign == "":
+	case known.Count != nil && e.Sign == "" && !e.isLogInconclusive:
 		return known.decideNoLoss("the system's own log has every acknowledged write")
 	case e.IsSuspected:
 		return Decision{Status: StatusSuspected, Reason: "acknowledged writes appear to be lost, which the history does not prove", Remedy: e.Remedy}
 	case e.Sign != "":
 		return Decision{Status: StatusUnknown, Reason: e.Sign, Remedy: e.Remedy}
+	case e.unread != "":
+		return Decision{Status: StatusUnknown, Reason: e.unread, Remedy: "to tell, read every key after the failover"}
 	case levels[level.AtLeastOnce] == level.Holds:
 		return known.decideNoLoss("every acknowledged message was delivered")
 	case levels[level.AtLeastOnce] != "": // a history of messages, for which only this level counts

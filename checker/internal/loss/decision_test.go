@@ -114,9 +114,10 @@ func TestDecisionsAboutLostWrites(t *testing.T) {
 		"a deposed leader takes it":                   {"0s a leads; 1s a write x 1; 2s b leads; 3s a write x 2; 3.05s b read x 1; 4s b write x 3; 5s b read x 3", checker.LossSuspected},
 		"an old leader passes it on":                  {"0s a leads; 1s b leads; 2s b write x 1; 2.5s a read x 1; 3s a write x 2; 3.05s b read x 1; 4s b write x 3; 5s b read x 3", checker.LossNone},
 		"a later linearizable read does not clear it": {plain + "5s b read x 1 path=local; 6s b write x 3; 7s b read x 3 path=sync", checker.LossSuspected},
-		"unless the path is only a cache": {
-			plain + "4.1s b write y 1; 4.2s b read y 1 path=sync; 4.3s b read y nil path=local; 4.4s b read y 1 path=local; 5s b read x 1 path=local; 6s b write x 3; 7s b read x 3 path=sync; 8s b read y 1 path=sync", checker.LossNone,
+		"nor if the path is only a cache": {
+			plain + "4.1s b write y 1; 4.2s b read y 1 path=sync; 4.3s b read y nil path=local; 4.4s b read y 1 path=local; 5s b read x 1 path=local; 6s b write x 3; 7s b read x 3 path=sync; 8s b read y 1 path=sync", checker.LossSuspected,
 		},
+		"a later read of that very write does":           {plain + "4.1s b write y 1; 5s b read x 1 path=local; 6s b read x 2 path=sync", checker.LossNone},
 		"the writes move to a node that lacks it":        {"1s a write x 1; 2s b write y 1; 2.1s b read x nil", checker.LossSuspected},
 		"also if the old primary had returned it":        {"1s a write x 1; 1.5s a read x 1; 2s b write y 1; 3s b read x nil", checker.LossSuspected},
 		"the writer is silent for long":                  {"1s a write x 1; 10s b read x nil", checker.LossSuspected},

@@ -5,9 +5,9 @@
 // these places:
 //
 //	missed/rules.go        a read lacks a write: was the write kept or lost? Start here.
-//	rolled_back*.go        proofs from final reads, faults and versions
-//	registers.go           the event "store-has"
-//	evidence.go, open.go   signs of a loss that are no proof
+//	rolled_back*.go        proofs from faults, versions and sums
+//	record.go              the system's own log and the event "store-has", which registers.go counts
+//	evidence.go, open.go   signs of a loss that are no proof, and unread.go a failover after which nobody looked
 //	decision.go            from the evidence to the status
 //
 // cut_off.go finds the lost writes that would hide an outage. If the system has a log of its own, package ownlog

@@ -33,33 +33,41 @@ type Proven struct {
 	unproven *histories.Operation
 }
 
-// proveLosses combines the proofs of package missed with the ones that need final reads, versions or the
-// event "store-has".
-func (s Finder) proveLosses(order OrderFacts, misses *missed.Account) (found Proven) {
-	atNextLeader := map[int32]int32{} // from each write to a read that lacks it
-	for _, e := range slices.Backward(misses.Lost) {
+// proveLosses combines the proofs of package missed with the ones that need versions, sums or the event "store-has".
+// A log that has a write overrules no proof, since either may be wrong.
+func (s Finder) proveLosses(order OrderFacts, misses *missed.Account) Proven {
+	byReads := map[int32]int32{} // from each write to the read that proves its loss, and lacks the fewest writes
+	entries := slices.SortedStableFunc(slices.Values(misses.Lost), func(a, b *missed.Entry) int { return len(a.Lacked) - len(b.Lacked) })
+	for _, e := range slices.Backward(entries) {
 		for _, write := range e.Lost {
-			atNextLeader[recorded.IndexOf(s.h, write)] = recorded.IndexOf(s.h, e.Read)
+			byReads[recorded.IndexOf(s.h, write)] = recorded.IndexOf(s.h, e.Read)
 		}
 	}
 	switch {
-	case order.HasLog:
+	case order.LostInAnomalies > 0: // the log or the check of transactions has counted the losses
+		return Proven{}
 	case s.model.HasRegistersAsKeys():
-		found = s.countLostWrites(order, atNextLeader)
-	case s.model.OnlyAdds && order.Linearizable == level.Violated:
-		found = s.countLostAdds()
+		return s.countLostWrites(order, byReads)
+	case s.model.OnlyAdds && s.model.ValueKind() == written.Counters && order.Linearizable == level.Violated:
+		return s.countLostAmounts()
+	case len(byReads) == 0:
+		return Proven{}
 	}
-	hasCount := found.Count != nil || (order.LostByLog != nil && order.LostByLog.Writes > 0)
-	if len(atNextLeader) > 0 && !hasCount {
-		roles := s.model.RolesIn(s.h)
-		found = Proven{Count: &Count{Writes: len(atNextLeader)}, IsLowerBound: true, Writes: slices.Sorted(maps.Keys(atNextLeader))}
-		for i := range s.h.Operations {
-			if op := &s.h.Operations[i]; op.Outcome == histories.Happened && roles.Writes(op) {
-				found.Count.Acknowledged++
-			}
-		}
+	found := Proven{Count: &Count{Writes: len(byReads), Acknowledged: s.countAcknowledged()}, IsLowerBound: true, Writes: slices.Sorted(maps.Keys(byReads))}
+	if s.model.ValueKind() == written.Sets {
+		return s.describeLostElements(found, misses)
 	}
 	return found
+}
+
+func (s Finder) countAcknowledged() (count int) {
+	roles := s.model.RolesIn(s.h)
+	for i := range s.h.Operations {
+		if op := &s.h.Operations[i]; op.Outcome == histories.Happened && roles.Writes(op) {
+			count++
+		}
+	}
+	return count
 }
 
 // Evidence is what a history shows about lost writes, short of a proof.
@@ -78,11 +86,23 @@ type Evidence struct {
 	IsOpen bool
 	// endsWithAllWrites is set if the final reads rule out a loss, although the history is divergent.
 	endsWithAllWrites bool
+	// isLogInconclusive is set if the system's own log may lack a write, although it lacks none for certain.
+	isLogInconclusive bool
+	// RestsOnLog is set if that log has each write of registers for certain.
+	RestsOnLog bool
+	// unread says why no read could have shown a loss. It is empty if one could.
+	unread string
 }
 
 func (s Finder) collectLossEvidence(order OrderFacts, misses *missed.Account, lost Proven) Evidence {
 	e := Evidence{Order: order, apparent: map[*histories.Operation]bool{}}
-	if order.Linearizable == level.Holds || (s.model.Subject != level.OfObjects && s.model.Subject != level.OfTransactions) {
+	if s.model.Subject == level.OfMessages {
+		return e
+	}
+	e.isLogInconclusive = len(s.record.unconfirmed) > 0
+	e.RestsOnLog = s.record.hasLog && !s.record.logShowsLoss && !e.isLogInconclusive && s.model.HasRegistersAsKeys()
+	e.unread = s.describeUnreadFailover()
+	if order.Linearizable == level.Holds && len(misses.Unexplained) == 0 {
 		return e
 	}
 	e.Remedy = s.lossRemedy()
@@ -156,7 +176,15 @@ func (s Finder) finalReadsRuleOutLoss(order OrderFacts) bool {
 		return grows && (change.F != histories.Add || isSubtraction(s.model, s.h.Data.Unpack(change.Argument)))
 	}
 	index := s.index()
-	isFreshAndFinal := func(read written.Entry) bool { return read.Invoked > final && !index.AnyMayBeStale(read.Operation) }
+	// A set may lose an element that was read, but never acknowledged. So only its acknowledged elements count.
+	isSet := s.model.ValueKind() == written.Sets
+	isMissing := func(add int32) bool { return s.h.Operations[add].Outcome == histories.Happened }
+	if isSet && slices.ContainsFunc(addsInNoFinalRead(s.h), isMissing) {
+		return false
+	}
+	isFreshAndFinal := func(read written.Entry) bool {
+		return read.Invoked > final && (isSet || (!index.AnyMayBeStale(read.Operation) && s.stale.missedBy(written.Key(read.Key), read.Operation) == nil))
+	}
 	for key := range written.Key(len(s.h.Keys)) {
 		changes := index.Writes(key)
 		if len(changes) > 0 && (!slices.ContainsFunc(index.Reads(key), isFreshAndFinal) || slices.ContainsFunc(changes, mayHideLoss)) {

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/loss/missed"
+	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
@@ -22,6 +24,9 @@ type Finder struct {
 	// given has only the options that say what the history means, and how long a search may take.
 	given *prepare.Options
 	state prepare.State
+	// Find sets these.
+	record record
+	stale  *foundStale
 }
 
 func NewFinder(h *histories.History, d *catalog.Descriptor, o *prepare.Options, state prepare.State) Finder {
@@ -58,44 +63,74 @@ type Found struct {
 	Evidence Evidence
 }
 
-// Find lists the writes that reads lacked, proves as many losses as it can, and collects the signs of others.
-func (s Finder) Find(ctx context.Context, order OrderFacts) Found {
+// Checked is what the checks of the levels pass on, besides their answers.
+type Checked struct {
+	// Orders is as in missed.Input.
+	Orders [][]int32
+	Stale  []StaleReads
+}
+
+// StaleReads has reads that are stale in every order, sorted by invocation. History may lack the reads of some paths.
+type StaleReads struct {
+	History *histories.History
+	Reads   []order.StaleRead
+}
+
+// UsesOrders reports whether Checked.Orders is of use. Polls of leaders have no acknowledged writes.
+func (s Finder) UsesOrders() bool { return !s.model.ValuesAreLeaders || !s.h.HasRoleAnswers() }
+
+// Find lists the writes that reads lacked, proves as many losses as it can, and collects the signs of others. log is
+// the system's own log, or nil.
+func (s Finder) Find(ctx context.Context, order OrderFacts, checked Checked, log *histories.Log) Found {
 	found := Found{Misses: &missed.Account{}}
 	if recorded.LacksRealTime(s.h) { // all steps compare the times of operations
 		return found
 	}
-	if order.Linearizable != level.Holds && (s.model.Subject == level.OfObjects || s.model.Subject == level.OfTransactions) {
-		found.Misses = s.accountForMisses(ctx, order)
+	s.record = s.newRecord(order, log)
+	s.stale = &foundStale{h: s.h, lists: checked.Stale}
+	// With an error of the clocks, a history may count as linearizable and still have an order with stale reads.
+	if (order.Linearizable != level.Holds || checked.Orders != nil) && s.model.Subject != level.OfMessages {
+		found.Misses = s.accountForMisses(ctx, checked.Orders)
 	}
 	found.Proven = s.proveLosses(order, found.Misses)
 	found.Evidence = s.collectLossEvidence(order, found.Misses, found.Proven)
 	return found
 }
 
-func (s Finder) accountForMisses(ctx context.Context, order OrderFacts) *missed.Account {
+func (s Finder) accountForMisses(ctx context.Context, orders [][]int32) *missed.Account {
 	search := s.newStaleSearch()
-	return missed.NewAccount(missed.Input{
+	in := missed.Input{
 		History: search.History, Index: s.index(), Roles: s.model.RolesIn(s.h), Timeline: s.state.TimelineOf(s.h, s.model, s.given),
 		Kind: s.model.ValueKind(), HasLists: s.model.CollectsElements && s.model.Subject == level.OfTransactions,
-		IsOnRecord: s.keysOnRecord(order), IsLinearizable: order.IsPathLinearizable,
-		MayBeStale: func(read, first *histories.Operation, changes []written.Entry) bool {
+		Orders: orders, FoundStale: s.stale.missedBy,
+		IsOnRecord: s.record.has, RecordOverrulesReads: s.record.overrulesReads,
+	}
+	if s.model.Subject != level.OfCoordination {
+		in.MayBeStale = func(read, first *histories.Operation, changes []written.Entry) bool {
 			return search.mayBeStale(ctx, read, first, changes)
-		},
-	})
+		}
+	}
+	return missed.NewAccount(in)
 }
 
-// keysOnRecord returns a function that reports whether the system itself has said which writes to a key it
-// kept. It can say so in its own log, or in an event "store-has".
-func (s Finder) keysOnRecord(order OrderFacts) func(written.Key) bool {
-	// A complete log covers all keys, unless it was only made up from the lists in the final reads.
-	if order.HasLog && order.LostByLog != nil && !s.state.HasOnlyLastLists {
-		return func(written.Key) bool { return true }
+// foundStale looks up the stale reads that the checks of the levels have proved.
+type foundStale struct {
+	h     *histories.History
+	lists []StaleReads
+}
+
+// missedBy is missed.Input.FoundStale. A list may be about a part of the history, so reads are matched by position.
+func (f *foundStale) missedBy(key written.Key, read *histories.Operation) (first *histories.Operation) {
+	for _, list := range f.lists {
+		ops := list.History.Operations
+		n := sort.Search(len(list.Reads), func(n int) bool { return ops[list.Reads[n].Op].Invoked >= read.Invoked })
+		for ; n < len(list.Reads) && ops[list.Reads[n].Op].Invoked == read.Invoked; n++ {
+			if s := list.Reads[n]; key >= 0 || written.Key(^s.StepKey) == key {
+				first = written.FirstToComplete(first, &f.h.Operations[recorded.IndexOf(f.h, &ops[s.Missed])])
+			}
+		}
 	}
-	named := map[histories.Value]bool{}
-	for _, key := range s.h.StoreHas().Keys {
-		named[key] = true
-	}
-	return func(key written.Key) bool { return key >= 0 && len(named) > 0 && named[s.h.Keys[key]] }
+	return first
 }
 
 // staleSearch decides whether single reads are stale, for the objects whose values do not show that.

@@ -11,15 +11,16 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file counts the acknowledged writes to registers that were lost, if the system's own log is not
-// available. There are two sources of evidence:
+// This file counts the acknowledged writes to registers that were lost, if the system's own log shows
+// no loss. There are two sources of evidence:
 //
 //   - The history may have the event "store-has". It names some keys, and lists the writes to them
 //     that the store behind the nodes lacks. The store has all other writes to these keys.
-//   - For all other keys, reads must prove that a write was rolled back (rolled_back.go).
+//   - For all other keys, reads must prove that a write was rolled back (package missed, and rolled_back.go).
 //
 // Operations are given as indexes into History.Operations.
 
@@ -30,9 +31,8 @@ type storeRecord struct {
 	covers []bool
 	// lost are the acknowledged writes that the store lacks, in order.
 	lost []int32
-	// acknowledged counts the acknowledged writes to all keys. uncovered counts the acknowledged
-	// writes to keys that no event names.
-	acknowledged, uncovered int
+	// uncovered counts the acknowledged writes to keys that no event names.
+	uncovered int
 }
 
 func newStoreRecord(h *histories.History) storeRecord {
@@ -57,7 +57,6 @@ func newStoreRecord(h *histories.History) storeRecord {
 		if op.Outcome != histories.Happened || !order.Writes(op) {
 			continue
 		}
-		s.acknowledged++
 		if !s.covers[op.Key] {
 			s.uncovered++
 		} else if lacks[histories.Pair{Key: h.Keys[op.Key], Value: h.Data.Unpack(model.Written(op))}] {
@@ -67,10 +66,10 @@ func newStoreRecord(h *histories.History) storeRecord {
 	return s
 }
 
-// countLostWrites is proveLosses for registers. atNextLeader has the losses that package missed has proved.
-func (s Finder) countLostWrites(order OrderFacts, atNextLeader map[int32]int32) (found Proven) {
+// countLostWrites is proveLosses for registers. byReads has the losses that package missed has proved.
+func (s Finder) countLostWrites(order OrderFacts, byReads map[int32]int32) (found Proven) {
 	// Reads prove a loss by the rules of rolled_back.go only if lag does not explain them.
-	mayShowRollback := len(atNextLeader) > 0 || (order.Linearizable == level.Violated && order.OrderedLag != level.Holds)
+	mayShowRollback := len(byReads) > 0 || (order.Linearizable == level.Violated && order.OrderedLag != level.Holds)
 	if !mayShowRollback && len(s.h.StoreHas().Keys) == 0 {
 		return found
 	}
@@ -79,25 +78,24 @@ func (s Finder) countLostWrites(order OrderFacts, atNextLeader map[int32]int32) 
 	h, _ = prepare.WithDeletesAsWrites(h, &spec)
 	store := newStoreRecord(h)
 	found.Writes = slices.Clone(store.lost)
-	acknowledged := store.acknowledged
 	storeCoversAll := store.covers != nil && store.uncovered == 0
 	if mayShowRollback && !storeCoversAll {
 		r := findRolledBack(h, s.state.IndexOf(h, s.model, s.given))
-		maps.Insert(r.lost, maps.All(atNextLeader))
+		maps.Insert(r.lost, maps.All(byReads))
 		found.unproven = s.keepProvenRollbacks(r, store)
 		if len(r.lost) > 0 {
 			found.Remarks = []string{r.describeFirstLoss(leaders.ScopesOf(h, s.model.ValuesAreLeaders).NamesLeaders)}
 		}
 		found.Writes = append(found.Writes, slices.Sorted(maps.Keys(r.lost))...)
-		acknowledged = max(acknowledged, r.acknowledged) // a source that had no need to count leaves 0
 	}
 	slices.Sort(found.Writes)
+	acknowledged := s.countAcknowledged()
 	switch lost := len(found.Writes); {
 	case lost > 0:
 		found.Count = &Count{Writes: lost, Acknowledged: acknowledged}
 		found.IsByStore = lost == len(store.lost)
 		found.IsLowerBound = lost < acknowledged && !storeCoversAll // reads cannot show every loss
-	case store.covers != nil && order.OrderedLag != level.Holds && uncoveredKeysOnlyLag(h, order, store):
+	case store.covers != nil && !order.HasLog && order.OrderedLag != level.Holds && uncoveredKeysOnlyLag(h, order, store):
 		// The store has confirmed its keys, and the others show nothing worse than lag.
 		found.Count = &Count{Acknowledged: acknowledged}
 	}
@@ -124,7 +122,9 @@ func (s Finder) keepProvenRollbacks(r *rollbackFinder, store storeRecord) (unpro
 			delete(r.lost, i)
 		case s.model.ValuesAreLeaders && isLeader && !wentToReplacedController(r.h, write, terms):
 			delete(r.lost, i)
-			unproven = cmp.Or(unproven, write)
+			if !s.record.has(written.Key(write.Key), written.Entry{Operation: write, Datum: model.Written(write)}) {
+				unproven = cmp.Or(unproven, write)
+			}
 		}
 	}
 	return unproven

@@ -7,35 +7,14 @@ import (
 	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
-	"github.com/stalemate-io/stalemate/checker/internal/order"
-	"github.com/stalemate-io/stalemate/checker/internal/prepare"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file proves from the clients' history alone that acknowledged writes are lost, for use when
-// the system's own log is not available. The result goes into Verdict.Lost.
+// This file proves from the clients' history alone that acknowledged writes to registers are lost.
 //
 // Operations are given as indexes into History.Operations. Operation.Invoked and Operation.Completed
 // are positions: the numbers of events in the history, which order them in real time.
-
-// countLostAdds is proveLosses for sets and counters.
-func (s Finder) countLostAdds() (found Proven) {
-	h := s.h.Fork()
-	spec := prepare.SpecOf(h, s.model.Object, s.given)
-	lost := countMissingAdds(h, &spec, s.model)
-	if lost.Writes == 0 {
-		return found
-	}
-	countsEachLoss := spec.Model == model.Set // a sum does not show which additions are missing
-	if countsEachLoss {
-		found.Remarks = describeLostAddsByNode(h)
-	}
-	found.Count = &lost
-	found.IsLowerBound = lost.Writes < lost.Acknowledged && !countsEachLoss
-	return found
-}
 
 // describeFirstLoss returns a warning about the earliest lost write. r is the result of
 // findRolledBack, and must have found a loss. namesLeaders reports whether an operation writes
@@ -67,11 +46,9 @@ func (r *rollbackFinder) describeFirstLoss(namesLeaders func(*histories.Operatio
 //	write x 1; write x 2; read x 1
 //
 // The read does not prove that the 2 is lost. The node may lag, answer from a cache, or still be
-// replaying its log. So a write counts as lost only if one of three rules gives further evidence. The
-// comment of each rule has an example.
+// replaying its log. So a write counts as lost only with further evidence. Package missed has the proofs that
+// rest on one stale read. These two need more, or no read at all:
 //
-//   - findLostAtFinalReads: the system has settled after the faults, and all the reads made then (the
-//     final reads) return an older value.
 //   - findLostAfterFault: after a fault, the node that acknowledged the write goes back to an older
 //     value. All other nodes return an older value too, and the system goes on without the write.
 //   - findLostAtReusedVersions: the next leader gives the write's version to another write.
@@ -89,8 +66,6 @@ type rollbackFinder struct {
 	// value. A successful "cas 1 to 3" shows that the system went on from the value 1.
 	// findLostAfterFault uses that as evidence that a newer write of 2 was dropped.
 	lastSwaps map[*written.Write]int32
-	// acknowledged counts the acknowledged writes.
-	acknowledged int
 	// lost is the result. It maps each lost write to a read or write that proves the loss.
 	lost map[int32]int32
 	// disruptions is indexed by node. findDisruptions fills it in before the rules run.
@@ -101,66 +76,17 @@ type rollbackFinder struct {
 // were rolled back.
 func findRolledBack(h *histories.History, index *written.Index) *rollbackFinder {
 	r := &rollbackFinder{h: h, writes: make([][]int32, len(h.Keys)), lost: map[int32]int32{}, lastSwaps: map[*written.Write]int32{}}
-	// Every rule needs a fault, a change of leader or the event "final-reads". History.Faults has
-	// the events of all three kinds.
-	if len(h.Faults) == 0 {
+	if len(h.FaultSpans()) == 0 && len(h.Terms()) <= 1 { // both rules need a fault or a change of leader
 		return r
 	}
 	r.values = make([]written.State, len(h.Operations))
-	// Without faults or changes of leader, only the final reads can prove a loss.
-	if len(h.FaultSpans()) == 0 && len(h.Terms()) <= 1 {
-		r.addKeysThatMayEndStale(index)
-		r.findLostAtFinalReads()
-		return r
-	}
 	for i := range int32(len(h.Operations)) {
 		r.addOperation(index, i)
 	}
 	r.findDisruptions()
 	r.findLostAfterFault()
-	r.findLostAtFinalReads()
 	r.findLostAtReusedVersions()
 	return r
-}
-
-// addKeysThatMayEndStale prepares the tables of r when findLostAtFinalReads is the only rule to run.
-// That rule needs only writes and final reads. It finds nothing on a key whose last acknowledged
-// write was returned by a final read, so such keys are skipped to save time. If just one node is
-// stuck, the other nodes return the last writes, and nearly all keys are skipped.
-func (r *rollbackFinder) addKeysThatMayEndStale(index *written.Index) {
-	ops := r.h.Operations
-	final := recorded.FinalReads(r.h)
-	// First pass: find the keys that end fresh, because a final read returned their last write.
-	lastWrites := make([]*histories.Operation, len(r.h.Keys))
-	endsFresh := make([]bool, len(r.h.Keys))
-	for i := range ops {
-		op := &ops[i]
-		last := lastWrites[op.Key]
-		switch {
-		case op.Outcome != histories.Happened:
-		case op.F != histories.Read:
-			lastWrites[op.Key] = op
-			endsFresh[op.Key] = false
-		case op.Invoked > final && returnsValueOf(op, last) && index.IsInformative(op):
-			endsFresh[op.Key] = index.Register(written.Key(op.Key)) != nil
-		}
-	}
-	// Second pass: add the operations of the other keys. Of the fresh keys, only count the writes.
-	for i := range int32(len(ops)) {
-		op := &ops[i]
-		isRead := op.F == histories.Read
-		switch {
-		case !endsFresh[op.Key] && (!isRead || op.Invoked > final):
-			r.addOperation(index, i)
-		case !isRead && op.Outcome == histories.Happened:
-			r.acknowledged++
-		}
-	}
-}
-
-// returnsValueOf reports whether a read returned the value that write wrote. write may be nil.
-func returnsValueOf(read, write *histories.Operation) bool {
-	return write != nil && order.Writes(write) && read.Result == order.WroteOrSaw(write)
 }
 
 // addOperation looks up what a successful operation on a register wrote or returned, and adds it to
@@ -178,7 +104,6 @@ func (r *rollbackFinder) addOperation(index *written.Index, i int32) {
 	}
 	if write := register.WriteOf(op); write != nil {
 		r.values[i] = write.State()
-		r.acknowledged++
 		r.writes[op.Key] = append(r.writes[op.Key], i)
 		return
 	}
@@ -209,37 +134,6 @@ func (r *rollbackFinder) markLost(read, before int32, survived func(*written.Wri
 		if write.Completed < before {
 			r.lost[i] = read
 		}
-	}
-}
-
-// findLostAtFinalReads finds the writes that are newer than all final reads of a system that has settled.
-//
-//	write x 1
-//	write x 2
-//	the system settles
-//	read x 1
-//
-// Nothing lags once the system has settled. No write can have replaced 2 by 1 either, since every write
-// of 1 took effect before the write of 2 began.
-func (r *rollbackFinder) findLostAtFinalReads() {
-	if !recorded.Settled(r.h) {
-		return
-	}
-	final := recorded.FinalReads(r.h)
-	newest := map[int32]int32{} // by key: the final read of the newest value
-	for _, i := range r.reads {
-		if op := &r.h.Operations[i]; op.Invoked > final {
-			if other, ok := newest[op.Key]; ok {
-				i = r.maybeNewerRead(i, other)
-			}
-			newest[op.Key] = i
-		}
-	}
-	// No final read has a newer value, so no newer write survived. The position final itself is
-	// included, since the event "final-reads" may share it with an acknowledgement.
-	noneSurvived := func(*written.Write) bool { return false }
-	for _, read := range newest {
-		r.markLost(read, final+1, noneSurvived)
 	}
 }
 

@@ -2,23 +2,45 @@ package loss
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
+	"github.com/stalemate-io/stalemate/checker/internal/loss/missed"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// This file counts and describes the lost additions to sets and counters, for rolled_back.go. These
-// objects only grow, so an acknowledged addition is lost if no final read includes it. Final reads
-// are the reads after the event "final-reads", which says that the system has settled.
+// This file counts and describes the lost additions to sets and counters. These objects only grow, so an
+// acknowledged addition is lost if no final read includes it. Final reads are the reads after the event
+// "final-reads", which says that the system has settled.
 
-// countMissingAdds counts the acknowledged additions that no final read includes. For counters,
-// that is the smallest number of additions that explains the missing amount. The result is zero if
-// the history has no final reads, or if the system did not settle.
+// describeLostElements completes the proven losses of sets.
+func (s Finder) describeLostElements(found Proven, misses *missed.Account) Proven {
+	if slices.ContainsFunc(misses.Lost, func(e *missed.Entry) bool { return e.Read.Invoked > recorded.FinalReads(s.h) }) {
+		found.Remarks = describeLostAddsByNode(s.h, found.Writes)
+		found.IsLowerBound = false
+	}
+	return found
+}
+
+// countLostAmounts is proveLosses for counters. A sum does not show which additions are missing.
+func (s Finder) countLostAmounts() Proven {
+	h := s.h.Fork()
+	spec := prepare.SpecOf(h, s.model.Object, s.given)
+	lost := countMissingAdds(h, &spec, s.model)
+	if lost.Writes == 0 {
+		return Proven{}
+	}
+	return Proven{Count: &lost, IsLowerBound: lost.Writes < lost.Acknowledged}
+}
+
+// countMissingAdds returns the smallest number of acknowledged additions that explains the amounts which the final
+// reads lack. The result is zero if the history has no final reads, or if the system did not settle.
 func countMissingAdds(h *histories.History, s *model.Spec, d *catalog.Descriptor) (lost Count) {
 	final := recorded.FinalReads(h)
 	if final == histories.Open || !recorded.Settled(h) {
@@ -51,11 +73,7 @@ func countMissingAdds(h *histories.History, s *model.Spec, d *catalog.Descriptor
 	}
 	for key, o := range objects {
 		lost.Acknowledged += len(o.adds)
-		switch {
-		case o.shrinks || len(o.finals) == 0:
-		case d.Values == written.Sets:
-			lost.Writes += countMissingElements(o.adds, o.finals)
-		default:
+		if !o.shrinks && len(o.finals) > 0 {
 			lost.Writes += countMissingAmounts(h.Data.Unpack(s.Start(int32(key))), o.adds, o.finals)
 		}
 	}
@@ -65,15 +83,13 @@ func countMissingAdds(h *histories.History, s *model.Spec, d *catalog.Descriptor
 // describeLostAddsByNode returns one warning for each of the first few nodes that acknowledged lost
 // elements of sets. It names the faults that may have caused that node's first loss. The result is
 // empty if the history names no nodes.
-func describeLostAddsByNode(h *histories.History) (texts []string) {
+func describeLostAddsByNode(h *histories.History, lost []int32) (texts []string) {
 	var firstLosses []*histories.Operation // the first lost addition of each node
 	counts := map[int16]int{}
 	final := recorded.FinalReads(h)
-	for _, i := range addsInNoFinalRead(h) {
+	for _, i := range lost {
 		op := &h.Operations[i]
-		isAcknowledged := op.Outcome == histories.Happened && op.Completed <= final
-		namesNode := op.Node != 0
-		if !isAcknowledged || !namesNode {
+		if op.Node == 0 {
 			continue
 		}
 		if counts[op.Node] == 0 {
@@ -86,8 +102,7 @@ func describeLostAddsByNode(h *histories.History) (texts []string) {
 		node := h.Nodes[add.Node]
 		// The element was lost between its addition and the first read that lacks it, so the cause
 		// is among the faults that touched the node in that period.
-		missed := firstMiss(h, add, final)
-		period := incident.OnsetBetween(add.Invoked, missed, node)
+		period := incident.OnsetBetween(add.Invoked, firstMiss(h, add, final), node)
 		texts = append(texts, fmt.Sprintf("%s acknowledged %d of the lost writes, the first at %s%s",
 			words.Node(node), counts[add.Node], words.Moment(add.Return, add.Completed), lossCauseClause(period.Candidates(faults), add)))
 	}
@@ -145,18 +160,4 @@ func countMissingAmounts(start histories.Value, adds, finals []histories.Value) 
 		highest = max(highest, n)
 	}
 	return int(max(0, sum-highest+largest-1) / largest)
-}
-
-// countMissingElements counts the added elements that are in none of the final reads.
-func countMissingElements(adds, finals []histories.Value) (missing int) {
-	isPresent := map[histories.Value]bool{}
-	for _, set := range finals {
-		set.EachElement(func(e histories.Value) { isPresent[e] = true })
-	}
-	for _, e := range adds {
-		if !isPresent[e] {
-			missing++
-		}
-	}
-	return missing
 }

@@ -63,7 +63,7 @@ func (j *judgement) findCommonOrder(ctx context.Context, final int32) order.Comm
 func (j *judgement) findSequence(ctx context.Context) []int32 {
 	final := recorded.FinalReads(j.History)
 	switch {
-	case j.answers[level.Linearizable] == level.Holds:
+	case j.isLinearizableInClientOrder():
 		return nil
 	case j.order != nil:
 		return j.order.Sequence(final)

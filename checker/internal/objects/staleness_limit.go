@@ -9,7 +9,6 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/findings"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
-	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
@@ -62,25 +61,15 @@ func (j *judgement) boundStaleness(ctx context.Context, v *findings.Path) {
 	} else {
 		v.BoundStaleness(j.Input, j.certainlyStale, j.stale.StaleInFoundOrder, j.stale.HasOrder)
 	}
-	v.FindsOrderWithinLimit = func() bool { return j.sequenceKeepsLimit() || j.findsOrderWithinLimit(ctx) }
+	if j.order != nil && v.StalenessBounds.HasAtMost {
+		v.OrdersOfKeys = j.order.OrdersOfKeys()
+	}
+	v.FindsOrderWithinLimit = func() bool { return j.findsOrderWithinLimit(ctx) }
 }
 
 // isLinearizableInClientOrder reports whether a linearization was found that keeps the order of each client.
 func (j *judgement) isLinearizableInClientOrder() bool {
 	return j.answers[level.Linearizable] == level.Holds && (!j.lacksClientOrder || j.valuesFitTurns)
-}
-
-// sequenceKeepsLimit reports whether no read is staler than the limit in the order that shows ordered lag.
-func (j *judgement) sequenceKeepsLimit() bool {
-	final := recorded.FinalReads(j.History)
-	var sequence []int32
-	if j.order != nil {
-		sequence = j.order.Sequence(final)
-	} else if j.Spec.Model == model.Set || j.Spec.Model == model.KeyValue {
-		sequence = j.commonOrder
-	}
-	exceedsLimit := func(ops []int32) bool { return order.HasStalerRead(j.History, ops, j.Options.MaxStaleness) }
-	return sequence != nil && !slices.ContainsFunc(order.FreshestByKey(j.History, sequence, final), exceedsLimit)
 }
 
 // findsOrderWithinLimit searches for an order in which no read is staler than the limit. A failed search proves nothing.

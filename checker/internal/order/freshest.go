@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/text/functions"
 )
 
 // Any order that explains the reads shows ordered lag, so the checks take the first that they find. It may leave
@@ -36,9 +36,8 @@ func FreshestByKey(h *histories.History, sequence []int32, final int32) [][]int3
 	for _, i := range sequence {
 		v.Keys[keys[i]] = append(v.Keys[keys[i]], i)
 	}
-	appends := histories.Func(max(0, slices.Index(h.Functions, functions.Append.Name())))
 	v.eachKey(func(key int32) {
-		k := keySequence{h: h, ops: v.Keys[key], final: final, appends: appends}
+		k := keySequence{h: h, ops: v.Keys[key], final: final}
 		k.postponeReads()
 		k.postponeWrites()
 	})
@@ -50,13 +49,11 @@ type keySequence struct {
 	h     *histories.History
 	ops   []int32
 	final int32
-	// appends is the function "append", or histories.Read if the history has none.
-	appends histories.Func
 }
 
 // overwrites reports whether a change leaves a state that does not depend on the state before.
 func (k *keySequence) overwrites(op *histories.Operation) bool {
-	return op.F != histories.CAS && op.F != histories.Add && op.F != k.appends
+	return op.F != histories.CAS && op.F != histories.Add && !recorded.IsAppend(k.h, op)
 }
 
 // maxMove limits past how many writes an operation is moved.
@@ -77,7 +74,7 @@ func (k *keySequence) postponeReads() {
 		} else {
 			latest = max(latest, op.Invoked)
 			writes = append(writes, i)
-			values = append(values, model.Written(op))
+			values = append(values, recorded.ValueLeftBy(k.h, op))
 			begun = append(begun, latest)
 		}
 	}
@@ -148,7 +145,7 @@ func (b *block) neededUntil() int32 { return max(b.begun, min(b.lastRead, b.know
 // mayFollow reports whether b may come after the next block instead of before it.
 func (k *keySequence) mayFollow(b, next *block) bool {
 	hasSameClient := k.h.ClientsOverlap && b.clients&next.clients != 0
-	return b.known > next.begun && b.observers&next.observers == 0 && !hasSameClient && !(b.hasVersion && next.hasVersion) && next.lastRead < k.final
+	return b.known > next.begun && b.observers&next.observers == 0 && !hasSameClient && !b.hasVersion && !next.hasVersion && next.lastRead < k.final
 }
 
 // postponeWrites moves each block after the blocks that are needed for a shorter time, where the history allows that.

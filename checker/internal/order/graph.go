@@ -258,9 +258,11 @@ func (g *oneOrderGraph) releaseState(key, s, reasons int32) {
 		if op := reg.states[s].Op; op != noOp {
 			g.markSorted(op)
 		}
+		firstRead := len(g.sequence)
 		for i := g.first[id]; i != noOp; i = g.next[i] {
 			g.sortReadIfReady(i)
 		}
+		slices.Reverse(g.sequence[firstRead:]) // the chain begins with the last read
 		reasons = 1
 	}
 }

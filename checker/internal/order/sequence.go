@@ -33,3 +33,26 @@ func (res *Result) keepSequence(g *oneOrderGraph) {
 		res.sequence = slices.Clip(g.sequence)
 	}
 }
+
+// OrdersOfKeys returns a function that lists the order of each key in which Staleness.StaleInFoundOrder was measured.
+// It returns nil if the order of some key has a state whose write is not known.
+func (res *Result) OrdersOfKeys() func() [][]int32 {
+	if slices.ContainsFunc(res.Registers, func(reg *keyOrder) bool { return reg != nil && reg.doubt != "" }) {
+		return nil
+	}
+	return func() [][]int32 {
+		r := res.resolver
+		orders := make([][]int32, len(res.Registers))
+		for key, ops := range r.v.Keys {
+			rank := func(i int32) int {
+				if res.Registers[key].states[r.seen[i]].Op == i {
+					return 2 * int(r.seen[i])
+				}
+				return 2*int(r.seen[i]) + 1
+			}
+			orders[key] = slices.DeleteFunc(slices.Clone(ops), func(i int32) bool { return r.seen[i] == noState })
+			slices.SortStableFunc(orders[key], func(a, b int32) int { return rank(a) - rank(b) })
+		}
+		return orders
+	}
+}

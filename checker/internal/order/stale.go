@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"sort"
-	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -22,6 +21,8 @@ type StaleRead struct {
 	Lag int64
 	// Behind is how many states the value was behind the newest known one.
 	Behind int32
+	// StepKey is set for a transaction. It is the stale key, as an index into the keys of steps.
+	StepKey int32
 }
 
 // Staleness is the result of measuring the reads of a view.
@@ -116,26 +117,6 @@ func (r *keyOrderBuilder) staleOnKey(reg *keyOrder) []StaleRead {
 		stale = append(stale, StaleRead{Op: i, Missed: missed, Lag: Lag(h, missed, i), Behind: int32(newer)})
 	}
 	return stale
-}
-
-// HasStalerRead reports whether a read may be staler than a limit if the operations of a key take effect in the given order.
-func HasStalerRead(h *histories.History, ops []int32, limit time.Duration) bool {
-	first := noOp  // the first to complete of the later operations
-	missed := noOp // the same, from the next write on
-	for _, i := range slices.Backward(ops) {
-		op := &h.Operations[i]
-		if op.Outcome == histories.Happened {
-			first = firstToComplete(h, first, i)
-		}
-		if op.F != histories.Read {
-			missed = first
-		} else if missed != noOp && h.Operations[missed].Precedes(op) {
-			if lag := Lag(h, missed, i); lag < 0 || lag > limit.Nanoseconds() {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 // Lag returns the time from the completion of one operation to the invocation of another,

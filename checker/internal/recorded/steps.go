@@ -38,6 +38,19 @@ func IsDelete(h *histories.History, op *histories.Operation) bool {
 	return model.FunctionName(h, op.F) == functions.Delete.Name()
 }
 
+// ValueLeftBy returns the value that a write, a compare-and-set or a delete leaves.
+func ValueLeftBy(h *histories.History, op *histories.Operation) histories.Datum {
+	if op.F > histories.Batch && IsDelete(h, op) {
+		return model.NilDatum
+	}
+	return model.Written(op)
+}
+
+// IsAppend reports whether an operation appends to a value outside of a transaction.
+func IsAppend(h *histories.History, op *histories.Operation) bool {
+	return model.FunctionName(h, op.F) == functions.Append.Name()
+}
+
 // ReadPaths lists the paths that ok reads took, by index into History.Paths.
 func ReadPaths(h *histories.History) []int16 {
 	used := make([]bool, len(h.Paths))

@@ -30,7 +30,7 @@ func (c trial) String() string { return fmt.Sprintf("seed %d\n%s", c.seed, c.Sto
 
 // answers returns the answers about ordered lag and the conditions, by their names.
 func (c trial) answers() map[string]checker.Answer {
-	answers := map[string]checker.Answer{string(checker.OrderedLag): c.verdict.Kept}
+	answers := map[string]checker.Answer{string(checker.OrderedLag): c.verdict.Answer()}
 	for _, condition := range []checker.Requirement{lostWrites, divergence, staleLeader} {
 		answers[nameOf(condition)] = policy.Measure(condition, c.verdict)
 	}
@@ -197,7 +197,10 @@ func TestMoreTrueEvidenceNeverTurnsAFailureIntoAPass(t *testing.T) {
 			compared[addition]++
 			after := newTrial(t, seed, story).answers()
 			for _, name := range broken {
-				if after[name] == checker.Holds {
+				// Without versions, a write that is rolled back looks older than an overlapping write that stays. So
+				// the old leader seems to have served a stale read, and versions show that it did not.
+				mayBeCorrected := name == nameOf(staleLeader) && evidence.Versions != run.Recorded.Versions && len(story.Discarded) > 0
+				if after[name] == checker.Holds && !mayBeCorrected {
 					failed.add(t, "adding "+addition+" makes "+name+" hold", fmt.Sprintf("%s\nholds as\n%s", before, story))
 				}
 			}
@@ -234,9 +237,10 @@ func TestTheVerifierRefusesNoPassOfAHealthyStore(t *testing.T) {
 	requireShare(t, "the verifier was asked about a healthy store", verified, 10)
 }
 
-// maxUndecidedPerMille limits the healthy, fully recorded runs in which ordered lag, lost-writes or divergence is undecided.
-// Release 11fbbf38 leaves 5.9 to 7.2 per mille of them undecided, depending on the scale.
-const maxUndecidedPerMille = 8
+// maxUndecidedPerMille limits the healthy, fully recorded runs in which ordered lag, lost-writes or divergence is
+// undecided, by whether the store has appends. Such stores have no versions, so if a follower lacks the last append
+// before a failover and the key is then overwritten, nothing shows that the append was kept.
+var maxUndecidedPerMille = map[bool]int{false: 8, true: 70}
 
 func TestAHealthyStoreThatIsFullyRecordedPasses(t *testing.T) {
 	t.Parallel()
@@ -245,14 +249,15 @@ func TestAHealthyStoreThatIsFullyRecordedPasses(t *testing.T) {
 	// Most systems have no log that can be read, so the pass must not depend on one.
 	evidence := asyncstore.AllEvidence
 	evidence.Log = false
-	var healthy int
-	var undecided []string
+	healthy := map[bool]int{}
+	undecided := map[bool][]string{}
 	for seed := range uint64(scale.Count(t, runsInFull)) {
-		story := asyncstore.Simulate(seed).Render(evidence)
+		run := asyncstore.Simulate(seed)
+		story := run.Render(evidence)
 		if !story.IsHealthy {
 			continue
 		}
-		healthy++
+		healthy[run.Appends]++
 		c := newTrial(t, seed, story)
 		answers := c.answers()
 		delete(answers, nameOf(staleLeader)) // a deposed leader of a healthy store does serve stale reads
@@ -264,13 +269,16 @@ func TestAHealthyStoreThatIsFullyRecordedPasses(t *testing.T) {
 			}
 		}
 		if !isDecided {
-			undecided = append(undecided, c.String())
+			undecided[run.Appends] = append(undecided[run.Appends], c.String())
 		}
 	}
-	requireShare(t, "the store was healthy", healthy, 30)
-	t.Logf("%d of %d healthy runs are undecided", len(undecided), healthy)
-	if 1000*len(undecided) > maxUndecidedPerMille*healthy {
-		for _, history := range undecided {
+	requireShare(t, "the store was healthy", healthy[false], 25)
+	for hasAppends, limit := range maxUndecidedPerMille {
+		t.Logf("with appends: %v; %d of %d healthy runs are undecided", hasAppends, len(undecided[hasAppends]), healthy[hasAppends])
+		if 1000*(len(undecided[hasAppends])-1) <= limit*healthy[hasAppends] { // a small sample may have one more
+			continue
+		}
+		for _, history := range undecided[hasAppends] {
 			failed.add(t, "too many healthy runs are undecided", history)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
+	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
@@ -28,10 +29,12 @@ func TestTheVerifierOfLeadersRefusesOnlyForgedPasses(t *testing.T) {
 			failed.add(t, "a right pass of stale-leader is refused", err.Error()+"\n"+r.String())
 		}
 		hasTwoBranches := v.AnomalyCounts[checker.KindConflict]+v.AnomalyCounts[checker.KindDualLeader] > 0
+		// The verifier is given no stale reads of transactions, and only these show the role of a node in a split brain.
+		hasTwoLists := v.AnomalyCounts[checker.Kind(isolation.IncompatibleOrder)] > 0
 		for requirement, answer := range r.answers(v) {
 			isAccepted := false
 			switch {
-			case answer != checker.Violated:
+			case answer != checker.Violated, hasTwoLists && requirement != untested:
 				continue
 			case requirement == staleLeader && !hasTwoBranches: // otherwise a read can be wrong without being stale
 				isAccepted = verifier.ForgeNoStaleLeader() == nil

@@ -142,7 +142,7 @@ func whyFailed(x *explain.Explainer, ops []int32) (clauses string) {
 // measureTransactions adds how stale the reads were, and returns the stale ones.
 func measureTransactions(c *prepare.Input, x *explain.Explainer, v *findings.Path, found []isolation.Stale) (stale []order.StaleRead) {
 	for _, s := range found {
-		stale = append(stale, order.StaleRead{Op: s.Op, Missed: s.Missed, Lag: order.Lag(c.History, s.Missed, s.Op), Behind: s.Behind})
+		stale = append(stale, order.StaleRead{Op: s.Op, Missed: s.Missed, Lag: order.Lag(c.History, s.Missed, s.Op), Behind: s.Behind, StepKey: s.Key})
 		if c.History.Operations[s.Op].Invoked > recorded.FinalReads(c.History) {
 			addStuck(c, x, v, s)
 		}

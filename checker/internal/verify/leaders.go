@@ -179,13 +179,21 @@ func (l *Leaders) firstWriteAfter(t *term) (first *histories.Operation) {
 		if isWrite && op.F == histories.Write && (op.Invoked > t.successor.At.Position || op.Call > separatedFrom) {
 			isLaterValue[keyAndValue{op.Key, op.Argument}] = true
 		}
-		showsWrite := isWrite || (op.F == histories.Read && isAfterTakeover && isLaterValue[keyAndValue{op.Key, op.Result}])
+		showsWrite := isWrite || (op.F == histories.Read && isAfterTakeover && isLaterValue[keyAndValue{op.Key, op.Result}] && !l.wasWrittenBefore(op, t))
 		if showsWrite && wasAnswered(op) && op.Completed < until {
 			first = op
 			until = op.Completed
 		}
 	}
 	return first
+}
+
+// wasWrittenBefore reports whether the value that a read returned was also written before the takeover that ended t.
+func (l *Leaders) wasWrittenBefore(read *histories.Operation, t *term) bool {
+	_, end := l.sentBetween(0, t.successor.At.Position)
+	return slices.ContainsFunc(l.h.Operations[:end], func(op histories.Operation) bool {
+		return op.Key == read.Key && op.F != histories.Read && op.Outcome != histories.Failed && valueLeftBy(&op) == read.Result
+	})
 }
 
 // mayBeAtOlderLeader reports whether a write went to a node that seems to have kept the role from a term before t.

@@ -1,7 +1,87 @@
 package verify
 
+import (
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
 // StaleRead is a read that began when a newer state of its key was already known.
 type StaleRead struct {
 	// Missed is the first operation that showed a newer state: an acknowledged write, or another read.
 	Read, Missed int32
+}
+
+// StaleReads yields the stale reads in order of invocation.
+func (r *Replay) StaleReads(yield func(StaleRead) bool) {
+	for i := range int32(len(r.stateOf)) {
+		if missed := r.missedBy(i); missed != none && !yield(StaleRead{Read: i, Missed: missed}) {
+			return
+		}
+	}
+}
+
+// missedBy returns StaleRead.Missed, or none if the operation is no stale read.
+func (r *Replay) missedBy(i int32) int32 {
+	op := &r.h.Operations[i]
+	if op.F != histories.Read || r.stateOf[i] == none {
+		return none
+	}
+	if newer := r.states[r.stateOf[i]].newerShown; newer.position < op.Invoked {
+		return newer.op
+	}
+	return none
+}
+
+// timeBetween returns the time from the end of one operation to the start of another, or 0 without times.
+func timeBetween(earlier, later *histories.Operation) time.Duration {
+	if earlier.Return == histories.UnknownTime || later.Call == histories.UnknownTime {
+		return 0
+	}
+	return time.Duration(later.Call - earlier.Return)
+}
+
+// UnknownStaleness is above every limit. It stands for the staleness of a read without a time.
+const UnknownStaleness = time.Duration(math.MaxInt64)
+
+// StalenessWithin confirms an order of each key, in which no read began later than the limit after a newer state was
+// known. Observers may go back in these orders. orders has an element for each of History.Keys.
+func StalenessWithin(h *histories.History, objects Objects, orders [][]int32, limit time.Duration) error {
+	w := newWalk(h, objects)
+	w.mayGoBack = true
+	for key, order := range orders {
+		w.restart()
+		for _, i := range order {
+			if _, err := w.placeOnKey(i, int32(key)); err != nil {
+				return err
+			}
+		}
+	}
+	if w.staleness > limit {
+		return fmt.Errorf("a read is staler than %s", limit)
+	}
+	return w.errIfIncomplete()
+}
+
+// measureStaleness compares the next operation of an order with the reads of earlier states. If one of them began after
+// the operation had ended, it is stale. The result is the position at which the last such read began, or none.
+func (w *walk) measureStaleness(op *histories.Operation, isChange bool) int32 {
+	key := &w.keys[op.Key]
+	if isChange {
+		key.latestOlderRead = key.latestRead
+	}
+	if op.F == histories.Read && (key.latestRead == nil || op.Invoked > key.latestRead.Invoked) {
+		key.latestRead = op
+	}
+	stale := key.latestOlderRead
+	if stale == nil || !op.Precedes(stale) {
+		return none
+	}
+	w.staleness = max(w.staleness, timeBetween(op, stale))
+	if stale.Call == histories.UnknownTime || op.Return == histories.UnknownTime {
+		w.staleness = UnknownStaleness
+	}
+	return stale.Invoked
 }

@@ -256,8 +256,21 @@ func (x *Index) newObject(key Key) object {
 		return newCounter(x.h, x.initial(key), writes, reads())
 	case x.kind == Registers && !x.hasAppends(writes):
 		return newRegister(x.initial(key), writes, reads, func() []Entry { return x.earlyReads()[x.slotOf(key)] })
+	case x.kind == Registers:
+		return opaqueObject{overwrites: x.registerWithoutAppends(key)}
 	}
 	return opaqueObject{}
+}
+
+// registerWithoutAppends treats a key as a register of its other writes.
+func (x *Index) registerWithoutAppends(key Key) *Register {
+	writes := slices.DeleteFunc(slices.Clone(x.Writes(key)), func(write Entry) bool { return recorded.IsAppend(x.h, write.Operation) })
+	var r *Register
+	earlyReads := func() []Entry {
+		return slices.DeleteFunc(slices.Clone(x.Reads(key)), func(read Entry) bool { return !r.isEarlyRead(read) })
+	}
+	r = newRegister(x.initial(key), writes, func() []Entry { return x.Reads(key) }, earlyReads)
+	return r
 }
 
 // hasAppends reports whether some writes add to a value outside of transactions. A read then returns
@@ -268,12 +281,21 @@ func (x *Index) hasAppends(writes []Entry) bool {
 }
 
 // opaqueObject is an object whose values this package cannot interpret, so any read of it may be stale.
-type opaqueObject struct{}
+type opaqueObject struct {
+	// overwrites is set for a register with appends. A read of a value that was written whole still proves that write.
+	overwrites *Register
+}
 
 func (opaqueObject) source(Entry) *histories.Operation { return nil }
 func (opaqueObject) Missed(Entry) *histories.Operation { return nil }
 func (opaqueObject) mayHideMiss(Entry) bool            { return true }
-func (opaqueObject) firstReads() []FirstRead           { return nil }
+
+func (o opaqueObject) firstReads() []FirstRead {
+	if o.overwrites == nil {
+		return nil
+	}
+	return o.overwrites.firstReadsOfNewValues()
+}
 
 // invokedBefore counts the entries that were sent before a position. The entries must be in order of
 // invocation.

@@ -74,7 +74,8 @@ func (o observation) visiblyLacks(read, write *step) bool {
 	case o.Kind == "count":
 		return len(read.state) < o.writesBefore(read)
 	case o.evidence.Versions:
-		return len(read.state) <= len(write.state)
+		hasSameVersion := len(read.state) == len(write.state) // with the same value, that looks like a retry
+		return len(read.state) < len(write.state) || (hasSameVersion && read.state[len(read.state)-1].value != write.value)
 	}
 	base := "nil" // the value that the read shows, without later appends
 	for _, w := range read.state {

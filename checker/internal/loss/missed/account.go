@@ -6,6 +6,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/verify"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -19,12 +20,18 @@ type Input struct {
 	// Kind says what the keys hold. HasLists is set if reads return lists, which Index treats as registers.
 	Kind     written.Kind
 	HasLists bool
-	// IsOnRecord reports whether the system's own record, such as its log, says which writes to a key it kept.
-	IsOnRecord func(written.Key) bool
-	// IsLinearizable has an element for each of History.Paths.
-	IsLinearizable []bool
+	// Orders is nil, or has an order of each of History.Keys that explains all reads, as indexes into
+	// History.Operations.
+	Orders [][]int32
+	// FoundStale returns the first operation with a newer state of a key, if the checks of the levels have proved
+	// that a read of the key is stale. Otherwise it returns nil.
+	FoundStale func(written.Key, *histories.Operation) *histories.Operation
+	// IsOnRecord reports whether the system's own record, such as its log, says what became of a write.
+	// RecordOverrulesReads reports whether no read of a key can prove a further loss.
+	IsOnRecord           func(written.Key, written.Entry) bool
+	RecordOverrulesReads func(written.Key) bool
 	// MayBeStale searches whether a read is stale, for the objects whose values Index cannot interpret.
-	// first is the first read of the key, and changes are the operations that change the key.
+	// It is nil if FoundStale knows all stale reads. first is the first read of the key, and changes are the operations that change the key.
 	MayBeStale func(read, first *histories.Operation, changes []written.Entry) bool
 }
 
@@ -45,7 +52,7 @@ type Entry struct {
 	First, Read *histories.Operation
 	// Missed is the first operation that showed a newer state than these reads.
 	Missed *histories.Operation
-	// Lacked has the writes that Read lacks, in order of invocation. The first was acknowledged before the
+	// Lacked has the writes that Read lacks, the oldest first. The first was acknowledged before the
 	// read. A sum does not show which addition it lacks, so for a counter these are the candidates.
 	Lacked []written.Entry
 	// Next is the node's next read, which returned another state. It is nil if the entry ends the node's reads.
@@ -58,9 +65,10 @@ type Entry struct {
 	Reader leaders.Succession
 	// WritesOn is set if that node acknowledged a later write before it showed another state.
 	WritesOn bool
-	// If Fate is Lost, Lost has the writes that are gone, and OwnWrite is a write that the reader had
-	// acknowledged as leader.
-	Lost     []*histories.Operation
+	// Lost has the writes that are gone, some perhaps twice.
+	Lost []*histories.Operation
+	// OwnWrite is a write that the reader had acknowledged as the next leader, or nil. If Fate is Lost, it is set
+	// only if it proves that Lost[0] is gone.
 	OwnWrite *histories.Operation
 
 	// source answers questions about the key's other reads.
@@ -88,8 +96,12 @@ type Account struct {
 	Unexplained, Lost []*Entry
 	// Behind has the nodes whose last read of a key was stale, and that have no final read of the key.
 	Behind []Behind
-	// Split is a sign of a split brain, or nil.
-	Split *Split
+	// IsLeaderOnly marks the paths that only leaders serve, on which a former leader is not behind.
+	IsLeaderOnly func() []bool
+	// Splits has the first sign of a split brain on each path that shows one.
+	Splits []Split
+	// Excuses has the evidence for the kept entries, for the verifier. It is nil without Input.Orders.
+	Excuses []verify.Excuse
 }
 
 // accountant has what the rules need besides an entry.
@@ -101,6 +113,13 @@ type accountant struct {
 	isCache func() []bool
 	// hasGlobalVersions reports whether all keys share one counter of versions, as in etcd.
 	hasGlobalVersions func() bool
+	// final is the position after which reads are final. isSettled is false if the system had not settled by then.
+	final     int32
+	isSettled bool
+	// places has the place of each operation in Input.Orders, by the position of its invocation.
+	places []int32
+	// successors caches the results of findSuccessors.
+	successors map[written.Key]map[*written.Write]successor
 	// opaque caches the reads of the keys that Index cannot interpret, since they need searches.
 	opaque map[written.Key]*growingReads
 }
@@ -110,6 +129,12 @@ func NewAccount(in Input) *Account { return accountWith(in, rules) }
 
 func accountWith(in Input, table []rule) *Account {
 	a := &accountant{Input: in, faults: recorded.Faults(in.History), writers: in.Timeline.Writers()}
+	a.successors = map[written.Key]map[*written.Write]successor{}
+	a.final = recorded.FinalReads(in.History)
+	a.isSettled = recorded.Settled(in.History)
+	if in.Orders != nil {
+		a.places = make([]int32, in.History.Events)
+	}
 	a.isCache = sync.OnceValue(a.findCaches)
 	a.hasGlobalVersions = sync.OnceValue(func() bool { return !keysShareVersion(in.History) })
 	account := &Account{}
@@ -118,6 +143,9 @@ func accountWith(in Input, table []rule) *Account {
 	for e := range a.entries {
 		s = situation{accountant: a, Entry: e}
 		s.explain(table)
+		if s.Fate == Kept && in.Orders != nil && len(e.Lacked) > 0 {
+			account.Excuses = append(account.Excuses, s.excuse)
+		}
 		// ignoring gets the entries whose node has acknowledged writes without the ones that it lacks.
 		isIgnoring := len(e.Lacked) > 0 && s.overwritesLackedWrite()
 		if s.Fate == Kept && e.Next != nil && !isIgnoring {
@@ -141,7 +169,9 @@ func accountWith(in Input, table []rule) *Account {
 	for _, list := range [][]*Entry{account.Unexplained, account.Lost, ignoring} {
 		slices.SortStableFunc(list, func(a, b *Entry) int { return int(a.Read.Invoked - b.Read.Invoked) })
 	}
-	account.Behind = a.findBehind(last)
-	account.Split = a.findSplit(ignoring)
+	account.IsLeaderOnly = sync.OnceValue(func() []bool { return leaders.LeaderOnlyPaths(a.History, false /* onlyClusterLeaders */) })
+	account.Behind = a.findBehind(last, account.IsLeaderOnly)
+	account.Splits = a.findSplits(ignoring)
+	slices.SortFunc(account.Excuses, func(a, b verify.Excuse) int { return int(a.Read - b.Read) })
 	return account
 }

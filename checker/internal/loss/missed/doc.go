@@ -5,12 +5,12 @@
 //
 //	write 1 at n1; write 2 at n1; read 1 at n2; write 3; read 3 at n2
 //
-// So each such read is listed as an [Entry] (list.go), and begins as unexplained. The first rule of one
-// table (rules.go) that finds evidence explains the entry: the write was kept, or it is lost. If no
-// rule applies, the entry stays unexplained, and a condition that it could break is undecided.
+// So each such read is listed as an [Entry] (list*.go), and begins as unexplained. One table (rules.go) has the
+// rules that explain an entry: the write is lost, or it was kept. If no rule applies, the entry stays unexplained,
+// and a condition that it could break is undecided. So a pattern that nobody has thought of cannot pass.
 //
-// The rules that find a write kept come before the rule that finds it lost. So removing a rule never
-// turns an entry into a kept one, and a pattern that nobody has thought of cannot pass.
+// The proofs of a loss come first, and only a read of the write itself can overrule one. A rule that finds a write
+// kept cites its evidence, which package verify checks.
 //
 // Three nodes matter to an entry. The reader served the read. The holder had the write first, and is
 // usually the leader of that time. A successor takes the writes after the holder. Package leaders says

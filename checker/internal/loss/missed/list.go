@@ -9,7 +9,8 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// keyReads is the reads of one key. There is one implementation for registers, and one for all other objects.
+// keyReads is the reads of one key. There is an implementation for registers whose order is known, one for other
+// registers, and one for all other objects.
 type keyReads interface {
 	// entries yields the stale reads.
 	entries(yield func(Entry) bool)
@@ -19,6 +20,16 @@ type keyReads interface {
 	wasFreshAfter(position int32) bool
 	// sourceOf returns the newest write that a read returned, or nil.
 	sourceOf(read *histories.Operation) *histories.Operation
+	// buildingOn returns a write, followed by the newer writes that replace it and were sent before a position.
+	buildingOn(write written.Entry, until int32) []written.Entry
+	// certainlyLacks reports whether a read lacks a write in every order of the writes.
+	certainlyLacks(read *histories.Operation, write written.Entry) bool
+}
+
+// hasWritesThatReplace reports whether the entry's key is a register, of which a read shows only the last write.
+func (e *Entry) hasWritesThatReplace() bool {
+	_, isGrowing := e.source.(*growingReads)
+	return !isGrowing
 }
 
 // entries yields the entries of all keys. The keys in transactions are negative.
@@ -39,6 +50,8 @@ func (a *accountant) readsOf(key written.Key) keyReads {
 	switch {
 	case a.Kind == written.Sets || a.Kind == written.Counters || a.HasLists:
 		return a.newGrowingReads(key, a.Index.Reads(key))
+	case a.Orders != nil:
+		return a.newOrderedReads(key)
 	case a.Index.Register(key) != nil:
 		return &registerReads{accountant: a, key: key, register: a.Index.Register(key)}
 	}
@@ -50,8 +63,74 @@ func (a *accountant) copyOf(read *histories.Operation) int {
 	return int(read.Node)*len(a.History.Paths) + int(read.Path)
 }
 
-// registerReads lists the stale reads of a register. A write replaces the earlier ones, so a node that
-// returns 1 1 1 3 may never have had the 2. Each run of equal values that ends stale is an entry.
+// age says how new a state of a register is. Reads with the same id returned the same write. A state is certainly
+// newer than another if its atLeast is above the other's atMost.
+type age struct{ id, atLeast, atMost int32 }
+
+// run is consecutive reads of one copy that returned the same write. A write replaces the earlier ones, so a node that
+// returns 1 1 1 3 may never have had the 2. Each run that ends stale is an entry.
+type run struct {
+	first, last written.Entry
+	age         age
+	// index is the index of last among the reads of the key.
+	index int
+	// next is the copy's next read, or nil. newest is its read of the newest write so far, which has the age newestAtLeast.
+	next, newest  *histories.Operation
+	newestAtLeast int32
+}
+
+// runsOf yields the runs among the reads of a key. ageOf takes an index into reads.
+func (a *accountant) runsOf(reads []written.Entry, ageOf func(int) age) iter.Seq[*run] {
+	return func(yield func(*run) bool) {
+		var runs []run
+		runOfCopy := map[int]int{}
+		lastCopy := -1
+		n := 0
+		for i, read := range reads {
+			if c := a.copyOf(read.Operation); c != lastCopy {
+				if runOfCopy[c] == 0 {
+					runs = append(runs, run{first: read, newestAtLeast: -1})
+					runOfCopy[c] = len(runs)
+				}
+				lastCopy = c
+				n = runOfCopy[c] - 1
+			}
+			current := &runs[n]
+			age := ageOf(i)
+			if current.last.Operation != nil && (age.id != current.age.id || read.Datum != current.last.Datum) {
+				current.next = read.Operation
+				if !yield(current) {
+					return
+				}
+				current.first = read
+			}
+			current.last = read
+			current.index = i
+			current.age = age
+			current.next = nil
+			if age.atLeast > current.newestAtLeast {
+				current.newest = read.Operation
+				current.newestAtLeast = age.atLeast
+			}
+		}
+		for i := range runs {
+			if !yield(&runs[i]) {
+				return
+			}
+		}
+	}
+}
+
+// entry returns the entry of a run, without what it lacks.
+func (r *run) entry(key written.Key, source keyReads) Entry {
+	e := Entry{Key: key, First: r.first.Operation, Read: r.last.Operation, Next: r.next, source: source}
+	if r.newestAtLeast > r.age.atMost && r.newest.Precedes(e.Read) {
+		e.Had = r.newest
+	}
+	return e
+}
+
+// registerReads lists the reads of a register that are stale by real time, or because of an overlapping write.
 type registerReads struct {
 	*accountant
 	key      written.Key
@@ -62,62 +141,52 @@ type registerReads struct {
 }
 
 func (r *registerReads) entries(yield func(Entry) bool) {
-	// A run is the latest reads of one copy that returned the same write. newest is the copy's read of
-	// the newest write so far.
-	type run struct {
-		first, last, newest written.Entry
-		state               written.State
-		newestBegun         int32
-	}
 	writes := r.Index.Writes(r.key)
-	finish := func(run *run, next *histories.Operation) bool {
-		read := run.last
-		missed := r.register.MissedBy(run.state)
-		if next == nil && r.History.HasRoleAnswers() && r.Timeline.Scopes.NamesLeaders(read.Operation) {
-			missed = written.FirstToComplete(missed, r.firstPollOfLaterEpoch(read.Operation))
-		}
-		if missed == nil || !missed.Precedes(read.Operation) || !r.register.Explains(read) { // a phantom is another anomaly
-			return true
-		}
-		e := Entry{Key: r.key, First: run.first.Operation, Read: read.Operation, Missed: missed, Next: next, source: r}
-		e.Lacked = fromFirstAcknowledged(sentBetween(writes, run.state.Known, read.Invoked), read.Operation)
-		if run.newestBegun > run.state.Known && run.newest.Precedes(read.Operation) {
-			e.Had = run.newest.Operation
-		}
-		return yield(e)
-	}
-	var runs []run
-	runOfCopy := map[int]int{}
-	lastCopy, n := -1, 0
-	for i, read := range r.Index.Reads(r.key) {
-		if c := r.copyOf(read.Operation); c != lastCopy {
-			if runOfCopy[c] == 0 {
-				runs = append(runs, run{newestBegun: -1})
-				runOfCopy[c] = len(runs)
-			}
-			lastCopy = c
-			n = runOfCopy[c] - 1
-		}
-		current := &runs[n]
+	ageOf := func(i int) age {
 		state := r.register.StateOfRead(i)
-		if state.Write != current.state.Write || read.Datum != current.last.Datum {
-			if current.last.Operation != nil && !finish(current, read.Operation) {
-				return
-			}
-			current.first = read
-		}
-		current.last = read
-		current.state = state
-		if state.Begun > current.newestBegun {
-			current.newest = read
-			current.newestBegun = state.Begun
-		}
+		return age{id: int32(state.Number()), atLeast: state.Begun, atMost: state.Known}
 	}
-	for i := range runs {
-		if !finish(&runs[i], nil) {
+	for run := range r.runsOf(r.Index.Reads(r.key), ageOf) {
+		e := run.entry(r.key, r)
+		state := r.register.StateOfRead(run.index)
+		e.Missed = written.FirstToComplete(r.register.MissedBy(state), r.FoundStale(r.key, e.Read))
+		if e.Next == nil && r.History.HasRoleAnswers() && r.Timeline.Scopes.NamesLeaders(e.Read) {
+			e.Missed = written.FirstToComplete(e.Missed, r.firstPollOfLaterEpoch(e.Read))
+		}
+		newer := r.successorOf(e.Read, state)
+		if newer.Write != nil {
+			e.Missed = written.FirstToComplete(e.Missed, newer.Shown)
+		}
+		if e.Missed == nil || !e.Missed.Precedes(e.Read) || !r.register.Explains(run.last) { // a phantom is another anomaly
+			continue
+		}
+		e.Lacked = sentBetween(writes, state.Known, e.Read.Invoked)
+		if newer.Write != nil {
+			e.Lacked = slices.Concat([]written.Entry{newer.Entry}, sentBetween(writes, min(state.Known, newer.Known), e.Read.Invoked))
+		}
+		e.Lacked = fromFirstAcknowledged(e.Lacked, e.Read)
+		if !yield(e) {
 			return
 		}
 	}
+}
+
+func (r *registerReads) stateOf(read *histories.Operation) written.State {
+	return r.register.StateReadBy(sentBetween(r.Index.Reads(r.key), read.Invoked, histories.Open)[0])
+}
+
+func (r *registerReads) certainlyLacks(read *histories.Operation, write written.Entry) bool {
+	state := r.stateOf(read)
+	if write.Invoked > state.Known {
+		return true
+	}
+	newer := r.successorOf(read, state)
+	return newer.isCertain && write.Datum != state.Datum && (write.Operation == newer.Operation || (write.Invoked > newer.Known && !state.IsAmbiguous()))
+}
+
+func (r *registerReads) buildingOn(write written.Entry, until int32) []written.Entry {
+	later := sentBetween(r.Index.Writes(r.key), write.Completed, until)
+	return slices.Concat([]written.Entry{write}, later[:min(len(later), maxWritesExamined)])
 }
 
 // firstPollOfLaterEpoch returns the first read with a higher version, or nil. Polls of leaders have no
@@ -159,14 +228,13 @@ func (r *registerReads) showing(writes []written.Entry) iter.Seq[*histories.Oper
 
 func (r *registerReads) wasFreshAfter(position int32) bool {
 	return slices.ContainsFunc(sentBetween(r.Index.Reads(r.key), position, histories.Open), func(read written.Entry) bool {
-		missed := r.register.Missed(read)
+		missed := written.FirstToComplete(r.register.Missed(read), r.FoundStale(r.key, read.Operation))
 		return missed == nil || !missed.Precedes(read.Operation)
 	})
 }
 
 func (r *registerReads) sourceOf(read *histories.Operation) *histories.Operation {
-	entry := sentBetween(r.Index.Reads(r.key), read.Invoked, histories.Open)[0]
-	return r.register.StateReadBy(entry).Operation
+	return r.stateOf(read).Operation
 }
 
 // sentBetween returns the entries that were sent from one position on, and before another.

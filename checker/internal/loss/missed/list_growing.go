@@ -16,6 +16,11 @@ type growingReads struct {
 	key     written.Key
 	writes  []written.Entry
 	endings []ending
+	// hidden has the entries that come before a complete read. list_hidden.go explains them, and addedAgain.
+	addedAgain map[*histories.Operation]int32
+	hidden     []Entry
+	// elementsOfRead caches what certainlyLacks has unpacked.
+	elementsOfRead map[*histories.Operation]map[histories.Value]bool
 }
 
 // ending is how the reads of one copy end. complete is the last read that lacked nothing. firstStale and
@@ -32,8 +37,15 @@ func (a *accountant) hasElements() bool { return a.Kind == written.Sets || a.Has
 
 func (a *accountant) newGrowingReads(key written.Key, reads []written.Entry) *growingReads {
 	g := &growingReads{accountant: a, key: key, writes: a.Index.Writes(key)}
+	g.elementsOfRead = map[*histories.Operation]map[histories.Value]bool{}
 	missedBy := g.missedByValue
-	if a.Kind != written.Counters && !a.hasElements() {
+	switch {
+	case a.Kind == written.Sets:
+		g.addedAgain = findAddedAgain(g.writes)
+	case a.Kind == written.Counters || a.HasLists:
+	case a.MayBeStale == nil:
+		missedBy = func(read written.Entry) *histories.Operation { return a.FoundStale(key, read.Operation) }
+	default:
 		missedBy = g.missedBySearch(reads)
 	}
 	var copies [][]written.Entry
@@ -48,6 +60,8 @@ func (a *accountant) newGrowingReads(key written.Key, reads []written.Entry) *gr
 	}
 	for _, reads := range copies {
 		g.endings = append(g.endings, g.findEnding(reads, missedBy))
+		g.hidden = append(g.hidden, g.entriesBeforeAddedAgain(reads)...)
+		g.hidden = append(g.hidden, g.entriesOfShortSumsAtLeader(reads, g.endings[len(g.endings)-1].complete)...)
 	}
 	return g
 }
@@ -185,6 +199,11 @@ func (g *growingReads) elementsOf(read written.Entry) map[histories.Value]bool {
 }
 
 func (g *growingReads) entries(yield func(Entry) bool) {
+	for _, e := range g.hidden {
+		if !yield(e) {
+			return
+		}
+	}
 	for _, end := range g.endings {
 		if end.lastStale == nil {
 			continue
@@ -226,6 +245,9 @@ func (g *growingReads) showing(writes []written.Entry) iter.Seq[*histories.Opera
 	if g.hasElements() {
 		write = writes[0]
 	}
+	if _, isAddedAgain := g.addedAgain[write.Operation]; isAddedAgain {
+		return slices.Values(g.showingBeforeAddedAgain(write))
+	}
 	return func(yield func(*histories.Operation) bool) {
 		for _, end := range g.endings {
 			if end.complete != nil && write.Precedes(end.complete) && !yield(end.complete) {
@@ -243,3 +265,21 @@ func (g *growingReads) wasFreshAfter(position int32) bool {
 }
 
 func (g *growingReads) sourceOf(*histories.Operation) *histories.Operation { return nil }
+
+func (g *growingReads) buildingOn(written.Entry, int32) []written.Entry { return nil }
+
+// maxCachedReads limits growingReads.elementsOfRead, since each read may have very many elements.
+const maxCachedReads = 64
+
+func (g *growingReads) certainlyLacks(read *histories.Operation, write written.Entry) bool {
+	if !g.hasElements() {
+		return false
+	}
+	if g.elementsOfRead[read] == nil {
+		if len(g.elementsOfRead) == maxCachedReads {
+			clear(g.elementsOfRead)
+		}
+		g.elementsOfRead[read] = g.elementsOf(written.Entry{Operation: read, Datum: read.Result})
+	}
+	return !g.elementsOfRead[read][g.History.Data.Unpack(write.Datum)]
+}

@@ -9,22 +9,22 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/asyncstore"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
-// inputOf takes the path "sync" for linearizable, and the key "recorded" to be in the system's own record.
+// inputOf takes the key "recorded" to be in the system's own record.
 func inputOf(t *testing.T, kind written.Kind, steps ...string) Input {
 	t.Helper()
 	h := script.History(t, steps...).Fork()
 	roles := recorded.RolesIn(h, nil, nil)
 	index := written.NewIndex(h, roles, kind, model.Spec{Model: model.Register, Fallback: model.NilDatum, NilReads: model.NilAbsent})
 	in := Input{History: h, Index: index, Roles: roles, Timeline: leaders.NewTimeline(h, roles, index, false), Kind: kind}
-	in.IsOnRecord = func(key written.Key) bool { return h.Keys[key].String() == "recorded" }
-	for _, path := range h.Paths {
-		in.IsLinearizable = append(in.IsLinearizable, path == "sync")
-	}
+	in.RecordOverrulesReads = func(key written.Key) bool { return h.Keys[key].String() == "recorded" }
+	in.IsOnRecord = func(key written.Key, _ written.Entry) bool { return in.RecordOverrulesReads(key) }
+	in.FoundStale = func(written.Key, *histories.Operation) *histories.Operation { return nil }
 	return in
 }
 
@@ -46,6 +46,9 @@ func TestSwitchingOffARuleCreatesNoPass(t *testing.T) {
 		in := inputOf(t, kinds[story.Kind], story.Steps...)
 		whole := NewAccount(in)
 		for n, r := range rules {
+			if r.fate == Lost {
+				continue // a proof may concern a later write than the one that an excuse shows to be kept
+			}
 			reduced := accountWith(in, without(n))
 			for _, position := range obstacles(whole) {
 				if !slices.Contains(obstacles(reduced), position) {
@@ -101,7 +104,7 @@ func TestEachRuleNeedsItsEvidence(t *testing.T) {
 			"a leads; a write x 1 version=1; a write x 2 version=2; start-kill a; b leads; b read x 1 version=1; b write x 3 version=3",
 			"a leads; a write x 1 version=1; a write x 2 version=2; start-kill a; b leads; b read x 1 version=1; b write x 3 version=30",
 		},
-		"a linearizable read follows": {killed + "9s c read x 1" + goesOn + " path=sync", killed + "9s c read x 1" + goesOn + " path=local"},
+		"all final reads lack the write": {killed + "5s final-reads; 6s c read x 1", killed + "5s final-reads settled=false; 6s c read x 1"},
 		"the next leader went on without the write": {
 			killed + "5s b write y 1; 6s b read x 1",
 			killed + "5s b read x 1; 6s b write y 1",
@@ -155,7 +158,7 @@ func TestASplitNeedsTwoSidesThatGoOnApart(t *testing.T) {
 		"4.5s a read x 3; 5s b read x 2":                                     false, // b takes no further write
 		"4.2s c write y 1; 4.5s a read y 1; 20s b read x 2; 21s b write x 4": false,
 	} {
-		if split := NewAccount(inputOf(t, written.Registers, begun+steps)).Split; (split != nil) != want {
+		if split := NewAccount(inputOf(t, written.Registers, begun+steps)).Splits; (len(split) > 0) != want {
 			t.Errorf("%s: got %+v, want a split: %v", steps, split, want)
 		}
 	}

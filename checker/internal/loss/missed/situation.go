@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/verify"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -21,6 +22,10 @@ type situation struct {
 	// riskFrom is the position from which the holder may have failed or lost the lead, if that was before
 	// the read. Otherwise it is histories.Open.
 	riskFrom int32
+	// allLacked is what Lacked was before countOverwritten.
+	allLacked []written.Entry
+	// excuse has the evidence if the fate is Kept.
+	excuse verify.Excuse
 }
 
 // A node that lacks a write for longLag is not just slow, and neither is it waiting for an election.
@@ -30,7 +35,7 @@ const (
 	briefLag = int64(time.Second)
 )
 
-// explain sets the entry's fate by the first rule of the table that applies.
+// explain tries all proofs of the table. If none applies, the first rule that finds the write kept sets the fate.
 func (s *situation) explain(table []rule) {
 	if len(s.Lacked) == 0 { // the reads lack only writes that nobody was promised
 		s.Fate = Kept
@@ -40,8 +45,8 @@ func (s *situation) explain(table []rule) {
 	if s.Had != nil && s.Read.Node == 0 && !s.hasFault("", s.Had.Invoked, s.Read.Completed, isAnyFault) {
 		s.Had = nil
 	}
-	allLacked := s.Lacked
-	defer func() { s.Lacked = allLacked }()
+	s.allLacked = s.Lacked
+	defer func() { s.Lacked = s.allLacked }()
 	s.Lacked = s.Lacked[s.countOverwritten():]
 	write := s.Write()
 	s.nodes = s.writers(s.Key)
@@ -49,24 +54,32 @@ func (s *situation) explain(table []rule) {
 	s.Reader = s.nodes.SuccessionOf(s.holder, write, s.Read, s.until())
 	s.WritesOn = len(s.nodes.Acks(s.Read.Node, write.Invoked+1, s.until())) > 0
 	s.riskFrom = s.nodes.ReplacedAt(s.holder, write, s.Read)
-	for f := range s.faultsOn(s.holder.Node, write.Invoked, s.Read.Completed) {
+	for _, f := range s.faultsOn(s.holder.Node, write.Invoked, s.Read.Completed) {
 		if s.endangersWrite(f) {
 			s.riskFrom = min(s.riskFrom, max(f.Start, write.Invoked))
 			break
 		}
 	}
+	s.OwnWrite = s.findOwnWrite()
 	for _, r := range table {
-		if r.applies(s) {
+		if (s.Fate == Unexplained || r.fate == Lost) && r.applies(s) {
 			s.Fate = r.fate
-			return
+			s.excuse.Reason = r.reason
 		}
 	}
+	if s.Orders != nil {
+		s.excuse.Read = s.indexOf(s.Read)
+		s.excuse.Write = s.indexOf(write)
+		s.excuse.WasForwarded = s.holder.Node != s.nodeOf(write)
+	}
 }
+
+func (a *accountant) indexOf(op *histories.Operation) int32 { return recorded.IndexOf(a.History, op) }
 
 // countOverwritten counts the lacked writes before the one that the reader had returned until it went back.
 // That write has replaced them, so the rules look for evidence of that write.
 func (s *situation) countOverwritten() int {
-	if s.Had == nil {
+	if s.Had == nil || s.Orders != nil { // in an order, only reads without a node go back
 		return 0
 	}
 	had := s.source.sourceOf(s.Had)
@@ -97,14 +110,14 @@ func timeBetween(from, to int64) int64 {
 
 // faultsOn yields the faults that may have killed, paused or cut off a node between two positions. The
 // empty name stands for any node.
-func (a *accountant) faultsOn(node string, from, to int32) iter.Seq[*recorded.Fault] {
-	return func(yield func(*recorded.Fault) bool) {
+func (a *accountant) faultsOn(node string, from, to int32) iter.Seq2[int, *recorded.Fault] {
+	return func(yield func(int, *recorded.Fault) bool) {
 		first := sort.Search(len(a.faults), func(i int) bool { return a.faults[i].Reach > from })
 		for i := first; i < len(a.faults) && a.faults[i].Start < to; i++ {
 			f := &a.faults[i]
 			disables := f.MayKill() || f.Traits.Any(histories.Cuts|histories.Pauses)
 			hits := f.Stop > from && (node == "" || f.MayHit(node))
-			if disables && hits && f.Acted() && !f.OfMessage() && !yield(f) {
+			if disables && hits && f.Acted() && !f.OfMessage() && !yield(i, f) {
 				return
 			}
 		}
@@ -112,7 +125,7 @@ func (a *accountant) faultsOn(node string, from, to int32) iter.Seq[*recorded.Fa
 }
 
 func (a *accountant) hasFault(node string, from, to int32, matches func(*recorded.Fault) bool) bool {
-	for f := range a.faultsOn(node, from, to) {
+	for _, f := range a.faultsOn(node, from, to) {
 		if matches(f) {
 			return true
 		}
@@ -153,15 +166,15 @@ const maxWritesExamined = 1000
 // If the reader itself went back, it takes a later read to show that the write still exists.
 func (s *situation) evidence(yield func(*histories.Operation) bool) {
 	writes := s.Lacked[:min(len(s.Lacked), maxWritesExamined)]
-	if _, isRegister := s.source.(*registerReads); isRegister {
-		writes = sentBetween(s.Index.Writes(s.Key), s.Write().Invoked, s.Read.Completed)
-		writes = writes[:min(len(writes), maxWritesExamined)]
+	if s.hasWritesThatReplace() {
+		writes = s.source.buildingOn(s.Lacked[0], s.Read.Completed)
 		if end := slices.IndexFunc(writes[1:], s.mayNotBuildOnWrite); end >= 0 {
 			writes = writes[:1+end]
 		}
 	}
 	for read := range s.source.showing(writes) {
-		if (s.Had == nil || s.Read.Precedes(read)) && !yield(read) {
+		isTooWeak := s.Reader == leaders.TakesWrites && s.mayBeMadeUp(s.Key, read)
+		if (s.Had == nil || s.Read.Precedes(read)) && !isTooWeak && !yield(read) {
 			return
 		}
 	}
@@ -185,6 +198,7 @@ func (s *situation) mayNotBuildOnWrite(later written.Entry) bool {
 func (s *situation) hasEvidence(counts func(read *histories.Operation) bool) bool {
 	for read := range s.evidence {
 		if counts(read) {
+			s.excuse.Cites = s.indexOf(read)
 			return true
 		}
 	}
@@ -210,7 +224,8 @@ func (s *situation) isOnlyBehind() bool {
 
 // findCaches returns which paths lag behind the state of their own node. Such a path has lacked a write
 // that the node had, and the node has returned the write afterwards. The node had the write if it had
-// returned it on another path, or had acknowledged that write or a later one.
+// returned it on another path, or had committed that write or a later one. A follower that forwards a write
+// does not have it yet.
 func (a *accountant) findCaches() []bool {
 	isCache := make([]bool, len(a.History.Paths))
 	for e := range a.entries {
@@ -221,10 +236,10 @@ func (a *accountant) findCaches() []bool {
 			return op.Precedes(e.Read) && !a.hasFault(a.nodeOf(e.Read), op.Invoked, e.Read.Completed, (*recorded.Fault).MayKill)
 		}
 		own := a.writers(e.Key).Acks(e.Read.Node, e.Write().Invoked, e.Read.Invoked)
-		hadWrite := len(own) > 0 && isUndisturbedSince(own[0])
+		hadWrite := len(own) > 0 && isUndisturbedSince(own[0]) && !a.writers(e.Key).WasForwarded(own[0])
 		returnsItLater := false
 		for read := range e.source.showing(e.Lacked[:1]) {
-			if read.Node == e.Read.Node {
+			if read.Node == e.Read.Node && !a.mayBeMadeUp(e.Key, read) {
 				hadWrite = hadWrite || (read.Path != e.Read.Path && isUndisturbedSince(read))
 				returnsItLater = returnsItLater || e.Read.Precedes(read)
 			}

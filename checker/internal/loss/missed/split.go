@@ -30,9 +30,9 @@ func (s *situation) overwritesLackedWrite() bool {
 	return next == nil || next.Node == s.Read.Node
 }
 
-// findSplit returns the first split that lasts beyond briefLag and has an unexplained entry, or nil. It takes
-// the entries for which overwritesLackedWrite is true, in order.
-func (a *accountant) findSplit(entries []*Entry) *Split {
+// findSplits returns, for each path, the first split that lasts beyond briefLag and has an unexplained entry. It
+// takes the entries for which overwritesLackedWrite is true, in order.
+func (a *accountant) findSplits(entries []*Entry) (splits []Split) {
 	// A period ends as soon as one of the two nodes returns a write of another node.
 	type period struct {
 		first, last                  *Entry
@@ -55,9 +55,10 @@ func (a *accountant) findSplit(entries []*Entry) *Split {
 		found.last = e
 		found.isMutual = found.isMutual || e.Read.Node != found.first.Read.Node
 		found.hasUnexplainedRead = found.hasUnexplainedRead || e.Fate == Unexplained
-		if found.isMutual && found.hasUnexplainedRead && timeBetween(found.first.Write().Return, e.Read.Call) >= briefLag {
-			return &Split{First: found.first, Last: e}
+		isNewPath := !slices.ContainsFunc(splits, func(s Split) bool { return s.Last.Read.Path == e.Read.Path })
+		if isNewPath && found.isMutual && found.hasUnexplainedRead && timeBetween(found.first.Write().Return, e.Read.Call) >= briefLag {
+			splits = append(splits, Split{First: found.first, Last: e})
 		}
 	}
-	return nil
+	return splits
 }

@@ -2,9 +2,7 @@ package missed
 
 import (
 	"slices"
-	"sync"
 
-	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
@@ -19,34 +17,33 @@ type Behind struct {
 
 // findBehind takes the entries that end the reads of their nodes. It leaves out the former leaders on paths
 // that only leaders serve, since such a node no longer answers there.
-func (a *accountant) findBehind(last []*Entry) (all []Behind) {
-	final := recorded.FinalReads(a.History)
-	isLeaderOnly := sync.OnceValue(func() []bool { return leaders.LeaderOnlyPaths(a.History, false /* onlyClusterLeaders */) })
+func (a *accountant) findBehind(last []*Entry, isLeaderOnly func() []bool) (all []Behind) {
 	for _, e := range last {
 		later := sentBetween(a.Index.Reads(e.Key), e.Read.Invoked+1, histories.Open)
 		// A counter may end with sums that are large enough, but do not count as complete.
 		isReadAgain := slices.ContainsFunc(later, func(read written.Entry) bool {
 			return read.Path == e.Read.Path && (read.Node == e.Read.Node || isLeaderOnly()[read.Path])
 		})
-		if e.Read.Invoked < final && !isReadAgain {
+		if e.Read.Invoked < a.final && !isReadAgain {
 			all = append(all, Behind{Read: e.Read, LooksStuck: a.faultFreeLag(e) >= longLag})
 		}
 	}
 	return all
 }
 
-// faultFreeLag returns for how long the reader has lacked a write since the last fault that may have held it up.
+// faultFreeLag returns the longest time for which the reader lacked a write while no fault may have held it up.
 func (a *accountant) faultFreeLag(e *Entry) int64 {
 	since := e.Missed.Return
 	if g, isGrowing := e.source.(*growingReads); isGrowing && a.Kind == written.Counters {
 		since = g.missedByValue(written.Entry{Operation: e.Read}).Return // each short sum may have lacked another addition
 	}
-	for i := range a.faults {
-		if f := &a.faults[i]; f.Start < e.Read.Completed {
-			since = max(since, min(a.endOfEffect(f, e), e.Read.Call))
-		}
+	longest := int64(0)
+	for i := 0; i < len(a.faults) && a.faults[i].Start < e.Read.Completed; i++ {
+		f := &a.faults[i]
+		longest = max(longest, timeBetween(since, min(f.From, e.Read.Call)))
+		since = max(since, min(a.endOfEffect(f, e), e.Read.Call))
 	}
-	return timeBetween(since, e.Read.Call)
+	return max(longest, timeBetween(since, e.Read.Call))
 }
 
 // endOfEffect returns the time up to which a fault may have held up the reader. A node that was killed

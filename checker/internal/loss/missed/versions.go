@@ -2,7 +2,6 @@ package missed
 
 import (
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
-	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -15,16 +14,17 @@ import (
 //
 // Had n2 still lacked the 2, it would have given version 7 to the 3. A gap between the versions is accepted
 // only if other writes can have used it up, since timestamps as versions show nothing. Clients may also have
-// chosen the versions, so the rule does not clear a node that takes the writes and lacks one for long.
+// chosen the versions, so the rule does not clear a node that takes the writes and lacks one for long, or
+// after a write of its own.
 func (s *situation) nextVersionFollows() bool {
-	return (s.Reader == leaders.Follows || s.lag() < longLag) && s.versionsContinue()
+	isFollower := s.Reader == leaders.Follows || s.History.RoleAnswerOf(s.Read).Role == histories.FollowerRole
+	return s.OwnWrite == nil && (isFollower || s.lag() < longLag) && s.versionsContinue()
 }
 
 // versionsContinue reports whether the version of the next write that can tell follows those of the lacked writes.
 func (s *situation) versionsContinue() bool {
-	_, isRegister := s.source.(*registerReads)
 	write := s.Write()
-	if !isRegister || write.Version == histories.UnknownVersion {
+	if !s.hasWritesThatReplace() || write.Version == histories.UnknownVersion {
 		return false
 	}
 	for _, next := range sentBetween(s.Index.Writes(s.Key), write.Completed, histories.Open) {
@@ -40,6 +40,7 @@ func (s *situation) versionsContinue() bool {
 			write = next.Operation
 			continue
 		}
+		s.excuse.Cites = s.indexOf(next.Operation)
 		return next.Version > write.Version && s.areVersionsUsedBetween(write, next.Operation)
 	}
 	return false
@@ -49,24 +50,33 @@ func (s *situation) versionsContinue() bool {
 const maxConcurrentOperations = 100
 
 // areVersionsUsedBetween reports whether other writes account for every version between the versions of
-// two writes. A write of unknown outcome may have used any one of them.
-func (a *accountant) areVersionsUsedBetween(write, next *histories.Operation) bool {
-	gap := next.Version - write.Version - 1
+// two writes. A write of unknown outcome may have used any one of them. If it went to another node than the
+// holder, it may also have taken the version of a lost write, so there must be no such write to spare.
+func (s *situation) areVersionsUsedBetween(write, next *histories.Operation) bool {
+	unused := next.Version - write.Version - 1
+	var unknown, unknownElsewhere int64
 	isUsed := map[int64]bool{}
-	operations := a.History.Operations
-	first := max(0, int(recorded.IndexOf(a.History, write))-maxConcurrentOperations)
-	for i := first; gap > 0 && i < len(operations) && operations[i].Invoked < next.Completed; i++ {
+	operations := s.History.Operations
+	for i := max(0, int(s.indexOf(s.Write()))-maxConcurrentOperations); i < len(operations) && operations[i].Invoked < next.Completed; i++ {
 		op := &operations[i]
-		if op.F == histories.Read || op.Outcome == histories.Failed || (op.Key != write.Key && !a.hasGlobalVersions()) {
+		if op.F == histories.Read || op.Outcome == histories.Failed || (op.Key != write.Key && !s.hasGlobalVersions()) {
 			continue
 		}
 		isInGap := op.Version != histories.UnknownVersion && write.Version < op.Version && op.Version < next.Version
-		if (isInGap && !isUsed[op.Version]) || op.Outcome == histories.Unknown {
-			gap--
+		switch {
+		case op.Key == write.Key && op.Version == s.Write().Version && op.Node != s.Write().Node: // the version was given again
+			return false
+		case isInGap && !isUsed[op.Version]:
+			unused--
+			isUsed[op.Version] = true
+		case op.Outcome != histories.Unknown:
+		case s.History.WaitedUntil(op) >= s.Write().Call && (s.holder.Node == "" || s.nodeOf(op) != s.holder.Node):
+			unknownElsewhere++
+		default:
+			unknown++
 		}
-		isUsed[op.Version] = true
 	}
-	return gap == 0
+	return unknownElsewhere <= unused && unused <= unknown+unknownElsewhere
 }
 
 // keysShareVersion reports whether acknowledged writes to two different keys got the same version.

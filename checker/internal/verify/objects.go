@@ -1,0 +1,183 @@
+package verify
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// Objects says what the keys of a history hold, and which reads count.
+type Objects struct {
+	// AreSets is set if clients add elements. Otherwise they write, compare and set, delete and append.
+	AreSets bool
+	// AreCaches is set if nodes only cache what a store has, as Kafka's brokers do. Even a leader may then lag.
+	AreCaches bool
+	Initial   func(key int32) histories.Datum
+	// Path is the path whose reads count, as an index into History.Paths, or AllPaths.
+	Path int16
+	// IgnoresNilReads is set if a read of nil stands for an unknown result, as in the histories of Knossos.
+	IgnoresNilReads bool
+}
+
+// AllPaths is the Path with which all reads count.
+const AllPaths int16 = -1
+
+// nilDatum is nil in every history.
+const nilDatum histories.Datum = 0
+
+// counts reports whether an operation may have a place in an order.
+func (o *Objects) counts(op *histories.Operation) bool {
+	if op.F != histories.Read {
+		return op.Outcome != histories.Failed
+	}
+	isOnPath := o.Path == AllPaths || op.Path == o.Path
+	return isOnPath && op.Outcome == histories.Happened && !(o.IgnoresNilReads && op.Result == nilDatum)
+}
+
+// object is the content of a key. It executes one operation at a time.
+type object interface {
+	// execute returns an error if the operation cannot have returned what it did. isChange is false for a read, and
+	// for the addition of an element that is already there.
+	execute(op *histories.Operation) (isChange bool, err error)
+}
+
+func (o *Objects) newObject(h *histories.History, key int32) object {
+	initial := o.Initial(key)
+	switch {
+	case o.AreSets:
+		s := &set{h: h, lastRead: map[histories.Value]*histories.Operation{}}
+		h.Data.Unpack(initial).EachElement(func(element histories.Value) { s.lastRead[element] = nil })
+		return s
+	case slices.Contains(h.Functions, "append"):
+		return &appendable{h: h, value: h.Data.Unpack(initial)}
+	}
+	return &register{value: initial, lowest: lowestVersion}
+}
+
+var (
+	errWrongValue   = errors.New("finds another value there")
+	errWrongVersion = errors.New("has a version that does not fit there")
+)
+
+// register holds one value. Each change of the value gets a higher version. A write of the same value may keep the version.
+type register struct {
+	value histories.Datum
+	// The version is at least lowest. It is exactly that if an operation has returned it since the last write.
+	lowest  int64
+	isExact bool
+}
+
+// lowestVersion is the version of a key that was never written, in the stores that count from the lowest number.
+const lowestVersion = -1
+
+func (r *register) execute(op *histories.Operation) (isChange bool, err error) {
+	if (op.F == histories.Read && op.Result != r.value) || (op.F == histories.CAS && op.Argument != r.value) {
+		return false, errWrongValue
+	}
+	isChange = op.F != histories.Read
+	if isChange && valueLeftBy(op) != r.value {
+		r.value = valueLeftBy(op)
+		r.lowest++
+	}
+	r.isExact = r.isExact && !isChange
+	if op.Outcome != histories.Happened || op.Version == histories.UnknownVersion {
+		return isChange, nil
+	}
+	if op.Version < r.lowest || (r.isExact && op.Version != r.lowest) {
+		return false, errWrongVersion
+	}
+	r.lowest = op.Version
+	r.isExact = true
+	return isChange, nil
+}
+
+// valueLeftBy returns the value that a write, a compare-and-set or a delete leaves.
+func valueLeftBy(write *histories.Operation) histories.Datum {
+	switch write.F {
+	case histories.Write:
+		return write.Argument
+	case histories.CAS:
+		return write.Result
+	default:
+		return nilDatum
+	}
+}
+
+// appendable is a register to which clients also append. A store joins appended strings, and collects other values in
+// a list. If strings are appended to a missing key, it may do either.
+type appendable struct {
+	h *histories.History
+	// value is what was written last, and appended has the appends since then.
+	value    histories.Value
+	appended []histories.Value
+}
+
+func (a *appendable) execute(op *histories.Operation) (isChange bool, err error) {
+	data := &a.h.Data
+	switch {
+	case op.F == histories.Read && a.holds(data.Unpack(op.Result)):
+		return false, nil
+	case op.F == histories.Read, op.F == histories.CAS && !a.holds(data.Unpack(op.Argument)):
+		return false, errWrongValue
+	case isAppend(a.h, op):
+		a.appended = append(a.appended, data.Unpack(op.Argument))
+	default:
+		a.value = data.Unpack(valueLeftBy(op))
+		a.appended = a.appended[:0]
+	}
+	return true, nil
+}
+
+func isAppend(h *histories.History, op *histories.Operation) bool {
+	return h.Functions[op.F] == "append"
+}
+
+func (a *appendable) holds(v histories.Value) bool {
+	if len(a.appended) == 0 {
+		return v == a.value
+	}
+	if elements, isList := v.Elements(); isList {
+		before, wasList := a.value.Elements()
+		return (wasList || a.value.IsNil()) && slices.Equal(elements, slices.Concat(before, a.appended))
+	}
+	rest, isText := v.AsString()
+	for n, part := range slices.Concat([]histories.Value{a.value}, a.appended) {
+		text, isPartText := part.AsString()
+		isText = isText && (isPartText || (n == 0 && part.IsNil())) && len(rest) >= len(text) && rest[:len(text)] == text
+		if !isText {
+			return false
+		}
+		rest = rest[len(text):]
+	}
+	return rest == ""
+}
+
+// set holds elements, each with the last read that returned it. So an element that a read lists twice counts once.
+type set struct {
+	h        *histories.History
+	lastRead map[histories.Value]*histories.Operation
+}
+
+func (s *set) execute(op *histories.Operation) (isChange bool, err error) {
+	if op.F != histories.Read {
+		element := s.h.Data.Unpack(op.Argument)
+		_, wasThere := s.lastRead[element]
+		s.lastRead[element] = op
+		return !wasThere, nil
+	}
+	returned := 0
+	s.h.Data.Unpack(op.Result).EachElement(func(element histories.Value) {
+		last, isThere := s.lastRead[element]
+		if !isThere {
+			err = errWrongValue
+		} else if last != op {
+			s.lastRead[element] = op
+			returned++
+		}
+	})
+	if returned != len(s.lastRead) {
+		return false, errWrongValue
+	}
+	return false, err
+}

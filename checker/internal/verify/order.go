@@ -1,0 +1,186 @@
+package verify
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+// OrderedLag confirms that one order of all writes agrees with real time, that every observer moves forward through
+// it, and that no final read is stale. order has all reads, and the writes that took effect. The result is the
+// greatest staleness in that order, or UnknownStaleness.
+func OrderedLag(h *histories.History, objects Objects, order []int32) (staleness time.Duration, _ error) {
+	w := newWalk(h, objects)
+	w.final = finalReadsBegin(h)
+	for _, i := range order {
+		if _, err := w.place(i); err != nil {
+			return UnknownStaleness, err
+		}
+	}
+	if err := w.errIfIncomplete(); err != nil {
+		return UnknownStaleness, err
+	}
+	return w.staleness, nil
+}
+
+// finalReadsBegin returns the position after which reads are final, or histories.Open. A run that tries its final
+// reads again says so.
+func finalReadsBegin(h *histories.History) int32 {
+	position := histories.Open
+	again := histories.Field{Name: "again", Value: histories.Bool(true)}
+	for i := range h.Faults {
+		if e := &h.Faults[i]; e.F == "final-reads" && (position == histories.Open || slices.Contains(e.Extra, again)) {
+			position = int32(e.Index)
+		}
+	}
+	return position
+}
+
+// walk goes through an order, and checks each operation against the operations before it.
+type walk struct {
+	h        *histories.History
+	objects  Objects
+	isPlaced []bool
+	keys     []walkedKey
+	// final is the position after which reads must be fresh, and isPerKey marks the paths that are ordered only per key.
+	final    int32
+	isPerKey []bool
+	// These have the latest invocation so far: of any write, of the reads of each node and path, and of the reads of
+	// all other observers.
+	latestWrite    int32
+	latestAtNode   []int32
+	latestObserved map[observer]int32
+	// latestOfClient has the same for the writes and the reads of each client, if the clocks do not show their order.
+	latestOfClient map[observer]int32
+	// mayGoBack is set if observers need not move forward. staleness is the greatest so far.
+	mayGoBack bool
+	staleness time.Duration
+}
+
+type walkedKey struct {
+	object
+	// latestRead is the read of the key that began last so far. latestOlderRead is the same among the reads of earlier
+	// states than the present one. Both may be nil.
+	latestRead, latestOlderRead *histories.Operation
+}
+
+// observer is the node that answered a read, or the client if the read names no node, on one path. On a path that is
+// ordered only per key, each key has its own observers. Fields that do not matter are -1.
+type observer struct {
+	node, path  int16
+	client, key int32
+}
+
+func newWalk(h *histories.History, objects Objects) *walk {
+	return &walk{
+		h: h, objects: objects, isPlaced: make([]bool, len(h.Operations)), keys: make([]walkedKey, len(h.Keys)),
+		final: histories.Open, isPerKey: h.OrderedPerKey(), latestAtNode: make([]int32, len(h.Nodes)*len(h.Paths)),
+		latestObserved: map[observer]int32{}, latestOfClient: map[observer]int32{},
+	}
+}
+
+// restart begins an order that has nothing to do with the operations so far.
+func (w *walk) restart() {
+	w.latestWrite = 0
+	clear(w.latestAtNode)
+	clear(w.latestObserved)
+	clear(w.latestOfClient)
+}
+
+// place makes an operation the next one of the order, and reports whether it changes its key.
+func (w *walk) place(i int32) (isChange bool, err error) {
+	if i < 0 || int(i) >= len(w.isPlaced) || w.isPlaced[i] || !w.objects.counts(&w.h.Operations[i]) {
+		return false, fmt.Errorf("the order has operation %d twice, or that operation cannot have happened", i)
+	}
+	w.isPlaced[i] = true
+	op := &w.h.Operations[i]
+	key := &w.keys[op.Key]
+	if key.object == nil {
+		key.object = w.objects.newObject(w.h, op.Key)
+	}
+	isChange, err = key.execute(op)
+	switch {
+	case err != nil:
+	case !w.agreesWithRealTime(op):
+		err = errors.New("follows a write that began after it had ended")
+	case op.F == histories.Read && !w.mayGoBack && !w.movesForward(op):
+		err = errors.New("follows a later read of its observer")
+	case w.h.ClientsOverlap && !w.keepsOrderOfClient(op):
+		err = errors.New("follows a later operation of its client")
+	case w.measureStaleness(op, isChange) > w.final:
+		err = errors.New("shows a newer state than a later final read")
+	}
+	if err != nil {
+		return false, fmt.Errorf("in the order, the operation of event %d %w", op.Invoked, err)
+	}
+	return isChange, nil
+}
+
+// placeOnKey is place for the order of one key.
+func (w *walk) placeOnKey(i, key int32) (isChange bool, err error) {
+	isChange, err = w.place(i)
+	if err == nil && w.h.Operations[i].Key != key {
+		return false, fmt.Errorf("the operation of event %d is in the order of another key", w.h.Operations[i].Invoked)
+	}
+	return isChange, err
+}
+
+// agreesWithRealTime reports whether no write so far began after an operation had ended.
+func (w *walk) agreesWithRealTime(op *histories.Operation) bool {
+	if op.F != histories.Read {
+		w.latestWrite = max(w.latestWrite, op.Invoked)
+	}
+	return op.Completed >= w.latestWrite
+}
+
+// movesForward reports whether no read so far of the same observer began after a read had ended.
+func (w *walk) movesForward(read *histories.Operation) bool {
+	if read.Node != 0 && !w.isPerKey[read.Path] { // the usual case needs no map
+		latest := &w.latestAtNode[int(read.Node)*len(w.h.Paths)+int(read.Path)]
+		*latest = max(*latest, read.Invoked)
+		return read.Completed >= *latest
+	}
+	o := w.observerOf(read)
+	w.latestObserved[o] = max(w.latestObserved[o], read.Invoked)
+	return read.Completed >= w.latestObserved[o]
+}
+
+func (w *walk) observerOf(read *histories.Operation) observer {
+	o := observer{node: read.Node, path: read.Path, client: -1, key: -1}
+	if read.Node == 0 {
+		o.client = read.Process
+	}
+	if w.isPerKey[read.Path] {
+		o.key = read.Key
+	}
+	return o
+}
+
+// keepsOrderOfClient applies the two rules above to the operations of one client. Such an operation had ended before
+// the client began its next one, whatever the clocks say.
+func (w *walk) keepsOrderOfClient(op *histories.Operation) bool {
+	writes := observer{node: -1, path: -1, client: op.Process, key: -1}
+	own := writes
+	if op.F == histories.Read && w.mayGoBack {
+		return op.Invoked >= w.latestOfClient[writes]
+	}
+	if op.F == histories.Read {
+		own = w.observerOf(op)
+		own.client = op.Process
+	}
+	w.latestOfClient[own] = max(w.latestOfClient[own], op.Invoked)
+	return op.Outcome != histories.Happened || op.Invoked >= max(w.latestOfClient[own], w.latestOfClient[writes])
+}
+
+// errIfIncomplete returns an error if the order has left out a read or an acknowledged write.
+func (w *walk) errIfIncomplete() error {
+	for i, isPlaced := range w.isPlaced {
+		if op := &w.h.Operations[i]; !isPlaced && op.Outcome == histories.Happened && w.objects.counts(op) {
+			return fmt.Errorf("the order lacks the operation of event %d", op.Invoked)
+		}
+	}
+	return nil
+}
