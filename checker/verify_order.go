@@ -150,7 +150,7 @@ func (c *checkedReads) staleOnlyInOrder(replay *verify.Replay) map[int32]bool {
 	if replay == nil {
 		return nil
 	}
-	isProven := make([]bool, c.history.Events)
+	isProven := make([]bool, recorded.EndOfInvocations(c.history))
 	for _, list := range c.stale[min(1, len(c.stale)-1):] { // if there are several paths, the first list is of all together
 		for i := range list.Reads {
 			isProven[list.History.Operations[list.Reads[i].Op].Invoked] = true

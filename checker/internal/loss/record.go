@@ -12,8 +12,8 @@ type record struct {
 	inStore map[histories.Value]bool
 	// hasLog is set for a complete log, and logShowsLoss if that log lacks an acknowledged write.
 	hasLog, logShowsLoss bool
-	// unconfirmed has the keys and values of the writes that the log may lack: it has them only as uncertain, or less
-	// often than they were acknowledged.
+	// unconfirmed has the keys and values of the writes that the log may lack: it has them only as uncertain, less
+	// often than they were acknowledged, or it gave their version to another value.
 	unconfirmed map[histories.Pair]bool
 }
 
@@ -29,11 +29,17 @@ func (s Finder) newRecord(order OrderFacts, log *histories.Log) record {
 		return r
 	}
 	certain := map[histories.Pair]int{}
+	type versionOfKey struct {
+		key     histories.Value
+		version histories.Version
+	}
+	values := map[versionOfKey]histories.Value{}
 	for i := range log.Writes {
 		pair := histories.Pair{Key: log.Writes[i].Key, Value: log.Writes[i].Value}
 		count := certain[pair]
 		if !log.Writes[i].Uncertain {
 			count++
+			values[versionOfKey{pair.Key, log.Writes[i].Version}] = pair.Value
 		}
 		certain[pair] = count
 	}
@@ -42,9 +48,11 @@ func (s Finder) newRecord(order OrderFacts, log *histories.Log) record {
 			pair := r.pairOf(key, write)
 			count, isLogged := certain[pair]
 			mayBeOverwritten := write.F == histories.Txn && !isLogged // by its own transaction
+			value, isTaken := values[versionOfKey{pair.Key, histories.At(write.Version)}]
+			hasOtherValue := key >= 0 && write.Version != histories.UnknownVersion && isTaken && value != pair.Value
 			switch {
 			case write.Outcome != histories.Happened || mayBeOverwritten:
-			case count == 0:
+			case count == 0 || hasOtherValue:
 				r.unconfirmed[pair] = true
 			default:
 				certain[pair]--

@@ -50,3 +50,12 @@ func HasVersions(h *histories.History) bool {
 func IndexOf(h *histories.History, op *histories.Operation) int32 {
 	return int32(len(h.Operations) - len(InvokedAfter(h, op.Invoked)) - 1)
 }
+
+// EndOfInvocations returns the position after the last invocation. Unlike History.Events, it is also right for a
+// history that a program has put together itself.
+func EndOfInvocations(h *histories.History) int32 {
+	if len(h.Operations) == 0 {
+		return 0
+	}
+	return h.Operations[len(h.Operations)-1].Invoked + 1
+}

@@ -133,7 +133,7 @@ func accountWith(in Input, table []rule) *Account {
 	a.final = recorded.FinalReads(in.History)
 	a.isSettled = recorded.Settled(in.History)
 	if in.Orders != nil {
-		a.places = make([]int32, in.History.Events)
+		a.places = make([]int32, recorded.EndOfInvocations(in.History))
 	}
 	a.isCache = sync.OnceValue(a.findCaches)
 	a.hasGlobalVersions = sync.OnceValue(func() bool { return !keysShareVersion(in.History) })
