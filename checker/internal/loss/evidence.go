@@ -116,7 +116,7 @@ func (s Finder) collectLossEvidence(order OrderFacts, misses *missed.Account, lo
 	for _, entry := range misses.Unexplained {
 		first = cmp.Or(first, entry)
 		switch {
-		case scopes.NamesLeaders(entry.Read):
+		case scopes.NamesLeaders(entry.Read), entry.MayBeFresh():
 		case entry.Had != nil, entry.Reader != leaders.Follows && (entry.WritesOn || entry.Read.Node != entry.Write().Node):
 			wentOn = cmp.Or(wentOn, entry)
 			if s.model.ValueKind() == written.Counters { // a sum does not show which additions it lacks

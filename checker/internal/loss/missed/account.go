@@ -78,6 +78,12 @@ type Entry struct {
 // Write returns the first write that the entry lacks.
 func (e *Entry) Write() *histories.Operation { return e.Lacked[0].Operation }
 
+// MayBeFresh reports whether the entry depends on a guess about the order of two overlapping writes.
+func (e *Entry) MayBeFresh() bool {
+	source := e.source.sourceOf(e.Read)
+	return source != nil && !source.Precedes(e.Write()) && !e.source.certainlyLacks(e.Read, e.Lacked[0])
+}
+
 // Acknowledged yields the writes in Lacked that were acknowledged before the read.
 func (e *Entry) Acknowledged(yield func(*histories.Operation) bool) {
 	for _, write := range e.Lacked {
