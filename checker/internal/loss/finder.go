@@ -93,6 +93,10 @@ func (s Finder) Find(ctx context.Context, order OrderFacts, checked Checked, log
 		found.Misses = s.accountForMisses(ctx, checked.Orders)
 	}
 	found.Proven = s.proveLosses(order, found.Misses)
+	if found.Proven.unproven != nil && found.Proven.Count == nil { // the final reads came from caches, and prove nothing
+		found.Misses.Unexplained = append(found.Misses.Unexplained, found.Misses.Lost...)
+		found.Misses.Lost = nil
+	}
 	found.Evidence = s.collectLossEvidence(order, found.Misses, found.Proven)
 	return found
 }

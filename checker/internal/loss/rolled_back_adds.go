@@ -24,6 +24,7 @@ func (s Finder) describeLostElements(found Proven, misses *missed.Account) Prove
 	if slices.ContainsFunc(misses.Lost, func(e *missed.Entry) bool { return e.Read.Invoked > recorded.FinalReads(s.h) }) {
 		found.Remarks = describeLostAddsByNode(s.h, found.Writes)
 		found.IsLowerBound = false
+		found.Writes = nil // the stale final read tells that story, and has its proof
 	}
 	return found
 }
