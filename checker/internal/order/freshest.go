@@ -133,9 +133,7 @@ type block struct {
 	begun, known int32
 	// lastRead is the last invocation of a read, and lastOwnRead is the last at the node of the write.
 	lastRead, lastOwnRead int32
-	// observers and clients have a bit for each one that takes part. Several may share a bit.
-	observers, clients uint64
-	hasVersion         bool
+	hasVersion            bool
 }
 
 // neededUntil returns the position up to which the block should be the newest. A node hardly lags behind its own
@@ -144,8 +142,23 @@ func (b *block) neededUntil() int32 { return max(b.begun, min(b.lastRead, b.know
 
 // mayFollow reports whether b may come after the next block instead of before it.
 func (k *keySequence) mayFollow(b, next *block) bool {
-	hasSameClient := k.h.ClientsOverlap && b.clients&next.clients != 0
-	return b.known > next.begun && b.observers&next.observers == 0 && !hasSameClient && !b.hasVersion && !next.hasVersion && next.lastRead < k.final
+	if b.known < next.begun || b.hasVersion || next.hasVersion || next.lastRead > k.final {
+		return false
+	}
+	firstEnd := map[Observer]int32{} // of the reads of each observer
+	hasTakenPart := map[int32]bool{} // by client
+	for _, i := range b.ops {
+		op := &k.h.Operations[i]
+		hasTakenPart[op.Process] = k.h.ClientsOverlap
+		if end, exists := firstEnd[ObserverOf(k.h, op)]; op.F == histories.Read && (!exists || op.Completed < end) {
+			firstEnd[ObserverOf(k.h, op)] = op.Completed
+		}
+	}
+	return !slices.ContainsFunc(next.ops, func(i int32) bool {
+		op := &k.h.Operations[i]
+		end, exists := firstEnd[ObserverOf(k.h, op)]
+		return hasTakenPart[op.Process] || (op.F == histories.Read && exists && end < op.Invoked)
+	})
 }
 
 // postponeWrites moves each block after the blocks that are needed for a shorter time, where the history allows that.
@@ -186,12 +199,10 @@ func (k *keySequence) blockAt(start int) block {
 		op := &k.h.Operations[k.ops[end]]
 		b.known = min(b.known, op.Completed)
 		b.hasVersion = b.hasVersion || op.Version != histories.UnknownVersion
-		b.clients |= 1 << (uint32(op.Process) % 64)
 		if op.F != histories.Read {
 			b.begun = max(b.begun, op.Invoked)
 			continue
 		}
-		b.observers |= 1 << (model.Mix(uint64(ObserverOf(k.h, op))) % 64)
 		b.lastRead = max(b.lastRead, op.Invoked)
 		if op.Node == node {
 			b.lastOwnRead = max(b.lastOwnRead, op.Invoked)
