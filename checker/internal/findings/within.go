@@ -22,11 +22,16 @@ type Within struct {
 func ComparePathsOfNodes(h *histories.History) []Within {
 	var out []Within
 	var reads []int32
+	hasTwoPaths := false
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		if op.F == histories.Read && op.Outcome == histories.Happened && op.Node != 0 && op.Version != histories.UnknownVersion {
 			reads = append(reads, int32(i))
+			hasTwoPaths = hasTwoPaths || op.Path != h.Operations[reads[0]].Path
 		}
+	}
+	if !hasTwoPaths {
+		return nil
 	}
 	slices.SortStableFunc(reads, func(a, b int32) int {
 		x, y := &h.Operations[a], &h.Operations[b]

@@ -127,9 +127,12 @@ func (f *strandedFinder) strandedIn(term *leaders.Term, key int32) *strandedWrit
 		end = next.ReplacedBy.Began.Position
 	}
 	reads := s.ops.reads[countInvokedBefore(s.ops.reads, term.Began.Position):countInvokedBefore(s.ops.reads, end)]
-	successorReads := slices.DeleteFunc(slices.Clone(reads), func(read opWithValue) bool { return f.h.Nodes[read.Node] != term.ReplacedBy.Node })
 	// Step 1: list the operations on the old side whose values may be stranded.
 	candidates := s.seenOnlyOnOldSide(f, reads, end)
+	if len(candidates) == 0 {
+		return s
+	}
+	successorReads := slices.DeleteFunc(slices.Clone(reads), func(read opWithValue) bool { return f.h.Nodes[read.Node] != term.ReplacedBy.Node })
 	takeover := term.ReplacedBy.Began // it happened between the times Earliest and Latest
 	// Step 2: find the first candidate that has one of the two kinds of evidence listed at the top of
 	// this file.

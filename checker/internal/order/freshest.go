@@ -38,6 +38,9 @@ func FreshestByKey(h *histories.History, sequence []int32, final int32) [][]int3
 	}
 	v.eachKey(func(key int32) {
 		k := keySequence{h: h, ops: v.Keys[key], final: final}
+		if k.hasOneOrder() {
+			return
+		}
 		k.postponeReads()
 		k.postponeWrites()
 	})
@@ -51,9 +54,22 @@ type keySequence struct {
 	final int32
 }
 
+// hasOneOrder reports whether growing versions fix the place of every operation.
+func (k *keySequence) hasOneOrder() bool {
+	newest := histories.UnknownVersion
+	for _, i := range k.ops {
+		op := &k.h.Operations[i]
+		if op.Version == histories.UnknownVersion || (op.F != histories.Read && op.Version <= newest) {
+			return false
+		}
+		newest = op.Version
+	}
+	return true
+}
+
 // overwrites reports whether a change leaves a state that does not depend on the state before.
 func (k *keySequence) overwrites(op *histories.Operation) bool {
-	return op.F != histories.CAS && op.F != histories.Add && !recorded.IsAppend(k.h, op)
+	return op.F == histories.Write || (op.F != histories.CAS && op.F != histories.Add && !recorded.IsAppend(k.h, op))
 }
 
 // maxMove limits past how many writes an operation is moved.
