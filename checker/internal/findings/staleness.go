@@ -64,7 +64,7 @@ func worstByNode(h *histories.History, stale []order.StaleRead) []order.StaleRea
 	worst := make(map[int32]order.StaleRead)
 	for _, s := range stale {
 		id := int32(h.Operations[s.Op].Node)
-		if w, ok := worst[id]; !ok || s.Lag > w.Lag || s.Lag == w.Lag && s.Behind > w.Behind {
+		if w, ok := worst[id]; !ok || s.Lag > w.Lag || (s.Lag == w.Lag && s.Behind > w.Behind) {
 			worst[id] = s
 		}
 	}

@@ -12,13 +12,14 @@ import (
 // longLag is for how long a node may lack a write, and still count as only slow.
 const longLag = 5 * time.Second
 
-// copyOfKey is a key as one node serves it on one path.
-type copyOfKey struct {
-	key        int32
-	node, path int16
+// keyOnPath is a key as one read path shows it.
+type keyOnPath struct {
+	key  int32
+	path int16
 }
 
 // eachRead visits the reads from the last to the first, each with the next read of the same copy, or with none.
+// A copy is a key as one node serves it on one path.
 func (r *Replay) eachRead(visit func(read, next int32) error) error {
 	type lastRead struct {
 		node, path int16
@@ -113,13 +114,13 @@ func loggedWrites(h *histories.History, log *histories.Log) func(*histories.Oper
 // force. A former leader ends its reads on a path that only leaders serve, and isLeaderOnly marks such paths.
 func (r *Replay) NoStuckNode(isLeaderOnly func() []bool) error {
 	faults := r.h.FaultSpans()
-	isReadLater := map[copyOfKey]bool{} // whichever the node
+	isReadLater := map[keyOnPath]bool{} // whichever the node
 	return r.eachRead(func(i, next int32) error {
 		if next != none {
 			return nil
 		}
 		read := &r.h.Operations[i]
-		onPath := copyOfKey{key: read.Key, path: read.Path}
+		onPath := keyOnPath{key: read.Key, path: read.Path}
 		hasSuccessor := isReadLater[onPath]
 		isReadLater[onPath] = true
 		missed := r.missedBy(i)

@@ -212,7 +212,8 @@ func TestEqualTimesDoNotOrderTwoClients(t *testing.T) {
 		random := rand.New(rand.NewPCG(seed, 145))
 		all := fastDeeds(random)
 		isHealthy := seed%2 == 0
-		if last := &all[len(all)-1]; !isHealthy {
+		if !isHealthy {
+			last := &all[len(all)-1]
 			*last = deed{client: last.client, key: all[0].key, value: all[0].value, call: last.call, done: last.done}
 		}
 		text := tableOf(all, []int{0, 1, 2})
