@@ -79,9 +79,9 @@ const maxMove = 64
 // a search puts the read after the first write.
 func (k *keySequence) postponeReads() {
 	ops := k.h.Operations
-	var writes []int32
-	var values []histories.Datum
-	var begun []int32 // the latest invocation among the writes up to each
+	writes := make([]int32, 0, len(k.ops))
+	values := make([]histories.Datum, 0, len(k.ops)+1)
+	begun := make([]int32, 0, len(k.ops)) // the latest invocation among the writes up to each
 	latest := int32(-1)
 	hasInitialRead := false
 	for _, i := range k.ops {
@@ -179,7 +179,13 @@ func (k *keySequence) mayFollow(b, next *block) bool {
 
 // postponeWrites moves each block after the blocks that are needed for a shorter time, where the history allows that.
 func (k *keySequence) postponeWrites() {
-	var blocks []block
+	count := 0
+	for _, i := range k.ops {
+		if k.beginsBlock(i) {
+			count++
+		}
+	}
+	blocks := make([]block, 0, count)
 	from := slices.IndexFunc(k.ops, k.beginsBlock)
 	isMoved := false
 	for start := from; start >= 0 && start < len(k.ops); {

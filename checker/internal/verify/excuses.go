@@ -41,6 +41,7 @@ type excuseJudge struct {
 	termsOf             [][]histories.Term // by key
 	hasTerms            bool
 	final               int32
+	finalReadsOf        map[int32][]int32 // by key
 	isLogged            func() func(*histories.Operation) bool
 	store               histories.StoreHas
 	areWritesLeaderOnly bool
@@ -60,6 +61,12 @@ func newExcuseJudge(r *Replay, h *histories.History, log *histories.Log) *excuse
 	})
 	j.areWritesLeaderOnly = h.LeaderOnly().Writes
 	j.final = finalReadsBegin(h)
+	j.finalReadsOf = map[int32][]int32{}
+	for i := int32(len(h.Operations)) - 1; i >= 0 && h.Operations[i].Invoked > j.final; i-- {
+		if op := &h.Operations[i]; op.F == histories.Read {
+			j.finalReadsOf[op.Key] = append(j.finalReadsOf[op.Key], i)
+		}
+	}
 	j.termsOf = termsOfKeys(h)
 	j.hasTerms = slices.ContainsFunc(j.termsOf, func(terms []histories.Term) bool { return len(terms) > 0 })
 	for i := int32(0); !j.hasTerms && int(i) < len(h.Operations); i++ {
@@ -130,8 +137,8 @@ func (m *miss) isLackedByAllFinalReads() bool {
 		return false
 	}
 	r := m.replay
-	for i := int32(len(m.h.Operations)) - 1; i >= 0 && m.h.Operations[i].Invoked > m.final; i-- {
-		if op := &m.h.Operations[i]; op.F != histories.Read || op.Key != m.read.Key || r.stateOf[i] < r.stateOf[m.Write] {
+	for _, i := range m.finalReadsOf[m.read.Key] {
+		if r.stateOf[i] < r.stateOf[m.Write] {
 			continue
 		}
 		if r.contains(i, m.Write) || m.h.Operations[r.states[r.stateOf[i]].write].Invoked < m.final {

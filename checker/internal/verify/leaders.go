@@ -61,8 +61,15 @@ func (l *Leaders) Replaced(stale []StaleRead, cited []UpToDateAnswer) *OldLeader
 	for _, s := range stale {
 		o.missed[s.Read] = 1 + s.Missed
 	}
+	citedAt := map[int16][]UpToDateAnswer{} // by the node that answered
+	for _, c := range cited {
+		if l.hasOperations(c.Read, c.Write) {
+			node := l.h.Operations[c.Read].Node
+			citedAt[node] = append(citedAt[node], c)
+		}
+	}
 	for _, t := range l.tenures {
-		o.all = append(o.all, o.oldLeaderOf(t, cited))
+		o.all = append(o.all, o.oldLeaderOf(t, citedAt[t.node]))
 	}
 	return o
 }
@@ -143,8 +150,8 @@ func (l *OldLeaders) oldLeaderOf(t *tenure, cited []UpToDateAnswer) *oldLeader {
 		}
 	}
 	for _, c := range cited {
-		if l.hasOperations(c.Read, c.Write) && l.returnsLaterWrite(t, c) {
-			old.upToDate = min(old.upToDate, l.h.Operations[c.Read].Completed)
+		if completed := l.h.Operations[c.Read].Completed; completed < old.upToDate && l.returnsLaterWrite(t, c) {
+			old.upToDate = completed
 		}
 	}
 	return old
@@ -209,7 +216,7 @@ func (l *Leaders) mayBeAtOlderLeader(write *histories.Operation, t *term) bool {
 func (l *OldLeaders) returnsLaterWrite(t *tenure, cited UpToDateAnswer) bool {
 	read := &l.h.Operations[cited.Read]
 	write := &l.h.Operations[cited.Write]
-	if read.Node != t.node || write.Node == t.node || !t.mayBeOverAt(read, l.h) || !t.mayBeOverAt(write, l.h) {
+	if write.Node == t.node || !t.mayBeOverAt(read, l.h) || !t.mayBeOverAt(write, l.h) {
 		return false
 	}
 	return l.missedElsewhere(cited.Read) != write && l.mayHaveReturned(read, write)
