@@ -3,6 +3,7 @@ package verify
 import (
 	"fmt"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -205,10 +206,11 @@ func (l *Leaders) wasWrittenBefore(read *histories.Operation, t *term) bool {
 
 // mayBeAtOlderLeader reports whether a write went to a node that seems to have kept the role from a term before t.
 func (l *Leaders) mayBeAtOlderLeader(write *histories.Operation, t *term) bool {
-	return slices.ContainsFunc(l.tenures, func(older *tenure) bool {
-		isOlder := older.node == write.Node && older.election.Key == t.election.Key && older.election.At.Position < t.election.At.Position
-		showsRole := older.resignation != nil || len(older.claims) > 0 || l.leaderOnly.Writes
-		return isOlder && showsRole && write.Invoked < older.until()
+	all := l.tenuresOf[nodeAndKey{write.Node, t.election.Key}]
+	all = all[:sort.Search(len(all), func(i int) bool { return all[i].election.At.Position >= t.election.At.Position })]
+	all = all[sort.Search(len(all), func(i int) bool { return all[i].until() > write.Invoked }):]
+	return slices.ContainsFunc(all, func(older *tenure) bool {
+		return older.resignation != nil || len(older.claims) > 0 || l.leaderOnly.Writes
 	})
 }
 

@@ -23,8 +23,14 @@ const (
 type Leaders struct {
 	*serviceTable
 	tenures    []*tenure
+	tenuresOf  map[nodeAndKey][]*tenure // in order of time
 	ledKeys    []histories.Value
 	leaderOnly histories.LeaderOnly
+}
+
+type nodeAndKey struct {
+	node int16
+	key  histories.Value
 }
 
 // term begins with an event "leads".
@@ -66,6 +72,12 @@ func LeadersOf(h *histories.History) (_ *Leaders, isCovered bool) {
 		}
 	}
 	l.tenures = replacedTenures(h, reports)
+	addFaults(l.tenures, h.FaultSpans())
+	l.tenuresOf = map[nodeAndKey][]*tenure{}
+	for _, t := range l.tenures {
+		holder := nodeAndKey{t.node, t.election.Key}
+		l.tenuresOf[holder] = append(l.tenuresOf[holder], t)
+	}
 	return l, true
 }
 
@@ -101,19 +113,24 @@ func replacedTenures(h *histories.History, reports []histories.RoleReport) (all 
 		}
 		ofHolder[holder{r.Node, r.Key}] = t
 	}
-	all = slices.DeleteFunc(all, func(t *tenure) bool { return t.successor == nil })
-	faults := h.FaultSpans()
-	for _, t := range all {
-		t.faults = nil
-		for i := range faults {
-			f := &faults[i]
-			mayHit := len(f.Targets) == 0 || slices.Contains(f.Targets, t.election.Node)
-			if mayHit && f.Stop > t.election.At.Position && (t.reelection == nil || f.Start < t.reelection.At.Position) {
+	return slices.DeleteFunc(all, func(t *tenure) bool { return t.successor == nil })
+}
+
+// addFaults gives each term the faults that may have hit its node. faults are in order of their start.
+func addFaults(tenures []*tenure, faults []histories.FaultSpan) {
+	for _, t := range tenures {
+		if t.isResumed() {
+			continue
+		}
+		for len(faults) > 0 && faults[0].Stop <= t.from {
+			faults = faults[1:]
+		}
+		for i := 0; i < len(faults) && (t.reelection == nil || faults[i].Start < t.reelection.At.Position); i++ {
+			if f := &faults[i]; f.Stop > t.from && (len(f.Targets) == 0 || slices.Contains(f.Targets, t.election.Node)) {
 				t.faults = append(t.faults, *f)
 			}
 		}
 	}
-	return all
 }
 
 // until returns the position of the event that ends a tenure, or Open.
