@@ -77,7 +77,7 @@ type termTracer struct {
 	evidence func() *missFinder
 	key      histories.Value
 	nodes    map[string]*tracedNode
-	// reports has the recorded events that are still ahead, and elections those of them that begin a term.
+	// reports has the recorded events that are still ahead, and elections the ones that begin a term.
 	reports, elections []histories.RoleReport
 
 	// leader is the newest one, or nil, and electedBy is the operation that showed its election.

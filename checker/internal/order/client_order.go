@@ -69,7 +69,7 @@ func indexTurns(turns []recorded.Turn) (earlier, later clientOrder) {
 	return earlier, later
 }
 
-// turnsAmong returns the turns among those of some operations that have a state.
+// turnsAmong returns the turns among some operations. It skips operations without a state.
 func (r *keyOrderBuilder) turnsAmong(ops iter.Seq[int32]) []recorded.Turn {
 	h := r.v.History
 	return findTurns(h, func(yield func(clientStep) bool) {
@@ -114,7 +114,7 @@ func (r *keyOrderBuilder) checkClients(reg *keyOrder) {
 	}
 }
 
-// keepsClientOrder reports whether some operations are in an order that agrees with that of each client.
+// keepsClientOrder reports whether some operations are in an order that keeps each client's own order.
 func (r *keyOrderBuilder) keepsClientOrder(sequence []int32) bool {
 	h := r.v.History
 	if !h.ClientsOverlap {

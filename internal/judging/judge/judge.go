@@ -238,7 +238,7 @@ func (r *Result) newRecheck(ctx context.Context) func([]string, checker.Level, t
 	}
 }
 
-// checkAgain checks the subject with no other limit on staleness than that of o. The caller must have called load.
+// checkAgain checks the subject with only the limit on staleness that o has. The caller must have called load.
 func (s *Subject) checkAgain(ctx context.Context, o checker.Options) (*checker.Verdict, error) {
 	if s.Run == nil {
 		return checker.CheckWithLog(ctx, s.History, s.Log, o)

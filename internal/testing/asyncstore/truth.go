@@ -8,7 +8,7 @@ import (
 // Truth is what really happened in a story, and how much of that its history shows.
 type Truth struct {
 	// Discarded has the numbers of the acknowledged writes that some rightful leader did not have. Writes count from 1.
-	// Lost has those of them that no later leader brought back.
+	// Lost has the ones that no later leader brought back.
 	Discarded, Lost map[int]bool
 	// ShowsLoss is set if a read visibly lacks a lost write, and that cannot be the lag of a follower: it is a final
 	// read, or the history says that the reader leads.
