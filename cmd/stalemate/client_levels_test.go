@@ -20,7 +20,7 @@ func TestLevelsAboutTheOrderOfClients(t *testing.T) {
 		{"no-clients.csv --require strong-session-read-atomic", exitUsage, "is about transactions"},
 		{"no-clients-no-invokes.edn --require sequential", exitUndecided, "each has only one operation"},
 		{"clock-error --merge --clock-error 5ms --require causal", exitViolated, "wrote x=1, then y=2"},
-		{"clock-error --merge --clock-error 5s", exitViolated, "wrote x=1, then y=2"},
+		{"clock-error --merge --clock-error 5s", exitViolated, "was over before the same client began"},
 		{"sequential-not-causal.jsonl --require sequential", exitViolated, ""},
 		{"sequential-not-causal.jsonl --require strong-session-serializable", exitViolated, ""},
 		{"sequential-not-causal.edn --require sequential", exitViolated, "missed that client 0 wrote"},

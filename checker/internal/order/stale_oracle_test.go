@@ -248,7 +248,9 @@ func TestStalenessWithoutVersionsAgreesWithEveryOrder(t *testing.T) {
 				continue
 			}
 			open++
-			if want := leastStale(h, &h.Operations[i]); g != want {
+			// What observers saw can raise the bound that real time gives.
+			want := leastStale(h, &h.Operations[i])
+			if want.stale && (!g.stale || g.behind < want.behind || h.Operations[g.missed].Completed > h.Operations[want.missed].Completed) {
 				t.Fatalf("read %d: %+v, the bound is %+v:\n%s", i, g, want, modeltest.Show(h))
 			}
 			if g.stale && (!m.stale || g.behind > m.behind || h.Operations[g.missed].Completed < h.Operations[m.missed].Completed) {

@@ -1,12 +1,12 @@
 package requirementtest
 
 import (
+	"math/rand/v2"
 	"strings"
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
-	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
@@ -30,7 +30,8 @@ func TestTheVerifierOfLeadersRefusesOnlyForgedPasses(t *testing.T) {
 		}
 		hasTwoBranches := v.AnomalyCounts[checker.KindConflict]+v.AnomalyCounts[checker.KindDualLeader] > 0
 		// The verifier is given no stale reads of transactions, and only these show the role of a node in a split brain.
-		hasTwoLists := v.AnomalyCounts[checker.Kind(isolation.IncompatibleOrder)] > 0
+		settings := drawStoreSettings(rand.New(rand.NewPCG(seed, 1)))
+		hasTwoLists := settings.Data == lists && settings.Defect == splitBrain
 		for requirement, answer := range r.answers(v) {
 			isAccepted := false
 			switch {
