@@ -4,8 +4,8 @@ go 1.26.0
 
 require (
 	github.com/anishathalye/porcupine v1.3.1 // the reference checker, which confirms our engine's violations
-	github.com/chromedp/cdproto v0.160.1 // tests: goes with chromedp
-	github.com/chromedp/chromedp v0.23.1 // tests: opens reports in a real browser
+	github.com/chromedp/cdproto v0.162.7 // tests: goes with chromedp
+	github.com/chromedp/chromedp v0.25.0 // tests: opens reports in a real browser
 	github.com/cockroachdb/datadriven v1.0.3 // tests: cases as text with expected output
 	github.com/containerd/errdefs v1.0.0 // tells the errors of Docker's client apart
 	github.com/creack/pty v1.1.24 // gives the instances of an election a terminal
@@ -17,32 +17,32 @@ require (
 	github.com/google/go-cmp v0.7.0 // tests: readable differences
 	github.com/hashicorp/yamux v0.1.2 // carries connections over a helper's input and output; MPL-2.0, used unchanged
 	github.com/hbollon/go-edlib v1.8.0 // finds the name for "did you mean"
-	github.com/jackc/pgx/v5 v5.13.0 // the client for PostgreSQL; only pgconn, since the rest would add 4 MB
-	github.com/klauspost/compress v1.20.4 // zstd, and a faster gzip
+	github.com/jackc/pgx/v5 v5.14.1 // the client for PostgreSQL; only pgconn, since the rest would add 4 MB
+	github.com/klauspost/compress v1.21.0 // zstd, and a faster gzip
 	github.com/magiconair/properties v1.19.0 // reads the settings of Kafka's clients
-	github.com/moby/moby/api v1.56.1 // the types of the Docker engine
-	github.com/moby/moby/client v0.6.2 // the official client for the Docker engine
+	github.com/moby/moby/api v1.57.1 // the types of the Docker engine
+	github.com/moby/moby/client v0.6.4 // the official client for the Docker engine
 	github.com/nats-io/nats.go v1.56.0 // the client for NATS
 	github.com/nats-io/nkeys v0.4.16 // checks files of credentials for NATS
 	github.com/pavlo-v-chernykh/keystore-go/v4 v4.6.0 // reads the JKS stores of Kafka's clients
 	github.com/santhosh-tekuri/jsonschema/v6 v6.0.3 // tests: validates real output against the schemas
-	github.com/spf13/afero v1.15.0 // the interface of a node's files in inprocess
+	github.com/spf13/afero v1.16.1 // the interface of a node's files in inprocess
 	github.com/spf13/cobra v1.10.2 // commands, help and completion
-	github.com/spf13/pflag v1.0.9 // cobra's flags
-	github.com/twmb/franz-go v1.22.3 // Kafka's producers, consumers and logins; reads of leaders avoid it, since it has a cache
-	github.com/twmb/franz-go/pkg/kadm v1.20.0 // tests: a real admin client for the toys
-	github.com/twmb/franz-go/pkg/kmsg v1.15.1 // encodes Kafka's requests and responses
+	github.com/spf13/pflag v1.1.0 // cobra's flags
+	github.com/twmb/franz-go v1.22.5 // Kafka's producers, consumers and logins; reads of leaders avoid it, since it has a cache
+	github.com/twmb/franz-go/pkg/kadm v1.20.1 // tests: a real admin client for the toys
+	github.com/twmb/franz-go/pkg/kmsg v1.15.3 // encodes Kafka's requests and responses
 	github.com/vishvananda/netlink v1.3.1 // sets up network namespaces and routes
 	go.uber.org/goleak v1.3.0 // tests: finds leaked goroutines
 	go.yaml.in/yaml/v3 v3.0.6 // reads YAML, with the line of every error
 	golang.org/x/exp v0.0.0-20250620022241-b7579e27df2b // development: apidiff, for make compat
-	golang.org/x/net v0.58.0 // proxies for downloads
+	golang.org/x/net v0.60.0 // proxies for downloads
 	golang.org/x/oauth2 v0.38.0 // tokens for Kafka's OAUTHBEARER
-	golang.org/x/sync v0.23.0 // groups of goroutines
-	golang.org/x/sys v0.50.0 // signals and process attributes
-	golang.org/x/term v0.48.0 // detects a terminal and its width
+	golang.org/x/sync v0.25.0 // groups of goroutines
+	golang.org/x/sys v0.51.0 // signals and process attributes
+	golang.org/x/term v0.49.0 // detects a terminal and its width
 	golang.org/x/text v0.42.0 // UTF-16 and Latin-1
-	golang.org/x/tools v0.49.0 // development: reads Go packages and their types
+	golang.org/x/tools v0.49.0 // development: reads Go packages and their types; 0.54 cannot read our descriptions of released APIs
 	pgregory.net/rapid v1.3.0 // tests: property tests that shrink; MPL-2.0
 	software.sslmate.com/src/go-pkcs12 v0.8.0 // reads the PKCS#12 stores of Kafka's clients
 )
@@ -62,7 +62,7 @@ require (
 	github.com/nats-io/nuid v1.0.1 // indirect
 	github.com/opencontainers/go-digest v1.0.0 // indirect
 	github.com/opencontainers/image-spec v1.1.1 // indirect
-	github.com/pierrec/lz4/v4 v4.1.33 // indirect
+	github.com/pierrec/lz4/v4 v4.1.34 // indirect
 	github.com/pmezard/go-difflib v1.0.0 // indirect
 	github.com/vishvananda/netns v0.0.5 // indirect
 	go.opentelemetry.io/auto/sdk v1.1.0 // indirect
