@@ -1,7 +1,7 @@
 # make lint runs golangci-lint with this file, also in the modules of examples.
 version: "2"
 run:
-  build-tags: [browser, examples]
+  build-tags: [examples]
   allow-parallel-runners: true
 issues:
   max-issues-per-linter: 0

@@ -1,8 +1,6 @@
-# make help lists all targets. Those that are not for daily work are in the directory make.
+# make help lists the targets of this file. The directory make has the rarer ones.
 include make/settings.mk
 .DEFAULT_GOAL := build
-
-##@ Daily work
 
 build: ## build the program into bin
 	@test -e $(BIN) || echo "The first build takes a few minutes."
@@ -12,13 +10,16 @@ build: ## build the program into bin
 demo: zookeeper ## get what is needed, and show stale leaders and divergence
 	$(BIN) demo
 
-test: $(if $(SLOW),servers,zookeeper) $(GOTESTSUM) ## get what is needed, and run the quick tests of the core; SLOW=1 tests all packages
-	$(run-tests)
+test: ## run the quick tests and a real ZooKeeper, which it gets; .ci/run tests more
+	@$(if $(SLOW),STALEMATE_SCALE=$${STALEMATE_SCALE:-10}) $(TIERS) test $(if $(SLOW),slow servers)
 
-unit: ## run the tests that need no server
-	$(GO) test -vet=off -short -timeout 10m ./...
+test-long: ## run all that .ci/run leaves out, for hours; PART=race runs one part
+	@$(TIERS) $(or $(PART),long)
 
-lint: lint-go lint-workflows ## run the linters that every pull request must pass
+unit: ## run the quick tests that need no server
+	@$(TIERS) quick
+
+lint: lint-go lint-scripts lint-workflows ## run the linters
 
 compat: ## check that nothing released is broken
 	$(GO) run ./cmd/internal/dev/compat api
@@ -37,10 +38,11 @@ picture: ## draw the pictures of the README and the manual again
 clean: ## remove bin and dist
 	rm -rf bin dist
 
-help: ## list the targets
-	@awk -F ':.*## ' '/^##@ /{print "\n" substr($$0, 5)} /^[a-z-]+:.*## /{printf "  %-24s%s\n", $$1, $$2}' $(MAKEFILE_LIST)
+help: ## list these targets
+	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  %-11s%s\n", $$1, $$2}' Makefile
+	@echo "The files in make explain the targets for images, results and releases."
 
-include make/tests.mk make/servers.mk make/virtual-time.mk make/results.mk make/release.mk
+include make/tests.mk make/servers.mk make/virtual-time.mk make/results.mk make/release.mk make/aliases.mk
 
-# No target that make help lists is a file.
+# No target with an explanation is a file.
 .PHONY: $(shell sed -n 's/^\([a-z-]*\):.* $(HELP_MARK) .*/\1/p' $(MAKEFILE_LIST))

@@ -269,7 +269,7 @@ func TestWhatIsCancelledBeforeItBeginsDoesNotHold(t *testing.T) {
 	}
 }
 
-// make race runs this with the race detector.
+// make test-long runs this with the race detector.
 func TestAHistoryIsNotChanged(t *testing.T) {
 	h := script.History(t, fresh)
 	o := checker.Options{Default: histories.String("here at first")}

@@ -14,7 +14,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // corpusRow is one history that others recorded and judged.
@@ -74,6 +74,7 @@ var otherwise = map[string]string{
 
 func corpus(t *testing.T) (root string, rows []corpusRow) {
 	t.Helper()
+	needs.Declare(t, needs.Corpus)
 	root = filepath.Join("..", "..", "shared", "corpus")
 	manifest, err := os.ReadFile(filepath.Join(root, "MANIFEST.tsv"))
 	if err != nil {
@@ -98,7 +99,7 @@ func TestModelsHaveTheirNames(t *testing.T) {
 }
 
 func TestCorpusGetsItsKnownVerdicts(t *testing.T) {
-	scale.Long(t)
+	needs.Declare(t, needs.Long)
 	root, rows := corpus(t)
 	type count struct{ files, agreed int }
 	var all count

@@ -10,7 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // The weakest isolation level is broken only if every node shows that a committed write is gone.
@@ -89,7 +89,7 @@ func TestConvergenceOfRegisters(t *testing.T) {
 }
 
 func TestConvergenceIsUndecidedIfThereAreTooManySums(t *testing.T) {
-	scale.Long(t)
+	needs.Declare(t, needs.Long)
 	script := ""
 	for n := range 22 {
 		script += fmt.Sprintf("add %d info; ", 2<<n)

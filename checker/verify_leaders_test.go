@@ -14,7 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/formats"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
@@ -117,7 +117,7 @@ func recordedHistories() (paths []string) {
 }
 
 func TestTheVerifierOfLeadersAndOutagesOnRecordedHistories(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Slow)
 	const maxOperationsToForge = 500
 	confirmed := map[checker.About]int{}
 	accepted := map[checker.About]int{}

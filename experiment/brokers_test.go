@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/clock"
@@ -196,6 +196,7 @@ func runSharded(t *testing.T, workload, schedule string) (*sharded, *checker.Ver
 }
 
 func TestARunNamesTheDeposedLeaderOfAPartition(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	for workload, paths := range map[string]string{"data": "fetch", "mixed": "broker fetch role"} {
 		t.Run(workload, func(t *testing.T) {
 			t.Parallel()
@@ -217,7 +218,7 @@ func TestARunNamesTheDeposedLeaderOfAPartition(t *testing.T) {
 }
 
 func TestANewControllerAloneTestsNoStaleLeader(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	_, v := runSharded(t, "data", "at 0s await write\nat 500ms for 100ms isolate-leader\nat 510ms await failover")
 	if got := reports.Untested(v); !strings.Contains(got, "not tested: the cluster's leader changed, but that of no partition") {
@@ -226,6 +227,7 @@ func TestANewControllerAloneTestsNoStaleLeader(t *testing.T) {
 }
 
 func TestAHealthyRunHasOnlyHarmlessFailures(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	_, v := runSharded(t, "mixed", "")
 	if w := v.Tested.Writes; w.Accepted == 0 || w.Declined == 0 || w.Failed != w.Declined || w.Unknown != 0 {

@@ -7,11 +7,13 @@ import (
 
 	"github.com/stalemate-io/stalemate/experiment/internal/folder"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/systems/kafka"
 )
 
 func TestProducersAndSpareClientsShareOneCounter(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	x := New(shardedSystem{kafka.NewKRaft(), newSharded()})
 	x.Store = runtest.Store(t)

@@ -1,6 +1,7 @@
 package experiment
 
 import (
+	"cmp"
 	"os"
 	"runtime"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/algorithms/median"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/reports"
@@ -37,10 +39,9 @@ const (
 )
 
 func TestEndurance(t *testing.T) {
-	length, err := time.ParseDuration(os.Getenv(endurance))
-	if err != nil {
-		t.Skipf("set %s to how long it is to last, such as 10m", endurance)
-	}
+	needs.Declare(t, needs.Servers, needs.Long)
+	length, err := time.ParseDuration(cmp.Or(os.Getenv(endurance), "1m"))
+	must(t, err)
 	for _, system := range processes.Systems() {
 		t.Run(system, func(t *testing.T) { endure(t, system, length) })
 	}

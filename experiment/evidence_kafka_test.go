@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems/kafka"
 	"github.com/stalemate-io/stalemate/systems/kafka/watch"
@@ -127,6 +128,7 @@ func TestWhatTheEvidenceCannotShowIsNotKept(t *testing.T) {
 // What brokers say is compared with the definition: an answer is stale if a later epoch of the same
 // topic had arrived before it was asked for.
 func TestTheEvidenceHasEveryStaleAnswerAndNoOther(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	for seed := range uint64(20) {
 		rng := rand.New(rand.NewPCG(seed, 2))
 		w := newWatched(t, 5*time.Second)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -25,6 +26,7 @@ func (r replicated) Describe() systems.Description {
 }
 
 func TestFinalReadsTellAStuckReplicaFromASlowOne(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	const never = time.Hour
 	for _, test := range []struct {

@@ -6,10 +6,12 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/workloads"
 )
 
 func TestAnInterruptedRunCanFailButCannotPass(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	for want, f := range map[checker.Answer]*fake{checker.Undecided: {}, checker.Violated: {stale: true}} {
 		t.Run(string(want), func(t *testing.T) {
 			t.Parallel()

@@ -14,6 +14,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/experiment/internal/load"
 	"github.com/stalemate-io/stalemate/internal/testing/accesstest"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
@@ -21,9 +22,7 @@ import (
 )
 
 func TestWhatARunLeavesIsNamedAndCleaned(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short: starts a real server")
-	}
+	needs.Declare(t, needs.Servers)
 	program, _, err := redis.Software.Find(t.Context(), "")
 	if err != nil {
 		t.Skip(err)

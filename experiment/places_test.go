@@ -9,8 +9,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/internal/place/placetest"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
-	"github.com/stalemate-io/stalemate/places/docker"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/places/docker/dockertest"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -39,9 +38,10 @@ func (r *reachable) Describe() systems.Description {
 func (*reachable) Shape(systems.Place) systems.Shape { return systems.Shape{Nodes: 3, Foreign: true} }
 
 func TestPlaceOfProcesses(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	t.Run("fake", func(t *testing.T) { passesTheSuite(t, New(&fake{})) })
 	t.Run("etcd", func(t *testing.T) {
-		scale.Long(t)
+		needs.Declare(t, needs.Servers, needs.Long)
 		x := New(Named("etcd"))
 		if err := x.System.Find(t.Context(), x.Place); err != nil {
 			t.Skip("nothing to run: ", err)
@@ -50,10 +50,13 @@ func TestPlaceOfProcesses(t *testing.T) {
 	})
 }
 
-func TestPlaceOfARunningCluster(t *testing.T) { passesTheSuite(t, New(&reachable{})) }
+func TestPlaceOfARunningCluster(t *testing.T) {
+	needs.Declare(t, needs.Servers)
+	passesTheSuite(t, New(&reachable{}))
+}
 
 func TestPlaceOfTheSimulator(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Slow)
 	x := New(Named("kraft"))
 	x.Place = systems.Simulator
 	x.Trouble = "none"
@@ -81,11 +84,7 @@ func TestPlaceOfTheUsersContainers(t *testing.T) {
 }
 
 func TestPlaceOfTheUsersPods(t *testing.T) {
-	program := os.Getenv("STALEMATE_KUBERNETES")
-	if program == "" {
-		t.Skip("the test needs Kubernetes: make test-kubernetes")
-	}
-	t.Setenv(docker.ProgramVariable, program)
+	needs.Declare(t, needs.Kubernetes)
 	x := New(Named("etcd"))
 	x.Pods = "statefulset/etcd"
 	x.Namespace = "places"

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
@@ -52,6 +53,7 @@ func TestAnExperimentLeavesARunThatSaysAllAboutIt(t *testing.T) {
 // A run that did not go as it should is no pass, neither at once nor when its folder is
 // checked again.
 func TestRunsThatAreNoPass(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	died := errors.New("n1 ended by itself")
 	tests := []struct {
 		rule   string
@@ -94,6 +96,7 @@ func TestRunsThatAreNoPass(t *testing.T) {
 }
 
 func TestWhatWasAskedForAndDidNotHappenIsSaid(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	tests := []struct {
 		rule   string
 		fake   *fake

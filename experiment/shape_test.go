@@ -1,10 +1,9 @@
 package experiment
 
 import (
-	"os"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/places/docker/dockertest"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/kafka"
@@ -13,14 +12,12 @@ import (
 // Faults are refused by the shape that a system says it has: it has to be the one that it
 // has when it runs.
 func TestSystemsHaveTheShapeThatTheySay(t *testing.T) {
-	scale.Long(t)
-	if testing.Short() {
-		t.Skip("starts real processes; left out with -short")
-	}
+	needs.Declare(t, needs.Long, needs.Servers)
 	haveTheirShape(t, systems.Processes)
 }
 
 func TestSystemsInContainersHaveTheShapeThatTheySay(t *testing.T) {
+	needs.Declare(t, needs.Docker, needs.Long)
 	dockertest.Need(t)
 	haveTheirShape(t, systems.Containers)
 }
@@ -28,15 +25,10 @@ func TestSystemsInContainersHaveTheShapeThatTheySay(t *testing.T) {
 func haveTheirShape(t *testing.T, p systems.Place) {
 	for _, s := range Systems() {
 		t.Run(s.Describe().Name, func(t *testing.T) {
-			_, isKafka := s.(*kafka.System)
-			if isKafka && os.Getenv("STALEMATE_KAFKA") == "" {
-				t.Skip("set STALEMATE_KAFKA=1 to start Kafka")
+			if _, isKafka := s.(*kafka.System); isKafka {
+				needs.Declare(t, needs.Kafka)
 			}
-			err := s.Find(t.Context(), p)
-			if err != nil && isKafka {
-				t.Fatal("STALEMATE_KAFKA is set, but ", err)
-			}
-			if err != nil {
+			if err := s.Find(t.Context(), p); err != nil {
 				t.Skip("nothing to run: ", err)
 			}
 			running, err := s.Start(t.Context(), p, t.TempDir())

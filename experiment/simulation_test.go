@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/troubles"
@@ -34,6 +35,7 @@ func mustSimulate(t *testing.T, x Experiment) Simulation {
 }
 
 func TestAShortTimeToSettleMakesNoNodeLookStuck(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	settles := []time.Duration{0, 20 * time.Millisecond, time.Second, 5 * time.Second}
 	families := toys.Families()

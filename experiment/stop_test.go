@@ -6,13 +6,14 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/toys"
 )
 
 func TestARunStopsSoonAfterAViolation(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	x := fakeExperiment(t, &fake{stale: true})
 	x.Load, x.StopOnViolation, x.Rate = time.Hour, true, 200
 	r, err := Run(t.Context(), x, Watch{})
@@ -30,10 +31,7 @@ func TestARunStopsSoonAfterAViolation(t *testing.T) {
 // What the nodes committed is only read at the end, but what clients saw is enough to stop. The
 // leader of this cluster goes on when it is cut off, and does not ask the others before it answers.
 func TestARunOnLeadersStopsToo(t *testing.T) {
-	scale.Slow(t)
-	if testing.Short() {
-		t.Skip("starts nodes; left out with -short")
-	}
+	needs.Declare(t, needs.Servers)
 	s := toys.NewKraft()
 	s.Cluster.Brokers, s.Cluster.Off = 3, []string{"check-quorum", "quorum-confirm"}
 	x := New(s)

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // notHistories names the parts of the corpus that this package does not read,
@@ -26,6 +28,7 @@ var refusedHistories = map[string]string{
 }
 
 func TestCorpusReads(t *testing.T) {
+	needs.Declare(t, needs.Corpus)
 	root := filepath.Join("..", "..", "shared", "corpus")
 	manifest, err := os.ReadFile(filepath.Join(root, "MANIFEST.tsv"))
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
@@ -138,7 +139,7 @@ func TestUsualDraftsAreNotSettled(t *testing.T) {
 // Every byte of the usual drafts is removed, replaced and preceded by another: in the
 // request, in the answer, and in both.
 func TestDamagedDraftsAreReadAsAnyValue(t *testing.T) {
-	scale.Long(t)
+	needs.Declare(t, needs.Long)
 	for _, c := range usualDrafts {
 		for at := range len(c.answer) {
 			for _, with := range append(strings.Split(`[],:" 09}`, ""), "") {

@@ -9,13 +9,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // The beginning of a large file decides how much space is reserved. A wrong guess must not
 // change the history.
 func TestLargeFilesAreReadLikePipes(t *testing.T) {
-	scale.Long(t)
+	needs.Declare(t, needs.Long)
 	type part struct{ transactions, padding int }
 	dense, sparse := part{3 * chunkSize, 0}, part{1200, leastSample / 1000}
 	for name, parts := range map[string][]part{"guess too high": {dense, sparse}, "guess too low": {sparse, dense}} {

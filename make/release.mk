@@ -1,4 +1,4 @@
-##@ Releases
+# Releases.
 
 release: TAG = $(shell git describe --tags --exact-match 2>/dev/null)
 release: completions manual ## build archives, packages, checksums and SBOMs into dist; it publishes nothing

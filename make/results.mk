@@ -1,4 +1,4 @@
-##@ The pages of docs/results
+# The pages of docs/results.
 
 # If a page is made from a file .jsonl, only the runs that are missing there are done.
 

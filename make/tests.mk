@@ -1,17 +1,9 @@
-##@ Longer tests and checks
+# Longer tests and checks.
 
-test-long test-browser test-tools test-answers test-answers-sample examples platforms lint-go lint-workflows: export CGO_ENABLED = 0
+fuzz fuzz-targets test-answers test-answers-sample examples platforms lint-go lint-workflows: export CGO_ENABLED = 0
 
-test-long: servers ## all that make test skips; run it after you change a check, and before a release
-	$(GO) test -vet=all -tags browser -timeout 90m ./...
-	$(MAKE) --no-print-directory examples platforms
-
-test-browser: ## the reports in Chromium
-	scripts/ensure-chromium
-	$(GO) test -vet=off -tags browser -run Browser ./reports/html ./reports/serve
-
-test-tools: ## the programs for development, and that the pages of results are up to date
-	$(GO) test -vet=off -timeout 40m $(TOOLS)
+test-ci: ## what .ci/run does after make test
+	@$(TIERS) $(or $(PART),ci)
 
 # These build the releases from their commits. cmd/internal/dev/answers has the list of releases, and the intended changes.
 ANSWERS_ARGS = $(if $(CASES),-only '$(CASES)') $(if $(SAME_AS),-whole $(SAME_AS))
@@ -25,24 +17,13 @@ test-answers-sample: ## the same for a fixed sample and the latest release: one 
 examples: build ## the experiments in examples whose tools are installed
 	scripts/test-examples
 
-test-examples: build ## all examples and the commands of the guides, after installing what they need
-	scripts/test-examples --install
-
-# The tests of these packages mostly compute, and are shortened. All others mostly wait for real servers.
-COMPUTED := . ./cmd/stalemate ./cmd/internal/diff ./cmd/internal/notify ./cmd/internal/zkcompare ./experiment/internal/... \
-  ./checker ./checker/internal/... ./checker/isolation ./internal/... ./reports/html ./workloads/leadership \
-  ./toys ./toys/explore ./toys/kraft/... ./toys/push ./toys/scenarios ./toys/sim $(IN_PROCESS) $(TOOLS)
-race: build ## all tests with the race detector, which needs a C compiler
-	$(GO) test -race -timeout 20m $(filter-out $(shell $(GO) list $(COMPUTED)),$(shell $(GO) list ./...))
-	STALEMATE_SCALE=5 $(GO) test -race -short -timeout 30m $(COMPUTED)
-
 # Those of a release.
 PLATFORMS := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64
 platforms: ## that the program and its tests compile on all other platforms
 	@$(GO) run ./cmd/internal/dev/platforms $(PLATFORMS)
 
-test-as-mac: $(if $(ONLY),,servers) ## the quick tests on Linux, with the code for macOS and a long TMPDIR; ONLY=./places/... does a part
-	@$(GO) run ./cmd/internal/dev/imitatemac $(or $(ONLY),$(TESTED)) -- $(QUICK_TEST_FLAGS)
+test-as-mac: zookeeper ## the tests on Linux, with the code for macOS and a long TMPDIR; ONLY=./places/... does a part
+	@STALEMATE_PROVIDED=ZooKeeper,Servers $(GO) run ./cmd/internal/dev/imitatemac $(or $(ONLY),./...) -- -vet=off -p 3 -parallel 4 -timeout 20m
 
 # It needs Linux, and root or sudo.
 test-first-run: ## make demo and make test for a new user without root, caches, apt or Maven; TARGETS=build makes others
@@ -54,24 +35,19 @@ FUZZTIME ?= 30s
 FUZZ_SCALE ?= 2000
 RAPID_CHECKS ?= 1000
 fuzz: export RAPID_SEED = 0
-fuzz: ## the random tests with new seeds, and each fuzz target for FUZZTIME
+fuzz: export STALEMATE_PROVIDED = Slow,Long
+fuzz: fuzz-targets ## the random tests with new seeds, and each fuzz target for FUZZTIME
 	$(GO) test -timeout 30m $$(grep -rl --include=*_test.go pgregory.net/rapid . | xargs -n 1 dirname | sort -u) -rapid.checks $(RAPID_CHECKS)
 	STALEMATE_SCALE=$(FUZZ_SCALE) $(GO) test -timeout 2h ./checker/...
-	@for package in $$($(GO) list ./...); do \
-	  for target in $$($(GO) test -list '^Fuzz' $$package | grep '^Fuzz'); do \
-	    echo "$$package $$target"; \
-	    $(GO) test -run '^$$' -fuzz "^$$target$$" -fuzztime $(FUZZTIME) $$package || exit 1; \
-	  done; \
+
+fuzz-targets: ## each fuzz target for FUZZTIME
+	@git grep -o '^func Fuzz[A-Za-z0-9_]*' -- '*_test.go' | sed 's,[^/]*:func,,' | while read -r folder target; do \
+	  echo "$$folder $$target"; \
+	  $(GO) test -vet=off -run '^$$' -fuzz "^$$target$$" -fuzztime $(FUZZTIME) ./$$folder || exit 1; \
 	done
 
-PART ?= 1/1
 mutants: ## the tests of the checks; FILES=checker/logs or PART=2/8 does a part
-	$(GO) run ./cmd/internal/dev/mutants -part $(PART) $(FILES)
-
-# Add each new minor release of Kafka to scripts/kafka-sources.
-kafka-wordings: ## the reader of Kafka's logs against Kafka's source; it needs Maven
-	scripts/kafka-sources bin/kafka-sources
-	KAFKA_SOURCES="$(CURDIR)/bin/kafka-sources" $(GO) test -count=1 -run Wording ./histories/kafkalogs
+	$(GO) run ./cmd/internal/dev/mutants -part $(or $(PART),1/1) $(FILES)
 
 MODULES = . $(dir $(shell find examples -name go.mod))
 # gofmt also reads the files of other platforms and of the seeded runtime, which golangci-lint does not load.
@@ -84,6 +60,12 @@ lint-go: ## gofmt, golangci-lint, and our rules on style and imports
 	done; exit $$status
 	$(GO) run ./cmd/internal/dev/compat style
 	$(GO) run ./cmd/internal/dev/compat layers
+
+# The scripts that have not changed since this release stay as they are.
+lint-scripts: ## ShellCheck on the scripts that have changed
+	@scripts/install-test-tools shellcheck
+	changed=$$(git diff --name-only --diff-filter=d 11fbbf38 -- .ci scripts) && \
+	  shellcheck --external-sources --source-path scripts $$changed $$(git ls-files --others --exclude-standard .ci scripts)
 
 lint-workflows: ## actionlint on the workflows, and on those in examples
 	$(GO) run $(ACTIONLINT)

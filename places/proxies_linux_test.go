@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/places/internal/sockets"
 	"github.com/stalemate-io/stalemate/places/links"
 	"github.com/stalemate-io/stalemate/systems"
@@ -25,7 +26,7 @@ const puppetVariable = "STALEMATE_TEST_PUPPET"
 func TestPuppet(t *testing.T) {
 	strand := os.Getenv(puppetVariable)
 	if strand == "" {
-		t.Skip("it runs as a node of other tests")
+		needs.Declare(t, needs.Caller) // it runs as a node of other tests
 	}
 	if os.Getenv("DETACH") != "" {
 		child := exec.Command(os.Args[0], os.Args[1:]...)

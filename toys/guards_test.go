@@ -4,13 +4,14 @@ import (
 	"context"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // TestClientsSeeTheEffectOfGuards tries only a few seeds. "stalemate lab guards" tries
 // more.
 func TestClientsSeeTheEffectOfGuards(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Slow)
 	guarded := 5
 	if !scale.Full(t) {
 		guarded = 1

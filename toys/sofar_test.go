@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/workloads/leadership"
 )
@@ -12,7 +13,7 @@ import (
 // run, as --stop-on-violation does. What it finds must also be in the verdict of the whole
 // run.
 func TestViolationsSoFarStayViolations(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Slow)
 	seeds := uint64(scale.Count(t, 4))
 	found, violated := 0, 0
 	for _, system := range []string{"push", "kraft"} {

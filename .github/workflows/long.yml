@@ -9,14 +9,20 @@ permissions:
 jobs:
   test-long:
     runs-on: ubuntu-latest
-    timeout-minutes: 180
+    timeout-minutes: 240
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [race, all-cases, more-servers, more-browser, more-docker, compose, kafka, pods, versions, next-go, virtual-time, platforms, examples, releases, fuzz]
+    env:
+      # The part platforms downloads ZooKeeper without Maven, which needs the address of Maven Central or of a mirror.
+      MVNW_REPOURL: ${{ vars.MVNW_REPOURL }}
     steps:
       - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # the part releases builds them from their commits
       - uses: actions/setup-go@v6
         with:
           go-version: 1.26.x
-      # Without these, the tests that need them would only be skipped.
-      - run: make build
-      - run: bin/stalemate doctor --get etcd,postgres,redis,nats,libfaketime
-      - run: scripts/ensure-chromium
-      - run: make test-long
+      - uses: mamba-org/setup-micromamba@v2
+      - run: make test-long PART=${{ matrix.part }}

@@ -37,27 +37,5 @@ jobs:
         with:
           go-version: 1.26.x
       - run: make demo
-      - run: make test unit
+      - run: make test
         if: ${{ !cancelled() }}
-  imitated-mac:
-    runs-on: ubuntu-latest
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-go@v6
-        with:
-          go-version: 1.26.x
-      - run: make test-as-mac
-  first-run:
-    # Without Maven, the download of ZooKeeper needs the address of Maven Central or of a mirror.
-    if: vars.MVNW_REPOURL != ''
-    env:
-      MVNW_REPOURL: ${{ vars.MVNW_REPOURL }}
-    runs-on: ubuntu-latest
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-go@v6
-        with:
-          go-version: 1.26.x
-      - run: make test-first-run

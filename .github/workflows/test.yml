@@ -13,29 +13,14 @@ jobs:
   test:
     runs-on: ubuntu-latest
     timeout-minutes: 90
-    strategy:
-      fail-fast: false
-      matrix:
-        part: [tests, virtual-time, containers, next-go]
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # test-answers-sample builds the latest release from its commit
+          fetch-depth: 0 # the checks compare with the commit of the latest release
       - uses: actions/setup-go@v6
         with:
           go-version: 1.26.x
-      - run: make lint-workflows
-        if: matrix.part == 'tests'
-      - run: .ci/run ${{ matrix.part }}
-  race:
-    runs-on: ubuntu-latest
-    timeout-minutes: 90
-    steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-go@v6
-        with:
-          go-version: 1.26.x
-      - run: make race
+      - run: .ci/run
   vulnerabilities:
     runs-on: ubuntu-latest
     steps:
@@ -68,3 +53,15 @@ jobs:
           command: run kraft
           store: runs
       - run: test -d runs/kraft
+  official-images:
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-go@v6
+        with:
+          go-version: 1.26.x
+      - name: Run a dynamic binary outside the checkout
+        run: |
+          CGO_ENABLED=1 GOBIN="$RUNNER_TEMP" go install ./cmd/stalemate
+          cd "$RUNNER_TEMP"
+          ./stalemate compare --on docker --systems zookeeper,push,kraft

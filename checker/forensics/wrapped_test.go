@@ -3,6 +3,8 @@ package forensics
 import (
 	"strings"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // wrapAsTerminal breaks lines after a number of characters.
@@ -35,6 +37,7 @@ func wrapAsMail(text string, width int) string {
 }
 
 func TestWrappedOutputGivesTheSameAnswer(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	const kcat = `Metadata for all topics (from broker 1001: kafka-1001.example.org:9092/1001):
  2 brokers:
   broker 1001 at kafka-1001.example.org:9092 (controller)

@@ -7,13 +7,13 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // Histories in which everything is wrong take hardly longer than others: no step compares
 // every transaction with every other, and no proof is as long as the history.
 func TestHostileHistoriesTakeLinearTime(t *testing.T) {
-	scale.Long(t)
+	needs.Declare(t, needs.Long)
 	const many = 30_000
 	numbers := make([]string, 200)
 	for i := range numbers {

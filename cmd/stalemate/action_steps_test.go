@@ -21,7 +21,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // runner does with a composite action what GitHub's does, as far as action.yml
@@ -193,7 +193,7 @@ func (r *runner) expectNoBuild(a *action, inputs map[string]string) {
 // TestTheStepsOfTheAction runs the action as a job would, with a binary built by
 // its own step.
 func TestTheStepsOfTheAction(t *testing.T) {
-	scale.Long(t)
+	needs.Declare(t, needs.Long)
 	t.Parallel()
 	if _, err := exec.LookPath("bash"); err != nil {
 		t.Skip("the runner's shell is missing: ", err)
@@ -301,7 +301,7 @@ func TestTheStepsOfTheAction(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			if test.builds {
-				scale.Long(t)
+				needs.Declare(t, needs.Long)
 			}
 			dir := t.TempDir()
 			for name, text := range map[string]string{

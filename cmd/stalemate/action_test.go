@@ -13,7 +13,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
@@ -110,7 +110,7 @@ time: 2s
 // TestTheScriptOfPipelines runs what the action runs, with this binary as
 // stalemate.
 func TestTheScriptOfPipelines(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Slow)
 	t.Parallel()
 	if runtime.GOOS == "windows" {
 		t.Skip("a POSIX shell is needed")

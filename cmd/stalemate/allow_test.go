@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
@@ -95,7 +95,7 @@ func plant(t *testing.T, r *rand.Rand, all []string) string {
 }
 
 func TestAnAllowanceHidesNoOtherAnomaly(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Slow)
 	t.Parallel()
 	for _, p := range plantings {
 		t.Run(p.model, func(t *testing.T) {

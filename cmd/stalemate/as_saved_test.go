@@ -9,12 +9,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
 func TestFilesAsPeopleSaveThem(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Slow)
 	const folder = "testdata/as-saved"
 	cases, err := os.ReadFile(filepath.Join(folder, "cases.tsv"))
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
@@ -84,7 +85,7 @@ func TestAPolicyCanRequireACausalLevel(t *testing.T) {
 }
 
 func TestTheProgramAgreesWithTheDefinitionsOfCausalLevels(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Slow)
 	t.Parallel()
 	const batch = 100
 	for first := 0; first < scale.Count(t, 1000); first += batch {

@@ -10,14 +10,15 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/toys"
 )
 
 // copyOfSample copies a folder of the corpus, and returns the copy.
 func copyOfSample(t *testing.T, folder string) string {
 	t.Helper()
+	needs.Declare(t, needs.Corpus)
 	from := filepath.Join(corpus, folder)
 	if _, err := os.Stat(from); err != nil {
 		t.Skip("no corpus:", err)
@@ -53,7 +54,7 @@ func TestARestartIsNotALoss(t *testing.T) {
 }
 
 func TestAPauseIsNotBlamedForAPowerLoss(t *testing.T) {
-	scale.Long(t)
+	needs.Declare(t, needs.Servers, needs.Long)
 	if _, err := exec.LookPath("python3"); err != nil {
 		t.Skip(err)
 	}
@@ -69,22 +70,20 @@ func TestAPauseIsNotBlamedForAPowerLoss(t *testing.T) {
 }
 
 func TestALaterPowerLossIsNotBlamedForAnUncleanElection(t *testing.T) {
-	scale.Long(t)
+	needs.Declare(t, needs.Servers, needs.Long)
 	t.Chdir(copyOfSample(t, "planted-isr"))
 	if out, err := exec.Command("go", "build").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	schedule, err := os.ReadFile("schedules/unclean.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile("later.txt", append(schedule, "at 7s for 100ms power-loss-node b1 b2 b3\n"...), 0o644); err != nil {
+	// b3 has several seconds to leave the ISR, and is the only broker for several more.
+	const schedule = "at 500ms for 5s isolate-node b3\nat 4s for 5s kill-node b1 b2\nat 14s for 100ms power-loss-node b1 b2 b3\n"
+	if err := os.WriteFile("later.txt", []byte(schedule), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	t.Setenv("BUG", "unclean")
-	out, code := stalemate(t, "", "run", "isr.yaml", "--schedule", "later.txt", "--settle", "3s", "--op-timeout", "1s", "--time", "9s", "--store", "store")
+	out, code := stalemate(t, "", "run", "isr.yaml", "--schedule", "later.txt", "--settle", "3s", "--op-timeout", "1s", "--time", "16s", "--store", "store")
 	if (code == exitHolds || code == exitUndecided) && !electedB3OutsideTheISR(t, "store/latest/nodes/c/server.log") {
-		t.Skipf("the bad election did not take place: %s", out)
+		t.Fatalf("the bad election did not take place: %s", out)
 	}
 	if code != exitViolated {
 		t.Fatalf("exit code %d: %s", code, out)
@@ -96,7 +95,7 @@ func TestALaterPowerLossIsNotBlamedForAnUncleanElection(t *testing.T) {
 }
 
 // electedB3OutsideTheISR reports whether the controller of the sample planted-isr made b3 the leader while b3 was not
-// in sync. On a busy machine, b3 may not have left the ISR by the time that the other brokers are killed.
+// in sync.
 func electedB3OutsideTheISR(t *testing.T, controllerLog string) bool {
 	t.Helper()
 	states := regexp.MustCompile(`leader "(\w*)", ISR \[(.*)\]`).FindAllStringSubmatch(fileIn(t, ".", controllerLog), -1)

@@ -6,12 +6,15 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // TestReportsOfOthersLogs judges logs that others published, where they are at
 // hand: the reports must agree with the exit code, and no check may pass that had
 // nothing to compare.
 func TestReportsOfOthersLogs(t *testing.T) {
+	needs.Declare(t, needs.Corpus)
 	corpus, err := filepath.Abs(filepath.Join(root, "..", "shared", "corpus", "kafka-logs"))
 	if err != nil {
 		t.Fatal(err)

@@ -7,11 +7,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 func TestTheWatchdogHealsTheFaultOfAFile(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	dir := elsewhere(t, "time: 5s", "time: 60s", "fault-for: 1s", "fault-for: 50s", "fault-every: 5s", "fault-every: 60s")
 	run := in(t, dir, "run", "staging.yaml", "--yes")

@@ -7,11 +7,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 func TestCleanRemovesOnlyTheDatabasesOfKilledRuns(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	const noProcess = 1<<22 + 1 // above the largest pid_max
 	dir := t.TempDir()
 	killed, running := fmt.Sprintf("stalemate-postgres-%d-1", noProcess), fmt.Sprintf("stalemate-postgres-%d-1", os.Getpid())

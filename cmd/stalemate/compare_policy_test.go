@@ -5,11 +5,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 func TestAComparisonIsHeldAgainstAPolicy(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Slow)
 	const lag = "require: {push: {broker: ordered-lag}}\n"
 	for _, test := range []struct {
 		rule, policy string

@@ -10,15 +10,15 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/comparecmd"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/troubles"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/toys"
 )
 
 func TestEachCommandOfTheDivergenceDemoRepeatsItsCell(t *testing.T) {
-	scale.Long(t)
+	needs.Declare(t, needs.Long)
 	t.Parallel()
 	store := runtest.Store(t)
 	out, code := stalemate(t, "", "demo", "divergence", "--store", store, "--report", "html="+filepath.Join(store, "page.html"))

@@ -1,10 +1,10 @@
 package main
 
 import (
-	"os"
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 )
 
@@ -18,9 +18,7 @@ func TestTheDemoRefusesReportsThatItCannotWrite(t *testing.T) {
 }
 
 func TestTheSceneOfKafkaOnRealServers(t *testing.T) {
-	if os.Getenv("STALEMATE_KAFKA") == "" {
-		t.Skip("needs Kafka: make test-kafka")
-	}
+	needs.Declare(t, needs.Kafka)
 	if out, code := stalemate(t, "", "demo", "kafka", "--store", runtest.Store(t)); code != exitHolds || !strings.Contains(out, "divergent") {
 		t.Errorf("exit code %d: %s", code, out)
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/places/docker/dockertest"
 	"github.com/stalemate-io/stalemate/systems"
@@ -19,7 +20,7 @@ import (
 
 // The commands in a guide's sh blocks need what a reader has: files, servers or containers. Each has
 // a scene that provides these. Some further scenes cover variants that the guides describe in words.
-// Those with servers run in make test-examples.
+// Those with servers run in make test-long.
 
 var guides = []string{"check-a-history", "ci", "go-test", "own-system", "production", "reference/faults", "test-a-cluster", "tutorial", "zookeeper-and-kraft"}
 
@@ -39,16 +40,16 @@ const (
 	shortHunt  = "--time 15s --shrink-for 0 --repeat 0"
 )
 
-var guideScenes = map[string]map[string]guideScene{
-	"files": {
+var (
+	fileScenes = map[string]guideScene{
 		"stalemate check store/my-test/latest":                                              {guideFiles("jepsen"), "", fails},
 		"stalemate check store/my-test/latest/history.txt --model cas-register --initial 0": {guideFiles("jepsen"), "", fails},
 		"stalemate check store/my-test/latest/history.edn --require snapshot-isolation":     {guideFiles("elle"), "", passes},
 		"stalemate check store/g-counter":                                                   {guideFiles("maelstrom"), "", passes},
 		"stalemate check client-*.jsonl --merge --clock-error 5ms":                          {guideFiles("clients"), "", passes},
 		"stalemate check broker-*/*.log controller.log":                                     {guideFiles("kafka"), "", `(?m)^FAIL: .* two leaders`},
-	},
-	"servers": {
+	}
+	serverScenes = map[string]guideScene{
 		"stalemate doctor --get etcd": {says: `Ready to use: etcd`},
 		"stalemate run etcd --read all --faults isolate-leader,pause-leader,kill-leader": {says: anyVerdict},
 		"stalemate run etcd --server-version 3.5.8":                                      {more: "--time 2s", says: passes},
@@ -74,20 +75,20 @@ var guideScenes = map[string]map[string]guideScene{
 		"stalemate hunt merge hunts/etcd-0-of-2 hunts/etcd-1-of-2 --out hunts/merged": {
 			after("for n in 0 1; do stalemate hunt etcd --shard $n/2 --size 1 --faults kill --time 1s || test $? = 1; done"), "", `in 2 trials`,
 		},
-	},
-	"pods": {
+	}
+	podScenes = map[string]guideScene{
 		"stalemate doctor --pods statefulset/zk":                                          {zooKeeperPods, "", `ok +helper image`},
 		"stalemate run zookeeper --pods statefulset/zk --faults isolate-leader --dry-run": {zooKeeperPods, "", `isolate-leader: partitions`},
 		"stalemate run zookeeper --pods statefulset/zk --faults isolate-leader":           {zooKeeperPods, "--yes", anyVerdict},
-	},
-	"containers": {
+	}
+	containerScenes = map[string]guideScene{
 		"stalemate run zookeeper --compose docker-compose.yml --faults isolate-leader": {composed("../../examples/zookeeper/docker-compose.yml"), "", anyVerdict},
 		"stalemate run kafka --compose docker-compose.yml":                             {composed("testdata/guides/kafka-compose.yml"), "", anyVerdict},
 		"stalemate run kafka --compose docker-compose.yml --trouble reordered-push":    {composed("testdata/guides/kafka-compose.yml"), "", `took effect: reorder-updates`},
 		"stalemate run etcd --containers e1,e2,e3 --faults pause-leader":               {etcdContainers, "--time 10s", anyVerdict},
 		"stalemate run zookeeper --on docker --faults kill,pause,isolate-leader":       {says: anyVerdict},
-	},
-}
+	}
+)
 
 var (
 	shellBlock    = regexp.MustCompile("(?ms)^```sh\n(.*?)^```")
@@ -108,35 +109,32 @@ func TestEachCommandOfTheGuidesHasAScene(t *testing.T) {
 			}
 		}
 	}
-	for _, scenes := range guideScenes {
+	for _, scenes := range []map[string]guideScene{fileScenes, serverScenes, podScenes, containerScenes} {
 		staged = slices.AppendSeq(staged, maps.Keys(scenes))
 	}
 	for _, command := range shown {
 		if !slices.Contains(staged, command) {
-			t.Errorf("%s: guideScenes has no scene for it", command)
+			t.Errorf("%s: this file has no scene for it", command)
 		}
 	}
 }
 
-func TestGuidesOnFiles(t *testing.T) { playScenes(t, "files") }
+func TestGuidesOnFiles(t *testing.T) { playScenes(t, fileScenes) }
 
 func TestGuidesOnServers(t *testing.T) {
-	if os.Getenv("STALEMATE_GUIDES") == "" {
-		t.Skip("STALEMATE_GUIDES is not set: see make test-examples")
-	}
-	playScenes(t, "servers")
+	needs.Declare(t, needs.Kafka)
+	playScenes(t, serverScenes)
 }
 
 func TestGuidesOnDocker(t *testing.T) {
+	needs.Declare(t, needs.Docker, needs.Long)
 	dockertest.Need(t)
-	playScenes(t, "containers")
+	playScenes(t, containerScenes)
 }
 
 func TestGuidesOnKubernetes(t *testing.T) {
-	if os.Getenv("STALEMATE_KUBERNETES") == "" {
-		t.Skip("the test needs Kubernetes: make test-kubernetes")
-	}
-	playScenes(t, "pods")
+	needs.Declare(t, needs.Kubernetes)
+	playScenes(t, podScenes)
 }
 
 // zooKeeperPods starts the StatefulSet of the examples, which ends with its cluster.
@@ -147,10 +145,10 @@ func zooKeeperPods(t *testing.T, _ string) []string {
 	return nil
 }
 
-func playScenes(t *testing.T, group string) {
-	for _, command := range slices.Sorted(maps.Keys(guideScenes[group])) {
+func playScenes(t *testing.T, scenes map[string]guideScene) {
+	for _, command := range slices.Sorted(maps.Keys(scenes)) {
 		t.Run(strings.TrimPrefix(command, "stalemate "), func(t *testing.T) {
-			scene, dir := guideScenes[group][command], runtest.Store(t)
+			scene, dir := scenes[command], runtest.Store(t)
 			if scene.set != nil {
 				command = strings.NewReplacer(scene.set(t, dir)...).Replace(command)
 			}

@@ -17,7 +17,7 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/cmd/internal/runcmd"
 	"github.com/stalemate-io/stalemate/experiment"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // machine makes a machine that has what is asked for: a java command, a
@@ -116,7 +116,7 @@ func doctor(t *testing.T, args ...string) (string, int) {
 }
 
 func TestDoctor(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Slow)
 	for _, c := range []struct {
 		rule               string
 		java, jars, docker bool

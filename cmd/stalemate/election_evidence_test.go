@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 func electionRun(t *testing.T, text, flags string) *exec.Cmd {
@@ -41,14 +41,14 @@ const (
 )
 
 func TestATerminalBringsTheLinesThatABufferWouldKeep(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	c := electionRun(t, twoInstances+"python3 -E SCRIPTS/instance.py ${dir}/../terms\nterminal: true", "--faults pause-leader")
 	expectWithoutSecrets(t, c, exitViolated, "had two leaders at once")
 }
 
 func TestALogFileIsReadAndKeptWithoutSecrets(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	const command = "python3 SCRIPTS/instance.py ${dir}/../terms --password hunter2b >${dir}/app.log\n"
 	c := electionRun(t, twoInstances+command+"log-file: ${dir}/app.log\nworks: worked", "--faults pause-leader --by-work")
@@ -56,7 +56,7 @@ func TestALogFileIsReadAndKeptWithoutSecrets(t *testing.T) {
 }
 
 func TestProcessesThatOutliveTheirInstanceAreTold(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux shows them")
 	}
@@ -66,14 +66,14 @@ func TestProcessesThatOutliveTheirInstanceAreTold(t *testing.T) {
 }
 
 func TestACutBehindAProxyThatMovesNoLeadIsUndecided(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	c := electionRun(t, queued+" forever", "--faults isolate-leader --depose-within 1s")
 	expectWithoutSecrets(t, c, exitUndecided, "isolate-leader moved no lead", "${ip}")
 }
 
 func TestStandbysThatLostTheirPlacesTakeTheLead(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	c := electionRun(t, queued, "--schedule schedule.txt")
 	if err := os.WriteFile(filepath.Join(c.Dir, "schedule.txt"), []byte("at 1s for 4s expire-standbys\n"), 0o600); err != nil {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/etcd"
 )
@@ -80,35 +80,35 @@ func expectWithoutSecrets(t *testing.T, c *exec.Cmd, want int, says ...string) {
 }
 
 func TestAnInstanceThatWakesAsLeaderFails(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	c := electionCommand(t, "run", "leads: became leader\nworks: worked", "--faults pause-leader --report markdown=r.md")
 	expectWithoutSecrets(t, c, exitViolated, "had two leaders at once", "exited and had to be started again")
 }
 
 func TestAFencedInstancePasses(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	c := electionCommand(t, "run", "leads: became leader\n"+`works: token (\d+)`, "--max-outage 10m")
 	expectWithoutSecrets(t, c, exitHolds, "had a lower token", "2 of 2 took effect", "outage at most 10m")
 }
 
 func TestAPatternThatNeverMatchesIsAnError(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	c := electionCommand(t, "run", "leads: elected\nstart-within: 3s", "--try")
 	expectWithoutSecrets(t, c, exitFailed, "app.yaml:4: no instance leads", "raise start-within")
 }
 
 func TestAHuntFindsTwoLeaders(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	c := electionCommand(t, "hunt", "leads: became leader\nworks: worked", "--faults pause-leader --seed 1 --stop-on-violation --shrink-for 0 --repeat 0")
 	expectWithoutSecrets(t, c, exitViolated, "violated: one leader at a time")
 }
 
 func TestTheSampleElectionPassesOnEtcd(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	if err := etcd.NewSystem().Find(t.Context(), systems.Processes); err != nil {
 		t.Skip(err)
 	}

@@ -7,12 +7,12 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/experiment"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // A correct store is never accused because of how it was described.
 func TestTheFirstTry(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	if _, err := exec.LookPath("python3"); err != nil {
 		t.Skip(err)
 	}
@@ -53,7 +53,7 @@ func TestTheFirstTry(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			if !test.quick {
-				scale.Long(t)
+				needs.Declare(t, needs.Long)
 			}
 			t.Parallel()
 			dir := copyOfSample(t, "own-clusters/first-try")

@@ -5,19 +5,20 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // A new user writes an experiment, tries it and runs it, without a change.
 func TestWhatInitWritesRunsAtOnce(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
-	for language, needs := range map[string]string{"python": "python3", "javascript": "node", "go": "go", "java": "java", "bash": "curl"} {
+	for language, interpreter := range map[string]string{"python": "python3", "javascript": "node", "go": "go", "java": "java", "bash": "curl"} {
 		t.Run(language, func(t *testing.T) {
-			if _, err := exec.LookPath(needs); err != nil {
-				t.Skip("the client needs ", needs, ": ", err)
+			if _, err := exec.LookPath(interpreter); err != nil {
+				t.Skip("the client needs ", interpreter, ": ", err)
 			}
 			if language != "python" { // the language of the manual
-				scale.Long(t)
+				needs.Declare(t, needs.Long)
 			}
 			t.Parallel()
 			c := program(t, "init", language)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/formatstest"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
@@ -35,7 +36,7 @@ func TestAHarmlessColumnIsAnAssumption(t *testing.T) {
 }
 
 func TestEveryChoiceInASavedMappingSettlesItsQuestion(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Slow)
 	t.Parallel()
 	commentedChoice := regexp.MustCompile(`(\n#[a-z].*)+`)
 	followed := 0

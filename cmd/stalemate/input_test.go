@@ -20,7 +20,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // registerHistory is a history of one register of which every write is read at
@@ -166,7 +166,7 @@ func TestAHistoryGetsOneVerdictHoweverItComes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if !history.large || history.code == exitHolds {
-				scale.Long(t)
+				needs.Declare(t, needs.Long)
 			}
 			t.Parallel()
 			text := asJSONL(t, history.events)

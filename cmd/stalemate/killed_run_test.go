@@ -17,9 +17,9 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/runcmd"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/patience"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/places/docker/dockertest"
 	"github.com/stalemate-io/stalemate/runs"
@@ -32,11 +32,10 @@ func TestRunThatWasKilledIsCompletedAndJudged(t *testing.T) {
 	for _, system := range processes.Systems() {
 		t.Run(system, func(t *testing.T) {
 			if system == "push" {
-				scale.Long(t)
+				needs.Declare(t, needs.Long)
 				needZooKeeper(t)
-			} else if testing.Short() {
-				t.Skip("starts real processes; left out with -short")
 			}
+			needs.Declare(t, needs.Servers)
 			killAndCheck(t, system, "local")
 		})
 	}

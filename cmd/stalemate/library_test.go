@@ -15,6 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/fromfile"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
@@ -54,7 +55,7 @@ func optionsOf(flags []string) (o checker.Options, ok bool) {
 }
 
 func TestTheLibraryAndTheCommandAgree(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Slow)
 	t.Parallel()
 	rows := slices.Concat(rowsOf("testdata/exit-codes/cases.tsv"), rowsOf(corpus+"/verdicts/MANIFEST.tsv"),
 		rowsOf(corpus+"/around-the-checks/MANIFEST.tsv"), rowsOf(corpus+"/defects/MANIFEST.tsv"))
@@ -126,6 +127,7 @@ func compareWithFromFile(t *testing.T, file string, o checker.Options, command *
 }
 
 func TestTheCorpusOfVerdictsGetsItsExitCodes(t *testing.T) {
+	needs.Declare(t, needs.Corpus)
 	t.Parallel()
 	rows := rowsOf(corpus + "/verdicts/MANIFEST.tsv")
 	if len(rows) == 0 {

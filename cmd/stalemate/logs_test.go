@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/owntest"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -23,7 +23,7 @@ time: 2s
 `
 
 func TestLogsAreOnTheClockOfTheHistory(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	c := program(t, "run", "printing.yaml")
 	c.Env = append(c.Environ(), "LOG_TOKEN=hunter2")

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // crowd returns a history in which 40 updates are pending at once, and a last operation that no
@@ -29,7 +29,7 @@ func crowd(update func(n int) string, last string) []byte {
 }
 
 func TestTheProcessKeepsToItsMemory(t *testing.T) {
-	scale.Long(t)
+	needs.Declare(t, needs.Long)
 	const limit, own = 32, 16 // MB; the second is for the program and the history
 	enqueue := func(n int) string { return fmt.Sprintf(":f :enqueue :value %d", n) }
 	appends := func(n int) string { return fmt.Sprintf(`:f :append :value "%d"`, n) }

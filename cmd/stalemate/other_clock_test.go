@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/places/docker/dockertest"
 )
 
@@ -47,6 +48,9 @@ func TestContainersWithAnotherClock(t *testing.T) {
 			}
 		})
 		t.Run("push diverges at "+seconds, func(t *testing.T) {
+			if seconds == "-30" {
+				needs.Declare(t, needs.Long)
+			}
 			out, said, code := outcome(t, inTimeNamespace(t, seconds, strings.Fields(broken)...))
 			if code != 1 || !divergentBrokers.MatchString(out) {
 				t.Errorf("exit code %d:\n%s%s", code, said, out)

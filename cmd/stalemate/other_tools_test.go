@@ -7,10 +7,13 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // A manifest has the arguments of check, and the exit codes that are right.
 func testManifest(t *testing.T, folder string) {
+	needs.Declare(t, needs.Corpus)
 	t.Parallel()
 	manifest := filepath.Join(corpus, folder, "MANIFEST.tsv")
 	if _, err := os.Stat(manifest); err != nil {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // outageHistory returns a history in which no write succeeds for the ten seconds in which n1 is cut off.
@@ -90,7 +90,7 @@ func TestAnOutageFailsOnlyUnderALimit(t *testing.T) {
 // withFirstTry returns a command in a folder that has some files of the corpus.
 func withFirstTry(t *testing.T, args string, files ...string) *exec.Cmd {
 	t.Helper()
-	scale.Long(t)
+	needs.Declare(t, needs.Servers, needs.Corpus, needs.Long)
 	if _, err := exec.LookPath("python3"); err != nil || runtime.GOOS != "linux" {
 		t.Skip("the samples need Linux and python3")
 	}

@@ -10,6 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/places/docker/dockertest"
 )
 
@@ -49,6 +50,7 @@ func manualPipelines(t *testing.T) (commands, script []string) {
 }
 
 func TestThePipelinesOfTheManualInContainers(t *testing.T) {
+	needs.Declare(t, needs.Docker, needs.Long)
 	dockertest.Need(t)
 	if exec.CommandContext(t.Context(), "docker", "image", "inspect", "stalemate-zookeeper").Run() != nil {
 		t.Fatal("the image stalemate-zookeeper is missing: see make images")

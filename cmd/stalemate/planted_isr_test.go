@@ -7,14 +7,14 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
 func TestFaultsAtTheControllerOfAnExperimentFile(t *testing.T) {
-	scale.Long(t)
+	needs.Declare(t, needs.Servers, needs.Long)
 	if err := places.FindDisks(t.Context(), systems.Processes); err != nil {
 		t.Skip(err)
 	}

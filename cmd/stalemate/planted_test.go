@@ -6,16 +6,13 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // The planted store is a small Raft server. Its variable BUG switches a bug on.
 func TestDefaultsCatchAStaleLeaderAndBlameNoCorrectOne(t *testing.T) {
-	scale.Long(t)
-	if testing.Short() {
-		t.Skip("needs no -short")
-	}
+	needs.Declare(t, needs.Long, needs.Servers)
 	file, err := planted.Build(t.Context(), t.TempDir())
 	if err != nil {
 		t.Fatal(err)

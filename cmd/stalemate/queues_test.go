@@ -10,15 +10,15 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // TestTheProgramAgreesOnQueues gives random histories of queues and stacks to the built
 // program, in every format that it writes, and compares its answers with those of trying
 // every order.
 func TestTheProgramAgreesOnQueues(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Slow)
 	t.Parallel()
 	for _, c := range []struct {
 		model            checker.Model

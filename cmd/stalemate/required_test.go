@@ -11,7 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/experiment"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -94,7 +94,7 @@ func TestTheFinalAnswerOfAnEarlierReleaseStands(t *testing.T) {
 }
 
 func TestAProgramWithOnlyTheRootPackageGivesTheAnswersOfTheCommand(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Slow)
 	t.Parallel()
 	dir := t.TempDir()
 	library := filepath.Join(dir, "library.exe")

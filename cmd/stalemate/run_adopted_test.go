@@ -14,11 +14,11 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 func TestAttemptsOnContainersNameTheCommandThatWorks(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Slow)
 	const file = "compose: compose.yml\nclient: etcd\n"
 	for _, test := range []struct{ args, file, want string }{
 		{"run zookeeper --on connect --addr a:1 --faults isolate-leader", "", "--compose or --containers"},

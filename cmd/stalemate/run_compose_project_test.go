@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/internal/machine/runfolder"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // holdings describes the containers, networks and volumes that have the name of a folder's project.
@@ -50,6 +51,7 @@ func TestAnotherComposeFileInContainersIsRefused(t *testing.T) {
 }
 
 func TestComposeProjectBesideAnother(t *testing.T) {
+	needs.Declare(t, needs.Docker, needs.Long)
 	dir, compose := members(t)
 	write(t, dir, "b.yml", "services:\n  more: {image: stalemate-etcd, command: etcd}\n")
 	compose("-f", "b.yml", "create")
@@ -63,6 +65,7 @@ func TestComposeProjectBesideAnother(t *testing.T) {
 }
 
 func TestComposeProjectThatRunsInPart(t *testing.T) {
+	needs.Declare(t, needs.Docker, needs.Long)
 	dir, compose := members(t)
 	write(t, dir, "docker-compose.yml", withServices("job: {image: stalemate-etcd, command: etcd --version}"))
 	const override = "networks: {default: {labels: {price: $$1 & <more>}}}\nservices:\n  e3: {depends_on: {job: {condition: service_completed_successfully}}}\n"
@@ -78,6 +81,7 @@ func TestComposeProjectThatRunsInPart(t *testing.T) {
 }
 
 func TestComposeProjectWithProfilesAndVariables(t *testing.T) {
+	needs.Declare(t, needs.Docker, needs.Long)
 	dir, compose := members(t)
 	text := strings.ReplaceAll(etcdProject(), "    image:", "    profiles: [cluster]\n    image:")
 	write(t, dir, "p.yml", strings.ReplaceAll(text, "stalemate-etcd", "${ETCD:?}"))
@@ -98,6 +102,7 @@ func TestComposeProjectWithProfilesAndVariables(t *testing.T) {
 }
 
 func TestComposeProjectWithABrokenDependency(t *testing.T) {
+	needs.Declare(t, needs.Docker, needs.Long)
 	dir, _ := members(t)
 	write(t, dir, "docker-compose.yml", withServices(
 		"sick: {image: stalemate-etcd, command: etcd, profiles: [x], healthcheck: {test: [CMD, etcd, --nonsense], interval: 100ms, retries: 1}}",
@@ -112,6 +117,7 @@ func TestComposeProjectWithABrokenDependency(t *testing.T) {
 }
 
 func TestComposeProjectThatFailsToStartKeepsItsLogs(t *testing.T) {
+	needs.Declare(t, needs.Docker, needs.Long)
 	dir, _ := members(t)
 	write(t, dir, "docker-compose.yml", withServices("job: {image: stalemate-etcd, command: etcd --nonsense, profiles: [x]}"))
 	for failing, override := range map[string]string{
@@ -128,6 +134,7 @@ func TestComposeProjectThatFailsToStartKeepsItsLogs(t *testing.T) {
 }
 
 func TestComposeProjectWithItsDataOnTmpfs(t *testing.T) {
+	needs.Declare(t, needs.Docker, needs.Long)
 	dir, compose := members(t)
 	write(t, dir, "docker-compose.yml", strings.Replace(etcdProject(), "volumes: {e1: ,", "volumes: {e1: {driver_opts: {type: tmpfs, device: tmpfs}},", 1))
 	write(t, dir, "docker-compose.override.yml", "services:\n  e2: {tmpfs: [/run, /tmp]}\n  e3: {tmpfs: /data/member}\n")
@@ -179,6 +186,7 @@ func TestComposeProjectIsRestoredAfterAKill(t *testing.T) {
 }
 
 func TestComposeProjectOfAReleasedVersionIsCleaned(t *testing.T) {
+	needs.Declare(t, needs.Docker, needs.Long)
 	dir, compose := members(t)
 	file := filepath.Join(dir, "docker-compose.yml")
 	clean := func(record string) {

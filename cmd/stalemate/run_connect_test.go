@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/cmd/internal/runcmd"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/toys/processes"
@@ -28,9 +29,7 @@ func runCommand(t *testing.T, args ...string) error {
 // launchKraft starts the nodes of a cluster, which answer Kafka's clients until the test ends.
 func launchKraft(t *testing.T) *processes.Cluster {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts real processes; left out with -short")
-	}
+	needs.Declare(t, needs.Servers)
 	cluster, err := processes.Launch(t.Context(), processes.Options{
 		Settings: processes.Settings{System: "kraft", Controllers: 3, Brokers: 3, Partitions: 4, SessionTimeout: 2 * time.Second},
 		Dir:      t.TempDir(),

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // elsewhere is an experiment on a store that runs already, in a folder where a fault leaves
@@ -63,7 +63,7 @@ func exists(dir, name string) bool {
 }
 
 func TestCommandsBreakAndHealNodesThatRunElsewhere(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	dir := elsewhere(t)
 	if _, said, code := outcome(t, in(t, dir, "run", "staging.yaml")); code != exitUsage || !strings.Contains(said, "--yes") {
@@ -86,7 +86,7 @@ func TestCommandsBreakAndHealNodesThatRunElsewhere(t *testing.T) {
 }
 
 func TestWhatBreaksInPartIsHealed(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	dir := elsewhere(t, "> broken\n", "> broken; sleep 100\n", "on: db", "timeout: 300ms")
 	if _, said, code := outcome(t, in(t, dir, "run", "staging.yaml", "--yes")); code != exitFailed || exists(dir, "broken") || !exists(dir, "healed") {
@@ -95,7 +95,7 @@ func TestWhatBreaksInPartIsHealed(t *testing.T) {
 }
 
 func TestWhatCannotBeHealedIsToldWithItsCommand(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	dir := elsewhere(t, "rm -f broken &&", "echo no luck >&2; false &&")
 	_, said, code := outcome(t, in(t, dir, "run", "staging.yaml", "--yes"))
@@ -105,7 +105,7 @@ func TestWhatCannotBeHealedIsToldWithItsCommand(t *testing.T) {
 }
 
 func TestCleanHealsWhatAKilledRunLeftBroken(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	dir := elsewhere(t, "time: 5s", "time: 60s", "fault-for: 1s", "fault-for: 50s", "fault-every: 5s", "fault-every: 60s")
 	run := in(t, dir, "run", "staging.yaml", "--yes")

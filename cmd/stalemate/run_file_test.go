@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/owntest"
 	"github.com/stalemate-io/stalemate/internal/testing/patience"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -30,7 +30,7 @@ time: 12s
 `
 
 func TestAFileIsRunAndJudged(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	for i, test := range []struct {
 		rule         string
@@ -48,7 +48,7 @@ func TestAFileIsRunAndJudged(t *testing.T) {
 	} {
 		t.Run(test.rule, func(t *testing.T) {
 			if i >= 2 { // after one pass and one violation
-				scale.Long(t)
+				needs.Declare(t, needs.Long)
 			}
 			t.Parallel()
 			c := program(t, append([]string{"run", "store.yaml", "--seed=1", "--rate=1000"}, test.flags...)...)
@@ -95,7 +95,7 @@ time: 3s
 
 // Every workload is judged, with each bug that only it can find and without.
 func TestEveryWorkloadFindsItsBug(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	for _, workload := range []string{"register", "cas", "set", "counter", "queue", "list-append", "log"} {
 		bugs, promise := map[string]string{"": "", workload: ""}, "linearizable"
@@ -106,7 +106,7 @@ func TestEveryWorkloadFindsItsBug(t *testing.T) {
 		for bug, kind := range bugs {
 			t.Run(workload+" with the bug "+bug, func(t *testing.T) {
 				if workload != "cas" && bug != "list-append" && bug != "loses" {
-					scale.Long(t)
+					needs.Declare(t, needs.Long)
 				}
 				t.Parallel()
 				c := program(t, "run", "objects.yaml", "--seed=1", "--workload", workload)
@@ -126,7 +126,7 @@ func TestEveryWorkloadFindsItsBug(t *testing.T) {
 }
 
 func TestARunChecksTheLevelThatIsRequired(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	for _, test := range []struct {
 		workload, bug, level string
@@ -160,7 +160,7 @@ func write(t *testing.T, dir, name, text string) {
 // TestNothingOutlivesAKilledRunOfAFile has nodes and clients below shells, which outlive
 // them unless somebody sees to it.
 func TestNothingOutlivesAKilledRunOfAFile(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	c := program(t, "run", "store.yaml", "--time=60s", "--fault-for=50s", "--faults=pause-node")
 	write(t, c.Dir, "store.yaml", strings.ReplaceAll(storeFile, owntest.Program, "true; "+owntest.Program))

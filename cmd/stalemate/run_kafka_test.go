@@ -8,15 +8,14 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 )
 
 // expectDeposedBroker runs real Kafka, and fails unless it passes and names the deposed leader of a partition.
 func expectDeposedBroker(t *testing.T, args ...string) {
 	t.Helper()
-	if os.Getenv("STALEMATE_KAFKA") == "" {
-		t.Skip("needs Kafka: make test-kafka")
-	}
+	needs.Declare(t, needs.Kafka)
 	store := runtest.Store(t)
 	out, code := stalemate(t, "", slices.Concat([]string{"run"}, args, []string{"--store", store})...)
 	text, err := os.ReadFile(filepath.Join(store, "latest", "verdict.json"))
@@ -58,9 +57,7 @@ func TestKafkaOnRealServersFailsOverOnce(t *testing.T) {
 
 // Snapshots are frequent, so the controller that is replaced gets one, and lacks the beginning of the log.
 func TestKafkaOnRealServersChangesVotersAndIsUpgraded(t *testing.T) {
-	if os.Getenv("STALEMATE_KAFKA") == "" {
-		t.Skip("needs Kafka: make test-kafka")
-	}
+	needs.Declare(t, needs.Kafka)
 	dir := runtest.Store(t)
 	write(t, dir, "s.txt", "at 5s for 1s replace-controller-leader\nat 7s rolling-upgrade\nat 8s for 1s remove-leader\nat 10s for 45s await recovery\n")
 	const flags = "--server-version 3.9.2 --upgrade-to 4.3.1 --set metadata.log.max.record.bytes.between.snapshots=4096 --clients 6 --fail-on divergence,lost-writes"

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/places"
 )
 
@@ -38,12 +38,12 @@ func needNamespaces(t *testing.T) {
 }
 
 func TestFaultsReachNodesWithTheirOwnAddresses(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	for i, fault := range []string{"isolate-node n2", "slow-link 1s n2", "reset-connections-node 50ms n2", "hold-connections-leader"} {
 		t.Run(fault, func(t *testing.T) {
 			if i > 0 { // after the partition
-				scale.Long(t)
+				needs.Declare(t, needs.Long)
 			}
 			needNamespaces(t)
 			c := program(t, "run", "store.yaml", "--schedule", "schedule.txt", "--settle", "5s")
@@ -66,7 +66,7 @@ func TestFaultsReachNodesWithTheirOwnAddresses(t *testing.T) {
 }
 
 func TestNothingOfANetworkOutlivesAKill(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	needNamespaces(t)
 	c := program(t, "run", "store.yaml", "--faults", "isolate-node")
 	write(t, c.Dir, "store.yaml", addressesFile)

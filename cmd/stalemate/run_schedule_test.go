@@ -9,13 +9,13 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/systems/etcd"
 )
 
 func TestAScheduleForNodesElsewhereNeedsConsent(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	dir := elsewhere(t, "time: 5s", "time: 5s\nschedule: s.txt")
 	write(t, dir, "s.txt", "at 0s for 100ms flood\n")
@@ -45,7 +45,7 @@ schedule: s.txt
 }
 
 func TestANodeThatDoesNotRestartIsAFinding(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	// Without a read before the kill, the history would hold nothing to check.
 	dir := withSchedule(t, "at 0s for 10ms kill-all on db log was-read\n")
@@ -83,7 +83,7 @@ exec %q lab store --port $1
 }
 
 func TestANodeThatCrashesUnderLoadIsNamedInEveryReport(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	dir := withSchedule(t, "")
 	write(t, dir, "node.sh", fmt.Sprintf(`%q lab store --port $1 &
@@ -111,7 +111,7 @@ echo '{"level":"fatal","msg":"entry 7 is missing"}'; echo bye; exit 5
 }
 
 func TestAScheduleThatWasNotCarriedOutIsNoPass(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	dir := withSchedule(t, "at 0s for 10ms pause-node\nat 0s for 10ms pause-node on db log never\n")
 	out, said, code := outcome(t, in(t, dir, "run", "x.yaml", "--time=2s"))
@@ -121,7 +121,7 @@ func TestAScheduleThatWasNotCarriedOutIsNoPass(t *testing.T) {
 }
 
 func TestRealMembersChange(t *testing.T) {
-	scale.Long(t)
+	needs.Declare(t, needs.Servers, needs.Long)
 	t.Parallel()
 	for system, flags := range map[string]string{
 		"etcd":      "--set=snapshot-count=10 --read=linearizable --election-timeout=500ms",
@@ -131,10 +131,9 @@ func TestRealMembersChange(t *testing.T) {
 			t.Parallel()
 			dir, last := runtest.Store(t), "pause-node"
 			if system == "zookeeper" {
-				scale.Long(t)
 				needZooKeeper(t)
-			} else if found, _, err := etcd.Software.Find(t.Context(), ""); err != nil || testing.Short() {
-				t.Skip("needs etcd, and is left out with -short: ", err)
+			} else if found, _, err := etcd.Software.Find(t.Context(), ""); err != nil {
+				t.Skip("needs etcd: ", err)
 			} else {
 				other := filepath.Join(dir, "other")
 				if err := os.WriteFile(other, fmt.Appendf(nil, "#!/bin/sh\necho the other version\nexec %q \"$@\"\n", found.Path), 0o755); err != nil {

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // runLine runs a command line and gives its output and error.
@@ -55,7 +55,7 @@ func TestRunSimSameSeedSameHistory(t *testing.T) {
 // A run that is checked again gets the verdict that it got at first, causes and
 // all, as long as it can be simulated again.
 func TestASimulatedRunKeepsItsVerdict(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Slow)
 	t.Parallel()
 	for _, args := range [][]string{
 		{"push", "--trouble", "lost-push", "--guards-on", "resend-on-failover"},

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/troubles"
 	"github.com/stalemate-io/stalemate/runs"
 )
@@ -33,7 +33,7 @@ func verdictOfRun(t *testing.T, line string, want int, more ...string) (v *check
 
 func TestWriteThenCrashOnRealZooKeeper(t *testing.T) {
 	t.Parallel()
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	needZooKeeper(t)
 	// With many partitions, clients do not repair all that the brokers have missed before they see some of it.
 	v, _ := verdictOfRun(t, "push --on local --trouble write-then-crash --partitions 24 --fail-on divergence --depose-within 2m", exitViolated)
@@ -43,11 +43,8 @@ func TestWriteThenCrashOnRealZooKeeper(t *testing.T) {
 }
 
 func TestARealRunPassesOnlyIfItsMomentCame(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("starts real processes; left out with -short")
-	}
 	const kraft = "kraft --on local --settle 1m --fail-on divergence "
 	v, dir := verdictOfRun(t, kraft+"--trouble lost-push --depose-within 2m", exitHolds)
 	if !v.Tested.Trouble.MomentCame || v.Paths["broker"].Verdict != checker.ClassOrderedLag {
@@ -64,17 +61,13 @@ func TestARealRunPassesOnlyIfItsMomentCame(t *testing.T) {
 }
 
 func TestKafkaOnRealServersDivergesOnlyWithZooKeeper(t *testing.T) {
-	if os.Getenv("STALEMATE_KAFKA") == "" {
-		t.Skip("needs Kafka: make test-kafka")
-	}
+	needs.Declare(t, needs.Kafka)
 	verdictOfRun(t, "kafka-kraft --read broker --fail-on divergence --trouble "+troubles.WriteThenCrash, exitHolds)
 	verdictOfRun(t, "kafka-zk --read broker --fail-on divergence --trouble "+troubles.ReorderedPush, exitViolated)
 }
 
 func TestKafkaOnRealServersLosesTheLastReplicaOnlyToAnUncleanElection(t *testing.T) {
-	if os.Getenv("STALEMATE_KAFKA") == "" {
-		t.Skip("needs Kafka: make test-kafka")
-	}
+	needs.Declare(t, needs.Kafka)
 	const job = "kafka-kraft --trouble " + troubles.LastReplica
 	v, _ := verdictOfRun(t, job, exitHolds)
 	if !v.Tested.Trouble.MomentCame {

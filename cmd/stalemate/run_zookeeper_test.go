@@ -20,9 +20,9 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/runcmd"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/owntest"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems/zookeeper"
 )
@@ -51,9 +51,7 @@ func TestMain(m *testing.M) {
 
 func needZooKeeper(t *testing.T) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts real servers; left out with -short")
-	}
+	needs.Declare(t, needs.ZooKeeper)
 	if _, err := zookeeper.Find(t.Context(), "", ""); err != nil {
 		t.Skip("no ZooKeeper to run against: ", err)
 	}
@@ -153,7 +151,7 @@ func (c *command) servers(t *testing.T) []string {
 }
 
 func TestAnInterruptLeavesNoServerBehind(t *testing.T) {
-	scale.Long(t)
+	needs.Declare(t, needs.Long)
 	needZooKeeper(t)
 	tests := []struct {
 		moment, line string
@@ -168,7 +166,7 @@ func TestAnInterruptLeavesNoServerBehind(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.moment, func(t *testing.T) {
 			if !test.recorded {
-				scale.Long(t)
+				needs.Declare(t, needs.Long)
 			}
 			c := start(t, "--tick-time=500ms", "--time=63s", "--faults=pause-leader", "--fault-for=60s", "--fault-every=63s", "--seed=4")
 			c.await(t, test.line)
@@ -216,7 +214,7 @@ func TestAnInterruptLeavesNoServerBehind(t *testing.T) {
 }
 
 func TestAKilledRunLeavesNoServerAndAHistoryUpToItsLastLine(t *testing.T) {
-	scale.Long(t)
+	needs.Declare(t, needs.Long)
 	t.Parallel()
 	needZooKeeper(t)
 	c := start(t, "--tick-time=500ms", "--time=60s")
@@ -333,7 +331,7 @@ func TestSettingsThatAreRefusedBeforeAnythingStarts(t *testing.T) {
 }
 
 func TestZooKeeperIsSequentialWhileSessionsMove(t *testing.T) {
-	scale.Long(t)
+	needs.Declare(t, needs.Long)
 	needZooKeeper(t)
 	c := start(t, "--require", "sequential", "--read", "get", "--clients", "3", "--faults", "kill-leader", "--time", "15s")
 	c.end(t, 2*time.Minute)

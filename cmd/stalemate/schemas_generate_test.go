@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // This file generates the JSON Schemas in docs/reference from the Go types. It works on the source and not by
@@ -104,6 +105,7 @@ type schemaGenerator struct {
 }
 
 func TestSchemasAreCurrent(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	t.Parallel()
 	source := loadDeclarations(t)
 	for _, file := range schemaFiles {

@@ -11,8 +11,8 @@ import (
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/runs"
 )
 
@@ -164,7 +164,7 @@ func TestSchemasDescribeADivergentRun(t *testing.T) {
 }
 
 func TestSchemasDescribeAWatch(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	cluster := launchKraft(t)
 	out := printedJSON(t, "watch", "kafka", "--addr", cluster.ClientAddr("b1"), "--once", "--all-metadata")

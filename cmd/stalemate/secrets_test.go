@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/owntest"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
 )
 
@@ -26,7 +26,7 @@ func drawPassword(random *rand.Rand) string {
 }
 
 func TestARunLeavesNoPasswordBehind(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	random := rand.New(rand.NewPCG(6, 113))
 	arguments := []string{"--proxy-bypass=true", "--password=/QXZ1", "--secret=-QXZ2", "--db-password=Head1,QXZ3"}

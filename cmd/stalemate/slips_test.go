@@ -16,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
@@ -92,7 +93,7 @@ func setsOfNames() [][]string {
 }
 
 func TestASlipInAnyNameGetsOneSuggestion(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Slow)
 	t.Parallel()
 	rng := rand.New(rand.NewPCG(1, 2))
 	tries := scale.Count(t, 10)

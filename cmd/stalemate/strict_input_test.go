@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/formatstest"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
@@ -23,7 +24,7 @@ func statesAssumption(out string) bool {
 
 // With STALEMATE_SCALE=4000 there are 100,000 files.
 func TestRandomNamesGiveNoWrongAnswerIfStrictAndNoSilentPass(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Slow)
 	t.Parallel()
 	const shards = 2
 	cases := scale.Count(t, 1250)

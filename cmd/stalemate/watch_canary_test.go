@@ -11,17 +11,15 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/patience"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
 // launch starts the nodes of a system, and returns them with their addresses.
 func launch(t *testing.T, name string) (systems.Running, []string) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts real processes; left out with -short")
-	}
+	needs.Declare(t, needs.Servers)
 	s := experiment.Named(name)
 	if err := s.Find(t.Context(), systems.Processes); err != nil {
 		t.Skip(err)
@@ -39,7 +37,7 @@ func launch(t *testing.T, name string) (systems.Running, []string) {
 }
 
 func TestWatchingAClusterByAKeyOfItsOwn(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	cluster, addresses := launch(t, "etcd")
 	all := strings.Join(addresses, ",")
@@ -100,12 +98,12 @@ func TestWatchingAClusterByAKeyOfItsOwn(t *testing.T) {
 
 // A node that is down when the watch starts is watched once it is up.
 func TestWatchingBeforeAllNodesAreUp(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	for _, name := range []string{"zookeeper", "etcd", "postgres", "nats"} {
 		t.Run(name, func(t *testing.T) {
 			if name != "etcd" {
-				scale.Long(t)
+				needs.Declare(t, needs.Long)
 			}
 			t.Parallel()
 			cluster, addresses := launch(t, name)
@@ -127,7 +125,7 @@ func TestWatchingBeforeAllNodesAreUp(t *testing.T) {
 // A replica is down when the watch starts. Later the master is cut off, and goes on to accept
 // writes that are lost when it is demoted.
 func TestTheEvidenceOfLostWrites(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	cluster, addresses := launch(t, "redis")
 	if cluster.Links() == nil {

@@ -9,12 +9,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/toys/processes"
 )
 
 func TestWatchingBrokersThatSpeakKafkasProtocol(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	cluster := launchKraft(t)
 	t.Run("prometheus", func(t *testing.T) { prometheusReads(t, cluster.ClientAddr("b1")) })

@@ -9,7 +9,7 @@ import (
 	"github.com/go-zookeeper/zk"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/systems/zookeeper"
 )
 
@@ -44,7 +44,7 @@ func dataWith(t *testing.T, znode string) string {
 
 // The servers have applied as many transactions, but not the same ones. ZooKeeper lets them form an ensemble.
 func TestWatchingAnEnsembleWithDifferentData(t *testing.T) {
-	scale.Long(t)
+	needs.Declare(t, needs.Long)
 	t.Parallel()
 	e := launchZooKeeper(t, 3)
 	var addresses []string

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // escape does what no fault reaches, and what is not simulated.
@@ -38,6 +39,7 @@ func escape(earlyFile *os.File, earlySocket net.Conn) {
 }
 
 func TestWhatEscapesTheFaultsIsSaidInAPassAndInAFinding(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	keepReportsAside(t)
 	outside := must(net.ListenPacket("udp", "127.0.0.1:0"))
 	defer outside.Close()
@@ -71,6 +73,7 @@ func TestWhatEscapesTheFaultsIsSaidInAPassAndInAFinding(t *testing.T) {
 }
 
 func TestWithoutTheSeededRuntimeAStoreIsToldWhatGotNoFaults(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	keepReportsAside(t)
 	c := withHabit(t, func(_ context.Context, n *inprocess.Node) {
 		must(0, os.WriteFile(n.Dir+"/data", nil, 0o600))

@@ -8,9 +8,11 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 func TestAJumpMovesOnlyTheWallClock(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	beforeTheRun := time.Now()
 	c := withHabit(t, func(context.Context, *inprocess.Node) {
 		check(time.Since(beforeTheRun).Round(time.Second) == time.Second, time.Since(beforeTheRun))
@@ -37,6 +39,7 @@ func expectPunctual(length time.Duration, wait func(time.Duration)) {
 }
 
 func TestTimersFollowADriftingClock(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	for fault, seen := range map[string]string{"clock-fast-node 4x": "came after 250ms", "clock-slow-node 2x": "came after 2s"} {
 		t.Run(fault, func(t *testing.T) {
 			c := withHabit(t, func(_ context.Context, n *inprocess.Node) {
@@ -79,6 +82,7 @@ func logBeats(n *inprocess.Node) {
 }
 
 func TestOnlyAGoroutineWithoutALockIsPreempted(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	c := withHabit(t, func(context.Context, *inprocess.Node) {
 		var outer sync.RWMutex
 		var inner sync.Mutex
@@ -101,6 +105,7 @@ func TestOnlyAGoroutineWithoutALockIsPreempted(t *testing.T) {
 }
 
 func TestPreemptionStopsNoStartAndNoBusyServer(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	timeOfManySends := func() time.Duration {
 		began := time.Now()
 		for range 1000 {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
 	"github.com/stalemate-io/stalemate/internal/machine/testreports"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 func lockForEver() {
@@ -37,6 +38,7 @@ func blockWriters() {
 }
 
 func TestNoRecoveryShowsTheDeadlocksOfRunningNodes(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	t.Setenv(testreports.Variable, t.TempDir())
 	c := primaries("register", true)
 	c.Faults = "kill-all"
@@ -86,6 +88,7 @@ func register(_ context.Context, n *inprocess.Node) {
 }
 
 func TestAKillAtTheMomentOfAStartLeavesNoSharedMutexLocked(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	t.Setenv(testreports.Variable, t.TempDir())
 	setFlag(t, "stalemate.time", "1s")
 	c := primaries("register", true)

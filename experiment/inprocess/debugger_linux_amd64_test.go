@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/machine/testreports"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 func TestToDebug(t *testing.T) {
@@ -21,15 +22,13 @@ func TestToDebug(t *testing.T) {
 		c.Faults = "kill-broker"
 		c.Hunt(t, time.Minute)
 	default:
-		t.Skip("the tests of breakpoints run it")
+		needs.Declare(t, needs.Caller) // the tests of breakpoints run it
 	}
 }
 
 // debugFinding hunts, and gives some commands to the debugger of the finding. It returns the output of both.
 func debugFinding(t *testing.T, kind, arguments, commands string) (hunted, debugged string) {
-	if os.Getenv("STALEMATE_DELVE") == "" {
-		t.Skip("make test-debugger runs it")
-	}
+	needs.Declare(t, needs.Delve)
 	t.Setenv("TO_DEBUG", kind)
 	t.Setenv(testreports.Variable, t.TempDir()+"/it's here")
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir()) // for the history of Delve
@@ -50,6 +49,7 @@ func debugFinding(t *testing.T, kind, arguments, commands string) (hunted, debug
 }
 
 func TestABreakpointInANodeIsHitInTheFailingRun(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	hunted, out := debugFinding(t, "node", "", `break inprocess_test.(*primary).load if runtime.historySeconds > 0
 continue
 print workload
@@ -65,6 +65,7 @@ quit
 }
 
 func TestABreakpointInAProgramOutlastsItsKill(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	_, out := debugFinding(t, "program", "", "break server/main.go:65 if runtime.historySeconds > 0\ncontinue\nprint hostOfInit\ncontinue\nquit\n")
 	if !strings.Contains(out, `"n1"`) || !strings.Contains(out, "unrecovered-panic") || strings.Contains(out, "is optimized") {
 		t.Error("expected a variable of the second start of n1, and then its panic")
@@ -72,6 +73,7 @@ func TestABreakpointInAProgramOutlastsItsKill(t *testing.T) {
 }
 
 func TestABreakpointIsHitInTheNamedNode(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	_, out := debugFinding(t, "program", "c1", "break server/main.go:65\ncontinue\nprint hostOfInit\ncontinue\nquit\n")
 	if !strings.Contains(out, `"c1"`) || !strings.Contains(out, "n1 ends: panic") {
 		t.Error("expected a variable of c1, and then the end of n1")

@@ -5,9 +5,11 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 func TestAnElectionOfProgramsIsReadFromTheirLines(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	for habit, want := range map[string]checker.Answer{"take turns": checker.Holds, "overstay": checker.Violated} {
 		t.Run(habit, func(t *testing.T) {
 			c := serverWith("variable", habit)

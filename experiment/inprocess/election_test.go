@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 const leaseTime = time.Second
@@ -109,6 +110,7 @@ func withLines(c inprocess.Cluster[*leaseHolder]) inprocess.Cluster[*leaseHolder
 }
 
 func TestAnElectionNeedsNoOperations(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	for name, c := range map[string]struct {
 		trusted  time.Duration
 		isFenced bool

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/afero"
 
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // withFragileFirstStart returns a correct store whose nodes set their directory up in two steps. A node calls fail if it
@@ -48,6 +49,7 @@ var failuresToStart = map[string]func() error{
 }
 
 func TestAFailureAfterAChosenCrashInAFirstStartIsAFinding(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	for name, fail := range failuresToStart {
 		t.Run(name, func(t *testing.T) {
 			keepReportsAside(t)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 func toolThatAsks(url string, nodes ...string) inprocess.Program {
@@ -21,6 +22,7 @@ func toolThatAsks(url string, nodes ...string) inprocess.Program {
 }
 
 func TestAClusterIsFormedInOrder(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	c := serverWith("file", "")
 	c.Controllers = []string{"seed"}
 	c.Programs[0].Args = func(n *inprocess.Node) []string {
@@ -55,6 +57,7 @@ func TestAClusterIsFormedInOrder(t *testing.T) {
 }
 
 func TestABugOfTheFirstStartIsFoundAndPlayedAgain(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	keepReportsAside(t)
 	c := primaries("register", true)
 	start := c.Start

@@ -16,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
 	"github.com/stalemate-io/stalemate/internal/machine/testreports"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // TestMain fixes the seed, so that no test depends on the luck of a hunt.
@@ -40,6 +41,7 @@ func keepReportsAside(t *testing.T) string {
 }
 
 func TestEveryWorkloadHoldsOnACorrectStore(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	for i, workload := range []string{"register", "cas", "set", "counter", "queue", "list-append"} {
 		t.Run(workload, func(t *testing.T) {
 			c := primaries(workload, i%2 == 0)
@@ -55,6 +57,7 @@ func TestEveryWorkloadHoldsOnACorrectStore(t *testing.T) {
 
 // The store panics at a failed write, and calls log.Fatal at a failed sync.
 func TestANodeMayEndAtAnInjectedError(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	c := primaries("register", true)
 	c.Nodes = []string{"n1"}
 	r := c.Run(t, "fail-disk-node,fill-disk-node,slow-disk-node,stall-disk-node")
@@ -67,6 +70,7 @@ func TestANodeMayEndAtAnInjectedError(t *testing.T) {
 }
 
 func TestAHuntThatFindsNothingKeepsNothingAndKeepsToItsBudget(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	reports := keepReportsAside(t)
 	c := primaries("register", false)
 	c.Leads = func(p *primary) (uint64, bool) { return 1, p.node.Name == "n1" }
@@ -95,6 +99,7 @@ func unsynced() inprocess.Cluster[*primary] {
 }
 
 func TestAFindingIsShrunkAndItsScheduleIsARegressionTest(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	reports := keepReportsAside(t)
 	o := unsynced().Search(t, 30*time.Second)
 	if len(o.Findings) == 0 {
@@ -122,6 +127,7 @@ func TestAFindingIsShrunkAndItsScheduleIsARegressionTest(t *testing.T) {
 }
 
 func TestAPanicIsAFindingWithItsNodeAndStack(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	keepReportsAside(t)
 	c := primaries("register", true)
 	start := c.Start
@@ -155,6 +161,7 @@ func explode() {
 }
 
 func TestFinalReadsFindALeaderThatCameAfterTheLastWrite(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	var mu sync.Mutex
 	var writes, readsSinceWrite int
 	values := map[string]string{}

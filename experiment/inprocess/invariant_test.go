@@ -11,6 +11,7 @@ import (
 
 	"github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // neverRestarts is an invariant with state, which any kill breaks.
@@ -39,6 +40,7 @@ func withInvariant(faults string) inprocess.Cluster[*primary] {
 }
 
 func TestABrokenInvariantIsAFinding(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	keepReportsAside(t)
 	o := withInvariant("pause,kill").Search(t, time.Minute)
 	if len(o.Findings) != 1 {
@@ -52,6 +54,7 @@ func TestABrokenInvariantIsAFinding(t *testing.T) {
 }
 
 func TestAHuntGoesOnPastWhatIsKnown(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	t.Run("a fault", func(t *testing.T) {
 		keepReportsAside(t)
 		withInvariant("pause,kill,kill-all,-kill").Hunt(t, 300*time.Millisecond)
@@ -70,6 +73,7 @@ func TestAHuntGoesOnPastWhatIsKnown(t *testing.T) {
 }
 
 func TestAMemberIsRemovedAndComesBackEmpty(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	c := primaries("register", true)
 	c.Settings = map[string]string{"rate": "5", "time": "20s"}
 	c.Leads = func(p *primary) (uint64, bool) { return 1, p.node.Name == "n1" }
@@ -101,6 +105,7 @@ func TestAMemberIsRemovedAndComesBackEmpty(t *testing.T) {
 }
 
 func TestTheExampleFindsItsBug(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	keepReportsAside(t)
 	if o := fileCluster.Search(t, time.Minute); len(o.Findings) == 0 || o.Findings[0].Result.Answer != stalemate.Violated {
 		t.Errorf("%+v", o)

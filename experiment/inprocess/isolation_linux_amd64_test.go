@@ -18,11 +18,13 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // These tests keep a node apart from the other nodes, and from the real machine.
 
 func TestALargeDirectoryIsListedInOrder(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	expectLogged(t, onNode(t, "n2", func(n *inprocess.Node) {
 		for i := range 600 {
 			must(0, os.WriteFile(fmt.Sprint(n.Dir, "/", i*7%600), nil, 0o600))
@@ -36,6 +38,7 @@ func TestALargeDirectoryIsListedInOrder(t *testing.T) {
 }
 
 func TestEachNodeHasItsOwnUmask(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	expectLogged(t, withHabit(t, func(_ context.Context, n *inprocess.Node) {
 		if mask, sets := map[string]int{"n1": 0o077, "n2": 0}[n.Name]; sets {
 			syscall.Umask(mask)
@@ -46,6 +49,7 @@ func TestEachNodeHasItsOwnUmask(t *testing.T) {
 }
 
 func TestANodeCannotChangeTheFilesOfTheTest(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	const file = "testdata/kill-n2.txt"
 	mode := must(os.Stat(file)).Mode()
 	expectLogged(t, onNode(t, "n2", func(n *inprocess.Node) {
@@ -63,6 +67,7 @@ func TestANodeCannotChangeTheFilesOfTheTest(t *testing.T) {
 }
 
 func TestAUnixSocketLeadsOnlyToItsOwnNode(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	outside := must(net.Listen("unix", ""))
 	defer outside.Close()
 	expectLogged(t, withHabit(t, func(_ context.Context, n *inprocess.Node) {
@@ -81,6 +86,7 @@ func TestAUnixSocketLeadsOnlyToItsOwnNode(t *testing.T) {
 }
 
 func TestADaemonEndsWithItsNodeAndWithNoOther(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	daemons := map[string]int{}
 	c := withHabit(t, func(_ context.Context, n *inprocess.Node) {
 		shell := exec.Command("sh")

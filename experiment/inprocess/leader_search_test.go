@@ -12,6 +12,7 @@ import (
 
 	"github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // withVagueErrors returns a store that cannot be wrong, since all nodes share one map. n1 accepts writes until n2 is
@@ -45,6 +46,7 @@ func withVagueErrors() inprocess.Cluster[string] {
 }
 
 func TestWritersFindANewLeaderWithoutClearRefusals(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	for _, skipsPreflight := range []bool{false, true} {
 		t.Run(fmt.Sprint("skip-preflight=", skipsPreflight), func(t *testing.T) {
 			keepReportsAside(t)

@@ -9,11 +9,13 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // At most one node leads at any time. n1 leads until it is killed, and comes back as a follower that lags for a while.
 // Later it leads again, but only for one write. The nodes share variables in place of a protocol.
 func TestAShortReignIsNotMissed(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	values := map[string]string{}
 	atKill := map[string]string{}
 	var killed time.Time
@@ -51,6 +53,7 @@ func TestAShortReignIsNotMissed(t *testing.T) {
 
 // n1 leads, then n2, then n1 again, and each tells the truth. The bug is that n1 has then lost the writes of n2.
 func TestANodeWithoutTermsIsElectedAgain(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	values := map[string]map[string]string{"n1": {}, "n2": {}}
 	var killed time.Time // the kill of n3 only starts the script
 	leads := func(node string) (uint64, bool) {

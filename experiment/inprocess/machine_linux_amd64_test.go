@@ -20,6 +20,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // The tests of package kernel compare single calls with Linux. These need whole nodes, or more time than Linux has.
@@ -40,6 +41,7 @@ func setSchedule[S any](t *testing.T, c inprocess.Cluster[S], length, schedule s
 }
 
 func TestConnectionsPassNettest(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	c := onNode(t, "n2", func(*inprocess.Node) {
 		for _, address := range []string{"127.0.0.1:0", "[::1]:0"} {
 			nettest.TestConn(t, func() (near, far net.Conn, stop func(), err error) {
@@ -57,6 +59,7 @@ func TestConnectionsPassNettest(t *testing.T) {
 }
 
 func TestSilentPeersTimeOutAfterTheDefaultsOfLinux(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	silent := []string{"dial 1s: i/o timeout", "Node.Dial 1s: context deadline exceeded", "patient dial 2m7s: connection timed out",
 		"idle 2m25s: connection timed out", "unacknowledged 15m25s: connection timed out"}
 	for fault, want := range map[string][]string{
@@ -123,6 +126,7 @@ func readAllClocks() []int64 {
 }
 
 func TestAllClocksAndSleepsFollowTheClockOfTheirNode(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	second := &unix.Timespec{Sec: 1}
 	sleeps := []func(){
 		func() { must(0, unix.Nanosleep(second, nil)) },
@@ -181,6 +185,7 @@ func TestAllClocksAndSleepsFollowTheClockOfTheirNode(t *testing.T) {
 }
 
 func TestRelativePathsWriteToDirAndStillReadTheTestsFiles(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	const fixture = "testdata/kill-n2.txt"
 	original := string(must(os.ReadFile(fixture)))
 	c := withHabit(t, func(_ context.Context, n *inprocess.Node) {
@@ -205,6 +210,7 @@ func TestRelativePathsWriteToDirAndStillReadTheTestsFiles(t *testing.T) {
 }
 
 func TestOnlySyncsMakeDataDurable(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	data := []byte("x")
 	ways := map[string]func(fd int){
 		"kept by fdatasync": func(fd int) { must(0, unix.Fdatasync(must(unix.Dup(fd)))) },
@@ -234,6 +240,7 @@ func TestOnlySyncsMakeDataDurable(t *testing.T) {
 }
 
 func TestANodeHasItsOwnSignalsNamesAndStandardError(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	c := onNode(t, "n2", func(*inprocess.Node) {
 		ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 		defer stop()

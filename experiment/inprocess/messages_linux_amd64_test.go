@@ -19,6 +19,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/inprocess/internal/bubble"
 	"github.com/stalemate-io/stalemate/internal/machine/testreports"
 	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // pinging returns a store whose node n2 sends n1 a numbered ping each second. n1 logs it, and then calls a function.
@@ -56,6 +57,7 @@ func expectDeliveredWhenLogged(t *testing.T, dir, label, ping string) {
 }
 
 func TestLabelsDoNotChangeARun(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	c := pinging(t, func(string) {})
 	plain := c.Run(t, "pause-node").Dir
 	c.Label = func(data []byte) string {
@@ -80,6 +82,7 @@ func TestLabelsDoNotChangeARun(t *testing.T) {
 }
 
 func TestAFindingHasTheMessageThatEndedANode(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	for name, end := range map[string]struct {
 		do    func()
 		label string
@@ -107,6 +110,7 @@ func TestAFindingHasTheMessageThatEndedANode(t *testing.T) {
 }
 
 func TestMessagesHaveTheNamesOfTheirCalls(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	var both, second http.Protocols
 	both.SetHTTP1(true)
 	both.SetUnencryptedHTTP2(true)

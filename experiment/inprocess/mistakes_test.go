@@ -18,6 +18,7 @@ import (
 	"github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
 	"github.com/stalemate-io/stalemate/internal/machine/testreports"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // A mistake changes a correct test, which must then fail with some words.
@@ -157,7 +158,7 @@ func (s stopping) Accept() (net.Conn, error) {
 func TestWithAMistake(t *testing.T) {
 	m, ok := mistakes[os.Getenv("MISTAKE")]
 	if !ok {
-		t.Skip("TestMistakesGetAMessage runs it")
+		needs.Declare(t, needs.Caller) // TestMistakesGetAMessage runs it
 	}
 	c := primaries("register", true)
 	m.change(t, &c)
@@ -165,6 +166,7 @@ func TestWithAMistake(t *testing.T) {
 }
 
 func TestMistakesGetAMessage(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	program, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
@@ -172,8 +174,8 @@ func TestMistakesGetAMessage(t *testing.T) {
 	for name, m := range mistakes {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if m.slow && os.Getenv("STALEMATE_SCALE") == "10" {
-				t.Skip("it takes ten seconds")
+			if m.slow {
+				needs.Declare(t, needs.Long)
 			}
 			cmd := exec.CommandContext(t.Context(), program, "-test.run=^TestWithAMistake$", "-stalemate.shrink=false")
 			cmd.Args = append(cmd.Args, fmt.Sprint("-stalemate.seeded=", !m.unseeded && !m.skipsSeeding))
@@ -191,7 +193,7 @@ func TestMistakesGetAMessage(t *testing.T) {
 
 func TestWithAFileInDir(t *testing.T) {
 	if os.Getenv("PATH") != "" {
-		t.Skip("the test without a go command runs it")
+		needs.Declare(t, needs.Caller) // the test without a go command runs it
 	}
 	c := primaries("register", true)
 	start := c.Start
@@ -204,6 +206,7 @@ func TestWithAFileInDir(t *testing.T) {
 }
 
 func TestWithoutAGoCommandATestPassesUnlessItNeedsTheSeededRuntime(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	t.Parallel()
 	for _, c := range []struct {
 		tests, want string

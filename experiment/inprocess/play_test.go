@@ -14,13 +14,14 @@ import (
 	"github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
 	"github.com/stalemate-io/stalemate/internal/machine/testreports"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 func TestOfAUser(t *testing.T) {
 	c := unsynced()
 	switch os.Getenv("STORE") {
 	case "":
-		t.Skip("TestAPlayLeavesItsFindingAlone runs it")
+		needs.Declare(t, needs.Caller) // TestAPlayLeavesItsFindingAlone runs it
 	case "mended":
 		c.Do = primaries("register", false).Do
 	}
@@ -30,6 +31,7 @@ func TestOfAUser(t *testing.T) {
 }
 
 func TestAPlayLeavesItsFindingAlone(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	t.Parallel()
 	reports := t.TempDir()
 	cacheLog := filepath.Join(t.TempDir(), "testlog.txt")
@@ -70,6 +72,7 @@ func TestAPlayLeavesItsFindingAlone(t *testing.T) {
 }
 
 func TestAPowerLossThatCouldDropNothingIsNoTest(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	c := primaries("register", false)
 	c.Nodes = []string{"n1"}
 	c.Settings = map[string]string{"rate": "10", "time": "20s"}

@@ -20,6 +20,7 @@ import (
 	"github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
 	"github.com/stalemate-io/stalemate/internal/machine/testreports"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // serverWith returns one node that runs testdata/server, which is a module of its own.
@@ -78,6 +79,7 @@ func logOfPass(t *testing.T, c inprocess.Cluster[string], faults string) string 
 }
 
 func TestTheBugsOfAProgramAreFoundAndRepeat(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	for _, bug := range []struct {
 		keep, habit, faults string
 		want                []string
@@ -94,6 +96,7 @@ func TestTheBugsOfAProgramAreFoundAndRepeat(t *testing.T) {
 }
 
 func TestACorrectProgramSurvivesAllFaults(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	c := serverWith("file", "stop the only timer")
 	c.Settings["time"] = "2m"
 	expectLogged(t, c, "kill-node,terminate-node,pause-node,torn-power-loss-node,fill-disk-node,fail-disk-node,stall-disk-node",
@@ -101,6 +104,7 @@ func TestACorrectProgramSurvivesAllFaults(t *testing.T) {
 }
 
 func TestEachStartOfAProgramHasItsOwnVariables(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	c := serverWith("file", "introduce")
 	c.Controllers = []string{"c1"}
 	setSchedule(t, c, "5s", "at 1s for 1s kill-node n1")
@@ -118,10 +122,12 @@ func TestEachStartOfAProgramHasItsOwnVariables(t *testing.T) {
 }
 
 func TestOtherGoroutinesMayOrMayNotOvertakeASystemCall(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	expectLogged(t, serverWith("file", "race"), "", "caller before other", "other before caller")
 }
 
 func TestAGracefulRestartSendsSIGTERM(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	stalemate.Require(t, serverWith("variable", "save at the end").Run(t, "terminate-node"), nil)
 	stubborn := serverWith("file", "ignore signals")
 	setSchedule(t, stubborn, "1m", "at 1s for 1s terminate-node n1")
@@ -129,6 +135,7 @@ func TestAGracefulRestartSendsSIGTERM(t *testing.T) {
 }
 
 func TestASupervisorRestartsAProgram(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	c := serverWith("file", "quit")
 	c.Programs[0].RestartAfter = time.Second
 	if logged := logOfPass(t, c, ""); strings.Count(logged, "the lease is lost") != 2 {
@@ -137,6 +144,7 @@ func TestASupervisorRestartsAProgram(t *testing.T) {
 }
 
 func TestANodeThatKeepsExitingIsReportedWithItsLastLine(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	c := serverWith("file", "exit")
 	c.Programs[0].RestartAfter = time.Second
 	setSchedule(t, c, "10s", "at 2s for 1s kill-node n1")
@@ -147,12 +155,14 @@ func TestANodeThatKeepsExitingIsReportedWithItsLastLine(t *testing.T) {
 }
 
 func TestTheInputOfAProgramStaysOpenUnlessItNeedsTheEnd(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	for _, habit := range []string{"console", "read all input first"} {
 		stalemate.Require(t, serverWith("file", habit).Run(t, "kill-node"), nil)
 	}
 }
 
 func TestAPowerLossSparesWhatArgsHasWritten(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	c := serverWith("file", "")
 	c.Programs[0].Args = func(n *inprocess.Node) []string {
 		before, _ := os.ReadFile("conf/starts") // the first start has none
@@ -167,6 +177,7 @@ func TestAPowerLossSparesWhatArgsHasWritten(t *testing.T) {
 }
 
 func TestTheTimersOfAProgramFollowItsClock(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	for fault, want := range map[string]int{"clock-fast-node 2x": 30, "clock-slow-node 2x": 15, "pause-node n1": 11} {
 		t.Run(fault, func(t *testing.T) {
 			c := serverWith("file", "tick")
@@ -180,6 +191,7 @@ func TestTheTimersOfAProgramFollowItsClock(t *testing.T) {
 
 // The program runs on a controller here, and the node that serves clients has none.
 func TestBothKindsOfNodesShareACluster(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	c := serverWith("file", "")
 	c.Controllers = []string{"store"}
 	c.Programs[0].Nodes = c.Controllers
@@ -200,6 +212,7 @@ func TestBothKindsOfNodesShareACluster(t *testing.T) {
 }
 
 func TestAProgramPrintsTheSameAsOnLinux(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	r := serverWith("file", "use the machine").Run(t, "")
 	dir := t.TempDir()
 	must(exec.CommandContext(t.Context(), "go", "build", "-C", "testdata/server", "-buildvcs=false", "-o", dir).Output())
@@ -219,6 +232,7 @@ func TestAProgramPrintsTheSameAsOnLinux(t *testing.T) {
 }
 
 func TestCCodeEndsWithItsNodeAndKeepsItsFiles(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	c := withC(t, serverWith("c", ""))
 	setSchedule(t, c, "15s", "at 3s for 1s folder-power-loss-node n1\nat 8s for 1s kill-node n1")
 	r := c.Run(t, "")
@@ -229,6 +243,7 @@ func TestCCodeEndsWithItsNodeAndKeepsItsFiles(t *testing.T) {
 }
 
 func TestACrashInCIsAFinding(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	expectExactFinding(t, withC(t, serverWith("file", "crash in C")), "kill-node", "SIGSEGV", "c.go:")
 }
 
@@ -256,7 +271,7 @@ func init() {
 
 func TestToKill(t *testing.T) {
 	if os.Getenv("PIDS") == "" {
-		t.Skip("TestNoProcessOutlivesItsTest runs it")
+		needs.Declare(t, needs.Caller) // TestNoProcessOutlivesItsTest runs it
 	}
 	serverWith("file", os.Getenv("HABIT")).Run(t, "")
 }
@@ -278,6 +293,7 @@ func await(t *testing.T, what string, holds func() bool) {
 }
 
 func TestNoProcessOutlivesItsTest(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	for _, c := range [][2]string{{"test", "child"}, {"worker", "child"}, {"worker", "daemon"}} {
 		victim := c[0]
 		dir := t.TempDir()

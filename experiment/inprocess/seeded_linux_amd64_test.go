@@ -25,7 +25,7 @@ import (
 
 	"github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // withHabit returns a correct store whose nodes do something more when they start.
@@ -98,6 +98,7 @@ func gossip(n *inprocess.Node, verbose bool) {
 }
 
 func TestASeedIsARun(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	play := func(seed string, verbose bool) (sent, logged string) {
 		c := withHabit(t, func(_ context.Context, n *inprocess.Node) { go gossip(n, verbose) })
 		c.Settings["seed"] = seed
@@ -118,6 +119,7 @@ func TestASeedIsARun(t *testing.T) {
 }
 
 func TestALoopOverAMapOfPointersFollowsTheLanguage(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	c := withHabit(t, func(context.Context, *inprocess.Node) {
 		for size := range 100 {
 			all := map[*int]int{}
@@ -149,6 +151,7 @@ func TestALoopOverAMapOfPointersFollowsTheLanguage(t *testing.T) {
 }
 
 func TestTheClockMovesAndNoTimerIsEarly(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	c := withHabit(t, func(context.Context, *inprocess.Node) {
 		for range 300 {
 			began := time.Now()
@@ -172,6 +175,7 @@ func TestTheClockMovesAndNoTimerIsEarly(t *testing.T) {
 }
 
 func TestAKillEndsGoroutinesAndTimersAndFreesLocks(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	var running, locked sync.Map
 	c := withHabit(t, func(ctx context.Context, n *inprocess.Node) {
 		_, twice := running.LoadOrStore(n.Name, true)
@@ -205,6 +209,7 @@ func TestAKillEndsGoroutinesAndTimersAndFreesLocks(t *testing.T) {
 }
 
 func TestAPauseHoldsTimers(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	c := withHabit(t, func(context.Context, *inprocess.Node) {
 		go func() {
 			for {
@@ -225,6 +230,7 @@ var (
 )
 
 func TestTheGoroutinesOfLibrariesServeAllNodes(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	serve := func(requests chan chan int) {
 		for reply := range requests {
 			time.Sleep(time.Second)
@@ -246,6 +252,7 @@ func TestTheGoroutinesOfLibrariesServeAllNodes(t *testing.T) {
 }
 
 func TestAKillReturnsTheTokensOfASharedSemaphore(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	tokens := make(chan struct{}, 3)
 	var starts atomic.Int64
 	c := withHabit(t, func(_ context.Context, n *inprocess.Node) {
@@ -265,6 +272,7 @@ func TestAKillReturnsTheTokensOfASharedSemaphore(t *testing.T) {
 }
 
 func TestWhatNodesDoWrongIsAFindingWithItsCause(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	afterRestart := map[string]func(*testing.T){
 		"a node exits: the cause": func(*testing.T) {
 			fmt.Fprint(os.Stderr, "the cause")
@@ -292,6 +300,7 @@ func TestWhatNodesDoWrongIsAFindingWithItsCause(t *testing.T) {
 func hang(*testing.T) { select {} }
 
 func TestPlaysThatDifferAreToldAndCounted(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	keepReportsAside(t)
 	c := withHabit(t, func(_ context.Context, n *inprocess.Node) {
 		n.Log.Print("real process ", syscall.Getpid())
@@ -308,6 +317,7 @@ func TestPlaysThatDifferAreToldAndCounted(t *testing.T) {
 }
 
 func TestTheSeededRuntimeAllowsWhatSynctestDoesNot(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	for name, m := range mistakes {
 		if m.unseeded {
 			t.Run(name, func(t *testing.T) {
@@ -320,6 +330,7 @@ func TestTheSeededRuntimeAllowsWhatSynctestDoesNot(t *testing.T) {
 }
 
 func TestThePlayCommandRepeatsTheRunOfItsFinding(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	t.Parallel()
 	reports := t.TempDir()
 	runOf := func(folder, argument string) string {
@@ -340,7 +351,7 @@ func TestThePlayCommandRepeatsTheRunOfItsFinding(t *testing.T) {
 }
 
 func TestAProgramThatItsSourceDoesNotGiveIsNotReplaced(t *testing.T) {
-	scale.Long(t)
+	needs.Declare(t, needs.Long)
 	t.Parallel()
 	other := filepath.Join(t.TempDir(), "other.test")
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", `cp "$0" "$1" && echo >>"$1" && "$1" -test.v -test.run=^TestANodeMayEnd`, os.Args[0], other)
@@ -360,6 +371,7 @@ var sharedCounter = sync.OnceValue(func() chan int {
 })
 
 func TestOnlyAOnceValueFromBeforeTheRunServesAllNodes(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	var outlived atomic.Bool
 	c := withHabit(t, func(ctx context.Context, _ *inprocess.Node) {
 		sync.OnceFunc(func() {
@@ -374,6 +386,7 @@ func TestOnlyAOnceValueFromBeforeTheRunServesAllNodes(t *testing.T) {
 }
 
 func TestASavedFindingStaysAndCanBeShrunkLater(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	t.Parallel()
 	reports := t.TempDir()
 	test := func(store string, flags ...string) string {

@@ -8,10 +8,12 @@ import (
 
 	"github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // A write is acknowledged at once. All nodes show all writes in one order, after at most 140 ms.
 func TestAWriteOnItsWayIsNoDivergence(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	type write struct {
 		value string
 		at    time.Time

@@ -9,9 +9,11 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 func TestLoopsThatPollLetTimePass(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	c := onNode(t, "n2", func(*inprocess.Node) {
 		var done atomic.Bool
 		var mu sync.Mutex
@@ -45,6 +47,7 @@ func TestLoopsThatPollLetTimePass(t *testing.T) {
 }
 
 func TestALongComputationIsSlowedOnlyAsOnARealMachine(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	c := onNode(t, "n2", func(*inprocess.Node) {
 		var mu sync.Mutex
 		began := time.Now()

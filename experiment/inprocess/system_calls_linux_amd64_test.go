@@ -23,6 +23,7 @@ import (
 
 	"github.com/stalemate-io/stalemate"
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // useSockets returns what package net does in some situations.
@@ -81,6 +82,7 @@ func useSockets() string {
 }
 
 func TestSocketsBehaveAsThoseOfLinux(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	outside := must(net.Listen("tcp", "127.0.0.1:0"))
 	defer outside.Close()
 	c := withHabit(t, func(_ context.Context, n *inprocess.Node) {
@@ -99,6 +101,7 @@ func TestSocketsBehaveAsThoseOfLinux(t *testing.T) {
 
 // All nodes use one http.Client, and each must get connections of its own.
 func TestPartitionsCutTheConnectionsOfPackageNet(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	for kind, address := range map[string]func(string) string{
 		"names":    func(node string) string { return node + ":8000" },
 		"loopback": func(node string) string { return "localhost:800" + node[1:] },
@@ -133,6 +136,7 @@ func TestPartitionsCutTheConnectionsOfPackageNet(t *testing.T) {
 }
 
 func TestASharedPoolCanDropTheConnectionsOfKilledNodes(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	client := &http.Client{Transport: &http.Transport{MaxIdleConns: 3}}
 	var answers atomic.Int64
 	c := withHabit(t, func(_ context.Context, n *inprocess.Node) {
@@ -145,6 +149,7 @@ func TestASharedPoolCanDropTheConnectionsOfKilledNodes(t *testing.T) {
 }
 
 func TestAListenerHasAnAddressOfTCPIfTheNodeNeedsOne(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	c := withHabit(t, func(_ context.Context, n *inprocess.Node) { log.Print(n.Listener.Addr().(*net.TCPAddr).IP) })
 	expectLogged(t, c, "", "10.77.0.2")
 }
@@ -192,6 +197,7 @@ func listFiles(files afero.Fs) (list string) {
 }
 
 func TestAPowerLossDropsTheSameFromDirAsFromFiles(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	c := withHabit(t, func(_ context.Context, n *inprocess.Node) {
 		must(0, n.Files.MkdirAll("twin", 0o700))
 		model := afero.NewBasePathFs(n.Files, "twin")
@@ -216,6 +222,7 @@ func TestAPowerLossDropsTheSameFromDirAsFromFiles(t *testing.T) {
 }
 
 func TestANodeMayReplaceItsDirectoryAndLinkFiles(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	c := withHabit(t, func(_ context.Context, n *inprocess.Node) {
 		kept, _ := os.ReadFile(n.Dir + "/current") // the first start has none
 		log.Printf("[%s]", kept)
@@ -230,6 +237,7 @@ func TestANodeMayReplaceItsDirectoryAndLinkFiles(t *testing.T) {
 }
 
 func TestFaultsOfTheDiskReachDir(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	inDir := func(_ context.Context, n *inprocess.Node) { n.Files = afero.NewBasePathFs(afero.NewOsFs(), n.Dir) }
 	c := withHabit(t, inDir)
 	c.Nodes = []string{"n1"}
@@ -242,6 +250,7 @@ func TestFaultsOfTheDiskReachDir(t *testing.T) {
 }
 
 func TestAPowerLossSparesWhatIsWrittenThroughMemory(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	c := withHabit(t, func(_ context.Context, n *inprocess.Node) {
 		file := must(os.OpenFile(filepath.Join(n.Dir, "starts"), os.O_RDWR|os.O_CREATE, 0o600))
 		must(0, file.Truncate(1))
@@ -256,6 +265,7 @@ func TestAPowerLossSparesWhatIsWrittenThroughMemory(t *testing.T) {
 }
 
 func TestAPowerLossMayComeAtTheMomentOfARestart(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	c := withHabit(t, func(context.Context, *inprocess.Node) {})
 	var lines strings.Builder
 	for second := range 15 {

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 func facts(t *testing.T, text string) ([]Fact, *Reading) {
@@ -240,6 +242,7 @@ func TestCompressedAndCut(t *testing.T) {
 // TestOthersLogs reads logs of real clusters, where they are at hand, and says
 // how much of them was understood.
 func TestOthersLogs(t *testing.T) {
+	needs.Declare(t, needs.Corpus)
 	root := filepath.Join("..", "..", "..", "shared", "corpus", "kafka-logs")
 	if _, err := os.Stat(root); err != nil {
 		t.Skip("no recorded logs of others beside the project")

@@ -14,6 +14,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 const wordingsFile = "testdata/wordings.tsv"
@@ -131,6 +133,7 @@ func eachClass(t *testing.T, jar string, visit func(class, source string)) {
 // TestWordingsAreThoseOfTheSource rewrites the table, and fails if that changes it. The statements of other classes
 // are listed only if they are read.
 func TestWordingsAreThoseOfTheSource(t *testing.T) {
+	needs.Declare(t, needs.KafkaSources)
 	folder := os.Getenv("KAFKA_SOURCES")
 	if folder == "" {
 		t.Skip("make kafka-wordings downloads the sources")

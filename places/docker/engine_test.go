@@ -12,6 +12,7 @@ import (
 
 	"github.com/moby/moby/client"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/patience"
 )
 
@@ -28,9 +29,7 @@ func TestAnEngineThatIsNotThereIsNamed(t *testing.T) {
 // need returns the engine of this machine, with this program built for it.
 func need(t *testing.T) *Engine {
 	t.Helper()
-	if os.Getenv("STALEMATE_DOCKER") == "" {
-		t.Skip("STALEMATE_DOCKER is not set: see make test-docker")
-	}
+	needs.Declare(t, needs.Docker)
 	program, err := filepath.Abs("../../bin/stalemate")
 	if err != nil {
 		t.Fatal(err)

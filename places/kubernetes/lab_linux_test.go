@@ -16,10 +16,11 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
-// programVariable names the built program. Only scripts/test-kubernetes sets it, inside its own cluster.
-const programVariable = "STALEMATE_KUBERNETES"
+// programVariable names the built program. scripts/with-images sets it.
+const programVariable = "STALEMATE_CONTAINER_PROGRAM"
 
 const examples = "../../examples/kubernetes/"
 
@@ -31,9 +32,7 @@ type lab struct {
 
 // newLab applies a manifest, in which it first replaces some pairs of texts, and waits for the pods.
 func newLab(t *testing.T, manifest string, replacements ...string) lab {
-	if os.Getenv(programVariable) == "" {
-		t.Skip("the test needs Kubernetes: make test-kubernetes")
-	}
+	needs.Declare(t, needs.Kubernetes)
 	l := lab{t, "test-" + strings.ToLower(rand.Text()[:6]), t.TempDir()}
 	l.kubectl("create namespace", l.namespace)
 	t.Cleanup(func() { l.kubectl("delete namespace --wait=false", l.namespace) })

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"github.com/stalemate-io/stalemate/internal/testing/ports"
 )
 
 // soon bounds what has to happen; quiet is how long one listens to find that
@@ -253,7 +255,7 @@ func TestASenderLearnsThatItsPeerIsGone(t *testing.T) {
 }
 
 func TestATargetThatRefusesResetsTheDialler(t *testing.T) {
-	n := newTwoNodes(t, Route{Target: closedPort(t)})
+	n := newTwoNodes(t, Route{Target: ports.Closed(t)})
 	c, err := net.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", n.port))
 	if errors.Is(err, syscall.ECONNRESET) {
 		return // reset before Dial had returned
@@ -264,25 +266,16 @@ func TestATargetThatRefusesResetsTheDialler(t *testing.T) {
 }
 
 func TestATargetThatBeginsToListenWithinThePatienceIsReached(t *testing.T) {
-	target := closedPort(t)
+	target := ports.Closed(t)
 	n := newTwoNodes(t, Route{Target: target, Patience: soon})
 	a := n.dial()
 	say(t, a, "early")
 	hearNothing(t, a)
 	l, err := net.Listen("tcp", target)
-	if err != nil {
-		t.Skip(err) // somebody took the port
-	}
+	must(t, err)
 	defer l.Close()
 	n.target = l
 	hear(t, n.accept(), "early")
-}
-
-func closedPort(t *testing.T) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
-	defer l.Close()
-	return l.Addr().String()
 }
 
 func TestAGreetingIsReplaced(t *testing.T) {

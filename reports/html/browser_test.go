@@ -1,5 +1,3 @@
-//go:build browser
-
 package html
 
 import (
@@ -13,7 +11,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/reports/internal/browsertest"
 )
 
@@ -55,6 +53,7 @@ func (b *tab) picture() pictured {
 }
 
 func TestBrowserZoomAndFilter(t *testing.T) {
+	needs.Declare(t, needs.Browser)
 	b := open(t, render(t, testInput(t, "long", longHistory(t, 4_000)), MaxDrawn), browsertest.Desktop)
 	b.openPanel("timeline")
 	b.showAll()
@@ -116,6 +115,7 @@ func (b *tab) pick(selector, text string) {
 
 // Writes have no path, and the reads of a run may all have the same.
 func TestBrowserShowsReadsThatShareOnePath(t *testing.T) {
+	needs.Declare(t, needs.Browser)
 	h, err := histories.ReadHistory(strings.NewReader(`{"process":0,"type":"invoke","f":"write","key":"x","value":1,"time":1000}
 {"process":0,"type":"ok","f":"write","key":"x","value":1,"time":2000}
 {"process":1,"type":"invoke","f":"read","key":"x","path":"get","time":3000}
@@ -132,6 +132,7 @@ func TestBrowserShowsReadsThatShareOnePath(t *testing.T) {
 }
 
 func TestBrowserEveryAnomalyCanBeReached(t *testing.T) {
+	needs.Declare(t, needs.Browser)
 	in := testInput(t, "long", longHistory(t, 6_000))
 	b := open(t, render(t, in, MaxDrawn), browsertest.Desktop)
 	n := eval[int](b, `document.querySelectorAll('.anomaly').length`)
@@ -179,6 +180,7 @@ func (b *tab) openFrame() {
 }
 
 func TestBrowserRunsNothingThatAHistorySays(t *testing.T) {
+	needs.Declare(t, needs.Browser)
 	h := hostileHistory(t)
 	in := testInput(t, hostile[0], h)
 	b := open(t, render(t, in, MaxDrawn), browsertest.Screen{Width: 1100, Height: 1200})
@@ -230,10 +232,7 @@ func TestBrowserRunsNothingThatAHistorySays(t *testing.T) {
 const slowFrame = 400 * time.Millisecond
 
 func TestBrowserStaysSmoothWithManyOperations(t *testing.T) {
-	scale.Long(t)
-	if testing.Short() {
-		t.Skip("makes a page of 200,000 operations")
-	}
+	needs.Declare(t, needs.Browser, needs.Long)
 	h := longHistory(t, MaxDrawn)
 	text := render(t, testInput(t, "long", h), MaxDrawn)
 	b := open(t, text, browsertest.Desktop)

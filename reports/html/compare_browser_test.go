@@ -1,15 +1,15 @@
-//go:build browser
-
 package html
 
 import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/reports/internal/browsertest"
 )
 
 func TestBrowserShowsThePicturesOfAComparisonLegibly(t *testing.T) {
+	needs.Declare(t, needs.Browser)
 	var page strings.Builder
 	if err := WriteComparison(&page, twoDivergences(t)); err != nil {
 		t.Fatal(err)

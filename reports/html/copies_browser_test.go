@@ -1,5 +1,3 @@
-//go:build browser
-
 package html
 
 import (
@@ -7,10 +5,12 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/reports/internal/browsertest"
 )
 
 func TestBrowserOpensPorcupineFromThePictureOfADivergence(t *testing.T) {
+	needs.Declare(t, needs.Browser)
 	b := open(t, render(t, skippedAmidReads(t, 100), MaxDrawn), browsertest.Desktop)
 	const overlapping = `(texts => texts.filter((a, i) => texts.slice(0, i).some(b => {
 		const x = a.getBBox(), y = b.getBBox();

@@ -1,5 +1,3 @@
-//go:build browser
-
 package html
 
 import (
@@ -10,11 +8,12 @@ import (
 
 	"github.com/chromedp/chromedp"
 	"github.com/stalemate-io/stalemate/internal/reading/messagelog"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/reports/internal/browsertest"
 )
 
 func TestBrowserOpensOnTheIncident(t *testing.T) {
+	needs.Declare(t, needs.Browser)
 	b := open(t, render(t, deposedBroker(t), MaxDrawn), browsertest.Desktop)
 	b.Await(`document.getElementById('then-title').textContent === 'What happened at 15.000 s'`)
 	for name, check := range map[string]string{
@@ -36,6 +35,7 @@ func TestBrowserOpensOnTheIncident(t *testing.T) {
 }
 
 func TestBrowserShowsTheMessagesOfADeposedLeader(t *testing.T) {
+	needs.Declare(t, needs.Browser)
 	var s sentMessages
 	for at := 0; at < 15_000; at += 10 {
 		m := messagelog.Message{From: "b2", To: "b3", Text: fmt.Sprint("append index ", at, " term 1")}
@@ -83,6 +83,7 @@ func (b *tab) text(id string) string {
 }
 
 func TestBrowserShowsWhatHappenedThen(t *testing.T) {
+	needs.Declare(t, needs.Browser)
 	b := open(t, render(t, laggingRun(t, 1, append([]string{"lost the quorum", "\tat a.Frame"}, hostile...)...), MaxDrawn), browsertest.Desktop)
 	b.Run(chromedp.Click("p.episode > button.when"))
 	b.Await(`document.getElementById('then-title').textContent === 'What happened at 3.000 s'`)
@@ -120,7 +121,7 @@ func TestBrowserShowsWhatHappenedThen(t *testing.T) {
 }
 
 func TestBrowserSaysWhatItLeavesOutOfLargeLogs(t *testing.T) {
-	scale.Long(t)
+	needs.Declare(t, needs.Browser, needs.Long)
 	in := laggingRun(t, 230, "lost the quorum") // 100 MB
 	began := time.Now()
 	page := render(t, in, MaxDrawn)

@@ -1,5 +1,3 @@
-//go:build browser
-
 package html
 
 import (
@@ -8,6 +6,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	notation "github.com/stalemate-io/stalemate/internal/testing/script"
 	"github.com/stalemate-io/stalemate/reports/internal/browsertest"
 )
@@ -22,6 +21,7 @@ func (b *tab) openPanel(id string) {
 }
 
 func TestBrowserOpensOnOneScreenWithTheRestOneLinkAway(t *testing.T) {
+	needs.Declare(t, needs.Browser)
 	const shown = `[...document.querySelectorAll('.panel')].filter((p) => p.checkVisibility()).map((p) => p.id).join()`
 	b := open(t, render(t, deposedBroker(t), MaxDrawn), browsertest.Desktop)
 	if !eval[bool](b, shown+` === 'summary' && document.documentElement.scrollHeight <= innerHeight`) {
@@ -46,6 +46,7 @@ func TestBrowserOpensOnOneScreenWithTheRestOneLinkAway(t *testing.T) {
 }
 
 func TestBrowserShowsTheWrongOperationOnAPhone(t *testing.T) {
+	needs.Declare(t, needs.Browser)
 	h := notation.History(t, "default every=1s; 0: write x 1; 1: read x 1; 0: write x 2; 1: read x 2; 2: read x 1")
 	b := open(t, render(t, testInput(t, "small", h), MaxDrawn), browsertest.Phone)
 	if !eval[bool](b, `(r => r.left >= 0 && r.right <= innerWidth)(document.querySelector('#incident .wrong').getBoundingClientRect())`) || b.Overflow() > 0 {

@@ -1,5 +1,3 @@
-//go:build browser
-
 package html
 
 import (
@@ -14,12 +12,14 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/reports/internal/browsertest"
 )
 
 // Whoever reads the report at night on a dark screen and prints it gets a white
 // sheet with all that the screen can show.
 func TestBrowserPrintsTheWholeReport(t *testing.T) {
+	needs.Declare(t, needs.Browser)
 	in := testInput(t, "long", longHistory(t, 4_000))
 	screen := browsertest.Desktop
 	screen.Dark = true

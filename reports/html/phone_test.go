@@ -1,11 +1,10 @@
-//go:build browser
-
 package html
 
 import (
 	"math"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/reports/internal/browsertest"
 )
 
@@ -41,6 +40,7 @@ func (b *tab) timeAt(x float64, s seen) float64 {
 }
 
 func TestBrowserFitsAPhone(t *testing.T) {
+	needs.Declare(t, needs.Browser)
 	b := open(t, render(t, testInput(t, "long", longHistory(t, 4_000)), MaxDrawn), browsertest.Phone)
 	eval[int](b, `(document.querySelectorAll('details').forEach((d) => { d.open = true; }), 0)`)
 	for _, panel := range []string{"timeline", "proofs", "numbers", "settings", "summary"} {
@@ -53,6 +53,7 @@ func TestBrowserFitsAPhone(t *testing.T) {
 }
 
 func TestBrowserPictureTakesFingers(t *testing.T) {
+	needs.Declare(t, needs.Browser)
 	b := open(t, render(t, testInput(t, "long", longHistory(t, 4_000)), MaxDrawn), browsertest.Phone)
 	b.openPanel("timeline")
 	_, y := b.Middle("#canvas")

@@ -1,5 +1,3 @@
-//go:build browser
-
 package serve
 
 import (
@@ -9,6 +7,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/reports/internal/browsertest"
 	"github.com/stalemate-io/stalemate/runs"
 )
@@ -16,6 +15,7 @@ import (
 func TestMain(m *testing.M) { browsertest.Main(m) }
 
 func TestBrowserWalksThroughAStore(t *testing.T) {
+	needs.Declare(t, needs.Browser)
 	store := t.TempDir()
 	aRun(t, store, "first", "push", 1, 9, true)
 	aRun(t, store, "second", "kraft", 2, 7, true)
@@ -44,6 +44,7 @@ func TestBrowserWalksThroughAStore(t *testing.T) {
 }
 
 func TestBrowserWatchesARunUntilItsVerdict(t *testing.T) {
+	needs.Declare(t, needs.Browser)
 	store := t.TempDir()
 	run := aRun(t, store, "first", "push", 1, 4, false)
 	s := serveStore(t, store)
@@ -76,6 +77,7 @@ func TestBrowserWatchesARunUntilItsVerdict(t *testing.T) {
 }
 
 func TestBrowserFitsAPhone(t *testing.T) {
+	needs.Declare(t, needs.Browser)
 	store := t.TempDir()
 	aRun(t, store, "first-with-a-rather-long-name-of-its-own", "zookeeper", 1, 9, true)
 	aRun(t, store, "second", "push", 2, 4, false)

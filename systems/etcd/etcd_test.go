@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/places/docker/dockertest"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -123,9 +124,7 @@ func TestAWatchGoesOnWhereItEnded(t *testing.T) {
 }
 
 func TestMembersUnderFaults(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts real members; left out with -short")
-	}
+	needs.Declare(t, needs.Servers)
 	if _, _, err := Software.Find(t.Context(), ""); err != nil {
 		t.Skip("no etcd to run: ", err)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/accesstest"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/patience"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
@@ -25,9 +26,7 @@ func succeed(t *testing.T, err error) {
 // existingMember starts a cluster of one member, and returns it with a connection of its operator.
 func existingMember(t *testing.T, flags ...string) (*cluster, *member) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts a real member; left out with -short")
-	}
+	needs.Declare(t, needs.Servers)
 	program, _, err := Software.Find(t.Context(), "")
 	if err != nil {
 		t.Skip("no etcd to run: ", err)

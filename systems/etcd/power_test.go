@@ -6,15 +6,20 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/docker/dockertest"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
-func TestPowerLoss(t *testing.T) { losePower(t, systems.Processes) }
+func TestPowerLoss(t *testing.T) {
+	needs.Declare(t, needs.Servers)
+	losePower(t, systems.Processes)
+}
 
 func TestContainedPowerLoss(t *testing.T) {
+	needs.Declare(t, needs.Docker, needs.Long)
 	dockertest.Need(t)
 	losePower(t, systems.Containers)
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/places/docker/dockertest"
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -60,6 +61,7 @@ func containedPlace(id protocol.ID, address, published string) place {
 }
 
 func TestContainedKafka(t *testing.T) {
+	needs.Declare(t, needs.Docker, needs.Kafka)
 	dockertest.Need(t)
 	for _, mode := range []Mode{KRaft, ZooKeeper} {
 		t.Run(string(mode), func(t *testing.T) { breakAndRead(t, Options{Mode: mode, Containers: true}) })
@@ -67,6 +69,7 @@ func TestContainedKafka(t *testing.T) {
 }
 
 func TestAnImageOfTheOtherGenerationIsRefused(t *testing.T) {
+	needs.Declare(t, needs.Docker, needs.Kafka)
 	dockertest.Need(t)
 	engine, err := docker.Connect(t.Context())
 	must(t, err)

@@ -21,6 +21,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/nemesis"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/systems"
@@ -55,10 +56,9 @@ var (
 // TestWatchEndures does to a cluster what happens in production, and sometimes breaks it. The
 // watch must raise an alarm if, and only if, it is broken.
 func TestWatchEndures(t *testing.T) {
-	length, err := time.ParseDuration(os.Getenv(enduranceTime))
-	if err != nil {
-		t.Skipf("make endurance-watch runs this; set %s to how long it should take, such as 25m", enduranceTime)
-	}
+	needs.Declare(t, needs.Kafka)
+	length, err := time.ParseDuration(cmp.Or(os.Getenv(enduranceTime), "1m"))
+	must(t, err)
 	for _, mode := range []Mode{KRaft, ZooKeeper} {
 		t.Run(string(mode), func(t *testing.T) {
 			e := newEndurance(t, string(mode))

@@ -3,7 +3,6 @@ package kafka
 import (
 	"context"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/kafka/codec"
 )
@@ -40,9 +40,7 @@ func TestWhichErrorsMayFollowAnAppend(t *testing.T) {
 }
 
 func TestForeignBrokers(t *testing.T) {
-	if os.Getenv("STALEMATE_KAFKA") == "" {
-		t.Skip("make test-kafka runs this against real Kafka")
-	}
+	needs.Declare(t, needs.Kafka)
 	for _, mode := range []Mode{KRaft, ZooKeeper} {
 		t.Run(string(mode), func(t *testing.T) {
 			if _, err := Find(t.Context(), mode, "", ""); err != nil {

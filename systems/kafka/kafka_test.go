@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/places/packages"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/clock"
@@ -122,9 +123,7 @@ func must(t *testing.T, err error) {
 }
 
 func TestRealKafka(t *testing.T) {
-	if os.Getenv("STALEMATE_KAFKA") == "" {
-		t.Skip("make test-kafka runs this against real Kafka, which takes two minutes and 100 MB of jars")
-	}
+	needs.Declare(t, needs.Kafka)
 	for _, mode := range []Mode{KRaft, ZooKeeper} {
 		t.Run(string(mode), func(t *testing.T) {
 			if _, err := Find(t.Context(), mode, "", ""); err != nil {

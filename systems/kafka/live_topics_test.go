@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/kafka/watch"
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -17,9 +17,7 @@ import (
 
 // TestGhostTopic does to real Kafka what the scenario ghost-topic does to the toys.
 func TestGhostTopic(t *testing.T) {
-	if os.Getenv("STALEMATE_KAFKA") == "" {
-		t.Skip("make test-kafka runs this against real Kafka, which takes minutes and 100 MB of jars")
-	}
+	needs.Declare(t, needs.Kafka)
 	for _, test := range []struct {
 		mode               Mode
 		deleted, recreated [3]int // partitions of u that brokers 1, 2 and 3 list

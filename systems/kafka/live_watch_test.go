@@ -3,7 +3,6 @@ package kafka
 import (
 	"context"
 	"errors"
-	"os"
 	"slices"
 	"sync"
 	"testing"
@@ -11,15 +10,14 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/kafka/watch"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
 func TestWatchingRealKafka(t *testing.T) {
-	if os.Getenv("STALEMATE_KAFKA") == "" {
-		t.Skip("make test-kafka runs this against real Kafka, which takes minutes and 100 MB of jars")
-	}
+	needs.Declare(t, needs.Kafka)
 	for _, mode := range []Mode{KRaft, ZooKeeper} {
 		t.Run(string(mode), func(t *testing.T) {
 			if _, err := Find(t.Context(), mode, "", ""); err != nil {

@@ -5,14 +5,13 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/internal/testing/accesstest"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
 func TestForeignServersWithTLSAndUsers(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a real server; left out with -short")
-	}
+	needs.Declare(t, needs.Servers)
 	program, _, err := Software.Find(t.Context(), "")
 	if err != nil {
 		t.Skip("no NATS to run: ", err)

@@ -10,6 +10,7 @@ import (
 	"github.com/nats-io/nkeys"
 
 	"github.com/stalemate-io/stalemate/internal/testing/accesstest"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/places/local"
 )
 
@@ -55,9 +56,7 @@ func must(t *testing.T, err error) {
 
 // The users of these servers are known by their keys, which are in files of credentials.
 func TestForeignServersWithCredentials(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a real server; left out with -short")
-	}
+	needs.Declare(t, needs.Servers)
 	program, _, err := Software.Find(t.Context(), "")
 	if err != nil {
 		t.Skip("no NATS to run: ", err)

@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/places/docker/dockertest"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -35,9 +36,7 @@ func TestWhatAnErrorMeansForAWrite(t *testing.T) {
 }
 
 func TestServersWhoseLeaderIsKilled(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts real servers; left out with -short")
-	}
+	needs.Declare(t, needs.Servers)
 	if _, _, err := Software.Find(t.Context(), ""); err != nil {
 		t.Skip("no NATS to run: ", err)
 	}
@@ -45,6 +44,7 @@ func TestServersWhoseLeaderIsKilled(t *testing.T) {
 }
 
 func TestContainedServersWhoseLeaderIsKilled(t *testing.T) {
+	needs.Declare(t, needs.Docker, needs.Long)
 	dockertest.Need(t)
 	killLeader(t, systems.Containers)
 }

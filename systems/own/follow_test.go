@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/patience"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -89,6 +90,7 @@ func (l *led) change(t *testing.T, serving string, state func() string, want str
 var aWrite = systems.Op{F: "write", Value: histories.Int(7)}
 
 func TestClientsFollowTheLeaderAndSomeStayWithTheOldOne(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	l := startLed(t, "PUT n2, GET n2", "leader: echo n1\n") // a command that is wrong
 	writers := l.clients(t, aWrite, l.Nodes()...)
@@ -107,12 +109,14 @@ func TestClientsFollowTheLeaderAndSomeStayWithTheOldOne(t *testing.T) {
 }
 
 func TestTheOnlyWriterGoesToTheSuccessor(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	l := startLed(t, "PUT n1", "writes: leader\n")
 	l.change(t, "PUT n1, PUT n2", l.clients(t, aWrite, "n1"), "2")
 }
 
 func TestAnElectionDuringTheFirstLookIsNoSecondLeader(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	l := startLed(t, "PUT n1", "writes: leader\n")
 	l.next.Store(new("PUT n2"))
@@ -131,6 +135,7 @@ func TestWritersStayIfEveryNodeAcceptsWrites(t *testing.T) {
 }
 
 func TestNodesThatRefuseAreNotAlwaysFollowers(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	for _, test := range []struct{ rule, serving, more, path, want string }{
 		{"no node accepts writes", "", "", "", "no node serves"},
 		{"all do, and the file expects one", "PUT n1, PUT n2, PUT n3", "writes: leader\n", "", "expected that one node accepts writes"},

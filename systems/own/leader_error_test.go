@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/patience"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -20,6 +21,7 @@ func expectParts(t *testing.T, err error, parts ...string) {
 }
 
 func TestAFailedSearchForTheWriterShowsEachAnswer(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	const accept = `while read -r op; do echo "$op" | sed s/invoke/ok/; done`
 	for _, test := range []struct {
 		rule, first, second, more string
@@ -65,6 +67,7 @@ func TestACommandThatNamesNoLeaderIsShown(t *testing.T) {
 }
 
 func TestThePreflightAsksForTheLeader(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	for _, test := range []struct{ serving, line, want string }{
 		{"PUT n1, PUT n2, PUT n3", "leader: echo n2", ""},
 		{"PUT n1, PUT n2, PUT n3", "leader: n2", ""},

@@ -6,10 +6,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
 func TestALeaderCommandThatHangsGetsAWarning(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	s, err := read(t, aNode+aClient+aRead+"leader: sleep 60\n")
 	must(t, err)

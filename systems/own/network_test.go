@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -58,6 +59,7 @@ func TestANodeStartsOnceTheOneBeforeIsReady(t *testing.T) {
 }
 
 func TestANodeThatListensOnlyOnItsLoopbackIsToldSo(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	s, err := read(t, "ports: 8080\nprocesses: {n1: '"+strings.Replace(good, "${port}", "8080", 1)+"'}\n"+aClient+aRead)
 	must(t, err)
 	if err := s.Find(t.Context(), systems.Processes); err != nil {

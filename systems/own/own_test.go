@@ -11,6 +11,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/owntest"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -152,6 +153,7 @@ func withClient(how string) string { return owntest.Program + " client " + how +
 const good = owntest.Program + " node ${port}"
 
 func TestWhatKeepsARunFromStartingIsNamed(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	for _, test := range []struct{ rule, node, client, want string }{
 		{"a node ends at once", "echo no luck; exit 3", withClient("well"), "node n1 ended by itself (exit status 3)"},
 		{"a node listens elsewhere", "sleep 100", withClient("well"), ", which is its ${port}"},
@@ -204,6 +206,7 @@ func TestWhatIsReadIsInTheFormOfAHistory(t *testing.T) {
 // TestALateAnswerIsNobodys pauses the node during a write: its answer must not be taken for
 // that of the next operation, and a client that never answers is started again.
 func TestALateAnswerIsNobodys(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	r, regs, err := start(t, good, withClient("well"))
 	must(t, err)
 	c, err := regs.Open(t.Context(), "n1", "")

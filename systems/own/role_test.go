@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/driving/preflight"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 func (l *led) tellRoles(t *testing.T, roles ...string) {
@@ -44,6 +45,7 @@ func TestRolesAloneFindTheLeader(t *testing.T) {
 }
 
 func TestRolesAloneRouteAKey(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	l := startLed(t, "PUT n2", "role: KEY=${key} cat ${node}\nwrites: leader\n")
 	l.tellRoles(t, "follower", "leader", "follower")

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -57,6 +58,7 @@ func TestWrongRolesAreRefusedWithTheirLine(t *testing.T) {
 }
 
 func TestClientsGoToTheLeaderOfEachKey(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	dir := t.TempDir()
 	lead := func(key, node string) { must(t, os.WriteFile(filepath.Join(dir, "sx-"+key), []byte(node), 0o644)) }

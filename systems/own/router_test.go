@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // tell writes a file beside the experiment, for its commands to print.
@@ -15,6 +17,7 @@ func (l *led) tell(t *testing.T, name, text string) {
 }
 
 func TestWritersFollowTheLeaderOfAKey(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	const all = "PUT n1, PUT n2, PUT n3"
 	for _, test := range []struct {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -32,6 +33,7 @@ ready: echo ${node} >>calls; test -e ${node} || ! touch ${node}
 }
 
 func TestMistakesInSetupAndReadyAreNamed(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	for text, want := range map[string]string{
 		twoNodes + "setup: x ${n3}":                                 "redis.yaml:6: ${n3} is not known here",
 		twoNodes + "ready: x ${n1.port}":                            "redis.yaml:6: ${n1.port} is not known here",

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 func TestAWriteAtAnOldLeaderIsNoElection(t *testing.T) {
@@ -35,6 +37,7 @@ func TestAWriteAtAnOldLeaderIsNoElection(t *testing.T) {
 }
 
 func TestTermsCountIfOnlyTheLeaderAcceptsWrites(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	l := startLed(t, "PUT n1", "writes: leader\nleader: cat terms\n")
 	l.tell(t, "terms", "n1 4")

@@ -8,15 +8,14 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/testing/accesstest"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
 func TestForeignServersWithTLSAndUsers(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short: starts a real server")
-	}
+	needs.Declare(t, needs.Servers)
 	in, err := Find(t.Context(), "")
 	if err != nil {
 		t.Skip(err)

@@ -8,17 +8,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
 // What the old primary has sent may reach one standby after another was found to have most. If
 // it took that, it could never follow the new primary.
 func TestEveryStandbyFollowsTheOneThatIsPromoted(t *testing.T) {
-	scale.Long(t)
-	if testing.Short() {
-		t.Skip("-short: starts real servers")
-	}
+	needs.Declare(t, needs.Long, needs.Servers)
 	if _, err := Find(t.Context(), ""); err != nil {
 		t.Skip(err)
 	}

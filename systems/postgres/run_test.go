@@ -12,8 +12,8 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/experiment"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/places/docker/dockertest"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/postgres"
@@ -27,9 +27,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // need skips a test of real servers where there are none.
 func need(t *testing.T) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("-short: starts real servers")
-	}
+	needs.Declare(t, needs.Servers)
 	if _, err := postgres.Find(t.Context(), ""); err != nil {
 		t.Skip(err)
 	}
@@ -65,7 +63,7 @@ func run(t *testing.T, s *postgres.System, change func(*experiment.Experiment)) 
 // Nothing is broken here. On a busy machine few transactions run at once, and many a round shows
 // no fork.
 func TestAHealthyPrimaryAndItsStandbyContradictEachOther(t *testing.T) {
-	scale.Long(t)
+	needs.Declare(t, needs.Long)
 	need(t)
 	for round := 1; ; round++ {
 		v := run(t, postgres.NewSystem(), func(x *experiment.Experiment) { x.Seed, x.Rate = int64(round), 4000 })
@@ -89,12 +87,13 @@ func TestAHealthyPrimaryAndItsStandbyContradictEachOther(t *testing.T) {
 }
 
 func TestAFailoverLosesWhatOnlyTheOldPrimaryHas(t *testing.T) {
-	scale.Long(t)
+	needs.Declare(t, needs.Long)
 	need(t)
 	failOver(t, systems.Processes, "failover-kill")
 }
 
 func TestContainedServersFailOver(t *testing.T) {
+	needs.Declare(t, needs.Docker, needs.Long)
 	dockertest.Need(t)
 	failOver(t, systems.Containers, "failover-cut")
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/testing/accesstest"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -17,9 +18,7 @@ import (
 // existingServers starts a primary and a standby, and returns a system that connects to them.
 func existingServers(t *testing.T) (*Cluster, *System) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("-short: starts real servers")
-	}
+	needs.Declare(t, needs.Servers)
 	if _, err := Find(t.Context(), ""); err != nil {
 		t.Skip(err)
 	}

@@ -9,14 +9,13 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/accesstest"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
 func TestForeignServersWithTLSAndUsers(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a real server; left out with -short")
-	}
+	needs.Declare(t, needs.Servers)
 	program, _, err := Software.Find(t.Context(), "")
 	if err != nil {
 		t.Skip("no Redis to run: ", err)
@@ -50,9 +49,7 @@ func TestForeignServersWithTLSAndUsers(t *testing.T) {
 
 // Sentinels name the servers, and promote another one while clients are connected.
 func TestForeignServersBehindSentinels(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts real servers; left out with -short")
-	}
+	needs.Declare(t, needs.Servers)
 	program, _, err := Software.Find(t.Context(), "")
 	if err != nil {
 		t.Skip("no Redis to run: ", err)

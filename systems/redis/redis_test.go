@@ -12,6 +12,7 @@ import (
 	"github.com/gomodule/redigo/redis"
 
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/places/docker/dockertest"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -89,9 +90,7 @@ func TestClientsBesideAnOldMasterStayThere(t *testing.T) {
 }
 
 func TestAMasterThatIsCutOff(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts real servers; left out with -short")
-	}
+	needs.Declare(t, needs.Servers)
 	if _, _, err := Software.Find(t.Context(), ""); err != nil {
 		t.Skip("no Redis to run: ", err)
 	}
@@ -99,6 +98,7 @@ func TestAMasterThatIsCutOff(t *testing.T) {
 }
 
 func TestAContainedMasterThatIsCutOff(t *testing.T) {
+	needs.Declare(t, needs.Docker, needs.Long)
 	dockertest.Need(t)
 	cutOff(t, systems.Containers)
 }

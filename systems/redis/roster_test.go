@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/testing/accesstest"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/internal/roster/rostertest"
@@ -79,9 +80,7 @@ func adoptCluster(ctx context.Context, t *testing.T, c *cluster, silence time.Du
 }
 
 func TestServersThatCannotBeAdopted(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts real servers; left out with -short")
-	}
+	needs.Declare(t, needs.Servers)
 	program, _, err := Software.Find(t.Context(), "")
 	if err != nil {
 		t.Skip("no Redis to run: ", err)

@@ -13,7 +13,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/places/local"
 )
@@ -55,9 +55,7 @@ func launchTest(t *testing.T, o Options) *Ensemble {
 
 func needServers(t *testing.T) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("-short: starts real servers")
-	}
+	needs.Declare(t, needs.ZooKeeper)
 	if _, err := Find(t.Context(), "", ""); err != nil {
 		t.Skip(err)
 	}
@@ -131,6 +129,7 @@ func cutOff(t *testing.T, e *Ensemble, node string, do func(from, to string) err
 // One ensemble serves all the faults, one after the other: starting one takes
 // longer than most of them.
 func TestEnsembleUnderFaults(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	e := launchTest(t, Options{})
 	if e.Version() == "" {
 		t.Error("the servers' version is unknown")
@@ -182,17 +181,19 @@ func slowLink(t *testing.T, e *Ensemble) {
 		t.Fatal(err)
 	}
 	value, _, err := reader.Get("/slow")
-	if took := time.Since(begin); took >= delay {
-		t.Skipf("the machine is too busy: the write and the read took %v", took)
-	}
-	if err != nil || string(value) != "old" {
+	// On a busy machine, the delay may be over by now. The sync below shows the delay in any case.
+	if err != nil || (string(value) != "old" && time.Since(begin) < delay) {
 		t.Errorf("the slow follower answered %q, %v: want the old value", value, err)
 	}
 	if value, _, err := writer.Get("/slow"); err != nil || string(value) != "new" {
 		t.Errorf("the quick follower answered %q, %v: want the new value", value, err)
 	}
+	begin = time.Now()
 	if _, err := reader.Sync("/slow"); err != nil {
 		t.Fatal(err)
+	}
+	if took := time.Since(begin); took < delay {
+		t.Errorf("a sync over the slow link took %v: want at least %v", took, delay)
 	}
 	if value, _, err := reader.Get("/slow"); err != nil || string(value) != "new" {
 		t.Errorf("after sync the slow follower answered %q, %v: want the new value", value, err)
@@ -290,7 +291,7 @@ func killedLeader(t *testing.T, e *Ensemble) {
 }
 
 func TestOneServerStandsAlone(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Slow)
 	e := launchTest(t, Options{Servers: 1})
 	if leader, err := e.Leader(t.Context()); leader != "zk1" {
 		t.Errorf("leader %q, %v: want zk1", leader, err)
@@ -311,7 +312,7 @@ func TestOneServerStandsAlone(t *testing.T) {
 }
 
 func TestLaunchTriesOtherPortsWhereOneIsTaken(t *testing.T) {
-	scale.Long(t)
+	needs.Declare(t, needs.Long)
 	needServers(t)
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

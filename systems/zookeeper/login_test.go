@@ -8,7 +8,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/stalemate-io/stalemate/internal/testing/accesstest"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -41,7 +41,7 @@ var requireSASL = []string{
 }
 
 func TestAServerThatRequiresSASL(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Slow)
 	jaas := accesstest.File(t, `Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_alice="sécret"; };`)
 	as := requiring(t, append(requireSASL, "-Djava.security.auth.login.config="+jaas)...)
 	if err := accesstest.Use(t, as("alice", "sécret"), PathGet, PathWrite, PathWatch); err != nil {
@@ -74,7 +74,7 @@ func TestAServerThatRequiresSASL(t *testing.T) {
 }
 
 func TestAServerThatRequiresAnotherLogin(t *testing.T) {
-	scale.Long(t)
+	needs.Declare(t, needs.Long)
 	as := requiring(t, "-Dzookeeper.enforce.auth.enabled=true", "-Dzookeeper.enforce.auth.schemes=digest")
 	if err := accesstest.Use(t, as("alice", "secret"), PathGet); err != nil {
 		t.Error(err)
@@ -86,7 +86,7 @@ func TestAServerThatRequiresAnotherLogin(t *testing.T) {
 }
 
 func TestAServerThatOffersSASL(t *testing.T) {
-	scale.Long(t)
+	needs.Declare(t, needs.Long)
 	jaas := accesstest.File(t, `Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_alice="secret"; };`)
 	as := requiring(t, requireSASL[0], "-Djava.security.auth.login.config="+jaas)
 	if err := accesstest.Use(t, as("bob", "only for digest"), PathGet); err != nil {

@@ -14,7 +14,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/testing/accesstest"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
 )
@@ -64,7 +64,7 @@ func startAlone(t *testing.T, at, settings string, javaOptions ...string) {
 
 // TestAForeignEnsembleWithTLSAndUsers does what a run does, and everything that can be wrong.
 func TestAForeignEnsembleWithTLSAndUsers(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Slow)
 	certificates, others := accesstest.NewCertificates(t, "alice"), accesstest.NewCertificates(t, "bob")
 	at := guarded(t, certificates)
 	as := func(user, path string) *System {

@@ -5,14 +5,14 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
 // What real servers logged is what they acknowledged, in the order of their
 // versions, also over the kill of a server and while the others went on.
 func TestLogOfRealServers(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Slow)
 	e := launchTest(t, Options{})
 	r := NewRegisters([]Server{{"zk2", e.ClientAddr("zk2")}}, "log", 0)
 	if o := r.Create(t.Context(), r.Nodes()[0], "r0", histories.Int(0)); o.Type != histories.OK {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
@@ -52,7 +53,7 @@ func TestEveryGuardIsNeeded(t *testing.T) {
 	for _, e := range earned {
 		t.Run(e.guard, func(t *testing.T) {
 			if e.few > 100 { // the failure is rare, so the search takes seconds
-				scale.Long(t)
+				needs.Declare(t, needs.Long)
 			}
 			for seed := range uint64(most) {
 				_, err := blow(t, seed, e.storm, func(cfg *Config) {

@@ -16,6 +16,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/patience"
 	"github.com/stalemate-io/stalemate/places/links"
 	"github.com/stalemate-io/stalemate/places/local"
@@ -60,9 +61,7 @@ var small = Settings{System: "kraft", Controllers: 3, Brokers: 3, Partitions: 2,
 
 func launchTest(t *testing.T, s Settings) *Cluster {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("-short: starts real processes")
-	}
+	needs.Declare(t, needs.Servers)
 	begin := time.Now()
 	c, err := Launch(t.Context(), Options{Settings: s, Dir: t.TempDir()})
 	if err != nil {
@@ -233,9 +232,7 @@ func TestAClusterSurvivesFaults(t *testing.T) {
 }
 
 func TestAFailedLaunchReportsWhatANodePrinted(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short: starts real processes")
-	}
+	needs.Declare(t, needs.Servers)
 	dir := t.TempDir()
 	_, err := Launch(t.Context(), Options{Settings: small, Dir: dir, Program: "/bin/sh", Args: []string{"-c", "echo no such thing; exit 7"}})
 	var died *local.DiedError
@@ -270,9 +267,7 @@ func launchAndWait(dir string) {
 }
 
 func TestNodesEndWithTheProgramThatStartedThem(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short: starts real processes")
-	}
+	needs.Declare(t, needs.Servers)
 	if _, err := os.Stat("/proc/self/cmdline"); err != nil {
 		t.Skip("no /proc to look for processes in")
 	}

@@ -3,17 +3,15 @@ package processes
 import (
 	"errors"
 	"os"
-	"strconv"
 	"testing"
 
 	"go.uber.org/goleak"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/places/docker/dockertest"
 )
-
-// cycles is an environment variable: how often to start and stop a cluster.
-const cycles = "STALEMATE_CYCLES"
 
 // openFiles returns the number of open files of this process, if the system shows it.
 func openFiles(t *testing.T) int {
@@ -41,6 +39,7 @@ func TestStartingAndStoppingLeavesNothing(t *testing.T) {
 }
 
 func TestStartingAndStoppingContainersLeavesNothing(t *testing.T) {
+	needs.Declare(t, needs.Docker, needs.Long)
 	dockertest.Need(t)
 	dir := t.TempDir()
 	goThrough(t, func(i int) {
@@ -62,10 +61,8 @@ func TestStartingAndStoppingContainersLeavesNothing(t *testing.T) {
 // goThrough runs all cycles, and checks that none of them leaves a goroutine or an open
 // file behind.
 func goThrough(t *testing.T, cycle func(i int)) {
-	n, err := strconv.Atoi(os.Getenv(cycles))
-	if err != nil {
-		t.Skipf("set %s to how many cycles to go through", cycles)
-	}
+	needs.Declare(t, needs.Servers, needs.Long)
+	n := scale.Count(t, 100)
 	before := 0
 	for i := range n {
 		cycle(i)

@@ -1,22 +1,18 @@
 package scenarios
 
 import (
-	"os"
 	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/places/docker/dockertest"
 	"github.com/stalemate-io/stalemate/systems/zookeeper"
 	"github.com/stalemate-io/stalemate/toys/nodetest"
 )
-
-// everyScenario is an environment variable that makes the tests replay all scenarios with
-// real processes, which takes eight minutes.
-const everyScenario = "STALEMATE_SCENARIOS"
 
 func TestMain(m *testing.M) { nodetest.Main(m) }
 
@@ -53,14 +49,8 @@ cause lost
 `
 
 func TestProcessesBehaveLikeTheSimulator(t *testing.T) {
-	scale.Long(t)
-	if testing.Short() {
-		t.Skip("-short: starts real processes")
-	}
+	needs.Declare(t, needs.Long, needs.Servers)
 	_, err := zookeeper.Find(t.Context(), "", "")
-	if err != nil && os.Getenv(everyScenario) != "" {
-		t.Fatalf("%s is set, but %v", everyScenario, err)
-	}
 	if err != nil {
 		t.Skip("no ZooKeeper for push: ", err)
 	}
@@ -68,6 +58,7 @@ func TestProcessesBehaveLikeTheSimulator(t *testing.T) {
 }
 
 func TestContainersBehaveLikeTheSimulator(t *testing.T) {
+	needs.Declare(t, needs.Docker, needs.Long)
 	dockertest.Need(t)
 	holdAgainstSimulator(t, true)
 }
@@ -78,7 +69,7 @@ func holdAgainstSimulator(t *testing.T, containers bool) {
 	played := map[string]func() (*Scenario, error){
 		"a short scenario": func() (*Scenario, error) { return Parse("short", short) },
 	}
-	if os.Getenv(everyScenario) != "" {
+	if scale.Full(t) {
 		for _, name := range Names() {
 			played[name] = func() (*Scenario, error) { return Load(name) }
 		}

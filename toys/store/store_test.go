@@ -11,8 +11,8 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/patience"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/places/links"
 	"github.com/stalemate-io/stalemate/systems/zookeeper"
 	"github.com/stalemate-io/stalemate/toys/node"
@@ -415,9 +415,7 @@ func (b *realBench) each(t *testing.T, f func(from, to string) error) {
 const tick = 500 * time.Millisecond
 
 func ensemble(t *testing.T) *zookeeper.Ensemble {
-	if testing.Short() {
-		t.Skip("-short: starts real servers")
-	}
+	needs.Declare(t, needs.Servers)
 	if _, err := zookeeper.Find(t.Context(), "", ""); err != nil {
 		t.Skip(err)
 	}
@@ -437,7 +435,7 @@ func ensemble(t *testing.T) *zookeeper.Ensemble {
 }
 
 func TestARealEnsembleFollowsTheRules(t *testing.T) {
-	scale.Long(t)
+	needs.Declare(t, needs.Long)
 	e := ensemble(t)
 	holdStoreRules(t, func(t *testing.T) storeBench {
 		b := &realBench{loop: make(chan func(), 1<<16), stores: map[string]*Store{}, peers: e.Nodes()}

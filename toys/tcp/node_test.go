@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/testing/patience"
+	"github.com/stalemate-io/stalemate/internal/testing/ports"
 	"github.com/stalemate-io/stalemate/systems/clock"
 	"github.com/stalemate-io/stalemate/toys/node"
 )
@@ -206,15 +207,13 @@ func TestARequestWithoutAnAnswerTimesOut(t *testing.T) {
 }
 
 func TestAPeerThatDoesNotListenIsUnreachable(t *testing.T) {
-	l := listen(t)
-	address := l.Addr().String()
-	l.Close()
+	address := ports.Closed(t)
 	c := client(t, "x1", address)
 	expect(t, ask(c, "ping", soon), "", node.ErrUnreachable)
 	expect(t, ask(c, "again", soon), "", node.ErrUnreachable)
 	l, err := net.Listen("tcp", address)
 	if err != nil {
-		t.Skip("somebody has taken the port: ", err)
+		t.Fatal(err)
 	}
 	boot(t, Config{Self: "b1", New: newListener, Listener: l})
 	expect(t, ask(c, "ping", soon), "ping!", nil)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 	"github.com/stalemate-io/stalemate/toys/node"
 	"github.com/stalemate-io/stalemate/toys/tcp"
@@ -35,6 +36,7 @@ func kcat(t *testing.T, stdin string, args ...string) string {
 }
 
 func TestKcatPrintsTheMetadataOfABroker(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	c := startKraft(t, 3, 3, 4)
 	for id, address := range c.cluster.Addresses {
@@ -65,6 +67,7 @@ func commas(ids []int32) string {
 }
 
 func TestKcatProducesAndConsumes(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	c := startKraft(t, 1, 3, 2)
 	address := c.cluster.Addresses["b1"]

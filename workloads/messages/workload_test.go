@@ -8,7 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // run does all phases and gives the history, and what kept the logs from settling.
@@ -91,7 +91,7 @@ func TestEveryDefectIsFound(t *testing.T) {
 			}
 			t.Run(string(test.wrong)+" without "+lacks, func(t *testing.T) {
 				if lacks != "" && test.wrong != none {
-					scale.Long(t)
+					needs.Declare(t, needs.Long)
 				}
 				synctest.Test(t, func(t *testing.T) {
 					s := newStore(test.wrong)

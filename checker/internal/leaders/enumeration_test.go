@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/reference"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
@@ -78,18 +79,18 @@ func compareAll(t *testing.T, moves int, recordings []reference.Recording) {
 }
 
 func TestAllStoriesOfOneMoveAgreeWithTheEnumeration(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Slow)
 	compareAll(t, 1, reference.Recordings())
 }
 
 func TestAllStoriesOfTwoMovesAgreeWithTheEnumeration(t *testing.T) {
-	scale.Long(t)
+	needs.Declare(t, needs.Long)
 	compareAll(t, 2, reference.Recordings())
 }
 
 // If no term can be missing, there are few courses of events, so the stories can be longer.
 func TestAllStoriesOfRunsAgreeWithTheEnumeration(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Slow)
 	moves := 2
 	if scale.Count(t, 100) >= 100 {
 		moves = 3

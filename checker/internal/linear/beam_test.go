@@ -239,7 +239,7 @@ func TestRefuteLeavesOpenCallsToWhatWasLeftOut(t *testing.T) {
 // configurations to keep all; the beam finds an order all the same.
 func TestCrowdsAreDecided(t *testing.T) {
 	sizes := []int{500, 1000}
-	if !testing.Short() && scale.Full(t) {
+	if scale.Full(t) {
 		sizes = append(sizes, 10_000)
 	}
 	for _, operations := range sizes {

@@ -11,7 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 var played = []*model.Model{model.Bank, model.Counter, model.FencedLock, model.AckQueue, model.KeyValue, model.Registers}
@@ -191,7 +191,7 @@ func TestWitnessesOfKeysWithRepeatedAppends(t *testing.T) {
 
 // Any transaction can be an anchor: what follows it in an honest history has an order.
 func TestWitnessesOfTransactionsOnRegisters(t *testing.T) {
-	scale.Long(t)
+	needs.Declare(t, needs.Long)
 	var sizes []int
 	for seed := range 24 {
 		r := rand.New(rand.NewPCG(uint64(seed), 97))

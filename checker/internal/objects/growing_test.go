@@ -17,6 +17,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
@@ -113,7 +114,7 @@ func TestLongCountersWithLostAdditionsHaveSmallProofs(t *testing.T) {
 
 // The search for one order gives up at this length.
 func TestLagOfLongSetsAndCountersIsDecided(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Slow)
 	for _, m := range []checker.Model{checker.Set, checker.Counter} {
 		h, ops, _ := modeltest.BusyObject(checktest.ObjectOf(m), 10, order.MaxCalls+1000, 40, 1)
 		h.Keys, h.Nodes, h.Paths = []histories.Value{histories.Nil}, []string{"", "slow", "fast"}, []string{""}

@@ -13,6 +13,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/modeltest"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/script"
 )
 
@@ -397,6 +398,7 @@ func compareWithEveryOrder(t *testing.T, s *simulatedStore) (forks int) {
 }
 
 func TestLongHistoriesGetLagOrDivergence(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	const operations = 2000
 	for n, kind := range storeKinds[:6] {
 		for _, want := range []checker.Class{checker.ClassOrderedLag, checker.ClassDivergent} {

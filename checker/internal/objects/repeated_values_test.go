@@ -8,14 +8,14 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // A client sees the value change three times, from 2 on, and the writes change it only twice from
 // there. Only a search shows that. If the key is too long for the search of one key, the search of all
 // keys finds it.
 func TestALongKeyWithRepeatedValuesIsSearched(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Slow)
 	script := func(before int, versions bool) string {
 		var b strings.Builder
 		for n := range before + 4 {

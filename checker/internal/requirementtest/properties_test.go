@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
@@ -71,7 +72,7 @@ func TestRequirementsDoNotHoldOnceADefectIsShown(t *testing.T) {
 }
 
 func TestIrrelevantOperationsChangeNoAnswer(t *testing.T) {
-	scale.Slow(t)
+	needs.Declare(t, needs.Slow)
 	for name, simulate := range systems {
 		t.Run(name, func(t *testing.T) {
 			failed := failures{}

@@ -8,10 +8,12 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/internal/checktest"
 	"github.com/stalemate-io/stalemate/checker/isolation"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // Of two anomalies on different keys, allowing one leaves the other.
 func TestAllowedAnomaliesOfTransactionsHideNoOthers(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	// Each transaction misses the append of the next, which takes a long search.
 	var ring []string
 	for n := range 150 {

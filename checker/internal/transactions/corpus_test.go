@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // elleLevels are the levels that Elle names and this package has, or the one that breaks by
@@ -32,6 +33,7 @@ type corpusRow struct{ path, model, verdict string }
 
 func transactionCorpus(t *testing.T) (root string, rows []corpusRow) {
 	t.Helper()
+	needs.Declare(t, needs.Corpus)
 	root = filepath.Join("..", "..", "..", "..", "shared", "corpus", "transactions")
 	manifest, err := os.ReadFile(filepath.Join(root, "MANIFEST.tsv"))
 	if err != nil {
@@ -58,6 +60,7 @@ func judged(t *testing.T, path string) *checker.Verdict {
 }
 
 func TestCorpusRandomTransactionsGetEllesVerdicts(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	root, rows := transactionCorpus(t)
 	files := 0
 	for _, row := range rows {

@@ -2,7 +2,6 @@ package migrationtest
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -10,6 +9,7 @@ import (
 	"github.com/go-zookeeper/zk"
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems/kafka"
@@ -110,9 +110,7 @@ func (c *cluster) startAllBrokers() {
 
 func skipUnlessAskedFor(t *testing.T) {
 	t.Helper()
-	if os.Getenv("STALEMATE_MIGRATION") != "1" {
-		t.Skip("this test starts a real Kafka; run it with make test-migration or make test-broken-kafka")
-	}
+	needs.Declare(t, needs.Kafka)
 }
 
 // createNodes gives every node its folder and its ports, without starting it.

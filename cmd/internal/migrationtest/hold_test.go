@@ -8,6 +8,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 const maxHoldTime = 30 * time.Minute
@@ -18,7 +20,7 @@ func TestHold(t *testing.T) {
 	const phases = "zookeeper, waiting, hybrid, dual-write, finalized or secure-hybrid"
 	phase := os.Getenv("STALEMATE_MIGRATION_HOLD")
 	if phase == "" {
-		t.Skip("to explore a cluster by hand, set STALEMATE_MIGRATION_HOLD to " + phases)
+		needs.Declare(t, needs.Caller)
 	}
 	steps := []func(*cluster){(*cluster).startControllers, (*cluster).enterHybrid, (*cluster).enterDualWrite, (*cluster).finalize}
 	stepsByPhase := map[string]int{"zookeeper": 0, "waiting": 1, "hybrid": 2, "secure-hybrid": 2, "dual-write": 3, "finalized": 4}

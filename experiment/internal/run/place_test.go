@@ -16,6 +16,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
 	"github.com/stalemate-io/stalemate/experiment/internal/run"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/runtest"
 	"github.com/stalemate-io/stalemate/runs"
 	"github.com/stalemate-io/stalemate/systems"
@@ -124,6 +125,7 @@ var settings = plan.Settings{
 }
 
 func TestANewPlaceRunsAWholeExperiment(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	asked := settings
 	asked.Faults = "kill-follower"
 	asked.FaultFor = 100 * time.Millisecond
@@ -153,7 +155,10 @@ func TestANewPlaceRunsAWholeExperiment(t *testing.T) {
 	}
 }
 
-func TestANewPlacePassesTheSuite(t *testing.T) { placetest.Run(t, memory{}, settings) }
+func TestANewPlacePassesTheSuite(t *testing.T) {
+	needs.Declare(t, needs.Servers)
+	placetest.Run(t, memory{}, settings)
+}
 
 func TestAFaultThatANewPlaceLacksIsRefused(t *testing.T) {
 	asked := settings

@@ -15,6 +15,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 func TestOnlyCommittedRecordsCount(t *testing.T) {
@@ -97,6 +99,7 @@ func FuzzRecordsNeverPanic(f *testing.F) {
 
 // The recordings are from Kafka 3.9.2. They are in the corpus beside the clone.
 func TestRecordedMigrations(t *testing.T) {
+	needs.Declare(t, needs.Corpus)
 	const corpus = "../../../../shared/corpus/migration"
 	if _, err := os.Stat(corpus); err != nil {
 		t.Skip("the corpus is not beside this clone")

@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
@@ -55,6 +56,7 @@ func savedMapping(t *testing.T, o convert.Options, text string) mapping.Mapping 
 // A plain log gets the right answer, whatever columns it has besides. With a twist, the answer may also be undecided
 // or a question, and is right once the twist is explained. A saved mapping changes no answer.
 func TestGeneratedLogsGetNoWrongAnswer(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	for _, kind := range logKinds {
 		for _, twist := range kind.twists {
 			t.Run(kind.name+" "+twist, func(t *testing.T) {

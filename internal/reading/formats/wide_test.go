@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // wideTable returns 300 linearizable operations with further columns, as rows or as events.
@@ -33,7 +33,7 @@ func wideTable(columns int, asEvents bool) string {
 }
 
 func TestMemoryIsLinearInColumns(t *testing.T) {
-	scale.Long(t)
+	needs.Declare(t, needs.Long)
 	allocated := func(text string) uint64 {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)

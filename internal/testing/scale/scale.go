@@ -61,21 +61,3 @@ func Full(t testing.TB) bool {
 	t.Helper()
 	return scalePercent(t) >= full
 }
-
-// Slow skips a test at the scale of a plain make test. It is for tests that take more than a second of CPU, and that
-// continuous integration must still run.
-func Slow(t testing.TB) {
-	t.Helper()
-	if !HasFloors(t) {
-		t.Skip("is slow; make test SLOW=1 runs it")
-	}
-}
-
-// Long skips a test unless tests do all of their work. It is for slow tests that have no count to
-// reduce.
-func Long(t testing.TB) {
-	t.Helper()
-	if !Full(t) {
-		t.Skip("takes long; make test-long runs it")
-	}
-}

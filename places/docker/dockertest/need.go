@@ -9,10 +9,11 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/places/docker"
 )
 
-// Variable is the environment variable that enables such tests, if it is not empty.
+// Variable is the environment variable that enables such tests outside the tiers, if it is not empty.
 const Variable = "STALEMATE_DOCKER"
 
 // Need skips a test unless Docker was asked for, and fails it if Docker was asked for but is
@@ -20,7 +21,7 @@ const Variable = "STALEMATE_DOCKER"
 func Need(t testing.TB) {
 	t.Helper()
 	if os.Getenv(Variable) == "" {
-		t.Skip(Variable + " is not set: see make test-docker")
+		needs.Declare(t, needs.Docker)
 	}
 	engine, err := docker.Connect(t.Context())
 	if err != nil {

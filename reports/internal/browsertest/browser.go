@@ -1,5 +1,3 @@
-//go:build browser
-
 // Package browsertest is for tests that look at pages in a real browser. One
 // Chromium serves all tests of a package, each in a tab of its own; a test in
 // whose tab something was complained of on the console fails.

@@ -1,5 +1,3 @@
-//go:build browser
-
 package browsertest
 
 import "github.com/chromedp/chromedp"

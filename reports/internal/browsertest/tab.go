@@ -1,5 +1,3 @@
-//go:build browser
-
 package browsertest
 
 import (
@@ -19,6 +17,8 @@ import (
 	"github.com/chromedp/cdproto/log"
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
+
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 // actionTimeout limits each action on a page.
@@ -51,8 +51,9 @@ type Tab struct {
 // Open opens an empty tab, or skips the test where no Chromium is installed.
 func Open(t testing.TB, screen Screen) *Tab {
 	t.Helper()
+	needs.Declare(t, needs.Browser)
 	if findChromium() == "" {
-		t.Skip("no Chromium is installed, so that the pages are not tried in a browser; scripts/ensure-chromium installs one, " + Variable + " names another")
+		t.Skip("no Chromium is installed, so that the pages are not tried in a browser; scripts/install-test-tools browser installs one, " + Variable + " names another")
 	}
 	if err := start(); err != nil {
 		t.Fatal(err)

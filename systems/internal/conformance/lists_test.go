@@ -62,11 +62,6 @@ var systemLists = []systemList{
 		entry:   onlyIf(runsOn(systems.Containers), systemName),
 		except:  []string{"kafka-zk", "kafka-kraft"}, // in the target kafka-images
 	},
-	{
-		name: "the target test-docker", file: "make/servers.mk",
-		pattern: `\ntest-docker:.*(\n\t.*)*`,
-		entry:   onlyIf(runsOn(systems.Containers), systemFolder),
-	},
 }
 
 func TestEveryListHasEverySystem(t *testing.T) {

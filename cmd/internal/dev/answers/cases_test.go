@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -59,26 +58,16 @@ func TestTheSampleThinsOnlyLargeFolders(t *testing.T) {
 	}
 }
 
-func TestWhatIsMissingIsNoted(t *testing.T) {
-	missing := []release{{name: "no-such-commit"}}
-	t.Setenv(leftOutVariable, "")
-	if _, err := dropMissingReleases(t.Context(), missing); err == nil {
-		t.Errorf("no error for a missing commit without %s", leftOutVariable)
+func TestAMissingCommitIsAnError(t *testing.T) {
+	_, err := release{name: "no-such-commit"}.buildProgram(t.Context(), t.TempDir())
+	if err == nil || !strings.Contains(err.Error(), "git fetch --unshallow") {
+		t.Errorf("got %v, want advice on shallow clones", err)
 	}
+}
 
-	dir := t.TempDir()
-	leftOut := filepath.Join(dir, "left-out.txt")
-	t.Setenv(leftOutVariable, leftOut)
-	if present, err := dropMissingReleases(t.Context(), missing); err != nil || len(present) > 0 {
-		t.Errorf("got %v, %v, want no release", present, err)
-	}
-	corpus := filepath.Join(dir, "corpus")
+func TestWithoutTheCorpusTheSimulatedRunsRemain(t *testing.T) {
+	corpus := filepath.Join(t.TempDir(), "corpus")
 	if cases, isComplete, err := (options{corpus: corpus}).selectedCases(); err != nil || isComplete || len(cases) == 0 {
 		t.Errorf("got %d cases, isComplete %v, %v, want the simulated runs", len(cases), isComplete, err)
-	}
-	want := fmt.Sprintf("the comparison with the answers of no-such-commit: this clone lacks that commit\n"+
-		"the answers for the corpus: %s is missing\n", corpus)
-	if got, err := os.ReadFile(leftOut); err != nil || string(got) != want {
-		t.Errorf("got %q, %v, want %q", got, err, want)
 	}
 }

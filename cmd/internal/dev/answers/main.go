@@ -66,10 +66,7 @@ func run(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	chosen, err := dropMissingReleases(ctx, o.selectedReleases())
-	if err != nil || len(chosen) == 0 {
-		return err
-	}
+	chosen := o.selectedReleases()
 	cases, isComplete, err := o.selectedCases()
 	if err != nil {
 		return err
@@ -142,9 +139,7 @@ func (o options) selectedCases() (cases []testCase, isComplete bool, err error) 
 		return nil, false, err
 	}
 	if len(rows) == 0 {
-		if err := noteLeftOut("the answers for the corpus: " + o.corpus + " is missing"); err != nil {
-			return nil, false, err
-		}
+		fmt.Println("left out: the answers for the corpus, since", o.corpus, "is missing")
 	}
 	if o.sample {
 		cases, err = sampleCases(rows, o.generatedFiles)

@@ -10,11 +10,11 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 func TestHistoriesAreHonestOrBrokenAsTheirRowsSay(t *testing.T) {
-	scale.Long(t)
+	needs.Declare(t, needs.Long)
 	for _, r := range modelRows(600) {
 		r.clients = min(r.clients, 3)
 		h, err := r.generateHistory()

@@ -46,6 +46,7 @@ var layers = slices.Concat(
 		"histories/...",
 		"internal/metadata/... internal/machine/...",
 		"internal/text/... internal/algorithms/... systems/clock",
+		"internal/testing/needs", // last, since helpers for tests on all layers use it
 	},
 )
 

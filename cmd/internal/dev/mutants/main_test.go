@@ -13,11 +13,14 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 const sample = "cmd/internal/dev/mutants/testdata/sample"
 
 func TestEachMutantOfASampleMeetsItsFate(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	if runtime.GOOS == "windows" {
 		t.Skip("needs sh")
 	}

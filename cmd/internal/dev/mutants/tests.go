@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/mutants/choice"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
@@ -24,6 +25,7 @@ import (
 type test struct {
 	binary, folder, name string
 	percent              string // how many of its random histories it makes
+	provided             []needs.Need
 
 	// What it did without a mutant:
 	cost    time.Duration // of CPU
@@ -132,9 +134,9 @@ func (t *test) runOnce(ctx context.Context, mutants []*mutant, limit time.Durati
 		fmt.Fprint(&numbers, m.number, " ")
 	}
 	script := fmt.Sprintf(`ulimit -c 0; ulimit -t %d; ulimit -d %d; exec "$@"`, limit/time.Second, maxMemoryKB)
-	c := exec.CommandContext(ctx, "sh", append([]string{"-c", script, "sh", t.binary, "-test.run", "^" + t.name + "$", "-test.failfast", "-test.short"}, flags...)...)
+	c := exec.CommandContext(ctx, "sh", append([]string{"-c", script, "sh", t.binary, "-test.run", "^" + t.name + "$", "-test.failfast"}, flags...)...)
 	c.Dir = t.folder
-	c.Env = append(os.Environ(), choice.Variable+"="+numbers.String(), scale.Variable+"="+t.percent,
+	c.Env = append(os.Environ(), choice.Variable+"="+numbers.String(), scale.Variable+"="+t.percent, needs.Setting(t.provided...),
 		"RAPID_SEED=1", "RAPID_NOFAILFILE=true", "RAPID_SHRINKTIME=1ns", "GOTRACEBACK=none")
 	var stderr bytes.Buffer
 	c.Stderr = &stderr
@@ -153,12 +155,20 @@ func (t *test) runOnce(ctx context.Context, mutants []*mutant, limit time.Durati
 	return o, nil
 }
 
+// minPercentForSlowTests keeps slow tests out of the first round, which tries every mutant.
+const minPercentForSlowTests = 10
+
 // runBaseline runs a test without a mutant, and notes its cost and whether it makes random histories.
 func (t *test) runBaseline(ctx context.Context, percent int, limit time.Duration) (testOutcome, error) {
 	t.percent = strconv.Itoa(percent)
+	t.provided = []needs.Need{needs.Corpus}
+	if percent >= minPercentForSlowTests {
+		t.provided = append(t.provided, needs.Slow, needs.Long)
+	}
 	log := t.binary + "." + t.name // of the variables and files that the test uses
 	o, err := t.run(ctx, nil, limit+time.Second, "-test.testlogfile", log)
 	used, _ := os.ReadFile(log) // a test that crashed leaves none
-	t.cost, t.random = o.cost, bytes.Contains(used, []byte(scale.Variable))
+	t.cost = o.cost
+	t.random = bytes.Contains(used, []byte(scale.Variable)) || bytes.Contains(used, []byte(needs.Variable))
 	return o, err
 }

@@ -14,6 +14,8 @@ import (
 	"runtime"
 	"slices"
 	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 var (
@@ -43,7 +45,7 @@ func digestOf(p insertionPoint, text []byte) (string, error) {
 // TestPort lists all that a port to this version of Go has to look at.
 func TestPort(t *testing.T) {
 	if *portDir == "" {
-		t.Skip("make port-go runs it")
+		needs.Declare(t, needs.Caller) // make port-go runs it
 	}
 	tool, err := findGo(t.Context(), ".")
 	if err != nil {

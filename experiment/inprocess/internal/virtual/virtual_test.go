@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/experiment/internal/place/placetest"
 	"github.com/stalemate-io/stalemate/experiment/internal/plan"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -33,6 +34,7 @@ func (s *unsupervised) DiskWaits() *atomic.Int64                             { r
 
 // The suite has subtests, which a bubble does not allow. So this runs in real time, on nodes that share a map.
 func TestThePlacePassesTheSuite(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	var mu sync.Mutex
 	values := map[string]histories.Value{}
 	do := func(_ context.Context, op systems.Op) systems.Outcome {

@@ -17,9 +17,11 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/dev/planted/paxos"
 	"github.com/stalemate-io/stalemate/experiment/inprocess"
 	"github.com/stalemate-io/stalemate/internal/machine/testreports"
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 func TestABugOfEachStoreIsFound(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	for name, cluster := range map[string]inprocess.Cluster[host.Store]{"raft": Raft(planted.LeaseRead), "isr": ISR("early-shrink")} {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv(testreports.Variable, t.TempDir())
@@ -32,12 +34,14 @@ func TestABugOfEachStoreIsFound(t *testing.T) {
 }
 
 func TestTheCorrectStoresPass(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	t.Setenv(testreports.Variable, t.TempDir())
 	Raft(planted.None).Hunt(t, 2*time.Second)
 	ISR(planted.None).Hunt(t, 2*time.Second)
 }
 
 func TestALeaseIsSafeOnlyWithinItsDrift(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	if flag.Lookup("stalemate.seeded").Value.String() == "false" || runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
 		t.Skip("it needs the seeded runtime")
 	}
@@ -77,7 +81,7 @@ func TestMain(m *testing.M) {
 func TestOneTry(t *testing.T) {
 	file := os.Getenv("OUTCOME")
 	if file == "" {
-		t.Skip("make hunt-bench runs it")
+		needs.Declare(t, needs.Caller) // make hunt-bench runs it
 	}
 	var outcome inprocess.Outcome
 	switch bug := planted.Bug(os.Getenv("BUG")); os.Getenv("STORE") {

@@ -10,9 +10,14 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
-func TestFilesAnswerAsOnLinux(t *testing.T) { compareWithLinux(t, runFileProgram, onLinuxDisk) }
+func TestFilesAnswerAsOnLinux(t *testing.T) {
+	needs.Declare(t, needs.Slow)
+	compareWithLinux(t, runFileProgram, onLinuxDisk)
+}
 
 type fileProgram struct {
 	*program

@@ -13,9 +13,14 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
-func TestSocketsAnswerAsOnLinux(t *testing.T) { compareWithLinux(t, runSocketProgram, onLinuxNetwork) }
+func TestSocketsAnswerAsOnLinux(t *testing.T) {
+	needs.Declare(t, needs.Slow)
+	compareWithLinux(t, runSocketProgram, onLinuxNetwork)
+}
 
 // settleTime is the pause after each call, in which its packets arrive.
 const settleTime = time.Millisecond

@@ -5,9 +5,12 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 )
 
 func TestUnixSocketsAnswerAsOnLinux(t *testing.T) {
+	needs.Declare(t, needs.Slow)
 	compareWithLinux(t, runUnixProgram, func(f func(world)) {
 		onLinuxDisk(func(w world) {
 			check(unix.Unshare(unix.CLONE_NEWNET)) // for its abstract names
