@@ -126,7 +126,8 @@ func nothingIsLost(t *testing.T, run *runs.Run, counted workloads.Counts) {
 	if !summary.Whole || summary.Events != index {
 		t.Errorf("the history is cut off after %d events: %v", index, summary.Warnings)
 	}
-	if ends.OK != counted.OK || ends.Failed != counted.Failed || ends.Unknown != counted.Unknown || int64(invoked) != counted.Completed()+int64(len(open)) {
+	// An accepted reassignment counts as a success, but is recorded as failed: see package leadership.
+	if ends.OK != counted.OK-counted.Accepted || ends.Failed != counted.Failed+counted.Accepted || ends.Unknown != counted.Unknown || int64(invoked) != counted.Completed()+int64(len(open)) {
 		t.Errorf("clients counted %+v, recorded are %d invoked, %+v, and %d open", counted, invoked, ends, len(open))
 	}
 	if len(open) > 0 { // all clients have said that they ended

@@ -1,6 +1,7 @@
 package experiment
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
@@ -24,6 +25,9 @@ func TestSystemsInContainersHaveTheShapeThatTheySay(t *testing.T) {
 
 func haveTheirShape(t *testing.T, p systems.Place) {
 	for _, s := range Systems() {
+		if !slices.Contains(s.Describe().Places, p) {
+			continue
+		}
 		t.Run(s.Describe().Name, func(t *testing.T) {
 			if _, isKafka := s.(*kafka.System); isKafka {
 				needs.Declare(t, needs.Kafka)
@@ -34,7 +38,8 @@ func haveTheirShape(t *testing.T, p systems.Place) {
 			running, err := s.Start(t.Context(), p, t.TempDir())
 			must(t, err)
 			defer running.Close()
-			got, want := systems.ShapeOf(running), s.Shape(p)
+			got, want := systems.ShapeOf(running), systems.ShapeIn(s, p)
+			got.Equipment = want.Equipment           // it describes the machine, not the cluster
 			got.Reconfigurable = want.Reconfigurable // it depends on settings, which a cluster does not show
 			if got != want {
 				t.Errorf("it runs with %+v, and says %+v", got, want)

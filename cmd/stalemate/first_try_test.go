@@ -47,7 +47,7 @@ func TestTheFirstTry(t *testing.T) {
 			{"run x.yaml", exitFailed, "panic: Invalid nodeID 0"},
 			{"hunt x.yaml --repeat 0 --parallel 1", exitUndecided, "CRASHED: 1 finding in 3 trials"},
 		}},
-		{name: "two claim to lead", file: "two-claim-to-lead", edit: []string{" | head -1", ""},
+		{name: "two claim to lead", file: "two-claim-to-lead", edit: []string{" | head -1", "", "depose-within: 5s", "depose-within: 20s", "time: 11s", "time: 30s"},
 			commands: []command{{"run x.yaml", exitHolds, ", isolate-leader n2"}}},
 		{name: "an empty folder", file: "dir-not-empty", quick: true, commands: []command{{"run x.yaml --try", exitHolds, "200 OK 7"}}},
 	} {

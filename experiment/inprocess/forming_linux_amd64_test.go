@@ -8,6 +8,7 @@ import (
 	"os"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -88,14 +89,14 @@ func init() {
 		change: func(t *testing.T, c *inprocess.Cluster[*primary]) {
 			setFlag(t, "stalemate.time", "1ms")
 			c.Settings = map[string]string{"first-start": "kill n1 99"}
-			starts := 0
+			var starts atomic.Int32
 			start := c.Start
 			c.Start = func(ctx context.Context, n *inprocess.Node) (*primary, error) {
-				starts++
+				starts.Add(1)
 				return start(ctx, n)
 			}
 			c.Setup = func(context.Context, *primary) error {
-				if starts > 3 {
+				if starts.Load() > 3 {
 					return errors.New("a node has started twice")
 				}
 				return nil

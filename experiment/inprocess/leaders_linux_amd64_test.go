@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 // Later it leads again, but only for one write. The nodes share variables in place of a protocol.
 func TestAShortReignIsNotMissed(t *testing.T) {
 	needs.Declare(t, needs.Slow)
+	var mu sync.Mutex
 	values := map[string]string{}
 	atKill := map[string]string{}
 	var killed time.Time
@@ -26,10 +28,16 @@ func TestAShortReignIsNotMissed(t *testing.T) {
 	}
 	c := inprocess.Cluster[string]{
 		Start: func(ctx context.Context, n *inprocess.Node) (string, error) {
-			context.AfterFunc(ctx, func() { killed = time.Now() })
+			context.AfterFunc(ctx, func() {
+				mu.Lock()
+				defer mu.Unlock()
+				killed = time.Now()
+			})
 			return n.Name, nil
 		},
 		Do: func(_ context.Context, node string, op inprocess.Op) (string, error) {
+			mu.Lock()
+			defer mu.Unlock()
 			switch {
 			case op.F == "read" && node == "n1" && between(0, 2):
 				return atKill[op.Key], nil
@@ -54,22 +62,31 @@ func TestAShortReignIsNotMissed(t *testing.T) {
 // n1 leads, then n2, then n1 again, and each tells the truth. The bug is that n1 has then lost the writes of n2.
 func TestANodeWithoutTermsIsElectedAgain(t *testing.T) {
 	needs.Declare(t, needs.Slow)
+	var mu sync.Mutex
 	values := map[string]map[string]string{"n1": {}, "n2": {}}
 	var killed time.Time // the kill of n3 only starts the script
 	leads := func(node string) (uint64, bool) {
+		mu.Lock()
+		defer mu.Unlock()
 		s := time.Since(killed).Seconds()
 		return 0, (node == "n1" && (killed.IsZero() || s > 2.9)) || (node == "n2" && 2 < s && s < 2.8)
 	}
 	c := inprocess.Cluster[string]{
 		Leads: leads,
 		Start: func(ctx context.Context, n *inprocess.Node) (string, error) {
-			context.AfterFunc(ctx, func() { killed = time.Now() })
+			context.AfterFunc(ctx, func() {
+				mu.Lock()
+				defer mu.Unlock()
+				killed = time.Now()
+			})
 			return n.Name, nil
 		},
 		Do: func(_ context.Context, node string, op inprocess.Op) (string, error) {
 			if _, ok := leads(node); !ok {
 				return "", inprocess.ErrRefused
 			}
+			mu.Lock()
+			defer mu.Unlock()
 			if op.F == "write" {
 				values[node][op.Key] = op.Value
 				values["n2"][op.Key] = op.Value

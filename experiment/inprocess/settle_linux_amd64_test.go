@@ -3,6 +3,7 @@ package inprocess_test
 import (
 	"context"
 	"fmt"
+	"sync"
 	"testing"
 	"time"
 
@@ -18,12 +19,15 @@ func TestAWriteOnItsWayIsNoDivergence(t *testing.T) {
 		value string
 		at    time.Time
 	}
+	var mu sync.Mutex
 	writes := map[string][]write{}
 	lag := map[string]time.Duration{"n1": 100 * time.Millisecond, "n2": 120 * time.Millisecond, "n3": 140 * time.Millisecond}
 	c := inprocess.Cluster[string]{
 		Reads: map[string]stalemate.Level{"get": "eventual"},
 		Start: func(_ context.Context, n *inprocess.Node) (string, error) { return n.Name, nil },
 		Do: func(_ context.Context, node string, op inprocess.Op) (value string, _ error) {
+			mu.Lock()
+			defer mu.Unlock()
 			if op.F == "write" {
 				writes[op.Key] = append(writes[op.Key], write{op.Value, time.Now()})
 			}

@@ -114,7 +114,9 @@ func TestEveryFaultTakesEffect(t *testing.T) {
 	if after := l.ofPods("status.podIP"); slices.Contains(before, after[0]) {
 		t.Errorf("the addresses were %v, and are %v", before, after)
 	}
-	if codes := l.ofPods("status.containerStatuses[*].lastState.terminated.exitCode"); !slices.Equal(codes, []string{"137"}) {
+	const exitCodes = "status.containerStatuses[*].lastState.terminated.exitCode"
+	l.await(time.Minute, "the kubelet has reported the kill", func() bool { return len(l.ofPods(exitCodes)) > 0 })
+	if codes := l.ofPods(exitCodes); !slices.Equal(codes, []string{"137"}) {
 		t.Errorf("servers have ended with %v, want one SIGKILL", codes)
 	}
 }

@@ -3,6 +3,7 @@ package etcdraft
 import (
 	"context"
 	"errors"
+	"flag"
 	"net"
 	"slices"
 	"testing"
@@ -44,20 +45,20 @@ func TestARepeatedProposalIsAppliedOnce(t *testing.T) {
 	cluster("read-index", (*Store).Get).Replay(t, "testdata/repeated-proposal.txt")
 }
 
-// With Hunt in place of Search, this test would fail with the same text.
+// A hunt found this schedule. With Replay in place of Search, this test would fail with the same text.
 func TestADeposedLeaderServesStaleReads(t *testing.T) {
-	c := cluster("if-leader", (*Store).GetIfLeader)
-	isDeposed := func(i stalemate.Incident) bool { return i.DeposedLeader }
-	// A hunt stops at its first violation. That can be too small to name a node, so this goes on to one that does.
-	for range 8 {
-		outcome := c.Search(t, 15*time.Second)
-		t.Log(outcome.Summary)
-		for _, found := range outcome.Findings {
-			t.Log(found.Text)
-			if found.Result != nil && slices.ContainsFunc(found.Result.Incidents, isDeposed) {
-				return
-			}
-		}
+	schedule := flag.Lookup("stalemate.schedule").Value // it takes any text
+	defer func(before string) { _ = schedule.Set(before) }(schedule.String())
+	_ = schedule.Set("testdata/deposed-leader.txt")
+
+	outcome := cluster("if-leader", (*Store).GetIfLeader).Search(t, time.Minute)
+	if len(outcome.Findings) == 0 {
+		t.Fatal(outcome.Summary)
 	}
-	t.Error("no hunt showed a deposed leader")
+	found := outcome.Findings[0]
+	t.Log(found.Text)
+	isDeposed := func(i stalemate.Incident) bool { return i.DeposedLeader }
+	if found.Result == nil || !slices.ContainsFunc(found.Result.Incidents, isDeposed) {
+		t.Error("the finding shows no deposed leader")
+	}
 }

@@ -142,7 +142,7 @@ func (r *results) leftOut() map[string][]string {
 	byReason := map[string][]string{}
 	for id, reason := range r.skipped {
 		if !r.passed[id] && !r.failed[id] {
-			byReason[reason] = append(byReason[reason], id.dir+"."+id.name)
+			byReason[reason] = append(byReason[reason], id.String())
 		}
 	}
 	return byReason
@@ -158,8 +158,8 @@ func (r *results) printSummary(list io.Writer) {
 		fmt.Fprintf(r.out, "left out: %4d  %s\n", len(names), reason)
 		fmt.Fprintf(list, "%s\n\t%s\n", reason, strings.Join(names, "\n\t"))
 	}
-	for id := range r.failed {
-		fmt.Fprintf(r.out, "failed: %s.%s\n", id.dir, id.name)
+	for _, id := range slices.SortedFunc(maps.Keys(r.failed), func(a, b symbol) int { return cmp.Compare(a.String(), b.String()) }) {
+		fmt.Fprintln(r.out, "failed:", id)
 	}
 	fmt.Fprintf(r.out, "%d passed, %d failed, %d skipped\n", len(r.passed), len(r.failed), skipped)
 }

@@ -21,6 +21,8 @@ const (
 // A symbol is a function, method or variable at the top level of the package in dir.
 type symbol struct{ dir, name string }
 
+func (s symbol) String() string { return s.dir + "." + s.name }
+
 // A test is a function that go test runs.
 type test struct {
 	symbol

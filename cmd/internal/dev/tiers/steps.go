@@ -47,7 +47,7 @@ var steps = []step{
 	{longTier, "race", "computing", getTools, &suite{groups: in(quickTests, slowTests), scale: quickScale, wrapper: raceDetector, flags: "-race" + patient}},
 	{longTier, "race", "servers", getServers, &suite{groups: in(zooKeeperTests, serverTests), scale: quickScale, wrapper: raceDetector, flags: "-race" + patient}},
 	{longTier, "all-cases", "", getTools, &suite{groups: in(quickTests, slowTests, longTests), scale: fullScale, flags: patient}},
-	{longTier, "more-servers", "", getServers, &suite{groups: in(longServerTests), scale: fullScale, flags: waiting + patient}},
+	{longTier, "more-servers", "", getServers, &suite{groups: in(longServerTests), scale: fullScale, flags: "-p 2 -parallel 4" + patient}},
 	{longTier, "more-browser", "", getBrowser, &suite{groups: in(longBrowserTests), scale: fullScale, flags: alone}},
 	{longTier, "more-docker", "", getKafka, &suite{groups: in(longDockerTests), scale: fullScale, wrapper: "scripts/with-images all", flags: alone + patient}},
 	{longTier, "compose", "", "make test-compose", nil},

@@ -35,7 +35,7 @@ type suite struct {
 func (s suite) selectTests(tests []test, o options) (selected []test) {
 	for _, t := range tests {
 		isInGroup := slices.ContainsFunc(s.groups, func(g *group) bool { return g.includes(t) })
-		if isInGroup && o.only.MatchString(t.dir+"."+t.name) && s.covers(t, build.Default) {
+		if isInGroup && o.only.MatchString(t.String()) && s.covers(t, build.Default) {
 			selected = append(selected, t)
 		}
 	}
