@@ -242,7 +242,7 @@ func decodeStream(w *window, format Format, take func(*decoded) error) (ending, 
 	})
 	for b := range order {
 		if err := b.give(take); err != nil {
-			return end, err
+			return ending{}, err // the decoder may still write to end
 		}
 		recycle(free, b)
 	}
