@@ -76,11 +76,15 @@ func (s *seededGoroutine) sleep(length int64) {
 	s.inKernel = false
 }
 
-// SeededLoad is called by the loads of package atomic, which are inlined.
+// SeededLoad is called by the loads of package atomic, which are inlined unless the race detector is on.
 //
 //go:noinline
 func SeededLoad() {
-	if seededInNode() && seededKindOf(sys.GetCallerPC()) == programCaller {
+	caller := sys.GetCallerPC()
+	if raceenabled {
+		caller = seededCallerOfCaller(getfp())
+	}
+	if seededInNode() && seededKindOf(caller) == programCaller {
 		seededSpend(seededLoadCost)
 	}
 }
