@@ -40,6 +40,7 @@ func haveTheirShape(t *testing.T, p systems.Place) {
 			defer running.Close()
 			got, want := systems.ShapeOf(running), systems.ShapeIn(s, p)
 			got.Equipment = want.Equipment           // it describes the machine, not the cluster
+			got.FixedLeader = want.FixedLeader       // only a failover would show it
 			got.Reconfigurable = want.Reconfigurable // it depends on settings, which a cluster does not show
 			if got != want {
 				t.Errorf("it runs with %+v, and says %+v", got, want)

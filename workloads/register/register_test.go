@@ -248,7 +248,8 @@ func TestSettlingAsksUntilAllNodesAgree(t *testing.T) {
 		}
 		f.behind["n2"], f.hung["n3"] = 5, true
 		time.AfterFunc(3*time.Second, func() { f.mu.Lock(); f.hung["n3"] = false; f.mu.Unlock() })
-		time.AfterFunc(6*time.Second, func() { f.mu.Lock(); f.behind["n2"] = 0; f.mu.Unlock() })
+		// At exactly 6 s, this timer and the next poll could fire in either order.
+		time.AfterFunc(6*time.Second-time.Millisecond, func() { f.mu.Lock(); f.behind["n2"] = 0; f.mu.Unlock() })
 		start := time.Now()
 		if err := w.Settle(t.Context()); err != nil {
 			t.Error(err)

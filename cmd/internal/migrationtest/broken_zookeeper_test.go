@@ -109,10 +109,12 @@ func TestBrokenZnodes(t *testing.T) {
 		expectCleanPass(t, flags...)
 	})
 	c.run("a registration without a broker", func(t *testing.T) {
-		registration, _, err := c.zooKeeper.Get("/brokers/ids/1")
-		c.must("read a registration", err)
+		// The znode has its own addresses from the start, or the controller could pass on the addresses of broker 1.
+		fields := awaitZnode[topicZnode](c, "/brokers/ids/1")
+		fields["endpoints"] = json.RawMessage(fmt.Sprintf(`["INTERNAL://%s","CLIENT://%s"]`, c.unusedAddress(), c.unusedAddress()))
+		registration, err := json.Marshal(fields)
+		c.must("encode the registration", err)
 		c.createZnode("/brokers/ids/8", string(registration))
-		c.setZnodeField("/brokers/ids/8", "endpoints", fmt.Sprintf(`["INTERNAL://%s","CLIENT://%s"]`, c.unusedAddress(), c.unusedAddress()))
 		r := watchOnce(t, undecided, flags...)
 		r.expectReservations(t, "registration")
 		r.expectRemedy(t, "Delete the broker's znode")

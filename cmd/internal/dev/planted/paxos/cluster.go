@@ -58,19 +58,22 @@ func (s *Store) run(ctx context.Context) {
 	ticker := time.NewTicker(tickInterval)
 	defer ticker.Stop()
 	for {
+		event := s.tick
 		select {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-			s.tick()
-		case event := <-s.events:
-			event()
+		case event = <-s.events:
 		}
+		s.mu.Lock()
+		event()
 		for range len(s.events) {
 			event := <-s.events
 			event()
 		}
-		for _, p := range s.flush() {
+		packets := s.flush()
+		s.mu.Unlock()
+		for _, p := range packets {
 			_, _ = s.node.Packets.WriteTo(p.text, inprocess.Addr(p.to)) // any packet may be lost
 		}
 	}

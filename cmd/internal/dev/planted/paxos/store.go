@@ -3,6 +3,7 @@ package paxos
 import (
 	"math/rand/v2"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -22,6 +23,9 @@ const (
 
 // Store is a running node: an acceptor, a learner, and at times the proposer.
 type Store struct {
+	// mu lets the invariant read the state, which only run changes.
+	mu sync.Mutex
+
 	node          *inprocess.Node
 	bug           planted.Bug
 	events        chan func()
