@@ -27,8 +27,12 @@ func expectDeposedBroker(t *testing.T, args ...string) {
 		t.Fatal(err)
 	}
 	i := slices.IndexFunc(v.Episodes, func(e checker.Episode) bool { return e.DeposedLeader })
-	if i < 0 || len(v.Warnings) > 0 || v.Paths["broker"] == nil {
-		t.Fatalf("expected a deposed leader, the path broker and no warning: %s", out)
+	// Two warnings are true of some runs: the isolated broker may be the controller, and a read may come between two partitions' updates.
+	isUnexpected := func(n checker.Note) bool {
+		return n.Code != checker.CodeDeposedController && n.Code != checker.CodeSkew
+	}
+	if i < 0 || slices.ContainsFunc(v.Notes, isUnexpected) || v.Paths["broker"] == nil {
+		t.Fatalf("expected a deposed leader, the path broker and no other warning: %s", out)
 	}
 	e := v.Episodes[i]
 	if e.Key == "" || e.Path != "fetch" || e.Successor.Node == e.Node || len(e.Faults()) == 0 || !slices.Contains(e.Faults()[0].Targets, e.Node) {
