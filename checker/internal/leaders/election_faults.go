@@ -95,12 +95,13 @@ func (t *instanceTenure) partitionAtElection() *recorded.Fault {
 // There is one exception. If the old leader was cut off, faults at particular nodes of the store are
 // left out. Healing such a node would not have helped, since the old leader could not reach it anyway.
 func (all electionFaults) findSustaining(pair *leaderPair, overlap span) []*recorded.Fault {
-	ofStore := all.storeIndex.inForceDuring(overlap)
+	// The overlap may have begun before it was seen, as early as the takeover.
+	sinceTakeover := span{min(overlap.from, pair.next.began.Earliest), overlap.to}
+	ofStore := all.storeIndex.inForceDuring(sinceTakeover)
 	if slices.ContainsFunc(pair.faults, cutsOff) {
 		ofStore = slices.DeleteFunc(ofStore, func(f *recorded.Fault) bool { return len(f.Targets) > 0 })
 	}
-	sinceTakeover := span{min(overlap.from, pair.next.began.Earliest), overlap.to}
-	return slices.Concat(pair.faults, pair.old.faultIndex.inForceDuring(overlap), pair.next.faultIndex.inForceDuring(sinceTakeover), ofStore)
+	return slices.Concat(pair.faults, pair.old.faultIndex.inForceDuring(sinceTakeover), pair.next.faultIndex.inForceDuring(sinceTakeover), ofStore)
 }
 
 // replacesLivingLeader reports whether the old leader had the chance to go on beside the new one.

@@ -40,6 +40,17 @@ func TestLaterFaultsDoNotHideTheHealThatEndedAnOverlap(t *testing.T) {
 	}
 }
 
+// b took over between 7 s and 8 s, so a heal at 7.5 s may be the only reason why a resigned.
+func TestAHealBeforeAnOverlapWasSeenMayHaveEndedIt(t *testing.T) {
+	const story = "0s members a b c role=instance; 0s a leads; 2s start-split; 5s start-pause a; 7.4s stop-pause a; " +
+		"8s b leads earliest=7s; 8.2s a works; 8.3s a resigns; 19s b claims"
+	for heal, want := range map[string]string{"4s": "no", "7.5s": "open", "12s": "no"} {
+		if got := answerOnOverlap(t, story, heal+" stop-split"); strings.Fields(got)[0] != want {
+			t.Errorf("with a heal at %s: got %q, want %q", heal, got, want)
+		}
+	}
+}
+
 func TestAPauseOfTheLeaderDoesNotHideTheHealOfTheStore(t *testing.T) {
 	const story = "0s members a b c role=instance; 0s a leads; 2s start-partition store; 8s b leads; 8.6s a resigns; 19s b claims"
 	for faults, want := range map[string]string{
