@@ -216,11 +216,13 @@ func TestTheLogNeverHidesAViolation(t *testing.T) {
 		if with.WithLog.Judgement == nil {
 			return
 		}
+		// The judgement leaves out the writes that the log has lost. Their loss is then the violation.
+		failsByLoss := with.ProvenLosses() > 0 && with.Answer() == checker.Violated
 		for _, l := range []checker.Level{checker.Linearizable, checker.OrderedLag} {
 			if v.Levels[l] != checker.Violated {
 				continue
 			}
-			if broken++; with.WithLog.Judgement.Levels[l] == checker.Holds || with.Answer() == checker.Holds && l == checker.Linearizable {
+			if broken++; with.WithLog.Judgement.Levels[l] == checker.Holds && !failsByLoss || with.Answer() == checker.Holds && l == checker.Linearizable {
 				t.Fatalf("seed %d: %s is violated, and %s once the log is believed:\n%s", seed, l, with.WithLog.Judgement.Levels[l], modeltest.Show(h))
 			}
 		}

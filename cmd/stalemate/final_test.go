@@ -135,7 +135,7 @@ func TestEveryOutputAgreesWithTheExitCode(t *testing.T) {
 			"sarif":    answerOfSARIF(t, fileIn(t, dir, "sarif")) == answer,
 			"class":    answer != checker.Violated || v.Final.Class != checker.ClassLinearizable || v.OutageLimit != nil || slices.Contains(args, "untested"),
 			"the loss": v.ProvenLosses() == 0 || v.Final.Class == checker.ClassDivergent,
-			"the word": strings.Contains(text, "BROKEN") == (answer == checker.Violated) || v.WithLog != nil || v.OutageLimit != nil,
+			"the word": (strings.Contains(text, "BROKEN") || strings.Contains(text, "TOO STALE")) == (answer == checker.Violated) || v.WithLog != nil || v.OutageLimit != nil,
 		} {
 			if !agrees {
 				t.Fatalf("seed %d: %s disagrees with %+v:\n%s", seed, format, *v.Final, text)
