@@ -53,10 +53,10 @@ func (r release) buildProgram(ctx context.Context, scratch string) (string, erro
 // commitHash returns the full hash of the release's commit.
 func (r release) commitHash(ctx context.Context) (string, error) {
 	hash, err := exec.CommandContext(ctx, "git", "rev-parse", "--verify", "--quiet", r.name+"^{commit}").Output()
-	if err != nil {
+	if err != nil && ctx.Err() == nil {
 		return "", fmt.Errorf("cannot find the commit %s. In a shallow clone, run git fetch --unshallow: %w", r.name, err)
 	}
-	return strings.TrimSpace(string(hash)), nil
+	return strings.TrimSpace(string(hash)), err
 }
 
 // exportCommit writes the source of a commit to a new folder.
