@@ -49,7 +49,7 @@ func TestTheHeadlineOfADivergentPassIsOneSentenceAboutItsProof(t *testing.T) {
 		text := briefText(t, v)
 		_, rest, _ := strings.Cut(text, "\n\n")
 		found := ByPromises("", v).Opening().Finding
-		if found == "" || strings.Contains(found, ":") || !strings.Contains(rest, "\n"+titleOfProof(v, found)) || !strings.Contains(rest, "levels  weakest broken: ") {
+		if found == "" || strings.Contains(found, ":") || !strings.Contains("\n"+rest, "\n"+titleOfProof(v, found)) || !strings.Contains(rest, "levels  weakest broken: ") {
 			t.Fatalf("seed %d: want one sentence, a proof of what it names, and the broken levels:\n%s", seed, text)
 		}
 		isOfIsolation := func(a checker.Anomaly) bool { return a.Kind.Breaks(checker.Serializable) }
