@@ -10,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/implication"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
+	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -28,29 +29,42 @@ import (
 // before B2 begins, or B1 ends before A2 begins. Neither is known to be true.
 //
 // Ordered lag has no such trouble, since package order takes the turns as they are. Linearizability is checked in up to
-// three steps:
+// four steps:
 //
 //  1. The strict search (searchInClientOrder) shortens the operations anyway. That is stricter than the
 //     truth, so a pass counts, but a failure does not.
 //  2. If the strict search does not pass, the caller runs the lenient search, on the history as it was
 //     recorded. That search ignores the turns, so a failure counts, but a pass may be wrong.
-//  3. addClientOrderViolations and addSequentialOrder look for violations that were missed.
+//  3. The exact search (searchAllKeysInClientOrder) takes the turns as they are, so both of its answers count. It comes
+//     third because it is slower, and may give up.
+//  4. Unless the exact search has passed, addClientOrderViolations and addSequentialOrder look for the violations that
+//     were missed. They need no exact answer, and their proofs are often simpler.
 //
-// Two flags of the judgement tell step 3 what happened before. valuesFitTurns means that the strict
-// search passed. lacksClientOrder means that step 3 must run:
+// Two flags of the judgement say what has happened. valuesFitTurns means that the strict or the exact search passed.
+// lacksClientOrder means that the next step must run. After the first two steps they are:
 //
 //	the strict search                    valuesFitTurns   lacksClientOrder
 //	did not pass                         false            true
 //	passed, on registers with versions   true             true
 //	passed, on anything else             true             false
 //
-// The second row needs step 3 because the search normally compares only values, and the versions may
+// The second row needs further steps because the strict search normally compares only values, and the versions may
 // still contradict a client's order.
 
 // searchInClientOrder is the strict search. Its result counts only if it has found a linearization.
 func (j *judgement) searchInClientOrder(ctx context.Context) (result linear.Result, found bool) {
 	result = linear.Check(ctx, withClientOrderEnforced(j.History, recorded.ClientOrderOf(j.History).Overlaps), j.view.Keys, j.SearchedSpec(), j.SearchOptions())
 	return result, result.Err == nil && result.Answer == linear.Holds
+}
+
+// searchAllKeysInClientOrder is the exact search.
+func (j *judgement) searchAllKeysInClientOrder(ctx context.Context) {
+	limits := j.SearchOptions()
+	j.exact = order.FindLinearization(j.view, &j.Spec, func(memory int64) bool { return limits.Exceeded(ctx, memory) != "" })
+	if j.exact.Answer == linear.Holds {
+		j.valuesFitTurns = true
+		j.lacksClientOrder = j.History.Revisions // only addSequentialOrder compares the versions of different keys
+	}
 }
 
 // withClientOrderEnforced returns a copy of h in which the earlier operation of each turn ends
@@ -150,18 +164,28 @@ func (j *judgement) addClientOrderViolations(ctx context.Context) {
 		j.growth.judgeSessions(j)
 	}
 	j.applyImplications()
-	passedOnlyLenientSearch := j.answers[level.Linearizable] == level.Holds && !j.valuesFitTurns
-	if !passedOnlyLenientSearch {
+	if j.answers[level.Linearizable] == level.Violated {
 		return
 	}
 	// Third, test a pass of the lenient search: search once more, with the turns that can safely be
-	// enforced.
-	if turns := j.undisturbedTurns(); len(turns) > 0 {
+	// enforced. If that finds nothing, the exact search decides.
+	const noOrder = "no order of the operations keeps both real time and the order of each client"
+	if turns := j.undisturbedTurns(); len(turns) > 0 && j.answers[level.Linearizable] == level.Holds && !j.valuesFitTurns {
 		for _, f := range linear.Check(ctx, withClientOrderEnforced(j.History, turns), j.view.Keys, j.SearchedSpec(), j.SearchOptions()).Failures {
 			if len(f.Witness) > 0 {
-				j.addFlaw(level.KindNotLinearizable, "no order of the operations keeps both real time and the order of each client, up to", f.Witness...)
+				j.addFlaw(level.KindNotLinearizable, noOrder+", up to", f.Witness...)
 			}
 		}
+	}
+	switch {
+	case j.answers[level.Linearizable] == level.Violated:
+	case j.exact.Answer == linear.Violated && j.exact.OmitsUpdates:
+		j.addFlaw(level.KindNotLinearizable, noOrder+tooManyChanges+", up to", j.exact.Proof...)
+	case j.exact.Answer == linear.Violated:
+		j.addFlaw(level.KindNotLinearizable, noOrder+", up to", j.exact.Proof...)
+	case j.exact.Bug != "":
+		j.answers[level.Linearizable] = level.Undecided
+		j.reason = j.exact.Bug
 	}
 	// Only reads can lag. In a model without reads, such as a queue, lag cannot explain the new
 	// violation, so ordered lag no longer counts as holding.

@@ -53,6 +53,9 @@ func runChecks(ctx context.Context, c *prepare.Input, path int16) (*judgement, e
 	if j.linear.Err != nil {
 		return nil, j.linear.Err
 	}
+	if j.lacksClientOrder && j.linear.Answer != linear.Violated {
+		j.searchAllKeysInClientOrder(ctx)
+	}
 	j.answers[level.Linearizable] = level.Answer(j.linear.Answer)
 	if c.Spec.Model.Register {
 		j.judgeRegister(ctx)
@@ -80,8 +83,10 @@ type judgement struct {
 	reason    string // why something is undecided
 	// lacksClientOrder is set if the search has taken some operations of one client for concurrent.
 	lacksClientOrder bool
-	// valuesFitTurns is set if searchInClientOrder has succeeded.
+	// valuesFitTurns is set if a linearization was found that keeps the order of each client.
 	valuesFitTurns bool
+	// exact is the result of searchAllKeysInClientOrder, if that search ran.
+	exact order.CommonOrder
 
 	order    *order.Result
 	stale    order.Staleness

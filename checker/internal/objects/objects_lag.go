@@ -75,6 +75,9 @@ func (j *judgement) findSequence(ctx context.Context) []int32 {
 	return j.findCommonOrder(ctx, final).Sequence
 }
 
+// tooManyChanges is said of a proof with order.CommonOrder.OmitsUpdates.
+const tooManyChanges = " (the changes are too many to show)"
+
 // searchCommonOrder searches for one order of the changes to all keys.
 func (j *judgement) searchCommonOrder(ctx context.Context, final int32) level.Answer {
 	found := j.findCommonOrder(ctx, final)
@@ -90,7 +93,7 @@ func (j *judgement) searchCommonOrder(ctx context.Context, final int32) level.An
 		why = "in every order of the changes, a read after the system had settled did not return the newest state"
 	}
 	if found.OmitsUpdates {
-		why += " (the changes are too many to show)"
+		why += tooManyChanges
 	}
 	// The read is repeated at the end, since an anomaly is about its last operation.
 	// The verdict will append a description of that operation to the text.

@@ -15,10 +15,12 @@ import (
 
 // clientStep is an operation as findClientOrder needs it.
 type clientStep struct {
-	id              int32 // the number that turns use for it
-	op              *histories.Operation
-	isRead, isKnown bool
-	observer        Observer
+	id int32 // the number that turns use for it
+	op *histories.Operation
+	// mayBeOld is set for a read that need not be fresh. Any other step follows all earlier steps of its client.
+	mayBeOld bool
+	isKnown  bool
+	observer Observer
 }
 
 // findTurns returns the pairs of steps that only their client puts in order. Other such pairs follow from these. The steps
@@ -31,9 +33,11 @@ func findTurns(h *histories.History, steps iter.Seq[clientStep]) (turns []record
 	recent := map[int32][]clientStep{}
 	for step := range steps {
 		own := slices.DeleteFunc(recent[step.op.Process], func(s clientStep) bool { return s.op.Precedes(step.op) })
-		replaces := func(s clientStep) bool { return s.isRead == step.isRead && (!s.isRead || s.observer == step.observer) }
+		replaces := func(s clientStep) bool {
+			return s.mayBeOld == step.mayBeOld && (!s.mayBeOld || s.observer == step.observer)
+		}
 		for _, s := range own {
-			if !step.isRead || replaces(s) {
+			if !step.mayBeOld || replaces(s) {
 				turns = append(turns, recorded.Turn{Earlier: s.id, Later: step.id})
 			}
 		}

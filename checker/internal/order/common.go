@@ -48,6 +48,9 @@ const (
 	commonStepsPerCall = 500
 	// setupStepsPerCall is what the preparation of a search counts for.
 	setupStepsPerCall = 10
+	// linearizationStepsWithoutRules is the limit for objects such as queues. Nothing tells the search early that it has
+	// chosen a wrong order of their updates, so more steps would rarely help.
+	linearizationStepsWithoutRules = 100_000
 )
 
 // FindCommonOrder looks for one order of all keys in which no read after the position final is old. It gives up once isFull
@@ -57,9 +60,37 @@ func FindCommonOrder(v *View, spec *model.Spec, final int32, isFull func(held in
 	if err != nil {
 		return CommonOrder{Answer: linear.Undecided}
 	}
+	return f.findOrder(final)
+}
+
+// FindLinearization looks for one order of all keys in which no read is old. Unlike package linear, it keeps the order of
+// each client even where the clocks do not show it. That order connects the keys, so they cannot be checked separately.
+func FindLinearization(v *View, spec *model.Spec, isFull func(held int64) bool) CommonOrder {
+	f, err := newCommonFinder(v, spec, isFull)
+	if err != nil {
+		return CommonOrder{Answer: linear.Undecided}
+	}
+	for i := range f.calls {
+		c := &f.calls[i]
+		c.observer = noObserver // real time orders the reads of all observers alike
+		c.seesState = c.Action != model.ActWrite
+	}
+	if slices.ContainsFunc(f.keys, func(k preparedKey) bool { return k.machine != nil }) {
+		f.steps = linearizationStepsWithoutRules
+	}
+	if len(f.calls) > f.steps {
+		return CommonOrder{Answer: linear.Undecided}
+	}
+	return f.findOrder(beforeAllCalls)
+}
+
+// beforeAllCalls is the position of the final reads in a search for a linearization, where every read must be fresh.
+const beforeAllCalls = -1
+
+func (f *commonFinder) findOrder(final int32) CommonOrder {
 	s := f.newSearch(f.calls, final)
 	answer := s.run(f.steps)
-	if answer == linear.Undecided && v.History.ClientsOverlap {
+	if answer == linear.Undecided && f.view.History.ClientsOverlap {
 		if narrow := f.searchWithShorterCalls(final); narrow != nil {
 			s = narrow
 			answer = linear.Holds
@@ -131,7 +162,7 @@ func newCommonFinder(v *View, spec *model.Spec, isFull func(held int64) bool) (*
 				observer = cmp.Or(perKeyObservers[id], noObserver-1-Observer(len(perKeyObservers)))
 				perKeyObservers[id] = observer
 			}
-			f.calls = append(f.calls, keyedCall{c, key, observer})
+			f.calls = append(f.calls, keyedCall{Call: c, key: key, observer: observer, seesState: c.IsRead()})
 		}
 	}
 	slices.SortFunc(f.calls, func(a, b keyedCall) int { return cmp.Compare(a.Op, b.Op) })
@@ -150,8 +181,10 @@ func (f *commonFinder) verifyOrder(s *commonSearch) error {
 	h := f.view.History
 	byKey := make([][]int32, len(f.keys))
 	isInOrder := make([]bool, len(f.calls))
-	// These are the latest invocations so far: of a call that real time binds, and of a read of each observer.
+	// These are the latest invocations so far: of a call that real time binds, of such a call of each client, and of a read
+	// of each observer.
 	latestBound := int32(-1)
+	latestOfClient := map[int32]int32{}
 	latestRead := map[Observer]int32{}
 	for _, p := range s.placements {
 		c := &f.calls[p.call]
@@ -161,6 +194,8 @@ func (f *commonFinder) verifyOrder(s *commonSearch) error {
 			return fmt.Errorf("event %d is in it twice", op.Invoked)
 		case c.Known && op.Completed < latestBound:
 			return fmt.Errorf("event %d comes after event %d", op.Invoked, latestBound)
+		case c.Known && h.ClientsOverlap && op.Invoked < latestOfClient[op.Process]:
+			return fmt.Errorf("event %d comes after a later call of its client", op.Invoked)
 		case c.IsRead() && op.Completed < latestRead[c.observer]:
 			return fmt.Errorf("event %d comes after a later read of its observer", op.Invoked)
 		}
@@ -170,6 +205,7 @@ func (f *commonFinder) verifyOrder(s *commonSearch) error {
 		}
 		if !c.IsRead() || op.Invoked > s.final {
 			latestBound = max(latestBound, op.Invoked)
+			latestOfClient[op.Process] = max(latestOfClient[op.Process], op.Invoked)
 		}
 		byKey[c.key] = append(byKey[c.key], c.Op)
 	}

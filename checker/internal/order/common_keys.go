@@ -12,6 +12,8 @@ type preparedKey struct {
 	newRules func(s *commonSearch, calls []int32, lists *ruleLists) keyRules
 	// machine is set if the rules keep their states in it between searches.
 	machine model.Machine
+	// shownBy has, for each append that was rewritten as a compare-and-set, the operation that shows what it appended to.
+	shownBy map[int32]int32
 }
 
 // prepareKey chooses the rules for a key, and returns its calls in the form that these need.
@@ -37,16 +39,22 @@ func prepareKey(v *View, spec *model.Spec, key int32) (preparedKey, []model.Call
 		return prepareCounter(h, calls, spec.Start(key), spec.Model == model.CounterWithSums), calls, nil
 	case spec.Model.Rewrite != nil:
 		if register, _, err := spec.Model.Rewrite(h, calls, spec, key); register != nil && err == nil {
+			shownBy := map[int32]int32{}
 			for i := range calls {
 				op := &register.History.Operations[i]
 				calls[i] = model.NewCall(op, register.Source[i], register.Spec.Actions(h)[op.F])
+				if register.Seen[i] != model.NoOp {
+					shownBy[calls[i].Op] = register.Seen[i]
+				}
 			}
-			return prepareRegister(calls, register.Spec.Start(key)), calls, nil
+			prepared := prepareRegister(calls, register.Spec.Start(key))
+			prepared.shownBy = shownBy
+			return prepared, calls, nil
 		}
 	}
 	program, err := model.NewProgram(h, calls, spec, key)
 	newRules := func(s *commonSearch, _ []int32, _ *ruleLists) keyRules { return machineRules{s, program.Machine} }
-	return preparedKey{newRules, program.Machine}, program.Calls, err
+	return preparedKey{newRules: newRules, machine: program.Machine}, program.Calls, err
 }
 
 func prepareRegister(calls []model.Call, initial histories.Datum) preparedKey {

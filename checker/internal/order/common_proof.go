@@ -28,8 +28,17 @@ func (f *commonFinder) findProof(failed *commonSearch, answer linear.Answer) Com
 	result := CommonOrder{Answer: linear.Violated}
 	reads := operationsOf(calls, isRead)
 	result.Proof = append(operationsOf(calls, isKnownUpdate), reads...)
-	if len(result.Proof) <= model.MaxProofOpsShown {
+	switch {
+	case failed.final == beforeAllCalls && len(calls) <= model.MaxProofOpsShown:
+		// A read may return a later write of its own client. It then has no order even alone, which updatesSeenBy needs.
+		result.Proof = operationsOf(calls, func(*keyedCall) bool { return true })
+	case len(result.Proof) <= model.MaxProofOpsShown:
 		result.Proof = append(result.Proof, f.updatesSeenBy(calls, failed.final)...)
+	}
+	for _, c := range calls {
+		if shownBy, isRewritten := f.keys[c.key].shownBy[c.Op]; isRewritten {
+			result.Proof = append(result.Proof, shownBy)
+		}
 	}
 	slices.Sort(result.Proof)
 	result.Proof = slices.Compact(result.Proof)
@@ -94,11 +103,12 @@ func (s *commonSearch) callsNearDeadEnd(distance int) []keyedCall {
 
 // withoutUnreadUpdates removes the updates that no read can have seen, because their key has no reads or because they began
 // after the last read. An earlier update may have depended on a later one, so it loses its outcome if the two overlap.
+// Each call with seesState counts as a read here.
 func withoutUnreadUpdates(calls []keyedCall) []keyedCall {
 	lastRead := int32(-1)
 	isKeyRead := map[int32]bool{}
 	for i := range calls {
-		if c := &calls[i]; c.IsRead() {
+		if c := &calls[i]; c.seesState && c.Known {
 			isKeyRead[c.key] = true
 			lastRead = max(lastRead, c.Completed)
 		}

@@ -62,6 +62,8 @@ type keyedCall struct {
 	model.Call
 	key      int32
 	observer Observer
+	// seesState is set if a proof may rest on what the call returned, so that it needs the updates of the call's key.
+	seesState bool
 }
 
 type searchedKey struct {
@@ -109,7 +111,8 @@ func (f *commonFinder) newSearch(calls []keyedCall, final int32) *commonSearch {
 	turns := findTurns(f.view.History, func(yield func(clientStep) bool) {
 		for i := range calls {
 			c := &calls[i]
-			if !yield(clientStep{int32(i), &f.view.History.Operations[c.Op], c.IsRead(), c.Known, c.observer}) {
+			mayBeOld := c.IsRead() && c.Invoked < final
+			if !yield(clientStep{int32(i), &f.view.History.Operations[c.Op], mayBeOld, c.Known, c.observer}) {
 				return
 			}
 		}
@@ -511,7 +514,7 @@ func (s *commonSearch) placeFinalReads() {
 func (s *commonSearch) placeFittingReads(reads callList) {
 	for i := range s.firstCalls(reads) {
 		c := &s.calls[i]
-		if c.Invoked > s.final && !s.isReady(i) {
+		if c.Invoked > max(s.final, s.firstUnplacedCompletion()) {
 			return
 		}
 		k := &s.keys[c.key]

@@ -86,7 +86,7 @@ func writesOnlyNil(events []histories.Event) bool {
 
 func TestAClientOfRegistersKeepsItsOrderWithAnyClock(t *testing.T) {
 	t.Parallel()
-	var found, missed, broken int
+	var found, broken int
 	for seed := range uint64(scale.Count(t, 5000)) {
 		random := rand.New(rand.NewPCG(seed, 87))
 		m := reference.LaggingMixture(random)
@@ -105,18 +105,16 @@ func TestAClientOfRegistersKeepsItsOrderWithAnyClock(t *testing.T) {
 			holds := reference.Holds(b.blurred, reference.Question{Lag: level == checker.OrderedLag, Path: -1})
 			switch {
 			case v == nil:
-			case v.Kept == checker.Violated && holds, v.Kept == checker.Holds && !holds && (level == checker.OrderedLag || !v.Warns(checker.CodeClientsOverlap)):
+			case v.Kept == checker.Violated && holds, v.Kept == checker.Holds && !holds:
 				t.Fatalf("%s is %s (%s), and trying every order says %v; %s", level, v.Kept, v.Reason, holds, b.about)
-			case v.Kept == checker.Undecided && level == checker.OrderedLag && b.blurred.ClientsOverlap:
+			case v.Kept == checker.Undecided && b.blurred.ClientsOverlap:
 				t.Fatalf("%s is undecided (%s); %s", level, v.Reason, b.about)
-			case v.Kept == checker.Holds && !holds:
-				missed++
 			case !holds:
 				broken++
 			}
 		}
 	}
-	t.Logf("%d violations of client levels; of real time, %d do not pass, and %d pass with a warning", found, broken, missed)
+	t.Logf("%d violations of client levels; %d of levels with real time", found, broken)
 	if found < scale.Floor(t, 500) {
 		t.Errorf("only %d violations", found)
 	}
@@ -187,6 +185,18 @@ func TestAClientOfTransactionsKeepsItsOrderWithAnyClock(t *testing.T) {
 	}
 	if found < scale.Floor(t, 1000) {
 		t.Errorf("only %d violations", found)
+	}
+}
+
+// Client 1 writes x before y, client 2 sees y, and client 3 then misses x. Each key alone is linearizable, and the history
+// is sequential. Only real time and the order of client 1 together show the violation.
+func TestRealTimeAndTheOrderOfAClientConnectKeys(t *testing.T) {
+	const log = "client,op,key,value,call_ms,return_ms\n1,write,x,1,0,10\n1,write,y,1,10,11\n2,read,y,1,4,6\n3,read,x,,%d,13\n"
+	for lastCall, want := range map[int]checker.Answer{11: checker.Holds, 12: checker.Violated} {
+		v := verdict(t, spelling{convert.Options{ClockError: 5 * time.Millisecond}, []string{fmt.Sprintf(log, lastCall)}})
+		if v.Kept != want || (want == checker.Holds && v.Warns(checker.CodeClientsOverlap)) {
+			t.Errorf("a last read from %d ms on is %s (%s) with the warnings %q, want %s", lastCall, v.Kept, v.Reason, v.Warnings, want)
+		}
 	}
 }
 
