@@ -329,7 +329,8 @@ func (w *Writers) ledAfter(holder Holder, write, read *histories.Operation, next
 		return true
 	}
 	isUnderHolder := func(op *histories.Operation) bool {
-		return op.Outcome == histories.Happened && w.h.Nodes[op.Node] != next.Node
+		mayBeAtNext := w.h.Nodes[op.Node] == next.Node || (op.Node == 0 && op.Return > next.Began.Earliest)
+		return op.Outcome == histories.Happened && !mayBeAtNext
 	}
 	if slices.ContainsFunc(sentBetween(w.acks, read.Invoked, takeover), isUnderHolder) {
 		return true

@@ -2,6 +2,7 @@ package storytest
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -21,11 +22,7 @@ var worldsBeyondTheRules = map[uint64]string{
 // A complete history gives the true answer about stale leaders and overlaps. Any part of it gives that or undecided.
 func TestForgettingNeverGivesAWrongAnswerAboutLeaders(t *testing.T) {
 	answers := map[checker.Answer]int{}
-	seeds := []uint64{643, 9565, 14318, 30590, 30978, 36283, 36894, 41410, 47352} // rare kinds of worlds
-	for seed := range uint64(scale.Count(t, 5000)) {
-		seeds = append(seeds, seed)
-	}
-	for _, seed := range seeds {
+	for _, seed := range worldSeeds(t, 5000, 643, 9565, 14318, 30590, 30978, 36283, 36894, 41410, 47352) {
 		if worldsBeyondTheRules[seed] != "" {
 			continue
 		}
@@ -48,6 +45,18 @@ func TestForgettingNeverGivesAWrongAnswerAboutLeaders(t *testing.T) {
 	if minCount := scale.Floor(t, 1000); min(answers[checker.Holds], answers[checker.Violated], answers[checker.Undecided]) < minCount {
 		t.Errorf("too few answers of some kind: %v", answers)
 	}
+}
+
+// worldSeeds returns the seeds of some rare kinds of worlds, and then as many others as the scale asks for.
+func worldSeeds(t *testing.T, inFull int, rare ...uint64) []uint64 {
+	t.Helper()
+	seeds := rare
+	for seed := range uint64(scale.Count(t, inFull)) {
+		if !slices.Contains(rare, seed) {
+			seeds = append(seeds, seed)
+		}
+	}
+	return seeds
 }
 
 // truthsOf returns the true answers to both conditions.

@@ -8,7 +8,6 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // successorLacksLostWrite reports whether some new leader answered a read without a write that was acknowledged and lost.
@@ -16,12 +15,23 @@ func (w *world) successorLacksLostWrite() bool {
 	return slices.ContainsFunc(w.failovers, func(f *trueFailover) bool { return f.lostAcks > 0 && f.firstWrite > f.elected+w.step })
 }
 
+// withoutNodes returns a copy of events in which no operation names its node.
+func withoutNodes(events []histories.Event) []histories.Event {
+	events = slices.Clone(events)
+	for i := range events {
+		if events[i].Process.IsClient() {
+			events[i].Node = ""
+		}
+	}
+	return events
+}
+
 // A world that loses nothing is never accused, and is decided. A loss that the new leader shows is never ruled out.
 func TestLossesOfWorlds(t *testing.T) {
 	t.Parallel()
 	withoutFaults := func(e histories.Event) bool { return e.Process == histories.Nemesis }
 	withoutLeaders := func(e histories.Event) bool { return e.F == "leads" || e.F == "resigns" }
-	for seed := range uint64(scale.Count(t, 400)) {
+	for _, seed := range worldSeeds(t, 400, 45, 182) {
 		random := rand.New(rand.NewPCG(seed, 5))
 		either := func() bool { return random.IntN(2) == 0 }
 		w := playWorld(random, worldRules{
@@ -46,6 +56,15 @@ func TestLossesOfWorlds(t *testing.T) {
 			isNone := loss.Status == checker.LossNone
 			if (losesNothing && !isNone) || (isNone && w.successorLacksLostWrite()) {
 				t.Errorf("seed %d, %s: %+v; %+v\n%s", seed, name, loss, w.worldRules, faultsAndLeaders(w.events))
+			}
+		}
+		if !w.successorLacksLostWrite() {
+			continue
+		}
+		// Without the names of nodes a healthy world may be undecided, but a loss must still not be ruled out.
+		for name, events := range records {
+			if loss := verdictOfEvents(t, seed, withoutNodes(events)).JudgeLoss(); loss.Status == checker.LossNone {
+				t.Errorf("seed %d, %s, no nodes: %+v; %+v\n%s", seed, name, loss, w.worldRules, faultsAndLeaders(w.events))
 			}
 		}
 	}

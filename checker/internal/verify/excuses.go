@@ -49,6 +49,8 @@ type excuseJudge struct {
 	acks, lastAck []int32
 	// writesAlternate is set if a node acknowledged writes both before and after another node did.
 	writesAlternate bool
+	// reconnected caches the results of reconnectedAt, by the start of the partition.
+	reconnected map[int32]int32
 }
 
 func newExcuseJudge(r *Replay, h *histories.History, log *histories.Log) *excuseJudge {
@@ -60,6 +62,7 @@ func newExcuseJudge(r *Replay, h *histories.History, log *histories.Log) *excuse
 		return loggedWrites(h, log)
 	})
 	j.areWritesLeaderOnly = h.LeaderOnly().Writes
+	j.reconnected = map[int32]int32{}
 	j.final = finalReadsBegin(h)
 	j.finalReadsOf = map[int32][]int32{}
 	for i := int32(len(h.Operations)) - 1; i >= 0 && h.Operations[i].Invoked > j.final; i-- {
@@ -229,6 +232,8 @@ func (m *miss) isShownByRead() bool {
 	node := m.h.Nodes[witness.Node]
 	isLater := witness.Completed > m.read.Invoked
 	switch {
+	case m.mayShowDeposedCopy(witness, m.write, m.read):
+		return false
 	case witness.Node == m.read.Node && isLater:
 		return !m.readerLeads() || !m.replay.mayBeOfLaterWrite(m.Cites)
 	case m.readerLeads(): // a follower will adopt the reader's state

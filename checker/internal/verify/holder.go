@@ -43,15 +43,40 @@ func (m *miss) hasPossibleHolder() bool {
 		return hadLed || m.areWritesLeaderOnly || m.mayHaveTakenOver()
 	}
 	cutsOffOnlyNode := func(f *histories.FaultSpan) bool {
-		return cuts(f) && slices.Equal(f.Targets, []string{node}) && f.Start < m.write.Invoked && f.Stop > m.write.Completed
+		return cuts(f) && slices.Equal(f.Targets, []string{node}) && f.Start < m.write.Invoked && f.Stop > m.write.Completed &&
+			m.reconnectedAt(f, m.write.Node) > m.write.Completed
 	}
 	saysItLeads := m.h.RoleAnswerOf(m.write).Role == histories.LeaderRole
 	if !hadLed || saysItLeads {
 		return !saysItLeads
 	}
-	isCutOff := m.firstFault(node, m.write.Invoked, m.write.Completed, cutsOffOnlyNode) != histories.Open
+	// A node that has resigned is a follower like one that never led, also if no end of its partition is recorded.
+	resigned := m.lastTermOfWriter().Resigned
+	hadResigned := resigned != nil && resigned.Position < m.write.Invoked
+	isCutOff := !hadResigned && m.firstFault(node, m.write.Invoked, m.write.Completed, cutsOffOnlyNode) != histories.Open
 	// If the leader itself lacks the write, the node must have been seen to step down.
 	return !m.keptOldRole() && !isCutOff && (m.reader != leader || m.Reason != HolderWasHealthy || m.hadSteppedDown())
+}
+
+// reconnectedAt returns the position at which the only target of a partition first returned a write that another node
+// had got since the partition began, or histories.Open. The partition was over by then, even if its end is not recorded.
+func (j *excuseJudge) reconnectedAt(partition *histories.FaultSpan, node int16) int32 {
+	if position, isKnown := j.reconnected[partition.Start]; isKnown {
+		return position
+	}
+	ops := j.h.Operations
+	position := histories.Open
+	first := sort.Search(len(ops), func(i int) bool { return ops[i].Invoked > partition.Start })
+	for i := first; i < len(ops) && ops[i].Invoked < min(position, partition.Stop); i++ {
+		if ops[i].Node != node || ops[i].F != histories.Read || !j.isPlaced(int32(i)) {
+			continue
+		}
+		if write := j.replay.states[j.replay.stateOf[i]].write; int(write) >= first && ops[write].Node != node && ops[write].Node != 0 {
+			position = min(position, ops[i].Completed)
+		}
+	}
+	j.reconnected[partition.Start] = position
+	return position
 }
 
 // lastTermOfWriter returns the last term that the node of the write had begun before the write, or nil.
@@ -177,6 +202,18 @@ func (m *miss) wasReplaced(from, to int32) bool {
 	}
 	terms := m.termsBefore(to)
 	return slices.ContainsFunc(terms[min(len(terms), len(m.termsBefore(from))):], func(t histories.Term) bool { return t.Node != m.holder })
+}
+
+// mayShowDeposedCopy reports whether a witness of a write names no node, and so may come from a leader that was alive, but
+// had been replaced when another read lacked the write.
+func (j *excuseJudge) mayShowDeposedCopy(witness, write, read *histories.Operation) bool {
+	if witness.Node != 0 {
+		return false
+	}
+	m := miss{excuseJudge: j, terms: j.termsOf[read.Key]}
+	leader := m.leaderAt(read.Invoked)
+	wasReplaced := leader != m.leaderAt(write.Invoked) && leader != j.h.Nodes[write.Node]
+	return wasReplaced && m.firstFault("", write.Invoked, witness.Invoked, kills) == histories.Open
 }
 
 // lastWriteOfHolder is for a history without leaders, where a failover shows only in that the holder acknowledges no

@@ -54,7 +54,11 @@ func (r *Replay) NoLostWrites(h *histories.History, log *histories.Log, excuses 
 		if lacked.position > h.Operations[read].Invoked {
 			return nil
 		}
-		if next != none && (r.stateOf[next] < r.stateOf[lacked.op] || (r.contains(next, lacked.op) && !r.mayBeOfLaterWrite(next))) {
+		if next != none && r.stateOf[next] < r.stateOf[lacked.op] {
+			return nil
+		}
+		catchesUp := next != none && r.contains(next, lacked.op) && !r.mayBeOfLaterWrite(next)
+		if catchesUp && !j.mayShowDeposedCopy(&h.Operations[next], &h.Operations[lacked.op], &h.Operations[read]) {
 			return nil
 		}
 		n, _ := slices.BinarySearchFunc(excuses, read, func(e Excuse, read int32) int { return cmp.Compare(e.Read, read) })

@@ -108,7 +108,7 @@ func replacedTenures(h *histories.History, reports []histories.RoleReport) (all 
 		case r.Kind == histories.ClaimReport && t.resignation != nil:
 			t = &tenure{term: t.term, from: r.At.Position}
 			all = append(all, t)
-		case r.Kind == histories.ClaimReport && !r.Repeated:
+		case r.Kind == histories.ClaimReport && (!r.Repeated || t.hasEpoch(r.Epoch)):
 			t.claims = append(t.claims, r.At.Earliest)
 		}
 		ofHolder[holder{r.Node, r.Key}] = t
@@ -142,6 +142,11 @@ func (t *tenure) until() int32 {
 		return t.reelection.At.Position
 	}
 	return histories.Open
+}
+
+// hasEpoch reports whether an epoch shows that a second event "leads" is about this term, and not about a new election.
+func (t *term) hasEpoch(epoch histories.Version) bool {
+	return epoch != histories.Version{} && epoch == t.election.Epoch
 }
 
 func (t *tenure) isResumed() bool { return t.from != t.election.At.Position }

@@ -173,11 +173,21 @@ func (s *situation) evidence(yield func(*histories.Operation) bool) {
 		}
 	}
 	for read := range s.source.showing(writes) {
-		isTooWeak := s.Reader == leaders.TakesWrites && s.mayBeMadeUp(s.Key, read)
+		isTooWeak := (s.Reader == leaders.TakesWrites && s.mayBeMadeUp(s.Key, read)) || s.mayBeAtDeposedHolder(read)
 		if (s.Had == nil || s.Read.Precedes(read)) && !isTooWeak && !yield(read) {
 			return
 		}
 	}
+}
+
+// mayBeAtDeposedHolder reports whether a read without a node may show only the holder's own copy, after a takeover:
+//
+//	n1 leads; write 2; n2 leads; read 1; read 2; write 3
+//
+// n2 may have lost the 2, which n1 still returns as a deposed leader. A holder that was killed answers nothing.
+func (s *situation) mayBeAtDeposedHolder(read *histories.Operation) bool {
+	return read.Node == 0 && s.isAtRisk() && !s.nodes.KeepsLeadUntil(s.holder, s.Write(), s.Read) &&
+		!s.hasFault(s.holder.Node, s.Write().Invoked, read.Invoked, (*recorded.Fault).Kills)
 }
 
 func (s *situation) mayNotBuildOnWrite(later written.Entry) bool {
