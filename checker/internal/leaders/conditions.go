@@ -238,7 +238,12 @@ func (f *Findings) OverlapWithin(limit time.Duration) Answer {
 		wasCutShort := failover.CutBy != "" || failover.UntilHealed // old verdicts have only UntilHealed
 		if wasCutShort {
 			neededFaultMS := faultLengthToExceed(limitMS, failover.FaultAgeMS)
-			return undecidedByCut(failover.overlapOrOpenText(), cmp.Or(failover.CutBy, CutByHeal), neededFaultMS)
+			answer := undecidedByCut(failover.overlapOrOpenText(), cmp.Or(failover.CutBy, CutByHeal), neededFaultMS)
+			// The old leader may have stopped long before the cut, and given its last answers as a follower.
+			if failover.Open != nil && f.Recorder != BuiltInSystem {
+				answer.Why += "; or " + failover.Open.Remedy
+			}
+			return answer
 		}
 	}
 	if f.UnaskedMS > limitMS {

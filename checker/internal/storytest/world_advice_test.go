@@ -10,7 +10,6 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // A user records some things, and adds just what each message names. The keys are words of the messages.
@@ -26,10 +25,11 @@ const (
 	namesNodes           = "give each operation the field node"
 	asksOften            = "more often"
 	declaresLeaderOnly   = "the event leader-only"
+	recordsLonger        = "record for longer"
 	pollDelay, maxAdvice = 150 * time.Millisecond, 3
 )
 
-var habits = []string{recordsLeaders, datesLeaders, listsMembers, recordsResignations, datesResignations, recordsEpochs, namesNodes, asksOften, declaresLeaderOnly}
+var habits = []string{recordsLeaders, datesLeaders, listsMembers, recordsResignations, datesResignations, recordsEpochs, namesNodes, asksOften, declaresLeaderOnly, recordsLonger}
 
 // record returns what the user would have recorded of a complete history.
 func (u user) record(complete []histories.Event) (events []histories.Event) {
@@ -54,6 +54,10 @@ func (u user) record(complete []histories.Event) (events []histories.Event) {
 		}
 		events = append(events, e)
 	}
+	if last := events[len(events)-1]; u[recordsLonger] && last.F == "leads" {
+		last.Time += int64(2 * time.Second)
+		events = append(events, last)
+	}
 	slices.SortStableFunc(events, func(a, b histories.Event) int { return cmp.Compare(a.Time, b.Time) })
 	return events
 }
@@ -61,7 +65,7 @@ func (u user) record(complete []histories.Event) (events []histories.Event) {
 func TestFollowingTheAdviceEndsInTheTrueAnswer(t *testing.T) {
 	t.Parallel()
 	needed := make([]int, maxAdvice+1)
-	for seed := range uint64(scale.Count(t, 2000)) {
+	for _, seed := range worldSeeds(t, 2000, 235, 539) {
 		w := NewForgetfulWorld(t, seed)
 		for r, truth := range truthsOf(w, seed) {
 			if w.answerOfCompleteHistory(r, truth) != truth {
