@@ -127,6 +127,10 @@ func TestEveryOutputAgreesWithTheExitCode(t *testing.T) {
 		}
 		answer := v.Final.Answer
 		result := reports.Result(answer)
+		saysBroken := strings.Contains(text, "BROKEN") || strings.Contains(text, "TOO STALE")
+		if len(v.Paths) == 0 { // a single path may have a sentence in place of the table
+			saysBroken = saysBroken || strings.Contains(strings.Join(strings.Fields(text), " "), "breaks its promise")
+		}
 		for format, agrees := range map[string]bool{
 			"text":     strings.HasPrefix(text, result),
 			"markdown": strings.HasPrefix(fileIn(t, dir, "markdown"), "## "+result),
@@ -135,7 +139,7 @@ func TestEveryOutputAgreesWithTheExitCode(t *testing.T) {
 			"sarif":    answerOfSARIF(t, fileIn(t, dir, "sarif")) == answer,
 			"class":    answer != checker.Violated || v.Final.Class != checker.ClassLinearizable || v.OutageLimit != nil || slices.Contains(args, "untested"),
 			"the loss": v.ProvenLosses() == 0 || v.Final.Class == checker.ClassDivergent,
-			"the word": (strings.Contains(text, "BROKEN") || strings.Contains(text, "TOO STALE")) == (answer == checker.Violated) || v.WithLog != nil || v.OutageLimit != nil,
+			"the word": saysBroken == (answer == checker.Violated) || v.WithLog != nil || v.OutageLimit != nil,
 		} {
 			if !agrees {
 				t.Fatalf("seed %d: %s disagrees with %+v:\n%s", seed, format, *v.Final, text)

@@ -57,7 +57,10 @@ func newRiddle(t *testing.T, seed uint64) (*riddle, *histories.History) {
 	r.from = 2000 + r.Int64N(1000)
 	r.to = r.from + 1200 + r.Int64N(500)
 	r.delay = r.Int64N(2) * r.Int64N(90)
-	r.add(0, histories.Leads(r.name(0), histories.Version{}, histories.UnknownTime))
+	// The last event shows that no decoy led to a takeover. Otherwise the victim may be a deposed leader, which ranks first.
+	for _, at := range []int64{0, riddleEnd} {
+		r.add(at, histories.Leads(r.name(0), histories.At(1), histories.UnknownTime))
+	}
 	switch r.mishap {
 	case losesLeader:
 		r.fault("culprit-isolate", 0, r.from, r.to)
