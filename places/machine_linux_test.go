@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/internal/testing/patience"
 	"github.com/stalemate-io/stalemate/places/local"
 	"github.com/stalemate-io/stalemate/systems"
@@ -114,6 +115,7 @@ func TestANodeReportsItsDialsWithoutADisk(t *testing.T) {
 }
 
 func TestTheClockOfANodeJumps(t *testing.T) {
+	needs.Declare(t, needs.Servers)
 	if _, err := FindFaketime(); err != nil {
 		t.Skip(err)
 	}
