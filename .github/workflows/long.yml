@@ -3,6 +3,7 @@ name: long
 on:
   schedule:
     - cron: "0 3 * * 0"
+  workflow_call: # before a release
   workflow_dispatch:
 permissions:
   contents: read

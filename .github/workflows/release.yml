@@ -8,8 +8,10 @@ permissions:
 jobs:
   test:
     uses: ./.github/workflows/test.yml
+  test-long:
+    uses: ./.github/workflows/long.yml
   release:
-    needs: test
+    needs: [test, test-long]
     runs-on: ubuntu-24.04 # 26.04 has no qemu-user-static
     steps:
       - uses: actions/checkout@v5

@@ -20,7 +20,7 @@ const Variable = "STALEMATE_DOCKER"
 // not available. It makes containers run the program in folder bin of the module.
 func Need(t testing.TB) {
 	t.Helper()
-	if os.Getenv(Variable) == "" {
+	if os.Getenv(Variable) == "" || os.Getenv(needs.Variable) != "" {
 		needs.Declare(t, needs.Docker)
 	}
 	engine, err := docker.Connect(t.Context())

@@ -130,8 +130,11 @@ func (s step) run(o options, r *results) error {
 	if s.tests != nil {
 		selected = s.tests.selectTests(r.tests, o)
 	}
-	if len(selected) == 0 && (s.tests != nil || o.only.String() != "") {
+	if len(selected) == 0 && o.only.String() != "" {
 		return errNoTests
+	}
+	if len(selected) == 0 && s.tests != nil {
+		return errors.New("the step finds none of its tests")
 	}
 	fmt.Fprintf(r.out, "\n== %s\n", s.name())
 	script := shell(s.script)

@@ -97,6 +97,7 @@ func TestStepsRunTheirTestsAndFailIfOneCannotRun(t *testing.T) {
 		"a missing server":        {body: `needs.Declare(t, needs.Servers); t.Skip("no Redis")`, tiers: "ci", fails: "no Redis"},
 		"a missing corpus":        {body: `needs.Declare(t, needs.Corpus)`, strict: true, says: "1  needs Corpus"},
 		"a hidden need":           {body: `f := needs.Declare; f(t, needs.Servers)`, fails: "no tier runs TestX"},
+		"a step without tests":    {tiers: "ci", says: "FAILED", fails: "servers: the step finds none of its tests"},
 		"a failing script":        {tiers: "long", says: "FAILED", fails: "install: false"},
 		"a misspelled test":       {only: "TestY", fails: "no test in test matches"},
 		"a misspelled part":       {tiers: "server", fails: "ci: servers"},
