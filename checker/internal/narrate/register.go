@@ -95,6 +95,9 @@ func (r register) isReplacedBy(first, second *access) bool {
 	if r.haveComparableVersions(first, second) {
 		return first.version < second.version
 	}
+	if first.Operation == second.Operation { // a transaction may write a key twice
+		return first.step < second.step
+	}
 	// A compare-and-set shows the order only if the value that it expected has no other source.
 	expectsFirst := second.F == histories.CAS && second.Argument == first.datum
 	if expectsFirst && first.datum != r.key.initial && slices.Equal(r.key.sourcesOf(first.datum, second), []*access{first}) {
