@@ -140,7 +140,7 @@ func watchAndBreak(t *testing.T, mode Mode) {
 	}
 	must(t, systems.Await(ctx, c, "broker 3 to lead", func() error {
 		elect(1, 3)
-		a, err := c.knows(ctx, "b1")
+		a, err := c.knows(ctx, "b3") // the other brokers may learn it first, and the cut would then keep it from broker 3
 		if err == nil && !slices.ContainsFunc(a.Topics[0].Partitions, func(p kmsg.MetadataResponseTopicPartition) bool { return p.Leader == 3 }) {
 			err = errors.New("it does not")
 		}
