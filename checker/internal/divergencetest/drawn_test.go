@@ -24,28 +24,15 @@ var kindsOf = map[data]string{
 	logs:         "two-values lost never-written",
 }
 
-// A node returns a value that its transaction has overwritten. It has not caught up.
-func TestAnIntermediateValueIsNoRecovery(t *testing.T) {
-	h := draw(transactions, 2037)
-	v, err := h.check(t)
-	if err != nil || len(v.Episodes) == 0 {
-		t.Fatalf("got %+v, %v", v, err)
-	}
-	for _, e := range slices.Concat(v.Episodes, v.OtherDivergences) {
-		if found := h.falsehoodsOf(e); found != nil {
-			t.Errorf("%s\n\n%s", strings.Join(found, "\n"), e.Text)
-		}
-	}
-}
-
 func TestEachStatementOfAStoryIsTrue(t *testing.T) {
 	for of, kinds := range kindsOf {
 		t.Run(string(of), func(t *testing.T) {
 			t.Parallel()
 			stories := map[divergence.Kind]int{}
 			var divergent, told int
-			for seed := range scale.Count(t, 5000) {
-				h := draw(of, seed)
+			const readsIntermediateValue = 2037 // among the transactions
+			for _, seed := range scale.Seeds(t, 5000, readsIntermediateValue) {
+				h := draw(of, int(seed))
 				v, err := h.check(t)
 				if err != nil {
 					continue // there is nothing to check; the floors show that this is rare

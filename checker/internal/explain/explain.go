@@ -276,7 +276,7 @@ func (x *Explainer) StaleRead(s *order.StaleRead, kind level.Kind, proof ...int3
 func (x *Explainer) sightingOf(read, missed *histories.Operation) []int32 {
 	values := x.Index.Register(written.Key(read.Key))
 	candidates := values.Candidates(written.Entry{Operation: read, Datum: read.Result})
-	if candidates.Len() == 0 || x.orderNamesWriteOf(read) {
+	if candidates.Len() == 0 || x.orderNamesWriteOf(read, candidates.MayBeInitial) {
 		return nil
 	}
 	var proof []int32
@@ -293,14 +293,17 @@ func (x *Explainer) sightingOf(read, missed *histories.Operation) []int32 {
 }
 
 // orderNamesWriteOf reports whether the order of writes knows where the value of a read came from. It does not if the
-// read's version belongs to a write of another value.
-func (x *Explainer) orderNamesWriteOf(read *histories.Operation) bool {
+// read's version belongs to a write of another value, or to no write at all.
+func (x *Explainer) orderNamesWriteOf(read *histories.Operation, mayBeInitial bool) bool {
 	i := recorded.IndexOf(x.History, read)
 	if x.Order == nil || !x.Order.Identifies(i) {
 		return false
 	}
 	write := x.Order.Writer(i)
-	return write == model.NoOp || order.WroteOrSaw(&x.History.Operations[write]) == read.Result
+	if write == model.NoOp {
+		return mayBeInitial
+	}
+	return order.WroteOrSaw(&x.History.Operations[write]) == read.Result
 }
 
 // writerOf returns the write whose value an operation has, or noOp.

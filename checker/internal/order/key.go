@@ -44,13 +44,27 @@ func (r *keyOrderBuilder) checkRealTime(reg *keyOrder) {
 		case read && made && r.seen[early] == s && h.Operations[early].Result != model.Written(op):
 			reg.addFlaw(kindConflict, "the read had seen this version before the write was invoked", early, i)
 		case read && made && r.seen[early] == s:
-			reg.addFlaw(kindPhantom, readTooEarly, i, early)
+			reg.addFlaw(kindPhantom, readTooEarly, append(r.proofOfOnlyMaker(reg, s), i, early)...)
 		case read:
 			reg.addFlaw(kindConflict, "the read had seen a later version before this write was invoked", early, i)
 		default:
 			reg.addFlaw(kindConflict, "the versions order two writes against real time", early, i)
 		}
 	}
+}
+
+// proofOfOnlyMaker is for a state whose write may only have found its value there. It returns what shows that the writes
+// of that value without a version have made other states, and so cannot have made this one.
+func (r *keyOrderBuilder) proofOfOnlyMaker(reg *keyOrder, s int32) (proof []int32) {
+	if !reg.retries[reg.states[s].Op] {
+		return nil
+	}
+	for other, state := range reg.states[:s] {
+		if state.Value == reg.states[s].Value && state.Op != noOp && !isVersionedWrite(&r.v.History.Operations[state.Op]) {
+			proof = append(proof, r.proofOfVersion(reg, int32(other))...)
+		}
+	}
+	return proof
 }
 
 // checkForward: no observer sees an older state after a newer one. Overlapping reads of

@@ -160,12 +160,16 @@ func (r *keyOrderBuilder) findRedundantCAS(key int32) map[int32]bool {
 	})
 	slices.SortStableFunc(versioned, func(a, b int32) int { return cmp.Compare(ops[a].Version, ops[b].Version) })
 	redundant := make(map[int32]bool)
-	valueBefore := r.spec.Start(key)
+	// A version has several values only after a conflict. Each of them may then be the true one.
+	valuesBefore := []histories.Datum{r.spec.Start(key)}
+	var values []histories.Datum
 	for n, i := range versioned {
 		if n > 0 && ops[versioned[n-1]].Version < ops[i].Version {
-			valueBefore = WroteOrSaw(&ops[versioned[n-1]])
+			valuesBefore = slices.Compact(values)
+			values = nil
 		}
-		if IsCASToSameValue(&ops[i]) && ops[i].Argument != valueBefore {
+		values = append(values, WroteOrSaw(&ops[i]))
+		if IsCASToSameValue(&ops[i]) && !slices.Contains(valuesBefore, ops[i].Argument) {
 			redundant[i] = true
 		}
 	}

@@ -12,7 +12,7 @@ var ofObjects = []confirmer{
 			return some(step{value: op.result}.seen(), func(v value) bool { return !p.wasAdded(v.String()) })
 		})
 	}),
-	claim("phantom fork regress", "", func(p *proof) bool { return !p.objectFits(precedesDespiteLag) }),
+	claim("conflict phantom fork regress", "", func(p *proof) bool { return !p.objectFits(precedesDespiteLag) }),
 	claim("phantom", `add up to (-?\d+), and at first to (\d+)`, func(p *proof) bool {
 		return sum(balances(p.named()[0].result)) == int64(p.saidNumber(1)) && sum(balances(p.options.Default)) == int64(p.saidNumber(2))
 	}),
@@ -63,15 +63,17 @@ func precedesDespiteLag(a, b *operation) bool {
 func (p *proof) objectFits(isBefore func(a, b *operation) bool) bool {
 	isAbridged := p.says(" other") && p.says("operations and ")
 	hasOverwrites := p.options.Model == checker.Registers || p.options.Model == checker.KeyValue
-	reads := filter(p.shown, (*operation).isRead)
 	isAnswered := func(op *operation) bool {
+		reads := filter(p.shown, func(read *operation) bool { return read.isRead() && read.key == op.key })
 		// A proof about the difference of two reads leaves out the updates that both must have.
 		isInAllReads := len(reads) > 1 && op.isUpdate() && every(reads, op.precedes)
 		// It also leaves out the writes that were over before one of its own.
 		isOverwritten := hasOverwrites && op.isUpdate() && some(p.shown[:len(p.shown)-1], op.precedes)
 		return op.happened() && (isAbridged || isInAllReads || isOverwritten || p.shows(op))
 	}
-	ops := filter(p.all, func(op *operation) bool { return op.key == p.shown[0].key && (op.isUpdate() || isAnswered(op)) })
+	ops := filter(p.all, func(op *operation) bool {
+		return some(p.shown, func(shown *operation) bool { return shown.key == op.key }) && (op.isUpdate() || isAnswered(op))
+	})
 	var required uint64
 	earlier := make([]uint64, len(ops))
 	for n, op := range ops {
@@ -85,9 +87,10 @@ func (p *proof) objectFits(isBefore func(a, b *operation) bool) bool {
 			}
 		}
 	}
+	const maxKeys = 4
 	type point struct {
 		placed uint64
-		state  value
+		states [maxKeys]value
 	}
 	visited := map[point]bool{}
 	var search func(at point) bool
@@ -100,15 +103,18 @@ func (p *proof) objectFits(isBefore func(a, b *operation) bool) bool {
 			if at.placed>>n&1 == 1 || earlier[n]&^at.placed != 0 {
 				continue
 			}
-			for _, next := range machines[p.options.Model](at.state, op, isAnswered(op) && (isAbridged || p.shows(op))) {
-				if search(point{at.placed | 1<<n, next}) {
+			for _, next := range machines[p.options.Model](at.states[op.Key], op, isAnswered(op) && (isAbridged || p.shows(op))) {
+				after := point{at.placed | 1<<n, at.states}
+				after.states[op.Key] = next
+				if search(after) {
 					return true
 				}
 			}
 		}
 		return false
 	}
-	return search(point{state: p.options.Default})
+	initial := p.options.Default
+	return search(point{states: [maxKeys]value{initial, initial, initial, initial}})
 }
 
 // showsTwoTurnsInARow reports whether, for some time, a lock has two more acquires than releases, or the other way round.

@@ -1,5 +1,7 @@
 package prooftest
 
+import "slices"
+
 // ages is what a proof shows about the order of the states of one register.
 type ages struct {
 	*proof
@@ -32,10 +34,18 @@ func (p *proof) isOlderTrusting(trusted func(read *operation) bool, a, b *operat
 
 func (k *ages) has(a, b *operation) bool { return k.older[[2]*operation{a, b}] }
 
+// isOnlySource reports whether no other write can have made the value that a compare-and-set expected.
+func (k *ages) isOnlySource(write, cas *operation) bool {
+	mayBeSource := func(op *operation) bool { return op != cas && !op.failed() && !cas.precedes(op) }
+	return !cas.argument.IsNil() && slices.Equal(filter(k.writesOf(cas.key, cas.argument), mayBeSource), []*operation{write})
+}
+
 // isPlain reports whether two operations show their order by themselves.
 func (k *ages) isPlain(a, b *operation) bool {
 	switch {
 	case hasLowerVersion(a, b):
+		return true
+	case b.function == "cas" && b.happened() && k.isOnlySource(a, b):
 		return true
 	case b.isUpdate():
 		return a.precedes(b) || (b.function == "cas" && b.argument == a.state() && !k.isRepeated(a.key, a.state()))

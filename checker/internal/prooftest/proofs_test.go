@@ -41,6 +41,13 @@ func TestEveryKindHasAConfirmer(t *testing.T) {
 	}
 }
 
+// rareSeeds give kinds of proofs that the smaller scales would not reach.
+var rareSeeds = map[string][]uint64{
+	"registers": {4521, 9509, 12299, 12663, 20382, 27357},
+	"objects":   {10542},
+	"replicas":  {1138},
+}
+
 func TestEveryProofIsTrue(t *testing.T) {
 	kinds := map[checker.Kind]int{}
 	models := map[checker.Model]int{}
@@ -49,7 +56,7 @@ func TestEveryProofIsTrue(t *testing.T) {
 		t.Run(generator.name, func(t *testing.T) {
 			ran++
 			outcomes := map[string]int{}
-			for seed := range uint64(scale.Count(t, generator.histories)) {
+			for _, seed := range scale.Seeds(t, generator.histories, rareSeeds[generator.name]...) {
 				for _, p := range proofsOf(t, generator.draw(dice{rand.New(rand.NewPCG(seed, 1)), t})) {
 					kinds[p.Kind]++
 					models[p.options.Model]++

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // A user records some things, and adds just what each message names. The keys are words of the messages.
@@ -65,7 +66,7 @@ func (u user) record(complete []histories.Event) (events []histories.Event) {
 func TestFollowingTheAdviceEndsInTheTrueAnswer(t *testing.T) {
 	t.Parallel()
 	needed := make([]int, maxAdvice+1)
-	for _, seed := range worldSeeds(t, 2000, 235, 539) {
+	for _, seed := range scale.Seeds(t, 2000, 235, 539) {
 		w := NewForgetfulWorld(t, seed)
 		for r, truth := range truthsOf(w, seed) {
 			if w.answerOfCompleteHistory(r, truth) != truth {

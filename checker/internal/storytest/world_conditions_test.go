@@ -2,7 +2,6 @@ package storytest
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -22,7 +21,7 @@ var worldsBeyondTheRules = map[uint64]string{
 // A complete history gives the true answer about stale leaders and overlaps. Any part of it gives that or undecided.
 func TestForgettingNeverGivesAWrongAnswerAboutLeaders(t *testing.T) {
 	answers := map[checker.Answer]int{}
-	for _, seed := range worldSeeds(t, 5000, 643, 9565, 14318, 30590, 30978, 36283, 36894, 41410, 47352) {
+	for _, seed := range scale.Seeds(t, 5000, 643, 9565, 14318, 30590, 30978, 36283, 36894, 41410, 47352) {
 		if worldsBeyondTheRules[seed] != "" {
 			continue
 		}
@@ -45,18 +44,6 @@ func TestForgettingNeverGivesAWrongAnswerAboutLeaders(t *testing.T) {
 	if minCount := scale.Floor(t, 1000); min(answers[checker.Holds], answers[checker.Violated], answers[checker.Undecided]) < minCount {
 		t.Errorf("too few answers of some kind: %v", answers)
 	}
-}
-
-// worldSeeds returns the seeds of some rare kinds of worlds, and then as many others as the scale asks for.
-func worldSeeds(t *testing.T, inFull int, rare ...uint64) []uint64 {
-	t.Helper()
-	seeds := rare
-	for seed := range uint64(scale.Count(t, inFull)) {
-		if !slices.Contains(rare, seed) {
-			seeds = append(seeds, seed)
-		}
-	}
-	return seeds
 }
 
 // truthsOf returns the true answers to both conditions.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // successorLacksLostWrite reports whether some new leader answered a read without a write that was acknowledged and lost.
@@ -31,7 +32,7 @@ func TestLossesOfWorlds(t *testing.T) {
 	t.Parallel()
 	withoutFaults := func(e histories.Event) bool { return e.Process == histories.Nemesis }
 	withoutLeaders := func(e histories.Event) bool { return e.F == "leads" || e.F == "resigns" }
-	for _, seed := range worldSeeds(t, 400, 45, 182) {
+	for _, seed := range scale.Seeds(t, 400, 45, 182) {
 		random := rand.New(rand.NewPCG(seed, 5))
 		either := func() bool { return random.IntN(2) == 0 }
 		w := playWorld(random, worldRules{

@@ -12,7 +12,7 @@ import (
 
 func TestTheVerifierRefusesNoRightPassOfAWorld(t *testing.T) {
 	confirmed := map[checker.About]int{}
-	for _, seed := range worldSeeds(t, 5000, 737, 2142, 2779, 4172, 4647) {
+	for _, seed := range scale.Seeds(t, 5000, 737, 2142, 2779, 4172, 4647) {
 		w := NewForgetfulWorld(t, seed)
 		for name, h := range map[string]*histories.History{"complete": w.Complete, "partial": w.Partial} {
 			v := verdictOfWorld(t, seed, h)
@@ -39,7 +39,7 @@ func TestTheVerifierRefusesNoRightPassOfAWorld(t *testing.T) {
 func TestTheVerifierRefusesForgedPassesOfAWorld(t *testing.T) {
 	accepted := map[checker.About]int{}
 	forged := map[checker.About]int{}
-	for _, seed := range worldSeeds(t, 1000, 455) {
+	for _, seed := range scale.Seeds(t, 1000, 455) {
 		w := NewForgetfulWorld(t, seed)
 		for name, h := range map[string]*histories.History{"complete": w.Complete, "partial": w.Partial} {
 			verifier := checktest.NewLeaderVerifier(t, h)

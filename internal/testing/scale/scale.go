@@ -5,6 +5,7 @@ package scale
 
 import (
 	"os"
+	"slices"
 	"strconv"
 	"testing"
 )
@@ -38,6 +39,18 @@ func scalePercent(t testing.TB) int {
 func Count(t testing.TB, inFull int) int {
 	t.Helper()
 	return max(1, inFull*scalePercent(t)/full)
+}
+
+// Seeds returns the seeds of some rare cases, which run at every scale, and then as many others as Count says.
+func Seeds(t testing.TB, inFull int, rare ...uint64) []uint64 {
+	t.Helper()
+	seeds := slices.Clone(rare)
+	for seed := range uint64(Count(t, inFull)) {
+		if !slices.Contains(rare, seed) {
+			seeds = append(seeds, seed)
+		}
+	}
+	return seeds
 }
 
 // Floor returns how many cases of one kind must arise for a test to show anything, given how many
