@@ -15,7 +15,9 @@ func TestTheVerifierOfLeadersRefusesOnlyForgedPasses(t *testing.T) {
 	failed := failures{}
 	defer failed.logCounts(t)
 	refused := map[checker.About]int{}
-	for seed := range uint64(scale.Count(t, historiesInFull/2)) {
+	// In these split brains, the deposed leader continues its versions, or its successor deletes a key.
+	rare := []uint64{16378, 17323, 17761}
+	for _, seed := range scale.Seeds(t, historiesInFull/2, rare...) {
 		r := simulateStore(seed)
 		v := r.check(t)
 		for _, refusal := range checktest.Refusals(v) {
@@ -29,13 +31,13 @@ func TestTheVerifierOfLeadersRefusesOnlyForgedPasses(t *testing.T) {
 			failed.add(t, "a right pass of stale-leader is refused", err.Error()+"\n"+r.String())
 		}
 		hasTwoBranches := v.AnomalyCounts[checker.KindConflict]+v.AnomalyCounts[checker.KindDualLeader] > 0
-		// The verifier is given no stale reads of transactions, and only these show the role of a node in a split brain.
+		// The verifier is given no stale reads of lists or counters, and only these show the role of a node in a split brain.
 		settings := drawStoreSettings(rand.New(rand.NewPCG(seed, 1)))
-		hasTwoLists := settings.Data == lists && settings.Defect == splitBrain
+		hidesRoles := (settings.Data == lists || settings.Data == counters) && settings.Defect == splitBrain
 		for requirement, answer := range r.answers(v) {
 			isAccepted := false
 			switch {
-			case answer != checker.Violated, hasTwoLists && requirement != untested:
+			case answer != checker.Violated, hidesRoles && requirement != untested:
 				continue
 			case requirement == staleLeader && !hasTwoBranches: // otherwise a read can be wrong without being stale
 				isAccepted = verifier.ForgeNoStaleLeader() == nil

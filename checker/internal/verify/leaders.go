@@ -221,7 +221,15 @@ func (l *OldLeaders) returnsLaterWrite(t *tenure, cited UpToDateAnswer) bool {
 	if write.Node == t.node || !t.mayBeOverAt(read, l.h) || !t.mayBeOverAt(write, l.h) {
 		return false
 	}
-	return l.missedElsewhere(cited.Read) != write && l.mayHaveReturned(read, write)
+	return l.missedElsewhere(cited.Read) != write && l.mayHaveReturned(read, write) && !l.mayBeOwnDelete(read, write)
+}
+
+// mayBeOwnDelete reports whether the node of a read that found nothing had itself deleted the key since another write.
+func (l *Leaders) mayBeOwnDelete(read, since *histories.Operation) bool {
+	first, end := l.sentBetween(since.Invoked, read.Invoked)
+	return read.Result == nilDatum && first < end && slices.ContainsFunc(l.h.Operations[first:end], func(op histories.Operation) bool {
+		return op.Node == read.Node && op.Key == read.Key && l.h.Functions[op.F] == "delete" && wasAnswered(&op)
+	})
 }
 
 // missedElsewhere returns the operation at another node that makes a read stale, or nil.

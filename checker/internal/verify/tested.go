@@ -71,6 +71,8 @@ func (l *Leaders) mayHaveReturned(read, write *histories.Operation) bool {
 		return read.Result == write.Argument
 	case read.F == histories.Read && write.F == histories.CAS:
 		return read.Result == write.Result
+	case read.F == histories.Read && l.h.Functions[write.F] == "delete":
+		return read.Result == nilDatum
 	case read.F == histories.Read && write.F == histories.Add:
 		elements, isSet := l.h.Data.Unpack(read.Result).Elements()
 		return !isSet || slices.Contains(elements, l.h.Data.Unpack(write.Argument))

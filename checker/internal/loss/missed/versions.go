@@ -35,7 +35,8 @@ func (s *situation) versionsContinue() bool {
 		// that takes the writes lacks it too.
 		isHolders := s.nodes.HasSameHolder(s.holder, s.Write(), next.Operation)
 		isEarlier := next.Invoked < s.Read.Invoked
-		mayBeDeposed := isHolders && s.holder.Node != "" && next.Node != s.Read.Node && (s.Reader != leaders.Follows || s.isCutOffWithHolder(next.Operation))
+		mayBeDeposed := isHolders && s.holder.Node != "" && next.Node != s.Read.Node &&
+			(s.Reader != leaders.Follows || s.isCutOffWithHolder(next.Operation) || !s.nodes.HolderOf(next.Operation).Blame.IsCleared())
 		if mayBeDeposed || (isEarlier && (isHolders || s.Reader != leaders.Follows)) {
 			write = next.Operation
 			continue
