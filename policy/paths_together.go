@@ -51,6 +51,22 @@ func (j *judge) judgePassingGroups(v *checker.Verdict, alone []*readSet, togethe
 		j.judgeGroup(v, passing, required)
 		unexcused := slices.DeleteFunc(passing, func(other *readSet) bool { return other.excused })
 		j.judgeGroup(v, unexcused, required)
+		if set.answer == checker.Undecided {
+			j.findViolationOfUndecided(v, alone, required)
+		}
+	}
+}
+
+// findViolationOfUndecided is for a path that is undecided alone, and may still contradict other paths that must keep
+// its level. It adds findings only if they show that, since the answer is already undecided.
+func (j *judge) findViolationOfUndecided(v *checker.Verdict, alone []*readSet, required readRequirements) {
+	members := slices.DeleteFunc(slices.Clone(alone), func(set *readSet) bool {
+		return set.answer == checker.Violated || !set.level().Implies(required.level)
+	})
+	findingsBefore := len(j.ruling.Findings)
+	j.judgeGroup(v, members, required)
+	if !slices.ContainsFunc(j.ruling.Findings[findingsBefore:], func(f Finding) bool { return f.Answer == checker.Violated }) {
+		j.ruling.Findings = j.ruling.Findings[:findingsBefore]
 	}
 }
 

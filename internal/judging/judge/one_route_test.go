@@ -19,7 +19,8 @@ func TestFlagsAndTheEquivalentPolicyGiveOneAnswer(t *testing.T) {
 	t.Parallel()
 	levels := []checker.Level{checker.None, checker.OrderedLag, checker.Linearizable, checker.MonotonicReads, checker.ReadYourWrites, checker.Eventual}
 	answers := map[checker.Answer]int{}
-	for seed := range uint64(scale.Count(t, 40_000)) {
+	const breaksLevelOnlyTogether = 4336
+	for _, seed := range scale.Seeds(t, 40_000, breaksLevelOnlyTogether) {
 		story := asyncstore.Generate(seed)
 		random := rand.New(rand.NewPCG(seed, 2))
 		if random.IntN(10) == 0 { // a path that never answers
