@@ -56,7 +56,7 @@ type witness interface {
 
 // create creates the run for an alarm. file creates the file in which it is recorded.
 func (e *evidence) create(info runs.Info, alarm string, file func(*runs.Run) (*os.File, error)) (*exhibit, error) {
-	if err := e.prune(); err != nil {
+	if err := e.prune(info.Settings); err != nil {
 		return nil, err
 	}
 	info.Name, info.Deployment = e.name, string(systems.Connected)
@@ -122,8 +122,9 @@ func (e *evidence) close(ctx context.Context) (err error) {
 	return err
 }
 
-// prune removes the oldest runs, so that there is room for another one.
-func (e *evidence) prune() error {
+// prune removes the oldest runs, so that there is room for another one. Watches of several clusters may share a store, so it
+// touches only the runs with the same settings, which name the cluster.
+func (e *evidence) prune(settings map[string]string) error {
 	dir := filepath.Join(e.store, e.name)
 	found, err := os.ReadDir(dir) // by their start
 	if errors.Is(err, fs.ErrNotExist) {
@@ -132,7 +133,9 @@ func (e *evidence) prune() error {
 	var old []string
 	for _, d := range found {
 		path := filepath.Join(dir, d.Name())
-		if d.IsDir() && !slices.ContainsFunc(e.open, func(x *exhibit) bool { return x.run.Dir == path }) {
+		run, unreadable := runs.Open(path)
+		isOwn := d.IsDir() && unreadable == nil && maps.Equal(run.Info.Settings, settings)
+		if isOwn && !slices.ContainsFunc(e.open, func(x *exhibit) bool { return x.run.Dir == path }) {
 			old = append(old, path)
 		}
 	}

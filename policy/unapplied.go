@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/text/known"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 )
 
@@ -100,7 +101,11 @@ func (j *judge) accountForUnansweredPath(v *checker.Verdict, path string) {
 		req = candidates[i]
 	}
 	const asked = "a read that succeeds"
-	why := "the requirement of path " + path + " could not be checked"
+	why := "no read on path " + path + " succeeded, so its requirement could not be checked"
+	isOfKey := func(change checker.LeaderChange) bool { return change.Key != "" }
+	if path == known.BySystem[j.System].PathNeedingNewLeader && path != "" && v.Tested != nil && !slices.ContainsFunc(v.Tested.LeaderChanges, isOfKey) {
+		why = "no partition's leader was moved, and path " + path + " answers only after that; run for longer, or add --faults isolate-key-leader"
+	}
 	isSilent := slices.Contains(v.SilentPaths, path)
 	isNamedInPolicy := req.system != "" && req.path == path
 	isPromised := slices.Contains(v.KnownFacts().UntestedPromises, path) && (!hasRequirement(own, checker.AboutLevel) || j.Flags.MaxStaleness > 0)

@@ -2,16 +2,19 @@ package reports
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
-const remedyPrefix = "Usual remedy: "
+const (
+	remedyLabel  = "Usual remedy"
+	remedyPrefix = remedyLabel + ": "
+)
 
-// differencesTable returns the table of differences between the copies of Kafka's metadata, and the sentences below it.
-func differencesTable(differences []kafkameta.Difference) (table *Table, notes []string) {
+// differencesTable returns the table of differences between the copies of Kafka's metadata, and the sentences below it, which
+// end with some remedies.
+func differencesTable(differences []kafkameta.Difference, remedies []string) (table *Table, notes []string) {
 	rows := kafkameta.NewTable(differences)
 	table = NewTable(rows.Heads...)
 	for _, row := range rows.Rows {
@@ -23,20 +26,19 @@ func differencesTable(differences []kafkameta.Difference) (table *Table, notes [
 	for _, reason := range kafkameta.Reasons(differences) {
 		notes = append(notes, english.Capitalized(reason)+".")
 	}
-	var remedies []string
-	for _, remedy := range kafkameta.Remedies(differences) {
-		remedies = append(remedies, remedyPrefix+remedy)
+	for _, remedy := range remedies {
+		notes = append(notes, remedyPrefix+remedy)
 	}
-	return table, slices.Concat(notes, remedies)
+	return table, notes
 }
 
 // writeDifferences writes the table of differences for a terminal, after an empty line. It writes
 // nothing if there are no differences.
-func (p *printer) writeDifferences(differences []kafkameta.Difference) {
+func (p *printer) writeDifferences(differences []kafkameta.Difference, remedies []string) {
 	if len(differences) == 0 {
 		return
 	}
-	table, notes := differencesTable(differences)
+	table, notes := differencesTable(differences, remedies)
 	p.WriteByte('\n')
 	p.table(table)
 	p.WriteByte('\n')
@@ -46,8 +48,8 @@ func (p *printer) writeDifferences(differences []kafkameta.Difference) {
 }
 
 // writeDifferences writes the table of differences in Markdown.
-func (m *markdown) writeDifferences(differences []kafkameta.Difference) {
-	table, notes := differencesTable(differences)
+func (m *markdown) writeDifferences(differences []kafkameta.Difference, remedies []string) {
+	table, notes := differencesTable(differences, remedies)
 	m.table(table)
 	for _, note := range notes {
 		m.part(inline(note) + "\n\n")

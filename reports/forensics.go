@@ -21,7 +21,7 @@ func Forensics(w io.Writer, r *forensics.Report, o TextOptions) error {
 	summary, reservations := logsHeadline(r, final)
 	p.firstLine(logsLabel(r, final.Answer), summary)
 	p.writeReservations(reservations)
-	p.writeDifferences(r.Differences)
+	p.writeDifferences(r.Differences, r.Remedies)
 	p.input(r.Input)
 	shown, left := map[forensics.Kind]int{}, 0
 	for i, f := range r.Findings {

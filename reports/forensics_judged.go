@@ -125,7 +125,8 @@ func (j *JudgedLogs) text(f *policy.Finding, k forensics.Kind) string {
 	if n := j.left(k); n > 0 {
 		fmt.Fprintf(p, "\n%s not shown.\n", counted(n, "more finding"))
 	}
-	p.writeDifferences(j.differencesOf(k))
+	differences := j.differencesOf(k)
+	p.writeDifferences(differences, kafkameta.Remedies(differences))
 	p.again(j.Again)
 	return strings.TrimRight(p.String(), "\n")
 }

@@ -19,7 +19,7 @@ func ForensicsMarkdown(w io.Writer, j *JudgedLogs) error {
 	m.reservations(reservations)
 	m.part("Verdict on divergence: " + inline(logsVerdict(j.Report)) + ".\n\n")
 	if len(j.Report.Differences) > 0 {
-		m.writeDifferences(j.Report.Differences)
+		m.writeDifferences(j.Report.Differences, j.Report.Remedies)
 	}
 	m.input(j.Report.Input)
 	checks := NewTable("finding", "", "found", "comparisons", "what it is")

@@ -34,8 +34,9 @@ func Metadata(v *checker.Verdict) (section MetadataSection) {
 		return section
 	}
 	section.Compared = comparedText(m)
-	for _, hazard := range m.Hazards {
-		section.Hazards = append(section.Hazards, "After all faults were healed, "+sentenceEnd(hazard.Text)+" "+remedyPrefix+hazard.Remedy)
+	for _, cause := range kafkameta.Causes(m.Hazards, nil) {
+		text := "After all faults were healed, " + sentenceEnd(strings.Join(append([]string{cause.Text}, cause.Effects...), "; "))
+		section.Hazards = append(section.Hazards, text+" "+remedyPrefix+cause.Remedy)
 	}
 	if len(m.Differences) == 0 {
 		return section
@@ -46,7 +47,7 @@ func Metadata(v *checker.Verdict) (section MetadataSection) {
 		section.Caption += fmt.Sprintf(", for at least %v", lasted)
 	}
 	section.Caption += ":"
-	section.Table, section.Notes = differencesTable(m.Differences)
+	section.Table, section.Notes = differencesTable(m.Differences, m.Remedies())
 	return section
 }
 
@@ -93,7 +94,7 @@ func (p *printer) metadataDifferences(v *checker.Verdict) {
 	p.printParagraphs(section.Hazards)
 	if section.Table != nil {
 		p.printParagraphs([]string{section.Caption})
-		p.writeDifferences(v.Metadata.Differences)
+		p.writeDifferences(v.Metadata.Differences, v.Metadata.Remedies())
 	}
 }
 
@@ -116,7 +117,7 @@ func (m *markdown) metadataDifferences(v *checker.Verdict) {
 	}
 	if section.Table != nil {
 		m.part(inline(section.Caption) + "\n\n")
-		m.writeDifferences(v.Metadata.Differences)
+		m.writeDifferences(v.Metadata.Differences, v.Metadata.Remedies())
 	}
 }
 

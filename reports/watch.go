@@ -17,8 +17,10 @@ type WatchResult struct {
 	Answer   checker.Answer `json:"answer"`    // The result of the watch.
 	ExitCode int            `json:"exit_code"` // The exit code: 0 if the answer is "holds", 1 if "violated", and 2 if "undecided".
 	// Reasons say what is wrong, else what is unknown, else what holds.
-	Reasons    []string `json:"reasons"`
-	NotChecked []string `json:"not_checked"` // What the watch did not compare.
+	Reasons []string `json:"reasons"`
+	// Causes groups the reasons of a failure by the defect that explains them.
+	Causes     []kafkameta.Cause `json:"causes,omitempty"`
+	NotChecked []string          `json:"not_checked"` // What the watch did not compare.
 	// Phase is where Kafka stands between ZooKeeper and KRaft, if the watch compared either.
 	Phase            string `json:"phase,omitempty"`
 	PhaseDescription string `json:"-"`
@@ -48,11 +50,15 @@ type StuckItem struct {
 
 // WatchHeadline is one of the sentences with which the result of a watch begins.
 type WatchHeadline struct {
-	// Label is the result, such as "FAIL" or "PASS, but", or else "Also".
+	// Label is the result, such as "FAIL" or "PASS, but", or else "Also". "Effect" and "Usual remedy" belong to the headline above.
 	Label, Text string
 }
 
-const passWithReservation = "PASS, but"
+const (
+	passWithReservation = "PASS, but"
+	alsoLabel           = "Also"
+	effectLabel         = "Effect"
+)
 
 // String returns the headline as one line.
 func (h WatchHeadline) String() string {
@@ -62,25 +68,44 @@ func (h WatchHeadline) String() string {
 	return h.Label + ": " + h.Text
 }
 
-// Headlines returns the reasons and the reservations. In a pass the reservations come first.
-func (r *WatchResult) Headlines() []WatchHeadline {
-	var reasons, reservations []WatchHeadline
-	for _, reason := range r.Reasons {
-		reasons = append(reasons, WatchHeadline{Result(r.Answer), reason})
-	}
-	label := "Also"
-	if r.Answer == checker.Holds {
-		label = passWithReservation
-	}
-	for _, reservation := range r.Reservations {
-		if !slices.Contains(r.Reasons, reservation.Text) {
-			reservations = append(reservations, WatchHeadline{label, reservation.Text})
+// Headlines returns the reasons and the reservations, each with its effects and its remedy. In a pass the reservations come
+// first. Only a failure repeats the result, once for each defect.
+func (r *WatchResult) Headlines() (lines []WatchHeadline) {
+	reasons := r.Causes
+	if len(reasons) == 0 {
+		for _, reason := range r.Reasons {
+			reasons = append(reasons, kafkameta.Cause{Text: reason})
 		}
 	}
-	if r.Answer == checker.Holds {
-		return append(reservations, reasons...)
+	reasons = slices.Clone(reasons)
+	var reservations []kafkameta.Cause
+	for _, reservation := range r.Reservations {
+		if i := slices.IndexFunc(reasons, func(c kafkameta.Cause) bool { return c.Text == reservation.Text }); i >= 0 {
+			reasons[i].Remedy = reservation.Remedy
+		} else {
+			reservations = append(reservations, kafkameta.Cause{Text: reservation.Text, Remedy: reservation.Remedy})
+		}
 	}
-	return append(reasons, reservations...)
+	result := Result(r.Answer)
+	findings := slices.Concat(reasons, reservations)
+	if r.Answer == checker.Holds && reservations != nil {
+		result = passWithReservation
+		findings = slices.Concat(reservations, reasons)
+	}
+	for i, finding := range findings {
+		label := alsoLabel
+		if i == 0 || (r.Answer == checker.Violated && i < len(reasons)) {
+			label = result
+		}
+		lines = append(lines, WatchHeadline{label, finding.Text})
+		for _, effect := range finding.Effects {
+			lines = append(lines, WatchHeadline{effectLabel, effect})
+		}
+		if finding.Remedy != "" {
+			lines = append(lines, WatchHeadline{remedyLabel, finding.Remedy})
+		}
+	}
+	return lines
 }
 
 // WatchHazard is a problem that is no difference between copies. Its text is also among the reasons.
@@ -90,28 +115,20 @@ type WatchHazard struct {
 	Remedy string `json:"remedy"` // What to do about it.
 }
 
-// Table returns the table of the differences, and the sentences that follow it. These end with the usual remedies.
+// Table returns the table of the differences, and the sentences that follow it.
 func (r *WatchResult) Table() (table *Table, notes []string) {
-	table, notes = differencesTable(r.Differences)
-	return table, append(notes, r.otherRemedies()...)
+	return differencesTable(r.Differences, r.unplacedRemedies())
 }
 
-// otherRemedies returns the remedies of the hazards and reservations, but not those that already follow the table.
-func (r *WatchResult) otherRemedies() (lines []string) {
-	shown := kafkameta.Remedies(r.Differences)
-	add := func(remedy string) {
-		if remedy != "" && !slices.Contains(shown, remedy) {
-			shown = append(shown, remedy)
-			lines = append(lines, remedyPrefix+remedy)
-		}
+// unplacedRemedies returns the remedies of a failure that has no Causes, as in the JSON of an earlier release.
+func (r *WatchResult) unplacedRemedies() (remedies []string) {
+	if len(r.Causes) > 0 || r.Answer != checker.Violated {
+		return nil
 	}
 	for _, hazard := range r.Hazards {
-		add(hazard.Remedy)
+		remedies = append(remedies, hazard.Remedy)
 	}
-	for _, reservation := range r.Reservations {
-		add(reservation.Remedy)
-	}
-	return lines
+	return append(remedies, kafkameta.Remedies(r.Differences)...)
 }
 
 // Context returns the lines with which a report ends: the phase, the effects of a rollback, and what was not checked.
@@ -137,17 +154,17 @@ func WatchText(w io.Writer, r *WatchResult, o TextOptions) error {
 
 func (p *printer) watchResult(r *WatchResult) {
 	for _, headline := range r.Headlines() {
-		fmt.Fprintln(p, headline)
+		switch headline.Label {
+		case effectLabel:
+			fmt.Fprintln(p, " ", headline)
+		case remedyLabel:
+			p.wrap("  ", 4, headline.String())
+		default:
+			fmt.Fprintln(p, headline)
+		}
 	}
-	p.writeDifferences(r.Differences)
-	remedies := r.otherRemedies()
-	if len(r.Differences) == 0 && len(remedies) > 0 {
-		p.WriteByte('\n')
-	}
-	for _, remedy := range remedies {
-		p.wrap("", 2, remedy)
-	}
-	if len(r.Differences) > 0 || len(remedies) > 0 {
+	p.writeDifferences(r.Differences, r.unplacedRemedies())
+	if len(r.Differences) > 0 {
 		p.WriteByte('\n')
 	}
 	for _, line := range r.Context() {
@@ -161,12 +178,9 @@ func WatchMarkdown(w io.Writer, r *WatchResult) error {
 	headlines := r.Headlines()
 	m.part("## " + inline(headlines[0].String()) + "\n\n")
 	for _, headline := range headlines[1:] {
-		m.part("Also: " + inline(headline.Text) + "\n\n")
+		m.part(inline(headline.String()) + "\n\n")
 	}
-	m.writeDifferences(r.Differences)
-	for _, remedy := range r.otherRemedies() {
-		m.part(inline(remedy) + "\n\n")
-	}
+	m.writeDifferences(r.Differences, r.unplacedRemedies())
 	m.part("- cluster: " + inline(r.Cluster) + "\n")
 	for _, line := range r.Context() {
 		m.part("- " + inline(line) + "\n")

@@ -71,7 +71,8 @@ func TestKafkaOnRealServersChangesVotersAndIsUpgraded(t *testing.T) {
 		t.Fatalf("exit code %d, %v\n%s%s", code, err, out, said)
 	}
 	const upgrade = "6 of 6 nodes were upgraded to 4.3.1, and metadata.version was raised from 21 to "
-	if m := v.Metadata; len(v.Tested.Faults) != 8 || !strings.HasSuffix(m.Controller, "3 of 3 voters") || !strings.HasPrefix(m.Upgrade, upgrade) {
+	if m := v.Metadata; len(v.Tested.Faults) != 8 || !strings.HasSuffix(m.Controller, "3 of 3 voters") || !strings.HasPrefix(m.Upgrade, upgrade) ||
+		!strings.HasSuffix(m.Upgrade, "along with 6 other features") {
 		t.Errorf("got %d faults and %+v", len(v.Tested.Faults), m)
 	}
 	if former, _ := filepath.Glob(filepath.Join(dir, "store/latest/nodes/c?/former-*/data/meta.properties")); len(former) != 1 {

@@ -19,8 +19,6 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
-	"golang.org/x/oauth2"
-	"golang.org/x/oauth2/clientcredentials"
 
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/protocol"
@@ -34,6 +32,10 @@ type Access struct {
 	handshakes   *handshakeLimiter // with tls
 	login        sasl.Mechanism
 	site         systems.Site // if not nil, the brokers are in its containers
+	// bootstrapServers is the value of the setting bootstrap.servers.
+	bootstrapServers string
+	// isForControllers is set for the controllers' listener, and hasOwnFile if the settings are not also the brokers'.
+	isForControllers, hasOwnFile bool
 
 	// These belong to one cluster: see Existing.connect.
 	pace   brokerLatency
@@ -64,7 +66,33 @@ func ReadAccess(file string, settings []string) (*Access, error) {
 		}
 		s[strings.TrimSpace(name)] = strings.TrimSpace(value)
 	}
+	if err := s.resolveVariables(); err != nil {
+		return nil, err
+	}
 	return s.access()
+}
+
+// BootstrapServers returns the addresses in the setting bootstrap.servers, if there is one.
+func (a *Access) BootstrapServers() (addresses []string) {
+	for text := range strings.SplitSeq(a.bootstrapServers, ",") {
+		_, address, hasProtocol := strings.Cut(text, "://")
+		if !hasProtocol {
+			address = text
+		}
+		if address = strings.TrimSpace(address); address != "" {
+			addresses = append(addresses, address)
+		}
+	}
+	return addresses
+}
+
+// ForControllers returns the same access for the listener of KRaft's controllers, so that advice names --controller-config.
+// hasOwnFile says whether the settings come from that flag.
+func (a *Access) ForControllers(hasOwnFile bool) *Access {
+	marked := *a
+	marked.isForControllers = true
+	marked.hasOwnFile = hasOwnFile
+	return &marked
 }
 
 // first returns the value of the first name that has one.
@@ -76,7 +104,7 @@ func (s clientSettings) first(names ...string) (value string) {
 }
 
 func (s clientSettings) access() (a *Access, err error) {
-	a = &Access{handshakes: new(handshakeLimiter)}
+	a = &Access{handshakes: new(handshakeLimiter), bootstrapServers: s.first("bootstrap.servers", "metadata.broker.list")}
 	protocol := strings.ToUpper(cmp.Or(s["security.protocol"], "PLAINTEXT"))
 	switch protocol {
 	case "PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL":
@@ -152,27 +180,22 @@ func (s clientSettings) login() (sasl.Mechanism, error) {
 	user, password := cmp.Or(s["sasl.username"], jaas["username"]), cmp.Or(s["sasl.password"], jaas["password"])
 	name := strings.ToUpper(cmp.Or(s.first("sasl.mechanism", "sasl.mechanisms"), "GSSAPI")) // Kafka's default
 	if slices.Contains(mechanisms, name) && name != oauthBearer && user == "" {
-		return nil, fmt.Errorf("sasl.mechanism=%s: expected a user in sasl.jaas.config or sasl.username", abbreviateValue(name))
+		return nil, cmp.Or(s.refuseJavaClasses(), fmt.Errorf("sasl.mechanism=%s: expected a user in sasl.jaas.config or sasl.username", abbreviateValue(name)))
 	}
+	isDelegationToken := strings.EqualFold(jaas["tokenauth"], "true")
 	switch name {
 	case "PLAIN":
 		return plain.Auth{User: user, Pass: password}.AsMechanism(), nil
 	case "SCRAM-SHA-256":
-		return scram.Auth{User: user, Pass: password}.AsSha256Mechanism(), nil
+		return scram.Auth{User: user, Pass: password, IsToken: isDelegationToken}.AsSha256Mechanism(), nil
 	case "SCRAM-SHA-512":
-		return scram.Auth{User: user, Pass: password}.AsSha512Mechanism(), nil
+		return scram.Auth{User: user, Pass: password, IsToken: isDelegationToken}.AsSha512Mechanism(), nil
 	case oauthBearer:
-		t := &tokenSource{Config: clientcredentials.Config{
-			TokenURL:     s["sasl.oauthbearer.token.endpoint.url"],
-			ClientID:     cmp.Or(s.first("sasl.oauthbearer.client.credentials.client.id", "sasl.oauthbearer.client.id"), jaas["clientId"]),
-			ClientSecret: cmp.Or(s.first("sasl.oauthbearer.client.credentials.client.secret", "sasl.oauthbearer.client.secret"), jaas["clientSecret"]),
-			Scopes:       strings.Fields(cmp.Or(s["sasl.oauthbearer.scope"], jaas["scope"])),
-			AuthStyle:    oauth2.AuthStyleInHeader,
-		}}
-		if t.TokenURL == "" || t.ClientID == "" {
-			return nil, errors.New("sasl.mechanism=OAUTHBEARER: expected sasl.oauthbearer.token.endpoint.url, and a client's id and secret")
+		source, err := s.newTokenSource(jaas)
+		if err != nil {
+			return nil, err
 		}
-		return oauth.Oauth(t.get), nil
+		return oauth.Oauth(source.get), nil
 	}
 	return nil, fmt.Errorf("sasl.mechanism=%s is not supported: expected %s", abbreviateValue(name), systems.Either(mechanisms))
 }

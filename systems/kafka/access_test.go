@@ -15,6 +15,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -123,17 +124,26 @@ func TestLogins(t *testing.T) {
 	server, serverKey := certified(t, "localhost")
 	client, clientKey := certified(t, "alice")
 	tokens := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if id, secret, _ := r.BasicAuth(); id != "alice" || secret != "s" || r.FormValue("grant_type") != "client_credentials" || r.FormValue("scope") != "kafka" {
+		if id, secret, _ := r.BasicAuth(); id != "alice" || secret != "a+b/c=" || r.FormValue("grant_type") != "client_credentials" || r.FormValue("scope") != "kafka" {
 			w.WriteHeader(http.StatusUnauthorized)
 		}
 		_, _ = w.Write([]byte(`{"access_token": "abc", "expires_in": 3600}`))
 	}))
 	defer tokens.Close()
+	privateTokens := httptest.NewTLSServer(tokens.Config.Handler)
+	defer privateTokens.Close()
+	authority := filepath.Join(t.TempDir(), "ca.pem")
+	must(t, os.WriteFile(authority, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: privateTokens.Certificate().Raw}), 0o600))
 	trust, show := "ssl.ca.pem="+server, []string{"ssl.keystore.certificate.chain=" + client, "ssl.keystore.key=" + clientKey}
 	plain := []string{"security.protocol=SASL_SSL", trust, show[0], show[1], "sasl.mechanism=PLAIN",
 		`sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="alice" password="a b";`}
 	token := []string{"security.protocol=SASL_SSL", trust, show[0], show[1], "sasl.mechanism=OAUTHBEARER", "sasl.oauthbearer.token.endpoint.url=" + tokens.URL,
 		"sasl.oauthbearer.client.id=alice", "sasl.oauthbearer.scope=kafka"}
+	withSecret := func(more ...string) []string {
+		return slices.Concat(token, []string{"sasl.oauthbearer.client.secret=a+b/c="}, more)
+	}
+	private := "sasl.oauthbearer.token.endpoint.url=" + privateTokens.URL
+	const bearer = "n,,\x01auth=Bearer abc\x01"
 	for _, tt := range []struct {
 		name     string
 		host     string
@@ -152,7 +162,13 @@ func TestLogins(t *testing.T) {
 		{"a password", "localhost", plain, "PLAIN", false, "\x00alice\x00a b", ""},
 		{"a wrong password", "localhost", plain, "PLAIN", true, "\x00alice\x00a b", "who are you?"},
 		{"another way to log in", "localhost", plain, "SCRAM-SHA-512", false, "", "supports SCRAM-SHA-512, not PLAIN"},
-		{"a token", "localhost", append(token, "sasl.oauthbearer.client.secret=s"), "OAUTHBEARER", false, "n,,\x01auth=Bearer abc\x01\x01", ""},
+		{"a token", "localhost", withSecret(), "OAUTHBEARER", false, bearer + "\x01", ""},
+		{"an encoded secret", "localhost", withSecret("sasl.oauthbearer.header.urlencode=true"), "OAUTHBEARER", false, "", "401"},
+		{"extensions", "localhost", withSecret(`sasl.jaas.config=M required extension_logicalCluster="lkc-1";`, "sasl.oauthbearer.extensions=pool=p"),
+			"OAUTHBEARER", false, bearer + "logicalCluster=lkc-1\x01pool=p\x01\x01", ""},
+		{"a private token server", "localhost", withSecret(private, `sasl.jaas.config=M required ssl.truststore.location="`+authority+`";`),
+			"OAUTHBEARER", false, bearer + "\x01", ""},
+		{"one that nobody vouches for", "localhost", withSecret(private), "OAUTHBEARER", false, "", "token.endpoint.url returned no token"},
 		{"no token", "localhost", token, "OAUTHBEARER", false, "", "401"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

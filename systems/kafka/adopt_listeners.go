@@ -148,7 +148,7 @@ func (k *Existing) checkListenerUsable(ctx context.Context, site systems.Site, c
 		_, err = probeListener(ctx, access.within(site), own[0])
 	} else if checksHostName {
 		host, _, _ := net.SplitHostPort(own[0])
-		err = explainCertificate(verifyName(*info.certificate, host))
+		err = access.explainCertificate(verifyName(*info.certificate, host))
 	}
 	if err != nil {
 		return fmt.Errorf("at %s, which it advertises: %w", own[0], err)

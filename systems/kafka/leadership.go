@@ -2,11 +2,11 @@ package kafka
 
 import (
 	"context"
-	"slices"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
@@ -45,26 +45,19 @@ func (l *logs) leadershipOf(partitions []protocol.Partition) systems.Leadership 
 // ListOffsets as a consumer, which a broker answers only for the partitions that it serves as
 // leader, whatever its metadata says. After an unexpected error code, the role is unknown.
 func (b *broker) queryPartitionRoles(ctx context.Context, topic string, partitions []protocol.Partition) ([]systems.OwnRole, error) {
-	const anyLeaderEpoch = -1
-	r, err := endOffsetsRequest(topic, anyLeaderEpoch, partitions...).RequestWith(ctx, b)
+	const version = 6
+	epochs := map[kafkameta.PartitionName]int32{}
+	for _, p := range partitions {
+		epochs[kafkameta.PartitionName{Topic: topic, Index: p.Index}] = kafkacompare.AnyEpoch
+	}
+	answers, err := kafkacompare.ReadRoles(ctx, b, version, epochs)
 	if err != nil {
 		return nil, err
 	}
 	roles := make([]systems.OwnRole, len(partitions))
-	for _, t := range r.Topics {
-		for _, p := range t.Partitions {
-			i := slices.Index(partitions, protocol.Partition{Topic: t.Topic, Index: p.Partition})
-			if i < 0 {
-				continue
-			}
-			switch p.ErrorCode {
-			case 0, kerr.OffsetNotAvailable.Code:
-				// OffsetNotAvailable comes from a new leader whose high watermark has not caught up yet.
-				roles[i] = systems.OwnRole{Known: true, Leads: true}
-			case kerr.NotLeaderForPartition.Code, kerr.UnknownTopicOrPartition.Code:
-				roles[i] = systems.OwnRole{Known: true, Leads: false}
-			}
-		}
+	for i, p := range partitions {
+		answer, isAnswered := answers[kafkameta.PartitionName{Topic: p.Topic, Index: p.Index}]
+		roles[i] = systems.OwnRole{Known: isAnswered && answer.Err == nil, Leads: answer.Serves}
 	}
 	return roles, nil
 }

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
@@ -17,19 +19,21 @@ import (
 type ReadConnection struct {
 	node    *broker
 	address string
+	// knownInternalTopics has the internal topics that the node has listed in its latest response about each.
+	knownInternalTopics map[string]bool
 }
 
 // NewReadConnection returns a connection that is opened by its first request. access may be nil.
 func NewReadConnection(address string, access *Access, requestTimeout time.Duration) *ReadConnection {
 	name := protocol.ID(address)
 	requests := newRequests(map[protocol.ID]string{name: address}, access, watcherName)
-	return &ReadConnection{node: &broker{requests, name, requestTimeout}, address: address}
+	return &ReadConnection{node: &broker{requests, name, requestTimeout}, address: address, knownInternalTopics: map[string]bool{}}
 }
 
 // Request sends a request in the version that is set in it. If the client's settings are the cause
 // of a failure, the error is a systems.DeniedError.
 func (c *ReadConnection) Request(ctx context.Context, request kmsg.Request) (kmsg.Response, error) {
-	if !isReadOnly(request) {
+	if !c.isReadOnly(request) {
 		return nil, fmt.Errorf("refused to send %s, because it could change the cluster", kmsg.NameForKey(request.Key()))
 	}
 	response, err := c.node.Request(ctx, request)
@@ -41,7 +45,20 @@ func (c *ReadConnection) Request(ctx context.Context, request kmsg.Request) (kms
 		const allowController = true
 		return nil, c.node.access.explainFailure(ctx, c.address, err, allowController)
 	}
+	if metadata, isMetadata := response.(*kmsg.MetadataResponse); isMetadata {
+		c.noteInternalTopics(metadata)
+	}
 	return response, nil
+}
+
+func (c *ReadConnection) noteInternalTopics(metadata *kmsg.MetadataResponse) {
+	for _, kind := range kafkameta.CoordinatorKinds() {
+		for i := range metadata.Topics {
+			if topic := &metadata.Topics[i]; topic.Topic != nil && *topic.Topic == kind.Topic {
+				c.knownInternalTopics[kind.Topic] = topic.ErrorCode == 0
+			}
+		}
+	}
 }
 
 // Versions returns the node's ApiVersions response, which lists the requests and versions that it
@@ -78,10 +95,17 @@ func (c *ReadConnection) Close() error { return c.node.Close() }
 // isReadOnly reports whether a request cannot change the cluster. A fetch qualifies only without a
 // replica id: the leader would count it as that replica's acknowledgement, and could commit records
 // that no majority has.
-func isReadOnly(request kmsg.Request) bool {
+func (c *ReadConnection) isReadOnly(request kmsg.Request) bool {
 	switch r := request.(type) {
 	case *kmsg.ApiVersionsRequest, *kmsg.DescribeQuorumRequest, *kmsg.DescribeLogDirsRequest, *kmsg.DescribeClusterRequest, *kmsg.ListOffsetsRequest:
 		return true
+	case *kmsg.DescribeConfigsRequest, *kmsg.DescribeACLsRequest, *kmsg.DescribeClientQuotasRequest:
+		return true
+	case *kmsg.FindCoordinatorRequest:
+		// That request creates the coordinators' topic if the broker lacks it.
+		return slices.ContainsFunc(kafkameta.CoordinatorKinds(), func(kind kafkameta.CoordinatorKind) bool {
+			return kind.KeyType == r.CoordinatorType && c.knownInternalTopics[kind.Topic]
+		})
 	case *kmsg.MetadataRequest:
 		// Before version 4, a request that names a topic may create it.
 		return !r.AllowAutoTopicCreation && (r.Version >= 4 || len(r.Topics) == 0)

@@ -23,6 +23,7 @@ func TestAReadConnectionSendsNothingThatCouldChangeTheCluster(t *testing.T) {
 	for _, request := range []kmsg.Request{
 		kmsg.NewPtrProduceRequest(), kmsg.NewPtrCreateTopicsRequest(), asVoter, asVoterInNewVersion, &kmsg.FetchSnapshotRequest{ReplicaID: 1},
 		&kmsg.MetadataRequest{Version: 12, Topics: topics, AllowAutoTopicCreation: true}, &kmsg.MetadataRequest{Version: 3, Topics: topics},
+		&kmsg.FindCoordinatorRequest{CoordinatorKey: "the topic of the offsets does not exist"},
 	} {
 		_, err := connection.Request(t.Context(), request)
 		if err == nil || !strings.HasPrefix(err.Error(), "refused to send") {

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
@@ -136,7 +137,7 @@ func (a *Access) explainFailure(ctx context.Context, address string, err error, 
 	// Look for the cause in the order in which a connection is set up: the client has rejected the
 	// broker's certificate, the client's settings do not fit the listener, or the broker has
 	// rejected the login.
-	refusal := explainCertificate(err)
+	refusal := a.explainCertificate(err)
 	if refusal == nil && probeErr == nil {
 		refusal = a.checkRequirements(r)
 	}
@@ -158,23 +159,40 @@ func (a *Access) explainFailure(ctx context.Context, address string, err error, 
 
 // explainCertificate returns a systems.DeniedError with advice if err says that the client rejected
 // the broker's certificate. Otherwise it returns nil.
-func explainCertificate(err error) error {
+func (a *Access) explainCertificate(err error) error {
+	if failure, ok := errors.AsType[tokenServerError](err); ok && failure.hasUnknownAuthority {
+		return &systems.DeniedError{
+			Err:    errors.New("the token server's TLS certificate is from an authority that the client does not trust"),
+			Advice: `add ssl.truststore.location="PEM_JKS_OR_P12_FILE" to the options in ` + jaasConfig + ", with the file of that authority",
+		}
+	}
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		return &systems.DeniedError{
 			Err:    errors.New("the broker's TLS certificate is from an authority that the client does not trust"),
-			Advice: configAdvice(trustLines, "with the file of that authority"),
+			Advice: a.configAdvice(trustLines, "with the file of that authority"),
 		}
 	}
 	if name, ok := errors.AsType[x509.HostnameError](err); ok {
 		return &systems.DeniedError{
-			Err:    fmt.Errorf("the broker's TLS certificate is not for the name %s", name.Host),
-			Advice: configAdvice([]string{"ssl.endpoint.identification.algorithm="}, "which skips the check of the name"),
+			Err:    fmt.Errorf("the broker's TLS certificate is not for the name %s, but for %s", name.Host, namesInCertificate(name.Certificate)),
+			Advice: "use a name that the certificate has, or " + a.configAdvice([]string{"ssl.endpoint.identification.algorithm="}, "which skips the check of the name"),
 		}
 	}
 	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok {
 		return &systems.DeniedError{Err: fmt.Errorf("the broker's TLS certificate is not valid: %w", invalid), Advice: "the broker needs another"}
 	}
 	return nil
+}
+
+func namesInCertificate(certificate *x509.Certificate) string {
+	names := slices.Clone(certificate.DNSNames)
+	for _, address := range certificate.IPAddresses {
+		names = append(names, address.String())
+	}
+	if names == nil {
+		return "no name at all, since it has no subjectAltName"
+	}
+	return english.List(names)
 }
 
 // rejectedLoginError is the reason that a broker, or an OAuth token endpoint, gives for refusing
@@ -187,12 +205,12 @@ func (a *Access) explainLogin(reason rejectedLoginError) error {
 	if a.login.Name() == oauthBearer {
 		return &systems.DeniedError{
 			Err:    fmt.Errorf("the login with %s is refused (%w)", oauthBearer, reason),
-			Advice: "check the client's id, secret and scope in the file of --command-config",
+			Advice: "check the client's id, secret, scope and extensions in " + a.settingsFile(),
 		}
 	}
 	return &systems.DeniedError{
 		Err:    fmt.Errorf("the password or the user is wrong (%w)", reason),
-		Advice: configAdvice(loginLines(a.login.Name())[1:], "with a user of the cluster and its password"),
+		Advice: a.configAdvice(loginLines(a.login.Name())[1:], "with a user of the cluster and its password"),
 	}
 }
 
@@ -215,12 +233,14 @@ func (a *Access) checkRequirements(r listenerRequirements) error {
 	var needs, lines []string // what the client lacks, in words, and the settings that would add it
 	if r.tls && a.tls == nil {
 		needs = append(needs, "TLS")
+	}
+	if r.tls && (a.tls == nil || a.needsOwnFile()) {
 		lines = append(lines, trustLines...)
 	}
 	if r.needsOtherCertificate && a.hasCertificate() {
 		return &systems.DeniedError{
 			Err:    errors.New("the listener does not accept the client's TLS certificate"),
-			Advice: configAdvice(keyLines, "with a certificate from an authority that the broker trusts"),
+			Advice: a.configAdvice(keyLines, "with a certificate from an authority that the broker trusts"),
 		}
 	}
 	if r.needsOtherCertificate {
@@ -228,8 +248,8 @@ func (a *Access) checkRequirements(r listenerRequirements) error {
 		lines = append(lines, keyLines...)
 	}
 	// Without an accepted certificate the probe could not learn the mechanisms, so assume that the
-	// client is right about needing a login.
-	withLogin := len(r.mechanisms) > 0 || (r.needsOtherCertificate && a.login != nil)
+	// client is right about needing a login, unless that login is meant for the brokers.
+	withLogin := len(r.mechanisms) > 0 || (r.needsOtherCertificate && a.login != nil && !a.needsOwnFile())
 	hasAcceptedMechanism := a.login != nil && slices.Contains(r.mechanisms, a.login.Name())
 	if len(r.mechanisms) > 0 && !hasAcceptedMechanism {
 		needs = append(needs, "a SASL login with "+systems.Either(r.mechanisms))
@@ -259,8 +279,11 @@ func (a *Access) checkRequirements(r listenerRequirements) error {
 	default:
 		return nil
 	}
+	if a.needsOwnFile() {
+		closing = "and leave the file of --command-config as it is"
+	}
 	lines = slices.Insert(lines, 0, "security.protocol="+securityProtocol(r.tls, withLogin))
-	return &systems.DeniedError{Err: cause, Advice: configAdvice(lines, closing)}
+	return &systems.DeniedError{Err: cause, Advice: a.configAdvice(lines, closing)}
 }
 
 // securityProtocol returns the value of security.protocol for a combination of TLS and SASL.
@@ -294,8 +317,21 @@ func loginLines(mechanism string) []string {
 	return append(lines, modules+`scram.ScramLoginModule required username="USER" password="PASSWORD";`)
 }
 
+// needsOwnFile reports whether the controllers are asked with the brokers' settings, which must not change for their sake.
+func (a *Access) needsOwnFile() bool { return a.isForControllers && !a.hasOwnFile }
+
+func (a *Access) settingsFile() string {
+	switch {
+	case a.needsOwnFile():
+		return "a new file for --controller-config"
+	case a.isForControllers:
+		return "the file of --controller-config"
+	}
+	return "the file of --command-config"
+}
+
 // configAdvice returns the advice to add some lines to the client's settings. closing ends the
 // sentence.
-func configAdvice(lines []string, closing string) string {
-	return "write into the file of --command-config:\n    " + strings.Join(lines, "\n    ") + "\n" + closing
+func (a *Access) configAdvice(lines []string, closing string) string {
+	return "write into " + a.settingsFile() + ":\n    " + strings.Join(lines, "\n    ") + "\n" + closing
 }

@@ -12,19 +12,23 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/places"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
 // This file implements the fault upgrade for KRaft. An upgrade has two parts. First each node is
-// restarted in the new version. Then it is finalized by raising the feature metadata.version, after
-// which the controller writes the records of the new version.
+// restarted in the new version. Then it is finalized by raising all features. The main one is
+// metadata.version, after which the controller writes the records of the new version.
 
 const (
 	metadataVersionFeature = "metadata.version"
 	finalizeInterval       = 500 * time.Millisecond
 )
+
+// laterDefaults has the features that a release supports before its upgrade switches them on, with the first release that does.
+var laterDefaults = map[string]string{"kraft.version": "4.1", "share.version": "4.2", "streams.version": "4.2"}
 
 // upgrade is the version that nodes are upgraded to, and how far that has come.
 type upgrade struct {
@@ -41,8 +45,11 @@ type upgrade struct {
 	raised featureChange
 }
 
-// featureChange has the levels of a feature before and after a change.
-type featureChange struct{ from, to int16 }
+// featureChange has the levels of metadata.version before and after a change, and counts the other features that it includes.
+type featureChange struct {
+	from, to      int16
+	otherFeatures int
+}
 
 // upgraded returns the place of a node after its upgrade. Versions need different settings, so a node
 // is installed with the configuration for both.
@@ -112,7 +119,7 @@ func (c *Cluster) Upgrade(ctx context.Context, node string) error {
 	defer u.mu.Unlock()
 	u.upgraded[node] = true
 	if len(u.upgraded) == len(c.ids) && u.stopFinalizing == nil {
-		u.startFinalizing(context.WithoutCancel(ctx), c.raiseMetadataVersion)
+		u.startFinalizing(context.WithoutCancel(ctx), c.raiseFeatures)
 	}
 	return nil
 }
@@ -135,7 +142,7 @@ func (u *upgrade) startFinalizing(ctx context.Context, attempt func(context.Cont
 			u.mu.Lock()
 			u.notFinalized = err
 			if err == nil {
-				u.raised = featureChange{firstLevel, change.to}
+				u.raised = featureChange{firstLevel, change.to, change.otherFeatures}
 			}
 			u.mu.Unlock()
 			if err == nil {
@@ -145,9 +152,9 @@ func (u *upgrade) startFinalizing(ctx context.Context, attempt func(context.Cont
 	})
 }
 
-// raiseMetadataVersion asks for the newest metadata.version that the active controller supports, as
-// "kafka-features.sh upgrade --feature metadata.version=N" does. It waits until all nodes run.
-func (c *Cluster) raiseMetadataVersion(ctx context.Context) (change featureChange, err error) {
+// raiseFeatures asks for the levels of the new release in one request, as "kafka-features.sh upgrade --release-version"
+// does in Kafka's guide. It waits until all nodes run.
+func (c *Cluster) raiseFeatures(ctx context.Context) (change featureChange, err error) {
 	if err := systems.Each(c.Members, (*places.Node).Asleep); err != nil {
 		return change, err
 	}
@@ -166,7 +173,8 @@ func (c *Cluster) raiseMetadataVersion(ctx context.Context) (change featureChang
 	}
 	request := kmsg.NewPtrUpdateFeaturesRequest()
 	request.TimeoutMillis = int32(voterChangeTimeout.Milliseconds())
-	request.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: metadataVersionFeature, MaxVersionLevel: change.to}}
+	request.FeatureUpdates = featuresOfRelease(versions, c.upgrade.installation.Version)
+	change.otherFeatures = len(request.FeatureUpdates) - 1
 	response, err := request.RequestWith(ctx, leader)
 	if err != nil {
 		return change, err
@@ -176,6 +184,17 @@ func (c *Cluster) raiseMetadataVersion(ctx context.Context) (change featureChang
 		err = errors.Join(err, errorWithMessage(result.ErrorCode, result.ErrorMessage))
 	}
 	return change, err
+}
+
+// featuresOfRelease returns the level of each feature that a release has by default. That is the newest that its nodes support.
+func featuresOfRelease(versions *kmsg.ApiVersionsResponse, release string) (updates []kmsg.UpdateFeaturesRequestFeatureUpdate) {
+	for _, feature := range versions.SupportedFeatures {
+		firstRelease, isLate := laterDefaults[feature.Name]
+		if feature.MaxVersion > 0 && (!isLate || !newer(firstRelease, release)) {
+			updates = append(updates, kmsg.UpdateFeaturesRequestFeatureUpdate{Feature: feature.Name, MaxVersionLevel: feature.MaxVersion})
+		}
+	}
+	return updates
 }
 
 // metadataVersionLevels returns the level in force and the newest that a node supports. A level is 0 if it is missing.
@@ -219,6 +238,9 @@ func (u *upgrade) describe(nodes int) string {
 		outcome = fmt.Sprintf("%d is the newest already", u.raised.to)
 	default:
 		outcome = fmt.Sprintf("was raised from %d to %d", u.raised.from, u.raised.to)
+	}
+	if u.raised.otherFeatures > 0 {
+		outcome += ", along with " + english.Count(u.raised.otherFeatures, "other feature")
 	}
 	return fmt.Sprintf("%d of %d nodes were upgraded to %s, and %s %s", len(u.upgraded), nodes, u.installation.Version, metadataVersionFeature, outcome)
 }

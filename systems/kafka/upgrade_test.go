@@ -8,6 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/stalemate-io/stalemate/systems"
 )
 
@@ -26,7 +28,7 @@ func TestAnUpgradeIsNotCompleteUntilItIsFinalized(t *testing.T) {
 		level := int16(30)
 		u.mu.Lock()
 		u.startFinalizing(t.Context(), func(context.Context) (featureChange, error) {
-			change, err := featureChange{level, 33}, results[0]
+			change, err := featureChange{from: level, to: 33}, results[0]
 			results = results[1:] // a fourth attempt would panic
 			if len(results) == 1 {
 				level = 33
@@ -41,6 +43,17 @@ func TestAnUpgradeIsNotCompleteUntilItIsFinalized(t *testing.T) {
 		expect(false, "2 of 2 nodes were upgraded to 4.4.0, and metadata.version was raised from 30 to 33")
 		u.close()
 	})
+}
+
+func TestAnUpgradeRaisesTheFeaturesThatItsReleaseHasByDefault(t *testing.T) {
+	versions := &kmsg.ApiVersionsResponse{SupportedFeatures: []kmsg.ApiVersionsResponseSupportedFeature{
+		{Name: "metadata.version", MaxVersion: 25}, {Name: "kraft.version", MaxVersion: 1}, {Name: "share.version", MaxVersion: 1}, {Name: "unused.version"},
+	}}
+	for release, want := range map[string]int{"4.0.1": 1, "4.1.0": 2, "4.3.1": 3} {
+		if got := featuresOfRelease(versions, release); len(got) != want || got[0].MaxVersionLevel != 25 {
+			t.Errorf("%s: got %+v, want %d features", release, got, want)
+		}
+	}
 }
 
 func TestOnlyAnEarlierMinorReleaseIsADowngrade(t *testing.T) {

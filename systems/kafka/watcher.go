@@ -6,10 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"regexp"
 	"slices"
-	"strconv"
 	"sync"
 	"time"
 
@@ -61,6 +59,9 @@ type watched struct {
 	address string // empty if unknown
 	silence string // in the last round
 	heard   time.Time
+	// identified is the connection that was last found to lead to this broker, at identifiedAt.
+	identified   *connection
+	identifiedAt time.Time
 }
 
 const (
@@ -68,8 +69,9 @@ const (
 	watcherName = "stalemate"
 	// watchTimeout is how long to wait for a broker.
 	watchTimeout = 1500 * time.Millisecond
-	// secondTimeout is how long the second try to find the brokers waits.
+	// secondTimeout is how long the second try to find the brokers waits, and lastTimeout the third.
 	secondTimeout = 10 * time.Second
+	lastTimeout   = 20 * time.Second
 	// goneAfter is the silence after which a broker that no other broker names is considered
 	// removed.
 	goneAfter = time.Minute
@@ -88,10 +90,12 @@ func NewWatcher(ctx context.Context, o WatchOptions) (*Watcher, error) {
 	w := &Watcher{options: o, judge: watch.Judge{PageAfter: o.PageAfter}, Began: time.Now(), brokers: map[int32]*watched{}}
 	err := w.find(ctx)
 	// A busy broker, or one with very many partitions, needs longer.
-	if errors.Is(err, protocol.ErrTimeout) && o.FirstTimeout < secondTimeout {
-		w.options.FirstTimeout = secondTimeout
-		err = w.find(ctx)
-		w.options.FirstTimeout = o.FirstTimeout
+	for _, timeout := range []time.Duration{secondTimeout, lastTimeout} {
+		if errors.Is(err, protocol.ErrTimeout) && o.FirstTimeout < timeout {
+			w.options.FirstTimeout = timeout
+			err = w.find(ctx)
+			w.options.FirstTimeout = o.FirstTimeout
+		}
 	}
 	if err != nil {
 		return nil, errors.Join(err, w.Close())
@@ -178,7 +182,7 @@ func (w *Watcher) meet(t *told) map[int32]bool {
 	}
 	for _, b := range t.metadata.Brokers {
 		named[b.NodeID] = true
-		w.know(b.NodeID, net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port))))
+		w.know(b.NodeID, joinHostPort(b))
 	}
 	return named
 }
@@ -246,6 +250,7 @@ func (w *Watcher) round(ctx context.Context) (s *watch.State, size int) {
 	ids := slices.Sorted(maps.Keys(w.brokers))
 	answers, told := make([]watch.Answer, len(ids)), make([]*told, len(ids))
 	shared := w.sharing()
+	doubted := w.judge.Urgent(func(int32) bool { return false })
 	var wg sync.WaitGroup
 	for i, id := range ids {
 		b, suspects := w.brokers[id], w.judge.Suspects(id)
@@ -260,7 +265,7 @@ func (w *Watcher) round(ctx context.Context) (s *watch.State, size int) {
 			answers[i].Silence = fmt.Sprintf("brokers %d and %d have the same address", others[0], others[1])
 			answers[i].NotAsked = true
 		default:
-			wg.Go(func() { told[i] = b.tell(ctx, &answers[i], part, suspects, w.options.Topics) })
+			wg.Go(func() { told[i] = b.tell(ctx, &answers[i], part, doubted, suspects, w.options.Topics) })
 		}
 	}
 	wg.Wait()
@@ -306,11 +311,12 @@ func (w *Watcher) follow(ids []int32, answers []watch.Answer, told []*told, whol
 
 // told is what a broker reports about the cluster.
 type told struct {
-	metadata *kmsg.MetadataResponse
-	replicas map[int32]bool  // the brokers of all partitions, also those that are down
-	versions map[int16]int16 // by request: the newest version that it supports
-	offset   int64
-	kraft    bool
+	metadata  *kmsg.MetadataResponse
+	replicas  map[int32]bool // the brokers of all partitions, also those that are down
+	supported *kmsg.ApiVersionsResponse
+	versions  map[int16]int16 // by request: the newest version that it supports
+	offset    int64
+	kraft     bool
 }
 
 // everything asks a broker for everything that it knows about a part of the topics.
@@ -319,7 +325,7 @@ func (b *broker) everything(ctx context.Context, part watch.Part) (*told, error)
 	if err != nil {
 		return nil, err
 	}
-	t := &told{versions: map[int16]int16{}, offset: watch.None, replicas: map[int32]bool{}}
+	t := &told{supported: v, versions: map[int16]int16{}, offset: watch.None, replicas: map[int32]bool{}}
 	for _, k := range v.ApiKeys {
 		t.versions[k.ApiKey] = k.MaxVersion
 	}
@@ -347,14 +353,20 @@ func (b *broker) everything(ctx context.Context, part watch.Part) (*told, error)
 	return t, nil
 }
 
-// tell asks a broker and records its answer in a.
-func (b *broker) tell(ctx context.Context, a *watch.Answer, part watch.Part, suspects []watch.Suspect, topics *regexp.Regexp) *told {
+// tell asks a broker and records its answer in a. doubted are the topics on which some broker is wrong.
+func (b *watched) tell(ctx context.Context, a *watch.Answer, part watch.Part, doubted []string, suspects []watch.Suspect, topics *regexp.Regexp) *told {
 	t, err := b.everything(ctx, part)
 	if errors.Is(err, protocol.ErrReset) { // brokers reset connections whose login has expired
 		t, err = b.everything(ctx, part)
 	}
+	if err == nil {
+		err = b.checkIdentity(ctx, a, t)
+	}
+	if err == nil && part == nil {
+		err = b.addUnlistedTopics(ctx, t, doubted)
+	}
 	if err == nil && len(suspects) > 0 && t.versions[int16(kmsg.ListOffsets)] >= 4 {
-		a.Roles, err = b.roles(ctx, min(t.versions[int16(kmsg.ListOffsets)], 7), suspects)
+		err = b.addRoles(ctx, a, t.versions[int16(kmsg.ListOffsets)], suspects)
 	}
 	if err != nil {
 		a.Silence = err.Error()
@@ -362,6 +374,9 @@ func (b *broker) tell(ctx context.Context, a *watch.Answer, part watch.Part, sus
 	}
 	a.Version, a.Offset = t.metadata.Version, t.offset
 	for _, x := range t.metadata.Topics {
+		if x.ErrorCode != 0 && x.ErrorCode != kerr.UnknownTopicOrPartition.Code && x.Topic != nil {
+			a.FailedTopics = append(a.FailedTopics, *x.Topic)
+		}
 		if x.ErrorCode != 0 || x.Topic == nil || topics != nil && !topics.MatchString(*x.Topic) {
 			continue
 		}
@@ -376,43 +391,6 @@ func (b *broker) tell(ctx context.Context, a *watch.Answer, part watch.Part, sus
 	}
 	t.metadata.Topics = nil // what all brokers say together can be hundreds of MB
 	return t
-}
-
-// roles asks a broker for the end offsets of partitions, as their leader in an old epoch. The
-// broker only returns them while it believes that it is that leader.
-func (b *broker) roles(ctx context.Context, version int16, suspects []watch.Suspect) ([]watch.Role, error) {
-	q := kmsg.NewPtrListOffsetsRequest()
-	q.Version, q.ReplicaID = version, -1
-	asked := map[string]map[int32]watch.Suspect{}
-	for _, s := range suspects {
-		if asked[s.Topic] == nil {
-			asked[s.Topic] = map[int32]watch.Suspect{}
-		}
-		asked[s.Topic][s.Partition] = s
-	}
-	for topic, partitions := range asked {
-		t := kmsg.NewListOffsetsRequestTopic()
-		t.Topic = topic
-		for n, s := range partitions {
-			p := kmsg.NewListOffsetsRequestTopicPartition()
-			p.Partition, p.CurrentLeaderEpoch, p.Timestamp = n, s.Epoch, -1 // the end of the log
-			t.Partitions = append(t.Partitions, p)
-		}
-		q.Topics = append(q.Topics, t)
-	}
-	r, err := q.RequestWith(ctx, b)
-	if err != nil {
-		return nil, err
-	}
-	var roles []watch.Role
-	for _, t := range r.Topics {
-		for _, p := range t.Partitions {
-			if s, is := asked[t.Topic][p.Partition]; is && p.ErrorCode != kerr.OffsetNotAvailable.Code { // from a new leader
-				roles = append(roles, watch.Role{Suspect: s, Serves: p.ErrorCode == 0})
-			}
-		}
-	}
-	return roles, nil
 }
 
 // Close ends all connections.

@@ -27,6 +27,9 @@ func (s *System) Inspect(ctx context.Context) (*Inspector, error) {
 // "" if there is none. Servers leaves that address out.
 func (i *Inspector) QuietLeader() string { return i.quietLeader }
 
+// RefusesPassword reports whether ZooKeeper has refused the password for SASL, but lets clients in without it.
+func (i *Inspector) RefusesPassword() bool { return i.access.refusesPassword }
+
 // Servers returns the addresses at which the servers accept clients.
 func (i *Inspector) Servers() []string { return slices.Clone(i.addresses) }
 

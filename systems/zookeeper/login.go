@@ -44,6 +44,8 @@ type login struct {
 	// acceptsSASL is set if the server requires no login, but knows the user for SASL. Clients then
 	// log in both ways, since an ACL may name either identity.
 	acceptsSASL bool
+	// refusesPassword is set if such a server has refused the password for SASL.
+	refusesPassword bool
 }
 
 // chooseLogin finds out how the server at an address accepts clients. It tries no login, then SASL,
@@ -54,8 +56,11 @@ type login struct {
 // timeout, ends the search and is returned as it is.
 func chooseLogin(ctx context.Context, access *systems.Credentials, address string) (login, error) {
 	err := trySession(ctx, access, address, func(rawConn) error { return nil })
+	if err == nil {
+		return chooseOptionalLogin(ctx, access, address), nil
+	}
 	if !errors.Is(err, errLoginRequired) {
-		return login{Credentials: access, acceptsSASL: err == nil && acceptsSASL(ctx, access, address)}, err
+		return login{Credentials: access}, err
 	}
 	if access.User == "" {
 		return login{}, &systems.DeniedError{Err: err, Advice: "set --user NAME, and ZOOKEEPER_PASSWORD or --password-file; for SASL, the server's JAAS file has them as user_NAME"}
@@ -75,15 +80,16 @@ func chooseLogin(ctx context.Context, access *systems.Credentials, address strin
 	return login{Credentials: access}, err
 }
 
-// acceptsSASL reports whether a SASL login succeeds at a server that requires no login.
-func acceptsSASL(ctx context.Context, access *systems.Credentials, address string) bool {
+// chooseOptionalLogin tries SASL at a server that requires no login.
+func chooseOptionalLogin(ctx context.Context, access *systems.Credentials, address string) login {
 	if access == nil || access.User == "" {
-		return false
+		return login{Credentials: access}
 	}
 	// This login is optional, so it may use only a part of the time for connecting.
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout/3)
 	defer cancel()
-	return trySession(ctx, access, address, func(w rawConn) error { return w.logInWithSASL(access) }) == nil
+	err := trySession(ctx, access, address, func(w rawConn) error { return w.logInWithSASL(access) })
+	return login{Credentials: access, acceptsSASL: err == nil, refusesPassword: errors.Is(err, errWrongPassword)}
 }
 
 // awaitLogin calls chooseLogin for the servers until one of them answers. It retries for a while,

@@ -245,7 +245,7 @@ func TestBrokenByAnOldMetadataLog(t *testing.T) {
 		if slices.ContainsFunc(r.Differences, func(d difference) bool { return !slices.Equal(d.Differing, []string{"broker 3"}) }) {
 			t.Error("a healthy broker is blamed")
 		}
-		r.expectRemedy(t, "delete its folder __cluster_metadata-0")
+		r.expectRemedy(t, "move its folder __cluster_metadata-0 away")
 		if strings.Count(r.printed, "Usual remedy") != 1 {
 			t.Error("there is a second remedy")
 		}

@@ -70,7 +70,7 @@ func TestBrokenTopicIDs(t *testing.T) {
 		c.whileStopped(3, func(*broker) {})
 		r := watchOnce(t, fail, append(flags, shortDelay)...)
 		r.expectDifference(t, mismatch)
-		r.expectRemedy(t, "delete partition.metadata")
+		r.expectRemedy(t, "move partition.metadata")
 		for _, b := range c.brokers {
 			c.whileStopped(b.id, c.removeFiles("orders-*/partition.metadata"))
 		}
@@ -83,7 +83,7 @@ func TestBrokenTopicIDs(t *testing.T) {
 		})
 		r := watchOnce(t, fail, append(flags, shortDelay)...)
 		r.expectDifference(t, difference{"replica-topic-id", "events", "divergent", []string{"broker 3"}})
-		r.expectRemedy(t, "delete those whole folders")
+		r.expectRemedy(t, "move those whole folders")
 		c.whileStopped(3, c.removeFiles("events-*"))
 		expectCleanPass(t, flags...)
 	})
@@ -104,7 +104,7 @@ func TestBrokenZnodes(t *testing.T) {
 
 		r = watchOnce(t, pass, flags...)
 		r.expectText(t, "PASS, but broker 3 has kept a log of edited-0")
-		r.expectRemedy(t, "delete the folder of the partition")
+		r.expectRemedy(t, "move the folder of the partition")
 		c.whileStopped(3, c.removeFiles("edited-0"))
 		expectCleanPass(t, flags...)
 	})
@@ -117,7 +117,7 @@ func TestBrokenZnodes(t *testing.T) {
 		c.createZnode("/brokers/ids/8", string(registration))
 		r := watchOnce(t, undecided, flags...)
 		r.expectReservations(t, "registration")
-		r.expectRemedy(t, "Delete the broker's znode")
+		r.expectRemedy(t, "znode in /brokers/ids, and delete it")
 		c.must("delete the registration", c.zooKeeper.Delete("/brokers/ids/8", anyVersion))
 		c.awaitUnlisted(8)
 		expectCleanPass(t, flags...)

@@ -27,16 +27,18 @@ func TestLoginsPermissionsAndSecrets(t *testing.T) {
 		return r
 	}
 	c.run("the least permissions give a pass that names the others", func(t *testing.T) {
-		watchAs(t, pass, watcherUser, kafkaZooKeeperUser).expectText(t, "broker configs, ACLs and quotas", "for which this user lacks the ACL Read",
-			"PASS, but the replicas on disk and the voters of the quorum were not checked, because this user lacks the ACL Describe on the cluster")
+		watchAs(t, pass, watcherUser, kafkaZooKeeperUser).expectText(t, "broker configs, ACLs and quotas", "because this user lacks the ACL Read",
+			"PASS, but the ACLs and replicas on disk were not checked, because this user lacks the ACL Describe on the cluster",
+			"the voters of the quorum were not checked, because the controllers' login lacks the ACL Describe", "the ACL DescribeConfigs")
 	})
-	c.run("two more permissions leave nothing out", func(t *testing.T) {
+	c.run("three more permissions leave nothing out", func(t *testing.T) {
 		c.createACLs(allow(watcherUser.name, kadm.OpDescribe).Clusters())
 		c.createACLs(allow(watcherUser.name, kadm.OpRead).Topics("*"))
+		c.createACLs(allow(watcherUser.name, kadm.OpDescribeConfigs).Clusters())
 		c.awaitZooKeeperCaughtUp()
 		r := watchAs(t, pass, watcherUser, kafkaZooKeeperUser)
 		r.expectReservations(t)
-		r.expectText(t, "the topic ids on disk, acting leaders, replicas on disk and in-sync replicas match")
+		r.expectText(t, "the topic ids on disk, acting leaders, replicas on disk and in-sync replicas match", "they also agree on broker configs and ACLs")
 	})
 	c.run("a missing permission is no pass and no alarm", func(t *testing.T) {
 		watchAs(t, undecided, watcherUser, otherZooKeeperUser).expectText(t, "quotas were not compared: an ACL of ZooKeeper hides /config/users")

@@ -31,6 +31,7 @@ type result struct {
 	Hazards      []struct{ Kind string }
 	Differences  []difference
 	Reservations []struct{ Kind string }
+	Causes       []struct{ Text string }
 	printed      string
 	exitCode     int
 }
@@ -114,6 +115,15 @@ func (r result) expectReservations(t *testing.T, want ...string) {
 	}
 	if !slices.Equal(kinds, want) {
 		t.Errorf("the reservations are %v, want %v", kinds, want)
+	}
+}
+
+// expectCauses checks that the result has one headline for each of some texts, and no other.
+func (r result) expectCauses(t *testing.T, want ...string) {
+	t.Helper()
+	matches := func(cause struct{ Text string }, text string) bool { return strings.Contains(cause.Text, text) }
+	if !slices.EqualFunc(r.Causes, want, matches) || strings.Count(r.printed, "FAIL: ") != len(want) {
+		t.Errorf("the causes are %q, want %q", r.Causes, want)
 	}
 }
 

@@ -60,12 +60,11 @@ func newWatchKafka() *cobra.Command {
 that are behind, that went back to an old leader, or that serve a partition that
 they no longer lead.
 
-All brokers can agree and still be wrong. --all-metadata also checks that each
-broker acts on its metadata, and that there is an active controller. --zookeeper
-and --controllers do the same, and compare the brokers with ZooKeeper and with
-KRaft's metadata log. During a migration from ZooKeeper to KRaft, give both. The
-watch then compares configs, ACLs and quotas too, and --once says what a
-rollback would lose or break.
+Usually you should add --all-metadata. It also compares coordinators, configs,
+ACLs and quotas, and checks that each broker acts on its metadata, and that there
+is an active controller. --zookeeper and --controllers do the same, and compare
+the brokers with ZooKeeper and with KRaft's metadata log. During a migration from
+ZooKeeper to KRaft, give both, and --once says what a rollback would lose.
 
 It only reads, and needs permission to describe topics. --controllers also needs
 ClusterAction on the cluster, and the result names what else is missing. It
@@ -76,8 +75,8 @@ supports Kafka 2.1 to 4.x.
 			cli.ExitViolated:  "the copies disagree, a broker acts against them, there is not exactly one controller, or a migration is unsafe",
 			cli.ExitUndecided: "undecided", cli.ExitFailed: "no broker answered, or --zookeeper or --controllers cannot be used",
 		}),
-		Example: `  stalemate watch kafka --addr broker1:9092
-  stalemate watch kafka --addr broker1:9092 --once
+		Example: `  stalemate watch kafka --addr broker1:9092 --all-metadata
+  stalemate watch kafka --addr broker1:9092 --all-metadata --once
   stalemate watch kafka --addr broker1:9092 --once --zookeeper zk1:2181/kafka
   stalemate watch kafka --addr broker1:9092 --once --controllers c1:9093,c2:9093
   stalemate watch kafka --addr broker1:9092 --time 10m --listen :9404
@@ -90,7 +89,7 @@ supports Kafka 2.1 to 4.x.
 		},
 	}
 	fs := c.Flags()
-	fs.StringSliceVar(&f.options.Bootstrap, "addr", nil, "host:port of one or more brokers, separated by commas")
+	fs.StringSliceVar(&f.options.Bootstrap, "addr", nil, "host:port of one or more brokers, separated by commas (default: bootstrap.servers of --command-config)")
 	former := pflag.NewFlagSet("", pflag.ContinueOnError) // for a list that does not add to that of --addr
 	former.StringSliceVar(&f.options.Bootstrap, "bootstrap", nil, "")
 	cli.AddFormerName(fs, "addr", "bootstrap", former.Lookup("bootstrap").Value)
@@ -113,7 +112,6 @@ supports Kafka 2.1 to 4.x.
 	for _, name := range []string{"once", "all-metadata", "zookeeper", "controllers", "page-after", "topics", "listen", "notify"} {
 		cli.Annotate(fs.Lookup(name), cli.CommonAnnotation, "true")
 	}
-	_ = c.MarkFlagRequired("addr")
 	return c
 }
 
@@ -207,15 +205,32 @@ func (w *kafkaWatcher) verdict() watchVerdict {
 	if w.flags.topics != "" {
 		v.notChecked = append(v.notChecked, "topics that do not match "+w.flags.topics)
 	}
-	v.violations, v.undecided = w.story.Verdict()
+	findings := w.story.Paged()
+	_, v.undecided = w.story.Verdict()
 	if w.flags.once {
-		v.violations, v.undecided = w.last.Verdict()
+		findings = w.last.Findings
+		_, v.undecided = w.last.Verdict()
+	} else {
+		v.notChecked = append(v.notChecked, w.story.Silences()...)
 	}
 	v.details.Cluster = w.brokers.Cluster
+	var compared kafkacompare.Verdict
 	if w.copies != nil {
-		w.copies.addToVerdict(&v, !w.flags.once)
+		compared = w.copies.comparison.Verdict(!w.flags.once)
+		v.addComparison(compared)
 	} else {
-		v.notChecked = append(v.notChecked, "replicas, ISRs and the brokers' addresses (--all-metadata)", "what the brokers do, and their controller (--all-metadata)")
+		v.notChecked = append(v.notChecked, "the rest of what the brokers know, what they do, and their controller (--all-metadata)")
+	}
+	v.setCauses(addFindings(compared.Causes, findings))
+	// A failure does not print what is undecided.
+	if len(v.violations) > 0 {
+		v.notChecked = append(compared.Gaps, v.notChecked...)
+	}
+	if w.flags.copies.isPasswordRefused.Load() {
+		v.notChecked = append(v.notChecked, "znodes that need a login with SASL, because ZooKeeper has refused the password of --user")
+	}
+	if !compared.NamesListener {
+		v.notChecked = append(v.notChecked, "other listeners than the one at "+w.flags.options.Bootstrap[0])
 	}
 	if !comparesOtherCopy {
 		v.notChecked = append(v.notChecked, "whether the brokers agree with ZooKeeper (--zookeeper) or with the metadata log (--controllers)")
@@ -250,6 +265,12 @@ func (f *watchFlags) check(c *cobra.Command) (_ *kafkacompare.Options, err error
 	}
 	if f.options.Access, err = kafka.ReadAccess(f.commandConfig, f.properties); err != nil {
 		return nil, err
+	}
+	if len(f.options.Bootstrap) == 0 {
+		f.options.Bootstrap = f.options.Access.BootstrapServers()
+	}
+	if len(f.options.Bootstrap) == 0 {
+		return nil, errors.New("expected --addr HOST:PORT, or bootstrap.servers in the file of --command-config")
 	}
 	if err := f.validateReportFlags(c); err != nil {
 		return nil, err

@@ -120,21 +120,11 @@ func (w *copyWatch) close() {
 	w.running.Wait()
 }
 
-// addToVerdict merges the comparison's verdict into v, the verdict of the rounds. If sinceStart is
-// set, alarms that have ended count too, and not only the present state.
-func (w *copyWatch) addToVerdict(v *watchVerdict, sinceStart bool) {
-	compared := w.comparison.Verdict(sinceStart)
-	// Each of these fields is a list of sentences: what agrees, what differs (Wrong), what is
-	// undecided (Open), and what was not compared.
+// addComparison merges the comparison's verdict into v, the verdict of the rounds, apart from what is wrong.
+func (v *watchVerdict) addComparison(compared kafkacompare.Verdict) {
 	v.holds = compared.Holds // replaces the rounds' statement, since the comparison covers leaders too
-	v.violations = append(compared.Wrong, v.violations...)
 	v.undecided = append(compared.Open, v.undecided...)
 	v.notChecked = append(compared.NotChecked, v.notChecked...)
-	// Gaps are the sentences of Open about copies that could not be read. A failing result does not
-	// print what is undecided, so list them as not checked.
-	if len(v.violations) > 0 {
-		v.notChecked = append(compared.Gaps, v.notChecked...)
-	}
 	v.details.Phase = string(compared.Phase)
 	v.details.PhaseDescription = compared.Phase.Description()
 	v.details.Rollback = compared.Rollback

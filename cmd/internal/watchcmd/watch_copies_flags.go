@@ -1,12 +1,14 @@
 package watchcmd
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net"
 	"path"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -33,6 +35,8 @@ type copyFlags struct {
 	znodeRate        float64
 	controllers      []string
 	controllerConfig string
+	// isPasswordRefused is set once ZooKeeper has refused the password, and has let the watch in without it.
+	isPasswordRefused atomic.Bool
 }
 
 func (f *copyFlags) bind(c *cobra.Command) {
@@ -122,8 +126,18 @@ func (f *copyFlags) addZooKeeper(o *kafkacompare.Options) (err error) {
 	if err != nil {
 		return err
 	}
-	o.ConnectZooKeeper = kafkacompare.ConnectTo(f.zooKeeper.Inspect)
+	o.ConnectZooKeeper = kafkacompare.ConnectTo(f.inspectZooKeeper)
 	return errors.Join(f.zooKeeper.Access.Check(), f.zooKeeper.Access.CheckFiles())
+}
+
+func (f *copyFlags) inspectZooKeeper(ctx context.Context) (*zookeeper.Inspector, error) {
+	inspector, err := f.zooKeeper.Inspect(ctx)
+	if err == nil {
+		f.isPasswordRefused.Store(inspector.RefusesPassword())
+	} else if ctx.Err() != nil { // a port for TLS waits for a handshake, and never answers
+		err = fmt.Errorf("%w; if that port requires TLS, set --tls-ca or --tls", err)
+	}
+	return inspector, err
 }
 
 // addControllers parses --controllers, and sets up the connections in o. They use the brokers'
@@ -143,6 +157,7 @@ func (f *copyFlags) addControllers(o *kafkacompare.Options, access *kafka.Access
 			return fmt.Errorf("--controller-config, which is read like --command-config: %w", err)
 		}
 	}
+	access = access.ForControllers(f.controllerConfig != "")
 	o.ConnectController = func(address string) kafkacompare.Connection {
 		return kafka.NewReadConnection(address, access, metadataRequestTimeout)
 	}

@@ -63,21 +63,26 @@ type alarmTracker struct {
 	differences map[kafkameta.Item]kafkameta.Difference
 	hazards     map[HazardKind]Hazard
 	longGap     string
+	// wasBesideRootHazard has the items among differences that differed while one of the rootHazardKinds was there.
+	wasBesideRootHazard map[kafkameta.Item]bool
 }
 
 func newAlarms(maxDelay time.Duration) alarmTracker {
 	return alarmTracker{
 		maxDelay: maxDelay, open: map[string]string{}, announced: map[ReservationKind]int{},
-		differences: map[kafkameta.Item]kafkameta.Difference{}, hazards: map[HazardKind]Hazard{},
+		differences: map[kafkameta.Item]kafkameta.Difference{}, hazards: map[HazardKind]Hazard{}, wasBesideRootHazard: map[kafkameta.Item]bool{},
 	}
 }
 
-// describeGaps returns what keeps the comparison from being complete, apart from brokers that do not answer.
-func (s *passStatus) describeGaps() (texts []string) {
-	for _, err := range slices.Concat(s.failures, s.hidden) {
-		texts = append(texts, err.Error())
-	}
-	return texts
+// describeGaps returns what has kept the comparison from being complete for more than a moment, apart from brokers that the
+// roster knows to be silent.
+func (s *passStatus) describeGaps() []string {
+	return slices.Concat(errorTexts(s.failures), errorTexts(s.hidden), s.describeFailedChecks(minNoteworthyDuration))
+}
+
+// lastingReservations returns the checks that have not been made for more than a moment, but leave the result decided.
+func (s *passStatus) lastingReservations() []Reservation {
+	return slices.Concat(s.describeUnknown(kafkameta.NeedsReservation, minNoteworthyDuration), s.unchecked)
 }
 
 func (s *passStatus) confirmedDifferences() []kafkameta.Difference {
@@ -103,6 +108,7 @@ func (a *alarmTracker) next(s *passStatus, changes *Changes) {
 		_, isKept := a.differences[d.Item]
 		if isKept || len(a.differences) < maxKeptDifferences {
 			a.differences[d.Item] = d
+			a.wasBesideRootHazard[d.Item] = a.wasBesideRootHazard[d.Item] || (len(s.hazards) > 0 && s.hazards[0].ExplainsDifferences)
 		}
 	}
 	for _, field := range kafkameta.AllFields() {
@@ -110,17 +116,13 @@ func (a *alarmTracker) next(s *passStatus, changes *Changes) {
 			raise(noticeOfDifferences(field, byField[field]), "the copies agree again on "+field.Plural())
 		}
 	}
-	for item, isConfirmed := range s.openItems { // a copy that does not answer may be as wrong as before
-		if isConfirmed {
-			stillOpen[alarmKey(item.Field)] = true
-		}
+	// A copy that does not answer may be as wrong as before, and one that is wrong on another item does not agree again.
+	for item := range s.openItems {
+		stillOpen[alarmKey(item.Field)] = true
 	}
 	for _, h := range s.hazards {
 		a.hazards[h.Kind] = h
 		raise(Notice{Event: Alarm, Key: string(h.Kind), Text: h.Text, Hazards: []Hazard{h}}, hazardEndings[h.Kind])
-	}
-	for _, kind := range []HazardKind{NoActiveController, LogNotFollowed} { // only a controller that is seen to be active ends these
-		stillOpen[string(kind)] = stillOpen[string(kind)] || s.controller == ""
 	}
 	gaps := s.describeGaps()
 	if gaps == nil {
@@ -145,6 +147,7 @@ var hazardEndings = map[HazardKind]string{
 	NoActiveController:       "there is an active controller again",
 	SeveralActiveControllers: "there is only one active controller again",
 	DuplicateBroker:          "each broker has only one process again",
+	StoreWentBack:            "the brokers no longer know more than ZooKeeper or the metadata log",
 	LogNotFollowed:           "the brokers follow the metadata log again",
 }
 
@@ -191,8 +194,8 @@ func (a *alarmTracker) describeChanges(s *passStatus, changes *Changes) {
 	}
 	a.wasComplete = isComplete || (gaps == nil && a.wasComplete)
 	changes.Lines = append(changes.Lines, a.describeStuck(s)...)
-	if len(s.unchecked) > len(before.unchecked) {
-		for _, reservation := range s.unchecked {
+	if unchecked := s.lastingReservations(); len(unchecked) > len(before.lastingReservations()) {
+		for _, reservation := range unchecked {
 			changes.Lines = append(changes.Lines, reservation.Text)
 		}
 	}

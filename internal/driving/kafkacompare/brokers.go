@@ -43,10 +43,13 @@ type Roster struct {
 type brokerReader struct {
 	options     Options
 	connections map[string]Connection // by address
-	// The user may not read unreadableTopics, or list logs if isLogListDenied. Both are forgotten at denialsExpire.
-	unreadableTopics map[string]bool
-	isLogListDenied  bool
-	denialsExpire    time.Time
+	// denials has what each broker has refused to tell this user. It is forgotten at denialsExpire.
+	denials       map[int32]map[kafkameta.Subject]kafkameta.Reason
+	denialsExpire time.Time
+	// traits has what each broker's configs said when they were last read.
+	traits map[int32]*brokerTraits
+	// throttleWait is how long this pass has waited for quotas.
+	throttleWait time.Duration
 }
 
 // brokerAnswers is what the brokers said in one pass.
@@ -56,8 +59,10 @@ type brokerAnswers struct {
 	sessions []*brokerSession
 	// silent are the brokers that did not answer, and unlocated the brokers that could not be asked.
 	silent, unlocated []int32
-	// deniedTopics are the topics that the user may not describe, and unreadableTopics those that the user may not read.
-	deniedTopics, unreadableTopics map[string]bool
+	// failures has the error of each silent broker that was asked in this pass.
+	failures map[kafkameta.CheckGroup]kafkameta.UnknownChecks
+	// deniedTopics are the topics that the user may not describe.
+	deniedTopics map[string]bool
 }
 
 // brokerSession is one broker during one pass.
@@ -71,7 +76,11 @@ type brokerSession struct {
 	controller int32
 	// offline has the broker's own replicas that its metadata shows in a failed log folder.
 	offline partitionSet
-	listing logListing
+	// denials are this broker's part of brokerReader.denials.
+	denials map[kafkameta.Subject]kafkameta.Reason
+	traits  *brokerTraits
+	// hidesLogs means that the broker leads a partition, but lists no log.
+	hidesLogs bool
 }
 
 // usesKRaft reports whether the broker follows the metadata log. Only then can it describe that log's quorum.
@@ -102,11 +111,13 @@ func (a *brokerAnswers) highestOffset() (offset int64) {
 	return offset
 }
 
-// describeUnread says for each broker that was not read why not.
+// describeUnread says for each broker that was not asked why not.
 func (a *brokerAnswers) describeUnread(o Options) map[int32]string {
 	texts := map[int32]string{}
 	for _, id := range a.silent {
-		texts[id] = "the metadata of " + o.brokerSource(id).Name + " was not compared, because it did not answer"
+		if _, wasAsked := a.failures[wholeCopyOf(o.brokerSource(id))]; !wasAsked {
+			texts[id] = "the metadata of " + o.brokerSource(id).Name + " was not compared, because it did not answer"
+		}
 	}
 	for _, id := range a.unlocated {
 		texts[id] = "the metadata of " + o.brokerSource(id).Name + " was not compared, because no address of its own is known"
@@ -114,28 +125,51 @@ func (a *brokerAnswers) describeUnread(o Options) map[int32]string {
 	return texts
 }
 
+func wholeCopyOf(source kafkameta.Source) kafkameta.CheckGroup {
+	return kafkameta.CheckGroup{Source: source, Subject: kafkameta.Subject{Field: wholeCopy}}
+}
+
+func (a *brokerAnswers) isUnread(id int32) bool {
+	return slices.Contains(a.silent, id) || slices.Contains(a.unlocated, id)
+}
+
 func (o Options) brokerSource(id int32) kafkameta.Source {
 	return kafkameta.Source{Kind: kafkameta.Broker, Name: cmp.Or(o.BrokerNames[id], fmt.Sprint("broker ", id))}
 }
 
-// read asks each broker of the roster that has an address. expected are the topics that ZooKeeper or the log have.
+// read asks each broker of the roster that has an address. expected are the topics that ZooKeeper or the log have, or that differed.
 func (r *brokerReader) read(ctx context.Context, roster Roster, within passScope, expected map[string]bool) *brokerAnswers {
 	if time.Now().After(r.denialsExpire) {
-		r.unreadableTopics = map[string]bool{}
-		r.isLogListDenied = false
+		r.denials = map[int32]map[kafkameta.Subject]kafkameta.Reason{}
 		r.denialsExpire = time.Now().Add(denialLifetime)
 	}
+	r.throttleWait = 0
 	r.closeAllBut(slices.Collect(maps.Values(roster.Addresses)))
-	answers := &brokerAnswers{deniedTopics: map[string]bool{}, unreadableTopics: r.unreadableTopics}
+	answers := &brokerAnswers{deniedTopics: map[string]bool{}, failures: map[kafkameta.CheckGroup]kafkameta.UnknownChecks{}}
 	for _, id := range slices.Sorted(maps.Keys(roster.Addresses)) {
 		switch {
 		case roster.Unlocated[id]:
 			answers.unlocated = append(answers.unlocated, id)
-		case roster.Addresses[id] == "" || r.readBroker(ctx, answers, id, roster.Addresses[id], within, expected) != nil:
+		case roster.Addresses[id] == "":
 			answers.silent = append(answers.silent, id)
+		default:
+			answers.noteFailure(r.options, id, r.readBroker(ctx, answers, id, roster.Addresses[id], within, expected))
 		}
 	}
 	return answers
+}
+
+// noteFailure counts a broker as silent, unless err is nil.
+func (a *brokerAnswers) noteFailure(o Options, id int32, err error) {
+	if err == nil {
+		return
+	}
+	reason := kafkameta.Reason{Text: "it did not answer: " + err.Error(), IsTemporary: true}
+	if misrouted, isMisrouted := errors.AsType[MisroutedError](err); isMisrouted {
+		reason.Text = "its address leads to " + o.brokerSource(misrouted.AnsweredBy).Name
+	}
+	a.silent = append(a.silent, id)
+	a.failures[wholeCopyOf(o.brokerSource(id))] = kafkameta.UnknownChecks{Reason: reason}
 }
 
 func (r *brokerReader) connect(address string) Connection {
@@ -154,13 +188,24 @@ func (r *brokerReader) closeAllBut(addresses []string) {
 	}
 }
 
-// readBroker adds one broker to the answers, unless it fails.
+// readBroker adds one broker to the answers, unless its metadata cannot be read.
 func (r *brokerReader) readBroker(ctx context.Context, answers *brokerAnswers, id int32, address string, within passScope, expected map[string]bool) (err error) {
-	broker := &brokerSession{Connection: r.connect(address), id: id, address: address, offline: partitionSet{}}
-	broker.held = &kafkameta.Copy{Source: r.options.brokerSource(id), Topics: map[string]*kafkameta.Topic{}, HasAllTopics: within.isFull}
+	if r.denials[id] == nil {
+		r.denials[id] = map[kafkameta.Subject]kafkameta.Reason{}
+	}
+	r.traits[id] = cmp.Or(r.traits[id], &brokerTraits{})
+	broker := &brokerSession{Connection: r.connect(address), id: id, address: address, offline: partitionSet{}, denials: r.denials[id], traits: r.traits[id]}
+	broker.held = &kafkameta.Copy{
+		Source: r.options.brokerSource(id), Topics: map[string]*kafkameta.Topic{}, HasAllTopics: within.isFull,
+		Settings: map[kafkameta.Item]string{}, Unapplied: map[kafkameta.Item]string{}, Described: map[kafkameta.Subject]bool{},
+		TopicConfigKeys: map[string]bool{}, Reasons: maps.Clone(broker.denials),
+	}
 	broker.supported, err = broker.Versions(ctx)
 	if err != nil {
 		return err
+	}
+	if newestVersion(broker.supported, kmsg.Metadata) < 0 {
+		return errLeftOut
 	}
 	// With KRaft, the epoch of the features is the offset of the last record that the broker has applied. It is read first,
 	// so it is a lower bound.
@@ -171,12 +216,21 @@ func (r *brokerReader) readBroker(ctx context.Context, answers *brokerAnswers, i
 	if !within.isFull {
 		topics = topicsByName(within.topics)
 	}
-	err = r.readMetadata(ctx, answers, broker, topics)
-	// If an answer does not list the broker, another one may have taken over its address. Only a run knows better.
-	if err == nil && (broker.listsItself() || r.options.isRun()) {
-		broker.held.Replicas, err = r.readReplicas(ctx, broker, within)
+	metadata, err := r.readMetadata(ctx, answers, broker, topics)
+	// Later passes read only what differed, so they would never see what an empty list has left out.
+	if err == nil && within.isFull && len(metadata.Topics) == 0 {
+		metadata, err = r.readMetadata(ctx, answers, broker, topics)
 	}
-	if err == nil && within.isFull {
+	// A watch has checked the identity of the brokers in its roster. If one does not list itself, another may have its address now.
+	if err == nil && (r.options.isRun() || !broker.listsItself()) {
+		err = CheckIdentity(ctx, broker, id, broker.supported, metadata)
+	}
+	if err != nil {
+		return err
+	}
+	r.readSettings(ctx, broker, within)
+	r.readReplicas(ctx, broker, within)
+	if within.isFull {
 		err = r.readUnlistedTopics(ctx, answers, broker, expected)
 	}
 	if err != nil {
@@ -191,16 +245,15 @@ func (r *brokerReader) readBroker(ctx context.Context, answers *brokerAnswers, i
 // leaves out the topics that the user may not describe, and only a request by name tells them from topics that the broker lacks.
 func (r *brokerReader) readUnlistedTopics(ctx context.Context, answers *brokerAnswers, broker *brokerSession, expected map[string]bool) error {
 	unlisted := maps.Clone(expected)
-	if broker.held.Replicas != nil {
-		for name := range broker.held.Replicas.LogSizes {
-			unlisted[name.Topic] = true
-		}
+	for name := range broker.held.Replicas.LogSizes {
+		unlisted[name.Topic] = true
 	}
 	maps.DeleteFunc(unlisted, func(name string, _ bool) bool { return broker.held.Topics[name] != nil })
 	if len(unlisted) == 0 {
 		return nil
 	}
-	return r.readMetadata(ctx, answers, broker, topicsByName(unlisted))
+	_, err := r.readMetadata(ctx, answers, broker, topicsByName(unlisted))
+	return err
 }
 
 // topicsByName never returns nil, which would stand for all topics.
@@ -216,16 +269,18 @@ func joinAddress(host string, port int32) string {
 	return net.JoinHostPort(host, strconv.Itoa(int(port)))
 }
 
-func (r *brokerReader) readMetadata(ctx context.Context, answers *brokerAnswers, broker *brokerSession, topics []kmsg.MetadataRequestTopic) error {
+func (r *brokerReader) readMetadata(ctx context.Context, answers *brokerAnswers, broker *brokerSession, topics []kmsg.MetadataRequestTopic) (*kmsg.MetadataResponse, error) {
 	request := kmsg.NewPtrMetadataRequest()
 	request.Version = min(newestVersion(broker.supported, kmsg.Metadata), maxMetadataVersion)
 	request.Topics = topics
 	response, err := request.RequestWith(ctx, broker)
-	if err != nil {
-		return err
-	}
-	if response.ClusterID != nil && r.options.ClusterID != "" && *response.ClusterID != r.options.ClusterID {
-		return errors.New("a broker of another cluster has this address now")
+	switch {
+	case err != nil:
+		return nil, err
+	case response.ClusterID != nil && r.options.ClusterID != "" && *response.ClusterID != r.options.ClusterID:
+		return nil, errors.New("a broker of another cluster has this address now")
+	case len(response.Topics) < len(topics):
+		return nil, errors.New("the response leaves out topics")
 	}
 	held := broker.held
 	held.HasAllBrokers = true
@@ -238,22 +293,23 @@ func (r *brokerReader) readMetadata(ctx context.Context, answers *brokerAnswers,
 	for i := range response.Topics {
 		described := &response.Topics[i]
 		if described.Topic == nil {
-			return errors.New("the response has a topic without a name")
+			return nil, errors.New("the response has a topic without a name")
 		}
 		partitions += len(described.Partitions)
-		switch name := *described.Topic; described.ErrorCode {
-		case 0:
+		switch name, code := *described.Topic, described.ErrorCode; {
+		case code == 0:
 			held.Topics[name] = answers.deduplicateTopic(name, convertTopic(described, request.Version))
 			broker.noteOfflineReplicas(described)
-		case kerr.TopicAuthorizationFailed.Code:
+		case code == kerr.TopicAuthorizationFailed.Code:
 			answers.deniedTopics[name] = true
-		case kerr.UnknownTopicOrPartition.Code, kerr.InvalidTopicException.Code, kerr.LeaderNotAvailable.Code:
+		// Before Kafka 2.8, the last of these is the answer about an internal topic that the broker lacks.
+		case code == kerr.UnknownTopicOrPartition.Code, code == kerr.InvalidTopicException.Code, code == kerr.LeaderNotAvailable.Code && described.IsInternal:
 			held.Topics[name] = nil
 		default:
-			return kerr.ErrorForCode(described.ErrorCode)
+			return nil, kerr.ErrorForCode(code)
 		}
 	}
-	return pauseAfter(ctx, partitions*bytesPerPartition, maxBrokerBytesPerSecond)
+	return response, pauseAfter(ctx, partitions*bytesPerPartition, maxBrokerBytesPerSecond)
 }
 
 func (b *brokerSession) noteOfflineReplicas(described *kmsg.MetadataResponseTopic) {

@@ -1,7 +1,9 @@
 package kafkacompare
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -23,9 +25,23 @@ const (
 	LogNotFollowed HazardKind = "log-not-followed"
 	// DuplicateBroker means that a broker was replaced, but its old process still answers at an address in --addr.
 	DuplicateBroker HazardKind = "duplicate-broker"
+	// StoreWentBack means that ZooKeeper or the metadata log lacks what the brokers once learned from it, as after a restore.
+	StoreWentBack HazardKind = "store-went-back"
 )
 
-var clusterHazardKinds = []HazardKind{NoActiveController, SeveralActiveControllers, LogNotFollowed, DuplicateBroker}
+var clusterHazardKinds = []HazardKind{NoActiveController, SeveralActiveControllers, LogNotFollowed, DuplicateBroker, StoreWentBack}
+
+// rootHazardKinds keep changes from reaching the copies. Each can cause those after it.
+var rootHazardKinds = []HazardKind{StoreWentBack, SeveralActiveControllers, NoActiveController, MigrationStalled, LogNotFollowed}
+
+// sortByDepth puts hazards in the order that kafkameta.Causes needs, and marks those that explain differences.
+func sortByDepth(hazards []Hazard) {
+	order := slices.Concat(rootHazardKinds, clusterHazardKinds, migrationHazardKinds)
+	slices.SortFunc(hazards, func(a, b Hazard) int { return cmp.Compare(slices.Index(order, a.Kind), slices.Index(order, b.Kind)) })
+	for i := range hazards {
+		hazards[i].ExplainsDifferences = slices.Contains(rootHazardKinds, hazards[i].Kind)
+	}
+}
 
 const (
 	remedyForNoQuorum = "Start or reconnect the controllers until a majority of the voters reach each other, and the brokers reach them. " +
@@ -42,46 +58,62 @@ const (
 
 // hazardWatcher follows the clusterHazardKinds from pass to pass. An election or a restart may cause them for a moment.
 type hazardWatcher struct {
-	// brokerOffset is the highest offset that any broker had in the previous pass, or 0.
+	// brokerOffset is the highest offset that any broker had when one last answered, or 0.
 	brokerOffset int64
-	since        map[HazardKind]time.Duration
+	// previousEnd is when the previous pass ended, and outdatedLogEnd is its passData.outdatedLogEnd.
+	previousEnd    time.Duration
+	outdatedLogEnd int64
+	open           map[HazardKind]suspicion
 }
 
 // suspicion is a hazard that may not have lasted long enough to count.
 type suspicion struct {
 	Hazard
-	lasted time.Duration
+	since, lasted time.Duration
+	// canTell reports whether a later pass would show the hazard if it still existed. Until one does, the suspicion stays.
+	canTell func(later *passData) bool
 }
 
-// next returns the hazards that a pass shows.
+// next returns the hazards that a pass shows, and the earlier ones that it cannot rule out.
 func (w *hazardWatcher) next(r *passData) (suspicions []suspicion) {
 	offset := r.brokers.highestOffset()
 	// An active controller appends a record twice a second. So brokers that advance have one, whatever else fails.
 	brokersStandStill := offset > 0 && (w.brokerOffset == 0 || offset == w.brokerOffset)
-	w.brokerOffset = offset
-	found := []*Hazard{r.findSeveralLeaders(), r.findDuplicateHazard()}
+	r.brokersAdvance = w.brokerOffset > 0 && offset > w.brokerOffset
+	w.brokerOffset = cmp.Or(offset, w.brokerOffset)
+	found := []*suspicion{r.findSeveralLeaders(), r.findDuplicateHazard()}
 	if brokersStandStill {
-		found = append(found, r.findMissingQuorum(), r.findUnfollowedLog())
+		found = append(found, r.findMissingQuorum(), r.findUnfollowedLog(), r.findRestoredLog(w.outdatedLogEnd))
 	}
 	if r.usesZooKeeperController() {
 		found = append(found, r.findZooKeeperControllerHazard())
 	}
-	since := map[HazardKind]time.Duration{}
-	for _, hazard := range slices.DeleteFunc(found, func(h *Hazard) bool { return h == nil }) {
-		began, isOld := w.since[hazard.Kind]
-		if !isOld {
-			began = r.ended
+	open := map[HazardKind]suspicion{}
+	for kind, old := range w.open {
+		if !old.canTell(r) {
+			old.since += r.ended - w.previousEnd // the time without an answer does not count
+			open[kind] = old
 		}
-		since[hazard.Kind] = began
-		s := suspicion{Hazard: *hazard, lasted: max(0, r.began-began)}
-		s.Text += describeAge(s.lasted)
-		suspicions = append(suspicions, s)
 	}
-	w.since = since
+	for _, s := range slices.DeleteFunc(found, func(s *suspicion) bool { return s == nil }) {
+		s.since = r.ended
+		if old, isOld := w.open[s.Kind]; isOld {
+			s.since = old.since
+		}
+		s.lasted = max(0, r.began-s.since)
+		s.Text += describeAge(s.lasted)
+		open[s.Kind] = *s
+	}
+	w.open = open
+	w.previousEnd = r.ended
+	w.outdatedLogEnd = r.outdatedLogEnd
+	for _, kind := range slices.Sorted(maps.Keys(open)) {
+		suspicions = append(suspicions, open[kind])
+	}
 	return suspicions
 }
 
-func (r *passData) findSeveralLeaders() *Hazard {
+func (r *passData) findSeveralLeaders() *suspicion {
 	var claims []string
 	for _, view := range r.controllers.leaders() {
 		claims = append(claims, fmt.Sprintf("controller %d leads in epoch %d", view.leader, view.epoch))
@@ -89,28 +121,34 @@ func (r *passData) findSeveralLeaders() *Hazard {
 	if len(claims) < 2 {
 		return nil
 	}
-	return &Hazard{Kind: SeveralActiveControllers, Text: "there is more than one active controller: " + english.List(claims), Remedy: remedyForSeveralLeaders}
+	hazard := Hazard{Kind: SeveralActiveControllers, Text: "there is more than one active controller: " + english.List(claims), Remedy: remedyForSeveralLeaders}
+	return &suspicion{Hazard: hazard, canTell: func(later *passData) bool { return !later.controllers.mayHideLeader() }}
 }
 
-func (r *passData) findMissingQuorum() *Hazard {
-	hazard := &Hazard{Kind: NoActiveController, Remedy: remedyForNoQuorum}
+// showsQuorum reports whether a pass shows that the brokers follow a quorum, or has all it needs to show that they do not.
+func (r *passData) showsQuorum() bool {
+	return r.brokersAdvance || r.usesZooKeeperController() || (r.quorum != nil && r.brokers.hasKRaftBroker())
+}
+
+func (r *passData) findMissingQuorum() *suspicion {
+	found := &suspicion{Hazard: Hazard{Kind: NoActiveController, Remedy: remedyForNoQuorum}, canTell: (*passData).showsQuorum}
 	if r.quorum != nil {
 		// Before Kafka 3.7, a leader does not resign when it loses its majority.
 		fetching, _ := r.quorum.countVoters()
 		if fetching >= r.quorum.majority() {
 			return nil
 		}
-		hazard.Text = fmt.Sprintf("there is no active controller: only %d of %d voters follow controller %d, so it cannot commit", fetching, len(r.quorum.voters), r.quorum.leader)
-		return hazard
+		found.Text = fmt.Sprintf("there is no active controller: only %d of %d voters follow controller %d, so it cannot commit", fetching, len(r.quorum.voters), r.quorum.leader)
+		return found
 	}
 	if r.log != nil || !reachedNoController(r.quorumErr) {
 		return nil
 	}
-	hazard.Text = fmt.Sprintf("there is no active controller that the brokers reach: none answers them, and their metadata stands at offset %d", r.brokers.highestOffset()-1)
-	return hazard
+	found.Text = fmt.Sprintf("there is no active controller that the brokers reach: none answers them, and their metadata stands at offset %d", r.brokers.highestOffset()-1)
+	return found
 }
 
-func (r *passData) findUnfollowedLog() *Hazard {
+func (r *passData) findUnfollowedLog() *suspicion {
 	committed := int64(0)
 	switch {
 	case r.log != nil:
@@ -121,33 +159,36 @@ func (r *passData) findUnfollowedLog() *Hazard {
 	if committed-r.brokers.highestOffset() < minMissedRecords {
 		return nil
 	}
-	return &Hazard{
-		Kind: LogNotFollowed, Remedy: kafkameta.RemedyForAllBrokersBehindLog,
-		Text: fmt.Sprintf("no broker follows the metadata log: it has reached offset %d, and they stand at %d", committed-1, r.brokers.highestOffset()-1),
-	}
+	text := fmt.Sprintf("no broker follows the metadata log: it has reached offset %d, and they stand at %d", committed-1, r.brokers.highestOffset()-1)
+	return &suspicion{Hazard: Hazard{Kind: LogNotFollowed, Text: text, Remedy: kafkameta.RemedyForAllBrokersBehindLog}, canTell: (*passData).showsQuorum}
 }
 
-func (r *passData) findZooKeeperControllerHazard() *Hazard {
+func (r *passData) findZooKeeperControllerHazard() *suspicion {
 	elected := r.zooKeeper.controller
-	hazard := &Hazard{Kind: NoActiveController, Remedy: remedyForNoZooKeeperController}
+	found := &suspicion{Hazard: Hazard{Kind: NoActiveController, Remedy: remedyForNoZooKeeperController}}
+	found.canTell = func(later *passData) bool {
+		return later.zooKeeperErr == nil && (later.zooKeeper == nil || !later.brokers.isUnread(later.zooKeeper.controller))
+	}
 	switch {
 	case elected < 0:
-		hazard.Text = "there is no active controller: the znode /controller does not exist"
-		return hazard
+		found.Text = "there is no active controller: the znode /controller does not exist"
+		return found
 	case !r.zooKeeper.isRegistered(elected):
-		hazard.Text = fmt.Sprintf("there is no active controller: /controller names broker %d, which is not registered", elected)
-		return hazard
+		found.Text = fmt.Sprintf("there is no active controller: /controller names broker %d, which is not registered", elected)
+		return found
 	}
 	for _, broker := range r.brokers.sessions {
 		if broker.id == elected && broker.controller != elected {
-			hazard.Text = fmt.Sprintf("there is no active controller: /controller names broker %d, which does not claim that role", elected)
-			return hazard
+			found.Text = fmt.Sprintf("there is no active controller: /controller names broker %d, which does not claim that role", elected)
+			return found
 		}
 	}
 	for _, broker := range r.brokers.sessions {
-		if broker.id != elected && broker.controller == broker.id {
-			text := fmt.Sprintf("there is more than one active controller: broker %d claims that role, but /controller names broker %d", broker.id, elected)
-			return &Hazard{Kind: SeveralActiveControllers, Text: text, Remedy: remedyForDeposedController}
+		if claimant := broker.id; claimant != elected && broker.controller == claimant {
+			text := fmt.Sprintf("there is more than one active controller: broker %d claims that role, but /controller names broker %d", claimant, elected)
+			found.Hazard = Hazard{Kind: SeveralActiveControllers, Text: text, Remedy: remedyForDeposedController}
+			found.canTell = func(later *passData) bool { return later.zooKeeperErr == nil && !later.brokers.isUnread(claimant) }
+			return found
 		}
 	}
 	return nil

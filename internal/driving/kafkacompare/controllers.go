@@ -196,6 +196,13 @@ func (views controllerViews) unread() (addresses []string) {
 	return addresses
 }
 
+// mayHideLeader reports whether a controller that may still be running has not told its view.
+func (views controllerViews) mayHideLeader() bool {
+	return slices.ContainsFunc(views, func(view controllerView) bool {
+		return view.err != nil && !errors.Is(view.err, errNotActive) && !isRefused(view.err)
+	})
+}
+
 // fetchPosition says where a fetch begins: at offset, after a record of lastEpoch. Only the leader of leaderEpoch serves it.
 type fetchPosition struct {
 	leaderEpoch int32
@@ -232,9 +239,9 @@ func (c controller) fetch(ctx context.Context, version int16, from fetchPosition
 func (c controller) explainCode(code int16) error {
 	switch code {
 	case kerr.ClusterAuthorizationFailed.Code:
-		return unusableError{errors.New("this user may not read the metadata log; it needs the ACL ClusterAction on the cluster")}
+		return unusableError{errors.New("the controllers' login may not read the metadata log; it needs the ACL ClusterAction on the cluster")}
 	case kerr.InconsistentClusterID.Code:
-		return unusableError{fmt.Errorf("this controller belongs to another cluster than the brokers, which are in %s", c.clusterID)}
+		return brokenStoreError{fmt.Errorf("this controller belongs to another cluster than the brokers, which are in %s", c.clusterID)}
 	case kerr.NotLeaderForPartition.Code, kerr.UnknownLeaderEpoch.Code, kerr.FencedLeaderEpoch.Code:
 		return errNotActive
 	}

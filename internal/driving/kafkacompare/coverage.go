@@ -14,39 +14,31 @@ import (
 type passCoverage struct {
 	fullyRead  []kafkameta.Source
 	partitions int
-	fields     []kafkameta.Field
+	// compared has the fields of which some check was made. See passStatus.claimableFields for those of which all were.
+	compared []kafkameta.Field
 	// hidden says what the user may not read.
 	hidden       []error
-	deniedTopics int
-	// unreadableTopics counts the topics that the user may describe, but not read.
-	unreadableTopics int
+	deniedTopics []string
+	// lacksListing means that a broker has failed to list all its logs. Only another full pass can make up for that.
+	lacksListing     bool
 	usesKRaft        bool
-	// untold are the fields of replicas about which some broker has no way to tell.
-	untold           []kafkameta.Field
 	unsettledTopics  []string
 	lowVersions      []string
 	skippedAddresses bool
+	listener         string
+	otherListeners   []string
 	finishedAt       time.Time
 }
 
 func (r *passData) computeCoverage(result kafkameta.Result) passCoverage {
 	c := passCoverage{
 		partitions: result.Compared[kafkameta.FieldReplicas], skippedAddresses: result.SkippedAddresses, finishedAt: time.Now(),
-		unreadableTopics: len(r.brokers.unreadableTopics), usesKRaft: r.brokers.hasKRaftBroker(),
+		usesKRaft: r.brokers.hasKRaftBroker(), listener: result.Listener, otherListeners: result.OtherListeners,
 	}
-	c.untold = r.brokers.findUntoldFields()
-	isPartlyHidden := map[kafkameta.Field]bool{
-		kafkameta.FieldReplicaTopicID: c.unreadableTopics > 0,
-		kafkameta.FieldReplicaLog:     r.brokers.namesWithListing(logsDenied, logFolderOffline) != nil,
-	}
-	for _, field := range kafkameta.AllFields() {
-		isReadSetting := r.zooKeeper != nil && r.log != nil && r.phase.writesToBoth() && slices.Contains(r.zooKeeper.SettingFields, field)
-		if (result.Compared[field] > 0 && !isPartlyHidden[field] && !slices.Contains(c.untold, field)) || isReadSetting {
-			c.fields = append(c.fields, field)
-		}
-	}
+	c.compared = slices.DeleteFunc(kafkameta.AllFields(), func(field kafkameta.Field) bool { return result.Compared[field] == 0 })
 	denied := slices.Sorted(maps.Keys(r.brokers.deniedTopics))
-	c.deniedTopics = len(denied)
+	c.deniedTopics = denied
+	c.lacksListing = r.brokers.lacksListing()
 	if len(denied) > 0 {
 		c.hidden = append(c.hidden, fmt.Errorf("this user may not describe %s, such as %s; grant the ACL Describe on all topics, or choose others with --topics",
 			english.Count(len(denied), "topic"), denied[0]))
@@ -54,25 +46,52 @@ func (r *passData) computeCoverage(result kafkameta.Result) passCoverage {
 	if r.zooKeeper == nil {
 		return c
 	}
-	c.hidden = append(c.hidden, r.zooKeeper.hidden...)
 	c.unsettledTopics = slices.Sorted(maps.Keys(r.zooKeeper.unsettledTopics))
 	if r.log != nil && r.phase.writesToBoth() {
+		c.hidden = append(c.hidden, r.zooKeeper.hidden...) // what a rollback would lose depends on these
 		c.lowVersions = findLowVersions(r.zooKeeper, r.log)
 	}
 	return c
 }
 
-// findUntoldFields returns what some broker is too old to tell about its replicas, or what its product does not support.
-func (a *brokerAnswers) findUntoldFields() []kafkameta.Field {
-	isUntold := map[kafkameta.Field]bool{kafkameta.FieldReplicaLog: a.namesWithListing(logsUnsupported) != nil}
-	for _, held := range a.copies {
-		if held.Replicas != nil && held.Replicas.Leads == nil {
-			isUntold[kafkameta.FieldActingLeader] = true
-			isUntold[kafkameta.FieldShortISR] = true
-		}
-		if held.Replicas != nil && held.Replicas.HasSameTopicID == nil {
-			isUntold[kafkameta.FieldReplicaTopicID] = true
+// lacksListing reports whether a broker has failed to list its logs, in a way that may be over soon.
+func (a *brokerAnswers) lacksListing() bool {
+	return slices.ContainsFunc(a.copies, func(held *kafkameta.Copy) bool {
+		return held.Reasons[kafkameta.Subject{Field: kafkameta.FieldReplicaLog}].IsTemporary
+	})
+}
+
+// unknownChecks has all checks that are unknown as of the last pass that owed them.
+type unknownChecks map[kafkameta.CheckGroup]unknownGroup
+
+type unknownGroup struct {
+	kafkameta.UnknownChecks
+	// since is when these checks were first found to be unknown.
+	since time.Duration
+}
+
+// after returns the account after a pass that has read some copies. What a partial pass has not asked stays as it is.
+func (u unknownChecks) after(r *passData, read []kafkameta.Source, found map[kafkameta.CheckGroup]kafkameta.UnknownChecks) unknownChecks {
+	next := unknownChecks{}
+	for group, old := range u {
+		wasAsked := r.scope.covers(group.Subject) && slices.Contains(read, group.Source)
+		if !r.scope.isFull && !wasAsked && group.Field != wholeCopy {
+			next[group] = old
 		}
 	}
-	return slices.DeleteFunc(kafkameta.ReplicaFields(), func(field kafkameta.Field) bool { return !isUntold[field] })
+	for _, unknown := range []map[kafkameta.CheckGroup]kafkameta.UnknownChecks{found, r.brokers.failures} {
+		for group, checks := range unknown {
+			since := r.ended
+			if old, isOld := u[group]; isOld && old.Reason.Weight == checks.Reason.Weight {
+				since = old.since
+			}
+			next[group] = unknownGroup{checks, since}
+		}
+	}
+	return next
+}
+
+// deservesRetry reports whether the next pass should ask again, at a time. Later only full passes do.
+func (g unknownGroup) deservesRetry(now time.Duration) bool {
+	return g.Reason.IsTemporary && now-g.since < retryTimeout
 }

@@ -8,10 +8,12 @@
 //   - zookeeper.go, znodes.go and znode_settings.go read ZooKeeper.
 //   - controllers.go finds the active controller of KRaft, and quorum.go reads its voters.
 //   - log_fetch.go follows the metadata log, and log_records.go, log_settings.go and log_waits.go apply its records.
-//   - brokers.go asks the brokers for their metadata, replicas.go what they do, and registrations.go finds the fenced ones.
+//   - brokers.go asks the brokers for their metadata, and broker_settings.go and coordinators.go for the rest of what they know.
+//   - replicas.go and roles.go ask what they do, identity.go finds out who answers, and registrations.go finds the fenced ones.
 //   - reading.go puts these together, phase.go decides which copy the others must follow, and pass.go compares them.
-//   - coverage.go says what a full pass has compared.
-//   - cluster_hazards.go finds a missing or second controller, and duplicates.go a second process of one broker.
+//   - coverage.go keeps the account of the checks, reasons.go says why one is unknown, and judgement.go what a pass may claim.
+//   - cluster_hazards.go finds a missing or second controller, duplicates.go a second process of one broker, and
+//     restored.go a store that has gone back.
 //   - stuck.go and reservations.go have what a pass must not hide.
 //   - migration_hazards.go and rollback.go have what is particular to a migration from ZooKeeper to KRaft.
 //   - watch.go schedules the passes, alarms.go reports what changes, and verdict.go how the watch ended.

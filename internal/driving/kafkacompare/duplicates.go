@@ -3,6 +3,7 @@ package kafkacompare
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 
@@ -18,12 +19,20 @@ const remedyForDuplicate = "Stop the process that the other brokers do not list.
 type duplicate struct {
 	id                    int32
 	address, otherAddress string
+	// isUnverified means that an earlier pass has seen both processes, and this one has failed to ask one of them.
+	isUnverified bool
 }
 
-// findDuplicates requests metadata at each address at which no known broker has answered in this pass.
-func (r *brokerReader) findDuplicates(ctx context.Context, addresses []string, answers *brokerAnswers) []duplicate {
+// findDuplicates requests metadata at some addresses and at those of earlier duplicates, unless a known broker has answered there.
+func (r *brokerReader) findDuplicates(ctx context.Context, addresses []string, earlier []duplicate, answers *brokerAnswers) []duplicate {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
+	earlierAt := map[string]duplicate{}
+	for _, d := range earlier {
+		d.isUnverified = true
+		earlierAt[d.address] = d
+	}
+	addresses = slices.AppendSeq(slices.Clone(addresses), maps.Keys(earlierAt))
 	addresses = slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(addresses))), func(address string) bool {
 		return slices.ContainsFunc(answers.sessions, func(b *brokerSession) bool { return b.address == address })
 	})
@@ -36,7 +45,11 @@ func (r *brokerReader) findDuplicates(ctx context.Context, addresses []string, a
 			request.Version = firstVersionWithEpochs
 			request.Topics = topicsByName(nil)
 			response, err := request.RequestWith(ctx, connection)
-			if err == nil {
+			switch old, wasDuplicate := earlierAt[address]; {
+			case isRefused(err):
+			case err != nil, len(response.Brokers) == 0, wasDuplicate && answers.isUnread(old.id):
+				found[i] = old
+			default:
 				found[i] = answers.identifyDuplicate(address, response.Brokers)
 			}
 		})
@@ -62,10 +75,13 @@ func (a *brokerAnswers) identifyDuplicate(address string, listed []kmsg.Metadata
 	return duplicate{}
 }
 
-func (r *passData) findDuplicateHazard() *Hazard {
-	if len(r.duplicates) == 0 {
+func (r *passData) findDuplicateHazard() *suspicion {
+	i := slices.IndexFunc(r.duplicates, func(d duplicate) bool { return !d.isUnverified })
+	if i < 0 {
 		return nil
 	}
-	d := r.duplicates[0]
-	return &Hazard{Kind: DuplicateBroker, Text: fmt.Sprintf("two processes act as broker %d, at %s and %s", d.id, d.otherAddress, d.address), Remedy: remedyForDuplicate}
+	d := r.duplicates[i]
+	text := fmt.Sprintf("two processes act as broker %d, at %s and %s", d.id, d.otherAddress, d.address)
+	canTell := func(later *passData) bool { return len(later.duplicates) == 0 }
+	return &suspicion{Hazard: Hazard{Kind: DuplicateBroker, Text: text, Remedy: remedyForDuplicate}, canTell: canTell}
 }

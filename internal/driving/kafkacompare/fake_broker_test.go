@@ -2,12 +2,13 @@ package kafkacompare
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
 // fakeBroker answers Metadata from a list of topics. What it does with partition 0 of each topic is set apart from that list.
@@ -36,17 +37,23 @@ type fakeBroker struct {
 	isDown                        bool
 	// refusals counts the requests that an ACL has refused.
 	refusals int
+	fakeSettings
+	// fetchQuota, if it is positive, is the number of partitions above which a fetch is throttled.
+	fetchQuota int
+	// listsNoLogs makes it list a folder without logs, as Redpanda does for a user without the permission.
+	listsNoLogs bool
 }
 
 func (b *fakeBroker) Close() error { return nil }
 
 func (b *fakeBroker) Versions(context.Context) (*kmsg.ApiVersionsResponse, error) {
 	if b.isDown {
-		return nil, errors.New("connection refused")
+		return nil, protocol.ErrUnreachable
 	}
 	versions := map[kmsg.Key]int16{kmsg.Metadata: 12, kmsg.Produce: 9}
 	if !b.onlyMetadata {
 		maps.Copy(versions, map[kmsg.Key]int16{kmsg.DescribeLogDirs: 4, kmsg.ListOffsets: 7, kmsg.Fetch: 13})
+		maps.Copy(versions, map[kmsg.Key]int16{kmsg.DescribeConfigs: 4, kmsg.DescribeACLs: 3, kmsg.DescribeClientQuotas: 1, kmsg.FindCoordinator: 4})
 	}
 	if b.registered != nil {
 		versions[kmsg.DescribeCluster] = 2
@@ -81,7 +88,7 @@ func (b *fakeBroker) Request(ctx context.Context, request kmsg.Request) (kmsg.Re
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
-	return nil, errors.New("unexpected request")
+	return b.answerAboutSettings(request)
 }
 
 func (b *fakeBroker) topicsByName() map[string]kmsg.MetadataResponseTopic {
@@ -125,7 +132,7 @@ func (b *fakeBroker) describeLogDirs(asked *kmsg.DescribeLogDirsRequest) *kmsg.D
 		isAsked := slices.ContainsFunc(asked.Topics, func(t kmsg.DescribeLogDirsRequestTopic) bool {
 			return t.Topic == topic && slices.Contains(t.Partitions, index)
 		})
-		if asked.Topics == nil || isAsked {
+		if !b.listsNoLogs && (asked.Topics == nil || isAsked) {
 			dir.Topics = append(dir.Topics, kmsg.DescribeLogDirsResponseDirTopic{Topic: topic, Partitions: []kmsg.DescribeLogDirsResponseDirTopicPartition{{Partition: index}}})
 		}
 	}
@@ -180,6 +187,10 @@ func (b *fakeBroker) fetch(asked *kmsg.FetchRequest) *kmsg.FetchResponse {
 		code = kerr.InconsistentTopicID.Code
 	}
 	response := kmsg.NewPtrFetchResponse()
+	if b.fetchQuota > 0 && len(asked.Topics[0].Partitions) > b.fetchQuota {
+		response.ThrottleMillis = 800
+		return response
+	}
 	for _, topic := range asked.Topics {
 		answer := kmsg.FetchResponseTopic{TopicID: topic.TopicID}
 		for _, p := range topic.Partitions {

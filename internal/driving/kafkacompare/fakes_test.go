@@ -17,6 +17,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
 const testClusterID = "cluster-1"
@@ -90,7 +92,7 @@ func (c *fakeController) Close() error { return nil }
 
 func (c *fakeController) Versions(context.Context) (*kmsg.ApiVersionsResponse, error) {
 	if c.isDown {
-		return nil, errors.New("connection refused")
+		return nil, protocol.ErrUnreachable
 	}
 	keys := []kmsg.ApiVersionsResponseApiKey{{ApiKey: kmsg.Fetch.Int16(), MaxVersion: 17}, {ApiKey: kmsg.FetchSnapshot.Int16()}}
 	if c.voters != nil {
@@ -181,8 +183,10 @@ type fakeCluster struct {
 	roster Roster
 	// configure, if it is not nil, changes the options.
 	configure func(*Options)
-	watch     *Watch
-	comparer  *comparer
+	// endsWhenReady lets watchFor end as --once would.
+	endsWhenReady bool
+	watch         *Watch
+	comparer      *comparer
 }
 
 const ordersState = "/brokers/topics/orders/partitions/0/state"
@@ -239,7 +243,7 @@ func (c *fakeCluster) watchFor(seconds int, beforeEachPass func()) Verdict {
 			roster.Addresses[int32(i+1)] = address
 		}
 	}
-	for second := 0; second <= seconds; second++ {
+	for second := 0; second <= seconds && !(c.endsWhenReady && c.watch.IsReady()); second++ {
 		if beforeEachPass != nil {
 			beforeEachPass()
 		}

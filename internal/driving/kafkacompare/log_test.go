@@ -58,7 +58,7 @@ func TestALogThatCannotBeUsedGivesAnErrorWithoutItsContents(t *testing.T) {
 		{"a newer version", func(c *fakeController) { c.appendUncommitted(partitionRecord, 9, secret) }, "record 1 has type 3 and version 9"},
 		{"a newer type", func(c *fakeController) { c.appendUncommitted(99, 0, secret) }, "record 1 has type 99 and version 0"},
 		{"a short record", func(c *fakeController) { c.appendUncommitted(topicRecord, 0, secret[:12]) }, "record 1 of type 2 and version 0 ends too early"},
-		{"no permission", func(c *fakeController) { c.errorCode = kerr.ClusterAuthorizationFailed.Code }, "this user may not read the metadata log"},
+		{"no permission", func(c *fakeController) { c.errorCode = kerr.ClusterAuthorizationFailed.Code }, "the controllers' login may not read the metadata log"},
 		{"another cluster", func(c *fakeController) { c.errorCode = kerr.InconsistentClusterID.Code }, "this controller belongs to another cluster"},
 	} {
 		inBubble(t, test.name, func(t *testing.T) {

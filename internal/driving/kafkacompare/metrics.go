@@ -28,7 +28,7 @@ func (w *Watch) WriteMetrics(to io.Writer) error {
 	out.Put(oneIf(s.describeGaps() == nil))
 	out.Begin("metadata_last_comparison_timestamp_seconds", "gauge", "Unix time at which all metadata was last compared.")
 	out.Put(float64(s.finishedAt.UnixMilli()) / 1000)
-	out.Begin("cluster_hazard", "gauge", "Whether a controller has been missing, or a controller or broker has existed twice, for long enough to raise an alarm (1) or not (0), by kind.")
+	out.Begin("cluster_hazard", "gauge", "Whether a controller has been missing, a controller or broker has existed twice, or the store has gone back, for long enough to raise an alarm (1) or not (0), by kind.")
 	for _, kind := range clusterHazardKinds {
 		out.Put(oneIf(s.hasHazard(kind)), "kind", string(kind))
 	}

@@ -37,7 +37,7 @@ func findLeftover(z *zooKeeperState, phase Phase) *Hazard {
 		Kind: MigrationLeftover,
 		Text: fmt.Sprintf("/migration is left over from an earlier migration, with offset %d; "+
 			"a new KRaft controller would skip the copy, and overwrite ZooKeeper with its empty metadata", z.migrationOffset),
-		Remedy: "Stop all KRaft controllers and delete the znode /migration before you try the migration again.",
+		Remedy: "Before you try the migration again, stop all KRaft controllers, save a copy of the znode /migration, and delete it.",
 	}
 }
 

@@ -3,6 +3,7 @@ package kafkacompare
 import (
 	"context"
 	"errors"
+	"net"
 	"regexp"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/systems"
+	"github.com/stalemate-io/stalemate/systems/protocol"
 )
 
 // Options describe the cluster and what to compare.
@@ -77,10 +79,24 @@ type unusableError struct{ error }
 
 func (e unusableError) Unwrap() error { return e.error }
 
+// brokenStoreError is like unusableError, but says that the store is damaged or not the cluster's. No permission would help.
+type brokenStoreError struct{ error }
+
+func isBrokenStore(err error) bool {
+	_, isBroken := errors.AsType[brokenStoreError](err)
+	return isBroken
+}
+
+// isRefused reports whether an error shows that nothing listens at an address, as opposed to a node that fails to answer.
+func isRefused(err error) bool {
+	failure, _ := errors.AsType[*net.OpError](err)
+	return errors.Is(err, protocol.ErrUnreachable) || (failure != nil && failure.Op == "dial")
+}
+
 func isUnusable(err error) bool {
 	_, unusable := errors.AsType[unusableError](err)
 	_, denied := errors.AsType[*systems.DeniedError](err)
-	return unusable || denied
+	return unusable || denied || isBrokenStore(err)
 }
 
 // passScope is what a pass reads, apart from the list of brokers and the state of a migration.
@@ -91,6 +107,21 @@ type passScope struct {
 	fields map[kafkameta.Field]bool
 	// partitions are asked about even if no metadata has them, as is so for a stray log.
 	partitions partitionSet
+}
+
+func (s passScope) hasField(field kafkameta.Field) bool { return s.isFull || s.fields[field] }
+
+// covers reports whether a pass makes all checks of a subject.
+func (s passScope) covers(subject kafkameta.Subject) bool {
+	switch {
+	case s.isFull:
+		return true
+	case subject.Field.IsSetting() && !s.fields[subject.Field]:
+		return false
+	case subject.Topic != "":
+		return s.topics[subject.Topic]
+	}
+	return subject.Field.IsSetting() && subject.Field != kafkameta.FieldTopicConfig
 }
 
 // newestVersion returns the newest version of a request that a node supports, or -1.

@@ -3,6 +3,8 @@ package kafkacompare
 import (
 	"context"
 	"errors"
+	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -16,14 +18,20 @@ type passStatus struct {
 	isFull bool
 	passCoverage
 	differences []kafkameta.Difference
-	strayLogs   []kafkameta.StrayLog
-	hazards     []Hazard
+	// unknown has the checks that are owed and have no answer. unverified is kafkameta.Result.Unverified.
+	unknown    unknownChecks
+	unverified map[kafkameta.Item]time.Duration
+	// unsettledOwnTopics are the topics of a run that are still being deleted or created.
+	unsettledOwnTopics []string
+	hazards            []Hazard
 	// suspicions are the hazards that have not lasted long enough yet.
 	suspicions []suspicion
 	stuck      stuckThings
-	// unchecked are the checks that could not be made, and needsRetry is set if another pass may be able to.
+	// unchecked are the checks of the controllers that could not be made, and needsRetry is set if another pass may be able to.
 	unchecked  []Reservation
 	needsRetry bool
+	// areVotersDenied means that the brokers have refused to describe the quorum.
+	areVotersDenied bool
 	// controller says which controller is active, if that is known. unreadControllers did not say whether they lead too.
 	controller        string
 	unreadControllers []string
@@ -31,7 +39,7 @@ type passStatus struct {
 	hasQuorum bool
 	// openItems are the items that differ, or did when their copies were last read, and whether each is confirmed.
 	openItems map[kafkameta.Item]bool
-	// failures say why ZooKeeper, the log or the quorum was not read in this pass, and unreadBrokers why each of some brokers was not.
+	// failures say why ZooKeeper, the log or the quorum was not read in this pass, and unreadBrokers why each of some brokers was not asked.
 	failures      []error
 	unreadBrokers map[int32]string
 	// unlisted is what this pass has learned about the brokers that have no address in the roster.
@@ -39,7 +47,7 @@ type passStatus struct {
 	stall    stallState
 	// copies lists the copies that both this pass and the last full pass have read.
 	copies []kafkameta.Source
-	// needsFullPass is set if a copy or a phase has appeared that the last full pass did not cover.
+	// needsFullPass is set if the last full pass has not covered a copy, a phase, a list of logs or a denial that this one has met.
 	needsFullPass bool
 }
 
@@ -61,7 +69,17 @@ func (s *passStatus) pendingDifferences() []kafkameta.Difference {
 
 // isIncomplete reports whether a node has not answered, which it may do soon.
 func (s *passStatus) isIncomplete() bool {
-	return s.failures != nil || len(s.unreadBrokers) > 0 || s.needsRetry
+	return s.failures != nil || len(s.unreadBrokers) > 0 || s.needsRetry || len(s.unverified) > 0 || s.awaitsAnswers()
+}
+
+// awaitsAnswers reports whether a check has failed lately in a way that may be over soon.
+func (s *passStatus) awaitsAnswers() bool {
+	for _, unknown := range s.unknown {
+		if unknown.deservesRetry(s.at) {
+			return true
+		}
+	}
+	return false
 }
 
 // comparer does one pass after another.
@@ -73,6 +91,8 @@ type comparer struct {
 	stuckWatcher  stuckWatcher
 	// newestPartition is kept from the last full pass, because a partial pass reads few partitions.
 	newestPartition partitionStamp
+	// lostInZooKeeper has the open items that show that ZooKeeper has gone back.
+	lostInZooKeeper []kafkameta.Item
 	last            passStatus
 }
 
@@ -98,6 +118,19 @@ func (c *comparer) openScope() passScope {
 			within.partitions[thing.partition] = true
 		}
 	}
+	for group, unknown := range c.last.unknown {
+		isPostponed := unknown.Reason.Weight == kafkameta.NeedsNoMention && group.Topic != ""
+		if !isPostponed && !unknown.deservesRetry(c.last.at) {
+			continue
+		}
+		within.fields[group.Field] = true
+		if group.Topic != "" {
+			within.topics[group.Topic] = true
+		}
+		for _, index := range unknown.Partitions {
+			within.partitions[kafkameta.PartitionName{Topic: group.Topic, Index: index}] = true
+		}
+	}
 	return within
 }
 
@@ -112,7 +145,8 @@ func (c *comparer) examine(ctx context.Context, r *passData) *passStatus {
 	if c.log != nil && r.quorum != nil {
 		c.controllers.namedByBrokers = r.quorum.leaderAddresses
 	}
-	s := c.compare(r)
+	s, result := c.compare(r)
+	c.findRestoredZooKeeper(r, s)
 	for _, suspected := range c.hazardWatcher.next(r) {
 		if suspected.lasted >= c.options.MaxDelay {
 			s.hazards = append(s.hazards, suspected.Hazard)
@@ -120,12 +154,15 @@ func (c *comparer) examine(ctx context.Context, r *passData) *passStatus {
 			s.suspicions = append(s.suspicions, suspected)
 		}
 	}
+	sortByDepth(s.hazards)
 	stuck := r.findStuck(c.options, r.buildObservation(c.options).Authority, c.unlisted)
 	addCatchingUp(stuck, s.differences)
-	addStrayLogs(stuck, s.strayLogs)
+	addReplicas(stuck, StrayLog, result.StrayLogs, kafkameta.RemedyForStrayLog)
+	addReplicas(stuck, Observer, result.Observers, "")
 	s.stuck = c.stuckWatcher.next(stuck, r)
 	s.isFull = r.scope.isFull
-	s.unchecked = r.findUnchecked()
+	s.unchecked = r.findUncheckedControllers()
+	s.areVotersDenied = errors.Is(r.quorumErr, errQuorumDenied) && r.log == nil
 	s.needsRetry = r.hasUnexplainedQuorumError()
 	s.controller = r.describeController()
 	s.hasQuorum = r.quorum != nil
@@ -137,8 +174,20 @@ func (c *comparer) examine(ctx context.Context, r *passData) *passStatus {
 	return s
 }
 
+// findRestoredZooKeeper adds the hazard StoreWentBack for as long as one of the items that have shown it is open.
+func (c *comparer) findRestoredZooKeeper(r *passData, s *passStatus) {
+	lost := r.findLostInZooKeeper(s.differences)
+	if lost == nil {
+		lost = slices.DeleteFunc(c.lostInZooKeeper, func(item kafkameta.Item) bool { return !s.openItems[item] })
+	}
+	c.lostInZooKeeper = lost
+	if len(lost) > 0 {
+		s.hazards = append(s.hazards, restoredZooKeeperHazard(lost))
+	}
+}
+
 // compare compares the copies that a pass has read.
-func (c *comparer) compare(r *passData) *passStatus {
+func (c *comparer) compare(r *passData) (*passStatus, kafkameta.Result) {
 	within := r.scope
 	s := passStatus{at: r.ended, phase: r.phase, passCoverage: c.last.passCoverage, unreadBrokers: r.brokers.describeUnread(c.options)}
 	c.findHazards(r, &s)
@@ -147,24 +196,33 @@ func (c *comparer) compare(r *passData) *passStatus {
 		r.zooKeeperErr = errors.New("the offset in /migration stands still, so the migration is finalized or has stalled; only the metadata log shows which (--controllers)")
 	}
 	s.failures = r.readFailures()
+	if c.unlisted.err != nil {
+		s.failures = append(s.failures, fmt.Errorf("no broker has listed the fenced brokers: %w", c.unlisted.err))
+	}
+	if r.zooKeeper != nil && c.options.isRun() {
+		s.unsettledOwnTopics = slices.DeleteFunc(slices.Sorted(maps.Keys(r.zooKeeper.unsettledTopics)), func(name string) bool { return !c.options.OwnTopics(name) })
+	}
 	observation := r.buildObservation(c.options)
 	result := c.tracker.Next(observation, r.began, r.ended)
 	s.differences = result.Differences
-	s.strayLogs = result.StrayLogs
+	s.unverified = result.Unverified
 	s.openItems = c.tracker.OpenItems()
 	var read []kafkameta.Source
 	for _, held := range observation.Copies {
 		read = append(read, held.Source)
 	}
+	s.unknown = c.last.unknown.after(r, read, result.Unknown)
 	if within.isFull {
 		s.passCoverage = r.computeCoverage(result)
 		s.fullyRead = slices.Clone(read)
 	}
 	isNew := func(source kafkameta.Source) bool { return !slices.Contains(s.fullyRead, source) }
-	s.needsFullPass = !within.isFull && (s.phase != c.last.phase || slices.ContainsFunc(read, isNew))
+	canListAgain := s.lacksListing && !r.brokers.lacksListing()
+	isNewlyDenied := func(topic string) bool { return !slices.Contains(s.deniedTopics, topic) }
+	hidesMore := slices.ContainsFunc(slices.Collect(maps.Keys(r.brokers.deniedTopics)), isNewlyDenied)
+	s.needsFullPass = !within.isFull && (s.phase != c.last.phase || slices.ContainsFunc(read, isNew) || canListAgain || hidesMore)
 	s.copies = slices.DeleteFunc(read, isNew)
-	c.last = s
-	return &s
+	return &s, result
 }
 
 func (c *comparer) findHazards(r *passData, s *passStatus) {

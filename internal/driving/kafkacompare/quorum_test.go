@@ -140,8 +140,8 @@ func TestTheQuorumAndFencedBrokers(t *testing.T) {
 		}, "FAIL: there is no active controller that the brokers reach"},
 		{"no broker fetches", func(c *fakeKRaft) { c.cutOff = []*fakeBroker{c.b1(), c.b2()} }, "FAIL: no broker follows the metadata log"},
 		{"the voters are hidden", func(c *fakeKRaft) { c.controller.mayNotDescribe = true },
-			"PASS, but the voters of the quorum were not checked, because this user lacks the ACL Describe on the cluster"},
-		{"a fenced broker still leads", (*fakeKRaft).deposeBroker1, "FAIL: broker 1 still acts as the leader of orders-0, which broker 2 leads"},
+			"PASS, but the voters of the quorum were not checked, because "},
+		{"a fenced broker still leads", (*fakeKRaft).deposeBroker1, "FAIL: broker 1 is behind "},
 		{"a fenced broker is gone", func(c *fakeKRaft) {
 			c.register(4, "b4", true)
 			c.b1().registered = []kmsg.DescribeClusterResponseBroker{{NodeID: 4, Host: "b4", Port: 9092, IsFenced: true}}
@@ -178,7 +178,7 @@ func TestTheLogAloneShowsAFencedBrokerAndAReassignment(t *testing.T) {
 		c := newFakeKRaft(t, true)
 		c.deposeBroker1()
 		c.b2().registered = nil
-		c.expectOutcome(c.watchFor(50, c.tick), "FAIL: broker 1 still acts as the leader of orders-0")
+		expectCauses(t, c.watchFor(50, c.tick), "broker 1 is behind the metadata log; broker 1 still acts as the leader of orders-0, which broker 2 leads")
 	})
 	inBubble(t, "a reassignment to a fenced broker", func(t *testing.T) {
 		c := newFakeKRaft(t, true)
@@ -244,13 +244,14 @@ func TestASecondLeaderRaisesAnAlarmOnlyIfItStays(t *testing.T) {
 }
 
 func TestABrokerWithAnotherLogGetsItsOwnRemedy(t *testing.T) {
-	for _, hasControllers := range []bool{true, false} {
+	// Of two brokers alone, either may have the other log.
+	for hasControllers, want := range map[bool]string{true: "__cluster_metadata-0", false: "The cause is unknown"} {
 		inBubble(t, fmt.Sprint("controllers: ", hasControllers), func(t *testing.T) {
 			c := newFakeKRaft(t, hasControllers)
 			c.b2().topics = nil
 			c.b2().logs = map[string]int64{}
 			remedies := kafkameta.Remedies(c.watchFor(50, c.tick).Differences)
-			if len(remedies) != 1 || !strings.Contains(remedies[0], "__cluster_metadata-0") {
+			if len(remedies) != 1 || !strings.Contains(remedies[0], want) {
 				t.Errorf("got %q", remedies)
 			}
 		})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -39,12 +40,19 @@ type passData struct {
 	activeController *controllerView
 	brokers          *brokerAnswers
 	duplicates       []duplicate
+	// silentRegistrations are the brokers that are registered, but are not in the roster and do not answer.
+	silentRegistrations []int32
+	// outdatedLogEnd is the NextOffset of a log that was dropped because it ends before another copy, or 0.
+	outdatedLogEnd int64
+	// brokersAdvance means that a broker has applied records since the previous pass. hazardWatcher sets it.
+	brokersAdvance bool
 	// skipsLeaders is Roster.ChoosesLeadersPerClient.
 	skipsLeaders bool
 }
 
 func newReaders(o Options) *copyReaders {
-	r := &copyReaders{options: o, start: time.Now(), unlisted: &unlistedBrokers{}, brokers: &brokerReader{options: o, connections: map[string]Connection{}}}
+	r := &copyReaders{options: o, start: time.Now(), unlisted: &unlistedBrokers{}}
+	r.brokers = &brokerReader{options: o, connections: map[string]Connection{}, traits: map[int32]*brokerTraits{}}
 	if o.ConnectZooKeeper != nil {
 		r.zooKeeper = &zooKeeperReader{options: o}
 	}
@@ -100,6 +108,7 @@ func (r *copyReaders) read(ctx context.Context, roster Roster, within passScope)
 		result.zooKeeper, result.zooKeeperErr = r.zooKeeper.read(ctx, within)
 	}
 	r.readBrokers(ctx, roster, result)
+	result.brokers.discardEmptyListings()
 	if result.log != nil {
 		result.readLog(ctx, r.log)
 		if result.log == nil { // there may have been an election, and a full pass is too costly to waste
@@ -124,14 +133,12 @@ func (r *copyReaders) readBrokers(ctx context.Context, roster Roster, result *pa
 		r.unlisted.read(ctx, r.brokers, roster, result)
 	}
 	r.unlisted.remember(roster, result.brokers)
-	var suspects []string
-	for _, d := range r.duplicates {
-		suspects = append(suspects, d.address)
-	}
+	result.silentRegistrations = slices.Sorted(maps.Keys(r.unlisted.silent))
+	var named []string
 	if result.scope.isFull {
-		suspects = r.options.NamedAddresses
+		named = r.options.NamedAddresses
 	}
-	r.duplicates = r.brokers.findDuplicates(ctx, suspects, result.brokers)
+	r.duplicates = r.brokers.findDuplicates(ctx, named, r.duplicates, result.brokers)
 	result.duplicates = r.duplicates
 }
 
@@ -153,9 +160,10 @@ func (r *passData) readLog(ctx context.Context, reader *logReader) {
 	r.log = reader.state
 }
 
-// expectedTopics returns the selected topics that ZooKeeper or the log have, for a full pass.
+// expectedTopics returns the selected topics that ZooKeeper or the log have, and those that differed before, for a full pass.
 func (r *passData) expectedTopics(o Options) map[string]bool {
 	names := map[string]bool{}
+	maps.Copy(names, r.scope.topics)
 	add := func(held *kafkameta.Copy) {
 		for name := range held.Topics {
 			if o.selects(name) {
@@ -185,6 +193,7 @@ func (r *passData) dropOutdatedLog() {
 	}
 	if furthest > end {
 		r.log = nil
+		r.outdatedLogEnd = end
 		r.logErr = fmt.Errorf("it ends at offset %d on %s, but another copy has reached %d; that controller may have been deposed, or have lost its log",
 			end-1, r.activeController.address, furthest-1)
 	}
@@ -223,9 +232,10 @@ func (r *passData) readFailures() (errs []error) {
 func (r *passData) buildObservation(o Options) kafkameta.Observation {
 	observation := kafkameta.Observation{
 		ComparesReplicas: o.comparesReplicas, SkipsLeaders: r.skipsLeaders, MayHaveProxy: true, ExpectsStrayLogs: !o.isRun(),
+		OwesSetting: r.scope.covers, HiddenTopics: r.brokers.deniedTopics,
 		Includes: func(topic string) bool { return r.includesTopic(o, topic) },
 	}
-	for _, id := range slices.Concat(r.brokers.silent, r.brokers.unlocated) {
+	for _, id := range slices.Concat(r.brokers.silent, r.brokers.unlocated, r.silentRegistrations) {
 		observation.Unread = append(observation.Unread, o.brokerSource(id))
 	}
 	if r.zooKeeperErr != nil {

@@ -2,10 +2,12 @@ package kafkacompare
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"sync"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
@@ -25,6 +27,8 @@ type unlistedBrokers struct {
 	silent map[int32]bool
 	// areKnown is set if the last full pass had a list of all registrations.
 	areKnown bool
+	// err says why the brokers did not list the registrations in the last full pass, although they can.
+	err error
 }
 
 // addTo returns a roster that has the addresses of the unlisted brokers too.
@@ -50,9 +54,16 @@ func lacksAddress(roster Roster, id int32) bool {
 
 // read asks the registered brokers that have no address in the roster, and adds their answers to a full pass.
 func (u *unlistedBrokers) read(ctx context.Context, reader *brokerReader, roster Roster, r *passData) {
-	registered := r.registeredAddresses(ctx)
+	registered, err := r.registeredAddresses(ctx)
+	if err != nil {
+		// The brokers that were registered before may still be.
+		u.err = err
+		return
+	}
+	u.err = nil
 	u.areKnown = registered != nil
 	u.silent = map[int32]bool{}
+	u.answering = map[int32]string{} // the old map belongs to the status of the previous pass
 	wasAsked := func(id int32, _ string) bool { return !lacksAddress(roster, id) || r.brokers.hasAnswered(id) }
 	maps.DeleteFunc(registered, wasAsked)
 	reachable := findReachable(ctx, reader, registered, r.brokers)
@@ -61,8 +72,14 @@ func (u *unlistedBrokers) read(ctx context.Context, reader *brokerReader, roster
 		isThis := func(other int32) bool { return other == id }
 		r.brokers.unlocated = slices.DeleteFunc(r.brokers.unlocated, isThis)
 		r.brokers.silent = slices.DeleteFunc(r.brokers.silent, isThis)
-		if reachable[id] && reader.readBroker(ctx, r.brokers, id, registered[id], r.scope, expected) == nil {
-			continue
+		delete(r.brokers.failures, wholeCopyOf(reader.options.brokerSource(id)))
+		if reachable[id] {
+			err := reader.readBroker(ctx, r.brokers, id, registered[id], r.scope, expected)
+			if _, isOtherBroker := errors.AsType[MisroutedError](err); !isOtherBroker {
+				r.brokers.noteFailure(reader.options, id, err)
+				u.answering[id] = registered[id]
+				continue
+			}
 		}
 		u.silent[id] = true
 		// The roster has every broker with a replica. Any other one is only a leftover registration.
@@ -72,14 +89,21 @@ func (u *unlistedBrokers) read(ctx context.Context, reader *brokerReader, roster
 	}
 }
 
-// remember keeps the brokers that have answered at an address that the roster lacks.
+// remember keeps the brokers that have answered at an address that the roster lacks. One that fails is kept too, until a full
+// pass finds it unreachable.
 func (u *unlistedBrokers) remember(roster Roster, answers *brokerAnswers) {
-	u.answering = map[int32]string{}
-	for _, broker := range answers.sessions {
-		if lacksAddress(roster, broker.id) {
-			u.answering[broker.id] = broker.address
+	answering := map[int32]string{}
+	for id, address := range u.answering {
+		if lacksAddress(roster, id) && slices.Contains(answers.silent, id) {
+			answering[id] = address
 		}
 	}
+	for _, broker := range answers.sessions {
+		if lacksAddress(roster, broker.id) {
+			answering[broker.id] = broker.address
+		}
+	}
+	u.answering = answering
 }
 
 func (a *brokerAnswers) hasAnswered(id int32) bool {
@@ -116,40 +140,47 @@ func findReachable(ctx context.Context, reader *brokerReader, addresses map[int3
 }
 
 // registeredAddresses returns the addresses of all registered brokers, on the listener through which the others were asked. It
-// returns nil if no copy tells them.
-func (r *passData) registeredAddresses(ctx context.Context) map[int32]string {
+// returns nil if no copy tells them, with an error if a broker should have.
+func (r *passData) registeredAddresses(ctx context.Context) (addresses map[int32]string, err error) {
 	for _, broker := range r.brokers.kraftBrokers() {
-		addresses := describeAllBrokers(ctx, broker)
-		if addresses != nil {
-			return addresses
+		if newestVersion(broker.supported, kmsg.DescribeCluster) < firstVersionWithFencedBrokers {
+			continue
+		}
+		addresses, err = describeAllBrokers(ctx, broker)
+		if err == nil {
+			return addresses, nil
 		}
 	}
 	switch {
 	case r.log != nil && r.log.migration != preMigration:
-		return addressesOnListener(r.log.Copy().Brokers, r.brokers)
+		addresses = addressesOnListener(r.log.Copy().Brokers, r.brokers)
 	case r.zooKeeper != nil && !r.brokers.hasKRaftBroker():
-		return addressesOnListener(r.zooKeeper.Brokers, r.brokers)
+		addresses = addressesOnListener(r.zooKeeper.Brokers, r.brokers)
 	}
-	return nil
+	if addresses != nil {
+		return addresses, nil
+	}
+	return nil, err
 }
 
-// describeAllBrokers returns nil if a broker cannot list the fenced brokers.
-func describeAllBrokers(ctx context.Context, broker *brokerSession) map[int32]string {
-	if newestVersion(broker.supported, kmsg.DescribeCluster) < firstVersionWithFencedBrokers {
-		return nil
-	}
+func describeAllBrokers(ctx context.Context, broker *brokerSession) (map[int32]string, error) {
 	request := kmsg.NewPtrDescribeClusterRequest()
 	request.Version = firstVersionWithFencedBrokers
 	request.IncludeFencedBrokers = true
 	response, err := request.RequestWith(ctx, broker)
-	if err != nil || response.ErrorCode != 0 {
-		return nil
+	switch {
+	case err != nil:
+		return nil, err
+	case response.ErrorCode != 0:
+		return nil, kerr.ErrorForCode(response.ErrorCode)
+	case len(response.Brokers) == 0:
+		return nil, errLeftOut
 	}
 	addresses := map[int32]string{}
 	for _, b := range response.Brokers {
 		addresses[b.NodeID] = joinAddress(b.Host, b.Port)
 	}
-	return addresses
+	return addresses, nil
 }
 
 // addressesOnListener returns nil if no broker has answered at a registered address, as behind a proxy.

@@ -1,16 +1,17 @@
 package kafkacompare
 
 import (
-	"cmp"
 	"context"
 	"encoding/base64"
 	"maps"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 )
 
@@ -18,17 +19,11 @@ import (
 
 const (
 	maxLogDirsVersion = 4
-	// ListOffsets checks the leader epoch from version 4 on.
-	minListOffsetsVersion = 4
-	maxListOffsetsVersion = 7
-	// maxPartitionsPerRequest keeps one request from occupying a broker's thread for long.
-	maxPartitionsPerRequest = 2000
-
-	// A request as a consumer is served only by the leader, and one for debugging by any replica.
-	asConsumer   = -1
-	forDebugging = -2
-	anyEpoch     = -1
-	endOfLog     = -1
+	// firstFetchSize is the number of partitions in the first fetch. It is small, since a quota throttles a large one for long.
+	firstFetchSize = 100
+	// maxThrottleWait is how long one pass waits for quotas, in all. Kafka measures a rate over 11 s.
+	maxThrottleWait = 12 * time.Second
+	minThrottleWait = 250 * time.Millisecond
 )
 
 type (
@@ -44,81 +39,86 @@ func namesOfLogs(logs logSizes) partitionSet {
 	return names
 }
 
-// logListing says whether a broker has listed its logs, or why not.
-type logListing uint8
-
-const (
-	logsUnsupported logListing = iota
-	logsDenied
-	logFolderOffline
-	logsListed
-)
-
 // readReplicas asks a broker about its logs and roles, after its metadata was read.
-func (r *brokerReader) readReplicas(ctx context.Context, broker *brokerSession, within passScope) (_ *kafkameta.Replicas, err error) {
+func (r *brokerReader) readReplicas(ctx context.Context, broker *brokerSession, within passScope) {
 	listed := partitionSet{}
 	assigned := partitionSet{}
-	outOfSync := partitionSet{}
+	// withShortISR has the partitions that the broker is out of sync on, or that it leads while another replica is.
+	withShortISR := map[kafkameta.PartitionName]int32{}
 	for name, p := range broker.held.StatesOf(r.options.comparesReplicas) {
 		listed[name] = true
 		if slices.Contains(p.Replicas, broker.id) {
 			assigned[name] = true
 		}
-		if assigned[name] && !slices.Contains(p.ISR, broker.id) {
-			outOfSync[name] = true
+		if assigned[name] && (!slices.Contains(p.ISR, broker.id) || (p.Leader == broker.id && len(p.ISR) < len(p.Replicas))) {
+			withShortISR[name] = AnyEpoch
 		}
 	}
 	maps.Copy(listed, within.partitions)
 	replicas := &kafkameta.Replicas{Broker: broker.id, Offline: broker.offline}
-	replicas.LogSizes, err = r.readSelectedLogs(ctx, broker, listed, within)
-	if err != nil || newestVersion(broker.supported, kmsg.ListOffsets) < minListOffsetsVersion {
-		return replicas, err
+	// A run has healed its faults and has created its own topics, so it expects every replica to be in sync.
+	if !r.options.isRun() {
+		replicas.IsFenced = !broker.listsItself()
+		replicas.MayBeObserver = !broker.traits.lacksObservers
 	}
+	broker.held.Replicas = replicas
+	r.readSelectedLogs(ctx, broker, listed, within)
+
 	// A broker may lead any partition of which it has a log, even one that its metadata no longer has.
 	mayLead := listed
-	switch broker.listing {
-	case logsListed:
+	switch {
+	case replicas.LogSizes != nil:
 		mayLead = namesOfLogs(replicas.LogSizes)
-	case logsUnsupported: // this is not Kafka itself, and it may list nodes that serve no partitions
+		maps.Copy(mayLead, assigned)
+	case newestVersion(broker.supported, kmsg.DescribeLogDirs) < 0: // this is not Kafka itself, and it may list nodes that serve no partitions
 		mayLead = assigned
-	case logsDenied, logFolderOffline:
+		broker.explain(kafkameta.FieldActingLeader, "", errUnsupported)
 	}
-	replicas.Leads, err = readLeads(ctx, broker, mayLead)
-	if err == nil {
-		replicas.EndOffsets, err = readEndOffsets(ctx, broker, outOfSync)
+	broker.readLeads(ctx, mayLead)
+	// Redpanda refuses to list logs by listing none. The second request rules out that the broker has only just got its first.
+	if replicas.LogSizes != nil && len(replicas.LogSizes) == 0 && slices.Contains(slices.Collect(maps.Values(replicas.Leads)), true) {
+		r.readSelectedLogs(ctx, broker, listed, within)
+		broker.hidesLogs = replicas.LogSizes != nil && len(replicas.LogSizes) == 0
 	}
-	if err != nil || newestVersion(broker.supported, kmsg.Fetch) < fetchVersion {
-		return replicas, err
-	}
-	maps.DeleteFunc(assigned, func(name kafkameta.PartitionName, _ bool) bool {
-		return broker.held.Topics[name.Topic].ID == "" || r.unreadableTopics[name.Topic]
-	})
-	replicas.HasSameTopicID, err = checkTopicIDs(ctx, broker, assigned, r.unreadableTopics)
-	return replicas, err
+	broker.readEndOffsets(ctx, withShortISR)
+	broker.explain(kafkameta.FieldReplicaTopicID, "", r.checkTopicIDs(ctx, broker, assigned))
 }
 
-// readSelectedLogs returns a broker's logs of the topics whose replicas are compared, or nil if it does not list them all.
-func (r *brokerReader) readSelectedLogs(ctx context.Context, broker *brokerSession, listed partitionSet, within passScope) (logs logSizes, err error) {
-	if r.isLogListDenied {
-		broker.listing = logsDenied
-		return nil, nil
+// discardEmptyListings takes every empty list of logs as a refusal, if one of them is seen to be.
+func (a *brokerAnswers) discardEmptyListings() {
+	if !slices.ContainsFunc(a.sessions, func(b *brokerSession) bool { return b.hidesLogs }) {
+		return
+	}
+	for _, broker := range a.sessions {
+		if replicas := broker.held.Replicas; replicas.LogSizes != nil && len(replicas.LogSizes) == 0 {
+			replicas.LogSizes = nil
+			broker.held.Reasons[kafkameta.Subject{Field: kafkameta.FieldReplicaLog}] = lacksDescribeOnCluster
+			broker.held.Reasons[kafkameta.Subject{Field: kafkameta.FieldActingLeader}] = lacksDescribeOnCluster
+		}
+	}
+}
+
+// readSelectedLogs sets a broker's logs of the topics whose replicas are compared, if it lists them all.
+func (r *brokerReader) readSelectedLogs(ctx context.Context, broker *brokerSession, listed partitionSet, within passScope) {
+	if broker.wasDenied(kafkameta.FieldReplicaLog, "") {
+		return
 	}
 	if within.isFull {
 		listed = nil
 	}
-	logs, broker.listing, err = readLogs(ctx, broker, listed)
-	r.isLogListDenied = broker.listing == logsDenied
+	logs, err := readLogs(ctx, broker, listed)
+	broker.explain(kafkameta.FieldReplicaLog, "", err)
 	maps.DeleteFunc(logs, func(name kafkameta.PartitionName, _ int64) bool { return !r.options.comparesReplicas(name.Topic) })
-	return logs, err
+	broker.held.Replicas.LogSizes = logs
 }
 
 // readLogs returns the partitions of which a broker has a log. asked is nil for all of them, because no metadata may name a stray
 // log. Kafka lists no folder that it has renamed to end in -delete or -stray (LogManager.allLogs).
-func readLogs(ctx context.Context, broker *brokerSession, asked partitionSet) (logSizes, logListing, error) {
+func readLogs(ctx context.Context, broker *brokerSession, asked partitionSet) (logSizes, error) {
 	request := kmsg.NewPtrDescribeLogDirsRequest()
 	request.Version = min(newestVersion(broker.supported, kmsg.DescribeLogDirs), maxLogDirsVersion)
 	if request.Version < 0 {
-		return nil, logsUnsupported, nil
+		return nil, errUnsupported
 	}
 	if asked != nil {
 		request.Topics = []kmsg.DescribeLogDirsRequestTopic{}
@@ -127,18 +127,21 @@ func readLogs(ctx context.Context, broker *brokerSession, asked partitionSet) (l
 		request.Topics = append(request.Topics, kmsg.DescribeLogDirsRequestTopic{Topic: topic, Partitions: indexes})
 	}
 	response, err := request.RequestWith(ctx, broker)
+	const firstVersionWithErrorCode = 3
 	switch {
 	case err != nil:
-		return nil, logsUnsupported, err
-	case response.ErrorCode == kerr.ClusterAuthorizationFailed.Code, response.ErrorCode == 0 && len(response.Dirs) == 0:
-		return nil, logsDenied, nil // before version 3, a refusal is an empty list of folders
+		return nil, err
 	case response.ErrorCode != 0:
-		return nil, logsUnsupported, nil
+		return nil, kerr.ErrorForCode(response.ErrorCode)
+	case len(response.Dirs) == 0 && request.Version < firstVersionWithErrorCode:
+		return nil, kerr.ClusterAuthorizationFailed
+	case len(response.Dirs) == 0:
+		return nil, errLeftOut
 	}
 	logs := logSizes{}
 	for _, dir := range response.Dirs {
 		if dir.ErrorCode != 0 {
-			return nil, logFolderOffline, nil
+			return nil, kerr.ErrorForCode(dir.ErrorCode)
 		}
 		for _, topic := range dir.Topics {
 			for _, p := range topic.Partitions {
@@ -149,140 +152,124 @@ func readLogs(ctx context.Context, broker *brokerSession, asked partitionSet) (l
 			}
 		}
 	}
-	return logs, logsListed, pauseAfter(ctx, len(logs)*bytesPerPartition, maxBrokerBytesPerSecond)
+	return logs, pauseAfter(ctx, len(logs)*bytesPerPartition, maxBrokerBytesPerSecond)
 }
 
-func groupByTopic(partitions []kafkameta.PartitionName) map[string][]int32 {
-	indexes := map[string][]int32{}
-	for _, name := range partitions {
-		indexes[name.Topic] = append(indexes[name.Topic], name.Index)
-	}
-	return indexes
-}
-
-// inBatches calls send for a limited number of partitions at a time, within the limit on the brokers' responses.
-func inBatches(ctx context.Context, partitions partitionSet, send func(indexesByTopic map[string][]int32) error) error {
-	sorted := slices.SortedFunc(maps.Keys(partitions), comparePartitionNames)
-	for batch := range slices.Chunk(sorted, maxPartitionsPerRequest) {
-		err := send(groupByTopic(batch))
-		if err == nil {
-			err = pauseAfter(ctx, len(batch)*bytesPerPartition, maxBrokerBytesPerSecond)
+// readLeads asks which of some partitions a broker serves as their leader. Where its own metadata says that it leads, it must
+// do so in that leader epoch, or else it would refuse the clients that follow this metadata.
+func (b *brokerSession) readLeads(ctx context.Context, partitions partitionSet) {
+	epochs := make(map[kafkameta.PartitionName]int32, len(partitions))
+	for name := range partitions {
+		epochs[name] = AnyEpoch
+		if p := b.held.Topics[name.Topic].Partition(name.Index); p != nil && p.Leader == b.id && p.LeaderEpoch != kafkameta.Unknown {
+			epochs[name] = p.LeaderEpoch
 		}
-		if err != nil {
+	}
+	roles, err := ReadRoles(ctx, b, newestVersion(b.supported, kmsg.ListOffsets), epochs)
+	b.explain(kafkameta.FieldActingLeader, "", err)
+	b.held.Replicas.Leads = make(partitionSet, len(roles))
+	for name, role := range roles {
+		b.explain(kafkameta.FieldActingLeader, name.Topic, role.Err)
+		if role.Err == nil {
+			b.held.Replicas.Leads[name] = role.Serves
+		}
+	}
+}
+
+// readEndOffsets asks where a broker's logs of some partitions end, whether it leads them or not.
+func (b *brokerSession) readEndOffsets(ctx context.Context, epochs map[kafkameta.PartitionName]int32) {
+	roles, err := listEndOffsets(ctx, b, newestVersion(b.supported, kmsg.ListOffsets), forDebugging, epochs)
+	b.explain(kafkameta.FieldShortISR, "", err)
+	b.held.Replicas.EndOffsets = map[kafkameta.PartitionName]int64{}
+	for name, role := range roles {
+		b.explain(kafkameta.FieldShortISR, name.Topic, role.Err)
+		if role.Err == nil {
+			b.held.Replicas.EndOffsets[name] = role.end
+		}
+	}
+}
+
+// checkTopicIDs asks whether the logs of some replicas have the topic ids that are in the broker's metadata. A quota answers
+// with an empty response, so it then waits, and asks about fewer replicas at once.
+func (r *brokerReader) checkTopicIDs(ctx context.Context, broker *brokerSession, assigned partitionSet) error {
+	if newestVersion(broker.supported, kmsg.Fetch) < fetchVersion {
+		return errUnsupported
+	}
+	var remaining []kafkameta.PartitionName
+	for name := range assigned {
+		switch {
+		case broker.held.Topics[name.Topic].ID == "":
+			broker.explain(kafkameta.FieldReplicaTopicID, name.Topic, errUnsupported)
+		case !broker.wasDenied(kafkameta.FieldReplicaTopicID, name.Topic):
+			remaining = append(remaining, name)
+		}
+	}
+	slices.SortFunc(remaining, comparePartitionNames)
+	broker.held.Replicas.HasSameTopicID = make(partitionSet, len(remaining))
+	for size := firstFetchSize; len(remaining) > 0; {
+		batch := remaining[:min(size, len(remaining))]
+		throttle, err := broker.fetchInUnknownEpoch(ctx, batch)
+		switch {
+		case err != nil:
 			return err
+		case throttle == 0:
+			remaining = remaining[len(batch):]
+			size = min(2*size, maxPartitionsPerRequest)
+		case r.throttleWait+throttle > maxThrottleWait:
+			return errThrottled
+		default:
+			r.throttleWait += throttle
+			sleep.For(ctx, throttle)
+			size = max(1, len(batch)/2)
 		}
 	}
 	return nil
 }
 
-func comparePartitionNames(a, b kafkameta.PartitionName) int {
-	return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Index, b.Index))
-}
-
-// readLeads returns which of some partitions a broker serves as their leader. Where its own metadata says that it leads, it must
-// do so in that leader epoch, or else it would refuse the clients that follow this metadata.
-func readLeads(ctx context.Context, broker *brokerSession, partitions partitionSet) (partitionSet, error) {
-	epochOf := func(name kafkameta.PartitionName) int32 {
-		p := broker.held.Topics[name.Topic].Partition(name.Index)
-		if p == nil || p.Leader != broker.id || p.LeaderEpoch == kafkameta.Unknown {
-			return anyEpoch
+// fetchInUnknownEpoch checks some topic ids, or returns for how long a quota refuses that. No request returns the id of a log,
+// but a fetch compares it before the leader epoch (ReplicaManager.readFromLog). So a fetch in an epoch that never comes is
+// refused either way, and its error is the answer.
+func (b *brokerSession) fetchInUnknownEpoch(ctx context.Context, replicas []kafkameta.PartitionName) (throttle time.Duration, err error) {
+	request := kmsg.NewPtrFetchRequest()
+	request.Version = fetchVersion
+	request.ReplicaID = asConsumer
+	request.SessionEpoch = -1 // the broker keeps no session
+	names := map[[16]byte]string{}
+	for name, indexes := range groupByTopic(replicas) {
+		topic := kmsg.FetchRequestTopic{TopicID: parseTopicID(b.held.Topics[name].ID)}
+		names[topic.TopicID] = name
+		for _, index := range indexes {
+			partition := kmsg.NewFetchRequestTopicPartition()
+			partition.Partition = index
+			partition.CurrentLeaderEpoch = math.MaxInt32
+			partition.FetchOffset = math.MaxInt64
+			topic.Partitions = append(topic.Partitions, partition)
 		}
-		return p.LeaderEpoch
+		request.Topics = append(request.Topics, topic)
 	}
-	leads := partitionSet{}
-	err := listEndOffsets(ctx, broker, asConsumer, partitions, epochOf, func(name kafkameta.PartitionName, p *kmsg.ListOffsetsResponseTopicPartition) {
-		// The two errors come from a new leader whose high watermark has not caught up yet.
-		if p.ErrorCode == 0 || p.ErrorCode == kerr.OffsetNotAvailable.Code || p.ErrorCode == kerr.LeaderNotAvailable.Code {
-			leads[name] = true
-		}
-	})
-	return leads, err
-}
-
-// readEndOffsets returns where a broker's logs of some partitions end, whether it leads them or not.
-func readEndOffsets(ctx context.Context, broker *brokerSession, partitions partitionSet) (map[kafkameta.PartitionName]int64, error) {
-	ends := map[kafkameta.PartitionName]int64{}
-	epochOf := func(kafkameta.PartitionName) int32 { return anyEpoch }
-	err := listEndOffsets(ctx, broker, forDebugging, partitions, epochOf, func(name kafkameta.PartitionName, p *kmsg.ListOffsetsResponseTopicPartition) {
-		if p.ErrorCode == 0 {
-			ends[name] = p.Offset
-		}
-	})
-	return ends, err
-}
-
-func listEndOffsets(
-	ctx context.Context, broker *brokerSession, replicaID int32, partitions partitionSet,
-	epochOf func(kafkameta.PartitionName) int32, each func(kafkameta.PartitionName, *kmsg.ListOffsetsResponseTopicPartition),
-) error {
-	return inBatches(ctx, partitions, func(indexesByTopic map[string][]int32) error {
-		request := kmsg.NewPtrListOffsetsRequest()
-		request.Version = min(newestVersion(broker.supported, kmsg.ListOffsets), maxListOffsetsVersion)
-		request.ReplicaID = replicaID
-		for name, indexes := range indexesByTopic {
-			topic := kmsg.ListOffsetsRequestTopic{Topic: name}
-			for _, index := range indexes {
-				epoch := epochOf(kafkameta.PartitionName{Topic: name, Index: index})
-				topic.Partitions = append(topic.Partitions, kmsg.ListOffsetsRequestTopicPartition{Partition: index, CurrentLeaderEpoch: epoch, Timestamp: endOfLog})
-			}
-			request.Topics = append(request.Topics, topic)
-		}
-		response, err := request.RequestWith(ctx, broker)
-		if err != nil {
-			return err
-		}
-		for _, topic := range response.Topics {
-			for i := range topic.Partitions {
-				each(kafkameta.PartitionName{Topic: topic.Topic, Index: topic.Partitions[i].Partition}, &topic.Partitions[i])
+	response, err := request.RequestWith(ctx, b)
+	switch {
+	case err != nil:
+		return 0, err
+	case response.ErrorCode != 0:
+		return 0, kerr.ErrorForCode(response.ErrorCode)
+	case len(response.Topics) == 0 && response.ThrottleMillis > 0:
+		return max(minThrottleWait, time.Duration(response.ThrottleMillis)*time.Millisecond), nil
+	}
+	for _, topic := range response.Topics {
+		for i := range topic.Partitions {
+			name := kafkameta.PartitionName{Topic: names[topic.TopicID], Index: topic.Partitions[i].Partition}
+			switch code := topic.Partitions[i].ErrorCode; code {
+			case kerr.UnknownLeaderEpoch.Code, kerr.InconsistentTopicID.Code:
+				b.held.Replicas.HasSameTopicID[name] = code == kerr.UnknownLeaderEpoch.Code
+			case kerr.OffsetOutOfRange.Code: // this product does not check the epoch of a consumer
+				b.explain(kafkameta.FieldReplicaTopicID, name.Topic, errUnsupported)
+			default:
+				b.explain(kafkameta.FieldReplicaTopicID, name.Topic, kerr.ErrorForCode(code))
 			}
 		}
-		return nil
-	})
-}
-
-// checkTopicIDs asks whether the logs of some replicas have the topic ids that are in the broker's metadata. No request returns the
-// id of a log, but a fetch compares it before the leader epoch (ReplicaManager.readFromLog). So a fetch in an epoch that
-// never comes is refused either way, and its error is the answer. It needs the ACL Read, and the topics without that are added to denied.
-func checkTopicIDs(ctx context.Context, broker *brokerSession, replicas partitionSet, denied map[string]bool) (isSame partitionSet, err error) {
-	isSame = partitionSet{}
-	err = inBatches(ctx, replicas, func(indexesByTopic map[string][]int32) error {
-		request := kmsg.NewPtrFetchRequest()
-		request.Version = fetchVersion
-		request.ReplicaID = asConsumer
-		request.SessionEpoch = -1 // the broker keeps no session
-		names := map[[16]byte]string{}
-		for name, indexes := range indexesByTopic {
-			topic := kmsg.FetchRequestTopic{TopicID: parseTopicID(broker.held.Topics[name].ID)}
-			names[topic.TopicID] = name
-			for _, index := range indexes {
-				partition := kmsg.NewFetchRequestTopicPartition()
-				partition.Partition = index
-				partition.CurrentLeaderEpoch = math.MaxInt32
-				partition.FetchOffset = math.MaxInt64
-				topic.Partitions = append(topic.Partitions, partition)
-			}
-			request.Topics = append(request.Topics, topic)
-		}
-		response, err := request.RequestWith(ctx, broker)
-		if err != nil {
-			return err
-		}
-		for _, topic := range response.Topics {
-			for i := range topic.Partitions {
-				name := kafkameta.PartitionName{Topic: names[topic.TopicID], Index: topic.Partitions[i].Partition}
-				switch topic.Partitions[i].ErrorCode {
-				case kerr.UnknownLeaderEpoch.Code:
-					isSame[name] = true
-				case kerr.InconsistentTopicID.Code:
-					isSame[name] = false
-				case kerr.TopicAuthorizationFailed.Code:
-					denied[name.Topic] = true
-				}
-			}
-		}
-		return nil
-	})
-	return isSame, err
+	}
+	return 0, pauseAfter(ctx, len(replicas)*bytesPerPartition, maxBrokerBytesPerSecond)
 }
 
 // parseTopicID reverses kafkameta.FormatTopicID.

@@ -38,16 +38,29 @@ func TestWhatBrokersDoWhileTheirMetadataAgrees(t *testing.T) {
 		{"another topic id", func(c *fakeCluster) { c.b2().hasOtherID = true }, "FAIL: divergent: broker 2 has another topic id on disk for orders-0"},
 		{"a short ISR", func(c *fakeCluster) { c.assign([]int32{1, 2}, []int32{1}) }, "FAIL: divergent: broker 2 is up, but never joined the ISR of orders-0"},
 		{"a short ISR beside a broker that is gone", func(c *fakeCluster) { c.assign([]int32{1, 2, 7}, []int32{1}) }, "FAIL: divergent: broker 2 is up, but never joined"},
+		{"an observer", func(c *fakeCluster) {
+			c.assign([]int32{1, 2}, []int32{1})
+			c.b2().isConfluent = true
+		}, "PASS, but broker 2 is outside the ISR of orders-0, although it has all records"},
+		{"an observer that copies nothing", func(c *fakeCluster) {
+			c.assign([]int32{1, 2}, []int32{1})
+			c.b2().isConfluent = true
+			c.b1().logs["orders"]++
+		}, "FAIL: divergent: broker 2 is up, but never joined the ISR of orders-0"},
+		{"a refusal that looks like no logs", func(c *fakeCluster) {
+			c.b1().listsNoLogs = true
+			c.b2().listsNoLogs = true
+		}, "PASS, but the replicas on disk were not checked, because this user lacks the ACL Describe"},
 		{"the log of a hidden topic is not stray", func(c *fakeCluster) {
 			c.b2().logs["secret"] = 0
 			c.b2().denied = "secret"
 		}, "UNDECIDED: this user may not describe 1 topic, such as secret"},
-		{"hidden logs", func(c *fakeCluster) { c.b1().logs = nil }, "PASS, but the replicas on disk were not checked, because this user lacks the ACL Describe"},
+		{"hidden logs", func(c *fakeCluster) { c.b1().logs = nil }, "PASS, but the replicas on disk of broker 1 were not checked, because this user lacks the ACL Describe"},
 		{"a failed disk that the metadata knows of", func(c *fakeCluster) {
 			c.assign([]int32{1, 2}, []int32{1})
 			c.b2().hasOfflineFolder = true
 			c.b2().topics[0].Partitions[0].OfflineReplicas = []int32{2}
-		}, "PASS, but the replicas on the disks of broker 2 were not checked, because a log folder is offline"},
+		}, "PASS, but the replicas on disk of broker 2 were not checked, because a log folder is offline"},
 	} {
 		for suffix, configure := range map[string]func(*Options){"": nil, " without ZooKeeper": withoutZooKeeper} {
 			inBubble(t, test.name+suffix, func(t *testing.T) {
@@ -91,7 +104,7 @@ func TestARefusedCheckIsNamedAndNotRepeated(t *testing.T) {
 			v = c.watchFor(1, nil)
 		}
 		holds := strings.Join(v.Holds, "; ")
-		isNamed := slices.Contains(v.NotChecked, "the topic ids on disk of 1 topic, for which this user lacks the ACL Read")
+		isNamed := slices.Contains(v.NotChecked, "the topic ids on disk of 1 topic in broker 1, because this user lacks the ACL Read")
 		if strings.Contains(holds, "on disk") || !strings.Contains(holds, "acting leaders") || !isNamed || c.b1().refusals != 2 {
 			t.Errorf("got %q and %q after %d refusals", holds, v.NotChecked, c.b1().refusals)
 		}
@@ -123,6 +136,40 @@ func TestABrokerThatCatchesUpInTurnsRaisesNoAlarmUntilItStops(t *testing.T) {
 	})
 }
 
+func (c *fakeCluster) removeLeader() {
+	c.zooKeeper.data[ordersState] = `{"controller_epoch":3,"leader":-1,"leader_epoch":4,"isr":[1,2]}`
+	c.b1().topics[0].Partitions[0].Leader = -1
+	c.b2().topics[0].Partitions[0].Leader = -1
+	c.b1().ledTopic = ""
+}
+
+func TestAQuotaDelaysTheCheckOfTopicIDsOrIsNamed(t *testing.T) {
+	const partitions = 300
+	for want, change := range map[string]func(*fakeBroker){
+		"FAIL: divergent: broker 1 has another topic id on disk for orders-0": func(b *fakeBroker) {
+			b.fetchQuota = 80
+			b.hasOtherID = true
+		},
+		"PASS: 2 brokers agree": func(b *fakeBroker) { b.fetchQuota = 80 },
+		"PASS, but the topic ids on disk of broker 1 were not checked, because a quota throttles this client": func(b *fakeBroker) { b.fetchQuota = 1 },
+	} {
+		inBubble(t, want, func(t *testing.T) {
+			c := newFakeCluster(t)
+			c.configure = withoutZooKeeper
+			c.endsWhenReady = true
+			for _, broker := range c.brokers {
+				broker.followsMetadata = true
+				for p := broker.topics[0].Partitions[0]; len(broker.topics[0].Partitions) < partitions; {
+					p.Partition++
+					broker.topics[0].Partitions = append(broker.topics[0].Partitions, p)
+				}
+			}
+			change(c.b1())
+			c.expectOutcome(c.watchFor(60, nil), want)
+		})
+	}
+}
+
 func TestWhatIsStuckInZooKeeperIsNamedWithItsAge(t *testing.T) {
 	const reassigning = `{"partitions":{"0":[1,2,9]},"adding_replicas":{"0":[9]},"topic_id":"AQAAAAAAAAAAAAAAAAAAAA"}`
 	deleteTopic := func(replicas string) func(*fakeCluster) {
@@ -144,12 +191,7 @@ func TestWhatIsStuckInZooKeeperIsNamedWithItsAge(t *testing.T) {
 			c.assign([]int32{1, 2, 9}, []int32{1, 2})
 			c.zooKeeper.data["/brokers/topics/orders"] = reassigning
 		}, "the reassignment of orders-0 has been open for at least 1m0s, and waits for broker 9"},
-		{"no leader", time.Minute, func(c *fakeCluster) {
-			c.zooKeeper.data[ordersState] = `{"controller_epoch":3,"leader":-1,"leader_epoch":4,"isr":[1,2]}`
-			c.b1().topics[0].Partitions[0].Leader = -1
-			c.b2().topics[0].Partitions[0].Leader = -1
-			c.b1().ledTopic = ""
-		}, "orders-0 has had no leader for at least 1m0s"},
+		{"no leader", time.Minute, (*fakeCluster).removeLeader, "orders-0 has had no leader for at least 1m0s"},
 		{"a registration by hand", time.Minute, func(c *fakeCluster) { c.b2().isDown = true },
 			"broker 2 has been a registration without a broker for at least 1m0s: nothing answers, and no process holds the znode"},
 	} {

@@ -16,6 +16,8 @@ type Reservation struct {
 	// Text can follow "PASS, but". Remedy may be empty.
 	Text, Remedy string
 	Items        []StuckItem
+	// subject and reason are the two parts of Text, for checks that were not made.
+	subject, reason string
 }
 
 // StuckItem is a partition, a topic or a node, with how long it has been stuck at least.
@@ -39,11 +41,12 @@ const (
 	FencedBroker ReservationKind = "fenced-broker" // A broker answers, and knows that the controller has fenced it.
 	StrayLog     ReservationKind = "stray-log"     // A broker with ZooKeeper keeps a replica that is not assigned to it.
 	CatchingUp   ReservationKind = "catching-up"   // A replica is out of sync, but its broker is copying records.
+	Observer     ReservationKind = "observer"      // A replica has all records, but stays outside the ISR, as Confluent's observers do.
 	Unchecked    ReservationKind = "unchecked"     // A check could not be made, for example because a permission is missing.
 )
 
 // stuckKinds are in the order of a result.
-var stuckKinds = []ReservationKind{NoLeader, VoterGone, VoterBehind, Reassignment, Deletion, Creation, Registration, FencedBroker, StrayLog, CatchingUp}
+var stuckKinds = []ReservationKind{NoLeader, VoterGone, VoterBehind, Reassignment, Deletion, Creation, Registration, FencedBroker, StrayLog, CatchingUp, Observer}
 
 // stuckSentences has the sentences for one thing and for several, and what is said when there are none any more.
 var stuckSentences = map[ReservationKind]struct{ one, several, over string }{
@@ -81,9 +84,22 @@ var stuckSentences = map[ReservationKind]struct{ one, several, over string }{
 		"no broker that answers has a stray log any more",
 	},
 	CatchingUp: {"{detail} is still catching up on {names}", "{detail} is still catching up on {names}", "no replica is catching up any more"},
+	Observer: {
+		"{detail} is outside the ISR of {names}, although it has all records; that is normal only for an observer",
+		"{detail} is outside the ISRs of {names}, although it has all records; that is normal only for an observer",
+		"no replica with all records is outside its ISR any more",
+	},
 }
 
 const maxNamesInSentence = 5
+
+// abbreviateNames replaces the end of a long list by a count.
+func abbreviateNames(names []string) []string {
+	if len(names) <= maxNamesInSentence {
+		return names
+	}
+	return append(slices.Clone(names[:maxNamesInSentence-1]), fmt.Sprint(len(names)-maxNamesInSentence+1, " more"))
+}
 
 // describeStuck gives the age of the youngest item, which holds for all of them.
 func describeStuck(way stuckThing, items []StuckItem) string {
@@ -93,32 +109,21 @@ func describeStuck(way stuckThing, items []StuckItem) string {
 		age = min(age, item.Age)
 		names = append(names, item.Name)
 	}
-	if len(names) > maxNamesInSentence {
-		names = append(names[:maxNamesInSentence-1], fmt.Sprint(len(items)-maxNamesInSentence+1, " more"))
-	}
 	sentence := stuckSentences[way.kind].several
 	if len(items) == 1 {
 		sentence = stuckSentences[way.kind].one
 	}
-	return strings.NewReplacer("{names}", english.List(names), "{detail}", way.detail, "{age}", "for at least "+age.Round(time.Second).String()).Replace(sentence)
+	return strings.NewReplacer("{names}", english.List(abbreviateNames(names)), "{detail}", way.detail, "{age}", "for at least "+age.Round(time.Second).String()).Replace(sentence)
 }
 
-const remedyForDeniedCluster = "Grant this user the ACL Describe on the cluster."
-
-// findUnchecked returns the checks that a pass could not make, although this Kafka supports them.
-func (r *passData) findUnchecked() (reservations []Reservation) {
+// findUncheckedControllers returns the checks of the controllers that a pass could not make.
+func (r *passData) findUncheckedControllers() (reservations []Reservation) {
 	add := func(remedy, format, detail string) {
 		reservations = append(reservations, Reservation{Kind: Unchecked, Text: fmt.Sprintf(format, detail), Remedy: remedy})
 	}
-	var denied []string
-	if r.brokers.namesWithListing(logsDenied) != nil {
-		denied = append(denied, "the replicas on disk")
-	}
-	if errors.Is(r.quorumErr, errQuorumDenied) {
-		denied = append(denied, "the voters of the quorum")
-	}
-	if denied != nil {
-		add(remedyForDeniedCluster, "%s were not checked, because "+errQuorumDenied.Error(), english.List(denied))
+	if errors.Is(r.quorumErr, errQuorumDenied) && r.log != nil {
+		add("Grant the controllers' login the ACL Describe on the cluster.",
+			"the voters of the quorum were not checked, because %s", "the controllers' login lacks the ACL Describe on the cluster")
 	}
 	if r.hasUnexplainedQuorumError() || errors.Is(r.quorumErr, errQuorumUnsupported) {
 		add("", "the voters of the quorum were not checked: %s", r.quorumErr.Error())
@@ -129,23 +134,9 @@ func (r *passData) findUnchecked() (reservations []Reservation) {
 			add(remedyForLateVoter, "the controller at %s gave no usable answer", address)
 		}
 	}
-	offline := r.brokers.namesWithListing(logFolderOffline)
-	if offline != nil {
-		add("Repair the disk, and restart the broker.", "the replicas on the disks of %s were not checked, because a log folder is offline", english.List(offline))
-	}
 	return reservations
 }
 
 func (r *passData) hasUnexplainedQuorumError() bool {
 	return r.quorumErr != nil && !reachedNoController(r.quorumErr) && !errors.Is(r.quorumErr, errQuorumDenied) && !errors.Is(r.quorumErr, errQuorumUnsupported)
-}
-
-// namesWithListing returns the brokers whose answer about their logs was of one kind.
-func (a *brokerAnswers) namesWithListing(listings ...logListing) (names []string) {
-	for _, broker := range a.sessions {
-		if broker.held.Replicas != nil && slices.Contains(listings, broker.listing) {
-			names = append(names, broker.held.Name)
-		}
-	}
-	return names
 }

@@ -11,7 +11,6 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/machine/sleep"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
-	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 const (
@@ -121,7 +120,7 @@ func (s *settledComparison) noteWhatWasRead(r *passData) {
 // leaveOutUnreachableStores stops reading a store that this run has no way to read.
 func (s *settledComparison) leaveOutUnreachableStores(r *passData) {
 	isOutOfReach := func(source kafkameta.Source, err error) bool {
-		if err == nil || s.answered[source] {
+		if err == nil || s.answered[source] || isBrokenStore(err) {
 			return false
 		}
 		return isUnusable(err) || (s.cluster.IsStoreForeign && r.ended >= foreignStoreTimeout)
@@ -145,7 +144,8 @@ func (s *settledComparison) reasonForAnotherPass(r *passData, status *passStatus
 		return ""
 	}
 	pending := unconfirmedDifferences(status)
-	gaps := s.describeGaps(r, status)
+	j := status.judge(s.options, 0)
+	gaps := append(j.gaps, j.doubts...)
 	switch {
 	case len(pending) > 0:
 		return "the copies differ on the " + pending[0].Item.String()
@@ -153,6 +153,8 @@ func (s *settledComparison) reasonForAnotherPass(r *passData, status *passStatus
 		return "a copy has answered for the first time"
 	case len(gaps) > 0 && status.at < s.options.MaxDelay:
 		return gaps[0]
+	case status.at < s.options.MaxDelay && (status.awaitsAnswers() || status.stuck.hasYoungLeaderless()):
+		return "a check has no answer yet"
 	}
 	return s.awaitedQuorumProblem(r, status)
 }
@@ -161,39 +163,20 @@ func unconfirmedDifferences(status *passStatus) []kafkameta.Difference {
 	return slices.DeleteFunc(slices.Clone(status.differences), func(d kafkameta.Difference) bool { return d.IsConfirmed })
 }
 
-// describeGaps returns what a pass should have compared and could not.
-func (s *settledComparison) describeGaps(r *passData, status *passStatus) (gaps []string) {
-	for _, err := range status.failures {
-		gaps = append(gaps, err.Error())
-	}
-	gaps = append(gaps, sortedValues(status.unreadBrokers)...)
-	if r.zooKeeper == nil {
-		return gaps
-	}
-	for _, name := range slices.Sorted(maps.Keys(r.zooKeeper.unsettledTopics)) {
-		if s.options.OwnTopics(name) {
-			gaps = append(gaps, "topic "+name+" was not compared, because its deletion or creation has not ended")
-		}
-	}
-	return gaps
-}
-
 // finalResult returns the result after the last pass.
 func (s *settledComparison) finalResult(r *passData, status *passStatus) *kafkameta.Settled {
 	result := &s.result
 	for _, held := range r.buildObservation(s.options).Copies {
 		result.Copies = append(result.Copies, kafkameta.ComparedCopy{Name: held.Name, Kind: held.Kind})
 	}
-	result.Fields = status.fields
+	j := status.judge(s.options, minNoteworthyDuration)
+	result.Fields = j.claims
 	result.Partitions = status.partitions
 	lasting := status.confirmedDifferences()
 	slices.SortFunc(lasting, kafkameta.CompareDifferences)
 	result.Differences = lasting[:min(len(lasting), maxSettledDifferences)]
 	result.MoreDifferences = len(lasting) - len(result.Differences)
-	result.Gaps = append(result.Gaps, s.describeGaps(r, status)...)
-	if status.needsFullPass {
-		result.Gaps = append(result.Gaps, "a copy answered too late to be compared in full")
-	}
+	result.Gaps = slices.Concat(result.Gaps, j.gaps, j.doubts)
 	// Other users of a busy cluster always cause young differences. Nobody changes the run's own topics any more.
 	unconfirmed := slices.DeleteFunc(unconfirmedDifferences(status), func(d kafkameta.Difference) bool {
 		return d.For < minNoteworthyDuration && !s.options.OwnTopics(d.Item.Topic)
@@ -201,19 +184,10 @@ func (s *settledComparison) finalResult(r *passData, status *passStatus) *kafkam
 	if len(unconfirmed) > 0 {
 		result.Gaps = append(result.Gaps, "the copies never agreed on the "+unconfirmed[0].Item.String()+", but kept changing")
 	}
-	result.NotCompared = append(result.NotCompared, describeHidden(r, status)...)
+	for _, reservation := range j.reservations {
+		result.NotCompared = append(result.NotCompared, reservation.subject+", because "+reservation.reason)
+	}
+	result.NotCompared = append(result.NotCompared, j.notes...)
 	s.addQuorumResult(r, status)
 	return result
-}
-
-// describeHidden names what the brokers did not tell.
-func describeHidden(r *passData, status *passStatus) (texts []string) {
-	if status.deniedTopics > 0 {
-		texts = append(texts, english.Count(status.deniedTopics, "topic")+" that this user may not describe")
-	}
-	silent := r.brokers.namesWithListing(logsUnsupported, logsDenied, logFolderOffline)
-	if silent != nil {
-		texts = append(texts, "the replicas on the disks of "+english.List(silent)+" (that needs the ACL Describe on the cluster, and no offline log folder)")
-	}
-	return texts
 }

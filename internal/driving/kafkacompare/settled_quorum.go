@@ -20,18 +20,18 @@ func (s *settledComparison) findQuorumProblems(r *passData, status *passStatus) 
 	found := slices.Clone(status.suspicions)
 	for _, hazard := range status.hazards {
 		if slices.Contains(clusterHazardKinds, hazard.Kind) {
-			found = append(found, suspicion{hazard, s.options.MaxDelay})
+			found = append(found, suspicion{Hazard: hazard, lasted: s.options.MaxDelay})
 		}
 	}
 	for _, thing := range status.stuck.lateVoters() {
 		age := status.stuck[thing]
 		text := describeStuck(thing, []StuckItem{{thing.name, age}})
 		// The leader's clock also counts the time of the fault, so only what this comparison has seen is used.
-		found = append(found, suspicion{Hazard{Kind: HazardKind(thing.kind), Text: text, Remedy: thing.remedy}, r.began - s.stuckWatcher.firstSeen[thing]})
+		found = append(found, suspicion{Hazard: Hazard{Kind: HazardKind(thing.kind), Text: text, Remedy: thing.remedy}, lasted: r.began - s.stuckWatcher.firstSeen[thing]})
 	}
 	if r.quorum != nil && len(r.quorum.voters) < s.cluster.VoterCount {
 		text := fmt.Sprintf("the quorum has %d voters instead of %d", len(r.quorum.voters), s.cluster.VoterCount)
-		found = append(found, suspicion{Hazard{Kind: missingVoter, Text: text, Remedy: remedyForMissingVoter}, r.began})
+		found = append(found, suspicion{Hazard: Hazard{Kind: missingVoter, Text: text, Remedy: remedyForMissingVoter}, lasted: r.began})
 	}
 	return found
 }
@@ -67,6 +67,7 @@ func (s *settledComparison) addQuorumResult(r *passData, status *passStatus) {
 		}
 	}
 	switch {
+	case status.areVotersDenied: // the judgement names that
 	case errors.Is(r.quorumErr, errQuorumDenied), errors.Is(r.quorumErr, errQuorumUnsupported):
 		result.NotCompared = append(result.NotCompared, fmt.Sprintf("the voters of the quorum (%v)", r.quorumErr))
 	case r.hasUnexplainedQuorumError():

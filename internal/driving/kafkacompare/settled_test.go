@@ -52,8 +52,11 @@ func outcomeOf(s *kafkameta.Settled) string {
 		return "FAIL: " + s.Finding()
 	case s.HasGaps():
 		return "UNDECIDED: " + s.Gaps[0]
-	case s.NotCompared != nil:
-		return "PASS without " + s.NotCompared[0]
+	}
+	for _, text := range s.NotCompared {
+		if !strings.HasSuffix(text, answersFromZooKeeper.Text) { // which every cluster with ZooKeeper has
+			return "PASS without " + text
+		}
 	}
 	return "PASS: " + s.CopyNames()
 }
@@ -120,7 +123,13 @@ func TestTheEndOfARun(t *testing.T) {
 			r.b2.addTopic("old")
 			r.betweenPasses = func(elapsed time.Duration) { r.b2.isDown = elapsed < 20*time.Second }
 		}, "FAIL: b2 still lists topic old", 55},
-		{"the logs may not be listed", func(r *endedRun) { r.b2.logs = nil }, "PASS without the replicas on the disks of b2", 0},
+		{"the logs may not be listed", func(r *endedRun) { r.b2.logs = nil }, "PASS without the replicas on disk of b2", 0},
+		{"the topic ids may not be read", func(r *endedRun) { r.b2.mayNotRead = true }, "PASS without the topic ids on disk of 1 topic in b2, because this user lacks the ACL Read", 0},
+		{"a partition has no leader", func(r *endedRun) { r.removeLeader() }, "UNDECIDED: orders-0 has had no leader", 35},
+		{"an address leads to another broker", func(r *endedRun) { r.brokers["b2:9092"] = r.b1 },
+			"UNDECIDED: the metadata of b2 was not compared, because its address leads to b1", 35},
+		{"our ZooKeeper is empty", func(r *endedRun) { clear(r.zooKeeper.data) }, "UNDECIDED: ZooKeeper was not compared: /cluster/id does not exist", 35},
+		{"a znode is damaged", func(r *endedRun) { r.zooKeeper.data[ordersState] = "{" }, "UNDECIDED: ZooKeeper was not compared", 35},
 		{"our ZooKeeper is down", func(r *endedRun) { r.zooKeeper.isDown = true }, "UNDECIDED: ZooKeeper was not compared", 35},
 		{"somebody's ZooKeeper never answers", func(r *endedRun) {
 			r.zooKeeper.isDown = true

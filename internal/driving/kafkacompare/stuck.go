@@ -80,7 +80,7 @@ const (
 		"The controller's log says why it elects no other."
 	remedyForMissingBroker = "Start the missing broker. If it is lost, start an empty one with its id."
 	remedyForSlowDeletion  = "No remedy is known. Search controller.log on the controller for the name of the topic."
-	remedyForOrphanedZnode = "Delete the broker's znode in /brokers/ids. Clients are sent to its address until then."
+	remedyForOrphanedZnode = "Save a copy of the broker's znode in /brokers/ids, and delete it. Clients are sent to its address until then."
 	remedyForLeftover      = "If the broker is gone for good, remove it with kafka-cluster.sh unregister. Its registration can block an upgrade."
 	remedyForFencedBroker  = "No remedy is known. Search the broker's server.log for BrokerLifecycleManager."
 	remedyForLateVoter     = "Start or reconnect that controller before you restart another. If it runs, search its log for RaftManager."
@@ -249,21 +249,46 @@ func addCatchingUp(found stuckThings, differences []kafkameta.Difference) {
 	}
 }
 
-func addStrayLogs(found stuckThings, logs []kafkameta.StrayLog) {
-	for _, log := range logs {
-		found[stuckThing{kind: StrayLog, name: log.Partition.String(), partition: log.Partition, detail: log.Broker.Name, remedy: kafkameta.RemedyForStrayLog}] = 0
+func addReplicas(found stuckThings, kind ReservationKind, replicas []kafkameta.Replica, remedy string) {
+	for _, replica := range replicas {
+		found[stuckThing{kind: kind, name: replica.Partition.String(), partition: replica.Partition, detail: replica.Broker.Name, remedy: remedy}] = 0
 	}
 }
 
-// isNamed reports whether a thing has been stuck for long enough to be named. Catching up has already taken two passes to see.
+// isNamed reports whether a thing has been stuck for long enough to be named. A replica that is outside its ISR always is,
+// since a pass would otherwise claim that all are in sync.
 func (t stuckThing) isNamed(age time.Duration) bool {
-	return age >= minNoteworthyDuration || t.kind == CatchingUp
+	return age >= minNoteworthyDuration || t.kind == CatchingUp || t.kind == Observer
 }
 
-// hasYoungThing reports whether something has not been stuck for long enough to be named.
+// hasYoungThing reports whether something may be over before it is worth naming.
 func (things stuckThings) hasYoungThing() bool {
 	for thing, age := range things {
-		if !thing.isNamed(age) {
+		// After a restart, an ordinary replica looks like an observer until its leader adds it to the ISR.
+		if !thing.isNamed(age) || (thing.kind == Observer && age < retryTimeout) {
+			return true
+		}
+	}
+	return false
+}
+
+func (things stuckThings) hasYoungLeaderless() bool {
+	for thing, age := range things {
+		if thing.kind == NoLeader && !thing.isNamed(age) {
+			return true
+		}
+	}
+	return false
+}
+
+// contradicts reports whether something that is stuck keeps a pass from claiming a field.
+func (things stuckThings) contradicts(field kafkameta.Field) bool {
+	// A registered broker that does not answer may be cut off, and may still lead.
+	contradicted := map[ReservationKind]kafkameta.Field{
+		StrayLog: kafkameta.FieldReplicaLog, CatchingUp: kafkameta.FieldShortISR, Observer: kafkameta.FieldShortISR, Registration: kafkameta.FieldActingLeader,
+	}
+	for thing := range things {
+		if contradicted[thing.kind] == field {
 			return true
 		}
 	}

@@ -1,7 +1,6 @@
 package kafkacompare
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -19,12 +18,16 @@ const minNoteworthyDuration = 3 * time.Second
 // Verdict is how a watch ended. If Wrong and Open are empty, Holds says what agrees.
 type Verdict struct {
 	Holds, Wrong, Open, NotChecked []string
+	// Causes has the sentences of Wrong, grouped by the defect that explains them.
+	Causes []kafkameta.Cause
 	// Gaps are the part of Open that says which copies could not be read.
-	Gaps         []string
-	Phase        Phase
-	Differences  []kafkameta.Difference
-	Hazards      []Hazard
-	Reservations []Reservation
+	Gaps []string
+	// NamesListener means that Holds says through which listener the brokers were asked.
+	NamesListener bool
+	Phase         Phase
+	Differences   []kafkameta.Difference
+	Hazards       []Hazard
+	Reservations  []Reservation
 	// Rollback completes the sentence "a rollback now …", once for each effect.
 	Rollback []string
 }
@@ -38,49 +41,36 @@ func (w *Watch) Verdict(sinceStart bool) Verdict {
 		gaps := []string{"the first comparison of all metadata has not ended yet"}
 		return Verdict{Open: gaps, Gaps: gaps}
 	}
-	v := Verdict{Phase: s.phase, Rollback: describeRollback(s), Holds: describeAgreement(s), NotChecked: describeUnchecked(s, w.options)}
-	v.Differences = s.confirmedDifferences()
-	v.Hazards = s.hazards
-	if sinceStart {
-		v.Differences = slices.SortedFunc(maps.Values(w.alarms.differences), kafkameta.CompareDifferences)
-		v.Hazards = slices.SortedFunc(maps.Values(w.alarms.hazards), func(a, b Hazard) int { return cmp.Compare(a.Kind, b.Kind) })
+	minAge := time.Duration(0)
+	if sinceStart && w.passes > idlePasses {
+		minAge = minNoteworthyDuration
 	}
-	for _, h := range v.Hazards {
-		v.Wrong = append(v.Wrong, h.Text)
+	j := s.judge(w.options, minAge)
+	v := Verdict{Phase: s.phase, Rollback: describeRollback(s), Holds: describeAgreement(s, j.claims), Gaps: j.gaps, NamesListener: s.listener != ""}
+	v.NotChecked = slices.Concat(j.notes, describeUnchecked(s, w.options))
+	w.addFindings(&v, sinceStart)
+	if v.Gaps == nil && len(s.copies) < 2 {
+		v.Gaps = []string{"only one copy of the metadata was read, so there was nothing to compare"}
 	}
-	v.Wrong = append(v.Wrong, kafkameta.Summaries(v.Differences)...)
-	if s.hazards == nil && !slices.Contains(slices.Collect(maps.Values(s.openItems)), true) {
-		for i := range v.Wrong {
-			v.Wrong[i] += " (this was over when the watch ended)"
-		}
-	}
-	v.Gaps = describeGaps(s, s.unreadBrokers)
 	// Whoever has made the roster reports the brokers that have not answered there.
-	unreported := maps.Clone(s.unreadBrokers)
-	maps.DeleteFunc(unreported, func(id int32, _ string) bool {
-		address, isListed := w.roster.Addresses[id]
-		return isListed && address == ""
-	})
-	v.Open = describeGaps(s, unreported)
-	v.Reservations = slices.Concat(s.stuck.reservations(), s.unchecked)
-	for _, reservation := range v.Reservations {
-		// No broker acts on a partition without a leader, so nothing shows that all would agree on one.
-		if reservation.Kind == NoLeader {
-			v.Open = append(v.Open, reservation.Text)
+	v.Open = slices.DeleteFunc(slices.Concat(v.Gaps, j.doubts), func(text string) bool {
+		for id, address := range w.roster.Addresses {
+			if address == "" && s.unreadBrokers[id] == text {
+				return true
+			}
 		}
-	}
-	isTooYoung := func(age time.Duration) bool {
-		return sinceStart && age < minNoteworthyDuration && w.passes > idlePasses
-	}
+		return false
+	})
+	v.Reservations = slices.Concat(s.stuck.reservations(), j.reservations, s.unchecked)
 	for _, suspected := range s.suspicions {
-		if !isTooYoung(suspected.lasted) {
+		if suspected.lasted >= minAge {
 			v.Open = slices.Insert(v.Open, 0, suspected.Text) // it is the cause of any gap
 		}
 	}
 	if sinceStart && w.alarms.longGap != "" && s.describeGaps() == nil {
 		v.Open = append(v.Open, w.alarms.longGap)
 	}
-	pending := slices.DeleteFunc(s.pendingDifferences(), func(d kafkameta.Difference) bool { return isTooYoung(d.For) })
+	pending := slices.DeleteFunc(s.pendingDifferences(), func(d kafkameta.Difference) bool { return d.For < minAge })
 	if len(pending) > 0 && v.Wrong == nil {
 		v.Open = append(v.Open, fmt.Sprintf("%s when the watch ended, but not for long enough to count", describeCount(len(pending))))
 		v.Differences = pending
@@ -88,7 +78,35 @@ func (w *Watch) Verdict(sinceStart bool) Verdict {
 	if s.stall == offsetMayStand {
 		v.Open = append(v.Open, "the offset in /migration had not moved when the watch ended")
 	}
+	if len(v.Open) == 0 {
+		v.Open = nil
+	}
 	return v
+}
+
+// addFindings adds what is wrong now, or with sinceStart all that has raised an alarm. The caller must hold w.mu.
+func (w *Watch) addFindings(v *Verdict, sinceStart bool) {
+	s := w.last
+	v.Differences = s.confirmedDifferences()
+	v.Hazards = s.hazards
+	v.Causes = kafkameta.Causes(v.Hazards, v.Differences)
+	if sinceStart {
+		v.Differences = slices.SortedFunc(maps.Values(w.alarms.differences), kafkameta.CompareDifferences)
+		v.Hazards = slices.Collect(maps.Values(w.alarms.hazards))
+		sortByDepth(v.Hazards)
+		// A hazard explains only the differences of its own time.
+		selectDifferences := func(wasBesideHazard bool) []kafkameta.Difference {
+			return slices.DeleteFunc(slices.Clone(v.Differences), func(d kafkameta.Difference) bool { return w.alarms.wasBesideRootHazard[d.Item] != wasBesideHazard })
+		}
+		v.Causes = append(kafkameta.Causes(v.Hazards, selectDifferences(true)), kafkameta.Causes(nil, selectDifferences(false))...)
+	}
+	isOver := s.hazards == nil && !slices.Contains(slices.Collect(maps.Values(s.openItems)), true)
+	for i := range v.Causes {
+		if isOver {
+			v.Causes[i].Text += " (this was over when the watch ended)"
+		}
+		v.Wrong = append(append(v.Wrong, v.Causes[i].Text), v.Causes[i].Effects...)
+	}
 }
 
 func describeCount(differences int) string { return english.Count(differences, "item") + " differed" }
@@ -134,27 +152,14 @@ func sortedValues(texts map[int32]string) (sorted []string) {
 	return sorted
 }
 
-func describeGaps(s *passStatus, unreadBrokers map[int32]string) []string {
-	gaps := append(s.describeGaps(), sortedValues(unreadBrokers)...)
-	switch {
-	case gaps != nil:
-	case s.needsFullPass:
-		gaps = append(gaps, "the cluster changed just before the watch ended, and was not compared in full again")
-	case len(s.copies) < 2:
-		gaps = append(gaps, "only one copy of the metadata was read, so there was nothing to compare")
-	}
-	return gaps
-}
-
-// describeAgreement names only the fields that were compared, with the copies that had them.
-func describeAgreement(s *passStatus) (sentences []string) {
+// describeAgreement names only the fields of which every check was made, with the copies that had them.
+func describeAgreement(s *passStatus, claims []kafkameta.Field) (sentences []string) {
 	var common, settings, behaviour []string
-	for _, field := range s.fields {
+	for _, field := range claims {
 		switch {
-		case slices.Contains(kafkameta.SettingFields(), field):
+		case field.IsSetting():
 			settings = append(settings, field.Plural())
-		case field == kafkameta.FieldReplicaLog && s.strayLogs != nil, field == kafkameta.FieldShortISR && s.stuck.countByKind()[CatchingUp] > 0:
-			// A reservation says how these do not match.
+		case s.stuck.contradicts(field): // a reservation says how
 		case slices.Contains(kafkameta.ReplicaFields(), field):
 			behaviour = append(behaviour, field.Plural())
 		case field != kafkameta.FieldBroker || !s.hasRead(zooKeeperSource) || !s.phase.writesToBoth():
@@ -162,14 +167,26 @@ func describeAgreement(s *passStatus) (sentences []string) {
 		}
 	}
 	sentences = append(sentences, fmt.Sprintf("%s agree on %s (%s)", kafkameta.NameCopies(s.copies), english.List(common), english.Count(s.partitions, "partition")))
-	if settings != nil {
-		sentences = append(sentences, "ZooKeeper and the log also agree on "+english.List(settings))
-	}
 	if behaviour != nil {
 		sentences = append(sentences, "the "+english.List(behaviour)+" match that")
 	}
+	if settings != nil {
+		sentences = append(sentences, "they also agree on "+english.List(settings))
+	}
+	var onlyInStores []string
+	for _, field := range s.claimableFields(func(source kafkameta.Source) bool { return source.Kind != kafkameta.Broker }) {
+		if s.hasRead(zooKeeperSource) && s.hasRead(logSource) && slices.Contains(kafkameta.SettingFields(), field) && !slices.Contains(claims, field) {
+			onlyInStores = append(onlyInStores, field.Plural())
+		}
+	}
+	if onlyInStores != nil {
+		sentences = append(sentences, "ZooKeeper and the log also agree on "+english.List(onlyInStores))
+	}
 	if s.controller != "" {
 		sentences = append(sentences, s.controller)
+	}
+	if s.listener != "" {
+		sentences = append(sentences, "the brokers were asked through the listener "+s.listener)
 	}
 	return sentences
 }
@@ -178,15 +195,14 @@ func describeUnchecked(s *passStatus, o Options) (texts []string) {
 	usesZooKeeper := s.phase != PhaseFinalized && s.phase != PhaseKRaft
 	switch {
 	case s.phase.writesToBoth() && o.ConnectZooKeeper == nil:
-		texts = append(texts, "ZooKeeper, and so configs, ACLs and quotas (--zookeeper)")
+		texts = append(texts, "ZooKeeper (--zookeeper)")
 	case s.phase.writesToBoth() && o.Controllers == nil:
-		texts = append(texts, "the metadata log, and so configs, ACLs and quotas (--controllers)")
-	case s.phase.writesToBoth() && (!s.hasRead(zooKeeperSource) || !s.hasRead(logSource)):
-		texts = append(texts, "configs, ACLs and quotas")
+		texts = append(texts, "the metadata log (--controllers)")
 	case s.phase.writesToBoth():
-		texts = append(texts, "the values of passwords, SCRAM credentials, delegation tokens, producer ids, and the brokers' own configs, ACLs and quotas")
-	default:
-		texts = append(texts, "configs, ACLs and quotas, which are compared only during a migration")
+		texts = append(texts, "the values of passwords, SCRAM credentials, delegation tokens and producer ids")
+	}
+	if s.otherListeners != nil {
+		texts = append(texts, "where the addresses of the other listeners lead: "+english.List(s.otherListeners))
 	}
 	if !usesZooKeeper && o.ConnectZooKeeper != nil {
 		texts = append(texts, "ZooKeeper, which this cluster does not use")
@@ -205,16 +221,6 @@ func describeUnchecked(s *passStatus, o Options) (texts []string) {
 
 // describeUncheckedBehaviour names what the nodes were not asked, or did not tell, about what they do.
 func describeUncheckedBehaviour(s *passStatus) (texts []string) {
-	if s.unreadableTopics > 0 {
-		texts = append(texts, fmt.Sprintf("the topic ids on disk of %s, for which this user lacks the ACL Read", english.Count(s.unreadableTopics, "topic")))
-	}
-	var untold []string
-	for _, field := range s.untold {
-		untold = append(untold, field.Plural())
-	}
-	if untold != nil {
-		texts = append(texts, "the "+english.List(untold)+", which not all brokers can tell")
-	}
 	if s.usesKRaft && !s.unlisted.areKnown {
 		texts = append(texts, "fenced brokers that are not in --addr; finding them needs Kafka 4.0, or --controllers and no proxy")
 	}

@@ -149,5 +149,5 @@ func (w *Watch) IsReady() bool {
 func (w *Watch) IsPending() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.last == nil || w.last.isPending() || w.last.stuck.hasYoungThing() || w.awaitsVoters()
+	return w.last == nil || w.last.isPending() || w.last.awaitsAnswers() || w.last.stuck.hasYoungThing() || w.awaitsVoters()
 }

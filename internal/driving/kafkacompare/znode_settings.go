@@ -37,14 +37,23 @@ func (s *zooKeeperState) readSettings(ctx context.Context, t *znodeTree, within 
 		kafkameta.FieldACL:          r.readACLs,
 		kafkameta.FieldQuota:        r.readQuotas,
 	}
+	s.Reasons = map[kafkameta.Subject]kafkameta.Reason{}
 	for _, field := range kafkameta.SettingFields() {
-		if !within.isFull && !within.fields[field] {
+		// Before a migration, nothing can be compared with these: see answersFromZooKeeper.
+		isOnlyCopy := !s.isCopiedToLog() && (field == kafkameta.FieldTopicConfig || field == kafkameta.FieldQuota)
+		if isOnlyCopy {
+			s.Reasons[kafkameta.Subject{Field: field}] = kafkameta.Reason{Weight: kafkameta.NeedsNoMention}
+		}
+		if isOnlyCopy || !within.hasField(field) {
 			continue
 		}
 		err := readers[field](ctx)
 		switch {
 		case errors.Is(err, zk.ErrNoAuth):
 			s.hidden = append(s.hidden, fmt.Errorf("%s were not compared: %w", field.Plural(), err))
+			s.Reasons[kafkameta.Subject{Field: field}] = reasonForNote("an ACL of ZooKeeper hides them; only Kafka's own user may read them (--user)")
+		case isBrokenStore(err) && !s.isCopiedToLog():
+			s.Reasons[kafkameta.Subject{Field: field}] = kafkameta.Reason{Text: err.Error(), Weight: kafkameta.NeedsReservation}
 		case err != nil:
 			return err
 		default:

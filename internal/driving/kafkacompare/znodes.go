@@ -62,7 +62,7 @@ func readKafkaZnodes(ctx context.Context, t *znodeTree, o Options, within passSc
 	if err == nil {
 		err = s.readTopics(ctx, t, o, within)
 	}
-	if err == nil && s.isCopiedToLog() && o.Controllers != nil {
+	if err == nil {
 		err = s.readSettings(ctx, t, within)
 	}
 	if err == nil {
@@ -87,9 +87,9 @@ func checkClusterID(ctx context.Context, t *znodeTree, expected string) error {
 	case err != nil:
 		return err
 	case stat == nil:
-		return unusableError{fmt.Errorf("%s/cluster/id does not exist, so no Kafka keeps its metadata there; %s", t.chroot, suggestChroot(ctx, t, expected))}
+		return brokenStoreError{fmt.Errorf("%s/cluster/id does not exist, so no Kafka keeps its metadata there; %s", t.chroot, suggestChroot(ctx, t, expected))}
 	case cluster.ID != expected:
-		return unusableError{fmt.Errorf("%s/cluster/id names the cluster %s, but the brokers are in %s; %s", t.chroot, cluster.ID, expected, suggestChroot(ctx, t, expected))}
+		return brokenStoreError{fmt.Errorf("%s/cluster/id names the cluster %s, but the brokers are in %s; %s", t.chroot, cluster.ID, expected, suggestChroot(ctx, t, expected))}
 	}
 	return nil
 }

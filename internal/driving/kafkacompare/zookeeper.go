@@ -187,7 +187,7 @@ func readJSON[T any](ctx context.Context, t *znodeTree, path string) (value T, s
 }
 
 func (t *znodeTree) unexpectedData(path string) error {
-	return unusableError{fmt.Errorf("%s%s does not have the JSON that Kafka writes there", t.chroot, path)}
+	return brokenStoreError{fmt.Errorf("%s%s does not have the JSON that Kafka writes there", t.chroot, path)}
 }
 
 // forEach calls read concurrently for 0 to count-1, and returns the first error.

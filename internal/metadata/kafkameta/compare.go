@@ -3,6 +3,7 @@ package kafkameta
 import (
 	"cmp"
 	"slices"
+	"time"
 )
 
 // Observation is what was read from some copies at about the same time.
@@ -19,14 +20,23 @@ type Observation struct {
 	// ExpectsStrayLogs makes a log that a broker with ZooKeeper should not have a StrayLog, and no difference. Kafka leaves such
 	// a log behind whenever it moves a replica away from a broker that is down, so most old clusters have some.
 	ExpectsStrayLogs bool
+	// OwesSetting, if it is not nil, selects the settings that each copy should have described.
+	OwesSetting func(Subject) bool
 	// SkipsLeaders is for products whose brokers choose a leader for each client.
 	SkipsLeaders bool
 	// MayHaveProxy means that the brokers may have been asked through a proxy that rewrites addresses. If no address in
 	// their answers is a registered one, addresses are then left out. Otherwise that is a difference.
 	MayHaveProxy bool
-	// Unread are the copies that exist but could not be read. A Tracker keeps what it knows about them.
-	Unread []Source
+	// Unread are the copies that exist but could not be read, and HiddenTopics the topics that the user may not describe. A
+	// Tracker keeps what it knows about them.
+	Unread       []Source
+	HiddenTopics map[string]bool
+
+	// watched has the items that a Tracker has open.
+	watched map[Item]bool
 }
+
+func (o *Observation) includes(topic string) bool { return o.Includes == nil || o.Includes(topic) }
 
 // Result is the outcome of a comparison.
 type Result struct {
@@ -36,10 +46,20 @@ type Result struct {
 	Compared map[Field]int
 	// Uncompared are the copies that shared no item with another copy. Nothing is known about their agreement.
 	Uncompared []Source
-	// StrayLogs are in no order: see Observation.ExpectsStrayLogs.
-	StrayLogs []StrayLog
+	// Unknown has the checks that were owed and could not be made.
+	Unknown map[CheckGroup]UnknownChecks
+	// Unverified is set by a Tracker. It has the items that differed earlier and could not be compared since, with how long ago that was.
+	Unverified map[Item]time.Duration
+	// StrayLogs and Observers are in no order: see Observation.ExpectsStrayLogs and Replicas.MayBeObserver.
+	StrayLogs, Observers []Replica
+	// Listener is the one through which the brokers were asked, or "" if no copy tells. OtherListeners are the rest.
+	Listener       string
+	OtherListeners []string
 	// SkippedAddresses means that the registered addresses were not compared: see Observation.MayHaveProxy.
 	SkippedAddresses bool
+
+	// cleared has the copies that were seen not to deviate on a watched item.
+	cleared map[deviationKey]bool
 }
 
 var partitionFields = []Field{FieldLeader, FieldReplicas, FieldISR}
@@ -66,26 +86,29 @@ func Compare(o Observation) Result {
 	c := &comparison{Observation: o, wasCompared: map[*Copy]bool{}}
 	c.chooseListener()
 	c.result.Compared = map[Field]int{}
+	c.result.Unknown = map[CheckGroup]UnknownChecks{}
+	c.result.cleared = map[deviationKey]bool{}
 	// sameTopic has, for each topic, the copies whose configs of it can be compared.
 	sameTopic := map[string][]*Copy{}
 	for name := range keysOfAll(o.Copies, func(held *Copy) map[string]*Topic { return held.Topics }) {
-		if o.Includes == nil || o.Includes(name) {
+		if o.includes(name) {
 			sameTopic[name] = c.compareTopic(name)
 		}
 	}
-	for id := range keysOfAll(o.Copies, func(held *Copy) map[int32]Registration { return held.Brokers }) {
-		c.compareItem(Item{Field: FieldBroker, Number: id}, o.Copies)
-	}
-	for item := range keysOfAll(o.Copies, func(held *Copy) map[Item]string { return held.Settings }) {
-		if item.Field == FieldTopicConfig {
-			c.compareItem(item, sameTopic[item.Topic])
-		} else {
-			c.compareItem(item, o.Copies)
+	brokers := keysOfAll(o.Copies, func(held *Copy) map[int32]Registration { return held.Brokers })
+	for item := range o.watched {
+		if item.Field == FieldBroker {
+			brokers[item.Number] = true
 		}
+	}
+	for id := range brokers {
+		c.compareItem(Item{Field: FieldBroker, Number: id}, o.Copies)
 	}
 	if o.ComparesReplicas != nil && !o.SkipsLeaders {
 		c.compareReplicas()
 	}
+	c.compareSettings(sameTopic)
+	c.clearItemsThatAreGone()
 	for _, held := range o.Copies {
 		if !c.wasCompared[held] {
 			c.result.Uncompared = append(c.result.Uncompared, held.Source)
@@ -151,6 +174,7 @@ func (c *comparison) compareItem(item Item, copies []*Copy) copyValue {
 	if len(views) == 0 {
 		return copyValue{}
 	}
+	views = c.withOwnMetadata(item, views)
 	reference := c.chooseReference(item, views)
 	if len(views) == 1 {
 		return reference
@@ -159,10 +183,17 @@ func (c *comparison) compareItem(item Item, copies []*Copy) copyValue {
 	d := Difference{Item: item, Reference: reference.Source}
 	for _, v := range views {
 		c.wasCompared[v.Copy] = true
-		if !c.agreesWithReference(item, v, reference) {
-			isCaughtUp := v.Kind == Broker && reference.Kind != ZooKeeper && v.NextOffset > 0 && !v.IsBehind
+		switch {
+		case !c.agreesWithReference(item, v, reference):
+			isCaughtUp := v.Kind == Broker && reference.Kind != ZooKeeper && v.NextOffset > 0 && !v.IsBehind && !item.Field.IsSetting()
 			d.deviations = append(d.deviations, deviation{Cell: Cell{v.Source, v.value}, cause: c.findCause(item, v, reference), isCaughtUp: isCaughtUp})
+		case v.Copy != reference.Copy:
+			c.noteCleared(item, v.Source)
 		}
+	}
+	// A copy that only won a vote may be the wrong one, so it is cleared only if nobody contradicts it.
+	if d.deviations == nil || reference.Copy == c.Authority {
+		c.noteCleared(item, reference.Source)
 	}
 	if d.deviations == nil {
 		return reference
@@ -176,14 +207,18 @@ func (c *comparison) compareItem(item Item, copies []*Copy) copyValue {
 }
 
 // chooseReference returns the authority's value. Without an authority it returns the value that is most likely right:
-// one from a copy that is not behind, with the highest leader epoch, and held by most of the copies that remain.
+// one from a copy that is not behind, follows its own metadata and has the highest leader epoch, and then the most common one.
 func (c *comparison) chooseReference(item Item, views []copyValue) copyValue {
-	position := slices.IndexFunc(views, func(v copyValue) bool { return v.Copy == c.Authority })
+	position := slices.IndexFunc(views, func(v copyValue) bool { return v.Copy == c.Authority || v.Source == brokersMetadata })
 	if position >= 0 {
 		return views[position]
 	}
 	if !slices.ContainsFunc(views, func(v copyValue) bool { return v.value != views[0].value }) {
 		return views[0]
+	}
+	compareFreshness := func(a, b copyValue) int {
+		return cmp.Or(compareBools(!a.IsBehind, !b.IsBehind), compareBools(a.Unapplied[item] == "", b.Unapplied[item] == ""),
+			cmp.Compare(a.leaderEpoch(), b.leaderEpoch()), cmp.Compare(a.znodeVersion(), b.znodeVersion()))
 	}
 	newest := slices.MaxFunc(views, compareFreshness)
 	candidates := slices.DeleteFunc(slices.Clone(views), func(v copyValue) bool { return compareFreshness(v, newest) < 0 })
@@ -200,10 +235,6 @@ func (c *comparison) chooseReference(item Item, views []copyValue) copyValue {
 		}
 		return cmp.Or(byVotes, byDetail)
 	})
-}
-
-func compareFreshness(a, b copyValue) int {
-	return cmp.Or(compareBools(!a.IsBehind, !b.IsBehind), cmp.Compare(a.leaderEpoch(), b.leaderEpoch()), cmp.Compare(a.znodeVersion(), b.znodeVersion()))
 }
 
 func compareBools(a, b bool) int {
@@ -230,6 +261,8 @@ func (c *comparison) agreesWithReference(item Item, v, reference copyValue) bool
 		return true
 	case item.Field == FieldLeader:
 		return leadersAgree(v, reference)
+	case item.Field == FieldTopicConfig, item.Field == FieldBrokerConfig:
+		return configsAgree(item, v, reference)
 	case item.Field != FieldBroker || v.value == Missing:
 		return false
 	}

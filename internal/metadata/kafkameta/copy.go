@@ -40,10 +40,17 @@ type Copy struct {
 	Brokers       map[int32]Registration
 	HasAllBrokers bool
 	AbsentBrokers map[int32]bool
-	// Settings has configs, ACLs and quotas. It is complete for each field in SettingFields, and says nothing about
-	// other fields. Its values are printed, so they must not be secrets: see [ConfigValue].
+	// Settings has configs, ACLs, quotas and coordinators. It is complete for each field in SettingFields, and for each subject
+	// in Described. Its values are printed, so they must not be secrets: see [ConfigValue].
 	Settings      map[Item]string
 	SettingFields []Field
+	Described     map[Subject]bool
+	// Unapplied has the settings for which a broker uses another value than its own metadata calls for, with the latter value.
+	Unapplied map[Item]string
+	// TopicConfigKeys has the topic configs that a broker's version of Kafka defines.
+	TopicConfigKeys map[string]bool
+	// Reasons say why the copy has not answered about a subject. A subject without a topic stands for all topics.
+	Reasons map[Subject]Reason
 	// NextOffset says that the copy reflects at least all records of the metadata log below this offset. It is 0 if
 	// nothing is known about that.
 	NextOffset int64
@@ -54,6 +61,10 @@ type Copy struct {
 
 	// history is set only in the copy of a Log.
 	history *replacedValues
+}
+
+func (c *Copy) hasDescribed(subject Subject) bool {
+	return c.Described[subject] || slices.Contains(c.SettingFields, subject.Field)
 }
 
 // PartitionsOf returns the partitions of the selected topics in a copy.

@@ -43,8 +43,14 @@ type Difference struct {
 	IsCatchingUp bool
 	// HasOtherLog means that a broker differs although it has applied as many records as the others, so they were other records.
 	HasOtherLog bool
+	// IsUnapplied means that a broker differs although its own metadata is right: see Copy.Unapplied.
+	IsUnapplied bool
+	// Leader is the broker that the replicas should follow, in a difference of FieldShortISR.
+	Leader Source
 
 	deviations []deviation
+	// witness is the broker whose assignment was taken as the Reference, if the brokers disagreed about it.
+	witness Source
 }
 
 // Cell is a copy's value for an item.
@@ -68,6 +74,7 @@ func (d *Difference) classifyByWorstDeviation() {
 	worst := slices.MinFunc(d.deviations, func(a, b deviation) int { return compareClasses(causes[a.cause].class, causes[b.cause].class) })
 	d.Class = causes[worst.cause].class
 	d.Reason = causes[worst.cause].reason
+	d.IsUnapplied = worst.cause == notApplied || worst.cause == neverApplied
 	d.Differing = nil
 	for _, v := range d.deviations {
 		if causes[v.cause].class == d.Class {

@@ -15,7 +15,8 @@
 // A [Tracker] follows differences over several observations, and confirms the differences that last
 // longer than Kafka needs to pass on a change. An undecided difference then becomes divergent. At the
 // end of a run, lasting lag does too, and the result is kept as a [Settled]. The logs and roles
-// of the brokers ([Replicas]) are compared with the assignment in the same way.
+// of the brokers ([Replicas]) are compared with the assignment in the same way. A [Result] also lists
+// the checks that were owed and stayed unknown, and [Causes] groups the differences by their defect.
 //
 // # What may differ in a healthy cluster
 //

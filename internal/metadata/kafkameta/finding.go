@@ -36,6 +36,10 @@ func (d *Difference) Finding() string {
 	case field == FieldPartitionCount:
 		count, _ := strconv.Atoi(value) // Topic.valueOf has made it from a number
 		return say("lists", "list", "%s of topic %s, but %s has %s", english.Count(count, "partition"), subject, reference, expected)
+	case field == FieldCoordinator:
+		return say("names", "name", "another coordinator of %s than %s, which is a split brain", subject, reference)
+	case d.IsUnapplied:
+		return say("runs", "run", "with %s as %s, but %s has %s", value, d.itemInSentence(), reference, expected)
 	case field == FieldReplicaTopicID:
 		return say("has", "have", "another topic id on disk for %s than %s has", subject, reference)
 	case field == FieldActingLeader && value == leads:

@@ -8,4 +8,6 @@ type Hazard struct {
 	Kind   HazardKind `json:"kind"`   // The kind of the hazard. A late voter is "voter-gone" or "voter-behind".
 	Text   string     `json:"text"`   // What is wrong, in words.
 	Remedy string     `json:"remedy"` // What to do about it.
+	// ExplainsDifferences means that the hazard keeps changes from reaching the copies, so that their differences follow from it.
+	ExplainsDifferences bool `json:"explains_differences,omitempty"`
 }

@@ -23,6 +23,7 @@ const (
 	FieldBrokerConfig   Field = "broker-config"   // a setting of a broker
 	FieldACL            Field = "acl"             // an access rule
 	FieldQuota          Field = "quota"           // a quota
+	FieldCoordinator    Field = "coordinator"     // the broker that coordinates a group or a transactional id
 )
 
 // These fields compare what brokers do with what the metadata assigns to them: see Observation.ComparesReplicas.
@@ -46,11 +47,11 @@ func AllFields() []Field { return append(Fields(), ReplicaFields()...) }
 func Fields() []Field {
 	return []Field{
 		FieldTopic, FieldTopicID, FieldPartitionCount, FieldLeader, FieldReplicas, FieldISR, FieldBroker,
-		FieldTopicConfig, FieldBrokerConfig, FieldACL, FieldQuota,
+		FieldTopicConfig, FieldBrokerConfig, FieldACL, FieldQuota, FieldCoordinator,
 	}
 }
 
-// SettingFields returns the fields that a copy keeps in its Settings.
+// SettingFields returns the settings that ZooKeeper and the metadata log store.
 func SettingFields() []Field {
 	return []Field{FieldTopicConfig, FieldBrokerConfig, FieldACL, FieldQuota}
 }
@@ -68,6 +69,7 @@ var fieldNames = map[Field]struct{ one, all string }{
 	FieldBrokerConfig:   {"config", "broker configs"},
 	FieldACL:            {"ACL", "ACLs"},
 	FieldQuota:          {"quota", "quotas"},
+	FieldCoordinator:    {"coordinator", "coordinators"},
 	FieldReplicaTopicID: {"topic id on disk", "topic ids on disk"},
 	FieldActingLeader:   {"acting leader", "acting leaders"},
 	FieldReplicaLog:     {"log", "replicas on disk"},
@@ -76,6 +78,9 @@ var fieldNames = map[Field]struct{ one, all string }{
 
 // Plural returns the name of all items of the field, such as "topic ids".
 func (f Field) Plural() string { return fieldNames[f].all }
+
+// IsSetting reports whether a copy keeps the field in its Settings.
+func (f Field) IsSetting() bool { return f == FieldCoordinator || slices.Contains(SettingFields(), f) }
 
 func (f Field) isOfPartition() bool {
 	return f == FieldLeader || f == FieldReplicas || f == FieldISR || f.isOfReplica()

@@ -16,23 +16,27 @@ func (c *comparison) chooseListener() {
 		}
 	}
 	matches := map[string]int{}
-	hasListeners := false
+	listeners := map[string]bool{}
 	for _, held := range c.Copies {
 		for _, r := range held.Brokers {
 			for listener, address := range r.Addresses {
-				hasListeners = hasListeners || listener != ""
+				listeners[listener] = true
 				if listener != "" && answered[address] {
 					matches[listener]++
 				}
 			}
 		}
 	}
+	delete(listeners, "")
 	switch {
 	case len(matches) > 0:
 		c.listener = slices.MaxFunc(slices.Sorted(maps.Keys(matches)), func(a, b string) int { return cmp.Compare(matches[a], matches[b]) })
+		delete(listeners, c.listener)
+		c.result.Listener = c.listener
+		c.result.OtherListeners = slices.Sorted(maps.Keys(listeners))
 	case c.MayHaveProxy:
 		c.listener = noListener
-		c.result.SkippedAddresses = hasListeners
+		c.result.SkippedAddresses = len(listeners) > 0
 	default:
 		c.listener = allListeners
 	}

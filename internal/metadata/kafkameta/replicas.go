@@ -1,6 +1,7 @@
 package kafkameta
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -19,23 +20,34 @@ type PartitionName struct {
 // String returns the name as Kafka writes it, such as "orders-0".
 func (n PartitionName) String() string { return n.Topic + "-" + strconv.Itoa(int(n.Index)) }
 
-// Replicas is what one broker does with the partitions of some topics. A nil map means that the broker does not tell.
+// Replicas is what one broker does with the partitions of some topics. Apart from LogSizes, each map has an entry only if
+// the broker has answered about that partition.
 type Replicas struct {
 	Broker int32
-	// LogSizes has each partition of which the broker has a log.
+	// LogSizes has each partition of which the broker has a log. It is nil if the broker has not listed its logs.
 	LogSizes map[PartitionName]int64
-	// Leads has the partitions that the broker serves as their leader.
+	// Leads says whether the broker serves a partition as its leader.
 	Leads map[PartitionName]bool
-	// HasSameTopicID says for some replicas whether their logs have the topic id that is in the broker's metadata.
+	// HasSameTopicID says whether the log of a replica has the topic id that is in the broker's metadata.
 	HasSameTopicID map[PartitionName]bool
-	// EndOffsets has the end of the log of each replica that is out of sync.
+	// EndOffsets has the end of the log on each replica that is out of sync, and on its leader. It is -1 for a replica that is not running.
 	EndOffsets map[PartitionName]int64
 	// Offline has the replicas that the metadata knows to be in a failed log folder. Nothing is expected of them.
 	Offline map[PartitionName]bool
+	// IsFenced means that the broker is not expected to be in any ISR.
+	IsFenced bool
+	// MayBeObserver makes a replica that is outside the ISR, but has all records, one of Result.Observers and no difference.
+	MayBeObserver bool
 }
 
-// StrayLog is a log that a broker has, although the metadata does not assign the partition to it.
-type StrayLog struct {
+// lacksLog reports whether the broker is known to have no log of a partition.
+func (r *Replicas) lacksLog(name PartitionName) bool {
+	_, hasLog := r.LogSizes[name]
+	return r.LogSizes != nil && !hasLog
+}
+
+// Replica is a partition on one broker.
+type Replica struct {
 	Broker    Source
 	Partition PartitionName
 }
@@ -59,7 +71,7 @@ var brokersMetadata = Source{Controller, "metadata"}
 // assignment is what the metadata says about a partition.
 type assignment struct {
 	PartitionName
-	source Source
+	source, witness Source
 	// topic and state are nil if the topic or the partition does not exist.
 	topic *Topic
 	state *Partition
@@ -97,12 +109,9 @@ func (c *comparison) compareReplicas() {
 		assigned := c.findAssignment(name, slices.Concat(differences[PartitionName{name.Topic, wholeTopic}], differences[name]), brokers[0])
 		// Kafka ignores the controller's orders for a replica with another topic id, so its role would only repeat that.
 		idsAgree := c.compareTopicIDs(assigned, brokers)
-		hasActingLeader := c.compareActingLeaders(assigned, brokers, idsAgree)
+		leader := c.compareActingLeaders(assigned, brokers, idsAgree)
 		c.compareLogs(assigned, brokers)
-		// A follower cannot be blamed for being out of sync if there is no leader to follow.
-		if idsAgree && hasActingLeader {
-			c.compareISR(assigned, brokers)
-		}
+		c.compareISR(assigned, brokers, leader)
 	}
 }
 
@@ -116,6 +125,7 @@ func (c *comparison) findAssignment(name PartitionName, differences []Difference
 		assigned.source = c.Authority.Source
 	case len(differences) > 0:
 		reference = c.Copies[slices.IndexFunc(c.Copies, func(held *Copy) bool { return held.Source == differences[0].Reference })]
+		assigned.witness = reference.Source
 	}
 	assigned.topic = reference.Topics[name.Topic]
 	assigned.state = assigned.topic.Partition(name.Index)
@@ -130,7 +140,7 @@ func (c *comparison) findAssignment(name PartitionName, differences []Difference
 	return assigned
 }
 
-// partitionsWithReplicas returns the partitions to compare: those that a broker lists, or has a log of.
+// partitionsWithReplicas returns the partitions to compare: those that a broker lists or has a log of, and those that differed before.
 func (c *comparison) partitionsWithReplicas(brokers []*Copy) map[PartitionName]bool {
 	names := map[PartitionName]bool{}
 	for _, held := range brokers {
@@ -139,116 +149,173 @@ func (c *comparison) partitionsWithReplicas(brokers []*Copy) map[PartitionName]b
 			names[name] = true
 		}
 	}
+	for item := range c.watched {
+		if item.Field.isOfReplica() && len(brokers) > 0 {
+			names[PartitionName{item.Topic, item.Number}] = true
+		}
+	}
 	maps.DeleteFunc(names, func(name PartitionName, _ bool) bool {
-		return !c.ComparesReplicas(name.Topic) || (c.Includes != nil && !c.Includes(name.Topic))
+		return !c.ComparesReplicas(name.Topic) || !c.includes(name.Topic)
 	})
 	return names
 }
 
-// compareTopicIDs reports whether no replica is known to have another topic id than the metadata.
-func (c *comparison) compareTopicIDs(assigned assignment, brokers []*Copy) bool {
-	if !assigned.topic.hasID() {
-		return true
+// replicaCheck is the outcome of one check of what a broker does. Its zero value means unknown.
+type replicaCheck struct {
+	state checkState
+	// value is what a table shows, or "". deviation has the details if the broker differs.
+	value     string
+	deviation deviation
+}
+
+func answeredCheck(value string, isRight bool) replicaCheck {
+	if isRight {
+		return replicaCheck{state: checkAgrees, value: value}
 	}
-	d := assigned.newDifference(FieldReplicaTopicID, assigned.topic.ID)
+	return replicaCheck{state: checkDiffers, value: value, deviation: deviation{cause: orderUnknown}}
+}
+
+// checkEachBroker makes the check of one item for each broker, accounts for all outcomes, and reports whether none differs.
+func (c *comparison) checkEachBroker(d Difference, brokers []*Copy, check func(*Copy) replicaCheck) bool {
+	c.noteCleared(d.Item, d.Reference)
 	for _, held := range brokers {
-		isSame, isKnown := held.Replicas.HasSameTopicID[assigned.PartitionName]
-		if isKnown && !assigned.hasMisinformed(held) {
-			d.addCell(Cell{held.Source, choose(isSame, sameID, otherID)}, isSame)
+		outcome := check(held)
+		cell := Cell{held.Source, outcome.value}
+		if cell.Value != "" {
+			d.Cells = append(d.Cells, cell)
+		}
+		switch outcome.state {
+		case checkUnknown:
+			c.noteUnanswered(held, d.Item)
+		case checkPostponed:
+			c.noteUnknown(held, d.Item, postponed)
+		case checkNotOwed, checkAgrees:
+			c.noteCleared(d.Item, held.Source)
+		case checkDiffers:
+			outcome.deviation.Cell = cell
+			d.deviations = append(d.deviations, outcome.deviation)
 		}
 	}
-	c.addResult(d)
+	if len(d.Cells) > 1 {
+		c.result.Compared[d.Item.Field]++
+	}
+	if d.deviations != nil {
+		d.classifyByWorstDeviation()
+		c.result.Differences = append(c.result.Differences, d)
+	}
 	return d.deviations == nil
 }
 
-// compareActingLeaders reports whether the partition has a leader, and nothing shows that this broker refuses its role.
-func (c *comparison) compareActingLeaders(assigned assignment, brokers []*Copy, expectsLeader bool) (hasActingLeader bool) {
-	leader := NoLeader
+// compareTopicIDs reports whether no replica is known to have another topic id than the metadata.
+func (c *comparison) compareTopicIDs(assigned assignment, brokers []*Copy) bool {
+	id := ""
+	if assigned.topic.hasID() {
+		id = assigned.topic.ID
+	}
+	return c.checkEachBroker(assigned.newDifference(FieldReplicaTopicID, id), brokers, func(held *Copy) replicaCheck {
+		isSame, isKnown := held.Replicas.HasSameTopicID[assigned.PartitionName]
+		switch {
+		case id == "" || !assigned.isOn(held):
+			return replicaCheck{state: checkNotOwed}
+		case assigned.hasMisinformed(held), !isKnown && held.Replicas.lacksLog(assigned.PartitionName):
+			return replicaCheck{state: checkPostponed}
+		case isKnown:
+			return answeredCheck(choose(isSame, sameID, otherID), isSame)
+		}
+		return replicaCheck{}
+	})
+}
+
+// compareActingLeaders returns the elected leader, or nil unless that broker is seen to lead and can be followed.
+func (c *comparison) compareActingLeaders(assigned assignment, brokers []*Copy, idsAgree bool) (leader *Copy) {
 	expected := unassigned
 	if assigned.state != nil {
-		leader = assigned.state.Leader
-		expected = noLeaderText
+		expected = choose(assigned.state.Leader >= 0, strconv.Itoa(int(assigned.state.Leader)), noLeaderText)
 	}
-	if leader >= 0 {
-		expected = strconv.Itoa(int(leader))
-		hasActingLeader = true
-	}
+	isElected := func(held *Copy) bool { return assigned.state != nil && held.Replicas.Broker == assigned.state.Leader }
 	// If not even the elected broker knows of its election, nobody was deposed yet.
 	electionIsUnknown := slices.ContainsFunc(brokers, func(held *Copy) bool {
-		return held.Replicas.Broker == leader && assigned.hasMisinformed(held) && !held.Replicas.Leads[assigned.PartitionName]
+		return isElected(held) && assigned.hasMisinformed(held) && !held.Replicas.Leads[assigned.PartitionName]
 	})
-	d := assigned.newDifference(FieldActingLeader, expected)
-	for _, held := range brokers {
-		if held.Replicas.Leads == nil {
-			continue
+	c.checkEachBroker(assigned.newDifference(FieldActingLeader, expected), brokers, func(held *Copy) replicaCheck {
+		isLeader, isKnown := held.Replicas.Leads[assigned.PartitionName]
+		isKnown = isKnown || held.Replicas.lacksLog(assigned.PartitionName)
+		if isElected(held) && isLeader && idsAgree {
+			leader = held
 		}
-		isLeader := held.Replicas.Leads[assigned.PartitionName]
-		isElected := held.Replicas.Broker == leader
-		cell := Cell{held.Source, choose(isLeader, leads, doesNotLead)}
-		if isElected && !isLeader {
-			hasActingLeader = false
-		}
+		outcome := answeredCheck(choose(isLeader, leads, doesNotLead), isLeader == isElected(held))
 		switch {
-		case assigned.hasMisinformed(held) && (!isLeader || isElected || electionIsUnknown):
-			d.addCell(cell, true)
+		case !isKnown:
+			return replicaCheck{}
+		case outcome.state == checkAgrees:
+		case isElected(held) && !idsAgree, assigned.hasMisinformed(held) && electionIsUnknown:
+			outcome.state = checkPostponed
 		case assigned.hasMisinformed(held):
 			// A deposed leader is reported even so, because it loses writes. It has the class of its metadata.
-			v := assigned.misinformed[held.Source]
-			v.Cell = cell
-			d.Cells = append(d.Cells, cell)
-			d.deviations = append(d.deviations, v)
-		default:
-			d.addCell(cell, isLeader == isElected || (isElected && !expectsLeader))
+			outcome.deviation = assigned.misinformed[held.Source]
 		}
-	}
-	c.addResult(d)
-	return hasActingLeader
+		return outcome
+	})
+	return leader
 }
 
 func (c *comparison) compareLogs(assigned assignment, brokers []*Copy) {
-	var replicas []int32
 	expected := unassigned
 	if assigned.state != nil {
-		replicas = assigned.state.Replicas
-		expected = "on " + formatBrokerSet(replicas)
+		expected = "on " + formatBrokerSet(assigned.state.Replicas)
 	}
-	d := assigned.newDifference(FieldReplicaLog, expected)
-	for _, held := range brokers {
-		if held.Replicas.LogSizes == nil || !assigned.isExpectedOf(held) {
-			continue
-		}
+	c.checkEachBroker(assigned.newDifference(FieldReplicaLog, expected), brokers, func(held *Copy) replicaCheck {
 		_, hasLog := held.Replicas.LogSizes[assigned.PartitionName]
-		isAssigned := slices.Contains(replicas, held.Replicas.Broker)
+		isStray := hasLog && !assigned.isOn(held)
 		usesZooKeeper := held.NextOffset == 0
-		if hasLog && !isAssigned && usesZooKeeper && c.ExpectsStrayLogs {
-			c.result.StrayLogs = append(c.result.StrayLogs, StrayLog{held.Source, assigned.PartitionName})
-			continue
+		switch {
+		case held.Replicas.LogSizes == nil:
+			return replicaCheck{}
+		// While any copy disagrees about the partition, a log that looks stray may be one that is needed.
+		case !assigned.isExpectedOf(held), isStray && len(assigned.misinformed) > 0:
+			return replicaCheck{state: checkPostponed}
+		case isStray && usesZooKeeper && c.ExpectsStrayLogs:
+			c.result.StrayLogs = append(c.result.StrayLogs, Replica{held.Source, assigned.PartitionName})
+			return replicaCheck{state: checkNotOwed}
 		}
-		d.addCell(Cell{held.Source, choose(hasLog, Exists, Missing)}, hasLog == isAssigned)
-	}
-	c.addResult(d)
+		return answeredCheck(choose(hasLog, Exists, Missing), hasLog == assigned.isOn(held))
+	})
 }
 
-// compareISR finds the replicas that are out of sync, although their brokers and the leader have answered.
-func (c *comparison) compareISR(assigned assignment, brokers []*Copy) {
-	p := assigned.state
-	if p.ISR == nil || !slices.ContainsFunc(brokers, func(held *Copy) bool { return held.Replicas.Broker == p.Leader }) {
-		return
-	}
+// compareISR finds the replicas that are out of sync. None is blamed if there is no leader to follow.
+func (c *comparison) compareISR(assigned assignment, brokers []*Copy, leader *Copy) {
+	p := cmp.Or(assigned.state, &Partition{})
 	d := assigned.newDifference(FieldShortISR, formatBrokerSet(p.ISR)+" of "+formatBrokerSet(p.Replicas))
-	for _, held := range brokers {
-		id := held.Replicas.Broker
-		if held.Replicas.EndOffsets == nil || !slices.Contains(p.Replicas, id) || !assigned.isExpectedOf(held) {
-			continue
-		}
-		cell := Cell{held.Source, inSync}
-		if !slices.Contains(p.ISR, id) {
-			cell.Value = notInSync
-			d.deviations = append(d.deviations, deviation{Cell: cell, cause: outOfSync, progress: held.Replicas.EndOffsets[assigned.PartitionName]})
-		}
-		d.Cells = append(d.Cells, cell)
+	var leaderEnd int64
+	hasLeaderEnd := false
+	if leader != nil {
+		d.Leader = leader.Source
+		leaderEnd, hasLeaderEnd = leader.Replicas.EndOffsets[assigned.PartitionName]
 	}
-	c.addResult(d)
+	c.checkEachBroker(d, brokers, func(held *Copy) replicaCheck {
+		end, isKnown := held.Replicas.EndOffsets[assigned.PartitionName]
+		switch {
+		case !assigned.isOn(held):
+			return replicaCheck{state: checkNotOwed}
+		case p.ISR == nil, !assigned.isExpectedOf(held):
+			return replicaCheck{state: checkPostponed}
+		case slices.Contains(p.ISR, held.Replicas.Broker):
+			return answeredCheck(inSync, true)
+		case leader == nil, held.Replicas.IsFenced, held.Replicas.lacksLog(assigned.PartitionName):
+			return replicaCheck{state: checkPostponed}
+		case !isKnown:
+			return replicaCheck{}
+		case held.Replicas.MayBeObserver && hasLeaderEnd && end == leaderEnd:
+			c.result.Observers = append(c.result.Observers, Replica{held.Source, assigned.PartitionName})
+			return replicaCheck{state: checkNotOwed}
+		}
+		return replicaCheck{state: checkDiffers, value: notInSync, deviation: deviation{cause: outOfSync, progress: end}}
+	})
+}
+
+// isOn reports whether a broker should have a replica of the partition.
+func (a assignment) isOn(broker *Copy) bool {
+	return a.state != nil && slices.Contains(a.state.Replicas, broker.Replicas.Broker)
 }
 
 func (a assignment) hasMisinformed(broker *Copy) bool {
@@ -263,15 +330,7 @@ func (a assignment) isExpectedOf(broker *Copy) bool {
 
 // newDifference returns a difference that has only the cell of the reference so far.
 func (a assignment) newDifference(field Field, expected string) Difference {
-	return Difference{Item: Item{Field: field, Topic: a.Topic, Number: a.Index}, Reference: a.source, Cells: []Cell{{a.source, expected}}}
-}
-
-// addCell adds what a broker does, and a deviation unless that is right.
-func (d *Difference) addCell(cell Cell, isRight bool) {
-	d.Cells = append(d.Cells, cell)
-	if !isRight {
-		d.deviations = append(d.deviations, deviation{Cell: cell, cause: orderUnknown})
-	}
+	return Difference{Item: Item{Field: field, Topic: a.Topic, Number: a.Index}, Reference: a.source, witness: a.witness, Cells: []Cell{{a.source, expected}}}
 }
 
 func choose(condition bool, ifTrue, ifFalse string) string {
@@ -279,15 +338,4 @@ func choose(condition bool, ifTrue, ifFalse string) string {
 		return ifTrue
 	}
 	return ifFalse
-}
-
-// addResult counts an item as compared if a broker has a value for it, and keeps the difference if one deviates.
-func (c *comparison) addResult(d Difference) {
-	if len(d.Cells) > 1 {
-		c.result.Compared[d.Item.Field]++
-	}
-	if d.deviations != nil {
-		d.classifyByWorstDeviation()
-		c.result.Differences = append(c.result.Differences, d)
-	}
 }

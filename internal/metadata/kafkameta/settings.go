@@ -10,7 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/text/secrets"
 )
 
-// ZooKeeper and the metadata log spell settings differently. The readers of both use the functions of this file, so
+// ZooKeeper, the metadata log and brokers spell settings differently. All their readers use the functions of this file, so
 // that equal settings get equal items and values.
 
 // TopicConfig returns the item of a topic's config.
@@ -18,10 +18,12 @@ func TopicConfig(topic, key string) Item {
 	return Item{Field: FieldTopicConfig, Topic: topic, Key: key}
 }
 
+const allBrokers = "all brokers"
+
 // BrokerConfig returns the item of a broker's dynamic config. An empty broker stands for the default of all brokers.
 func BrokerConfig(broker, key string) Item {
 	if broker == "" {
-		return Item{Field: FieldBrokerConfig, Owner: "all brokers", Key: key}
+		return Item{Field: FieldBrokerConfig, Owner: allBrokers, Key: key}
 	}
 	return Item{Field: FieldBrokerConfig, Owner: "broker " + broker, Key: key}
 }
@@ -36,23 +38,68 @@ var encryptedConfigs = []string{
 // fingerprintSeed differs in each process, so a fingerprint in a report does not help to guess a value.
 var fingerprintSeed = maphash.MakeSeed()
 
+// HiddenValue is the value of a config of which only the presence is known.
+const HiddenValue = "set (hidden)"
+
 // ConfigValue returns what a copy keeps in place of a config's value, which may be a secret. Of a password, only its
 // presence is kept. A plugin may have secrets under any name in a broker's config, so every text there is replaced by a
 // fingerprint, which still shows whether two copies agree.
 func ConfigValue(item Item, value string) string {
 	isEncrypted := slices.ContainsFunc(encryptedConfigs, func(name string) bool { return strings.HasSuffix(item.Key, name) })
 	if isEncrypted {
-		return "set (hidden)"
+		return HiddenValue
 	}
-	_, notNumber := strconv.ParseFloat(value, 64)
-	isText := notNumber != nil && value != "true" && value != "false"
+	normal := NormalizeConfig(value)
+	_, notNumber := strconv.ParseFloat(normal, 64)
+	isText := notNumber != nil && normal != "true" && normal != "false"
 	if secrets.IsSecretKey(item.Key) || (isText && item.Field == FieldBrokerConfig) {
-		return fmt.Sprintf("hidden #%08x", uint32(maphash.String(fingerprintSeed, value)))
+		return fmt.Sprintf("hidden #%08x", uint32(maphash.String(fingerprintSeed, normal)))
 	}
 	if value == "" || value == Missing {
 		return strconv.Quote(value)
 	}
 	return value
+}
+
+// NormalizeConfig returns the same text for all spellings of a value. Stores keep what the user wrote, such as "0.50" or
+// "compact, delete", and brokers print what they have parsed.
+func NormalizeConfig(value string) string {
+	var parts []string
+	for part := range strings.SplitSeq(value, ",") {
+		part = strings.TrimSpace(part)
+		integer, notInteger := strconv.ParseInt(part, 10, 64)
+		number, notNumber := strconv.ParseFloat(part, 64)
+		switch {
+		case notInteger == nil:
+			part = strconv.FormatInt(integer, 10)
+		case notNumber == nil:
+			part = strconv.FormatFloat(number, 'f', -1, 64)
+		case strings.EqualFold(part, "true"), strings.EqualFold(part, "false"):
+			part = strings.ToLower(part)
+		}
+		parts = append(parts, part)
+	}
+	slices.Sort(parts)
+	return strings.Join(slices.Compact(parts), ",")
+}
+
+// CoordinatorKind describes the coordinators of groups, or those of transactions.
+type CoordinatorKind struct {
+	// Topic is the internal topic whose leaders are the coordinators.
+	Topic string
+	// KeyName says what they coordinate, and KeyType is its number in a FindCoordinator request.
+	KeyName string
+	KeyType int8
+}
+
+// CoordinatorKinds returns both kinds.
+func CoordinatorKinds() []CoordinatorKind {
+	return []CoordinatorKind{{"__consumer_offsets", "group", 0}, {"__transaction_state", "transactional id", 1}}
+}
+
+// Item returns the item of the coordinator of one group or transactional id.
+func (k CoordinatorKind) Item(key string) Item {
+	return Item{Field: FieldCoordinator, Topic: k.Topic, Owner: k.KeyName + " " + key}
 }
 
 // QuotaEntity is one part of who a quota applies to. Type is "user", "client-id" or "ip".

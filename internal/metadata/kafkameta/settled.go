@@ -87,6 +87,7 @@ func (s *Settled) UnmarshalJSON(text []byte) error {
 			return fmt.Errorf("the difference on the %s names no copy that differs", d.Item)
 		}
 		d.Reference.Kind = kinds[d.Reference.Name]
+		d.Leader.Kind = kinds[d.Leader.Name]
 		for j := range d.Cells {
 			d.Cells[j].Source.Kind = kinds[d.Cells[j].Source.Name]
 		}
@@ -147,6 +148,9 @@ func (s *Settled) FindingKind() string {
 	}
 	return string(s.Differences[0].Item.Field)
 }
+
+// Remedies returns the remedies for the differences that no hazard explains.
+func (s *Settled) Remedies() []string { return Remedies(s.Differences, s.Hazards...) }
 
 // Lasted returns for how long all differences were seen. There must be one.
 func (s *Settled) Lasted() time.Duration {

@@ -78,18 +78,18 @@ func (d *Difference) itemInSentence() string {
 // Summaries returns one sentence for all differences that have the same class and concern the same copies, the most
 // serious first. Each way in which brokers act against the metadata has a sentence of its own, before the others.
 func Summaries(differences []Difference) (sentences []string) {
-	var ofReplicas, ofMetadata [][]Difference
+	var ofBehaviour, ofMetadata [][]Difference
 	for _, d := range bySeriousness(differences) {
-		if d.Item.Field.isOfReplica() {
-			ofReplicas = addToGroup(ofReplicas, d)
+		if d.isOfBehaviour() {
+			ofBehaviour = addToGroup(ofBehaviour, d)
 		} else {
 			ofMetadata = addToGroup(ofMetadata, d)
 		}
 	}
-	for _, group := range ofReplicas {
+	for _, group := range ofBehaviour {
 		finding := group[0].Finding()
 		if len(group) > 1 {
-			finding += " (and " + english.Count(len(group)-1, "more partition") + ")"
+			finding += " (and " + english.Count(len(group)-1, choose(group[0].Item.Field.isOfReplica(), "more partition", "more item")) + ")"
 		}
 		sentences = append(sentences, group[0].withDurationAndClass(finding))
 	}
@@ -99,10 +99,16 @@ func Summaries(differences []Difference) (sentences []string) {
 	return sentences
 }
 
+// isOfBehaviour reports whether a difference is about what a broker does, and not about what it knows.
+func (d *Difference) isOfBehaviour() bool {
+	return d.Item.Field.isOfReplica() || d.Item.Field == FieldCoordinator || d.IsUnapplied
+}
+
 func addToGroup(groups [][]Difference, d Difference) [][]Difference {
 	position := slices.IndexFunc(groups, func(group []Difference) bool {
 		first := &group[0]
-		isSameKind := !d.Item.Field.isOfReplica() || (first.Item.Field == d.Item.Field && first.ValueIn(first.Differing[0]) == d.ValueIn(d.Differing[0]))
+		isSameWay := !d.Item.Field.isOfReplica() || first.ValueIn(first.Differing[0]) == d.ValueIn(d.Differing[0])
+		isSameKind := !d.isOfBehaviour() || (first.Item.Field == d.Item.Field && isSameWay)
 		return isSameKind && first.Class == d.Class && first.Reference == d.Reference && slices.Equal(first.Differing, d.Differing)
 	})
 	if position < 0 {

@@ -1,6 +1,7 @@
 package kafkameta
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -17,10 +18,12 @@ const (
 	minSettledDelay = 10 * time.Second
 	// maxCatchUpPause is how long a follower that is catching up may copy nothing. A throttle pauses it for up to 11 s.
 	maxCatchUpPause = 15 * time.Second
+	// maxUnverifiedAge is how long a deviation that was never confirmed is remembered while it cannot be checked again.
+	maxUnverifiedAge = 10 * time.Minute
 )
 
-// Tracker follows differences from one observation to the next. Each observation must cover the items that differed
-// in the previous one, because an item that is left out counts as repaired.
+// Tracker follows differences from one observation to the next. A difference ends only when its item is seen to agree, or
+// is gone. Observation.Includes must select the topics of OpenItems, unless they are hidden or being deleted.
 type Tracker struct {
 	// MaxDelay is how long a copy may keep a value that differs from the reference.
 	MaxDelay time.Duration
@@ -48,15 +51,22 @@ type trackedDeviation struct {
 	progress    int64
 	reference   Source
 	since       time.Duration
+	seenAt      time.Duration
 	sightings   int
 	proofs      int // sightings in a row that proved a divergence
 	isConfirmed bool
+	// wasConfirmed stays set if the copy changes to another wrong value, which has to be confirmed anew.
+	wasConfirmed bool
 }
 
 // Next compares an observation that was read between two times. It sets IsBehind in its copies, and For and IsConfirmed in
 // the differences.
 func (t *Tracker) Next(o Observation, began, ended time.Duration) Result {
 	t.markCopiesBehind(o.Copies)
+	o.watched = map[Item]bool{}
+	for key := range t.open {
+		o.watched[key.item] = true
+	}
 	result := Compare(o)
 	t.noteCopying(result.Differences, ended)
 	open := map[deviationKey]*trackedDeviation{}
@@ -66,28 +76,42 @@ func (t *Tracker) Next(o Observation, began, ended time.Duration) Result {
 			key := deviationKey{d.Item, v.Source}
 			tracked := t.open[key]
 			if tracked == nil || tracked.value != v.Value || tracked.progress != v.progress {
-				tracked = &trackedDeviation{value: v.Value, progress: v.progress, since: ended}
+				tracked = &trackedDeviation{value: v.Value, progress: v.progress, since: ended, wasConfirmed: tracked != nil && tracked.wasConfirmed}
 			}
 			// A broker that catches up on many partitions takes them in turns, so its progress on any of them counts.
 			if v.cause == outOfSync && !tracked.isConfirmed {
 				tracked.since = max(tracked.since, t.copiedAt[v.Source])
 			}
-			tracked.reference = d.Reference
+			tracked.reference = cmp.Or(d.witness, d.Reference)
+			tracked.seenAt = ended
 			open[key] = tracked
 		}
 		t.countSighting(d, open, began)
 		d.IsCatchingUp = !d.IsConfirmed && !slices.ContainsFunc(d.deviations, func(v deviation) bool { return !t.isCatchingUp(v, began) })
 	}
+	result.Unverified = map[Item]time.Duration{}
 	for key, tracked := range t.open {
-		wasNotCompared := slices.Contains(o.Unread, key.source) || slices.Contains(o.Unread, tracked.reference)
-		if open[key] == nil && wasNotCompared {
+		isForgotten := !tracked.wasConfirmed && ended-tracked.seenAt > maxUnverifiedAge
+		if open[key] == nil && !isForgotten && !isOver(key, tracked.reference, &o, &result) {
 			tracked.since += ended - t.previousEnd // the time without an answer does not count
 			open[key] = tracked
+			result.Unverified[key.item] = max(result.Unverified[key.item], ended-tracked.seenAt)
 		}
 	}
 	t.open = open
 	t.previousEnd = ended
 	return result
+}
+
+// isOver reports whether an observation shows the end of a deviation. It is not enough that the copy agrees with some others,
+// which may be as wrong. The authority or the former reference must be among them.
+func isOver(key deviationKey, reference Source, o *Observation, result *Result) bool {
+	hasLeft := func(source Source) bool {
+		return !slices.Contains(o.Unread, source) && !slices.ContainsFunc(o.Copies, func(held *Copy) bool { return held.Source == source })
+	}
+	isCleared := func(source Source) bool { return result.cleared[deviationKey{key.item, source}] }
+	hasWitness := isCleared(reference) || hasLeft(reference) || (o.Authority != nil && isCleared(o.Authority.Source))
+	return hasLeft(key.source) || (isCleared(key.source) && hasWitness)
 }
 
 // noteCopying updates copiedAt.
@@ -138,6 +162,7 @@ func (t *Tracker) countSighting(d *Difference, open map[deviationKey]*trackedDev
 		if !tracked.isConfirmed {
 			continue
 		}
+		tracked.wasConfirmed = true
 		d.HasOtherLog = d.HasOtherLog || (v.isCaughtUp && causes[v.cause].class != Lag)
 		v.cause = t.lastingCause(v.cause)
 		confirmed = append(confirmed, v)
@@ -154,6 +179,8 @@ func (t *Tracker) lastingCause(first deviationCause) deviationCause {
 	switch {
 	case first == outOfSync:
 		return neverInSync
+	case first == notApplied:
+		return neverApplied
 	case first == orderUnknown, first == aheadOfAuthority, t.IsHealed && first == beforeLogStart:
 		return outlastedDelay
 	case t.IsHealed && causes[first].class == Lag:
@@ -172,12 +199,12 @@ func (t *Tracker) maxDelayOf(d *Difference) time.Duration {
 	return max(delay-t.HealedFor, min(delay, minSettledDelay))
 }
 
-// OpenItems returns the items that the next observation must cover, and whether a difference on each is confirmed.
+// OpenItems returns the items that the next observation must cover, and whether a difference on each was confirmed.
 // These include the items of copies that could not be read since.
 func (t *Tracker) OpenItems() map[Item]bool {
 	items := map[Item]bool{}
 	for key, tracked := range t.open {
-		items[key.item] = items[key.item] || tracked.isConfirmed
+		items[key.item] = items[key.item] || tracked.wasConfirmed
 	}
 	return items
 }

@@ -35,8 +35,12 @@ func (c *Copy) valueOf(item Item, listener string) string {
 			return Missing
 		}
 		return ""
+	case FieldCoordinator:
+		return c.Settings[item]
 	case FieldTopicConfig, FieldBrokerConfig, FieldACL, FieldQuota:
-		if !slices.Contains(c.SettingFields, item.Field) {
+		isOfOtherBroker := c.Replicas != nil && item.Field == FieldBrokerConfig && item.Owner != allBrokers &&
+			item != BrokerConfig(strconv.Itoa(int(c.Replicas.Broker)), item.Key)
+		if isOfOtherBroker || !c.hasDescribed(Subject{item.Field, item.Topic}) {
 			return ""
 		}
 		value, isSet := c.Settings[item]

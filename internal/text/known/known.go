@@ -11,6 +11,8 @@ type Behaviour struct {
 	StaleLeaderFix   string
 	// LossFix says how to keep acknowledged writes.
 	LossFix string
+	// PathNeedingNewLeader is a path on which no read succeeds until the leader of a key has changed, or "".
+	PathNeedingNewLeader string
 	// LosesInFailover is set if a failover can lose acknowledged writes, whatever the system's settings are.
 	LosesInFailover bool
 }
@@ -49,10 +51,11 @@ var (
 		StaleLeaderFix:   "Let clients remember the highest revision and refuse older ones, and write with the revision that was read (Update).",
 	}
 	Kafka = Behaviour{
-		Product:          "Kafka",
-		StaleLeaderPaths: []string{"fetch", "broker", "role"},
-		StaleLeaderFix:   "No setting prevents it. Let clients ask several brokers who leads, and trust the highest leader epoch.",
-		LossFix:          "Check that producers use acks=all, that min.insync.replicas is at least 2, and that unclean.leader.election.enable is false.",
+		Product:              "Kafka",
+		StaleLeaderPaths:     []string{"fetch", "broker", "role"},
+		PathNeedingNewLeader: "role",
+		StaleLeaderFix:       "No setting prevents it. Let clients ask several brokers who leads, and trust the highest leader epoch.",
+		LossFix:              "Check that producers use acks=all, that min.insync.replicas is at least 2, and that unclean.leader.election.enable is false.",
 	}
 )
 

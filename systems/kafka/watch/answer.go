@@ -13,14 +13,20 @@ type Answer struct {
 	Silence string
 	// NotAsked means that the broker got no request, because it has no known address of its own. Silence then says so.
 	NotAsked bool
+	// IsMisrouted means that the broker's address leads to the broker AnsweredBy. Silence then says so.
+	IsMisrouted bool
+	AnsweredBy  int32
 	// Version is the version of Kafka's Metadata response. It has leader epochs from 7
 	// on.
 	Version int16
 	// Offset is how far the broker has applied the metadata log; None if there is no such log.
 	Offset int64
 	Topics []Topic
-	// Roles are the answers about the partitions of Judge.Suspects.
-	Roles []Role
+	// FailedTopics are the topics for which the broker gave an error, such as a refusal. It may or may not have them.
+	FailedTopics []string
+	// Roles are the answers about the partitions of Judge.Suspects. UnknownRoles has those that got an error or no answer.
+	Roles        []Role
+	UnknownRoles []Suspect
 }
 
 // Topic is a topic as a broker describes it.

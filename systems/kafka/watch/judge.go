@@ -24,6 +24,8 @@ type Judge struct {
 	// late has since when brokers have named old leaders without a break, if that was shown.
 	late  map[int32]time.Duration
 	found [kinds]int
+	// misrouted has the brokers whose addresses led to another broker in the previous round.
+	misrouted map[int32]wrong
 	// restored counts partitions whose epochs started again on all brokers.
 	restored int
 	// guesses reports that brokers of this product choose themselves which leader they
@@ -82,13 +84,14 @@ type spot struct {
 
 // wrong is a wrong answer that a broker repeats in consecutive rounds.
 type wrong struct {
-	topic       string
-	since, seen time.Duration // the first and the last time
-	last, times int           // the last round in which it was wrong, and the number of them
-	shown       bool
-	silent      bool // there was no answer in this round
-	said, known Partition
-	lag         time.Duration // a lower bound
+	topic        string
+	since, seen  time.Duration // the first and the last time
+	last, times  int           // the last round in which it was wrong, and the number of them
+	shown        bool
+	silent       bool // there was no answer in this round
+	isUnverified bool // the broker has answered, but not about this
+	said, known  Partition
+	lag          time.Duration // a lower bound
 }
 
 // forgetAfter is how long a topic is remembered that no broker lists.
@@ -135,17 +138,23 @@ func (j *Judge) RoundAbout(part Part, asked, arrived time.Duration, answers []An
 		j.compareTopics(c, heard)
 	}
 	j.learn(c, heard, arrived)
-	answered := map[int32]bool{}
+	answered := map[int32]*answerIndex{}
 	for _, a := range heard {
-		answered[a.Broker] = true
+		answered[a.Broker] = &answerIndex{Answer: a}
 	}
 	for s, w := range j.wrong {
-		if w.silent = !answered[s.broker] || len(heard) < 2; w.silent {
+		wasAsked := s.kind == BehindInLog || part.has(w.topic)
+		w.isUnverified = w.shown && w.last != j.round && answered[s.broker] != nil &&
+			(wasAsked && !j.isDisproved(s, w, answered[s.broker]) || !wasAsked && w.isUnverified)
+		if w.silent = answered[s.broker] == nil || len(heard) < 2; w.isUnverified {
+			w.silent = true
+			w.since += asked - j.before
+		} else if w.silent {
 			// A missing answer is neither wrong nor right, so its time does not count.
 			if w.since += asked - j.before; !w.shown || asked-w.seen >= longSilence {
 				delete(j.wrong, s)
 			}
-		} else if w.last != j.round && (s.kind == BehindInLog || part.has(w.topic)) {
+		} else if w.last != j.round && wasAsked {
 			delete(j.wrong, s) // a correct answer ends it
 		}
 	}
@@ -279,8 +288,8 @@ func (j *Judge) judgePartition(c common, broker int32, t *topic, n int32, p Part
 			t.former[seat{broker, n}] = p.Epoch
 		}
 	}
-	if c.ids && p.Epoch == own.Epoch && p.Leader >= 0 && own.Leader >= 0 && p.Leader != own.Leader {
-		j.guesses = true // the broker contradicts itself
+	if j.round <= firstRounds && c.ids && p.Epoch == own.Epoch && p.Leader >= 0 && own.Leader >= 0 && p.Leader != own.Leader {
+		j.guesses = true // the broker contradicts itself from the start
 	}
 	own.follow(p)
 

@@ -17,6 +17,9 @@ import (
 //	none     there is no topic
 //	2@7+40   the metadata log is applied up to 40
 //	2@7!3    it still serves partition 0 as its leader in epoch 3
+//	2@7!?    it gives an error when it is asked whether it does
+//	denied   it gives an error for the topic
+//	>1       its address leads to broker 1
 //	-        no answer
 //
 // "5x" before a round repeats it. It gives all kinds that were shown, as broker:kind, and the last state.
@@ -58,6 +61,13 @@ func answerOf(t *testing.T, broker int32, version int16, text string) Answer {
 		a.Silence = "gone"
 		return a
 	}
+	if text == "denied" {
+		a.FailedTopics = []string{"t"}
+		return a
+	}
+	if other, is := strings.CutPrefix(text, ">"); is {
+		return Answer{Broker: broker, Silence: "misrouted", IsMisrouted: true, AnsweredBy: number(other)}
+	}
 	if rest, offset, is := strings.Cut(text, "+"); is {
 		text, a.Offset = rest, int64(number(offset))
 	}
@@ -67,6 +77,10 @@ func answerOf(t *testing.T, broker int32, version int16, text string) Answer {
 	}
 	if version < 10 {
 		topic.ID = ID{}
+	}
+	if rest, is := strings.CutSuffix(text, "!?"); is {
+		text = rest
+		a.UnknownRoles = []Suspect{{Topic: "t", ID: topic.ID}}
 	}
 	if rest, epoch, is := strings.Cut(text, "!"); is {
 		text = rest
@@ -152,6 +166,7 @@ func TestWhatIsFound(t *testing.T) {
 
 		{"a broker that names two leaders for one epoch guesses", newest, []string{"1@5 1@5 1@5", "9x 1@5 1@5 2@5"}, "",
 			"cannot tell: leaders depend on who asks, so brokers of this product cannot contradict each other"},
+		{"but only from the start", newest, []string{"9x 1@5 1@5 1@5", "9x 1@5 1@5 2@5"}, "-1:two_leaders", "brokers disagree"},
 		{"so do brokers that differ everywhere from the first", newest, []string{"9x 1@0,1@0,1@0 2@0,2@0,2@0 3@0,3@0,3@0"}, "",
 			"cannot tell: leaders depend on who asks, so brokers of this product cannot contradict each other"},
 		{"one that knows nothing names the first replica, in epoch 0", newest, []string{"1@5 1@5 1@5", "1@5 1@5 2@5", "9x 1@5 1@5 1@0"}, "",

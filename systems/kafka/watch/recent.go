@@ -2,6 +2,7 @@ package watch
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 )
@@ -36,6 +37,9 @@ type Recent struct {
 	Rounds []Round
 
 	before map[ID][]Claim // by partition
+	// listed has the topics of all rounds since the time prunedAt.
+	listed   map[ID]bool
+	prunedAt time.Duration
 }
 
 // leastRounds is how many rounds are always kept: on large clusters they are rare.
@@ -45,11 +49,28 @@ const leastRounds = 6
 func (r *Recent) Add(x Round) {
 	if r.before == nil {
 		r.before = map[ID][]Claim{}
+		r.listed = map[ID]bool{}
+		r.prunedAt = x.Asked
 	}
+	r.forgetDeletedTopics(&x)
 	r.Rounds = append(r.Rounds, x)
 	for len(r.Rounds) > leastRounds && x.Asked-r.Rounds[0].Asked > r.Keep {
 		r.fold(&r.Rounds[0])
 		r.Rounds = slices.Delete(r.Rounds, 0, 1)
+	}
+}
+
+// forgetDeletedTopics notes the topics of a round, and now and then drops those that no broker has listed for long.
+func (r *Recent) forgetDeletedTopics(x *Round) {
+	for _, a := range x.Answers {
+		for i := range a.Topics {
+			r.listed[a.Topics[i].ID] = true
+		}
+	}
+	if x.Asked-r.prunedAt >= forgetAfter {
+		maps.DeleteFunc(r.before, func(id ID, _ []Claim) bool { return !r.listed[id] })
+		r.listed = map[ID]bool{}
+		r.prunedAt = x.Asked
 	}
 }
 

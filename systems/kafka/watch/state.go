@@ -34,6 +34,9 @@ const (
 	kinds
 )
 
+// Misrouted means that the address of a broker leads to another broker. It is about no partition or topic, so State has no count of it.
+const Misrouted = kinds
+
 // patience is how many times in a row and for how long an answer must be wrong before it is
 // shown, and before it causes an alarm.
 type patience struct {
@@ -55,7 +58,7 @@ const (
 
 func (j *Judge) patience(k Kind) patience {
 	late := cmp.Or(j.PageAfter, usualPageAfter)
-	return [kinds]patience{
+	return [...]patience{
 		TwoLeaders:    {"two_leaders", 2, 0, 0},
 		WentBack:      {"went_back", 3, 0, min(backPage, late)},
 		DeposedServes: {"deposed_leader_serves", 3, 0, late},
@@ -64,6 +67,7 @@ func (j *Judge) patience(k Kind) patience {
 		GhostTopic:    {"ghost", 3, topicsShown, topicsPage},
 		MissingTopic:  {"missing", 3, topicsShown, topicsPage},
 		Differ:        {"differ", 3, late, late},
+		Misrouted:     {"misrouted", 3, 0, late},
 	}[k]
 }
 
@@ -92,6 +96,9 @@ type State struct {
 	Restored int
 	// Found counts the partitions and topics so far that were found wrong, by kind.
 	Found [kinds]int
+
+	// unverified are the brokers that were wrong, and whose answers no longer show whether they still are.
+	unverified []int32
 }
 
 // Broker is the state of a broker.
@@ -127,6 +134,8 @@ type Finding struct {
 	Topic       string
 	Partition   int32
 	Said, Known Partition
+	// AnsweredBy is the broker to which the address leads, if Kind is Misrouted.
+	AnsweredBy int32
 }
 
 // The number of first rounds, and of partitions with two leaders in them, that distinguish a
@@ -161,6 +170,7 @@ func (j *Judge) state(answers []Answer, heard []*Answer) *State {
 		j.allTopics, j.allPartitions = s.Topics, s.Partitions
 	}
 	s.Topics, s.Partitions = j.allTopics, j.allPartitions
+	j.findMisrouted(s, answers)
 	j.gather(s, at, asked)
 	switch {
 	case len(heard) == 0:
@@ -196,6 +206,9 @@ func (j *Judge) gather(s *State, at map[int32]int, asked int) {
 	}
 	clear(disputed)
 	for x, w := range j.wrong {
+		if w.isUnverified && !slices.Contains(s.unverified, x.broker) {
+			s.unverified = append(s.unverified, x.broker)
+		}
 		if w.silent {
 			continue
 		}

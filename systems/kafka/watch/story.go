@@ -2,6 +2,7 @@ package watch
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -17,6 +18,8 @@ type Story struct {
 	// Since when the answer is unknown, the longest such time, and why.
 	blind, longest time.Duration
 	why            string
+	// silentFor has for how long each broker has given no answer, in all.
+	silentFor map[int32]time.Duration
 }
 
 // Next returns a line for each change since the previous state.
@@ -24,6 +27,12 @@ func (s *Story) Next(now *State) (lines []string) {
 	before := s.last
 	if s.last = now; before == nil {
 		before = &State{}
+		s.silentFor = map[int32]time.Duration{}
+	}
+	for _, b := range before.Brokers {
+		if b.Silence != "" {
+			s.silentFor[b.ID] += now.At - before.At
+		}
 	}
 	for i := range now.Brokers {
 		b := &now.Brokers[i]
@@ -89,7 +98,7 @@ func (s *State) silences(broker int32) bool {
 			return true
 		}
 	}
-	return answering < 2
+	return answering < 2 || slices.Contains(s.unverified, broker)
 }
 
 // stillOld reports whether a broker that is no longer wrong in one way names old leaders in another.
@@ -130,7 +139,20 @@ func (s *State) open() (open []string) {
 	return open
 }
 
-// Verdict returns the same for the time since the story began. What did not last long enough
+// Paged returns the findings that have raised an alarm, one for each kind and broker.
+func (s *Story) Paged() []Finding { return slices.Clone(s.paged) }
+
+// Silences names the brokers that have missed rounds for more than a moment. They may have been wrong meanwhile.
+func (s *Story) Silences() (texts []string) {
+	for _, id := range slices.Sorted(maps.Keys(s.silentFor)) {
+		if s.silentFor[id] >= minLasting {
+			texts = append(texts, fmt.Sprintf("broker %d for %s of %s, in which it gave no answer", id, timetext.Elapsed(s.silentFor[id]), timetext.Elapsed(s.last.At)))
+		}
+	}
+	return texts
+}
+
+// Verdict is like State.Verdict, for the time since the story began. What did not last long enough
 // for an alarm is not wrong: a broker that returns is behind for a moment.
 func (s *Story) Verdict() (wrong, open []string) {
 	if s.last == nil {

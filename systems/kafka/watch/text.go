@@ -3,6 +3,7 @@ package watch
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/text/english"
@@ -42,6 +43,11 @@ func (s *State) silent() string {
 		}
 	}
 	add(silent, " does not answer", " do not answer")
+	var unverified []string
+	for _, id := range slices.Sorted(slices.Values(s.unverified)) {
+		unverified = append(unverified, fmt.Sprint(id))
+	}
+	add(unverified, " was wrong, and no longer answers about that", " were wrong, and no longer answer about that")
 	add(notAsked, " was not asked, because no address of its own is known; if it runs, add it to --addr",
 		" were not asked, because no addresses of their own are known; if they run, add them to --addr")
 	return strings.Join(parts, "; ")
@@ -51,6 +57,8 @@ func (s *State) silent() string {
 func (f Finding) String() string {
 	on, lasts := english.Count(f.Count, "partition"), timetext.Elapsed(f.For)
 	switch f.Kind {
+	case Misrouted:
+		return fmt.Sprintf("the address of broker %d leads to broker %d", f.Broker, f.AnsweredBy)
 	case TwoLeaders:
 		return fmt.Sprintf("brokers have named two leaders for one epoch for %s on %s", lasts, on)
 	case WentBack:
@@ -73,6 +81,8 @@ func (f Finding) String() string {
 func (f Finding) Over() string {
 	text := fmt.Sprintf("broker %d ", f.Broker)
 	switch f.Kind {
+	case Misrouted:
+		text += "answers at its address again"
 	case WentBack:
 		text += "names the present leaders again"
 	case DeposedServes:
@@ -93,7 +103,7 @@ func (f Finding) Over() string {
 func (f Finding) Proof() string {
 	where := fmt.Sprintf("%s-%d: ", f.Topic, f.Partition)
 	switch f.Kind {
-	case BehindInLog:
+	case BehindInLog, Misrouted:
 		return ""
 	case GhostTopic:
 		return fmt.Sprintf("%s, with %s", f.Topic, english.Count(int(f.Partition), "partition"))
@@ -126,7 +136,7 @@ func (f Finding) MarshalJSON() ([]byte, error) {
 	if f.Broker != None {
 		x.Broker = &f.Broker
 	}
-	if f.Kind != BehindInLog && f.Kind != GhostTopic && f.Kind != MissingTopic {
+	if f.Kind != BehindInLog && f.Kind != Misrouted && f.Kind != GhostTopic && f.Kind != MissingTopic {
 		x.Partition = &f.Partition
 	}
 	return json.Marshal(x)

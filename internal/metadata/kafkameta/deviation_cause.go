@@ -10,6 +10,7 @@ const (
 	twoISRsInVersion
 	neverCaughtUp
 	neverInSync
+	neverApplied
 	olderEpoch
 	olderVersion
 	earlierInLog
@@ -17,6 +18,7 @@ const (
 	beforeLogStart
 	aheadOfAuthority
 	outOfSync
+	notApplied
 	orderUnknown
 )
 
@@ -30,6 +32,8 @@ var causes = [...]struct {
 	twoISRsInVersion:  {Divergent, "one version of the znode has two ISRs"},
 	neverCaughtUp:     {Divergent, "the copy has stayed behind, although all faults were healed"},
 	neverInSync:       {Divergent, "the replica copies no records, although its broker and the leader are up"},
+	neverApplied:      {Divergent, "the broker knows the right value, but uses another"},
+	notApplied:        {Undecided, "the broker may be about to use the value that it knows"},
 	outOfSync:         {Undecided, "the replica may still be catching up"},
 	olderVersion:      {Lag, "the version of the znode is an older one"},
 	olderEpoch:        {Lag, "the leader epoch is an older one"},
@@ -45,6 +49,9 @@ func (c *comparison) findCause(item Item, v, reference copyValue) deviationCause
 	hasEpochs := v.leaderEpoch() != Unknown && reference.leaderEpoch() != Unknown
 	if item.Field == FieldLeader && hasEpochs && namesAnotherLeaderInSameEpoch(v, reference) {
 		return twoLeadersInEpoch
+	}
+	if v.Unapplied[item] != "" && reference.Unapplied[item] == "" {
+		return notApplied
 	}
 	inLog := orderUnknown
 	if reference.Copy == c.Authority && reference.history != nil {
@@ -87,21 +94,26 @@ func namesAnotherLeaderInSameEpoch(a, b copyValue) bool {
 // item had from there on. For example, /migration says 10, and records 11 and 12 set a quota to 1 and then to 2.
 // ZooKeeper may then have the quota of offset 10, or 1, or 2, but not a quota that record 9 removed.
 func (c *comparison) findCauseInLog(item Item, v copyValue, past *replacedValues) deviationCause {
+	// A broker reports an offset before it applies the settings up to that offset.
+	offset := v.NextOffset
+	if v.Kind == Broker && item.Field.IsSetting() {
+		offset = 0
+	}
 	switch {
-	case past.hadSince(item, v.value, c.listener, v.NextOffset):
+	case past.hadSince(item, v.value, c.listener, offset):
 		return earlierInLog
-	case v.NextOffset == 0 && c.offsetOfZooKeeper() < past.start:
+	case offset == 0 && c.offsetOfZooKeeper() < past.start:
 		// A broker without an offset is told of a change only after ZooKeeper has it, so it may be as far behind.
 		return beforeLogStart
-	case v.NextOffset == 0:
+	case offset == 0:
 		return orderUnknown
-	case item.Topic != "" && past.changedSince(Item{Field: FieldTopic, Topic: item.Topic}, v.NextOffset):
+	case item.Topic != "" && past.changedSince(Item{Field: FieldTopic, Topic: item.Topic}, offset):
 		// The topic is being created or deleted, so the copy may have any part of the old topic or the new one.
 		return behindInLog
-	case v.partition != nil && past.changedSince(Item{Field: FieldPartitionCount, Topic: item.Topic}, v.NextOffset):
+	case v.partition != nil && past.changedSince(Item{Field: FieldPartitionCount, Topic: item.Topic}, offset):
 		// ZooKeeper gets the assignment of a new partition before its state.
 		return behindInLog
-	case v.NextOffset < past.start:
+	case offset < past.start:
 		return beforeLogStart
 	}
 	return neverInLog

@@ -1,0 +1,153 @@
+package migrationtest
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// In the tests of this file, the store or an address is wrong, and the brokers are not.
+
+// saveData copies a node's data to a folder of a name.
+func (c *cluster) saveData(n *node, name string) {
+	c.t.Helper()
+	c.must("save "+name, os.CopyFS(n.dataDir()+"."+name, os.DirFS(n.dataDir())))
+}
+
+// restoreData replaces the data of a node that is down.
+func (c *cluster) restoreData(n *node, name string) {
+	c.t.Helper()
+	c.must("restore "+name, errors.Join(os.RemoveAll(n.dataDir()), os.CopyFS(n.dataDir(), os.DirFS(n.dataDir()+"."+name))))
+}
+
+// restoreZooKeeper also replaces the test's client, since ZooKeeper refuses one that has seen a later transaction.
+func (c *cluster) restoreZooKeeper(name string) {
+	c.t.Helper()
+	c.kill(c.zooKeeperServer)
+	c.restoreData(c.zooKeeperServer, name)
+	c.zooKeeper.Close()
+	c.zooKeeper = c.connectToZooKeeper()
+	c.startZooKeeper()
+}
+
+func (r result) expectNothingToDelete(t *testing.T) {
+	t.Helper()
+	if strings.Contains(r.printed, "folder") {
+		t.Error("the result gives advice about a folder")
+	}
+}
+
+func TestBrokenByARestoredZooKeeper(t *testing.T) {
+	c := start(t, options{})
+	flags := []string{c.addrFlag(), c.zooKeeperFlag()}
+	c.saveData(c.zooKeeperServer, "old")
+	c.createPartition("invoices", 1, 2)
+	c.produce(c.broker(1), "invoices", kgo.AllISRAcks(), 1)
+	c.moveLeader("orders", 0)
+	invoices, _, err := c.zooKeeper.Get("/brokers/topics/invoices")
+	c.must("read the topic", err)
+	c.saveData(c.zooKeeperServer, "new")
+
+	c.restoreZooKeeper("old")
+	r := watchOnce(t, fail, append(flags, shortDelay)...)
+	r.expectCauses(t, "ZooKeeper has gone back, as after a restore: it lacks topic invoices and the newest leader of orders-0")
+	r.expectRemedy(t, "restore ZooKeeper's newest data")
+	r.expectNothingToDelete(t)
+	c.restoreZooKeeper("new")
+	c.awaitFullISRs()
+	expectCleanPass(t, flags...)
+
+	// The operator has no newer data, and has already restarted a broker.
+	c.restoreZooKeeper("old")
+	c.kill(c.broker(1).node)
+	c.startBroker(1)
+	r = watchOnce(t, fail, append(flags, shortDelay)...)
+	r.expectCauses(t, "ZooKeeper has gone back, as after a restore: it lacks topic invoices")
+	r.expectRemedy(t, "stop all brokers, write the missing topics with their ids and the newer leader epochs")
+	r.expectNothingToDelete(t)
+	for _, b := range c.brokers {
+		c.kill(b.node)
+	}
+	c.createZnode("/brokers/topics/invoices", string(invoices))
+	c.setZnodeField(partitionStatePath("orders", 0), "leader_epoch", "20")
+	c.startAllBrokers()
+	c.awaitFullISRs()
+	expectCleanPass(t, flags...)
+	ends, err := c.admin.ListEndOffsets(t.Context(), "invoices")
+	if end, _ := ends.Lookup("invoices", 0); err != nil || end.Offset != 1 {
+		t.Errorf("the acknowledged message is gone: %+v, %v", end, err)
+	}
+}
+
+// A broker halts if a leader tells it to drop committed records. It stays up only if it ignores that leader for its old epoch.
+func TestBrokenByARestoredMetadataLog(t *testing.T) {
+	c := startKRaft(t, 1)
+	voter := c.controllers[0]
+	c.saveData(voter.node, "old")
+	c.createTopic("invoices", 200, nil) // which the restored log needs more than a minute to make up for
+	c.awaitPartition(c.broker(3), "invoices", func(p kmsg.MetadataResponseTopicPartition) bool { return p.Leader >= 0 })
+	c.awaitFullISRs()
+	c.restartController(voter.id)
+	c.restartController(voter.id)
+	c.createPartition("in-the-third-epoch", 1, 2, 3)
+	c.killController(voter.id)
+	c.saveData(voter.node, "new")
+	c.restoreData(voter.node, "old")
+	c.startController(voter.id)
+	r := watchOnce(t, fail, c.viaBroker1(c.firstControllerFlag(), shortDelay)...)
+	r.expectCauses(t, "the metadata log has gone back")
+	r.expectRemedy(t, "restore their newest metadata log")
+	c.killController(voter.id)
+	c.restoreData(voter.node, "new")
+	c.startController(voter.id)
+	c.awaitFullISRs()
+	expectCleanPass(t, c.viaBroker1(c.firstControllerFlag())...)
+}
+
+func TestBrokenByAnAddressThatLeadsElsewhere(t *testing.T) {
+	c := newKRaft(t, 1)
+	second := c.broker(2)
+	advertised := c.unusedAddress()
+	route := func(to *broker) *proxy {
+		p, err := startProxy(advertised, to.address)
+		c.must("start a proxy", err)
+		t.Cleanup(p.close)
+		return p
+	}
+	forwarder := route(second)
+	second.overrides["advertised.listeners"] = fmt.Sprintf("INTERNAL://%s,CLIENT://%s", byHostName(second.internalAddress), advertised)
+	c.startVoters()
+	c.startAllBrokers()
+	c.createInitialMetadata()
+	forwarder.close()
+	forwarder = route(c.broker(1))
+	for _, flags := range [][]string{c.viaBroker1(), c.viaBroker1(c.firstControllerFlag(), shortDelay)} {
+		r := watchOnce(t, fail, flags...)
+		r.expectCauses(t, "the address of broker 2 leads to broker 1")
+		r.expectRemedy(t, "Correct the DNS record, Service or proxy")
+		if len(r.Differences) > 0 {
+			t.Errorf("a healthy broker is blamed: %+v", r.Differences)
+		}
+	}
+	forwarder.close()
+	route(second)
+	watchOnce(t, pass, c.viaBroker1(c.firstControllerFlag())...).expectText(t, "through the listener CLIENT", "other listeners lead: INTERNAL")
+
+	c.run("no follower reaches one leader", func(t *testing.T) {
+		c.createPartition("unreplicated", 1, 2, 3)
+		heal := cut(second.toBrokers[0], c.broker(3).toBrokers[0])
+		c.produce(c.broker(1), "unreplicated", kgo.LeaderAck(), 1)
+		c.awaitPartition(c.broker(1), "unreplicated", func(p kmsg.MetadataResponseTopicPartition) bool { return len(p.ISR) == 1 })
+		r := watchOnce(t, fail, c.viaBroker1(c.firstControllerFlag())...)
+		r.expectCauses(t, "broker 2 and broker 3 copy no records from their leader, broker 1")
+		r.expectRemedy(t, "Check that the other brokers reach broker 1")
+		heal()
+		c.awaitFullISRs()
+		c.expectCleanPasses()
+	})
+}

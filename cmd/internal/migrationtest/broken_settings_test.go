@@ -1,0 +1,129 @@
+package migrationtest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// Each test of this file makes brokers differ in what they know besides topics, applies the remedy, and sees the watch pass.
+
+const offsetsTopic = "__consumer_offsets"
+
+// createOffsetsTopic lets Kafka create the topic, and waits until all brokers know it.
+func (c *cluster) createOffsetsTopic() {
+	c.t.Helper()
+	c.awaitOnAllBrokers("a coordinator", func(ctx context.Context, b *broker) error {
+		request := &kmsg.FindCoordinatorRequest{CoordinatorKey: "billing", CoordinatorKeys: []string{"billing"}}
+		response, err := request.RequestWith(ctx, b.direct)
+		if err != nil {
+			return err
+		}
+		for _, coordinator := range response.Coordinators {
+			err = errors.Join(err, kerr.ErrorForCode(coordinator.ErrorCode))
+		}
+		return err
+	})
+}
+
+// setDefaultConfig sets a dynamic config for all brokers, and waits until each runs with it.
+func (c *cluster) setDefaultConfig(name, value string) {
+	c.t.Helper()
+	c.must("set "+name, configError(c.admin.AlterBrokerConfigs(c.t.Context(), []kadm.AlterConfig{{Name: name, Value: &value}})))
+	c.awaitOnAllBrokers("the new "+name, func(ctx context.Context, b *broker) error {
+		described, err := c.admin.DescribeBrokerConfigs(ctx, b.id)
+		if err == nil && !slices.ContainsFunc(described[0].Configs, func(c kadm.Config) bool { return c.Key == name && c.MaybeValue() == value }) {
+			return errors.New("it has another value")
+		}
+		return err
+	})
+}
+
+func TestBrokenByARestartedBroker(t *testing.T) {
+	c := startKRaft(t, 1)
+	c.run("the watch creates no internal topic", func(t *testing.T) {
+		c.expectCleanPasses()
+		if _, err := c.broker(1).topic(t.Context(), offsetsTopic); !errors.Is(err, kerr.UnknownTopicOrPartition) {
+			t.Errorf("asking for %s gives %v", offsetsTopic, err)
+		}
+	})
+	c.createOffsetsTopic()
+	c.run("brokers may spell configs differently, and differ in static ones", func(t *testing.T) {
+		c.createTopic("spelled", 1, map[string]*string{
+			"cleanup.policy": new("compact, delete"), "min.cleanable.dirty.ratio": new("0.50"), "preallocate": new("FALSE"), "retention.ms": new("0100000000"),
+		})
+		own := []kadm.AlterConfig{{Name: "log.cleanup.policy", Value: new("delete , compact")}, {Name: "leader.replication.throttled.rate", Value: new("99999999")}}
+		c.must("set configs", configError(c.admin.AlterBrokerConfigs(t.Context(), own, 1)))
+		c.broker(3).overrides["log.retention.hours"] = "100"
+		c.restartBroker(3)
+		c.bothWays(func(flags ...string) {
+			watchOnce(t, pass, flags...).expectText(t, "they also agree on topic configs, broker configs, ACLs, quotas and coordinators")
+		})
+	})
+	c.run("KAFKA-14418 and KAFKA-20890", func(t *testing.T) {
+		grown, err := c.admin.UpdatePartitions(t.Context(), 7, offsetsTopic)
+		c.must("add partitions", errors.Join(err, grown.Error()))
+		c.setDefaultConfig("num.replica.fetchers", "2")
+		c.setDefaultConfig("num.replica.fetchers", "4")
+		c.expectCleanPasses()
+		c.restartBroker(2)
+		c.bothWays(func(flags ...string) {
+			r := watchOnce(t, fail, append(flags, shortDelay)...)
+			r.expectDifference(t, difference{"broker-config", "", "divergent", []string{"broker 2"}})
+			r.expectDifference(t, difference{"coordinator", offsetsTopic, "divergent", []string{"broker 1", "broker 3"}})
+			r.expectCauses(t, "broker 2 runs with 1 as the config num.replica.fetchers", "split brain")
+			r.expectRemedy(t, "write it into server.properties too")
+			r.expectRemedy(t, "Then restart broker 1 and broker 3")
+		})
+		for _, b := range c.brokers {
+			b.overrides["num.replica.fetchers"] = "4"
+			c.restartBroker(b.id)
+		}
+		c.expectCleanPasses()
+	})
+}
+
+func TestBrokenByEditedSettingsInZooKeeper(t *testing.T) {
+	c := start(t, options{})
+	flags := []string{c.addrFlag(), c.zooKeeperFlag()}
+	c.createOffsetsTopic()
+	c.setDefaultConfig("log.retention.ms", "99999999")
+	watchOnce(t, pass, flags...).expectText(t, "they also agree on broker configs, ACLs and coordinators", "not checked: the topic configs and quotas")
+
+	c.must("delete an ACL", c.zooKeeper.Delete("/kafka-acl/Topic/orders", anyVersion))
+	c.setZnodeField("/config/brokers/<default>", "config", `{"log.retention.ms":"88888888"}`)
+	r := watchOnce(t, fail, append(flags, shortDelay)...)
+	r.expectDifference(t, difference{"acl", "", "divergent", allBrokers})
+	r.expectDifference(t, difference{"broker-config", "", "divergent", allBrokers})
+	r.expectRemedy(t, "Otherwise restart broker 1, broker 2 and broker 3")
+	c.restartBroker(1)
+	watchOnce(t, fail, c.addrFlag(), "--all-metadata", shortDelay).expectText(t, "Allow User:alice Read")
+	c.restartBroker(2)
+	c.restartBroker(3)
+	expectCleanPass(t, flags...)
+
+	c.run("a quota does not hide another topic id", func(t *testing.T) {
+		const partitions = 300
+		var assignment []string
+		for n := range partitions {
+			assignment = append(assignment, fmt.Sprintf(`"%d":[1]`, n))
+		}
+		c.createZnode("/brokers/topics/wide", `{"version":2,"partitions":{`+strings.Join(assignment, ",")+`}}`)
+		c.awaitLeaderOnAllBrokers("wide", partitions-1, 1)
+		c.awaitLogLine(c.broker(1).node, fmt.Sprintf("Leader wide-%d ", partitions-1))
+		expectCleanPass(t, flags...)
+		c.removeTopicID("wide")
+		c.must("delete /controller", c.zooKeeper.Delete("/controller", anyVersion))
+		c.awaitLogLine(c.broker(1).node, "does not match the topic ID")
+		c.setQuota(kadm.ClientQuotaEntity{{Type: "client-id"}}, consumerByteRate, 1024)
+		c.awaitLogLine(c.broker(1).node, "Processing override for entityPath: clients/<default>")
+		watchOnce(t, fail, append(flags, shortDelay)...).expectDifference(t, difference{"replica-topic-id", "wide", "divergent", []string{"broker 1"}})
+	})
+}

@@ -1,0 +1,102 @@
+package kafkacompare
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// fakeSettings is what a fakeBroker knows besides topics.
+type fakeSettings struct {
+	// defaults has the dynamic configs for all brokers, and runsWith the values that this broker uses in their place.
+	defaults, runsWith map[string]string
+	// topicConfigs are those of every topic, readers may read orders, and quota is that of the client-id batch.
+	topicConfigs map[string]string
+	readers      []string
+	quota        float64
+	// offsetsPartitions is the number of partitions that the offsets topic had when the broker started.
+	offsetsPartitions     int
+	mayNotDescribeConfigs bool
+	isConfluent           bool
+}
+
+func (b *fakeBroker) answerAboutSettings(request kmsg.Request) (kmsg.Response, error) {
+	switch asked := request.(type) {
+	case *kmsg.DescribeConfigsRequest:
+		response := kmsg.NewPtrDescribeConfigsResponse()
+		for _, resource := range asked.Resources {
+			response.Resources = append(response.Resources, b.describeConfigs(resource))
+		}
+		return response, nil
+	case *kmsg.DescribeACLsRequest:
+		orders := kmsg.DescribeACLsResponseResource{ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: "orders"}
+		for _, name := range b.readers {
+			orders.ACLs = append(orders.ACLs, kmsg.DescribeACLsResponseResourceACL{
+				Principal: "User:" + name, Host: "*", Operation: kmsg.ACLOperationRead, PermissionType: kmsg.ACLPermissionTypeAllow,
+			})
+		}
+		return &kmsg.DescribeACLsResponse{Resources: []kmsg.DescribeACLsResponseResource{orders}}, nil
+	case *kmsg.DescribeClientQuotasRequest:
+		batch := kmsg.DescribeClientQuotasResponseEntry{Entity: []kmsg.DescribeClientQuotasResponseEntryEntity{{Type: "client-id", Name: new("batch")}}}
+		if b.quota > 0 {
+			batch.Values = []kmsg.DescribeClientQuotasResponseEntryValue{{Key: "producer_byte_rate", Value: b.quota}}
+		}
+		return &kmsg.DescribeClientQuotasResponse{Entries: []kmsg.DescribeClientQuotasResponseEntry{batch}}, nil
+	case *kmsg.FindCoordinatorRequest:
+		response := kmsg.NewPtrFindCoordinatorResponse()
+		partitions := b.topicsByName()["__consumer_offsets"].Partitions // this panics where Kafka would create the topic
+		for _, key := range asked.CoordinatorKeys {
+			leader := partitions[partitionOfKey(key, b.offsetsPartitions)].Leader
+			response.Coordinators = append(response.Coordinators, kmsg.FindCoordinatorResponseCoordinator{Key: key, NodeID: leader})
+		}
+		return response, nil
+	}
+	return nil, errors.New("unexpected request")
+}
+
+func (b *fakeBroker) describeConfigs(asked kmsg.DescribeConfigsRequestResource) kmsg.DescribeConfigsResponseResource {
+	answer := kmsg.DescribeConfigsResponseResource{ResourceType: asked.ResourceType, ResourceName: asked.ResourceName}
+	add := func(told, used map[string]string, source kmsg.ConfigSource) {
+		for _, name := range slices.Sorted(maps.Keys(told)) {
+			value, isReplaced := used[name]
+			if !isReplaced {
+				value = told[name]
+			}
+			synonyms := []kmsg.DescribeConfigsResponseResourceConfigConfigSynonym{{Name: name, Value: new(told[name]), Source: source}}
+			answer.Configs = append(answer.Configs, kmsg.DescribeConfigsResponseResourceConfig{Name: name, Value: &value, Source: source, ConfigSynonyms: synonyms})
+		}
+	}
+	switch {
+	case b.mayNotDescribeConfigs:
+		answer.ErrorCode = kerr.ClusterAuthorizationFailed.Code
+	case asked.ResourceType == kmsg.ConfigResourceTypeTopic:
+		add(map[string]string{"retention.ms": "1"}, nil, kmsg.ConfigSourceDefaultConfig)
+		add(b.topicConfigs, nil, kmsg.ConfigSourceDynamicTopicConfig)
+	case asked.ResourceName == "":
+		add(b.defaults, nil, kmsg.ConfigSourceDynamicDefaultBrokerConfig)
+	case asked.ResourceName == strconv.Itoa(int(b.id)):
+		add(map[string]string{"broker.id": asked.ResourceName}, nil, kmsg.ConfigSourceStaticBrokerConfig)
+		add(b.defaults, b.runsWith, kmsg.ConfigSourceDynamicDefaultBrokerConfig)
+		if b.isConfluent {
+			add(map[string]string{"confluent.log.placement.constraints": ""}, nil, kmsg.ConfigSourceDefaultConfig)
+		}
+	default:
+		answer.ErrorCode = kerr.InvalidRequest.Code
+	}
+	return answer
+}
+
+// addOffsetsTopic gives the brokers an offsets topic of two partitions. Each broker leads one.
+func (c *fakeCluster) addOffsetsTopic() {
+	for _, broker := range c.brokers {
+		broker.followsMetadata = true
+		broker.offsetsPartitions = 2
+		broker.topics = append(broker.topics, kmsg.MetadataResponseTopic{Topic: new("__consumer_offsets"), Partitions: []kmsg.MetadataResponseTopicPartition{
+			{Partition: 0, Leader: 1, Replicas: []int32{1}, ISR: []int32{1}}, {Partition: 1, Leader: 2, Replicas: []int32{2}, ISR: []int32{2}},
+		}})
+	}
+}

@@ -1,0 +1,164 @@
+package kafkameta
+
+import (
+	"cmp"
+	"slices"
+)
+
+// One defect usually shows in many differences. A broker that is cut off from the controller names old leaders, goes on
+// leading, and leaves its followers out of sync. This file groups findings by the defect that explains them.
+
+// Cause is one defect, with its remedy and with the findings that follow from it.
+type Cause struct {
+	Text    string   `json:"text"`              // The defect, in words.
+	Remedy  string   `json:"remedy,omitempty"`  // What to do about it.
+	Effects []string `json:"effects,omitempty"` // The other findings that the defect explains.
+
+	// suspects are the copies that the defect makes wrong about topics or leaders. explainsAll is set if any may be.
+	suspects    []Source
+	explainsAll bool
+}
+
+// IsOfMetadata reports whether the defect makes brokers wrong about topics or leaders.
+func (c *Cause) IsOfMetadata() bool { return c.explainsAll || c.suspects != nil }
+
+// Suspects reports whether the defect may make one broker wrong about those.
+func (c *Cause) Suspects(broker Source) bool {
+	return c.explainsAll || slices.Contains(c.suspects, broker)
+}
+
+// Causes groups hazards and differences by defect. If several hazards explain differences, the first explains the others too.
+func Causes(hazards []Hazard, differences []Difference) (causes []Cause) {
+	root := -1
+	for _, h := range hazards {
+		if h.ExplainsDifferences && root >= 0 {
+			causes[root].Effects = append(causes[root].Effects, h.Text)
+			continue
+		}
+		if h.ExplainsDifferences {
+			root = len(causes)
+		}
+		causes = append(causes, Cause{Text: h.Text, Remedy: h.Remedy, explainsAll: h.ExplainsDifferences})
+	}
+	var explained, others []Difference
+	for _, d := range differences {
+		if root >= 0 && !d.IsUnapplied { // the controller has done its part for a value that a broker knows
+			explained = append(explained, d)
+		} else {
+			others = append(others, d)
+		}
+	}
+	if root >= 0 {
+		causes[root].Effects = append(causes[root].Effects, Summaries(explained)...)
+	}
+	for _, found := range groupByDefect(others) {
+		causes = append(causes, found.asCause())
+	}
+	return causes
+}
+
+// Remedies returns the remedies for some differences, each once. It leaves out the differences that one of the hazards explains.
+func Remedies(differences []Difference, hazards ...Hazard) (remedies []string) {
+	for _, cause := range Causes(hazards, differences) {
+		isOfHazard := slices.ContainsFunc(hazards, func(h Hazard) bool { return h.Text == cause.Text })
+		if cause.Remedy != "" && !isOfHazard && !slices.Contains(remedies, cause.Remedy) {
+			remedies = append(remedies, cause.Remedy)
+		}
+	}
+	return remedies
+}
+
+// defect has the differences that one remedy ends. The remedy is meant for the roots, and the effects follow from those.
+type defect struct {
+	remedy         remedy
+	roots, effects []Difference
+	suspects       []Source
+	topics         map[string]bool
+	// isOfMetadata means that the suspects are wrong about topics or brokers. isOfAllBrokers means that no broker is right.
+	isOfMetadata, isOfAllBrokers bool
+}
+
+// depth orders differences so that a cause comes before its effects.
+func depth(d *Difference) int {
+	switch {
+	case d.Item.Field.IsSetting():
+		return 1
+	case d.Item.Field == FieldReplicaTopicID:
+		return 2
+	case d.Item.Field == FieldReplicaLog && !d.isStrayLog():
+		return 3
+	case d.Item.Field == FieldActingLeader:
+		return 4
+	case d.Item.Field.isOfReplica():
+		return 5
+	}
+	return 0
+}
+
+func groupByDefect(differences []Difference) (defects []*defect) {
+	sorted := bySeriousness(differences)
+	slices.SortStableFunc(sorted, func(a, b Difference) int { return cmp.Compare(depth(&a), depth(&b)) })
+	for _, d := range sorted {
+		usual := d.usualRemedy()
+		hasSameRoot := func(known *defect) bool { return known.remedy == usual && known.overlaps(&d) }
+		if i := slices.IndexFunc(defects, func(known *defect) bool { return known.explains(&d) && !hasSameRoot(known) }); i >= 0 {
+			defects[i].effects = append(defects[i].effects, d)
+			continue
+		}
+		i := slices.IndexFunc(defects, hasSameRoot)
+		if i < 0 {
+			i = len(defects)
+			defects = append(defects, &defect{remedy: usual, topics: map[string]bool{}, isOfMetadata: depth(&d) == 0, isOfAllBrokers: d.allBrokersDiffer()})
+		}
+		defects[i].addRoot(d)
+	}
+	return defects
+}
+
+func (f *defect) addRoot(d Difference) {
+	f.roots = append(f.roots, d)
+	f.topics[d.Item.Topic] = true
+	for _, source := range d.Differing {
+		if !slices.Contains(f.suspects, source) {
+			f.suspects = append(f.suspects, source)
+		}
+	}
+}
+
+func (f *defect) isSuspect(source Source) bool { return slices.Contains(f.suspects, source) }
+
+// overlaps reports whether a difference is about one of the defect's suspects, or about the same leader.
+func (f *defect) overlaps(d *Difference) bool {
+	return slices.ContainsFunc(d.Differing, f.isSuspect) || (d.Leader.Name != "" && d.Leader == f.roots[0].Leader)
+}
+
+// explains reports whether a difference is likely to end with the defect.
+func (f *defect) explains(d *Difference) bool {
+	if d.IsUnapplied || d.Item.Field == FieldReplicaTopicID || f.roots[0].Item.Field.IsSetting() {
+		return false
+	}
+	// A broker that lacks the controller's updates may be wrong on any topic. Other defects concern only their own topics.
+	isInReach := (f.isOfMetadata && !f.isOfAllBrokers) || f.topics[d.Item.Topic]
+	isBySuspects := !slices.ContainsFunc(d.Differing, func(source Source) bool { return !f.isSuspect(source) })
+	isByLeader := d.Leader.Name != "" && f.roots[0].Item.Field != FieldShortISR && f.isSuspect(d.Leader)
+	return isInReach && (isBySuspects || isByLeader)
+}
+
+func (f *defect) asCause() Cause {
+	slices.SortFunc(f.suspects, compareSources)
+	sentences := append(Summaries(f.roots), Summaries(f.effects)...)
+	cause := Cause{Text: sentences[0], Remedy: f.remedy.naming(f.suspects), Effects: sentences[1:]}
+	if f.isOfMetadata || f.roots[0].Item.Field == FieldActingLeader {
+		cause.suspects = f.suspects
+		cause.explainsAll = f.remedy == remedyForTie
+	}
+	// One leader that nobody reaches is more likely than several followers that fail at once.
+	leader := f.roots[0].Leader
+	hasOneLeader := leader.Name != "" && !slices.ContainsFunc(f.roots, func(d Difference) bool { return d.Leader != leader })
+	if hasOneLeader && len(f.suspects) > 1 {
+		cause.Text = "divergent: " + nameSources(f.suspects) + " copy no records from their leader, " + leader.Name
+		cause.Remedy = remedyForUnreachableLeader.naming([]Source{leader})
+		cause.Effects = sentences
+	}
+	return cause
+}

@@ -1,0 +1,99 @@
+package kafka
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net"
+	"strconv"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/stalemate-io/stalemate/internal/driving/kafkacompare"
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
+	"github.com/stalemate-io/stalemate/systems/kafka/watch"
+)
+
+// This file has the requests that a Watcher sends only in some rounds.
+
+// identityLifetime is how long a connection counts as checked. The check is repeated because it may have lacked evidence.
+const identityLifetime = 10 * time.Minute
+
+// checkIdentity returns an error if another broker has answered. An address can lead elsewhere only with a new connection.
+func (b *watched) checkIdentity(ctx context.Context, a *watch.Answer, t *told) error {
+	used := b.lastUsed
+	if used == b.identified && time.Since(b.identifiedAt) < identityLifetime {
+		return nil
+	}
+	err := kafkacompare.CheckIdentity(ctx, b.broker, a.Broker, t.supported, t.metadata)
+	if err == nil {
+		b.identified = b.lastUsed
+		b.identifiedAt = time.Now()
+	}
+	misrouted, isMisrouted := errors.AsType[kafkacompare.MisroutedError](err)
+	if !isMisrouted {
+		return err
+	}
+	_ = b.lastUsed.Close() // only a new connection would show a repair
+	a.AnsweredBy = misrouted.AnsweredBy
+	// An address that the broker no longer advertises may rightly have passed to another one.
+	for _, listed := range t.metadata.Brokers {
+		a.IsMisrouted = a.IsMisrouted || (listed.NodeID == a.Broker && joinHostPort(listed) == b.address)
+	}
+	return err
+}
+
+// addUnlistedTopics asks by name for those of some topics that a list of all topics lacks. That list silently leaves out the
+// topics that the user may no longer describe, which would look as if they had been deleted.
+func (b *broker) addUnlistedTopics(ctx context.Context, t *told, names []string) error {
+	if len(names) == 0 {
+		return nil
+	}
+	listed := map[string]bool{}
+	for _, topic := range t.metadata.Topics {
+		if topic.Topic != nil {
+			listed[*topic.Topic] = true
+		}
+	}
+	unlisted := watch.Part{}
+	for _, name := range names {
+		unlisted[name] = true
+	}
+	maps.DeleteFunc(unlisted, func(name string, _ bool) bool { return listed[name] })
+	if len(unlisted) == 0 {
+		return nil
+	}
+	more, err := b.everything(ctx, unlisted)
+	if err == nil {
+		t.metadata.Topics = append(t.metadata.Topics, more.metadata.Topics...)
+	}
+	return err
+}
+
+// addRoles asks whether a broker still serves some partitions as their leader in an old epoch.
+func (b *broker) addRoles(ctx context.Context, a *watch.Answer, newestVersion int16, suspects []watch.Suspect) error {
+	asked := map[kafkameta.PartitionName]watch.Suspect{}
+	epochs := map[kafkameta.PartitionName]int32{}
+	for _, s := range suspects {
+		name := kafkameta.PartitionName{Topic: s.Topic, Index: s.Partition}
+		asked[name] = s
+		epochs[name] = s.Epoch
+	}
+	roles, err := kafkacompare.ReadRoles(ctx, b, newestVersion, epochs)
+	if err != nil {
+		return err
+	}
+	for name, suspect := range asked {
+		if role, isAnswered := roles[name]; isAnswered && role.Err == nil {
+			a.Roles = append(a.Roles, watch.Role{Suspect: suspect, Serves: role.Serves})
+		} else {
+			a.UnknownRoles = append(a.UnknownRoles, suspect)
+		}
+	}
+	return nil
+}
+
+func joinHostPort(b kmsg.MetadataResponseBroker) string {
+	return net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))
+}
