@@ -70,12 +70,11 @@ type unknownGroup struct {
 	since time.Duration
 }
 
-// after returns the account after a pass that has read some copies. What a partial pass has not asked stays as it is.
+// after returns the account after a pass that has read some copies. What a partial pass has not asked them stays as it is.
 func (u unknownChecks) after(r *passData, read []kafkameta.Source, found map[kafkameta.CheckGroup]kafkameta.UnknownChecks) unknownChecks {
 	next := unknownChecks{}
 	for group, old := range u {
-		wasAsked := r.scope.covers(group.Subject) && slices.Contains(read, group.Source)
-		if !r.scope.isFull && !wasAsked && group.Field != wholeCopy {
+		if !r.scope.covers(group.Subject) && slices.Contains(read, group.Source) && group.Field != wholeCopy {
 			next[group] = old
 		}
 	}
@@ -89,6 +88,16 @@ func (u unknownChecks) after(r *passData, read []kafkameta.Source, found map[kaf
 		}
 	}
 	return next
+}
+
+// isAbout reports whether a check of a copy is unknown.
+func (u unknownChecks) isAbout(source kafkameta.Source) bool {
+	for group := range u {
+		if group.Source == source {
+			return true
+		}
+	}
+	return false
 }
 
 // deservesRetry reports whether the next pass should ask again, at a time. Later only full passes do.

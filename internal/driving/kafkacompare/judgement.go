@@ -134,8 +134,8 @@ func (s *passStatus) describeUnknown(weight kafkameta.Weight, minAge time.Durati
 
 // These stand for checks that are not about one field of the metadata.
 const (
-	wholeCopy      kafkameta.Field = "metadata"
-	votersOfQuorum kafkameta.Field = "voters of the quorum"
+	wholeCopy      = "metadata"
+	votersOfQuorum = "voters of the quorum"
 )
 
 // nameChecks returns a text such as "the topic ids on disk of 2 topics in broker 1". It names no broker if all are concerned.

@@ -212,6 +212,10 @@ func (c *comparer) compare(r *passData) (*passStatus, kafkameta.Result) {
 		read = append(read, held.Source)
 	}
 	s.unknown = c.last.unknown.after(r, read, result.Unknown)
+	// A copy that falls silent takes its unknown checks with it, so it needs a full pass when it is back.
+	s.fullyRead = slices.DeleteFunc(slices.Clone(s.fullyRead), func(source kafkameta.Source) bool {
+		return !slices.Contains(read, source) && c.last.unknown.isAbout(source)
+	})
 	if within.isFull {
 		s.passCoverage = r.computeCoverage(result)
 		s.fullyRead = slices.Clone(read)

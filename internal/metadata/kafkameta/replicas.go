@@ -215,7 +215,7 @@ func (c *comparison) compareTopicIDs(assigned assignment, brokers []*Copy) bool 
 	return c.checkEachBroker(assigned.newDifference(FieldReplicaTopicID, id), brokers, func(held *Copy) replicaCheck {
 		isSame, isKnown := held.Replicas.HasSameTopicID[assigned.PartitionName]
 		switch {
-		case id == "" || !assigned.isOn(held):
+		case !assigned.isOn(held):
 			return replicaCheck{state: checkNotOwed}
 		case assigned.hasMisinformed(held), !isKnown && held.Replicas.lacksLog(assigned.PartitionName):
 			return replicaCheck{state: checkPostponed}

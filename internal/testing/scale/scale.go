@@ -1,5 +1,5 @@
 // Package scale says how much of their work the random tests do. STALEMATE_SCALE is a percentage:
-// 2 by default, 10 in .ci/run, 100 in make test-long, and more in make fuzz. Seeds are fixed, so a test
+// 2 by default, 10 for the slow tests in .ci/run, 100 in make test-long, and more in make fuzz. Seeds are fixed, so a test
 // gives the same result each time at one scale.
 package scale
 
