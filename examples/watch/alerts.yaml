@@ -44,7 +44,7 @@ groups:
         expr: stalemate_kafka_cluster_hazard > 0
         labels: {severity: page}
         annotations:
-          summary: A controller is missing, or a controller or broker exists twice ({{ $labels.kind }})
+          summary: A controller is missing, a node exists twice, or the store has gone back ({{ $labels.kind }})
           description: Run the same watch with --once to see the cause and the usual remedy.
 
       - alert: KafkaStuck

@@ -52,6 +52,7 @@ spec:
             - kafka
             - --addr=kafka-bootstrap:9093
             - --command-config=/etc/stalemate/client.properties
+            - --all-metadata
             - --listen=:9404
             - --store=/evidence
           ports:
@@ -67,7 +68,7 @@ spec:
             httpGet: {path: /healthz, port: metrics}
           resources:
             requests: {cpu: 50m, memory: 64Mi}
-            limits: {memory: 256Mi}
+            limits: {memory: 512Mi}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -19,15 +19,15 @@ import (
 type ReadConnection struct {
 	node    *broker
 	address string
-	// knownInternalTopics has the internal topics that the node has listed in its latest response about each.
-	knownInternalTopics map[string]bool
+	// hasCoordinatorTopic says, by key type, whether the node has listed the coordinators' topic in its latest response about that.
+	hasCoordinatorTopic [2]bool
 }
 
 // NewReadConnection returns a connection that is opened by its first request. access may be nil.
 func NewReadConnection(address string, access *Access, requestTimeout time.Duration) *ReadConnection {
 	name := protocol.ID(address)
 	requests := newRequests(map[protocol.ID]string{name: address}, access, watcherName)
-	return &ReadConnection{node: &broker{requests, name, requestTimeout}, address: address, knownInternalTopics: map[string]bool{}}
+	return &ReadConnection{node: &broker{requests, name, requestTimeout}, address: address}
 }
 
 // Request sends a request in the version that is set in it. If the client's settings are the cause
@@ -55,7 +55,7 @@ func (c *ReadConnection) noteInternalTopics(metadata *kmsg.MetadataResponse) {
 	for _, kind := range kafkameta.CoordinatorKinds() {
 		for i := range metadata.Topics {
 			if topic := &metadata.Topics[i]; topic.Topic != nil && *topic.Topic == kind.Topic {
-				c.knownInternalTopics[kind.Topic] = topic.ErrorCode == 0
+				c.hasCoordinatorTopic[kind.KeyType] = topic.ErrorCode == 0
 			}
 		}
 	}
@@ -104,7 +104,7 @@ func (c *ReadConnection) isReadOnly(request kmsg.Request) bool {
 	case *kmsg.FindCoordinatorRequest:
 		// That request creates the coordinators' topic if the broker lacks it.
 		return slices.ContainsFunc(kafkameta.CoordinatorKinds(), func(kind kafkameta.CoordinatorKind) bool {
-			return kind.KeyType == r.CoordinatorType && c.knownInternalTopics[kind.Topic]
+			return kind.KeyType == r.CoordinatorType && c.hasCoordinatorTopic[kind.KeyType]
 		})
 	case *kmsg.MetadataRequest:
 		// Before version 4, a request that names a topic may create it.

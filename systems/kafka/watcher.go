@@ -62,6 +62,8 @@ type watched struct {
 	// identified is the connection that was last found to lead to this broker, at identifiedAt.
 	identified   *connection
 	identifiedAt time.Time
+	// isAdvertised means that a broker of the cluster has named this address in the last round.
+	isAdvertised bool
 }
 
 const (
@@ -183,6 +185,9 @@ func (w *Watcher) meet(t *told) map[int32]bool {
 	for _, b := range t.metadata.Brokers {
 		named[b.NodeID] = true
 		w.know(b.NodeID, joinHostPort(b))
+		if known := w.brokers[b.NodeID]; known.address == joinHostPort(b) && t.isOfCluster(w.Cluster) {
+			known.isAdvertised = true
+		}
 	}
 	return named
 }
@@ -250,7 +255,11 @@ func (w *Watcher) round(ctx context.Context) (s *watch.State, size int) {
 	ids := slices.Sorted(maps.Keys(w.brokers))
 	answers, told := make([]watch.Answer, len(ids)), make([]*told, len(ids))
 	shared := w.sharing()
-	doubted := w.judge.Urgent(func(int32) bool { return false })
+	q := roundRequest{part: part, doubted: w.judge.Urgent(func(int32) bool { return false }), topics: w.options.Topics}
+	// If no broker of the cluster is left, the whole cluster may have been set up again.
+	if slices.ContainsFunc(ids, func(id int32) bool { return w.brokers[id].isAdvertised }) {
+		q.cluster = w.Cluster
+	}
 	var wg sync.WaitGroup
 	for i, id := range ids {
 		b, suspects := w.brokers[id], w.judge.Suspects(id)
@@ -265,7 +274,7 @@ func (w *Watcher) round(ctx context.Context) (s *watch.State, size int) {
 			answers[i].Silence = fmt.Sprintf("brokers %d and %d have the same address", others[0], others[1])
 			answers[i].NotAsked = true
 		default:
-			wg.Go(func() { told[i] = b.tell(ctx, &answers[i], part, doubted, suspects, w.options.Topics) })
+			wg.Go(func() { told[i] = b.tell(ctx, &answers[i], q, suspects) })
 		}
 	}
 	wg.Wait()
@@ -289,6 +298,7 @@ func (w *Watcher) round(ctx context.Context) (s *watch.State, size int) {
 func (w *Watcher) follow(ids []int32, answers []watch.Answer, told []*told, whole bool) (answered bool) {
 	for i, id := range ids {
 		b := w.brokers[id]
+		b.isAdvertised = false
 		if b.silence = answers[i].Silence; b.silence == "" {
 			b.heard = time.Now()
 		}
@@ -353,17 +363,31 @@ func (b *broker) everything(ctx context.Context, part watch.Part) (*told, error)
 	return t, nil
 }
 
-// tell asks a broker and records its answer in a. doubted are the topics on which some broker is wrong.
-func (b *watched) tell(ctx context.Context, a *watch.Answer, part watch.Part, doubted []string, suspects []watch.Suspect, topics *regexp.Regexp) *told {
-	t, err := b.everything(ctx, part)
+func (t *told) isOfCluster(id string) bool {
+	return id == "" || t.metadata.ClusterID == nil || *t.metadata.ClusterID == id
+}
+
+// roundRequest is what all brokers are asked in one round.
+type roundRequest struct {
+	part   watch.Part
+	topics *regexp.Regexp
+	// doubted are the topics on which some broker is wrong.
+	doubted []string
+	// cluster is the id that the answers must have, or "".
+	cluster string
+}
+
+// tell asks a broker and records its answer in a.
+func (b *watched) tell(ctx context.Context, a *watch.Answer, q roundRequest, suspects []watch.Suspect) *told {
+	t, err := b.everything(ctx, q.part)
 	if errors.Is(err, protocol.ErrReset) { // brokers reset connections whose login has expired
-		t, err = b.everything(ctx, part)
+		t, err = b.everything(ctx, q.part)
 	}
 	if err == nil {
-		err = b.checkIdentity(ctx, a, t)
+		err = b.checkIdentity(ctx, a, t, q.cluster)
 	}
-	if err == nil && part == nil {
-		err = b.addUnlistedTopics(ctx, t, doubted)
+	if err == nil && q.part == nil {
+		err = b.addUnlistedTopics(ctx, t, q.doubted)
 	}
 	if err == nil && len(suspects) > 0 && t.versions[int16(kmsg.ListOffsets)] >= 4 {
 		err = b.addRoles(ctx, a, t.versions[int16(kmsg.ListOffsets)], suspects)
@@ -377,7 +401,7 @@ func (b *watched) tell(ctx context.Context, a *watch.Answer, part watch.Part, do
 		if x.ErrorCode != 0 && x.ErrorCode != kerr.UnknownTopicOrPartition.Code && x.Topic != nil {
 			a.FailedTopics = append(a.FailedTopics, *x.Topic)
 		}
-		if x.ErrorCode != 0 || x.Topic == nil || topics != nil && !topics.MatchString(*x.Topic) {
+		if x.ErrorCode != 0 || x.Topic == nil || q.topics != nil && !q.topics.MatchString(*x.Topic) {
 			continue
 		}
 		topic := watch.Topic{ID: x.TopicID, Name: *x.Topic}

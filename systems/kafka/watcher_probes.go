@@ -21,25 +21,24 @@ import (
 const identityLifetime = 10 * time.Minute
 
 // checkIdentity returns an error if another broker has answered. An address can lead elsewhere only with a new connection.
-func (b *watched) checkIdentity(ctx context.Context, a *watch.Answer, t *told) error {
-	used := b.lastUsed
-	if used == b.identified && time.Since(b.identifiedAt) < identityLifetime {
+func (b *watched) checkIdentity(ctx context.Context, a *watch.Answer, t *told, cluster string) (err error) {
+	switch {
+	case !t.isOfCluster(cluster):
+		err = kafkacompare.MisroutedError{AnsweredBy: watch.None}
+	case b.lastUsed == b.identified && time.Since(b.identifiedAt) < identityLifetime:
 		return nil
+	default:
+		err = kafkacompare.CheckIdentity(ctx, b.broker, a.Broker, t.supported, t.metadata)
 	}
-	err := kafkacompare.CheckIdentity(ctx, b.broker, a.Broker, t.supported, t.metadata)
 	if err == nil {
 		b.identified = b.lastUsed
 		b.identifiedAt = time.Now()
 	}
-	misrouted, isMisrouted := errors.AsType[kafkacompare.MisroutedError](err)
-	if !isMisrouted {
-		return err
-	}
-	_ = b.lastUsed.Close() // only a new connection would show a repair
-	a.AnsweredBy = misrouted.AnsweredBy
-	// An address that the broker no longer advertises may rightly have passed to another one.
-	for _, listed := range t.metadata.Brokers {
-		a.IsMisrouted = a.IsMisrouted || (listed.NodeID == a.Broker && joinHostPort(listed) == b.address)
+	if misrouted, isMisrouted := errors.AsType[kafkacompare.MisroutedError](err); isMisrouted {
+		_ = b.lastUsed.Close() // only a new connection would show a repair
+		a.AnsweredBy = misrouted.AnsweredBy
+		// An address that the broker no longer advertises may rightly have passed to another one.
+		a.IsMisrouted = b.isAdvertised
 	}
 	return err
 }

@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"slices"
@@ -35,7 +36,8 @@ type believer struct {
 	port     int
 	leader   int32
 	epoch    int32
-	serves   int32 // the epoch in which it takes itself for the leader; -1 for none
+	serves   int32  // the epoch in which it takes itself for the leader; -1 for none
+	cluster  string // the id of its cluster, if that is another
 }
 
 func pretend(t *testing.T, brokers int) *pretended {
@@ -88,7 +90,7 @@ func (c *pretended) answer(b *believer, q kmsg.Request) kmsg.Response {
 			c.t.Errorf("asked %+v", q)
 		}
 		a := kmsg.NewPtrMetadataResponse()
-		a.ClusterID = &c.id
+		a.ClusterID = new(cmp.Or(b.cluster, c.id))
 		p := kmsg.NewMetadataResponseTopicPartition()
 		p.Leader, p.LeaderEpoch = b.leader, b.epoch
 		for i, other := range c.brokers {
@@ -299,4 +301,24 @@ func TestWhatCannotBeWatched(t *testing.T) {
 			t.Errorf("%s: %v, %v", tt.name, w, err)
 		}
 	}
+}
+
+func TestAnAddressThatLeadsToAnotherClusterBlamesNoBroker(t *testing.T) {
+	c := pretend(t, 3)
+	c.mu.Lock()
+	c.brokers[1].cluster = "other"
+	c.brokers[1].epoch = 1
+	c.mu.Unlock()
+	w, err := NewWatcher(t.Context(), WatchOptions{Bootstrap: c.bootstrap(0), Interval: time.Millisecond})
+	must(t, err)
+	defer w.Close()
+	wrong, _ := until(t, w, "brokers disagree").Verdict()
+	if !slices.Equal(wrong, []string{"the address of broker 2 leads to another cluster"}) {
+		t.Errorf("got %q", wrong)
+	}
+	c.mu.Lock()
+	c.brokers[1].cluster = ""
+	c.brokers[1].epoch = 5
+	c.mu.Unlock()
+	until(t, w, "brokers agree")
 }

@@ -18,10 +18,13 @@ import (
 // partitionsPerLeader is how many partitions of each leader CheckIdentity asks about.
 const partitionsPerLeader = 2
 
-// MisroutedError says that the address of a broker leads to another broker.
+// MisroutedError says that the address of a broker leads to another broker. AnsweredBy is -1 for one of another cluster.
 type MisroutedError struct{ AnsweredBy int32 }
 
 func (e MisroutedError) Error() string {
+	if e.AnsweredBy < 0 {
+		return "its address leads to another cluster"
+	}
 	return fmt.Sprint("its address leads to broker ", e.AnsweredBy)
 }
 

@@ -21,6 +21,9 @@ const (
 
 // findLostInZooKeeper returns the items of the confirmed differences in which ZooKeeper lacks what it once had.
 func (r *passData) findLostInZooKeeper(differences []kafkameta.Difference) (lost []kafkameta.Item) {
+	if r.phase.writesToBoth() { // ZooKeeper only follows the metadata log then
+		return nil
+	}
 	for _, d := range differences {
 		if !d.IsConfirmed || d.Reference != zooKeeperSource {
 			continue

@@ -134,7 +134,7 @@ type Finding struct {
 	Topic       string
 	Partition   int32
 	Said, Known Partition
-	// AnsweredBy is the broker to which the address leads, if Kind is Misrouted.
+	// AnsweredBy is the broker to which the address leads, if Kind is Misrouted. It is None for another cluster.
 	AnsweredBy int32
 }
 

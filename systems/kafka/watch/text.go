@@ -58,6 +58,9 @@ func (f Finding) String() string {
 	on, lasts := english.Count(f.Count, "partition"), timetext.Elapsed(f.For)
 	switch f.Kind {
 	case Misrouted:
+		if f.AnsweredBy == None {
+			return fmt.Sprintf("the address of broker %d leads to another cluster", f.Broker)
+		}
 		return fmt.Sprintf("the address of broker %d leads to broker %d", f.Broker, f.AnsweredBy)
 	case TwoLeaders:
 		return fmt.Sprintf("brokers have named two leaders for one epoch for %s on %s", lasts, on)

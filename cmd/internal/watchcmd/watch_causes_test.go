@@ -1,0 +1,51 @@
+package watchcmd
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
+	"github.com/stalemate-io/stalemate/reports"
+	"github.com/stalemate-io/stalemate/systems/kafka/watch"
+)
+
+func TestEachDefectHasOneHeadline(t *testing.T) {
+	noController := kafkameta.Causes([]kafkameta.Hazard{{Text: "there is no controller", Remedy: "Start one.", ExplainsDifferences: true}}, nil)
+	behind := watch.Finding{Kind: watch.Behind, Broker: 2, Count: 1}
+	deposed := watch.Finding{Kind: watch.DeposedServes, Broker: 2, Count: 1}
+	otherBehind := watch.Finding{Kind: watch.Behind, Broker: 3, Count: 1}
+	misrouted := watch.Finding{Kind: watch.Misrouted, Broker: 4, AnsweredBy: 1}
+	for _, test := range []struct {
+		compared []kafkameta.Cause
+		findings []watch.Finding
+		want     string
+	}{
+		{nil, []watch.Finding{deposed, behind}, "FAIL, Effect"},
+		{nil, []watch.Finding{deposed, behind, otherBehind}, "FAIL, Effect, FAIL"},
+		{noController, []watch.Finding{deposed, otherBehind}, "FAIL, Effect, Effect, Usual remedy"},
+		{noController, []watch.Finding{misrouted}, "FAIL, Usual remedy, FAIL, Usual remedy"},
+	} {
+		var v watchVerdict
+		v.setCauses(addFindings(test.compared, test.findings))
+		result := v.result()
+		if got := labelsOf(result); got != test.want || len(result.Reasons) != len(test.compared)+len(test.findings) {
+			t.Errorf("got %q with the reasons %q, want %q", got, result.Reasons, test.want)
+		}
+	}
+}
+
+func TestAPassWithReservationsHasOneHeadline(t *testing.T) {
+	v := watchVerdict{holds: []string{"they agree"}}
+	v.details.Reservations = []reports.WatchReservation{{Text: "a voter is gone", Remedy: "Start it."}, {Text: "a log is stray"}}
+	if got := labelsOf(v.result()); got != "PASS, but, Usual remedy, Also, Also" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func labelsOf(result *reports.WatchResult) string {
+	var labels []string
+	for _, headline := range result.Headlines() {
+		labels = append(labels, headline.Label)
+	}
+	return strings.Join(labels, ", ")
+}
