@@ -25,10 +25,9 @@ func TestOneMemberCanPanicAfterARestart(t *testing.T) {
 }
 
 // After a kill, etcd takes all entries in its log for durable, including entries that it has not
-// synced. It acknowledges them, and a power loss then drops them. Few seeds show that, so other
-// versions of Go or stalemate may need a new hunt.
+// synced. It acknowledges them, and a power loss then drops them.
 func TestAFollowerCanLoseEntriesThatItHasAcknowledged(t *testing.T) {
-	expectPanic(t, withSnapshots(), "testdata/kill-then-power-loss.txt", lostEntriesPanic)
+	expectPanic(t, cluster, "testdata/kill-then-power-loss.txt", lostEntriesPanic)
 }
 
 func expectPanic(t *testing.T, c inprocess.Cluster[*clientv3.Client], file, want string) {
