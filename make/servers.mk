@@ -22,7 +22,7 @@ images: build ## build images of the servers but Kafka, for an engine without a 
 kafka-images: kafka ## build those of Kafka
 	scripts/kafka-images
 
-bench-watch: zookeeper ## watch kafka --once on 10,000 and 100,000 partitions, with a real ZooKeeper
+bench-watch: zookeeper ## watch kafka --once on 10,000 and 100,000 partitions
 	$(GO) test -vet=off -run '^$$' -bench WatchOnce -benchtime 1x ./internal/driving/kafkacompare
 
 test-versions: build ## the oldest and newest version of each server; it needs micromamba and Maven; ONLY=etcd does a part

@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/stalemate-io/stalemate/internal/testing/needs"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/places/docker/dockertest"
 )
@@ -102,6 +103,7 @@ func TestAComposeProjectInContainersIsLeftAsItWas(t *testing.T) {
 }
 
 func TestCleanEndsWhatAKilledRunLeftInContainersOfCompose(t *testing.T) {
+	needs.Declare(t, needs.Docker, needs.Long)
 	dir, compose := shop(t)
 	run := in(t, dir, "run", "shop.yaml", "--faults=pause-node", "--fault-for=60s", "--time=70s")
 	if err := run.Start(); err != nil {

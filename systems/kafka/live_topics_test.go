@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -138,7 +139,11 @@ func compareGhost(ctx context.Context, t *testing.T, c *Cluster, hasGhost bool) 
 	began := time.Now()
 	settled := c.CompareMetadata(ctx, kafkameta.SettledOptions{MaxDelay: 35 * time.Second})
 	t.Logf("comparing %v took %v", settled.Fields, time.Since(began))
-	if settled.Differs() != hasGhost || settled.HasGaps() || len(settled.Copies) != 4 || settled.NotCompared != nil {
+	var notCompared []string
+	if c.options.Mode == ZooKeeper {
+		notCompared = []string{"the topic configs and quotas, because only brokers with KRaft answer from their own caches"}
+	}
+	if settled.Differs() != hasGhost || settled.HasGaps() || len(settled.Copies) != 4 || !slices.Equal(settled.NotCompared, notCompared) {
 		t.Fatalf("the comparison is %+v", settled)
 	}
 	const want = "b3 still lists topic u, which was deleted"
@@ -162,10 +167,7 @@ func watchGhost(ctx context.Context, t *testing.T, c *Cluster, there bool) {
 		if !there {
 			return s.agree()
 		}
-		if !s.found(3, watch.GhostTopic) {
-			return errors.New("it has not found the topic")
-		}
-		return nil
+		return s.errUnlessFound(3, watch.GhostTopic)
 	}))
 }
 

@@ -3,6 +3,7 @@ package kafka
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"testing"
@@ -51,11 +52,13 @@ func (s *seen) reset() []watch.Finding {
 	return found
 }
 
-// found reports whether something of one of the kinds was found about a broker.
-func (s *seen) found(broker int32, kinds ...watch.Kind) bool {
+func (s *seen) errUnlessFound(broker int32, kind watch.Kind) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.ContainsFunc(s.findings, func(f watch.Finding) bool { return f.Broker == broker && slices.Contains(kinds, f.Kind) })
+	if slices.ContainsFunc(s.findings, func(f watch.Finding) bool { return f.Broker == broker && f.Kind == kind }) {
+		return nil
+	}
+	return fmt.Errorf("nothing of the kind %v was found about broker %d", kind, broker)
 }
 
 func (s *seen) agree() error {
@@ -138,21 +141,32 @@ func watchAndBreak(t *testing.T, mode Mode) {
 	if c.Links() == nil {
 		t.Skip("links cannot be broken here")
 	}
-	must(t, systems.Await(ctx, c, "broker 3 to lead", func() error {
-		elect(1, 3)
-		a, err := c.knows(ctx, "b3") // the other brokers may learn it first, and the cut would then keep it from broker 3
-		if err == nil && !slices.ContainsFunc(a.Topics[0].Partitions, func(p kmsg.MetadataResponseTopicPartition) bool { return p.Leader == 3 }) {
-			err = errors.New("it does not")
+	leaderAt := func(broker protocol.ID, partition int32) (int32, error) {
+		a, err := c.knows(ctx, broker)
+		if err != nil {
+			return 0, err
 		}
-		return err
-	}))
+		partitions := a.Topics[0].Partitions
+		return partitions[slices.IndexFunc(partitions, func(p kmsg.MetadataResponseTopicPartition) bool { return p.Partition == partition })].Leader, nil
+	}
+	moveLeader := func(partition, leader int32, witness protocol.ID) {
+		must(t, systems.Await(ctx, c, fmt.Sprintf("%s to know that broker %d leads partition %d", witness, leader, partition), func() error {
+			elect(partition, leader)
+			known, err := leaderAt(witness, partition)
+			if err == nil && known != leader {
+				err = fmt.Errorf("it names broker %d", known)
+			}
+			return err
+		}))
+	}
+	// The others can replace broker 3 only if they are in sync. It must know that it leads before the cut.
+	moveLeader(1, 1, "b3")
+	moveLeader(1, 2, "b3")
+	moveLeader(1, 3, "b3")
 	s.reset()
 	must(t, c.onLinks(systems.Links.Cut, "b3"))
 	must(t, systems.Await(ctx, c, "the broker that is cut off to be found", func() error {
-		if !s.found(3, watch.Behind) || !s.found(3, watch.DeposedServes) {
-			return errors.New("it is not")
-		}
-		return nil
+		return errors.Join(s.errUnlessFound(3, watch.Behind), s.errUnlessFound(3, watch.DeposedServes))
 	}))
 	must(t, c.onLinks(systems.Links.Heal, "b3"))
 	must(t, systems.Await(ctx, c, "agreement after it was healed", s.agree))
@@ -161,16 +175,13 @@ func watchAndBreak(t *testing.T, mode Mode) {
 		return
 	}
 	s.reset()
-	for try := range int32(5) {
-		must(t, c.HoldPush("b2", 8*time.Second))
-		for n := range int32(4) { // the controller gives up meanwhile, and continues
-			elect(0, (n+try)%3+1)
-			time.Sleep(1500 * time.Millisecond)
-		}
-		time.Sleep(8 * time.Second) // the push arrives, and nothing after it
-		if s.found(2, watch.WentBack) {
-			return
-		}
+	// Whichever partition the held push is about, broker 2 gets a later leader of it first.
+	must(t, c.HoldPush("b2", 40*time.Second))
+	for move := range int32(6) {
+		partition := move % 3
+		before, err := leaderAt("b2", partition)
+		must(t, err)
+		moveLeader(partition, before%3+1, "b2")
 	}
-	t.Error("no late push was found")
+	must(t, systems.Await(ctx, c, "the late push to be found", func() error { return s.errUnlessFound(2, watch.WentBack) }))
 }

@@ -48,6 +48,10 @@ func (c *ReadConnection) Request(ctx context.Context, request kmsg.Request) (kms
 	if metadata, isMetadata := response.(*kmsg.MetadataResponse); isMetadata {
 		c.noteInternalTopics(metadata)
 	}
+	// A broker reads nothing from a connection while it throttles a fetch, so requests that no quota limits would time out.
+	if fetched, isFetch := response.(*kmsg.FetchResponse); isFetch && time.Duration(fetched.ThrottleMillis)*time.Millisecond > c.node.timeout/2 {
+		_ = c.node.lastUsed.Close() // the next request opens another
+	}
 	return response, nil
 }
 

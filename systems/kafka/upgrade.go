@@ -163,7 +163,7 @@ func (c *Cluster) raiseFeatures(ctx context.Context) (change featureChange, err 
 		return change, err
 	}
 	defer leader.Close()
-	versions, err := leader.versions(ctx)
+	versions, err := requestAllFeatures(ctx, leader)
 	if err != nil {
 		return change, err
 	}
@@ -184,6 +184,20 @@ func (c *Cluster) raiseFeatures(ctx context.Context) (change featureChange, err 
 		err = errors.Join(err, errorWithMessage(result.ErrorCode, result.ErrorMessage))
 	}
 	return change, err
+}
+
+// requestAllFeatures uses version 4 of ApiVersions if it can. Earlier versions leave out the features that can be switched off.
+func requestAllFeatures(ctx context.Context, node *broker) (*kmsg.ApiVersionsResponse, error) {
+	const versionWithAllFeatures = 4
+	versions, err := node.versions(ctx)
+	if err != nil || maxAPIVersion(versions, kmsg.ApiVersions) < versionWithAllFeatures {
+		return versions, err
+	}
+	request := kmsg.NewPtrApiVersionsRequest()
+	request.Version = versionWithAllFeatures
+	request.ClientSoftwareName = watcherName
+	request.ClientSoftwareVersion = "1"
+	return request.RequestWith(ctx, node)
 }
 
 // featuresOfRelease returns the level of each feature that a release has by default. That is the newest that its nodes support.

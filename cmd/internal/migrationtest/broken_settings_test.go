@@ -15,13 +15,22 @@ import (
 
 // Each test of this file makes brokers differ in what they know besides topics, applies the remedy, and sees the watch pass.
 
-const offsetsTopic = "__consumer_offsets"
+const (
+	offsetsTopic      = "__consumer_offsets"
+	transactionsTopic = "__transaction_state"
+)
 
-// createOffsetsTopic lets Kafka create the topic, and waits until all brokers know it.
-func (c *cluster) createOffsetsTopic() {
+// The kinds of keys in FindCoordinator.
+const (
+	groupKey int8 = iota
+	transactionKey
+)
+
+// createInternalTopic lets Kafka create the topic for a kind of key, and waits until all brokers know it.
+func (c *cluster) createInternalTopic(keyType int8) {
 	c.t.Helper()
 	c.awaitOnAllBrokers("a coordinator", func(ctx context.Context, b *broker) error {
-		request := &kmsg.FindCoordinatorRequest{CoordinatorKey: "billing", CoordinatorKeys: []string{"billing"}}
+		request := &kmsg.FindCoordinatorRequest{CoordinatorType: keyType, CoordinatorKey: "billing", CoordinatorKeys: []string{"billing"}}
 		response, err := request.RequestWith(ctx, b.direct)
 		if err != nil {
 			return err
@@ -50,11 +59,14 @@ func TestBrokenByARestartedBroker(t *testing.T) {
 	c := startKRaft(t, 1)
 	c.run("the watch creates no internal topic", func(t *testing.T) {
 		c.expectCleanPasses()
-		if _, err := c.broker(1).topic(t.Context(), offsetsTopic); !errors.Is(err, kerr.UnknownTopicOrPartition) {
-			t.Errorf("asking for %s gives %v", offsetsTopic, err)
+		for _, name := range []string{offsetsTopic, transactionsTopic} {
+			if _, err := c.broker(1).topic(t.Context(), name); !errors.Is(err, kerr.UnknownTopicOrPartition) {
+				t.Errorf("asking for %s gives %v", name, err)
+			}
 		}
 	})
-	c.createOffsetsTopic()
+	c.createInternalTopic(groupKey)
+	c.createInternalTopic(transactionKey)
 	c.run("brokers may spell configs differently, and differ in static ones", func(t *testing.T) {
 		c.createTopic("spelled", 1, map[string]*string{
 			"cleanup.policy": new("compact, delete"), "min.cleanable.dirty.ratio": new("0.50"), "preallocate": new("FALSE"), "retention.ms": new("0100000000"),
@@ -88,12 +100,76 @@ func TestBrokenByARestartedBroker(t *testing.T) {
 		}
 		c.expectCleanPasses()
 	})
+	c.run("two coordinators of a transaction", func(t *testing.T) {
+		grown, err := c.admin.UpdatePartitions(t.Context(), 61, transactionsTopic)
+		c.must("add partitions", errors.Join(err, grown.Error()))
+		c.restartBroker(3)
+		c.bothWays(func(flags ...string) {
+			r := watchOnce(t, fail, append(flags, shortDelay)...)
+			r.expectDifference(t, difference{"coordinator", transactionsTopic, "divergent", []string{"broker 1", "broker 2"}})
+			r.expectCauses(t, "transaction")
+			r.expectRemedy(t, "Then restart broker 1 and broker 2")
+		})
+		c.restartBroker(1)
+		c.restartBroker(2)
+		c.expectCleanPasses()
+	})
+	c.run("a quota that leaves no room is named", func(t *testing.T) {
+		allClients := kadm.ClientQuotaEntity{{Type: "client-id"}}
+		c.setQuota(allClients, consumerByteRate, 1)
+		c.awaitQuotasOnAllBrokers(2)
+		r := watchOnce(t, pass, c.viaBroker1("--all-metadata")...)
+		r.expectReservations(t, "unchecked")
+		r.expectRemedy(t, "Raise this client's quota")
+		c.setQuota(allClients, consumerByteRate, 1<<20)
+		c.expectCleanPasses()
+	})
+}
+
+func (c *cluster) awaitQuotasOnAllBrokers(count int) {
+	c.t.Helper()
+	c.awaitOnAllBrokers("the quotas", func(ctx context.Context, b *broker) error {
+		response, err := kmsg.NewPtrDescribeClientQuotasRequest().RequestWith(ctx, b.direct)
+		if err == nil && len(response.Entries) != count {
+			return fmt.Errorf("it has %d", len(response.Entries))
+		}
+		return err
+	})
+}
+
+// A broker that replays the creation and the deletion of a topic in one batch keeps the topic's configs, and the next
+// topic of that name inherits them. This is issue 3556 of AutoMQ, a fork of Kafka.
+func TestBrokenByAnInheritedTopicConfig(t *testing.T) {
+	c := startKRaft(t, 1)
+	const name = "retention.ms"
+	create := func(configs map[string]*string) {
+		c.await("the creation", func(ctx context.Context) error {
+			_, err := c.admin.CreateTopic(ctx, 1, 1, configs, "reused")
+			return err
+		})
+	}
+	c.whileStopped(2, func(*broker) {
+		create(map[string]*string{name: new("60000")})
+		_, err := c.admin.DeleteTopic(t.Context(), "reused")
+		c.must("delete the topic", err)
+		create(nil)
+	})
+	c.awaitFullISRs()
+	c.bothWays(func(flags ...string) {
+		r := watchOnce(t, fail, append(flags, shortDelay)...)
+		r.expectDifference(t, difference{"topic-config", "reused", "divergent", []string{"broker 2"}})
+		r.expectRemedy(t, "To remove one that the store lacks, set it first")
+	})
+	for _, change := range []kadm.AlterConfig{{Name: name, Value: new("99999999")}, {Op: kadm.DeleteConfig, Name: name}} {
+		c.must("change the config", configError(c.admin.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{change}, "reused")))
+	}
+	c.expectCleanPasses()
 }
 
 func TestBrokenByEditedSettingsInZooKeeper(t *testing.T) {
 	c := start(t, options{})
 	flags := []string{c.addrFlag(), c.zooKeeperFlag()}
-	c.createOffsetsTopic()
+	c.createInternalTopic(groupKey)
 	c.setDefaultConfig("log.retention.ms", "99999999")
 	watchOnce(t, pass, flags...).expectText(t, "they also agree on broker configs, ACLs and coordinators", "not checked: the topic configs and quotas")
 
@@ -102,7 +178,7 @@ func TestBrokenByEditedSettingsInZooKeeper(t *testing.T) {
 	r := watchOnce(t, fail, append(flags, shortDelay)...)
 	r.expectDifference(t, difference{"acl", "", "divergent", allBrokers})
 	r.expectDifference(t, difference{"broker-config", "", "divergent", allBrokers})
-	r.expectRemedy(t, "Otherwise restart broker 1, broker 2 and broker 3")
+	r.expectRemedy(t, "instead restart broker 1, broker 2 and broker 3")
 	c.restartBroker(1)
 	watchOnce(t, fail, c.addrFlag(), "--all-metadata", shortDelay).expectText(t, "Allow User:alice Read")
 	c.restartBroker(2)

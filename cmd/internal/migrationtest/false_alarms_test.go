@@ -43,7 +43,7 @@ func expectNoAlarm(t *testing.T, printed string, phases ...string) {
 
 func TestNoFalseAlarmWithZooKeeper(t *testing.T) {
 	c := start(t, options{})
-	c.createOffsetsTopic()
+	c.createInternalTopic(groupKey)
 	stopWatch := startWatch(t, c.addrFlag(), c.zooKeeperFlag())
 	stopWatchOfBrokers := startWatch(t, c.addrFlag(), "--all-metadata")
 	stopChurn := c.startChurn()
@@ -75,7 +75,7 @@ func TestNoFalseAlarmThroughAMigration(t *testing.T) {
 // replaced and stopped.
 func TestNoFalseAlarmWithKRaft(t *testing.T) {
 	c := startKRaft(t, 3)
-	c.createOffsetsTopic()
+	c.createInternalTopic(groupKey)
 	stopWatch := startWatch(t, c.addrFlag(), "--controllers="+c.controllers[0].address)
 	stopWatchOfBrokers := startWatch(t, c.addrFlag(), "--all-metadata")
 	stopChurn := c.startChurn()

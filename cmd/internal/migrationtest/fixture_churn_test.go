@@ -132,7 +132,8 @@ func (ch *churner) existingTopic(ctx context.Context) (kadm.TopicDetail, error) 
 func (ch *churner) createTopic(ctx context.Context) error {
 	// Two replicas leave a broker to which a reassignment can move one.
 	const replicas = 2
-	configs := map[string]*string{"retention.ms": new("3600000")}
+	// These replace any config that a broker has kept from an earlier topic: see TestBrokenByAnInheritedTopicConfig.
+	configs := map[string]*string{"retention.ms": new("3600000"), "max.message.bytes": new("10000000")}
 	_, err := ch.cluster.admin.CreateTopic(ctx, 1+rand.Int32N(2), replicas, configs, pickOne(churnTopicNames()...))
 	return err
 }

@@ -25,29 +25,46 @@ const (
 	benchPartitionsPerTopic = 10
 )
 
-// BenchmarkWatchOnce measures the program that "make build" has built, against a real ZooKeeper and simulated brokers.
+// BenchmarkWatchOnce measures the program that "make build" has built, against simulated brokers. They have a real ZooKeeper,
+// or else KRaft, in which case they also describe the configs of every topic.
 func BenchmarkWatchOnce(b *testing.B) {
 	for _, partitions := range []int{10_000, 100_000} {
 		b.Run(fmt.Sprint(partitions), func(b *testing.B) {
-			broker := startSimulatedBrokers(b, partitions)
-			first := broker.brokers[0]
-			flags := []string{"watch", "kafka", "--once", fmt.Sprintf("--addr=%s:%d", first.Host, first.Port), "--zookeeper=" + startFilledZooKeeper(b, broker)}
-			for b.Loop() {
-				command := exec.CommandContext(b.Context(), "../../../bin/stalemate", flags...)
-				printed, err := command.CombinedOutput()
-				if err != nil || !strings.Contains(string(printed), fmt.Sprintf("(%d partitions); the topic ids on disk, acting leaders, replicas on disk and", partitions)) {
-					b.Fatalf("%v:\n%s", err, printed)
-				}
-				state := command.ProcessState
-				b.ReportMetric((state.UserTime() + state.SystemTime()).Seconds(), "cpu-s")
-				b.ReportMetric(float64(state.SysUsage().(*syscall.Rusage).Maxrss)/1000, "peak-MB")
-			}
+			broker := startSimulatedBrokers(b, partitions, fakeBroker{})
+			measureWatch(b, broker, partitions, "--zookeeper="+startFilledZooKeeper(b, broker))
 		})
+	}
+	b.Run("100000-kraft", func(b *testing.B) {
+		const partitions, configsOfKafka = 100_000, 37
+		template := fakeBroker{offset: 1, quorum: &fakeController{id: 11, voters: map[int32][2]time.Duration{11: {}}}}
+		template.topicConfigs = map[string]string{"cleanup.policy": "compact", "segment.ms": "60000"}
+		template.unsetTopicConfigs = map[string]string{}
+		for n := range configsOfKafka {
+			template.unsetTopicConfigs[fmt.Sprint("an.unset.topic.config.", n)] = "1000000"
+		}
+		measureWatch(b, startSimulatedBrokers(b, partitions, template), partitions, "--all-metadata")
+	})
+}
+
+func measureWatch(b *testing.B, broker *fakeBroker, partitions int, flag string) {
+	address := fmt.Sprintf("--addr=%s:%d", broker.brokers[0].Host, broker.brokers[0].Port)
+	for b.Loop() {
+		command := exec.CommandContext(b.Context(), "../../../bin/stalemate", "watch", "kafka", "--once", address, flag)
+		printed, err := command.CombinedOutput()
+		if err != nil || !strings.Contains(string(printed), fmt.Sprintf("(%d partitions); the topic ids on disk, acting leaders, replicas on disk and", partitions)) {
+			b.Fatalf("%v:\n%s", err, printed)
+		}
+		state := command.ProcessState
+		b.ReportMetric((state.UserTime() + state.SystemTime()).Seconds(), "cpu-s")
+		b.ReportMetric(float64(state.SysUsage().(*syscall.Rusage).Maxrss)/1000, "peak-MB")
 	}
 }
 
-func startSimulatedBrokers(b *testing.B, partitions int) *fakeBroker {
-	broker := &fakeBroker{}
+// startSimulatedBrokers starts brokers that are like a template, apart from their ids and topics.
+func startSimulatedBrokers(b *testing.B, partitions int, template fakeBroker) *fakeBroker {
+	broker := &template
+	broker.controller = 1
+	broker.followsMetadata = true
 	for n := range partitions / benchPartitionsPerTopic {
 		topic := kmsg.MetadataResponseTopic{Topic: new(fmt.Sprint("topic-", n)), TopicID: [16]byte{1, byte(n), byte(n >> 8)}}
 		for index := range int32(benchPartitionsPerTopic) {
@@ -67,7 +84,9 @@ func startSimulatedBrokers(b *testing.B, partitions int) *fakeBroker {
 		broker.brokers = append(broker.brokers, kmsg.MetadataResponseBroker{NodeID: id + 1, Host: "127.0.0.1", Port: int32(listener.Addr().(*net.TCPAddr).Port)})
 	}
 	for i, listener := range listeners {
-		go (&fakeBroker{id: int32(i + 1), controller: 1, brokers: broker.brokers, topics: broker.topics, followsMetadata: true}).accept(listener)
+		member := *broker
+		member.id = int32(i + 1)
+		go member.accept(listener)
 	}
 	return broker
 }

@@ -60,7 +60,7 @@ func TestWhatElseBrokersKnow(t *testing.T) {
 		{"all brokers drop it", func(c *fakeKRaft) { c.setFetchers(c.b1(), c.b2()) }, "broker 1 and broker 2 run with 1", ""},
 		{"another spelling", func(c *fakeKRaft) { c.setTopicConfig("cleanup.policy", "delete, compact", "delete,compact") }, pass, ""},
 		{"a topic config that Kafka has removed", func(c *fakeKRaft) { c.setConfig(2, "orders", "message.format.version", "2.8") }, pass, ""},
-		{"a topic config that all lack", func(c *fakeKRaft) { c.setConfig(2, "orders", "retention.ms", "5") }, "behind the metadata log on the config retention.ms", pass},
+		{"a topic config that all lack", func(c *fakeKRaft) { c.setConfig(2, "orders", "retention.ms", "5") }, "differ from the metadata log on the config retention.ms", pass},
 		{"an ACL of one broker", func(c *fakeKRaft) { c.b2().readers = []string{"bob"} }, "broker 2 differs from the metadata log on the ACL (Allow User:bob Read)", "The cause is unknown"},
 		{"a quota of one broker", func(c *fakeKRaft) { c.b2().quota = 5 }, "broker 2 differs from the metadata log on the quota", "The cause is unknown"},
 		{"a secret", func(c *fakeKRaft) { c.b2().defaults = map[string]string{"plugin.key": "top-secret"} }, "the config plugin.key", ""},

@@ -15,9 +15,9 @@ type fakeSettings struct {
 	// defaults has the dynamic configs for all brokers, and runsWith the values that this broker uses in their place.
 	defaults, runsWith map[string]string
 	// topicConfigs are those of every topic, readers may read orders, and quota is that of the client-id batch.
-	topicConfigs map[string]string
-	readers      []string
-	quota        float64
+	topicConfigs, unsetTopicConfigs map[string]string
+	readers                         []string
+	quota                           float64
 	// offsetsPartitions is the number of partitions that the offsets topic had when the broker started.
 	offsetsPartitions     int
 	mayNotDescribeConfigs bool
@@ -67,6 +67,9 @@ func (b *fakeBroker) describeConfigs(asked kmsg.DescribeConfigsRequestResource) 
 				value = told[name]
 			}
 			synonyms := []kmsg.DescribeConfigsResponseResourceConfigConfigSynonym{{Name: name, Value: new(told[name]), Source: source}}
+			if asked.ResourceType == kmsg.ConfigResourceTypeTopic { // they are not asked for
+				synonyms = nil
+			}
 			answer.Configs = append(answer.Configs, kmsg.DescribeConfigsResponseResourceConfig{Name: name, Value: &value, Source: source, ConfigSynonyms: synonyms})
 		}
 	}
@@ -75,6 +78,7 @@ func (b *fakeBroker) describeConfigs(asked kmsg.DescribeConfigsRequestResource) 
 		answer.ErrorCode = kerr.ClusterAuthorizationFailed.Code
 	case asked.ResourceType == kmsg.ConfigResourceTypeTopic:
 		add(map[string]string{"retention.ms": "1"}, nil, kmsg.ConfigSourceDefaultConfig)
+		add(b.unsetTopicConfigs, nil, kmsg.ConfigSourceDefaultConfig)
 		add(b.topicConfigs, nil, kmsg.ConfigSourceDynamicTopicConfig)
 	case asked.ResourceName == "":
 		add(b.defaults, nil, kmsg.ConfigSourceDynamicDefaultBrokerConfig)

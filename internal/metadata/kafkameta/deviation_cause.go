@@ -94,26 +94,24 @@ func namesAnotherLeaderInSameEpoch(a, b copyValue) bool {
 // item had from there on. For example, /migration says 10, and records 11 and 12 set a quota to 1 and then to 2.
 // ZooKeeper may then have the quota of offset 10, or 1, or 2, but not a quota that record 9 removed.
 func (c *comparison) findCauseInLog(item Item, v copyValue, past *replacedValues) deviationCause {
-	// A broker reports an offset before it applies the settings up to that offset.
-	offset := v.NextOffset
-	if v.Kind == Broker && item.Field.IsSetting() {
-		offset = 0
-	}
 	switch {
-	case past.hadSince(item, v.value, c.listener, offset):
+	case past.hadSince(item, v.value, c.listener, v.NextOffset):
 		return earlierInLog
-	case offset == 0 && c.offsetOfZooKeeper() < past.start:
+	case v.NextOffset == 0 && c.offsetOfZooKeeper() < past.start:
 		// A broker without an offset is told of a change only after ZooKeeper has it, so it may be as far behind.
 		return beforeLogStart
-	case offset == 0:
+	case v.NextOffset == 0:
 		return orderUnknown
-	case item.Topic != "" && past.changedSince(Item{Field: FieldTopic, Topic: item.Topic}, offset):
+	case item.Topic != "" && past.changedSince(Item{Field: FieldTopic, Topic: item.Topic}, v.NextOffset):
 		// The topic is being created or deleted, so the copy may have any part of the old topic or the new one.
 		return behindInLog
-	case v.partition != nil && past.changedSince(Item{Field: FieldPartitionCount, Topic: item.Topic}, offset):
+	case v.partition != nil && past.changedSince(Item{Field: FieldPartitionCount, Topic: item.Topic}, v.NextOffset):
 		// ZooKeeper gets the assignment of a new partition before its state.
 		return behindInLog
-	case offset < past.start:
+	case v.Kind == Broker && item.Field.IsSetting():
+		// A broker reports an offset before it has applied the settings up to that offset, so this is no proof yet.
+		return orderUnknown
+	case v.NextOffset < past.start:
 		return beforeLogStart
 	}
 	return neverInLog

@@ -55,12 +55,13 @@ const (
 	remedyForMissingLog   = "No remedy is known. Search the broker's server.log and state-change.log for the name of the partition."
 	remedyForShortISR     = "Check that the broker that is out of sync reaches the leader. If it does, search its server.log for ReplicaFetcher, " +
 		"and the leader's server.log for the name of the partition."
-	remedyForStaleSetting = "If the stored setting is wrong, correct it with kafka-configs.sh or kafka-acls.sh. " +
-		"Otherwise restart {brokers}, since a broker loads all settings when it starts."
+	remedyForStaleSetting = "Write the setting again with kafka-configs.sh or kafka-acls.sh. To remove one that the store lacks, set it first. " +
+		"With ZooKeeper, you can instead restart {brokers}."
 	remedyForUnappliedConfig = "Search the server.log of {brokers} for DynamicBrokerConfig, which says why the value was refused. " +
 		"If it is too far from the static value (KAFKA-20890), write it into server.properties too, and restart the broker."
 	remedyForOldCoordinators = "Partitions were added to an internal topic, and brokers count those only when they start (KAFKA-14418). " +
-		"Back up the offsets of all groups, because a group that moves to another partition loses them. Then restart {brokers}."
+		"Back up the offsets of all groups and let open transactions end, because their state does not move to the new partitions. " +
+		"Then restart {brokers}."
 
 	remedyForUnreachableLeader remedy = "Check that the other brokers reach {brokers} at its listener for brokers. " +
 		"If they do, search its server.log for the name of a partition."
