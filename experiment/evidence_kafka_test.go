@@ -219,13 +219,18 @@ func stale(rounds []watch.Round, id watch.ID, partition int, since time.Duration
 }
 
 func TestOldEvidenceMakesRoom(t *testing.T) {
-	w := newWatched(t, 5*time.Second)
+	earlier, w := newWatched(t, 5*time.Second), newWatched(t, 5*time.Second)
+	earlier.say(leads(1, 1, 5), leads(2, 1, 5))
+	w.say(leads(1, 1, 5), leads(2, 1, 5))
+	for range 30 {
+		earlier.say(leads(1, 2, 9), leads(2, 1, 5))
+	}
+	old, _ := earlier.verdict()
 	for n := range evidenceRuns + 3 {
-		if err := os.MkdirAll(filepath.Join(w.evidence.store, w.evidence.name, fmt.Sprintf("20200101T0000%02d.000Z", n)), 0o777); err != nil {
+		if err := os.CopyFS(filepath.Join(w.evidence.store, w.evidence.name, fmt.Sprintf("20200101T0000%02d.000Z", n)), os.DirFS(old.Dir)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	w.say(leads(1, 1, 5), leads(2, 1, 5))
 	for range 20 {
 		w.say(leads(1, 2, 6), leads(2, 1, 5))
 	}

@@ -10,8 +10,10 @@ import (
 	"fmt"
 	"maps"
 	"math/big"
+	"net"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -99,4 +101,34 @@ func TestAdviceAboutLoginsWorksWhenItIsFollowed(t *testing.T) {
 	watchOnce(t, pass, flags...).expectRemedy(t, "Grant the controllers' login the ACL Describe on the cluster")
 	c.createACLs(allow("CN=watcher", kadm.OpDescribe).Clusters())
 	expectCleanPass(t, flags...)
+}
+
+// ZooKeeper has a second port with TLS, and offers SASL without requiring it.
+func TestAdviceAboutZooKeeperWorksWhenItIsFollowed(t *testing.T) {
+	c := start(t, options{})
+	keyStore, trustStore := c.writeCertificate()
+	encrypted := c.unusedAddress()
+	host, port, err := net.SplitHostPort(encrypted)
+	c.must("split the address", err)
+	c.kill(c.zooKeeperServer)
+	c.options.Secure = true // only for this launch, which then has accounts
+	c.launch(c.zooKeeperServer, "org.apache.zookeeper.server.quorum.QuorumPeerMain", merged(c.zooKeeperProperties(), properties{
+		"secureClientPortAddress": host, "secureClientPort": port, "serverCnxnFactory": "org.apache.zookeeper.server.NettyServerCnxnFactory",
+		"ssl.keyStore.location": keyStore["ssl.keystore.location"], "ssl.clientAuth": "none", "sessionRequireClientSASLAuth": "false",
+	}))
+	c.options.Secure = false
+	awaitZnode[struct{}](c, "/controller")
+
+	throughTLS := []string{c.addrFlag(), "--zookeeper=" + byHostName(encrypted) + c.znodePath(""), shortDelay}
+	watchOnce(t, undecided, throughTLS...).expectText(t, "requires TLS, set --tls-ca")
+	expectCleanPass(t, append(throughTLS, "--tls-ca="+trustStore["ssl.truststore.location"])...)
+
+	const note = "ZooKeeper has refused the password of --user"
+	for password, isRefused := range map[string]bool{"wrong": true, kafkaZooKeeperUser.password: false} {
+		file := c.writeFile(filepath.Join(c.dir, "password"), password)
+		r := watchOnce(t, pass, c.addrFlag(), c.zooKeeperFlag(), "--user="+kafkaZooKeeperUser.name, "--password-file="+file)
+		if strings.Contains(r.printed, note) != isRefused {
+			t.Errorf("the password is refused: %v, but the result is:\n%s", isRefused, r.printed)
+		}
+	}
 }

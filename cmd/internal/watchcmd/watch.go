@@ -270,7 +270,7 @@ func (f *watchFlags) check(c *cobra.Command) (_ *kafkacompare.Options, err error
 		f.options.Bootstrap = f.options.Access.BootstrapServers()
 	}
 	if len(f.options.Bootstrap) == 0 {
-		return nil, errors.New("expected --addr HOST:PORT, or bootstrap.servers in the file of --command-config")
+		return nil, errors.New("--addr is required, unless the file of --command-config has bootstrap.servers")
 	}
 	if err := f.validateReportFlags(c); err != nil {
 		return nil, err
