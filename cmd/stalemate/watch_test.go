@@ -34,7 +34,7 @@ func TestWatchingBrokersThatSpeakKafkasProtocol(t *testing.T) {
 	watch("PASS: ", exitHolds, "--once")
 	watch("brokers agree\nPASS: ", exitHolds, "--for=1s", "--listen=127.0.0.1:0")
 	watch(" brokers agree on topics, topic ids, ", exitHolds, "--once", "--all-metadata")
-	watch("not checked: replicas, ISRs and the brokers' addresses (--all-metadata)", exitHolds, "--once")
+	watch("not checked: the rest of what the brokers know, what they do, and their controller (--all-metadata)", exitHolds, "--once")
 	watch(`"answer": "holds"`, exitHolds, "--once", "--json")
 	watch("UNDECIDED: the metadata log was not compared", exitUndecided, "--time=3s", "--controllers=1@127.0.0.1:1")
 	if err := cluster.Kill(t.Context(), "b3"); err != nil {

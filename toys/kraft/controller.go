@@ -68,6 +68,9 @@ func (c *Controller) Receive(from node.ID, m node.Message, reply func(node.Messa
 	case *protocol.MetadataRequest:
 		c.metadata(m, reply)
 		return
+	case *protocol.FetchRequest: // clients find the controller among the brokers
+		reply(&protocol.FetchResponse{Error: protocol.UnknownTopicOrPartition})
+		return
 	case *node.ClusterRequest:
 		if c.current {
 			reply(describeAll(c.image, m, c.leader()))

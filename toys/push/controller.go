@@ -135,6 +135,8 @@ func (c *Controller) Receive(_ node.ID, request node.Message, reply func(node.Me
 		reply(c.metadata(r))
 	case *node.ClusterRequest:
 		reply(c.describe(r))
+	case *protocol.FetchRequest: // clients find the controller among the brokers
+		reply(&protocol.FetchResponse{Error: protocol.UnknownTopicOrPartition})
 	case *protocol.ElectLeadersRequest:
 		c.whenActive(func(done func()) { c.electLeader(r, reply, done) }, func() { reply(c.notController()) })
 	case *protocol.AlterReassignmentRequest:
