@@ -42,15 +42,19 @@ func TestContainersWithAnotherClock(t *testing.T) {
 	)
 	// A clock cannot be shifted to before the kernel's start, which may be only a minute ago.
 	for _, seconds := range []string{"90000", "-30"} {
+		declareLength := func(t *testing.T) {
+			if seconds == "-30" {
+				needs.Declare(t, needs.Long)
+			}
+		}
 		t.Run("kraft does not diverge at "+seconds, func(t *testing.T) {
+			declareLength(t)
 			if out, said, code := outcome(t, inTimeNamespace(t, seconds, strings.Fields(healthy)...)); code != 0 {
 				t.Errorf("exit code %d:\n%s%s", code, said, out)
 			}
 		})
 		t.Run("push diverges at "+seconds, func(t *testing.T) {
-			if seconds == "-30" {
-				needs.Declare(t, needs.Long)
-			}
+			declareLength(t)
 			out, said, code := outcome(t, inTimeNamespace(t, seconds, strings.Fields(broken)...))
 			if code != 1 || !divergentBrokers.MatchString(out) {
 				t.Errorf("exit code %d:\n%s%s", code, said, out)

@@ -142,6 +142,7 @@ func eventually(t *testing.T, wrong func() string) {
 }
 
 func TestAnAdoptedProjectThatDidNotRunIsStartedAndRemoved(t *testing.T) {
+	needs.Declare(t, needs.Docker, needs.Long)
 	dir, compose := members(t)
 	// No port is published, and a job with the nodes' image ends at once.
 	job := "  job: {image: stalemate-etcd, command: etcd --version, depends_on: [e1]}\n"

@@ -154,6 +154,7 @@ func TestComposeProjectWithItsDataOnTmpfs(t *testing.T) {
 }
 
 func TestComposeProjectIsRestoredAfterAKill(t *testing.T) {
+	needs.Declare(t, needs.Docker, needs.Long)
 	dir, compose := members(t)
 	write(t, dir, "long.txt", "at 1s for 5m pause-node e3\n")
 	killWhen := func(status string) {
