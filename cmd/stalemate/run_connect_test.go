@@ -29,9 +29,14 @@ func runCommand(t *testing.T, args ...string) error {
 // launchKraft starts the nodes of a cluster, which answer Kafka's clients until the test ends.
 func launchKraft(t *testing.T) *processes.Cluster {
 	t.Helper()
+	return launchKraftWithSessionTimeout(t, 2*time.Second)
+}
+
+func launchKraftWithSessionTimeout(t *testing.T, timeout time.Duration) *processes.Cluster {
+	t.Helper()
 	needs.Declare(t, needs.Servers)
 	cluster, err := processes.Launch(t.Context(), processes.Options{
-		Settings: processes.Settings{System: "kraft", Controllers: 3, Brokers: 3, Partitions: 4, SessionTimeout: 2 * time.Second},
+		Settings: processes.Settings{System: "kraft", Controllers: 3, Brokers: 3, Partitions: 4, SessionTimeout: timeout},
 		Dir:      t.TempDir(),
 	})
 	if err != nil {

@@ -5,11 +5,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
+	"github.com/stalemate-io/stalemate/internal/testing/patience"
 	"github.com/stalemate-io/stalemate/toys/processes"
 )
 
@@ -19,17 +21,24 @@ func TestWatchingBrokersThatSpeakKafkasProtocol(t *testing.T) {
 	cluster := launchKraft(t)
 	t.Run("prometheus", func(t *testing.T) { prometheusReads(t, cluster.ClientAddr("b1")) })
 	t.Run("alarm", func(t *testing.T) { alarmIsToldAndRecorded(t, cluster) })
-	// The first answers may come before all partitions have leaders.
+}
+
+func TestResultsOfWatchingTheToysBrokers(t *testing.T) {
+	needs.Declare(t, needs.Servers)
+	t.Parallel()
+	// With short sessions, a busy machine would get brokers fenced.
+	cluster := launchKraftWithSessionTimeout(t, 20*time.Second)
+	command := []string{"watch", "kafka", "--interval=200ms", "--bootstrap-server", cluster.ClientAddr("b2")}
+	patience.Until(t, "all brokers to join the cluster", func() bool {
+		out, _ := stalemate(t, "", slices.Concat(command, []string{"--once", "--all-metadata"})...)
+		return strings.Contains(out, "4 brokers agree") // the toy lists its active controller too
+	})
 	watch := func(want string, code int, args ...string) {
 		t.Helper()
-		args = append([]string{"watch", "kafka", "--interval=200ms", "--bootstrap-server", cluster.ClientAddr("b2")}, args...)
-		out, got := "", -1
-		for range 10 {
-			if out, got = stalemate(t, "", args...); got == code && strings.Contains(out, want) {
-				return
-			}
+		out, got := stalemate(t, "", slices.Concat(command, args)...)
+		if got != code || !strings.Contains(out, want) {
+			t.Errorf("%v: exit code %d, want %d and %q:\n%s", args, got, code, want, out)
 		}
-		t.Errorf("%v: exit code %d, want %d and %q:\n%s", args, got, code, want, out)
 	}
 	watch("PASS: ", exitHolds, "--once")
 	watch("brokers agree\nPASS: ", exitHolds, "--for=1s", "--listen=127.0.0.1:0")
