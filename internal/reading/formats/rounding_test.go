@@ -12,6 +12,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/convert/timeline"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 	"github.com/stalemate-io/stalemate/internal/testing/needs"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
 )
 
 // A trueOperation is an operation on one register with its exact times. It takes effect at one instant between them.
@@ -97,7 +98,7 @@ func (s logStyle) formatLog(operations []trueOperation) string {
 
 func TestRoundedLogsNeverFailFalsely(t *testing.T) {
 	needs.Declare(t, needs.Slow)
-	for seed := range uint64(120) {
+	for seed := range uint64(scale.Count(t, 300)) {
 		random := rand.New(rand.NewPCG(seed, 127))
 		healthy := generateLinearizable(random, []time.Duration{time.Millisecond, 40 * time.Millisecond, time.Second}[random.IntN(3)])
 		styles := []logStyle{randomLogStyle(random), randomLogStyle(random), randomLogStyle(random)}[:1+random.IntN(3)]
