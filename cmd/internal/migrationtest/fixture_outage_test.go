@@ -32,7 +32,7 @@ func (c *cluster) changeWhileZooKeeperIsDown() unwrittenChanges {
 	defer c.logDuration("changeWhileZooKeeperIsDown", time.Now())
 	c.awaitZooKeeperCaughtUp()
 	c.stopZooKeeper()
-	changes := c.makeUnwrittenChanges()
+	changes := c.makeUnwrittenChanges(c.nameUnwrittenTopic())
 	c.confirmBrokersLack(changes)
 	return changes
 }
@@ -46,8 +46,10 @@ func (c *cluster) leaveZooKeeperBehind() unwrittenChanges {
 	c.t.Helper()
 	defer c.logDuration("leaveZooKeeperBehind", time.Now())
 	c.awaitZooKeeperCaughtUp()
-	c.zooKeeperProxy.block()
-	changes := c.makeUnwrittenChanges()
+	// The controller also writes for each empty record, twice a second. After an earlier cut, such a write could be the one that waits.
+	topic := c.nameUnwrittenTopic()
+	c.zooKeeperProxy.blockAt(topic)
+	changes := c.makeUnwrittenChanges(topic)
 	c.confirmBrokersLack(changes)
 	c.confirmZooKeeperLacksTopicAndACL(changes)
 
@@ -66,34 +68,19 @@ func (c *cluster) leaveZooKeeperBehind() unwrittenChanges {
 // dropChangesByExpiredSession is like leaveZooKeeperBehind, but ends the partition once the controller's
 // session has expired. The controller then gives up the write that was waiting, and goes on with later
 // ones. So ZooKeeper and the brokers lack the topic for good, although /migration reaches the log's end.
-// Which changes are dropped depends on timing, so it tries again if the topic was not among them.
 //
 // repairUnwrittenChanges ends the state.
 func (c *cluster) dropChangesByExpiredSession() unwrittenChanges {
 	c.t.Helper()
 	defer c.logDuration("dropChangesByExpiredSession", time.Now())
-	const maxAttempts = 5
-	changes := c.changeUntilSessionExpires()
-	for attempt := 1; attempt < maxAttempts && c.errIfZnodeExists(changes.topicPath()) != nil; attempt++ {
-		c.t.Log("the controller wrote the topic after all; trying again")
-		c.repairUnwrittenChanges(changes)
-		changes = c.changeUntilSessionExpires()
-	}
-	c.must("confirm that ZooKeeper lacks the topic", c.errIfZnodeExists(changes.topicPath()))
-	c.confirmBrokersLackTopic(changes.topic)
-	return changes
-}
-
-// changeUntilSessionExpires makes changes while the controller is cut off from ZooKeeper, and heals the cut once
-// its session has expired.
-func (c *cluster) changeUntilSessionExpires() unwrittenChanges {
-	c.t.Helper()
 	changes := c.leaveZooKeeperBehind()
 	// The controller's session has no ephemeral znode whose removal would show the expiry.
 	const expiryMargin = 15 * time.Second
 	time.Sleep(zooKeeperSessionTimeout + expiryMargin)
 	c.zooKeeperProxy.unblock()
 	c.awaitZooKeeperCaughtUp()
+	c.must("confirm that ZooKeeper lacks the topic", c.errIfZnodeExists(changes.topicPath()))
+	c.confirmBrokersLackTopic(changes.topic)
 	return changes
 }
 
@@ -124,11 +111,15 @@ func (c *cluster) awaitChangesEverywhere(changes unwrittenChanges) {
 	c.awaitFullISRs()
 }
 
-func (c *cluster) makeUnwrittenChanges() unwrittenChanges {
+// nameUnwrittenTopic returns a new name each time, so that one cluster can serve several cases.
+func (c *cluster) nameUnwrittenTopic() string {
+	c.t.Helper()
+	return fmt.Sprintf("unwritten-%d", c.awaitQuorum().highWatermark)
+}
+
+func (c *cluster) makeUnwrittenChanges(topic string) unwrittenChanges {
 	c.t.Helper()
 	const userName = "bob"
-	// The offset makes the name unique, so that one cluster can serve several cases.
-	topic := fmt.Sprintf("unwritten-%d", c.awaitQuorum().highWatermark)
 	c.createTopic(topic, 1, nil)
 	c.createACLs(allow(userName, kadm.OpWrite).Topics(topic))
 	move := c.requestLeaderMove("orders", 0)

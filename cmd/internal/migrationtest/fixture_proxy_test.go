@@ -1,6 +1,7 @@
 package migrationtest
 
 import (
+	"bytes"
 	"context"
 	"io"
 	"net"
@@ -17,6 +18,8 @@ type proxy struct {
 	// open is done while the proxy is blocked. Each connection ends with the context under which it began.
 	open       context.Context
 	cancelOpen context.CancelFunc
+	// trigger is the text of blockAt, or nil.
+	trigger []byte
 }
 
 func startProxy(address, target string) (*proxy, error) {
@@ -39,9 +42,34 @@ func (p *proxy) block() {
 	p.cancelOpen()
 }
 
+// blockAt blocks the proxy as soon as a client sends a text. The server does not get that request.
+func (p *proxy) blockAt(text string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.trigger = []byte(text)
+}
+
+// requestFilter writes a client's requests to the server, until one of them has the trigger of blockAt.
+type requestFilter struct {
+	proxy  *proxy
+	server io.Writer
+}
+
+func (f requestFilter) Write(request []byte) (int, error) {
+	f.proxy.mu.Lock()
+	trigger := f.proxy.trigger
+	f.proxy.mu.Unlock()
+	if trigger != nil && bytes.Contains(request, trigger) {
+		f.proxy.block()
+		return 0, net.ErrClosed
+	}
+	return f.server.Write(request)
+}
+
 func (p *proxy) unblock() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.trigger = nil
 	if p.open.Err() != nil {
 		p.open, p.cancelOpen = context.WithCancel(context.Background())
 	}
@@ -78,11 +106,11 @@ func (p *proxy) forward(ctx context.Context, client net.Conn) {
 	defer server.Close()
 
 	ended := make(chan struct{}, 2)
-	copyBytes := func(to, from net.Conn) {
+	copyBytes := func(to io.Writer, from net.Conn) {
 		_, _ = io.Copy(to, from) // any end of one direction ends the connection
 		ended <- struct{}{}
 	}
-	p.workers.Go(func() { copyBytes(server, client) })
+	p.workers.Go(func() { copyBytes(requestFilter{p, server}, client) })
 	p.workers.Go(func() { copyBytes(client, server) })
 	select {
 	case <-ended:
