@@ -1,6 +1,7 @@
 package hunt
 
 import (
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +12,9 @@ import (
 )
 
 func TestSignsChangeTheUsualFaults(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("the links of etcd's processes can be cut on Linux only")
+	}
 	x := experiment.New(experiment.Named("etcd"))
 	for _, test := range []struct{ list, has, lacks, problem string }{
 		{list: "-kill", has: "pause-all isolate-leader", lacks: "kill-leader kill-all kill-follower remove-node"},

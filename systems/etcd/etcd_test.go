@@ -147,6 +147,9 @@ func breakAndRead(t *testing.T, place systems.Place) {
 		t.Fatal(err)
 	}
 	defer running.Close()
+	if running.Links() == nil {
+		t.Skip("links cannot be broken here")
+	}
 	keys := running.(systems.Registering).Registers("test", "cas-register")
 	if o := keys.Create(ctx, keys.Nodes()[0], "k", histories.Int(0)); o.Err != nil {
 		t.Fatal(o.Err)

@@ -147,6 +147,9 @@ func cutOff(t *testing.T, place systems.Place) {
 	}
 	c.wait = 0
 
+	if c.Links() == nil {
+		t.Skip("links cannot be broken here")
+	}
 	others := append(slices.Clone(c.Nodes()[1:]), c.Dependencies()...)
 	links := func(do func(from, to string) error) {
 		for _, other := range others {

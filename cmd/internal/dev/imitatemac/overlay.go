@@ -10,9 +10,14 @@ import (
 	"strings"
 )
 
-// keptPackage is built as on Linux. Its only difference on macOS is that it does not ask for huge pages. Nearly every
-// package imports it, so substituting that file would mean compiling and testing the whole module again.
-const keptPackage = "github.com/stalemate-io/stalemate/histories"
+// keptPackages are built as on Linux.
+var keptPackages = map[string]bool{
+	// Its only difference on macOS is that it does not ask for huge pages. Nearly every package imports it, so substituting
+	// that file would mean compiling and testing the whole module again.
+	"github.com/stalemate-io/stalemate/histories": true,
+	// Its strings contain the very texts that it replaces.
+	"github.com/stalemate-io/stalemate/cmd/internal/dev/imitatemac": true,
+}
 
 // overlay is the file that the go command reads for its flag -overlay.
 type overlay struct {
@@ -31,7 +36,7 @@ func writeOverlay(work string) (path string, affected map[string]bool, err error
 	affected = map[string]bool{}
 	for line := range strings.SplitSeq(list, "\n") {
 		importPath, dir, _ := strings.Cut(line, " ")
-		if importPath == keptPackage {
+		if keptPackages[importPath] {
 			continue
 		}
 		affected[importPath], err = o.addPackage(dir, work)

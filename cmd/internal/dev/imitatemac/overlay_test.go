@@ -8,9 +8,8 @@ import (
 )
 
 func TestTheOverlayHasTheFilesOfAMac(t *testing.T) {
-	// The command also rewrites this file if it is tested itself, so the names that it looks for are split.
-	const goos = "runtime" + ".GOOS"
-	const proc = "/" + "proc"
+	const goos = "runtime.GOOS"
+	const proc = "/proc"
 	const kept = "kept"
 	for _, test := range []struct {
 		name, source string
