@@ -46,7 +46,8 @@ func (c *cluster) leaveZooKeeperBehind() unwrittenChanges {
 	c.t.Helper()
 	defer c.logDuration("leaveZooKeeperBehind", time.Now())
 	c.awaitZooKeeperCaughtUp()
-	// The controller also writes for each empty record, twice a second. After an earlier cut, such a write could be the one that waits.
+	// The topic's write must be the one that waits for ZooKeeper. The controller also writes its offset twice a second, so
+	// a cut before the topic is created could catch such a write instead.
 	topic := c.nameUnwrittenTopic()
 	c.zooKeeperProxy.blockAt(topic)
 	changes := c.makeUnwrittenChanges(topic)
