@@ -115,7 +115,7 @@ func TestDrawnStoriesAgreeWithTheEnumeration(t *testing.T) {
 // one.
 func TestDrawnStoriesWithoutSomeTimesOrNodesAgreeWithTheEnumeration(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(scale.Count(t, 5000)) {
+	for _, seed := range scale.Seeds(t, 5000, 1069, 1315) {
 		random := rand.New(rand.NewPCG(seed, 99))
 		s := reference.RandomLeaderStory(random, 14)
 		events := s.Events()

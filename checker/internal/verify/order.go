@@ -23,7 +23,7 @@ func OrderedLag(h *histories.History, objects Objects, order []int32) (staleness
 	if err := w.errIfIncomplete(); err != nil {
 		return UnknownStaleness, err
 	}
-	return w.staleness, nil
+	return w.maxStaleness(), nil
 }
 
 // finalReadsBegin returns the position after which reads are final, or histories.Open. A run that tries its final
@@ -65,6 +65,9 @@ type walkedKey struct {
 	// latestRead is the read of the key that began last so far. latestOlderRead is the same among the reads of earlier
 	// states than the present one. Both may be nil.
 	latestRead, latestOlderRead *histories.Operation
+	// firstTimed ended first among the operations with a time that latestOlderRead missed. firstUntimed is an operation
+	// without a time that a read may have missed before any other. Both may be nil.
+	firstTimed, firstUntimed *histories.Operation
 }
 
 // observer is the node that answered a read, or the client if the read names no node, on one path. On a path that is

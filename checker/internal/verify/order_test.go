@@ -138,6 +138,31 @@ func TestALimitOnStalenessIsConfirmedOnlyIfTheOrderKeepsIt(t *testing.T) {
 	}
 }
 
+func TestOnlyTheFirstOperationThatAReadMissedNeedsATime(t *testing.T) {
+	t.Parallel()
+	const unknown = verify.UnknownStaleness
+	for _, test := range []struct {
+		story   string
+		untimed int // the index of the operation without times
+		order   []int32
+		want    time.Duration
+	}{
+		{"1s a write x 1; 2s a write x 2; 3s a write x 3; 5s b read x 1", 2, []int32{0, 3, 1, 2}, 3 * time.Second},
+		{"1s a write x 1; 2s a write x 2; 3s a write x 3; 5s b read x 1", 1, []int32{0, 3, 1, 2}, unknown},
+		{"1s a write x 1; 2s..4s a write x 2; 3s c read x 2; 5s b read x 1", 1, []int32{0, 3, 1, 2}, 2 * time.Second},
+		{"1s a write x 1; 2s a write x 2; 3s c read x 2; 5s b read x 1", 1, []int32{0, 3, 1, 2}, unknown},
+		{"1s a write x 1; 2s a write x 2; 3s a write x 3; 4s b read x 1; 5s b read x 2", 2, []int32{0, 3, 1, 4, 2}, unknown},
+	} {
+		h := script.History(t, "default lasts=0s", test.story)
+		h.Operations[test.untimed].Call = histories.UnknownTime
+		h.Operations[test.untimed].Return = histories.UnknownTime
+		got, err := verify.OrderedLag(h, objectsOf(h), test.order)
+		if err != nil || got != test.want {
+			t.Errorf("%s, without times of operation %d: got %v and %v, want %v", test.story, test.untimed, got, err, test.want)
+		}
+	}
+}
+
 func TestNoClaimAboutARandomHistoryIsRefused(t *testing.T) {
 	t.Parallel()
 	histories := scale.Count(t, 50_000)

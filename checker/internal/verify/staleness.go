@@ -59,7 +59,7 @@ func StalenessWithin(h *histories.History, objects Objects, orders [][]int32, li
 			}
 		}
 	}
-	if w.staleness > limit {
+	if w.maxStaleness() > limit {
 		return fmt.Errorf("a read is staler than %s", limit)
 	}
 	return w.errIfIncomplete()
@@ -69,8 +69,9 @@ func StalenessWithin(h *histories.History, objects Objects, orders [][]int32, li
 // the operation had ended, it is stale. The result is the position at which the last such read began, or none.
 func (w *walk) measureStaleness(op *histories.Operation, isChange bool) int32 {
 	key := &w.keys[op.Key]
-	if isChange {
+	if isChange && key.latestOlderRead != key.latestRead {
 		key.latestOlderRead = key.latestRead
+		key.firstTimed = nil
 	}
 	if op.F == histories.Read && (key.latestRead == nil || op.Invoked > key.latestRead.Invoked) {
 		key.latestRead = op
@@ -80,8 +81,39 @@ func (w *walk) measureStaleness(op *histories.Operation, isChange bool) int32 {
 		return none
 	}
 	w.staleness = max(w.staleness, timeBetween(op, stale))
-	if stale.Call == histories.UnknownTime || op.Return == histories.UnknownTime {
+	if stale.Call == histories.UnknownTime {
 		w.staleness = UnknownStaleness
 	}
+	key.noteMissed(op)
 	return stale.Invoked
+}
+
+// noteMissed takes an operation that latestOlderRead missed. Staleness counts from the first such operation to end, so
+// the others need no time. Here the read of 1 is stale by 2 s, whenever the write of 3 ended:
+//
+//	write 1; write 2 ends at 3 s; write 3; read 1 begins at 5 s
+func (key *walkedKey) noteMissed(op *histories.Operation) {
+	endsBefore := func(other *histories.Operation) bool { return other == nil || op.Completed < other.Completed }
+	if op.Return == histories.UnknownTime {
+		if endsBefore(key.firstTimed) && endsBefore(key.firstUntimed) {
+			key.firstUntimed = op
+		}
+		return
+	}
+	if endsBefore(key.firstTimed) {
+		key.firstTimed = op
+	}
+	if endsBefore(key.firstUntimed) {
+		key.firstUntimed = nil
+	}
+}
+
+// maxStaleness returns the greatest staleness in the whole order, or UnknownStaleness.
+func (w *walk) maxStaleness() time.Duration {
+	for i := range w.keys {
+		if w.keys[i].firstUntimed != nil {
+			return UnknownStaleness
+		}
+	}
+	return w.staleness
 }
