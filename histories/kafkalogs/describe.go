@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
+	"github.com/stalemate-io/stalemate/internal/text/logprefix"
 )
 
 // topicsError begins every error of the tool.
@@ -92,7 +93,7 @@ func brokersInColumn(text, name string) []int32 {
 // answerFor returns the answer of a line. isRepeated reports whether an answer already has what the line says.
 func (d *described) answerFor(text string, f *Fact, isRepeated func(*logfact.SavedCopy) bool) *logfact.Detail {
 	prefix, _, _ := strings.Cut(text, "Topic:")
-	prefix = withoutTimes(prefix)
+	prefix = logprefix.WithoutTimes(prefix)
 	answer := d.answers.findByPrefix(prefix)
 	if answer != nil && d.command.line == 0 && d.heading == f.Source && !isRepeated(answer.Copy) {
 		return answer
@@ -226,7 +227,7 @@ func (d *described) errorLine(text string, f *Fact) lineResult {
 		f.Detail.Copy.RemoveTopic(name, quoteLine(f, text))
 		return factResult
 	}
-	host := hostIn(withoutTimes(prefix))
+	host := hostIn(logprefix.WithoutTimes(prefix))
 	if d.latest != nil && host == "" && d.command.loopWords == nil {
 		d.latest.HasAllTopics = false // the error may have cut it short
 	}

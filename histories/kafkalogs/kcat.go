@@ -7,6 +7,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/metadata/logfact"
+	"github.com/stalemate-io/stalemate/internal/text/logprefix"
 )
 
 // This file parses the text that kcat -L prints. The output of one call is called an answer, and
@@ -94,7 +95,7 @@ func (k *kcatText) readLine(text string, f *Fact) lineResult {
 		return damagedResult // several lines have run together
 	}
 	m[0] = text // reports quote the whole line as evidence
-	return handle(withoutTimes(prefix), m, f)
+	return handle(logprefix.WithoutTimes(prefix), m, f)
 }
 
 // readErrorLine handles the line with which kcat gives up.
@@ -103,7 +104,7 @@ func (k *kcatText) readErrorLine(text string, f *Fact) lineResult {
 	if k.transcript.command == nil && !strings.Contains(message, "metadata") {
 		return lineResult{} // kcat may have been producing or consuming
 	}
-	k.transcript.noteFailure(f.Line, hostIn(withoutTimes(prefix)))
+	k.transcript.noteFailure(f.Line, hostIn(logprefix.WithoutTimes(prefix)))
 	return lineResult{kind: toolErrors}
 }
 

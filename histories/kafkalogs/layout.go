@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/stalemate-io/stalemate/internal/text/logprefix"
 )
 
 // This file finds the time, level, message and logger in a log line of any layout. Log collectors
@@ -25,11 +27,7 @@ func lazyRegexp(text string) func() *regexp.Regexp {
 	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(text) })
 }
 
-var (
-	colours = lazyRegexp(`(\x1b|#033)\[[0-9;]*[A-Za-z]`) // syslog writes the escape in octal
-	dates   = lazyRegexp(`(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d(?:[.,]\d+)?)(Z|[+-]\d\d:?\d\d)?`)
-	levels  = lazyRegexp(`\b(TRACE|DEBUG|INFO|WARN|ERROR|FATAL)\b\]?`)
-)
+var levels = lazyRegexp(`\b(TRACE|DEBUG|INFO|WARN|ERROR|FATAL)\b\]?`)
 
 // speakers lists the ways in which messages about leadership begin.
 var speakers = []string{
@@ -51,9 +49,7 @@ var beginsSpeaker = func() (pairs [128][128]bool) {
 // cleanLine removes colour codes, surrounding space, and the byte order mark that concatenating
 // files leaves at the start of a line. It also replaces non-breaking spaces.
 func cleanLine(s string) string {
-	if strings.Contains(s, "\x1b") || strings.Contains(s, "#033") {
-		s = colours().ReplaceAllString(s, "")
-	}
+	s = logprefix.WithoutColours(s)
 	return strings.TrimSpace(strings.TrimPrefix(strings.ReplaceAll(s, "\u00a0", " "), "\ufeff"))
 }
 
@@ -143,7 +139,7 @@ func splitOffLogger(text string) (message, logger string) {
 // lastTime returns the last timestamp in s, in UTC and in timeLayout, or "". The last one is
 // Kafka's, because a collector puts its own timestamp in front.
 func lastTime(s string) string {
-	all := dates().FindAllStringSubmatch(s, -1)
+	all := logprefix.Dates().FindAllStringSubmatch(s, -1)
 	if all == nil {
 		return ""
 	}
@@ -179,7 +175,7 @@ func parseJSONLine(s string) (l line, ok bool) {
 	}
 	l.logger = cmp.Or(l.logger, firstString("logger_name", "loggerName", "logger", "log.logger"))
 	l.time = cmp.Or(l.time, lastTime(firstString("@timestamp", "timestamp", "time", "ts")), parseUnixTime(fields))
-	l.source = cmp.Or(l.source, withoutTimes(s[:start]), sourceInFields(fields))
+	l.source = cmp.Or(l.source, logprefix.WithoutTimes(s[:start]), sourceInFields(fields))
 	return l, message != ""
 }
 

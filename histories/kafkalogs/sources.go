@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
+
+	"github.com/stalemate-io/stalemate/internal/text/logprefix"
 )
 
 // This file finds out who wrote a line. Many messages name no broker, such as the messages about a
@@ -11,27 +13,14 @@ import (
 // has added shows whose line it is. That text, such as the name of a host or container, is called
 // the line's source.
 
-// varyingPrefixParts matches the parts of a prefix that differ from line to line: timestamps, and
-// the line numbers of grep -n.
-var varyingPrefixParts = lazyRegexp(`(\d{4}-\d\d-\d\d[T ]|[A-Z][a-z]{2} +\d+ )?\d\d:\d\d:\d\d([.,]\d+)?(Z|[+-]\d\d:?\d\d)?|(^|:)\d+:`)
-
 // sourceIn returns the source in the text before a message: everything before the last timestamp,
 // which is Kafka's own. It returns "" if there is no timestamp.
 func sourceIn(beforeMessage string) string {
-	all := dates().FindAllStringIndex(beforeMessage, -1)
+	all := logprefix.Dates().FindAllStringIndex(beforeMessage, -1)
 	if all == nil {
 		return ""
 	}
-	return withoutTimes(beforeMessage[:all[len(all)-1][0]])
-}
-
-// withoutTimes removes timestamps, line numbers and surrounding punctuation from a prefix, so that
-// it is the same for all lines of one source.
-func withoutTimes(prefix string) string {
-	if strings.Contains(prefix, ":") {
-		prefix = varyingPrefixParts().ReplaceAllString(prefix, "")
-	}
-	return strings.Trim(prefix, " \t[]|:")
+	return logprefix.WithoutTimes(beforeMessage[:all[len(all)-1][0]])
 }
 
 // sourceFields name a host, a pod or a container in the JSON of journald, Logstash, ECS, Fluent Bit and Loki.

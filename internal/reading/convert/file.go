@@ -79,10 +79,11 @@ type file struct {
 
 // readSource passes the records of a text to addRecord.
 func (f *file) readSource(t split.Text) error {
-	s := split.Splitter{Format: f.Format, CSV: f.CSV, Mapping: f.Mapping, Opens: f.opensField, Begin: f.adoptSyntax, Take: f.addRecord}
+	s := split.Splitter{Format: f.Format, CSV: f.CSV, Mapping: f.Mapping, CutLine: f.input.cutLines[f.name], Opens: f.opensField, Begin: f.adoptSyntax, Take: f.addRecord}
 	summary, err := s.Split(t)
 	f.FormatName = cmp.Or(summary.Format, f.FormatName)
 	f.warnings = append(f.warnings, summary.Notes...)
+	f.openLines[f.name] = summary.OpenLine
 	f.partial = f.partial || !summary.IsWhole
 	for _, line := range summary.Remarks {
 		f.countRemark(line)

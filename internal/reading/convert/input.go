@@ -1,6 +1,7 @@
 package convert
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -25,6 +26,8 @@ type input struct {
 	// signals has the signals of all sources together. One client's file may lack a flag that is
 	// omitted if false.
 	signals []roleOfField
+	// cutLines has the last line of each file in which that has no line end and cannot be read.
+	cutLines map[string]int
 	// constantLabel is set once a pass has found that a field such as instance has only one value.
 	constantLabel string
 	// detectedScope is set once a pass has found what the roles on answers are about.
@@ -40,7 +43,7 @@ func newInput(o Options, sources []split.Source) (*input, error) {
 	if err := o.Mapping.Validate(); err != nil {
 		return nil, err
 	}
-	in := &input{sources: slices.Clone(sources), late: make([][]split.Record, len(sources))}
+	in := &input{sources: slices.Clone(sources), late: make([][]split.Record, len(sources)), cutLines: map[string]int{}}
 	if len(sources) == 1 && o.allowsDirect() {
 		head := sources[0].Text.Head()
 		n := split.LeadingCommentsLength(head)
@@ -138,6 +141,18 @@ func (in *input) confirmReadings(o Options, confirm confirmer) (notes []string, 
 	return notes, err
 }
 
+// findCutLine reports whether the error of a pass is about a last line without an end, and leaves that out from then on.
+func (in *input) findCutLine(r *reading, err error) bool {
+	bad, ok := errors.AsType[*histories.InputError](err)
+	const maxLinesOfOneRecord = 2 // with a header
+	if !ok || in.cutLines == nil || bad.Line <= maxLinesOfOneRecord || bad.Line != r.openLines[bad.File] || in.cutLines[bad.File] != 0 {
+		return false
+	}
+	in.cutLines[bad.File] = bad.Line
+	in.samples = nil
+	return true
+}
+
 // maxPasses limits how often a history is read until its survey confirms what was assumed.
 const maxPasses = 5
 
@@ -147,6 +162,9 @@ func (in *input) untilSettled(o Options, pass func(*reading) error) (r *reading,
 	for range maxPasses {
 		r = in.newReading(o)
 		err = pass(r)
+		if in.findCutLine(r, err) {
+			return in.untilSettled(o, pass)
+		}
 		if !r.sawAll {
 			return r, err
 		}

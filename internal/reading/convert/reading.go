@@ -46,6 +46,8 @@ type reading struct {
 	clock       clock
 	unread      error // why the beginning of a source cannot be parsed
 
+	openLines map[string]int // by file; see split.Summary
+
 	clientLabels  map[int32]int // see timeline.Findings.Labels
 	clientNumbers []int         // one for each name in clients
 
@@ -111,7 +113,7 @@ func (in *input) newReading(o Options) *reading {
 	if len(in.sources) > 1 || o.ClockError > 0 {
 		o.Order = mapping.ByTime
 	}
-	r := &reading{Options: o, input: in, merging: len(in.sources) > 1}
+	r := &reading{Options: o, input: in, merging: len(in.sources) > 1, openLines: map[string]int{}}
 	r.Evidence = suspects.Evidence{Given: o.Mapping, InitialValue: o.Initial, NeedsSessions: o.BySession, Ignored: o.Ignore}
 	r.timings = timing.Chooser{Unit: o.Unit, Timed: o.Timed}
 	r.timings.DurationUnit, _ = vocab.ParseUnit(o.DurationUnit)

@@ -88,7 +88,7 @@ func (in *input) getsFurther(o Options, m mapping.Mapping, before *histories.Inp
 		return false
 	}
 	o.Mapping = o.With(m)
-	trial := &input{sources: in.sources, late: make([][]split.Record, len(in.sources)), records: SampleSize, isTrial: true}
+	trial := &input{sources: in.sources, late: make([][]split.Record, len(in.sources)), cutLines: in.cutLines, records: SampleSize, isTrial: true}
 	_, r, err := trial.readHistory(o)
 	after, isRefused := errors.AsType[*histories.InputError](err)
 	return err == nil || (isRefused && after.Message != before.Message && r.suggestion == nil)

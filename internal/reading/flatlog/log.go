@@ -118,14 +118,16 @@ func newFlatLog(o Options, lines []Line) *flatLog {
 	call := o.BestNameForRole("call", g.names)
 	end := o.BestNameForRole("return", g.names)
 	duration := o.BestNameForRole("duration", g.names)
-	only := cmp.Or(call, end, o.BestNameForRole("time", g.names))
+	times := slices.Concat(o.FindAll("time", g.names), g.findFields(vocab.OtherTimeNames...))
+	ownTimes := vocab.FilterNames(times, func(name string) bool { return name != vocab.CollectorTime || o.AssignsRoleTo(name) })
+	only := cmp.Or(call, end, cmp.Or(ownTimes...), cmp.Or(times...))
 	switch {
 	case call != "" && end != "" && call != end:
 		g.times = []string{call, end}
-	case only != "" && duration != "":
+	case only != "" && duration != "" && !vocab.IsCalled(only, vocab.OtherTimeNames...):
 		g.times = []string{only, duration}
 	default:
-		g.useOneTime(cmp.Or(only, g.findField("", vocab.OtherTimeNames...)))
+		g.useOneTime(only)
 	}
 	return g
 }

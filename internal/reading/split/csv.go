@@ -221,12 +221,12 @@ func (r *rowReader) next() (row []string, line int, err error) {
 }
 
 // splitRows reads the rows below the header, except empty ones and repeated headers.
-func (s Splitter) splitRows(source Text, t table, summary *Summary) error {
+func (s Splitter) splitRows(source Text, text io.Reader, t table, summary *Summary) error {
 	s.Begin(Syntax{Comma: t.comma, IsForeign: true, Note: fmt.Sprintf("CSV with %q between the columns, and the header in line %d", t.comma, t.line+1)})
-	if _, err := io.CopyN(io.Discard, source.Plaintext, int64(t.offset)); err != nil {
+	if _, err := io.CopyN(io.Discard, text, int64(t.offset)); err != nil {
 		return err
 	}
-	in := &rowReader{table: t, limited: io.LimitedReader{R: source.Plaintext}}
+	in := &rowReader{table: t, limited: io.LimitedReader{R: text}}
 	in.buffered = bufio.NewReaderSize(&in.limited, 1<<16)
 	in.quoted = t.newCSVReader(in.buffered)
 	var header, names []string
@@ -247,6 +247,8 @@ func (s Splitter) splitRows(source Text, t table, summary *Summary) error {
 		row, line, err := in.next()
 		bad, damaged := errors.AsType[*histories.InputError](err)
 		switch {
+		case line == s.CutLine:
+			return nil
 		case err == io.EOF && source.IsCut():
 			return source.errorAt(line, "expected the rest of the compressed file, which is cut off")
 		case err == io.EOF:

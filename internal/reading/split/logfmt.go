@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"regexp"
 	"slices"
 	"strings"
@@ -48,10 +49,10 @@ func isLogfmt(head []byte) bool {
 	return 2*withPairs > lines && !bytes.Contains(head, []byte(":invoke"))
 }
 
-func (s Splitter) splitLogfmt(t Text) (Summary, error) {
+func (s Splitter) splitLogfmt(t Text, text io.Reader) (Summary, error) {
 	s.Begin(Syntax{IsLogfmt: true, IsForeign: true})
 	summary := Summary{Format: "logfmt"}
-	lines := bufio.NewScanner(t.Plaintext)
+	lines := bufio.NewScanner(text)
 	lines.Buffer(nil, maxRowBytes)
 	var rec Record
 	for lines.Scan() {
@@ -60,7 +61,7 @@ func (s Splitter) splitLogfmt(t Text) (Summary, error) {
 		hasPairs := bytes.ContainsRune(line, '=')
 		var err error
 		switch {
-		case len(line) == 0 || line[0] == '#':
+		case len(line) == 0 || line[0] == '#' || rec.Line == s.CutLine:
 			continue
 		case !hasPairs && isRemarkLine(line):
 			summary.Remarks = append(summary.Remarks, rec.Line)
@@ -88,30 +89,24 @@ func (s Splitter) splitLogfmt(t Text) (Summary, error) {
 // parseLogfmt appends the pairs of a line. As in a table, an empty value is like a missing field. A name without a
 // value is a flag that is set.
 func parseLogfmt(line []byte, fields []histories.Field) ([]histories.Field, error) {
-	add := func(name string, v histories.Value) {
-		for slices.ContainsFunc(fields, func(f histories.Field) bool { return f.Name == name }) {
-			name += "'" // slog lets an attribute have the name of another, such as time
-		}
-		fields = append(fields, histories.Field{Name: name, Value: v})
-	}
 	if prefix := unnamedPrefix.FindSubmatch(line); prefix != nil {
 		for i, name := range []string{"time", "level", "msg"} {
 			if text := bytes.TrimSpace(prefix[i+1]); len(text) > 0 {
-				add(name, histories.String(string(text)))
+				fields = appendField(fields, name, histories.String(string(text)))
 			}
 		}
 		line = line[len(prefix[0]):]
 	}
 	pairs := logfmt.NewDecoderSize(bytes.NewReader(line), len(line)+1)
 	for pairs.ScanRecord() {
-		for pairs.ScanKeyval() {
+		for count := 1; pairs.ScanKeyval(); count++ {
 			switch name := string(pairs.Key()); {
-			case len(fields) == maxColumns:
+			case count > maxColumns:
 				return nil, fmt.Errorf("more than %d pairs", maxColumns)
 			case len(pairs.Value()) > 0:
-				add(name, cell.Parse(string(pairs.Value())))
+				fields = appendField(fields, name, cell.Parse(string(pairs.Value())))
 			case !bytes.Contains(line, []byte(name+"=")):
-				add(name, cell.Yes)
+				fields = appendField(fields, name, cell.Yes)
 			}
 		}
 	}
@@ -119,6 +114,15 @@ func parseLogfmt(line []byte, fields []histories.Field) ([]histories.Field, erro
 		return nil, errors.New(bad.Msg)
 	}
 	return fields, pairs.Err()
+}
+
+// appendField appends a field under a name that the others do not have. slog lets an attribute have the name of
+// another, such as time, and a prefix may have one too.
+func appendField(fields []histories.Field, name string, v histories.Value) []histories.Field {
+	for slices.ContainsFunc(fields, func(f histories.Field) bool { return f.Name == name }) {
+		name += "'"
+	}
+	return append(fields, histories.Field{Name: name, Value: v})
 }
 
 // FormatLogfmt writes some fields as a line of logfmt.

@@ -23,6 +23,8 @@ type Splitter struct {
 	Format  histories.Format
 	CSV     bool
 	Mapping mapping.Mapping
+	// CutLine is the number of a last line that is to be left out, or 0.
+	CutLine int
 	// Opens reports whether the entries of an object may be passed on as fields; see histories.ScanOptions.
 	Opens func(field string) bool
 	// Begin is called with the syntax of the text, before the first record.
@@ -53,6 +55,8 @@ type Summary struct {
 	Notes  []histories.Note
 	// IsWhole is set if the text is known to be complete.
 	IsWhole bool
+	// OpenLine is the number of the last line if that has no line end, and may be cut off unnoticed. Otherwise it is 0.
+	OpenLine int
 	// Remarks has the numbers of the lines that were skipped, because they are plain text and no requests.
 	Remarks []int
 	// Members has what a document has beside its records. Of a list, only the first element is kept.
@@ -67,7 +71,7 @@ func (s Splitter) Split(t Text) (Summary, error) {
 	ahead := &readAhead{take: s.Take, opens: s.Opens}
 	s.Take = ahead.add
 	s.Opens = ahead.opensField
-	summary, err := s.splitByFormat(t)
+	summary, err := s.splitCollected(t)
 	return summary, cmp.Or(ahead.finish(), err) // the receiver's error is about an earlier line
 }
 
@@ -76,16 +80,20 @@ func (s Splitter) splitByFormat(t Text) (Summary, error) {
 		return Summary{Format: histories.Text.String()}, s.splitSteps(t)
 	}
 	header, isTable := s.findTable(t.Head())
+	lines := &lineCounter{Reader: t.Plaintext}
 	switch {
 	case isTable && header.line > maxTitleLines:
 		s.Begin(Syntax{IsForeign: true})
 		return Summary{}, t.errorAt(header.line+1, "expected at most %d lines above the header, found %d", maxTitleLines, header.line)
 	case isTable:
 		summary := Summary{Format: "csv"}
-		err := s.splitRows(t, header, &summary)
+		err := s.splitRows(t, lines, header, &summary)
+		lines.noteOpenLine(&summary, s.CutLine)
 		return summary, err
 	case s.Format == histories.Auto && !s.CSV && isLogfmt(t.Head()):
-		return s.splitLogfmt(t)
+		summary, err := s.splitLogfmt(t, lines)
+		lines.noteOpenLine(&summary, s.CutLine)
+		return summary, err
 	case s.CSV:
 		return Summary{}, t.errorAt(0, "expected a header with the columns call and return, or process and type; name others with --field, such as --field call=begin,return=done")
 	}

@@ -31,7 +31,7 @@ var Roles = map[string][]string{
 	"group":     {}, // of consumers
 	"each":      {},
 	"list":      {"operations", "ops", "history", "events"},
-	"time":      {"time", "timestamp", "ts"},
+	"time":      {"time", "timestamp", "ts", Fold(CollectorTime)},
 	"call":      {"call", "calltime", "start", "starttime", "invoke", "invoketime", "begin", "begintime", "started", "startedat", "startts", "starttimestamp", "tstart", "tsstart", "sentat"},
 	"return":    {"return", "returntime", "end", "endtime", "complete", "completetime", "finish", "ret", "finishtime", "ended", "endedat", "finished", "finishedat", "completedat", "endts", "endtimestamp", "tend", "tsend"},
 	"duration":  {"duration", "latency", "elapsed", "took", "dur", "lat", "rtt", "elapsedtime", "responsetime", "timetaken"},
@@ -66,7 +66,7 @@ var (
 )
 
 // HostNames are the folded names of fields that may hold either the server or the client's own machine.
-var HostNames = []string{"host", "hostname", "addr", "address", "ip", "machine", "pod", "target", "url", "port"}
+var HostNames = []string{"host", "hostname", "addr", "address", "ip", "machine", "pod", "container", "target", "url", "port"}
 
 // LabelNames are the folded names of fields that may hold either the node or a label of the whole test, as in
 // instance=staging or backend=redis.
@@ -81,6 +81,14 @@ var (
 
 // OtherTimeNames are the folded names of times that only flat logs may use.
 var OtherTimeNames = []string{"t", "at", "when", "date", "datetime", "asctime", "polledat", "polltime", "loggedat", "observedat", "eventtime", "epochms"}
+
+// CollectorTime is the field with the time that a collector has put before a line.
+const CollectorTime = "collector_time"
+
+// NamesTimeOfLine reports whether a field may say when its line was logged.
+func NamesTimeOfLine(name string) bool {
+	return IsCalled(name, Roles["time"]...) || IsCalled(name, OtherTimeNames...) || slices.Contains(Roles["time"], cmp.Or(lexicon.Words(name)...))
+}
 
 // PlainSuccessNames are the names of flags that say only whether a request got its answer. A flag
 // such as applied says more: whether the change took effect.

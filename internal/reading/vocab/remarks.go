@@ -20,9 +20,13 @@ func IsRemark(text string) bool {
 	namesRequest := slices.ContainsFunc(lexicon.Words(text), func(word string) bool {
 		return RegisterFunction(word) != "" || functions.Named(word).Known() || LockEvents[word] == TakesLead || LockEvents[word] == GivesUpLead
 	})
+	return !MayBeEvidence(text) && (!namesRequest || IsAboutLifecycle(text))
+}
+
+// MayBeEvidence reports whether a text marks a fault, or says that a result was wrong.
+func MayBeEvidence(text string) bool {
 	marker, _ := MarkerOf(text)
-	reportsFault := hasAnyWord(text, strings.Fields("mismatch stale wrong inconsistent violation"))
-	return marker == "" && !reportsFault && (!namesRequest || IsAboutLifecycle(text))
+	return marker != "" || hasAnyWord(text, strings.Fields("mismatch stale wrong inconsistent violation"))
 }
 
 func hasAnyWord(text string, words []string) bool {

@@ -250,6 +250,7 @@ func detectAs(untimed bool, m mapping.Mapping, raw, late []split.Record) (*Layou
 	s := &Sample{Raw: slices.Concat(raw, late), first: len(raw)}
 	l.flattenSample(s)
 	kind := l.kindField(s)
+	l.takeTimeOfLineAsReturn(s, kind)
 	stampRole, hasDurations := l.findStampRole(s)
 	hasBothTimes := l.BestNameForRole("call", s.Names) != "" && l.BestNameForRole("return", s.Names) != ""
 	l.Intervals = (hasBothTimes || hasDurations) && !s.anyValue(kind, l.hasMeaning(vocab.Called))
@@ -310,6 +311,25 @@ func detectAs(untimed bool, m mapping.Mapping, raw, late []split.Record) (*Layou
 	l.findUnused(s)
 	l.describeFields(s)
 	return l, s, nil
+}
+
+// takeTimeOfLineAsReturn is for a request that has only its start, as in time=… op=get value=1 start=…. Loggers stamp
+// a line when it is written, which is after the response.
+func (l *Layout) takeTimeOfLineAsReturn(s *Sample, kind string) {
+	has := func(role string) bool { return l.BestNameForRole(role, s.Names) != "" || l.IsRoleGiven(role) }
+	stamp := l.BestNameForRole("time", s.Names)
+	if l.Untimed || !has("call") || has("return") || has("duration") || stamp == "" || l.AssignsRoleTo(stamp) || s.anyValue(kind, l.hasMeaning(vocab.Called)) {
+		return
+	}
+	isAfterStart := func(rec split.Record) bool {
+		start, _ := cell.ParseStamp(rec.Get(l.BestNameForRole("call", s.Names)), 0)
+		end, _ := cell.ParseStamp(rec.Get(stamp), 0)
+		return start.Date && end.Date && start != end
+	}
+	if slices.ContainsFunc(s.Records, isAfterStart) {
+		l.Fields["return"] = stamp
+		l.Notes = append(l.Notes, "assumed that "+stamp+" is the end, since a line is logged after the response")
+	}
 }
 
 // findSteps notices increments. Without a cas, a field such as new_value has the sum that they return.

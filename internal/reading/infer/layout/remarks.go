@@ -9,6 +9,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
 
 // A program's log may have lines that are no requests, such as {"msg": "starting drill", "workers": 3}.
@@ -17,8 +18,8 @@ import (
 type Remarks struct {
 	mapping       mapping.Mapping
 	functionField string
-	// requestFields has the fields that say what a request was about, and lengthFields those that say how long it took.
-	requestFields, lengthFields []string
+	// These fields say what a request wrote or read, what it was about, and how long it took.
+	valueFields, keyFields, lengthFields []string
 }
 
 var textNames = strings.Fields("msg message event text note log")
@@ -26,9 +27,9 @@ var textNames = strings.Fields("msg message event text note log")
 // FindRemarks returns the Remarks of a file, given its first records.
 func FindRemarks(m mapping.Mapping, records []split.Record) Remarks {
 	names := split.FieldNames(records)
-	r := Remarks{mapping: m, functionField: m.BestNameForRole("f", names)}
-	for _, role := range []string{"key", "value", "input", "output", "expected", "new", "id"} {
-		r.requestFields = append(r.requestFields, m.FindAll(role, names)...)
+	r := Remarks{mapping: m, functionField: m.BestNameForRole("f", names), keyFields: m.FindAll("key", names)}
+	for _, role := range []string{"value", "input", "output", "id"} {
+		r.valueFields = append(r.valueFields, m.FindAll(role, names)...)
 	}
 	r.lengthFields = m.FindAll("duration", names)
 	if len(r.lengthFields) == 0 { // otherwise the return is the time that every line has
@@ -37,28 +38,43 @@ func FindRemarks(m mapping.Mapping, records []split.Record) Remarks {
 	return r
 }
 
-// Has reports whether a record is plainly no request.
+// Has reports whether a record is no request: it has a text, but neither a function nor a value.
 func (r *Remarks) Has(rec split.Record) bool {
 	hasAny := func(names []string) bool {
 		return slices.ContainsFunc(names, func(name string) bool { return !rec.Get(name).IsNil() })
 	}
-	if (len(r.requestFields) == 0 && r.functionField == "") || hasAny(r.requestFields) {
+	hasKey := hasAny(r.keyFields)
+	hasLength := hasAny(r.lengthFields)
+	if (len(r.valueFields)+len(r.keyFields) == 0 && r.functionField == "") || hasAny(r.valueFields) || (hasKey && (hasLength || r.functionField == "")) {
 		return false
 	}
 	function := cell.Word(rec.Get(r.functionField))
-	if function != "" && (hasAny(r.lengthFields) || r.mapping.Functions[function] != "" || !vocab.IsAboutLifecycle(function)) {
+	isSentence := vocab.IsCalled(r.functionField, textNames...) && len(r.valueFields) > 0
+	if function != "" && (r.mapping.Functions[function] != "" || (!isSentence && (hasKey || hasLength || !vocab.IsAboutLifecycle(function)))) {
 		return false
 	}
 	hasText := function != ""
+	reportsFailure := false
+	namesRequest := false
 	for _, f := range rec.Fields {
-		text, isText := f.Value.Name()
+		text, _ := f.Value.Name()
 		isEventType := r.mapping.MeaningOf(f.Value) != 0 && r.mapping.BestNameForRole("type", []string{f.Name}) != ""
-		if isEventType || cell.IsFaultProcess(f.Value) || (isText && !vocab.IsRemark(text)) {
+		if isEventType || cell.IsFaultProcess(f.Value) || vocab.MayBeEvidence(text) {
 			return false
 		}
 		hasText = hasText || (cell.IsMessage(f.Value) && vocab.IsCalled(f.Name, textNames...))
+		reportsFailure = reportsFailure || lexicon.MayBeFailure(text)
+		namesRequest = namesRequest || !vocab.IsRemark(text)
 	}
-	return hasText && (!hasAny(r.lengthFields) || SaysLifecycle(rec))
+	// "write failed, retrying" says nothing that could be checked, unless it has a key. "GET k -> 1" does.
+	if namesRequest {
+		return hasText && reportsFailure && !hasKey && !hasLength && function == "" && !slices.ContainsFunc(rec.Fields, hasNumberInText)
+	}
+	return hasText && (!hasLength || SaysLifecycle(rec) || (!reportsFailure && len(r.valueFields) > 0))
+}
+
+func hasNumberInText(f histories.Field) bool {
+	return vocab.IsCalled(f.Name, textNames...) && strings.ContainsAny(cell.Word(f.Value), "0123456789")
 }
 
 // SaysLifecycle reports whether the message of a record says that its program starts or ends.

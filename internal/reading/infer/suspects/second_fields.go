@@ -3,11 +3,13 @@ package suspects
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/infer/survey"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
 )
 
 // A file may have two fields with usual names for one role, as JMeter's elapsed and Latency are. The layout takes the
@@ -18,7 +20,9 @@ func (ev *Evidence) suspectSecondField(idle *IdleField, _ *histories.History) (s
 	values := ev.listedValues(idle.Name)
 	for _, role := range []string{"duration", "call", "return", "time", "value", "process", "node"} {
 		_, isGiven := ev.Given.Fields[role]
-		if isGiven || ev.FieldOfRole[role] == "" || len(values) < 2 || ev.Given.BestNameForRole(role, []string{idle.Name}) == "" {
+		// If the collector's time was taken, the line's own has an unusual name.
+		hasFittingName := ev.Given.BestNameForRole(role, []string{idle.Name}) != "" || (ev.FieldOfRole[role] == vocab.CollectorTime && vocab.NamesTimeOfLine(idle.Name))
+		if isGiven || ev.FieldOfRole[role] == "" || len(values) < 2 || !hasFittingName {
 			continue
 		}
 		c := mapping.WithRole("it has the role "+role+" in place of "+ev.FieldOfRole[role], role, idle.Name)
@@ -26,6 +30,8 @@ func (ev *Evidence) suspectSecondField(idle *IdleField, _ *histories.History) (s
 		switch {
 		case role == "duration" && ev.growsLikeClock(idle.Name), (role == "process" || role == "node") && !ev.NeedsSessions:
 			continue
+		case idle.Name == vocab.CollectorTime && !strings.Contains(cell.Word(values[0].Value), "."):
+			c.Support = mapping.UnlikelyExcuse // in whole seconds, nearly all operations overlap
 		case role == "value":
 			c.IsRefuted = func(first, this *histories.History) bool {
 				return scattersReads(first, this, 0) || !someReadHasResult(this)
