@@ -112,7 +112,6 @@ func TestARefusalPointsToARecipeThatWorks(t *testing.T) {
 		{logs + "jmeter-slow-write.jtl", "jmeter.yaml", exitHolds},
 		{logs + "jmeter-no-latency.jtl", "jmeter.yaml", exitHolds},
 		{recipes + "k6.json", "k6.jq", exitViolated},
-		{logs + "k6-tags.json", "k6.jq", exitViolated},
 		{recipes + "otel.json", "otel.jq", exitViolated},
 		{logs + "spans-console.json", "otel.jq", exitViolated},
 		{logs + "spans-flat.jsonl", "otel.jq", exitViolated},

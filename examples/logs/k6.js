@@ -8,18 +8,36 @@ export const options = { vus: 2, iterations: 6 };
 // k6 sets the tags of its own metrics before the response is known, so they cannot hold what a read returned.
 const requests = new Trend('kv_request');
 
-function request(method, key, written) {
-  const url = `${__ENV.URL}/kv/${key}`;
-  const start = Date.now();
-  const response = http.request(method, url, written);
-  const value = method === 'GET' && response.status === 200 ? response.body : written;
-  const tags = { method, key, value: value ?? '', url, status: String(response.status), vu: String(__VU) };
-  requests.add(Date.now() - start + 1, tags); // the extra millisecond makes up for rounding
+// Every process of k6 numbers its virtual users from 1, so each process gets a random name.
+export function setup() {
+  return Math.random().toString(36).slice(2, 8);
 }
 
-export default function () {
-  request('GET', 'cart', null);
+// After 301, 302 or 303, k6 would send a GET in place of a write, and report the GET's status as that of the write.
+// So a write follows only 307 and 308, which ask for the same request again.
+function send(method, url, body) {
+  if (method === 'GET') return http.get(url, { responseType: 'text' });
+  for (let hops = 0; ; hops++) {
+    const response = http.request(method, url, body, { redirects: 0 });
+    const location = response.headers.Location;
+    if (![307, 308].includes(response.status) || !location || hops === 10) return response;
+    url = location.startsWith('/') ? url.split('/', 3).join('/') + location : location;
+  }
+}
+
+function request(vu, method, key, written) {
+  const start = Date.now();
+  const response = send(method, `${__ENV.URL}/kv/${key}`, written);
+  const duration = Date.now() - start + 1; // the extra millisecond makes up for rounding
+  const value = method === 'GET' && response.status === 200 ? response.body : written;
+  const status = String(response.status);
+  requests.add(duration, { method, key, value: value ?? '', url: response.url, status, vu, start_ms: String(start) });
+}
+
+export default function (process) {
+  const vu = `${process}-${__VU}`;
+  request(vu, 'GET', 'cart', null);
   sleep(0.02);
-  request('PUT', 'cart', `${__VU}-${__ITER}`);
+  request(vu, 'PUT', 'cart', `${vu}-${__ITER}`);
   sleep(0.02);
 }
