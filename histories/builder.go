@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 )
 
 // errBuilt is returned by Builder.Add after the history was built.
@@ -341,7 +342,7 @@ func (b *Builder) complete(e *Event, d *draft, c *client, position int32, line i
 		c.retired = !KeepsClient(b.functions.list[o.F], o.Node != 0)
 		c.draft = draft{}
 		b.giveUp(o, e.Time)
-	case e.Type == Fail || e.Value == Bool(false) && canRefuse(o.F):
+	case (e.Type == Fail && !(o.F == Read && foundNoKey(e))) || e.Value == Bool(false) && canRefuse(o.F):
 		o.Outcome, o.Completed, o.Return = Failed, position, e.Time
 		o.Declined = e.Value == Bool(false) && canRefuse(o.F)
 	default:
@@ -560,4 +561,10 @@ func (b *Builder) fail(line int, format string, a ...any) error {
 		message = fmt.Sprintf("event %d: %s", b.events-1, message)
 	}
 	return &InputError{Line: line, Message: message}
+}
+
+// foundNoKey reports whether an error is Maelstrom's key-does-not-exist. Maelstrom logs such a read as failed,
+// although the read has shown that the key has no value.
+func foundNoKey(e *Event) bool {
+	return e.Value.IsNil() && strings.HasPrefix(strings.TrimLeft(e.Error, "[:"), "key-does-not-exist")
 }

@@ -78,6 +78,7 @@ func Check(of *histories.History) (*Result, error) {
 	for key := range h.logs {
 		h.judgeLog(&h.logs[key])
 	}
+	h.judgeTopics()
 	h.followClients()
 	h.findCycle()
 	h.completeProofs()

@@ -81,6 +81,9 @@ func Judge(c *prepare.Input, promise level.Level) (*findings.Path, error) {
 	v.MayHide = open != "" && v.BreaksAnyLevel()
 	v.WhyUndecided = open
 	v.Summary = "nothing is wrong with any of " + english.Count(found.sent, "acknowledged message")
+	if found.sent == 0 {
+		v.Summary = "nothing is wrong with " + english.Count(found.polled, "delivered message") + ", but no send was acknowledged, so no loss could show"
+	}
 	return v, nil
 }
 
@@ -158,6 +161,9 @@ func (x *messenger) anomaly(found *logs.Anomaly) explain.Anomaly {
 		a.Text = first + ", and the history ends before any operation polled it and succeeded"
 	case logs.Duplicate:
 		a.Text = fmt.Sprintf("one message is in log %s twice: %s, and %s", a.Key, first, second)
+		if x.History.Data.Step(m[0].Step).Key != x.History.Data.Step(m[1].Step).Key {
+			a.Text = fmt.Sprintf("one message is in two partitions of its topic: %s, and %s", first, second)
+		}
 		if len(m) > 2 {
 			a.Text += "; it was sent once: " + x.sight(m[2]) + x.meanwhile(m[2], m[1])
 		}

@@ -80,7 +80,9 @@ func Files(ctx context.Context, s Subject, read formats.Result, o Options) Resul
 			r.Remark(assumption)
 		}
 	}
-	r.Verdict.RoutineInput = slices.DeleteFunc(slices.Clone(r.Verdict.Input), func(note string) bool { return !slices.Contains(read.RoutineNotes, note) })
+	r.Verdict.RoutineInput = slices.DeleteFunc(slices.Clone(r.Verdict.Input), func(note string) bool {
+		return !slices.Contains(read.RoutineNotes, note) || (r.Answer() != checker.Violated && slices.Contains(read.Summary, note))
+	})
 	if agreement.Note != "" {
 		r.Remark(agreement.Note)
 		r.Verdict.RoutineInput = append(r.Verdict.RoutineInput, agreement.Note)

@@ -1,6 +1,7 @@
 package convert
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 // The notes of this file account for the fields and the records that do not count.
@@ -74,7 +76,7 @@ type outcomeReason struct {
 	field   string
 	value   histories.Value
 	varies  bool // there are more values
-	// isLeftOut is set for a read of unknown outcome, which says nothing about the system.
+	// isLeftOut is set for a read without a result, which says nothing about the system.
 	isLeftOut bool
 }
 
@@ -87,8 +89,11 @@ type reasonCount struct {
 }
 
 func (all *endings) countReason(function string, r outcomeReason) {
-	const maxValues = 3 // of one field, with one meaning
-	r.isLeftOut = r.meaning == vocab.Uncertain && function == "read"
+	const maxValues = 3                                    // of one field, with one meaning
+	if function == "drain" && r.meaning == vocab.Refused { // package flatlog adds one to each queue
+		return
+	}
+	r.isLeftOut = r.meaning >= vocab.Refused && function == "read"
 	alike := 0
 	for i := range *all {
 		c := &(*all)[i]
@@ -130,35 +135,100 @@ func (all *omissions) countReason(why string) {
 	(*all)[i].n++
 }
 
-// noteEndings says how many operations count for less than the others, and why.
-func (r *reading) noteEndings() {
-	for _, kind := range []struct {
-		meaning   vocab.Meaning
-		isLeftOut bool
-		text      string
-	}{
-		{vocab.Refused, false, "operations that did not happen"},
-		{vocab.Uncertain, false, "operations of unknown outcome"},
-		{vocab.Uncertain, true, "reads that are left out, because they have no result"},
-	} {
-		var reasons []string
-		for _, c := range r.endings {
-			if c.meaning == kind.meaning && c.isLeftOut == kind.isLeftOut {
-				reasons = append(reasons, c.String())
-			}
-		}
-		if len(reasons) > 0 {
-			r.addNote("%s: %s", kind.text, strings.Join(reasons, ", "))
-		}
-	}
-	if r.remarkCount > 0 {
-		r.addNote("lines that are skipped because they are no requests: %d, first in line %d", r.remarkCount, r.firstRemark)
-	}
+// describe lists the counts of some reasons, and returns their sum.
+func (all endings) describe(isWanted func(outcomeReason) bool) (text string, sum int) {
 	var reasons []string
+	for _, c := range all {
+		if isWanted(c.outcomeReason) {
+			reasons = append(reasons, c.String())
+			sum += c.n
+		}
+	}
+	return strings.Join(reasons, ", "), sum
+}
+
+// noteEndings says how many changes count for less than the others, and why.
+func (r *reading) noteEndings() {
+	for _, meaning := range []vocab.Meaning{vocab.Refused, vocab.Uncertain} {
+		text, n := r.endings.describe(func(c outcomeReason) bool { return c.meaning == meaning && !c.isLeftOut })
+		if n > 0 && r.translation == nil {
+			r.addNote("%s: %s", map[vocab.Meaning]string{vocab.Refused: "operations that did not happen", vocab.Uncertain: "operations of unknown outcome"}[meaning], text)
+		}
+	}
+}
+
+// noteLines says how many lines there are, and which were left out. The note is routine only if none was.
+func (r *reading) noteLines() {
+	var reasons []string
+	leftOut := r.remarkCount + r.skippedReturns
+	if r.remarkCount > 0 {
+		reasons = append(reasons, fmt.Sprintf("lines that are no requests: %d, first in line %d", r.remarkCount, r.firstRemark))
+	}
 	for _, o := range r.omitted {
-		reasons = append(reasons, fmt.Sprintf("%d %s", o.n, o.why))
+		reasons = append(reasons, fmt.Sprintf("%s: %d", o.why, o.n))
+		leftOut += o.n
 	}
-	if len(reasons) > 0 {
-		r.addNote("operations that are left out: %s", strings.Join(reasons, ", "))
+	if text, n := r.endings.describe(func(c outcomeReason) bool { return c.isLeftOut }); n > 0 && r.translation == nil {
+		reasons = append(reasons, "reads without a result: "+text)
+		leftOut += n
+		if !r.Intervals {
+			leftOut += n // their calls
+		}
 	}
+	noun := cmp.Or(map[string]string{"csv": "row", "json": "record", "edn": "record"}[r.FormatName], "line")
+	switch lines := english.Count(r.lineCount, noun); {
+	case leftOut > 0:
+		r.addNote("%s, %d used; left out are %s", lines, r.lineCount-leftOut, strings.Join(reasons, "; "))
+	case r.isForeign():
+		r.addToSummary(lines + ", all used")
+	}
+}
+
+func (r *reading) isForeign() bool { return !r.OwnNames || r.translation != nil }
+
+func (r *reading) addToSummary(text string) {
+	r.addRoutineNote("%s", text)
+	r.summary = append(r.summary, text)
+}
+
+// noteExamples says how the first change and the first read with a result were understood.
+func (r *reading) noteExamples(h *histories.History) {
+	var examples []string
+	if r.translation != nil {
+		examples = r.translation.Examples
+	}
+	for _, wantsRead := range []bool{false, true} {
+		at := slices.IndexFunc(h.Operations, func(op histories.Operation) bool {
+			isRead := vocab.IsCalledForResult(h.Functions[op.F])
+			return op.Outcome == histories.Happened && isRead == wantsRead && (!isRead || !h.Data.Unpack(op.Result).IsNil())
+		})
+		if at >= 0 && r.translation == nil {
+			examples = append(examples, describeOperation(h, &h.Operations[at]))
+		}
+	}
+	if len(examples) > 0 && r.isForeign() {
+		r.addToSummary(strings.Join(examples, "; "))
+	}
+}
+
+// describeOperation returns a text such as "in line 3, client 2 reads 7 from k at db1".
+func describeOperation(h *histories.History, op *histories.Operation) string {
+	argument := h.Data.Unpack(op.Argument)
+	text := fmt.Sprintf("calls %s(%.60s)", h.Functions[op.F], cell.Word(argument))
+	preposition := " on "
+	switch op.F {
+	case histories.Read:
+		text = fmt.Sprintf("reads %.60s", h.Data.Unpack(op.Result).EDN())
+		preposition = " from "
+	case histories.Write:
+		text = fmt.Sprintf("writes %.60s", argument.EDN())
+		preposition = " to "
+	}
+	if key := h.Keys[op.Key]; !key.IsNil() {
+		text += preposition + h.KeyLabel(key)
+	}
+	if node := h.Nodes[op.Node]; node != "" {
+		text += " at " + node
+	}
+	return fmt.Sprintf("in line %d, %s %s", h.OriginOf(op).Line, h.DescribeClient(op.Process), text)
 }

@@ -92,6 +92,7 @@ func (f *file) pairCallAndReturn(it *timeline.Item, m vocab.Meaning, skip string
 		delete(c.named, id)
 	}
 	if asked.skipped {
+		f.skippedReturns++
 		return 0, nil
 	}
 	if !ok && it.F == vocab.None && !it.Process.IsClient() {

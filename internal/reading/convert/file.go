@@ -40,6 +40,7 @@ type file struct {
 	isTranslated bool
 	wordOfLine   map[int]string // of a flat log
 	remarks      layout.Remarks
+	jmeter       jmeterSamples // nil unless JMeter wrote the file
 	// samples is set if records are only collected in raw. It chooses them.
 	samples func(split.Record) bool
 
@@ -85,6 +86,7 @@ func (f *file) readSource(t split.Text) error {
 	f.warnings = append(f.warnings, summary.Notes...)
 	f.openLines[f.name] = summary.OpenLine
 	f.partial = f.partial || !summary.IsWhole
+	f.lineCount += len(summary.Remarks)
 	for _, line := range summary.Remarks {
 		f.countRemark(line)
 	}
@@ -130,6 +132,22 @@ func (f *file) addRecord(rec split.Record) error {
 	}
 	if f.layout != nil && f.input.records != WholeFiles && f.converted >= f.input.records {
 		return errEnough
+	}
+	if !f.isTranslated {
+		f.lineCount++
+	}
+	if len(f.raw) == 0 && f.jmeter == nil && hasFields(rec, jmeterSigns...) {
+		f.jmeter = jmeterSamples{}
+	}
+	if f.jmeter != nil {
+		reason, err := f.jmeter.whyNoRequest(rec)
+		if err != nil {
+			return f.newItemAt(rec).WithLocation(err)
+		}
+		if reason != "" {
+			f.omitted.countReason(reason)
+			return nil
+		}
 	}
 	if f.layout != nil && !f.cols.HasRequestInUsualPlace(rec) && f.skipsRemark(rec) {
 		return nil
@@ -213,7 +231,7 @@ func (f *file) startConverting(all bool) error {
 		return nil
 	}
 	if !f.isTranslated {
-		f.logKind = flatlog.Recognize(f.Mapping, f.raw, f.merging)
+		f.logKind = flatlog.Recognize(flatlog.Options{Mapping: f.Mapping, KeepsFunctions: f.KeepsFunctions}, f.raw, f.merging)
 	}
 	if f.logKind != flatlog.NotFlat {
 		f.changed = true
@@ -422,13 +440,13 @@ func (f *file) leftOut() (why string, err error) {
 	unread := marked(l.Preset.Unread)
 	switch {
 	case marked(l.Skip) != "":
-		return "with " + marked(l.Skip), nil
+		return "operations with " + marked(l.Skip), nil
 	case marked(l.Preset.Unfit) != "":
 		return "", fmt.Errorf("expected a change of one key, found one with %s, which no model describes", marked(l.Preset.Unfit))
 	case unread == "" && len(l.Of["each"]) > 0:
 		f.addNote("a read of several keys counts as a read of each key that it found; missing keys are not noticed")
 		if c.Get(layout.OutputRole).IsNil() {
-			return "that read several keys and found none", nil
+			return "reads of several keys that found none", nil
 		}
 		return "", nil
 	case unread == "":

@@ -2,6 +2,8 @@ package convert
 
 import (
 	"cmp"
+	"maps"
+	"slices"
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
@@ -41,6 +43,14 @@ func (r *reading) convertFlatLogs(files []*file) error {
 
 func (r *reading) adoptTranslation(t *flatlog.Translation, lines []flatlog.Line) {
 	r.translation = t
+	for _, text := range t.Description {
+		r.addRoutineNote("%s", text)
+	}
+	for _, reason := range slices.Sorted(maps.Keys(t.LeftOut)) {
+		if t.LeftOut[reason] > 0 {
+			r.omitted = append(r.omitted, omission{reason, t.LeftOut[reason]})
+		}
+	}
 	for _, text := range t.Notes {
 		r.addNote("%s", text)
 	}
@@ -55,6 +65,11 @@ func (r *reading) adoptTranslation(t *flatlog.Translation, lines []flatlog.Line)
 	}
 	r.leaderScope = cmp.Or(t.RecordMapping.LeaderPer, r.leaderScope)
 	r.unexplained = r.unexplained.With(t.Guessed)
+	if r.hasMappingFile && !slices.Contains(slices.Collect(maps.Values(r.Functions)), vocab.None) {
+		// Older releases saved no words that are left out. A word that could change the answer is still a question.
+		r.unexplained.Functions = nil
+	}
+	r.usedFunctions[flatlog.EarlierRun] = true
 	r.names = append(r.names, t.Names...)
 	for _, name := range t.Unused {
 		r.IdleField(name).HasWords = false // words for some of its values leave the others unexplained

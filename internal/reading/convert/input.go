@@ -93,6 +93,7 @@ func (in *input) readHistory(o Options) (Result, *reading, error) {
 		return Result{}, r, err
 	}
 	r.noteFinalReads(h)
+	r.noteExamples(h)
 	return in.buildResult(o, h, r, direct), r, nil
 }
 

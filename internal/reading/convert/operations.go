@@ -99,7 +99,7 @@ func (f *file) beginOperation() (isWanted bool, err error) {
 
 // unmappedFunctionReason says why the operation of the record is left out, if the mapping has none for its function.
 func (f *file) unmappedFunctionReason() string {
-	return "with the function " + cell.Word(f.cols.Get(layout.FRole))
+	return "operations with the function " + cell.Word(f.cols.Get(layout.FRole))
 }
 
 // returnTime returns when an operation returned. If it did not, it returns the time of its call.

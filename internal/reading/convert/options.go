@@ -40,6 +40,7 @@ type Options struct {
 	// ClockError is how far the clocks of two clients may differ.
 	ClockError time.Duration
 	mapping.Mapping
+	hasMappingFile bool
 }
 
 // ForCheck returns the options with what a check needs to know about the files.
@@ -62,6 +63,7 @@ func (o Options) WithMappingFile(name string) (Options, error) {
 	text, err := os.ReadFile(name)
 	if err == nil {
 		o.Mapping, err = mapping.ParseMapping(text)
+		o.hasMappingFile = true
 	}
 	if err != nil {
 		return o, fmt.Errorf("%s: %w", name, err)

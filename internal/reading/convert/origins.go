@@ -79,11 +79,15 @@ func (r *reading) nameClients(h *histories.History, callers []int32) {
 	h.ClientNames = map[int32]string{}
 	for i, caller := range callers {
 		process := h.Operations[i].Process
+		if r.clientLabels[caller] == cell.Nobody.Client {
+			h.ClientNames[process] = "a client"
+			continue
+		}
 		if process == caller && len(names)+len(r.clientLabels) == 0 {
 			continue
 		}
 		number := int(caller)
-		if label, ok := r.clientLabels[caller]; ok && label != cell.Nobody.Client {
+		if label, ok := r.clientLabels[caller]; ok {
 			number = label
 		}
 		if name, isNamed := names[number]; isNamed {

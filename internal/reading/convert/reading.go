@@ -85,7 +85,10 @@ type reading struct {
 	// remarkCount counts the lines that are no requests, and firstRemark is the number of the first.
 	remarkCount, firstRemark int
 	omitted                  omissions
-	unchecked                error // about a result that no choice would check
+	// lineCount counts the records and the remarks, and skippedReturns the returns of the operations in omitted.
+	lineCount, skippedReturns int
+	summary                   []string // see Result.Summary
+	unchecked                 error    // about a result that no choice would check
 	// outdated is set if the pass has to be repeated, and failure is the first error about a record. In
 	// both cases the remaining records are only surveyed. sawAll is set once all are.
 	outdated, sawAll bool
@@ -198,6 +201,7 @@ func (r *reading) readEvents(sources []split.Source) error {
 	r.noteIdleFields()
 	r.noteIdleEntries()
 	r.noteEndings()
+	r.noteLines()
 	if r.timeline == nil {
 		return nil
 	}

@@ -19,6 +19,8 @@ type Result struct {
 	Notes   []string
 	// RoutineNotes are those among Notes that only say how the input was understood.
 	RoutineNotes []string
+	// Summary has the routine notes that a pass shows even so, because they reveal a wrong guess.
+	Summary []string
 	// Direct is set if the history has the file's own events, in the file's order.
 	Direct bool
 	// ClientNames has the names that were replaced by numbers.
@@ -76,7 +78,7 @@ func (r Result) CheckOptions(o checker.Options) checker.Options {
 
 func (in *input) buildResult(o Options, h *histories.History, r *reading, direct bool) Result {
 	got := Result{
-		History: h, Notes: r.notes, RoutineNotes: r.routineNotes, Direct: direct, ClientNames: r.clients, Anonymous: r.Anonymous,
+		History: h, Notes: r.notes, RoutineNotes: r.routineNotes, Summary: r.summary, Direct: direct, ClientNames: r.clients, Anonymous: r.Anonymous,
 		Initial: o.Initial, origin: r.clock.origin, IsStrict: o.Strict && !r.IsJepsen(), Questions: r.questions,
 		flatKind: r.flatKind, FunctionAdvice: r.adviseOnFunctions(h), Recipe: r.recipe,
 	}

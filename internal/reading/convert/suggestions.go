@@ -93,34 +93,3 @@ func (in *input) getsFurther(o Options, m mapping.Mapping, before *histories.Inp
 	after, isRefused := errors.AsType[*histories.InputError](err)
 	return err == nil || (isRefused && after.Message != before.Message && r.suggestion == nil)
 }
-
-// A recipe says how to read what another tool saves.
-type recipe struct {
-	// signs are fields of which each record of the tool has all.
-	signs []string
-	text  string
-	// isNeeded is set if no flag can help, because each record needs to be taken apart.
-	isNeeded bool
-}
-
-const spansRecipe = "these are spans of OpenTelemetry; convert them with jq -c -f examples/logs/otel.jq, as docs/check-a-history.md explains"
-
-var recipes = []recipe{
-	{signs: []string{"timeStamp", "elapsed", "label"}, text: "for the results of JMeter, set --mapping examples/logs/jmeter.yaml, as docs/check-a-history.md explains"},
-	{signs: []string{"metric", "type", "data"}, text: "this is the output of k6; convert it with jq -c -f examples/logs/k6.jq, as docs/check-a-history.md explains", isNeeded: true},
-	{signs: []string{"resourceSpans"}, text: spansRecipe, isNeeded: true},
-	{signs: []string{"context", "attributes", "start_time"}, text: spansRecipe, isNeeded: true},
-	{signs: []string{"startTimeUnixNano"}, text: spansRecipe},
-}
-
-// findRecipe notes the recipe for the tool that wrote a file, unless the user already gives a mapping.
-func (f *file) findRecipe(first split.Record) {
-	names := split.FieldNames([]split.Record{first})
-	for _, r := range recipes {
-		if !slices.ContainsFunc(r.signs, func(sign string) bool { return !slices.Contains(names, sign) }) && (r.isNeeded || !f.IsSet()) {
-			f.recipe = r.text
-			f.recipeIsNeeded = r.isNeeded
-			return
-		}
-	}
-}

@@ -50,7 +50,7 @@ func (f *file) untimedOperation() (n int, err error) {
 	case call.F != "read":
 		err = cmp.Or(call.SplitKey(), done.SplitKey())
 	case done.Type != histories.OK && done.Value.IsNil():
-		f.omitted.countReason("that read no key")
+		f.omitted.countReason("reads without a key")
 		return 0, nil
 	default:
 		err = done.SplitKey()

@@ -14,31 +14,6 @@ import (
 
 // The model of logs knows neither consumer groups nor rebalances. This file arranges messages so that it needs none.
 
-// dropOlderMessages leaves out the consumed messages that were in a log before the first send.
-func (g *flatLog) dropOlderMessages(messages []message) []message {
-	firstOffset := map[string]int64{}
-	wasSent := map[histories.Value]bool{}
-	for _, m := range messages {
-		if !m.isSend {
-			continue
-		}
-		wasSent[m.value] = true
-		offset, ok := m.offset.AsInt()
-		if first, seen := firstOffset[m.log]; ok && (!seen || offset < first) {
-			firstOffset[m.log] = offset
-		}
-	}
-	before := len(messages)
-	messages = slices.DeleteFunc(messages, func(m message) bool {
-		offset, ok := m.offset.AsInt()
-		return ok && offset < firstOffset[m.log] && !wasSent[m.value]
-	})
-	if len(messages) < before {
-		g.addNote("consumed messages that are left out, because they precede the first produced offset: %d", before-len(messages))
-	}
-	return messages
-}
-
 // dropSendsBeforeReset leaves out the messages that consumers skipped because they began at the latest offset.
 func (g *flatLog) dropSendsBeforeReset(messages []message) []message {
 	if g.OffsetReset != mapping.ResetToLatest {
@@ -48,8 +23,7 @@ func (g *flatLog) dropSendsBeforeReset(messages []message) []message {
 	for _, m := range findSendsBeforeFirstPoll(messages) {
 		isSkipped[[2]histories.Value{histories.String(m.log), m.offset}] = true
 	}
-	g.addNote("produced messages that are left out, because consumers began after them: %d", len(isSkipped))
-	return slices.DeleteFunc(messages, func(m message) bool { return isSkipped[[2]histories.Value{histories.String(m.log), m.offset}] })
+	return g.leaveOut(messages, "messages that were produced before the consumers began", func(m message) bool { return isSkipped[[2]histories.Value{histories.String(m.log), m.offset}] })
 }
 
 // A subscription is one consumer group's reading of one log.
@@ -129,6 +103,21 @@ func (g *flatLog) separateGroupsWithGaps(messages []message) (separated []messag
 	return separated
 }
 
+// nameConsumersAfterFiles gives consumers without a name that of their file, if there are several such files.
+func nameConsumersAfterFiles(messages []message) {
+	files := map[string]bool{}
+	for _, m := range messages {
+		if !m.isSend && m.client == "" {
+			files[m.File] = true
+		}
+	}
+	for i, m := range messages {
+		if !m.isSend && m.client == "" && len(files) > 1 {
+			messages[i].client = m.File
+		}
+	}
+}
+
 // noteSharedMessages says if several consumers of one group got a message, which the model allows.
 func (g *flatLog) noteSharedMessages(messages []message) {
 	type delivery struct {
@@ -147,9 +136,11 @@ func (g *flatLog) noteSharedMessages(messages []message) {
 		}
 		readers[d] = m.client
 	}
-	if repeated > 0 {
-		g.addNote("messages that went to several consumers, which the answer assumes to be allowed: %d; to check a whole group as one consumer, set %s",
-			repeated, mapping.FieldFlag("process", cmp.Or(g.fieldOf("group"), "NAME")))
+	switch group := g.fieldOf("group"); {
+	case repeated > 0 && group != "":
+		g.addNote("messages that went to several consumers, which the answer assumes to be allowed: %d; to check a whole group as one consumer, set %s", repeated, mapping.FieldFlag("process", group))
+	case repeated > 0:
+		g.addNote("messages that went to several consumers, which the answer assumes to be allowed: %d", repeated)
 	}
 }
 
@@ -193,7 +184,7 @@ func (g *flatLog) assignSessions(messages []message) {
 			lastReader[position{m.group, m.log}] = name
 		}
 		if isUnnamed && !m.isSend && !hasPrevious && len(generations) == 0 {
-			g.addNote("consumers have no names, so they count as one; if there are several, set --field process=NAME")
+			g.describe("consumers have no names, so they count as one; if there are several, set --field process=NAME")
 		}
 		m.client = strings.TrimSpace(name)
 		if generations[name] > 0 {

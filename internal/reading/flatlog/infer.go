@@ -42,8 +42,13 @@ func (g *flatLog) isFree(name string) bool {
 	return g.Roles[name] == "" && !slices.Contains(g.times, name) && !g.AssignsRoleTo(name) && !mapping.HasRelation(g.Ignore, name, mapping.Same)
 }
 
-// findWordField returns the field that says what happened: the one in which most lines have a word that isKnown accepts.
-func (g *flatLog) findWordField(isKnown func(word string) bool) (best string) {
+// findWordField is like findFieldOfWords for folded words.
+func (g *flatLog) findWordField(isKnown func(folded string) bool) string {
+	return g.findFieldOfWords(func(word string) bool { return isKnown(vocab.FoldLockWord(word)) })
+}
+
+// findFieldOfWords returns the field that says what happened: the one in which most lines have a word that isKnown accepts.
+func (g *flatLog) findFieldOfWords(isKnown func(word string) bool) (best string) {
 	candidates := g.findFields(slices.Concat(vocab.Roles["f"], vocab.OtherFunctionNames, []string{"state", "status", "role", "transition", "direction", "name"})...)
 	if _, isSet := g.Fields["f"]; isSet {
 		candidates = g.fieldsOf("f")
@@ -53,7 +58,7 @@ func (g *flatLog) findWordField(isKnown func(word string) bool) (best string) {
 		var known cell.Memo[histories.Value, bool]
 		count := 0
 		for _, line := range g.lines {
-			if known.Get(line.Get(name), func(v histories.Value) bool { return isKnown(g.foldedFunction(v)) }) {
+			if known.Get(line.Get(name), func(v histories.Value) bool { return isKnown(g.renamedWord(v)) }) {
 				count++
 			}
 		}
@@ -179,6 +184,22 @@ func (c column) isPolledInTurn(owners []string) bool {
 	return 2*all >= len(c.values) && 4*repeated >= 3*all
 }
 
+// formsGroups reports whether the values show that the column may name separate systems, whatever it is called: each
+// value has several owners. A poller asks a node about all of its systems in each round, whereas a state such as the ISR
+// has one value after another. owners has the instance or the node of each line.
+func (c column) formsGroups(owners []string, arePolls bool) bool {
+	ownerOf := map[string]string{}
+	isShared := map[string]bool{}
+	for i, value := range c.values {
+		ownerOf[value] = cmp.Or(ownerOf[value], owners[i])
+		if value != "" && ownerOf[value] != owners[i] {
+			isShared[value] = true
+		}
+	}
+	_, splitsOwner := c.relateTo(owners)
+	return len(isShared) == len(c.counts) && (!arePolls || !splitsOwner || c.isPolledInTurn(owners))
+}
+
 // groupWords are the words in the names of things that each have their own leader, lock or log.
 var groupWords = strings.Fields("shard partition cluster group replicaset rs set ensemble ring range part tablet tenant env environment namespace db database table queue topic channel")
 
@@ -231,7 +252,7 @@ func (g *flatLog) askAboutWords(unknown []Line, possible func(word string) []map
 	}
 	words := slices.Sorted(maps.Keys(first))
 	if len(words) > 0 {
-		g.addNote("lines that are left out because %s is %s: %d; --function gives such a word a meaning", field, vocab.ListFirstNames(words), len(unknown))
+		g.LeftOut[fmt.Sprintf("lines in which %s is %s", field, vocab.ListFirstNames(words))] += len(unknown)
 	}
 	leftOut := mapping.Mapping{Functions: map[string]string{}}
 	guessed := mapping.Mapping{Functions: map[string]string{}}

@@ -21,9 +21,8 @@ func (g *flatLog) translateLocks() error {
 		return g.lines[0].errorf("expected lines of several instances in this log of a lock or an election, found %d; "+
 			"if each instance has its own log, give them all with --merge; if a field names them, set --field node=NAME", len(trace.instances))
 	}
-	if trace.failedTakes > 0 {
-		g.addNote("attempts that are left out, because their line reports a failure: %d", trace.failedTakes)
-	}
+	g.LeftOut["attempts that report a failure"] += trace.failedTakes
+	g.LeftOut["lines that the mapping leaves out, or without a word"] += trace.skipped
 	if trace.failedReleases > 0 {
 		g.addNote("releases that report a failure: %d; the answer assumes that the instance stopped using the lock even so", trace.failedReleases)
 	}
@@ -31,13 +30,19 @@ func (g *flatLog) translateLocks() error {
 		return err
 	}
 	g.doubtSharedTerms(trace.changes)
+	for _, event := range []vocab.LockEvent{vocab.TakesLead, vocab.GivesUpLead, vocab.EndsOrFollows} {
+		if i := slices.IndexFunc(trace.changes, func(c lockChange) bool { return c.event == event }); i >= 0 {
+			c := trace.changes[i]
+			g.addExample(c.Line, "%s %s %s", c.instance, map[bool]string{true: "holds", false: "no longer holds"}[event == vocab.TakesLead], cmp.Or(c.lock, "the lead"))
+		}
+	}
 	if hasSeveralLocks(trace.changes) {
-		g.addNote("a log of several locks: each %s is a mutex, and %s says when an instance got it and gave it up", strings.Join(g.keyFields(), " and "), word)
+		g.describe("a log of several locks: each %s is a mutex, and %s says when an instance got it and gave it up", strings.Join(g.keyFields(), " and "), word)
 		g.addMutexOperations(trace)
 		return nil
 	}
 	instance := cmp.Or(strings.Join(g.fieldsOf(g.instanceRole()), " with "), "each file")
-	g.addNote("a log of a lock or an election: %s names the instance, and %s says when it took and gave up the lead", instance, word)
+	g.describe("a log of a lock or an election: %s names the instance, and %s says when it took and gave up the lead", instance, word)
 	g.noteFirstOverlap(trace.changes)
 	g.addElectionEvents(trace)
 	return nil

@@ -3,6 +3,7 @@ package flatlog
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -298,8 +299,13 @@ func (g *flatLog) askAboutLockColumns(lines []Line, trace lockTrace) {
 				choices = append(choices, choice)
 			}
 		}
-		if !trace.hasRoles || c.namesGroup() || c.isPolledInTurn(instances) {
-			offer(g.asKey(c, "each of its values has its own lock or leader"), g.supportAsLock(c, isShared, splitsInstance, trace.hasRoles))
+		formsGroups := c.formsGroups(instances, trace.hasRoles)
+		if !trace.hasRoles || c.namesGroup() || c.isPolledInTurn(instances) || formsGroups {
+			support := g.supportAsLock(c, isShared, splitsInstance, trace.hasRoles)
+			if support == mapping.UnlikelyExcuse && formsGroups && c.beginsWithLeaderInEach(lines, instances, trace.hasRoles) {
+				support = mapping.Excuse
+			}
+			offer(g.asKey(c, "each of its values has its own lock or leader"), support)
 		}
 		if splitsInstance && (!trace.hasRoles || c.isPolledInTurn(instances)) {
 			// A process that is restarted gets another pid, but stays the same instance.
@@ -311,6 +317,22 @@ func (g *flatLog) askAboutLockColumns(lines []Line, trace lockTrace) {
 		}
 		g.askAboutColumn(c, lines[0], choices)
 	}
+}
+
+// beginsWithLeaderInEach reports whether each value of the column has a leader before any of its instances follows
+// for the second time. In a cluster that spans two zones, one zone has none until the cluster splits.
+func (c column) beginsWithLeaderInEach(lines []Line, instances []string, hasRoles bool) bool {
+	hasLeader := map[string]bool{}
+	hasFollowed := map[[2]string]bool{}
+	for i, line := range lines {
+		value := c.values[i]
+		hasLeader[value] = hasLeader[value] || lockEventOf(line.function, hasRoles) == vocab.TakesLead
+		if !hasLeader[value] && hasFollowed[[2]string{instances[i], value}] {
+			return false
+		}
+		hasFollowed[[2]string{instances[i], value}] = true
+	}
+	return !slices.Contains(slices.Collect(maps.Values(hasLeader)), false)
 }
 
 // supportAsLock says how plausible a column is as the name of the lock, if it leaves as many misfits as before. In a

@@ -56,6 +56,8 @@ type lockTrace struct {
 	instances []string
 	// takes counts how often an instance got a lock, and failedTakes how often a line reports a failed attempt.
 	takes, failedTakes int
+	// skipped counts the lines that have no word, or whose word the user's mapping leaves out.
+	skipped int
 	// failedReleases counts the releases that report a failure, and after which the instance did not release again.
 	failedReleases int
 	// misfits counts the takes and releases that lack their partner. Polled roles have none.
@@ -100,6 +102,7 @@ func (g *flatLog) traceLocks(hasRoles bool) lockTrace {
 	for _, line := range g.lines {
 		c := lockChange{Line: line, event: lockEventOf(line.function, hasRoles)}
 		if line.Word == "" && len(instance) > 0 && joinKey(line, instance) == "" { // a remark of the program
+			t.skipped++
 			continue
 		}
 		c.instance = cmp.Or(joinKey(line, instance), line.File)
@@ -112,7 +115,9 @@ func (g *flatLog) traceLocks(hasRoles bool) lockTrace {
 		}
 		isRenamedWork := c.event == vocab.WorksAsLeader && g.Functions[line.Word] != ""
 		switch {
-		case g.Functions[line.Word] == vocab.None || (isRenamedWork && reportsFailure(line)):
+		case line.function == vocab.None || slices.Contains(requestWords, line.function) && g.Functions[line.Word] == vocab.None || (isRenamedWork && reportsFailure(line)):
+			t.skipped++
+		case g.Functions[line.Word] == vocab.None: // askAboutWords has counted it
 		case c.event == 0:
 			t.addUnknownWord(c)
 		case c.event == vocab.TakesLead && reportsFailure(line):

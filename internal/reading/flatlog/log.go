@@ -3,6 +3,7 @@ package flatlog
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -61,8 +62,13 @@ type Translation struct {
 	// Unused lists the fields of the translated lines that have no role.
 	Unused []string
 
-	Notes     []string
-	Questions mapping.QuestionList
+	// LeftOut counts the lines that do not count, by the reason. Examples say how the first lines of each kind were understood.
+	LeftOut  map[string]int
+	Examples []string
+	// Description only says how the log is understood, and Notes say what the answer assumes.
+	Description []string
+	Notes       []string
+	Questions   mapping.QuestionList
 	// Inconclusive has reasons why the log cannot show that all was well.
 	Inconclusive []string
 }
@@ -70,6 +76,8 @@ type Translation struct {
 // Options say what the caller knows beyond the lines.
 type Options struct {
 	mapping.Mapping
+	// KeepsFunctions is set if the model is the user's own, so that words such as publish may be its functions.
+	KeepsFunctions bool
 	// MaxStaleness is the limit that the check is going to apply, or 0.
 	MaxStaleness time.Duration
 }
@@ -78,9 +86,10 @@ type Options struct {
 type flatLog struct {
 	Options
 	*Translation
-	given mapping.Mapping
-	lines []Line
-	names []string
+	given  mapping.Mapping
+	folded cell.Memo[histories.Value, string]
+	lines  []Line
+	names  []string
 	// times has the fields that say when a line happened. The first one orders the lines.
 	times []string
 }
@@ -89,6 +98,7 @@ type flatLog struct {
 func Translate(kind Kind, o Options, lines []Line) (*Translation, error) {
 	g := newFlatLog(o, lines)
 	g.Names = g.names
+	g.normalizeNumbers()
 	steps := map[Kind][]func() error{
 		Messages:    {g.inferMessages, g.translateMessages},
 		LeaderPolls: {g.inferPolls, g.translatePolls},
@@ -114,7 +124,7 @@ func Translate(kind Kind, o Options, lines []Line) (*Translation, error) {
 }
 
 func newFlatLog(o Options, lines []Line) *flatLog {
-	g := &flatLog{Options: o, Translation: &Translation{Roles: map[string]string{}}, given: o.Mapping, lines: lines, names: namesOf(lines)}
+	g := &flatLog{Options: o, Translation: &Translation{Roles: map[string]string{}, LeftOut: map[string]int{}}, given: o.Mapping, lines: lines, names: namesOf(lines)}
 	call := o.BestNameForRole("call", g.names)
 	end := o.BestNameForRole("return", g.names)
 	duration := o.BestNameForRole("duration", g.names)
@@ -130,6 +140,18 @@ func newFlatLog(o Options, lines []Line) *flatLog {
 		g.useOneTime(only)
 	}
 	return g
+}
+
+// normalizeNumbers makes 0.0 and 0 the same partition, node or value. Data frames write a column with gaps in the first way.
+func (g *flatLog) normalizeNumbers() {
+	const maxExact = 1 << 53
+	for _, line := range g.lines {
+		for i, f := range line.Fields {
+			if x, isFloat := f.Value.AsFloat(); isFloat && x == math.Trunc(x) && math.Abs(x) < maxExact && !slices.Contains(g.times, f.Name) {
+				line.Fields[i].Value = histories.Int(int64(x))
+			}
+		}
+	}
 }
 
 func namesOf(lines []Line) []string {
@@ -150,11 +172,11 @@ func (g *flatLog) useOneTime(name string) {
 
 // Recognize returns the kind of a file, given its first records. isOneOfSeveral is set if other files may have the
 // columns that this one lacks.
-func Recognize(m mapping.Mapping, records []split.Record, isOneOfSeveral bool) Kind {
-	if layout.HasCallsOrRequests(m, records) {
+func Recognize(o Options, records []split.Record, isOneOfSeveral bool) Kind {
+	if layout.HasCallsOrRequests(o.Mapping, records) {
 		return NotFlat
 	}
-	g := newFlatLog(Options{Mapping: m}, LinesOf("", records))
+	g := newFlatLog(o, LinesOf("", records))
 	switch {
 	case len(g.times) == 0:
 		return NotFlat
@@ -164,6 +186,8 @@ func Recognize(m mapping.Mapping, records []split.Record, isOneOfSeveral bool) K
 		return Locks
 	case g.isLeaderPolls():
 		return LeaderPolls
+	case !o.KeepsFunctions && g.isQueueLog(isOneOfSeveral):
+		return Messages
 	}
 	return NotFlat
 }
@@ -209,9 +233,6 @@ func parseCount(v histories.Value) (n int64, ok bool) {
 	if text, isText := v.Name(); isText && text != "" {
 		v = cell.Parse(text)
 	}
-	if x, isFloat := v.AsFloat(); isFloat && x == float64(int64(x)) { // data frames write a column with gaps so
-		v = histories.Int(int64(x))
-	}
 	n, ok = v.AsInt()
 	return n, ok && n >= 0
 }
@@ -232,6 +253,9 @@ func (g *flatLog) sortLines() error {
 		if marker == vocab.FinalReads && line.Get(g.times[0]).IsNil() && i+1 < len(g.lines) {
 			line.Fields = slices.Concat(g.timesOf(g.lines[i+1]), line.Fields)
 		}
+		if other := slices.IndexFunc(line.Fields, isTimeOfLine); line.Get(g.times[0]).IsNil() && other >= 0 && line.File != g.lines[0].File {
+			line.Fields = append([]histories.Field{{Name: g.times[0], Value: line.Fields[other].Value}}, line.Fields...) // another program wrote this file
+		}
 		at, err := cell.ParseStamp(line.Get(g.times[0]), 0)
 		if err != nil {
 			return line.errorf("%v", err)
@@ -239,7 +263,8 @@ func (g *flatLog) sortLines() error {
 		line.at = at
 		isLeftOut := g.Functions[line.Word] == vocab.None
 		switch {
-		case !at.Known && (isLeftOut || layout.SaysLifecycle(line.Record)):
+		case !at.Known && (isLeftOut || line.Word == "" && wordField != "" || layout.SaysLifecycle(line.Record)):
+			g.LeftOut["lines without a time"]++
 		case !at.Known:
 			return line.errorf("expected a time in the field %s of this record, found none", g.times[0])
 		case !isLeftOut && (split.IsOwnEvent(line.Record) || process == histories.Nemesis):
@@ -248,14 +273,18 @@ func (g *flatLog) sortLines() error {
 			kept = append(kept, line)
 		}
 	}
-	slices.SortStableFunc(kept, func(a, b Line) int {
-		return cmp.Or(cmp.Compare(a.at.Whole, b.at.Whole), cmp.Compare(a.at.Part, b.at.Part))
-	})
+	slices.SortStableFunc(kept, compareTimes)
 	if len(kept) == 0 {
 		return g.lines[0].errorf("expected a history, found no event")
 	}
 	g.lines = kept
 	return nil
+}
+
+func isTimeOfLine(f histories.Field) bool { return vocab.NamesTimeOfLine(f.Name) }
+
+func compareTimes(a, b Line) int {
+	return cmp.Or(cmp.Compare(a.at.Whole, b.at.Whole), cmp.Compare(a.at.Part, b.at.Part))
 }
 
 // wordIn returns the value of a field in a line. For a flag such as is_leader, it returns the word for the role.
@@ -276,9 +305,14 @@ func (g *flatLog) wordIn(line Line, field string) histories.Value {
 	return histories.String(map[cell.NodeState]string{cell.Leading: "leader", cell.Following: "follower"}[role])
 }
 
-// foldedFunction returns the folded word for what happened, after the user's mapping has renamed it.
+// renamedWord returns the word for what happened, after the user's mapping has renamed it.
+func (g *flatLog) renamedWord(v histories.Value) string {
+	return cmp.Or(g.given.Functions[cell.Word(v)], cell.Word(v))
+}
+
+// foldedFunction is like renamedWord, but folded. It is called several times for each line.
 func (g *flatLog) foldedFunction(v histories.Value) string {
-	return vocab.Fold(cmp.Or(g.given.Functions[cell.Word(v)], cell.Word(v)))
+	return g.folded.Get(v, func(v histories.Value) string { return vocab.FoldLockWord(g.renamedWord(v)) })
 }
 
 // addMarker adds an event about a fault or the final reads.
@@ -311,6 +345,17 @@ func (g *flatLog) timesOf(line Line) (fields []histories.Field) {
 
 func (g *flatLog) addNote(format string, a ...any) {
 	g.Notes = append(g.Notes, fmt.Sprintf(format, a...))
+}
+
+func (g *flatLog) describe(format string, a ...any) {
+	g.Description = append(g.Description, fmt.Sprintf(format, a...))
+}
+
+// addExample says what a line means, for the first two calls.
+func (g *flatLog) addExample(line Line, format string, a ...any) {
+	if len(g.Examples) < 2 {
+		g.Examples = append(g.Examples, fmt.Sprintf("in line %d, %.200s", line.Line, fmt.Sprintf(format, a...)))
+	}
 }
 
 func (g *flatLog) addDoubt(format string, a ...any) {

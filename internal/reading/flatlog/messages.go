@@ -27,20 +27,58 @@ type message struct {
 	offset, value             histories.Value // offset is Nil if it is not known
 }
 
+// A messageID is a value within a log or a topic.
+type messageID struct {
+	log   string
+	value histories.Value
+}
+
+func (m message) id() messageID { return messageID{m.log, m.value} }
+
+func (m message) producer() string { return m.File + " " + m.client }
+
+// leaveOut removes some messages, and counts their lines.
+func (g *flatLog) leaveOut(messages []message, reason string, isLeftOut func(message) bool) []message {
+	before := len(messages)
+	messages = slices.DeleteFunc(messages, isLeftOut)
+	g.LeftOut[reason] += before - len(messages)
+	return messages
+}
+
 func (g *flatLog) translateMessages() error {
 	messages, err := g.parseMessages()
 	if err != nil {
 		return err
 	}
-	g.addNote("a log of messages: %s tells sends from polls, and %s identifies a message; for another field, set --field value=NAME", g.fieldOf("f"), g.fieldOf("value"))
-	if logs := g.keyFields(); len(logs) > 0 {
-		g.addNote("each %s is one log", strings.Join(logs, " and "))
+	for _, line := range g.lines {
+		if isMessageWord(line.function) && line.Get(g.fieldOf("value")).IsNil() {
+			g.LeftOut["lines without a message"]++
+		}
 	}
-	messages = g.dropOlderMessages(g.dropRetriedSends(messages))
-	if !slices.ContainsFunc(messages, func(m message) bool { return m.isSend }) {
+	g.describe("a log of messages: %s tells sends from polls, and %s identifies a message; for another field, set --field value=NAME", g.fieldOf("f"), g.fieldOf("value"))
+	if logs := g.keyFields(); len(logs) > 0 {
+		g.describe("each %s is one log", strings.Join(logs, " and "))
+	}
+	send := slices.IndexFunc(messages, func(m message) bool { return m.isSend })
+	if send < 0 {
 		return g.lines[0].errorf("expected produced messages too, found only consumed ones; " +
 			"if the producer has its own log, give both files with --merge; if it uses another word, set --function WORD=send")
 	}
+	g.addExample(messages[send].Line, "%s sends %s to %s", cmp.Or(messages[send].client, "a producer"), messages[send].value.EDN(), messages[send].log)
+	if poll := slices.IndexFunc(messages, func(m message) bool { return !m.isSend }); poll >= 0 {
+		g.addExample(messages[poll].Line, "%s gets %s from %s", cmp.Or(messages[poll].client, "a consumer"), messages[poll].value.EDN(), messages[poll].log)
+	}
+	if g.fieldOf("version") == "" {
+		g.translateQueue(messages)
+		return nil
+	}
+	messages = g.dropOlderMessages(messages)
+	g.tellRunsApart(messages)
+	messages = g.dropRetriedSends(messages)
+	if err := g.errIfSentTwice(messages); err != nil {
+		return err
+	}
+	g.declareTopics(messages)
 	outcomes := vocab.FilterNames(g.names, func(name string) bool { return g.Roles[name] == "outcome" })
 	g.RecordMapping = g.RecordMapping.With(mapping.Mapping{Words: g.Words, Ignore: vocab.FilterNames(outcomes, func(name string) bool {
 		return mapping.HasRelation(g.Ignore, name, mapping.Same)
@@ -51,19 +89,15 @@ func (g *flatLog) translateMessages() error {
 		}
 	}
 	messages = g.separateGroupsWithGaps(g.dropSendsBeforeReset(messages))
+	nameConsumersAfterFiles(messages)
 	g.noteSharedMessages(messages)
 	g.assignSessions(messages)
 	unacknowledged := g.chooseWordForUnacknowledged(messages, outcomes)
 	if len(g.times) == 1 {
 		g.backdateSends(messages)
 	}
-	for len(messages) > 0 {
-		n := 1
-		for n < len(messages) && g.areInOnePoll(messages[0], messages[n], outcomes) {
-			n++
-		}
-		g.addMessageOperation(messages[:n], outcomes, unacknowledged)
-		messages = messages[n:]
+	for _, m := range messages {
+		g.addMessageOperation(m, outcomes, unacknowledged)
 	}
 	return nil
 }
@@ -75,11 +109,16 @@ func (g *flatLog) parseMessages() (messages []message, err error) {
 	group := g.fieldOf("group")
 	logs := g.keyFields()
 	clients := g.fieldsOf("process")
+	topics := vocab.FilterNames(logs, func(name string) bool { return !vocab.IsCalled(name, "partition", "partitionid", "part", "shard") })
+	unnamed := "log"
+	if offset == "" {
+		unnamed = "queue"
+	}
 	messages = make([]message, 0, len(g.lines))
 	for _, line := range g.lines {
 		m := message{
 			Line: line, isSend: slices.Contains(sendWords, line.function), client: joinKey(line, clients), group: cell.Word(line.Get(group)),
-			log: cmp.Or(joinKey(line, logs), "log"), topic: cell.Word(line.Get(cmp.Or(logs...))), value: line.Get(value),
+			log: cmp.Or(joinKey(line, logs), unnamed), topic: joinKey(line, topics), value: line.Get(value),
 		}
 		if n, ok := parseCount(line.Get(offset)); ok {
 			m.offset = histories.Int(n)
@@ -89,6 +128,7 @@ func (g *flatLog) parseMessages() (messages []message, err error) {
 		switch {
 		case !isMessageWord(line.function):
 		case !m.isSend && m.offset.IsNil() && cell.Word(m.value) == "": // an empty or failed poll
+		case m.value.IsNil() && (value == offset || (offset == "" && lexicon.MayBeFailure(line.Word))): // a send that got no id
 		case m.value.IsNil():
 			return nil, line.errorf("expected a message in the field %s, found none; if another field identifies it, set --field value=NAME", value)
 		default:
@@ -102,86 +142,72 @@ func (g *flatLog) parseMessages() (messages []message, err error) {
 // model allows only one. If both attempts took effect, the polls still show the message twice. A send may also
 // lack its partition. It then gets one in which its message turned up, preferably one to which no other send has brought it.
 func (g *flatLog) dropRetriedSends(messages []message) (kept []message) {
-	type sent struct {
-		log   string
-		value histories.Value
-	}
-	placed := map[sent]bool{}
-	isSent := map[sent]bool{}
+	placed := map[messageID]bool{}
+	isSent := map[messageID]bool{}
 	logsOf := map[histories.Value][]string{}
 	for _, m := range messages {
 		if !m.offset.IsNil() && !(m.isSend && m.lacksPartition) {
-			placed[sent{m.log, m.value}] = true
-			isSent[sent{m.log, m.value}] = isSent[sent{m.log, m.value}] || m.isSend
+			placed[m.id()] = true
+			isSent[m.id()] = isSent[m.id()] || m.isSend
 			logsOf[m.value] = append(logsOf[m.value], m.log)
 		}
 	}
-	lastSend := map[sent]int{}
+	lastSend := map[messageID]int{}
 	for i := range messages {
 		m := &messages[i]
-		if m.isSend && (m.offset.IsNil() || m.lacksPartition) && !placed[sent{m.log, m.value}] {
+		if m.isSend && (m.offset.IsNil() || m.lacksPartition) && !placed[m.id()] {
 			topic := strings.TrimSuffix(m.log, "--1") + "-"
 			partitions := vocab.FilterNames(logsOf[m.value], func(log string) bool { return strings.HasPrefix(log, topic) })
-			unexplained := vocab.FilterNames(partitions, func(log string) bool { return !isSent[sent{log, m.value}] })
+			unexplained := vocab.FilterNames(partitions, func(log string) bool { return !isSent[messageID{log, m.value}] })
 			m.log = cmp.Or(cmp.Or(unexplained...), cmp.Or(partitions...), m.log)
-			isSent[sent{m.log, m.value}] = true
+			isSent[m.id()] = true
 		}
-		if earlier, ok := lastSend[sent{m.log, m.value}]; m.isSend && (!ok || messages[earlier].offset.IsNil()) {
-			lastSend[sent{m.log, m.value}] = i
+		if earlier, ok := lastSend[m.id()]; m.isSend && (!ok || messages[earlier].offset.IsNil()) {
+			lastSend[m.id()] = i
 		}
 	}
 	for i, m := range messages {
-		if !m.isSend || !m.offset.IsNil() || lastSend[sent{m.log, m.value}] == i {
+		if !m.isSend || !m.offset.IsNil() || lastSend[m.id()] == i {
 			kept = append(kept, m)
 		}
 	}
-	if len(kept) < len(messages) {
-		g.addNote("sends without an offset that are left out, because their message has another send: %d", len(messages)-len(kept))
-	}
+	g.LeftOut["sends without an offset whose message has another send"] += len(messages) - len(kept)
 	return kept
 }
 
 // backdateSends is for lines with one time. A producer logs a message when it is acknowledged, and a consumer may
 // have it sooner. The send then gets the time of that poll.
 func (g *flatLog) backdateSends(messages []message) {
-	polled := map[[2]histories.Value]split.Record{}
+	polled := map[messageID]split.Record{}
 	for i, m := range messages {
-		id := [2]histories.Value{histories.String(m.log), m.value}
-		poll, wasPolled := polled[id]
+		poll, wasPolled := polled[m.id()]
 		switch {
 		case m.isSend && wasPolled:
 			// record.get finds the first field with a name.
 			messages[i].Fields = slices.Concat(g.timesOf(Line{Record: poll}), m.Fields)
 		case !m.isSend && !wasPolled:
-			polled[id] = m.Record
+			polled[m.id()] = m.Record
 		}
 	}
 }
 
-// areInOnePoll reports whether two lines are messages that one poll returned.
-func (g *flatLog) areInOnePoll(a, b message, outcomes []string) bool {
-	differs := func(name string) bool { return a.Get(name) != b.Get(name) }
-	return !a.isSend && a.client == b.client && a.File == b.File && !slices.ContainsFunc(g.times, differs) && !slices.ContainsFunc(outcomes, differs)
-}
-
-// addMessageOperation adds the send of one message, or the poll of several. unacknowledged is the outcome of a send
+// addMessageOperation adds the send or the poll of a message. unacknowledged is the outcome of a send
 // about which its line says nothing, or "" to leave that to the fields in outcomes.
-func (g *flatLog) addMessageOperation(messages []message, outcomes []string, unacknowledged string) {
-	first := messages[0]
+func (g *flatLog) addMessageOperation(m message, outcomes []string, unacknowledged string) {
 	function := "poll"
 	request := histories.List(histories.String(function))
-	response := histories.List(histories.String(function), messagesByLog(messages))
-	if first.isSend {
+	response := histories.List(histories.String(function), histories.Map(histories.Pair{Key: histories.String(m.log), Value: histories.List(histories.List(m.offset, m.value))}))
+	if m.isSend {
 		function = "send"
-		request = histories.List(histories.String(function), histories.String(first.log), first.value)
-		response = histories.List(histories.String(function), histories.String(first.log), histories.List(first.offset, first.value))
+		request = histories.List(histories.String(function), histories.String(m.log), m.value)
+		response = histories.List(histories.String(function), histories.String(m.log), histories.List(m.offset, m.value))
 	}
 	fields := []histories.Field{
-		textField("process", first.client), textField("f", function),
+		textField("process", m.client), textField("f", function),
 		{Name: "value", Value: histories.List(request)}, {Name: "output", Value: histories.List(response)},
 	}
-	isOpen := first.isSend && !first.isAcknowledged && unacknowledged != "" &&
-		!slices.ContainsFunc(outcomes, func(name string) bool { return cell.Word(first.Get(name)) != "" })
+	isOpen := m.isSend && !m.isAcknowledged && unacknowledged != "" &&
+		!slices.ContainsFunc(outcomes, func(name string) bool { return cell.Word(m.Get(name)) != "" })
 	switch {
 	case len(outcomes) > 0:
 	case isOpen:
@@ -190,7 +216,7 @@ func (g *flatLog) addMessageOperation(messages []message, outcomes []string, una
 		fields = append(fields, textField("outcome", "ok"))
 	}
 	for _, name := range outcomes {
-		outcome := histories.Field{Name: name, Value: first.Get(name)}
+		outcome := histories.Field{Name: name, Value: m.Get(name)}
 		if isOpen && lexicon.HintOf(name) == lexicon.Failure { // an empty error would count as a success
 			outcome.Value = histories.String(unacknowledged)
 		}
@@ -199,7 +225,7 @@ func (g *flatLog) addMessageOperation(messages []message, outcomes []string, una
 		}
 		fields = append(fields, outcome)
 	}
-	g.addRecord(first.Line, fields...)
+	g.addRecord(m.Line, fields...)
 }
 
 // chooseWordForUnacknowledged returns the outcome of sends that have no offset, and no result in another field. If
@@ -224,21 +250,4 @@ func (g *flatLog) chooseWordForUnacknowledged(messages []message, outcomes []str
 		},
 	})
 	return "unknown"
-}
-
-// messagesByLog returns the result of a poll, such as {"orders-0": [[17, "m17"]]}.
-func messagesByLog(messages []message) histories.Value {
-	var logs []string
-	byLog := map[string][]histories.Value{}
-	for _, m := range messages {
-		if byLog[m.log] == nil {
-			logs = append(logs, m.log)
-		}
-		byLog[m.log] = append(byLog[m.log], histories.List(m.offset, m.value))
-	}
-	var pairs []histories.Pair
-	for _, log := range logs {
-		pairs = append(pairs, histories.Pair{Key: histories.String(log), Value: histories.List(byLog[log]...)})
-	}
-	return histories.Map(pairs...)
 }

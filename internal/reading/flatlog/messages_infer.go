@@ -24,15 +24,17 @@ var (
 	payloadNames = strings.Fields("value val v message payload msg data body")
 	messageNames = append(payloadNames, "messageid", "msgid", "id", "seq", "sequence", "key")
 	logNames     = strings.Fields("topic topicname stream topicpartition tp partition partitionid part shard")
-	clientNames  = strings.Fields("producer producerid consumer consumerid member memberid instance")
+	clientNames  = strings.Fields("producer producerid consumer consumerid member memberid instance pod container")
 )
 
 func isMessageWord(word string) bool {
 	return slices.Contains(sendWords, word) || slices.Contains(receiveWords, word)
 }
 
+func isProgressWord(word string) bool { return slices.Contains(progressWords, word) }
+
 func (g *flatLog) findMessageWordField() string {
-	return g.findWordField(func(word string) bool { return isMessageWord(word) || slices.Contains(progressWords, word) })
+	return g.findWordField(func(word string) bool { return isMessageWord(word) || isProgressWord(word) })
 }
 
 // isMessageLog reports whether the lines are about messages. mayLackOffsets is set if another file may have these.
@@ -49,40 +51,65 @@ func (g *flatLog) isMessageLog(mayLackOffsets bool) bool {
 	case g.findField("version", "offset") != "":
 		return hasTopics || hasWordsOfMessages
 	}
-	return (mayLackOffsets && hasTopics && hasWordsOfMessages) || g.findWordField(func(w string) bool { return slices.Contains(progressWords, w) }) != ""
+	return (mayLackOffsets && hasTopics && hasWordsOfMessages) || g.findWordField(isProgressWord) != ""
 }
 
 func (g *flatLog) inferMessages() error {
-	g.assign("f", g.findMessageWordField())
+	isQueue := g.findField("version", "offset") == "" && g.findWordField(isProgressWord) == ""
+	field := g.findMessageWordField()
+	hasUsualWords := g.findWordField(func(w string) bool { return slices.Contains(sendWords, w) }) != "" && g.findWordField(func(w string) bool { return slices.Contains(receiveWords, w) }) != ""
+	if isQueue {
+		field = cmp.Or(g.findStageField(), field)
+		g.useOneTime(g.times[0])
+	}
+	g.assign("f", cmp.Or(field, g.findStageField()))
 	if err := g.sortLines(); err != nil {
 		return err
+	}
+	if isQueue || (!hasUsualWords && g.findWordField(isProgressWord) == "") {
+		g.assign("value", g.findIDField())
+		g.inferStages()
 	}
 	var known, unknown []Line
 	for _, line := range g.lines {
 		switch {
 		case isMessageWord(line.function):
 			known = append(known, line)
-		case line.function != vocab.None && !slices.Contains(progressWords, line.function):
+		case line.function == vocab.None || isProgressWord(line.function):
+			g.LeftOut["lines about the progress of a client or a message"]++
+		case line.function != "drain":
 			unknown = append(unknown, line)
 		}
 	}
 	if err := g.errIfOnlyProgressIsLogged(known); err != nil {
 		return err
 	}
+	if len(known) == 0 {
+		return g.errWithoutID()
+	}
 	g.names = namesOf(known)
 	g.assign("version", g.findField("version", "offset"))
-	g.assign("value", g.findField("value", messageNames...))
-	switch {
-	case g.fieldOf("version") == "":
-		return g.lines[0].errorf("expected a field with the offset of each message, found %s; name it with --field version=NAME", vocab.ListFirstNames(g.names))
-	case g.fieldOf("value") == "":
-		return g.lines[0].errorf("expected a field that identifies each message, such as value, found %s; name it with --field value=NAME", vocab.ListFirstNames(g.names))
+	if !isQueue {
+		g.assign("value", cmp.Or(g.findField("value", messageNames...), g.findIDField(), g.fieldOf("version")))
+	}
+	if g.fieldOf("value") == "" {
+		return g.errWithoutID()
 	}
 	g.assign("scope")
-	g.assign("key", g.findFields(logNames...)...)
+	if isQueue { // a message is identified across partitions
+		g.assign("key", vocab.FilterNames(g.findFields("queue", "queuename", "topic", "topicname", "stream", "channel"), func(name string) bool {
+			return !slices.ContainsFunc(known, func(line Line) bool { return line.Get(name).IsNil() && !line.Get(g.fieldOf("value")).IsNil() })
+		})...)
+	} else {
+		g.assign("key", g.findFields(logNames...)...)
+	}
 	g.assign("group", g.findField("group", strings.Fields("group groupid groupname consumergroup consumergroupid cg subscription")...))
 	g.assign("process", slices.Concat(g.FindAll("process", g.names), g.findFields(clientNames...))...)
-	g.takeOutcomeFields(known)
+	if isQueue {
+		g.inferFailures(known)
+	} else {
+		g.takeOutcomeFields(known)
+	}
 	g.askAboutMessageWords(unknown)
 
 	messages, err := g.parseMessages()
@@ -92,6 +119,10 @@ func (g *flatLog) inferMessages() error {
 	g.askAboutMessageColumns(messages)
 	g.askAboutOffsetReset(messages)
 	return nil
+}
+
+func (g *flatLog) errWithoutID() error {
+	return g.lines[0].errorf("expected a field that identifies each message; name it with --field value=NAME, where NAME is one of %s", vocab.ListFirstNames(vocab.FilterNames(g.names, g.isFree)))
 }
 
 // errIfOnlyProgressIsLogged refuses the output of a verifiable consumer that has only counted its messages.
@@ -164,6 +195,14 @@ func (g *flatLog) askAboutMessageColumns(messages []message) {
 			columns = append(columns, c)
 		}
 	}
+	for _, name := range g.fieldsOf("process") { // each subscriber of a topic without offsets may get every message
+		if asGroup := withFields("group", name); g.fieldOf("version")+g.fieldOf("group") == "" && g.given.Fields["group"] == "" && g.withChoice(asGroup).isEachMessageForEachGroup() {
+			g.Questions.Add(&mapping.Question{ID: "subscribers", Text: "most messages went to every consumer", Example: consumed[0].example(), Choices: []mapping.Choice{
+				{Text: "each consumer is to get every message", Mapping: asGroup}, {Text: "the consumers share one queue", Mapping: withFields("group", vocab.None)},
+			}})
+			g.assign("group", name)
+		}
+	}
 	for _, c := range columns {
 		isOnAllLines := len(c.values) == len(lines)
 		var choices []mapping.Choice
@@ -207,7 +246,7 @@ func (g *flatLog) isEachMessageForEachGroup() bool {
 		if m.client != "" && groupOf[m.client] != m.group {
 			return false
 		}
-		at := [2]histories.Value{histories.String(m.log), m.offset}
+		at := [2]histories.Value{histories.String(m.log), cmp.Or(m.offset, m.value)}
 		if receivers[at] == nil {
 			receivers[at] = map[string]bool{}
 		}
@@ -234,12 +273,17 @@ func countMessageMisfits(messages []message) (misfits int) {
 	for _, m := range messages {
 		isSent[m.value] = isSent[m.value] || m.isSend
 	}
+	hasOffsets := slices.ContainsFunc(messages, func(m message) bool { return !m.offset.IsNil() })
 	valueAt := map[place]histories.Value{}
 	isPlaced := map[place]bool{}
 	received := map[view]int64{}
 	for _, m := range messages {
 		offset, hasOffset := m.offset.AsInt()
 		if !hasOffset {
+			if m.isSend && !hasOffsets && isPlaced[place{m.log, m.value}] {
+				misfits++
+			}
+			isPlaced[place{m.log, m.value}] = isPlaced[place{m.log, m.value}] || (m.isSend && !hasOffsets)
 			continue
 		}
 		at := place{m.log, m.offset}

@@ -40,6 +40,8 @@ type poll struct {
 	epoch  int64  // or noEpoch
 	// isAnswered is set if the node answered, even if it named no leader.
 	isAnswered bool
+	// isInStepBack is set if the epoch of this answer or of its node's next one is lower than that of the answer before.
+	isInStepBack bool
 }
 
 func (p poll) isComplete() bool { return p.isAnswered && p.leader != "" && p.epoch != noEpoch }
@@ -106,7 +108,7 @@ func (g *flatLog) translatePolls() error {
 	if !slices.ContainsFunc(polls, poll.isComplete) {
 		return g.lines[0].errorf("expected a leader in the field %s and a number in %s, found no line with both", g.fieldOf("leader"), g.fieldOf("epoch"))
 	}
-	g.addNote("polls of leaders: each line is what one %s said about %s and %s; each election counts as a write of unknown outcome",
+	g.describe("polls of leaders: each line is what one %s said about %s and %s; each election counts as a write of unknown outcome",
 		g.fieldOf("node"), g.fieldOf("leader"), g.fieldOf("epoch"))
 	g.RecordMapping = g.RecordMapping.With(mapping.Mapping{Fields: map[string]string{"leader": "leader", "epoch": "epoch"}, LeaderPer: mapping.LeaderPerCluster})
 	if keys := g.keyFields(); len(keys) > 0 {
@@ -117,6 +119,7 @@ func (g *flatLog) translatePolls() error {
 	g.doubtLeaderlessNodes(polls)
 	// A poller may ask for the keys one after another, and log them with one time. So the order across keys is not checked.
 	g.addRecord(g.lines[0], eventRecord(histories.Cluster, "ordered-per-key", histories.List(histories.String("")))...)
+	markStepsBack(polls, g.fieldOf("epoch"))
 	states := newElectedStates(polls)
 	isWritten := map[[2]string]bool{}
 	var reads []Line
@@ -133,6 +136,7 @@ func (g *flatLog) translatePolls() error {
 		if p.node == "" {
 			return p.errorf("expected the node that answered in the field %s, found none", g.fieldOf("node"))
 		}
+		g.addExample(p.Line, "%s names %s as the leader%s in epoch %d", p.node, cmp.Or(leader, "nobody"), strings.TrimSuffix(" of "+p.key, " of leader"), epoch)
 		value := fmt.Sprintf("%s/%d", cmp.Or(leader, vocab.None), epoch)
 		answer := []histories.Field{textField("key", p.key), textField("value", value), {Name: "version", Value: histories.Int(epoch)}}
 		if !isWritten[[2]string{p.key, value}] {
@@ -148,13 +152,26 @@ func (g *flatLog) translatePolls() error {
 	if g.MaxStaleness == 0 {
 		g.addNote("to fail on a node that stays behind, set a limit such as --max-staleness 10s")
 	}
-	if failed > 0 {
-		g.addNote("polls that count only for outages, because they failed, or show neither a leader nor a lag: %d", failed)
-	}
-	if len(polls) < len(g.lines) {
-		g.addNote("lines that are left out, because they are no polls: %d", len(g.lines)-len(polls))
-	}
+	g.LeftOut["polls that failed or show neither a leader nor a lag, which count only for outages"] += failed
+	g.LeftOut["lines that are no polls"] += len(g.lines) - len(polls)
 	return nil
+}
+
+// markStepsBack finds the answers between which a node's epoch went back, whether or not they name a leader. A node
+// that starts up may answer with zeros, which are no epoch.
+func markStepsBack(polls []poll, epochField string) {
+	last := map[view]*poll{}
+	for i := range polls {
+		p := &polls[i]
+		if logged, _ := parseCount(p.Get(epochField)); !p.isComplete() && (!p.isAnswered || logged <= 0) {
+			continue
+		}
+		if before := last[p.view]; before != nil && p.epoch < before.epoch {
+			before.isInStepBack = true
+			p.isInStepBack = true
+		}
+		last[p.view] = p
+	}
 }
 
 // electedStates knows which leader each epoch had, and follows the polls in their order.
@@ -178,7 +195,7 @@ func newElectedStates(polls []poll) *electedStates {
 }
 
 // stateShownBy returns the state that a node had in the next poll. An answer that lacks the leader or the epoch is
-// evidence only if it shows a lag: another node has already named the leader of a later epoch. Otherwise the node may
+// evidence only if it shows a step back, or a lag: another node has already named the leader of a later epoch. Otherwise the node may
 // be ahead, as a candidate of Raft is that raises its term in vain.
 func (s *electedStates) stateShownBy(p poll) (leader string, epoch int64, isEvidence bool) {
 	if p.isComplete() {
@@ -193,9 +210,10 @@ func (s *electedStates) stateShownBy(p poll) (leader string, epoch int64, isEvid
 	previous, hasPrevious := s.shown[p.view]
 	leader = s.leaders[keyEpoch{p.key, epoch}]
 	switch {
+	case p.isInStepBack:
 	case !p.isAnswered || epoch == noEpoch || epoch >= s.newest[p.key]:
 		return "", 0, false
-	case hasPrevious && epoch < previous.epoch: // a node that starts up may answer with zeros
+	case hasPrevious && epoch < previous.epoch:
 		return "", 0, false
 	case hasPrevious && epoch == previous.epoch:
 		leader = previous.leader

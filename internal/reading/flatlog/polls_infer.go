@@ -90,8 +90,10 @@ func (g *flatLog) askAboutPollColumns(polls []poll) {
 			}
 			choices = append(choices, choice)
 		}
-		if c.namesGroup() || c.isPolledInTurn(nodes) {
-			offer(g.asKey(c, "each of its values has its own leader"), c.namesGroup() || (!c.namesCircumstance() && !c.isSetting(splitsNode) && (isShared || splitsNode)))
+		formsGroups := c.formsGroups(nodes, true) && !c.isLedFromOutside(polls)
+		if c.namesGroup() || c.isPolledInTurn(nodes) || formsGroups {
+			isNamedLikeKey := c.namesGroup() || (!c.namesCircumstance() && !c.isSetting(splitsNode) && (isShared || splitsNode))
+			offer(g.asKey(c, "each of its values has its own leader"), isNamedLikeKey || (formsGroups && misfits > 0))
 		}
 		if splitsNode && c.isPolledInTurn(nodes) {
 			asNode := withFields("node", append(g.fieldsOf("node"), c.name)...)
@@ -104,17 +106,33 @@ func (g *flatLog) askAboutPollColumns(polls []poll) {
 	}
 }
 
+// isLedFromOutside reports whether an answer names a leader that is polled only under other values of the column. The
+// column then divides one cluster, as a zone does.
+func (c column) isLedFromOutside(polls []poll) bool {
+	isPolled := map[view]bool{}
+	for i, p := range polls {
+		isPolled[view{node: p.node}] = true
+		isPolled[view{p.node, c.values[i]}] = true
+	}
+	for i, p := range polls {
+		if isPolled[view{node: p.leader}] && !isPolled[view{p.leader, c.values[i]}] {
+			return true
+		}
+	}
+	return false
+}
+
 // countPollMisfits counts the answers that name a second leader for an epoch, or an older epoch than their node did before.
 func countPollMisfits(polls []poll) (misfits int) {
 	leaders := map[keyEpoch]string{}
 	latest := map[view]int64{}
 	for _, p := range polls {
-		if !p.isComplete() {
+		if !p.isComplete() && p.epoch <= 0 {
 			continue
 		}
 		at := keyEpoch{p.key, p.epoch}
 		leaders[at] = cmp.Or(leaders[at], p.leader)
-		if leaders[at] != p.leader || p.epoch < latest[p.view] {
+		if leaders[at] != cmp.Or(p.leader, leaders[at]) || p.epoch < latest[p.view] {
 			misfits++
 		}
 		latest[p.view] = p.epoch

@@ -45,6 +45,7 @@ var (
 		"leader-only":     {"writes": flagForm},
 		GuaranteesEvent:   {},
 		"ordered-per-key": {},
+		lexicon.OneTopic:  {},
 		"store-has":       {"except": listForm},
 		FinalReads:        {"settled": flagForm, lexicon.Again: flagForm, "expired": flagForm, "final?": flagForm},
 	}

@@ -1,6 +1,7 @@
 package vocab
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/internal/text/lexicon"
@@ -39,6 +40,22 @@ var LockEvents = func() map[string]LockEvent {
 	}
 	return all
 }()
+
+// FoldLockWord is like Fold, but shortens a text such as "successfully acquired the lease" to its word in LockEvents.
+func FoldLockWord(text string) string {
+	fillers := strings.Fields("lock lease mutex leadership election successfully the a was is has been of as for")
+	folded := Fold(text)
+	if LockEvents[folded] != 0 {
+		return folded
+	}
+	words := slices.DeleteFunc(lexicon.Words(text), func(word string) bool { return slices.Contains(fillers, word) })
+	// The text may be about the instance or the lock, but "election stopped" and "election leader" are about neither.
+	short := strings.Join(words, "")
+	if event := LockEvents[short]; (event == TakesLead && short != "leader") || event == GivesUpLead || short == "lost" || short == "expired" {
+		return short
+	}
+	return folded
+}
 
 // SaysNotHolding reports whether a word of a lock's log is one of an instance that has no lock, such as "waiting"
 // or "acquire_failed".

@@ -89,7 +89,7 @@ func startsWithLetters(text string, n int) bool {
 
 // StatusCodes has the codes of HTTP whose meaning is certain.
 var StatusCodes = map[int64]Meaning{
-	200: Happened, 201: Happened, 204: Happened, 404: Absent, 409: Refused, 412: Refused,
+	200: Happened, 201: Happened, 204: Happened, 404: Absent, 410: Absent, 409: Refused, 412: Refused,
 	408: Uncertain, 500: Uncertain, 502: Uncertain, 503: Uncertain, 504: Uncertain,
 }
 

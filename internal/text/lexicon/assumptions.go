@@ -45,3 +45,6 @@ const Again = "again"
 
 // FoundDown is the event which says that a poll found an instance of an election down, or could not reach it.
 const FoundDown = "found-down"
+
+// OneTopic is the event that lists some logs in which equal values are the same message.
+const OneTopic = "one-topic"

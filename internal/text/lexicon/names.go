@@ -25,7 +25,7 @@ const (
 var (
 	measureWords = newVocabulary(`time timestamp ts latency duration elapsed term epoch index revision rev offset version seq round
 		count attempt attempts retries retried retry size bytes len length phase final etag zxid lsn`)
-	successWords = newVocabulary(`ok success succeeded successful applied committed acked ack acknowledged accepted swapped matched
+	successWords = newVocabulary(`ok success succeeded successful applied committed acked ack acknowledged confirmed accepted swapped matched
 		completed done granted acquired written stored`)
 	failureWords = newVocabulary(`error err errno errcode errmsg exception exc failed fail failure aborted rejected timeout timedout
 		unknown indeterminate ambiguous maybe conflict mismatch`)

@@ -225,8 +225,11 @@ func HasCallsOrRequests(m mapping.Mapping, records []split.Record) bool {
 	for _, name := range kinds {
 		values := split.ValuesIn(records, name)
 		hasCalls := slices.ContainsFunc(values, func(v histories.Value) bool { return m.MeaningOf(v) == vocab.Called })
-		// In a lock log, "start" may be a line about the process, and "request" one about waiting.
-		if hasCalls && !slices.ContainsFunc(values, func(v histories.Value) bool { return vocab.LockEvents[vocab.Fold(cell.Word(v))] == vocab.TakesLead }) {
+		// In the log of a lock or a queue, "start" may be a line about the process or a job, and "request" one about waiting.
+		isOfLockOrQueue := func(v histories.Value) bool {
+			return vocab.LockEvents[vocab.FoldLockWord(cell.Word(v))] == vocab.TakesLead || (m.MeaningOf(v) == 0 && vocab.StageOf(cell.Word(v)) == vocab.Sent)
+		}
+		if hasCalls && !slices.ContainsFunc(values, isOfLockOrQueue) {
 			return true
 		}
 	}

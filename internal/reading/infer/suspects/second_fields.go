@@ -30,8 +30,11 @@ func (ev *Evidence) suspectSecondField(idle *IdleField, _ *histories.History) (s
 		switch {
 		case role == "duration" && ev.growsLikeClock(idle.Name), (role == "process" || role == "node") && !ev.NeedsSessions:
 			continue
-		case idle.Name == vocab.CollectorTime && !strings.Contains(cell.Word(values[0].Value), "."):
-			c.Support = mapping.UnlikelyExcuse // in whole seconds, nearly all operations overlap
+		case idle.Name == vocab.CollectorTime && ev.Intervals: // a line arrives after its operation has ended
+			c.Fields = map[string]string{"call": vocab.None, "return": idle.Name}
+			if !strings.Contains(cell.Word(values[0].Value), ".") { // in whole seconds, nearly all operations overlap
+				c.Support = mapping.UnlikelyExcuse
+			}
 		case role == "value":
 			c.IsRefuted = func(first, this *histories.History) bool {
 				return scattersReads(first, this, 0) || !someReadHasResult(this)

@@ -1,0 +1,118 @@
+package flatlog
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/cell"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
+)
+
+// This file translates a log of messages without offsets to the model message-queue. Such messages have no order, so
+// one that was never delivered is lost only if the queue was found empty after it.
+
+// undeliveredWord is the word with which the user says that the queue was empty when the log ended.
+const undeliveredWord = "undelivered"
+
+func (g *flatLog) translateQueue(messages []message) {
+	hasAcks := slices.ContainsFunc(messages, func(m message) bool { return m.function == "ack" })
+	reportsFailure := g.failureTest()
+	hasFailed := func(m message) bool { return reportsFailure(m.Line) || lexicon.MayBeFailure(m.Word) }
+	for i, m := range messages {
+		messages[i].isAcknowledged = m.isSend && !hasFailed(m) && (m.function == "ack" || !hasAcks)
+	}
+	messages = g.leaveOut(messages, "deliveries that report a failure", func(m message) bool { return !m.isSend && hasFailed(m) })
+	messages = g.joinRepeatedSends(messages)
+	g.backdateSends(messages)
+
+	groupsOf := map[string][]string{} // by queue
+	isDelivered := map[[3]string]bool{}
+	for _, m := range messages {
+		if !m.isSend && !slices.Contains(groupsOf[m.log], m.group) {
+			groupsOf[m.log] = append(groupsOf[m.log], m.group)
+		}
+		isDelivered[[3]string{m.log, m.group, cell.Word(m.value)}] = isDelivered[[3]string{m.log, m.group, cell.Word(m.value)}] || !m.isSend
+	}
+	queues := map[string]string{} // the log of each queue of the model
+	add := func(m message, client, function, group, outcome string) {
+		queue := m.log
+		if len(groupsOf[m.log]) > 1 { // each group gets every message
+			queue = fmt.Sprintf("%s for group %s", m.log, group)
+		}
+		queues[queue] = m.log
+		g.addRecord(m.Line, textField("process", client), textField("f", function), textField("key", queue), histories.Field{Name: "value", Value: m.value}, textField("outcome", outcome))
+	}
+	var undelivered []Line
+	for _, m := range messages {
+		if !m.isSend {
+			add(m, strings.TrimSpace("consumer "+m.client), "dequeue", m.group, "ok")
+			continue
+		}
+		groups := groupsOf[m.log]
+		if groups == nil {
+			groups = []string{""}
+		}
+		for _, group := range groups {
+			add(m, strings.TrimSpace("producer "+m.client), "enqueue", group, map[bool]string{true: "ok", false: "unknown"}[m.isAcknowledged])
+			if m.isAcknowledged && !isDelivered[[3]string{m.log, group, cell.Word(m.value)}] {
+				undelivered = append(undelivered, m.Line)
+			}
+		}
+	}
+	g.addDrains(queues, undelivered)
+}
+
+// addDrains adds an operation for each line that says that a queue was empty, and one for the end of the log. That
+// last one fails unless the user says otherwise. It is needed even then, since the model is detected by it.
+func (g *flatLog) addDrains(queues map[string]string, undelivered []Line) {
+	atEnd := "fail"
+	if g.MeaningOf(histories.String(undeliveredWord)) == vocab.Refused {
+		atEnd = "ok"
+	} else if len(undelivered) > 0 {
+		g.addNote("acknowledged messages that were never delivered: %d, first in line %d; if the queue was empty at the end, they are lost, so set %s",
+			len(undelivered), undelivered[0].Line, mapping.Mapping{Words: map[string]string{undeliveredWord: "fail"}}.FormatFlags())
+	}
+	end := g.lines[len(g.lines)-1]
+	end.Word = ""
+	emptyLines := slices.DeleteFunc(slices.Clone(g.lines), func(line Line) bool { return line.function != "drain" })
+	for _, queue := range slices.Sorted(maps.Keys(queues)) {
+		for _, line := range emptyLines {
+			if cmp.Or(joinKey(line, g.keyFields()), queues[queue]) == queues[queue] {
+				g.addRecord(line, textField("process", "a consumer"), textField("f", "drain"), textField("key", queue), textField("outcome", "ok"))
+			}
+		}
+		g.addRecord(end, textField("process", "the end of the log"), textField("f", "drain"), textField("key", queue), textField("outcome", atEnd))
+	}
+}
+
+// joinRepeatedSends keeps one send of each message: the first that was acknowledged, or else the first. If different
+// messages seem to share their ids, it keeps their sends and doubts the log.
+func (g *flatLog) joinRepeatedSends(messages []message) []message {
+	kept := map[messageID]message{}
+	var repeated []message
+	for _, m := range messages {
+		switch first, isKnown := kept[m.id()]; {
+		case !m.isSend:
+		case !isKnown || (m.isAcknowledged && !first.isAcknowledged):
+			kept[m.id()] = m
+		case m.isAcknowledged:
+			repeated = append(repeated, m)
+		}
+	}
+	isFromOther := func(m message) bool { return m.producer() != kept[m.id()].producer() }
+	areIDsShared := 2*len(repeated) > len(kept) || slices.ContainsFunc(repeated, isFromOther)
+	if areIDsShared {
+		g.addDoubt("lines %d and %d both send %s, so a duplicate could hide a loss; give each message its own id, or name a further part of it with --field scope=NAME",
+			kept[repeated[0].id()].Line.Line, repeated[0].Line.Line, cell.Word(repeated[0].value))
+	}
+	return g.leaveOut(messages, "further lines about the send of a message", func(m message) bool {
+		first := kept[m.id()]
+		return m.isSend && (m.File != first.File || m.Line.Line != first.Line.Line) && !(areIDsShared && m.isAcknowledged)
+	})
+}

@@ -1,0 +1,167 @@
+package flatlog
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/functions"
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
+)
+
+// This file infers the words and the id in the log of a job queue, which may have a line for each stage of a message:
+// enqueued, started, done.
+
+func (g *flatLog) findStageField() string {
+	return g.findFieldOfWords(func(word string) bool { return vocab.StageOf(word) != 0 })
+}
+
+// isQueueLog reports whether lines with ids say that messages were sent and received. mayBeOneSide is set if another
+// file may have either.
+func (g *flatLog) isQueueLog(mayBeOneSide bool) bool {
+	field := g.findStageField()
+	otherField := g.findWordField(isOtherOperation)
+	_, isCallGiven := g.Fields["call"]
+	var sends, receives, others int
+	for _, line := range g.lines {
+		word := g.renamedWord(line.Get(field))
+		if (len(g.times) > 1 || isCallGiven) && slices.Contains([]string{"enqueue", "dequeue", "push", "pop"}, vocab.Fold(word)) {
+			return false // these are the operations of a model already
+		}
+		switch stage := vocab.StageOf(word); {
+		case isOtherOperation(g.foldedFunction(line.Get(otherField))):
+			others++
+		case stage == vocab.Sent:
+			sends++
+		case stage != 0:
+			receives++
+		}
+	}
+	hasBothSides := (sends > 0 && receives > 0) || (mayBeOneSide && sends+receives > 0 && len(g.findIDFields()) > 0)
+	return hasBothSides && 4*others < sends+receives
+}
+
+func isOtherOperation(word string) bool {
+	return vocab.StageOf(word) == 0 && (vocab.RegisterFunction(word) != "" || functions.Named(word).Known())
+}
+
+// findIDFields returns the fields whose names suggest that they identify a message, the likeliest first.
+func (g *flatLog) findIDFields() []string {
+	ofMessage := g.findFields(strings.Fields("messageid msgid jobid taskid eventid jid job task")...)
+	ofAnything := vocab.FilterNames(g.names, func(name string) bool {
+		isClient := vocab.IsCalled(name, slices.Concat(clientNames, vocab.Roles["process"])...)
+		return g.isFree(name) && !isClient && slices.Contains(lexicon.Words(name), "id")
+	})
+	return slices.Concat(ofMessage, g.findFields(payloadNames...), ofAnything, g.findFields("uuid", "order", "item", "seq", "sequence", "n", "key"))
+}
+
+// findIDField returns the likeliest field in which sends differ, and which receives have too. It returns "" if there is none.
+func (g *flatLog) findIDField() (best string) {
+	if _, isGiven := g.Fields["value"]; isGiven {
+		return g.fieldOf("value")
+	}
+	for _, name := range g.findIDFields() {
+		isSent := map[histories.Value]bool{}
+		var sends int
+		var received []histories.Value
+		for _, line := range g.lines {
+			switch v := line.Get(name); {
+			case v.IsNil():
+			case vocab.StageOf(g.renamedWord(line.Get(g.fieldOf("f")))) == vocab.Sent || slices.Contains(sendWords, line.function):
+				isSent[v] = true
+				sends++
+			default:
+				received = append(received, v)
+			}
+		}
+		const maxLinesOfSend = 2 // the request and its acknowledgement
+		switch {
+		case sends == 0 || maxLinesOfSend*len(isSent) < sends:
+		case slices.ContainsFunc(received, func(v histories.Value) bool { return isSent[v] }):
+			return name
+		default:
+			best = cmp.Or(best, name)
+		}
+	}
+	return best
+}
+
+// A stageWord is a word in the lines that have a message.
+type stageWord struct {
+	Line  // the first one
+	stage vocab.Stage
+	// lines counts them, and afterReceive counts those whose message some other word had already received.
+	lines, afterReceive int
+}
+
+// inferStages gives each word the function send, ack, poll or drain, or none. Of several words that follow each
+// other for one message, the first counts as its delivery, and a question offers the others.
+func (g *flatLog) inferStages() {
+	id := g.fieldOf("value")
+	byWord := map[string]*stageWord{}
+	var words []*stageWord
+	firstReceive := map[histories.Value]string{}
+	meant := map[string]string{}
+	for _, line := range g.lines {
+		stage := vocab.StageOf(g.renamedWord(histories.String(line.Word)))
+		if stage == vocab.FoundEmpty && line.Get(id).IsNil() {
+			meant[line.Word] = "drain"
+		}
+		if stage == 0 || stage == vocab.FoundEmpty || line.Get(id).IsNil() {
+			continue
+		}
+		if byWord[line.Word] == nil {
+			byWord[line.Word] = &stageWord{Line: line, stage: stage}
+			words = append(words, byWord[line.Word])
+		}
+		byWord[line.Word].lines++
+		if cmp.Or(firstReceive[line.Get(id)], line.Word) != line.Word {
+			byWord[line.Word].afterReceive++
+		} else if stage >= vocab.Delivered {
+			firstReceive[line.Get(id)] = line.Word
+		}
+	}
+	var deliveries, laterStages []*stageWord
+	for _, w := range words {
+		isLater := 2*w.afterReceive > w.lines && g.given.Functions[w.Word] == "" && !slices.Contains(lexicon.Words(w.Word), "redelivered")
+		switch {
+		case w.stage == vocab.Sent:
+			meant[w.Word] = "send"
+		case isLater:
+			laterStages = append(laterStages, w)
+		case w.stage == vocab.Acknowledged:
+			meant[w.Word] = "ack"
+		default:
+			meant[w.Word] = "poll"
+			deliveries = append(deliveries, w)
+		}
+	}
+	for _, w := range laterStages {
+		meant[w.Word] = vocab.None
+		g.askAboutStage(w, deliveries)
+	}
+	g.infer(mapping.Mapping{Functions: meant})
+	for i, line := range g.lines {
+		g.lines[i].function = cmp.Or(meant[line.Word], line.function)
+	}
+}
+
+// askAboutStage offers a later stage as the one that each message must reach exactly once.
+func (g *flatLog) askAboutStage(later *stageWord, deliveries []*stageWord) {
+	isGiven := func(w *stageWord) bool { return g.given.Functions[w.Word] != "" }
+	if len(deliveries) == 0 || slices.ContainsFunc(deliveries, isGiven) || lexicon.MayBeFailure(later.Word) {
+		return
+	}
+	instead := withFunction(fmt.Sprintf("%q does", later.Word), later.Word, "poll")
+	for _, w := range deliveries {
+		instead.Functions[w.Word] = vocab.None
+	}
+	g.Questions.Add(&mapping.Question{
+		ID: "word " + later.Word, Text: "it is not clear which line counts as the delivery of a message", Example: later.example(),
+		Choices: []mapping.Choice{withFunction(fmt.Sprintf("%q does", deliveries[0].Word), later.Word, vocab.None), instead},
+	})
+}
