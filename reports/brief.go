@@ -26,6 +26,7 @@ func (p *printer) writeBrief(j *Judged) {
 	if breaksStrongerLevel(v) && (j.PassesDivergent() || (v.Tested == nil && j.breaksItsOnlyLevel())) {
 		p.writeLabelled("levels", "weakest broken: "+levelNames(v.WeakestBroken))
 	}
+	p.writeLabelled("also", j.otherFatesOfMessages())
 	if v.Tested != nil {
 		p.printTested(j)
 	} else {

@@ -2,9 +2,12 @@ package reports
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
@@ -29,6 +32,28 @@ func (p *printer) briefProof(j *Judged) {
 	}
 	p.anomalyTitle(path, &a)
 	p.causeAndProof(&a)
+}
+
+// otherFatesOfMessages counts the messages that were lost, came twice, were never sent or never arrived, unless the
+// proof is of that kind.
+func (j *Judged) otherFatesOfMessages() string {
+	proof := j.proofOfHeadline()
+	if proof == nil || subjectOf(j.Verdict) != checker.OfMessages {
+		return ""
+	}
+	var fates []string
+	for _, fate := range []struct {
+		kind logs.Kind
+		text string
+	}{{logs.LostWrite, "lost"}, {logs.Duplicate, "delivered twice"}, {logs.Unsent, "delivered but never sent"}, {logs.Unseen, "not delivered by the end"}} {
+		kind := checker.Kind(fate.kind)
+		at := slices.IndexFunc(j.Verdict.Anomalies, func(a checker.Anomaly) bool { return a.Kind == kind && len(a.Witness) > 0 })
+		if at >= 0 && kind != proof.Kind {
+			op := &j.Verdict.Anomalies[at].Witness[0]
+			fates = append(fates, fmt.Sprintf("%s %s, first %s (%s %s)", counted(j.Verdict.AnomalyCounts[kind], "message"), fate.text, op.Value.Display(), PlaceHeading(op), PlaceCell(op)))
+		}
+	}
+	return strings.Join(fates, "; ")
 }
 
 // toldProofFirst is proofsOfHeadline, but it begins with the incident's proof if the headline tells that story.

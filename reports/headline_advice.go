@@ -95,6 +95,8 @@ func (j *Judged) weakerLevelThatPasses() string {
 	}
 	switch {
 	case v.Warns(checker.CodeMaybeLost) || j.isAboutLoss(j.proofOfHeadline()): // a weaker level would only hide that
+	case j.onlyLags() && !HadDeposedLeader(v) && v.JudgeLoss().Status == checker.LossSuspected:
+		return fmt.Sprintf("If stale reads are allowed, add --require %s, but a missed write may also be lost.", checker.OrderedLag)
 	case j.onlyLags() && !HadDeposedLeader(v):
 		return fmt.Sprintf("If stale reads are allowed, add --require %s.", checker.OrderedLag)
 	case subjectOf(v) == checker.OfTransactions && len(v.StrongestHeld) > 0 && v.StrongestHeld[0] != checker.None:

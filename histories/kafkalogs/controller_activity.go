@@ -1,6 +1,7 @@
 package kafkalogs
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -32,6 +33,20 @@ func (r *reader) noteControllerActivity(s speaker, message, text string, f *Fact
 	}
 }
 
+// noteVersion reads the version that a server logs when it starts.
+func (r *reader) noteVersion(message, source string) {
+	version, found := strings.CutPrefix(message, "Kafka version: ")
+	if !found {
+		return
+	}
+	var major, minor int
+	_, _ = fmt.Sscanf(version, "%d.%d", &major, &minor) // another form counts as an old version
+	if r.resignsWithoutMajority == nil {
+		r.resignsWithoutMajority = map[string]bool{}
+	}
+	r.resignsWithoutMajority[source] = (major == 3 && minor >= 7) || major == 4 // Confluent numbers its own from 5 on
+}
+
 // addControllerDetail adds the controller's last sign of life to f, if f says that a controller's
 // term has ended. It also notes whether this version of Kafka makes a leader resign when it loses
 // its majority.
@@ -44,7 +59,7 @@ func (r *reader) addControllerDetail(s speaker, message string, f *Fact) {
 	// Leaders resign without a majority in some versions before 3.9 too. But the messages of 3.7
 	// cannot be told from the messages of 3.6, so only 3.9 and later are recognized.
 	isAtLeast39 := strings.Contains(message, "ReplicaKey(") || strings.Contains(message, "leaderEndpoints=")
-	f.Detail = &logfact.Detail{ResignsWithoutMajority: isAtLeast39}
+	f.Detail = &logfact.Detail{ResignsWithoutMajority: isAtLeast39 || r.resignsWithoutMajority[f.Source]}
 	last, found := r.activity[s.id]
 	if found && last.Time <= f.Time {
 		last.Text = shortened(last.Text)

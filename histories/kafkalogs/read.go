@@ -163,6 +163,8 @@ type reader struct {
 	lastTimes map[Writer]string
 	// activity has the last line of each controller of KRaft that shows it running.
 	activity map[int32]logfact.Activity
+	// resignsWithoutMajority has the sources whose last logged version of Kafka does that.
+	resignsWithoutMajority map[string]bool
 
 	settings map[string]string // the kind of each line with a setting, which need not be read twice
 	current  Fact              // of the line that is being read; most lines have none, so it is reused
@@ -287,6 +289,7 @@ func (r *reader) line(text string) {
 		s, message := splitSpeaker(l.message)
 		f.Source = cmp.Or(l.source, f.Source)
 		r.noteWriter(s, f)
+		r.noteVersion(message, f.Source)
 		if r.tellAll(r.fetchers.parseMessage(s, message, f), text) || r.tellAll(parseWholeRequest(s, message, f), text) {
 			r.layout = cmp.Or(r.layout, layout)
 			return

@@ -139,7 +139,8 @@ func (s Finder) collectLossEvidence(order OrderFacts, misses *missed.Account, lo
 	}
 	e.IsOnlyAtEnd = lost.unproven == nil && wentOn == nil
 	e.IsSuspected = !e.IsOnlyAtEnd || atEnd != nil
-	if e.IsOnlyAtEnd && atEnd != nil && recorded.FinalReads(s.h) == histories.Open {
+	isLastRead := (e.IsOnlyAtEnd && atEnd != nil) || (wentOn != nil && wentOn.Next == nil && !s.model.ValuesAreLeaders)
+	if isLastRead && recorded.FinalReads(s.h) == histories.Open {
 		e.Remedy = finalReadsAdvice
 	}
 	return e
@@ -147,7 +148,7 @@ func (s Finder) collectLossEvidence(order OrderFacts, misses *missed.Account, lo
 
 const (
 	finalReadsAdvice = "to tell, record the event final-reads, and read again after it"
-	setOrLogAdvice   = "to prove a loss, add elements to a set (--workload set), or send messages to a log (--workload log)"
+	setOrLogAdvice   = "to prove a loss, add elements to a set or send messages to a log, as a run does with --workload set or log"
 )
 
 func (s Finder) lossRemedy() string {

@@ -7,6 +7,7 @@ import (
 	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -37,8 +38,8 @@ func (r *rollbackFinder) describeFirstLoss(namesLeaders func(*histories.Operatio
 			h.Data.Unpack(model.Written(write)), write.Completed, write.Version, read.Completed, h.Data.Unpack(model.Written(read)))
 	}
 	return fmt.Sprintf(
-		"the first lost write has the value %s, and began in event %d; the read that began in event %d shows that it was rolled back to %s. More may be lost: without the system's own log, a write that was overwritten leaves no trace",
-		h.Data.Unpack(model.Written(write)), write.Invoked, read.Invoked, h.Data.Unpack(read.Result))
+		"the first lost write has the value %s, and began in %s; the read that began in %s shows that it was rolled back to %s. More may be lost: without the system's own log, a write that was overwritten leaves no trace",
+		h.Data.Unpack(model.Written(write)), words.Place(h, write), words.Place(h, read), h.Data.Unpack(read.Result))
 }
 
 // rollbackFinder finds writes to registers that were rolled back. Consider this history:

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/linear"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -165,7 +166,7 @@ func (res *Result) describeUncertainStep(cycle []int32) string {
 		j := cycle[(n+1)%len(cycle)]
 		a, b := &h.Operations[i], &h.Operations[j]
 		if b.F != histories.Read && followsInClient(h, a, b) && res.resolver.hasRepeatedValue(j) {
-			return fmt.Sprintf("the order of writes is not decided: the value of event %d was written more than once%s", b.Invoked, OnKey(h, b.Key))
+			return fmt.Sprintf("the order of writes is not decided: the value of %s was written more than once%s", words.Place(h, b), OnKey(h, b.Key))
 		}
 		if a.Key != b.Key {
 			continue

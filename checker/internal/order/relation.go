@@ -8,6 +8,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker/internal/cycle"
 	"github.com/stalemate-io/stalemate/checker/internal/model"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -227,7 +228,7 @@ func (r *keyOrderBuilder) whyRelated(key int32) string {
 	case without == noOp:
 		return "not every read has a version"
 	}
-	return fmt.Sprintf("not every write has a version (the one of event %d has none)", r.v.History.Operations[without].Invoked)
+	return fmt.Sprintf("not every write has a version (the one of %s has none)", words.Place(r.v.History, &r.v.History.Operations[without]))
 }
 
 func (r *keyOrderBuilder) writtenTwice(reg *keyOrder, v histories.Datum) string {
@@ -235,15 +236,15 @@ func (r *keyOrderBuilder) writtenTwice(reg *keyOrder, v histories.Datum) string 
 	n := reg.values.number(v)
 	first, last := reg.values.writes[n], reg.values.last[n]
 	if first == noOp && v == model.NilDatum {
-		return fmt.Sprintf("the order of writes is not decided: %s, and a read of nil may be from before the first write or from after event %d%s",
-			r.whyRelated(reg.key), h.Operations[last].Invoked, OnKey(h, reg.key))
+		return fmt.Sprintf("the order of writes is not decided: %s, and a read of nil may be from before the first write or from after %s%s",
+			r.whyRelated(reg.key), words.Place(h, &h.Operations[last]), OnKey(h, reg.key))
 	}
 	by := "is the initial value"
 	if first != noOp {
-		by = fmt.Sprintf("was written by event %d", h.Operations[first].Invoked)
+		by = "was written by " + words.Place(h, &h.Operations[first])
 	}
-	return fmt.Sprintf("the order of writes is not decided: %s, and value %s %s and written again by event %d%s",
-		r.whyRelated(reg.key), h.Data.Unpack(v), by, h.Operations[last].Invoked, OnKey(h, reg.key))
+	return fmt.Sprintf("the order of writes is not decided: %s, and value %s %s and written again by %s%s",
+		r.whyRelated(reg.key), h.Data.Unpack(v), by, words.Place(h, &h.Operations[last]), OnKey(h, reg.key))
 }
 
 // relateInitial: the initial value is older than everything.

@@ -95,3 +95,11 @@ func Were(n int, what string) string {
 	}
 	return english.Count(n, what) + " were"
 }
+
+// Place says where an operation began: in a line of the log that its history was converted from, or else in an event.
+func Place(h *histories.History, op *histories.Operation) string {
+	if origin := h.OriginOf(op); origin.Line > 0 {
+		return fmt.Sprintf("line %d%s", origin.Line, Prefixed(" of ", origin.File))
+	}
+	return fmt.Sprintf("event %d", op.Invoked)
+}

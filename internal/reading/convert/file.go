@@ -241,6 +241,7 @@ func (f *file) startConverting(all bool) error {
 	f.findRecipe(f.raw[0])
 	f.dropRemarks()
 	f.inferWords()
+	f.dropRemarks() // the field with the function may be known only now
 	f.adoptFinalReads()
 	if err := f.refuseForeignEvents(); err != nil {
 		return err

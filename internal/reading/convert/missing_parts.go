@@ -22,6 +22,10 @@ import (
 type missingParts struct {
 	texts []string
 	flags mapping.Mapping
+	// hasBlanks is set if the user has to complete the flags.
+	hasBlanks bool
+	// asFlatLog has the flags for a log of a queue or a lock, if the records may be one.
+	asFlatLog mapping.Mapping
 }
 
 // findMissingParts examines the first records of a file. It returns nothing for files with events or nested requests.
@@ -31,25 +35,58 @@ func (f *file) findMissingParts() (missing missingParts) {
 		return missing
 	}
 	m := f.layoutMapping()
-	names := split.FieldNames(operations)
-	has := func(role string) bool { return m.BestNameForRole(role, names) != "" }
-	missing.flags = mapping.Mapping{Fields: map[string]string{}, Functions: map[string]string{}}
-	function := cmp.Or(m.BestNameForRole("f", names), guessFunctionField(operations, names))
-	if !has("f") {
-		missing.add("the field with the function", "f", cmp.Or(function, "NAME"))
-	}
-	hasTime := has("time") || has("call") || has("return")
-	switch {
-	case (has("call") && has("return")) || (hasTime && has("duration")):
-	case hasTime:
-		missing.add("the field with the duration, or with a second time", "duration", "NAME")
-	default:
-		missing.add("the field with the start", "call", "NAME")
-		if !has("duration") {
-			missing.add("the field with the end", "return", "NAME")
+	outer := split.FieldNames(operations)
+	for i, rec := range operations {
+		for _, field := range rec.Fields {
+			if cell.IsMap(field.Value) {
+				operations[i].Fields = split.WithEntries(slices.Clip(operations[i].Fields), field)
+			}
 		}
 	}
-	needsValues := function == ""
+	names := split.FieldNames(operations)
+	has := func(role string) bool {
+		return m.BestNameForRole(role, outer) != "" || (m.Fields[role] != "" && m.BestNameForRole(role, names) != "")
+	}
+	missing.flags = mapping.Mapping{Fields: map[string]string{}, Functions: map[string]string{}}
+	// add names the field if only one fits, and otherwise offers those that do.
+	add := func(text, role string, fits func(histories.Value) bool) {
+		candidates := vocab.FilterNames(names, func(name string) bool {
+			hasRole := slices.ContainsFunc([]string{"f", "key", "process", "time", "call", "return", "duration", "node"}, func(role string) bool { return m.BestNameForRole(role, outer) == name })
+			values := split.ValuesIn(operations, name)
+			return !hasRole && !missing.flags.AssignsRoleTo(name) && len(values) > 0 && !slices.ContainsFunc(values, func(v histories.Value) bool { return !fits(v) })
+		})
+		missing.flags.Fields[role] = m.BestNameForRole(role, candidates)
+		if role == "f" {
+			missing.flags.Fields[role] = cmp.Or(missing.flags.Fields[role], guessFunctionField(operations, names))
+		}
+		if missing.flags.Fields[role] == "" {
+			missing.flags.Fields[role] = "NAME"
+			missing.hasBlanks = true
+			text += " (candidates: " + vocab.ListFirstNames(candidates) + ")"
+		}
+		missing.texts = append(missing.texts, text)
+	}
+	isTime := func(v histories.Value) bool {
+		_, err := cell.ParseStamp(v, 0)
+		return err == nil
+	}
+	if !has("f") {
+		add("the field with the function", "f", func(v histories.Value) bool { return !isTime(v) && !cell.IsMap(v) })
+	}
+	function := cmp.Or(m.BestNameForRole("f", outer), missing.flags.Fields["f"], m.BestNameForRole("f", names))
+	hasTime := has("time") || has("call") || has("return")
+	if !hasTime {
+		add("the field with the start", "call", isTime)
+	}
+	hasOneTime := !has("duration") && !(has("call") && has("return"))
+	switch {
+	case !hasOneTime:
+	case m.BestNameForRole("duration", names) != "" || (hasTime && !has("call")):
+		add("the field with the duration", "duration", isTime)
+	default:
+		add("the field with the end", "return", isTime)
+	}
+	needsValues := function == "NAME"
 	for _, v := range split.ValuesIn(operations, function) {
 		marker, _ := vocab.MarkerOf(cell.Word(v))
 		isUnknown := marker == "" && m.Functions[cell.Word(v)] == "" && !functions.Named(m.ModelFunction(v)).Known()
@@ -59,24 +96,24 @@ func (f *file) findMissingParts() (missing missingParts) {
 		needsValues = needsValues || isUnknown || vocab.WritesItsValue(m.ModelFunction(v))
 	}
 	if needsValues && !has("value") && !has("input") && !has("new") {
-		missing.add("the field with the written value", "value", "NAME")
+		add("the field with the written value", "value", func(v histories.Value) bool { return !cell.IsMap(v) })
 	}
 	if unknown := slices.Sorted(maps.Keys(missing.flags.Functions)); len(unknown) > 0 {
+		missing.hasBlanks = true
 		missing.texts = append(missing.texts, "the meaning of "+vocab.ListFirstNames(unknown)+" (read, write, delete, cas, or none to leave it out)")
+		if hasTime && hasOneTime {
+			missing.asFlatLog = mapping.Mapping{Fields: map[string]string{"f": function}, Functions: missing.flags.Functions}
+		}
 	}
 	return missing
-}
-
-func (p *missingParts) add(text, role, field string) {
-	p.texts = append(p.texts, text)
-	p.flags.Fields[role] = field
 }
 
 // guessFunctionField returns a field with a name such as query, for advice. It returns "" if there is none.
 func guessFunctionField(operations []split.Record, names []string) string {
 	return cmp.Or(vocab.FilterNames(names, func(name string) bool {
 		values := split.ValuesIn(operations, name)
-		return vocab.IsCalled(name, vocab.OtherFunctionNames...) && !slices.ContainsFunc(values, cell.LooksLikeOutcome) && !slices.ContainsFunc(values, cell.IsNumber)
+		isWord := func(v histories.Value) bool { return !cell.LooksLikeOutcome(v) && !cell.IsNumber(v) }
+		return vocab.IsCalled(name, vocab.OtherFunctionNames...) && slices.ContainsFunc(values, isWord) && !slices.ContainsFunc(values, cell.IsNumber)
 	})...)
 }
 
@@ -89,15 +126,23 @@ func (p missingParts) describe(given mapping.Mapping, sources []split.Source) st
 	if len(sources) > 1 {
 		command += " --merge"
 	}
-	return fmt.Sprintf("If each record is one operation, stalemate needs to know:\n  - %s\nReplace the words in capitals, and run:\n  %s %s",
-		strings.Join(p.texts, "\n  - "), command, given.With(p.flags).FormatFlags())
+	instruction := "Run"
+	if p.hasBlanks {
+		instruction = "Replace the words in capitals, and run"
+	}
+	text := fmt.Sprintf("If each record is one operation, stalemate needs to know:\n  - %s\n%s:\n  %s %s",
+		strings.Join(p.texts, "\n  - "), instruction, command, given.With(p.flags).FormatFlags())
+	if p.asFlatLog.IsSet() {
+		text += fmt.Sprintf("\nIf it is the log of a queue or a lock, put send, poll, leads, resigns or none for each FUNCTION in:\n  %s %s", command, given.With(p.asFlatLog).FormatFlags())
+	}
+	return text
 }
 
-// withMissingParts adds all that a file lacks to an error about one such part, so that one more run can succeed.
+// withMissingParts replaces an error about one part that a file lacks by a list of all, so that one more run can succeed.
 func (f *file) withMissingParts(err error) error {
 	bad, ok := errors.AsType[*histories.InputError](err)
-	if missing := f.findMissingParts(); ok && len(missing.texts) > 1 {
-		bad.Message += "\n" + missing.describe(f.Mapping, f.input.sources)
+	if missing := f.findMissingParts(); ok && len(missing.texts) > 0 {
+		bad.Message = fmt.Sprintf("the fields %s do not show what each record means. %s", vocab.ListFirstNames(split.FieldNames(f.raw)), missing.describe(f.Mapping, f.input.sources))
 	}
 	return err
 }

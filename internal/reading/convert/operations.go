@@ -122,7 +122,10 @@ func (f *file) setCallValue(call *timeline.Item) error {
 	l := f.layout
 	switch name := call.F; {
 	case name == "" && l.Intervals:
-		return fmt.Errorf("expected a function in the field %s, found none; if this line is no request, remove it, or name a field that marks such lines with --skip", l.FirstField("f"))
+		if f.trial == nil && f.failure == nil {
+			f.suggestTexts()
+		}
+		return fmt.Errorf("expected a function in the field %s, found none; add it, or remove the line if it is no request", l.FirstField("f"))
 	case name == "true" || name == "false" || vocab.IsDigits(strings.TrimPrefix(name, "-")):
 		return fmt.Errorf("expected the name of a function in %s, found %q; name the codes with --function, such as --function 0=get,1=put", l.FirstField("f"), name)
 	case name == "cas" && c.HasRole(layout.ExpectedRole) && (l.Intervals || call.Value.Kind() != histories.ListKind):

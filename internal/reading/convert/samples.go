@@ -49,7 +49,7 @@ func (f *file) inferWords() {
 
 // dropRemarks removes the lines that are plainly no requests from the first records, unless all are like that.
 func (f *file) dropRemarks() {
-	remarks := layout.FindRemarks(f.Mapping, f.raw)
+	remarks := layout.FindRemarks(f.layoutMapping(), f.raw)
 	if f.isTranslated || !slices.ContainsFunc(f.raw, func(rec split.Record) bool { return !remarks.Has(rec) }) {
 		return
 	}

@@ -1,6 +1,7 @@
 package convert
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
 
 // An error about a file may end with flags that would help. These are tried on the first records before they are
@@ -43,8 +45,23 @@ func (f *file) suggestWords(unknown histories.Value) {
 			calls++
 		}
 	}
-	if returns := len(types) - calls; returns > 0 && calls <= 3*returns && returns <= 3*calls {
+	if returns := len(types) - calls; f.layout.FirstField("f") != "" && returns > 0 && calls <= 3*returns && returns <= 3*calls {
 		f.suggest("say whether each word means call, return, ok, fail or unknown, as in", mapping.Mapping{Words: words})
+	}
+}
+
+// suggestTexts suggests leaving out the records that have a message in place of a function.
+func (f *file) suggestTexts() {
+	function := f.layout.FirstField("f")
+	message := cmp.Or(vocab.FilterNames(split.FieldNames(f.raw), lexicon.IsMessageField)...)
+	texts := map[string]string{cell.Word(split.Record{Fields: f.currentExample().Fields}.Get(message)): vocab.None}
+	for _, rec := range f.raw {
+		if rec.Get(function).IsNil() && len(texts) < maxWords {
+			texts[cell.Word(rec.Get(message))] = vocab.None
+		}
+	}
+	if _, lacksText := texts[""]; !lacksText {
+		f.suggest("to leave out such lines, although a request among them could change the answer, set", mapping.Mapping{Fields: map[string]string{"f": function + "|" + message}, Functions: texts})
 	}
 }
 
@@ -78,6 +95,8 @@ func (r *reading) withAdvice(o Options, err error) error {
 		bad.Message += "; " + r.suggestion.text + " " + r.suggestion.FormatFlags()
 	case r.lacking != nil:
 		return r.lacking.withMissingParts(err)
+	case r.lastFile != nil && r.lastFile.layout != nil && !r.lastFile.layout.Intervals && !r.lastFile.findMissingParts().hasBlanks:
+		return r.lastFile.withMissingParts(err)
 	}
 	return err
 }

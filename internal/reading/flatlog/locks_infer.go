@@ -302,7 +302,7 @@ func (g *flatLog) askAboutLockColumns(lines []Line, trace lockTrace) {
 		formsGroups := c.formsGroups(instances, trace.hasRoles)
 		if !trace.hasRoles || c.namesGroup() || c.isPolledInTurn(instances) || formsGroups {
 			support := g.supportAsLock(c, isShared, splitsInstance, trace.hasRoles)
-			if support == mapping.UnlikelyExcuse && formsGroups && c.beginsWithLeaderInEach(lines, instances, trace.hasRoles) {
+			if support == mapping.UnlikelyExcuse && formsGroups && g.beginsWithLeaderInEach(c, lines, instances, trace.hasRoles) {
 				support = mapping.Excuse
 			}
 			offer(g.asKey(c, "each of its values has its own lock or leader"), support)
@@ -321,16 +321,18 @@ func (g *flatLog) askAboutLockColumns(lines []Line, trace lockTrace) {
 
 // beginsWithLeaderInEach reports whether each value of the column has a leader before any of its instances follows
 // for the second time. In a cluster that spans two zones, one zone has none until the cluster splits.
-func (c column) beginsWithLeaderInEach(lines []Line, instances []string, hasRoles bool) bool {
-	hasLeader := map[string]bool{}
-	hasFollowed := map[[2]string]bool{}
+func (g *flatLog) beginsWithLeaderInEach(c column, lines []Line, instances []string, hasRoles bool) bool {
+	hasLeader := map[[2]string]bool{}
+	hasFollowed := map[[3]string]bool{}
+	locks := g.keyFields()
 	for i, line := range lines {
-		value := c.values[i]
-		hasLeader[value] = hasLeader[value] || lockEventOf(line.function, hasRoles) == vocab.TakesLead
-		if !hasLeader[value] && hasFollowed[[2]string{instances[i], value}] {
+		group := [2]string{c.values[i], joinKey(line, locks)}
+		member := [3]string{group[0], group[1], instances[i]}
+		hasLeader[group] = hasLeader[group] || lockEventOf(line.function, hasRoles) == vocab.TakesLead
+		if !hasLeader[group] && hasFollowed[member] {
 			return false
 		}
-		hasFollowed[[2]string{instances[i], value}] = true
+		hasFollowed[member] = true
 	}
 	return !slices.Contains(slices.Collect(maps.Values(hasLeader)), false)
 }

@@ -48,7 +48,7 @@ func (g *flatLog) translateQueue(messages []message) {
 		queues[queue] = m.log
 		g.addRecord(m.Line, textField("process", client), textField("f", function), textField("key", queue), histories.Field{Name: "value", Value: m.value}, textField("outcome", outcome))
 	}
-	var undelivered []Line
+	hasUndelivered := false
 	for _, m := range messages {
 		if !m.isSend {
 			add(m, strings.TrimSpace("consumer "+m.client), "dequeue", m.group, "ok")
@@ -60,23 +60,21 @@ func (g *flatLog) translateQueue(messages []message) {
 		}
 		for _, group := range groups {
 			add(m, strings.TrimSpace("producer "+m.client), "enqueue", group, map[bool]string{true: "ok", false: "unknown"}[m.isAcknowledged])
-			if m.isAcknowledged && !isDelivered[[3]string{m.log, group, cell.Word(m.value)}] {
-				undelivered = append(undelivered, m.Line)
-			}
+			hasUndelivered = hasUndelivered || (m.isAcknowledged && !isDelivered[[3]string{m.log, group, cell.Word(m.value)}])
 		}
 	}
-	g.addDrains(queues, undelivered)
+	g.addDrains(queues, hasUndelivered)
 }
 
 // addDrains adds an operation for each line that says that a queue was empty, and one for the end of the log. That
 // last one fails unless the user says otherwise. It is needed even then, since the model is detected by it.
-func (g *flatLog) addDrains(queues map[string]string, undelivered []Line) {
+func (g *flatLog) addDrains(queues map[string]string, hasUndelivered bool) {
 	atEnd := "fail"
 	if g.MeaningOf(histories.String(undeliveredWord)) == vocab.Refused {
 		atEnd = "ok"
-	} else if len(undelivered) > 0 {
-		g.addNote("acknowledged messages that were never delivered: %d, first in line %d; if the queue was empty at the end, they are lost, so set %s",
-			len(undelivered), undelivered[0].Line, mapping.Mapping{Words: map[string]string{undeliveredWord: "fail"}}.FormatFlags())
+	} else if hasUndelivered {
+		g.addNote("a message that was never delivered may still be queued; if the queue was empty at the end, it is lost, so set %s",
+			mapping.Mapping{Words: map[string]string{undeliveredWord: "fail"}}.FormatFlags())
 	}
 	end := g.lines[len(g.lines)-1]
 	end.Word = ""

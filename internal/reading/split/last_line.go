@@ -35,7 +35,7 @@ func (c *lineCounter) noteOpenLine(summary *Summary, cutLine int) {
 	summary.OpenLine = c.complete + 1
 	text := fmt.Sprintf("line %d has no line end, so it may be cut off; if it is, remove it", summary.OpenLine)
 	if cutLine > 0 {
-		text = fmt.Sprintf("line %d is cut off; everything before it was read", cutLine)
+		text = fmt.Sprintf("line %d has no line end and cannot be read, so it is left out as cut off", cutLine)
 	}
 	summary.Notes = append(summary.Notes, histories.Note{Code: histories.CodeCutOff, Text: text})
 }

@@ -19,13 +19,14 @@ import (
 // Layout is a mapping in which detection has filled in the rest.
 type Layout struct {
 	mapping.Mapping
-	Preset    preset
-	Intervals bool                // each record is a whole operation
-	Untimed   bool                // but has no times for its call and return
-	StampRole Role                // if records have a duration: the role of their one time
-	HostField string              // a field such as host, if only its values show that it is the node
-	Explicit  bool                // each record is an event whose type says the outcome
-	Of        map[string][]string // the fields that have a role, the best first
+	Preset       preset
+	Intervals    bool                // each record is a whole operation
+	Untimed      bool                // but has no times for its call and return
+	StampRole    Role                // if records have a duration: the role of their one time
+	IsFromLogger bool                // a logger or a collector has stamped each line, which it did after the response
+	HostField    string              // a field such as host, if only its values show that it is the node
+	Explicit     bool                // each record is an event whose type says the outcome
+	Of           map[string][]string // the fields that have a role, the best first
 	// PossibleLabel is the field of the node, if it has one of LabelNames.
 	PossibleLabel string
 	// Input and output are the fields with the request and the answer, if these may be objects.
@@ -256,6 +257,8 @@ func detectAs(untimed bool, m mapping.Mapping, raw, late []split.Record) (*Layou
 	l.Intervals = (hasBothTimes || hasDurations) && !s.anyValue(kind, l.hasMeaning(vocab.Called))
 	if l.Intervals && hasDurations {
 		l.StampRole = stampRole
+		hasLevel := slices.ContainsFunc(s.Names, func(name string) bool { return vocab.IsCalled(name, "level", "levelname", "severity") })
+		l.IsFromLogger = (hasLevel && slices.ContainsFunc(s.Names, lexicon.IsMessageField)) || l.BestNameForRole("time", s.Names) == vocab.CollectorTime
 		// JMeter has both elapsed and Latency, and some samplers leave Latency at 0.
 		measured := vocab.FilterNames(l.FindAll("duration", s.Names), func(name string) bool { return s.anyValue(name, cell.IsFilled) })
 		l.assignRole("duration", cmp.Or(append(measured, l.BestNameForRole("duration", s.Names))...))
@@ -281,9 +284,6 @@ func detectAs(untimed bool, m mapping.Mapping, raw, late []split.Record) (*Layou
 	case kind == "":
 		l.Changed = !slices.Contains(s.Names, "process")
 		err = fmt.Errorf("expected the field type, or call and return, found %s; name them with --field, such as --field call=NAME,return=NAME or call=NAME,duration=NAME", vocab.ListFirstNames(s.Names))
-		if slices.ContainsFunc(s.Names, lexicon.IsMessageField) {
-			err = fmt.Errorf("%w. %s", err, lexicon.ApplicationLogHint)
-		}
 	default:
 		err = l.eventFields(s, kind)
 	}

@@ -35,6 +35,12 @@ func InferRegisterWords(m mapping.Mapping, raw []split.Record, others [][]split.
 	}
 	names := split.FieldNames(operations)
 	function := findFunctionField(m, operations)
+	var methods map[string]string
+	if function == "" {
+		methods = findMethods(m, operations)
+		m = mapping.Mapping{Functions: methods}.With(m)
+		function = findFunctionField(m, operations)
+	}
 	if function == "" {
 		return inferred, nil
 	}
@@ -48,7 +54,7 @@ func InferRegisterWords(m mapping.Mapping, raw []split.Record, others [][]split.
 		s.reads = laterReads(func(rec split.Record) bool { return m.RegisterFunctionOf(rec.Get(function)) == "read" })
 	}
 	s.names = split.FieldNames(slices.Concat(s.writes, s.reads))
-	inferred = mapping.Mapping{Fields: map[string]string{}}
+	inferred = mapping.Mapping{Fields: map[string]string{}, Functions: methods}
 	if m.BestNameForRole("f", names) == "" {
 		inferred.Fields["f"] = function
 	}
@@ -70,6 +76,28 @@ func InferRegisterWords(m mapping.Mapping, raw []split.Record, others [][]split.
 	}
 	inferred.KnowsVerbs = len(s.writes) > 0 && s.fitsRegisters(written, returned) && (key != "" || !hasSeveralStatements(s.reads, function))
 	return inferred, notes
+}
+
+// findMethods returns the functions of names such as kv.Get and kv.Put. It returns nil if they belong to several
+// objects, since cache.Get and db.Get may not read the same store.
+func findMethods(m mapping.Mapping, operations []split.Record) map[string]string {
+	methods := map[string]string{}
+	objects := map[string]bool{}
+	names := split.FieldNames(operations)
+	for _, name := range slices.Concat(m.FindAll("f", names), vocab.FilterNames(names, func(name string) bool { return vocab.IsCalled(name, vocab.OtherFunctionNames...) })) {
+		for _, v := range split.ValuesIn(operations, name) {
+			word := cell.Word(v)
+			end := strings.LastIndexAny(word, "./")
+			if function := vocab.RegisterFunction(word[end+1:]); end > 0 && function != "" && !strings.Contains(word, " ") {
+				methods[word] = function
+				objects[word[:end]] = true
+			}
+		}
+	}
+	if len(objects) != 1 {
+		return nil
+	}
+	return methods
 }
 
 // findFunctionField returns the field with the function, or "" unless most of its values are functions of registers.

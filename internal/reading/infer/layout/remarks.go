@@ -18,8 +18,8 @@ import (
 type Remarks struct {
 	mapping       mapping.Mapping
 	functionField string
-	// These fields say what a request wrote or read, what it was about, and how long it took.
-	valueFields, keyFields, lengthFields []string
+	// These fields say what a request wrote or read, what it was about, when it began, and how long it took.
+	valueFields, keyFields, startFields, lengthFields []string
 }
 
 var textNames = strings.Fields("msg message event text note log")
@@ -27,7 +27,7 @@ var textNames = strings.Fields("msg message event text note log")
 // FindRemarks returns the Remarks of a file, given its first records.
 func FindRemarks(m mapping.Mapping, records []split.Record) Remarks {
 	names := split.FieldNames(records)
-	r := Remarks{mapping: m, functionField: m.BestNameForRole("f", names), keyFields: m.FindAll("key", names)}
+	r := Remarks{mapping: m, functionField: m.BestNameForRole("f", names), keyFields: m.FindAll("key", names), startFields: m.FindAll("call", names)}
 	for _, role := range []string{"value", "input", "output", "id"} {
 		r.valueFields = append(r.valueFields, m.FindAll(role, names)...)
 	}
@@ -68,7 +68,7 @@ func (r *Remarks) Has(rec split.Record) bool {
 	}
 	// "write failed, retrying" says nothing that could be checked, unless it has a key. "GET k -> 1" does.
 	if namesRequest {
-		return hasText && reportsFailure && !hasKey && !hasLength && function == "" && !slices.ContainsFunc(rec.Fields, hasNumberInText)
+		return hasText && reportsFailure && !hasKey && !hasLength && !hasAny(r.startFields) && !slices.ContainsFunc(rec.Fields, hasNumberInText)
 	}
 	return hasText && (!hasLength || SaysLifecycle(rec) || (!reportsFailure && len(r.valueFields) > 0))
 }

@@ -31,6 +31,7 @@ func (ev *Evidence) suspectSecondField(idle *IdleField, _ *histories.History) (s
 		case role == "duration" && ev.growsLikeClock(idle.Name), (role == "process" || role == "node") && !ev.NeedsSessions:
 			continue
 		case idle.Name == vocab.CollectorTime && ev.Intervals: // a line arrives after its operation has ended
+			c.Text = "it is when each operation ended"
 			c.Fields = map[string]string{"call": vocab.None, "return": idle.Name}
 			if !strings.Contains(cell.Word(values[0].Value), ".") { // in whole seconds, nearly all operations overlap
 				c.Support = mapping.UnlikelyExcuse

@@ -108,7 +108,9 @@ func (tc *Chooser) Choose(l *layout.Layout, operations []TimedOperation) *mappin
 		return nil
 	}
 	rated := tc.rateTimings(known, open, operations)
-	isSupported := supportAmong(rated)
+	fits := supportAmong(rated)
+	endFits := slices.ContainsFunc(rated, func(t ratedTiming) bool { return fits(t) && t.StampIsEnd })
+	isSupported := func(t ratedTiming) bool { return fits(t) && (t.StampIsEnd || !l.IsFromLogger || !endFits) }
 	slices.SortStableFunc(rated, func(a, b ratedTiming) int {
 		return cmp.Or(compareTrueFirst(isSupported(a), isSupported(b)), cmp.Compare(a.distance, b.distance))
 	})
