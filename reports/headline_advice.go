@@ -38,6 +38,8 @@ func (j *Judged) adviceOnFailure() string {
 	switch {
 	case f == nil || f.IsBrokenByMetadata() || !slices.Contains(aboutReads, f.About):
 		return ""
+	case j.isAboutLoss(proof) && v.Model == checker.MessageQueue.String():
+		return cmp.Or(system.LossFix, "Store a message before acknowledging it, and delete it only after a consumer has confirmed it.")
 	case j.isAboutLoss(proof):
 		return cmp.Or(system.LossFix, "Acknowledge a write only once a majority has it on disk, and elect only a leader that has it.")
 	case j.incidentIsReason() && j.Incident().DeposedLeader && j.Final().Class == checker.ClassOrderedLag:
@@ -99,6 +101,8 @@ func (j *Judged) weakerLevelThatPasses() string {
 		return fmt.Sprintf("If stale reads are allowed, add --require %s, but a missed write may also be lost.", checker.OrderedLag)
 	case j.onlyLags() && !HadDeposedLeader(v):
 		return fmt.Sprintf("If stale reads are allowed, add --require %s.", checker.OrderedLag)
+	case subjectOf(v) == checker.OfMessages && v.Levels[checker.AtLeastOnce] == checker.Holds:
+		return fmt.Sprintf("If a message may be delivered again, add --require %s.", checker.AtLeastOnce)
 	case subjectOf(v) == checker.OfTransactions && len(v.StrongestHeld) > 0 && v.StrongestHeld[0] != checker.None:
 		return fmt.Sprintf("If only %[1]s is promised, add --require %[1]s.", v.StrongestHeld[0])
 	}

@@ -39,7 +39,7 @@ func TestUserLogsGetTheRightAnswerOrAQuestion(t *testing.T) {
 		{"two-jobs-overlap.csv", "--strict-input", exitUsage, "the field job"},
 		{"same-term.jsonl", "", exitUndecided, "both led in term 2"},
 		{"raft-events.jsonl", "", exitUndecided, "the lead never moved"},
-		{"per-instance/app-a.jsonl per-instance/app-b.jsonl", "--merge", exitViolated, "each file names the instance"},
+		{"per-instance/app-a.jsonl per-instance/app-b.jsonl", "--merge --verbose", exitViolated, "each file names the instance"},
 
 		{verifiable, "--merge", exitViolated, "producer.jsonl:3"},
 		{verifiable, "--merge --field f=name --function producer_send_success=send,record_data=poll", exitViolated, "lost"},

@@ -289,7 +289,7 @@ func (r *reader) line(text string) {
 		s, message := splitSpeaker(l.message)
 		f.Source = cmp.Or(l.source, f.Source)
 		r.noteWriter(s, f)
-		r.noteVersion(message, f.Source)
+		r.noteVersion(l.message, f.Source)
 		if r.tellAll(r.fetchers.parseMessage(s, message, f), text) || r.tellAll(parseWholeRequest(s, message, f), text) {
 			r.layout = cmp.Or(r.layout, layout)
 			return

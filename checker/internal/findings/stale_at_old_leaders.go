@@ -7,6 +7,8 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/level"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/prepare"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/histories"
 )
 
 // WithStaleAtOldLeaders returns the list stale, extended by further stale reads that a deposed leader
@@ -47,9 +49,15 @@ func WithStaleAtOldLeaders(c *prepare.Input, stale []order.StaleRead, path int16
 		missed := values.FirstMissed(read) // the first operation to show a newer value
 		isStale := missed != nil && missed.Precedes(read)
 		// A read is cleared if its node is known or assumed not to have been a deposed leader.
-		if isStale && !timeline.Blamer.Blame(read, missed).IsCleared() {
-			stale = append(stale, order.NewStaleRead(c.History, read, missed))
+		if !isStale || timeline.Blamer.Blame(read, missed).IsCleared() {
+			continue
 		}
+		found := order.NewStaleRead(c.History, read, missed)
+		// A value without a write, such as a lost one, seems to lack every write. Its age is not known.
+		if register := values.Register(written.Key(read.Key)); register != nil && read.F == histories.Read && !register.Explains(written.Entry{Operation: read, Datum: read.Result}) {
+			found.Lag = -1
+		}
+		stale = append(stale, found)
 	}
 	return stale
 }

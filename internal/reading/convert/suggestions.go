@@ -68,11 +68,20 @@ func (f *file) suggestTexts() {
 // suggestList suggests a field with a list of objects as the one that has the records.
 func (f *file) suggestList() {
 	for _, field := range f.raw[0].Fields {
-		if cell.IsListOfObjects(field.Value) {
+		if cell.IsListOfObjects(field.Value) && f.mayBeOperation(field.Value) {
 			f.suggest("if "+field.Name+" has the records, set", mapping.Mapping{Fields: map[string]string{"list": field.Name}})
 			return
 		}
 	}
+}
+
+// mayBeOperation reports whether the first object in a list names a function, and has a time or a client.
+func (f *file) mayBeOperation(list histories.Value) bool {
+	elements, _ := list.Elements()
+	first := split.Record{Fields: split.WithEntries(nil, histories.Field{Value: elements[0]})}
+	has := func(role string) bool { return f.BestNameForRole(role, split.FieldNames([]split.Record{first})) != "" }
+	namesFunction := has("f") || has("input") || slices.ContainsFunc(first.Fields, func(field histories.Field) bool { return f.RegisterFunctionOf(field.Value) != "" })
+	return namesFunction && (has("process") || has("call") || has("time"))
 }
 
 func (r *reading) suggest(text string, m mapping.Mapping) {

@@ -156,7 +156,6 @@ func (g *flatLog) assignSessions(messages []message) {
 	lastReader := map[position]string{} // by group and log
 	generations := map[string]int{}
 	rebalances := 0
-	redeliveries := 0
 	for i := range messages {
 		m := &messages[i]
 		isUnnamed := m.client == ""
@@ -171,8 +170,6 @@ func (g *flatLog) assignSessions(messages []message) {
 		case m.isSend && isUnnamed && offset <= previous: // there may be several producers
 			generations[name]++
 		case m.isSend:
-		case offset <= previous:
-			redeliveries++
 		case offset > previous+1 && lastReader[position{m.group, m.log}] != name:
 			generations[name]++
 			rebalances++
@@ -193,8 +190,5 @@ func (g *flatLog) assignSessions(messages []message) {
 	}
 	if rebalances > 0 {
 		g.addNote("%s in which a consumer went on after another one had read its partition; these count as rebalances, not as skips", english.Count(rebalances, "case"))
-	}
-	if redeliveries > 0 {
-		g.addNote("a consumer went back to an earlier offset; if redelivery is allowed, set --require at-least-once")
 	}
 }

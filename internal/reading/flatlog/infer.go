@@ -252,7 +252,7 @@ func (g *flatLog) askAboutWords(unknown []Line, possible func(word string) []map
 	}
 	words := slices.Sorted(maps.Keys(first))
 	if len(words) > 0 {
-		g.LeftOut[fmt.Sprintf("lines in which %s is %s", field, vocab.ListFirstNames(words))] += len(unknown)
+		g.LeftOut[fmt.Sprintf("lines in which %s is %s", field, cmp.Or(fmt.Sprintf("%.200s", strings.Trim(strings.Join(words, ", "), ", ")), "empty"))] += len(unknown)
 	}
 	leftOut := mapping.Mapping{Functions: map[string]string{}}
 	guessed := mapping.Mapping{Functions: map[string]string{}}

@@ -57,7 +57,7 @@ func (g *flatLog) noteFirstOverlap(changes []lockChange) {
 		case c.event == vocab.TakesLead && !c.wasHolder:
 			latest = &changes[i]
 		case latest != nil && latest.instance != c.instance && isActing && latest.at != c.at:
-			g.addNote("%s logs %q in line %d, after %s has logged %q in line %d", c.instance, c.Word, c.Line.Line, latest.instance, latest.Word, latest.Line.Line)
+			g.addNote("%s logs %q%s in line %d, after %s has logged %q in line %d", c.instance, c.Word, strings.TrimSuffix(" for "+c.lock, " for "), c.Line.Line, latest.instance, latest.Word, latest.Line.Line)
 			return
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/reading/cell"
@@ -48,7 +49,7 @@ func (g *flatLog) translateQueue(messages []message) {
 		queues[queue] = m.log
 		g.addRecord(m.Line, textField("process", client), textField("f", function), textField("key", queue), histories.Field{Name: "value", Value: m.value}, textField("outcome", outcome))
 	}
-	hasUndelivered := false
+	var undelivered *Line // the last one
 	for _, m := range messages {
 		if !m.isSend {
 			add(m, strings.TrimSpace("consumer "+m.client), "dequeue", m.group, "ok")
@@ -60,25 +61,28 @@ func (g *flatLog) translateQueue(messages []message) {
 		}
 		for _, group := range groups {
 			add(m, strings.TrimSpace("producer "+m.client), "enqueue", group, map[bool]string{true: "ok", false: "unknown"}[m.isAcknowledged])
-			hasUndelivered = hasUndelivered || (m.isAcknowledged && !isDelivered[[3]string{m.log, group, cell.Word(m.value)}])
+			if m.isAcknowledged && !isDelivered[[3]string{m.log, group, cell.Word(m.value)}] {
+				undelivered = &m.Line
+			}
 		}
 	}
-	g.addDrains(queues, hasUndelivered)
+	g.addDrains(queues, undelivered)
 }
 
 // addDrains adds an operation for each line that says that a queue was empty, and one for the end of the log. That
 // last one fails unless the user says otherwise. It is needed even then, since the model is detected by it.
-func (g *flatLog) addDrains(queues map[string]string, hasUndelivered bool) {
+func (g *flatLog) addDrains(queues map[string]string, undelivered *Line) {
+	emptyLines := slices.DeleteFunc(slices.Clone(g.lines), func(line Line) bool { return line.function != "drain" })
 	atEnd := "fail"
 	if g.MeaningOf(histories.String(undeliveredWord)) == vocab.Refused {
 		atEnd = "ok"
-	} else if hasUndelivered {
+	} else if undelivered != nil && (len(emptyLines) == 0 || compareTimes(emptyLines[len(emptyLines)-1], *undelivered) <= 0) {
 		g.addNote("a message that was never delivered may still be queued; if the queue was empty at the end, it is lost, so set %s",
 			mapping.Mapping{Words: map[string]string{undeliveredWord: "fail"}}.FormatFlags())
 	}
 	end := g.lines[len(g.lines)-1]
 	end.Word = ""
-	emptyLines := slices.DeleteFunc(slices.Clone(g.lines), func(line Line) bool { return line.function != "drain" })
+	end.Fields = []histories.Field{{Name: g.times[0], Value: timeAfter(end.at)}}
 	for _, queue := range slices.Sorted(maps.Keys(queues)) {
 		for _, line := range emptyLines {
 			if cmp.Or(joinKey(line, g.keyFields()), queues[queue]) == queues[queue] {
@@ -87,6 +91,17 @@ func (g *flatLog) addDrains(queues map[string]string, hasUndelivered bool) {
 		}
 		g.addRecord(end, textField("process", "the end of the log"), textField("f", "drain"), textField("key", queue), textField("outcome", atEnd))
 	}
+}
+
+// timeAfter returns a slightly later time in the same form, since operations with equal times count as concurrent.
+func timeAfter(at cell.Stamp) histories.Value {
+	switch {
+	case at.Date:
+		return histories.String(time.Unix(at.Whole+1, 0).UTC().Format(time.RFC3339))
+	case at.Unit != 0:
+		return histories.String(fmt.Sprintf("%ds", at.Whole+1))
+	}
+	return histories.Int(at.Whole + 1)
 }
 
 // joinRepeatedSends keeps one send of each message: the first that was acknowledged, or else the first. If different

@@ -69,16 +69,17 @@ func (g *flatLog) findIDField() (best string) {
 		var sends int
 		var received []histories.Value
 		for _, line := range g.lines {
+			stage := vocab.StageOf(g.renamedWord(line.Get(g.fieldOf("f"))))
 			switch v := line.Get(name); {
 			case v.IsNil():
-			case vocab.StageOf(g.renamedWord(line.Get(g.fieldOf("f")))) == vocab.Sent || slices.Contains(sendWords, line.function):
+			case stage == vocab.Sent || (stage == 0 && slices.Contains(sendWords, line.function)):
 				isSent[v] = true
 				sends++
 			default:
 				received = append(received, v)
 			}
 		}
-		const maxLinesOfSend = 2 // the request and its acknowledgement
+		const maxLinesOfSend = 3 // a failed attempt, the next one and its acknowledgement
 		switch {
 		case sends == 0 || maxLinesOfSend*len(isSent) < sends:
 		case slices.ContainsFunc(received, func(v histories.Value) bool { return isSent[v] }):

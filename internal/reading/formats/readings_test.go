@@ -87,7 +87,8 @@ func TestAllRecordsDecide(t *testing.T) {
 func TestEveryFieldAndRecordIsAccountedFor(t *testing.T) {
 	for text, wants := range map[string][]string{
 		operations(`"input":{"op":"put","value":1,"ttl":5},"shard":1`, `"input":{"op":"get"},"error":"EOF","trace":"t"`, `"input":{"op":"scan"}`, `"input":{"op":"put","value":2,"dry":true}`): {
-			"ignored fields: shard, input.ttl, trace;", `left out, because they have no result: 1 where error is "EOF"`, "left out: 1 with the function scan, 1 with input.dry",
+			"ignored fields: shard, input.ttl, trace;",
+			`4 lines, 1 used; left out are operations with the function scan: 1; operations with input.dry: 1; reads without a result: 1 where error is "EOF"`,
 		},
 		lines(`"process":0,"type":"invoke","f":"write","value":1,"ttl":5`, `"process":0,"type":"info","f":"write","stack":"…"`): {"ignored fields: ttl, stack;"},
 	} {

@@ -27,29 +27,68 @@ import (
 var (
 	// threePairs matches a line with at least three pairs in a row.
 	threePairs = regexp.MustCompile(`(^|\s)([\w.@-]+=("(\\.|[^"\\\n])*"|[^\s"]*)\s+){2}[\w.@-]+=`)
-	// unnamedPrefix matches the time, the level and the message at the beginning of such a line.
-	unnamedPrefix = regexp.MustCompile(`^(\d{4}[/-]\d\d[/-]\d\d[ T]\d\d:\d\d:\d\d\S*) +(?:(DEBUG|INFO|WARN|ERROR) +)?((?:[^\s=]+(?: +|$))*)`)
+	// unnamedPrefix matches the time, the level, the thread and the message at the beginning of such a line.
+	unnamedPrefix = regexp.MustCompile(`^(?:\[?(\d{4}[/-]\d\d[/-]\d\d[ T]\d\d:\d\d:\d\d[^\s\]]*)\]? +)?` +
+		`(?:\[?(DEBUG|INFO|WARN|WARNING|ERROR)\]? +)?(?:\[([^\s\]=]+)\] +)?((?:[^\s=]+(?: +|$))*)`)
 )
 
-// isLogfmt reports whether most lines at the beginning of a text have pairs, and none is an event in Jepsen's log.
-func isLogfmt(head []byte) bool {
+// cutUnnamed returns the fields that a line begins with, and the rest of it. There are none without a time or a level.
+func cutUnnamed(line []byte, fields []histories.Field) ([]histories.Field, []byte) {
+	if first, _, _ := bytes.Cut(line, []byte{' '}); bytes.ContainsRune(first, '=') {
+		return fields, line
+	}
+	found := unnamedPrefix.FindSubmatch(line)
+	if len(found[1])+len(found[2]) == 0 {
+		return fields, line
+	}
+	for i, name := range []string{"time", "level", "thread", "msg"} {
+		if text := bytes.TrimSpace(found[i+1]); len(text) > 0 {
+			fields = appendField(fields, name, histories.String(string(text)))
+		}
+	}
+	return fields, line[len(found[0]):]
+}
+
+// A logfmtStyle says how much of a log's lines is in pairs.
+type logfmtStyle uint8
+
+const (
+	notLogfmt logfmtStyle = iota
+	mostlyPairs
+	// mostlyMessages is for lines such as "INFO became leader term=4", of which some may have no pair at all.
+	mostlyMessages
+)
+
+// styleOfLogfmt looks at the beginning of a text. An event in Jepsen's log rules logfmt out.
+func styleOfLogfmt(head []byte) logfmtStyle {
 	const maxLines = 100
-	lines := 0
-	withPairs := 0
+	var lines, withPairs, messages, messagesWithPair int
 	for line := range bytes.Lines(head) {
 		text := bytes.TrimSpace(line)
 		if len(text) == 0 || lines == maxLines {
 			continue
 		}
 		lines++
-		if !bytes.ContainsAny(text[:1], `{[("`) && threePairs.Match(text) {
+		unnamed, rest := cutUnnamed(text, nil)
+		if (len(unnamed) > 0 || !bytes.ContainsAny(text[:1], `{[("`)) && threePairs.Match(text) {
 			withPairs++
 		}
+		if len(unnamed) > 0 {
+			messages++
+			messagesWithPair += min(len(rest), 1)
+		}
 	}
-	return 2*withPairs > lines && !bytes.Contains(head, []byte(":invoke"))
+	switch {
+	case bytes.Contains(head, []byte(":invoke")):
+	case 2*withPairs > lines:
+		return mostlyPairs
+	case 2*messages > lines && 3*messagesWithPair >= messages:
+		return mostlyMessages
+	}
+	return notLogfmt
 }
 
-func (s Splitter) splitLogfmt(t Text, text io.Reader) (Summary, error) {
+func (s Splitter) splitLogfmt(t Text, text io.Reader, style logfmtStyle) (Summary, error) {
 	s.Begin(Syntax{IsLogfmt: true, IsForeign: true})
 	summary := Summary{Format: "logfmt"}
 	lines := bufio.NewScanner(text)
@@ -59,6 +98,10 @@ func (s Splitter) splitLogfmt(t Text, text io.Reader) (Summary, error) {
 		rec.Line++
 		line := bytes.TrimSpace(lines.Bytes())
 		hasPairs := bytes.ContainsRune(line, '=')
+		if !hasPairs && style == mostlyMessages {
+			unnamed, _ := cutUnnamed(line, nil)
+			hasPairs = len(unnamed) > 0
+		}
 		var err error
 		switch {
 		case len(line) == 0 || line[0] == '#' || rec.Line == s.CutLine:
@@ -89,14 +132,7 @@ func (s Splitter) splitLogfmt(t Text, text io.Reader) (Summary, error) {
 // parseLogfmt appends the pairs of a line. As in a table, an empty value is like a missing field. A name without a
 // value is a flag that is set.
 func parseLogfmt(line []byte, fields []histories.Field) ([]histories.Field, error) {
-	if prefix := unnamedPrefix.FindSubmatch(line); prefix != nil {
-		for i, name := range []string{"time", "level", "msg"} {
-			if text := bytes.TrimSpace(prefix[i+1]); len(text) > 0 {
-				fields = appendField(fields, name, histories.String(string(text)))
-			}
-		}
-		line = line[len(prefix[0]):]
-	}
+	fields, line = cutUnnamed(line, fields)
 	pairs := logfmt.NewDecoderSize(bytes.NewReader(line), len(line)+1)
 	for pairs.ScanRecord() {
 		for count := 1; pairs.ScanKeyval(); count++ {

@@ -30,14 +30,17 @@ const (
 var (
 	// testProgress matches what go test prints between the lines of a test.
 	testProgress = regexp.MustCompile(`^\s*(=== (RUN|PAUSE|CONT|NAME)|--- (PASS|FAIL|SKIP):) `)
+	firstPair    = regexp.MustCompile(`^[\w.@-]+=\S`)
 	rowOfTable   = regexp.MustCompile(`^[^|]*([,;\t]\S[^|]*){2}$`)
 )
 
 func syntaxOfLine(line string) lineSyntax {
-	switch line = strings.TrimSpace(line); {
+	line = strings.TrimSpace(line)
+	unnamed, _ := cutUnnamed([]byte(line), nil)
+	switch {
 	case strings.HasPrefix(line, "{"):
 		return objectLine
-	case threePairs.MatchString(line):
+	case threePairs.MatchString(line) || firstPair.MatchString(line) || len(unnamed) > 0:
 		return pairsLine
 	case rowOfTable.MatchString(line):
 		return rowLine
@@ -62,7 +65,8 @@ func findCollectedSyntax(head []byte) (syntax lineSyntax) {
 		}
 		found := syntaxOfLine(rest)
 		// A time before pairs is the program's own, unless the pairs have another.
-		if found == plainLine || (found == pairsLine && len(parts) == 1 && parts[0].Kind == "time" && !hasOwnTime(rest)) {
+		isOwnTime := len(parts) == 1 && parts[0].Kind == "time" && !hasOwnTime(rest)
+		if found == plainLine || (found == pairsLine && (isOwnTime || !strings.Contains(rest, "="))) {
 			continue
 		}
 		weights[found]++
@@ -162,6 +166,9 @@ func (s Splitter) splitCollected(t Text) (summary Summary, err error) {
 		return summary, err
 	}
 	inner := s
+	if syntax == pairsLine {
+		inner.collectedStyle = mostlyPairs
+	}
 	inner.Take = func(rec Record) error { return s.Take(filter.withPrefix(rec)) }
 	inner.Begin = func(found Syntax) {
 		found.IsForeign = true

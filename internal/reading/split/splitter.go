@@ -32,6 +32,9 @@ type Splitter struct {
 	// Take receives each record, which is valid until Take returns. It may run in another goroutine, but never
 	// at the same time as the other functions.
 	Take func(Record) error
+
+	// collectedStyle is set if a collector's lines are logfmt. With the prefix, even two pairs are a record.
+	collectedStyle logfmtStyle
 }
 
 // Syntax is how a text writes its records.
@@ -80,6 +83,7 @@ func (s Splitter) splitByFormat(t Text) (Summary, error) {
 		return Summary{Format: histories.Text.String()}, s.splitSteps(t)
 	}
 	header, isTable := s.findTable(t.Head())
+	style := cmp.Or(styleOfLogfmt(t.Head()), s.collectedStyle)
 	lines := &lineCounter{Reader: t.Plaintext}
 	switch {
 	case isTable && header.line > maxTitleLines:
@@ -90,8 +94,8 @@ func (s Splitter) splitByFormat(t Text) (Summary, error) {
 		err := s.splitRows(t, lines, header, &summary)
 		lines.noteOpenLine(&summary, s.CutLine)
 		return summary, err
-	case s.Format == histories.Auto && !s.CSV && isLogfmt(t.Head()):
-		summary, err := s.splitLogfmt(t, lines)
+	case s.Format == histories.Auto && !s.CSV && style != notLogfmt:
+		summary, err := s.splitLogfmt(t, lines, style)
 		lines.noteOpenLine(&summary, s.CutLine)
 		return summary, err
 	case s.CSV:

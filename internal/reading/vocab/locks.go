@@ -28,7 +28,7 @@ var LockEvents = func() map[string]LockEvent {
 			elected electedleader leaderelected becameleader becomeleader isleader leader leading startedleading onstartedleading promoted won
 			wonelection takeleadership tookleadership gainedleadership leadershipgained leadershipacquired acquiredleadership becameprimary becamemaster`,
 		GivesUpLead: `resigns release released unlock unlocked lockreleased releasedlock leasereleased releasedlease resign resigned
-			lostleadership leadershiplost lostlock locklost lostlease leaselost stoppedleading onstoppedleading stepdown steppeddown demoted
+			lostleadership leadershiplost lostlock locklost lostlease leaselost stoppedleading onstoppedleading stepdown steppeddown steppingdown demoted
 			revoked leadershiprevoked relinquished leadershipreleased releasedleadership`,
 		EndsOrFollows: `lost expired leaseexpired lockexpired sessionexpired sessionlost follower becamefollower notleader standby
 			crash crashed killed died exit exited shutdown stopped`,

@@ -9,7 +9,7 @@ func HintForText(head []byte) string {
 	if markdownFence.Match(head) {
 		return "the text has a Markdown code fence; remove the lines with ``` or ~~~, and any text around them"
 	}
-	return `save one line of JSON, CSV or logfmt for each request, or for each change of a lock or a leader in an application's log, as in
+	return `sentences are not read, since they name no fields. Convert them with sed, or save one line of JSON, CSV or logfmt for each request, or for each change of a lock or a leader in an application's log, as in
   time=2026-03-02T10:00:00.012Z op=get key=k value=7 took=4ms
   time=2026-03-02T10:00:00.012Z instance=app-0 event=acquired
 See docs/check-a-history.md`

@@ -1,0 +1,169 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/cmd/internal/formatstest"
+	"github.com/stalemate-io/stalemate/internal/testing/scale"
+)
+
+func TestAUsersFirstLogGetsTheRightAnswer(t *testing.T) {
+	t.Parallel()
+	const (
+		jmeter  = " --mapping ../../examples/logs/jmeter.yaml"
+		methods = " --field f=msg --function kv.Get=read,kv.Put=write"
+	)
+	merged := func(folder string) string {
+		files, _ := filepath.Glob("testdata/first-logs/" + folder + "/*")
+		return strings.ReplaceAll(filepath.ToSlash(strings.Join(files, " ")), "testdata/first-logs/", "@") + " --merge"
+	}
+	for _, test := range []struct {
+		args        string // @ stands for the folder
+		code        int
+		says, lacks string
+	}{
+		{"@stale.log", exitViolated, "", ""},
+		{"@healthy.log", exitHolds, "4 lines, all used input in line 1, client 1 writes 1 to k1; in line 3, client 2 reads 1 from k1", ""},
+		{"@stamped-stale.log", exitUsage, "FAIL if it does not matter: --ignore collector_time", ""},
+		{"@stamped-stale.log --ignore collector_time", exitViolated, "", ""},
+		{"@stamped-healthy.log", exitHolds, "assumes that the field collector_time does not matter", ""},
+		{"@pod-prefix.log", exitViolated, "", ""},
+		{"@compose-prefix.log", exitViolated, "", ""},
+		{"@go-test.log", exitViolated, "7 lines, 4 used", ""},
+		{"@transaction.jtl" + jmeter, exitViolated, "rows of a Transaction Controller: 2", ""},
+		{"@transaction.jtl --strict-input" + jmeter, exitViolated, "", ""},
+		{"@no-transaction.jtl" + jmeter, exitViolated, "", ""},
+		{"@no-variables.jtl" + jmeter, exitUsage, "-Jsample_variables", ""},
+		{merged("earlier-run"), exitHolds, "precede the first produced offset: 5", ""},
+		{merged("two-producers"), exitHolds, "6 acknowledged messages", ""},
+		{merged("float-partition"), exitHolds, "", ""},
+		{merged("batch-lines"), exitViolated, "consumer.jsonl:7", ""},
+		{merged("handover"), exitHolds, "went to several consumers", "went back"},
+		{merged("acks-0"), exitHolds, "no send was acknowledged", "0 acknowledged"},
+		{"@key-does-not-exist.txt", exitViolated, "-> nil", ""},
+		{"@offsets-only.csv", exitViolated, "lost", ""},
+		{"@nested-times.jsonl", exitUsage, "--field call=detail.started_ns,duration=detail.duration_ms", ""},
+		{"@nested-times.jsonl --field call=detail.started_ns,duration=detail.duration_ms", exitViolated, "", ""},
+		{"@lease-words.log", exitViolated, "both acted as leader", ""},
+		{"@etcd-status.json", exitUsage, "etcdctl endpoint status is not read", "--word"},
+		{"@k6.csv", exitUsage, "k6.jq", ""},
+		{"@otel-go.json", exitUsage, "otel.jq", ""},
+		{"@version-3.9.log", exitHolds, "deposed leader", "Before Kafka 3.7"},
+		{"@vanished-key.csv --initial 0 --fail-on lost-writes,divergence", exitViolated, "", ""},
+		{"@lost-write-age.jsonl --log @lost-write-age.log.jsonl", exitViolated, "is lost", "61.3 s old"},
+		{"@queue-duplicate.jsonl", exitViolated, "1 message not delivered by the end, first ord-5 (line 10)", ""},
+		{"@queue-duplicate.jsonl --require at-least-once", exitUndecided, "--word undelivered=fail", ""},
+		{"@queue-duplicate.jsonl --require at-least-once --word undelivered=fail", exitViolated, "lost", ""},
+		{"@messages-without-offsets.jsonl", exitHolds, `in line 2, c1 gets "m1" from t`, ""},
+		{"@slog-closing-line.jsonl" + methods, exitViolated, "no requests: 1, first in line 5", ""},
+		{"@slog-warning-line.jsonl" + methods, exitViolated, "no requests: 1, first in line 3", ""},
+		{"@slog-method-names.jsonl", exitViolated, "", ""},
+		{"@slog-start.log", exitHolds, "time is the end", ""},
+		{"@drill.log", exitViolated, "may also be lost", "client 11"},
+		{"@drill.log --skip event --field node=host --require ordered-lag --fail-on lost-writes", exitUndecided, "final-reads", "--workload"},
+		{"@drill-final-reads.log --skip event --initial 0 --fail-on lost-writes", exitViolated, "", ""},
+		{"@drill-final-reads.log --field node=host --verbose", exitViolated, "began in line 4", "client 11"},
+		{"@two-locks-on-two-hosts.csv", exitUsage, "FAIL if it is a part of the instance's name", ""},
+		{"@renewals.csv --mapping @renewals.yaml --strict-input", exitHolds, "", ""},
+		{"@commits.csv --mapping @commits.yaml --strict-input", exitHolds, "", ""},
+		{"testdata/user-logs/retry-in-another-partition.csv", exitViolated, "in two partitions", ""},
+	} {
+		out, code := stalemate(t, "", strings.Fields("check "+strings.ReplaceAll(test.args, "@", "testdata/first-logs/"))...)
+		out = strings.Join(strings.Fields(out), " ")
+		if code != test.code || !strings.Contains(out, test.says) || (test.lacks != "" && strings.Contains(out, test.lacks)) {
+			t.Errorf("%s: expected exit code %d and %q without %q, found %d:\n%s", test.args, test.code, test.says, test.lacks, code, out)
+		}
+	}
+}
+
+func TestATimeoutIsNoBadInput(t *testing.T) {
+	t.Parallel()
+	for _, limit := range []string{"1ns", "3ms", "50ms"} {
+		if out, code := stalemate(t, "", "check", "testdata/first-logs/many-clients.jsonl", "--timeout", limit); code != exitViolated && code != exitUndecided {
+			t.Errorf("%s: exit code %d:\n%s", limit, code, out)
+		}
+	}
+}
+
+func TestACollectorChangesNoAnswer(t *testing.T) {
+	t.Parallel()
+	collectors := []struct{ head, prefix, tail string }{
+		{"", "[pod/drill-0/main] ", ""},
+		{"Attaching to kv-store-1, drill-1\nkv-store-1  | Ready to accept connections, bits=64\n", "\x1b[36mdrill-1     |\x1b[0m ", "drill-1 exited with code 0\n"},
+		{"-- Boot 5f3a --\n", "Mar 02 10:00:00 build-7 drill[812]: ", ""},
+		{"=== RUN   TestGetAfterPut/mode=fast\n", "    drill_test.go:41: ", "--- FAIL: TestGetAfterPut (0.25s)\nFAIL\n"},
+		{"=== RUN   TestGetAfterPut\n", "", "PASS\nok  \texample.com/drill\t0.3s\n"},
+	}
+	texts := []string{"client,op,key,value,start_ms,end_ms\n1,put,k,1,0,1\n1,put,k,2,2,3\n2,get,k,1,4,5\n"}
+	for _, name := range []string{"healthy.log", "stale.log", "lease-words.log", "queue-duplicate.jsonl", "drill.log", "renewals.csv", "slog-warning-line.jsonl"} {
+		text, _ := os.ReadFile("testdata/first-logs/" + name)
+		texts = append(texts, string(text))
+	}
+	for seed := range uint64(20 + scale.Count(t, 400)) {
+		text := formatstest.New(seed).Text
+		isOneObjectPerLine := strings.Count("\n"+text, "\n{\"") == strings.Count(text, "}\n") && strings.HasSuffix(text, "}\n")
+		if strings.HasPrefix(text, `{"`) && isOneObjectPerLine {
+			texts = append(texts, text)
+		}
+	}
+	for _, text := range texts {
+		_, want := stalemate(t, text, "check", "-")
+		for _, c := range collectors {
+			collected := c.head
+			for line := range strings.Lines(text) {
+				collected += c.prefix + line
+			}
+			if out, code := stalemate(t, collected+c.tail, "check", "-"); code != want {
+				t.Errorf("expected exit code %d, found %d:\n%s%s", want, code, collected, out)
+			}
+		}
+	}
+}
+
+func TestALastLineThatIsCutOffGetsAWarning(t *testing.T) {
+	t.Parallel()
+	for _, format := range []struct{ head, line string }{
+		{"", `{"client":1,"op":"%s","key":"k","value":"%s","start_ms":%d,"end_ms":%d}`},
+		{"client,op,key,value,start_ms,end_ms\n", `1,%s,k,"%s",%d,%d`},
+		{"", `client=1 op=%s key=k value="%s" start_ms=%d end_ms=%d`},
+	} {
+		whole := format.head + fmt.Sprintf(format.line+"\n", "put", "a b", 10, 20) + fmt.Sprintf(format.line+"\n", "get", "a b", 30, 40)
+		if out, code := stalemate(t, whole, "check", "-"); code != exitHolds || strings.Contains(out, "cut off") {
+			t.Errorf("exit code %d:\n%s%s", code, whole, out)
+		}
+		last := fmt.Sprintf(format.line, "get", "a b", 500, 600)
+		for length := 1; length < len(last); length++ {
+			if out, code := stalemate(t, whole+last[:length], "check", "-"); code != exitHolds || !strings.Contains(strings.Join(strings.Fields(out), " "), "cut off") {
+				t.Errorf("exit code %d:\n%s\n%s", code, whole+last[:length], out)
+			}
+		}
+	}
+}
+
+func TestPollsCountEveryEpochAndTryEveryColumn(t *testing.T) {
+	t.Parallel()
+	const header = "ts_ms,broker,leader,leader_epoch,region "
+	for _, test := range []struct {
+		rows string
+		code int
+	}{
+		{"0,1,1,5,eu 10,2,1,5,eu 20,1,,4,eu", exitViolated},
+		{"0,1,1,4,eu 10,2,1,4,eu 20,1,-1,5,eu 30,1,1,4,eu", exitViolated},
+		{"0,1,1,4,eu 10,2,1,4,eu 20,1,-1,5,eu 30,1,2,6,eu", exitHolds},
+		{"0,1,1,4,eu 10,2,1,4,eu 20,1,-1,0,eu 30,1,1,4,eu", exitHolds}, // a node that starts up
+		// Two clusters, with different names of brokers or with the same.
+		{"0,1,1,4,eu 1,2,1,4,eu 2,3,3,4,us 3,4,3,4,us", exitUsage},
+		{"0,1,1,4,eu 1,2,1,4,eu 2,1,2,4,us 3,2,2,4,us 10,1,1,4,eu 11,2,1,4,eu 12,1,2,4,us 13,2,2,4,us", exitUsage},
+		// One cluster in two regions, which splits.
+		{"0,1,1,3,eu 1,2,1,3,eu 2,3,1,3,us 3,4,1,3,us 10,1,1,4,eu 11,2,1,4,eu 12,3,3,4,us 13,4,3,4,us", exitViolated},
+	} {
+		text := strings.ReplaceAll(header+test.rows+" ", " ", "\n")
+		if out, code := stalemate(t, text, "check", "-"); code != test.code || (code == exitUsage && !strings.Contains(out, "--field key=region")) {
+			t.Errorf("expected exit code %d, found %d:\n%s%s", test.code, code, text, out)
+		}
+	}
+}
