@@ -80,6 +80,34 @@ func TestAUsersFirstLogGetsTheRightAnswer(t *testing.T) {
 	}
 }
 
+func TestTheWordsOfServicesAreUnderstood(t *testing.T) {
+	t.Parallel()
+	const (
+		raft = `a  | 2026-03-02T10:00:01Z INFO became leader term=1;b  | 2026-03-02T10:00:02Z INFO granted vote candidate=a;`
+		jobs = "ts_ms,event,job_id;0,job_enqueued,1;1,job_started,1;"
+	)
+	for text, want := range map[string]int{
+		raft + "a  | 2026-03-02T10:00:03Z WARN lost quorum, stepping down;b  | 2026-03-02T10:00:04Z INFO became leader term=2;b  | 2026-03-02T10:00:09Z INFO stepping down": exitHolds,
+		raft + "b  | 2026-03-02T10:00:04Z INFO became leader term=2;a  | 2026-03-02T10:00:08Z WARN lost quorum, stepping down;b  | 2026-03-02T10:00:09Z INFO stepping down": exitViolated,
+
+		jobs + "2,job_failed,1;3,job_started,1;4,job_completed,1":                   exitHolds,
+		jobs + "2,job_completed,1;3,job_started,1;4,job_completed,1":                exitViolated,
+		jobs + "2,job_completed,1;3,job_failed,1;4,job_started,1;5,job_completed,1": exitUsage,
+		jobs + "2,job_enqueued,2;3,queue_empty,":                                    exitViolated,
+
+		"ts_ms,msg,offset,order_id;0,Message delivered,0,a;1,Consumed record,0,a":                       exitHolds,
+		"ts_ms,msg,offset,order_id;0,Message delivered,0,a;1,Consumed record,0,a;2,Consumed record,0,a": exitViolated,
+
+		"polled_at,member,role,state;0s,a,primary,up;1s,b,replica,up;5s,a,,unreachable;6s,b,primary,up;10s,a,replica,up;11s,b,primary,up": exitHolds,
+		"polled_at,member,role,state;0s,a,primary,up;1s,b,replica,up;5s,a,,unreachable;6s,b,primary,up;10s,a,primary,up;11s,b,primary,up": exitViolated,
+	} {
+		text = strings.ReplaceAll(text+";", ";", "\n")
+		if out, code := stalemate(t, text, "check", "-"); code != want {
+			t.Errorf("expected exit code %d, found %d:\n%s%s", want, code, text, out)
+		}
+	}
+}
+
 func TestATimeoutIsNoBadInput(t *testing.T) {
 	t.Parallel()
 	for _, limit := range []string{"1ns", "3ms", "50ms"} {

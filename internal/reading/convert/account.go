@@ -65,7 +65,9 @@ func (r *reading) noteIdleEntries() {
 	})
 	idle.Ignore = slices.DeleteFunc(idle.Ignore, isInFiles)
 	idle.Skip = slices.DeleteFunc(idle.Skip, isInFiles)
-	if idle.IsSet() {
+	if idle.IsSet() && r.hasMappingFile { // which may serve many logs
+		r.addRoutineNote("nothing in the input matches %s", idle.FormatFlags())
+	} else if idle.IsSet() {
 		r.addNote("nothing in the input matches %s", idle.FormatFlags())
 	}
 }
@@ -230,5 +232,6 @@ func describeOperation(h *histories.History, op *histories.Operation) string {
 	if node := h.Nodes[op.Node]; node != "" {
 		text += " at " + node
 	}
-	return fmt.Sprintf("in line %d, %s %s", h.OriginOf(op).Line, h.DescribeClient(op.Process), text)
+	origin := h.OriginOf(op)
+	return fmt.Sprintf("in line %d%s, %s %s", origin.Line, strings.TrimSuffix(" of "+origin.File, " of "), h.DescribeClient(op.Process), text)
 }

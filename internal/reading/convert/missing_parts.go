@@ -101,8 +101,11 @@ func (f *file) findMissingParts() (missing missingParts) {
 	if unknown := slices.Sorted(maps.Keys(missing.flags.Functions)); len(unknown) > 0 {
 		missing.hasBlanks = true
 		missing.texts = append(missing.texts, "the meaning of "+vocab.ListFirstNames(unknown)+" (read, write, delete, cas, or none to leave it out)")
-		if hasTime && hasOneTime {
+		if hasOneTime {
 			missing.asFlatLog = mapping.Mapping{Fields: map[string]string{"f": function}, Functions: missing.flags.Functions}
+		}
+		if hasOneTime && !hasTime {
+			missing.asFlatLog.Fields["time"] = missing.flags.Fields["call"]
 		}
 	}
 	return missing

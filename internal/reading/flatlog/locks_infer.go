@@ -109,7 +109,10 @@ func (g *flatLog) inferLocks() error {
 // findInstanceField returns the best field with a name such as instance or host. A field with one value comes last,
 // because a worker may have the same number on each host, and all servers may be on localhost.
 func (g *flatLog) findInstanceField() string {
-	candidates := g.findFields(instanceNames...)
+	// A field that only other lines have, such as the candidate of a vote, is not the instance.
+	candidates := vocab.FilterNames(g.findFields(instanceNames...), func(name string) bool {
+		return slices.ContainsFunc(g.lines, func(line Line) bool { return lockEventOf(line.function, true) != 0 && !line.Get(name).IsNil() })
+	})
 	// In a table of polled roles, a thread or a client is the poller.
 	isPolled := func(name string) bool { return !vocab.IsCalled(name, "thread", "threadid", "client", "clientid") }
 	if polled := vocab.FilterNames(candidates, isPolled); len(polled) > 0 && !vocab.IsCalled(polled[0], "pid", "id") && g.holdsRoles(g.fieldOf("f")) {

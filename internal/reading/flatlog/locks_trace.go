@@ -15,6 +15,10 @@ import (
 
 var downWords = strings.Fields("down dead offline unreachable unavailable notrunning refused connectionrefused")
 
+func saysDown(f histories.Field) bool {
+	return slices.Contains(downWords, vocab.Fold(cell.Word(f.Value)))
+}
+
 // lockEventOf returns what a folded word says, or 0. hasRoles is set if its field has the roles that a poller saw.
 func lockEventOf(word string, hasRoles bool) vocab.LockEvent {
 	switch {
@@ -104,6 +108,9 @@ func (g *flatLog) traceLocks(hasRoles bool) lockTrace {
 		if line.Word == "" && len(instance) > 0 && joinKey(line, instance) == "" { // a remark of the program
 			t.skipped++
 			continue
+		}
+		if hasRoles && line.Word == "" && slices.ContainsFunc(line.Fields, saysDown) { // as in role="" state=unreachable
+			c.event = vocab.IsDown
 		}
 		c.instance = cmp.Or(joinKey(line, instance), line.File)
 		namedLock := joinKey(line, locks)

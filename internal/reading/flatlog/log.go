@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/lexicon"
 )
 
 // A Kind is a kind of flat log.
@@ -41,6 +42,14 @@ type Line struct {
 func (line Line) errorf(format string, a ...any) error {
 	return &histories.InputError{File: line.File, Line: line.Line, Message: fmt.Sprintf(format, a...)}
 }
+
+// A place identifies a line.
+type place struct {
+	file string
+	line int
+}
+
+func (line Line) place() place { return place{line.File, line.Line} }
 
 func (line Line) example() mapping.Example {
 	return mapping.Example{File: line.File, Line: line.Line, Fields: line.Fields}
@@ -129,12 +138,15 @@ func newFlatLog(o Options, lines []Line) *flatLog {
 	end := o.BestNameForRole("return", g.names)
 	duration := o.BestNameForRole("duration", g.names)
 	times := slices.Concat(o.FindAll("time", g.names), g.findFields(vocab.OtherTimeNames...))
+	if unusual := vocab.FilterNames(g.names, endsLikeTime); len(unusual) == 1 { // two may be a call and a return
+		times = append(times, unusual...)
+	}
 	ownTimes := vocab.FilterNames(times, func(name string) bool { return name != vocab.CollectorTime || o.AssignsRoleTo(name) })
 	only := cmp.Or(call, end, cmp.Or(ownTimes...), cmp.Or(times...))
 	switch {
 	case call != "" && end != "" && call != end:
 		g.times = []string{call, end}
-	case only != "" && duration != "" && !vocab.IsCalled(only, vocab.OtherTimeNames...):
+	case only != "" && duration != "" && slices.Contains(slices.Concat([]string{call, end}, o.FindAll("time", g.names)), only):
 		g.times = []string{only, duration}
 	default:
 		g.useOneTime(only)
@@ -281,6 +293,10 @@ func (g *flatLog) sortLines() error {
 	return nil
 }
 
+func endsLikeTime(name string) bool {
+	return name != vocab.CollectorTime && slices.Contains([]string{"time", "timestamp", "ts", "at"}, lexicon.SubjectOf(name))
+}
+
 func isTimeOfLine(f histories.Field) bool { return vocab.NamesTimeOfLine(f.Name) }
 
 func compareTimes(a, b Line) int {
@@ -353,9 +369,14 @@ func (g *flatLog) describe(format string, a ...any) {
 
 // addExample says what a line means, for the first two calls.
 func (g *flatLog) addExample(line Line, format string, a ...any) {
-	if len(g.Examples) < 2 {
-		g.Examples = append(g.Examples, fmt.Sprintf("in line %d, %.200s", line.Line, fmt.Sprintf(format, a...)))
+	if len(g.Examples) == 2 {
+		return
 	}
+	where := fmt.Sprint("line ", line.Line)
+	if slices.ContainsFunc(g.lines, func(other Line) bool { return other.File != line.File }) {
+		where += " of " + line.File
+	}
+	g.Examples = append(g.Examples, fmt.Sprintf("in %s, %.200s", where, fmt.Sprintf(format, a...)))
 }
 
 func (g *flatLog) addDoubt(format string, a ...any) {

@@ -61,8 +61,7 @@ func (g *flatLog) translateMessages() error {
 	}
 	send := slices.IndexFunc(messages, func(m message) bool { return m.isSend })
 	if send < 0 {
-		return g.lines[0].errorf("expected produced messages too, found only consumed ones; " +
-			"if the producer has its own log, give both files with --merge; if it uses another word, set --function WORD=send")
+		return g.errWithoutWords("produced messages too, found only consumed ones; if the producer has its own log, give both files with --merge; otherwise")
 	}
 	g.addExample(messages[send].Line, "%s sends %s to %s", cmp.Or(messages[send].client, "a producer"), messages[send].value.EDN(), messages[send].log)
 	if poll := slices.IndexFunc(messages, func(m message) bool { return !m.isSend }); poll >= 0 {

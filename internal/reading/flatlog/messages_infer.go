@@ -55,18 +55,25 @@ func (g *flatLog) isMessageLog(mayLackOffsets bool) bool {
 }
 
 func (g *flatLog) inferMessages() error {
-	isQueue := g.findField("version", "offset") == "" && g.findWordField(isProgressWord) == ""
+	isVerifiable := g.findWordField(func(w string) bool {
+		return slices.Contains([]string{"recordsconsumed", "recorddata", "producersendsuccess", "producersenderror"}, w)
+	}) != ""
+	isQueue := g.findField("version", "offset") == "" && !isVerifiable
 	field := g.findMessageWordField()
 	hasUsualWords := g.findWordField(func(w string) bool { return slices.Contains(sendWords, w) }) != "" && g.findWordField(func(w string) bool { return slices.Contains(receiveWords, w) }) != ""
-	if isQueue {
+	hasOwnWords := isQueue || (!hasUsualWords && !isVerifiable)
+	if hasOwnWords {
 		field = cmp.Or(g.findStageField(), field)
+	}
+	if isQueue {
 		g.useOneTime(g.times[0])
 	}
-	g.assign("f", cmp.Or(field, g.findStageField()))
+	g.assign("f", field)
 	if err := g.sortLines(); err != nil {
 		return err
 	}
-	if isQueue || (!hasUsualWords && g.findWordField(isProgressWord) == "") {
+	if hasOwnWords {
+		g.inferDeliveryReports()
 		g.assign("value", g.findIDField())
 		g.inferStages()
 	}
@@ -83,6 +90,9 @@ func (g *flatLog) inferMessages() error {
 	}
 	if err := g.errIfOnlyProgressIsLogged(known); err != nil {
 		return err
+	}
+	if len(known) == 0 && g.fieldOf("value") != "" {
+		return g.errWithoutWords("lines that send and receive messages;")
 	}
 	if len(known) == 0 {
 		return g.errWithoutID()
@@ -119,6 +129,18 @@ func (g *flatLog) inferMessages() error {
 	g.askAboutMessageColumns(messages)
 	g.askAboutOffsetReset(messages)
 	return nil
+}
+
+// errWithoutWords lists the words of the lines that have a message.
+func (g *flatLog) errWithoutWords(expected string) error {
+	const maxWords = 20
+	words := map[string]string{}
+	for _, line := range g.lines {
+		if line.Word != "" && !line.Get(g.fieldOf("value")).IsNil() && len(words) < maxWords {
+			words[line.Word] = "FUNCTION"
+		}
+	}
+	return g.lines[0].errorf("expected %s put send, poll or none for each FUNCTION in %s", expected, mapping.Mapping{Functions: words}.FormatFlags())
 }
 
 func (g *flatLog) errWithoutID() error {
@@ -265,36 +287,32 @@ func (g *flatLog) isEachMessageForEachGroup() bool {
 // countMessageMisfits counts the messages that are sent twice, that share their offset with another one, that nobody
 // sent, or that their consumer already had.
 func countMessageMisfits(messages []message) (misfits int) {
-	type place struct {
-		log   string
-		entry histories.Value
-	}
 	isSent := map[histories.Value]bool{}
 	for _, m := range messages {
 		isSent[m.value] = isSent[m.value] || m.isSend
 	}
 	hasOffsets := slices.ContainsFunc(messages, func(m message) bool { return !m.offset.IsNil() })
-	valueAt := map[place]histories.Value{}
-	isPlaced := map[place]bool{}
+	valueAt := map[messageID]histories.Value{}
+	isPlaced := map[messageID]bool{}
 	received := map[view]int64{}
 	for _, m := range messages {
 		offset, hasOffset := m.offset.AsInt()
 		if !hasOffset {
-			if m.isSend && !hasOffsets && isPlaced[place{m.log, m.value}] {
+			if m.isSend && !hasOffsets && isPlaced[m.id()] {
 				misfits++
 			}
-			isPlaced[place{m.log, m.value}] = isPlaced[place{m.log, m.value}] || (m.isSend && !hasOffsets)
+			isPlaced[m.id()] = isPlaced[m.id()] || (m.isSend && !hasOffsets)
 			continue
 		}
-		at := place{m.log, m.offset}
+		at := messageID{m.log, m.offset}
 		valueAt[at] = cmp.Or(valueAt[at], m.value)
 		reader := view{m.group + " " + m.client, m.log}
 		next := received[reader]
-		if valueAt[at] != m.value || !isSent[m.value] || (m.isSend && isPlaced[place{m.log, m.value}]) || (!m.isSend && offset < next) {
+		if valueAt[at] != m.value || !isSent[m.value] || (m.isSend && isPlaced[m.id()]) || (!m.isSend && offset < next) {
 			misfits++
 		}
 		if m.isSend {
-			isPlaced[place{m.log, m.value}] = true
+			isPlaced[m.id()] = true
 		} else {
 			received[reader] = offset + 1
 		}

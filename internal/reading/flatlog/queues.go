@@ -29,7 +29,7 @@ func (g *flatLog) translateQueue(messages []message) {
 		messages[i].isAcknowledged = m.isSend && !hasFailed(m) && (m.function == "ack" || !hasAcks)
 	}
 	messages = g.leaveOut(messages, "deliveries that report a failure", func(m message) bool { return !m.isSend && hasFailed(m) })
-	messages = g.joinRepeatedSends(messages)
+	messages = g.joinRepeatedSends(g.dropRetriedAttempts(messages))
 	g.backdateSends(messages)
 
 	groupsOf := map[string][]string{} // by queue
@@ -93,6 +93,36 @@ func (g *flatLog) addDrains(queues map[string]string, undelivered *Line) {
 	}
 }
 
+// dropRetriedAttempts leaves out each delivery that a line such as job_failed follows, if the message was delivered
+// again. The consumer has then asked for that. A message that was handled twice still shows in its later stage.
+func (g *flatLog) dropRetriedAttempts(messages []message) []message {
+	id := g.fieldOf("value")
+	failures := map[histories.Value][]Line{}
+	hasLaterStage := false
+	for _, line := range g.lines {
+		stage := vocab.StageOf(line.Word)
+		saysRetry := slices.ContainsFunc(lexicon.Words(line.Word), func(w string) bool { return slices.Contains([]string{"retry", "retrying", "requeued"}, w) })
+		if (lexicon.MayBeFailure(line.Word) || saysRetry) && stage != vocab.Sent && stage != vocab.Acknowledged {
+			failures[line.Get(id)] = append(failures[line.Get(id)], line)
+		}
+		hasLaterStage = hasLaterStage || (line.function == vocab.None && (stage == vocab.Handled || stage == vocab.Acknowledged))
+	}
+	next := map[messageID]Line{} // the next delivery
+	isRetried := map[place]bool{}
+	for _, m := range slices.Backward(messages) {
+		if m.isSend {
+			continue
+		}
+		again, isRepeated := next[m.id()]
+		isBetween := func(failure Line) bool {
+			return compareTimes(m.Line, failure) <= 0 && compareTimes(failure, again) <= 0
+		}
+		isRetried[m.place()] = hasLaterStage && isRepeated && slices.ContainsFunc(failures[m.value], isBetween)
+		next[m.id()] = m.Line
+	}
+	return g.leaveOut(messages, "attempts that failed and were retried", func(m message) bool { return isRetried[m.place()] })
+}
+
 // timeAfter returns a slightly later time in the same form, since operations with equal times count as concurrent.
 func timeAfter(at cell.Stamp) histories.Value {
 	switch {
@@ -126,6 +156,6 @@ func (g *flatLog) joinRepeatedSends(messages []message) []message {
 	}
 	return g.leaveOut(messages, "further lines about the send of a message", func(m message) bool {
 		first := kept[m.id()]
-		return m.isSend && (m.File != first.File || m.Line.Line != first.Line.Line) && !(areIDsShared && m.isAcknowledged)
+		return m.isSend && m.place() != first.place() && !(areIDsShared && m.isAcknowledged)
 	})
 }

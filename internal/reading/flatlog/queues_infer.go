@@ -49,6 +49,28 @@ func isOtherOperation(word string) bool {
 	return vocab.StageOf(word) == 0 && (vocab.RegisterFunction(word) != "" || functions.Named(word).Known())
 }
 
+// inferDeliveryReports takes "delivered" for a send if no other word is one, since that is how Kafka's producers call
+// an acknowledgement.
+func (g *flatLog) inferDeliveryReports() {
+	reports := mapping.Mapping{Functions: map[string]string{}}
+	hasReceives := false
+	for _, line := range g.lines {
+		word := g.renamedWord(histories.String(line.Word))
+		switch stage := vocab.StageOf(word); {
+		case lexicon.MayBeFailure(word):
+		case stage == vocab.Sent:
+			return
+		case slices.Contains(lexicon.Words(word), "delivered"):
+			reports.Functions[line.Word] = "send"
+		default:
+			hasReceives = hasReceives || stage == vocab.Delivered || stage == vocab.Handled
+		}
+	}
+	if hasReceives && g.findField("version", "offset") != "" {
+		g.given = reports.With(g.given)
+	}
+}
+
 // findIDFields returns the fields whose names suggest that they identify a message, the likeliest first.
 func (g *flatLog) findIDFields() []string {
 	ofMessage := g.findFields(strings.Fields("messageid msgid jobid taskid eventid jid job task")...)

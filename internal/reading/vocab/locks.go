@@ -41,20 +41,26 @@ var LockEvents = func() map[string]LockEvent {
 	return all
 }()
 
-// FoldLockWord is like Fold, but shortens a text such as "successfully acquired the lease" to its word in LockEvents.
+// FoldLockWord is like Fold, but shortens a text such as "successfully acquired the lease" or "no quorum, stepping down"
+// to its word in LockEvents.
 func FoldLockWord(text string) string {
-	fillers := strings.Fields("lock lease mutex leadership election successfully the a was is has been of as for")
+	fillers := strings.Fields("lock lease mutex leadership election successfully the a was is has been of as for now")
 	folded := Fold(text)
 	if LockEvents[folded] != 0 {
 		return folded
 	}
-	words := slices.DeleteFunc(lexicon.Words(text), func(word string) bool { return slices.Contains(fillers, word) })
-	// The text may be about the instance or the lock, but "election stopped" and "election leader" are about neither.
-	short := strings.Join(words, "")
-	if event := LockEvents[short]; (event == TakesLead && short != "leader") || event == GivesUpLead || short == "lost" || short == "expired" {
-		return short
+	var found []string
+	for clause := range strings.SplitSeq(text, ", ") {
+		short := strings.Join(slices.DeleteFunc(lexicon.Words(clause), func(word string) bool { return slices.Contains(fillers, word) }), "")
+		// "election stopped" and "election leader" are about no instance.
+		if event := LockEvents[short]; (event == TakesLead && short != "leader") || event == GivesUpLead || (clause == text && (short == "lost" || short == "expired")) {
+			found = append(found, short)
+		}
 	}
-	return folded
+	if len(found) == 0 || slices.ContainsFunc(found, func(word string) bool { return LockEvents[word] != LockEvents[found[0]] }) {
+		return folded
+	}
+	return found[0]
 }
 
 // SaysNotHolding reports whether a word of a lock's log is one of an instance that has no lock, such as "waiting"

@@ -108,9 +108,13 @@ func (tc *Chooser) Choose(l *layout.Layout, operations []TimedOperation) *mappin
 		return nil
 	}
 	rated := tc.rateTimings(known, open, operations)
-	fits := supportAmong(rated)
-	endFits := slices.ContainsFunc(rated, func(t ratedTiming) bool { return fits(t) && t.StampIsEnd })
-	isSupported := func(t ratedTiming) bool { return fits(t) && (t.StampIsEnd || !l.IsFromLogger || !endFits) }
+	isSupported := supportAmong(rated)
+	if l.IsFromLogger { // slog writes a duration in JSON as nanoseconds
+		isSupported = narrowSupport(rated, isSupported, func(t ratedTiming) bool { return t.StampIsEnd })
+		isSupported = narrowSupport(rated, isSupported, func(t ratedTiming) bool {
+			return t.DurationUnit == time.Nanosecond && t.typicalLength >= 100*time.Microsecond
+		})
+	}
 	slices.SortStableFunc(rated, func(a, b ratedTiming) int {
 		return cmp.Or(compareTrueFirst(isSupported(a), isSupported(b)), cmp.Compare(a.distance, b.distance))
 	})
@@ -274,6 +278,15 @@ func supportAmong(rated []ratedTiming) func(ratedTiming) bool {
 		}
 	}
 	return func(ratedTiming) bool { return true }
+}
+
+// narrowSupport returns the test for the supported timings that are also preferred, if there are any.
+func narrowSupport(rated []ratedTiming, isSupported, isPreferred func(ratedTiming) bool) func(ratedTiming) bool {
+	both := func(t ratedTiming) bool { return isSupported(t) && isPreferred(t) }
+	if slices.ContainsFunc(rated, both) {
+		return both
+	}
+	return isSupported
 }
 
 func compareTrueFirst(a, b bool) int {
