@@ -20,7 +20,7 @@ func TestCheckSaysWhichPromiseOfAQueueBroke(t *testing.T) {
 {:process 1 :type :ok :f :drain :value [2]}
 `
 	for require, want := range map[string]string{
-		"at-least-once": "FAIL: an acknowledged message was lost. Acknowledge a write only once a majority has it on disk, and elect only a leader that has it. " +
+		"at-least-once": "FAIL: an acknowledged message was lost. Store a message before acknowledging it, and delete it only after a consumer has confirmed it. " +
 			"standard input has one order of messages and breaks its promise (at-least-once). An acknowledged message was lost (lost-write)",
 		"at-most-once": "FAIL: a message came twice. Find out in the system's logs or code how it handled the proof's operations. " +
 			"standard input has one order of messages and breaks its promise (at-most-once). A message came twice (duplicate)",

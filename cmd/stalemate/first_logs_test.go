@@ -91,6 +91,7 @@ func TestTheWordsOfServicesAreUnderstood(t *testing.T) {
 		raft + "b  | 2026-03-02T10:00:04Z INFO became leader term=2;a  | 2026-03-02T10:00:08Z WARN lost quorum, stepping down;b  | 2026-03-02T10:00:09Z INFO stepping down": exitViolated,
 
 		jobs + "2,job_failed,1;3,job_started,1;4,job_completed,1":                   exitHolds,
+		jobs + "2,retry_scheduled,1;3,job_started,1;4,job_completed,1":              exitHolds,
 		jobs + "2,job_completed,1;3,job_started,1;4,job_completed,1":                exitViolated,
 		jobs + "2,job_completed,1;3,job_failed,1;4,job_started,1;5,job_completed,1": exitUsage,
 		jobs + "2,job_enqueued,2;3,queue_empty,":                                    exitViolated,

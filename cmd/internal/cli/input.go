@@ -100,6 +100,9 @@ func ReadSmall(c *cobra.Command, name string) ([]byte, error) {
 // can use open to read it a second time.
 func (in *Input) AsSource(open func(name string) (*Input, error)) split.Source {
 	s := split.Source{Name: in.Name, Text: in.Plaintext}
+	if in.Name == reports.StandardInput {
+		s.Argument = "-"
+	}
 	if in.IsFile {
 		s.Reopen = func() (*histories.Plaintext, io.Closer, error) {
 			again, err := open(in.Name)

@@ -124,7 +124,7 @@ func guessFunctionField(operations []split.Record, names []string) string {
 func (p missingParts) describe(given mapping.Mapping, sources []split.Source) string {
 	command := "stalemate check"
 	for _, s := range sources {
-		command += " " + shell.Word(s.Name)
+		command += " " + shell.Word(cmp.Or(s.Argument, s.Name))
 	}
 	if len(sources) > 1 {
 		command += " --merge"
@@ -145,7 +145,7 @@ func (p missingParts) describe(given mapping.Mapping, sources []split.Source) st
 func (f *file) withMissingParts(err error) error {
 	bad, ok := errors.AsType[*histories.InputError](err)
 	if missing := f.findMissingParts(); ok && len(missing.texts) > 0 {
-		bad.Message = fmt.Sprintf("the fields %s do not show what each record means. %s", vocab.ListFirstNames(split.FieldNames(f.raw)), missing.describe(f.Mapping, f.input.sources))
+		bad.Message = fmt.Sprintf("the fields %s do not show what each record means%s. %s", vocab.ListFirstNames(split.FieldNames(f.raw)), f.layout.UntimedHint, missing.describe(f.Mapping, f.input.sources))
 	}
 	return err
 }

@@ -45,7 +45,11 @@ func (f *file) suggestWords(unknown histories.Value) {
 			calls++
 		}
 	}
-	if returns := len(types) - calls; f.layout.FirstField("f") != "" && returns > 0 && calls <= 3*returns && returns <= 3*calls {
+	// Without another field for the function, the words are more likely to be functions.
+	hasFunction := slices.ContainsFunc(f.raw[0].Fields, func(other histories.Field) bool {
+		return other.Name != field && (cell.IsMap(other.Value) || f.BestNameForRole("f", []string{other.Name}) != "" || f.RegisterFunctionOf(other.Value) != "")
+	})
+	if returns := len(types) - calls; hasFunction && returns > 0 && calls <= 3*returns && returns <= 3*calls {
 		f.suggest("say whether each word means call, return, ok, fail or unknown, as in", mapping.Mapping{Words: words})
 	}
 }

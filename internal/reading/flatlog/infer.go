@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/histories"
@@ -252,7 +253,7 @@ func (g *flatLog) askAboutWords(unknown []Line, possible func(word string) []map
 	}
 	words := slices.Sorted(maps.Keys(first))
 	if len(words) > 0 {
-		g.LeftOut[fmt.Sprintf("lines in which %s is %s", field, cmp.Or(fmt.Sprintf("%.200s", strings.Trim(strings.Join(words, ", "), ", ")), "empty"))] += len(unknown)
+		g.LeftOut[fmt.Sprintf("lines in which %s is %s", field, listWords(words))] += len(unknown)
 	}
 	leftOut := mapping.Mapping{Functions: map[string]string{}}
 	guessed := mapping.Mapping{Functions: map[string]string{}}
@@ -274,6 +275,17 @@ func (g *flatLog) askAboutWords(unknown []Line, possible func(word string) []map
 	}
 	g.infer(leftOut)
 	g.Guessed = g.Guessed.With(guessed)
+}
+
+// listWords quotes the words that are empty or are sentences, which may have commas.
+func listWords(words []string) string {
+	words = slices.Clone(words)
+	for i, word := range words {
+		if word == "" || strings.Contains(word, " ") {
+			words[i] = strconv.Quote(word)
+		}
+	}
+	return vocab.ListFirstNames(words)
 }
 
 func withFunction(text, word, function string) mapping.Choice {

@@ -24,7 +24,9 @@ const undeliveredWord = "undelivered"
 func (g *flatLog) translateQueue(messages []message) {
 	hasAcks := slices.ContainsFunc(messages, func(m message) bool { return m.function == "ack" })
 	reportsFailure := g.failureTest()
-	hasFailed := func(m message) bool { return reportsFailure(m.Line) || lexicon.MayBeFailure(m.Word) }
+	hasFailed := func(m message) bool {
+		return reportsFailure(m.Line) || lexicon.MayBeFailure(m.Word) || (m.isSend && saysRetry(m.Word))
+	}
 	for i, m := range messages {
 		messages[i].isAcknowledged = m.isSend && !hasFailed(m) && (m.function == "ack" || !hasAcks)
 	}
@@ -73,9 +75,12 @@ func (g *flatLog) translateQueue(messages []message) {
 // last one fails unless the user says otherwise. It is needed even then, since the model is detected by it.
 func (g *flatLog) addDrains(queues map[string]string, undelivered *Line) {
 	emptyLines := slices.DeleteFunc(slices.Clone(g.lines), func(line Line) bool { return line.function != "drain" })
+	nothing := histories.Field{Name: "value", Value: histories.List()}
 	atEnd := "fail"
+	resultAtEnd := histories.Field{Name: "value"}
 	if g.MeaningOf(histories.String(undeliveredWord)) == vocab.Refused {
 		atEnd = "ok"
+		resultAtEnd = nothing
 	} else if undelivered != nil && (len(emptyLines) == 0 || compareTimes(emptyLines[len(emptyLines)-1], *undelivered) <= 0) {
 		g.addNote("a message that was never delivered may still be queued; if the queue was empty at the end, it is lost, so set %s",
 			mapping.Mapping{Words: map[string]string{undeliveredWord: "fail"}}.FormatFlags())
@@ -86,10 +91,10 @@ func (g *flatLog) addDrains(queues map[string]string, undelivered *Line) {
 	for _, queue := range slices.Sorted(maps.Keys(queues)) {
 		for _, line := range emptyLines {
 			if cmp.Or(joinKey(line, g.keyFields()), queues[queue]) == queues[queue] {
-				g.addRecord(line, textField("process", "a consumer"), textField("f", "drain"), textField("key", queue), textField("outcome", "ok"))
+				g.addRecord(line, textField("process", "a consumer"), textField("f", "drain"), textField("key", queue), nothing, textField("outcome", "ok"))
 			}
 		}
-		g.addRecord(end, textField("process", "the end of the log"), textField("f", "drain"), textField("key", queue), textField("outcome", atEnd))
+		g.addRecord(end, textField("process", "the end of the log"), textField("f", "drain"), textField("key", queue), textField("outcome", atEnd), resultAtEnd)
 	}
 }
 
@@ -101,8 +106,7 @@ func (g *flatLog) dropRetriedAttempts(messages []message) []message {
 	hasLaterStage := false
 	for _, line := range g.lines {
 		stage := vocab.StageOf(line.Word)
-		saysRetry := slices.ContainsFunc(lexicon.Words(line.Word), func(w string) bool { return slices.Contains([]string{"retry", "retrying", "requeued"}, w) })
-		if (lexicon.MayBeFailure(line.Word) || saysRetry) && stage != vocab.Sent && stage != vocab.Acknowledged {
+		if saysRetry(line.Word) || (lexicon.MayBeFailure(line.Word) && stage != vocab.Sent && stage != vocab.Acknowledged) {
 			failures[line.Get(id)] = append(failures[line.Get(id)], line)
 		}
 		hasLaterStage = hasLaterStage || (line.function == vocab.None && (stage == vocab.Handled || stage == vocab.Acknowledged))
@@ -121,6 +125,10 @@ func (g *flatLog) dropRetriedAttempts(messages []message) []message {
 		next[m.id()] = m.Line
 	}
 	return g.leaveOut(messages, "attempts that failed and were retried", func(m message) bool { return isRetried[m.place()] })
+}
+
+func saysRetry(word string) bool {
+	return slices.ContainsFunc(lexicon.Words(word), func(w string) bool { return w == "retry" || w == "retrying" || w == "requeued" })
 }
 
 // timeAfter returns a slightly later time in the same form, since operations with equal times count as concurrent.

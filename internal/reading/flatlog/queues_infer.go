@@ -26,16 +26,18 @@ func (g *flatLog) isQueueLog(mayBeOneSide bool) bool {
 	field := g.findStageField()
 	otherField := g.findWordField(isOtherOperation)
 	_, isCallGiven := g.Fields["call"]
+	hasOwnNames := slices.Contains(g.names, "process") && slices.Contains(g.names, "type")
+	hasOffsets := g.findField("version", "offset") != ""
 	var sends, receives, others int
 	for _, line := range g.lines {
 		word := g.renamedWord(line.Get(field))
-		if (len(g.times) > 1 || isCallGiven) && slices.Contains([]string{"enqueue", "dequeue", "push", "pop"}, vocab.Fold(word)) {
+		if (len(g.times) > 1 || isCallGiven || hasOwnNames) && slices.Contains([]string{"enqueue", "dequeue", "push", "pop"}, vocab.Fold(word)) {
 			return false // these are the operations of a model already
 		}
 		switch stage := vocab.StageOf(word); {
 		case isOtherOperation(g.foldedFunction(line.Get(otherField))):
 			others++
-		case stage == vocab.Sent:
+		case stage == vocab.Sent || (hasOffsets && saysDelivered(word)):
 			sends++
 		case stage != 0:
 			receives++
@@ -44,6 +46,8 @@ func (g *flatLog) isQueueLog(mayBeOneSide bool) bool {
 	hasBothSides := (sends > 0 && receives > 0) || (mayBeOneSide && sends+receives > 0 && len(g.findIDFields()) > 0)
 	return hasBothSides && 4*others < sends+receives
 }
+
+func saysDelivered(word string) bool { return slices.Contains(lexicon.Words(word), "delivered") }
 
 func isOtherOperation(word string) bool {
 	return vocab.StageOf(word) == 0 && (vocab.RegisterFunction(word) != "" || functions.Named(word).Known())
@@ -60,7 +64,7 @@ func (g *flatLog) inferDeliveryReports() {
 		case lexicon.MayBeFailure(word):
 		case stage == vocab.Sent:
 			return
-		case slices.Contains(lexicon.Words(word), "delivered"):
+		case saysDelivered(word):
 			reports.Functions[line.Word] = "send"
 		default:
 			hasReceives = hasReceives || stage == vocab.Delivered || stage == vocab.Handled

@@ -27,6 +27,8 @@ import (
 var (
 	// threePairs matches a line with at least three pairs in a row.
 	threePairs = regexp.MustCompile(`(^|\s)([\w.@-]+=("(\\.|[^"\\\n])*"|[^\s"]*)\s+){2}[\w.@-]+=`)
+	// onlyPairs does not match a sentence with a pair in it, such as those in the logs of Kafka's servers.
+	onlyPairs = regexp.MustCompile(`^([\w.@-]+=("(\\.|[^"\\])*"|[^\s"=]*)( +|$))+$`)
 	// unnamedPrefix matches the time, the level, the thread and the message at the beginning of such a line.
 	unnamedPrefix = regexp.MustCompile(`^(?:\[?(\d{4}[/-]\d\d[/-]\d\d[ T]\d\d:\d\d:\d\d[^\s\]]*)\]? +)?` +
 		`(?:\[?(DEBUG|INFO|WARN|WARNING|ERROR)\]? +)?(?:\[([^\s\]=]+)\] +)?((?:[^\s=]+(?: +|$))*)`)
@@ -70,12 +72,15 @@ func styleOfLogfmt(head []byte) logfmtStyle {
 		}
 		lines++
 		unnamed, rest := cutUnnamed(text, nil)
-		if (len(unnamed) > 0 || !bytes.ContainsAny(text[:1], `{[("`)) && threePairs.Match(text) {
+		endsInPairs := len(unnamed) > 0 && onlyPairs.Match(rest)
+		if (endsInPairs || !bytes.ContainsAny(text[:1], `{[("`)) && threePairs.Match(text) {
 			withPairs++
 		}
 		if len(unnamed) > 0 {
 			messages++
-			messagesWithPair += min(len(rest), 1)
+		}
+		if endsInPairs {
+			messagesWithPair++
 		}
 	}
 	switch {

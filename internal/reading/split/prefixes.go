@@ -30,6 +30,7 @@ const (
 var (
 	// testProgress matches what go test prints between the lines of a test.
 	testProgress = regexp.MustCompile(`^\s*(=== (RUN|PAUSE|CONT|NAME)|--- (PASS|FAIL|SKIP):) `)
+	endsInPair   = regexp.MustCompile(`=(".*"|\S*)\s*$`)
 	firstPair    = regexp.MustCompile(`^[\w.@-]+=\S`)
 	rowOfTable   = regexp.MustCompile(`^[^|]*([,;\t]\S[^|]*){2}$`)
 )
@@ -66,7 +67,7 @@ func findCollectedSyntax(head []byte) (syntax lineSyntax) {
 		found := syntaxOfLine(rest)
 		// A time before pairs is the program's own, unless the pairs have another.
 		isOwnTime := len(parts) == 1 && parts[0].Kind == "time" && !hasOwnTime(rest)
-		if found == plainLine || (found == pairsLine && (isOwnTime || !strings.Contains(rest, "="))) {
+		if found == plainLine || (found == pairsLine && (isOwnTime || !endsInPair.MatchString(rest))) {
 			continue
 		}
 		weights[found]++

@@ -14,7 +14,9 @@ import (
 // Source is one file of a history.
 type Source struct {
 	Name string
-	Text *histories.Plaintext
+	// Argument is what a command line calls the file, if that is not its name.
+	Argument string
+	Text     *histories.Plaintext
 	// Reopen returns the text once more, and what to close after it. It is nil for a pipe, whose text is
 	// then kept in memory if it may be needed again.
 	Reopen func() (*histories.Plaintext, io.Closer, error)
