@@ -21,6 +21,7 @@ const shellWord = `(?:'[^']*'|\\.|[^\s';)])+`
 var (
 	// advisedFlags matches the flags on a line of their own, at the end of a command, or after a word such as "set".
 	advisedFlags  = regexp.MustCompile(`(?m)(?:^ {4}|^  stalemate check \S+(?: --merge)? |\b(?:set|add|with|as in) )((?:--[a-z-]+(?:[ =]` + shellWord + `)?(?: |$|[;)]))*--[a-z-]+(?:[ =]` + shellWord + `)?)`)
+	offersNames   = regexp.MustCompile(`candidates: |NAME is one of |, found [^;]*; name`)
 	quotedOrPlain = regexp.MustCompile(`(?:'[^']*'|\S)+`)
 	// flagsOfReading say how to read a file. Other flags change what is required of it.
 	flagsOfReading = []string{"--field", "--function", "--word", "--returns", "--ignore", "--skip", "--time-unit", "--duration-unit", "--leader-per", "--offset-reset", "--order", "--keyed"}
@@ -70,6 +71,9 @@ func followAdviceOnFiles(t *testing.T, files []string) {
 	for _, file := range files {
 		args := []string{"check", file, "--timeout", "20s"}
 		out, code := stalemate(t, "", args...)
+		if code == exitUsage && strings.Contains(out, "=NAME") && !offersNames.MatchString(out) {
+			t.Errorf("%s: the refusal asks for a name, and offers none:\n%s", file, out)
+		}
 		if (code != exitUsage && code != exitUndecided) || len(adviceIn(out)) == 0 {
 			continue
 		}

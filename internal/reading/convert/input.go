@@ -187,6 +187,7 @@ func (in *input) untilSettled(o Options, pass func(*reading) error) (r *reading,
 func (in *input) newDirectReading(o Options) *reading {
 	r := in.newReading(o)
 	r.unread = in.head.unread
+	r.lastFile = in.head.lastFile
 	r.FormatName = in.head.FormatName
 	r.Survey.Written = in.head.Survey.Written // only events with further fields are going to be surveyed
 	r.notes = slices.Clone(in.head.notes)

@@ -14,6 +14,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
 	"github.com/stalemate-io/stalemate/internal/reading/split"
 	"github.com/stalemate-io/stalemate/internal/reading/vocab"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
 )
@@ -51,7 +52,7 @@ func (f *file) findMissingParts() (missing missingParts) {
 	// add names the field if only one fits, and otherwise offers those that do.
 	add := func(text, role string, fits func(histories.Value) bool) {
 		candidates := vocab.FilterNames(names, func(name string) bool {
-			hasRole := slices.ContainsFunc([]string{"f", "key", "process", "time", "call", "return", "duration", "node"}, func(role string) bool { return m.BestNameForRole(role, outer) == name })
+			hasRole := slices.ContainsFunc([]string{"f", "key", "value", "process", "time", "call", "return", "duration", "node"}, func(role string) bool { return m.BestNameForRole(role, outer) == name })
 			values := split.ValuesIn(operations, name)
 			return !hasRole && !missing.flags.AssignsRoleTo(name) && len(values) > 0 && !slices.ContainsFunc(values, func(v histories.Value) bool { return !fits(v) })
 		})
@@ -111,6 +112,15 @@ func (f *file) findMissingParts() (missing missingParts) {
 	return missing
 }
 
+// listCandidates lists the fields without a role, after a message that asks for a name. f may be nil.
+func (f *file) listCandidates() string {
+	if f == nil || f.cols == nil {
+		return ""
+	}
+	free := vocab.FilterNames(slices.Sorted(maps.Keys(f.cols.ByName)), func(name string) bool { return f.cols.ByName[name].Idle })
+	return " (candidates: " + vocab.ListFirstNames(free) + ")"
+}
+
 // guessFunctionField returns a field with a name such as query, for advice. It returns "" if there is none.
 func guessFunctionField(operations []split.Record, names []string) string {
 	return cmp.Or(vocab.FilterNames(names, func(name string) bool {
@@ -145,7 +155,10 @@ func (p missingParts) describe(given mapping.Mapping, sources []split.Source) st
 func (f *file) withMissingParts(err error) error {
 	bad, ok := errors.AsType[*histories.InputError](err)
 	if missing := f.findMissingParts(); ok && len(missing.texts) > 0 {
-		bad.Message = fmt.Sprintf("the fields %s do not show what each record means%s. %s", vocab.ListFirstNames(split.FieldNames(f.raw)), f.layout.UntimedHint, missing.describe(f.Mapping, f.input.sources))
+		bad.Message = fmt.Sprintf("the fields %s do not show what each record means. %s", vocab.ListFirstNames(split.FieldNames(f.raw)), missing.describe(f.Mapping, f.input.sources))
+		if hint, hasHint := strings.CutPrefix(f.layout.UntimedHint, "; "); hasHint {
+			bad.Message += "\n" + english.Capitalized(hint)
+		}
 	}
 	return err
 }

@@ -132,7 +132,7 @@ func (f *file) setCallValue(call *timeline.Item) error {
 		f.zeroAsNil = !c.Get(layout.ExpectedRole).IsNil()
 		call.Value = histories.List(f.values.ExpectedValue(c.Get(layout.ExpectedRole)), f.values.WrittenValue(name, cmp.Or(c.Get(layout.NewRole), call.Value)))
 	case name == "cas" && !l.Explicit && call.Value.Kind() != histories.ListKind:
-		return errors.New("expected a cas to have the pair [expected new] as its value, or a field such as expected; name that with --field expected=NAME")
+		return errors.New("expected a cas to have the pair [expected new] as its value, or a field such as expected; name that with --field expected=NAME" + f.listCandidates())
 	case name == "write":
 		call.Value = f.values.WrittenValue(name, cmp.Or(call.Value, c.Get(layout.NewRole)))
 		if c.HasRole(layout.ConditionRole) || c.HasRole(layout.ExpectedRole) {

@@ -70,6 +70,7 @@ func probeHead(o Options, head []byte) (r *reading, events int) {
 		return r, 0
 	}
 	f := &file{reading: r}
+	r.lastFile = f
 	r.unread = f.readSource(split.Text{Plaintext: plain, IsCut: plain.Cut})
 	if f.layout == nil {
 		_ = f.startConverting(false)
@@ -98,7 +99,7 @@ func (r *reading) withFlagAdvice(err error) error {
 		syntax.File = bad.File
 		return syntax
 	case bad.Code == histories.CodeNoProcess:
-		bad.Message += "; if another field has it, set --field process=NAME"
+		bad.Message += "; if another field has it, set --field process=NAME" + r.lastFile.listCandidates()
 	case bad.Code == histories.CodeNotKeyed && r.Keyed == nil:
 		bad.Message += "; if the values have no keys, set --keyed=false"
 	case bad.Code == histories.CodeJoined:

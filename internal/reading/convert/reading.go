@@ -172,6 +172,7 @@ func (r *reading) readEvents(sources []split.Source) error {
 	var flatLogs []*file
 	for i := range sources {
 		f := &file{reading: r, name: sources[i].Name, number: i}
+		r.lastFile = f
 		err := sources[i].WithText(f.readSource)
 		if err == nil || errors.Is(err, errEnough) {
 			err = f.finishFile()
@@ -182,7 +183,6 @@ func (r *reading) readEvents(sources []split.Source) error {
 		if f.logKind != flatlog.NotFlat {
 			flatLogs = append(flatLogs, f)
 		}
-		r.lastFile = f
 	}
 	if len(flatLogs) > 0 {
 		if err := r.convertFlatLogs(flatLogs); err != nil {
@@ -251,7 +251,7 @@ func (r *reading) buildHistory(read func() error) (*histories.History, error) {
 	}
 	if write.F != "" && !valued {
 		r.lacking = r.lastFile
-		return nil, write.Errorf("expected a value, but no write has one; name its field with --field value=NAME")
+		return nil, write.Errorf("expected a value, but no write has one; name its field with --field value=NAME%s", r.lastFile.listCandidates())
 	}
 	h, err := b.History()
 	if err != nil {

@@ -19,7 +19,8 @@ func (g *flatLog) translateLocks() error {
 	trace := g.traceLocks(g.holdsRoles(word))
 	if len(trace.instances) < 2 || len(trace.changes) == 0 {
 		return g.lines[0].errorf("expected lines of several instances in this log of a lock or an election, found %d; "+
-			"if each instance has its own log, give them all with --merge; if a field names them, set --field node=NAME", len(trace.instances))
+			"if each instance has its own log, give them all with --merge; if a field names them, set --field node=NAME (candidates: %s)",
+			len(trace.instances), vocab.ListFirstNames(vocab.FilterNames(g.names, g.isFree)))
 	}
 	g.LeftOut["attempts that report a failure"] += trace.failedTakes
 	g.LeftOut["lines that the mapping leaves out, or without a word"] += trace.skipped

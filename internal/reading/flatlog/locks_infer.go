@@ -115,7 +115,7 @@ func (g *flatLog) findInstanceField() string {
 	})
 	// In a table of polled roles, a thread or a client is the poller.
 	isPolled := func(name string) bool {
-		return !vocab.IsCalled(name, "thread", "threadid", "threadname", "client", "clientid")
+		return !vocab.IsCalled(name, "thread", "threadid", "client", "clientid")
 	}
 	if polled := vocab.FilterNames(candidates, isPolled); len(polled) > 0 && !vocab.IsCalled(polled[0], "pid", "id") && g.holdsRoles(g.fieldOf("f")) {
 		candidates = polled

@@ -11,7 +11,7 @@ import (
 
 // Roles lists the folded names under which each part of a record is found, the best first.
 var Roles = map[string][]string{
-	"process":   {"process", "client", "clientid", "processid", "thread", "threadid", "threadname", "worker", "workerid", "vu"},
+	"process":   {"process", "client", "clientid", "processid", "thread", "threadid", "worker", "workerid", "vu"},
 	"type":      {"type", "kind", "event", "eventtype", "outcome", "status", "ok", "success"},
 	"outcome":   {"outcome", "status", "ok", "success", "succeeded", "type", "kind", "code", "swapped", "applied"},
 	"id":        {"id", "opid", "operationid", "callid", "requestid"},

@@ -234,7 +234,7 @@ func Detect(m mapping.Mapping, raw, late []split.Record) (*Layout, *Sample, erro
 	case len(others) > 0:
 		l.UntimedHint = fmt.Sprintf("; only read, write, cas and delete need no invokes, and the file has %.40q", others[0])
 	case len(unknown) > 0:
-		l.UntimedHint = fmt.Sprintf("; if the file has neither invokes nor times, set %.300s and a level such as --require causal", mapping.Mapping{Ignore: unknown}.FormatFlags())
+		l.UntimedHint = fmt.Sprintf("; if the file has neither invokes nor times, check a weaker level without real time: set %.300s --require causal", mapping.Mapping{Ignore: unknown}.FormatFlags())
 	default:
 		return untimed, rows, nil
 	}
