@@ -153,6 +153,40 @@ func TestACollectorChangesNoAnswer(t *testing.T) {
 	}
 }
 
+func TestThePartsOfAPrefixAreOnlyCandidates(t *testing.T) {
+	t.Parallel()
+	// Both containers have a worker 1. That does not make them servers.
+	const requests = `a  | time=2026-03-02T10:00:01Z worker=1 op=put key=k value=1 took=1ms
+b  | time=2026-03-02T10:00:02Z worker=1 op=put key=k value=2 took=1ms
+a  | time=2026-03-02T10:00:03Z worker=1 op=get key=k value=1 took=1ms
+`
+	if out, code := stalemate(t, requests, "check", "-"); code != exitViolated || strings.Contains(out, "a served") {
+		t.Errorf("exit code %d:\n%s", code, out)
+	}
+	// The holders overlap by their own clocks, and not by the collector's.
+	const lock = `[pod/a/main] 2026-03-02T10:00:00.1Z ts=2026-03-02T10:00:00Z event=acquired
+[pod/a/main] 2026-03-02T10:00:05.1Z ts=2026-03-02T10:00:05Z event=released
+[pod/b/main] 2026-03-02T10:00:06.1Z ts=2026-03-02T10:00:04Z event=acquired
+[pod/b/main] 2026-03-02T10:00:09.1Z ts=2026-03-02T10:00:09Z event=released
+`
+	for flags, want := range map[string]int{"": exitUsage, "--ignore collector_time": exitViolated, "--field time=collector_time": exitHolds} {
+		if out, code := stalemate(t, lock, strings.Fields("check - "+flags)...); code != want {
+			t.Errorf("%s: exit code %d:\n%s", flags, code, out)
+		}
+	}
+}
+
+func TestAGroupInSeveralFilesDoesNotPassAsOneConsumer(t *testing.T) {
+	t.Parallel()
+	const header = "ts_ms,event,group,offset,value\n"
+	dir := folderWith(t, map[string]string{"p.csv": header + "1,produce,,0,a\n", "c1.csv": header + "2,consume,g,0,a\n", "c2.csv": header + "3,consume,g,0,a\n"})
+	for flags, want := range map[string]int{"": exitHolds, "--field process=group": exitUndecided} {
+		if out, code := stalemate(t, "", append([]string{"check", dir, "--merge"}, strings.Fields(flags)...)...); code != want {
+			t.Errorf("%s: exit code %d:\n%s", flags, code, out)
+		}
+	}
+}
+
 func TestALastLineThatIsCutOffGetsAWarning(t *testing.T) {
 	t.Parallel()
 	for _, format := range []struct{ head, line string }{

@@ -32,6 +32,7 @@ type file struct {
 	raw            []split.Record // the first ones
 	comma          rune           // between the columns of CSV
 	isTable, isEDN bool
+	isCollected    bool
 	found          mapping.Mapping // what their values showed, beyond their names
 	// inferred is what their values showed before the layout was detected; see InferRegisterWords.
 	inferred mapping.Mapping
@@ -104,6 +105,7 @@ func (f *file) adoptSyntax(s split.Syntax) {
 	f.comma = s.Comma
 	f.isTable = s.Comma != 0 || s.IsLogfmt
 	f.isEDN = s.IsEDN
+	f.isCollected = s.IsCollected
 	f.changed = f.changed || s.IsForeign
 	f.untimed = f.untimed || s.IsUntimed
 	if s.Note != "" {
@@ -297,7 +299,7 @@ func (f *file) layoutMapping() mapping.Mapping {
 	if f.isTranslated {
 		return f.inferred
 	}
-	return f.inferred.With(f.found).With(f.Mapping).With(mapping.Mapping{ConstantLabel: f.input.constantLabel})
+	return f.inferred.With(f.found).With(f.Mapping).With(mapping.Mapping{ConstantLabel: f.input.constantLabel, IsCollected: f.isCollected})
 }
 
 func (f *file) adoptLayout(l *layout.Layout, s *layout.Sample) {

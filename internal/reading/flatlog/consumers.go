@@ -153,6 +153,7 @@ func (g *flatLog) noteSharedMessages(messages []message) {
 func (g *flatLog) assignSessions(messages []message) {
 	type position struct{ reader, log string }
 	offsets := map[position]int64{}
+	files := map[position]string{}
 	lastReader := map[position]string{} // by group and log
 	generations := map[string]int{}
 	rebalances := 0
@@ -170,12 +171,15 @@ func (g *flatLog) assignSessions(messages []message) {
 		case m.isSend && isUnnamed && offset <= previous: // there may be several producers
 			generations[name]++
 		case m.isSend:
+		case offset <= previous && files[position{name, m.log}] != m.File && g.given.Fields["process"] != "" && len(g.Inconclusive) == 0:
+			g.addDoubt("%s goes back in line %d of %s, but a client is followed only within one file; join its files into one", name, m.Line.Line, m.File)
 		case offset > previous+1 && lastReader[position{m.group, m.log}] != name:
 			generations[name]++
 			rebalances++
 		}
 		if hasOffset {
 			offsets[position{name, m.log}] = offset
+			files[position{name, m.log}] = m.File
 		}
 		if !m.isSend {
 			lastReader[position{m.group, m.log}] = name

@@ -125,7 +125,7 @@ type column struct {
 // freeColumns returns the free fields that could be a part of a name: nearly all lines have them, and they vary.
 func (g *flatLog) freeColumns(lines []Line) (columns []column) {
 	for _, name := range g.names {
-		if !g.isFree(name) || vocab.IsMeasurement(name) {
+		if !g.isFree(name) || vocab.IsMeasurement(name) || name == vocab.CollectorTime {
 			continue
 		}
 		c := column{name: name, counts: map[string]int{}}
@@ -241,6 +241,14 @@ func (g *flatLog) askAboutColumn(c column, example Line, choices []mapping.Choic
 		ID: "field " + c.name, Field: c.name, Text: "it is not clear what the field " + c.name + " means", IsAboutRole: true,
 		Example: example.example(), Choices: append([]mapping.Choice{ignore}, choices...),
 	})
+}
+
+// askAboutCollectorTime offers the time of a line's prefix in place of its own, unless that has only whole seconds.
+func (g *flatLog) askAboutCollectorTime() {
+	const name = vocab.CollectorTime
+	if len(g.times) == 1 && g.isFree(name) && g.given.Fields["time"] == "" && strings.Contains(cell.Word(g.lines[0].Get(name)), ".") {
+		g.askAboutColumn(column{name: name}, g.lines[0], []mapping.Choice{{Text: "it is the time", Mapping: withFields("time", name), Support: mapping.WeakExcuse, MayNotFit: true}})
+	}
 }
 
 // askAboutWords leaves out the lines with some words, and asks about each word for which possible returns choices.

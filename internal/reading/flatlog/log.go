@@ -118,6 +118,7 @@ func Translate(kind Kind, o Options, lines []Line) (*Translation, error) {
 			return nil, err
 		}
 	}
+	g.askAboutCollectorTime()
 	for _, role := range []string{"call", "return", "time", "duration"} {
 		if name, isGiven := g.given.Fields[role]; isGiven {
 			g.RecordMapping = g.RecordMapping.With(mapping.Mapping{Fields: map[string]string{role: name}})

@@ -77,7 +77,9 @@ func (g *flatLog) translateMessages() error {
 	if err := g.errIfSentTwice(messages); err != nil {
 		return err
 	}
-	g.declareTopics(messages)
+	if g.fieldOf("value") != g.fieldOf("version") {
+		g.declareTopics(messages)
+	}
 	outcomes := vocab.FilterNames(g.names, func(name string) bool { return g.Roles[name] == "outcome" })
 	g.RecordMapping = g.RecordMapping.With(mapping.Mapping{Words: g.Words, Ignore: vocab.FilterNames(outcomes, func(name string) bool {
 		return mapping.HasRelation(g.Ignore, name, mapping.Same)
@@ -121,6 +123,9 @@ func (g *flatLog) parseMessages() (messages []message, err error) {
 		}
 		if n, ok := parseCount(line.Get(offset)); ok {
 			m.offset = histories.Int(n)
+		}
+		if text, isText := m.value.AsString(); isText && text != "" && offset == "" { // one side may log an id as a number
+			m.value = cell.Parse(text)
 		}
 		m.lacksPartition = slices.ContainsFunc(logs, func(name string) bool { return cell.Word(line.Get(name)) == "" })
 		m.isAcknowledged = m.isSend && (!m.offset.IsNil() || line.function == "ack" || line.function == "acked")

@@ -35,7 +35,7 @@ func (g *flatLog) dropOlderMessages(messages []message) []message {
 		if first, isKnown := firstOffset[m.log]; m.isSend && hasOffset && (!isKnown || offset < first) {
 			firstOffset[m.log] = offset
 		}
-		wasSent[m.value] = wasSent[m.value] || m.isSend
+		wasSent[m.value] = wasSent[m.value] || (m.isSend && g.fieldOf("value") != g.fieldOf("version")) // other logs have the same offsets
 		producers[m.File] = producers[m.File] || m.isSend
 		isVerifiable = isVerifiable || m.isVerifiable()
 	}
@@ -186,7 +186,7 @@ func (g *flatLog) declareTopics(messages []message) {
 		}
 	}
 	for _, topic := range slices.Sorted(maps.Keys(logsOf)) {
-		if countsInEach[topic] || g.fieldOf("value") == g.fieldOf("version") {
+		if countsInEach[topic] {
 			g.addNote("partitions begin with the same value, so the answer assumes that %s identifies a message only within its partition", g.fieldOf("value"))
 			continue
 		}

@@ -154,7 +154,7 @@ func (g *flatLog) inferStages() {
 	}
 	var deliveries, laterStages []*stageWord
 	for _, w := range words {
-		isLater := 2*w.afterReceive > w.lines && g.given.Functions[w.Word] == "" && !slices.Contains(lexicon.Words(w.Word), "redelivered")
+		isLater := 2*w.afterReceive > w.lines && g.given.Functions[w.Word] == "" && !vocab.SaysRedelivery(w.Word)
 		switch {
 		case w.stage == vocab.Sent:
 			meant[w.Word] = "send"

@@ -59,6 +59,8 @@ type Mapping struct {
 	ChosenClockError time.Duration `yaml:"-"`
 	// ConstantLabel is a field that looks like the node but has only one value, for the detection of a layout.
 	ConstantLabel string `yaml:"-"`
+	// IsCollected is set if the lines may come from several programs, each of which numbers its clients.
+	IsCollected bool `yaml:"-"`
 	// KnowsVerbs is set if words such as SELECT are functions of registers. Only InferRegisterWords sets it.
 	KnowsVerbs bool `yaml:"-"`
 	// Consulted receives the keys of the Words that were found. It may be nil.
@@ -133,7 +135,7 @@ func (m Mapping) With(other Mapping) Mapping {
 		TimeUnit: cmp.Or(other.TimeUnit, m.TimeUnit), ChosenInitial: cmp.Or(other.ChosenInitial, m.ChosenInitial), ChosenKeyed: cmp.Or(other.ChosenKeyed, m.ChosenKeyed),
 		ChosenOrder: cmp.Or(other.ChosenOrder, m.ChosenOrder), ChosenClockError: cmp.Or(other.ChosenClockError, m.ChosenClockError),
 		DurationUnit: cmp.Or(other.DurationUnit, m.DurationUnit), LeaderPer: cmp.Or(other.LeaderPer, m.LeaderPer), OffsetReset: cmp.Or(other.OffsetReset, m.OffsetReset),
-		KnowsVerbs: m.KnowsVerbs || other.KnowsVerbs, ConstantLabel: cmp.Or(other.ConstantLabel, m.ConstantLabel),
+		IsCollected: m.IsCollected || other.IsCollected, KnowsVerbs: m.KnowsVerbs || other.KnowsVerbs, ConstantLabel: cmp.Or(other.ConstantLabel, m.ConstantLabel),
 	}
 }
 

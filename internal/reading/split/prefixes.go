@@ -53,15 +53,20 @@ func syntaxOfLine(line string) lineSyntax {
 // output. Compose mixes the lines of all containers, so those that name a request decide.
 func findCollectedSyntax(head []byte) (syntax lineSyntax) {
 	const weightOfRequest = 1000
+	const maxUnprefixedLines = 100
 	if bytes.HasPrefix(head, []byte("{")) {
 		return plainLine
 	}
 	var weights [rowLine + 1]int
 	isTestOutput := false
+	unprefixed := 0
 	for line := range strings.Lines(string(head)) {
 		isTestOutput = isTestOutput || testProgress.MatchString(line)
 		parts, rest, hasPrefix := logprefix.Cut(line)
 		if !hasPrefix && !isTestOutput {
+			if unprefixed++; unprefixed == maxUnprefixedLines {
+				break
+			}
 			continue
 		}
 		found := syntaxOfLine(rest)
@@ -173,6 +178,7 @@ func (s Splitter) splitCollected(t Text) (summary Summary, err error) {
 	inner.Take = func(rec Record) error { return s.Take(filter.withPrefix(rec)) }
 	inner.Begin = func(found Syntax) {
 		found.IsForeign = true
+		found.IsCollected = true
 		s.Begin(found)
 	}
 	summary, err = inner.splitByFormat(t)

@@ -44,6 +44,8 @@ type Syntax struct {
 	IsEDN, IsLogfmt bool
 	// IsForeign is set if package histories alone would not find the records.
 	IsForeign bool
+	// IsCollected is set if a collector has put a prefix before each line.
+	IsCollected bool
 	// IsUntimed is set if the format has no invokes.
 	IsUntimed bool
 	// Note describes the format to the user. It may be empty.

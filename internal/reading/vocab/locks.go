@@ -57,7 +57,7 @@ func FoldLockWord(text string) string {
 			found = append(found, short)
 		}
 	}
-	if len(found) == 0 || slices.ContainsFunc(found, func(word string) bool { return LockEvents[word] != LockEvents[found[0]] }) {
+	if len(found) == 0 || (LockEvents[found[0]] == TakesLead && isContending(text)) || slices.ContainsFunc(found, func(word string) bool { return LockEvents[word] != LockEvents[found[0]] }) {
 		return folded
 	}
 	return found[0]
@@ -66,6 +66,10 @@ func FoldLockWord(text string) string {
 // SaysNotHolding reports whether a word of a lock's log is one of an instance that has no lock, such as "waiting"
 // or "acquire_failed".
 func SaysNotHolding(word string) bool {
+	return IsAboutLifecycle(word) || isContending(word)
+}
+
+func isContending(text string) bool {
 	contending := strings.Fields("wait waiting try trying attempt attempting retry retrying acquiring campaign campaigning restart restarted")
-	return IsAboutLifecycle(word) || lexicon.MayBeFailure(word) || hasAnyWord(word, contending)
+	return lexicon.MayBeFailure(text) || hasAnyWord(text, contending)
 }

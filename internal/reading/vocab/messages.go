@@ -44,3 +44,8 @@ func StageOf(text string) Stage {
 	}
 	return 0
 }
+
+// SaysRedelivery reports whether a text is about a further delivery, and not about a later stage of the first.
+func SaysRedelivery(text string) bool {
+	return hasAnyWord(text, strings.Fields("redelivered redelivery again duplicate"))
+}

@@ -59,7 +59,7 @@ func (l *Layout) findHostOfServer(operations []split.Record, candidates []string
 			if !vocab.IsCalled(name, usual) {
 				continue
 			}
-			if areListeningAddresses(split.ValuesIn(operations, name)) || (!mayBeKey && (l.someClientChanges(operations, name) || goesWithRoles(operations, name))) {
+			if areListeningAddresses(split.ValuesIn(operations, name)) || (!mayBeKey && ((!l.IsCollected && l.someClientChanges(operations, name)) || goesWithRoles(operations, name))) {
 				return name
 			}
 		}
