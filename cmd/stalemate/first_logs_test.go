@@ -155,12 +155,13 @@ func TestACollectorChangesNoAnswer(t *testing.T) {
 
 func TestThePartsOfAPrefixAreOnlyCandidates(t *testing.T) {
 	t.Parallel()
-	// Both containers have a worker 1. That does not make them servers.
+	// Both containers have a worker 1. These are two clients, and the containers are no servers.
 	const requests = `a  | time=2026-03-02T10:00:01Z worker=1 op=put key=k value=1 took=1ms
 b  | time=2026-03-02T10:00:02Z worker=1 op=put key=k value=2 took=1ms
-a  | time=2026-03-02T10:00:03Z worker=1 op=get key=k value=1 took=1ms
+b  | time=2026-03-02T10:00:03Z worker=1 op=get key=k value=2 took=1ms
+a  | time=2026-03-02T10:00:04Z worker=1 op=get key=k value=1 took=1ms
 `
-	if out, code := stalemate(t, requests, "check", "-"); code != exitViolated || strings.Contains(out, "a served") {
+	if out, code := stalemate(t, requests, "check", "-"); code != exitViolated || !strings.Contains(out, "the system served stale reads") {
 		t.Errorf("exit code %d:\n%s", code, out)
 	}
 	// The holders overlap by their own clocks, and not by the collector's.

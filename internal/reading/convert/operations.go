@@ -81,6 +81,9 @@ func (f *file) beginOperation() (isWanted bool, err error) {
 	if err := f.setEventOrigin(&call.Event); err != nil {
 		return false, err
 	}
+	if f.layout.IsCollected {
+		f.qualifyClient(&call.Process)
+	}
 	call.Type = histories.Invoke
 	call.F = f.currentFunction()
 	call.Value = f.cols.Get(layout.ValueRole)
@@ -95,6 +98,15 @@ func (f *file) beginOperation() (isWanted bool, err error) {
 	}
 	done.F = call.F
 	return true, nil
+}
+
+// qualifyClient adds the pod or container to the name of a client, since each program has its own worker 1. If the
+// field has a role, for example because servers wrote the log, the client stays as it is.
+func (f *file) qualifyClient(client *histories.Process) {
+	source := cmp.Or(f.cols.ByName["pod"], f.cols.ByName["container"])
+	if source != nil && source.Idle && source.Row == f.cols.Row && *client != cell.Nobody && !layout.IsOfFaults(f.cols) {
+		*client = histories.Process{Name: cell.Word(source.Value) + "/" + client.String()}
+	}
 }
 
 // unmappedFunctionReason says why the operation of the record is left out, if the mapping has none for its function.

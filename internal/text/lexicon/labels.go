@@ -4,7 +4,7 @@ import "slices"
 
 var (
 	machineWords = newVocabulary(`server host hostname node replica leader endpoint addr address port peer member target`)
-	settingWords = newVocabulary(`region zone az rack env shard partition client thread worker session conn connection trace span request req txn tx`)
+	settingWords = newVocabulary(`pod container region zone az rack env shard partition client thread worker session conn connection trace span request req txn tx`)
 )
 
 // subjectOf returns the word that says what a name is about: trace in parent_trace_id.
