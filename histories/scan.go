@@ -136,12 +136,12 @@ func (r *jsonRecords) readObject(p *jsonParser, outer *fieldNode) error {
 		case len(r.fields) >= mostFields:
 			return p.fail("expected a record with at most %d fields, found more", mostFields)
 		case firstByte == '{' && r.shouldFlatten(p, field):
-			r.fields = append(r.fields, Field{field.path, Value{kind: MapKind, text: "{}"}})
+			r.addField(field.path, Value{kind: MapKind, text: "{}"})
 			if err := r.readObject(p, field); err != nil {
 				return err
 			}
 		case firstByte == '"' && p.skipString(field.lastString):
-			r.fields = append(r.fields, Field{field.path, Value{kind: StringKind, text: field.lastString}})
+			r.addField(field.path, Value{kind: StringKind, text: field.lastString})
 		default:
 			start := p.pos
 			v, err := p.parseValueFast(firstByte)
@@ -151,11 +151,21 @@ func (r *jsonRecords) readObject(p *jsonParser, outer *fieldNode) error {
 			if v.kind == StringKind && p.pos-start == len(v.text)+len(`""`) && len(v.text) <= longestInterned {
 				field.lastString = v.text
 			}
-			r.fields = append(r.fields, Field{field.path, v})
+			r.addField(field.path, v)
 		}
 		field.lastAttempt = r.attempt
 		prediction = &field.next
 	}
+}
+
+// addField fills the new field in place. Appending a literal copies it through the stack, which stalls the processor.
+func (r *jsonRecords) addField(name string, v Value) {
+	r.fields = append(r.fields, Field{})
+	f := &r.fields[len(r.fields)-1]
+	f.Name = name
+	f.Value.kind = v.kind
+	f.Value.num = v.num
+	f.Value.text = v.text
 }
 
 // shouldFlatten reports whether the entries of the object at p's position become fields of the

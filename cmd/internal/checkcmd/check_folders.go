@@ -102,7 +102,7 @@ func (f *checkFlags) areKafkaLogs(in *inputs, args []string) bool {
 		}
 		return in.isHistory(name)
 	}
-	return slices.ContainsFunc(args, hasLogs) && !slices.ContainsFunc(args, hasHistory)
+	return !slices.ContainsFunc(args, hasHistory) && slices.ContainsFunc(args, hasLogs)
 }
 
 // judgeFoundLogs analyzes all Kafka logs that the arguments name or contain, as one cluster. The

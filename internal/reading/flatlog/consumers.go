@@ -85,6 +85,9 @@ func (g *flatLog) findGroupsWithGaps(messages []message) map[subscription]int64 
 // take it as enough that anybody got the message.
 func (g *flatLog) separateGroupsWithGaps(messages []message) (separated []message) {
 	withGaps := g.findGroupsWithGaps(messages)
+	if len(withGaps) == 0 {
+		return messages
+	}
 	subscriptions := slices.SortedFunc(maps.Keys(withGaps), func(a, b subscription) int { return cmp.Compare(a.group, b.group) })
 	for _, m := range messages {
 		if _, hasGap := withGaps[subscription{m.group, m.log}]; m.isSend || !hasGap {

@@ -97,6 +97,7 @@ type flatLog struct {
 	*Translation
 	given  mapping.Mapping
 	folded cell.Memo[histories.Value, string]
+	stages cell.Memo[string, vocab.Stage]
 	lines  []Line
 	names  []string
 	// times has the fields that say when a line happened. The first one orders the lines.

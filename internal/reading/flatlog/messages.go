@@ -50,8 +50,10 @@ func (g *flatLog) translateMessages() error {
 	if err != nil {
 		return err
 	}
+	id := g.fieldOf("value")
+	g.Records = slices.Grow(g.Records, len(messages))
 	for _, line := range g.lines {
-		if isMessageWord(line.function) && line.Get(g.fieldOf("value")).IsNil() {
+		if isMessageWord(line.function) && line.Get(id).IsNil() {
 			g.LeftOut["lines without a message"]++
 		}
 	}
@@ -146,6 +148,9 @@ func (g *flatLog) parseMessages() (messages []message, err error) {
 // model allows only one. If both attempts took effect, the polls still show the message twice. A send may also
 // lack its partition. It then gets one in which its message turned up, preferably one to which no other send has brought it.
 func (g *flatLog) dropRetriedSends(messages []message) (kept []message) {
+	if !slices.ContainsFunc(messages, func(m message) bool { return m.isSend && (m.offset.IsNil() || m.lacksPartition) }) {
+		return messages
+	}
 	placed := map[messageID]bool{}
 	isSent := map[messageID]bool{}
 	logsOf := map[histories.Value][]string{}

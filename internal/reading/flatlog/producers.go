@@ -30,12 +30,13 @@ func (g *flatLog) dropOlderMessages(messages []message) []message {
 	wasSent := map[histories.Value]bool{}
 	producers := map[string]bool{} // their files
 	isVerifiable := false
+	hasOwnIDs := g.fieldOf("value") != g.fieldOf("version") // an offset identifies a message only in its log
 	for _, m := range messages {
 		offset, hasOffset := m.offset.AsInt()
 		if first, isKnown := firstOffset[m.log]; m.isSend && hasOffset && (!isKnown || offset < first) {
 			firstOffset[m.log] = offset
 		}
-		wasSent[m.value] = wasSent[m.value] || (m.isSend && g.fieldOf("value") != g.fieldOf("version")) // other logs have the same offsets
+		wasSent[m.value] = wasSent[m.value] || (m.isSend && hasOwnIDs)
 		producers[m.File] = producers[m.File] || m.isSend
 		isVerifiable = isVerifiable || m.isVerifiable()
 	}
@@ -148,7 +149,10 @@ func (g *flatLog) tellRunsApart(messages []message) {
 // errIfSentTwice refuses two acknowledged sends of one value to one log, since the model could not tell them apart.
 func (g *flatLog) errIfSentTwice(messages []message) error {
 	first := map[messageID]Line{}
-	for _, m := range slices.DeleteFunc(slices.Clone(messages), func(m message) bool { return !m.isSend || m.offset.IsNil() }) {
+	for _, m := range messages {
+		if !m.isSend || m.offset.IsNil() {
+			continue
+		}
 		if earlier, isKnown := first[m.id()]; isKnown && !g.failureTest()(earlier) {
 			return m.errorf("expected each message to be sent once, but line %d of %s has sent %.60s too; name a field that identifies a message, as in %s",
 				earlier.Line, earlier.File, m.value.EDN(), mapping.FieldFlag("value", g.fieldOf("version")))

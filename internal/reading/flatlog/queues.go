@@ -24,8 +24,9 @@ const undeliveredWord = "undelivered"
 func (g *flatLog) translateQueue(messages []message) {
 	hasAcks := slices.ContainsFunc(messages, func(m message) bool { return m.function == "ack" })
 	reportsFailure := g.failureTest()
+	var isFailure, isRetry cell.Memo[string, bool]
 	hasFailed := func(m message) bool {
-		return reportsFailure(m.Line) || lexicon.MayBeFailure(m.Word) || (m.isSend && saysRetry(m.Word))
+		return reportsFailure(m.Line) || isFailure.Get(m.Word, lexicon.MayBeFailure) || (m.isSend && isRetry.Get(m.Word, saysRetry))
 	}
 	for i, m := range messages {
 		messages[i].isAcknowledged = m.isSend && !hasFailed(m) && (m.function == "ack" || !hasAcks)
@@ -104,9 +105,10 @@ func (g *flatLog) dropRetriedAttempts(messages []message) []message {
 	id := g.fieldOf("value")
 	failures := map[histories.Value][]Line{}
 	hasLaterStage := false
+	var endsAttempt cell.Memo[string, bool]
 	for _, line := range g.lines {
-		stage := vocab.StageOf(line.Word)
-		if saysRetry(line.Word) || (lexicon.MayBeFailure(line.Word) && stage != vocab.Sent && stage != vocab.Acknowledged) {
+		stage := g.stageOf(line.Word)
+		if endsAttempt.Get(line.Word, saysAttemptFailed) {
 			failures[line.Get(id)] = append(failures[line.Get(id)], line)
 		}
 		hasLaterStage = hasLaterStage || (line.function == vocab.None && (stage == vocab.Handled || stage == vocab.Acknowledged))
@@ -125,6 +127,12 @@ func (g *flatLog) dropRetriedAttempts(messages []message) []message {
 		next[m.id()] = m.Line
 	}
 	return g.leaveOut(messages, "attempts that failed and were retried", func(m message) bool { return isRetried[m.place()] })
+}
+
+// saysAttemptFailed is true of job_failed, but not of "publish failed" or "ack failed".
+func saysAttemptFailed(word string) bool {
+	stage := vocab.StageOf(word)
+	return saysRetry(word) || (lexicon.MayBeFailure(word) && stage != vocab.Sent && stage != vocab.Acknowledged)
 }
 
 func saysRetry(word string) bool {

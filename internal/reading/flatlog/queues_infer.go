@@ -34,7 +34,7 @@ func (g *flatLog) isQueueLog(mayBeOneSide bool) bool {
 		if (len(g.times) > 1 || isCallGiven || hasOwnNames) && slices.Contains([]string{"enqueue", "dequeue", "push", "pop"}, vocab.Fold(word)) {
 			return false // these are the operations of a model already
 		}
-		switch stage := vocab.StageOf(word); {
+		switch stage := g.stageOf(word); {
 		case isOtherOperation(g.foldedFunction(line.Get(otherField))):
 			others++
 		case stage == vocab.Sent || (hasOffsets && saysDelivered(word)):
@@ -47,6 +47,9 @@ func (g *flatLog) isQueueLog(mayBeOneSide bool) bool {
 	return hasBothSides && 4*others < sends+receives
 }
 
+// stageOf is like vocab.StageOf, but fast enough to call for each line.
+func (g *flatLog) stageOf(word string) vocab.Stage { return g.stages.Get(word, vocab.StageOf) }
+
 func saysDelivered(word string) bool { return slices.Contains(lexicon.Words(word), "delivered") }
 
 func isOtherOperation(word string) bool {
@@ -56,11 +59,14 @@ func isOtherOperation(word string) bool {
 // inferDeliveryReports takes "delivered" for a send if no other word is one, since that is how Kafka's producers call
 // an acknowledgement.
 func (g *flatLog) inferDeliveryReports() {
+	if g.findField("version", "offset") == "" {
+		return
+	}
 	reports := mapping.Mapping{Functions: map[string]string{}}
 	hasReceives := false
 	for _, line := range g.lines {
 		word := g.renamedWord(histories.String(line.Word))
-		switch stage := vocab.StageOf(word); {
+		switch stage := g.stageOf(word); {
 		case lexicon.MayBeFailure(word):
 		case stage == vocab.Sent:
 			return
@@ -70,7 +76,7 @@ func (g *flatLog) inferDeliveryReports() {
 			hasReceives = hasReceives || stage == vocab.Delivered || stage == vocab.Handled
 		}
 	}
-	if hasReceives && g.findField("version", "offset") != "" {
+	if hasReceives {
 		g.given = reports.With(g.given)
 	}
 }
@@ -90,12 +96,13 @@ func (g *flatLog) findIDField() (best string) {
 	if _, isGiven := g.Fields["value"]; isGiven {
 		return g.fieldOf("value")
 	}
+	field := g.fieldOf("f")
 	for _, name := range g.findIDFields() {
 		isSent := map[histories.Value]bool{}
 		var sends int
 		var received []histories.Value
 		for _, line := range g.lines {
-			stage := vocab.StageOf(g.renamedWord(line.Get(g.fieldOf("f"))))
+			stage := g.stageOf(g.renamedWord(line.Get(field)))
 			switch v := line.Get(name); {
 			case v.IsNil():
 			case stage == vocab.Sent || (stage == 0 && slices.Contains(sendWords, line.function)):
@@ -134,7 +141,7 @@ func (g *flatLog) inferStages() {
 	firstReceive := map[histories.Value]string{}
 	meant := map[string]string{}
 	for _, line := range g.lines {
-		stage := vocab.StageOf(g.renamedWord(histories.String(line.Word)))
+		stage := g.stageOf(g.renamedWord(histories.String(line.Word)))
 		if stage == vocab.FoundEmpty && line.Get(id).IsNil() {
 			meant[line.Word] = "drain"
 		}

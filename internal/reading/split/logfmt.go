@@ -36,7 +36,7 @@ var (
 
 // cutUnnamed returns the fields that a line begins with, and the rest of it. There are none without a time or a level.
 func cutUnnamed(line []byte, fields []histories.Field) ([]histories.Field, []byte) {
-	if first, _, _ := bytes.Cut(line, []byte{' '}); bytes.ContainsRune(first, '=') {
+	if first, _, _ := bytes.Cut(line, []byte{' '}); bytes.ContainsAny(first, `={"`) {
 		return fields, line
 	}
 	found := unnamedPrefix.FindSubmatch(line)

@@ -81,10 +81,12 @@ func (a *readAhead) start() {
 	for range batchesAhead {
 		a.free <- newBatch()
 	}
+	take := a.take // the parser writes to a for each record, so the other core must not touch it as often
 	a.receiver.Go(func() {
 		for b := range a.full {
 			for _, rec := range b.records {
-				if a.err = a.take(rec); a.err != nil {
+				if err := take(rec); err != nil {
+					a.err = err
 					close(a.failed)
 					return
 				}

@@ -85,7 +85,10 @@ func (s Splitter) splitByFormat(t Text) (Summary, error) {
 		return Summary{Format: histories.Text.String()}, s.splitSteps(t)
 	}
 	header, isTable := s.findTable(t.Head())
-	style := cmp.Or(styleOfLogfmt(t.Head()), s.collectedStyle)
+	style := notLogfmt
+	if !isTable {
+		style = cmp.Or(styleOfLogfmt(t.Head()), s.collectedStyle)
+	}
 	lines := &lineCounter{Reader: t.Plaintext}
 	switch {
 	case isTable && header.line > maxTitleLines:

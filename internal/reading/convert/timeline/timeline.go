@@ -26,7 +26,6 @@ type Timeline struct {
 	data     histories.Data
 	labels   []label
 	labelOf  map[label]int32
-	recent   cell.Memo[label, int32]
 
 	HasUnknownStarts bool // see UnknownStart
 
@@ -135,16 +134,21 @@ func (t *Timeline) clientFor(number int) *client {
 	return c
 }
 
-func (t *Timeline) internLabel(l label) int32 {
-	return t.recent.Get(l, func(l label) int32 {
-		n, ok := t.labelOf[l]
-		if !ok {
-			n = int32(len(t.labels))
-			t.labelOf[l] = n
-			t.labels = append(t.labels, l)
+func (t *Timeline) internLabel(it *Item) int32 {
+	const maxLabelsSearched = 8 // most logs have no more, and comparing in place is faster than hashing
+	for n := range min(len(t.labels), maxLabelsSearched) {
+		if l := &t.labels[n]; l.roleAnswer == it.RoleAnswer && l.f == it.F && l.word == it.Word && l.node == it.Node && l.path == it.Path && l.err == it.Error {
+			return int32(n)
 		}
-		return n
-	})
+	}
+	l := label{it.RoleAnswer, it.F, it.Word, it.Node, it.Path, it.Error}
+	n, ok := t.labelOf[l]
+	if !ok {
+		n = int32(len(t.labels))
+		t.labelOf[l] = n
+		t.labels = append(t.labels, l)
+	}
+	return n
 }
 
 // AddEvent adds the next event of the file, with its additional fields if these are needed.
@@ -190,7 +194,11 @@ func (t *Timeline) AddEvent(it *Item, extras bool) error {
 	}
 	c.open = 1 - side
 	c.lastTime = it.Time
-	s.events[side] = half{it.Time, t.data.Pack(it.Value), t.internLabel(label{it.RoleAnswer, it.F, it.Word, it.Node, it.Path, it.Error}), int32(it.Line)}
+	event := &s.events[side]
+	event.time = it.Time
+	event.value = t.data.Pack(it.Value)
+	event.label = t.internLabel(it)
+	event.line = int32(it.Line)
 	if v, known := it.Version.Get(); known {
 		t.versions = append(t.versions, make([]int64, max(0, int(last)+1-len(t.versions)))...)
 		t.versions[last] = v + 1
@@ -206,10 +214,16 @@ func (t *Timeline) unpackEvent(it *Item, e edge) {
 	s := t.span(int32(e.id / 2))
 	h := &s.events[e.id%2]
 	l := &t.labels[h.label]
-	it.Event = histories.Event{
-		Time: e.time, Process: histories.Process{Client: int(s.number)}, Type: histories.Invoke,
-		F: l.f, Key: t.data.Unpack(s.key), Value: t.data.Unpack(h.value), Node: l.node, Path: l.path, Error: l.err,
-	}
+	it.Event = histories.Event{} // a literal with all fields would be copied through the stack
+	it.Time = e.time
+	it.Process.Client = int(s.number)
+	it.Type = histories.Invoke
+	it.F = l.f
+	it.Key = t.data.Unpack(s.key)
+	it.Value = t.data.Unpack(h.value)
+	it.Node = l.node
+	it.Path = l.path
+	it.Error = l.err
 	if len(t.extras) > 0 {
 		it.Extra = t.extras[e.id]
 	}
