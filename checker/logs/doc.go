@@ -27,6 +27,7 @@
 //   - After a subscribe, the system moves logs between consumers. The messages that a consumer
 //     polls are then compared only within one operation, and not for logs that were moved
 //     during it.
+//   - Equal values in two logs are different messages, unless the event one-topic lists both logs.
 //   - Kafka does not isolate transactions from each other, so their messages may be mixed in
 //     any order.
 package logs

@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"math/rand/v2"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -24,7 +25,8 @@ func simulateJobQueue(random *rand.Rand, defect int) string {
 	format := pick(`{"ts_ms":%d,"event":%q,"ID":%q,"worker":%q}`, `ts_ms=%d level=INFO msg=%q ID=%s worker=%s`, `%d,%s,%s,%s`)
 	id := pick("job_id", "message_id", "id", "task", "order_id")
 	sendWord := pick("enqueued", "job enqueued", "publish", "message_sent", "submitted", "push")
-	receiveWords := strings.Split(pick("dequeued", "job processed", "consume", "start,done", "received,acked", "task.started,task.completed"), ",")
+	receiveWords := strings.Split(pick("dequeued", "job processed", "consume", "start,done", "received,acked", "acked", "picked up,email sent", "task.started,task.completed"), ",")
+	logsConfirmations := receiveWords[0] != "acked" && random.IntN(3) == 0
 	var log strings.Builder
 	if strings.HasPrefix(format, "%d,") {
 		log.WriteString("ts_ms,event," + id + ",worker\n")
@@ -50,6 +52,9 @@ func simulateJobQueue(random *rand.Rand, defect int) string {
 				add(sendWord+" failed", waiting[len(waiting)-1], "p1")
 			}
 			add(sendWord, waiting[len(waiting)-1], "p1")
+			if logsConfirmations {
+				add("confirmed", waiting[len(waiting)-1], "p1")
+			}
 			sent++
 			continue
 		}
@@ -85,11 +90,14 @@ func TestLogsOfJobQueuesGetTheRightAnswer(t *testing.T) {
 				t.Fatalf("seed %d, %s: expected exit code %d, found %d:\n%s%s", seed, flags, codes[defect], code, text, out)
 			}
 		}
-		if converted, code := stalemate(t, text, "convert", "-"); code == exitHolds {
-			events := strings.Join(strings.FieldsFunc(converted, func(r rune) bool { return r == '\n' }), "\n")
-			events = events[strings.Index(events, `{"index"`):strings.LastIndexByte(events, '}')] + "}\n"
-			if out, code := stalemate(t, events, "check", "-"); code != wanted[""][defect] {
-				t.Fatalf("seed %d, converted: exit code %d:\n%s%s", seed, code, events, out)
+		// Neither a conversion nor a saved mapping changes the answer.
+		converted := filepath.Join(t.TempDir(), "history.jsonl")
+		mapping := filepath.Join(t.TempDir(), "mapping.yaml")
+		stalemate(t, text, "convert", "-", "-o", converted)
+		stalemate(t, text, "check", "-", "--save-mapping", mapping)
+		for _, args := range [][]string{{"check", converted}, {"check", "-", "--mapping", mapping}} {
+			if out, code := stalemate(t, text, args...); code != wanted[""][defect] {
+				t.Fatalf("seed %d, %s: exit code %d:\n%s%s", seed, args, code, text, out)
 			}
 		}
 	}

@@ -114,9 +114,7 @@ func (g *flatLog) findInstanceField() string {
 		return slices.ContainsFunc(g.lines, func(line Line) bool { return lockEventOf(line.function, true) != 0 && !line.Get(name).IsNil() })
 	})
 	// In a table of polled roles, a thread or a client is the poller.
-	isPolled := func(name string) bool {
-		return !vocab.IsCalled(name, "thread", "threadid", "client", "clientid")
-	}
+	isPolled := func(name string) bool { return !vocab.IsCalled(name, "thread", "threadid", "client", "clientid") }
 	if polled := vocab.FilterNames(candidates, isPolled); len(polled) > 0 && !vocab.IsCalled(polled[0], "pid", "id") && g.holdsRoles(g.fieldOf("f")) {
 		candidates = polled
 	}

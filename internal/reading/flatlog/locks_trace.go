@@ -120,9 +120,10 @@ func (g *flatLog) traceLocks(hasRoles bool) lockTrace {
 		if c.event == vocab.TakesLead && line.Get(flag) == cell.No {
 			c.event = vocab.EndsOrFollows
 		}
+		isLeftOutRequest := slices.Contains(requestWords, line.function) && g.Functions[line.Word] == vocab.None
 		isRenamedWork := c.event == vocab.WorksAsLeader && g.Functions[line.Word] != ""
 		switch {
-		case line.function == vocab.None || slices.Contains(requestWords, line.function) && g.Functions[line.Word] == vocab.None || (isRenamedWork && reportsFailure(line)):
+		case line.function == vocab.None || isLeftOutRequest || (isRenamedWork && reportsFailure(line)):
 			t.skipped++
 		case g.Functions[line.Word] == vocab.None: // askAboutWords has counted it
 		case c.event == 0:

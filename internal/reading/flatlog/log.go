@@ -277,7 +277,7 @@ func (g *flatLog) sortLines() error {
 		line.at = at
 		isLeftOut := g.Functions[line.Word] == vocab.None
 		switch {
-		case !at.Known && (isLeftOut || line.Word == "" && wordField != "" || layout.SaysLifecycle(line.Record)):
+		case !at.Known && (isLeftOut || (line.Word == "" && wordField != "") || layout.SaysLifecycle(line.Record)):
 			g.LeftOut["lines without a time"]++
 		case !at.Known:
 			return line.errorf("expected a time in the field %s of this record, found none", g.times[0])

@@ -155,7 +155,7 @@ func (g *flatLog) inferStages() {
 		byWord[line.Word].lines++
 		if cmp.Or(firstReceive[line.Get(id)], line.Word) != line.Word {
 			byWord[line.Word].afterReceive++
-		} else if stage >= vocab.Delivered {
+		} else if stage == vocab.Delivered || stage == vocab.Handled {
 			firstReceive[line.Get(id)] = line.Word
 		}
 	}
@@ -163,11 +163,11 @@ func (g *flatLog) inferStages() {
 	for _, w := range words {
 		isLater := 2*w.afterReceive > w.lines && g.given.Functions[w.Word] == "" && !vocab.SaysRedelivery(w.Word)
 		switch {
-		case w.stage == vocab.Sent:
+		case w.stage == vocab.Sent && !(isLater && w != words[0] && words[0].stage == vocab.Sent): // "email sent" may be the job's work
 			meant[w.Word] = "send"
 		case isLater:
 			laterStages = append(laterStages, w)
-		case w.stage == vocab.Acknowledged:
+		case w.stage == vocab.Acknowledged && len(firstReceive) > 0:
 			meant[w.Word] = "ack"
 		default:
 			meant[w.Word] = "poll"
@@ -186,8 +186,7 @@ func (g *flatLog) inferStages() {
 
 // askAboutStage offers a later stage as the one that each message must reach exactly once.
 func (g *flatLog) askAboutStage(later *stageWord, deliveries []*stageWord) {
-	isGiven := func(w *stageWord) bool { return g.given.Functions[w.Word] != "" }
-	if len(deliveries) == 0 || slices.ContainsFunc(deliveries, isGiven) || lexicon.MayBeFailure(later.Word) {
+	if len(deliveries) == 0 || lexicon.MayBeFailure(later.Word) || saysRetry(later.Word) {
 		return
 	}
 	instead := withFunction(fmt.Sprintf("%q does", later.Word), later.Word, "poll")
