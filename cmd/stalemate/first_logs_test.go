@@ -156,7 +156,8 @@ func TestACollectorChangesNoAnswer(t *testing.T) {
 func TestThePartsOfAPrefixAreOnlyCandidates(t *testing.T) {
 	t.Parallel()
 	// Both containers have a worker 1. These are two clients, and the containers are no servers.
-	const requests = `a  | time=2026-03-02T10:00:01Z worker=1 op=put key=k value=1 took=1ms
+	const requests = `db | time=2026-03-02T10:00:00Z level=info msg="applied put request"
+a  | time=2026-03-02T10:00:01Z worker=1 op=put key=k value=1 took=1ms
 b  | time=2026-03-02T10:00:02Z worker=1 op=put key=k value=2 took=1ms
 b  | time=2026-03-02T10:00:03Z worker=1 op=get key=k value=2 took=1ms
 a  | time=2026-03-02T10:00:04Z worker=1 op=get key=k value=1 took=1ms
@@ -173,6 +174,18 @@ a  | time=2026-03-02T10:00:04Z worker=1 op=get key=k value=1 took=1ms
 	for flags, want := range map[string]int{"": exitUsage, "--ignore collector_time": exitViolated, "--field time=collector_time": exitHolds} {
 		if out, code := stalemate(t, lock, strings.Fields("check - "+flags)...); code != want {
 			t.Errorf("%s: exit code %d:\n%s", flags, code, out)
+		}
+	}
+}
+
+func TestMergedProgramsMayUseDifferentNames(t *testing.T) {
+	t.Parallel()
+	const sent = `{"timestamp":"2026-03-02T10:00:00Z","event":"message.published","messageId":7}` + "\n"
+	const received = `time=2026-03-02T10:00:01Z level=INFO msg="message received" messageId=7` + "\n"
+	for deliveries, want := range map[int]int{1: exitHolds, 2: exitViolated} {
+		dir := folderWith(t, map[string]string{"producer.jsonl": sent, "consumer.log": strings.Repeat(received, deliveries)})
+		if out, code := stalemate(t, "", "check", filepath.Join(dir, "producer.jsonl"), filepath.Join(dir, "consumer.log"), "--merge"); code != want {
+			t.Errorf("%d deliveries: exit code %d:\n%s", deliveries, code, out)
 		}
 	}
 }

@@ -255,6 +255,10 @@ func parseCount(v histories.Value) (n int64, ok bool) {
 // marker of the final reads may take its time from the next line.
 func (g *flatLog) sortLines() error {
 	wordField := g.fieldOf("f")
+	g.fillInFromNamesakes("time", g.times[0], vocab.NamesTimeOfLine)
+	g.fillInFromNamesakes("f", wordField, func(name string) bool {
+		return vocab.IsCalled(name, slices.Concat(vocab.Roles["f"], vocab.OtherFunctionNames)...)
+	})
 	kept := make([]Line, 0, len(g.lines))
 	for i, line := range g.lines {
 		word := g.wordIn(line, wordField)
@@ -266,9 +270,6 @@ func (g *flatLog) sortLines() error {
 		marker, process := vocab.MarkerOf(cmp.Or(g.Functions[line.Word], line.Word))
 		if marker == vocab.FinalReads && line.Get(g.times[0]).IsNil() && i+1 < len(g.lines) {
 			line.Fields = slices.Concat(g.timesOf(g.lines[i+1]), line.Fields)
-		}
-		if other := slices.IndexFunc(line.Fields, isTimeOfLine); line.Get(g.times[0]).IsNil() && other >= 0 && line.File != g.lines[0].File {
-			line.Fields = append([]histories.Field{{Name: g.times[0], Value: line.Fields[other].Value}}, line.Fields...) // another program wrote this file
 		}
 		at, err := cell.ParseStamp(line.Get(g.times[0]), 0)
 		if err != nil {
@@ -299,7 +300,25 @@ func endsLikeTime(name string) bool {
 	return name != vocab.CollectorTime && slices.Contains([]string{"time", "timestamp", "ts", "at"}, lexicon.SubjectOf(name))
 }
 
-func isTimeOfLine(f histories.Field) bool { return vocab.NamesTimeOfLine(f.Name) }
+// fillInFromNamesakes gives a field to the lines of each file that lacks it, since another program may have written
+// that file. Its value is that of the line's first field with a similar name.
+func (g *flatLog) fillInFromNamesakes(role, name string, isSimilar func(string) bool) {
+	hasField := map[string]bool{} // by file
+	for _, line := range g.lines {
+		if !hasField[line.File] && !line.Get(name).IsNil() {
+			hasField[line.File] = true
+		}
+	}
+	for i, line := range g.lines {
+		if hasField[line.File] || name == "" {
+			continue
+		}
+		if at := slices.IndexFunc(line.Fields, func(f histories.Field) bool { return isSimilar(f.Name) }); at >= 0 {
+			g.Roles[line.Fields[at].Name] = role
+			g.lines[i].Fields = append([]histories.Field{{Name: name, Value: line.Fields[at].Value}}, line.Fields...)
+		}
+	}
+}
 
 func compareTimes(a, b Line) int {
 	return cmp.Or(cmp.Compare(a.at.Whole, b.at.Whole), cmp.Compare(a.at.Part, b.at.Part))

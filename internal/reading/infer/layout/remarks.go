@@ -1,6 +1,7 @@
 package layout
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -20,6 +21,8 @@ type Remarks struct {
 	functionField string
 	// These fields say what a request wrote or read, what it was about, when it began, and how long it took.
 	valueFields, keyFields, startFields, lengthFields []string
+	// hasRequests is set for a collector's output. It lacks the containers or pods of the servers, whose lines are remarks.
+	hasRequests map[histories.Value]bool
 }
 
 var textNames = strings.Fields("msg message event text note log")
@@ -30,6 +33,12 @@ func FindRemarks(m mapping.Mapping, records []split.Record) Remarks {
 	r := Remarks{mapping: m, functionField: m.BestNameForRole("f", names), keyFields: m.FindAll("key", names), startFields: m.FindAll("call", names)}
 	for _, role := range []string{"value", "input", "output", "id"} {
 		r.valueFields = append(r.valueFields, m.FindAll(role, names)...)
+	}
+	if m.IsCollected && r.functionField != "" {
+		r.hasRequests = map[histories.Value]bool{}
+		for _, rec := range records {
+			r.hasRequests[sourceOf(rec)] = r.hasRequests[sourceOf(rec)] || !rec.Get(r.functionField).IsNil()
+		}
 	}
 	r.lengthFields = m.FindAll("duration", names)
 	if len(r.lengthFields) == 0 { // otherwise the return is the time that every line has
@@ -42,6 +51,9 @@ func FindRemarks(m mapping.Mapping, records []split.Record) Remarks {
 func (r *Remarks) Has(rec split.Record) bool {
 	hasAny := func(names []string) bool {
 		return slices.ContainsFunc(names, func(name string) bool { return !rec.Get(name).IsNil() })
+	}
+	if r.hasRequests != nil && !r.hasRequests[sourceOf(rec)] && rec.Get(r.functionField).IsNil() && !hasAny(r.valueFields) {
+		return true
 	}
 	hasKey := hasAny(r.keyFields)
 	hasLength := hasAny(r.lengthFields)
@@ -72,6 +84,8 @@ func (r *Remarks) Has(rec split.Record) bool {
 	}
 	return hasText && (!hasLength || SaysLifecycle(rec) || (!reportsFailure && len(r.valueFields) > 0))
 }
+
+func sourceOf(rec split.Record) histories.Value { return cmp.Or(rec.Get("pod"), rec.Get("container")) }
 
 func hasNumberInText(f histories.Field) bool {
 	return vocab.IsCalled(f.Name, textNames...) && strings.ContainsAny(cell.Word(f.Value), "0123456789")
