@@ -1,5 +1,5 @@
 // Package known says what each built-in system does by design, although users may take it for a bug, and how to avoid it.
-// Reports look a system up here, so that this also applies to runs that were stored earlier.
+// It also has some of their published bugs. Reports look a system up here, so that this also applies to runs that were stored earlier.
 package known
 
 // Behaviour is what is known about one system.

@@ -38,7 +38,7 @@ var layers = slices.Concat(
 		"workloads/... nemesis",
 		"internal/driving/...",
 		"policy places/... internal/reading/...",
-		"systems runs checker/forensics",
+		"systems runs checker/forensics internal/text/known",
 	},
 	checkerLayers,
 	[]string{

@@ -1,0 +1,117 @@
+package known
+
+import (
+	"encoding/json"
+	"maps"
+	"os"
+	"slices"
+	"testing"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/histories"
+)
+
+const killed = histories.Restarts | histories.Kills
+
+func TestBugThatFits(t *testing.T) {
+	type settings = map[string]string
+	conflict := Symptom{Kind: checker.KindConflict, IsAboutWrites: true}
+	fork := Symptom{Kind: checker.KindFork, Path: "get", Faults: killed}
+	loss := Symptom{Kind: checker.KindLogLost, IsLoss: true, Faults: killed | histories.CutsPower, Settings: settings{"members": "1"}}
+	skip := Symptom{Kind: "poll-skip", Settings: settings{"compact": "true"}}
+	for _, c := range []struct {
+		name, system, version string
+		symptom               Symptom
+		change                func(*Symptom)
+		id, fixedIn           string
+	}{
+		{"Debian's NATS", "nats", "2.9.10", conflict, nil, "NATS-4320", "2.9.21"},
+		{"last affected version", "nats", "2.9.20", conflict, nil, "NATS-4320", "2.9.21"},
+		{"under a partition", "nats", "2.9.20", conflict, func(s *Symptom) { s.Faults = histories.Cuts }, "NATS-4320", "2.9.21"},
+		{"fixed version", "nats", "2.9.21", conflict, nil, "", ""},
+		{"later version that sorts first as text", "nats", "2.10.0", conflict, nil, "", ""},
+		{"version that nobody tried", "nats", "2.9.9", conflict, nil, "", ""},
+		{"no version", "nats", "", conflict, nil, "", ""},
+		{"unknown version", "nats", "devel", conflict, nil, "", ""},
+		{"other system", "redis", "2.9.10", conflict, nil, "", ""},
+		{"conflict of reads", "nats", "2.9.10", conflict, func(s *Symptom) { s.IsAboutWrites = false }, "", ""},
+		{"other kind", "nats", "2.9.10", conflict, func(s *Symptom) { s.Kind = checker.KindStale }, "", ""},
+		{"lost write", "nats", "2.9.10", conflict, func(s *Symptom) { s.IsLoss = true }, "", ""},
+		{"power loss", "nats", "2.9.10", conflict, func(s *Symptom) { s.Faults = killed | histories.CutsPower }, "", ""},
+		{"crash", "nats", "2.9.10", conflict, func(s *Symptom) { s.Crashed = true }, "", ""},
+
+		{"fork", "zookeeper", "3.9.3", fork, nil, "ZOOKEEPER-4925", "3.9.4"},
+		{"before the regression", "zookeeper", "3.9.2", fork, nil, "", ""},
+		{"fixed version", "zookeeper", "3.9.4", fork, nil, "", ""},
+		{"fork of a cache", "zookeeper", "3.9.3", fork, func(s *Symptom) { s.Path = "watch" }, "", ""},
+		{"unknown path", "zookeeper", "3.9.3", fork, func(s *Symptom) { s.Path = "" }, "", ""},
+		{"stale leader", "zookeeper", "3.9.3", fork, func(s *Symptom) { s.Kind = checker.KindStale }, "", ""},
+		{"nobody caught up", "zookeeper", "3.9.3", fork, func(s *Symptom) { s.Faults = 0 }, "", ""},
+		{"wiped disk", "zookeeper", "3.9.3", fork, func(s *Symptom) { s.Faults |= histories.Wipes }, "", ""},
+		{"upgrade", "zookeeper", "3.9.3", fork, func(s *Symptom) { s.Settings = settings{"upgrade-to": "3.9.4"} }, "", ""},
+
+		{"single member", "etcd", "3.5.4", loss, nil, "etcd-14370", "3.5.5"},
+		{"older branch", "etcd", "3.4.16", loss, nil, "etcd-14370", "3.4.21"},
+		{"fixed on the older branch", "etcd", "3.4.23", loss, nil, "", ""},
+		{"fixed version", "etcd", "3.5.5", loss, nil, "", ""},
+		{"three members", "etcd", "3.5.4", loss, func(s *Symptom) { s.Settings = settings{"members": "3"} }, "", ""},
+		{"no sync", "etcd", "3.5.4", loss, func(s *Symptom) { s.Settings = settings{"members": "1", "set": "unsafe-no-fsync=true"} }, "", ""},
+		{"wiped disk", "etcd", "3.5.4", loss, func(s *Symptom) { s.Faults |= histories.Wipes }, "", ""},
+
+		{"compaction", "etcd", "3.5.15", skip, nil, "etcd-18089", "3.5.16"},
+		{"fixed version", "etcd", "3.5.16", skip, nil, "", ""},
+		{"fixed on the older branch", "etcd", "3.4.34", skip, nil, "", ""},
+		{"no compaction", "etcd", "3.5.15", skip, func(s *Symptom) { s.Settings = nil }, "", ""},
+		{"restart", "etcd", "3.5.15", skip, func(s *Symptom) { s.Faults = killed }, "", ""},
+	} {
+		t.Run(c.system+"/"+c.name, func(t *testing.T) {
+			if c.change != nil {
+				c.change(&c.symptom)
+			}
+			bug, fits := BugThatFits(c.system, map[string]string{c.system: c.version}, c.symptom)
+			if fits != (c.id != "") || bug.ID != c.id || bug.FixedIn != c.fixedIn || fits && bug.Version != c.version {
+				t.Errorf("got %+v, %v; want %q, fixed in %q", bug, fits, c.id, c.fixedIn)
+			}
+		})
+	}
+}
+
+// The files in testdata are extracts of run.json and verdict.json from real servers.
+func TestBugsOfRealRuns(t *testing.T) {
+	for _, c := range []struct {
+		system string
+		faults histories.Traits
+		want   map[checker.Kind]string
+	}{
+		{"nats", 0, map[checker.Kind]string{"conflict": "NATS-4320"}},
+		{"etcd", 0, map[checker.Kind]string{"lost-write": "etcd-18089", "poll-skip": "etcd-18089"}},
+		{"zookeeper", killed, map[checker.Kind]string{"fork": "ZOOKEEPER-4925", "stuck": "ZOOKEEPER-4925"}},
+	} {
+		type operation struct{ F string }
+		var run struct {
+			Versions, Settings map[string]string
+			Anomalies          []struct {
+				Kind    checker.Kind
+				Witness []operation
+			}
+		}
+		text, err := os.ReadFile("testdata/" + c.system + ".json")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := json.Unmarshal(text, &run); err != nil {
+			t.Fatal(err)
+		}
+		got := map[checker.Kind]string{}
+		for _, a := range run.Anomalies {
+			hasRead := slices.ContainsFunc(a.Witness, func(o operation) bool { return o.F == "read" || o.F == "poll" })
+			symptom := Symptom{Kind: a.Kind, IsAboutWrites: !hasRead, IsLoss: a.Kind == "lost-write", Faults: c.faults, Settings: run.Settings}
+			if bug, fits := BugThatFits(c.system, run.Versions, symptom); fits {
+				got[a.Kind] = bug.ID
+			}
+		}
+		if !maps.Equal(got, c.want) {
+			t.Errorf("%s: got %v, want %v", c.system, got, c.want)
+		}
+	}
+}
