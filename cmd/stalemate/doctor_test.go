@@ -143,6 +143,19 @@ func TestDoctor(t *testing.T) {
 	}
 }
 
+func TestDoctorWarnsOfAnOldServer(t *testing.T) {
+	machine(t, true, true, false)
+	server := filepath.Join(os.Getenv("PATH"), "nats-server")
+	for version, warns := range map[string]bool{"2.9.10": true, "2.10.29": false} {
+		if err := os.WriteFile(server, []byte("#!/bin/sh\necho nats-server: v"+version+"\n"), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if out, code := doctor(t); code != exitHolds || strings.Contains(out, "warning: NATS") != warns {
+			t.Errorf("NATS %s: exit code %d:\n%s", version, code, out)
+		}
+	}
+}
+
 func TestDoctorAsJSON(t *testing.T) {
 	machine(t, true, false, false)
 	out, code := doctor(t, "--json")

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
+	"github.com/stalemate-io/stalemate/internal/text/known"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 	"github.com/stalemate-io/stalemate/places/docker"
 	"github.com/stalemate-io/stalemate/places/kubernetes"
@@ -137,6 +138,9 @@ func diagnose(ctx context.Context, all []systems.System) Diagnosis {
 	d := Diagnosis{LocalZooKeeper: true}
 	for _, s := range softwareOf(all) {
 		in, err := s.Find(ctx)
+		if warning := warningIfTooOld(s, in.Version); warning != "" {
+			in.Note = strings.TrimPrefix(in.Note+"; "+warning, "; ")
+		}
 		d.LocalZooKeeper = d.LocalZooKeeper && (err == nil || !s.Required)
 		d.Findings = append(d.Findings, whyMissing(finding{
 			Name: s.Title, Found: err == nil, Required: s.Required, Version: in.Version, Where: in.Where, Files: in.Files, Note: in.Note,
@@ -145,6 +149,26 @@ func diagnose(ctx context.Context, all []systems.System) Diagnosis {
 	engine := FindDocker(ctx, all)
 	d.Findings = append(d.Findings, engine, findGo(ctx), findKcat(ctx), diagnoseDiskFaults(ctx, engine), diagnoseNamespaces())
 	return d
+}
+
+// oldestTested has the oldest version of each server that stalemate is tested with, and how to get a newer one.
+var oldestTested = map[string]struct{ version, advice string }{
+	"zookeeper": {"3.5.10", "stalemate run zookeeper --server-version 3.9.4 (needs Maven)"},
+	"etcd":      {"3.4.16", "stalemate run etcd --server-version 3.7.4 (needs Go)"},
+	"kafka-zk":  {"3.0.2", "stalemate run kafka-zk --server-version 3.9.2"},
+	"nats":      {"2.10.29", "stalemate run nats --server-version 2.15.3 (needs Go)"},
+	"postgres":  {"13", "stalemate run postgres --on docker"},
+	"redis":     {"6.2.6", "stalemate run redis --on docker"},
+}
+
+// warningIfTooOld returns "" unless an installed version is known to be older than all that are tested.
+func warningIfTooOld(s systems.Software, installed string) string {
+	oldest, isListed := oldestTested[s.Name]
+	if !isListed || !known.IsOlder(installed, oldest.version) {
+		return ""
+	}
+	return fmt.Sprintf("warning: %s %s is older than %s, the oldest version that stalemate is tested with. Runs may fail on bugs that are fixed by now. "+
+		"For a newer one, use: %s", s.Title, installed, oldest.version, oldest.advice)
 }
 
 // getSoftware installs the named software that is missing.
@@ -162,6 +186,10 @@ func getSoftware(ctx context.Context, w io.Writer, wanted []string, software []s
 			}
 			if err := s.Get(ctx, func(text string) { fmt.Fprintln(w, text) }); err != nil {
 				return cli.ExitWith(cli.ExitFailed, err)
+			}
+			in, _ := s.Find(ctx) // without a version there is no warning
+			if warning := warningIfTooOld(s, in.Version); warning != "" {
+				fmt.Fprintln(w, cli.HangingIndent(0, warning))
 			}
 		}
 	}
