@@ -97,6 +97,7 @@ func TestAPatternThatNeverMatchesIsAnError(t *testing.T) {
 	needs.Declare(t, needs.Servers)
 	t.Parallel()
 	c := electionCommand(t, "run", "leads: elected\nstart-within: 3s", "--try")
+	c.Env = append(c.Environ(), "TMPDIR="+t.TempDir()) // a try that fails keeps its folder
 	expectWithoutSecrets(t, c, exitFailed, "app.yaml:4: no instance leads", "raise start-within")
 }
 

@@ -74,6 +74,9 @@ func TestTheFirstTry(t *testing.T) {
 			for _, want := range test.commands {
 				c := program(t, strings.Fields(want.line)...)
 				c.Dir = dir
+				if want.code == exitFailed { // a try that fails keeps its folder
+					c.Env = append(c.Environ(), "TMPDIR="+t.TempDir())
+				}
 				out, said, code := outcome(t, c)
 				if code != want.code || !strings.Contains(strings.Join(strings.Fields(out+said), " "), want.says) {
 					t.Errorf("%s: exit code %d\n%s%s", want.line, code, out, said)

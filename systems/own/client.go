@@ -71,8 +71,8 @@ func (r *registers) conn(node, path string) (conn, error) {
 }
 
 var (
-	// beginTime is how long a client may take for its first operation, crashTime how long
-	// a client that exits instead is restarted: the system may not be ready yet.
+	// beginTime is how long a client may take for its first operation, unless start-within allows more.
+	// crashTime is how long a client that exits instead is restarted: the system may not be ready yet.
 	beginTime = time.Minute
 	crashTime = 10 * time.Second
 )
@@ -85,7 +85,8 @@ const beginPause = 200 * time.Millisecond
 // client understands its input. If refusals has room, it is told when the node answers
 // with an error.
 func (c *client) begin(ctx context.Context, refusals chan<- struct{}) error {
-	patience, cancel := context.WithTimeout(ctx, beginTime)
+	limit := c.of.beginLimit()
+	patience, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	op, start := c.first(), time.Now()
 	var refused exchange // the last one
@@ -111,6 +112,7 @@ func (c *client) begin(ctx context.Context, refusals chan<- struct{}) error {
 			return nil
 		}
 		err := out.broke
+		advice := ""
 		var ended *endedError
 		unnamed := leaderErrorOf(out)
 		switch {
@@ -119,12 +121,13 @@ func (c *client) begin(ctx context.Context, refusals chan<- struct{}) error {
 		case patience.Err() != nil && refused.Err != nil:
 			out = refused
 			err = refused.Err
+			advice = fmt.Sprintf("\nIf the nodes need more than %v to serve, raise start-within, or add a command under ready that succeeds once a node serves.", limit)
 		case unnamed != nil && !unnamed.mayPass() && time.Since(start) > crashTime:
 			err = out.Err
 		case errors.Is(err, errSilent) && c.of.programs.anyHasAnswered():
-			return fmt.Errorf("a client program of %s did not answer within %v, although others did", c.node, beginTime)
+			return fmt.Errorf("a client program of %s did not answer within %v, although others did", c.node, limit)
 		case errors.Is(err, errSilent):
-			err = fmt.Errorf("the client received an operation but did not answer within %v. Does it flush its output?", beginTime)
+			err = fmt.Errorf("the client received an operation but did not answer within %v. Does it flush its output?", limit)
 		case errors.As(err, &ended) && time.Since(start) < crashTime && !notFound(ended.exit),
 			ended == nil && errors.As(err, new(unsentError)), err == nil && out.answer.Type != "ok":
 			refused = out
@@ -140,7 +143,8 @@ func (c *client) begin(ctx context.Context, refusals chan<- struct{}) error {
 		default:
 			err = out.Err
 		}
-		return c.of.explain(c.of.failedOperationError(out, fmt.Errorf("the first %s through %s does not succeed: %w", op.F, c.node, err)))
+		failed := c.of.failedOperationError(out, fmt.Errorf("the first %s through %s does not succeed: %w", op.F, c.node, err))
+		return c.of.explain(fmt.Errorf("%w%s", failed, advice))
 	}
 }
 

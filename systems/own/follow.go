@@ -176,7 +176,7 @@ func (r *registers) surveyNodes(ctx context.Context, nodes []string, path string
 	required := path == "" && r.leaderWrites
 	patience := minSoleServingTime + crashTime
 	if required || slices.Contains(r.leaderOnly, path) { // the run cannot go on without an answer, and programs may be slow to start
-		patience = beginTime
+		patience = r.beginLimit()
 	}
 	leader, err := onlyServer(ctx, clients, patience)
 	if leader == "" {

@@ -136,6 +136,7 @@ func TestThePreflightBearsWithAWeakSystem(t *testing.T) {
 }
 
 func TestThePreflightOfAProgram(t *testing.T) {
+	t.Setenv("TMPDIR", t.TempDir()) // a try that fails keeps its folder
 	s, err := read(t, aNode+aRead+"client: "+withClient("echo"))
 	must(t, err)
 	for _, workload := range []string{"register", "list-append"} {
@@ -154,6 +155,7 @@ func TestDoubtfulAnswersAreCounted(t *testing.T) {
 }
 
 func TestADeathEndsEveryWaitAtTheStart(t *testing.T) {
+	t.Setenv("TMPDIR", t.TempDir()) // a try that fails keeps its folder
 	const node = "processes:\n  n1: '" + owntest.Program + " node ${port} & until [ -e die ]; do sleep 0.02; done; echo panic: oh; seq 20; exit 2'\n"
 	const hangs = ": touch die; sleep 1000\n"
 	for _, rest := range []string{"client" + hangs, aClient + "setup" + hangs, aClient + "start: in-order\nready" + hangs} {

@@ -56,6 +56,9 @@ func (c *cluster) runSetup(ctx context.Context) error {
 
 func (f *file) startLimit() time.Duration { return cmp.Or(f.startWithin, startTime) }
 
+// beginLimit is how long a client may take for its first operation. A node may be ready long before it serves.
+func (f *file) beginLimit() time.Duration { return max(f.startWithin, beginTime) }
+
 // awaitFirstStart gives a step of a node's first start its time limit. For a restart, the caller sets the limit.
 func (c *cluster) awaitFirstStart(ctx context.Context, node string, await func(ctx context.Context, node string) error) error {
 	limited, cancel := context.WithTimeout(ctx, c.startLimit())

@@ -115,7 +115,7 @@ commands that are executed, so only run files that you trust.`,
 func (s *System) Settings() []systems.Setting {
 	return append(s.store.storeSettings(), systems.Setting{
 		Name: "start-within", Group: systems.GroupCluster, To: &s.startWithin, Unsaid: true,
-		Usage: "how long a node may take at first to listen, and then to be ready or elected (default: " + startTime.String() + ")",
+		Usage: "how long a node may take at first to listen, to be ready or elected, and to take a write (default: " + startTime.String() + ")",
 	})
 }
 

@@ -23,6 +23,7 @@ func (s *System) Try(ctx context.Context, place systems.Place, workload string, 
 // TryWith starts the nodes and does the preflight. Then it does a write, and a read along each path of
 // each node, prints their requests and answers, and ends the nodes. It records nothing. A read that
 // returns nothing yet is repeated for a while, since the write may still be on its way to the node.
+// After a failure it keeps the temporary folder with the logs, and the error names it.
 func (s *System) TryWith(ctx context.Context, place systems.Place, workload string, o Preflight, w io.Writer) (err error) {
 	defer func() {
 		if err != nil { // it may quote the log of a node
@@ -36,7 +37,14 @@ func (s *System) TryWith(ctx context.Context, place systems.Place, workload stri
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	defer func() {
+		switch {
+		case err == nil || errors.Is(ctx.Err(), context.Canceled):
+			err = errors.Join(err, os.RemoveAll(dir))
+		case os.Remove(dir) != nil: // it is not empty
+			err = fmt.Errorf("%w\nThe logs are kept in %s", err, dir)
+		}
+	}()
 	running, err := s.Start(ctx, place, dir)
 	if err != nil {
 		return err
