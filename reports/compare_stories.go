@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -13,17 +14,31 @@ import (
 // terminal and JUnit. Each story is about the example run of one cell in the table of troubles.
 
 // CompareConclusion writes the status of a comparison's requirements, if it has any, and then the
-// story of each divergence that it found.
+// story of each divergence that it found. With o.Brief it writes only the notes on the requirements,
+// and a line for each divergence.
 func CompareConclusion(w io.Writer, c *Comparison, o TextOptions) error {
 	p := newPrinter(o)
-	if c.Ruling != nil {
+	switch {
+	case c.Ruling != nil && o.Brief:
+		for _, text := range c.Ruling.Notes {
+			p.wrap("", 2, text)
+		}
+	case c.Ruling != nil:
 		p.title("", "Requirements:")
 		p.compareRequirements(c)
 	}
+	heading := "\nAn example of each divergence:\n"
 	for _, row := range grid.Of(c.Troubles).Rows {
 		for _, entry := range row.Entries {
 			story := divergenceStory(entry.Cell)
 			if story == nil {
+				continue
+			}
+			if o.Brief {
+				p.WriteString(heading)
+				heading = ""
+				summary := cmp.Or(story.Episode.Divergence.Summary, "it diverged")
+				p.wrap("  ", 4, fmt.Sprintf("%s, %s, seed %d: %s", row.Trouble, grid.Column(entry.System, len(entry.Off) > 0), story.Seed, summary))
 				continue
 			}
 			p.WriteByte('\n')

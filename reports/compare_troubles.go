@@ -28,6 +28,7 @@ func CompareTroubles(w io.Writer, c *Comparison, o TextOptions) error {
 	}
 	g := grid.Of(c.Troubles)
 	colors := map[string]string{}
+	dashes := ""
 	t := NewTable(append([]string{"trouble"}, g.Columns...)...)
 	t.Color = func(cell string) string { return colors[cell] }
 	for _, r := range g.Rows {
@@ -39,6 +40,9 @@ func CompareTroubles(w io.Writer, c *Comparison, o TextOptions) error {
 		for _, e := range r.Entries {
 			verdicts = append(verdicts, e.Verdict())
 			figures = append(figures, e.Figures())
+			if e.Cell == nil {
+				dashes = " A dash means that nothing was run, as when a trouble has no guard to switch off."
+			}
 			colors[e.Verdict()] = wordColor(ClassWord(e.Class()))
 		}
 		t.Row(verdicts...)
@@ -50,7 +54,7 @@ func CompareTroubles(w io.Writer, c *Comparison, o TextOptions) error {
 	p.WriteByte('\n')
 	p.table(t)
 	p.WriteByte('\n')
-	p.wrap("", 0, g.Legend())
+	p.wrap("", 0, g.Legend()+dashes)
 	p.wrap("", 0, grid.Moral)
 	return p.flush(w)
 }

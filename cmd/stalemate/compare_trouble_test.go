@@ -65,7 +65,7 @@ func TestAComparisonPassesWithTheGuard(t *testing.T) {
 func TestAComparisonTellsTheDivergenceInTheTerminalAndInJUnit(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	out, code := stalemate(t, "", "compare", "--seeds", "1", "--time", "12s", "--trouble", "write-then-crash",
+	out, code := stalemate(t, "", "compare", "--seeds", "1", "--time", "12s", "--trouble", "write-then-crash", "--verbose",
 		"--fail-on", "divergence", "--report", "junit="+filepath.Join(dir, "junit"))
 	if code != exitViolated {
 		t.Fatalf("exit code %d: %s", code, out)
@@ -82,6 +82,23 @@ func TestAComparisonTellsTheDivergenceInTheTerminalAndInJUnit(t *testing.T) {
 	}
 	if !strings.Contains(text, "The simulator gives push and kraft different faults") {
 		t.Errorf("nothing warns against comparing the lags:\n%s", out)
+	}
+}
+
+func TestABriefComparisonHasOneTableAndALineForEachDivergence(t *testing.T) {
+	t.Parallel()
+	out, code := stalemate(t, "", strings.Fields("compare --seeds 1 --time 12s --trouble write-then-crash,reordered-push --fail-on divergence")...)
+	if code != exitViolated {
+		t.Fatalf("exit code %d: %s", code, out)
+	}
+	text := strings.Join(strings.Fields(out), " ")
+	for phrase, want := range map[string]int{
+		"write-then-crash, push without guard, seed 1: ": 1, "reordered-push, push, seed 1: ": 1, ", seed 1: ": 2,
+		"required by --fail-on": 2, "A dash means": 1, "Add --verbose": 1, "p99 ms": 0, "To repeat it": 0, "Requirements:": 0,
+	} {
+		if got := strings.Count(text, phrase); got != want {
+			t.Errorf("%q occurs %d times, want %d:\n%s", phrase, got, want, out)
+		}
 	}
 }
 

@@ -49,8 +49,9 @@ but Kafka's only if --systems names it.
 troubles" lists them. With real nodes, it takes the place of --faults, and
 compares push, kraft and, if installed, both modes of Kafka. If a trouble
 switches off a guard of push, push also runs with all guards. The first table has
-each trouble on each system, and the story of each divergence follows it.
---report html=FILE adds their pictures side by side.
+each trouble on each system, and a line for each divergence follows it.
+--verbose adds their stories and the tables of read paths, and --report
+html=FILE their pictures side by side.
 
 The columns of the tables of read paths:
   linear      runs in which every read returned the newest value

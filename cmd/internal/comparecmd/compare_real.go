@@ -92,7 +92,7 @@ func (l *realComparison) run(c *cobra.Command, asJSON bool) error {
 	began := time.Now()
 	result := l.survey(c, all)
 	l.report.End()
-	return finishComparison(c, result, asJSON, func(w io.Writer) error { return l.printFigures(w, result, time.Since(began)) })
+	return finishComparison(c, result, asJSON, func(w io.Writer) error { return l.printPaths(w, result) }, l.describeRuns(result, time.Since(began)))
 }
 
 // planFaults returns the experiment on each system. They do not differ in anything
@@ -321,16 +321,17 @@ func comparedVerdict(v *checker.Verdict, path string, alone bool) *checker.Verdi
 	return cmp.Or(of(v.WithLog.Judgement), p)
 }
 
-func (l *realComparison) printFigures(w io.Writer, r *reports.Comparison, took time.Duration) error {
+func (l *realComparison) printPaths(w io.Writer, r *reports.Comparison) error {
 	title := func(trouble string) string {
 		if len(l.troubles) > 0 {
 			return trouble
 		}
 		return strings.ReplaceAll(l.faults, ",", ", ") + ": each for " + comparedFor.String() + ", in one order for all"
 	}
-	if err := printRows(w, r.Rows, title); err != nil {
-		return err
-	}
+	return printRows(w, r.Rows, title)
+}
+
+func (l *realComparison) describeRuns(r *reports.Comparison, took time.Duration) string {
 	times := "one run"
 	if r.Seeds > 1 {
 		times = fmt.Sprint(r.Seeds, " runs")
@@ -339,7 +340,6 @@ func (l *realComparison) printFigures(w io.Writer, r *reports.Comparison, took t
 	if l.on == string(systems.Containers) {
 		as = "in containers"
 	}
-	_, err := fmt.Fprintf(w, "\n%s of each system %s, seeds from %d, in %v; kept in %s/compare-*.\n",
+	return fmt.Sprintf("%s of each system %s, seeds from %d, in %v; kept in %s/compare-*.",
 		times, as, r.First, took.Round(time.Second), l.store)
-	return err
 }

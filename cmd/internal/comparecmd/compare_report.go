@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -28,7 +29,8 @@ func comparing(c *cobra.Command) *cobra.Command {
 	c.Flags().Var(&cli.ReportTargets{}, "report", "report to write, such as junit=junit.xml; repeatable; formats: html, json, junit, markdown")
 	cli.SetFlagGroup(c.Flags(), cli.GroupCheck, "policy")
 	cli.AddConditionFlags(c, c.Flags())
-	cli.SetFlagGroup(c.Flags(), cli.GroupOutput, "report")
+	c.Flags().BoolP("verbose", "v", false, "also print all requirements, the story of each divergence, and the tables of read paths")
+	cli.SetFlagGroup(c.Flags(), cli.GroupOutput, "report", "verbose")
 	c.PreRunE = func(c *cobra.Command, _ []string) error {
 		if t, refused := ReportFormats.Refuse(c); refused {
 			return fmt.Errorf("--report %s=%s: compare does not support this format; expected html, json, junit or markdown", t.Format, t.File)
@@ -40,13 +42,17 @@ func comparing(c *cobra.Command) *cobra.Command {
 
 // printSummary prints what precedes the figures of a comparison: the result, what has no result, the
 // table of troubles, the requirements and the stories.
-func printSummary(w io.Writer, r *reports.Comparison) error {
-	style := cli.TextStyle(w)
+func printSummary(w io.Writer, r *reports.Comparison, style reports.TextOptions) error {
 	label := "Result: "
 	if r.Simulated > 0 {
 		label = "Result in the simulator: "
 	}
 	fmt.Fprint(w, reports.Wrap(label+cmp.Or(r.Opening().Answer, "no run was judged")+".", style))
+	if style.Brief { // otherwise the table of requirements has them
+		for _, reason := range r.Opening().Reasons {
+			fmt.Fprint(w, reports.Wrap(reason, style))
+		}
+	}
 	for _, invariant := range r.Invariants {
 		fmt.Fprintln(w, "invariant broken:", invariant)
 	}
@@ -63,15 +69,23 @@ func printSummary(w io.Writer, r *reports.Comparison) error {
 	return err
 }
 
-// finishComparison prints a comparison, and writes the reports that --report names. printFigures
-// prints what follows the summary. The error has the exit code.
-func finishComparison(c *cobra.Command, r *reports.Comparison, asJSON bool, printFigures func(io.Writer) error) error {
+// finishComparison prints a comparison, and writes the reports that --report names. printPaths prints
+// the tables of read paths, and lastLine says what was run. The error has the exit code.
+func finishComparison(c *cobra.Command, r *reports.Comparison, asJSON bool, printPaths func(io.Writer) error, lastLine string) error {
 	out := c.OutOrStdout()
+	style := cli.RunStyle(c)
+	// Only the tables of read paths show a comparison without troubles, or which promise was broken.
+	needsPaths := len(r.Troubles) == 0 || slices.ContainsFunc(r.Rows, func(row reports.CompareRow) bool { return row.Broken > 0 })
 	var err error
-	if asJSON {
+	switch {
+	case asJSON:
 		err = cli.PrintJSON(out, r)
-	} else {
-		err = cmp.Or(printSummary(out, r), printFigures(out))
+	case style.Verbose || needsPaths:
+		err = cmp.Or(printSummary(out, r, style), printPaths(out))
+		fmt.Fprintf(out, "\n%s\n", lastLine)
+	default:
+		err = printSummary(out, r, style)
+		fmt.Fprintf(out, "%s\nAdd --verbose for the stories and the tables of read paths.\n", lastLine)
 	}
 	if err != nil {
 		return cli.ExitWith(cli.ExitFailed, err)

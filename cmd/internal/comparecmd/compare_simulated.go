@@ -88,7 +88,8 @@ func (s *simulatedComparison) run(c *cobra.Command, asJSON bool) error {
 	if err := s.addExampleEpisodes(c.Context(), cellsToExplain); err != nil {
 		fmt.Fprintln(c.ErrOrStderr(), "warning: the reports lack some stories:", err)
 	}
-	return finishComparison(c, r, asJSON, func(w io.Writer) error { return s.printFigures(w, r) })
+	lastLine := fmt.Sprintf("Seeds: %d from %d on. Simulated: %.0f seconds.", r.Seeds, r.First, r.Simulated)
+	return finishComparison(c, r, asJSON, func(w io.Writer) error { return s.printPaths(w, r) }, lastLine)
 }
 
 // validate returns what is wrong with the flags that only compare has.
@@ -245,14 +246,10 @@ func (s *simulatedComparison) describeTrouble(row reports.CompareRow) string {
 	return heading
 }
 
-func (s *simulatedComparison) printFigures(w io.Writer, r *reports.Comparison) error {
+func (s *simulatedComparison) printPaths(w io.Writer, r *reports.Comparison) error {
 	rows := slices.Clone(r.Rows)
 	for i := range rows {
 		rows[i].Trouble = s.describeTrouble(rows[i])
 	}
-	if err := reports.CompareBySystem(w, rows, cli.TextStyle(w)); err != nil {
-		return err
-	}
-	_, err := fmt.Fprintf(w, "\nSeeds: %d from %d on. Simulated: %.0f seconds.\n", r.Seeds, r.First, r.Simulated)
-	return err
+	return reports.CompareBySystem(w, rows, cli.TextStyle(w))
 }

@@ -63,10 +63,16 @@ func TestTheTableOfALocalComparison(t *testing.T) {
 	rows := l.add(nil, kraft, experiment.Result{Verdict: one, OffsetsBehind: map[string]int64{"broker": 5}})
 	rows = l.add(rows, kraft, experiment.Result{Verdict: two, OffsetsBehind: map[string]int64{"broker": 2}})
 	var b strings.Builder
-	if err := l.printFigures(&b, &reports.Comparison{Seeds: 2, First: 7, Rows: rows}, 100*time.Second); err != nil {
+	c := NewCompare()
+	c.SetOut(&b)
+	r := &reports.Comparison{Seeds: 2, First: 7, Rows: rows}
+	printPaths := func(w io.Writer) error { return l.printPaths(w, r) }
+	if err := finishComparison(c, r, false, printPaths, l.describeRuns(r, 100*time.Second)); err != nil {
 		t.Fatal(err)
 	}
-	const want = `pause-leader, slow-link: each for 4.5s, in one order for all
+	const want = `Result: 1 of 2 rows broke a promise.
+
+pause-leader, slow-link: each for 4.5s, in one order for all
   system  path    promise       linear  lag  diverge  stale  worst ms  never
   kraft   broker  ordered lag        0    2        0  5.0%        310      0
           up to 5 records behind the metadata log

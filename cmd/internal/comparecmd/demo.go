@@ -86,6 +86,8 @@ type demo struct {
 	seed   int64
 	place  systems.Place
 	report *cli.Progress
+	// pictures has a line for each stale leader that was shown, which names the page of its run.
+	pictures []string
 
 	mu      sync.Mutex // for the rest, while runs overlap
 	missing []string
@@ -166,6 +168,9 @@ func (d *demo) run(ctx context.Context, names []string) error {
 	}
 	if err := d.printTroubleTable(); err != nil {
 		return err
+	}
+	for _, line := range d.pictures {
+		d.print("\n%s", line)
 	}
 	look := reports.ShellWord(os.Args[0]) + " serve"
 	if d.store != "store" {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/experiment"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/systems/zookeeper"
@@ -34,8 +35,9 @@ type leaderRun struct {
 	// sync followed by a get.
 	stalePath, freshPath string
 
-	// verdict is the result of the latest attempt.
+	// verdict is the result of the latest attempt, and page the path of its report.
 	verdict *checker.Verdict
+	page    string
 }
 
 // maxDemoAttempts is how often a run on real nodes is tried. An attempt can show nothing: for
@@ -114,6 +116,9 @@ func (d *demo) showStaleLeader(ctx context.Context, run *leaderRun) error {
 	}
 	d.print("\n")
 	d.tell(run.describeStaleReads() + run.describeFreshPath())
+	if run.deposedEpisode() != nil {
+		d.pictures = append(d.pictures, fmt.Sprintf("The picture of %s's stale leader: %s", run.title, run.page))
+	}
 	return nil
 }
 
@@ -131,6 +136,7 @@ func (d *demo) runUntilStaleRead(ctx context.Context, run *leaderRun) error {
 		if err != nil {
 			return "", err
 		}
+		run.page = r.Run.Path(cli.ReportFormats["html"].File)
 		return d.evaluateAttempt(run, r), nil
 	})
 }
