@@ -18,12 +18,11 @@ import (
 // and a line for each divergence.
 func CompareConclusion(w io.Writer, c *Comparison, o TextOptions) error {
 	p := newPrinter(o)
-	switch {
-	case c.Ruling != nil && o.Brief:
+	if c.Ruling != nil && o.Brief {
 		for _, text := range c.Ruling.Notes {
 			p.wrap("", 2, text)
 		}
-	case c.Ruling != nil:
+	} else if c.Ruling != nil {
 		p.title("", "Requirements:")
 		p.compareRequirements(c)
 	}

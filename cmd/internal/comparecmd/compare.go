@@ -2,7 +2,6 @@ package comparecmd
 
 import (
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -11,7 +10,6 @@ import (
 	"github.com/stalemate-io/stalemate/cmd/internal/cli"
 	"github.com/stalemate-io/stalemate/internal/text/suggest"
 	"github.com/stalemate-io/stalemate/internal/troubles"
-	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/systems"
 	"github.com/stalemate-io/stalemate/toys"
 )
@@ -161,19 +159,4 @@ func familiesNamed(names []string) ([]toys.Family, error) {
 		return toys.Families(), nil
 	}
 	return out, nil
-}
-
-// printRows prints the read paths under each trouble, below its title and the guards that were off.
-func printRows(w io.Writer, rows []reports.CompareRow, title func(trouble string) string) error {
-	without := map[string]string{}
-	for _, r := range rows {
-		if len(r.Off) > 0 {
-			without[r.Trouble] = " (" + r.System + " without " + strings.Join(r.Off, ", ") + ")"
-		}
-	}
-	rows = slices.Clone(rows)
-	for i, r := range rows {
-		rows[i].Trouble = title(r.Trouble) + without[r.Trouble]
-	}
-	return reports.Compare(w, rows, cli.TextStyle(w))
 }

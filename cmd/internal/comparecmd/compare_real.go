@@ -321,14 +321,23 @@ func comparedVerdict(v *checker.Verdict, path string, alone bool) *checker.Verdi
 	return cmp.Or(of(v.WithLog.Judgement), p)
 }
 
+// printPaths prints the read paths under each trouble, below its title and the guards that were off.
 func (l *realComparison) printPaths(w io.Writer, r *reports.Comparison) error {
-	title := func(trouble string) string {
-		if len(l.troubles) > 0 {
-			return trouble
+	without := map[string]string{}
+	for _, row := range r.Rows {
+		if len(row.Off) > 0 {
+			without[row.Trouble] = " (" + row.System + " without " + strings.Join(row.Off, ", ") + ")"
 		}
-		return strings.ReplaceAll(l.faults, ",", ", ") + ": each for " + comparedFor.String() + ", in one order for all"
 	}
-	return printRows(w, r.Rows, title)
+	rows := slices.Clone(r.Rows)
+	for i, row := range rows {
+		title := row.Trouble
+		if len(l.troubles) == 0 {
+			title = strings.ReplaceAll(l.faults, ",", ", ") + ": each for " + comparedFor.String() + ", in one order for all"
+		}
+		rows[i].Trouble = title + without[row.Trouble]
+	}
+	return reports.Compare(w, rows, cli.TextStyle(w))
 }
 
 func (l *realComparison) describeRuns(r *reports.Comparison, took time.Duration) string {

@@ -138,9 +138,7 @@ func diagnose(ctx context.Context, all []systems.System) Diagnosis {
 	d := Diagnosis{LocalZooKeeper: true}
 	for _, s := range softwareOf(all) {
 		in, err := s.Find(ctx)
-		if warning := warningIfTooOld(s, in.Version); warning != "" {
-			in.Note = strings.TrimPrefix(in.Note+"; "+warning, "; ")
-		}
+		in.Note = strings.Trim(in.Note+"; "+warningIfTooOld(s, in.Version), "; ")
 		d.LocalZooKeeper = d.LocalZooKeeper && (err == nil || !s.Required)
 		d.Findings = append(d.Findings, whyMissing(finding{
 			Name: s.Title, Found: err == nil, Required: s.Required, Version: in.Version, Where: in.Where, Files: in.Files, Note: in.Note,
