@@ -169,9 +169,7 @@ func (d *demo) run(ctx context.Context, names []string) error {
 	if err := d.printTroubleTable(); err != nil {
 		return err
 	}
-	for _, line := range d.pictures {
-		d.print("\n%s", line)
-	}
+	d.print("%s", strings.Join(d.pictures, ""))
 	look := reports.ShellWord(os.Args[0]) + " serve"
 	if d.store != "store" {
 		look += " --store " + reports.ShellWord(d.store)

@@ -117,7 +117,7 @@ func (d *demo) showStaleLeader(ctx context.Context, run *leaderRun) error {
 	d.print("\n")
 	d.tell(run.describeStaleReads() + run.describeFreshPath())
 	if run.deposedEpisode() != nil {
-		d.pictures = append(d.pictures, fmt.Sprintf("The picture of %s's stale leader: %s", run.title, run.page))
+		d.pictures = append(d.pictures, fmt.Sprintf("\nThe picture of %s's stale leader: %s", run.title, run.page))
 	}
 	return nil
 }
