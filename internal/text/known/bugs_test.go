@@ -69,7 +69,7 @@ func TestBugThatFits(t *testing.T) {
 				c.change(&c.symptom)
 			}
 			bug, fits := BugThatFits(c.system, map[string]string{c.system: c.version}, c.symptom)
-			if fits != (c.id != "") || bug.ID != c.id || bug.FixedIn != c.fixedIn || fits && bug.Version != c.version {
+			if fits != (c.id != "") || bug.ID != c.id || bug.FixedIn != c.fixedIn || (fits && bug.Version != c.version) {
 				t.Errorf("got %+v, %v; want %q, fixed in %q", bug, fits, c.id, c.fixedIn)
 			}
 		})
