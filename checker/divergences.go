@@ -2,13 +2,12 @@ package checker
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/checker/internal/catalog"
+	"github.com/stalemate-io/stalemate/checker/internal/explain"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
 	"github.com/stalemate-io/stalemate/checker/internal/leaders"
 	"github.com/stalemate-io/stalemate/checker/internal/level"
@@ -20,13 +19,12 @@ import (
 	"github.com/stalemate-io/stalemate/checker/isolation"
 	"github.com/stalemate-io/stalemate/checker/logs"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
 )
 
 // This file explains the divergences of a verdict to the user. Suppose that the checks have found reads
 // at n2 that no order of the writes explains. The verdict then has an Episode, which is a period in
-// which one node served wrong reads on one read path. So far, the episode has only a placeholder text,
+// which one node served wrong reads on one read path. So far, the episode has only a placeholder step,
 // which says that a read fits no order. This file replaces the placeholder by a story, such as "n2
 // skipped the change of x to 2". It also adds a table of what each node held, in the field Copies.
 //
@@ -95,6 +93,26 @@ func (s storyWriter) addAllStories() {
 	for _, name := range slices.Sorted(maps.Keys(v.Paths)) {
 		s.addStoryOfPath(name, v.Paths[name])
 	}
+	s.introduceNames()
+}
+
+// introduceNames makes each story say what its names stand for, as in "broker b2".
+func (s storyWriter) introduceNames() {
+	if s.Data != narrate.Leaderships || len(s.v.Episodes)+len(s.v.OtherDivergences) == 0 {
+		return
+	}
+	nouns := s.Nouns()
+	for _, episodes := range [][]Episode{s.v.Episodes, s.v.OtherDivergences} {
+		for i := range episodes {
+			e := &episodes[i]
+			story := *e.known
+			story.Nouns = nouns
+			e.tell(story)
+			if e.Divergence != nil {
+				e.Divergence.Summary = nouns.Introduce(e.Divergence.Summary)
+			}
+		}
+	}
 }
 
 // addEpisodeStory adds the story of an episode that has contradictory reads. It reports whether the
@@ -129,26 +147,60 @@ func (s storyWriter) addEpisodeStory(e *Episode, splits splitEpisodes) (isMerged
 	case isSplitBrain():
 		isMerged = splits.addOrMerge(e, builder)
 	case builder != nil:
-		// Keep the placeholder's opening and closing sentences, which describe the episode.
-		builder.Story.Before = e.Divergence.Before
-		builder.Story.After = e.Divergence.After
-		comparesTwoNodes := builder.Story.Kind == divergence.OppositeOrders || builder.Story.Kind == divergence.TwoValues
-		blamesThisNode := builder.Story.Blamed != "" && builder.Story.Blamed == e.Node
-		if comparesTwoNodes && !blamesThisNode {
-			// The closing sentence calls this node's reads wrong, but the other node may be at fault.
-			builder.Story.After = ""
+		context := slices.Clone(e.known.Steps)
+		if e.Kind == EpisodeContradiction { // the story replaces the step which only says that reads fit no order
+			context = slices.DeleteFunc(context, func(step words.Step) bool { return step.Rank == words.Behaviour })
 		}
-		e.setStory(builder.Story)
+		e.setStory(builder, context)
 	default:
 		// No story fits, so the placeholder stays. The table still needs a builder.
 		builder = s.BuildWithoutStory(proofWithRead, firstWrongRead)
 	}
 	// Step 4: add the table. Only the worst episode of each path has a Proof, and so gets a table.
 	if e.Proof != nil {
-		builder.AddProofToTable(s.proofForNarrator(e.Path, e.Proof))
-		e.Copies = builder.BuildTable(s.causesOf(e))
+		e.Proof = s.proofOfStory(builder, e.Proof, proof)
+		e.Copies = builder.BuildTable(s.proofForNarrator(e.Path, e.Proof), s.causesOf(e))
 	}
 	return isMerged
+}
+
+// anomalyOfStory has the kind of anomaly that each kind of story shows.
+var anomalyOfStory = map[divergence.Kind]Kind{
+	divergence.Skipped: KindFork, divergence.WentBack: KindRegress, divergence.NeverCaughtUp: KindStuck,
+	divergence.OppositeOrders: KindFork, divergence.TwoValues: KindConflict, divergence.SplitBrain: KindFork,
+	divergence.Lost: KindLost, divergence.NeverWritten: KindPhantom, divergence.ConflictingWrites: KindConflict,
+}
+
+// proofOfStory returns the first of some anomalies, which may be nil, that is about the operations of a
+// story. If there is none, it makes one from these operations. A story often goes beyond the anomaly from
+// which it was found: of a stuck node, it tells the moment at which that node went back.
+func (s storyWriter) proofOfStory(builder *narrate.StoryBuilder, anomalies ...*Anomaly) *Anomaly {
+	story := &builder.Story
+	if !story.IsTold() || s.Data == narrate.Logs { // stories of logs use only the operations of their anomaly
+		return anomalies[0]
+	}
+	for _, a := range anomalies {
+		fitsKind := a != nil && a.Text != "" && (story.Kind != divergence.Lost || a.Kind == KindLost || a.Kind == KindLostCommit)
+		if fitsKind && builder.IsShownBy(s.proofForNarrator("", a)) {
+			return new(*a)
+		}
+	}
+	x := explain.Explainer{History: s.History}
+	proof := anomalyOf(explain.Anomaly{Node: story.Blamed, Text: story.Summary, Witness: x.Witness(builder.Evidence()...)})
+	if key := story.Facts[0].Key; !key.IsNil() {
+		proof.Key = s.History.KeyLabel(key)
+	}
+	switch {
+	case story.Kind == divergence.Lost && s.Data == narrate.Lists:
+		proof.Kind = KindLostCommit
+	case story.Kind == divergence.Lost && builder.RestsOnLog:
+		proof.Kind = KindLogLost
+	case builder.RestsOnFinalReads:
+		proof.Kind = KindUnconverged
+	default:
+		proof.Kind = anomalyOfStory[story.Kind]
+	}
+	return &proof
 }
 
 // proofOfRead returns a divergent anomaly of a path that includes the read invoked at position
@@ -170,15 +222,10 @@ func (s storyWriter) findStory(path string, proof *Anomaly) *narrate.StoryBuilde
 	return s.FindStory(s.proofForNarrator(path, proof))
 }
 
-// setStory sets the story of an episode, and rewrites the episode's text from it.
-func (e *Episode) setStory(story divergence.Story) {
-	e.Divergence = &story
-	if !story.IsTold() {
-		e.Text = english.Capitalized(story.Summary) + "."
-		return
-	}
-	parts := slices.Concat([]string{story.Before}, story.Sentences, []string{story.WhyNotLag, story.After})
-	e.Text = strings.TrimSpace(strings.Join(parts, " "))
+// setStory sets the story of an episode. context has the steps that are known besides, such as the fault.
+func (e *Episode) setStory(builder *narrate.StoryBuilder, context []words.Step) {
+	e.Divergence = new(builder.Story)
+	e.tell(words.Story{Steps: slices.Concat(builder.Steps, context), Format: builder.TimeFormat})
 }
 
 // addTableForLaggingBroker adds the table of copies to the episode of a broker that only lagged, so that a
@@ -189,7 +236,7 @@ func (s storyWriter) addTableForLaggingBroker(e *Episode) {
 		return
 	}
 	if builder := s.BuildForStaleRead(proof); builder != nil {
-		e.Copies = builder.BuildTable(s.causesOf(e))
+		e.Copies = builder.BuildTable(proof, s.causesOf(e))
 	}
 }
 
@@ -252,6 +299,7 @@ func (s storyWriter) addStoryOfPath(name string, verdict *Verdict) {
 		return e.Divergence == nil || e.Copies == nil || !isOnPath
 	})
 	if slices.ContainsFunc(withTables, func(e Episode) bool { return e.Divergence.IsTold() }) {
+		s.addStoryOfConflict(path, verdict)
 		return
 	}
 	// A story must not distract from the real failure. Suppose that the user requires only read
@@ -285,6 +333,18 @@ func (s storyWriter) addStoryOfPath(name string, verdict *Verdict) {
 	// Third attempt: only a table, if the path has none yet.
 	if len(withTables) == 0 && slices.Contains([]narrate.Data{narrate.Sets, narrate.Counters, narrate.Lists}, s.Data) {
 		s.addTableWithoutStory(path, proof)
+	}
+}
+
+// addStoryOfConflict adds a story if the worst anomaly of a path is a conflict between writes. Such an
+// anomaly has no wrong read, so the stories of the path's episodes are about something else.
+func (s storyWriter) addStoryOfConflict(path string, verdict *Verdict) {
+	if len(verdict.Anomalies) == 0 || verdict.Anomalies[0].Kind != KindConflict {
+		return
+	}
+	proof := &verdict.Anomalies[0]
+	if builder := s.findStory(path, proof); builder != nil && builder.Story.Kind == divergence.ConflictingWrites && builder.Split == nil {
+		s.addOtherDivergence(path, builder, proof)
 	}
 }
 
@@ -331,29 +391,46 @@ func (s storyWriter) addTableWithoutStory(path string, proof *Anomaly) {
 	builder := s.BuildWithoutStory(s.proofForNarrator(path, proof), conflicting...)
 	if builder.ViolatingOp() != nil {
 		builder.Story.Summary = words.Node("") + " " + incident.FitsNoOrder
+		builder.Steps = []words.Step{words.NewStep(words.Behaviour, recorded.EndOf(builder.ViolatingOp()), words.Node(""), incident.FitsNoOrder)}
 		s.addOtherDivergence(path, builder, proof)
 	}
 }
 
-// addOtherDivergence adds a story that belongs to no episode to Verdict.OtherDivergences. proof may
-// be nil.
+// addOtherDivergence adds a story that belongs to no episode to Verdict.OtherDivergences. proof is the
+// anomaly from which it was found, or nil.
 func (s storyWriter) addOtherDivergence(path string, builder *narrate.StoryBuilder, proof *Anomaly) {
-	op := builder.ViolatingOp()
-	e := Episode{Node: builder.Story.Blamed, Path: path, Kind: EpisodeContradiction, Proof: proof}
-	e.FirstEvent = int(op.Completed)
-	e.FromMS = words.KnownMS(op.Return)
-	if op.Completed == histories.Open {
-		e.FirstEvent = int(op.Invoked)
-		e.FromMS = words.KnownMS(op.Call)
-	}
+	end := recorded.EndOf(builder.ViolatingOp())
+	e := Episode{Node: builder.Story.Blamed, Path: path, Kind: EpisodeContradiction, Proof: s.proofOfStory(builder, proof)}
+	e.FirstEvent = int(end.Position)
 	e.LastEvent = e.FirstEvent
+	e.FromMS = words.KnownMS(end.Time)
 	e.ToMS = e.FromMS
-	e.setStory(builder.Story)
 	if builder.Split != nil {
 		e.blameSplit(builder)
+	} else {
+		causes := s.causesOfProof(e.Proof)
+		e.setCause(causes)
+		e.setStory(builder, incident.StepsOfCauses(s.History, causes))
 	}
-	e.Copies = builder.BuildTable(s.causesOf(&e))
+	e.Copies = builder.BuildTable(s.proofForNarrator(path, e.Proof), s.causesOf(&e))
 	s.v.OtherDivergences = append(s.v.OtherDivergences, e)
+}
+
+// causesOfProof returns the faults that may have caused an anomaly. If a node acknowledged one of its
+// writes while it was cut off, that is the cause.
+func (s storyWriter) causesOfProof(proof *Anomaly) []*recorded.Fault {
+	faults := recorded.Faults(s.History)
+	if len(faults) == 0 || len(proof.Witness) == 0 {
+		return nil
+	}
+	ops := convertAll(proof.Witness, func(w Witness) int32 {
+		return recorded.IndexOf(s.History, &recorded.InvokedAfter(s.History, int32(w.Index-1))[0])
+	})
+	if cuts := incident.CutsDuring(s.History, faults, ops); len(cuts) > 0 {
+		return cuts
+	}
+	onset := incident.OnsetOfProof(s.History, ops)
+	return onset.Candidates(faults)
 }
 
 // proofForNarrator converts an anomaly to the form that package narrate takes.
@@ -449,13 +526,6 @@ func (v *Verdict) setRecordsBehind(h *histories.History, lag *recorded.LogLag) {
 // The reads of the healthy nodes n2 and n3 form the episodes, but n1 is at fault. The rest of this file
 // reassigns such episodes to the node that was cut off, and merges all episodes of one split brain.
 
-// splitEpisode is an episode that a split brain explains.
-type splitEpisode struct {
-	*Episode
-	// readers are the nodes that served the episode's reads.
-	readers []string
-}
-
 // splitKey identifies a split brain on one read path, by the blamed node and the position at which
 // the fault began.
 type splitKey struct {
@@ -465,36 +535,22 @@ type splitKey struct {
 
 // splitEpisodes has one episode for each split brain and path: the first that was added. Later
 // episodes of that split brain are merged into it.
-type splitEpisodes map[splitKey]*splitEpisode
+type splitEpisodes map[splitKey]*Episode
 
 // addOrMerge takes an episode and its story, which is the explanation that the user reads. The story
 // must be about a split brain, so builder.Split is set.
 //
 // If e is the first episode of that split brain, e is reassigned to the node that the story blames.
-// Otherwise e is merged into the first episode, and the caller must remove e. In both cases, the
-// story's closing sentence is updated to count all reads so far.
+// Otherwise e is merged into the first episode, and the caller must remove e.
 func (all splitEpisodes) addOrMerge(e *Episode, builder *narrate.StoryBuilder) (isMerged bool) {
 	key := splitKey{builder.Story.Blamed, e.Path, builder.Split.Fault.Start}
-	first, isMerged := all[key]
-	if isMerged {
+	if first := all[key]; first != nil {
 		first.mergeReads(e)
-	} else {
-		first = &splitEpisode{Episode: e}
-		all[key] = first
+		return true
 	}
-	// Note the node that answered before blameSplit overwrites e.Node.
-	if !slices.Contains(first.readers, e.Node) {
-		first.readers = append(first.readers, e.Node)
-		slices.Sort(first.readers)
-	}
-	if !isMerged {
-		e.blameSplit(builder)
-	}
-	story := *first.Divergence
-	story.After = fmt.Sprintf("The split brain explains %s%s at %s.",
-		english.Count(first.ContradictoryReads, "contradictory read"), words.Prefixed(" on path ", first.Path), words.Nodes(first.readers))
-	first.setStory(story)
-	return isMerged
+	all[key] = e
+	e.blameSplit(builder)
+	return false
 }
 
 // blameSplit reassigns an episode to the node that accepted writes during a split brain, and makes
@@ -503,9 +559,7 @@ func (e *Episode) blameSplit(builder *narrate.StoryBuilder) {
 	e.Node = builder.Story.Blamed
 	e.Candidates = nil
 	e.Fault = new(faultOf(&builder.Split.Fault.FaultSpan))
-	story := builder.Story
-	story.Before = incident.FaultSentence(builder.Split.Fault, e.Node)
-	e.setStory(story)
+	e.setStory(builder, nil)
 }
 
 // mergeReads adds the reads of another episode to e, and widens the time span of e to include them.

@@ -168,7 +168,7 @@ func episodeOfOverlap(o leaders.Overlap, assumes Assumptions) Episode {
 	e := Episode{
 		Node: o.Old, Kind: EpisodeTwoLeaders, DeposedLeader: true, Evidence: Evidence(leaders.Claimed),
 		FromMS: new(words.MS(o.From)), ToMS: new(words.MS(o.To)), FirstEvent: int(o.FirstEvent), LastEvent: int(o.LastEvent),
-		Successor: &Term{Node: o.New, FromMS: &o.AtMS}, Takeover: &o.Takeover, Text: o.Text, Assumes: assumes,
+		Successor: &Term{Node: o.New, FromMS: &o.AtMS}, Takeover: &o.Takeover, Assumes: assumes,
 	}
 	if o.NewWasCutOff {
 		// Normally the old leader is to blame. But here the new leader took the role while it was
@@ -177,6 +177,7 @@ func episodeOfOverlap(o leaders.Overlap, assumes Assumptions) Episode {
 		e.Successor = &Term{Node: o.Old, FromMS: new(words.MS(o.OldElectedAt))}
 	}
 	e.setCause(o.Faults)
+	e.tell(words.Story{Steps: o.Steps})
 	return e
 }
 

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/checker/internal/incident"
@@ -96,8 +97,8 @@ type Episode struct {
 	Successor *Term `json:"successor,omitempty"`
 	// Takeover is set for EpisodeTwoLeaders, and repeats the election's entry about the two leaders.
 	Takeover *Takeover `json:"takeover,omitempty"`
-	// Proof is an anomaly that consists of the episode's reads. Only the worst episode of each path
-	// has one.
+	// Proof is an anomaly that consists of the episode's reads, or of the operations of its divergence if
+	// that is told. Only the worst episode of each path has one, and each entry of Verdict.OtherDivergences.
 	Proof *Anomaly `json:"proof,omitempty"`
 	// Divergence is the story of the episode: a step-by-step explanation of how the nodes came to
 	// disagree. An episode with contradictory reads has one, except in verdicts of earlier releases. Beyond the worst
@@ -106,10 +107,74 @@ type Episode struct {
 	// Copies is a table of what each node held meanwhile. Only the worst episode of a path has one,
 	// and only if that episode is a divergence or is about who leads a partition.
 	Copies *divergence.Copies `json:"copies,omitempty"`
-	// Text describes the episode in a few sentences.
+	// Steps tell what happened, in the order of time. There are at most five. In Go, it is a pointer so
+	// that episodes stay comparable. The method Story is easier to use.
+	Steps *[]Step `json:"steps,omitempty"`
+	// Text is the steps as one paragraph.
 	Text string `json:"text"`
 	// Assumes lists the assumptions behind saying that the node was, or was not, a deposed leader.
 	Assumes Assumptions `json:"assumes,omitempty"`
+
+	// known has every step that is known, from which Steps were chosen. It is nil in a stored verdict.
+	known *words.Story
+}
+
+// Step is one line of an episode's story.
+type Step struct {
+	// When is the time as a label: "2.5 s", "2.5 s to 3.9 s", "by 2.5 s", or "event 12" if the history has no times.
+	When string `json:"when"`
+	// AtMS is the first time in When. It is absent if the history has no times.
+	AtMS  *float64 `json:"at_ms,omitempty"`
+	Event int      `json:"event"` // The position of that time in the history.
+	Text  string   `json:"text"`  // What happened, in one sentence.
+}
+
+// Story returns the steps of an episode, which may be nil. An episode from a server's log or from an
+// earlier release has only a text, which then is the only step, and has no When.
+func (e *Episode) Story() []Step {
+	switch {
+	case e == nil || e.Text == "":
+		return nil
+	case e.Steps == nil:
+		return []Step{{AtMS: e.FromMS, Event: e.FirstEvent, Text: e.Text}}
+	}
+	return *e.Steps
+}
+
+// AddStep adds what a history cannot show, such as an event in a node's trace, to the story of an
+// episode. A less important step may give way to it. The step gets the position of a neighbouring step.
+// AddStep does nothing if the episode was read from a stored verdict.
+func (e *Episode) AddStep(at time.Duration, subject, predicate string) {
+	if e.known == nil {
+		return
+	}
+	instant := words.Instant{Time: int64(at)}
+	for i, line := range e.known.Lines() {
+		if i == 0 || line.At.Time <= instant.Time {
+			instant.Position = line.At.Position
+		}
+	}
+	story := *e.known
+	story.Steps = append(slices.Clip(story.Steps), words.NewStep(words.Behaviour, instant, subject, predicate))
+	e.tell(story)
+}
+
+// tell sets the steps and the text of an episode.
+func (e *Episode) tell(story words.Story) {
+	var steps []Step
+	var sentences []string
+	for _, line := range story.Lines() {
+		steps = append(steps, Step{When: line.When, AtMS: words.KnownMS(line.At.Time), Event: int(line.At.Position), Text: line.Text})
+		sentences = append(sentences, line.Sentence)
+	}
+	e.known = &story
+	e.Steps = &steps
+	e.Text = strings.Join(sentences, " ")
+	if e.Divergence.IsTold() {
+		told := *e.Divergence
+		told.Sentences = sentences
+		e.Divergence = &told
+	}
 }
 
 // Diverges reports whether the episode shows more than lag.
@@ -138,12 +203,13 @@ func episodeOf(p *incident.Period, description incident.Description) Episode {
 		Node: p.Node, Path: p.Path, Kind: EpisodeKind(p.Kind), DeposedLeader: p.Kind == incident.DeposedLeader, Key: p.Key,
 		StaleReads: p.StaleReads, ContradictoryReads: p.ContradictoryReads, VersionsBehind: p.VersionsBehind,
 		FromMS: p.FromMS, ToMS: p.ToMS, StalenessMS: p.StalenessMS, AnsweredAfterMS: p.AnsweredAfterMS, LowerBounds: p.LowerBounds,
-		FirstEvent: p.FirstEvent, LastEvent: p.LastEvent, Text: description.Text, Evidence: Evidence(p.Evidence), Open: (*OpenRead)(p.Open), Assumes: p.Assumes,
+		FirstEvent: p.FirstEvent, LastEvent: p.LastEvent, Evidence: Evidence(p.Evidence), Open: (*OpenRead)(p.Open), Assumes: p.Assumes,
 	}
 	if description.Successor != nil {
 		e.Successor = new(newTerm(description.Successor))
 	}
 	e.setCause(description.Candidates)
+	e.tell(words.Story{Steps: description.Steps})
 	return e
 }
 

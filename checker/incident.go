@@ -120,39 +120,11 @@ func (v *Verdict) IncidentBy(answerOf func(path string) Answer) *Incident {
 	if len(ranked) == 0 {
 		return nil
 	}
-	e := v.withReadCounts(ranked[0])
+	e := ranked[0]
 	if old := v.Incident; old != nil && old.Path == e.Path && old.Node == e.Node && old.FirstEvent == e.FirstEvent {
 		return old
 	}
 	return &Incident{Episode: e}
-}
-
-// withReadCounts completes an entry of OtherDivergences, which counts no reads itself. It copies the
-// counts and times from the worst ordinary episode on the same path. If the entry names a node, that
-// episode must be at the same node. An ordinary episode is returned unchanged.
-func (v *Verdict) withReadCounts(entry Episode) Episode {
-	n := slices.IndexFunc(v.Episodes, func(e Episode) bool { return e.Path == entry.Path && (entry.Node == "" || e.Node == entry.Node) })
-	if !entry.IsOnlyStory() || n < 0 {
-		return entry
-	}
-	e := v.Episodes[n]
-	entry.Node = e.Node
-	entry.StaleReads = e.StaleReads
-	entry.ContradictoryReads = e.ContradictoryReads
-	entry.StalenessMS = e.StalenessMS
-	entry.AnsweredAfterMS = e.AnsweredAfterMS
-	entry.VersionsBehind = e.VersionsBehind
-	entry.LowerBounds = e.LowerBounds
-	entry.FromMS = e.FromMS
-	entry.ToMS = e.ToMS
-	entry.FirstEvent = e.FirstEvent
-	entry.LastEvent = e.LastEvent
-	entry.Proof = cmp.Or(entry.Proof, e.Proof)
-	if entry.Fault == nil {
-		entry.Fault = e.Fault
-		entry.Candidates = e.Candidates
-	}
-	return entry
 }
 
 // Summary says in one clause what the node did, such as "the deposed leader b2 served stale reads

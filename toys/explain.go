@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -41,12 +40,15 @@ func CauseOf(a *checker.Anomaly) string {
 func Explain(system string, v *checker.Verdict, trace []sim.Entry, truth []protocol.Change) {
 	kills := killsIn(trace, v.Tested)
 	explainPaths(system, v, trace, truth, kills)
-	causeOf := func(proof *checker.Anomaly) string { return cause(system, proof, trace, truth, kills) }
+	x := storyExplainer{system: system, trace: trace, truth: truth, kills: kills}
 	for i := range v.Episodes {
-		correctStory(&v.Episodes[i], causeOf)
+		x.explain(&v.Episodes[i])
+	}
+	for i := range v.OtherDivergences {
+		x.explain(&v.OtherDivergences[i])
 	}
 	if v.Incident != nil {
-		correctStory(&v.Incident.Episode, causeOf)
+		x.explain(&v.Incident.Episode)
 	}
 }
 
@@ -66,8 +68,8 @@ func cause(system string, a *checker.Anomaly, trace []sim.Entry, truth []protoco
 			continue
 		}
 		at := durationFromMS(*w.CallMS)
-		if late := latePush(&w, trace); late != "" {
-			return late
+		if late := findLatePush(a, &w, trace); late != nil {
+			return late.cause()
 		}
 		newest := skippedEpoch(a, &w)
 		for _, c := range slices.Backward(truth) {
@@ -172,11 +174,26 @@ func succeeded(c node.ID, until time.Duration, trace []sim.Entry) bool {
 	return last != c
 }
 
-// latePush returns the cause of a read if its broker had gone back to the epoch that it returned, and
-// else "". The broker need not have had the newest change before, and the late push may have arrived
-// while the read was on its way.
-func latePush(read *checker.Witness, trace []sim.Entry) (cause string) {
+// latePush is a push that a broker applied after a newer one.
+type latePush struct {
+	applied *sim.Entry
+	newer   *node.Trace
+}
+
+// findLatePush returns the push that last set a broker back to the epoch that a read of an anomaly
+// returned, or nil. The broker need not have had the newest change before, and the late push may have
+// arrived while the read was on its way.
+//
+// Late pushes may set a broker back in several stages, as from 58 to 37 to 21. If the anomaly shows that
+// the broker had 58, that is the newer push, so that the cause names the same epochs as the anomaly.
+func findLatePush(a *checker.Anomaly, read *checker.Witness, trace []sim.Entry) (late *latePush) {
+	isInAnomaly := func(t *node.Trace) bool {
+		return t != nil && slices.ContainsFunc(a.Witness, func(w checker.Witness) bool {
+			return w.F == "read" && w.Node == read.Node && w.Key == read.Key && w.Version != nil && *w.Version == int64(t.Epoch)
+		})
+	}
 	var newer *node.Trace
+	isAhead := false
 	for i := range trace {
 		e := &trace[i]
 		t := &e.Trace
@@ -187,22 +204,25 @@ func latePush(read *checker.Witness, trace []sim.Entry) (cause string) {
 		switch {
 		case e.Kind != sim.Noted || t.What != "push-applied" || string(e.Node) != read.Node || t.Key != read.Key || t.Why != "UpdateMetadata":
 		case int64(t.Epoch) > *read.Version:
-			newer = t
-		case int64(t.Epoch) == *read.Version && newer != nil && cause == "":
-			cause = lateText(e.Node, t, newer)
+			isAhead = true
+			if !isInAnomaly(newer) {
+				newer = t
+			}
+		case int64(t.Epoch) == *read.Version && isAhead:
+			isAhead = false
+			late = &latePush{e, newer}
 		}
 	}
-	return cause
+	return late
 }
 
-// lateText is the cause of a broker that applied a late push after a newer one.
-func lateText(at node.ID, late, newer *node.Trace) string {
+func (p *latePush) cause() string {
+	late := &p.applied.Trace
 	cause := CauseOutOfOrder
-	if late.Peer != newer.Peer {
+	if late.Peer != p.newer.Peer {
 		cause = CauseSuperseded
 	}
-	return cause + ": " + string(at) + " applied epoch " + strconv.Itoa(int(late.Epoch)) + " from " +
-		string(late.Peer) + " after epoch " + strconv.Itoa(int(newer.Epoch)) + ", because the push arrived late"
+	return fmt.Sprintf("%s: %s applied epoch %d from %s after epoch %d, because the push arrived late", cause, p.applied.Node, late.Epoch, late.Peer, p.newer.Epoch)
 }
 
 // ExplainTopics sets the causes of the anomalies of a verdict on topics: why a node did not

@@ -1,9 +1,12 @@
 package toys
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/troubles"
 	"github.com/stalemate-io/stalemate/runs"
@@ -17,6 +20,26 @@ func (f Family) Confirm(o *Outcome) *runs.Trouble {
 	if !ok {
 		return nil
 	}
+	return new(trouble.Confirm(o.Events, faultsOf(o), ""))
+}
+
+// matchTroubleToStory makes a verdict describe the moment of its trouble that concerns the broker and the
+// partition of its incident, if there was one.
+func matchTroubleToStory(v *checker.Verdict, o *Outcome) {
+	if v.Tested == nil || v.Tested.Trouble == nil || !v.Tested.Trouble.MomentCame || v.Incident == nil {
+		return
+	}
+	trouble, ok := troubles.Named(v.Tested.Trouble.Name)
+	read := witnessOf(&v.Incident.Episode, divergence.WrongRead)
+	if !ok || read == nil {
+		return
+	}
+	wrong := troubles.WrongRead{Broker: read.Node, Partition: read.Key, Epoch: *read.Version, At: durationFromMS(*read.ReturnMS)}
+	v.Tested.Trouble.Text = cmp.Or(trouble.MomentBefore(wrong, o.Events, faultsOf(o)), v.Tested.Trouble.Text)
+}
+
+// faultsOf returns the effects of all faults of a trial.
+func faultsOf(o *Outcome) []troubles.Fault {
 	faults := troubles.FaultsIn(o.Events)
 	brokers := brokersIn(o.Events)
 	for _, span := range troubles.Spans(o.Events) {
@@ -24,7 +47,7 @@ func (f Family) Confirm(o *Outcome) *runs.Trouble {
 			faults = append(faults, effectsOf(o.Faults[i], span, brokers)...)
 		}
 	}
-	return new(trouble.Confirm(o.Events, faults, ""))
+	return faults
 }
 
 // resendAfter is the longest that a node of either toy waits for the answer to a request that was lost.

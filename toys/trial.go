@@ -131,6 +131,7 @@ func (t *Trial) Explain(v *checker.Verdict, o *Outcome) {
 		ExplainData(v, o.Truth)
 	case t.Trace:
 		Explain(t.System, v, o.Trace, o.Truth)
+		matchTroubleToStory(v, o)
 	}
 }
 

@@ -29,6 +29,8 @@ const (
 	Lost Kind = "lost"
 	// NeverWritten is a read of a value that no write explains.
 	NeverWritten Kind = "never-written"
+	// ConflictingWrites is a conditional write that succeeded although another write had replaced the value that it expected.
+	ConflictingWrites Kind = "conflicting-writes"
 	// Other is a contradiction that fits none of these. Only its proof explains it.
 	Other Kind = "other"
 )
@@ -52,14 +54,21 @@ type Story struct {
 	Kind Kind `json:"kind"`
 	// Summary is the story in one clause, such as "n2 skipped the change of colour to blue".
 	Summary string `json:"summary"`
-	// Sentences say what happened, and then whether it healed. A story of the kind Other has none.
+	// Sentences are the steps of the episode, each with its time. A story of the kind Other has none.
 	Sentences []string `json:"sentences,omitempty"`
-	// WhyNotLag says why a copy that is merely behind cannot do this.
+	// WhyNotLag says why a copy that is merely behind cannot do this. It depends only on the kind.
 	WhyNotLag string `json:"why_not_lag,omitempty"`
-	// Before and After are the sentences that precede and follow the story in the text of an
-	// episode. They name faults and leaders, and count reads.
+	// Before is set only in verdicts of earlier releases.
+	//
+	// Deprecated: Use the steps of the episode.
 	Before string `json:"before,omitempty"`
-	After  string `json:"after,omitempty"`
+	// After is set only in verdicts of earlier releases.
+	//
+	// Deprecated: Use the steps of the episode.
+	After string `json:"after,omitempty"`
+	// ShowedUndurableWrite is set if a node returned a write that was never acknowledged, then crashed, and
+	// no node returned that write again. So the node let clients read a write before it was durable.
+	ShowedUndurableWrite bool `json:"showed_undurable_write,omitempty"`
 	// LostChange names the lost write in a story of the kind Lost, such as "the change of colour to
 	// blue". For a counter, the history may not show which addition it was.
 	LostChange string `json:"lost_change,omitempty"`
@@ -67,7 +76,7 @@ type Story struct {
 	// only have served the last read of the proof.
 	Blamed  string  `json:"blamed,omitempty"`
 	Outcome Outcome `json:"outcome"`
-	// Facts are the operations that the sentences speak of.
+	// Facts are the operations that the story rests on.
 	Facts []Fact `json:"facts"`
 }
 

@@ -49,6 +49,35 @@ func (t Trouble) Confirm(events []histories.Event, faults []Fault, topic string)
 	return runs.Trouble{Name: t.Name, MomentCame: moment != "", Text: strings.Join(clauses, "; ")}
 }
 
+// WrongRead is an answer of a broker that had an old epoch of a partition.
+type WrongRead struct {
+	Broker, Partition string
+	Epoch             int64
+	At                time.Duration
+}
+
+// MomentBefore describes the last moment that may have led to a wrong read: it came before that read,
+// at its broker, and concerned a change of its partition that it lacked. It returns "" if there was none.
+// A run usually has many moments, and the first one, which Confirm describes, may have done no harm.
+func (t Trouble) MomentBefore(read WrongRead, events []histories.Event, faults []Fault) string {
+	tl := newTimeline(events)
+	tl.displayName = func(partition string) string { return partition }
+	tl.changes = slices.DeleteFunc(tl.changes, func(c change) bool {
+		return c.partition != read.Partition || c.epoch < read.Epoch || c.knownAt > read.At
+	})
+	tl.moves = slices.DeleteFunc(tl.moves, func(m moveRequest) bool { return m.partition != read.Partition })
+	tl.faults = slices.DeleteFunc(slices.Clone(faults), func(f Fault) bool {
+		hitsOtherBroker := (f.Effect == UpdatesLost || f.Effect == UpdatesHeld) && f.Node != read.Broker
+		return hitsOtherBroker || f.From > read.At || (f.Effect == UpdatesHeld && f.To > read.At)
+	})
+	for _, f := range slices.Backward(tl.faults) {
+		if text := t.findMoment(tl, f); text != "" {
+			return text
+		}
+	}
+	return ""
+}
+
 // describeMoment returns what happened at the trouble's first moment, or "" if none came.
 func (t Trouble) describeMoment(tl *timeline) string {
 	for _, f := range tl.faults {
@@ -123,7 +152,7 @@ func (tl *timeline) findOvertakenUpdate(f Fault) string {
 		return ""
 	}
 	changes := tl.changesBetween(f.From, f.To)
-	for i, c := range changes {
+	for i, c := range slices.Backward(changes) {
 		isOutdated := func(earlier change) bool { return earlier.partition == c.partition && earlier.epoch < c.epoch }
 		if slices.ContainsFunc(changes[:i], isOutdated) && tl.hadChange(f.Node, c, f.To) {
 			return fmt.Sprintf("an update for %s was held until %s, when it already had %s", f.Node, timetext.Time(f.To), tl.describeChange(c))

@@ -84,18 +84,17 @@ func SetEpisodes(c *prepare.Input, v *Path, x *explain.Explainer) {
 			}
 		}
 		// Periods come worst first, and only the first of each path gets a proof.
+		totals := totalsByPath(periods, v)
 		hasProof := map[string]bool{}
 		for _, p := range periods[:listed] {
 			// If staleness was not measured exactly, the true numbers may be higher.
 			p.LowerBounds = (v.LowerBounds || !v.Measured) && p.StaleReads > 0
-			description := cluster.Describe(p)
+			description := cluster.Describe(p, totals[p.Path])
 			e := Episode{Period: p, Description: description, KeyName: cluster.KeyNames[p.Key]}
 			if len(p.Contradictory) > 0 {
 				// Contradictory reads are a divergence, so the episode needs a story. Start with a
 				// placeholder, which package checker replaces if it can explain the reads.
 				e.Story = placeholderStory(c.History, &c.History.Operations[p.Contradictory[0]])
-				e.Story.Before = description.Before
-				e.Story.After = description.After
 			}
 			if !hasProof[p.Path] {
 				e.Proof = proofOf(x, p, v)
@@ -107,6 +106,26 @@ func SetEpisodes(c *prepare.Input, v *Path, x *explain.Explainer) {
 	if failed != "" {
 		v.ReportInternalError("some episodes are not shown: " + failed)
 	}
+}
+
+// totalsByPath compares the stale reads of the episodes with those that v counts.
+func totalsByPath(periods []*incident.Period, v *Path) map[string]incident.Totals {
+	counts := map[string]int{}
+	sum := 0
+	for _, p := range periods {
+		counts[p.Path] += p.StaleReads
+		sum += p.StaleReads
+	}
+	hasNoCount := !v.Measured && v.StaleReads == 0
+	totals := map[string]incident.Totals{}
+	for path, count := range counts {
+		total := incident.Totals{AreIncluded: sum <= v.StaleReads || hasNoCount}
+		if count == v.StaleReads {
+			total.StaleReads = count
+		}
+		totals[path] = total
+	}
+	return totals
 }
 
 // placeholderStory returns a story that only says that a read fits no order. It stays if no better

@@ -12,7 +12,7 @@
 //   - [Cluster.WrongReads] finds out when each node began to be wrong (origins.go).
 //   - [Cluster.Periods] groups the reads into episodes. It asks package leaders whether a deposed
 //     leader served them, and looks for writes that the next leader never received (stranded.go).
-//   - [Cluster.Describe] adds the text, and the candidates: the injected faults that may be the
+//   - [Cluster.Describe] adds the steps of the story, and the candidates: the injected faults that may be the
 //     cause (cause.go).
 //
 // Throughout the package, a position is the index of an event in the history. An operation has two,

@@ -32,7 +32,6 @@ import (
 
 // An origin is the point at which a node went wrong. All wrong reads that follow from it share it.
 type origin struct {
-	firstBadRead *histories.Operation
 	// wentBackFrom is the earlier read that returned a newer value, or nil if the node only fell behind.
 	wentBackFrom *histories.Operation
 	// candidates are the faults that may be the cause.
@@ -42,8 +41,6 @@ type origin struct {
 	// isContradiction is set if lag is no explanation: the node went back, never caught up, or
 	// returned values that fit no order of the writes.
 	isContradiction bool
-	// hasCaughtUp is set if the node later returned a right value, or at least a newer one.
-	hasCaughtUp bool
 }
 
 // registerReads has the latest reads of one register at one node and path.
@@ -168,18 +165,14 @@ func (reads *registerReads) addRead(read observedRead, node *nodeReads) {
 	reads.last = read
 }
 
-// addRightRead records a read that was right. If the previous read was wrong, the node has caught up.
+// addRightRead records a read that was right.
 func (finder *originFinder) addRightRead(read *histories.Operation) {
 	node := finder.readsByNode[finder.nodeAndPathIndex(read)]
 	node.goodReads = append(node.goodReads, read.Invoked)
 	if !finder.hasRegisters {
 		return
 	}
-	reads := node.readsOfRegister(read, read.Key)
-	if o := reads.lastReadBefore(read).origin; o != nil {
-		o.hasCaughtUp = true
-	}
-	reads.addRead(observedRead{Operation: read}, node)
+	node.readsOfRegister(read, read.Key).addRead(observedRead{Operation: read}, node)
 }
 
 // addWrongRead sets the origin of a wrong read, and records the read for the reads that follow.
@@ -241,7 +234,7 @@ func (finder *originFinder) assignOrigin(r *WrongRead, last observedRead, node *
 	read := &finder.h.Operations[r.Op]
 	missed := &finder.h.Operations[r.Missed]
 	if finder.wentBack(last, r) {
-		r.origin = &origin{firstBadRead: read, wentBackFrom: last.Operation, candidates: finder.causesOfSetback(r, last.Operation)}
+		r.origin = &origin{wentBackFrom: last.Operation, candidates: finder.causesOfSetback(r, last.Operation)}
 		return
 	}
 
@@ -272,14 +265,9 @@ func (finder *originFinder) assignOrigin(r *WrongRead, last observedRead, node *
 	// slight lag has merely gone on. The origin then stays. Otherwise a new origin begins.
 	r.origin = last.origin
 	if !sameWrongValue || !slices.Equal(candidates, last.origin.candidates) {
-		r.origin = &origin{firstBadRead: read, candidates: candidates}
+		r.origin = &origin{candidates: candidates}
 	}
 	r.origin.isSlight = isSlight
-	// The node has left the wrong value of the previous read without going back, so that problem is
-	// over.
-	if last.origin != nil && !sameWrongValue {
-		last.origin.hasCaughtUp = true
-	}
 }
 
 // wentBack reports whether a wrong read returned an older value than last, the node's previous read

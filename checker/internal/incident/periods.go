@@ -49,17 +49,12 @@ type Period struct {
 	lastUndecidedRead *histories.Operation
 	doubt             leaders.Doubt
 	// origin says where the node went wrong before the first read, and which faults may be the cause.
-	// setbacks says the same for each time that the node went back to an older value.
-	origin   *origin
-	setbacks []*origin
+	origin *origin
 	// lackingNodes is set if the episode is about stranded writes. It has the nodes that lacked them.
 	lackingNodes []string
 	// namedFormerLeader is for the model Leadership, whose values name leaders. It is set if a
 	// stale value named a different leader from the newer value, and not just an older epoch.
 	namedFormerLeader bool
-	// staysWrong is set if the node never recovered from some contradiction on this path, in this
-	// episode or a later one.
-	staysWrong bool
 	// wasJustElected is set if the node became leader at about the time when the episode began.
 	wasJustElected bool
 }
@@ -80,8 +75,6 @@ type periodKey struct {
 	contradicts                   bool
 	firstCandidate, lastCandidate *recorded.Fault
 }
-
-type nodeAndPath struct{ node, path string }
 
 // periodGrouper puts the wrong reads of a history into episodes. latest has the most recent episode
 // for each periodKey, which is the only one that a further read can join.
@@ -119,11 +112,9 @@ func (c *Cluster) Periods(reads []WrongRead) []*Period {
 		}
 	}
 	// Every read now has its episode. Fill in the fields that depend on all of them.
-	lastUnrecovered := c.lastUnrecoveredReads(reads)
 	takeovers := earliestTakeovers(g.periods)
 	for _, p := range g.periods {
 		p.takeover = takeovers[p.lostTerm]
-		p.staysWrong = lastUnrecovered[nodeAndPath{p.Node, p.Path}] >= p.FirstEvent
 		p.classify()
 		if p.lastUndecidedRead != nil {
 			p.Open = timeline.OpenReads.Describe(p.lastUndecidedRead, p.doubt)
@@ -131,19 +122,6 @@ func (c *Cluster) Periods(reads []WrongRead) []*Period {
 	}
 	slices.SortStableFunc(g.periods, func(a, b *Period) int { return WorseFirst(&a.Episode, &b.Episode) })
 	return g.periods
-}
-
-// lastUnrecoveredReads returns, for each node and path, the position of the last read that was both
-// stale and contradictory, and after which the node never caught up on that key.
-func (c *Cluster) lastUnrecoveredReads(reads []WrongRead) map[nodeAndPath]int {
-	positions := map[nodeAndPath]int{}
-	for _, r := range reads {
-		if r.contradictory && r.stale && !r.origin.hasCaughtUp {
-			read := &c.History.Operations[r.Op]
-			positions[nodeAndPath{c.History.Nodes[read.Node], c.History.Paths[read.Path]}] = int(read.Completed)
-		}
-	}
-	return positions
 }
 
 // earliestTakeovers returns one time for the takeover that ended each lost term. Episodes on two paths
@@ -281,10 +259,6 @@ func (g *periodGrouper) addRead(r WrongRead, blame leaders.Blame) {
 		p.lastUndecidedRead = read
 		p.doubt = blame.Doubt
 	}
-	// Many reads share one origin. List a setback only once, at the first read that showed it.
-	if r.origin.wentBackFrom != nil && r.origin.firstBadRead == read {
-		p.setbacks = append(p.setbacks, r.origin)
-	}
 	// The episode takes its origin from the read that completed first.
 	if int(read.Completed) < p.FirstEvent {
 		p.origin = r.origin
@@ -320,11 +294,6 @@ func (p *Period) isContinuedBy(outdatedTime int64, outdatedPosition int32, lostT
 	hitAlike := slices.ContainsFunc(candidates, hitsNode) == slices.ContainsFunc(p.origin.candidates, hitsNode)
 	neverCaughtUp := int(outdatedPosition) < p.LastEvent // the value was already outdated during the episode
 	return hitAlike && neverCaughtUp
-}
-
-// caughtUpAgain reports whether the node recovered from each of its setbacks, and stayed wrong on no key.
-func (p *Period) caughtUpAgain() bool {
-	return !p.staysWrong && !slices.ContainsFunc(p.setbacks, func(o *origin) bool { return !o.hasCaughtUp })
 }
 
 // boundTakeoverBy records that the takeover happened before an operation returned.

@@ -1,13 +1,14 @@
 package incident
 
 import (
+	"sort"
+
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
 // registerOps has the successful reads and writes of one register, each in order of invocation. The
-// searches for replayed and stranded writes (replay.go, stranded.go) use it to compare
-// the values that different nodes returned.
+// search for stranded writes (stranded.go) uses it to compare the values that different nodes returned.
 type registerOps struct {
 	*written.Register
 	reads, writes []opWithValue
@@ -44,6 +45,14 @@ func (k *registerOps) stateOf(op *histories.Operation) written.State {
 	}
 	return k.StateReadBy(written.Entry{Operation: op, Datum: op.Result})
 }
+
+// countInvokedBefore counts the operations that began before a position.
+func countInvokedBefore(ops []opWithValue, position int32) int {
+	return sort.Search(len(ops), func(i int) bool { return ops[i].Invoked >= position })
+}
+
+// maxOpsSearched limits searches for an operation that should be nearby, to keep long histories fast.
+const maxOpsSearched = 1000
 
 // cachedRegisterOps returns a function that builds the registerOps of a key on first use.
 func cachedRegisterOps(index *written.Index) func(key int32) *registerOps {

@@ -26,9 +26,9 @@ type Overlap struct {
 	// FirstEvent and LastEvent are the positions in the history of the new leader's election and of the
 	// old leader's last act.
 	FirstEvent, LastEvent int32
-	// Faults are the causes of the takeover, and Text tells the story of the overlap.
+	// Faults are the causes of the takeover, and Steps tell the story of the overlap.
 	Faults []*recorded.Fault
-	Text   string
+	Steps  []words.Step
 }
 
 // Vacancy is a time in which surely no instance acted as leader.
@@ -149,16 +149,10 @@ func (m *MeasuredElection) addTenure(t *instanceTenure) {
 func (m *MeasuredElection) addTakeovers(tenures []*instanceTenure, faults electionFaults, end int64) {
 	hasTokens := setLowestLaterTokens(tenures)
 	worst := worstOverlaps{indexByEnd: map[int64]int{}}
-	// electedAfter has, for each tenure, the faults that caused its takeover.
-	electedAfter := map[*instanceTenure][]*recorded.Fault{}
 	for _, pair := range findLeaderPairs(tenures, end) {
 		// Find the faults behind the takeover. The field isChange is true if pair.next directly followed
 		// pair.old, and false if the pair is listed only because the two may have overlapped.
 		faults.findCauses(pair)
-		pair.earlierFaults = electedAfter[pair.old]
-		if pair.isChange {
-			electedAfter[pair.next] = pair.faults
-		}
 		// Find out whether the test cut the overlap short, for example by healing a partition.
 		pair.truncation = pair.findTruncation(faults, end)
 		t := pair.measureTakeover(end, hasTokens)
@@ -195,7 +189,7 @@ func (w *worstOverlaps) add(pair *leaderPair, t Takeover) {
 	began := pair.next.began.Position
 	o := Overlap{Takeover: t, From: during.from, To: during.to, FirstEvent: began, LastEvent: max(pair.old.lastPosition, began), Faults: pair.faults}
 	o.OldElectedAt = pair.old.began.Latest
-	o.Text = pair.describeOverlap(&o)
+	o.Steps = pair.describeOverlap(&o)
 	if isListed {
 		w.overlaps[index] = o
 		return

@@ -30,9 +30,8 @@ type leaderPair struct {
 	// sure has the periods in which both surely acted as leader, and possible the periods in which
 	// both may have.
 	sure, possible []*overlapPeriod
-	// faults are the faults that may have ended the older tenure, and earlierFaults the faults that
-	// may have ended the tenure before it.
-	faults, earlierFaults []*recorded.Fault
+	// faults are the faults that may have ended the older tenure.
+	faults []*recorded.Fault
 	// nextWasCutOff is set if the next leader took the lead while it was partitioned, and no fault had
 	// hit the old leader.
 	nextWasCutOff bool

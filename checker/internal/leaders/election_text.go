@@ -1,9 +1,8 @@
 package leaders
 
 import (
+	"cmp"
 	"fmt"
-	"slices"
-	"strings"
 
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
@@ -14,87 +13,89 @@ import (
 // about one overlap, and the clauses that the answers to conditions use.
 //
 // An overlap is a time in which two instances (processes) of the application both acted as leader. A
-// typical story is: "n1 was cut off at 1 s. n2 took over at 3 s. n1 went on as leader until 5 s: two
-// leaders for 2 s." A last sentence says whether the old leader did a leader's work in that time.
+// typical story is: "At 1 s n1 was cut off. At 3 s n2 took over. From 3 s to 5 s n1 went on as leader:
+// two leaders for 2 s." A last step says whether the old leader did a leader's work in that time.
 //
 // The story is told from a leaderPair, in which pair.old is n1's time as leader, and pair.next is
 // n2's. A Takeover has the figures that the verdict keeps about such a pair. An Overlap embeds a
 // Takeover.
 
-// maxFaultsInStory limits the faults that the story of an overlap names as its causes. The latest are
-// kept.
-const maxFaultsInStory = 3
-
-// describeOverlap returns the story of an overlap: its causes, the takeover, what the old leader did,
+// describeOverlap returns the steps of an overlap: its causes, the takeover, what the old leader did,
 // and what the work and its tokens show.
-func (pair *leaderPair) describeOverlap(o *Overlap) string {
-	sentences := pair.describeCauses()
-	if pair.nextWasCutOff {
-		return strings.Join(append(sentences, pair.describeCutOffSuccessor(o)...), " ")
-	}
-	began := "took over"
-	if pair.next.isUnelected {
-		began = "worked as leader, without having said that it leads,"
-	} else if pair.next.keepsEarlierToken() {
-		began = "came back as leader, with the token of its last term,"
+func (pair *leaderPair) describeOverlap(o *Overlap) []words.Step {
+	steps := pair.describeCauses()
+	from := words.Instant{Time: o.From, Position: o.FirstEvent}
+	end := words.Instant{Time: pair.endOfPair(o), Position: o.LastEvent}
+	wrongLeader := o.Old
+	behaviour := pair.oldLeaderClause(end.Time)
+	worker, work := o.describeWork()
+	if pair.nextWasCutOff { // it took the lead although it could not reach its store, so it is to blame
+		wrongLeader = o.New
+		behaviour = "went on as leader" + pair.healClause(end.Time)
+		if pair.next.isOngoing() {
+			behaviour = "never gave up the lead"
+		}
+		worker = o.New
+		work = workedClause(pair.reversed().countOldWorkBesideNext())
 	}
 	outcome := ": two leaders " + o.lengthText()
-	if o.Crowd != nil {
-		outcome = fmt.Sprintf(". From %s to %s, two or more of %s acted as leader", timeText(o.From), timeText(o.To), words.Nodes(o.Crowd.Nodes))
+	if o.Crowd != nil && !pair.nextWasCutOff {
+		outcome = fmt.Sprintf(", and two or more of %s acted as leader until %s", words.Nodes(o.Crowd.Nodes), timeText(o.To))
 	}
-	sentences = append(sentences,
-		fmt.Sprintf("%s %s at %s.", words.Node(o.New), began, timeText(pair.next.began.Latest)),
-		fmt.Sprintf("%s %s%s.", words.Node(o.Old), pair.oldLeaderClause(o), outcome))
-	return strings.Join(sentences, " ") + words.Prefixed(" ", o.workSentence())
+	steps = append(steps,
+		pair.next.electionStep(words.Essential, pair.takeoverClause()),
+		words.NewStep(words.Essential, from, words.Node(wrongLeader), behaviour+outcome).Spanning(words.During, end))
+	if work != "" {
+		step := words.NewStep(words.Essential, end, words.Node(worker), work)
+		step.Timing = words.By
+		steps = append(steps, step)
+	}
+	return steps
 }
 
-// describeCauses returns the sentences about the faults that led to an overlap.
-func (pair *leaderPair) describeCauses() (sentences []string) {
-	for _, f := range pair.faults[max(0, len(pair.faults)-maxFaultsInStory):] {
-		sentences = append(sentences, faultSentence(f))
+func (t *instanceTenure) electionStep(rank words.Rank, predicate string) words.Step {
+	return words.NewStep(rank, words.Instant{Time: t.began.Latest, Position: t.began.Position}, words.Node(t.name), predicate)
+}
+
+// takeoverClause says how the next leader began. It follows the name of that leader.
+func (pair *leaderPair) takeoverClause() string {
+	switch {
+	case pair.nextWasCutOff:
+		return "took the lead, while it was cut off and " + words.Node(pair.old.name) + " still led"
+	case pair.next.isUnelected:
+		return "worked as leader, without having said that it leads"
+	case pair.next.keepsEarlierToken():
+		return "came back as leader, with the token of its last term"
 	}
-	if partition := pair.next.partitionAtElection(); partition != nil && !slices.Contains(pair.faults, partition) {
-		sentences = append(sentences, faultSentence(partition))
+	return "took over as leader"
+}
+
+// describeCauses returns the steps about the faults that led to an overlap.
+func (pair *leaderPair) describeCauses() (steps []words.Step) {
+	for _, f := range pair.faults {
+		steps = append(steps, f.Step(nil))
+	}
+	if partition := pair.next.partitionAtElection(); partition != nil {
+		steps = append(steps, partition.Step(nil))
 	}
 	if len(pair.faults) > 0 {
-		return sentences
+		return steps
 	}
 	// No fault hit the old leader while it led. But an instance may have been cut off or paused
 	// earlier, while it was waiting to be elected.
 	for _, t := range []*instanceTenure{pair.old, pair.next} {
 		if f := t.faultWhileWaiting(); f != nil {
-			sentences = append(sentences, fmt.Sprintf("While it waited, %s %s between %s and %s.", words.Node(t.name), f.Effect(), timeText(f.From), timeText(f.To)))
+			at := words.Instant{Time: f.From, Position: f.Start}
+			step := words.NewStep(words.Fault, at, words.Node(t.name), f.Effect()+" while it waited to lead, so its lease may have expired")
+			steps = append(steps, step.Spanning(words.During, words.Instant{Time: f.To}))
 		}
 	}
 	// If that happened to both, the trouble began one change of leader earlier. So also tell how
 	// the old leader came to lead.
 	if pair.old.faultWhileWaiting() != nil && pair.next.faultWhileWaiting() != nil {
-		sentences = append(sentences, "Both leases may have expired in that time.")
-		for _, f := range pair.earlierFaults[max(0, len(pair.earlierFaults)-maxFaultsInStory):] {
-			sentences = append(sentences, faultSentence(f))
-		}
-		sentences = append(sentences, fmt.Sprintf("%s took over at %s.", words.Node(pair.old.name), timeText(pair.old.began.Latest)))
+		steps = append(steps, pair.old.electionStep(words.Takeover, "took over as leader"))
 	}
-	return sentences
-}
-
-// describeCutOffSuccessor returns the sentences about an instance that took the lead although it
-// could not reach its store.
-func (pair *leaderPair) describeCutOffSuccessor(o *Overlap) []string {
-	rightful, intruder := words.Node(o.Old), words.Node(o.New)
-	end := pair.endOfPair(o)
-	wentOn := "went on until " + timeText(end)
-	if pair.next.isOngoing() {
-		wentOn = "never gave up the lead"
-	}
-	sentences := []string{
-		fmt.Sprintf("It took the lead at %s, while it was cut off and %s still led.", timeText(pair.next.began.Latest), rightful),
-		fmt.Sprintf("%s %s%s: two leaders %s.", intruder, wentOn, pair.healClause(end), o.lengthText()),
-	}
-	if work := pair.reversed().countOldWorkBesideNext(); work > 0 {
-		sentences = append(sentences, workedClause(intruder, work)+".")
-	}
-	return sentences
+	return steps
 }
 
 // endOfPair returns when these two instances stopped acting as leader together. That may be before
@@ -109,14 +110,18 @@ func (pair *leaderPair) healClause(end int64) string {
 	if pair.truncation.by != CutByHeal || pair.truncation.at > end+recorded.Reaction {
 		return ""
 	}
-	return ", after the fault had ended at " + timeText(min(pair.truncation.at, end))
+	return " until the fault ended at " + timeText(min(pair.truncation.at, end))
 }
 
-func workedClause(node string, pieces int) string {
-	if pieces == 1 {
-		return "In that time " + node + " worked once"
+// workedClause says how often an instance worked during an overlap. It is "" if it never did.
+func workedClause(pieces int) string {
+	switch pieces {
+	case 0:
+		return ""
+	case 1:
+		return "had worked once in that time"
 	}
-	return "In that time " + node + " worked " + words.Plural(pieces, "time")
+	return "had worked " + words.Plural(pieces, "time") + " in that time"
 }
 
 // keepsEarlierToken reports whether an instance became leader again with the fencing token from its
@@ -126,25 +131,17 @@ func (t *instanceTenure) keepsEarlierToken() bool {
 	return t.earlier != nil && t.earlier.tokens.highest != nil && t.tokens.first != nil && *t.earlier.tokens.highest == *t.tokens.first
 }
 
-func faultSentence(f *recorded.Fault) string {
-	if effect := f.Effect(); effect != "" && len(f.Targets) == 1 {
-		return fmt.Sprintf("%s %s at %s.", words.Node(f.Targets[0]), effect, timeText(f.From))
-	}
-	return fmt.Sprintf("The fault %s began at %s.", f.Title(), timeText(f.From))
-}
-
 // oldLeaderClause says what the old leader did after the takeover. It follows the name of the old
-// leader.
-func (pair *leaderPair) oldLeaderClause(o *Overlap) string {
+// leader. end is when the two stopped acting as leader together.
+func (pair *leaderPair) oldLeaderClause(end int64) string {
 	old := pair.old
-	end := pair.endOfPair(o)
 	woke := ""
 	if pause, found := pair.pauseAtTakeover(); found {
 		woke = "woke at " + timeText(min(pause.to, end)) + ", and "
 	}
 	switch {
 	case old.isUnelected:
-		return "worked as leader at " + timeText(end) + ", without having said that it leads"
+		return "worked as leader, without having said that it leads"
 	case old.endedBy < end: // only work without the role made the overlap last until end
 		return fmt.Sprintf("had given up at %s, but still worked as leader at %s", timeText(old.endedBy), timeText(max(end, old.surelyDisturbed)))
 	case old.isOngoing() && pair.next.isOngoing() && !pair.next.keepsEarlierToken():
@@ -152,49 +149,42 @@ func (pair *leaderPair) oldLeaderClause(o *Overlap) string {
 		// leader had no reason to give up, so this wording is avoided.
 		return woke + "never gave up the lead"
 	case old.heldUntil > end+recorded.Reaction: // the old leader outlasted the overlap
-		return woke + "went on as leader beside it until " + timeText(end)
-	case timeText(o.From) == timeText(end): // the overlap is too short to print its end
-		return woke + "still acted as leader"
+		return woke + "went on as leader beside it"
 	}
-	return woke + "went on as leader until " + timeText(end) + pair.healClause(end)
+	return woke + "went on as leader" + pair.healClause(end)
 }
 
-// workSentence says what work was done in the overlap. It may return "".
+// describeWork says what work was done in the overlap, as an instance and a clause about it. The clause may be "".
 //
 // Work may carry a fencing token, a number that rises with each election. A resource can refuse
 // work whose token is lower than one it has seen, and the overlap is then Fenced. If the tokens do
 // not allow that, the overlap is Unfenced.
-func (t *Takeover) workSentence() string {
+func (t *Takeover) describeWork() (instance, clause string) {
 	old, next := words.Node(t.Old), words.Node(t.New)
-	did := old + " last worked"
-	if t.Work > 0 {
-		did = workedClause(old, t.Work)
-	}
+	did := cmp.Or(workedClause(t.Work), "had last worked")
 	hasBoth := t.OldToken != nil && t.NewToken != nil
 	newTokenIsLower := hasBoth && *t.NewToken < *t.OldToken
 	switch {
 	case t.Fencing == Fenced && newTokenIsLower:
 		// The tokens show that the two leaders were elected in the opposite order to the recorded
 		// one.
-		return fmt.Sprintf("%s had token %d, and %s had %d. So %[1]s was the old leader, and a resource could refuse it.", next, *t.NewToken, old, *t.OldToken)
+		return t.New, fmt.Sprintf("had token %d, and %s had %d, so %s was the old leader, and a resource could refuse it", *t.NewToken, old, *t.OldToken, next)
 	case t.Fencing == Unfenced && newTokenIsLower && t.Work == 0 && t.IsDoubleWork():
 		// The old leader has no work in the overlap to describe, so describe the new leader's.
-		return fmt.Sprintf("%s worked with token %d, although %s had shown %d.", next, *t.NewToken, old, *t.OldToken)
+		return t.New, fmt.Sprintf("had worked with token %d, although %s had shown %d", *t.NewToken, old, *t.OldToken)
 	case t.Fencing == Fenced && hasBoth:
-		return fmt.Sprintf("%s with token %d, and %s had %d, so a resource could refuse the old leader.", did, *t.OldToken, next, *t.NewToken)
+		return t.Old, fmt.Sprintf("%s with token %d, and %s had %d, so a resource could refuse the old leader", did, *t.OldToken, next, *t.NewToken)
 	case t.Fencing == Unfenced && hasBoth && *t.OldToken >= *t.NewToken:
-		return fmt.Sprintf("%s with token %d, and %s had %d, so no resource could refuse the old leader.", did, *t.OldToken, next, *t.NewToken)
+		return t.Old, fmt.Sprintf("%s with token %d, and %s had %d, so no resource could refuse the old leader", did, *t.OldToken, next, *t.NewToken)
 	case t.Fencing == Unfenced && t.NewToken == nil && t.DoubleWork != nil:
 		// In this case and the next, the overlap is Unfenced because tokens are missing.
-		return "The work of " + next + " had no token."
+		return t.New, "had worked without a token"
 	case t.Fencing == Unfenced:
-		return "Some of their work had no token."
-	case t.Work > 0:
-		return did + "."
-	case t.IsKeptRole():
-		return old + " did no work in that time."
+		return t.Old, "or " + next + " had worked without a token"
+	case t.IsKeptRole() && t.Work == 0:
+		return t.Old, "had done no work in that time"
 	}
-	return ""
+	return t.Old, workedClause(t.Work)
 }
 
 // Summary says in a clause what happened in an overlap. t.Crowd is set if more than two instances

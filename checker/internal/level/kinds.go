@@ -67,7 +67,7 @@ var kinds = slices.Concat([]kindRow{
 	{KindRolledBack, "A new leader went on without an acknowledged write", "A leader acknowledged writes of its own, and lacked a write that an earlier leader had acknowledged.", OrderedLag, true, false},
 	{KindStuck, "A read was stale long after all faults had ended", "A read was still stale after all faults had ended and the system had time to settle.", OrderedLag, true, false},
 	{KindUnconverged, "The final reads did not converge", "After the system had settled, reads differed or did not fit the changes.", Eventual, true, false},
-	{KindLost, "An acknowledged element is gone", "An element of a set was there and is gone.", OrderedLag, false, false},
+	{KindLost, "An acknowledged write is gone", "A write, such as an element of a set, was there and is gone.", OrderedLag, false, false},
 	{KindMissedWatch, "A watch did not fire", "A session saw a change before the watch that it had set for it fired.", OrderedLag, false, false},
 	{KindLogLost, "Acknowledged or read, but missing from the system's log", "A write was acknowledged, or a value read, that is not in the system's own log.", "", false, true},
 	{KindLogFailed, "Failed, but in the system's log", "A write failed, but is in the system's own log.", "", false, true},

@@ -20,8 +20,7 @@ type access struct {
 	*histories.Operation
 	key  *keyView
 	step int32
-	// rawStep is the step as package written reports it, and datum is its value in packed form.
-	rawStep written.Access
+	// datum is the value in packed form.
 	datum   histories.Datum
 	isWrite bool
 	// version is the version of a register or the offset of a message, or histories.UnknownVersion.

@@ -1,33 +1,39 @@
 package narrate
 
 import (
-	"fmt"
+	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/text/timetext"
 )
 
 // StoryBuilder builds the explanation of one divergence, an anomaly that lag cannot account for. The
-// function that has recognized the kind of anomaly (story_*.go) creates it, adds sentences, and cites
-// the accesses that the sentences mention. An access is one read or write of one key. The caller then
-// takes Story, and calls BuildTable for the table that goes with it.
+// function that has recognized the kind of anomaly (story_*.go) creates it, adds steps, and cites
+// the accesses that they rest on. An access is one read or write of one key. The caller then
+// takes Story and Steps, and calls BuildTable for the table that goes with it.
 type StoryBuilder struct {
 	Story divergence.Story
 	// Split is set if the story blames a node for a split brain.
 	Split *Split
+	// Steps are in no particular order, and may be more than a story tells.
+	Steps []words.Step
+	// TimeFormat is chosen so that different times of the main accesses print differently.
+	TimeFormat words.TimeFormat
+	// RestsOnLog is set if the system's own log shows a loss. RestsOnFinalReads is set if copies merely
+	// differ, which is a contradiction only since the system had settled.
+	RestsOnLog, RestsOnFinalReads bool
 
 	*storyFinder
 	// mainAccesses are the accesses on whose order the story rests.
 	mainAccesses []*access
-	// timeDecimals is chosen so that different times of the main accesses print differently.
-	timeDecimals int
-	// usesMilliseconds is set if all main accesses are within the first tenth of a second.
-	usesMilliseconds bool
-	cited            []citation
+	cited        []citation
+	// stepOfWrite has the index in Steps of each write that has a step.
+	stepOfWrite map[*access]int
 	// blamedAccess is the one of two conflicting accesses that the story calls wrong, or nil.
 	blamedAccess *access
 	// highlighted are the elements of sets and lists that the story is about.
@@ -47,9 +53,23 @@ type element struct {
 	value histories.Value
 }
 
+// whyNotLag has the values of divergence.Story.WhyNotLag.
+var whyNotLag = map[divergence.Kind]string{
+	divergence.Skipped:           "A copy that only lags gets changes in order.",
+	divergence.WentBack:          "A copy that only lags never goes back.",
+	divergence.NeverCaughtUp:     "A copy that only lags catches up once the faults are over.",
+	divergence.OppositeOrders:    "Copies that only lag get changes in the same order.",
+	divergence.TwoValues:         "Copies that only lag agree on the changes that they have.",
+	divergence.SplitBrain:        "With mere lag, every node gets all changes, in the same order.",
+	divergence.Lost:              "With mere lag, every acknowledged write arrives in the end.",
+	divergence.NeverWritten:      "A copy that only lags has a value that was once written.",
+	divergence.ConflictingWrites: "Lag affects only reads.",
+}
+
 // newStoryBuilder starts a story. It ignores main accesses that are nil.
 func (s *storyFinder) newStoryBuilder(kind divergence.Kind, mainAccesses ...*access) *StoryBuilder {
-	sb := &StoryBuilder{storyFinder: s, Story: divergence.Story{Kind: kind, Outcome: divergence.Unknown}}
+	sb := &StoryBuilder{storyFinder: s, Story: divergence.Story{Kind: kind, Outcome: divergence.Unknown}, stepOfWrite: map[*access]int{}}
+	sb.Story.WhyNotLag = whyNotLag[kind]
 	sb.Story.Facts = []divergence.Fact{} // a list in JSON, even if the story cites nothing
 	sb.mainAccesses = slices.DeleteFunc(mainAccesses, func(a *access) bool { return a == nil })
 	for _, a := range sb.mainAccesses {
@@ -63,25 +83,25 @@ func (s *storyFinder) newStoryBuilder(kind divergence.Kind, mainAccesses ...*acc
 
 // chooseTimeFormat picks the unit, and the fewest decimals that tell the main accesses apart.
 func (sb *StoryBuilder) chooseTimeFormat() {
-	needsSeconds := func(a *access) bool { return sb.instantOf(a).time >= int64(100*time.Millisecond) }
-	sb.usesMilliseconds = !slices.ContainsFunc(sb.mainAccesses, needsSeconds)
+	needsSeconds := func(a *access) bool { return sb.instantOf(a).Time >= int64(100*time.Millisecond) }
+	sb.TimeFormat.InMilliseconds = !slices.ContainsFunc(sb.mainAccesses, needsSeconds)
 	for _, decimals := range []int{1, 3, 4, 6} {
-		sb.timeDecimals = decimals
+		sb.TimeFormat.Decimals = decimals
 		if sb.timesDiffer() {
 			break
 		}
 	}
 }
 
-// timesDiffer reports whether timeDecimals is enough to tell the times of the main accesses apart.
+// timesDiffer reports whether TimeFormat is enough to tell the times of the main accesses apart.
 func (sb *StoryBuilder) timesDiffer() bool {
 	times := map[string]int64{}
 	for _, a := range sb.mainAccesses {
 		at := sb.instantOf(a)
-		if other, isTaken := times[sb.instantText(at)]; isTaken && other != at.time {
+		if other, isTaken := times[sb.TimeFormat.Text(at)]; isTaken && other != at.Time {
 			return false
 		}
-		times[sb.instantText(at)] = at.time
+		times[sb.TimeFormat.Text(at)] = at.Time
 	}
 	return true
 }
@@ -93,23 +113,17 @@ func (sb *StoryBuilder) highlightElement(k *keyView, value histories.Value) {
 	}
 }
 
-// instant is the time, in nanoseconds, and the index of an event in the history.
-type instant struct {
-	time     int64
-	position int32
-}
-
 // instantOf returns when the story says that an access happened. That is usually when it returned.
-func (sb *StoryBuilder) instantOf(a *access) instant {
+func (sb *StoryBuilder) instantOf(a *access) words.Instant {
 	if sb.isDatedBySending(a) {
-		return instant{a.Call, a.Invoked}
+		return words.Instant{Time: a.Call, Position: a.Invoked}
 	}
-	return instant{a.Return, a.Completed}
+	return words.Instant{Time: a.Return, Position: a.Completed}
 }
 
 // isDatedBySending reports whether the story gives the time of an access's request in place of its
 // response. It does if the access did not succeed, or is a write that was read before its
-// acknowledgement. A story would otherwise say: "at 6.0 s it had x = 1, written at 6.3 s".
+// acknowledgement. The read would otherwise come before the write.
 func (sb *StoryBuilder) isDatedBySending(a *access) bool {
 	if a.Outcome != histories.Happened || a.Completed == histories.Open {
 		return true
@@ -118,18 +132,7 @@ func (sb *StoryBuilder) isDatedBySending(a *access) bool {
 	return a.isWrite && slices.ContainsFunc(sb.mainAccesses, readsItEarlier)
 }
 
-// instantText formats an instant: "6.3 s", "61 ms", or "event 12" if the history has no times.
-func (sb *StoryBuilder) instantText(at instant) string {
-	if at.time == histories.UnknownTime {
-		return words.Moment(at.time, at.position)
-	}
-	if sb.usesMilliseconds {
-		return timetext.Milliseconds(time.Duration(at.time), sb.timeDecimals)
-	}
-	return timetext.Seconds(time.Duration(at.time), sb.timeDecimals)
-}
-
-func (sb *StoryBuilder) timeText(a *access) string { return sb.instantText(sb.instantOf(a)) }
+func (sb *StoryBuilder) timeText(a *access) string { return sb.TimeFormat.Text(sb.instantOf(a)) }
 
 // cite adds an access to the facts of the story. If it is already cited, its first role and note stay.
 func (sb *StoryBuilder) cite(role divergence.Role, a *access, note string) {
@@ -137,7 +140,7 @@ func (sb *StoryBuilder) cite(role divergence.Role, a *access, note string) {
 		return
 	}
 	sb.cited = append(sb.cited, citation{a, role, note})
-	fact := divergence.Fact{Role: role, Index: int(a.Invoked), Node: a.node(), Key: a.key.value, AtMS: words.KnownMS(sb.instantOf(a).time)}
+	fact := divergence.Fact{Role: role, Index: int(a.Invoked), Node: a.node(), Key: a.key.value, AtMS: words.KnownMS(sb.instantOf(a).Time)}
 	// A read of a set or list may be huge, so its value is left out.
 	if _, isCollection := a.key.semantics.(*collection); a.isWrite || !isCollection {
 		fact.Value = a.value()
@@ -155,21 +158,74 @@ func (sb *StoryBuilder) blameRead(read *access, note string) {
 	sb.Story.Blamed = read.node()
 }
 
-// addSentence adds a sentence to the story. Each %s of the format stands for one of the parts.
-func (sb *StoryBuilder) addSentence(format string, parts ...string) {
-	sb.Story.Sentences = append(sb.Story.Sentences, formatStrings(format, parts))
-}
-
-func (sb *StoryBuilder) setSummary(format string, parts ...string) {
-	sb.Story.Summary = formatStrings(format, parts)
-}
-
-func formatStrings(format string, parts []string) string {
-	arguments := make([]any, len(parts))
-	for i, part := range parts {
-		arguments[i] = part
+// addReadStep tells what a read returned: "n2 had x = 1". finding, unless it is empty, says what that
+// means: "n2 had gone back: it had x = 1".
+func (sb *StoryBuilder) addReadStep(rank words.Rank, read *access, finding string) {
+	predicate := sb.readPhrase(read)
+	if finding != "" {
+		predicate = finding + ": it " + predicate
 	}
-	return fmt.Sprintf(format, arguments...)
+	sb.addStepOfCopy(rank, read, predicate)
+}
+
+// addStepOfCopy adds a step at the time of a read, whose subject is the copy that served it.
+func (sb *StoryBuilder) addStepOfCopy(rank words.Rank, read *access, predicate string) {
+	if read.isFinal() {
+		predicate += ", after the system had settled"
+	}
+	step := words.NewStep(rank, sb.instantOf(read), sb.copyName(read), predicate)
+	step.StartsWithName = !strings.Contains(words.Node(read.observer().Name(sb.History)), " ")
+	sb.Steps = append(sb.Steps, step)
+}
+
+// addWriteStep tells a write, followed by a remark that may be empty. It replaces an earlier step of that write.
+func (sb *StoryBuilder) addWriteStep(rank words.Rank, write *access, remark string) {
+	subject := words.Node(write.node())
+	predicate := "was sent " + sb.changeName(write)
+	switch {
+	case write.Outcome == histories.Failed:
+		predicate += ", which failed"
+	case write.Outcome == histories.Unknown:
+		predicate += ", and never acknowledged it"
+	case sb.isDatedBySending(write):
+		predicate += ", and later acknowledged it"
+	case sb.Data == Leaderships && write.Node == 0: // such changes are taken from the system's own record
+		subject = cmp.Or(sb.Names.Store, subject)
+		predicate = "committed " + sb.changeName(write)
+	default:
+		predicate = "acknowledged " + sb.changeName(write)
+	}
+	step := words.NewStep(rank, sb.instantOf(write), subject, predicate+remark)
+	if i, isTold := sb.stepOfWrite[write]; isTold {
+		sb.Steps[i] = step
+		return
+	}
+	sb.stepOfWrite[write] = len(sb.Steps)
+	sb.Steps = append(sb.Steps, step)
+}
+
+// Evidence returns the cited operations that show the divergence, as indexes into History.Operations.
+// It leaves out those that only say whether it healed.
+func (sb *StoryBuilder) Evidence() (ops []int32) {
+	for _, c := range sb.cited {
+		if c.role != divergence.HealedRead && c.role != divergence.LastRead {
+			ops = append(ops, recorded.IndexOf(sb.History, c.Operation))
+		}
+	}
+	return ops
+}
+
+// IsShownBy reports whether a proof has the operations that the story is about: a lost write, or else
+// the operation that showed the contradiction, and the read from which a copy went back.
+func (sb *StoryBuilder) IsShownBy(p Proof) bool {
+	isMissing := func(c citation) bool {
+		isNeeded := c.Operation == sb.ViolatingOp() || (sb.Story.Kind == divergence.WentBack && c.role == divergence.EarlierRead)
+		if sb.Story.LostChange != "" {
+			isNeeded = c.role == divergence.MissedWrite
+		}
+		return isNeeded && !slices.ContainsFunc(p.Parts, func(part Part) bool { return part.Index == int(c.Invoked) })
+	}
+	return !slices.ContainsFunc(sb.cited, isMissing)
 }
 
 // ViolatingOp returns the operation at which the contradiction became visible. That is the first read

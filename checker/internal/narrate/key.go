@@ -171,7 +171,7 @@ func (k *keyView) accessAt(op *histories.Operation, step int32, source written.A
 	if a := k.accesses[at]; a != nil {
 		return a
 	}
-	a := &access{Operation: op, key: k, step: step, rawStep: source, datum: source.Value, isWrite: source.Changes(), version: histories.UnknownVersion}
+	a := &access{Operation: op, key: k, step: step, datum: source.Value, isWrite: source.Changes(), version: histories.UnknownVersion}
 	// In a log, each step has a version of its own, the message's offset. A register has one per operation.
 	if first, _, hasSteps := k.History.Data.Steps(cmp.Or(op.Result, op.Argument)); hasSteps && k.Data == Logs {
 		if offset, ok := k.History.Data.StepVersion(first + uint32(step)).Get(); ok {
@@ -217,6 +217,36 @@ func (k *keyView) readsByObserver() map[order.Observer][]written.Entry {
 func (k *keyView) readsAfter(o order.Observer, position int32) []written.Entry {
 	all := k.readsOf(o)
 	return all[countInvokedBefore(all, position):]
+}
+
+// readAround tries a copy's last read before a position, and then its next read. It returns the
+// first of the two for which fits returns true, or nil.
+func (k *keyView) readAround(o order.Observer, position int32, fits func(*access) bool) *access {
+	all := k.readsOf(o)
+	next := countInvokedBefore(all, position)
+	for _, entry := range all[max(0, next-1):min(next+1, len(all))] {
+		if read := k.readAccess(entry); fits(read) {
+			return read
+		}
+	}
+	return nil
+}
+
+// lastReadOf returns the last read of a copy that has been read.
+func (k *keyView) lastReadOf(o order.Observer) *access {
+	all := k.readsOf(o)
+	return k.readAccess(all[len(all)-1])
+}
+
+// finalReads returns the last read of each copy of the key. It omits copies that were not read at
+// the end of the run, after the system had settled.
+func (k *keyView) finalReads() (reads []*access) {
+	for _, o := range k.observers() {
+		if last := k.lastReadOf(o); last.isFinal() {
+			reads = append(reads, last)
+		}
+	}
+	return reads
 }
 
 // lastAcknowledgedUpTo returns the latest position at which one of k.writes[:n+1] was acknowledged, or -1.

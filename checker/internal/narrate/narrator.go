@@ -1,5 +1,5 @@
 // Package narrate explains a divergence, an anomaly that lag cannot account for. It turns the proof
-// into a story of a few sentences, and into a table of what each copy held. A copy is one node as seen
+// into a story of a few steps, and into a table of what each copy held. A copy is one node as seen
 // through one read path, such as local reads. If reads name no node, each client counts as a copy.
 //
 // A proof only says that no valid order exists. People want to know what a node did. So this package
@@ -28,6 +28,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker/internal/model"
 	"github.com/stalemate-io/stalemate/checker/internal/order"
 	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/text/functions"
@@ -110,6 +111,27 @@ func (n *Narrator) isControllerRead(read *access) bool {
 	return namesLeader && n.History.Paths[read.Path] != "" && !n.AsksBroker(read.Operation)
 }
 
+// Nouns says what the names in a history of Leaderships stand for. A node that is both a broker and a
+// controller is called a broker.
+func (n *Narrator) Nouns() words.Nouns {
+	h := n.History
+	nouns := words.Nouns{}
+	for _, term := range h.Terms() {
+		if term.Key.IsNil() {
+			nouns[term.Node] = "controller"
+		}
+	}
+	for i := range h.Operations {
+		if op := &h.Operations[i]; op.F == histories.Read && n.AsksBroker(op) {
+			nouns[h.Nodes[op.Node]] = "broker"
+		}
+	}
+	for _, key := range h.Keys {
+		nouns[h.KeyLabel(key)] = keyNouns[Leaderships]
+	}
+	return nouns
+}
+
 // Losses is what the checks have proven to be lost.
 type Losses struct {
 	// Any is set if some write was lost. Writes may be empty even then, as a check may only count losses.
@@ -163,6 +185,7 @@ func (n *Narrator) FindStory(p Proof) *StoryBuilder {
 		s.findMissedByAllBrokers, s.findSkippedChange, s.findForkedLists, s.findOppositeValues,
 		s.findOppositeChanges, s.findWentBackInHistory, s.findValueCameBackInHistory,
 		s.findNeverCaughtUp, s.findLowFinalSum, s.findDifferentFinalValues, s.findVersionConflictInHistory,
+		s.findConflictingWrites,
 	}
 	if n.Data == Logs {
 		patterns = []func() *StoryBuilder{s.findLostMessage, s.findVersionConflict, s.findNeverWritten}
@@ -180,7 +203,7 @@ func firstStory(patterns ...func() *StoryBuilder) *StoryBuilder {
 	return nil
 }
 
-// BuildWithoutStory is for a proof that matches no pattern. It returns a builder without sentences, from which
+// BuildWithoutStory is for a proof that matches no pattern. It returns a builder without steps, from which
 // the table can still be built. wrong has the starting positions of the reads that complete the contradiction.
 func (n *Narrator) BuildWithoutStory(p Proof, wrong ...int) *StoryBuilder {
 	s := n.newStoryFinder(p)

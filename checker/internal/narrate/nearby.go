@@ -7,7 +7,7 @@ import (
 	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A proof is the operations that show an anomaly, and a story explains them in a few sentences. The
+// A proof is the operations that show an anomaly, and a story explains them in a few steps. The
 // functions in story_*.go each recognize one pattern, such as a node that skipped a change. This file
 // is the fallback for a proof whose own operations match no pattern. It searches the reads that
 // surround the proof in the history.
@@ -42,8 +42,6 @@ func (n *Narrator) FindStoryNearby(p Proof) *StoryBuilder {
 			s.findForkedLists, s.findNeverCaughtUp, s.findLowFinalSum, s.findDifferentFinalValues,
 		)
 		if sb != nil {
-			// These reads are not a proof, so the table should show only the ones that the story cites.
-			s.reads = nil
 			return sb
 		}
 	}

@@ -1,21 +1,19 @@
 package narrate
 
 import (
+	"slices"
 	"sort"
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/checker/internal/written"
+	"github.com/stalemate-io/stalemate/histories"
 )
 
-// A story explains a divergence in a few sentences. This file writes the end of a story about one wrong
-// copy, where a copy is one node as seen through one read path. After "read 1 at n2" was wrong, there
-// are these endings:
-//
-//	n2 later returns the right value            "This had healed by ..."
-//	n2 is wrong after the system has settled    "It was still wrong in the end ..."
-//	n2 is wrong in its last, earlier read       "This had not healed by its last answer ..."
-//	n2 is not read again                        "It is not known whether this healed."
-//
-// recovery_agreement.go writes the ending if two copies conflict, and neither is known to be the wrong one.
+// This file writes the last step of a story, and sets its outcome. A copy is one node as seen through
+// one read path. After a wrong read, a copy is right again, or is still wrong in its last read. If the
+// history shows neither, the story has no ending, and its outcome is unknown.
 
 // recovery is what became of a copy after it had served a wrong read.
 type recovery struct {
@@ -66,33 +64,131 @@ func gallopingSearch(n int, fits func(int) bool) int {
 	return -1
 }
 
-const unknownOutcomeText = "It is not known whether this healed."
-
-// describeRecovery adds the sentences about a recovery, and sets the outcome of the story if it is known.
-// It also cites the read that is the evidence, with a note for its cell in the story's table.
+// describeRecovery ends the story of one wrong copy.
 func (sb *StoryBuilder) describeRecovery(r recovery) {
-	wasNotReadAgain := r.read == r.wrong
 	switch {
 	case r.isHealed:
-		sb.cite(divergence.HealedRead, r.read, "healed")
-		others := sb.recoveryOfOtherKeys(r.read, r.wrong)
-		if others == nil { // the copy was right about all other keys too
-			sb.addSentence("This had healed by %s, when %s %s.", sb.timeText(r.read), sb.copyName(r.read), sb.readPhrase(r.read))
-		} else {
-			sb.addSentence("By %s %s was right about %s again: it %s.", sb.timeText(r.read), sb.copyName(r.read), r.read.key.name(), sb.readPhrase(r.read))
-		}
-		sb.describeOtherKeys(others)
-	case wasNotReadAgain && r.read.isFinal(): // the wrong read came after the system had settled
+		sb.describeHealing(r.read, "was right about "+r.read.key.name()+" again", r.wrong)
+	case r.read == r.wrong && r.read.isFinal():
 		sb.Story.Outcome = divergence.Lasted
-		sb.addSentence("This never healed: the system had settled by then.")
-	case r.read == nil, wasNotReadAgain:
-		sb.addSentence(unknownOutcomeText)
-	case r.read.isFinal():
-		sb.Story.Outcome = divergence.Lasted
-		sb.cite(divergence.LastRead, r.read, "still wrong")
-		sb.addSentence("It was still wrong in the end, at %s.", sb.timeText(r.read))
-	default:
-		sb.cite(divergence.LastRead, r.read, "still wrong")
-		sb.addSentence("This had not healed by its last answer, at %s.", sb.timeText(r.read))
+	case r.read != nil && r.read != r.wrong:
+		sb.describeStillWrong(r.read, "was still wrong", "still wrong")
 	}
+}
+
+// describeStillWrong ends a story with the last read of a copy, which was wrong. note is for its cell in the table.
+func (sb *StoryBuilder) describeStillWrong(last *access, finding, note string) {
+	sb.cite(divergence.LastRead, last, note)
+	sb.addReadStep(words.Ending, last, finding)
+	if last.isFinal() {
+		sb.Story.Outcome = divergence.Lasted
+	}
+}
+
+// describeHealing ends a story whose own key was right again in the read healed. The story has not
+// healed if a copy that served one of wrongReads stayed wrong about another key:
+//
+//	n2 restarts, and has lost the last changes of x and y
+//	n2 reads x 1      the story's wrong read
+//	write x 3
+//	n2 reads x 3      right again, but only because of a new write
+//	n2 reads y 1      still wrong about y
+func (sb *StoryBuilder) describeHealing(healed *access, finding string, wrongReads ...*access) {
+	sb.cite(divergence.HealedRead, healed, "healed")
+	for _, wrong := range wrongReads {
+		if last := sb.lastWrongReadOfOtherKey(wrong); last != nil {
+			sb.describeStillWrong(last, "was still wrong about "+last.key.name(), "still wrong")
+			return
+		}
+	}
+	sb.Story.Outcome = divergence.Healed
+	sb.addReadStep(words.Ending, healed, finding)
+}
+
+// describeAgreement ends the story of two conflicting accesses, of which either may be the right one. It
+// compares the last reads of their copies.
+func (sb *StoryBuilder) describeAgreement(a, b *access) {
+	if a.isWrite || b.isWrite || a.observer() == b.observer() {
+		return
+	}
+	first := a.key.lastReadOf(a.observer())
+	last := a.key.lastReadOf(b.observer())
+	// A read that overlaps the conflicting one may show an earlier state.
+	areLater := (first == a || a.Precedes(first.Operation)) && (last == b || b.Precedes(last.Operation))
+	if last.Completed < first.Completed {
+		first, last = last, first
+	}
+	switch agree := first.value() == last.value(); {
+	case agree && areLater:
+		sb.cite(divergence.HealedRead, first, "healed")
+		sb.describeHealing(last, "agreed with "+sb.copyName(first)+" again", a, b)
+	case !agree && first.isFinal() && last.isFinal():
+		sb.cite(divergence.LastRead, first, "still differs")
+		sb.describeStillWrong(last, "still disagreed with "+sb.copyName(first), "still differs")
+	}
+}
+
+// lastWrongReadOfOtherKey returns a read in which the copy that served wrong was stale, and after which it
+// was not asked for that key again. It returns nil if there is none.
+//
+// Ordinary lag does not count. If wrong ended at 5 s, a read at 8 s must have a change from 4 s, but a
+// change from 7 s may still be on its way. After the system has settled, lag is no excuse.
+func (n *Narrator) lastWrongReadOfOtherKey(wrong *access) *access {
+	if len(n.History.Keys)+len(n.History.Data.StepKeys()) < 2 {
+		return nil // there are no other keys, inside or outside of transactions
+	}
+	for _, stale := range slices.Backward(n.staleReadsOf(wrong.observer())) {
+		if stale.Invoked < wrong.Invoked {
+			break
+		}
+		mayBeOrdinaryLag := stale.outdatedAt >= wrong.Completed && !n.isAfterSettling(stale.Operation)
+		if stale.key == wrong.key.id || mayBeOrdinaryLag {
+			continue
+		}
+		k := n.keyOf(stale.key)
+		isLast := len(k.readsAfter(wrong.observer(), stale.Completed)) == 0
+		if read := k.readAccess(stale.Entry); isLast && read != nil && read.lacksWriteItShouldHave() {
+			return read
+		}
+	}
+	return nil
+}
+
+// staleRead is a read of one key that missed a change, which was known from the position outdatedAt on.
+type staleRead struct {
+	written.Entry
+	key        written.Key
+	outdatedAt int32
+}
+
+// staleReadsOf returns the stale reads of one copy, in order of invocation.
+func (n *Narrator) staleReadsOf(o order.Observer) []staleRead {
+	all, isCached := n.staleReads[o]
+	if isCached {
+		return all
+	}
+	isOfCopy := func(op *histories.Operation) bool { return order.ObserverOf(n.History, op) == o }
+	for op, read := range n.Index.PossiblyStaleReads(isOfCopy) {
+		if missed := n.Index.Missed(op, read); missed != nil && missed.Precedes(op) {
+			all = append(all, staleRead{written.Entry{Operation: op, Datum: read.Value}, read.Key, missed.Completed})
+		}
+	}
+	n.staleReads[o] = all
+	return all
+}
+
+// lacksWriteItShouldHave reports whether a copy is to blame for this stale read. It is not if the
+// system lost the missed write, or if a split brain kept the write from the copy.
+func (a *access) lacksWriteItShouldHave() bool {
+	withoutProof := &storyFinder{Narrator: a.key.Narrator}
+	missed := withoutProof.writeMissedBy(a)
+	if missed == nil {
+		return a.key.Data == Counters // a sum may be too low without showing which addition it lacks
+	}
+	return !missed.isMissingFromLog() && findSplit(missed, a) == nil
+}
+
+// isAfterSettling reports whether an operation came at the end of the run, after the system had settled.
+func (n *Narrator) isAfterSettling(op *histories.Operation) bool {
+	return n.IsSettled && op.Invoked > n.finalReadsFrom
 }

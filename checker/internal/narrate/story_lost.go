@@ -13,7 +13,7 @@ import (
 // s.writes are its reads and writes. Narrator.FindStory tries findLostWrite and findLostMessage on them,
 // and each returns nil if it finds no loss to explain.
 //
-// The explanation is called a story, and consists of sentences and a table of evidence. sb.cite puts an
+// The explanation is called a story, and consists of steps and a table of evidence. sb.cite puts an
 // access (one read or write of one key) into that table, with a note for its cell.
 
 // findLostWrite looks for a lost write that a read of the witness returned or missed, or that is itself
@@ -93,35 +93,25 @@ func (s *storyFinder) buildLostWrite(write *access) *StoryBuilder {
 	}
 	readWith, readWithout := s.readsShowingLoss(write)
 	sb := s.newStoryBuilder(divergence.Lost, write, readWith, readWithout)
+	sb.RestsOnLog = s.Losses.ByLog && write.isListedAsLost()
 	sb.describeLoss(write)
 	if readWith != nil {
 		sb.cite(divergence.EarlierRead, readWith, "has the lost write")
-		sb.addSentence("At %s %s %s.", sb.timeText(readWith), sb.copyName(readWith), sb.readPhrase(readWith))
+		sb.addReadStep(words.Detail, readWith, "")
 	}
-	if readWithout != nil {
-		role := divergence.PeerRead // before the final reads, the node may only be lagging
-		if readWithout.isFinal() {
-			role = divergence.WrongRead
-		}
-		sb.cite(role, readWithout, "lacks the lost write")
-		older := ""
-		if sb.holdsOneValue() {
-			older = ", which is older"
-		}
-		sb.addSentence("At %s %s %s%s.", sb.timeText(readWithout), sb.copyName(readWithout), sb.readPhrase(readWithout), older)
-	} else if readWith != nil && s.holdsOneValue() {
-		// No read certainly lacks the write. Show at least that another node had a value that survived.
-		sb.describePeer(findPeerRead(readWith, func(read *access) bool { return read.datum != write.datum && !s.holdsLostValue(read) }))
+	if readWithout == nil {
+		return sb
 	}
-	// End with the reason why the write is lost, and not merely late.
-	switch {
-	case write.isInNoFinalRead():
-		sb.addSentence("No read had the write after the system had settled.")
-	case s.Losses.ByLog:
-		sb.Story.WhyNotLag = "The system's own log lacks the write, so waiting will not bring it back."
-	default:
-		sb.addSentence("The system went on without the write.")
+	role := divergence.PeerRead // before the final reads, the node may only be lagging
+	if readWithout.isFinal() {
+		role = divergence.WrongRead
 	}
+	sb.cite(role, readWithout, "lacks the lost write")
+	finding := "lacked that write"
+	if write.isInNoFinalRead() {
+		finding += ", which no final read had"
+	}
+	sb.addReadStep(words.Essential, readWithout, finding)
 	return sb
 }
 
@@ -163,31 +153,21 @@ func (s *storyFinder) holdsLostValue(read *access) bool {
 	return s.holdsOneValue() && s.isLost(read.key.newestWriteIn(read))
 }
 
-// describeLoss sets the summary and the outcome of a loss, and adds its opening sentences.
+// describeLoss sets the summary and the outcome of a loss, and adds the step of the lost write.
 func (sb *StoryBuilder) describeLoss(write *access) {
 	sb.Story.Outcome = divergence.Lasted
-	sb.Story.WhyNotLag = lagLosesNothingText
 	sb.cite(divergence.MissedWrite, write, "acknowledged"+words.Prefixed(" by ", write.node())+", but lost")
 	sb.Story.LostChange = sb.changeName(write)
-	sb.setSummary("%s was acknowledged and then lost", sb.Story.LostChange)
-	sb.addSentence("A write was lost.")
-	// If a split brain explains the loss, describe that. Otherwise just say who acknowledged the write.
+	sb.Story.Summary = sb.Story.LostChange + " was acknowledged and then lost"
+	remark := ", but that write was lost"
+	if sb.RestsOnLog && !write.isInNoFinalRead() {
+		remark += ": the system's own log lacks it"
+	}
 	if split := findSplit(write, nil); split != nil {
 		sb.blameSplit(split, write)
-	} else {
-		sb.addSentence("%s.", sb.acknowledgementText(write))
+		remark = " " + split.fullReason() + remark
 	}
-}
-
-// acknowledgementText returns a sentence without its full stop: "At 5.0 s n1 acknowledged the
-// change of colour to blue".
-func (sb *StoryBuilder) acknowledgementText(write *access) string {
-	preposition := "At "
-	// For some writes, timeText gives the time of the request, and the acknowledgement came after it.
-	if sb.isDatedBySending(write) {
-		preposition = "After "
-	}
-	return preposition + sb.timeText(write) + " " + words.Node(write.node()) + " acknowledged " + sb.changeName(write)
+	sb.addWriteStep(words.Essential, write, remark)
 }
 
 // findLostMessage looks for an acknowledged message of a log that no consumer received, although a
@@ -209,9 +189,7 @@ func (s *storyFinder) findLostMessage() *StoryBuilder {
 				note = "in place of the lost message"
 			}
 			sb.cite(divergence.WrongRead, poll, note)
-			sb.addSentence("At %s %s %s.", sb.timeText(poll), sb.copyName(poll), sb.readPhrase(poll))
-			sb.addSentence("No consumer ever got message %s.", sb.History.Label(send.value()))
-			sb.Story.WhyNotLag = "A consumer that only lags gets each message in its turn."
+			sb.addStepOfCopy(words.Essential, poll, sb.readPhrase(poll)+", and no consumer ever got message "+sb.History.Label(send.value()))
 			return sb
 		}
 	}

@@ -1,13 +1,14 @@
 package narrate
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 // This file has the stories of a copy that never caught up. A copy is one node as seen through one
@@ -20,12 +21,6 @@ import (
 // findNeverCaughtUp handles reads that show which write they lack, as here. findLowFinalSum handles
 // counters, whose sums often do not show that. Narrator.FindStory tries both on the reads of a
 // proof, and each returns nil if its pattern does not match.
-
-// These sentences tell the reader why a story is more than lag.
-const (
-	lagEndsText         = "A copy that only lags catches up once the faults are over."
-	lagLosesNothingText = "With mere lag, every acknowledged write arrives in the end."
-)
 
 // findNeverCaughtUp looks for a final read that lacks a known write. It skips a copy that had the
 // write earlier, because that copy went back, which is a different story.
@@ -46,11 +41,10 @@ func (s *storyFinder) findNeverCaughtUp() *StoryBuilder {
 		sb := s.newStoryBuilder(divergence.NeverCaughtUp, missed, wrong)
 		// cite lists a read or write as evidence. Its last argument is a note for the story's table.
 		sb.cite(divergence.MissedWrite, missed, "")
-		lacks := func(read *access) bool { return read.lacks(missed) }
-		r := findRecoveryOfWrite(wrong, missed)
-		sb.describeStuckCopy(r, sb.changeName(missed), sb.readPhraseWithout(wrong, missed), lacks)
+		sb.addWriteStep(words.Essential, missed, "")
 		sb.describeHowKnown(missed, wrong)
-		sb.describePeer(findPeerRead(wrong, hasMissedWrite))
+		lacks := func(read *access) bool { return read.lacks(missed) }
+		sb.describeStuckCopy(findRecoveryOfWrite(wrong, missed), sb.changeName(missed), "still lacked that change", lacks)
 		return sb
 	}
 	return nil
@@ -59,13 +53,10 @@ func (s *storyFinder) findNeverCaughtUp() *StoryBuilder {
 // maxOtherStuckNodes is how many further nodes a story names.
 const maxOtherStuckNodes = 4
 
-// describeStuckCopy writes a story such as "n2 never caught up. At 9 s, after the system had
-// settled, it returned 1."
-//
-// r.wrong is the final read that lacked something, and the rest of r says whether the copy
-// recovered afterwards. missedText names what the copy lacked, and returnedText says what it
-// returned. lacksSame reports whether a read of another node lacks the same thing.
-func (sb *StoryBuilder) describeStuckCopy(r recovery, missedText, returnedText string, lacksSame func(*access) bool) {
+// describeStuckCopy tells of a final read that lacked something, which is r.wrong. The rest of r says
+// whether the copy recovered afterwards. missedText names what the copy lacked, and finding is for the
+// step of that read. lacksSame reports whether a read of another node lacks the same thing.
+func (sb *StoryBuilder) describeStuckCopy(r recovery, missedText, finding string, lacksSame func(*access) bool) {
 	wrong := r.wrong
 	mayHaveRecovered := r.isHealed || r.read == nil // r.read is nil if the later reads are inconclusive
 	failure := "never caught up"
@@ -73,33 +64,28 @@ func (sb *StoryBuilder) describeStuckCopy(r recovery, missedText, returnedText s
 		failure = "did not catch up in time"
 	}
 	sb.blameRead(wrong, failure)
-	sb.setSummary("%s %s with %s", sb.copyName(wrong), failure, missedText)
-	sb.addSentence("%s %s.", sb.copyAsSubject(wrong), failure)
-	sb.addSentence("At %s, after the system had settled, it %s.", sb.timeText(wrong), returnedText)
-	sb.Story.WhyNotLag = lagEndsText
+	sb.Story.Summary = sb.copyName(wrong) + " " + failure + " with " + missedText
 	if mayHaveRecovered {
 		sb.describeRecovery(r)
-		return
+	} else {
+		sb.Story.Outcome = divergence.Lasted
+		finding += words.Prefixed(", like ", sb.citeOtherStuckNodes(wrong, lacksSame))
 	}
-	sb.Story.Outcome = divergence.Lasted
-	sb.describeOtherStuckNodes(wrong, lacksSame)
+	sb.addReadStep(words.Essential, wrong, finding)
 }
 
-// describeOtherStuckNodes names the other nodes on the wrong read's path whose final reads lacked
-// the same thing.
-func (sb *StoryBuilder) describeOtherStuckNodes(wrong *access, lacks func(*access) bool) {
+// citeOtherStuckNodes cites the final reads that lacked the same thing as a wrong read, at other nodes
+// on its path. It returns a list of these nodes, or "".
+func (sb *StoryBuilder) citeOtherStuckNodes(wrong *access, lacks func(*access) bool) string {
 	var others []string
 	for _, read := range wrong.key.finalReads() {
 		isOtherNamedNode := read.Node != wrong.Node && read.Node != 0
 		if isOtherNamedNode && read.Path == wrong.Path && lacks(read) && len(others) < maxOtherStuckNodes {
 			sb.cite(divergence.WrongRead, read, "lacks the change too")
-			others = append(others, sb.copyName(read))
+			others = append(others, read.node())
 		}
 	}
-	if len(others) > 0 {
-		slices.Sort(others)
-		sb.addSentence("%s lacked it too.", english.List(others))
-	}
+	return words.Nodes(others)
 }
 
 // findLowFinalSum looks for a final read of a counter that is below the sum of the acknowledged
@@ -124,20 +110,17 @@ func (s *storyFinder) findLowFinalSum() *StoryBuilder {
 		total := strconv.FormatInt(sum, 10)
 		sb := s.newStoryBuilder(divergence.NeverCaughtUp, lastAddition, wrong)
 		sb.cite(divergence.OtherWrite, lastAddition, "")
-		returnedText := sb.readPhrase(wrong) + ", although the additions acknowledged by " + sb.timeText(lastAddition) + " make " + total
+		sb.addWriteStep(words.Essential, lastAddition, ", which brought the acknowledged sum to "+total)
 		if !s.Losses.Any || wrong.key.anyFinalRead(isRight) {
-			sb.describeStuckCopy(findRecovery(wrong, isRight, isShort), "the sum "+total+" of "+wrong.key.name(), returnedText, isShort)
-			sb.describePeer(findPeerRead(wrong, isRight))
+			sb.describeStuckCopy(findRecovery(wrong, isRight, isShort), "the sum "+total+" of "+wrong.key.name(), "lacked additions", isShort)
 			return sb
 		}
 		sb.Story.Kind = divergence.Lost
 		sb.Story.Outcome = divergence.Lasted
-		sb.Story.WhyNotLag = lagLosesNothingText
+		sb.Story.WhyNotLag = whyNotLag[divergence.Lost]
+		sb.Story.Summary = fmt.Sprintf("%s ended at %s instead of %s", wrong.key.name(), sb.valueText(wrong), total)
 		sb.cite(divergence.WrongRead, wrong, "lacks additions")
-		sb.setSummary("%s ended at %s instead of %s", wrong.key.name(), sb.valueText(wrong), total)
-		sb.addSentence("Acknowledged additions were lost.")
-		sb.addSentence("At %s, after the system had settled, %s %s.", sb.timeText(wrong), sb.copyName(wrong), returnedText)
-		sb.addSentence("No final read had them all.")
+		sb.addReadStep(words.Essential, wrong, "lacked additions, as every final read did")
 		return sb
 	}
 	return nil

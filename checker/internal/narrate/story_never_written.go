@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -25,7 +26,7 @@ func (s *storyFinder) findNeverWritten() *StoryBuilder {
 }
 
 // buildNeverWritten builds the story of a wrong read, which returned the unexplained value. The story
-// ends with whether the node recovered, and with what another node returned.
+// ends with whether the node recovered.
 func (s *storyFinder) buildNeverWritten(wrong *access, value histories.Value) *StoryBuilder {
 	k := wrong.key
 	// If a client did try to write the value, that attempt failed or came too late.
@@ -48,22 +49,22 @@ func (s *storyFinder) buildNeverWritten(wrong *access, value histories.Value) *S
 	default:
 		reason = "which nobody had written yet"
 	}
+	phrase := sb.readPhrase(wrong)
 	if _, isCollection := k.semantics.(*collection); isCollection {
-		sb.setSummary("%s had the element %s in %s, %s", sb.copyName(wrong), sb.History.Label(value), k.name(), reason)
-	} else {
-		sb.setSummary("%s %s, %s", sb.copyName(wrong), sb.readPhrase(wrong), reason)
+		phrase = "had the element " + sb.History.Label(value) + " in " + k.name()
 	}
-	sb.addSentence("At %s %s.", sb.timeText(wrong), sb.Story.Summary)
+	sb.Story.Summary = sb.copyName(wrong) + " " + phrase + ", " + reason
+	sb.addStepOfCopy(words.Essential, wrong, phrase+", "+reason)
 	if attempt != nil {
 		sb.cite(divergence.OtherWrite, attempt, "")
-		sb.addSentence("That write was %s.", sb.whenWritten(attempt))
+		sb.addWriteStep(words.Essential, attempt, "")
 	}
 	if last := k.lastWriteBefore(wrong); last != nil {
 		sb.cite(divergence.OtherWrite, last, "")
+		sb.addWriteStep(words.Detail, last, "")
 	}
-	sb.Story.WhyNotLag = "A copy that only lags has a value that was once written."
-	if s.Data == Logs {
-		sb.describeIrreversibleDelivery()
+	if s.Data == Logs { // a delivery cannot be taken back
+		sb.Story.Outcome = divergence.Lasted
 		return sb
 	}
 	// A later read is still wrong if it has the same unexplained value. An error in a counter moves
@@ -83,7 +84,6 @@ func (s *storyFinder) buildNeverWritten(wrong *access, value histories.Value) *S
 		return !found
 	}
 	sb.describeRecovery(findRecovery(wrong, isRight, isWrong))
-	sb.describePeer(findPeerRead(wrong, isRight))
 	return sb
 }
 
@@ -95,10 +95,4 @@ func (k *keyView) lastWriteBefore(read *access) *access {
 		}
 	}
 	return nil
-}
-
-// describeIrreversibleDelivery ends the story of a message that a consumer should not have received.
-func (sb *StoryBuilder) describeIrreversibleDelivery() {
-	sb.Story.Outcome = divergence.Lasted
-	sb.addSentence("This cannot heal, since a delivery cannot be taken back.")
 }

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 // This file is for histories of Kafka's metadata, in which a write makes a broker the leader of a
@@ -54,14 +54,13 @@ func (s *storyFinder) finalReadsIfNoBrokerHad(missed *access) (finals []*access)
 	}
 	k := missed.key
 	for _, o := range k.observers() {
-		all := k.readsOf(o)
-		last := k.readAccess(all[len(all)-1])
+		last := k.lastReadOf(o)
 		if s.isControllerRead(last) {
 			continue
 		}
 		isFinalReadOfBroker := last.Node != 0 && last.isFinal()
 		endedStale := isFinalReadOfBroker && last.lacks(missed) && missed.knownAt() <= last.Invoked
-		if !endedStale || k.anyMayHave(all, missed) {
+		if !endedStale || k.anyMayHave(k.readsOf(o), missed) {
 			return nil
 		}
 		finals = append(finals, last)
@@ -118,12 +117,11 @@ func (s *storyFinder) buildMissedByAllBrokers(missed, wrong *access) *StoryBuild
 	sb := s.newStoryBuilder(divergence.NeverCaughtUp, missed, wrong)
 	sb.cite(divergence.MissedWrite, missed, "")
 	sb.cite(divergence.WrongRead, wrong, "never caught up")
-	sb.setSummary("no broker got %s", sb.changeName(missed))
-	sb.addSentence("%s.", english.Capitalized(sb.Story.Summary))
-	sb.addSentence("At %s, after the system had settled, %s %s.", sb.timeText(wrong), sb.copyName(wrong), sb.readPhraseWithout(wrong, missed))
-	sb.describeOtherStuckNodes(wrong, func(read *access) bool { return read.lacks(missed) })
+	sb.Story.Summary = "no broker got " + sb.changeName(missed)
+	sb.addWriteStep(words.Essential, missed, "")
+	sb.addReadStep(words.Essential, wrong, "still lacked that change, like every other broker")
+	sb.citeOtherStuckNodes(wrong, func(read *access) bool { return read.lacks(missed) })
 	sb.describeHowKnown(missed, wrong)
 	sb.Story.Outcome = divergence.Lasted
-	sb.Story.WhyNotLag = lagEndsText
 	return sb
 }

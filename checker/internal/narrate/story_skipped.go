@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
 // This file has the story of a copy that has a later write but lacks an earlier one. A copy is one node
@@ -88,56 +88,28 @@ func (s *storyFinder) buildSkippedChange(missed, later, readOfLater, wrong *acce
 	sb.cite(divergence.OtherWrite, later, "later change")
 	sb.blameRead(wrong, "skipped the earlier change")
 	sb.cite(divergence.EarlierRead, readOfLater, "has the later change")
+	sb.Story.Summary = sb.copyName(wrong) + " skipped " + sb.changeName(missed)
+	finding := "had skipped the earlier change"
 	if readOfLater.Operation == wrong.Operation && readOfLater != wrong {
 		// Under read committed, the node may be right: it may have applied both writes between the two reads.
 		sb.Story.Blamed = ""
-		sb.setSummary("a transaction of %s skipped %s", sb.copyName(wrong), sb.changeName(missed))
-		sb.addSentence("A transaction of %s skipped a change.", sb.copyName(wrong))
+		sb.Story.Summary = "a transaction of " + sb.Story.Summary
+		finding = "lacked the earlier change in the same transaction"
 	} else if s.noBrokerHadBefore(missed, later) {
 		// No Kafka broker got the change, so this one is no more wrong than the others.
 		sb.Story.Blamed = ""
-		sb.setSummary("no broker had got %s by %s", sb.changeName(missed), sb.timeText(later))
-		sb.addSentence("%s.", english.Capitalized(sb.Story.Summary))
-		sb.addSentence("%s went on without it.", sb.copyAsSubject(wrong))
-	} else {
-		sb.setSummary("%s skipped %s", sb.copyName(wrong), sb.changeName(missed))
-		sb.addSentence("%s skipped a change.", sb.copyAsSubject(wrong))
+		sb.Story.Summary = "no broker had got " + sb.changeName(missed) + " by " + sb.timeText(later)
+		finding = "lacked the earlier change, which no broker had got"
 	}
-	sb.addSentence("At %s it %s.", sb.timeText(readOfLater), sb.readPhraseWith(readOfLater, later))
-	if readOfLater == wrong { // one read of a set, list or counter shows both facts
-		sb.addSentence("But it lacked the %s %s.", sb.valueText(missed), sb.whenWritten(missed))
-	} else {
-		sb.addSentence("At %s it %s.", sb.timeText(wrong), sb.readPhraseWithout(wrong, missed))
-	}
-	// Finish with the evidence that missed came before later, and with whether the copy healed. If
-	// the two reads are separate operations and name no node, add that their client counts as one
-	// copy.
+	sb.addWriteStep(words.Essential, missed, "")
 	sb.describeHowKnown(missed, later)
+	if readOfLater == wrong { // one read of a set, list or counter shows both facts
+		sb.addWriteStep(words.Essential, later, "")
+	} else {
+		sb.addWriteStep(words.Detail, later, "")
+		sb.addReadStep(words.Essential, readOfLater, "had a later change")
+	}
+	sb.addReadStep(words.Essential, wrong, finding)
 	sb.describeRecovery(r)
-	if readOfLater.Operation != wrong.Operation {
-		sb.describeClientAssumption(wrong)
-	}
-	sb.describePeerWithBothWrites(wrong, missed, later)
-	sb.Story.WhyNotLag = "A copy that only lags gets changes in order."
 	return sb
-}
-
-// describePeerWithBothWrites adds, for comparison, a sentence about another node that had the
-// skipped write, and if possible the later write too.
-func (sb *StoryBuilder) describePeerWithBothWrites(wrong, missed, later *access) {
-	// The peer must return the skipped write itself. With a newer value, it may have skipped that write too.
-	first := findPeerRead(wrong, func(read *access) bool { return read.key.returnsWrite(read, missed) })
-	if first == nil {
-		return
-	}
-	second := first
-	if later.key != missed.key {
-		second = later.key.readAround(first.observer(), first.Invoked, func(read *access) bool { return read.has(later) })
-	}
-	if second == nil || !second.has(later) {
-		sb.describePeer(first)
-		return
-	}
-	sb.cite(divergence.PeerRead, first, "")
-	sb.addPeerSentence(second, "%s had both changes by %s.", sb.copyAsSubject(first), sb.timeText(slices.MaxFunc([]*access{first, second}, byCompletion)))
 }

@@ -1,6 +1,8 @@
 package narrate
 
 import (
+	"fmt"
+
 	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
@@ -15,7 +17,7 @@ import (
 //
 // n2 seems to have skipped a change. But n1 should never have accepted the write of x, so the
 // explanation (the story) blames n1. findSplit in split.go recognizes such a write, and returns a
-// Split with the fault that isolated its node. This file writes the sentences.
+// Split with the fault that isolated its node. This file writes the steps.
 //
 // An access is one read or write of one key. sb.cite records an access as evidence, with a note for its
 // cell in the story's table.
@@ -29,44 +31,44 @@ import (
 func (s *storyFinder) buildSplitBrain(split *Split, missed, lackingRead, later, readOfLater *access) *StoryBuilder {
 	sb := s.newStoryBuilder(divergence.SplitBrain, missed, missed.proofOfEffect(), lackingRead, later, readOfLater)
 	sb.cite(divergence.MissedWrite, missed, "only on the side of "+missed.node())
-	sb.setSummary("%s %s %s %s, and the other nodes went on without it", words.Node(missed.node()), missed.acceptanceVerb(), sb.changeName(missed), split.shortReason())
-	sb.addSentence("There was a split brain.")
+	sb.RestsOnFinalReads = later == nil
+	sb.Story.Summary = fmt.Sprintf("%s %s %s %s, and the other nodes went on without it", words.Node(missed.node()), missed.acceptanceVerb(), sb.changeName(missed), split.shortReason())
 	sb.blameSplit(split, missed)
-	sb.addSentence("The other nodes went on without that change.")
 	if readOfLater != nil {
 		sb.cite(divergence.OtherWrite, later, "later change")
 		sb.cite(divergence.EarlierRead, readOfLater, "has the later change")
-		sb.addSentence("At %s %s %s.", sb.timeText(readOfLater), sb.copyName(readOfLater), sb.readPhraseWith(readOfLater, later))
+		sb.addWriteStep(words.Detail, later, "")
 	}
-	if lackingRead != readOfLater {
-		sb.cite(divergence.EarlierRead, lackingRead, "lacks the change")
-		sb.addSentence("At %s %s still %s.", sb.timeText(lackingRead), sb.copyName(lackingRead), sb.readPhrase(lackingRead))
+	if readOfLater != nil && readOfLater != lackingRead {
+		sb.addReadStep(words.Essential, readOfLater, "had a later change")
 	}
+	sb.cite(divergence.EarlierRead, lackingRead, "lacks the change")
+	finding := "had gone on without " + sb.changeName(missed)
 	switch r := findRecoveryOfWrite(lackingRead, missed); {
 	case missed.isInNoFinalRead():
 		sb.Story.Outcome = divergence.Lasted
-		sb.addSentence("No node had the change after the system had settled.")
+		finding += ", which no final read had"
 	case r.isHealed, r.read != nil && r.read.isFinal(): // the node got the write, or lacked it to the end
 		sb.describeRecovery(r)
-	default:
-		sb.addSentence(unknownOutcomeText)
 	}
-	sb.Story.WhyNotLag = "With mere lag, every node gets all changes, in the same order."
+	sb.addReadStep(words.Essential, lackingRead, finding)
 	return sb
 }
 
-// blameSplit blames the node that accepted a write during a split, and adds a sentence about the write.
+// blameSplit blames the node that accepted a write during a split, and adds the steps of the fault and the write.
 func (sb *StoryBuilder) blameSplit(split *Split, write *access) {
 	sb.Split = split
 	sb.Story.Blamed = write.node()
+	sb.Steps = append(sb.Steps, split.Fault.Step(sb.History.Nodes))
 	if write.Outcome == histories.Happened {
-		sb.addSentence("%s %s.", sb.acknowledgementText(write), split.fullReason())
+		sb.addWriteStep(words.Essential, write, " "+split.fullReason())
 		return
 	}
 	// The write was never acknowledged, so cite the first read that shows that it took effect.
 	proof := write.proofOfEffect()
 	sb.cite(divergence.EarlierRead, proof, "")
-	sb.addSentence("%s held %s %s: at %s %s %s.", sb.copyAsSubject(write), sb.changeName(write), split.fullReason(), sb.timeText(proof), sb.copyName(proof), sb.readPhrase(proof))
+	predicate := fmt.Sprintf("held %s %s: %s %s", sb.changeName(write), split.fullReason(), sb.copyName(proof), sb.readPhrase(proof))
+	sb.Steps = append(sb.Steps, words.NewStep(words.Essential, sb.instantOf(proof), words.Node(write.node()), predicate))
 }
 
 // blameEitherSide checks whether a split brain explains why two nodes disagree. For example, n1 returns
@@ -103,7 +105,6 @@ func (sb *StoryBuilder) blameEitherSide(a, b conflictSide) bool {
 	}
 	sb.blamedAccess = blamed.secondRead
 	sb.cite(divergence.OtherWrite, blamed.includedWrite, "")
-	sb.addSentence("The cause was a split brain.")
 	sb.blameSplit(split, blamed.includedWrite)
 	return true
 }

@@ -1,10 +1,12 @@
 package narrate
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/checker/internal/written"
 	"github.com/stalemate-io/stalemate/histories"
 )
@@ -21,14 +23,9 @@ import (
 //	findVersionConflict       version 7 is "a" at n1, but "b" at n2
 //	findDifferentFinalValues  n1 reads 1 and n2 reads 2, after the system has settled
 //
-// Each returns nil if it does not match. Otherwise it returns a story, which consists of sentences
+// Each returns nil if it does not match. Otherwise it returns a story, which consists of steps
 // and a table of evidence. sb.cite puts an access (one read or write of one key) into that table,
 // with a note for its cell.
-
-const (
-	blamesNeitherText = "The history does not show which of them is wrong."
-	lagKeepsOrderText = "Copies that only lag get changes in the same order."
-)
 
 // findOppositeValues looks for one copy of a register that returned x and then y, and another copy
 // that returned y and then x.
@@ -45,17 +42,15 @@ func (s *storyFinder) findOppositeValues() *StoryBuilder {
 			}
 			k := a1.key
 			sb := s.newStoryBuilder(divergence.OppositeOrders, a1, a2, b1, b2)
-			sb.setSummary("%s saw the changes of %s to %s and to %s in opposite orders", sb.bothCopyNames(a1, b1), k.name(), sb.valueText(a1), sb.valueText(a2))
-			sb.addSentence("%s and %s applied two changes in opposite orders.", sb.copyAsSubject(a1), sb.copyName(b1))
+			sb.Story.Summary = fmt.Sprintf("%s saw the changes of %s to %s and to %s in opposite orders", sb.bothCopyNames(a1, b1), k.name(), sb.valueText(a1), sb.valueText(a2))
 			for _, reads := range [][2]*access{{a1, a2}, {b1, b2}} {
 				sb.cite(divergence.OtherWrite, k.newestWriteIn(reads[0]), "")
 				sb.cite(divergence.EarlierRead, reads[0], "")
 				sb.cite(divergence.Conflicting, reads[1], "opposite order")
-				sb.addSentence("%s %s at %s, and then %s at %s.", sb.copyAsSubject(reads[0]), sb.readPhrase(reads[0]), sb.timeText(reads[0]), sb.valueText(reads[1]), sb.timeText(reads[1]))
+				sb.addReadStep(words.Essential, reads[0], "")
+				sb.addReadStep(words.Essential, reads[1], "had got "+sb.valueText(reads[1])+" after "+sb.valueText(reads[0]))
 			}
-			sb.addSentence(blamesNeitherText)
 			sb.describeAgreement(a2, b2)
-			sb.Story.WhyNotLag = lagKeepsOrderText
 			return sb
 		}
 	}
@@ -115,41 +110,42 @@ func (s *storyFinder) buildOppositeChanges(a, b conflictSide) *StoryBuilder {
 	sb := s.newStoryBuilder(divergence.OppositeOrders, a.firstRead, a.secondRead, b.firstRead, b.secondRead)
 	sb.highlightElement(a.includedWrite.key, a.includedWrite.value())
 	sb.highlightElement(b.includedWrite.key, b.includedWrite.value())
-	sb.setSummary("%s saw %s and %s in opposite orders", sb.bothCopyNames(a.firstRead, b.firstRead), sb.changeName(a.includedWrite), sb.changeName(b.includedWrite))
-	sb.addSentence("Two changes were applied in opposite orders: %s, and %s.", sb.changeName(a.includedWrite), sb.changeName(b.includedWrite))
+	sb.Story.Summary = fmt.Sprintf("%s saw %s and %s in opposite orders", sb.bothCopyNames(a.firstRead, b.firstRead), sb.changeName(a.includedWrite), sb.changeName(b.includedWrite))
 	var healed []*access
+	var stillWrong *access
 	for _, side := range []conflictSide{a, b} {
 		sb.cite(divergence.OtherWrite, side.includedWrite, "")
 		sb.cite(divergence.Conflicting, side.secondRead, "opposite order")
 		sb.cite(divergence.EarlierRead, side.firstRead, "")
+		sb.addWriteStep(words.Detail, side.includedWrite, "")
 		if side.firstRead == side.secondRead {
-			sb.addSentence("At %s %s %s, so it got %s before %s.", sb.timeText(side.firstRead), sb.copyName(side.firstRead), sb.readPhrase(side.firstRead), sb.valueText(side.includedWrite), sb.valueText(side.missedWrite))
+			sb.addReadStep(words.Essential, side.firstRead, "had got "+sb.valueText(side.includedWrite)+" before "+sb.valueText(side.missedWrite))
 		} else {
-			sb.addSentence("At %s %s %s, and at %s it still %s.", sb.timeText(side.firstRead), sb.copyName(side.firstRead), sb.readPhrase(side.firstRead), sb.timeText(side.secondRead), sb.readPhrase(side.secondRead))
+			sb.addReadStep(words.Essential, side.firstRead, "")
+			sb.addReadStep(words.Essential, side.secondRead, "still lacked "+sb.changeName(side.missedWrite))
 		}
 		// Find out whether this copy got the missed write later, or still lacked it in a final read.
-		switch r := findRecoveryOfWrite(side.secondRead, side.missedWrite); {
-		case r.isHealed:
+		if r := findRecoveryOfWrite(side.secondRead, side.missedWrite); r.isHealed {
 			healed = append(healed, r.read)
-		case r.read != nil && r.read.isFinal():
-			sb.Story.Outcome = divergence.Lasted
-			sb.cite(divergence.LastRead, r.read, "still lacks it")
+		} else if r.read != nil && r.read.isFinal() {
+			stillWrong = r.read
 		}
 	}
 	sb.blameWrongOrder(a, b)
 	switch {
 	case len(healed) == 2:
-		sb.describeBothHealed([]*access{a.secondRead, b.secondRead}, healed, "By %s each had got the other change too.")
-	case sb.Story.Outcome == divergence.Lasted:
-		sb.addSentence("This never healed: a change was still missing after the system had settled.")
-	default:
-		sb.addSentence(unknownOutcomeText)
+		slices.SortFunc(healed, byCompletion)
+		sb.cite(divergence.HealedRead, healed[0], "healed")
+		sb.describeHealing(healed[1], "had got the other change too, like "+sb.copyName(healed[0]), a.secondRead, b.secondRead)
+	case stillWrong == a.secondRead || stillWrong == b.secondRead:
+		sb.Story.Outcome = divergence.Lasted
+	case stillWrong != nil:
+		sb.describeStillWrong(stillWrong, "still lacked the other change", "still lacks it")
 	}
-	sb.Story.WhyNotLag = lagKeepsOrderText
 	return sb
 }
 
-// blameWrongOrder adds a sentence on which of two copies is wrong. If a split brain explains the
+// blameWrongOrder says which of two copies is wrong, if that is known. If a split brain explains the
 // conflict, blameEitherSide blames the node that was split off. Otherwise, if the true order of the
 // two writes is known, the copy that applied the later write first is wrong. The writes of a side
 // may be nil.
@@ -161,11 +157,10 @@ func (sb *StoryBuilder) blameWrongOrder(a, b conflictSide) {
 		if side.includedWrite != nil && side.missedWrite != nil && side.missedWrite.comesBefore(side.includedWrite) {
 			sb.blamedAccess = side.secondRead
 			sb.Story.Blamed = side.secondRead.node()
-			sb.addSentence("%s is wrong, since %s came first.", sb.copyAsSubject(side.secondRead), sb.changeName(side.missedWrite))
+			sb.addStepOfCopy(words.Ending, side.secondRead, "was wrong, since "+sb.changeName(side.missedWrite)+" came first")
 			return
 		}
 	}
-	sb.addSentence(blamesNeitherText)
 }
 
 // findForkedLists looks for two reads of a list that have different elements at the same index.
@@ -196,25 +191,24 @@ func (s *storyFinder) buildForkedLists(a, b *access, x, y histories.Value, place
 	note := "differs"
 	if lists.elementsOf(a)[y] && lists.elementsOf(b)[x] {
 		sb.Story.Kind = divergence.OppositeOrders
+		sb.Story.WhyNotLag = whyNotLag[divergence.OppositeOrders]
 		note = "opposite order"
-		sb.setSummary("%s had the elements %s and %s of %s in opposite orders", sb.bothCopyNames(a, b), sb.History.Label(x), sb.History.Label(y), k.name())
-		sb.addSentence("Two appends were applied in opposite orders.")
+		sb.Story.Summary = fmt.Sprintf("%s had the elements %s and %s of %s in opposite orders", sb.bothCopyNames(a, b), sb.History.Label(x), sb.History.Label(y), k.name())
 	} else {
-		sb.setSummary("%s disagreed on whether element number %s of %s is %s or %s", sb.bothCopyNames(a, b), strconv.Itoa(place), k.name(), sb.History.Label(x), sb.History.Label(y))
-		sb.addSentence("One list went on in two ways.")
+		sb.Story.Summary = fmt.Sprintf("%s disagreed on whether element number %d of %s is %s or %s", sb.bothCopyNames(a, b), place, k.name(), sb.History.Label(x), sb.History.Label(y))
 	}
 	first := conflictSide{a, a, lists.additionOf(x, a), lists.additionOf(y, b)}
 	second := conflictSide{b, b, first.missedWrite, first.includedWrite}
 	for _, side := range []conflictSide{first, second} {
 		sb.cite(divergence.Conflicting, side.firstRead, note)
-		sb.addSentence("At %s %s %s.", sb.timeText(side.firstRead), sb.copyName(side.firstRead), sb.readPhrase(side.firstRead))
+		sb.addReadStep(words.Essential, side.firstRead, "")
 		if side.includedWrite != nil {
 			sb.cite(divergence.OtherWrite, side.includedWrite, "")
+			sb.addWriteStep(words.Detail, side.includedWrite, "")
 		}
 	}
 	sb.blameWrongOrder(first, second)
 	sb.describeAgreement(a, b)
-	sb.Story.WhyNotLag = "A list that only lags is the beginning of the newer one."
 	return sb
 }
 
@@ -293,35 +287,32 @@ func (s *storyFinder) buildVersionConflict(a, b *access) *StoryBuilder {
 		textOfA = leaderOfA
 		textOfB = leaderOfB
 	}
-	sb.setSummary("%s %s of %s had two %s, %s and %s", unit, number, a.key.name(), pluralNoun, textOfA, textOfB)
-	sb.addSentence("There were two %s for %s %s of %s.", pluralNoun, unit, number, a.key.name())
+	sb.Story.Summary = fmt.Sprintf("%s %s of %s had two %s, %s and %s", unit, number, a.key.name(), pluralNoun, textOfA, textOfB)
+	remark := "" // leaders and messages are told with their epoch or offset anyway
+	if s.Data == Registers {
+		remark = ", as version " + number
+	}
 	for _, side := range []*access{a, b} {
 		sb.cite(divergence.Conflicting, side, "as "+unit+" "+number)
 		if side.isWrite {
-			sb.addSentence("%s.", sb.acknowledgementText(side))
+			sb.addWriteStep(words.Essential, side, remark)
 		} else {
-			sb.addSentence("At %s %s %s.", sb.timeText(side), sb.copyName(side), sb.readPhrase(side))
+			sb.addStepOfCopy(words.Essential, side, sb.readPhrase(side)+remark)
 		}
 	}
-	if !sb.blameEitherSide(sideOf(a), sideOf(b)) {
-		sb.addSentence("Only one of them can be right.")
-	}
-	areBothReads := !a.isWrite && !b.isWrite
-	// Choose the ending. Two copies can come to agree again. But if one side is a write, or both
-	// reads are of the same copy, there is no second copy to compare with.
-	hasReadsOfOneCopy := a.isWrite != b.isWrite || (areBothReads && a.observer() == b.observer())
-	if s.Data == Logs && areBothReads {
-		sb.describeIrreversibleDelivery()
-	} else if hasReadsOfOneCopy {
-		sb.describeNewerVersion(a, b)
-	} else {
+	sb.blameEitherSide(sideOf(a), sideOf(b))
+	switch areBothReads := !a.isWrite && !b.isWrite; {
+	case s.Data == Logs && areBothReads: // a delivery cannot be taken back
+		sb.Story.Outcome = divergence.Lasted
+	case areBothReads && a.observer() != b.observer():
 		sb.describeAgreement(a, b)
+	case s.Data != Logs:
+		sb.describeNewerVersion(a, b)
 	}
-	sb.Story.WhyNotLag = "Copies that only lag agree on each " + unit + " that they have."
 	return sb
 }
 
-// describeNewerVersion ends the story of a version conflict that involves the reads of only one
+// describeNewerVersion ends the story of a version conflict that involves the reads of at most one
 // copy. The conflict has healed once that copy returns a newer version, whichever value was right.
 // The access b is the one that ended later.
 func (sb *StoryBuilder) describeNewerVersion(a, b *access) {
@@ -331,13 +322,9 @@ func (sb *StoryBuilder) describeNewerVersion(a, b *access) {
 	}
 	isNewer := func(read *access) bool { return b.Precedes(read.Operation) && read.version > lastRead.version }
 	r := findRecovery(lastRead, isNewer, func(read *access) bool { return !isNewer(read) })
-	if sb.Data == Logs || !r.isHealed {
-		sb.describeFinalAgreement(lastRead)
-		return
+	if r.isHealed && !lastRead.isWrite {
+		sb.describeHealing(r.read, "had moved on", lastRead)
 	}
-	sb.cite(divergence.HealedRead, r.read, "healed")
-	sb.addSentence("By %s %s had moved on: it %s.", sb.timeText(r.read), sb.copyName(r.read), sb.readPhrase(r.read))
-	sb.describeOtherKeys(sb.recoveryOfOtherKeys(r.read, lastRead))
 }
 
 // findDifferentFinalValues looks for two reads of a register that returned different writes after
@@ -353,18 +340,16 @@ func (s *storyFinder) findDifferentFinalValues() *StoryBuilder {
 			continue // a write may still have been under way during the reads
 		}
 		sb := s.newStoryBuilder(divergence.TwoValues, a, b)
-		sb.setSummary("%s ended with different values of %s, %s and %s", sb.bothCopyNames(a, b), k.name(), sb.valueText(a), sb.valueText(b))
-		sb.addSentence("The copies still differed after the system had settled.")
+		sb.Story.Summary = fmt.Sprintf("%s ended with different values of %s, %s and %s", sb.bothCopyNames(a, b), k.name(), sb.valueText(a), sb.valueText(b))
 		for _, read := range []*access{a, b} {
 			sb.cite(divergence.OtherWrite, k.newestWriteIn(read), "")
 			sb.cite(divergence.Conflicting, read, "differs at the end")
-			sb.addSentence("At %s %s %s.", sb.timeText(read), sb.copyName(read), sb.readPhraseWith(read, k.newestWriteIn(read)))
+			sb.addWriteStep(words.Detail, k.newestWriteIn(read), "")
+			sb.addReadStep(words.Essential, read, "")
 		}
-		if !sb.blameEitherSide(sideOf(a), sideOf(b)) {
-			sb.addSentence(blamesNeitherText)
-		}
+		sb.blameEitherSide(sideOf(a), sideOf(b))
+		sb.RestsOnFinalReads = true
 		sb.Story.Outcome = divergence.Lasted
-		sb.Story.WhyNotLag = lagEndsText
 		return sb
 	}
 	return nil

@@ -1,9 +1,14 @@
 package narrate
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/checker/internal/order"
+	"github.com/stalemate-io/stalemate/checker/internal/recorded"
+	"github.com/stalemate-io/stalemate/checker/internal/words"
+	"github.com/stalemate-io/stalemate/histories"
 )
 
 // This file has the stories of a copy that returned a newer state and then an older one. A copy, also
@@ -15,10 +20,8 @@ import (
 // Narrator.FindStory tries these functions on a witness, the few operations that show an anomaly.
 // s.reads has the witness's reads. A witness may lack the earlier reads, so each function has a variant
 // that looks for them in the whole history. All four return nil if the pattern does not match. The
-// build functions write the sentences for a match, and cite the reads and writes that the story's table
+// build functions write the steps for a match, and cite the reads and writes that the story's table
 // should show.
-
-const lagNeverGoesBackText = "A copy that only lags never goes back."
 
 // findWentBack looks for two successive reads of one copy and key, of which the second is certainly older.
 func (s *storyFinder) findWentBack() *StoryBuilder {
@@ -77,57 +80,77 @@ func (s *storyFinder) buildWentBack(newer, older *access) *StoryBuilder {
 	sb := s.newStoryBuilder(divergence.WentBack, newer, older, r.read)
 	sb.cite(divergence.EarlierRead, newer, "")
 	sb.blameRead(older, "went back")
-	sb.addSentence("%s went back.", sb.copyAsSubject(older))
+	sb.setWentBackSummary(newer, older)
+	finding := "had gone back"
 	var missed *access
 	switch dataType := k.semantics.(type) {
 	case *collection:
 		gone, _ := dataType.firstMissingElement(older, newer)
 		missed = dataType.additionOf(gone, newer)
 		sb.highlightElement(k, gone)
-		sb.setSummary("%s went back, and dropped %s from %s", sb.copyName(older), sb.History.Label(gone), k.name())
-		sb.addSentence("At %s it %s.", sb.timeText(newer), sb.readPhrase(newer))
-		sb.addSentence("At %s%s the %s was gone: it %s.", sb.timeText(older), sb.restartClause(newer, older), sb.History.Label(gone), sb.readPhrase(older))
+		sb.Story.Summary = fmt.Sprintf("%s went back, and dropped %s from %s", sb.copyName(older), sb.History.Label(gone), k.name())
+		finding = "had dropped " + sb.History.Label(gone)
 	case *counter:
-		sb.setSummary("%s went back from %s to %s", sb.copyName(older), sb.stateText(newer), sb.valueText(older))
-		sb.addSentence("At %s it %s.", sb.timeText(newer), sb.readPhrase(newer))
-		sb.addSentence("At %s%s it %s, although nothing was subtracted.", sb.timeText(older), sb.restartClause(newer, older), sb.readPhrase(older))
+		finding += ", although nothing was subtracted"
 	default:
 		missed = k.newestWriteIn(newer)
-		sb.setWentBackSummary(newer, older)
-		sb.addSentence("At %s it %s.", sb.timeText(newer), sb.readPhrase(newer))
-		sb.addSentence("At %s%s it %s, which is older.", sb.timeText(older), sb.restartClause(newer, older), sb.readPhrase(older))
 		if source := k.newestWriteIn(older); source != nil {
 			sb.cite(divergence.OtherWrite, source, "")
+			sb.addWriteStep(words.Detail, source, "")
 		}
 	}
 	if missed != nil {
 		sb.cite(divergence.MissedWrite, missed, "")
+		sb.addWriteStep(words.Detail, missed, "")
 	}
+	crash := s.crashBetween(newer, older)
+	if crash != nil {
+		sb.Steps = append(sb.Steps, crash.Step(s.History.Nodes))
+	}
+	if crash != nil && !crash.Traits.Any(histories.Wipes) && missed.vanishedBefore(older) {
+		sb.Story.ShowedUndurableWrite = true
+		sb.Story.Summary = fmt.Sprintf("%s showed %s before it was durable, and lost it in a crash", sb.copyName(older), sb.changeName(missed))
+		sb.addWriteStep(words.Essential, missed, "")
+		sb.addReadStep(words.Essential, newer, "showed that write before it was durable")
+	} else {
+		sb.addReadStep(words.Essential, newer, "")
+	}
+	sb.addReadStep(words.Essential, older, finding)
 	sb.describeRecovery(r)
-	sb.describeClientAssumption(older)
-	sb.Story.WhyNotLag = lagNeverGoesBackText
 	return sb
 }
 
-// setWentBackSummary summarizes that a register went back from the value of one read to the value of
-// another. If the values name leaders of partitions, the summary gives only the older one.
+// setWentBackSummary summarizes that a copy went back from the value of one read to the value of another.
 func (sb *StoryBuilder) setWentBackSummary(from, to *access) {
-	if _, _, ok := from.leaderAndEpoch(); ok {
-		sb.setSummary("%s went back, and %s", sb.copyName(to), sb.readPhrase(to))
-		return
+	sb.Story.Summary = fmt.Sprintf("%s went back from %s to %s", sb.copyName(to), sb.stateText(from), sb.valueText(to))
+	if _, _, namesLeader := from.leaderAndEpoch(); namesLeader {
+		sb.Story.Summary = fmt.Sprintf("%s went back on who leads %s, from %s to %s", sb.copyName(to), to.key.name(), sb.valueText(from), sb.valueText(to))
 	}
-	sb.setSummary("%s went back from %s to %s", sb.copyName(to), sb.stateText(from), sb.valueText(to))
 }
 
-// restartClause returns ", after its restart," if the node was killed and restarted between two reads.
-func (sb *StoryBuilder) restartClause(first, second *access) string {
-	for _, f := range sb.faults {
-		isBetween := first.Invoked < f.Start && f.Stop < second.Completed
-		if isBetween && f.Hits(second.node()) && stateCausedBy(&f) == divergence.Dead {
-			return ", after its restart,"
+// crashBetween returns a fault that killed the node of two reads after the first, and ended before the
+// second, or nil. A fault takes time to inject, so the node may still answer after it has begun.
+func (n *Narrator) crashBetween(first, second *access) *recorded.Fault {
+	for i := range n.faults {
+		f := &n.faults[i]
+		killedAfterFirst := first.Invoked < f.Start || (f.Beginning > 0 && first.Call < f.From+f.Beginning)
+		if killedAfterFirst && f.Stop < second.Completed && f.Hits(second.node()) && stateCausedBy(f) == divergence.Dead {
+			return f
 		}
 	}
-	return ""
+	return nil
+}
+
+// vanishedBefore reports whether this write, which may be nil, was never acknowledged, and no copy
+// showed it from the beginning of a read on.
+func (a *access) vanishedBefore(read *access) bool {
+	if a == nil || a.Outcome != histories.Unknown {
+		return false
+	}
+	return !slices.ContainsFunc(a.key.observers(), func(o order.Observer) bool {
+		later := a.key.readsAfter(o, read.Invoked)
+		return len(later) > 0 && a.mayBeReturnedBy(later)
+	})
 }
 
 // findValueCameBack looks for a copy that returned x, then y, and then x again, although x was written
@@ -184,13 +207,11 @@ func (s *storyFinder) buildValueCameBack(first, middle, last *access) *StoryBuil
 		sb.cite(divergence.OtherWrite, write, "")
 	}
 	sb.setWentBackSummary(middle, last)
-	sb.addSentence("%s went back.", sb.copyAsSubject(last))
-	sb.addSentence("It %s at %s, and then %s at %s.", sb.readPhrase(first), sb.timeText(first), sb.valueText(middle), sb.timeText(middle))
-	sb.addSentence("At %s it %s again, although that had been written only once.", sb.timeText(last), sb.readPhrase(last))
+	sb.addReadStep(words.Essential, first, "")
+	sb.addReadStep(words.Essential, middle, "")
+	sb.addReadStep(words.Essential, last, "had gone back to a value that was written only once")
 	isRight := func(read *access) bool { return k.covers(read, middle) }
 	sb.describeRecovery(findRecovery(last, isRight, func(read *access) bool { return returnSameWrite(read, last) }))
-	sb.describeClientAssumption(last)
-	sb.Story.WhyNotLag = lagNeverGoesBackText
 	return sb
 }
 

@@ -23,8 +23,8 @@ import (
 // table_columns.go makes the columns, and table_lanes.go fills in the cells.
 //
 // The accesses come from two sources. The proof has the operations that show the anomaly. The story is
-// a few sentences about the anomaly, and cites the accesses that it mentions. A proof that matches no
-// known pattern still gets a table, but no sentences, and Story.IsTold then returns false.
+// a few steps about the anomaly, and cites the accesses that it mentions. A proof that matches no
+// known pattern still gets a table, but no steps, and Story.IsTold then returns false.
 //
 // Histories of Kafka's metadata have some rules of their own. Their values name the leaders of
 // partitions, and their nodes are controllers and brokers.
@@ -48,9 +48,10 @@ const (
 	maxControllers = 2
 )
 
-// BuildTable returns the table of the story, or nil if its proof has no reads or writes. causes are
+// BuildTable returns the table of the story and of its proof, or nil if they have no reads or writes. causes are
 // the faults that may have caused the divergence, which get columns of their own.
-func (sb *StoryBuilder) BuildTable(causes []histories.FaultSpan) *divergence.Copies {
+func (sb *StoryBuilder) BuildTable(proof Proof, causes []histories.FaultSpan) *divergence.Copies {
+	sb.storyFinder = sb.newStoryFinder(proof)
 	b := &tableBuilder{StoryBuilder: sb}
 	b.chooseAccesses()
 	if len(b.shown) == 0 {
@@ -73,7 +74,7 @@ func (b *tableBuilder) buildMoments() (moments []divergence.Moment) {
 		if b.IsSettled && beginsFinalReads {
 			col.event = cmp.Or(col.event, "the system had settled")
 		}
-		moments = append(moments, divergence.Moment{Label: b.instantText(col.instant), Event: col.event, IsOptional: !isNeeded})
+		moments = append(moments, divergence.Moment{Label: b.TimeFormat.Text(col.Instant), Event: col.event, IsOptional: !isNeeded})
 	}
 	return moments
 }
@@ -96,13 +97,6 @@ func (b *tableBuilder) buildLanes() (lanes []divergence.Lane) {
 	}
 	hasContent := func(c divergence.Cell) bool { return c.Text != "" || c.State == divergence.Dead }
 	return slices.DeleteFunc(lanes, func(l divergence.Lane) bool { return !l.OfWrites && !slices.ContainsFunc(l.Cells, hasContent) })
-}
-
-// AddProofToTable makes BuildTable show the operations of another proof too.
-func (sb *StoryBuilder) AddProofToTable(p Proof) {
-	other := sb.newStoryFinder(p)
-	sb.reads = slices.Concat(sb.reads, other.reads)
-	sb.writes = slices.Concat(sb.writes, other.writes)
 }
 
 // isNeeded reports whether the story cannot be understood without an access. Reports may omit the

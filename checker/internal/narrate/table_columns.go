@@ -28,8 +28,8 @@ import (
 // column is one moment of the table. Time is not to scale there: a proof may have a write at 8 s,
 // and two reads at 38 s that are a millisecond apart.
 type column struct {
-	// instant is the time and position of the column's last access, and from is the position of its first.
-	instant
+	// Instant is the time and position of the column's last access, and from is the position of its first.
+	words.Instant
 	from     int32
 	accesses []*access
 	// event describes a fault or a change of leader. Such a column has no accesses.
@@ -42,14 +42,14 @@ const maxFaultColumns = 2
 // addAccessColumns puts each shown access into a column. Accesses whose times print the same share a
 // column, unless needSeparateColumns says otherwise.
 func (b *tableBuilder) addAccessColumns() {
-	slices.SortStableFunc(b.shown, func(x, y *access) int { return cmp.Compare(b.instantOf(x).position, b.instantOf(y).position) })
+	slices.SortStableFunc(b.shown, func(x, y *access) int { return cmp.Compare(b.instantOf(x).Position, b.instantOf(y).Position) })
 	for _, a := range b.shown {
 		at := b.instantOf(a)
 		if !b.fitsLastColumn(a) {
-			b.columns = append(b.columns, column{from: at.position})
+			b.columns = append(b.columns, column{from: at.Position})
 		}
 		last := &b.columns[len(b.columns)-1]
-		last.instant = at
+		last.Instant = at
 		last.accesses = append(last.accesses, a)
 	}
 }
@@ -60,7 +60,7 @@ func (b *tableBuilder) fitsLastColumn(a *access) bool {
 		return false
 	}
 	last := &b.columns[len(b.columns)-1]
-	printsSameTime := b.instantText(last.instant) == b.instantText(b.instantOf(a))
+	printsSameTime := b.TimeFormat.Text(last.Instant) == b.TimeFormat.Text(b.instantOf(a))
 	return printsSameTime && !slices.ContainsFunc(last.accesses, func(other *access) bool { return needSeparateColumns(a, other) })
 }
 
@@ -90,14 +90,14 @@ func (b *tableBuilder) addEventColumns(causes []histories.FaultSpan) {
 		if f.Effect() != "" && len(f.Targets) == 1 {
 			event = words.Node(f.Targets[0]) + " " + f.Effect()
 		}
-		b.insertEventColumn(instant{f.From, f.Start}, event)
+		b.insertEventColumn(words.Instant{Time: f.From, Position: f.Start}, event)
 	}
-	if term := b.firstTakeover(b.columns[0].from, b.columns[len(b.columns)-1].position); term != nil {
+	if term := b.firstTakeover(b.columns[0].from, b.columns[len(b.columns)-1].Position); term != nil {
 		event := words.Node(term.Node) + " leads by now"
 		if b.Data == Leaderships && term.Key.IsNil() { // Kafka calls the leader of the cluster its controller
 			event = words.Node(term.Node) + " is controller by now"
 		}
-		b.insertEventColumn(instant{term.Began.Latest, term.Began.Position}, event)
+		b.insertEventColumn(words.Instant{Time: term.Began.Latest, Position: term.Began.Position}, event)
 	}
 }
 
@@ -111,7 +111,7 @@ func (b *tableBuilder) addEventColumns(causes []histories.FaultSpan) {
 //     qualify at a node whose row is there only for comparison.
 func (b *tableBuilder) contextFaults(causes []histories.FaultSpan) (faults []*recorded.Fault) {
 	from := b.columns[0].from
-	to := b.columns[len(b.columns)-1].position
+	to := b.columns[len(b.columns)-1].Position
 	// A story of the kind Other matched no pattern, so it is not known when the anomaly became visible.
 	if violating := b.ViolatingOp(); violating != nil && b.Story.Kind != divergence.Other {
 		to = min(to, violating.Completed)
@@ -137,9 +137,9 @@ func (b *tableBuilder) contextFaults(causes []histories.FaultSpan) (faults []*re
 	return faults
 }
 
-func (b *tableBuilder) insertEventColumn(at instant, event string) {
-	n, _ := slices.BinarySearchFunc(b.columns, at.position, func(col column, position int32) int { return cmp.Compare(col.position, position) })
-	b.columns = slices.Insert(b.columns, n, column{instant: at, from: at.position, event: event})
+func (b *tableBuilder) insertEventColumn(at words.Instant, event string) {
+	n, _ := slices.BinarySearchFunc(b.columns, at.Position, func(col column, position int32) int { return cmp.Compare(col.Position, position) })
+	b.columns = slices.Insert(b.columns, n, column{Instant: at, from: at.Position, event: event})
 }
 
 // firstTakeover returns the first term of leadership that began between two positions and replaced
@@ -163,7 +163,7 @@ func (b *tableBuilder) hasEndedBy(a *access, n int) bool {
 		return false
 	}
 	col := &b.columns[n]
-	if a.Completed <= col.position {
+	if a.Completed <= col.Position {
 		return true
 	}
 	// The column of a write must show the state right after that write. Suppose that 1 is written
@@ -173,7 +173,7 @@ func (b *tableBuilder) hasEndedBy(a *access, n int) bool {
 		return false
 	}
 	isBeforeNextColumn := n == len(b.columns)-1 || a.Completed < b.columns[n+1].from
-	printsSameTime := b.instantText(instant{a.Return, a.Completed}) == b.instantText(col.instant)
+	printsSameTime := b.TimeFormat.Text(words.Instant{Time: a.Return, Position: a.Completed}) == b.TimeFormat.Text(col.Instant)
 	return isBeforeNextColumn && printsSameTime
 }
 
@@ -208,7 +208,7 @@ func (b *tableBuilder) stateAt(node string, position int32) (state divergence.St
 // diesInTable reports whether a node was killed during the time that the table covers.
 func (b *tableBuilder) diesInTable(node string) bool {
 	return slices.ContainsFunc(b.faults, func(f recorded.Fault) bool {
-		beginsInTable := b.columns[0].from < f.Start && f.Start < b.columns[len(b.columns)-1].position
+		beginsInTable := b.columns[0].from < f.Start && f.Start < b.columns[len(b.columns)-1].Position
 		return beginsInTable && f.Hits(node) && stateCausedBy(&f) == divergence.Dead
 	})
 }

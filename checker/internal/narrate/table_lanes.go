@@ -116,7 +116,7 @@ func (b *tableBuilder) cellOfWrite(write *access) divergence.Cell {
 // writes. The cell is empty for sets, lists and logs, and if concurrent writes leave the value open.
 func (b *tableBuilder) cellOfWrittenState(k *keyView, n int) divergence.Cell {
 	if c, isCounter := k.semantics.(*counter); isCounter {
-		sum, _ := c.sumAcknowledgedBy(b.columns[n].position)
+		sum, _ := c.sumAcknowledgedBy(b.columns[n].Position)
 		return divergence.Cell{Text: fmt.Sprint("sum ", sum)}
 	}
 	if !b.holdsOneValue() {
@@ -169,7 +169,7 @@ func (b *tableBuilder) lastWritesBy(k *keyView, n int) (writes []*access) {
 			continue
 		}
 		// A shown write may be placed at the time of its request, before it ended (see isDatedBySending).
-		isAlreadyInTable := slices.Contains(b.shown, write) && b.instantOf(write).position <= b.columns[n].position
+		isAlreadyInTable := slices.Contains(b.shown, write) && b.instantOf(write).Position <= b.columns[n].Position
 		if isAlreadyInTable || b.hasEndedBy(write, n) {
 			writes = append(writes, write)
 		}
@@ -187,7 +187,7 @@ func (b *tableBuilder) countBegunBy(all []written.Entry, n int) int {
 	return sort.Search(len(all), func(i int) bool {
 		op := all[i]
 		isAfterNext := n+1 < len(b.columns) && op.Invoked > b.columns[n+1].from
-		return op.Invoked > col.position && (isAfterNext || b.instantText(instant{op.Call, op.Invoked}) != b.instantText(col.instant))
+		return op.Invoked > col.Position && (isAfterNext || b.TimeFormat.Text(words.Instant{Time: op.Call, Position: op.Invoked}) != b.TimeFormat.Text(col.Instant))
 	})
 }
 
@@ -199,7 +199,7 @@ func (b *tableBuilder) laneOfCopy(copyRead *access, k *keyView) divergence.Lane 
 	path := b.History.Paths[copyRead.Path]
 	lane.Part = cmp.Or(b.Names.Paths[path], words.Prefixed("path ", path))
 	for n, col := range b.columns {
-		state := b.stateAt(copyRead.node(), col.position)
+		state := b.stateAt(copyRead.node(), col.Position)
 		shownAt := slices.IndexFunc(col.accesses, func(a *access) bool { return !a.isWrite && a.key == k && a.observer() == copyRead.observer() })
 		read := b.lastReadInColumn(copyRead, k, n)
 		hasShownRead := shownAt >= 0
@@ -217,7 +217,7 @@ func (b *tableBuilder) laneOfCopy(copyRead *access, k *keyView) divergence.Lane 
 		if read != nil && state != divergence.Dead {
 			lane.Cells[n] = b.cellOf(read)
 			// If the read is older than its column, the cell gives the read's own time.
-			if b.timeText(read) != b.instantText(col.instant) {
+			if b.timeText(read) != b.TimeFormat.Text(col.Instant) {
 				lane.Cells[n].Earlier = b.timeText(read)
 			}
 		}
@@ -331,5 +331,5 @@ func (b *tableBuilder) isWrongInConflict(a *access, role divergence.Role) bool {
 // (Losses.ByLog).
 func (b *tableBuilder) isStaleFinalRead(a *access) bool {
 	isFinalReadOfRegister := !a.isWrite && a.isFinal() && b.holdsOneValue()
-	return isFinalReadOfRegister && !b.Losses.ByLog && b.lacksWriteItShouldHave(a)
+	return isFinalReadOfRegister && !b.Losses.ByLog && a.lacksWriteItShouldHave()
 }

@@ -1,17 +1,16 @@
 package narrate
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
-	"github.com/stalemate-io/stalemate/internal/text/english"
 )
 
-// This file has the phrases from which the stories build their sentences. Most functions describe an
+// This file has the phrases from which the stories build their steps. Most functions describe an
 // access, which is one read or write of one key. Some phrases depend on sb.mainAccesses, the few
 // accesses that the story is about.
 //
@@ -30,16 +29,6 @@ func (sb *StoryBuilder) copyName(a *access) string {
 		name += words.Prefixed(" on path ", sb.History.Paths[a.Path])
 	}
 	return name
-}
-
-// copyAsSubject is like copyName, for the beginning of a sentence. It does not capitalize a node's
-// own name, such as "b2".
-func (sb *StoryBuilder) copyAsSubject(a *access) string {
-	hasOwnName := words.Node(a.node()) == a.node() // words.Node turns "1" into "node 1"
-	if hasOwnName {
-		return sb.copyName(a)
-	}
-	return english.Capitalized(sb.copyName(a))
 }
 
 // bothCopyNames names the copies of two reads: "n1 and n2", or "two reads of n1".
@@ -215,63 +204,12 @@ func (sb *StoryBuilder) isMove(write *access) bool {
 	return ok && leader != words.NoLeader && !slices.ContainsFunc(sb.mainAccesses, hadSameLeaderBefore)
 }
 
-var writeVerbs = map[Data]string{Sets: "added", Counters: "added", Lists: "appended", Logs: "acknowledged"}
-
-// whenWritten says when a write was made: "written at 5.0 s".
-func (sb *StoryBuilder) whenWritten(write *access) string {
-	if sb.isDatedBySending(write) {
-		return "sent at " + sb.timeText(write)
-	}
-	if write.isDeletion() {
-		return "deleted at " + sb.timeText(write)
-	}
-	return cmp.Or(writeVerbs[write.key.Data], "written") + " at " + sb.timeText(write)
-}
-
-// readPhraseWith is readPhrase for a read that includes a write: "had size = large, written at 5.0 s".
-func (sb *StoryBuilder) readPhraseWith(read, write *access) string {
-	switch {
-	case !sb.holdsOneValue():
-		return fmt.Sprintf("%s, which includes the %s %s", sb.readPhrase(read), sb.valueText(write), sb.whenWritten(write))
-	case read.datum != write.datum:
-		return fmt.Sprintf("%s, which came after %s, %s", sb.readPhrase(read), sb.valueText(write), sb.whenWritten(write))
-	}
-	return sb.readPhrase(read) + ", " + sb.whenWritten(write)
-}
-
-// readPhraseWithout is readPhrase for a read that lacks a write: "still had colour = red, although
-// the change to blue was written at 3.0 s".
-func (sb *StoryBuilder) readPhraseWithout(read, write *access) string {
-	if !sb.holdsOneValue() {
-		return fmt.Sprintf("%s, although %s was %s", sb.readPhrase(read), sb.valueText(write), sb.whenWritten(write))
-	}
-	switch {
-	case write.isDeletion() && sb.isDatedBySending(write):
-		return fmt.Sprintf("still %s, although its deletion was %s", sb.readPhrase(read), sb.whenWritten(write))
-	case write.isDeletion():
-		return fmt.Sprintf("still %s, although %s was %s", sb.readPhrase(read), write.key.name(), sb.whenWritten(write))
-	}
-	return fmt.Sprintf("still %s, although the change to %s was %s", sb.readPhrase(read), sb.valueText(write), sb.whenWritten(write))
-}
-
-// describeHowKnown adds a sentence with the evidence that a write took effect before a later access: a read
-// that had already returned it, or its revision. None is needed if the write was acknowledged in time.
+// describeHowKnown adds a step with the evidence that a write took effect before a later access: a read
+// that had already returned it. None is needed if the write was acknowledged in time.
 func (sb *StoryBuilder) describeHowKnown(write, later *access) {
 	isAcknowledged := write.Outcome == histories.Happened && write.Precedes(later.Operation)
-	switch proof := write.proofOfEffect(); {
-	case isAcknowledged:
-		// The order is obvious from the times.
-	case write.knownAt() < later.Invoked:
-		sb.addPeerSentence(proof, "%s already %s at %s.", sb.copyAsSubject(proof), sb.readPhrase(proof), sb.timeText(proof))
-	default: // neither time nor a read shows the order, so the caller has found it from revisions
-		sb.addSentence("That change has the lower revision.")
-	}
-}
-
-// describeClientAssumption adds a caveat if a read names no node. The story then assumes that the
-// client's reads came from one copy, although the client may have switched nodes.
-func (sb *StoryBuilder) describeClientAssumption(read *access) {
-	if read.Node == 0 {
-		sb.addSentence("These reads name no node, so their client counts as one copy.")
+	if !isAcknowledged && write.knownAt() < later.Invoked {
+		sb.cite(divergence.PeerRead, write.proofOfEffect(), "")
+		sb.addReadStep(words.Ending, write.proofOfEffect(), "")
 	}
 }

@@ -130,6 +130,49 @@ func (f *Fault) Effect() string {
 	return f.PlainVerb()
 }
 
+// MaxSpanOfMoment is how many nanoseconds apart two bounds may be and still be told as one time. The
+// value is a judgement: "at 4.0 s" is easier to read than a range, but less exact.
+const MaxSpanOfMoment = int64(250 * time.Millisecond)
+
+// Step returns the beginning of the fault as a step of a story, such as "n1 was killed". nodes is
+// History.Nodes, or nil if they are not known.
+func (f *Fault) Step(nodes []string) words.Step {
+	subject, predicate := f.subjectAndPredicate(nodes)
+	step := words.NewStep(words.Fault, words.Instant{Time: f.From, Position: f.Start}, subject, predicate)
+	if f.Beginning > MaxSpanOfMoment {
+		return step.Spanning(words.Between, words.Instant{Time: f.From + f.Beginning})
+	}
+	return step
+}
+
+func (f *Fault) subjectAndPredicate(nodes []string) (subject, predicate string) {
+	name := "the fault " + f.Name
+	if f.Unnamed() {
+		name = "a fault"
+	}
+	effect := f.Effect()
+	if f.Traits == histories.Cuts && f.CutFrom == "" {
+		effect += " from the other nodes"
+	}
+	switch {
+	case len(f.Targets) == 0:
+		return name, "began"
+	case f.OfMessage():
+		return name, "hit a message from " + words.Node(f.Targets[0]) + " to " + words.Node(f.Targets[1])
+	case effect == "":
+		return name, "hit " + words.Nodes(f.Targets)
+	case len(f.Targets) == 1:
+		return words.Node(f.Targets[0]), effect
+	}
+	effect = strings.Replace(effect, "was ", "were ", 1)
+	isSpared := func(node string) bool { return node != "" && !f.Hits(node) }
+	// If clients used only one node, the history does not show how large the cluster is.
+	if len(nodes) > 2 && !slices.ContainsFunc(nodes, isSpared) && !f.Traits.Any(histories.Cuts) {
+		return "all nodes", "(" + words.Nodes(f.Targets) + ") " + effect
+	}
+	return "the nodes", words.Nodes(f.Targets) + " " + effect
+}
+
 // Overlaps reports whether the fault was in force at some time between two positions.
 func (f *Fault) Overlaps(from, to int32) bool { return f.Start < to && f.Stop > from }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/stalemate-io/stalemate/checker/internal/words"
 	"github.com/stalemate-io/stalemate/histories"
 )
 
@@ -49,6 +50,14 @@ func HasVersions(h *histories.History) bool {
 // IndexOf returns the index of an operation in History.Operations, by binary search on its invocation.
 func IndexOf(h *histories.History, op *histories.Operation) int32 {
 	return int32(len(h.Operations) - len(InvokedAfter(h, op.Invoked)) - 1)
+}
+
+// EndOf returns when an operation ended, or when it began if it never did.
+func EndOf(op *histories.Operation) words.Instant {
+	if op.Completed == histories.Open {
+		return words.Instant{Time: op.Call, Position: op.Invoked}
+	}
+	return words.Instant{Time: op.Return, Position: op.Completed}
 }
 
 // EndOfInvocations returns the position after the last invocation. Unlike History.Events, it is also right for a

@@ -37,7 +37,7 @@ func addCauses(ctx context.Context, run *runs.Run, v *checker.Verdict) {
 		v.Warn(checker.CodeCausesUnchecked, "the causes of anomalies are unknown: "+err.Error())
 	}
 	for _, e := range slices.Concat(v.Episodes, v.OtherDivergences) {
-		if e.Proof != nil { // v.Incident has the same pointer, and so gets the cause too
+		if e.Proof != nil && e.Proof.Cause == "" { // v.Incident has the same pointer, and so gets the cause too
 			e.Proof.Cause = findCause(v, e.Proof)
 		}
 	}
