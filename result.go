@@ -72,10 +72,11 @@ func isToldBy(e checker.Episode, incident *Incident) bool {
 // String returns the text that the command prints after a run: the answer, and what happened.
 func (r *Result) String() string {
 	var text strings.Builder
-	judged := reports.Judged{Name: r.judged.Subject.Name, Verdict: r.Verdict, Ruling: r.judged.Ruling}
+	judged := reports.Judged{Name: r.judged.Subject.Name, Verdict: r.Verdict, Ruling: r.judged.Ruling, InGo: true}
 	if run := r.judged.Subject.Run; run != nil {
 		judged.Name = run.Info.Name
 		judged.System = run.Info.System
+		judged.Run = &run.Info
 	}
 	_ = judged.Text(&text, reports.TextOptions{Width: 100, Brief: true}) // a Builder does not fail
 	if r.judged.Notice != "" {
@@ -86,7 +87,10 @@ func (r *Result) String() string {
 
 // WriteReport writes the report as one page of HTML.
 func (r *Result) WriteReport(w io.Writer) error {
-	page, err := r.judged.Render(html.Write)
+	page, err := r.judged.Render(func(w io.Writer, in html.Input) error {
+		in.InGo = true
+		return html.Write(w, in)
+	})
 	if err != nil {
 		return err
 	}

@@ -31,6 +31,8 @@ type Options struct {
 	// Promise and Timeout are as in checker.Options.
 	Promise checker.Level
 	Timeout time.Duration
+	// Require is another name for Promise, as in stalemate.Options, and takes precedence.
+	Require checker.Level
 	// Page receives the report as HTML.
 	Page io.Writer
 }
@@ -74,7 +76,7 @@ func Judge(ctx context.Context, m porcupine.Model, operations []porcupine.Operat
 	if o.ReadOnly != nil {
 		d.Reads = []string{"read"}
 	}
-	r, err := stalemate.Check(ctx, h, stalemate.Options{Model: checker.NewModel(d), Require: o.Promise, Timeout: o.Timeout, Policy: "none"})
+	r, err := stalemate.Check(ctx, h, stalemate.Options{Model: checker.NewModel(d), Require: cmp.Or(o.Require, o.Promise), Timeout: o.Timeout, Policy: "none"})
 	if err == nil && o.Page != nil {
 		err = r.WriteReport(o.Page)
 	}

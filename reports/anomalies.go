@@ -10,15 +10,16 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
 
-// anomalies lists what went wrong, each with the operations that prove it: the incident, then how log
+// anomalies lists what went wrong, each with the operations that prove it: the finding f, then how log
 // and clients contradict each other, and then the others, the worst first.
-func (p *printer) anomalies(j *Judged) {
+func (p *printer) anomalies(j *Judged, f *finding.Finding) {
 	all, left := j.chosenAnomalies(p.Verbose)
-	for _, t := range j.withIncidentFirst(all, "") {
+	for _, t := range withProofFirst(all, f) {
 		p.anomaly(t.path, t.anomaly)
 	}
 	if left > 0 {
@@ -43,18 +44,15 @@ func (j *Judged) chosenAnomalies(verbose bool) (all []told, left int) {
 	return all, left
 }
 
-// withIncidentFirst puts the proof of the incident before some others. If it is not among them, it takes
-// the place of the only one of its kind and path. With a path, an incident on another one is left out.
-func (j *Judged) withIncidentFirst(all []told, path string) []told {
-	incident := j.Incident()
-	if incident == nil || incident.Proof == nil || (path != "" && path != incident.Path) {
+// withProofFirst puts the proof of a finding before some others. If it is not among them, it takes the place of the only
+// one of its kind and path.
+func withProofFirst(all []told, f *finding.Finding) []told {
+	if f.Proof == nil {
 		return all
 	}
-	paths := j.Paths()
-	of := paths[max(0, slices.IndexFunc(paths, func(p PathAnswer) bool { return p.Name == incident.Path }))]
-	first := told{of.PathVerdict, of.Answer, incident.Proof}
-	isSame := func(t told) bool { return SameOperations(t.anomaly, first.anomaly) }
-	isAlike := func(t told) bool { return t.path.Name == of.Name && t.anomaly.Kind == first.anomaly.Kind }
+	first := proofOfFinding(f)
+	isSame := func(t told) bool { return t.anomaly.Kind == f.Proof.Kind && SameOperations(t.anomaly, f.Proof) }
+	isAlike := func(t told) bool { return t.path.Name == f.Path && t.anomaly.Kind == f.Proof.Kind }
 	if i := slices.IndexFunc(all, isSame); i >= 0 {
 		return slices.Concat(all[i:i+1], all[:i], all[i+1:])
 	}
@@ -62,6 +60,16 @@ func (j *Judged) withIncidentFirst(all []told, path string) []told {
 		return slices.Concat([]told{first}, all[:i], all[i+1:])
 	}
 	return slices.Concat([]told{first}, all)
+}
+
+// proofOfFinding prepares the proof of a finding, which must have one, for printing.
+func proofOfFinding(f *finding.Finding) told {
+	counts := &checker.Verdict{AnomalyCounts: map[checker.Kind]int{f.Proof.Kind: f.Count}}
+	t := told{PathVerdict{f.Path, counts}, checker.Holds, f.Proof}
+	if f.Requirement != nil {
+		t.answer = f.Requirement.Counts()
+	}
+	return t
 }
 
 // withoutRepeats keeps the first of all anomalies with the same proof, number and answer. It names the
@@ -250,7 +258,7 @@ func proof(a *checker.Anomaly, o TextOptions, indent string) string {
 	}
 	text := cycleSteps(a, o, indent) + t.String()
 	if n := len(a.Witness) - len(shown.Witness); n > 0 {
-		text += fmt.Sprintf("%sand %d before them; add --verbose to stalemate check to see all\n", indent, n)
+		text += fmt.Sprintf("%sand %d before them, which %s shows\n", indent, n, o.fullReport())
 	}
 	return text
 }

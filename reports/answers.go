@@ -21,11 +21,28 @@ func ByPromises(name string, v *checker.Verdict) *Judged {
 // Final returns the one answer. There has to be a verdict.
 func (j *Judged) Final() checker.Final { return j.Ruling.Final(j.Verdict) }
 
-// Incident returns the incident that the reports begin with, or nil.
-func (j *Judged) Incident() *checker.Incident { return j.Ruling.Incident(j.Verdict) }
+// Incident returns the incident that the reports begin with. If their finding has none, it returns the worst, or nil.
+func (j *Judged) Incident() *checker.Incident {
+	return cmp.Or(j.findings().Incident, j.Ruling.Incident(j.Verdict))
+}
 
 // Episodes returns the episodes in the order in which reports show them. The first is the incident's.
-func (j *Judged) Episodes() []checker.Episode { return j.Verdict.RankedEpisodes(j.Ruling.IncidentRank) }
+func (j *Judged) Episodes() []checker.Episode {
+	all := j.Verdict.RankedEpisodes(j.Ruling.IncidentRank)
+	n := j.findings().Episode
+	return slices.Concat(all[n:min(n+1, len(all))], all[:n], all[min(n+1, len(all)):])
+}
+
+// WithCopies returns the episodes whose copies the reports show: that of their finding, and those of the other findings.
+func (j *Judged) WithCopies() (shown []checker.Episode) {
+	found := j.findings()
+	for _, f := range slices.Insert(found.Others, 0, found.Finding) {
+		if f.Incident != nil && f.Incident.Copies != nil {
+			shown = append(shown, f.Incident.Episode)
+		}
+	}
+	return shown
+}
 
 // PathAnswer is what was required of the reads over a path, and the answer to that.
 type PathAnswer struct {
@@ -86,11 +103,6 @@ func (p PathAnswer) Promised() string {
 	return "path " + p.Name + " promised " + promise
 }
 
-// pathsWith returns the paths that have an answer.
-func (j *Judged) pathsWith(answer checker.Answer) []PathAnswer {
-	return slices.DeleteFunc(j.Paths(), func(p PathAnswer) bool { return p.Answer != answer })
-}
-
 // hasPaths reports whether the reads were judged by path.
 func (j *Judged) hasPaths() bool { return j.Paths()[0].Name != "" }
 
@@ -148,17 +160,6 @@ func (j *Judged) decidingAdded() *policy.Finding {
 		return f
 	}
 	return nil
-}
-
-// withoutAdded returns the result apart from what adds to the promises.
-func (j *Judged) withoutAdded() *Judged {
-	rest := *j
-	rest.Ruling = j.Ruling.WithoutAdded()
-	if j.Verdict.Metadata.Differs() { // it would make the rest look divergent
-		rest.Verdict = new(*j.Verdict)
-		rest.Verdict.Metadata = nil
-	}
-	return &rest
 }
 
 // firstDoubt returns the doubt that is the reason for an undecided answer, or nil.

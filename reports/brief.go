@@ -7,28 +7,35 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/judging/finding"
+	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
 
 // writeBrief writes what follows the opening on one screen: one table, one proof, what was
 // tested, and the warnings.
-func (p *printer) writeBrief(j *Judged) {
+func (p *printer) writeBrief(j *Judged, f *finding.Finding) {
 	v := j.Verdict
+	if f.Incident == nil { // the proof stands in for the story
+		p.briefProof(f)
+	}
 	// The only path of a failure has no figures to add to the story.
-	if j.hasPaths() || j.answer() != checker.Violated || (v.StaleReads > 0 && !j.incidentIsReason()) {
+	if j.hasPaths() || j.answer() != checker.Violated || (v.StaleReads > 0 && (f.Incident == nil || f.Requirement.About.IsStaleness())) {
 		p.tables(j, p.pathTable(j))
 	}
-	p.briefProof(j)
+	if f.Incident != nil {
+		p.briefProof(f)
+	}
 	p.WriteByte('\n')
-	if f := j.Ruling.Deciding(v); f != nil && f.Level == checker.Linearizable {
+	p.writeLabelled("verdict", j.verdictText())
+	if f.Requirement != nil && f.Requirement.Level == checker.Linearizable {
 		p.writeLabelled("proof", Confirmed(v))
 	}
 	p.writeLabelled("proof", j.verified())
-	if breaksStrongerLevel(v) && (j.PassesDivergent() || (v.Tested == nil && j.breaksItsOnlyLevel())) {
+	if breaksStrongerLevel(v) && (j.PassesDivergent() || (v.Tested == nil && !j.hasPaths() && isAbout(f, checker.AboutLevel))) {
 		p.writeLabelled("levels", "weakest broken: "+levelNames(v.WeakestBroken))
 	}
-	p.writeLabelled("also", j.otherFatesOfMessages())
 	if v.Tested != nil {
-		p.printTested(j)
+		p.printTested(j, f)
 	} else {
 		p.writeLabelled("tested", Checked(v)+"; model "+v.Model)
 	}
@@ -50,6 +57,47 @@ func (p *printer) writeBrief(j *Judged) {
 		p.notRestarted(first)
 	}
 	p.warn(foldUnplayed(j.WarningsAfterOpening()))
+}
+
+// briefProof writes the proof of a finding, without what its story has said.
+func (p *printer) briefProof(f *finding.Finding) {
+	if f.Proof == nil {
+		return
+	}
+	path := proofOfFinding(f).path
+	if isAboutWrites(f.Proof) { // every path has the same writes
+		path.Name = ""
+	}
+	a := *f.Proof
+	hasStory := f.Incident != nil && !f.IsAboutProof
+	if hasStory && len(f.Incident.Story()) > 0 { // it begins with the cause
+		a.Cause = ""
+	}
+	if !hasStory || !speaksForItself(&a, f.Story() != nil) {
+		p.anomaly(path, &a)
+		return
+	}
+	if a.Kind == checker.KindNotLinearizable { // the story says more, and linearizability may not be required
+		p.title(bold, "The operations that prove it")
+	} else {
+		p.anomalyTitle(path, &a)
+	}
+	p.causeAndProof(naming.Anomaly(p.named, &a))
+}
+
+func isAboutWrites(a *checker.Anomaly) bool {
+	return !slices.ContainsFunc(a.Witness, func(op checker.Witness) bool { return op.F != "write" && op.F != "cas" })
+}
+
+// speaksForItself reports whether the table of an anomaly's operations needs no words beside the story. A story of
+// a divergence explains any kind of anomaly, and other stories only an old value.
+func speaksForItself(a *checker.Anomaly, isDivergenceTold bool) bool {
+	_, show := naming.ShortenOperations(a.Witness, maxKeyAndValueWidth)
+	needsWords := func(op checker.Witness) bool {
+		return op.F == "txn" || Deed(&op, "", show, nil) != Deed(&op, "", histories.Value.Display, nil)
+	}
+	isOld := a.Kind == checker.KindStale || a.Kind == checker.KindStuck || a.Kind == checker.KindRegress
+	return len(a.Cycle) == 0 && (isDivergenceTold || (isOld && !slices.ContainsFunc(a.Witness, needsWords)))
 }
 
 // foldUnplayed returns the texts of some warnings. Of many lines of a schedule that were not carried out, it names the first.
@@ -79,7 +127,13 @@ func (j *Judged) WarningsAfterOpening() []checker.Note {
 		isReason := reason != nil && n == *reason && !j.isUndecidedAfterCrash()
 		return isReason || isCondition(n) || n.Code == checker.CodeMomentMissed || (n.Code == checker.CodeUnfinished && v.Unfinished != nil)
 	}
-	return slices.DeleteFunc(warningNotes(v), inOpening)
+	notes := slices.DeleteFunc(warningNotes(v), inOpening)
+	for i := range notes {
+		if j.InGo && notes[i].Code == checker.CodeTryInitial {
+			notes[i].Text += "; in Go, set Options.Initial"
+		}
+	}
+	return notes
 }
 
 // describeOperationCounts says how many writes and reads there were.
@@ -88,17 +142,21 @@ func describeOperationCounts(t *checker.Tested) string {
 }
 
 // printTested writes a line each on operations, faults, leaders and overlaps.
-func (p *printer) printTested(j *Judged) {
+func (p *printer) printTested(j *Judged, f *finding.Finding) {
 	t := j.Verdict.Tested
 	p.writeLabelled("tested", describeOperationCounts(t)+prefixed(", in the topic ", t.Topic))
 	p.writeLabelled("", harmlessFailuresText(t.Writes))
 	p.printFaults(t)
-	p.writeLabelled("trouble", momentText(t))
-	if overlap := j.leadingOverlap(); overlap != "" {
-		p.writeLabelled("leader", counted(len(t.LeaderChanges), "change")+"; "+overlap)
-	} else if len(t.LeaderChanges) > 0 {
-		p.writeLabelled("leader", oldLeaders(t))
+	if t.Trouble != nil {
+		p.writeLabelled("trouble", t.Trouble.Name+prefixed(": ", momentText(t)))
 	}
+	leader := ""
+	if overlap := overlapOnPath(j.Verdict, f); overlap != "" {
+		leader = counted(len(t.LeaderChanges), "change") + "; " + overlap
+	} else if len(t.LeaderChanges) > 0 {
+		leader = oldLeaders(t)
+	}
+	p.writeLabelled("leader", strings.Join(withoutEmpty(leader, j.untestedBesideFinding()), "; "))
 }
 
 // printFaults names the faults, and says why some had no effect.

@@ -35,8 +35,9 @@ func TestABriefTextFitsAScreenAndKeepsWhatBearsOnTheVerdict(t *testing.T) {
 		t.Errorf("%d lines:\n%s", lines, text)
 	}
 	for _, want := range []string{
-		"FAIL: the deposed leader a served stale reads.\nUse sync.\nrun has ordered lag, although paths get and sync promised linearizable.", "a was cut off", "stale/reads",
-		"1 of 52 took effect", "pause had no effect: reason 0", "halves did not separate the nodes: a reached b", "warning: some data was spared", "what to do: --verbose shows 2 more suggestions.",
+		"FAIL: the deposed leader a served stale reads.\nUse sync.\n", "a was cut off", "stale/reads",
+		"verdict ordered lag; required and broken: linearizable on paths get and sync",
+		"1 of 52 took effect", "pause had no effect: reason 0", "halves did not separate the nodes: a reached b", "warning: some data was spared",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q in:\n%s", want, text)
@@ -117,7 +118,7 @@ func TestOnlyAnOrdinaryElectionIsNotToldAsAnOutage(t *testing.T) {
 			Of: checker.Writes, FromMS: new(1000.0), ToMS: &test.toMS, LengthMS: test.toMS - 1000, Faults: []checker.OutageFault{fault}, Text: "its story",
 		}}
 		text := strings.Join(strings.Fields(briefText(t, v)), " ")
-		if more := ByPromises("run", v).Opening().More; strings.Contains(more, "No write succeeded") != test.isOutage {
+		if more := ByPromises("run", v).Opening().Scope; strings.Contains(more, "No write succeeded") != test.isOutage {
 			t.Errorf("%s: the opening of a report says %q", name, more)
 		}
 		for words, want := range map[string]bool{"write succeeded": false, "outage its story": test.isOutage, "for a new leader": !test.isOutage} {
@@ -149,21 +150,6 @@ func TestABriefTextShowsAnOutageWithoutExcuseBeforeLongerOnes(t *testing.T) {
 	v.Outages = append(v.Outages, checker.Outage{Of: checker.Writes, LengthMS: 20_000, Text: "nothing was broken"})
 	if text := briefText(t, v); !strings.Contains(text, "outage  nothing was broken") {
 		t.Error(text)
-	}
-}
-
-func TestASecondStoryDoesNotRepeatTheBeginningOfTheFirst(t *testing.T) {
-	const first = "a was cut off at 2.0 s. b took over at 4.0 s. a lost writes."
-	for second, want := range map[string]string{
-		"a was cut off at 2.0 s. b took over at 4.0 s. a still answered.": "a still answered.",
-		"a was cut off at 2.0 s. c took over at 9.0 s. a still answered.": "c took over at 9.0 s. a still answered.",
-		"c was cut off at 7.0 s. b took over at 4.0 s. c still answered.": "c was cut off at 7.0 s. b took over at 4.0 s. c still answered.",
-		first: "a lost writes.",
-		"":    "",
-	} {
-		if got := withoutCommonBeginning(second, first); got != want {
-			t.Errorf("%q became %q, want %q", second, got, want)
-		}
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-func TestTheClassIsColouredWhereverLinesBreak(t *testing.T) {
+func TestTheLabelIsColouredWhereverLinesBreak(t *testing.T) {
 	v := &checker.Verdict{Verdict: checker.ClassOrderedLag, Promise: checker.OrderedLag, Kept: checker.Holds, Reason: "1 read stale"}
 	const name = "what has ordered lag\u00a0\x1b"
 	colours := regexp.MustCompile("\x1b\\[\\d+m")
@@ -23,7 +23,7 @@ func TestTheClassIsColouredWhereverLinesBreak(t *testing.T) {
 		if colours.ReplaceAllString(coloured.String(), "") != plain.String() {
 			t.Fatalf("width %d: colours change the text:\n%q\n%q", width, coloured.String(), plain.String())
 		}
-		if flat := strings.Join(strings.Fields(coloured.String()), " "); !strings.Contains(flat, "has \x1b[33mordered lag\x1b[0m and keeps") {
+		if flat := strings.Join(strings.Fields(coloured.String()), " "); !strings.Contains(flat, "\x1b[32mPASS\x1b[0m: 1 read stale") {
 			t.Fatalf("width %d: %q", width, flat)
 		}
 	}

@@ -1,35 +1,28 @@
 package reports
 
 import (
-	"strings"
-
 	"github.com/stalemate-io/stalemate/checker"
 )
 
-// misleadingConditions returns the warnings without which the verdict on a run would mislead: a guard was
-// switched off, a fault that was asked for was not played, a read path never answered, or a value was
-// read with another type than it was written with. They belong in the headline.
-func misleadingConditions(v *checker.Verdict) (texts []string) {
-	for _, n := range v.Notes {
-		if isCondition(n) {
-			texts = append(texts, n.Text)
-		}
-	}
-	return texts
-}
-
+// isCondition reports whether the verdict on a run would mislead without a warning: a guard was switched off, a fault
+// that was asked for was not played, a read path never answered, or a value was read with another type than it was
+// written with. Such warnings belong in the headline.
 func isCondition(n checker.Note) bool {
 	return n.Code == checker.CodeGuardsOff || n.Code == checker.CodeFaultUnplayed || n.Code == checker.CodePathUntested || n.Code == checker.CodeChangedType
 }
 
-// conditionText returns the conditions as sentences, with a missed trouble unless that is the finding.
-func (j *Judged) conditionText() string {
-	var sentences []string
-	for _, text := range misleadingConditions(j.Verdict) {
-		sentences = append(sentences, asSentence(text))
+// conditionSentences returns the conditions, with a missed trouble unless that is the finding.
+func (j *Judged) conditionSentences() (sentences []string) {
+	v := j.Verdict
+	for _, n := range v.Notes {
+		if isCondition(n) {
+			sentences = append(sentences, asSentence(n.Text))
+		}
 	}
-	if missedTrouble(j.Verdict) != nil && !j.isMissedTroubleTheFinding() {
-		sentences = append(sentences, missedTroubleSentences(j.Verdict))
+	if missedTrouble(v) != nil && !j.isMissedTroubleTheFinding() {
+		sentences = append(sentences, asSentence(missedTroubleClause(v))+" "+missedTroubleAdvice(v))
 	}
-	return clean(strings.Join(sentences, " "))
+	return sentences
 }
+
+func (j *Judged) conditionText() string { return clean(joinSentences(j.conditionSentences()...)) }

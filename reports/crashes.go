@@ -64,3 +64,12 @@ func brokenInvariant(v *checker.Verdict) string {
 	}
 	return v.Tested.BrokenInvariant
 }
+
+// fatalText is like fatalLines, for a paragraph.
+func fatalText(v *checker.Verdict) string {
+	var lines []string
+	for _, c := range Crashes(v) {
+		lines = append(lines, sentenceEnd(prefixed(c.Node+": ", c.Line)))
+	}
+	return joinSentences(lines...)
+}

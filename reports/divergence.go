@@ -40,17 +40,26 @@ func Confirmed(v *checker.Verdict) string {
 	return "violations" + prefixed(where, strings.Join(names, ", ")) + " confirmed by porcupine"
 }
 
-// introLines returns what a report for machines begins with: the opening, the proof of the incident,
+// introLines returns what a report for machines begins with: the opening, the proof of its finding,
 // and the proofs of divergences that no failure shows.
 func (j *Judged) introLines() []string {
 	v := j.Verdict
-	o := j.Opening()
-	parts := slices.Concat(o.lines(j.nameWithTrouble()), o.Reservations(), []string{o.More}, o.paragraphs())
+	found := j.findings()
+	o := j.openingOf(found)
+	parts := slices.Concat([]string{o.FirstLine(), o.NextStep, o.Advice}, o.Reservations(), []string{fatalText(v)})
+	if len(o.story()) > 0 {
+		parts = append(parts, o.Incident.Text)
+	}
+	parts = append(parts, o.Why, o.Assumed)
+	for _, other := range o.OtherFindings() {
+		parts = append(parts, "Also, "+sentenceEnd(other))
+	}
+	parts = append(parts, j.nameWithTrouble()+": "+sentenceEnd(j.verdictText()))
 	for i := range parts {
 		parts[i] = inert.Line(parts[i])
 	}
 	p := newPrinter(TextOptions{Width: 100, named: j.Verdict})
-	for _, t := range j.withIncidentFirst(j.divergenceProofs(), "") {
+	for _, t := range withProofFirst(j.divergenceProofs(), &found.Finding) {
 		p.anomaly(t.path, t.anomaly)
 	}
 	parts = append(parts, metadataText(v), p.String(), clean(Confirmed(v)))

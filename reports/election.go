@@ -5,36 +5,32 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
 // This file has what reports say about an election, in place of what they say about reads.
 
-// forElection makes the headline of an election.
-func (h *headline) forElection() {
-	v := h.Verdict
-	h.said = h.electionStatement()
-	h.reserveCrashes()
-	if !h.decidedBy(checker.AboutOutages) {
-		h.addSentence(h.outageSentence())
+const giveUpInTime = "Let an instance give up its role before its lease or session can expire."
+
+// adviceOnElection says what to do about the overlap f, or what a pass rests on.
+func (j *Judged) adviceOnElection(f *finding.Finding) advice {
+	v := j.Verdict
+	switch isViolated := j.answer() == checker.Violated; {
+	case j.answer() == checker.Holds:
+		return advice{nextStep: j.electionCaveat()}
+	case isViolated && f.Incident != nil && isAbout(f, checker.AboutOneLeader):
+		return advice{fix: j.overlapAdvice(f.Incident.Takeover)}
+	case isViolated && f.Incident != nil:
+		return advice{fix: giveUpInTime}
+	case isAbout(f, checker.AboutUntested) && v.Tested != nil && !v.IsInDoubt():
+		return advice{fix: "A partition or a pause of the leader has to outlast its lease: see --faults, --depose-within and --time."}
 	}
-	switch {
-	case h.final.Answer == checker.Holds:
-		h.allowed = h.electionCaveat()
-		if h.allowed != "" {
-			h.addNextStep(h.allowed)
-		}
-		h.laterAdvice = h.electionGap()
-	case h.final.Answer == checker.Violated && h.decidedBy(checker.AboutOneLeader):
-		h.laterAdvice = h.overlapAdvice()
-	case h.decidedBy(checker.AboutUntested) && v.Tested != nil && !v.IsInDoubt():
-		h.addSentence("A partition or a pause of the leader has to outlast its lease: see --faults, --depose-within and --time")
-	}
+	return advice{}
 }
 
 func (j *Judged) isByWork() bool {
@@ -47,24 +43,23 @@ func (j *Judged) electionCaveat() string {
 	isLimited := slices.ContainsFunc(j.Ruling.Findings, func(f policy.Finding) bool { return f.About == checker.AboutOverlap })
 	switch {
 	case !isLimited && j.needsExcuse():
-		return "That is safe only if each resource checks the token. " + howToFailOn(checker.AboutStaleLeader)
+		return "That is safe only if each resource checks the token. " + j.howToFailOn(checker.AboutStaleLeader)
 	case j.isByWork() && len(v.Episodes) > 0:
 		return "It was judged by work alone. That is safe only if works shows all that a leader does."
 	}
 	return ""
 }
 
-// electionGap says what a pass has not tested, or returns "".
-func (j *Judged) electionGap() string {
+// electionGaps says what a pass has not tested.
+func (j *Judged) electionGaps() (gaps []string) {
 	v := j.Verdict
-	var gaps []string
-	if v.WhyUntested() != "" {
-		gaps = append(gaps, "No living leader was replaced, and a dead one cannot overlap. "+howToFailOn(checker.AboutUntested))
+	if v.WhyUntested() != "" && j.PassesBut() != butNotTested {
+		gaps = append(gaps, "No living leader was replaced, and a dead one cannot overlap. "+j.howToFailOn(checker.AboutUntested))
 	}
 	if v.Tested != nil && !slices.ContainsFunc(v.Tested.Faults, func(f checker.TestedFault) bool { return testsStandby(f, v.Election) }) {
 		gaps = append(gaps, "The waiting instances were not tested: none took over after its own lease had expired. The fault expire-standbys tests that.")
 	}
-	return strings.Join(gaps, " ")
+	return gaps
 }
 
 // testsStandby reports whether a fault kept the next leader away while it waited, for longer than its takeover took.
@@ -93,21 +88,20 @@ func meetsRequirement(v *checker.Verdict, r checker.Requirement) bool {
 const briefOverlapMS = 2000
 
 // overlapAdvice names a setting only if this very election would pass with it.
-func (j *Judged) overlapAdvice() string {
+func (j *Judged) overlapAdvice(worst *checker.Takeover) string {
 	v := j.Verdict
-	worst := v.Episodes[0].Takeover
 	if worst.NewWasCutOff {
 		return "An instance must not take the lead while it cannot reach its store."
 	}
-	var advice []string
+	advice := []string{giveUpInTime}
 	if worst.AfterPause && !worst.CutShort && worst.OverlapMS <= briefOverlapMS {
-		advice = append(advice, "No election can prevent a brief overlap after a pause: a leader that wakes needs time to notice that it was replaced.")
+		advice = []string{"No election can prevent a brief overlap after a pause: a leader that wakes needs time to notice that it was replaced."}
 	}
 	switch {
 	case meetsRequirement(v, checker.Requirement{About: checker.AboutOneLeader, ByWork: true}):
-		return strings.Join(append(advice, "If an old leader may keep its role as long as it does no work, add --by-work."), " ")
+		return strings.Join(append(advice, "If an old leader may keep its role as long as it does no work, add "+j.setting("--by-work", "Options{ByWork: true}")+"."), " ")
 	case meetsRequirement(v, checker.Requirement{About: checker.AboutOverlap, Limit: math.MaxInt64, ByWork: j.isByWork()}):
-		advice = append(advice, "If that is acceptable, allow it with --max-overlap.")
+		advice = append(advice, "If that is acceptable, allow it with "+j.setting("--max-overlap", "Options.MaxOverlap")+".")
 	case slices.ContainsFunc(v.Election.Takeovers, func(t checker.Takeover) bool { return t.Overlapped && t.CutBy == checker.CutByHeal && !t.NewWasCutOff }):
 		advice = append(advice, "The old leader went on for as long as the fault did. It has to stop by itself when it cannot reach its store.")
 	}
@@ -119,48 +113,22 @@ func (j *Judged) overlapAdvice() string {
 	return strings.Join(advice, " ")
 }
 
-// electionStatement says why an election has its result.
-func (j *Judged) electionStatement() resultStatement {
-	v := j.Verdict
-	f := j.Ruling.Deciding(v)
-	ofRun := slices.IndexFunc(v.Doubts, func(n checker.Note) bool { return n.Code != checker.CodeNotDecided })
-	switch {
-	case f == nil && j.isByWork() && !j.needsExcuse():
-		return resultStatement{finding: j.Final().Reason, lead: "had no double work"}
-	case f == nil && len(v.Episodes) == 0 && j.needsExcuse():
-		return resultStatement{finding: j.Final().Reason, lead: "may have had two leaders at once"}
-	case f == nil && len(v.Episodes) == 0:
-		return resultStatement{finding: j.Final().Reason, lead: "had one leader at a time"}
-	case f == nil, f.About == checker.AboutOneLeader && f.Answer == checker.Violated:
-		atOnce := "two"
-		if crowd := j.Incident().Takeover.Crowd; crowd != nil && crowd.AtOnce > 2 {
-			atOnce = strconv.Itoa(crowd.AtOnce)
-		}
-		return resultStatement{finding: j.Final().Reason, lead: "had " + atOnce + " leaders at once"}
-	case f.Answer == checker.Undecided && ofRun >= 0:
-		return resultStatement{finding: v.Doubts[ofRun].Text, lead: "is undecided"}
-	case f.Answer == checker.Undecided && f.From == policy.Promise:
-		return resultStatement{finding: f.Why, lead: "is undecided"}
-	}
-	return j.addedStatement(f)
-}
-
 // writeElection writes the part of an election's report that follows the opening.
-func (p *printer) writeElection(j *Judged) {
+func (p *printer) writeElection(j *Judged, f *finding.Finding) {
 	v := j.Verdict
 	p.writeFailovers(v)
 	if !p.Brief {
-		told := j.Incident()
-		for _, e := range v.Episodes {
-			if e.Node != told.Node || e.FirstEvent != told.FirstEvent {
+		for n, e := range v.RankedEpisodes(j.Ruling.IncidentRank) {
+			if f.Incident == nil || n != f.Episode {
 				p.printParagraphs([]string{e.Text})
 			}
 		}
-		p.writeQuotes(j)
+		p.writeQuotes(j.quotesOn(f))
 		p.writeFaults(v)
 		p.writeOutages(v)
 	}
 	p.WriteByte('\n')
+	p.writeLabelled("verdict", j.verdictText())
 	p.writeLabelled("tested", ElectionTested(v.Election))
 	if v.Tested != nil {
 		p.printFaults(v.Tested)

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
@@ -108,15 +109,14 @@ func FailoverNotes(v *checker.Verdict) []string {
 	return withoutEmpty(append(notes, v.OverlapBound)...)
 }
 
-// leadingOverlap returns the overlaps on the path of the incident, or else on the worst one. It is empty
-// if none was measured.
-func (j *Judged) leadingOverlap() string {
-	all := overlapsByPath(j.Verdict)
+// overlapOnPath returns the overlaps on the path of a finding's deposed leader, or else on the worst one. It is empty if
+// none was measured.
+func overlapOnPath(v *checker.Verdict, f *finding.Finding) string {
+	all := overlapsByPath(v)
 	if len(all) == 0 {
 		return ""
 	}
-	incident := j.Incident()
-	return all[max(0, slices.IndexFunc(all, func(o pathOverlap) bool { return incident != nil && o.path == incident.Path }))].text
+	return all[max(0, slices.IndexFunc(all, func(o pathOverlap) bool { return f.HasDeposedLeader() && o.path == f.Incident.Path }))].text
 }
 
 type pathOverlap struct{ path, text string }

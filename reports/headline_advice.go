@@ -6,59 +6,116 @@ import (
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
-	"github.com/stalemate-io/stalemate/checker/logs"
+	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/text/known"
+	"github.com/stalemate-io/stalemate/internal/text/timetext"
 	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/reports/internal/naming"
 )
 
-// chooseAdvice gives a result that has no next step yet its one piece of advice. That is the system's own if it has any.
-func (h *headline) chooseAdvice() {
-	switch {
-	case len(h.nextSteps) > 0:
-	case len(h.moreAdvice) > 0:
-		h.advice = asSentence(h.moreAdvice[0])
-		h.moreAdvice = h.moreAdvice[1:]
-	case h.answer() != checker.Violated:
-	case h.Verdict.Election != nil && h.Incident() != nil && !h.decidedBy(checker.AboutOutages):
-		h.advice = "Let an instance give up its role before its lease or session can expire."
-	case h.Verdict.Election == nil:
-		h.advice = joinSentences(h.adviceOnFailure(), h.weakerLevelThatPasses())
-	}
+// advice is what to do about a finding. nextStep, fix and more become NextStep, Advice and MoreAdvice of an Opening.
+type advice struct {
+	// recognition ends the headline if the finding is a known bug or known behaviour.
+	recognition   string
+	nextStep, fix string
+	more          []string
 }
 
-// adviceOnFailure goes by the kind of the failure. It is empty if the failure is not about what clients read.
-func (j *Judged) adviceOnFailure() string {
+func (j *Judged) adviceOn(f *finding.Finding) advice {
 	v := j.Verdict
-	f := j.Ruling.Deciding(v)
-	proof := j.proofOfHeadline()
-	system := known.BySystem[j.System]
-	aboutReads := []checker.About{checker.AboutLevel, checker.AboutLog, checker.AboutLostWrites, checker.AboutDivergence, checker.AboutStaleLeader}
-	switch {
-	case f == nil || f.IsBrokenByMetadata() || !slices.Contains(aboutReads, f.About):
-		return ""
-	case j.isAboutLoss(proof) && v.Model == checker.MessageQueue.String():
-		return cmp.Or(system.LossFix, "Store a message before acknowledging it, and delete it only after a consumer has confirmed it.")
-	case j.isAboutLoss(proof):
-		return cmp.Or(system.LossFix, "Acknowledge a write only once a majority has it on disk, and elect only a leader that has it.")
-	case j.incidentIsReason() && j.Incident().DeposedLeader && j.Final().Class == checker.ClassOrderedLag:
-		return cmp.Or(system.StaleLeaderFix, "Let a leader answer only while it holds a lease, or after it asked a majority.")
-	case proof == nil:
-		return ""
-	case subjectOf(v) == checker.OfTransactions && len(proof.Cycle) > 0 && !proof.Kind.Divergent() && breaksStrongerLevel(v):
-		return "Run these transactions at a stricter isolation level, or lock what they read."
-	case j.onlyLags():
-		return "Serve reads from the newest state, not from a cache or a lagging replica."
+	if a, isKnown := j.adviceOnKnownCause(f); isKnown {
+		return a
 	}
-	return j.whereToLook(naming.Anomaly(v, proof))
+	var a advice
+	switch answer := j.answer(); {
+	case j.isMissedTroubleTheFinding() && answer != checker.Holds:
+		a.nextStep = missedTroubleAdvice(v)
+	case j.PassesBut() == butNotTested:
+		a.nextStep = joinSentences(adviceToTestMore(v), j.howToFailOn(checker.AboutUntested))
+	case v.Election != nil:
+		a = j.adviceOnElection(f)
+	case answer == checker.Holds:
+		a = j.adviceOnPass(f)
+	case answer == checker.Violated:
+		a.nextStep = j.lowerPromiseAdvice()
+		if a.nextStep == "" {
+			a.fix = joinSentences(j.fixFor(f), j.weakerLevelThatPasses(f))
+		}
+	}
+	a.more = slices.DeleteFunc(slices.Clone(v.Advice), func(text string) bool { return text == j.systemsAdvice(f) })
+	if a.nextStep == "" && a.fix == "" && len(a.more) > 0 && f.Kind == finding.None { // it is about the run as a whole
+		a.fix = asSentence(a.more[len(a.more)-1])
+		a.more = a.more[:len(a.more)-1]
+	}
+	return a
 }
 
-// whereToLook names an operation or a node only if the verdict shows that it was the wrong one.
-func (j *Judged) whereToLook(proof *checker.Anomaly) string {
-	if story := j.worstDivergenceStory(); story != nil && story.Blamed != "" && j.incidentIsReason() {
-		return "Find out in the logs of " + story.Blamed + " how it came to this state."
+// adviceOnPass names the one condition that fails on the finding. A healthy Kafka, for example, never loses writes but
+// does have stale leaders, so naming all conditions would be bad advice.
+func (j *Judged) adviceOnPass(f *finding.Finding) advice {
+	switch but := j.PassesBut(); {
+	case f.Kind == finding.Loss && j.Verdict.JudgeLoss().Status == checker.LossProven:
+		return advice{nextStep: j.howToFailOn(checker.AboutLostWrites), fix: j.fixFor(f)}
+	case but == butStaleLeader:
+		return advice{nextStep: j.howToFailOn(checker.AboutStaleLeader), fix: j.fixFor(f)}
+	case but != "":
+		return advice{nextStep: j.howToFailOn(checker.AboutDivergence), fix: j.fixFor(f)}
+	case f.Kind == finding.Lag && f.Incident != nil && !breaksStrongerLevel(j.Verdict): // most healthy systems show it
+		return advice{fix: "To fail on stale reads, add " + j.requireSetting(checker.Linearizable) + "."}
 	}
+	return advice{}
+}
+
+// systemsAdvice returns what a built-in system says about a finding, or "". Its advice for a read path is about reads,
+// and would not help against writes that contradict each other.
+func (j *Judged) systemsAdvice(f *finding.Finding) string {
+	v := j.Verdict
+	hasAdvice := func(p PathVerdict) bool { return p.Name != "" && len(p.Verdict.Advice) > 0 }
+	switch path := v.Paths[f.Path]; {
+	case isAboutLoss(f):
+		return known.BySystem[j.System].LossFix
+	case f.Kind == finding.None, f.Kind >= finding.Conflict:
+	case path != nil && len(path.Advice) > 0:
+		return path.Advice[0]
+	case len(v.Advice) > 0 && j.answer() == checker.Violated && !slices.ContainsFunc(Paths(v), hasAdvice): // as earlier releases stored it
+		return v.Advice[0]
+	}
+	return ""
+}
+
+func isAboutLoss(f *finding.Finding) bool {
+	return f.Kind == finding.Loss || (f.Incident != nil && f.Incident.Kind == checker.EpisodeRolledBack)
+}
+
+// fixFor says how to prevent a finding, or else where to look for its cause.
+func (j *Judged) fixFor(f *finding.Finding) string {
+	v := j.Verdict
+	switch story := f.Story(); {
+	case f.Kind == finding.None:
+		return ""
+	case j.systemsAdvice(f) != "":
+		return asSentence(j.systemsAdvice(f))
+	case isAboutLoss(f) && v.Model == checker.MessageQueue.String():
+		return "Store a message before acknowledging it, and delete it only after a consumer has confirmed it."
+	case isAboutLoss(f):
+		return "Acknowledge a write only once a majority has it on disk, and elect only a leader that has it."
+	case f.Kind == finding.StaleLeader, isAbout(f, checker.AboutStaleLeader, checker.AboutOverlap):
+		return cmp.Or(known.BySystem[j.System].StaleLeaderFix, "Let a leader answer only while it holds a lease, or after it asked a majority.")
+	case isAbout(f, checker.AboutStaleness, checker.AboutP99Staleness):
+		return "Let a node refuse reads while it is further behind than the limit, or read from the leader."
+	case story != nil:
+		return fixForStory(f)
+	case f.Kind == finding.Anomaly && subjectOf(v) == checker.OfTransactions:
+		return "Run these transactions at a stricter isolation level, or lock what they read."
+	case f.Kind == finding.Lag && j.onlyLags():
+		return "Serve reads from the newest state, not from a cache or a lagging replica."
+	case f.Proof == nil:
+		return ""
+	}
+	// It names an operation only if the verdict shows that it was the wrong one.
+	proof := naming.Anomaly(v, f.Proof)
 	for n := range proof.Witness {
 		if op := &proof.Witness[n]; proof.DeadEnd != nil && op.Index == proof.DeadEnd.Operation {
 			return fmt.Sprintf("Find out in the system's logs or code how it handled %s (%s %s).", briefDeed(op), PlaceHeading(op), PlaceCell(op))
@@ -67,16 +124,32 @@ func (j *Judged) whereToLook(proof *checker.Anomaly) string {
 	return "Find out in the system's logs or code how it handled the proof's operations."
 }
 
-// isAboutLoss reports whether the headline tells of writes that are lost or were rolled back. proof may be nil.
-func (j *Judged) isAboutLoss(proof *checker.Anomaly) bool {
-	lossKinds := []checker.Kind{checker.KindLost, checker.KindLostCommit, checker.KindLogLost, checker.KindRolledBack, checker.Kind(logs.LostWrite)}
-	switch {
-	case j.onlyCachesLack():
-		return false
-	case j.incidentIsReason():
-		return j.Incident().Kind == checker.EpisodeRolledBack || tellsLoss(j.Incident().Episode)
+// adviceByStory has the usual causes of each kind of divergence, and what prevents it.
+var adviceByStory = map[divergence.Kind]struct{ usualCauses, fix string }{
+	divergence.WentBack:       {"a restart, a restored snapshot or an update that arrived late", "Let a node ignore an update that is older than its state."},
+	divergence.Skipped:        {"an update that was dropped and not sent again", "Let each node apply updates from one ordered log, so that it notices a gap."},
+	divergence.NeverCaughtUp:  {"the point at which updates stopped arriving", "Let each node fetch what it lacks, since a pushed update may never arrive."},
+	divergence.OppositeOrders: {"updates that were applied in another order than they were made", "Let all nodes apply updates in the order of one log."},
+	divergence.TwoValues:      {"two nodes that accepted writes at the same time", "Let only one leader accept writes, and fence the former one."},
+	divergence.NeverWritten:   {"a failed write that was applied, or a writer that the history lacks", "Let a node show only committed writes."},
+	divergence.SplitBrain:     {"", "Let a node accept a write only after a majority has agreed to it."},
+}
+
+// fixForStory gives the fix for a divergence whose cause is known. Otherwise it says what to look for, and where.
+func fixForStory(f *finding.Finding) string {
+	story := f.Story()
+	a := adviceByStory[story.Kind]
+	if story.ShowedUndurableWrite {
+		return "Let a node show a write only once it is on disk, or accept that an unacknowledged write may vanish after it was read."
 	}
-	return j.Verdict.LostText() != "" || (proof != nil && slices.Contains(lossKinds, proof.Kind))
+	if a.usualCauses == "" || (f.Proof != nil && f.Proof.Cause != "") {
+		return a.fix
+	}
+	before := ""
+	if at := f.Incident.FromMS; at != nil {
+		before = " up to " + timetext.Time(timetext.FromMS(*at))
+	}
+	return "Search the logs of " + cmp.Or(story.Blamed, "the nodes") + before + " for " + a.usualCauses + "."
 }
 
 // briefDeed returns what an operation did if that is short, and else only "the operation".
@@ -89,22 +162,43 @@ func briefDeed(op *checker.Witness) string {
 
 // weakerLevelThatPasses names a flag only if this very history would pass with it, and only for a file whose level
 // nobody has chosen.
-func (j *Judged) weakerLevelThatPasses() string {
+func (j *Judged) weakerLevelThatPasses(f *finding.Finding) string {
 	v := j.Verdict
 	isDefaultLevel := func(f policy.Finding) bool { return f.From == policy.Promise && f.Level != "" }
 	if j.System != "" || len(v.Doubts) > 0 || v.WithLog != nil || len(j.Ruling.Findings) != 1 || !isDefaultLevel(j.Ruling.Findings[0]) {
 		return ""
 	}
 	switch {
-	case v.Warns(checker.CodeMaybeLost) || j.isAboutLoss(j.proofOfHeadline()): // a weaker level would only hide that
+	case v.Warns(checker.CodeMaybeLost) || isAboutLoss(f): // a weaker level would only hide that
 	case j.onlyLags() && !HadDeposedLeader(v) && v.JudgeLoss().Status == checker.LossSuspected:
-		return fmt.Sprintf("If stale reads are allowed, add --require %s, but a missed write may also be lost.", checker.OrderedLag)
+		return "If stale reads are allowed, add " + j.requireSetting(checker.OrderedLag) + ", but a missed write may also be lost."
 	case j.onlyLags() && !HadDeposedLeader(v):
-		return fmt.Sprintf("If stale reads are allowed, add --require %s.", checker.OrderedLag)
+		return "If stale reads are allowed, add " + j.requireSetting(checker.OrderedLag) + "."
 	case subjectOf(v) == checker.OfMessages && v.Levels[checker.AtLeastOnce] == checker.Holds:
-		return fmt.Sprintf("If a message may be delivered again, add --require %s.", checker.AtLeastOnce)
+		return "If a message may be delivered again, add " + j.requireSetting(checker.AtLeastOnce) + "."
 	case subjectOf(v) == checker.OfTransactions && len(v.StrongestHeld) > 0 && v.StrongestHeld[0] != checker.None:
-		return fmt.Sprintf("If only %[1]s is promised, add --require %[1]s.", v.StrongestHeld[0])
+		return fmt.Sprintf("If only %s is promised, add %s.", v.StrongestHeld[0], j.requireSetting(v.StrongestHeld[0]))
 	}
 	return ""
+}
+
+// setting returns a flag, or for a Go program the option that stands for it.
+func (j *Judged) setting(flag, option string) string {
+	if j.InGo {
+		return option
+	}
+	return flag
+}
+
+func (j *Judged) requireSetting(level checker.Level) string {
+	return j.setting("--require "+string(level), fmt.Sprintf("Options{Require: %q}", level))
+}
+
+// howToFailOn returns the sentence that names the flag with which the finding of a pass is a failure.
+func howToFailOn(condition checker.About) string {
+	return "Add --fail-on " + string(condition) + " to fail on this."
+}
+
+func (j *Judged) howToFailOn(condition checker.About) string {
+	return j.setting(howToFailOn(condition), fmt.Sprintf("Add Options{FailOn: %q} to fail on this.", condition))
 }

@@ -1,58 +1,67 @@
 package reports
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/text/known"
 	"github.com/stalemate-io/stalemate/policy"
 )
 
-// explainKnownBehaviour adds to the headline that a finding is known behaviour of its system, and how to avoid it.
-// Readers will dismiss such a finding, so it says nothing unless that behaviour explains every broken requirement.
-func (h *headline) explainKnownBehaviour() {
-	system, isBuiltIn := known.BySystem[h.System]
-	v := h.Verdict
-	if !isBuiltIn || v.Election != nil || v.Metadata.Differs() || len(Crashes(v)) > 0 {
-		return
+// adviceOnKnownCause says that a finding is a known bug or known behaviour of its system, and how to avoid it. Readers
+// will dismiss known behaviour, so that is named only if it explains every broken requirement.
+func (j *Judged) adviceOnKnownCause(f *finding.Finding) (_ advice, isKnown bool) {
+	system, isBuiltIn := known.BySystem[j.System]
+	v := j.Verdict
+	if bug, fits := j.bugThatFits(f); fits {
+		upgrade := fmt.Sprintf("In %s %s, %s. Upgrade to %s or later.", system.Product, bug.Version, bug.What, bug.FixedIn)
+		return advice{recognition: ", which fits the known bug " + bug.ID, nextStep: upgrade}, true
 	}
+	a := advice{recognition: ", which is known behaviour of " + system.Product}
 	switch {
-	case h.PassesBut() == butStaleLeader && h.showsOnlyStaleLeader(system.StaleLeaderPaths):
-		// The fix replaces the advice to add --fail-on stale-leader, which would fail every healthy Kafka.
-		h.nextSteps = []string{system.StaleLeaderFix}
-	case h.answer() != checker.Violated:
-		return
-	case h.failsOnlyByStaleLeader(system.StaleLeaderPaths):
-		h.addNextStep(system.StaleLeaderFix)
-	case system.LosesInFailover && h.failsOnlyByLossInFailover():
-		h.addNextStep(system.LossFix)
-	default:
-		return
+	case !isBuiltIn || v.Election != nil || v.Metadata.Differs() || len(Crashes(v)) > 0:
+		return a, false
+	case f.Kind == finding.StaleLeader:
+		// In a pass, the fix replaces the advice to add --fail-on stale-leader, which would fail every healthy Kafka.
+		a.nextStep = system.StaleLeaderFix
+		return a, j.answer() != checker.Undecided && j.showsOnlyStaleLeader(system.StaleLeaderPaths)
 	}
-	h.said.finding += ", which is known behaviour of " + system.Product
-	h.moreAdvice = nil
+	a.nextStep = system.LossFix
+	return a, f.Kind == finding.Loss && system.LosesInFailover && j.failsOnlyByLossInFailover()
 }
 
-// showsOnlyStaleLeader reports whether a run shows nothing worse than lag, and has deposed leaders on no other paths
-// than these.
+// bugThatFits returns the published bug of the server's version that causes a finding.
+func (j *Judged) bugThatFits(f *finding.Finding) (known.Bug, bool) {
+	v := j.Verdict
+	if j.Run == nil || v.Tested == nil || f.Kind < finding.Anomaly {
+		return known.Bug{}, false
+	}
+	symptom := known.Symptom{Path: f.Path, IsLoss: f.Kind == finding.Loss, Crashed: len(Crashes(v)) > 0, Settings: j.Run.Settings}
+	if f.Proof != nil {
+		symptom.Kind = f.Proof.Kind
+		symptom.IsAboutWrites = isAboutWrites(f.Proof)
+	}
+	for _, fault := range v.Tested.Faults {
+		symptom.Faults |= fault.Traits
+	}
+	return known.BugThatFits(j.System, j.Run.Versions, symptom)
+}
+
+// showsOnlyStaleLeader reports whether a run shows nothing worse than lag, has deposed leaders on no other paths than
+// these, and breaks only what such a leader breaks.
 func (j *Judged) showsOnlyStaleLeader(paths []string) bool {
 	loss := j.Verdict.JudgeLoss().Status
 	if j.Final().Class != checker.ClassOrderedLag || loss == checker.LossProven || loss == checker.LossSuspected {
 		return false
 	}
-	isUnexpected := func(e checker.Episode) bool { return e.DeposedLeader && !slices.Contains(paths, e.Path) }
-	return !slices.ContainsFunc(j.Verdict.Episodes, isUnexpected)
-}
-
-// failsOnlyByStaleLeader reports whether a run fails because a deposed leader served stale reads on some of these
-// paths, and shows nothing worse.
-func (j *Judged) failsOnlyByStaleLeader(paths []string) bool {
-	if !j.showsOnlyStaleLeader(paths) || !j.incidentIsReason() || !j.Incident().DeposedLeader {
-		return false
-	}
 	hasDeposedLeader := map[string]bool{}
 	for _, e := range j.Verdict.Episodes {
+		if e.DeposedLeader && !slices.Contains(paths, e.Path) {
+			return false
+		}
 		hasDeposedLeader[e.Path] = hasDeposedLeader[e.Path] || e.DeposedLeader
 	}
 	return j.allBrokenAre(func(f policy.Finding) bool {
@@ -65,9 +74,9 @@ func (j *Judged) failsOnlyByStaleLeader(paths []string) bool {
 
 // failsOnlyByLossInFailover reports whether a run fails because writes were lost, and a change of leader is the only
 // possible cause. After a fault that restarts a node, its disk may have lost them instead.
-func (h *headline) failsOnlyByLossInFailover() bool {
-	v := h.Verdict
-	if v.Tested == nil || len(v.Tested.LeaderChanges) == 0 || v.LostText() == "" || h.said.finding != h.lossClause() {
+func (j *Judged) failsOnlyByLossInFailover() bool {
+	v := j.Verdict
+	if j.answer() != checker.Violated || v.Tested == nil || len(v.Tested.LeaderChanges) == 0 || v.LostText() == "" {
 		return false
 	}
 	mayLoseData := func(f checker.TestedFault) bool {
@@ -77,7 +86,7 @@ func (h *headline) failsOnlyByLossInFailover() bool {
 		return false
 	}
 	followsFromLoss := []checker.About{checker.AboutLevel, checker.AboutLostWrites, checker.AboutDivergence, checker.AboutStaleLeader}
-	return h.allBrokenAre(func(f policy.Finding) bool { return slices.Contains(followsFromLoss, f.About) })
+	return j.allBrokenAre(func(f policy.Finding) bool { return slices.Contains(followsFromLoss, f.About) })
 }
 
 // allBrokenAre reports whether every broken requirement fits.

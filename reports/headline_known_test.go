@@ -54,7 +54,7 @@ func TestOnlyKnownBehaviourIsCalledSo(t *testing.T) {
 			o := j.Opening()
 			isKnown := strings.Contains(o.Finding, "known behaviour")
 			if o.Label != "FAIL" || isKnown != (test.wantFix != "") || !strings.Contains(o.NextStep, test.wantFix) {
-				t.Errorf("want a failure with the fix %q, got %q", test.wantFix, o.lines("run"))
+				t.Errorf("want a failure with the fix %q, got %q", test.wantFix, o.FirstLine()+" "+o.NextStep)
 			}
 		})
 	}
@@ -71,7 +71,7 @@ func TestAPassDoesNotAdviseFailingOnKnownBehaviour(t *testing.T) {
 		o := j.Opening()
 		advisesFailing := strings.Contains(o.NextStep, "--fail-on stale-leader")
 		if o.Label != "PASS, but a stale leader" || strings.Contains(o.Finding, "known behaviour") != isKnown || advisesFailing == isKnown {
-			t.Errorf("%s: %q", system, o.lines("run"))
+			t.Errorf("%s: %q", system, o.FirstLine()+" "+o.NextStep)
 		}
 	}
 }

@@ -10,44 +10,42 @@ import (
 	"github.com/stalemate-io/stalemate/policy"
 )
 
-// suggestLowerPromise explains a failure that users do not expect. Flags such as --max-staleness add to the promises
+// lowerPromiseAdvice explains a failure that users do not expect. Flags such as --max-staleness add to the promises
 // and do not replace them, so a history can keep the user's limit of 2 s and still fail for not being linearizable.
 // It names a flag only if this very history would pass with it.
-func (h *headline) suggestLowerPromise() {
-	v := h.Verdict
-	if h.answer() != checker.Violated || v.Election != nil || len(v.Doubts) > 0 {
-		return
+func (j *Judged) lowerPromiseAdvice() string {
+	if len(j.Verdict.Doubts) > 0 {
+		return ""
 	}
 	var held, broken []string
-	for _, f := range h.Ruling.Findings {
+	for _, f := range j.Ruling.Findings {
 		isDefault := f.From == policy.Promise
 		switch {
 		case isDefault && f.Level != "" && f.Counts() == checker.Violated:
 			broken = append(broken, string(f.Level))
 		case f.Counts() != checker.Holds:
-			return
+			return ""
 		case !isDefault && f.Level == "":
 			held = append(held, strconv.Quote(f.Asked))
 		}
 	}
 	if len(held) == 0 || len(broken) == 0 {
-		return
+		return ""
 	}
 	held = unique(held)
 	requirements := "requirement"
 	if len(held) > 1 {
 		requirements = "requirements"
 	}
-	h.addNextStep(fmt.Sprintf("Your %s %s held, and only the default promise (%s) failed.", requirements, english.List(held), english.List(unique(broken))))
+	why := fmt.Sprintf("Your %s %s held, and only the default promise (%s) failed.", requirements, english.List(held), english.List(unique(broken)))
 	where := ""
-	if h.hasPaths() {
+	if j.hasPaths() {
 		where = " on every path"
 	}
-	if h.onlyLags() {
-		h.addNextStep(fmt.Sprintf("Add --require %s to allow stale reads%s.", checker.OrderedLag, where))
-	} else {
-		h.addNextStep(fmt.Sprintf("Add --require %s to drop the promise%s.", checker.None, where))
+	if j.onlyLags() {
+		return fmt.Sprintf("%s Add %s to allow stale reads%s.", why, j.requireSetting(checker.OrderedLag), where)
 	}
+	return fmt.Sprintf("%s Add %s to drop the promise%s.", why, j.requireSetting(checker.None), where)
 }
 
 // onlyLags reports whether all reads keep ordered lag, on each path and together, and also by the system's own log.

@@ -1,7 +1,6 @@
 package reports
 
 import (
-	"cmp"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -53,7 +52,7 @@ func TestTheHeadlineOfADivergentPassIsOneSentenceAboutItsProof(t *testing.T) {
 			t.Fatalf("seed %d: want one sentence, a proof of what it names, and the broken levels:\n%s", seed, text)
 		}
 		isOfIsolation := func(a checker.Anomaly) bool { return a.Kind.Breaks(checker.Serializable) }
-		if found == titleInSentence(checker.KindFork) && slices.ContainsFunc(v.Anomalies, isOfIsolation) {
+		if strings.HasPrefix(found, titleInSentence(checker.KindFork)) && slices.ContainsFunc(v.Anomalies, isOfIsolation) {
 			t.Fatalf("seed %d: want an anomaly of isolation as the proof:\n%s", seed, text)
 		}
 	}
@@ -77,21 +76,12 @@ func checkRandomTransactions(t *testing.T, seed uint64, promise checker.Level) (
 
 func asTitle(clause string) string { return strings.TrimSuffix(asSentence(clause), ".") }
 
-func TestTheProofOfTransactionsIsAnAnomalyOfIsolation(t *testing.T) {
-	var all []told
-	for _, kind := range []checker.Kind{checker.KindFork, "G1a", "write-skew"} {
-		all = append(all, told{anomaly: &checker.Anomaly{Kind: kind}})
-	}
-	all = isolationFirst(all)
-	if all[0].anomaly.Kind != "G1a" || all[1].anomaly.Kind != "write-skew" {
-		t.Errorf("%s and %s come first", all[0].anomaly.Kind, all[1].anomaly.Kind)
-	}
-}
-
-// titleOfProof returns the title of the proof that a clause of a headline calls for. The clause is a story or a title.
+// titleOfProof returns the title of the proof that a clause of a headline calls for. The clause is a story, or a title
+// with its place in brackets.
 func titleOfProof(v *checker.Verdict, clause string) string {
-	if e := v.Incident; e != nil && e.Divergence.IsTold() && e.Divergence.Summary == strings.TrimSuffix(clause, ".") {
-		return cmp.Or(e.Proof, &checker.Anomaly{Kind: checker.KindFork}).Kind.Title() // a story without a proof stands for a fork
+	if o := ByPromises("", v).Opening(); o.Incident != nil && o.Incident.Divergence.IsTold() && o.Incident.Divergence.Summary == clause {
+		return o.Incident.Proof.Kind.Title()
 	}
-	return asTitle(clause)
+	title, _, _ := strings.Cut(clause, " (")
+	return asTitle(title)
 }

@@ -40,28 +40,12 @@ func (j *Judged) isMissedTroubleTheFinding() bool {
 	case missedTrouble(j.Verdict) == nil, j.isUndecidedAfterCrash():
 		return false
 	case j.answer() == checker.Holds:
-		return j.PassesBut() == butUntested
+		return j.PassesBut() == butNotTested
 	case j.decidingAdded() != nil:
 		return j.decidedBy(checker.AboutUntested)
 	}
 	doubt := j.firstDoubt()
 	return doubt != nil && doubt.Code == checker.CodeMomentMissed
-}
-
-// explainMissedTrouble adds to the headline that a run did not trigger its trouble, and what to do about it.
-func (h *headline) explainMissedTrouble() {
-	v := h.Verdict
-	switch {
-	case missedTrouble(v) == nil:
-	case h.isMissedTroubleTheFinding():
-		h.said.finding = missedTroubleClause(v)
-		h.addNextStep(missedTroubleAdvice(v))
-		if h.answer() == checker.Holds {
-			h.addNextStep(howToFailOn(checker.AboutUntested))
-		}
-	default:
-		h.addReservations(missedTroubleSentences(v))
-	}
 }
 
 func missedTroubleClause(v *checker.Verdict) string {
@@ -76,8 +60,4 @@ func missedTroubleAdvice(v *checker.Verdict) string {
 		advice += " That takes lucky timing, so run it again with another --seed."
 	}
 	return advice
-}
-
-func missedTroubleSentences(v *checker.Verdict) string {
-	return asSentence(missedTroubleClause(v)) + " " + missedTroubleAdvice(v)
 }

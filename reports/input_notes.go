@@ -12,20 +12,20 @@ func notableInput(v *checker.Verdict) []string {
 }
 
 // briefInput returns the notable notes, and one line in place of all others.
-func briefInput(v *checker.Verdict) []string {
+func briefInput(v *checker.Verdict, o TextOptions) []string {
 	notes := notableInput(v)
 	routine := len(v.Input) - len(notes)
 	if routine < 2 {
 		return v.Input
 	}
-	return append(notes, "--verbose shows "+counted(routine, "note")+" on how it was read")
+	return append(notes, o.fullReport()+" shows "+counted(routine, "note")+" on how it was read")
 }
 
 // writeInput writes the notes among the labelled lines at the end of a result.
 func (p *printer) writeInput(v *checker.Verdict) {
 	notes := v.Input
 	if p.Brief {
-		notes = briefInput(v)
+		notes = briefInput(v, p.TextOptions)
 	}
 	for _, note := range notes {
 		p.writeLabelled("input", note)

@@ -7,8 +7,10 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/text/shell"
 	"github.com/stalemate-io/stalemate/policy"
+	"github.com/stalemate-io/stalemate/runs"
 )
 
 // Judged is one history with the result of judging it. All reports are made from it.
@@ -20,6 +22,10 @@ type Judged struct {
 	Title string
 	// System that was tested; empty if unknown.
 	System string
+	// Run describes the run that recorded the history, and may be nil. Its versions let reports name a known bug.
+	Run *runs.Info
+	// InGo makes advice name the Options of package stalemate, and not flags.
+	InGo bool
 	// Source is the path of the file that holds the history; empty if there is none.
 	// Lines means that its line n+1 holds event n.
 	Source string
@@ -98,13 +104,14 @@ func proofsOf(f *policy.Finding) (all []told) {
 // next.
 func findingText(j *Judged, f *policy.Finding) string {
 	p := newPrinter(TextOptions{Width: 100, named: j.Verdict})
-	if text := j.episodeOf(f); text != "" {
-		p.wrap("", 0, text)
+	found := finding.For(j.Verdict, j.Ruling, f)
+	if found.Incident != nil {
+		p.wrap("", 0, found.Incident.Text)
 		p.WriteByte('\n')
 	}
 	p.wrap("", 0, fmt.Sprintf("%s: %s, required by %s, is %s: %s.", j.Name, f.Name(), from(f.From), answerWord(f.Answer), f.Why))
 	if f.Outage == nil && f.About != checker.AboutUntested && f.About != checker.AboutEntry {
-		for _, t := range j.withIncidentFirst(proofsOf(f), f.Path) {
+		for _, t := range withProofFirst(proofsOf(f), &found) {
 			p.anomaly(t.path, t.anomaly)
 		}
 	}
@@ -119,19 +126,6 @@ func findingText(j *Judged, f *policy.Finding) string {
 	}
 	p.again(j.Again)
 	return strings.TrimRight(p.String(), "\n")
-}
-
-// episodeOf returns the text of the worst episode that bears on a finding, or "".
-func (j *Judged) episodeOf(f *policy.Finding) string {
-	if f.IsBrokenByMetadata() {
-		return ""
-	}
-	for _, e := range j.Episodes() {
-		if f.Concerns(&e) {
-			return e.Text
-		}
-	}
-	return ""
 }
 
 // withLogCounts returns a verdict whose counts include those of the log.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
 	"github.com/stalemate-io/stalemate/internal/text/junit"
 	"github.com/stalemate-io/stalemate/policy"
@@ -79,9 +80,9 @@ func junitOf(j *Judged) junit.Suite {
 	return s
 }
 
-// decidingFirst returns the findings, and first the one that the answer follows from.
+// decidingFirst returns the findings, and first the one that the headline is about.
 func (j *Judged) decidingFirst() (all []*policy.Finding) {
-	deciding := j.Ruling.Deciding(j.Verdict)
+	deciding := j.findings().Requirement
 	for i := range j.Ruling.Findings {
 		if f := &j.Ruling.Findings[i]; f == deciding {
 			all = slices.Insert(all, 0, f)
@@ -107,9 +108,9 @@ func (j *Judged) request(f *policy.Finding) junit.Case {
 	if f.Counts() != checker.Holds {
 		r.Text = findingText(j, f)
 	}
-	if episode := j.episodeOf(f); episode != "" && f.Answer == checker.Violated {
-		r.Message = episode
-		if isTold := f.About == checker.AboutDivergence && j.worstDivergenceStory() != nil; j.Verdict.Election == nil && !isTold { // these episodes say it all
+	if found := finding.For(j.Verdict, j.Ruling, f); found.Incident != nil && f.Answer == checker.Violated {
+		r.Message = found.Incident.Text
+		if isTold := f.About == checker.AboutDivergence && found.Story() != nil; j.Verdict.Election == nil && !isTold { // these episodes say it all
 			r.Message += " " + asSentence(f.Why)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
 	"github.com/stalemate-io/stalemate/policy"
 	"github.com/stalemate-io/stalemate/reports/internal/naming"
@@ -135,45 +136,26 @@ func (m *markdown) judged(j *Judged) {
 		m.part(fmt.Sprintf("## %s: %s\n\n%s\n\n", j.result(), inline(subject(j)), inline(j.Err.Error())))
 		return
 	}
-	o := j.BriefOpening()
+	found := j.findings()
+	o := j.openingOf(found)
 	if j.answer() == checker.Holds && outageClause(j.Verdict) != "" {
 		o.Label += ", with an outage"
 	}
 	if j.Verdict.Unfinished != nil {
 		o.Label += ", " + UnfinishedWord(j.Verdict.Unfinished)
 	}
-	lines := o.lines(subject(j))
-	m.part("## " + inline(lines[0]) + "\n\n")
-	for _, line := range lines[1:] {
-		m.part(inline(line) + "\n\n")
-	}
-	paragraphs := o.paragraphs()
-	m.reservations(o.Reservations())
-	m.metadataDifferences(j.Verdict)
-	if o.Incident != nil {
-		m.incident(o.Incident)
-		paragraphs = paragraphs[1:]
-	}
-	for _, text := range append(withoutEmpty(o.More), paragraphs...) {
-		m.part(inline(text) + "\n\n")
-	}
-	for i, e := range j.WithCopies() {
-		if isIncident := i == 0 && o.Incident.Copies != nil; !isIncident && e.Divergence != nil {
-			m.part("The copies" + inline(prefixed(" on path ", e.Path)+", when "+e.Divergence.Summary) + ":\n\n")
-			m.writeCopies(&e)
-		}
-	}
+	m.opening(j, o)
 	if j.Verdict.Election == nil {
 		m.paths(j)
 	}
 	m.requirements(j.Ruling)
-	m.writeQuotes(j)
+	m.writeQuotes(j.quotesOn(&found.Finding))
 	m.events(j)
 	if w := j.Verdict.WithLog; w != nil {
 		m.part("With the system's own log: " + inline(ClassWord(w.Verdict)+"; "+Settled(w)) + ".\n\n")
 	}
-	m.anomalies(j)
-	m.input(briefInput(j.Verdict))
+	m.anomalies(j, &found.Finding)
+	m.input(briefInput(j.Verdict, TextOptions{}))
 	for _, warning := range histories.Texts(j.WarningsAfterOpening()) {
 		m.part("> warning: " + inline(warning) + "\n\n")
 	}
@@ -185,14 +167,32 @@ func (m *markdown) judged(j *Judged) {
 	}
 }
 
-func (m *markdown) incident(e *checker.Incident) {
-	if e.Divergence.IsTold() { // a whole story in bold is hard to read
-		m.part(inline(e.Text) + "\n\n")
-	} else {
-		m.part("**" + inline(e.Text) + "**\n\n")
+func (m *markdown) opening(j *Judged, o Opening) {
+	m.part("## " + inline(o.FirstLine()) + "\n\n")
+	m.paragraphs(joinSentences(o.NextStep, o.Advice))
+	m.reservations(o.Reservations())
+	m.paragraphs(fatalText(j.Verdict))
+	for _, step := range o.story() {
+		if step.When == "" {
+			m.paragraphs(step.Text)
+		} else {
+			m.part("- **" + inline(step.When) + ":** " + inline(step.Text) + "\n\n")
+		}
 	}
-	if e.Copies != nil {
-		m.writeCopies(&e.Episode)
+	if o.Incident != nil && o.Incident.Copies != nil {
+		m.writeCopies(&o.Incident.Episode)
+	}
+	m.paragraphs(o.Why, o.Assumed)
+	m.metadataDifferences(j.Verdict)
+	for _, other := range o.OtherFindings() {
+		m.paragraphs("Also, " + sentenceEnd(other))
+	}
+	m.paragraphs("Checked " + subject(j) + ". " + o.Scope)
+}
+
+func (m *markdown) paragraphs(texts ...string) {
+	for _, text := range withoutEmpty(texts...) {
+		m.part(inline(text) + "\n\n")
 	}
 }
 
@@ -242,11 +242,6 @@ func (m *markdown) events(j *Judged) {
 		line("The ", outageCaption(v))
 		m.table(OutageTable(v, maxOutageRows))
 	}
-	if v.Election != nil {
-		line("Tested ", ElectionTested(v.Election))
-	} else if v.Tested != nil {
-		line("Tested ", describeOperationCounts(v.Tested))
-	}
 	if v.Tested != nil {
 		m.table(FaultTable(v.Tested, maxFaults))
 		for _, n := range v.Tested.NotRestarted {
@@ -287,9 +282,9 @@ func (m *markdown) requirements(r *policy.Ruling) {
 	}
 }
 
-// anomalies writes the proof of the incident, then the anomalies because of which requests were not met, and those that prove a
+// anomalies writes the proof of the finding f, then the anomalies because of which requests were not met, and those that prove a
 // divergence, the worst first.
-func (m *markdown) anomalies(j *Judged) {
+func (m *markdown) anomalies(j *Judged, f *finding.Finding) {
 	var all []told
 	for i := range j.Ruling.Findings {
 		all = append(all, proofsOf(&j.Ruling.Findings[i])...)
@@ -300,7 +295,7 @@ func (m *markdown) anomalies(j *Judged) {
 		}
 	}
 	worstFirst(all)
-	for _, t := range j.withIncidentFirst(withoutRepeats(all, false), "") {
+	for _, t := range withProofFirst(withoutRepeats(all, false), f) {
 		if t.anomaly.Kind.Divergent() && j.answer() == checker.Violated && j.decidedBy(checker.AboutDivergence) {
 			t.answer = checker.Violated // although the promise of its path allows it
 		}

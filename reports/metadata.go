@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/metadata/kafkameta"
 	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/text/inert"
@@ -67,25 +68,17 @@ func comparedText(m *kafkameta.Settled) string {
 	return text + prefixed("; ", m.Controller) + prefixed("; ", m.Upgrade) + prefixed("; not compared: ", strings.Join(m.NotCompared, "; "))
 }
 
-// isDecidedByMetadata reports whether a difference in the metadata is why a run fails.
-func (j *Judged) isDecidedByMetadata() bool {
-	f := j.Ruling.Deciding(j.Verdict)
-	return f != nil && f.IsBrokenByMetadata()
-}
-
-// reserveMetadata adds what the comparison has found or missed, unless the first sentence says it.
-func (h *headline) reserveMetadata() {
-	m := h.Verdict.Metadata
-	if m.Differs() && h.final.Answer != checker.Holds && !h.isDecidedByMetadata() {
-		h.addReservations("the metadata has diverged too: " + m.Finding())
+// metadataReservations returns what the comparison has found or missed, unless the headline on f says it.
+func (j *Judged) metadataReservations(f *finding.Finding) (clauses []string) {
+	m := j.Verdict.Metadata
+	r := f.Requirement
+	if m.Differs() && r != nil && !r.IsBrokenByMetadata() {
+		clauses = append(clauses, "the metadata has diverged too: "+m.Finding())
 	}
-	if !m.HasGaps() {
-		return
+	if m.HasGaps() && (r == nil || r.Answer != checker.Undecided || r.Why != strings.Join(m.Gaps, "; ")) {
+		clauses = append(clauses, m.Gaps...)
 	}
-	f := h.decidingAdded()
-	if f == nil || f.Answer != checker.Undecided || f.Why != strings.Join(m.Gaps, "; ") {
-		h.addReservations(m.Gaps...)
-	}
+	return clauses
 }
 
 // metadataDifferences writes the hazards and the table of differences for a terminal, if there are any.

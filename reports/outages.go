@@ -126,26 +126,26 @@ func wholeFaultClause(v *checker.Verdict) string {
 	return ""
 }
 
-// limitStatement says what became of a limit on outages that did not hold.
-func (j *Judged) limitStatement() resultStatement {
+// outageLimitReason says why a limit on outages did not hold.
+func (j *Judged) outageLimitReason() string {
 	v := j.Verdict
 	l := j.Ruling.OutageLimit()
-	reason := l.Reason + prefixed("; ", wholeFaultClause(v))
-	if l.Kept != checker.Violated {
-		return resultStatement{finding: reason, lead: fmt.Sprintf("is not shown to keep the limit of %v on outages", l.Limit)}
+	if all := outagesLongestFirst(v); l.Kept == checker.Violated && len(all) > 0 && all[0].Unexplained() != nil {
+		return wholeFaultClause(v)
 	}
-	if all := outagesLongestFirst(v); len(all) > 0 && all[0].Unexplained() != nil {
-		reason = wholeFaultClause(v)
-	}
-	return resultStatement{finding: reason, lead: fmt.Sprintf("breaks the limit of %v on outages", l.Limit)}
+	return l.Reason + prefixed("; ", wholeFaultClause(v))
 }
 
 // outageSentence returns what a headline says about outages; "" if it says nothing.
 func (j *Judged) outageSentence() string {
-	if limit := j.Ruling.OutageLimit(); limit != nil && limit.Kept != checker.Holds {
-		return "It " + j.limitStatement().String() + "."
+	switch limit := j.Ruling.OutageLimit(); {
+	case limit == nil, limit.Kept == checker.Holds:
+		return asSentence(outageClause(j.Verdict))
+	case limit.Kept == checker.Violated:
+		return fmt.Sprintf("It breaks the limit of %v on outages: %s.", limit.Limit, j.outageLimitReason())
+	default:
+		return fmt.Sprintf("It is not shown to keep the limit of %v on outages: %s.", limit.Limit, j.outageLimitReason())
 	}
-	return asSentence(outageClause(j.Verdict))
 }
 
 // outageCaption returns the sentence above an OutageTable.
@@ -225,7 +225,7 @@ func (p *printer) briefOutages(v *checker.Verdict) {
 	label := "outage"
 	for i, o := range all {
 		if i == briefOutages {
-			p.writeLabelled("", fmt.Sprintf("and %d more, which --verbose lists", len(all)-i))
+			p.writeLabelled("", fmt.Sprintf("and %d more, which %s lists", len(all)-i, p.fullReport()))
 			break
 		}
 		p.writeLabelled(label, o.Text)

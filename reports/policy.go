@@ -83,7 +83,7 @@ func Policy(w io.Writer, r *policy.Ruling, o TextOptions) error {
 		case found != "", required.Status == checker.StatusOtherSystem:
 		case len(required.Why) <= shortReason:
 			found = required.Why
-		case o.Brief && isOnlyBroken(r, i):
+		case o.Brief && (isOnlyBroken(r, i) || (required.About == checker.AboutLostWrites && required.Answer == checker.Violated)):
 			found = "see above"
 		case required.Status != checker.StatusMet || required.Limit > 0:
 			found = "see below"
@@ -109,29 +109,6 @@ func (p *printer) policyHead(name string, a checker.Answer) {
 	p.WriteString("\n" + head + ": ")
 	p.word(answerWord(a))
 	p.WriteByte('\n')
-}
-
-// addedStatement says what became of a requirement that adds to the promises and was not met.
-func (j *Judged) addedStatement(f *policy.Finding) resultStatement {
-	said := resultStatement{finding: f.Why, lead: "breaks " + requirementWords(f)}
-	switch {
-	case f.Outage != nil:
-		return j.limitStatement()
-	case f.About == checker.AboutInvariant:
-		said.lead = "ended because an invariant was broken"
-	case f.Answer != checker.Violated:
-		said.lead = "is not shown to meet " + requirementWords(f)
-	case f.About == checker.AboutDivergence && !f.IsBrokenByMetadata():
-		said.finding = cmp.Or(j.storyClause(), f.Why)
-	case f.About == checker.AboutUntested && j.Verdict.Election == nil:
-		said.finding = "stale-leader reads were not tested: " + f.Why
-	}
-	return said
-}
-
-// requirementWords names a requirement and its source.
-func requirementWords(f *policy.Finding) string {
-	return `the requirement "` + f.Name() + `" (` + f.From + ")"
 }
 
 // isOnlyBroken reports whether a requirement fails a history, and no other does. The headline then says why.

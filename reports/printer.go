@@ -12,6 +12,7 @@ import (
 // TextOptions controls how a verdict looks on a terminal.
 type TextOptions struct {
 	named *checker.Verdict // whose names for keys the anomalies use, if it is set
+	inGo  bool             // as in Judged
 
 	// Color turns colours on; leave it off if the output is not a terminal or NO_COLOR is
 	// set.
@@ -114,4 +115,12 @@ func (p *printer) title(color, text string) {
 	p.WriteByte('\n')
 	p.paint(color, text)
 	p.WriteByte('\n')
+}
+
+// fullReport names what shows all that a brief text leaves out.
+func (o TextOptions) fullReport() string {
+	if o.inGo {
+		return "report.html"
+	}
+	return "--verbose"
 }

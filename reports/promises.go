@@ -23,13 +23,6 @@ func Line(w io.Writer, name string, v *checker.Verdict, answer checker.Answer, o
 	return j.Line(w, o)
 }
 
-// Headline returns the one sentence that follows the result of a verdict, with "It" as its subject,
-// and the sentences that explain it.
-func Headline(v *checker.Verdict) (sentence, more string) {
-	o := ByPromises("", v).Opening()
-	return o.Sentence, strings.Join(withoutEmpty(strings.Join(o.Reservations(), " "), o.More, o.Closing()), " ")
-}
-
 // Ending is like [Judged.Ending].
 func Ending(v *checker.Verdict, o TextOptions) string { return ByPromises("", v).Ending(o) }
 
@@ -74,7 +67,7 @@ func Promised(p PathVerdict) string { return promisedBy(p).Promised() }
 // PromisedPath returns what a path promised, and what it is.
 func PromisedPath(p PathVerdict) string {
 	v := p.Verdict
-	found := statementOf(VerdictWord(v), v.Verdict, "", Reason(v)).String()
+	found := classWithVerb(VerdictWord(v), v.Verdict) + prefixed(": ", Reason(v))
 	subject := ""
 	if v.OnlyExpected != "" && v.Promise == v.OnlyExpected { // the sentence begins with the users
 		subject = "it "

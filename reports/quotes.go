@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 )
 
@@ -30,24 +31,27 @@ func quoteLines(quotes []checker.Quote) string {
 	return b.String()
 }
 
-// incidentQuotes returns the lines of the servers' logs about the incident, or else their lines
-// about the worst finding.
-func (j *Judged) incidentQuotes() []checker.Quote {
-	if incident := j.Incident(); incident != nil && j.Verdict.Incident != nil {
-		return incident.Quotes
+// quotesOn returns the lines of the servers' logs about a finding. Without an incident, a run has quoted the lines about
+// its first anomaly.
+func (j *Judged) quotesOn(f *finding.Finding) []checker.Quote {
+	switch {
+	case j.Verdict.Incident == nil:
+		return j.Verdict.Quotes
+	case f.Incident == nil:
+		return nil
 	}
-	return j.Verdict.Quotes
+	return f.Incident.Quotes
 }
 
-func (p *printer) writeQuotes(j *Judged) {
-	if quotes := j.incidentQuotes(); len(quotes) > 0 {
+func (p *printer) writeQuotes(quotes []checker.Quote) {
+	if len(quotes) > 0 {
 		p.title(bold, quotesCaption)
 		p.WriteString(quoteLines(quotes))
 	}
 }
 
-func (m *markdown) writeQuotes(j *Judged) {
-	if quotes := j.incidentQuotes(); len(quotes) > 0 {
+func (m *markdown) writeQuotes(quotes []checker.Quote) {
+	if len(quotes) > 0 {
 		m.fold(asSentence(quotesCaption), "", quoteLines(quotes))
 	}
 }

@@ -176,7 +176,11 @@ func (s *sarifMaker) add(j *Judged) {
 		return
 	}
 	v := j.Verdict
-	s.notify("note", joinSentences(j.Opening().lines(j.nameWithTrouble())...))
+	o := j.Opening()
+	s.notify("note", joinSentences(o.FirstLine(), o.NextStep, o.Advice, "Checked "+j.nameWithTrouble()+".", o.Scope))
+	for _, other := range o.OtherFindings() {
+		s.notify("note", j.Name+": also, "+sentenceEnd(other))
+	}
 	s.incident(j)
 	s.addMetadataComparison(j)
 	if text := crashText(v); text != "" {
@@ -233,10 +237,6 @@ func (s *sarifMaker) incident(j *Judged) {
 		return
 	}
 	text := incident.Text
-	episodes := j.Episodes()
-	if worst := worstDivergence(episodes); worst > 0 {
-		text += " " + episodes[worst].Text
-	}
 	if confirmed := Confirmed(j.Verdict); confirmed != "" {
 		text += " Linearizability: " + confirmed + "."
 	}

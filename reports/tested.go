@@ -96,9 +96,22 @@ func untestedClause(v *checker.Verdict) string {
 	if v.Tested == nil || v.Tested.LeaderChanges == nil || v.Election != nil { // whose headline says so
 		return ""
 	}
+	return prefixed("stale-leader reads were not tested: ", whyUntested(v))
+}
+
+// untestedBesideFinding is untestedClause if the result is about something worse. Otherwise its opening has the clause.
+func (j *Judged) untestedBesideFinding() string {
+	if but := j.PassesBut(); j.answer() == checker.Holds && (but == "" || but == butNotTested) {
+		return ""
+	}
+	return untestedClause(j.Verdict)
+}
+
+// whyUntested is Verdict.WhyUntested for a run, in the words of its system.
+func whyUntested(v *checker.Verdict) string {
 	why := v.WhyUntested()
 	if why != "" && v.Warns(checker.CodeSingleBroker) {
-		return "stale-leader reads were not tested: a single broker cannot have a stale leader"
+		return "a single broker cannot have a stale leader"
 	}
 	if why != "" && keptItsController(v) {
 		why = "the controller never changed"
@@ -106,7 +119,7 @@ func untestedClause(v *checker.Verdict) string {
 			why += ", nor did the leader of a partition with data"
 		}
 	}
-	return prefixed("stale-leader reads were not tested: ", why)
+	return why
 }
 
 // keptItsController reports whether a run read who leads partitions, and is known to have had no failover.
@@ -120,30 +133,23 @@ func keptItsController(v *checker.Verdict) bool {
 // servers crashed, an outage that a headline names, that the run did not reach its end, unless that is
 // the reason, and what it did not test.
 func (j *Judged) Caveats() string {
-	return strings.Join(withoutEmpty(append(assumptionSentences(j.Verdict), assumedText(j.Final()), crashText(j.Verdict), j.outageSentence(), j.coverageCaveats())...), " ")
-}
-
-// coverageCaveats is Caveats without the crashes and the outage.
-func (j *Judged) coverageCaveats() string {
 	v := j.Verdict
-	untested := strings.TrimSpace(j.conditionText() + " " + Untested(v))
-	if v.Unfinished == nil {
-		return untested
+	all := append(assumptionSentences(v), assumedText(j.Final()), crashText(v), j.outageSentence(), j.unfinishedSentence(), j.conditionText())
+	if j.PassesBut() != butNotTested {
+		all = append(all, Untested(v))
 	}
-	text := asSentence(v.Unfinished.String())
-	if j.endedEarlyIsReason() {
-		text = nothingUntilThen
-	}
-	return text + prefixed(" ", untested)
+	return joinSentences(all...)
 }
 
-// nothingUntilThen follows the reason that a run did not reach its end.
-const nothingUntilThen = "No broken promise was found until then."
-
-// endedEarlyIsReason reports whether a run is undecided because it did not reach its end.
-func (j *Judged) endedEarlyIsReason() bool {
-	doubt := j.firstDoubt()
-	return doubt != nil && doubt.Code == checker.CodeUnfinished
+// unfinishedSentence says that a run did not reach its end. If that is why it is undecided, the headline has said so.
+func (j *Judged) unfinishedSentence() string {
+	if j.Verdict.Unfinished == nil {
+		return ""
+	}
+	if doubt := j.firstDoubt(); doubt != nil && doubt.Code == checker.CodeUnfinished {
+		return "No broken promise was found until then."
+	}
+	return asSentence(j.Verdict.Unfinished.String())
 }
 
 // UnfinishedWord says in a word how a run ended early.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/stored/former"
 	"github.com/stalemate-io/stalemate/reports/internal/grid"
 )
@@ -18,39 +19,35 @@ import (
 // each read path, then the anomalies with the operations that prove them, then everything else.
 func (j *Judged) Text(w io.Writer, o TextOptions) error {
 	o.named = j.Verdict
+	o.inGo = j.InGo
 	p := newPrinter(o)
-	moreAdvice := p.writeOpening(j)
+	found := j.findings()
+	opening := j.openingOf(found)
+	p.writeOpening(j, opening)
 	switch {
 	case j.Verdict.Election != nil:
-		p.writeElection(j)
+		p.writeElection(j, &found.Finding)
 	case o.Brief:
-		p.writeBrief(j)
+		p.writeBrief(j, &found.Finding)
+		return p.flush(w) // further advice is about other findings
 	default:
-		p.details(j)
+		p.details(j, &found.Finding)
 	}
-	p.advice(moreAdvice)
-	return p.flush(w)
-}
-
-// advice writes what else to do. If there are several pieces, a brief text only counts them.
-func (p *printer) advice(all []string) {
-	if p.Brief && len(all) > 1 {
-		all = []string{fmt.Sprintf("--verbose shows %s.", counted(len(all), "more suggestion"))}
-	}
-	for _, text := range all {
+	for _, text := range opening.MoreAdvice() {
 		p.WriteByte('\n')
 		p.wrap("what to do: ", len("what to do: "), text)
 	}
+	return p.flush(w)
 }
 
 // details writes all that follows the opening, unless the text is brief.
-func (p *printer) details(j *Judged) {
+func (p *printer) details(j *Judged, f *finding.Finding) {
 	v := j.Verdict
 	p.summary(j)
 	p.withLog(v)
 	p.numbers(j)
 	p.writeEpisodes(j)
-	p.writeQuotes(j)
+	p.writeQuotes(j.quotesOn(f))
 	p.writeFailovers(v)
 	p.writeFaults(v)
 	p.writeOutages(v)
@@ -58,7 +55,7 @@ func (p *printer) details(j *Judged) {
 	p.printParagraphs(withoutEmpty(prefixed("behind ", RecordsBehind(v))))
 	p.convergence(v)
 	p.elements(v)
-	p.anomalies(j)
+	p.anomalies(j, f)
 	p.input(v.Input)
 	p.warn(warnings(v))
 }
@@ -89,7 +86,7 @@ func (j *Judged) Line(w io.Writer, o TextOptions) error {
 // listedRemarks returns what follows the finding in a list. No story follows there, so it also says how stale reads were.
 func (j *Judged) listedRemarks(o Opening) []string {
 	staleness := ""
-	if final := j.Final(); final.Class == checker.ClassOrderedLag && j.decidingAdded() == nil && !strings.HasSuffix(final.Reason, o.Finding) {
+	if final := j.Final(); final.Class == checker.ClassOrderedLag && j.decidingAdded() == nil && o.Incident != nil {
 		staleness = reasonSentence(final.Reason, j.Verdict)
 	}
 	return withoutEmpty(o.NextStep, staleness, j.Caveats())
@@ -169,48 +166,15 @@ func wordColor(word string) string {
 	return ""
 }
 
-// Ending returns the result and the promises that it is based on, for the end of a long text.
+// Ending repeats the first line of a result, for the end of a long text.
 func (j *Judged) Ending(o TextOptions) string {
 	p := newPrinter(o)
-	p.firstLine(j.label(), j.endingReason())
+	opening := j.Opening()
+	if u := j.Verdict.Unfinished; u != nil {
+		opening.Finding += "; " + u.String()
+	}
+	p.firstLine(opening.Label, opening.Finding)
 	return strings.TrimSuffix(p.String(), "\n")
-}
-
-func (j *Judged) endingReason() string {
-	v := j.Verdict
-	if v.Election != nil {
-		return "it " + j.electionStatement().String()
-	}
-	reason := "every promise was kept"
-	if j.Excused() {
-		reason += ", apart from what the policy allows"
-	}
-	if j.NothingPromised() {
-		reason = "no consistency level was required"
-	}
-	if Untested(v) != "" {
-		reason += "; stale-leader reads were not tested"
-	}
-	if answer := j.answer(); answer != checker.Holds {
-		var names []string
-		for _, path := range j.pathsWith(answer) {
-			names = append(names, path.Promised())
-		}
-		reason = map[checker.Answer]string{checker.Violated: "a promise was broken", checker.Undecided: "a promise is undecided"}[answer]
-		reason += prefixed(": ", strings.Join(names, ", "))
-	}
-	if f := j.decidingAdded(); f != nil {
-		reason = "it " + j.addedStatement(f).String()
-	} else {
-		reason += prefixed("; ", outageClause(v))
-	}
-	for _, c := range Crashes(v) {
-		reason += "; " + c.String()
-	}
-	if v.Unfinished != nil {
-		reason += "; " + v.Unfinished.String()
-	}
-	return reason
 }
 
 // summary writes what the sentence leaves out.
@@ -227,6 +191,9 @@ func (p *printer) summary(j *Judged) {
 		broken = []checker.Level{j.Paths()[0].Required}
 	}
 	p.WriteByte('\n')
+	p.item("history", j.nameWithTrouble())
+	p.item("verdict", j.verdictText())
+	p.item("reason", j.Final().Reason)
 	p.item("strongest held", levelNames(held))
 	p.item("weakest broken", levelNames(broken))
 	p.item("checked", Checked(v))

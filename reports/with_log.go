@@ -19,8 +19,7 @@ func WithLogText(v *checker.Verdict) string {
 	w := v.WithLog
 	said := "the same verdict"
 	if differs(v) {
-		logged := ByPromises("", w.Judgement).statement()
-		said = logged.class + logged.rest + prefixed(": ", logged.finding)
+		said = VerdictWord(w.Judgement) + prefixed(": ", Reason(w.Judgement))
 	}
 	if len(w.Anomalies) > 0 {
 		said = "BROKEN: the log contradicts what clients were told; apart from that, " + said

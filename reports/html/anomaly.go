@@ -9,6 +9,7 @@ import (
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/reports/internal/capital"
 	"github.com/stalemate-io/stalemate/reports/internal/naming"
@@ -34,9 +35,9 @@ type anomaly struct {
 	// witness.
 	Pictured, HasDrawing bool
 
-	// ofIncident is set for the proof of the incident, and broken if the path breaks its promise.
-	ofIncident, broken bool
-	proof              *checker.Anomaly
+	// ofFinding is set for the proof of the finding, and broken if the path breaks its promise.
+	ofFinding, broken bool
+	proof             *checker.Anomaly
 
 	key        int32 // index into History.Keys, -1 if there is none
 	operations []int32
@@ -52,20 +53,11 @@ func severe(k checker.Kind) bool { return k.Divergent() || k == checker.KindLost
 // of each.
 func newAnomalies(in Input, line *checker.Timeline, c *clock) []*anomaly {
 	var out []*anomaly
-	incident := in.judged().Incident()
-	for i, p := range pathsOf(in) {
-		proofs := p.Verdict.Anomalies
-		hasIncident := incident != nil && incident.Proof != nil && (p.Name == incident.Path || (i == 0 && p.Name == ""))
-		own := slices.IndexFunc(proofs, func(a checker.Anomaly) bool { return hasIncident && reports.SameOperations(&a, incident.Proof) })
-		if hasIncident && own < 0 {
-			own = len(proofs)
-			proofs = append(slices.Clip(proofs), *incident.Proof)
-		}
-		for n := range proofs {
-			a := newAnomaly(in, line, c, p.Name, &proofs[n])
+	for _, p := range pathsOf(in) {
+		for n := range p.Verdict.Anomalies {
+			a := newAnomaly(in, line, c, p.Name, &p.Verdict.Anomalies[n])
 			a.Count = p.Verdict.AnomalyCounts[a.Kind]
 			a.broken = p.Answer == checker.Violated
-			a.ofIncident = n == own
 			out = append(out, a)
 		}
 	}
@@ -75,6 +67,17 @@ func newAnomalies(in Input, line *checker.Timeline, c *clock) []*anomaly {
 			a.Count, a.Severe, a.FromLog = w.AnomalyCounts[a.Kind], true, true
 			out = append(out, a)
 		}
+	}
+	if f := finding.Choose(in.Verdict, in.judged().Ruling); f.Proof != nil {
+		n := slices.IndexFunc(out, func(a *anomaly) bool {
+			return a.Kind == f.Proof.Kind && (a.Path == f.Path || a.FromLog) && reports.SameOperations(a.proof, f.Proof)
+		})
+		if n < 0 {
+			n = len(out)
+			out = append(out, newAnomaly(in, line, c, f.Path, f.Proof))
+			out[n].Count = f.Count
+		}
+		out[n].ofFinding = true
 	}
 	slices.SortStableFunc(out, func(a, b *anomaly) int {
 		return cmp.Compare(gravity(a), gravity(b))
@@ -97,10 +100,10 @@ func byCause(all []*anomaly) (causes [][]*anomaly) {
 	return causes
 }
 
-// gravity returns the sort order of an anomaly: first the incident, then where nodes diverged,
+// gravity returns the sort order of an anomaly: first the proof of the finding, then where nodes diverged,
 // whatever was promised, and then what broke a promise.
 func gravity(a *anomaly) int {
-	if a.ofIncident {
+	if a.ofFinding {
 		return -2
 	}
 	if a.FromLog {

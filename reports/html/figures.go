@@ -6,6 +6,7 @@ import (
 	"io"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/reports"
 	"github.com/stalemate-io/stalemate/reports/internal/cells"
 )
@@ -16,7 +17,11 @@ func WriteSVG(w io.Writer, in Input) error {
 	if err != nil {
 		return err
 	}
-	figures := drawFigures(in, line, newClock(checker.WithInferredTerms(in.History, in.Options)))
+	c := newClock(checker.WithInferredTerms(in.History, in.Options))
+	figures := drawFigures(in, line, c)
+	if len(figures) == 0 { // the finding has no picture, as in an undecided result
+		figures = drawIncidentFigures(in, in.judged().Incident(), line, c)
+	}
 	if len(figures) > 0 {
 		_, err = io.WriteString(w, string(figures[0].SVG))
 		return err
@@ -77,7 +82,7 @@ func openingProof(in Input, o *reports.Opening) *checker.Anomaly {
 	return nil
 }
 
-// drawFigures returns the pictures of a page, beginning with the one on its first screen.
+// drawFigures returns the pictures of a page, beginning with that of its finding, which is on the first screen.
 func drawFigures(in Input, line *checker.Timeline, c *clock) (all []figure) {
 	o := in.judged().Opening()
 	if proof := openingProof(in, &o); proof != nil {
@@ -89,33 +94,32 @@ func drawFigures(in Input, line *checker.Timeline, c *clock) (all []figure) {
 			all = append(all, figure{SVG: template.HTML(lanes)}) // it escapes its texts
 		}
 	}
-	return append(all, drawIncidentFigures(in, line, c)...)
+	if len(all) == 0 && o.Incident == nil && in.Verdict.Election == nil {
+		return nil
+	}
+	return append(all, drawIncidentFigures(in, o.Incident, line, c)...)
 }
 
-// drawIncidentFigures draws the incident, and first what its headline is about. A deposed leader that diverged gets
-// two pictures: one of its failover, and one of the copies.
-func drawIncidentFigures(in Input, line *checker.Timeline, c *clock) (all []figure) {
+// drawIncidentFigures draws an incident, which may be nil, and first what its headline is about. A deposed leader that
+// diverged gets two pictures: one of its failover, and one of the copies.
+func drawIncidentFigures(in Input, incident *checker.Incident, line *checker.Timeline, c *clock) (all []figure) {
 	j := in.judged()
-	incident := j.Incident()
 	add := func(svg string) { all = append(all, figure{SVG: template.HTML(svg)}) } // it escapes its texts
 	if election := in.Verdict.Election; election != nil {
 		add(drawElection(election, incident, line, c))
 		return all
 	}
-	if incident == nil {
-		return nil
-	}
-	deciding := j.Ruling.Deciding(in.Verdict)
-	failsByLeader := deciding != nil && (deciding.About == checker.AboutStaleLeader || deciding.About == checker.AboutOverlap)
-	isAboutFailover := incident.Successor != nil && (failsByLeader || !incident.Divergence.IsTold())
-	beginsWithReads := incident.Copies == nil || isAboutFailover
+	broken := finding.Choose(in.Verdict, j.Ruling).Requirement
+	failsByLeader := broken != nil && (broken.About == checker.AboutStaleLeader || broken.About == checker.AboutOverlap)
+	hasFailover := incident != nil && incident.Successor != nil
+	beginsWithReads := (incident != nil && incident.Copies == nil) || (hasFailover && (failsByLeader || !incident.Divergence.IsTold()))
 	if beginsWithReads {
 		add(drawIncident(incident, line, c))
 	}
 	for _, e := range j.WithCopies() {
 		all = append(all, drawStory(&e, in.Verdict))
 	}
-	if !beginsWithReads && incident.Successor != nil {
+	if !beginsWithReads && hasFailover {
 		add(drawIncident(incident, line, c))
 	}
 	return all

@@ -23,11 +23,12 @@ type pageView struct {
 	// Color is the answer whose colour the label has.
 	Color   checker.Answer
 	Trouble string // the name of the trouble that was run
-	// Story tells what the first of Figures shows, unless that is the incident. ProofID is the anomaly behind that figure.
-	Story, ProofID string
-	Figures        []figure
-	Metadata       reports.MetadataSection
-	Warnings       []string
+	// ProofText stands in for the story of a finding that has none. ProofID is the anomaly that proves the finding.
+	ProofText, ProofID string
+	Crashes            []checker.Crash
+	Figures            []figure
+	Metadata           reports.MetadataSection
+	Warnings           []string
 
 	// Outline has the few events of the incident.
 	Outline      []outlineRow
@@ -64,9 +65,9 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 	c := newClock(checker.WithInferredTerms(in.History, in.Options))
 	model, err := checker.ParseModel(v.Model)
 	p := &pageView{
-		Title: in.Name, Class: string(j.Final().Class), Opening: j.BriefOpening(), Color: j.Final().Answer,
+		Title: in.Name, Class: string(j.Final().Class), Opening: j.Opening(), Color: j.Final().Answer,
 		Figures: drawFigures(in, line, c), Metadata: reports.Metadata(v), Warnings: slices.Concat(histories.Texts(j.WarningsAfterOpening()), in.History.Warnings),
-		Faults: len(line.Faults), Timed: c.timed, IsElection: v.Election != nil,
+		Crashes: reports.Crashes(v), Faults: len(line.Faults), Timed: c.timed, IsElection: v.Election != nil,
 		Pictureless: err != nil || model.Subject() != checker.OfObjects || v.Reads == 0 || v.Election != nil,
 		Numbers:     newNumbersView(in, &plots{in, line, c}), Input: v.Input, Replay: replay(in.Info),
 	}
@@ -83,31 +84,30 @@ func newPage(in Input, line *checker.Timeline, limit int) (*pageView, error) {
 		p.Subtitle = strings.Join(parts[1:], " · ")
 	}
 	p.settings(in)
-	p.addAnomalies(in, newAnomalies(in, line, c))
+	p.addAnomalies(newAnomalies(in, line, c))
 	return p, p.addTimeline(in, newPicture(in, line, c, p.Anomalies, limit))
 }
 
 // IncidentDiverges reports whether the incident comes before the differences in the metadata. Mere lag comes after them.
 func (p *pageView) IncidentDiverges() bool { return p.Incident != nil && p.Incident.Diverges() }
 
-// addAnomalies adds the proofs, and tells the one that the page begins with.
-func (p *pageView) addAnomalies(in Input, all []*anomaly) {
+// addAnomalies adds the proofs, and tells that of the finding if it has no story.
+func (p *pageView) addAnomalies(all []*anomaly) {
 	p.Anomalies = all
 	p.Causes = byCause(all)
-	opening := openingProof(in, &p.Opening)
 	for _, a := range all {
 		a.Pictured = !p.Pictureless
 		if !slices.ContainsFunc(p.Kinds, func(b *anomaly) bool { return a.Kind == b.Kind }) {
 			p.Kinds = append(p.Kinds, a)
 		}
-		isOpening := opening != nil && a.Kind == opening.Kind && reports.SameOperations(a.proof, opening)
-		if p.ProofID == "" && (isOpening || (opening == nil && a.ofIncident)) {
-			p.ProofID = a.ID
-		}
-		// The picture of a dead end says more than that no order exists.
-		if isOpening && !a.ofIncident && (a.Kind != checker.KindNotLinearizable || opening.DeadEnd == nil) {
-			p.Story = a.Text + "."
-		}
+	}
+	if p.Proof == nil {
+		return
+	}
+	p.ProofID = all[0].ID
+	// The picture of a dead end says more than that no order exists.
+	if p.Incident == nil && (p.Proof.Kind != checker.KindNotLinearizable || p.Proof.DeadEnd == nil) {
+		p.ProofText = all[0].Text + "."
 	}
 }
 
@@ -123,7 +123,7 @@ func (p *pageView) addTimeline(in Input, picture *picture) error {
 	for i, e := range episodes {
 		outlines = append(outlines, picture.outlineEpisode(e, logs.Quotes[i]))
 	}
-	if p.Incident != nil {
+	if len(outlines) > 0 {
 		p.Outline = outlines[0]
 	}
 	p.Messages = newMessagesView(p, picture)

@@ -33,6 +33,8 @@ type Input struct {
 	Files fs.FS
 	// Version of the stalemate that writes the report.
 	Version string
+	// InGo is as in [reports.Judged].
+	InGo bool
 }
 
 func (in Input) judged() *reports.Judged {
@@ -43,6 +45,8 @@ func (in Input) judged() *reports.Judged {
 	if in.Info != nil {
 		j.System = in.Info.System
 	}
+	j.Run = in.Info
+	j.InGo = in.InGo
 	return j
 }
 

@@ -11,8 +11,8 @@ type result struct {
 	// Word is the label of the headline, such as "PASS, but divergent", and Colour the fate whose colour it has.
 	Word   string
 	Colour fate
-	// Finding, NextStep and Judgement are as in reports.Opening.
-	Finding, NextStep, Judgement string
+	// Finding, NextStep and Scope are as in reports.Opening.
+	Finding, NextStep, Scope string
 	// Caveats says what else the reader must know, such as what was not tested.
 	Caveats string
 	// Trouble is the name of the trouble that was run, or empty.
@@ -26,7 +26,7 @@ func resultOf(system string, v *checker.Verdict) result {
 	opening := j.Opening()
 	r := result{
 		Word: opening.Label, Colour: newFate(true, j.Ruling.Answer),
-		Finding: opening.Finding, NextStep: opening.NextStep, Judgement: opening.Judgement, Caveats: j.Caveats(),
+		Finding: opening.Finding, NextStep: opening.NextStep, Scope: opening.Scope, Caveats: j.Caveats(),
 	}
 	if j.PassesBut() != "" {
 		r.Colour = keptWithFinding

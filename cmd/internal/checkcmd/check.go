@@ -15,6 +15,7 @@ import (
 	"github.com/stalemate-io/stalemate/internal/reading/convert"
 	"github.com/stalemate-io/stalemate/internal/reading/folders"
 	"github.com/stalemate-io/stalemate/internal/reading/mapping"
+	"github.com/stalemate-io/stalemate/internal/text/inert"
 	"github.com/stalemate-io/stalemate/reports"
 )
 
@@ -257,7 +258,7 @@ func (f *checkFlags) printDetails(c *cobra.Command, all []*cli.Reported, style r
 		if r.Err != nil || r.Answer() == checker.Holds {
 			continue
 		}
-		if _, err := fmt.Fprintln(c.OutOrStdout()); err != nil {
+		if _, err := fmt.Fprintf(c.OutOrStdout(), "\n--- %s\n", inert.Text(r.Subject.Name)); err != nil {
 			return err
 		}
 		if err := r.PrintFullText(c.OutOrStdout(), style); err != nil {

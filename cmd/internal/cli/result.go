@@ -35,6 +35,7 @@ func (r *Reported) judged() reports.Judged {
 		j.Name = run.Dir
 		j.Title = run.Info.Name
 		j.System = run.Info.System
+		j.Run = &run.Info
 		j.Source = run.Path(runs.HistoryFile)
 		j.Lines = true
 	}

@@ -25,6 +25,7 @@ import (
 	"time"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/judging/finding"
 	"github.com/stalemate-io/stalemate/internal/judging/runcheck"
 	"github.com/stalemate-io/stalemate/policy"
 )
@@ -176,6 +177,9 @@ const ExitFailed = 3
 func (r *Result) chooseIncident() {
 	v := r.Verdict
 	chosen := r.Ruling.Incident(v)
+	if found := finding.Choose(v, r.Ruling); found.Episode > 0 {
+		chosen = found.Incident
+	}
 	if chosen == v.Incident {
 		return
 	}

@@ -95,12 +95,13 @@ func TestEveryReportTellsOfTheMetadata(t *testing.T) {
 	}
 }
 
-func TestTheMetadataDoesNotMakeTheRestOfARunLookDivergent(t *testing.T) {
+func TestAResultAboutTheMetadataBlamesNoReads(t *testing.T) {
 	s := readRun(t, runWithMetadata(ghostTopic+byFault))
 	s.AddDoubt(checker.Note{Code: checker.CodeScheduleUnplayed, Text: "a line was left out"})
 	r := Judge(t.Context(), s, Options{})
 	judged := reports.Judged{Verdict: r.Verdict, Ruling: r.Ruling}
-	if more := judged.Opening().More; r.Answer() != checker.Violated || !strings.HasPrefix(more, "Apart from that, it is undecided") {
-		t.Errorf("got %s, and %q", r.Answer(), more)
+	o := judged.Opening()
+	if r.Answer() != checker.Violated || o.Finding != r.Verdict.Metadata.Finding() || o.Incident != nil || len(o.OtherFindings()) > 0 {
+		t.Errorf("got %s, and %#v", r.Answer(), o)
 	}
 }

@@ -248,7 +248,8 @@ func VerdictJSON(v *checker.Verdict) ([]byte, error) {
 }
 
 // adviceForViolations returns a built-in system's advice for the promises that the run violated.
-// The most serious comes first: lost writes, then divergent paths, then the other paths.
+// The most serious comes first: lost writes, then divergent paths, then the other paths. It also
+// stores the advice for each path in that path's verdict.
 func adviceForViolations(info *runs.Info, v *checker.Verdict) (advice []string) {
 	s := Named(info.System)
 	if s == nil {
@@ -264,11 +265,14 @@ func adviceForViolations(info *runs.Info, v *checker.Verdict) (advice []string) 
 		}
 		// checker.Together stands for the check of all read paths together.
 		for _, path := range append(w.Paths, systems.Path{Name: checker.Together, Advice: w.Together}) {
-			switch p := v.Paths[path.Name]; {
-			case p == nil || p.Answer() != checker.Violated: // no advice is needed
-			case p.Verdict == checker.ClassDivergent:
+			p := v.Paths[path.Name]
+			if p == nil || p.Answer() != checker.Violated || path.Advice == "" {
+				continue
+			}
+			p.Advice = []string{path.Advice}
+			if p.Verdict == checker.ClassDivergent {
 				divergent = append(divergent, path.Advice)
-			default:
+			} else {
 				others = append(others, path.Advice)
 			}
 		}

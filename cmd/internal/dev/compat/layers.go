@@ -35,7 +35,7 @@ var layers = slices.Concat(
 		"toys/... fromfile",
 		"systems/... reports/...",
 		"internal/troubles",
-		"workloads/... nemesis",
+		"workloads/... nemesis internal/judging/finding",
 		"internal/driving/...",
 		"policy places/... internal/reading/...",
 		"systems runs checker/forensics internal/text/known",

@@ -1,0 +1,147 @@
+// Package finding chooses what a result is about. A verdict may hold hundreds of episodes and anomalies. If the
+// headline, the advice, the story, the picture and the proof each chose their own, they would describe different
+// events. So the choice is made once, here, and all of them are rendered from one [Finding].
+//
+// It chooses only among what the verdict has, and changes no answer.
+package finding
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/policy"
+)
+
+// Kind says what went wrong. A greater kind is worse.
+type Kind int
+
+// The kinds of findings.
+const (
+	// None means that no operations are to blame, as in a plain pass, or if a limit on outages is broken.
+	None Kind = iota
+	// Unexplained is a history that is not linearizable, for a reason that has no name.
+	Unexplained
+	// Lag is a node that was behind.
+	Lag
+	// StaleLeader is a leader that still acted after another had taken over.
+	StaleLeader
+	// Anomaly is an anomaly of transactions or messages that one order of the writes may still explain.
+	Anomaly
+	// Divergence is a set of reads that no single order of the writes explains.
+	Divergence
+	// Conflict is a set of writes that contradict each other, so that no read can be right.
+	Conflict
+	// LogConflict is a contradiction between the clients and the system's own log.
+	LogConflict
+	// Loss is an acknowledged write that the system did not keep.
+	Loss
+)
+
+// Finding is one thing that went wrong, with its evidence.
+type Finding struct {
+	Kind Kind
+	// Requirement is the requirement that the finding breaks, or that is undecided. It is nil in a pass.
+	Requirement *policy.Finding
+	// Path is the read path, or "" if the reads have none.
+	Path string
+	// Incident has the story and the picture, and Proof the operations. Either may be nil.
+	Incident *checker.Incident
+	Proof    *checker.Anomaly
+	// Count is how many anomalies of the proof's kind the path has.
+	Count int
+	// IsAboutProof is set if the incident only tells how the proof's read came to be wrong. For example, the proof is
+	// a client that missed its own write, and the incident says that the node was cut off and behind.
+	IsAboutProof bool
+	// Episode is the index of the incident among the ranked episodes of the verdict, if there is an incident.
+	Episode int
+}
+
+// Story returns the story of a divergence, or nil if the finding has none.
+func (f *Finding) Story() *divergence.Story {
+	if f.Incident == nil || !f.Incident.Divergence.IsTold() {
+		return nil
+	}
+	return f.Incident.Divergence
+}
+
+// HasDeposedLeader reports whether the node of the finding was a deposed leader.
+func (f *Finding) HasDeposedLeader() bool { return f.Incident != nil && f.Incident.DeposedLeader }
+
+// Result has the finding that a result is about, and the others that deserve a line, the worst first.
+type Result struct {
+	Finding
+	Others []Finding
+}
+
+// Choose returns the worst finding that breaks a requirement. For a pass, that is the worst of all.
+func Choose(v *checker.Verdict, r *policy.Ruling) Result {
+	all := collect(v, r)
+	var main Finding
+	switch deciding := r.Deciding(v); {
+	case v.Election != nil:
+		return Result{Finding: ofElection(v, r, deciding)}
+	case deciding == nil:
+		main = ofPass(v, r.Final(v).Class, all)
+	case deciding.Answer != checker.Violated, deciding.About == checker.AboutInvariant, deciding.IsBrokenByMetadata():
+		main = worstFor(all, r, deciding)
+	default:
+		main = ofFailure(all, r, deciding)
+	}
+	return Result{main, othersThan(main, all, r)}
+}
+
+// For returns the worst finding that shows why one requirement was not met.
+func For(v *checker.Verdict, r *policy.Ruling, requirement *policy.Finding) Finding {
+	if v.Election != nil {
+		return ofElection(v, r, requirement)
+	}
+	return worstFor(collect(v, r), r, requirement)
+}
+
+func worstFor(all []Finding, r *policy.Ruling, requirement *policy.Finding) (worst Finding) {
+	if i := slices.IndexFunc(all, func(f Finding) bool { return f.shows(requirement, r) }); i >= 0 {
+		worst = all[i]
+	}
+	worst.Requirement = requirement
+	return worst
+}
+
+func ofFailure(all []Finding, r *policy.Ruling, deciding *policy.Finding) Finding {
+	broken := []*policy.Finding{deciding}
+	for i := range r.Findings {
+		if r.Findings[i].Counts() == checker.Violated {
+			broken = append(broken, &r.Findings[i])
+		}
+	}
+	for _, f := range all {
+		if i := slices.IndexFunc(broken, func(requirement *policy.Finding) bool { return f.shows(requirement, r) }); i >= 0 {
+			f.Requirement = broken[i]
+			return f
+		}
+	}
+	return Finding{Requirement: deciding}
+}
+
+// ofPass passes over anomalies such as write skew if there is a stale leader. The required level allows them on
+// purpose, whereas nobody asks for a stale leader.
+func ofPass(v *checker.Verdict, class checker.Class, all []Finding) Finding {
+	isDivergent := class == checker.ClassDivergent
+	if len(all) == 0 || v.Metadata.Differs() || (isDivergent && all[0].Kind < Anomaly) {
+		return Finding{}
+	}
+	if i := slices.IndexFunc(all, func(f Finding) bool { return f.Kind != Anomaly }); !isDivergent && i >= 0 && all[i].Kind >= StaleLeader {
+		return all[i]
+	}
+	return all[0]
+}
+
+// ofElection returns the worst overlap of two leaders that concerns a requirement, which is nil in a pass.
+func ofElection(v *checker.Verdict, r *policy.Ruling, requirement *policy.Finding) Finding {
+	for n, e := range v.RankedEpisodes(r.IncidentRank) {
+		if requirement == nil || requirement.Concerns(&e) {
+			return Finding{Kind: StaleLeader, Requirement: requirement, Incident: incidentOf(v, r, e, n), Episode: n}
+		}
+	}
+	return Finding{Requirement: requirement}
+}

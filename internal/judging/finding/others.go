@@ -1,0 +1,65 @@
+package finding
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/divergence"
+	"github.com/stalemate-io/stalemate/policy"
+)
+
+// othersThan returns the worst finding on each topic that the main finding does not cover.
+func othersThan(main Finding, all []Finding, r *policy.Ruling) (others []Finding) {
+	told := map[topic]bool{main.topic(): true}
+	told[topic{kind: StaleLeader}] = main.HasDeposedLeader()
+	worst := main.Kind
+	for _, f := range all {
+		isCovered := told[f.topic()] || f.mayFollowFrom(worst) || f.repeats(&main)
+		if isCovered && f.HasDeposedLeader() { // which may be all that is new about it
+			f.Kind = StaleLeader
+			isCovered = told[f.topic()]
+		}
+		isAllowedIsolation := f.Kind == Anomaly && proofKind(f).Breaks(checker.Serializable) && !r.Breaks(f.Path, proofKind(f))
+		if isCovered || isAllowedIsolation || f.Kind < StaleLeader { // the table of paths has the lag
+			continue
+		}
+		told[f.topic()] = true
+		worst = max(worst, f.Kind)
+		others = append(others, f)
+	}
+	return others
+}
+
+// mayFollowFrom reports whether a finding is likely to be another view of a worse one. After a lost write, for example,
+// its version is given out again, and that is a conflict. A divergence with a story or a name of its own is new.
+func (f *Finding) mayFollowFrom(worse Kind) bool {
+	return (worse == Loss && f.Kind > Divergence) || (worse >= Divergence && f.topic() == topic{kind: Divergence})
+}
+
+// repeats reports whether a finding has only the same kind of proof as another, or a story about one of its operations.
+func (f *Finding) repeats(other *Finding) bool {
+	if f.Story() == nil {
+		return other.Proof != nil && proofKind(*f) == other.Proof.Kind
+	}
+	return other.Story() != nil && slices.ContainsFunc(f.Story().Facts, func(a divergence.Fact) bool {
+		return slices.ContainsFunc(other.Story().Facts, func(b divergence.Fact) bool { return a.Index == b.Index })
+	})
+}
+
+// A topic is what two findings have in common if one line can stand for both.
+type topic struct {
+	kind    Kind
+	story   divergence.Kind
+	anomaly checker.Kind
+}
+
+func (f *Finding) topic() topic {
+	switch {
+	case f.Kind == Loss, f.Kind == StaleLeader, f.Kind == Conflict:
+	case f.Story() != nil:
+		return topic{kind: f.Kind, story: f.Story().Kind}
+	case f.Proof != nil && (f.Kind != Divergence || isOfTransactionsOrMessages(f.Proof.Kind)):
+		return topic{kind: f.Kind, anomaly: f.Proof.Kind}
+	}
+	return topic{kind: f.Kind}
+}

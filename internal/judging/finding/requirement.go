@@ -1,0 +1,72 @@
+package finding
+
+import (
+	"slices"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/policy"
+)
+
+// shows reports whether a finding is a reason why a requirement is broken or undecided.
+func (f *Finding) shows(requirement *policy.Finding, r *policy.Ruling) bool {
+	switch about := requirement.About; {
+	case requirement.Answer != checker.Violated: // only a node of unknown role has a story of why
+		isAboutLeaders := about == checker.AboutStaleLeader || about == checker.AboutOverlap
+		return isAboutLeaders && f.Kind == Lag && f.Incident != nil && f.Incident.Open != nil
+	case requirement.IsBrokenByMetadata():
+		return false
+	case requirement.Level != "":
+		return f.breaksLevel(requirement, r)
+	case about.IsStaleness():
+		return f.isOn(requirement) && f.isStalestRead(requirement)
+	case about == checker.AboutLog:
+		return f.Kind >= LogConflict
+	case about == checker.AboutDivergence, about == checker.AboutLostWrites:
+		return f.Kind >= Divergence
+	case about == checker.AboutStaleLeader:
+		return f.HasDeposedLeader()
+	case about == checker.AboutOverlap:
+		return f.HasDeposedLeader() && isDuring(f.Incident, requirement.Verdict.WorstFailover())
+	}
+	return false
+}
+
+func (f *Finding) breaksLevel(requirement *policy.Finding, r *policy.Ruling) bool {
+	level := requirement.Level
+	kind := proofKind(*f)
+	switch {
+	case f.Proof != nil && f.isOn(requirement) && slices.Contains(requirement.Kinds, kind):
+		return true
+	case r.Excuses(requirement.Path, kind) != "":
+		return false
+	case f.Kind == Loss: // it concerns every path
+		return level.Implies(checker.OrderedLag) || level.Implies(checker.Eventual) || level.Implies(checker.AtLeastOnce)
+	case !f.isOn(requirement):
+		return false
+	}
+	isUnwritten := kind == checker.KindPhantom && level.Implies(checker.Causal) // such a read has no past
+	diverges := f.Kind >= Divergence || (f.Kind == Anomaly && requirement.Verdict.Verdict == checker.ClassDivergent)
+	return isUnwritten || (diverges && level.Implies(checker.OrderedLag))
+}
+
+// isOn reports whether a requirement covers the path of a finding.
+func (f *Finding) isOn(requirement *policy.Finding) bool {
+	return f.Path == "" || requirement.Path == "" || f.Path == requirement.Path || slices.Contains(requirement.Verdict.ReadPaths, f.Path)
+}
+
+// isStalestRead reports whether the proof of a finding breaks a limit on staleness. For a limit on a percentile, the
+// checks keep no anomaly of its own.
+func (f *Finding) isStalestRead(requirement *policy.Finding) bool {
+	if requirement.Verdict.AnomalyCounts[checker.KindTooStale] > 0 {
+		return proofKind(*f) == checker.KindTooStale
+	}
+	return proofKind(*f) == checker.KindStale && (f.IsAboutProof || f.Incident == nil) // anomalies have the stalest first
+}
+
+// isDuring reports whether an incident is about the old leader of a failover, which may be nil.
+func isDuring(e *checker.Incident, failover *checker.Failover) bool {
+	if failover == nil || failover.Old != e.Node || e.ToMS == nil || failover.FirstWriteMS == nil || failover.LastAnswerMS == nil {
+		return false
+	}
+	return *e.ToMS >= *failover.FirstWriteMS && *e.FromMS <= *failover.LastAnswerMS
+}

@@ -1,0 +1,98 @@
+package reports
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/internal/text/english"
+	"github.com/stalemate-io/stalemate/policy"
+)
+
+// This file says what a result covers: what was required, and what was tested.
+
+// maxNamedRequirements is how many requirements a line names. The tables have all.
+const maxNamedRequirements = 3
+
+// verdictText gives the class of a history, and the requirements that have its answer:
+//
+//	ordered lag; required and broken: linearizable on path sync
+func (j *Judged) verdictText() string {
+	names := j.requirementsWithAnswer()
+	if len(names) > maxNamedRequirements+1 {
+		names = append(names[:maxNamedRequirements], fmt.Sprint("and ", len(names)-maxNamedRequirements, " more"))
+	}
+	parts := []string{j.classInWords(), prefixed("required and "+strings.ToLower(answerWord(j.answer()))+": ", strings.Join(names, "; "))}
+	switch {
+	case j.Excused():
+		parts = append(parts, "it passes only because the policy allows these anomalies")
+	case j.NothingPromised() && j.Verdict.Election == nil && j.answer() == checker.Holds:
+		parts = append(parts, "no consistency level was required")
+	}
+	return strings.Join(withoutEmpty(parts...), "; ")
+}
+
+// requirementsWithAnswer names each requirement that has the answer of the whole history once, with all its paths.
+func (j *Judged) requirementsWithAnswer() (names []string) {
+	type requirement struct{ asked, source string }
+	var inOrder []requirement
+	paths := map[requirement][]string{}
+	for i := range j.Ruling.Findings {
+		if f := &j.Ruling.Findings[i]; f.Counts() == j.answer() && f.Level != checker.None {
+			r := requirement{f.Asked, j.sourceOf(f)}
+			if paths[r] == nil {
+				inOrder = append(inOrder, r)
+			}
+			paths[r] = append(paths[r], f.Path)
+		}
+	}
+	for _, r := range inOrder {
+		where := ""
+		switch named := withoutEmpty(paths[r]...); {
+		case len(named) > 1:
+			where = " on paths " + english.List(named)
+		case len(named) == 1 && len(j.Verdict.Paths) > 0:
+			where = " on path " + named[0]
+		}
+		names = append(names, r.asked+where+inBrackets(r.source))
+	}
+	return names
+}
+
+// sourceOf says who made a requirement, unless that is the system or the caller in Go.
+func (j *Judged) sourceOf(f *policy.Finding) string {
+	switch {
+	case f.Level != "" && f.Level == f.Verdict.OnlyExpected:
+		return "which users expect, but the system does not promise"
+	case f.From == policy.Promise, j.InGo && j.Ruling.Policy == "":
+		return ""
+	}
+	return f.From
+}
+
+func (j *Judged) classInWords() string {
+	if j.Final().Class == checker.ClassOrderedLag && subjectOf(j.Verdict) == checker.OfMessages {
+		return "one order of messages" // consumers always come later than producers, so "lag" would mislead
+	}
+	return j.ClassWord()
+}
+
+// scope is for formats that begin with paragraphs. A terminal has a labelled line for each part.
+func (j *Judged) scope() string {
+	v := j.Verdict
+	tested := Checked(v)
+	faults := ""
+	if v.Tested != nil {
+		tested = describeOperationCounts(v.Tested)
+		faults = effectiveFaults(v.Tested)
+	}
+	if v.Election != nil {
+		tested = ElectionTested(v.Election)
+	}
+	outage := ""
+	if j.answer() == checker.Violated && j.Ruling.OutageLimit() == nil { // otherwise the opening has it
+		outage = j.outageSentence()
+	}
+	return joinSentences(sentenceEnd("Verdict: "+j.verdictText()), sentenceEnd("Tested: "+tested), sentenceEnd(prefixed("Faults: ", faults)),
+		asSentence(j.untestedBesideFinding()), outage)
+}
