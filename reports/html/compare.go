@@ -33,7 +33,7 @@ type comparePage struct {
 // WriteComparison writes one page with the table of troubles by systems, and the pictures of each trouble side by side.
 // The page has no script, and loads nothing.
 func WriteComparison(w io.Writer, c *reports.Comparison) error {
-	t, err := template.New("compare").Funcs(template.FuncMap{"strips": drawStrips}).Parse(compareText)
+	t, err := template.New("compare").Funcs(template.FuncMap{"strips": drawComparedCopies}).Parse(compareText)
 	if err != nil {
 		return err
 	}

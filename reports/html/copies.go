@@ -2,9 +2,7 @@ package html
 
 import (
 	"cmp"
-	"math"
 	"slices"
-	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/checker/divergence"
@@ -16,7 +14,7 @@ import (
 // copiesFigure draws the copies of an episode. Each moment has a column that is as wide as its values need, so every
 // operation of the proof can be read, however long the history is.
 type copiesFigure struct {
-	svg
+	*svg
 	*divergence.Copies
 	// keysLeft is where the names of keys begin. edges has the left edge of each column, and the right one of the last.
 	keysLeft float64
@@ -32,15 +30,15 @@ type keyedValue struct{ key, text string }
 // The measures of the picture, in pixels.
 const (
 	lineHeight      = 14
-	cellGap         = 5 // around a box
-	narrowestColumn = 104
+	cellGap         = 5  // around a box
+	narrowestColumn = 88 // for a leader in one line, and its epoch in the next
 	widestText      = 170
-	widestName      = 190
+	widestName      = 165
 )
 
 var (
 	valueStyle  = textStyle{size: 12, color: inkColor, anchor: "middle"}
-	remarkStyle = textStyle{size: 10.5, color: softColor, anchor: "middle"}
+	remarkStyle = textStyle{size: 11, color: softColor, anchor: "middle"}
 	storyStyle  = textStyle{size: 13, color: inkColor}
 	valueTints  = []string{"#cfe2f5", "#cdebd3", "#e4d9f5", "#f3e3cf", "#c8ecec", "#e8ecc4"}
 	markColors  = map[divergence.Mark]string{divergence.Wrong: divergenceColor, divergence.Behind: lagColor, divergence.Evidence: inkColor, "": hairColor}
@@ -48,7 +46,7 @@ var (
 )
 
 // newCopiesFigure prepares a picture of a part of a table. A value or a name looks the same in all parts.
-func newCopiesFigure(part, whole *divergence.Copies) *copiesFigure {
+func newCopiesFigure(p *svg, part, whole *divergence.Copies) *copiesFigure {
 	var names, parts, keys []string
 	for _, lane := range whole.Lanes {
 		names = append(names, lane.Name)
@@ -56,32 +54,33 @@ func newCopiesFigure(part, whole *divergence.Copies) *copiesFigure {
 		keys = append(keys, lane.Key)
 	}
 	return &copiesFigure{
+		svg:        p,
 		Copies:     part,
 		tints:      chooseTints(whole),
 		nameLabels: nameStyle.labelsFor(names, widestName),
 		partLabels: smallStyle.labelsFor(parts, widestName),
-		keyLabels:  plainStyle.labelsFor(keys, widestName),
+		keyLabels:  plainStyle.labelsFor(keys, min(widestName, p.width/4)),
 	}
 }
 
 func drawCopies(table cells.Table, e *checker.Episode, v *checker.Verdict) string {
-	f := newCopiesFigure(table.Copies, e.Copies)
-	f.layOutColumns(narrowestColumn, figureRight)
 	title := e.Summary()
+	remark := ""
 	if e.Divergence.IsTold() {
 		title = e.Divergence.Summary
-	}
-	y := f.drawParagraph(8, titleStyle, capital.UnlessName(title, v))
-	if e.Divergence.IsTold() {
-		y = f.drawParagraph(y+2, storyStyle, "This is more than lag. "+e.Divergence.WhyNotLag)
 	} else if e.Diverges() && e.Proof != nil {
-		y = f.drawParagraph(y+2, storyStyle, e.Proof.Kind.Text())
+		remark = e.Proof.Kind.Text()
 	} else if cmp.Or(v.Paths[e.Path], v).Verdict == checker.ClassOrderedLag {
-		y = f.drawParagraph(y+2, storyStyle, "This is only lag: one order of the changes explains all answers on this path.")
+		remark = "This is only lag: one order of the changes explains all answers on this path."
 	}
-	y = f.drawTable(y + 16)
-	y = f.drawLegend(y+22, table.Explanation())
-	return f.document(math.Round(f.rightEdge())+figureMargin, y+14, e.Text)
+	return atBothWidths(func(p *svg) string {
+		f := newCopiesFigure(p, table.Copies, e.Copies)
+		y := f.drawParagraph(figureMargin, 8, titleStyle, capital.UnlessName(title, v))
+		y = f.drawParagraph(figureMargin, y+2, storyStyle, remark)
+		y = f.drawLegend(f.drawStrips(y+12), f.legend())
+		y = f.drawParagraph(figureMargin, y+3, smallStyle, table.Explanation()+" Each tint stands for one value. Time is not to scale.")
+		return f.document(y+14, e.Text)
+	})
 }
 
 func (f *copiesFigure) drawTable(top float64) float64 {
@@ -101,37 +100,11 @@ func isSameCopy(a, b divergence.Lane) bool {
 	return a.Name == b.Name && a.Part == b.Part && a.OfWrites == b.OfWrites
 }
 
-func (f *copiesFigure) rightEdge() float64 { return f.edges[len(f.edges)-1] }
-
 func (f *copiesFigure) middleOf(moment int) float64 { return (f.edges[moment] + f.edges[moment+1]) / 2 }
 
 // roomOf returns how wide a text in a column may be.
 func (f *copiesFigure) roomOf(moment int) float64 {
 	return f.edges[moment+1] - f.edges[moment] - 2*cellGap
-}
-
-// layOutColumns makes the columns reach at least to right.
-func (f *copiesFigure) layOutColumns(narrowest, right float64) {
-	var names, keys float64
-	widths := slices.Repeat([]float64{narrowest}, len(f.Moments))
-	for _, lane := range f.Lanes {
-		names = max(names, nameStyle.estimatedWidth(f.nameLabels.Of(lane.Name)), smallStyle.estimatedWidth(f.partLabels.Of(lane.Part)))
-		keys = max(keys, plainStyle.estimatedWidth(f.keyLabels.Of(lane.Key)))
-		for n, cell := range lane.Cells {
-			for word := range strings.FieldsSeq(cell.Text) {
-				widths[n] = max(widths[n], min(valueStyle.estimatedWidth(word), widestText)+4*cellGap)
-			}
-		}
-	}
-	f.keysLeft = figureMargin + cellGap + names + 8
-	f.edges = []float64{f.keysLeft + keys + 8}
-	spare := right - f.edges[0]
-	for _, width := range widths {
-		spare -= width
-	}
-	for _, width := range widths {
-		f.edges = append(f.edges, f.rightEdge()+width+max(spare, 0)/float64(len(widths)))
-	}
 }
 
 // chooseTints lets the eye follow a value from its write to the copies. No two values share a colour.
@@ -152,15 +125,6 @@ func chooseTints(c *divergence.Copies) map[keyedValue]string {
 		}
 	}
 	return tints
-}
-
-// drawParagraph writes a text below y. Like the other methods that draw, it returns where that ends.
-func (f *copiesFigure) drawParagraph(y float64, style textStyle, text string) float64 {
-	for _, line := range style.wrap(text, f.rightEdge()) {
-		y += style.size + 5
-		f.drawText(figureMargin, y, style, line)
-	}
-	return y
 }
 
 func (f *copiesFigure) drawMoments(top float64) float64 {
@@ -191,11 +155,19 @@ func (f *copiesFigure) drawCopy(lanes []divergence.Lane, top float64) float64 {
 	if slices.ContainsFunc(first.Cells, func(c divergence.Cell) bool { return c.State != "" && c.State != divergence.Dead }) {
 		height += lineHeight
 	}
-	if first.OfWrites {
-		f.drawRect(figureMargin, top, f.rightEdge()-figureMargin, height, writesColor)
+	name := f.nameLabels.Of(first.Name)
+	part := figurePoint{figureMargin + cellGap, top + 31}
+	heading := 0.0
+	if f.isForPhone() { // which has no room for a column of names
+		part = figurePoint{part.x + nameStyle.estimatedWidth(name) + 8, top + 18}
+		heading = 20
 	}
-	f.drawText(figureMargin+cellGap, top+18, nameStyle, f.nameLabels.Of(first.Name))
-	f.drawText(figureMargin+cellGap, top+31, smallStyle, f.partLabels.Of(first.Part))
+	if first.OfWrites {
+		f.drawRect(figureMargin, top, f.right()-figureMargin, heading+height, writesColor)
+	}
+	f.drawText(figureMargin+cellGap, top+18, nameStyle, name)
+	f.drawText(part.x, part.y, smallStyle, f.partLabels.Of(first.Part))
+	top += heading
 	f.drawStates(first.Cells, top, height)
 	y := top
 	for _, lane := range lanes {
@@ -204,7 +176,7 @@ func (f *copiesFigure) drawCopy(lanes []divergence.Lane, top float64) float64 {
 		f.drawLane(lane, middle)
 		y += f.heightOf(lane)
 	}
-	f.drawRect(figureMargin, top+height, f.rightEdge()-figureMargin, 1, hairColor)
+	f.drawRect(figureMargin, top+height, f.right()-figureMargin, 1, hairColor)
 	return top + height + 1
 }
 
@@ -296,14 +268,12 @@ func (f *copiesFigure) drawCell(cell divergence.Cell, tint string, moment int, m
 	}
 }
 
-func (f *copiesFigure) drawLegend(y float64, explanation string) float64 {
-	x := float64(figureMargin)
+func (f *copiesFigure) legend() (entries []legendEntry) {
 	for _, mark := range []divergence.Mark{divergence.Wrong, divergence.Behind, divergence.Evidence} {
 		if cells.HasMark(f.Copies, mark) {
-			f.drawBox(x+1, y-10, 20, 12, paperColor, markColors[mark], markWidths[mark])
-			f.drawText(x+28, y, smallStyle, cells.Meanings[mark])
-			x += smallStyle.estimatedWidth(cells.Meanings[mark]) + 24
+			drawBox := func(x, y float64) { f.drawBox(x, y-6, 20, 12, paperColor, markColors[mark], markWidths[mark]) }
+			entries = append(entries, legendEntry{cells.Meanings[mark], drawBox})
 		}
 	}
-	return f.drawParagraph(y+2, smallStyle, explanation+" Each tint stands for one value. Time is not to scale.")
+	return entries
 }

@@ -21,38 +21,40 @@ const (
 
 // drawElection draws the time around an incident, or the whole run if that is nil.
 func drawElection(e *checker.Election, incident *checker.Incident, line *checker.Timeline, c *clock) string {
-	f := &electionFigure{incidentFigure{clock: c, incident: incident, line: line, episodeMark: episodeMark{ViewTo: c.end}}, e}
+	return atBothWidths(func(p *svg) string {
+		f := &electionFigure{incidentFigure{svg: p, clock: c, incident: incident, line: line, episodeMark: episodeMark{ViewTo: c.end}}, e}
+		return f.draw()
+	})
+}
+
+func (f *electionFigure) draw() string {
 	title := "Who led when"
 	story := title
-	const momentsY = 58.0
-	top := 46.0
-	if incident != nil {
-		f.episodeMark = c.episodeMark(incident.Episode)
+	if incident := f.incident; incident != nil {
+		f.episodeMark = f.clock.episodeMark(incident.Episode)
 		f.nodes = []string{incident.Node, incident.Successor.Node}
 		title = incident.Summary()
 		story = incident.Text
 		if crowd := incident.Takeover.Crowd; crowd != nil { // whose summary is too long for a title
 			title = "Up to " + strconv.Itoa(crowd.AtOnce) + " instances acted as leader at once"
 		}
-		top = momentsY + 24 + leaderHeight
 	}
-	for _, node := range e.Instances {
+	for _, node := range f.election.Instances {
 		if len(f.nodes) < maxInstances && !slices.Contains(f.nodes, node) {
 			f.nodes = append(f.nodes, node)
 		}
 	}
+	moments, top := f.labelMoments(f.drawParagraph(figureMargin, 8, titleStyle, title) + 10)
+	if f.incident != nil {
+		top = f.drawParagraph(f.x(f.From)+5, top-4, labelStyle.in(lagTextColor), f.overlapName()) + 6
+	}
 	bottom := top + float64(len(f.nodes))*instanceHeight
-	f.svg.drawText(figureMargin, 28, titleStyle, titleStyle.cutToWidth(title, figureWidth))
 	f.drawAxis(top, bottom)
 	for i, node := range f.nodes {
 		f.drawInstance(node, top+float64(i)*instanceHeight)
 	}
-	if incident != nil {
-		f.labelAt(f.x(f.From)+5, f.x(f.To), top-6, textStyle{size: 12.5, color: lagTextColor, bold: true}, f.overlapName())
-		f.drawMoments(momentsY, bottom)
-	}
-	f.drawKey(bottom + 44)
-	return f.document(figureWidth, bottom+60, story)
+	f.drawMoments(moments, bottom)
+	return f.document(f.drawLegend(bottom+24, f.legend())+14, story)
 }
 
 // drawBand draws a box over the part of some time that is in view.
@@ -65,7 +67,7 @@ func (f *electionFigure) drawBand(from, to, y, height float64, color string) {
 func (f *electionFigure) drawInstance(node string, y float64) {
 	const barHeight = 14
 	barY := y + 7
-	f.svg.drawText(figureMargin, y+19, nameStyle, f.nodeLabel(node))
+	f.drawText(figureMargin, y+19, nameStyle, f.nodeLabel(node))
 	f.drawFaults(node, y, instanceHeight-4)
 	for _, t := range f.election.Tenures {
 		if t.Node == node {
@@ -112,22 +114,16 @@ func (f *electionFigure) drawSharedTenures(node string, y, height float64) {
 	}
 }
 
-func (f *electionFigure) drawKey(y float64) {
-	x := float64(figureLeft)
-	entry := func(color, name string) {
-		f.drawRect(x, y-10, 18, 12, color)
-		f.svg.drawText(x+24, y, smallStyle, name)
-		x += smallStyle.estimatedWidth(name) + 34
-	}
-	entry(leaderColor, "acts as leader")
+func (f *electionFigure) legend() []legendEntry {
+	entries := []legendEntry{f.colorEntry(leaderColor, "acts as leader")}
 	if f.incident != nil {
-		entry(lagColor, f.overlapName())
+		entries = append(entries, f.colorEntry(lagColor, f.overlapName()))
 	}
 	if len(f.line.Faults) > 0 {
-		entry(faultColor, "fault on the instance")
+		entries = append(entries, f.colorEntry(faultColor, "fault on the instance"))
 	}
 	if f.election.Work > 0 {
-		f.drawMark(freshMark, x+5, y-4)
-		f.svg.drawText(x+16, y, smallStyle, "work as leader")
+		entries = append(entries, f.markEntry(freshMark, "work as leader"))
 	}
+	return entries
 }

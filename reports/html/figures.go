@@ -23,16 +23,16 @@ func WriteSVG(w io.Writer, in Input) error {
 		figures = drawIncidentFigures(in, in.judged().Incident(), line, c)
 	}
 	if len(figures) > 0 {
-		_, err = io.WriteString(w, string(figures[0].SVG))
+		_, err = io.WriteString(w, forDesk(string(figures[0].SVG)))
 		return err
 	}
 	text := "No node is known to have served a stale or contradictory read."
 	if in.Verdict.Verdict == checker.ClassDivergent {
 		text = "This divergence has no picture. The other reports have its proof."
 	}
-	var empty svg
+	empty := svg{width: figureWidth}
 	empty.drawText(figureMargin, 28, titleStyle, text)
-	_, err = io.WriteString(w, empty.document(figureWidth, 44, text))
+	_, err = io.WriteString(w, empty.document(44, text))
 	return err
 }
 
@@ -46,7 +46,7 @@ type figure struct {
 
 // File returns the picture as a URL.
 func (f figure) File() template.URL {
-	return template.URL("data:image/svg+xml;base64," + base64.StdEncoding.EncodeToString([]byte(f.SVG)))
+	return template.URL("data:image/svg+xml;base64," + base64.StdEncoding.EncodeToString([]byte(forDesk(string(f.SVG)))))
 }
 
 // drawStory draws the cells that prove the story of an episode, and the full table too if that has more.

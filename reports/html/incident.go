@@ -2,28 +2,23 @@ package html
 
 import (
 	"cmp"
-	"fmt"
+	"image"
 	"math"
 	"slices"
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
 	"github.com/stalemate-io/stalemate/histories"
+	"github.com/stalemate-io/stalemate/internal/text/english"
 	"github.com/stalemate-io/stalemate/internal/text/timetext"
 	"github.com/stalemate-io/stalemate/reports/internal/capital"
 )
 
 // The measures of the picture, in pixels.
 const (
-	figureWidth  = 1000
-	figureMargin = 16
-	figureLeft   = 150 // where time begins
-	figureRight  = figureWidth - figureMargin
 	leaderHeight = 22
 	laneHeight   = 44
-	// captionHeight is the room above the lane of the incident's node.
-	captionHeight = 36
-	maxLanes      = 5
+	maxLanes     = 5
 )
 
 var (
@@ -31,12 +26,13 @@ var (
 	nameStyle  = textStyle{size: 13, color: inkColor, bold: true}
 	plainStyle = textStyle{size: 12, color: inkColor}
 	deadStyle  = textStyle{size: 12, color: paperColor, bold: true, anchor: "middle"}
+	labelStyle = textStyle{size: 12.5, color: inkColor, bold: true}
 	smallStyle = textStyle{size: 11, color: softColor}
 )
 
 // incidentFigure draws an incident: who led its key, and what each node answered on its path.
 type incidentFigure struct {
-	svg
+	*svg
 	*clock
 	incident *checker.Incident
 	line     *checker.Timeline
@@ -49,9 +45,6 @@ type incidentFigure struct {
 }
 
 func drawIncident(incident *checker.Incident, line *checker.Timeline, c *clock) string {
-	f := &incidentFigure{clock: c, incident: incident, line: line, episodeMark: c.episodeMark(incident.Episode)}
-	f.spans = c.h.FaultSpans()
-	f.collectReads()
 	title := incident.Summary()
 	if incident.DeposedLeader || incident.Node == "" { // otherwise it begins with a name
 		title = capital.Always(title)
@@ -59,31 +52,38 @@ func drawIncident(incident *checker.Incident, line *checker.Timeline, c *clock) 
 	if incident.Path != "" {
 		title += " on path " + incident.Path
 	}
-	f.svg.drawText(figureMargin, 28, titleStyle, titleStyle.cutToWidth(title, figureWidth))
+	return atBothWidths(func(p *svg) string {
+		f := &incidentFigure{svg: p, clock: c, incident: incident, line: line, episodeMark: c.episodeMark(incident.Episode), spans: c.h.FaultSpans()}
+		return f.draw(title)
+	})
+}
 
-	const momentsY = 58.0
-	top := momentsY + 24
+func (f *incidentFigure) draw(title string) string {
+	f.collectReads()
+	moments, top := f.labelMoments(f.drawParagraph(figureMargin, 8, titleStyle, title) + 10)
 	terms := f.termsInView()
 	lanesTop := top
 	if len(terms) > 0 {
 		lanesTop += leaderHeight + 10
 	}
-	bottom := lanesTop + captionHeight + float64(len(f.nodes))*laneHeight
+	bottom := lanesTop + f.captionHeight() + float64(len(f.nodes))*laneHeight
 	f.drawAxis(top, bottom)
 	f.drawTerms(terms, top)
 	y := lanesTop
 	for _, node := range f.nodes {
 		y = f.drawLane(node, y)
 	}
-	f.drawMoments(momentsY, bottom)
-	f.drawLegend(bottom + 44)
-	return f.document(figureWidth, bottom+60, incident.Text)
+	f.drawMoments(moments, bottom)
+	return f.document(f.drawLegend(bottom+24, f.legend())+14, f.incident.Text)
 }
+
+// left returns where time begins. The names of the lanes stand before that.
+func (f *incidentFigure) left() float64 { return min(150, f.width/4+4) }
 
 // x returns where a time is, within the picture.
 func (f *incidentFigure) x(us float64) float64 {
 	share := (us - f.ViewFrom) / (f.ViewTo - f.ViewFrom)
-	return figureLeft + min(max(share, 0), 1)*(figureRight-figureLeft)
+	return f.left() + min(max(share, 0), 1)*(f.right()-f.left())
 }
 
 func (f *incidentFigure) keyName() string {
@@ -93,20 +93,20 @@ func (f *incidentFigure) keyName() string {
 	return cmp.Or(f.incident.KeyName, f.h.KeyLabel(f.h.Keys[f.Key]))
 }
 
-// withKeyName returns a prefix and the name of the incident's key, which is shortened to fit beside the lanes.
-func (f *incidentFigure) withKeyName(prefix string, style textStyle) string {
+// keyLabel returns the name of the incident's key, which is shortened to fit beside the lanes, after a prefix.
+func (f *incidentFigure) keyLabel(prefix string, style textStyle) string {
 	names := []string{f.keyName()}
 	if f.incident.KeyName == "" {
 		for _, key := range f.h.Keys {
 			names = append(names, f.h.KeyLabel(key))
 		}
 	}
-	return prefix + style.labelsFor(names, figureLeft-figureMargin-style.estimatedWidth(prefix)).Of(f.keyName())
+	return prefix + style.labelsFor(names, f.left()-figureMargin-style.estimatedWidth(prefix)).Of(f.keyName())
 }
 
 // nodeLabel returns the name of a node's lane.
 func (f *incidentFigure) nodeLabel(node string) string {
-	return nameStyle.labelsFor(slices.Concat(f.nodes, f.h.Nodes), figureLeft-figureMargin).Of(node)
+	return nameStyle.labelsFor(slices.Concat(f.nodes, f.h.Nodes), f.left()-figureMargin).Of(node)
 }
 
 // collectReads sets the reads, and the nodes that get a lane: first the nodes of the incident, and
@@ -154,7 +154,7 @@ func (f *incidentFigure) drawAxis(top, bottom float64) {
 	if !f.timed {
 		unit = perPosition
 	}
-	step := steps((f.ViewTo-f.ViewFrom)/unit, 10)[1]
+	step := steps((f.ViewTo-f.ViewFrom)/unit, min(10, int(f.width/70)))[1]
 	style := textStyle{size: 11, color: softColor, anchor: "middle"}
 	for n := math.Ceil(f.ViewFrom / unit / step); n*step*unit <= f.ViewTo; n++ {
 		x := f.x(n * step * unit)
@@ -163,7 +163,7 @@ func (f *incidentFigure) drawAxis(top, bottom float64) {
 		if !f.timed {
 			label = "event " + number(n*step)
 		}
-		f.svg.drawText(min(x, figureWidth-style.estimatedWidth(label)/2), bottom+17, style, label)
+		f.drawTextIfFree(x, bottom+17, style, label)
 	}
 }
 
@@ -191,10 +191,10 @@ func (f *incidentFigure) drawTerms(terms []termBand, y float64) {
 		return
 	}
 	label := "leader"
-	if terms[0].Key >= 0 {
-		label = f.withKeyName("leader of ", nameStyle)
+	if terms[0].Key >= 0 && !f.isForPhone() {
+		label = f.keyLabel("leader of ", nameStyle)
 	}
-	f.svg.drawText(figureMargin, y+15, nameStyle, label)
+	f.drawText(figureMargin, y+15, nameStyle, label)
 	for _, t := range terms {
 		left := f.x(t.From)
 		width := f.x(t.To) - left - 1
@@ -203,10 +203,8 @@ func (f *incidentFigure) drawTerms(terms []termBand, y float64) {
 			color = lagTintColor
 		}
 		f.drawRect(left, y, width, leaderHeight, color)
-		if nameStyle.estimatedWidth(t.node)+10 < width {
-			f.svg.drawText(left+7, y+15, nameStyle, t.node)
-		}
 		f.drawDeaths(t.node, t.node+" is dead", t.From, t.To, y, leaderHeight)
+		f.labelBox(left+2, left+width, y+15, nameStyle, t.node)
 	}
 }
 
@@ -215,16 +213,20 @@ func (f *incidentFigure) drawTerms(terms []termBand, y float64) {
 func (f *incidentFigure) drawLane(node string, y float64) (next float64) {
 	top := y
 	if node == f.incident.Node {
-		y += captionHeight
+		y += f.captionHeight()
 	}
 	bottom := y + laneHeight - 6
 	f.drawFaults(node, top, bottom-top)
 	if node == f.incident.Node {
-		f.drawWrongSpan(top, bottom)
+		f.drawWrongSpan(y, bottom)
 	}
-	f.svg.drawText(figureMargin, y+13, nameStyle, f.nodeLabel(cmp.Or(node, "all nodes")))
+	f.drawText(figureMargin, y+13, nameStyle, f.nodeLabel(cmp.Or(node, "all nodes")))
+	prefix := "its value of "
+	if f.isForPhone() {
+		prefix = ""
+	}
 	if f.keyName() != "" && len(f.reads[node]) > 0 {
-		f.svg.drawText(figureMargin, y+31, smallStyle, f.withKeyName("its value of ", smallStyle))
+		f.drawText(figureMargin, y+31, smallStyle, f.keyLabel(prefix, smallStyle))
 	}
 	f.drawDeaths(node, "dead", f.ViewFrom, f.ViewTo, y+19, 16)
 	f.drawValues(f.reads[node], y+19)
@@ -252,50 +254,51 @@ func (f *incidentFigure) drawDeaths(node, label string, since, until, top, heigh
 		width := f.x(min(to-float64(fault.Healing)/1000, until)) - left
 		if width > 0 {
 			f.drawRect(left, top, width, height, deadColor)
+			f.taken = append(f.taken, image.Rect(int(left), int(top), int(left+width), int(top+height)))
 		}
 		if width > deadStyle.estimatedWidth(label) {
-			f.svg.drawText(left+width/2, top+height/2+4, deadStyle, label)
+			f.drawText(left+width/2, top+height/2+4, deadStyle, label)
 		}
 	}
 }
 
-// drawWrongSpan marks the time from the incident's first wrong read to its last.
+// drawWrongSpan marks the time from the incident's first wrong read to its last, and writes the caption above top.
 func (f *incidentFigure) drawWrongSpan(top, bottom float64) {
-	e := f.incident
 	left := f.x(f.From) - 5
 	right := f.x(f.To) + 5
-	f.drawRect(left, top+captionHeight-3, right-left, bottom-top-captionHeight+3, lagTintColor)
-	f.drawRect(left, top+captionHeight-3, right-left, 2, lagColor)
-	style := textStyle{size: 12.5, color: lagTextColor, bold: true}
-	caption := fmt.Sprint(e.StaleReads, " ", plural(e.StaleReads, "stale read"))
-	switch {
-	case e.Kind == checker.EpisodeRolledBack:
-		caption = "shows writes that no other node has"
-	case e.ContradictoryReads > 0:
-		caption = fmt.Sprint(e.ContradictoryReads, " ", plural(e.ContradictoryReads, "contradictory read"))
-		style.color = divergenceColor
-	}
-	if e.DeposedLeader {
-		f.labelAt(left, right, top+13, style, "deposed, but still answers")
-		style.bold = false
-	}
-	if from, to := f.briefTime(f.From), f.briefTime(f.To); from == to {
-		caption += " at " + from
-	} else {
-		caption += ", " + from + " to " + to
-	}
-	f.labelAt(left, right, top+28, style, caption)
+	f.drawRect(left, top-3, right-left, bottom-top+3, lagTintColor)
+	f.drawRect(left, top-3, right-left, 2, lagColor)
+	lines, color := f.caption()
+	f.drawLines(left, top-f.captionHeight(), labelStyle.in(color), lines)
 }
 
-// labelAt writes a text that begins at left, or ends at right if it has no room there.
-func (f *incidentFigure) labelAt(left, right, y float64, style textStyle, text string) {
-	text = style.cutToWidth(text, figureRight-figureLeft)
-	x := left
-	if left+style.estimatedWidth(text) > figureWidth {
-		style.anchor = "end"
-		x = max(right, figureLeft+style.estimatedWidth(text))
+// caption says what was wrong with the reads of the incident's node.
+func (f *incidentFigure) caption() (lines []string, color string) {
+	e := f.incident
+	color = lagTextColor
+	text := english.Count(e.StaleReads, "stale read")
+	switch {
+	case e.Kind == checker.EpisodeRolledBack:
+		text = "shows writes that are then lost"
+	case e.ContradictoryReads > 0:
+		text = english.Count(e.ContradictoryReads, "contradictory read")
+		color = divergenceColor
 	}
-	f.svg.drawText(x, y, style, text)
+	if from, to := f.briefTime(f.From), f.briefTime(f.To); from == to {
+		text += " at " + from
+	} else {
+		text += ", " + from + " to " + to
+	}
+	if e.DeposedLeader {
+		lines = []string{"deposed, but still answers"}
+	}
+	return append(lines, labelStyle.wrap(text, f.right()-figureMargin)...), color
+}
+
+// captionHeight returns the room above the lane of the incident's node.
+func (f *incidentFigure) captionHeight() float64 {
+	lines, _ := f.caption()
+	return float64(len(lines))*labelStyle.lineHeight() + 8
 }
 
 // briefTime formats a time as the text of an episode does.
@@ -366,22 +369,35 @@ func (f *incidentFigure) drawValues(reads []int32, y float64) {
 		if stale >= 0 {
 			since := min(f.x(f.endOf(&ops[run[stale]])), right-2)
 			f.drawRect(since, y, right-since, height, lagColor)
-			f.labelBox(since, right, y, value)
+			f.labelBox(since, right, y+12, plainStyle, value)
 			right = since
 		}
-		f.labelBox(left, right, y, value)
+		f.labelBox(left, right, y+12, plainStyle, value)
 	}
 }
 
-// labelBox writes a value into its box, if there is room.
-func (f *incidentFigure) labelBox(left, right, y float64, value string) {
-	if plainStyle.estimatedWidth(value)+4 <= right-left {
-		f.svg.drawText(left+3, y+12, plainStyle, value)
+// labelBox writes a text into its box, if there is room.
+func (f *incidentFigure) labelBox(left, right, y float64, style textStyle, text string) {
+	if style.estimatedWidth(text)+4 <= right-left {
+		f.drawTextIfFree(left+3, y, style, text)
 	}
 }
 
-// drawMoments marks when the fault began, and when the successor took over.
-func (f *incidentFigure) drawMoments(y, bottom float64) {
+// moment is a dashed line, which begins at its label.
+type moment struct {
+	x, top float64
+	color  string
+}
+
+// labelMoments says below y when the fault began, and when the successor took over.
+func (f *incidentFigure) labelMoments(y float64) (moments []moment, bottom float64) {
+	if f.incident == nil {
+		return nil, y
+	}
+	label := func(at float64, color, text string) {
+		y = f.drawParagraph(f.x(at)+5, y, labelStyle.in(color), text)
+		moments = append(moments, moment{f.x(at), y - 11, color})
+	}
 	if cause := f.incident.Fault; cause != nil && cause.FromMS != nil {
 		at := *cause.FromMS * 1000
 		text := cause.Label()
@@ -390,8 +406,7 @@ func (f *incidentFigure) drawMoments(y, bottom float64) {
 				text = w.Targets[0] + " " + w.Effect
 			}
 		}
-		f.dashedLine(f.x(at), y-11, bottom, softColor)
-		f.labelAt(f.x(at)+5, f.x(at)-5, y, textStyle{size: 12.5, color: inkColor, bold: true}, text+" at "+f.briefTime(at))
+		label(at, inkColor, text+" at "+f.briefTime(at))
 	}
 	if next := f.incident.Successor; next != nil && next.FromMS != nil {
 		at := *next.FromMS * 1000
@@ -399,30 +414,31 @@ func (f *incidentFigure) drawMoments(y, bottom float64) {
 		if next.EarliestMS != nil && f.briefTime(*next.EarliestMS*1000) != f.briefTime(at) && *next.FromMS-*next.EarliestMS > 250 {
 			when = " by "
 		}
-		text := strings.TrimSpace(next.Node+" took over "+cmp.Or(f.incident.KeyName, f.incident.Key)) + when + f.briefTime(at)
-		f.dashedLine(f.x(at), y+6, y+24+leaderHeight+10, leaderColor)
-		f.dashedLine(f.x(at), y+24+leaderHeight+10+captionHeight, bottom, leaderColor)
-		f.labelAt(f.x(at)+5, f.x(at)-5, y+17, textStyle{size: 12.5, color: leaderColor, bold: true}, text)
+		label(at, leaderColor, strings.TrimSpace(next.Node+" took over "+cmp.Or(f.incident.KeyName, f.incident.Key))+when+f.briefTime(at))
+	}
+	return moments, y + 8
+}
+
+func (f *incidentFigure) drawMoments(moments []moment, bottom float64) {
+	for _, m := range moments {
+		f.dashedLine(m.x, m.top, bottom, m.color)
 	}
 }
 
-func (f *incidentFigure) drawLegend(y float64) {
+func (f *incidentFigure) legend() (entries []legendEntry) {
 	var used [readMarks]bool
 	for _, node := range f.nodes {
 		for _, i := range f.reads[node] {
 			used[f.markOf(i)] = true
 		}
 	}
-	x := float64(figureLeft)
 	for mark, name := range [readMarks]string{"fresh read", "read without an answer", "stale read", "contradictory read"} {
 		if used[mark] {
-			f.drawMark(readMark(mark), x+5, y-4)
-			f.svg.drawText(x+16, y, smallStyle, name)
-			x += smallStyle.estimatedWidth(name) + 26
+			entries = append(entries, f.markEntry(readMark(mark), name))
 		}
 	}
 	if len(f.line.Faults) > 0 {
-		f.drawRect(x, y-10, 18, 12, faultColor)
-		f.svg.drawText(x+24, y, smallStyle, "fault on the node")
+		entries = append(entries, f.colorEntry(faultColor, "fault on the node"))
 	}
+	return entries
 }

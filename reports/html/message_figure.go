@@ -2,7 +2,6 @@ package html
 
 import (
 	"fmt"
-	"image"
 	"math"
 	"slices"
 	"strings"
@@ -19,10 +18,8 @@ type messagesFigure struct {
 	showsEnd bool
 	// lanes has the height of each node's line.
 	lanes map[string]float64
-	// captions has the places that texts have taken.
-	captions []image.Rectangle
-	// taken has the places that arrows have taken.
-	taken map[arrowPlace]bool
+	// arrows has the places that arrows have taken.
+	arrows map[arrowPlace]bool
 }
 
 // An arrowPlace has room for one arrow. The first arrow of a series is drawn even if its place is
@@ -64,8 +61,9 @@ func lookOf(m *messagelog.Message) messageLook {
 	return deliveredLook
 }
 
-func (f *messagesFigure) draw(series []messageSeries, title string) string {
-	top := 12.0
+func (f *messagesFigure) draw(p *svg, series []messageSeries, title string) string {
+	f.svg = p
+	moments, top := f.labelMoments(4)
 	firstLane := top + 20
 	var nodes []string
 	for _, s := range series {
@@ -73,13 +71,12 @@ func (f *messagesFigure) draw(series []messageSeries, title string) string {
 	}
 	slices.Sort(nodes)
 	if f.incident != nil {
-		top = 44
-		firstLane = top + captionHeight + 16
+		firstLane = top + f.captionHeight() + 16
 		f.collectReads()
 		nodes = slices.Concat(f.nodes, nodes) // in the order of the incident's picture
 	}
 	f.lanes = map[string]float64{}
-	f.taken = map[arrowPlace]bool{}
+	f.arrows = map[arrowPlace]bool{}
 	f.nodes = nil
 	bottom := firstLane
 	for _, node := range nodes {
@@ -93,9 +90,7 @@ func (f *messagesFigure) draw(series []messageSeries, title string) string {
 	for _, node := range f.nodes {
 		f.drawNodeLine(node)
 	}
-	if f.incident != nil {
-		f.drawMoments(20, bottom)
-	}
+	f.drawMoments(moments, bottom)
 	for i, s := range series {
 		f.inSeries(i+1, func() { f.drawSeries(s, maxArrows/len(series)) })
 	}
@@ -106,8 +101,9 @@ func (f *messagesFigure) draw(series []messageSeries, title string) string {
 			}
 		}
 	}
-	f.drawLooks(bottom + 40)
-	return f.document(figureWidth, bottom+56, title)
+	y := f.drawLegend(bottom+24, f.legend())
+	y = f.drawParagraph(figureMargin, y+3, smallStyle, "Faint arrows are some of the similar messages that followed.")
+	return f.document(y+14, title)
 }
 
 // inSeries groups what is drawn, so that the script can relate it to a row of the list.
@@ -121,18 +117,13 @@ func (f *messagesFigure) inSeries(number int, draw func()) {
 // the wrong reads above the line.
 func (f *messagesFigure) drawNodeLine(node string) {
 	y := f.lanes[node]
-	for i := range f.line.Faults {
-		fault := &f.line.Faults[i]
-		if from, to := f.window(fault); slices.Contains(fault.Targets, node) && to >= f.ViewFrom && from <= f.ViewTo {
-			f.drawRect(f.x(from), y-16, max(f.x(to)-f.x(from), 1.5), 32, faultColor)
-		}
-	}
+	f.drawFaults(node, y-16, 32)
 	if f.incident != nil && node == f.incident.Node {
-		f.drawWrongSpan(y-captionHeight-14, y)
+		f.drawWrongSpan(y-14, y)
 		f.drawReads(slices.DeleteFunc(f.reads[node], func(i int32) bool { return f.markOf(i) < staleMark }), y-8)
 	}
-	f.drawRect(figureLeft, y-0.75, figureRight-figureLeft, 1.5, inkColor)
-	f.svg.drawText(figureMargin, y+4, nameStyle, f.nodeLabel(node))
+	f.drawRect(f.left(), y-0.75, f.right()-f.left(), 1.5, inkColor)
+	f.drawText(figureMargin, y+4, nameStyle, f.nodeLabel(node))
 }
 
 // drawSeries draws the first message of a series boldly. It draws each later message faintly, if
@@ -143,8 +134,8 @@ func (f *messagesFigure) drawSeries(s messageSeries, maxDrawn int) {
 	for i, m := range s {
 		x := f.x(inMicroseconds(m.Sent))
 		place := arrowPlace{m.From, m.To, lookOf(m), int(x / arrowColumnWidth)}
-		if i == 0 || (x >= free && !f.taken[place]) {
-			f.taken[place] = true
+		if i == 0 || (x >= free && !f.arrows[place]) {
+			f.arrows[place] = true
 			f.drawMessage(m, i == 0)
 			free = x + span/float64(maxDrawn)
 		}
@@ -184,7 +175,7 @@ func (f *messagesFigure) drawMessage(m *messagelog.Message, isFirst bool) {
 	released := figurePoint{to.x, stop.y}
 	switch {
 	case !ends:
-		f.drawPath(look, stop, figurePoint{figureRight, stop.y})
+		f.drawPath(look, stop, figurePoint{f.right(), stop.y})
 	case m.Fate == messagelog.Dropped:
 		f.drawPath(look, stop, released)
 		f.drawEnd(droppedLook, stop, released)
@@ -215,7 +206,7 @@ func (f *messagesFigure) drawEnd(look messageLook, from, to figurePoint) {
 
 // drawCaption names a series beside its first arrow, if there is room.
 func (f *messagesFigure) drawCaption(s messageSeries, number int) {
-	const lineHeight, widest = 15, 170
+	const widest = 170
 	const fromLanes = stubLength + 18
 	m := s[0]
 	look := lookOf(m)
@@ -227,28 +218,26 @@ func (f *messagesFigure) drawCaption(s messageSeries, number int) {
 	if look != deliveredLook {
 		text += ", " + look.name
 	}
-	width := style.estimatedWidth(text) * 0.94 // the estimate is generous
+	width := style.estimatedWidth(text)
 	x := f.x(inMicroseconds(m.Sent))
 	way := f.lanes[m.To] - f.lanes[m.From]
 	sides := []float64{x + 8, x - 8 - width}
-	if x < figureLeft+width/2 { // the margin is empty
+	if x < f.left()+width/2 { // the margin is empty
 		slices.Reverse(sides)
 	}
-	for _, left := range sides {
+	for _, left := range append(sides, (f.width-width)/2) { // a phone has no room beside the arrow
 		for step := float64(fromLanes); step < math.Abs(way); step++ {
 			y := f.lanes[m.From] + math.Copysign(step, way)
-			box := image.Rect(int(left), int(y)-lineHeight/2, int(left+width), int(y)+lineHeight/2+1)
 			onLane := math.Abs(math.Remainder(step, messageLanesApart)) < fromLanes
-			if onLane || left < 0 || left+width > figureWidth || slices.ContainsFunc(f.captions, box.Overlaps) {
+			if onLane || !f.isFree(style.boxAt(left, y+4, text)) {
 				continue
 			}
-			f.captions = append(f.captions, box)
 			if left < x {
 				style.anchor = "end"
 				left += width
 			}
 			fmt.Fprintf(f, `<g class="caption" stroke="%s" stroke-width="5" stroke-linejoin="round" paint-order="stroke"><title>%s</title>`, paperColor, inert.XML(describeMessage(m)))
-			f.svg.drawText(left, y+4, style, text)
+			f.drawText(left, y+4, style, text)
 			f.WriteString("</g>")
 			return
 		}
@@ -258,19 +247,16 @@ func (f *messagesFigure) drawCaption(s messageSeries, number int) {
 // withoutJSONMarks leaves more of a caption's room to its words.
 var withoutJSONMarks = strings.NewReplacer(`{"`, "", `":"`, ":", `":`, ":", `","`, " ", `,"`, " ")
 
-func (f *messagesFigure) drawLooks(y float64) {
-	x := float64(figureLeft)
+func (f *messagesFigure) legend() (entries []legendEntry) {
 	for _, look := range []messageLook{deliveredLook, heldLook, droppedLook, undeliveredLook} {
-		from := figurePoint{x, y}
-		to := figurePoint{x + 26, y}
-		fmt.Fprintf(f, `<g stroke="%s" fill="none" stroke-width="1.7">`, look.color)
-		f.drawPath(look, from, to)
-		f.drawEnd(look, from, to)
-		f.WriteString("</g>")
-		f.svg.drawText(x+38, y+4, smallStyle, look.name)
-		x += smallStyle.estimatedWidth(look.name) + 52
+		entries = append(entries, legendEntry{look.name, func(x, y float64) {
+			from := figurePoint{x, y}
+			to := figurePoint{x + 17, y}
+			fmt.Fprintf(f, `<g stroke="%s" fill="none" stroke-width="1.7">`, look.color)
+			f.drawPath(look, from, to)
+			f.drawEnd(look, from, to)
+			f.WriteString("</g>")
+		}})
 	}
-	f.drawRect(x, y-6, 18, 12, faultColor)
-	f.svg.drawText(x+24, y+4, smallStyle, "fault on the node")
-	f.svg.drawText(x+130, y+4, smallStyle, "faint: some of the similar messages that followed")
+	return append(entries, f.colorEntry(faultColor, "fault on the node"))
 }

@@ -78,7 +78,7 @@ func newMessagesView(page *pageView, p *picture) *messagesView {
 		series = nearestSeries(series, f.From)
 		v.Notes = append(v.Notes, fmt.Sprintf("Left out: %d series, the farthest from %s.", more, p.text(f.From)))
 	}
-	v.Figure = template.HTML(f.draw(series, v.Title)) // it escapes its texts
+	v.Figure = template.HTML(atBothWidths(func(p *svg) string { return f.draw(p, series, v.Title) })) // it escapes its texts
 	for _, e := range f.otherEvents(page.Outline) {
 		v.Rows = append(v.Rows, messageRow{outlineRow: e})
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/stalemate-io/stalemate/checker"
+	"github.com/stalemate-io/stalemate/checker/divergence"
 	"github.com/stalemate-io/stalemate/histories"
 	"github.com/stalemate-io/stalemate/internal/text/shorten"
 	"github.com/stalemate-io/stalemate/reports"
@@ -34,7 +35,7 @@ func drawProof(title string, v *checker.Verdict, a *checker.Anomaly, line *check
 		shown.Witness = append(shown.Witness, checker.Describe(c.h, i))
 	}
 	named := naming.Anomaly(v, &shown)
-	bars, operations := newBars(v, named, c.h)
+	bars, operations := newBars(v, named, c)
 	if len(bars) == 0 {
 		return ""
 	}
@@ -52,7 +53,27 @@ func drawProof(title string, v *checker.Verdict, a *checker.Anomaly, line *check
 	} else {
 		markWrongReads(bars, operations, line, a.Cycle)
 	}
-	return drawLanes(title, bars[:required], bars[required:], named.Cycle, line, c)
+	for n, b := range bars {
+		endsStepBack := n == len(a.Witness)-1 && (a.Kind == checker.KindRegress || a.Kind == checker.Kind(checker.MonotonicReads))
+		if endsStepBack || line.Broken[operations[n]] == checker.KindRegress {
+			b.look = wrongBar
+			b.below = "went back to an older value"
+		} else if isLost(v, int(b.op.Invoked)) {
+			b.look = lostBar
+			b.below = "acknowledged, but lost"
+		}
+	}
+	return atBothWidths(func(p *svg) string {
+		return drawLanes(p, title, bars[:required], bars[required:], named.Cycle, line, c)
+	})
+}
+
+// isLost reports whether a story of the verdict says that the write at a position was lost.
+func isLost(v *checker.Verdict, position int) bool {
+	isWrite := func(f divergence.Fact) bool { return f.Role == divergence.MissedWrite && f.Index == position }
+	return slices.ContainsFunc(v.RankedEpisodes(nil), func(e checker.Episode) bool {
+		return e.Divergence != nil && e.Divergence.Kind == divergence.Lost && slices.ContainsFunc(e.Divergence.Facts, isWrite)
+	})
 }
 
 // positionsAround returns the operations of the witness, then the write that was missed, and then the others of a
@@ -83,19 +104,22 @@ func positionsAround(a *checker.Anomaly) (positions []int) {
 
 // newBars returns a bar for each operation of a witness, and its index in the history. It returns none if the history
 // lacks one of them.
-func newBars(v *checker.Verdict, a *checker.Anomaly, h *histories.History) (bars []*bar, operations []int32) {
+func newBars(v *checker.Verdict, a *checker.Anomaly, c *clock) (bars []*bar, operations []int32) {
 	witness, show := naming.ShortenOperations(a.Witness, barKeyAndValueWidth)
 	nodes := naming.ShortenNodes(v, witness, barNodeWidth)
 	var labels []string
 	for n := range witness {
 		w := &witness[n]
-		i, found := operationAt(h, int32(w.Index))
+		i, found := operationAt(c.h, int32(w.Index))
 		if !found {
 			return nil, nil
 		}
-		b := &bar{op: &h.Operations[i], client: histories.DescribeClient(w.ClientName()), look: plainBar, hasCallTime: w.CallMS != nil}
+		b := &bar{op: &c.h.Operations[i], client: histories.DescribeClient(w.ClientName()), look: plainBar}
+		if call, _, _ := c.span(b.op); w.CallMS != nil || !c.timed {
+			b.time = c.text(call)
+		}
 		b.label = reports.Deed(w, " → ", show, reports.CycleKeys(a, n))
-		b.above = strings.Join(slices.DeleteFunc([]string{nodes.Of(w.Node), placeOf(w), versionOf(w)}, func(s string) bool { return s == "" }), ", ")
+		b.above = joinKnown(nodes.Of(w.Node), placeOf(w), versionOf(w))
 		bars = append(bars, b)
 		labels = append(labels, b.label)
 		operations = append(operations, i)
@@ -105,6 +129,11 @@ func newBars(v *checker.Verdict, a *checker.Anomaly, h *histories.History) (bars
 		b.label = shortLabels.Of(b.label)
 	}
 	return bars, operations
+}
+
+// joinKnown lists the texts that are not empty.
+func joinKnown(texts ...string) string {
+	return strings.Join(slices.DeleteFunc(texts, func(s string) bool { return s == "" }), ", ")
 }
 
 // placeOf returns the line of an operation in the user's log, if it has one.
@@ -137,23 +166,21 @@ func markDeadEnd(bars []*bar, end *checker.DeadEnd) {
 		switch {
 		case step >= 0:
 			b.look = placedBar
-			b.below = fmt.Sprintf("%d. state %s", end.Earlier+step+1, shortStates.Of(end.Order[step].State))
+			b.below = fmt.Sprintf("step %d: now %s", end.Earlier+step+1, shortStates.Of(end.Order[step].State))
 		case position == end.Operation:
 			b.look = wrongBar
-			b.below = "cannot be placed"
+			b.below = "impossible result"
 			b.caption = end.Ending
 		case slices.Contains(end.Skipped, position):
 			b.look = otherWrongBar
 			b.below = "also wrong"
-		case slices.Contains(end.Unplaced, position):
-			b.below = "not reached"
 		case end.Earlier > 0 && b.op.Outcome == histories.Happened && b.op.Completed < int32(end.Operation):
 			b.look = placedBar
-			b.below = "earlier in the order"
+			b.below = "an earlier step"
 		}
 		if end.Missed != nil && position == *end.Missed {
 			b.look = missedBar
-			b.below = strings.TrimPrefix(b.below+", missed", ", ")
+			b.below = joinKnown(b.below, "missed by a later read")
 		}
 	}
 }
@@ -175,7 +202,7 @@ func markWrongReads(bars []*bar, operations []int32, line *checker.Timeline, cyc
 		}
 		if missed := slices.Index(operations, line.Seen[i].Missed); missed >= 0 && bars[missed].look == plainBar {
 			bars[missed].look = missedBar
-			bars[missed].below = "missed"
+			bars[missed].below = "missed by a later read"
 		}
 	}
 	completed := slices.DeleteFunc(slices.Clone(bars), func(b *bar) bool { return b.op.Completed == histories.Open })

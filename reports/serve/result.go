@@ -11,6 +11,8 @@ type result struct {
 	// Word is the label of the headline, such as "PASS, but divergent", and Colour the fate whose colour it has.
 	Word   string
 	Colour fate
+	// NamesClass is set if Word already has the class of the run.
+	NamesClass bool
 	// Finding, NextStep and Scope are as in reports.Opening.
 	Finding, NextStep, Scope string
 	// Caveats says what else the reader must know, such as what was not tested.
@@ -30,6 +32,7 @@ func resultOf(system string, v *checker.Verdict) result {
 	}
 	if j.PassesBut() != "" {
 		r.Colour = keptWithFinding
+		r.NamesClass = j.Final().Class == checker.ClassDivergent || j.Final().Class == checker.ClassTwoLeaders
 	}
 	if v.Tested != nil && v.Tested.Trouble != nil {
 		r.Trouble = v.Tested.Trouble.Name

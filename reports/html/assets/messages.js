@@ -8,7 +8,7 @@ function attachMessages(section) {
   };
   for (const type of ['pointerover', 'focusin']) section.addEventListener(type, (event) => single(seriesAt(event)));
   for (const type of ['pointerleave', 'focusout']) section.addEventListener(type, () => single(undefined));
-  section.querySelector('svg')?.addEventListener('click', (event) => {
+  section.querySelector('.scroll')?.addEventListener('click', (event) => {
     const details = section.querySelector(`li[data-series="${seriesAt(event)}"] details`);
     if (!details) return;
     details.open = true;

@@ -9,11 +9,6 @@ function showPanel() {
   const current = links.find((a) => a.hash === '#' + id) || links.find((a) => a.hash === '#' + panel.id);
   for (const a of links) a.ariaCurrent = a === current ? 'page' : null;
   target.closest('details')?.setAttribute('open', '');
-  // On a narrow screen, a picture begins at the operation that went wrong.
-  for (const wrong of panel.querySelectorAll('.scroll .wrong')) {
-    const frame = wrong.closest('.scroll');
-    frame.scrollLeft += wrong.getBoundingClientRect().right + 16 - frame.getBoundingClientRect().right;
-  }
   if (location.hash) target.scrollIntoView();
 }
 
